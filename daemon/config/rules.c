@@ -8,6 +8,7 @@
 
 #include "config/defaults.h"
 #include "config/form.h"
+#include "config/group.h"
 #include "config/rules.h"
 #include "config/text.h"
 #include "config/value.h"
@@ -309,6 +310,51 @@ check_own_port(const struct config *config, const struct origin *origin,
 			    config->backends[i].url);
 }
 
+/* NULL: nothing is wrong with it.  An RPC server has one client at a time. */
+static const char *
+wrong_member(const struct config *config, size_t backend, const char *name,
+    const char *rest)
+{
+	char node[64];
+	size_t i;
+
+	config_node_name(config, node);
+	if (strcmp(name, node) == 0)
+		return "is this node; allowed: others";
+	for (i = 0; i < backend; i++)
+		if (group_has(config->backends[i].spread, name))
+			return "is in another group; allowed: in one";
+	return group_has(rest, name) ? "stands twice; allowed: once" : NULL;
+}
+
+static void
+check_spread(const struct config *config, const struct origin *origin,
+    struct complaints *complaints, size_t i)
+{
+	const struct config_backend_entry *backend = &config->backends[i];
+	const char *rest = backend->spread, *why;
+	size_t list = list_find("backends"), count = 0;
+	const struct mark *mark = origin_member(origin, list, i,
+	    member_find(list, "spread"));
+	char name[GROUP_NAME_BYTES];
+
+	for (; group_next(&rest, name); count++) {
+		why = wrong_member(config, i, name, rest);
+		if (why != NULL)
+			complain(complaints, mark, "backends[%zu].spread: "
+			    "\"%s\" %s", i, name, why);
+	}
+	if (count > GROUP_MEMBERS_MAX)
+		complain(complaints, mark, "backends[%zu].spread: %zu nodes; "
+		    "allowed: at most %d", i, count, GROUP_MEMBERS_MAX);
+	if (count > 0 && (backend->command[0] == '\0' ||
+	    (backend->kind != CONFIG_BACKEND_AUTO &&
+	    backend->kind != CONFIG_BACKEND_LLAMA_SERVER)))
+		complain(complaints, mark, "backends[%zu].spread: drover does "
+		    "not start a llama-server here; allowed: beside the "
+		    "command of one", i);
+}
+
 static void
 check_peers(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
@@ -429,6 +475,8 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_telemetry(config, origin, complaints);
 	check_key_files(config, origin, complaints);
 	check_users(config, origin, complaints);
+	for (i = 0; i < config->backend_count; i++)
+		check_spread(config, origin, complaints, i);
 	rules_check_notify(config, origin, complaints);
 	if (complaints->errors->strict) {
 		check_own_port(config, origin, complaints);

@@ -10,6 +10,7 @@
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
 #include "core/sample/waste.h"
+#include "effector/spread_status.h"
 
 static enum drover_severity
 worse(enum drover_severity one, enum drover_severity other)
@@ -204,6 +205,22 @@ was_up(struct table_image *backends, const char *name)
 	return row != NULL && row->state == DROVER_BACKEND_STATE_UP;
 }
 
+/* That nothing listens is not why a group does not serve. */
+static void
+describe_group(const struct core *core, struct drover_backend_row *row)
+{
+	const struct config *config = core->config;
+	size_t i;
+
+	for (i = 0; i < config->backend_count; i++)
+		if (strcmp(config->backends[i].name, row->name) == 0)
+			snprintf(row->spread, sizeof(row->spread), "%.71s",
+			    config->backends[i].spread);
+	if (row->spread[0] != '\0' && row->state != DROVER_BACKEND_STATE_UP)
+		(void)spread_status_read(core->options.runtime_directory,
+		    row->name, row->message);
+}
+
 static int
 name_backends(struct core *core)
 {
@@ -224,6 +241,7 @@ name_backends(struct core *core)
 		    was_up(backends, status->name);
 		row_of_backend(&row, status, core->name);
 		row.repair = repair_of(core->config, status->name);
+		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row, NULL);
 		if (error == 0)
 			error = name_models(core, status, steady);

@@ -1,13 +1,14 @@
 # drover-effector: carries out steps of plans.  The messages, and what can be
 # done here, are the core's too.
 add_library(drover-effector-message STATIC blob_check.c garbage.c hook.c
-	manifests.c message.c)
+	manifests.c message.c spread_status.c)
 target_link_libraries(drover-effector-message PUBLIC drover-rules
 	PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
-	builtin_disk.c builtin_model.c builtin_repair.c effect.c effector.c family.c
-	journal.c llama.c log_main.c log_server.c log_source.c log_tail.c
-	occupant.c place.c proof.c runner.c socket.c supervised.c)
+	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c effect.c
+	effector.c family.c journal.c llama.c log_main.c log_server.c
+	log_source.c log_tail.c occupant.c place.c proof.c runner.c socket.c
+	supervised.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-rules drover-schedule
@@ -15,4 +16,10 @@ target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 add_executable(drover-effector main.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)
-install(TARGETS drover-effector DESTINATION ${DROVER_LIBEXEC_DIR})
+
+# drover-spread: keeps a model running that lies on several nodes.
+add_executable(drover-spread spread_main.c spread_tunnel.c)
+target_link_libraries(drover-spread PRIVATE drover-child-configuration
+	drover-effector-room drover-stream)
+install(TARGETS drover-effector drover-spread
+	DESTINATION ${DROVER_LIBEXEC_DIR})

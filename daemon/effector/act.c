@@ -126,6 +126,8 @@ run_builtin(char **argv, const struct config *config, bool probe)
 	struct builtin_case asked = { .config = config,
 		.directory = directory, .logs = logs,
 		.state_directory = argv[ACT_STATE],
+		.runtime_directory = getenv(ACT_RUNTIME_ENVIRONMENT),
+		.configuration = argv[ACT_CONFIGURATION],
 		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT],
 		.started_ms = strtoll(argv[ACT_STARTED], NULL, 10) };
 	int error;

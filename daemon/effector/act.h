@@ -13,6 +13,7 @@
 #include "config/config.h"
 
 #define ACT_ARGUMENTS	11
+#define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
 
 /* That of an effect; "-": the defaults.  NULL: it cannot be read. */
 struct config *act_configuration(const char *path);

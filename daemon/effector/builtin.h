@@ -18,6 +18,8 @@ struct builtin_case {
 	const char		*directory;	/* of place_open() */
 	const char		*logs;		/* of backends, likewise */
 	const char		*state_directory;
+	const char		*runtime_directory;	/* NULL: not known */
+	const char		*configuration;	/* its file; "-": none */
 	const char		*target;
 	const char		*argument;
 	int64_t			 started_ms;	/* to probe: CLOCK_BOOTTIME */
@@ -53,6 +55,12 @@ pid_t	builtin_holder(const struct config_backend_entry *backend);
 long	builtin_pull(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
+
+/* Of a backend with spread, as supervised_start() does for others. */
+int	spread_start_group(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend, const char *log);
+/* Has the RPC server of this node run, or not, as the configuration says. */
+void	spread_start_member(const struct builtin_case *asked);
 
 builtin_function	backend_restart;
 /* After a hook has done it: has it? */

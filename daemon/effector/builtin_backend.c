@@ -18,6 +18,7 @@
 #include "effector/occupant.h"
 #include "effector/proof.h"
 #include "effector/runner.h"
+#include "effector/spread_status.h"
 #include "effector/supervised.h"
 #include "process/log.h"
 #include "rules/plan.h"
@@ -30,6 +31,8 @@
 #define UNIT_GRACE_MS	10000
 /* The step has its own time limit, which ends this one. */
 #define LOOK_MS		100
+/* So many of them a restart waits for the members of a group. */
+#define MEMBER_LOOKS	150
 
 /* By its name, or, where the names are long, by what is made of them. */
 static bool
@@ -92,19 +95,31 @@ address_of(const char *text)
 	return address;
 }
 
+static bool
+is_hindered(const struct builtin_case *asked,
+    const struct config_backend_entry *backend, char why[SPREAD_STATUS_BYTES])
+{
+	return backend->spread[0] != '\0' && spread_status_read(
+	    asked->runtime_directory, backend->name, why);
+}
+
 /* Accepting is enough: whether it works is seen by who verifies. */
 static bool
-wait_listening(const char *name, const char *text,
-    const struct builtin_case *asked)
+wait_listening(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
 {
-	struct addrinfo *address = address_of(text);
+	struct addrinfo *address = address_of(backend->url);
 	struct supervised_child child;
+	char why[SPREAD_STATUS_BYTES];
 	bool listens = false;
+	int hindered = 0;
 
 	if (address == NULL)
 		return false;
-	while (!listens && supervised_read(asked->directory, name, &child) ==
-	    0 && supervised_lives(&child)) {
+	while (!listens && hindered < MEMBER_LOOKS &&
+	    supervised_read(asked->directory, backend->name, &child) == 0 &&
+	    supervised_lives(&child)) {
+		hindered += is_hindered(asked, backend, why);
 		listens = connect_once(address) == 0;
 		if (!listens)
 			(void)poll(NULL, 0, LOOK_MS);
@@ -126,31 +141,38 @@ tell_guess(const struct config_backend_entry *backend,
 
 static int
 start_as(const struct builtin_case *asked,
-    const struct config_backend_entry *backend, const struct runner *runner)
+    const struct config_backend_entry *backend, const struct runner *runner,
+    bool waits)
 {
-	char log[4096], as[80] = "";
+	char log[4096], as[80] = "", why[SPREAD_STATUS_BYTES];
 	int error;
 
 	tell_guess(backend, runner);
 	if (runner->changes)
 		snprintf(as, sizeof(as), " as user %s", runner->name);
 	snprintf(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
-	error = supervised_start(asked->directory, backend->name,
-	    backend->command, log, runner);
+	error = backend->spread[0] != '\0' ?
+	    spread_start_group(asked, backend, log) :
+	    supervised_start(asked->directory, backend->name, backend->command,
+	    log, runner);
 	if (error != 0)
 		return builtin_say(STEP_CODE_REFUSED, "cannot run \"%s\"%s: "
 		    "%s", backend->command, as, strerror(-error));
-	if (!wait_listening(backend->name, backend->url, asked))
-		return builtin_say(STEP_CODE_REFUSED,
-		    "it ended at once%s, see %s/backends/%s.log", as,
-		    asked->state_directory, backend->name);
-	return builtin_say(STEP_CODE_DONE, "it runs%s, and accepts at %s", as,
-	    backend->url);
+	if (!waits)
+		return STEP_CODE_DONE;
+	if (wait_listening(asked, backend))
+		return builtin_say(STEP_CODE_DONE, "it runs%s, and accepts at "
+		    "%s", as, backend->url);
+	if (is_hindered(asked, backend, why))
+		return builtin_say(STEP_CODE_REFUSED, "%s", why);
+	return builtin_say(STEP_CODE_REFUSED,
+	    "it ended at once%s, see %s/backends/%s.log", as,
+	    asked->state_directory, backend->name);
 }
 
 static int
 start(const struct builtin_case *asked,
-    const struct config_backend_entry *backend)
+    const struct config_backend_entry *backend, bool waits)
 {
 	struct runner runner;
 	int code, error = runner_find(&runner, asked, backend);
@@ -161,7 +183,7 @@ start(const struct builtin_case *asked,
 		    "droverd is not root" : error == -ENOENT ?
 		    "there is no such user" : strerror(-error));
 	else
-		code = start_as(asked, backend, &runner);
+		code = start_as(asked, backend, &runner, waits);
 	runner_free(&runner);
 	return code;
 }
@@ -269,7 +291,7 @@ restart_command(const struct builtin_case *asked,
 	if (error == -ETIMEDOUT)
 		return builtin_say(STEP_CODE_UNKNOWN,
 		    "its process does not end, not even by SIGKILL");
-	code = start(asked, backend);
+	code = start(asked, backend, true);
 	if (code != STEP_CODE_DONE || supervised_read(asked->directory,
 	    backend->name, &child) != 0)
 		return code;
@@ -508,6 +530,7 @@ backend_start(const struct builtin_case *asked)
 	struct supervised_child child;
 	size_t i;
 
+	spread_start_member(asked);
 	for (i = 0; i < asked->config->backend_count; i++) {
 		backend = &asked->config->backends[i];
 		if (backend->command[0] == '\0')
@@ -517,7 +540,8 @@ backend_start(const struct builtin_case *asked)
 		    &child) != 0 || (!supervised_is_of_run(&child) &&
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
-			(void)start(asked, backend);
+			/* The members of a group may be long in coming. */
+			(void)start(asked, backend, backend->spread[0] == '\0');
 		else
 			look_at_runner(asked, backend);
 	}

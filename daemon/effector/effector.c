@@ -12,6 +12,7 @@
 
 #include <uv.h>
 
+#include "effector/act.h"
 #include "effector/effect.h"
 #include "effector/journal.h"
 #include "effector/log_server.h"
@@ -468,7 +469,8 @@ effector_run(const struct child_options *options, bool attended)
 	static struct effector effector;
 
 	effector.options = options;
-	if (uv_loop_init(&effector.loop) != 0)
+	if (uv_loop_init(&effector.loop) != 0 || setenv(ACT_RUNTIME_ENVIRONMENT,
+	    options->runtime_directory, 1) != 0)
 		return CHILD_EXIT_OUTPUT;
 	effector.setup = (struct effect_setup){ .loop = &effector.loop,
 		.options = options, .done = effect_ended,

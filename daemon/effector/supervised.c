@@ -280,25 +280,33 @@ spawn(const char *name, char *const words[], const struct runner *runner,
 }
 
 int
+supervised_run(const char *directory, const char *name, char *const words[],
+    const char *log, const struct runner *runner)
+{
+	int fd = open_log(log), error;
+	pid_t pid = 0;
+
+	if (fd == -1)
+		return -errno;
+	/* Or it could not open /dev/stderr. */
+	if (runner->changes && fchown(fd, runner->identity.uid,
+	    runner->identity.gid) != 0)
+		log_warn("%s stays root's", log);
+	error = spawn(name, words, runner, fd, &pid);
+	close(fd);
+	return error != 0 ? error : write_record(directory, name, pid);
+}
+
+int
 supervised_start(const char *directory, const char *name,
     const char *command, const char *log, const struct runner *runner)
 {
 	char *words[COMMAND_WORDS_MAX + 1];
-	int fd, error = command_split(command, words);
-	pid_t pid = 0;
+	int error = command_split(command, words);
 
 	if (error < 0)
 		return error;
-	fd = open_log(log);
-	/* Or it could not open /dev/stderr. */
-	if (fd != -1 && runner->changes && fchown(fd, runner->identity.uid,
-	    runner->identity.gid) != 0)
-		log_warn("%s stays root's", log);
-	error = fd == -1 ? -errno : spawn(name, words, runner, fd, &pid);
-	if (error == 0)
-		error = write_record(directory, name, pid);
-	if (fd != -1)
-		close(fd);
+	error = supervised_run(directory, name, words, log, runner);
 	free(words[0]);
 	return error;
 }

@@ -56,5 +56,8 @@ struct runner;
 int	supervised_start(const char *directory, const char *name,
 	    const char *command, const char *log,
 	    const struct runner *runner);
+/* The same of a command that is in words already. */
+int	supervised_run(const char *directory, const char *name,
+	    char *const words[], const char *log, const struct runner *runner);
 
 #endif

@@ -129,7 +129,8 @@ watch(struct httpd_connection *connection)
 		return;
 	if (connection->phase <= HTTPD_ANSWER)
 		room = connection->input_bytes >= room ||
-		    (connection->slow && connection->raw) ? 0 :
+		    (connection->raw && (connection->slow ||
+		    connection->held)) ? 0 :
 		    room - connection->input_bytes;
 	(void)stream_watch(&connection->stream, connection->ended ? 0 : room);
 }
@@ -376,6 +377,10 @@ httpd_read_body(struct httpd_connection *connection, uint64_t max)
 void
 httpd_hold_body(struct httpd_connection *connection, bool held)
 {
+	if (connection->raw) {
+		connection->held = held;
+		watch(connection);
+	}
 	if (connection->phase != HTTPD_BODY || connection->held == held)
 		return;
 	connection->held = held;

@@ -170,8 +170,9 @@ bool	httpd_expire(struct httpd_connection *connection, uint64_t now_ms);
 
 /* Of a head that was found good: the body is read, of at most so many bytes. */
 void	httpd_read_body(struct httpd_connection *connection, uint64_t max);
-/* Whether the rest of it has to wait, for who passes it on.  It may also be
-   answered before it is whole, but not from within body(). */
+/* Whether the rest of it, or of another protocol, has to wait, for who passes
+   it on.  It may also be answered before it is whole, but not from within
+   body(). */
 void	httpd_hold_body(struct httpd_connection *connection, bool held);
 /* What came is told to be wrong, and nothing more is read. */
 void	httpd_refuse(struct httpd_connection *connection,

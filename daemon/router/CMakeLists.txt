@@ -41,6 +41,9 @@ target_sources(drover-router-surface PRIVATE bandwidth.c extents.c gguf.c
 target_sources(drover-router-room PRIVATE answer_store.c digests.c downloads.c
 	fetch.c registry.c remains.c sources.c spool.c)
 
+# A model that lies on several nodes.
+target_sources(drover-router-room PRIVATE rpc.c)
+
 # Answers that were given before.
 target_sources(drover-router-surface PRIVATE cache.c cache_rules.c editions.c)
 target_sources(drover-router-room PRIVATE cached.c)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <netinet/in.h>
 
+#include "config/group.h"
 #include "collect/http_url.h"
 #include "router/catalog.h"
 #include "router/clusters.h"
@@ -80,6 +81,14 @@ monotonic_ms(int64_t unix_ns)
 	    (clock_ns(CLOCK_REALTIME) - unix_ns) / MILLISECOND_NS;
 }
 
+/* Who waits for its turn serves until then. */
+static bool
+is_drained(const struct drover_node_row *node)
+{
+	return node->drain != DROVER_NODE_DRAIN_NONE &&
+	    node->drain != DROVER_NODE_DRAIN_WAITING;
+}
+
 /* One that is silent takes requests, and answers them when it goes on: that
    is better than no backend. */
 static bool
@@ -136,9 +145,24 @@ make_backend(struct schedule_backend *made,
 	if (node == NULL)
 		return;
 	snprintf(made->zone, sizeof(made->zone), "%s", node->zone);
-	/* Who waits for its turn serves until then. */
-	made->leaves = node->drain != DROVER_NODE_DRAIN_NONE &&
-	    node->drain != DROVER_NODE_DRAIN_WAITING;
+	made->leaves = is_drained(node);
+}
+
+/* A group is drained, and lost, with each of its members. */
+static void
+mind_members(struct schedule_backend *made, const char *members,
+    const struct core_image *image)
+{
+	const struct drover_node_row *node;
+	char name[GROUP_NAME_BYTES];
+
+	while (members[0] != '\0' && group_next(&members, name)) {
+		node = core_image_node(image, name);
+		made->leaves |= node != NULL && is_drained(node);
+		made->in_service &= node != NULL &&
+		    node->state != DROVER_NODE_STATE_DOWN &&
+		    node->state != DROVER_NODE_STATE_QUARANTINE;
+	}
 }
 
 /* It hangs or talks nonsense, and that has not been mended. */
@@ -370,6 +394,7 @@ make_rows(struct table *table, const struct core_image *image,
 		make_upstream(table, upstream, row, node);
 		upstream->moved_ms = moved_ms(table->router, row);
 		make_backend(&made->backends[i], row, node, upstream);
+		mind_members(&made->backends[i], row->spread, image);
 	}
 	mark_ill(made->backends, image);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)

@@ -1,5 +1,6 @@
 #include <assert.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -617,6 +618,21 @@ on_closed(uv_handle_t *handle)
 	output_free(stream->output);
 	free(stream->behind);
 	stream->events->closed(stream);
+}
+
+void
+stream_keep_alive(struct stream *stream)
+{
+	const int quiet_s = 5, between_s = 3, patience_ms = 20000;
+	uv_os_fd_t socket;
+
+	if (uv_tcp_keepalive(&stream->uv.tcp, 1, quiet_s) != 0 ||
+	    uv_fileno(&stream->uv.handle, &socket) != 0)
+		return;
+	(void)setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &between_s,
+	    sizeof(between_s));
+	(void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms,
+	    sizeof(patience_ms));
 }
 
 void

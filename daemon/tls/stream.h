@@ -119,6 +119,8 @@ int	stream_pass(struct stream *stream, const uv_buf_t *parts,
 size_t	stream_kept(const struct stream *stream);
 /* A few bytes for which there must be room. */
 int	stream_say(struct stream *stream, const char *bytes, size_t count);
+/* Of TCP: a peer that is gone without a word is given up after 20 s. */
+void	stream_keep_alive(struct stream *stream);
 /* Nothing more is sent; what comes is still read. */
 int	stream_finish(struct stream *stream);
 void	stream_close(struct stream *stream);

@@ -5,6 +5,8 @@
 
 #include "collect/sample.h"
 #include "core/cluster/cluster.h"
+#include "core/publish/publish.h"
+#include "core/serving/service.h"
 #include "core/state/leader_tasks.h"
 
 static enum node_member
@@ -80,6 +82,20 @@ key_of(const struct cluster *cluster, struct known_node *node,
 	return node->key;
 }
 
+/* The drain of a member waits for the requests of its group, too. */
+static double
+group_requests(const struct cluster *cluster, const char *name)
+{
+	const struct cluster_state *model = shared_model(cluster->shared, NULL,
+	    NULL);
+	const struct row_node *row = model == NULL ? NULL :
+	    model_node(model, name);
+
+	return row == NULL || row->drain == DRAIN_NONE ? 0 :
+	    service_group_requests(publisher_table(cluster->publisher,
+	    DROVER_TABLE_BACKEND), name);
+}
+
 static struct leader_tasks_node
 describe(const struct cluster *cluster, struct known_node *node)
 {
@@ -132,9 +148,11 @@ cluster_tasks(struct cluster *cluster)
 	nodes[0] = describe_self(cluster);
 	for (i = 1; i < count; i++)
 		nodes[i] = describe(cluster, cluster->known.nodes[i - 1]);
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
 		nodes[i].member = member_of(servers, server_count,
 		    nodes[i].name);
+		nodes[i].in_flight += group_requests(cluster, nodes[i].name);
+	}
 	leader_tasks_tick(cluster->tasks, nodes, count,
 	    cluster->sample->boottime_ns / 1000000,
 	    (int64_t)cluster->config->backend.probe_interval_ms);

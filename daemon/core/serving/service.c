@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "config/group.h"
 #include "detect/fault.h"
 #include "rules/drains.h"
 
@@ -137,6 +138,36 @@ add_nodes(struct service *service, const struct serving *serving)
 }
 
 static void
+mind_members(const struct service *service, struct service_backend *backend)
+{
+	const char *members = backend->row->spread;
+	const struct service_node *node;
+	char name[GROUP_NAME_BYTES];
+
+	while (members[0] != '\0' && group_next(&members, name)) {
+		node = service_node(service, name);
+		backend->works &= node != NULL && node->in_service;
+		backend->drained |= node != NULL && node->drained;
+	}
+}
+
+double
+service_group_requests(const struct table_image *backends, const char *node)
+{
+	const struct drover_backend_row *row;
+	double requests = 0;
+	size_t slot;
+
+	for (slot = 0; slot < backends->slots; slot++) {
+		row = (const void *)backends->rows[slot].row;
+		if (row != NULL && row->in_flight > 0 &&
+		    group_has(row->spread, node))
+			requests += row->in_flight;
+	}
+	return requests;
+}
+
+static void
 add_backends(struct service *service, const struct serving *serving)
 {
 	const struct drover_backend_row *row;
@@ -154,6 +185,7 @@ add_backends(struct service *service, const struct serving *serving)
 		one->slots = row->slots_total >= 1 ?
 		    (int64_t)row->slots_total : 1;
 		one->works = row->state == DROVER_BACKEND_STATE_UP;
+		mind_members(service, one);
 		target_of_backend(one->target, row->node, row->name);
 	}
 	sort(service->backends, service->backend_count,
@@ -245,7 +277,8 @@ ready_slots(const struct service_backend *backend)
 static bool
 is_desired(const struct service_backend *backend)
 {
-	return backend->node == NULL || !backend->node->drained;
+	return !backend->drained &&
+	    (backend->node == NULL || !backend->node->drained);
 }
 
 /* Of each copy first, then the same models together. */

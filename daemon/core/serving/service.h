@@ -44,6 +44,8 @@ struct service_backend {
 	int64_t				 slots;
 	/* It answers, nothing holds it back, and its answers are of use. */
 	bool				 works;
+	/* With a node that holds a part of its model. */
+	bool				 drained;
 	size_t				 first;	/* of its copies */
 	size_t				 count;
 };
@@ -82,6 +84,10 @@ int	service_make(struct service *service, const struct serving *serving);
 void	service_update(struct service *service,
 	    const struct serving *serving);
 void	service_free(struct service *service);
+
+/* Requests at the backends of other nodes of whose models it holds a part. */
+double	service_group_requests(const struct table_image *backends,
+	    const char *node);
 
 /* NULL: it is not shown. */
 const struct service_node *service_node(const struct service *service,

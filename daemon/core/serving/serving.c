@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "config/group.h"
 #include "core/serving/wanted.h"
 #include "rules/line.h"
 
@@ -40,6 +41,19 @@ is_target(const char *const *targets, size_t count, const char *node)
 	return false;
 }
 
+/* Does a drain of the targets take it out of service? */
+static bool
+is_taken(const char *const *targets, size_t count,
+    const struct drover_backend_row *backend)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		if (group_has(backend->spread, targets[i]))
+			return true;
+	return is_target(targets, count, backend->node);
+}
+
 static bool
 is_in_service(const struct service *service, const char *name)
 {
@@ -57,20 +71,22 @@ stays_in_service(const struct service *service, const char *name)
 	return node != NULL && node->in_service && !node->leaves;
 }
 
-static bool
-is_copy(const struct service *service, const struct drover_model_row *row)
+/* The backend that can answer from it; NULL: none. */
+static const struct drover_backend_row *
+server_of(const struct service *service, const struct drover_model_row *row)
 {
 	const struct service_backend *backend;
 	char target[TARGET_BYTES];
 
 	if (row->state != DROVER_MODEL_STATE_LOADED &&
 	    row->state != DROVER_MODEL_STATE_STORED)
-		return false;
+		return NULL;
 	target_of_backend(target, row->node, row->backend);
 	backend = service_backend(service, target);
-	return backend != NULL &&
+	return backend != NULL && !backend->drained &&
 	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
-	    backend->row->state == DROVER_BACKEND_STATE_LOADING);
+	    backend->row->state == DROVER_BACKEND_STATE_LOADING) ?
+	    backend->row : NULL;
 }
 
 static int
@@ -100,6 +116,7 @@ add_here(const struct serving *serving, const struct service *service,
     const char *const *targets, size_t target_count,
     struct serving_model *models)
 {
+	const struct drover_backend_row *server;
 	const struct drover_model_row *row;
 	struct serving_model *model;
 	char name[97];
@@ -107,9 +124,8 @@ add_here(const struct serving *serving, const struct service *service,
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
 		row = row_at(serving->models, slot);
-		if (row == NULL ||
-		    !is_target(targets, target_count, row->node) ||
-		    !is_copy(service, row))
+		server = row == NULL ? NULL : server_of(service, row);
+		if (server == NULL || !is_taken(targets, target_count, server))
 			continue;
 		copy_name(name, row->name);
 		for (i = 0; i < count; i++)
@@ -132,19 +148,20 @@ count_elsewhere(const struct serving *serving, const struct service *service,
     const char *const *targets, size_t target_count,
     struct serving_model *models, size_t count)
 {
+	const struct drover_backend_row *server;
 	const struct drover_model_row *row;
 	struct serving_model key, *model;
 	size_t slot;
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
 		row = row_at(serving->models, slot);
-		if (row == NULL || is_target(targets, target_count,
-		    row->node))
+		if (row == NULL)
 			continue;
 		copy_name(key.name, row->name);
 		model = bsearch(&key, models, count, sizeof(*models),
 		    compare);
-		if (model == NULL || !is_copy(service, row) ||
+		server = model == NULL ? NULL : server_of(service, row);
+		if (server == NULL || is_taken(targets, target_count, server) ||
 		    !stays_in_service(service, row->node))
 			continue;
 		model->elsewhere++;
@@ -235,7 +252,8 @@ capacity_without(const struct service *service, const char *const *targets,
 	for (i = 0; i < service->backend_count; i++) {
 		backend = service->backends[i].row;
 		if (is_in_service(service, backend->node) &&
-		    !is_target(targets, target_count, backend->node))
+		    !service->backends[i].drained &&
+		    !is_taken(targets, target_count, backend))
 			add_backend(&capacity, backend);
 	}
 	return capacity;
@@ -290,7 +308,8 @@ target_object(const struct serving *serving, const struct service *service,
 	return json_pack("{s:s, s:s, s:s, s:o, s:b}", "name", name,
 	    "state", states[row == NULL ? 0 : row->state],
 	    "drain", drains[node == NULL ? 0 : node->drain],
-	    "in_flight", known ? json_real(row->in_flight) : json_null(),
+	    "in_flight", known ? json_real(row->in_flight +
+	    service_group_requests(serving->backends, name)) : json_null(),
 	    "in_flight_bound", is_bound(service, name));
 }
 

@@ -1,0 +1,351 @@
+/*
+ * drover-spread RUNTIME STATE CONFIGURATION|- [BACKEND]
+ *
+ * Keeps a model that is spread over several nodes running (drover-spread(7)).
+ * The effector starts it as it does a backend, and it outlives droverd.  With a
+ * backend it is the head of a group: it starts the llama-server when every
+ * member answers, and ends it when one is lost.  Without, it keeps the RPC
+ * server of a member running.  It stays who the effector is; what reads the
+ * network is a child of another user.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "effector/place.h"
+#include "effector/spread_status.h"
+#include "effector/spread_tunnel.h"
+#include "process/child_configuration.h"
+#include "process/command_line.h"
+#include "process/log.h"
+#include "shm/clock.h"
+
+#define PAUSE_FIRST_MS		1000
+/* Between two looks for a member, and two starts of what did not last. */
+#define PAUSE_WAITING_MS	5000
+#define PAUSE_STARTING_MS	60000
+#define HELP_MS			60000
+#define HELP_BYTES		((size_t)256 << 10)
+#define MORE_WORDS_MAX		4
+
+struct keeper {
+	const char	*runtime, *state, *configuration;
+	const char	*name;		/* of the backend */
+	char		 directory[PLACE_BYTES];
+	struct runner	 runner;
+	int		 signals;	/* SIGTERM and SIGCHLD */
+	bool		 ends;
+	int64_t		 pause_ms;
+	char		 status[SPREAD_STATUS_BYTES];
+};
+
+/* Until there is something at fd, which may be -1, or a signal. */
+static void
+await(struct keeper *keeper, int fd, int64_t wait_ms)
+{
+	struct pollfd slots[] = { { .fd = keeper->signals, .events = POLLIN },
+		{ .fd = fd, .events = POLLIN } };
+	struct signalfd_siginfo signal;
+
+	(void)poll(slots, 2, (int)wait_ms);
+	while (read(keeper->signals, &signal, sizeof(signal)) > 0)
+		keeper->ends |= signal.ssi_signo == SIGTERM;
+}
+
+/* Longer each time, unless what ran has lasted. */
+static void
+pause_after(struct keeper *keeper, int64_t begun_ms, int64_t longest_ms)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), end_ms;
+
+	keeper->pause_ms *= 2;
+	if (keeper->pause_ms == 0 || now_ms - begun_ms > PAUSE_STARTING_MS)
+		keeper->pause_ms = PAUSE_FIRST_MS;
+	if (keeper->pause_ms > longest_ms)
+		keeper->pause_ms = longest_ms;
+	for (end_ms = now_ms + keeper->pause_ms; !keeper->ends &&
+	    now_ms < end_ms; now_ms = clock_ms(CLOCK_MONOTONIC))
+		await(keeper, -1, end_ms - now_ms);
+}
+
+static void
+tell(struct keeper *keeper, const char *prefix, const char *text)
+{
+	char status[SPREAD_STATUS_BYTES];
+
+	snprintf(status, sizeof(status), "%.16s%.*s", prefix,
+	    (int)(sizeof(status) - 1 - strlen(prefix)), text);
+	if (text[0] != '\0' && strcmp(status, keeper->status) != 0)
+		log_warnx("%s%s", prefix, text);
+	memcpy(keeper->status, status, sizeof(status));
+	(void)spread_status_write(keeper->runtime, keeper->name, status);
+}
+
+/* The command with more words behind it; output: -1, or instead of the log. */
+static pid_t
+spawn(const struct keeper *keeper, const char *command,
+    const char *const *more, int output)
+{
+	char *words[COMMAND_WORDS_MAX + 1 + MORE_WORDS_MAX];
+	pid_t parent = getpid(), pid = fork();
+	sigset_t none;
+	int count;
+
+	if (pid != 0)
+		return pid;
+	count = command_split(command, words);
+	if (count < 0)
+		fatal(127, "its command cannot be read");
+	do
+		words[count++] = (char *)*more;
+	while (*more++ != NULL);
+	sigemptyset(&none);
+	if (sigprocmask(SIG_SETMASK, &none, NULL) == 0 &&
+	    signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
+	    (errno = -runner_become(&keeper->runner)) == 0 &&
+	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
+	    (output == -1 || dup2(output, STDOUT_FILENO) != -1))
+		execvp(words[0], words);
+	log_warn("cannot run %s", words[0]);
+	_exit(127);
+}
+
+static void
+end_child(pid_t pid)
+{
+	if (pid > 0 && kill(pid, SIGKILL) == 0)
+		(void)waitpid(pid, NULL, 0);
+}
+
+/* Its --help has --rpc only where the backend is there. */
+static bool
+has_rpc(struct keeper *keeper, const char *command)
+{
+	static char help[HELP_BYTES];
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + HELP_MS, left_ms;
+	size_t length = 0;
+	ssize_t got = -1;
+	int ends[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		fatal(1, "socketpair: %s", strerror(errno));
+	pid = spawn(keeper, command, (const char *[]){ "--help", NULL },
+	    ends[1]);
+	close(ends[1]);
+	while (got != 0 && !keeper->ends && length < sizeof(help) - 1 &&
+	    (left_ms = end_ms - clock_ms(CLOCK_MONOTONIC)) > 0) {
+		await(keeper, ends[0], left_ms);
+		got = recv(ends[0], help + length, sizeof(help) - 1 - length,
+		    MSG_DONTWAIT);
+		length += got > 0 ? (size_t)got : 0;
+	}
+	close(ends[0]);
+	end_child(pid);
+	if (keeper->ends || strstr(help, "--rpc") != NULL)
+		return true;
+	tell(keeper, "", length == 0 ? "its command does not run, or does not "
+	    "answer --help as llama-server does" : "this llama-server has no "
+	    "RPC backend: build llama.cpp with -DGGML_RPC=ON");
+	return false;
+}
+
+/* The socket for its reports. */
+static int
+start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
+{
+	struct tunnel_options options = { .runtime = keeper->runtime,
+		.state = keeper->state, .members = members,
+		.runner = &keeper->runner };
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0 ||
+	    (*pid = fork()) == -1)
+		fatal(1, "cannot start the tunnel: %s", strerror(errno));
+	if (*pid == 0) {
+		options.report = ends[1];
+		(void)close_range(3, (unsigned int)ends[1] - 1, 0);
+		tunnel_run(&options);
+	}
+	close(ends[1]);
+	return ends[0];
+}
+
+/* False: it has nothing to say now. */
+static bool
+hear(int tunnel, struct tunnel_report *report)
+{
+	ssize_t got = recv(tunnel, report, sizeof(*report), MSG_DONTWAIT);
+
+	if (got == -1 && errno == EAGAIN)
+		return false;
+	if (got != sizeof(*report))
+		*report = (struct tunnel_report){ TUNNEL_LOST,
+			"its members: the tunnel has ended" };
+	report->text[sizeof(report->text) - 1] = '\0';
+	return true;
+}
+
+/*
+ * The group, once.  False: it is over.  A llama-server that ends by itself is a
+ * fault as any other, with its plan.
+ */
+static bool
+run_group(struct keeper *keeper, const struct config_backend_entry *backend,
+    bool *started)
+{
+	struct tunnel_report report = { .what = TUNNEL_READY };
+	pid_t tunnel, server = 0;
+	int reports = start_tunnel(keeper, backend->spread, &tunnel);
+	bool ended = false;
+
+	while (report.what == TUNNEL_READY && !ended &&
+	    !(keeper->ends && server == 0)) {
+		await(keeper, reports, -1);
+		/* First: the tunnel reports what the server then dies of. */
+		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
+		if (!hear(reports, &report) || report.what != TUNNEL_READY ||
+		    server != 0)
+			continue;
+		tell(keeper, "", "");
+		log_info("all members answer: %s", backend->spread);
+		server = spawn(keeper, backend->command,
+		    (const char *[]){ "--rpc", report.text, NULL }, -1);
+		ended = server == -1;
+	}
+	if (report.what != TUNNEL_READY)
+		tell(keeper, report.what == TUNNEL_LOST ? "waits for " : "",
+		    report.text);
+	end_child(ended ? 0 : server);
+	end_child(tunnel);
+	close(reports);
+	*started = server != 0;
+	return report.what == TUNNEL_LOST;
+}
+
+static struct config *
+configuration(const struct keeper *keeper)
+{
+	struct config *config;
+
+	if (child_configuration(&config, keeper->configuration) != 0)
+		exit(CHILD_EXIT_CONFIGURATION);
+	return config;
+}
+
+static void
+find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
+{
+	const struct builtin_case asked = { .directory = keeper->directory,
+		.state_directory = keeper->state };
+	int error;
+
+	runner_free(&keeper->runner);
+	error = runner_find(&keeper->runner, &asked, backend);
+	if (error != 0)
+		fatal(1, "cannot run it as user %s: %s", backend->user,
+		    strerror(-error));
+}
+
+static void
+keep_group(struct keeper *keeper, const struct config *config)
+{
+	const struct config_backend_entry *backend = config->backends;
+	int64_t begun_ms;
+	bool started;
+
+	while (backend < config->backends + config->backend_count &&
+	    strcmp(backend->name, keeper->name) != 0)
+		backend++;
+	if (backend == config->backends + config->backend_count)
+		fatal(CHILD_EXIT_USAGE, "no backend is %s", keeper->name);
+	find_runner(keeper, backend);
+	if (!has_rpc(keeper, backend->command))
+		return;
+	while (!keeper->ends) {
+		begun_ms = clock_ms(CLOCK_MONOTONIC);
+		if (!run_group(keeper, backend, &started))
+			break;
+		pause_after(keeper, begun_ms, started ? PAUSE_STARTING_MS :
+		    PAUSE_WAITING_MS);
+	}
+	if (keeper->ends)
+		tell(keeper, "", "");
+}
+
+/* As the configuration has it now.  False: it has none. */
+static bool
+run_member(struct keeper *keeper)
+{
+	struct config *config = configuration(keeper);
+	const struct config_backend_entry server = { .name = "rpc-server",
+		.user = config->rpc.user };
+	char port[24];
+	pid_t pid = 0;
+
+	snprintf(port, sizeof(port), "%" PRIu64, (uint64_t)config->rpc.port);
+	find_runner(keeper, &server);
+	if (config->rpc.command[0] != '\0')
+		pid = spawn(keeper, config->rpc.command, (const char *[]){
+		    "--host", "127.0.0.1", "--port", port, NULL }, -1);
+	config_free(config);
+	while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0)
+		await(keeper, -1, -1);
+	return pid != 0;
+}
+
+static void
+keep_member(struct keeper *keeper)
+{
+	int64_t begun_ms = clock_ms(CLOCK_MONOTONIC);
+
+	while (!keeper->ends && run_member(keeper)) {
+		log_warnx("the RPC server has ended");
+		pause_after(keeper, begun_ms, PAUSE_STARTING_MS);
+		begun_ms = clock_ms(CLOCK_MONOTONIC);
+	}
+}
+
+int
+main(int argc, char **argv)
+{
+	static struct keeper keeper;
+	struct config *config;
+	sigset_t signals;
+
+	log_init("spread", LOG_LEVEL_INFO);
+	if (argc != 4 && argc != 5)
+		fatal(CHILD_EXIT_USAGE, "usage: drover-spread runtime_directory "
+		    "state_directory configuration [backend]");
+	keeper = (struct keeper){ .runtime = argv[1], .state = argv[2],
+		.configuration = strcmp(argv[3], "-") == 0 ? NULL : argv[3],
+		.name = argv[4] };
+	(void)signal(SIGPIPE, SIG_IGN);
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTERM);
+	sigaddset(&signals, SIGCHLD);
+	(void)sigprocmask(SIG_BLOCK, &signals, NULL);
+	keeper.signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+	if (keeper.signals == -1 ||
+	    place_open(keeper.state, "effector", keeper.directory) != 0)
+		fatal(1, "cannot begin in %s", keeper.state);
+	if (keeper.name == NULL) {
+		keep_member(&keeper);
+	} else {
+		config = configuration(&keeper);
+		keep_group(&keeper, config);
+		config_free(config);
+	}
+	runner_free(&keeper.runner);
+	return keeper.ends ? 0 : 1;
+}

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""What a llama.cpp with the RPC backend does on the network, since the packaged
+one has none.
+
+rpc.py --host HOST --port PORT
+    as rpc-server: one client at a time, who gets back each message
+rpc.py LLAMA-SERVER WORD... --rpc HOST:PORT,...
+    as llama-server: connects twice to each, sends weights, keeps the second
+    connection, and becomes that llama-server
+"""
+import os
+import socket
+import struct
+import sys
+
+WEIGHTS = 24 << 20
+
+
+def receive(connection):
+    head = connection.recv(8, socket.MSG_WAITALL)
+    if len(head) < 8:
+        return None
+    return connection.recv(struct.unpack("<Q", head)[0], socket.MSG_WAITALL)
+
+
+def send(connection, message):
+    connection.sendall(struct.pack("<Q", len(message)) + message)
+
+
+def serve(host, port):
+    listener = socket.create_server((host, int(port)), backlog=1)
+    while True:
+        with listener.accept()[0] as client:
+            try:
+                while (message := receive(client)) is not None:
+                    send(client, message)
+            except ConnectionError:
+                pass
+
+
+def ask(address, length):
+    host, port = address.split(":")
+    connection = socket.create_connection((host, int(port)))
+    message = os.urandom(length)
+    send(connection, message)
+    if receive(connection) != message:
+        sys.exit(f"{address} gave back something else")
+    return connection
+
+
+def spread(words, addresses):
+    kept = []
+    for address in addresses.split(","):
+        ask(address, 1).close()
+        kept.append(ask(address, WEIGHTS))
+        kept[-1].set_inheritable(True)
+    print(f"spread over {addresses}", flush=True)
+    os.execv(words[0], words)
+
+
+if sys.argv[1] == "--host":
+    serve(sys.argv[2], sys.argv[4])
+elif sys.argv[-1] == "--help":
+    print("--rpc SERVERS")
+else:
+    spread(sys.argv[1:-2], sys.argv[-1])
