@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version knows. */
-#define MODEL_FEATURE_LEVEL	13
+#define MODEL_FEATURE_LEVEL	14
 /*
  * The one that a log begins with, whichever version begins it: who reads it
  * from its first entry on comes to the same as who wrote it.  The leader
@@ -37,6 +37,8 @@
 /* From this one on models are placed, and a plan that only brings one keeps
    nobody from changing a setting. */
 #define MODEL_FEATURE_PLACEMENT	13
+/* What is unusual, learned predictions, false alarms, tuning. */
+#define MODEL_FEATURE_LEARNING	14
 
 /* What there is one of. */
 struct model_meta {
