@@ -325,8 +325,8 @@ main(int argc, char **argv)
 
 	log_init("spread", LOG_LEVEL_INFO);
 	if (argc != 4 && argc != 5)
-		fatal(CHILD_EXIT_USAGE, "usage: drover-spread runtime_directory "
-		    "state_directory configuration [backend]");
+		fatal(CHILD_EXIT_USAGE, "usage: drover-spread runtime state "
+		    "configuration [backend]");
 	keeper = (struct keeper){ .runtime = argv[1], .state = argv[2],
 		.configuration = strcmp(argv[3], "-") == 0 ? NULL : argv[3],
 		.name = argv[4] };

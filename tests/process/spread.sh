@@ -2,7 +2,7 @@
 # A model on three machines: the group starts when every member answers, and
 # fails and drains as one.  The packaged llama.cpp has no RPC backend, so
 # tests/real/rpc.py makes its connections, unless DROVER_RPC names a directory
-# with an rpc-server and the libggml-rpc.so of the same version.
+# with a llama-server and an rpc-server that have one.
 . "$(dirname "$0")/library.sh"
 . "$tests/network-library.sh"
 . "$tests/real.sh"
@@ -22,12 +22,12 @@ router_of() {
 	[ $# -eq 2 ] && echo "10.0.0.${1#n}:7434" || echo 127.0.0.1:11435
 }
 
-llama="$real/bin/llama-server --offline -m $real/tiny.gguf -c 512 -np 1 -t 1"
+options="--offline -m $real/tiny.gguf -c 512 -np 1 -t 1"
 rpc_server="python3 $DROVER_SOURCE/tests/real/rpc.py"
-with_rpc=$rpc_server
+with_rpc="$rpc_server $real/bin/llama-server"
 if [ -n "${DROVER_RPC:-}" ]; then
 	rpc_server=$DROVER_RPC/rpc-server
-	with_rpc="env GGML_BACKEND_PATH=$DROVER_RPC/libggml-rpc.so"
+	with_rpc=$DROVER_RPC/llama-server
 fi
 # member NODE HEAD
 member() {
@@ -58,10 +58,10 @@ rpc_server_of() {
 }
 
 found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
-    "    command: $with_rpc $llama -ngl 99 --context-shift --alias big-$$" \
+    "    command: $with_rpc $options -ngl 99 --context-shift --alias big-$$" \
     '    spread: [n2, n3]' \
     '  - name: plain' '    url: http://127.0.0.1:8081' \
-    "    command: $llama --port 8081" '    spread: n4'
+    "    command: $real/bin/llama-server $options" '    spread: n4'
 await 120 'to be told what the packaged llama-server lacks' backend plain \
     '.message | test("has no RPC backend")'
 await 60 'the group to wait' waits_for 'n2: no node of this cluster'
@@ -84,11 +84,12 @@ at n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
 ! ctl n1 drain n3 -r kernel --yes >"$work/drain" 2>&1 ||
     fail "a part of the only copy is drained: $(cat "$work/drain")"
 grep -q "big-$$" "$work/drain" || fail "not named: $(cat "$work/drain")"
-start long at n1 curl -sSN http://127.0.0.1:11435/v1/completions -d "{
+start long at n1 curl -sSN -o /dev/null \
+    http://127.0.0.1:11435/v1/completions -d "{
     \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,
     \"ignore_eos\": true, \"stream\": true }"
 await 60 'a request to run' backend big '.in_flight == 1'
-ctl n1 drain n3 -r kernel --yes --force --deadline 4s >/dev/null
+ctl n1 drain n3 -r kernel --yes --force n3 --deadline 4s >/dev/null
 await 60 'the drain to wait past its deadline' has n1 nodes/n3 \
     '.node.drain == "late"'
 is_refused() {

@@ -457,9 +457,9 @@ blanks_that_are_none_are_named(void)
 	    "allowed: a duration from 100ms to 1m\n");
 	expect("\xc3\xbc: 1\n\tnode:\n", "test:1:1: unknown key \"\xc3\xbc\"; "
 	    "allowed: node, cluster, log, api, router, transfers, "
-	    "collect, scrub, store, telemetry, backend, healing, detection, "
-	    "recovery, circuit_breaker, fault_tolerance, certificates, routes, "
-	    "peers, backends, policies, notify\n"
+	    "collect, scrub, store, telemetry, backend, rpc, healing, "
+	    "detection, recovery, circuit_breaker, fault_tolerance, "
+	    "certificates, routes, peers, backends, policies, notify\n"
 	    "test:2:1: a tab; allowed: blanks, as many as deep\n");
 	expect("node:\xc2\xa0n1\n", "test:1:1: the file holds a no-break "
 	    "space where a blank should be; allowed: a mapping, \"name: "
@@ -479,6 +479,23 @@ a_router_is_no_backend_of_its_own(void)
 	    "test:3:20: backends[0].url: \"http://localhost:11434\" is where "
 	    "drover's own router listens; allowed: another port, or another "
 	    "router.listen\n");
+}
+
+static void
+a_group_is_of_other_nodes_and_a_llama_server(void)
+{
+	expect("node: {name: n1}\nbackends:\n"
+	    "- {name: a, url: \"http://h:1\", command: x, spread: [n2, n1]}\n"
+	    "- {name: b, url: \"http://h:2\", command: x, spread: n3 n2 n3}\n"
+	    "- {name: c, url: \"http://h:3\", spread: n4}\n",
+	    "test:3:52: backends[0].spread: \"n1\" is this node; allowed: "
+	    "others\n"
+	    "test:4:52: backends[1].spread: \"n3\" stands twice; allowed: "
+	    "once\n"
+	    "test:4:52: backends[1].spread: \"n2\" is in another group; "
+	    "allowed: in one\n"
+	    "test:5:40: backends[2].spread: drover does not start a "
+	    "llama-server here; allowed: beside the command of one\n");
 }
 
 static void
@@ -622,6 +639,8 @@ static const struct suite_test tests[] = {
 	{ "blanks that are none are named", blanks_that_are_none_are_named },
 	{ "a router is no backend of its own",
 	    a_router_is_no_backend_of_its_own },
+	{ "a group is of other nodes and a llama-server",
+	    a_group_is_of_other_nodes_and_a_llama_server },
 	{ "another cluster is another router",
 	    another_cluster_is_another_router },
 	{ "policies name what there is", policies_name_what_there_is },

@@ -63,6 +63,11 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		    stream);
 		return;
 	}
+	/* It takes the command of a llama-server. */
+	if (strcmp(parameter->name, "spread") == 0) {
+		fputs("\"\"", stream);
+		return;
+	}
 	/* One of them alone is refused. */
 	if (strcmp(parameter->section, "router") == 0 &&
 	    (strcmp(parameter->name, "certificate") == 0 ||
@@ -249,7 +254,7 @@ differences_name_path_values_and_when_they_count(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(to);
 	CU_ASSERT_EQUAL(config_difference(from, to, write_change, stream),
-	    13);
+	    15);
 	fclose(stream);
 	CU_ASSERT_STRING_EQUAL(text,
 	    "collect.interval 2s>1m live\n"
@@ -264,7 +269,9 @@ differences_name_path_values_and_when_they_count(void)
 	    "backends[0].log > restart\n"
 	    "backends[0].models > restart\n"
 	    "backends[0].slots 0> restart\n"
-	    "backends[0].key_file > restart\n");
+	    "backends[0].key_file > restart\n"
+	    "backends[0].spread > restart\n"
+	    "backends[0].tune > restart\n");
 	free(text);
 	config_take_live(from, to);
 	CU_ASSERT_EQUAL(from->collect.interval_ms, 60000);
