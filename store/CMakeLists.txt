@@ -1,6 +1,6 @@
 # What lasts.  Each schema becomes a string of the library.
 foreach(schema schema schema-2 schema-3 schema-4 schema-5
-	schema-6 schema-meta schema-pin schema-placement schema-seat)
+	schema-6 schema-bar schema-meta schema-pin schema-placement schema-seat)
 	set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 		${schema}.sql)
 	file(READ ${schema}.sql bytes HEX)

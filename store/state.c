@@ -30,6 +30,9 @@ static const unsigned char schema_5[] = {
 static const unsigned char schema_meta[] = {
 #include "schema-meta.inc"
 };
+static const unsigned char schema_bar[] = {
+#include "schema-bar.inc"
+};
 static const unsigned char schema_pin[] = {
 #include "schema-pin.inc"
 };
@@ -189,6 +192,8 @@ add_compatible(sqlite3 *db, int64_t version)
 
 	if (error == 0)
 		error = sql_run(db, (const char *)schema_placement);
+	if (error == 0)
+		error = sql_run(db, (const char *)schema_bar);
 	if (error == 0)
 		error = sql_run(db, (const char *)schema_meta);
 	if (error == 0)
@@ -390,7 +395,8 @@ static int
 raise_version(sqlite3 *db, enum row_table table)
 {
 	int64_t needed = table == ROW_TABLE_PIN ? STATE_VERSION_PINS :
-	    table == ROW_TABLE_PLACEMENT ? STATE_VERSION_PLACEMENTS : 0;
+	    table == ROW_TABLE_PLACEMENT ? STATE_VERSION_PLACEMENTS :
+	    table == ROW_TABLE_BAR ? STATE_VERSION_BARS : 0;
 	int64_t version = 0;
 	int error;
 

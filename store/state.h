@@ -23,11 +23,12 @@
 
 /* The user_version of the file that this drover writes, */
 #define STATE_VERSION	6
-/* and from the first pin, or placement, on: an older drover would miss them in
-   the sum of all rows, and take the file for damaged. */
+/* and from the first pin, placement or bar on: an older drover would miss them
+   in the sum of all rows, and take the file for damaged. */
 #define STATE_VERSION_PINS	7
 #define STATE_VERSION_PLACEMENTS 8
-#define STATE_VERSION_NEWEST	STATE_VERSION_PLACEMENTS
+#define STATE_VERSION_BARS	9
+#define STATE_VERSION_NEWEST	STATE_VERSION_BARS
 
 struct state;
 

@@ -55,6 +55,7 @@ static const struct {
 	{ VERB_ARMS, list_arms },
 	{ VERB_NOTES, list_notes },
 	{ VERB_SETTINGS, list_settings },
+	{ VERB_FAULT_BARS, list_bars },
 	{ VERB_PLACEMENTS, list_placements },
 	{ VERB_ACCOUNTS, list_accounts },
 	{ VERB_KEYS, list_keys },

@@ -231,6 +231,19 @@ list_settings(FILE *stream, const json_t *answer)
 }
 
 void
+list_bars(FILE *stream, const json_t *answer)
+{
+	static const struct list_column columns[] = {
+		{ "FAULT", "id", "" }, { "bar", "text", "" },
+		{ "who", "who", "" }, { "when", "wall_ms", "ms" },
+		{ "reason", "reason", "" },
+	};
+
+	LIST(stream, columns, json_object_get(answer, "bars"),
+	    none_of(answer, "no fault was called wrong"));
+}
+
+void
 list_accounts(FILE *stream, const json_t *answer)
 {
 	static const struct list_column accounts[] = {

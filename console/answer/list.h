@@ -16,6 +16,7 @@ bool	list_is_behind(const json_t *answer);
 void	list_holds(FILE *stream, const json_t *answer);
 void	list_notes(FILE *stream, const json_t *answer);
 void	list_settings(FILE *stream, const json_t *answer);
+void	list_bars(FILE *stream, const json_t *answer);
 void	list_placements(FILE *stream, const json_t *answer);
 void	list_accounts(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);

@@ -98,6 +98,9 @@ print_one(FILE *stream, const struct verb *verb, const char *name)
 	} words[] = {
 		{ VERB_RELEASE, "hold ", " has ended" },
 		{ VERB_ACKNOWLEDGE, "fault ", " is acknowledged" },
+		{ VERB_FAULT_WRONG, "fault ",
+		    " has raised a bar; see droverctl fault bars" },
+		{ VERB_FAULT_RIGHT, "the bar of fault ", " is gone" },
 		{ VERB_UNNOTE, "note ", " is gone" },
 		{ VERB_CONFIG_UNSET, "",
 		    " is what the file of each node says" },

@@ -243,6 +243,8 @@ is_on(const struct cluster_state *model, const struct entry *entry,
 		note = model_note(model, id);
 		return note != NULL && target_is_on(note->object, node);
 	case ENTRY_FAULT_ACKNOWLEDGE:
+	case ENTRY_FAULT_WRONG:
+	case ENTRY_FAULT_RIGHT:
 		fault = model_fault(model, id);
 		return fault != NULL && target_is_on(fault->target, node);
 	case ENTRY_PLAN_APPROVE:

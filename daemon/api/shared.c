@@ -511,6 +511,12 @@ resource_placements(struct api_exchange *exchange)
 }
 
 void
+resource_bars(struct api_exchange *exchange)
+{
+	answer_table(exchange, "bars", ROW_TABLE_BAR, NULL);
+}
+
+void
 resource_settings(struct api_exchange *exchange)
 {
 	answer_table(exchange, "settings", ROW_TABLE_SETTING, NULL);

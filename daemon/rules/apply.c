@@ -71,6 +71,8 @@ static int (*const rules[])(struct applying *) = {
 	[ENTRY_MODEL_COPY] = apply_plan_ask,
 	[ENTRY_PLACEMENT_PUT] = apply_placement_put,
 	[ENTRY_PLACEMENT_REMOVE] = apply_placement_remove,
+	[ENTRY_FAULT_WRONG] = apply_fault_wrong,
+	[ENTRY_FAULT_RIGHT] = apply_fault_right,
 };
 
 static void
@@ -303,6 +305,8 @@ refused_object(const struct applying *applying, char object[129])
 		[ENTRY_FAULT_CLEAR] = "fault/",
 		[ENTRY_FAULT_CLOSE] = "fault/",
 		[ENTRY_FAULT_ACKNOWLEDGE] = "fault/",
+		[ENTRY_FAULT_WRONG] = "fault/",
+		[ENTRY_FAULT_RIGHT] = "fault/",
 		[ENTRY_PREDICTION_DUE] = "prediction/",
 		[ENTRY_PLAN_APPROVE] = "plan/",
 		[ENTRY_PLAN_REJECT] = "plan/",

@@ -35,6 +35,7 @@
 #define RULES_INVITATIONS_MAX	256
 #define RULES_KEYS_MAX		2048
 #define RULES_PLACEMENTS_MAX	1024
+#define RULES_BARS_MAX		1024
 /* The first result of a request id is known for so long, or until so many
    came after it. */
 #define RULES_REQUESTS_MAX	4096

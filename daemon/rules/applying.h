@@ -144,5 +144,7 @@ int	apply_key_put(struct applying *applying);
 int	apply_key_revoke(struct applying *applying);
 int	apply_placement_put(struct applying *applying);
 int	apply_placement_remove(struct applying *applying);
+int	apply_fault_wrong(struct applying *applying);
+int	apply_fault_right(struct applying *applying);
 
 #endif

@@ -92,6 +92,20 @@ remove_curbs(struct applying *applying)
 	}
 }
 
+/* Another machine may have that name next. */
+static void
+remove_bars(struct applying *applying)
+{
+	const struct row_bar *bar;
+	size_t i;
+
+	for (i = 0; i < model_count(applying->model, ROW_TABLE_BAR); i++) {
+		bar = model_at(applying->model, ROW_TABLE_BAR, i);
+		if (is_forgotten(applying, bar->target))
+			applying_delete(applying, ROW_TABLE_BAR, bar);
+	}
+}
+
 /* Who joins by that name next has a key of its own. */
 static void
 remove_pins(struct applying *applying)
@@ -114,5 +128,6 @@ nodes_forget(struct applying *applying)
 	predictions_forget(applying);
 	holds_forget(applying);
 	remove_curbs(applying);
+	remove_bars(applying);
 	remove_pins(applying);
 }

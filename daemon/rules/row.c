@@ -123,6 +123,11 @@ static const struct row_field placement_fields[] = {
 	ROW_PLACEMENT(FIELD_TEXT, FIELD_NUMBER)
 };
 #undef HERE
+#define HERE	row_bar
+static const struct row_field bar_fields[] = {
+	ROW_BAR(FIELD_TEXT, FIELD_NUMBER)
+};
+#undef HERE
 #define HERE	row_audit
 static const struct row_field audit_fields[] = {
 	ROW_AUDIT(FIELD_TEXT, FIELD_NUMBER)

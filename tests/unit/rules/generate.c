@@ -261,7 +261,10 @@ make_token(struct log_maker *log, struct texts *texts, struct entry *entry)
 static void
 make_fault(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
-	if (entry->kind != ENTRY_FAULT_ACKNOWLEDGE)
+	if (entry->kind == ENTRY_FAULT_WRONG)
+		entry_add_text(entry, ARGUMENT_REASON, "a backup ran");
+	else if (entry->kind != ENTRY_FAULT_ACKNOWLEDGE &&
+	    entry->kind != ENTRY_FAULT_RIGHT)
 		as_system(entry);
 	if (entry->kind != ENTRY_FAULT_SEEN) {
 		entry_add_number(entry, ARGUMENT_ID, some_index(log));
@@ -653,6 +656,8 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_FAULT_CLEAR] = make_fault,
 	[ENTRY_FAULT_CLOSE] = make_fault,
 	[ENTRY_FAULT_ACKNOWLEDGE] = make_fault,
+	[ENTRY_FAULT_WRONG] = make_fault,
+	[ENTRY_FAULT_RIGHT] = make_fault,
 	[ENTRY_FAULT_ESCALATE] = make_escalation,
 	[ENTRY_FAULT_REOPEN] = make_escalation,
 	[ENTRY_NOTICE_SENT] = make_escalation,
@@ -730,7 +735,7 @@ some_member_kind(struct log_maker *log)
 		ENTRY_STEP_BEGIN, ENTRY_CLUSTER_INIT, ENTRY_INVITATION_PUT,
 		ENTRY_NODE_JOIN, ENTRY_NODE_JOIN, ENTRY_NODE_REMOVE,
 		ENTRY_NODE_SEAT, ENTRY_NODE_PIN, ENTRY_PLACEMENT_PUT,
-		ENTRY_PLACEMENT_REMOVE
+		ENTRY_PLACEMENT_REMOVE, ENTRY_FAULT_WRONG, ENTRY_FAULT_RIGHT
 	};
 
 	return often[random_below(&log->random,

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "detect/fault.h"
 #include "rules/reply.h"
 #include "store/state_sql.h"
 #include "tests/unit/store/backup.h"
@@ -26,7 +27,7 @@ begin(uint64_t seed)
 static void
 make_old(sqlite3 *db)
 {
-	CU_ASSERT_EQUAL(sql_run(db, "DROP TABLE key; "
+	CU_ASSERT_EQUAL(sql_run(db, "DROP TABLE key; DROP TABLE bar;"
 	    "DROP TABLE cluster; DROP TABLE pin; DROP TABLE placement;"
 	    "DROP TABLE invitation; ALTER TABLE node DROP COLUMN number;"
 	    "ALTER TABLE node DROP COLUMN server;"
@@ -208,6 +209,44 @@ a_state_of_version_7_takes_placements_and_is_of_version_8(void)
 	model_free(model);
 }
 
+static void
+a_state_of_version_6_takes_bars_and_is_of_version_9(void)
+{
+	struct cluster_state *model = model_new();
+	struct entry entry;
+
+	begin(55);
+	register_node("n1");
+	raise_level();
+	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE bar"), 0);
+	state_close(run.state);
+	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
+	    &report), 0);
+	begin_entry(&entry, ENTRY_FAULT_SEEN, "seen");
+	as_system(&entry);
+	entry_add_target(&entry, "n1");
+	entry_add_number(&entry, ARGUMENT_CLASS, FAULT_NODE_MEM);
+	entry_add_text(&entry, ARGUMENT_NODE, "n1");
+	entry_add_number(&entry, ARGUMENT_SEVERITY, 3);
+	entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 900000);
+	apply_entry(&entry);
+	CU_ASSERT_EQUAL(version_of_state(), 6);
+	begin_entry(&entry, ENTRY_FAULT_WRONG, "wrong");
+	entry_add_number(&entry, ARGUMENT_ID,
+	    model_meta(run.model)->applied_index);
+	entry_add_text(&entry, ARGUMENT_REASON, "a backup ran");
+	apply_entry(&entry);
+	CU_ASSERT_EQUAL(version_of_state(), 9);
+	state_close(run.state);
+	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
+	    &report), 0);
+	CU_ASSERT_EQUAL(state_load(run.state, model), 0);
+	CU_ASSERT_TRUE(model_equal(model, run.model));
+	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_BAR), 1);
+	run_end(&run);
+	model_free(model);
+}
+
 /* As the version before left it. */
 static void
 make_seats_old(void)
@@ -257,6 +296,8 @@ static const struct suite_test tests[] = {
 	    a_state_with_pins_is_of_another_version },
 	{ "a state of version 7 takes placements, and is of version 8",
 	    a_state_of_version_7_takes_placements_and_is_of_version_8 },
+	{ "a state of version 6 takes bars, and is of version 9",
+	    a_state_of_version_6_takes_bars_and_is_of_version_9 },
 	{ "a node of an older state can be named for a seat",
 	    a_node_of_an_older_state_can_be_named_for_a_seat },
 };

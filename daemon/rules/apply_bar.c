@@ -1,0 +1,72 @@
+/* False alarms: the bars of rules/bar.h are raised, and taken away. */
+#include <stdio.h>
+
+#include "rules/applying.h"
+#include "rules/bar.h"
+
+static void
+audit(struct applying *applying, int64_t id, const char *old, const char *new)
+{
+	char object[129];
+
+	snprintf(object, sizeof(object), "fault/%lld", (long long)id);
+	applying_audit(applying, object, old, new);
+}
+
+/* An older fault, or one that has eased, does not lower it. */
+static bool
+is_higher(const struct row_bar *bar, const struct row_bar *before)
+{
+	if (bar->kind != before->kind)
+		return true;
+	return bar->kind == BAR_BELOW ? bar->least < before->least :
+	    bar->least > before->least;
+}
+
+int
+apply_fault_wrong(struct applying *applying)
+{
+	const struct entry *entry = applying->entry;
+	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
+	const struct row_fault *fault = model_fault(applying->model, id);
+	const struct row_bar *before, *same;
+	struct row_bar bar;
+	int reply;
+
+	if (fault == NULL)
+		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
+	if (!bar_make(&bar, fault, applying->now_ms))
+		return refuse(applying, REPLY_NO_DETECTOR, "", id, 0);
+	before = bar_find(applying->model, bar.class, bar.target, bar.device,
+	    bar.threshold_milli);
+	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
+	if (before != NULL && !is_higher(&bar, before))
+		return REPLY_UNCHANGED;
+	reply = before != NULL || same != NULL ? REPLY_OK :
+	    check_room(applying, ROW_TABLE_BAR, RULES_BARS_MAX);
+	if (reply != REPLY_OK)
+		return reply;
+	if (before != NULL && before != same)
+		applying_delete(applying, ROW_TABLE_BAR, before);
+	put_text(bar.who, entry->caller.name);
+	put_text(bar.reason, entry_text(entry, ARGUMENT_REASON));
+	bar.wall_ms = entry->wall_ms;
+	applying_put(applying, ROW_TABLE_BAR, &bar);
+	audit(applying, id, before == NULL ? "" : before->text, bar.text);
+	return REPLY_OK;
+}
+
+int
+apply_fault_right(struct applying *applying)
+{
+	const struct row_bar key = {
+		.id = entry_number(applying->entry, ARGUMENT_ID, 0) };
+	const struct row_bar *bar = model_find(applying->model, ROW_TABLE_BAR,
+	    &key);
+
+	if (bar == NULL)
+		return refuse(applying, REPLY_NO_BAR, "", key.id, 0);
+	applying_delete(applying, ROW_TABLE_BAR, bar);
+	audit(applying, key.id, bar->text, "");
+	return REPLY_OK;
+}

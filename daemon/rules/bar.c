@@ -1,0 +1,164 @@
+#include "rules/bar.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "detect/fault.h"
+
+#define WHOLE_PPM	INT64_C(1000000)
+/* The next must be past the threshold by a quarter more, and by so much. */
+#define STEP_PPM	10000
+#define LIKELY_MOST_PPM	990000
+#define LASTING_LEAST_MS 60000
+#define LASTING_MOST_MS	3600000
+
+static bool
+has_bar(int64_t class)
+{
+	switch (class) {
+	case FAULT_NODE_DOWN:
+	case FAULT_NODE_ISOLATED:
+	case FAULT_STATE_DIVERGED:
+	case FAULT_MODEL_COPIES:
+	case FAULT_MODEL_DAMAGED:
+	case FAULT_TUNE_TRIAL:
+		return false;
+	default:
+		return !fault_kind_is_placement(class);
+	}
+}
+
+static int64_t
+within(int64_t value, int64_t least, int64_t most)
+{
+	return value < least ? least : value > most ? most : value;
+}
+
+/* Of a threshold above 0.  Bytes in thousandths need more than 64 bits. */
+static int64_t
+share_ppm(int64_t value_milli, int64_t threshold_milli)
+{
+	__extension__ __int128 share = value_milli;
+
+	share = share * WHOLE_PPM / threshold_milli;
+	return share > INT64_MAX / 2 ? INT64_MAX / 2 : (int64_t)share;
+}
+
+static void
+raise_by_value(struct row_bar *bar, int64_t share)
+{
+	bar->kind = share > WHOLE_PPM ? BAR_ABOVE : BAR_BELOW;
+	bar->least = share + (share - WHOLE_PPM) / 4 +
+	    (share > WHOLE_PPM ? STEP_PPM : -STEP_PPM);
+	if (bar->least < 0)
+		bar->least = 0;
+}
+
+static void
+describe(struct row_bar *bar)
+{
+	long long least = bar->least;
+	char what[64];
+
+	if (bar->kind == BAR_LASTING)
+		snprintf(what, sizeof(what), "after %lld s", least / 1000);
+	else if (bar->kind == BAR_LIKELY)
+		snprintf(what, sizeof(what), "when %lld %% likely",
+		    least / 10000);
+	else
+		snprintf(what, sizeof(what), "%s %lld.%lld %% of its threshold",
+		    bar->kind == BAR_ABOVE ? "from" : "at or below",
+		    least / 10000, least / 1000 % 10);
+	snprintf(bar->text, sizeof(bar->text), "%.32s of %s%s%s only %s",
+	    fault_kind_find((unsigned int)bar->class)->name, bar->target,
+	    bar->device[0] != '\0' ? " " : "", bar->device, what);
+}
+
+bool
+bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
+{
+	int64_t end_ms = fault->end_ms != 0 ? fault->end_ms : now_ms;
+
+	if (!has_bar(fault->class))
+		return false;
+	*bar = (struct row_bar){ .id = fault->id, .class = fault->class,
+		.threshold_milli = fault->threshold_milli, .made_ms = now_ms };
+	memcpy(bar->target, fault->target, sizeof(bar->target));
+	memcpy(bar->device, fault->device, sizeof(bar->device));
+	if (fault_kind_is_predicted((unsigned int)fault->class)) {
+		bar->kind = BAR_LIKELY;
+		bar->least = within((fault->confidence_ppm + WHOLE_PPM) / 2, 0,
+		    LIKELY_MOST_PPM);
+	} else if (fault->threshold_milli > 0 && fault->measured_milli > 0 &&
+	    fault->measured_milli != fault->threshold_milli) {
+		raise_by_value(bar, share_ppm(fault->measured_milli,
+		    fault->threshold_milli));
+	} else {
+		/* It is there or not, and only its time can be more. */
+		bar->kind = BAR_LASTING;
+		bar->least = 2 * within(end_ms - fault->since_ms,
+		    LASTING_LEAST_MS / 2, LASTING_MOST_MS / 2);
+	}
+	describe(bar);
+	return true;
+}
+
+/*
+ * A class may have several detectors: a disk is full by its bytes, or by its
+ * inodes.  Their thresholds are far apart, and that of one moves but little.
+ */
+static bool
+is_of_detector(const struct row_bar *bar, int64_t threshold_milli)
+{
+	return bar->kind == BAR_LIKELY ||
+	    (threshold_milli / 2 <= bar->threshold_milli &&
+	    bar->threshold_milli / 2 <= threshold_milli);
+}
+
+const struct row_bar *
+bar_find(const struct cluster_state *model, int64_t class, const char *target,
+    const char *device, int64_t threshold_milli)
+{
+	const struct row_bar *bar;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_BAR); i++) {
+		bar = model_at(model, ROW_TABLE_BAR, i);
+		if (bar->class == class && strcmp(bar->target, target) == 0 &&
+		    strcmp(bar->device, device) == 0 && is_of_detector(bar,
+		    threshold_milli < 0 ? 0 : threshold_milli))
+			return bar;
+	}
+	return NULL;
+}
+
+static bool
+passes(const struct row_bar *bar, const struct bar_finding *finding)
+{
+	int64_t share;
+
+	if (bar->kind == BAR_LASTING)
+		return finding->age_ms >= bar->least;
+	if (bar->kind == BAR_LIKELY)
+		return finding->confidence_ppm >= bar->least;
+	if (finding->value_milli < 0 || finding->threshold_milli <= 0)
+		return true;
+	share = share_ppm(finding->value_milli, finding->threshold_milli);
+	return bar->kind == BAR_ABOVE ? share >= bar->least :
+	    share <= bar->least;
+}
+
+bool
+bar_stops(const struct cluster_state *model, const struct bar_finding *finding)
+{
+	const struct row_bar *bar = bar_find(model, finding->class,
+	    finding->target, finding->device, finding->threshold_milli);
+	const struct row_fault *fault;
+
+	if (bar == NULL || passes(bar, finding))
+		return false;
+	fault = model_fault_of(model, finding->class, finding->target,
+	    finding->device);
+	return fault == NULL || fault->end_ms != 0 ||
+	    fault->open_ms <= bar->made_ms;
+}

@@ -1,0 +1,175 @@
+/* False alarms, and the bars that they raise. */
+#include <string.h>
+
+#include "detect/fault.h"
+#include "rules/bar.h"
+#include "tests/unit/rules/applied.h"
+#include "tests/unit/rules/level.h"
+#include "tests/unit/suite.h"
+
+static struct entry entry;
+static struct bar_finding found;
+
+static void
+begin(int64_t class, int64_t value_milli, int64_t threshold_milli)
+{
+	model_free(model);
+	model = model_of_level(MODEL_FEATURE_LEARNING);
+	now_ms = 1000000;
+	found = (struct bar_finding){ .class = class, .target = "n1",
+		.device = "", .value_milli = value_milli,
+		.threshold_milli = threshold_milli, .confidence_ppm = 800000,
+		.age_ms = 100000 };
+}
+
+/* The number of the fault. */
+static int64_t
+see(void)
+{
+	new_system_entry(&entry, ENTRY_FAULT_SEEN);
+	entry_add_target(&entry, found.target);
+	entry_add_number(&entry, ARGUMENT_CLASS, found.class);
+	entry_add_text(&entry, ARGUMENT_NODE, "n1");
+	entry_add_number(&entry, ARGUMENT_SEVERITY, 3);
+	entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, found.confidence_ppm);
+	entry_add_number(&entry, ARGUMENT_AGE_MS, found.age_ms);
+	if (found.value_milli >= 0) {
+		entry_add_number(&entry, ARGUMENT_MEASURED_MILLI,
+		    found.value_milli);
+		entry_add_number(&entry, ARGUMENT_THRESHOLD_MILLI,
+		    found.threshold_milli);
+	}
+	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
+	return model_fault_of(model, found.class, found.target, "")->id;
+}
+
+static int
+call(enum entry_kind kind, int64_t id)
+{
+	new_entry(&entry, kind);
+	entry_add_number(&entry, ARGUMENT_ID, id);
+	entry_add_text(&entry, ARGUMENT_REASON, "a backup ran");
+	return apply(&entry);
+}
+
+static void
+clear(int64_t id)
+{
+	now_ms += 1000;
+	new_system_entry(&entry, ENTRY_FAULT_CLEAR);
+	entry_add_number(&entry, ARGUMENT_ID, id);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+}
+
+static bool
+stops_at(int64_t value_milli)
+{
+	found.value_milli = value_milli;
+	return bar_stops(model, &found);
+}
+
+static void
+a_value_must_be_further_past_the_threshold_there(void)
+{
+	const struct row_bar *bar;
+	int64_t id;
+
+	begin(FAULT_NODE_MEM, 40000, 20000);
+	id = see();
+	CU_ASSERT_FALSE(stops_at(40000));
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_OK);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_UNCHANGED);
+	bar = model_at(model, ROW_TABLE_BAR, 0);
+	CU_ASSERT_STRING_EQUAL(bar->text,
+	    "node.mem of n1 only from 226.0 % of its threshold");
+	CU_ASSERT_TRUE(stops_at(45199));
+	CU_ASSERT_FALSE(stops_at(45200));
+	found.target = "n2";
+	CU_ASSERT_FALSE(stops_at(40000));
+	/* The other detector of the class: a process was killed. */
+	found.target = "n1";
+	found.threshold_milli = 1000;
+	CU_ASSERT_FALSE(stops_at(1000));
+	found.threshold_milli = 20000;
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_RIGHT, id), REPLY_OK);
+	CU_ASSERT_FALSE(stops_at(40000));
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_RIGHT, id), REPLY_NO_BAR);
+}
+
+static void
+what_has_passed_the_bar_stays_and_can_raise_it_again(void)
+{
+	int64_t id;
+
+	begin(FAULT_NODE_MEM, 40000, 20000);
+	id = see();
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_OK);
+	clear(id);
+	CU_ASSERT_TRUE(stops_at(40000));
+	CU_ASSERT_FALSE(stops_at(60000));
+	now_ms += 1000;
+	id = see();
+	CU_ASSERT_FALSE(stops_at(40000));
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(60000));
+	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_BAR), 1);
+}
+
+static void
+a_value_that_falls_must_be_lower(void)
+{
+	const int64_t mib_milli = INT64_C(1048576000);
+
+	begin(FAULT_DISK_FULL, 256000 * mib_milli, 512000 * mib_milli);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(200000 * mib_milli));
+	CU_ASSERT_FALSE(stops_at(180000 * mib_milli));
+}
+
+static void
+a_prediction_must_be_more_likely(void)
+{
+	begin(FAULT_PREDICTED_NODE_MEM, 80000, 97000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	found.confidence_ppm = 899999;
+	CU_ASSERT_TRUE(bar_stops(model, &found));
+	found.confidence_ppm = 900000;
+	CU_ASSERT_FALSE(bar_stops(model, &found));
+}
+
+static void
+what_has_no_value_must_last_longer(void)
+{
+	begin(FAULT_BACKEND_STUCK, -1, -1);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	found.age_ms = 199999;
+	CU_ASSERT_TRUE(bar_stops(model, &found));
+	found.age_ms = 200000;
+	CU_ASSERT_FALSE(bar_stops(model, &found));
+}
+
+static void
+what_no_detector_finds_has_no_bar(void)
+{
+	begin(FAULT_NODE_DOWN, -1, -1);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_NO_DETECTOR);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, 9999), REPLY_NO_FAULT);
+	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_BAR), 0);
+}
+
+static const struct suite_test tests[] = {
+	{ "a value must be further past the threshold, there",
+	    a_value_must_be_further_past_the_threshold_there },
+	{ "what has passed the bar stays, and can raise it again",
+	    what_has_passed_the_bar_stays_and_can_raise_it_again },
+	{ "a value that falls must be lower",
+	    a_value_that_falls_must_be_lower },
+	{ "a prediction must be more likely",
+	    a_prediction_must_be_more_likely },
+	{ "what has no value must last longer",
+	    what_has_no_value_must_last_longer },
+	{ "what no detector finds has no bar",
+	    what_no_detector_finds_has_no_bar },
+};
+
+SUITE_MAIN("rules-bar", tests)
