@@ -1,0 +1,142 @@
+/*
+ * The rank of a residual among its own past, so that all channels of all
+ * metrics have one scale, whatever their distribution.  Beyond the record
+ * there is no rank: the tail is taken to be Pareto's, with Hill's estimate
+ * of its index.
+ */
+#include "detect/usual_parts.h"
+
+#define SAMPLES_MIN	150
+/* What more than this share of the past has reached is common. */
+#define COMMON		T(common, 0.05f)
+#define TAIL_SHARE	0.02f
+#define TAIL_MIN	6
+#define INDEX_MIN	T(imin, 1)
+#define INDEX_MAX	T(imax, 10)
+#define SURPRISE_MAX	T(zmax, 12)
+/* The bits of a float from here up are its exponent and a quarter. */
+#define BIN_SHIFT	21
+#define BIN_LOG		0.1733f		/* ln(2) / 4 */
+
+static uint32_t
+bits_of(float value)
+{
+	uint32_t bits;
+
+	memcpy(&bits, &value, sizeof(bits));
+	return bits;
+}
+
+/* Of a residual from 0 to the record. */
+static size_t
+bin_of(const struct usual_rank *rank, float residual)
+{
+	uint32_t bin = (bits_of(rank->record) >> BIN_SHIFT) -
+	    (bits_of(residual) >> BIN_SHIFT);
+
+	return bin < RANK_BINS ? bin : RANK_BINS - 1;
+}
+
+/* The least value of a bin. */
+static float
+bin_floor(const struct usual_rank *rank, size_t bin)
+{
+	uint32_t bits = bits_of(rank->record) >> BIN_SHIFT;
+	float value;
+
+	bits = bits > bin ? (bits - (uint32_t)bin) << BIN_SHIFT : 0;
+	memcpy(&value, &bits, sizeof(value));
+	return value;
+}
+
+static float
+tail_index(const struct usual_rank *rank)
+{
+	float wanted = larger(TAIL_SHARE * rank->total, TAIL_MIN);
+	float above = 0, logs = 0;
+
+	for (size_t bin = 0; bin < RANK_BINS && above < wanted; bin++) {
+		logs += above * BIN_LOG;
+		above += rank->bins[bin];
+	}
+	above = smaller(above, wanted);
+	return smaller(larger(above / (logs + above * BIN_LOG / 2),
+	    INDEX_MIN), INDEX_MAX);
+}
+
+static float
+surprise(const struct usual_rank *rank, float residual)
+{
+	float above = 1, top, low;
+	size_t bin;
+
+	if (residual > rank->record)
+		return smaller(log10f(rank->total) + tail_index(rank) *
+		    log10f(residual / larger(rank->record, residual / 1e6f)),
+		    SURPRISE_MAX);
+	bin = bin_of(rank, residual);
+	for (size_t i = 0; i < bin; i++)
+		above += rank->bins[i];
+	top = bin == 0 ? rank->record : bin_floor(rank, bin - 1);
+	low = bin_floor(rank, bin);
+	above += rank->bins[bin] *
+	    (top > low ? smaller((top - residual) / (top - low), 1) : 1);
+	return larger(log10f(rank->total / above), 0);
+}
+
+static void
+set_record(struct usual_rank *rank, float record)
+{
+	float old = rank->record;
+	size_t by;
+
+	rank->record = record;
+	if ((by = bin_of(rank, old)) == 0)
+		return;
+	for (size_t i = RANK_BINS - 1 - by; i < RANK_BINS - 1; i++)
+		rank->bins[RANK_BINS - 1] += rank->bins[i];
+	memmove(&rank->bins[by], rank->bins,
+	    (RANK_BINS - 1 - by) * sizeof(rank->bins[0]));
+	memset(rank->bins, 0, by * sizeof(rank->bins[0]));
+}
+
+float
+usual_rank_step(struct usual_rank *rank, float residual)
+{
+	float found = 0;
+
+	residual = smaller(larger(residual, 0), VALUE_MAX);
+	if (residual > rank->gate && rank->total > SAMPLES_MIN)
+		found = surprise(rank, residual);
+	if (residual > rank->record)
+		set_record(rank, residual);
+	rank->bins[bin_of(rank, residual)]++;
+	rank->total++;
+	return found;
+}
+
+/* A record of which this little is left gives way to the next. */
+#define FADED		T(faded, 0.25f)
+
+void
+usual_rank_age(struct usual_rank *rank, float keep)
+{
+	float above = 0;
+	size_t bin;
+
+	for (bin = 0; bin < RANK_BINS; bin++)
+		rank->bins[bin] = rank->bins[bin] > 1e-6f ?
+		    rank->bins[bin] * keep : 0;
+	rank->total *= keep;
+	if (rank->bins[0] < FADED && rank->record > 0) {
+		rank->record = nextafterf(bin_floor(rank, 0), 0);
+		rank->bins[1] += rank->bins[0];
+		memmove(rank->bins, &rank->bins[1],
+		    (RANK_BINS - 2) * sizeof(rank->bins[0]));
+		rank->bins[RANK_BINS - 2] = 0;
+	}
+	for (bin = 0; bin < RANK_BINS - 1; bin++)
+		if ((above += rank->bins[bin]) > COMMON * rank->total)
+			break;
+	rank->gate = bin < RANK_BINS - 1 ? bin_floor(rank, bin) : 0;
+}

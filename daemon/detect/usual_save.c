@@ -1,0 +1,238 @@
+/*
+ * What was learned, as bytes.  Little endian, floats as in IEEE 754:
+ *
+ *	"DRUS", version (4), count of metrics (4), object_fields,
+ *	for each metric: length of name (1), name, counter (1), metric_fields,
+ *	CRC-32 of all before (4)
+ *
+ * A change to the fields, or to what one means, needs a new VERSION.
+ */
+#include <errno.h>
+
+#include "detect/usual_parts.h"
+
+#define MAGIC		0x53555244
+#define VERSION		1
+#define HEAD_BYTES	12
+#define CRC_BYTES	4
+#define LEVEL_MAX	(16.0 * VALUE_MAX)
+#define COUNT_MAX	1e7
+
+/* Its width tells the type: uint8_t, float, int64_t. */
+struct saved_field {
+	size_t	offset, bytes, width;
+	double	least, most;
+};
+
+#define FIELD(type, member, width, least, most)				\
+	{ offsetof(struct type, member),				\
+	    sizeof(((struct type *)0)->member), width, least, most }
+#define TIME(member, most)	FIELD(usual, clock.member, 8, 0, (double)(most))
+#define REAL(member, least, most)					\
+	FIELD(usual_baseline, member, 4, least, most)
+#define LEVEL(member)		REAL(member, -LEVEL_MAX, LEVEL_MAX)
+#define BYTES(member)		FIELD(usual_baseline, member, 1, 0, UINT8_MAX)
+
+static const struct saved_field object_fields[] = {
+	TIME(last_ms, USUAL_TIME_MAX), TIME(interval_ms, DAY_MS),
+	TIME(periods, USUAL_TIME_MAX), TIME(span_ms, INT64_MAX / 4),
+	TIME(settling, USUAL_LEARN_PERIODS), TIME(unaged_ms, DAY_MS),
+	TIME(phase_ms, WEEK_MS),
+	FIELD(usual, judge.habit, 4, 0, COUNT_MAX),
+	{ 0 }
+};
+
+static const struct saved_field metric_fields[] = {
+	REAL(periods, 0, COUNT_MAX), LEVEL(last), LEVEL(mean4), LEVEL(mean16),
+	LEVEL(mean64), LEVEL(mean256), LEVEL(mean512), LEVEL(level),
+	LEVEL(trend), REAL(moves12, 0, LEVEL_MAX), REAL(moves512, 0, LEVEL_MAX),
+	REAL(spread, 0, LEVEL_MAX), REAL(loadings, -2, 2), LEVEL(profile),
+	BYTES(visits), BYTES(shapes), BYTES(shape_next),
+	REAL(ranks, 0, LEVEL_MAX),
+	{ 0 }
+};
+
+static uint32_t
+crc32_of(const uint8_t *bytes, size_t length)
+{
+	uint32_t table[256], crc = UINT32_MAX;
+
+	for (uint32_t i = 0; i < 256; i++) {
+		table[i] = i;
+		for (int bit = 0; bit < 8; bit++)
+			table[i] = table[i] >> 1 ^
+			    ((table[i] & 1) != 0 ? 0xedb88320 : 0);
+	}
+	for (size_t i = 0; i < length; i++)
+		crc = crc >> 8 ^ table[(crc ^ bytes[i]) & 0xff];
+	return ~crc;
+}
+
+static uint8_t *
+put(uint8_t *at, uint64_t word, size_t width)
+{
+	for (size_t i = 0; i < width; i++)
+		*at++ = (uint8_t)(word >> 8 * i);
+	return at;
+}
+
+static uint64_t
+get(const uint8_t *at, size_t width)
+{
+	uint64_t word = 0;
+
+	for (size_t i = 0; i < width; i++)
+		word |= (uint64_t)at[i] << 8 * i;
+	return word;
+}
+
+union saved_word {
+	uint8_t		byte;
+	uint32_t	bits;
+	float		real;
+	uint64_t	whole;
+};
+
+static size_t
+fields_bytes(const struct saved_field *field)
+{
+	size_t bytes = 0;
+
+	for (; field->bytes > 0; field++)
+		bytes += field->bytes;
+	return bytes;
+}
+
+static uint8_t *
+fields_put(uint8_t *at, const struct saved_field *field, const void *from)
+{
+	union saved_word word = { 0 };
+
+	for (; field->bytes > 0; field++)
+		for (size_t i = 0; i < field->bytes; i += field->width) {
+			memcpy(&word, (const char *)from + field->offset + i,
+			    field->width);
+			at = put(at, field->width == 1 ? word.byte :
+			    field->width == 4 ? word.bits : word.whole,
+			    field->width);
+		}
+	return at;
+}
+
+/* False if one is out of range; with no place to go they are only checked. */
+static bool
+fields_get(const uint8_t *at, const struct saved_field *field, void *to)
+{
+	union saved_word word;
+	double value;
+
+	for (; field->bytes > 0; field++)
+		for (size_t i = 0; i < field->bytes; i += field->width) {
+			if (field->width == 1)
+				value = word.byte = *at;
+			else if (field->width == 4) {
+				word.bits = (uint32_t)get(at, 4);
+				value = word.real;
+			} else
+				value = (double)(word.whole = get(at, 8));
+			if (!(value >= field->least && value <= field->most))
+				return false;
+			if (to != NULL)
+				memcpy((char *)to + field->offset + i, &word,
+				    field->width);
+			at += field->width;
+		}
+	return true;
+}
+
+size_t
+usual_save(const struct usual *usual, void *buffer, size_t size)
+{
+	size_t length = HEAD_BYTES + fields_bytes(object_fields) + CRC_BYTES;
+	uint8_t *at = buffer;
+
+	for (size_t i = 0; i < usual->count; i++)
+		length += 2 + strlen(usual->tracks[i].name) +
+		    fields_bytes(metric_fields);
+	if (size < length)
+		return length;
+	at = put(put(put(at, MAGIC, 4), VERSION, 4), usual->count, 4);
+	at = fields_put(at, object_fields, usual);
+	for (size_t i = 0; i < usual->count; i++) {
+		const struct usual_track *track = &usual->tracks[i];
+
+		*at++ = (uint8_t)strlen(track->name);
+		for (const char *c = track->name; *c != '\0'; c++)
+			*at++ = (uint8_t)*c;
+		*at++ = track->counter;
+		at = fields_put(at, metric_fields, &track->baseline);
+	}
+	put(at, crc32_of(buffer, length - CRC_BYTES), CRC_BYTES);
+	return length;
+}
+
+static struct usual_baseline *
+baseline_of(struct usual *usual, const uint8_t *name, size_t length,
+    bool counter)
+{
+	for (size_t i = 0; usual != NULL && i < usual->count; i++) {
+		struct usual_track *track = &usual->tracks[i];
+
+		if (track->counter == counter &&
+		    strlen(track->name) == length &&
+		    memcmp(track->name, name, length) == 0)
+			return &track->baseline;
+	}
+	return NULL;
+}
+
+/* As usual_load(); without a usual it only checks. */
+static int
+body_get(struct usual *usual, const uint8_t *bytes, size_t length)
+{
+	size_t at = HEAD_BYTES + fields_bytes(object_fields);
+	size_t each = fields_bytes(metric_fields);
+	uint64_t count = get(bytes + 8, 4);
+	int matched = 0;
+
+	if (length < at || count > USUAL_METRICS_MAX ||
+	    !fields_get(bytes + HEAD_BYTES, object_fields, usual))
+		return -EBADMSG;
+	for (; count > 0 && at < length; count--) {
+		size_t name = bytes[at++];
+		struct usual_baseline *baseline;
+
+		if (length - at < name + 1 + each || bytes[at + name] > 1)
+			return -EBADMSG;
+		baseline = baseline_of(usual, bytes + at, name,
+		    bytes[at + name]);
+		if (!fields_get(bytes + at + name + 1, metric_fields, baseline))
+			return -EBADMSG;
+		matched += baseline != NULL;
+		at += name + 1 + each;
+	}
+	return count == 0 && at == length ? matched : -EBADMSG;
+}
+
+int
+usual_load(struct usual *usual, const void *buffer, size_t length)
+{
+	const uint8_t *bytes = buffer;
+
+	if (length < HEAD_BYTES + CRC_BYTES || get(bytes, 4) != MAGIC)
+		return -EBADMSG;
+	length -= CRC_BYTES;
+	if (get(bytes + length, CRC_BYTES) != crc32_of(bytes, length))
+		return -EBADMSG;
+	if (get(bytes + 4, 4) != VERSION)
+		return -ENOTSUP;
+	if (body_get(NULL, bytes, length) < 0)
+		return -EBADMSG;
+	usual->clock = (struct usual_clock){ 0 };
+	usual->judge = (struct usual_judge){ 0 };
+	for (size_t i = 0; i < usual->count; i++) {
+		usual->tracks[i].baseline = (struct usual_baseline){ 0 };
+		usual_means_reset(&usual->tracks[i]);
+	}
+	return body_get(usual, bytes, length);
+}
