@@ -3,3 +3,8 @@ add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c find
 	foresee.c hang.c judge.c metric.c order.c rate.c threshold.c
 	trend.c)
 target_link_libraries(drover-detect PUBLIC m)
+
+# What is usual; on its own, so that drover-detect(1) needs no tables.
+add_library(drover-usual STATIC usual.c usual_channels.c usual_clock.c
+	usual_factors.c usual_joint.c usual_means.c usual_rank.c usual_save.c)
+target_link_libraries(drover-usual PUBLIC m)
