@@ -17,7 +17,6 @@
 
 #include "config/backend_kind.h"
 #include "router/bandwidth.h"
-#include "router/catalog.h"
 #include "router/client.h"
 #include "router/digests.h"
 #include "router/endpoint.h"
@@ -408,17 +407,9 @@ static bool
 is_of_file(const struct store_reading *reading)
 {
 	const struct ask_target target = own_backend(reading);
-	const struct catalog_backend *backend;
-	char name[sizeof(target)];
-	struct catalog catalog = { 0 };
-	bool is;
 
-	snprintf(name, sizeof(name), "%s/%s", target.node, target.backend);
-	(void)handlers_catalog(worker_handlers(reading->worker), &catalog);
-	backend = catalog_find(&catalog, name);
-	is = backend != NULL && backend_traits(backend->server)->names_files;
-	catalog_free(&catalog);
-	return is;
+	return backend_traits(handlers_server(worker_handlers(reading->worker),
+	    &target))->names_files;
 }
 
 static void

@@ -96,6 +96,22 @@ handlers_catalog(struct handlers *handlers, struct catalog *catalog)
 	return error;
 }
 
+enum drover_backend_kind
+handlers_server(struct handlers *handlers, const struct ask_target *target)
+{
+	enum drover_backend_kind kind = DROVER_BACKEND_KIND_UNKNOWN;
+	const struct catalog_backend *backend;
+	char name[sizeof(*target)];
+
+	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
+	uv_mutex_lock(&handlers->mutex);
+	backend = catalog_find(&handlers->catalog, name);
+	if (backend != NULL)
+		kind = backend->server;
+	uv_mutex_unlock(&handlers->mutex);
+	return kind;
+}
+
 void
 handlers_take_catalog(struct handlers *handlers, struct catalog *catalog)
 {

@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <drover/enums.h>
+
 #include "router/merge.h"
 #include "schedule/schedule.h"
 
@@ -40,6 +42,9 @@ void	handlers_take_catalog(struct handlers *handlers,
 /* A backend has that model, which the core has still to see. */
 void	handlers_add_model(struct handlers *handlers,
 	    const struct ask_target *target, const char *model);
+/* UNKNOWN also where there is no such backend. */
+enum drover_backend_kind handlers_server(struct handlers *handlers,
+	    const struct ask_target *target);
 /* Does any backend answer? */
 bool	handlers_serve(struct handlers *handlers);
 /* As catalog_only(); false: model stays as it is. */
