@@ -32,3 +32,5 @@ add_library(drover-store STATIC state.c state_audit.c state_backup.c
 	state_check.c state_sql.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE)
+
+add_library(drover-usual-file STATIC usual_file.c)

@@ -27,6 +27,7 @@ add_library(drover-core-parts STATIC
 	heal/plan_rows.c heal/policies.c heal/predictions.c heal/repair.c
 	heal/step_route.c heal/variables.c heal/verify.c heal/watch.c
 	heal/watch_next.c
+	heal/unusual.c
 
 	notify/notice.c notify/notices.c notify/notify.c notify/send.c
 
@@ -34,7 +35,8 @@ add_library(drover-core-parts STATIC
 	cluster/cluster.c cluster/epoch.c cluster/join.c cluster/leader.c
 	cluster/members.c cluster/mended.c cluster/outer.c cluster/parts.c
 	cluster/pass.c cluster/rosters.c cluster/seats.c cluster/steps.c
-	cluster/tasks.c cluster/tell.c cluster/verdicts.c cluster/view.c
+	cluster/tasks.c cluster/tell.c cluster/usual.c cluster/verdicts.c
+	cluster/view.c
 
 	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_notify.c provider_plans.c
@@ -43,7 +45,7 @@ target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-schedule drover-store drover-text
-	PkgConfig::LIBUV)
+	drover-baselines drover-usual-file PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)
 target_link_libraries(drover-core PRIVATE drover-core-parts)

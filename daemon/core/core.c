@@ -405,6 +405,7 @@ start_cluster(struct core *core)
 	cluster->route = &core->route;
 	cluster->faults = core->faults;
 	cluster->watch = core->watch;
+	cluster->unusual = &core->unusual;
 	cluster->sink = &core->sink;
 	cluster->applied_sink = &core->applied_sink;
 	cluster->end = end_soon;
@@ -436,6 +437,9 @@ prepare_shared(struct core *core)
 	leader_tasks_init(&core->tasks, &core->shared, core->name,
 	    core_look_soon, core);
 	healing_start(core);
+	unusual_start(&core->unusual, &core->loop, core->name,
+	    core->options.state_directory,
+	    &(struct finding_sink){ faults_found, core->faults });
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
 	error = shared_start(&core->shared, &options);
@@ -583,6 +587,8 @@ finish(struct core *core)
 	feed_stop(&core->feed);
 	reload_stop(&core->reload);
 	healing_stop(core);
+	unusual_stop(&core->unusual);
+	core->cluster.unusual = NULL;
 	/* Before the API: who waits for an entry is told what became of it. */
 	shared_stop(&core->shared);
 	backends_stop(&core->backends);

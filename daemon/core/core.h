@@ -36,6 +36,7 @@
 #include "core/state/shared.h"
 #include "core/serving/shares.h"
 #include "core/heal/step_route.h"
+#include "core/heal/unusual.h"
 #include "core/heal/watch.h"
 #include "process/child.h"
 
@@ -67,6 +68,7 @@ struct core {
 	struct leader_tasks			 tasks;
 	struct faults			*faults;	/* NULL: no memory */
 	struct watch			*watch;		/* NULL: likewise */
+	struct unusual			 unusual;
 	const char			*findings; /* to be told; NULL */
 	struct copy_wanted		 copies[COPIES_MAX];
 	int64_t				 copies_ms;	/* last look */

@@ -80,6 +80,9 @@ take_sample(struct core *core)
 		core->processes_measured_ns = sample->boottime_ns;
 	}
 	machine_conditions_update(&core->conditions, sample, &core->sink);
+	if (core->faults != NULL)
+		unusual_sample(&core->unusual, sample, core->backends.statuses,
+		    core->backends.shown);
 	healing_sample(core);
 }
 

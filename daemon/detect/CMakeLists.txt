@@ -8,3 +8,6 @@ target_link_libraries(drover-detect PUBLIC m)
 add_library(drover-usual STATIC usual.c usual_channels.c usual_clock.c
 	usual_factors.c usual_joint.c usual_means.c usual_rank.c usual_save.c)
 target_link_libraries(drover-usual PUBLIC m)
+
+add_library(drover-baselines STATIC baselines.c)
+target_link_libraries(drover-baselines PUBLIC drover-usual)

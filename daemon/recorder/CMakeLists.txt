@@ -11,4 +11,10 @@ target_link_libraries(drover-recorder-room PUBLIC
 	drover-text PkgConfig::LIBUV)
 add_executable(drover-recorder main.c)
 target_link_libraries(drover-recorder PRIVATE drover-recorder-room)
-install(TARGETS drover-recorder DESTINATION ${DROVER_LIBEXEC_DIR})
+
+# drover-learn: what is usual, out of what was recorded.
+add_executable(drover-learn learn_main.c)
+target_link_libraries(drover-learn PRIVATE drover-baselines drover-series
+	drover-usual-file)
+install(TARGETS drover-recorder drover-learn
+	DESTINATION ${DROVER_LIBEXEC_DIR})

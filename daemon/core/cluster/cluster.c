@@ -119,6 +119,7 @@ up(void *context, const char *name, uint64_t server, const char *hello)
 	cluster_roster_tell(cluster, name);
 	cluster_authority_tell(cluster, name);
 	cluster_address_tell(cluster, name);
+	cluster_usual_ask(cluster, node);
 }
 
 static void
@@ -270,6 +271,11 @@ came(void *context, const char *name, uint16_t type, const void *bytes,
 		cluster_hear_answer(cluster, node, type == MESSAGE_ANSWER,
 		    bytes, length);
 		break;
+	case MESSAGE_USUAL_KEEP:
+	case MESSAGE_USUAL_WANT:
+	case MESSAGE_USUAL:
+		cluster_hear_usual(cluster, node, type, bytes, length);
+		break;
 	default:
 		hear_text(cluster, node, type, bytes, length);
 	}
@@ -288,6 +294,7 @@ fired(uv_timer_t *timer)
 	cluster_outer_look(cluster);
 	cluster_roster_look(cluster);
 	cluster_leader_look(cluster);
+	cluster_usual_look(cluster);
 	cluster_epoch_look(cluster);
 	cluster_seats_look(cluster);
 	cluster_mended_look(cluster);

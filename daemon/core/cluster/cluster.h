@@ -22,6 +22,7 @@
  *	authority.c	another authority, while the cluster goes on
  *	epoch.c		of which history the log is
  *	mended.c	what was repaired here gets into the audit
+ *	usual.c		members keep what each node has learned
  *
  * What a node is in its cluster is settled when its core starts: where that
  * changes, the core ends in order and the parent starts another.
@@ -52,6 +53,7 @@ struct publisher;
 struct replicas;
 struct sample;
 struct step_route;
+struct unusual;
 struct raft_uv_transport;
 
 #define CLUSTER_ADDRESS_BYTES	129
@@ -79,7 +81,10 @@ enum cluster_message {
 	MESSAGE_VIEW_WANT,	/* "1": tell me the whole cluster; "0" */
 	MESSAGE_VIEW,		/* a record of report.h */
 	MESSAGE_ADDRESS,	/* where the node is reached now */
-	MESSAGE_ANSWER_PART	/* a number, and what comes before the rest */
+	MESSAGE_ANSWER_PART,	/* a number, and what comes before the rest */
+	MESSAGE_USUAL_KEEP,	/* detect/baselines.h: of who sends it */
+	MESSAGE_USUAL_WANT,	/* "": give back what you keep for me */
+	MESSAGE_USUAL		/* that */
 };
 
 /* A request that was passed on and has no answer yet. */
@@ -99,6 +104,7 @@ struct cluster {
 	struct step_route		*route;
 	struct faults			*faults;	/* NULL: no memory */
 	struct watch			*watch;		/* NULL: likewise */
+	struct unusual			*unusual;	/* NULL: none */
 	struct event_sink		*sink;
 	struct event_sink		*applied_sink;	/* of entries */
 	struct api			*api;		/* NULL: not served */
@@ -343,6 +349,15 @@ bool	cluster_leave_seat(struct cluster *cluster);
 /* steps.c: on the leader; as the healer has it. */
 int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	    char text[257]);
+
+/* usual.c */
+/* Of one that has just been linked. */
+void	cluster_usual_ask(const struct cluster *cluster,
+	    const struct known_node *node);
+void	cluster_usual_look(struct cluster *cluster);
+void	cluster_hear_usual(struct cluster *cluster,
+	    const struct known_node *node, enum cluster_message type,
+	    const void *bytes, size_t length);
 
 /* tasks.c: once a tick, on the leader. */
 void	cluster_tasks(struct cluster *cluster);

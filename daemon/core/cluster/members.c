@@ -141,6 +141,7 @@ cluster_may_say(const struct cluster *cluster, const struct known_node *node,
 	switch (type) {
 	case MESSAGE_SEAT:
 	case MESSAGE_VIEW:
+	case MESSAGE_USUAL:
 		return cluster_is_member(cluster, node);
 	default:
 		return true;

@@ -1,7 +1,7 @@
 foreach(subject about authority backends conditions copies feed findings names notices pager
 		policies processes
 		reload replicas roster router scrub share silence summary table_image
-		traffic waste)
+		traffic unusual waste)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c
 		LIBS drover-core-parts)
 endforeach()

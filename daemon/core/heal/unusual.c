@@ -1,0 +1,241 @@
+#include "core/heal/unusual.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/heal/spawn.h"
+#include "detect/metric.h"
+#include "parent/program.h"
+#include "process/log.h"
+#include "rules/target.h"
+#include "store/usual_file.h"
+
+/* Without a verdict for so long, as of a backend that is gone, it is over. */
+#define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
+/* That it is unusual is sure; whether that is bad, nobody knows. */
+#define CONFIDENCE_PPM	500000
+
+static void
+save(const struct unusual *unusual)
+{
+	size_t length;
+	void *bytes = baselines_save(&unusual->baselines, &length);
+	int error = bytes == NULL ? -ENOMEM : usual_file_write(
+	    unusual->state_directory, unusual->node, USUAL_FILE_KEPT, bytes,
+	    length);
+
+	if (error != 0)
+		log_warnx("what is usual is not saved: %s", strerror(-error));
+	free(bytes);
+}
+
+/* False: it knows no more than this node. */
+static bool
+take(struct unusual *unusual, const void *bytes, size_t length,
+    const char *from)
+{
+	int taken = baselines_take(&unusual->baselines, bytes, length);
+
+	if (taken < 0)
+		log_warnx("what is usual, from %s: %s; it is learned again",
+		    from, taken == -ENOTSUP ? "of a later version" : "damaged");
+	else if (taken > 0 && baselines_know(&unusual->baselines))
+		log_info("what is usual is known, from %s", from);
+	return taken > 0;
+}
+
+void
+unusual_take(struct unusual *unusual, const void *bytes, size_t length,
+    const char *from)
+{
+	if (take(unusual, bytes, length, from))
+		save(unusual);
+}
+
+static bool
+take_file(struct unusual *unusual, const char *ending, const char *from)
+{
+	size_t length = 0;
+	void *bytes;
+	bool taken = usual_file_read(unusual->state_directory, unusual->node,
+	    ending, &bytes, &length) == 0 && take(unusual, bytes, length, from);
+
+	free(bytes);
+	return taken;
+}
+
+static void
+take_learned(struct unusual *unusual)
+{
+	if (take_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
+		save(unusual);
+	usual_file_remove(unusual->state_directory, unusual->node,
+	    USUAL_FILE_LEARNED);
+}
+
+static void
+on_learned(void *context, int status, const char *said)
+{
+	struct unusual *unusual = context;
+
+	unusual->learner = NULL;
+	if (status != 0 || said[0] != '\0')
+		log_warnx("drover-learn ended with %d: %s", status, said);
+	take_learned(unusual);
+}
+
+static void
+learn(struct unusual *unusual, uv_loop_t *loop)
+{
+	char program[PROGRAM_PATH_BYTES], series[PROGRAM_PATH_BYTES];
+	char *const words[] = { program, (char *)unusual->state_directory,
+		(char *)unusual->node, NULL }, *const none[] = { NULL };
+	int error;
+
+	snprintf(series, sizeof(series), "%.3900s/rrd/%.64s/node.rrd",
+	    unusual->state_directory, unusual->node);
+	if (access(series, R_OK) != 0)
+		return;
+	program_path(NULL, "drover-learn", program);
+	unusual->learner = spawn_run(loop, words, none, NULL, on_learned,
+	    unusual, &error);
+	if (unusual->learner == NULL)
+		log_warnx("%s: %s", program, strerror(-error));
+}
+
+void
+unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
+    const char *state_directory, const struct finding_sink *sink)
+{
+	unusual->node = node;
+	unusual->state_directory = state_directory;
+	unusual->sink = *sink;
+	(void)usual_file_begin(state_directory);
+	(void)take_file(unusual, USUAL_FILE_KEPT, "its file");
+	/* It may have come after the core before had ended. */
+	take_learned(unusual);
+	if (unusual->baselines.count == 0)
+		learn(unusual, loop);
+}
+
+void
+unusual_stop(struct unusual *unusual)
+{
+	/* What is there now would keep the next core from learning. */
+	if (unusual->learner != NULL)
+		spawn_forget(unusual->learner);
+	else if (unusual->baselines.count > 0)
+		save(unusual);
+	unusual->learner = NULL;
+	baselines_free(&unusual->baselines);
+}
+
+static void
+tell(struct unusual *unusual, struct unusual_alarm *alarm,
+    enum finding_edge edge)
+{
+	char object[TARGET_BYTES];
+
+	if (alarm->backend[0] == '\0')
+		snprintf(object, sizeof(object), "%s", unusual->node);
+	else
+		target_of_backend(object, unusual->node, alarm->backend);
+	alarm->finding.edge = edge;
+	alarm->finding.object = object;
+	unusual->sink.found(unusual->sink.user, &alarm->finding);
+	alarm->finding.object = NULL;
+	if (edge == FINDING_CLEAR)
+		*alarm = unusual->alarms[--unusual->alarm_count];
+}
+
+/* "load1 14.2 (usual 0.3), major_faults 210/s (usual 0)" */
+static void
+describe(char *text, size_t size, const char *backend,
+    const struct usual_verdict *verdict)
+{
+	const struct usual_cause *cause = verdict->causes;
+	const struct detect_metric *metric;
+	char value[32], level[32], one[128];
+	size_t count, length = 0;
+	const struct usual_metric *metrics = baseline_metrics(backend, &count);
+
+	for (; cause < verdict->causes + verdict->cause_count; cause++) {
+		metric = detect_metric(backend[0] == '\0' ?
+		    DROVER_METRIC_SCOPE_NODE : DROVER_METRIC_SCOPE_BACKEND,
+		    cause->metric);
+		finding_text(value, sizeof(value), cause->value, metric->unit);
+		finding_text(level, sizeof(level), cause->level, metric->unit);
+		snprintf(one, sizeof(one), "%s%.32s %s%s (usual %s)",
+		    length > 0 ? ", " : "", metric->name, value,
+		    metrics[cause->metric].counter ? "/s" : "", level);
+		if (length + strlen(one) >= size)
+			return;
+		length += (size_t)snprintf(text + length, size - length, "%s",
+		    one);
+	}
+}
+
+/* The finding is of the worst minute so far. */
+static void
+judge(struct unusual *unusual, const char *backend,
+    const struct usual_verdict *verdict, int64_t now_ms)
+{
+	struct unusual_alarm *alarm = unusual->alarms;
+	struct finding *finding;
+
+	while (alarm < unusual->alarms + unusual->alarm_count &&
+	    strcmp(alarm->backend, backend) != 0)
+		alarm++;
+	if (alarm == unusual->alarms + unusual->alarm_count) {
+		if (verdict->alarm != USUAL_RAISED ||
+		    unusual->alarm_count == BASELINES_MAX)
+			return;
+		unusual->alarm_count++;
+		*alarm = (struct unusual_alarm){ .finding = { .number =
+			backend[0] == '\0' ? FAULT_UNUSUAL :
+			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
+			.unit = "", .since_ms = now_ms,
+			.confidence_ppm = CONFIDENCE_PPM } };
+		snprintf(alarm->backend, sizeof(alarm->backend), "%s", backend);
+	}
+	finding = &alarm->finding;
+	finding->at_ms = alarm->judged_ms = now_ms;
+	if (finding_milli(verdict->score) > finding->value_milli &&
+	    verdict->cause_count > 0) {
+		finding->value_milli = finding_milli(verdict->score);
+		finding->threshold_milli = finding_milli(verdict->threshold);
+		describe(finding->text, sizeof(finding->text), backend,
+		    verdict);
+	}
+	tell(unusual, alarm, verdict->alarm == USUAL_RAISED ? FINDING_RAISED :
+	    verdict->alarm == USUAL_STANDS ? FINDING_STANDS : FINDING_CLEAR);
+}
+
+void
+unusual_sample(struct unusual *unusual, const struct sample *sample,
+    const struct backend_status *backends, size_t count)
+{
+	int64_t now_ms = sample->boottime_ns / 1000000;
+	int64_t wall_ms = sample->wall_ns / 1000000;
+	struct usual_verdict verdict;
+	size_t i;
+
+	if (baselines_step(&unusual->baselines, "", wall_ms, sample->node,
+	    &verdict))
+		judge(unusual, "", &verdict, now_ms);
+	for (i = 0; i < count; i++)
+		if (baselines_step(&unusual->baselines, backends[i].name,
+		    wall_ms, backends[i].value, &verdict))
+			judge(unusual, backends[i].name, &verdict, now_ms);
+	for (i = unusual->alarm_count; i-- > 0;)
+		if (now_ms - unusual->alarms[i].judged_ms > UNJUDGED_MS)
+			tell(unusual, &unusual->alarms[i], FINDING_CLEAR);
+	if (now_ms < unusual->save_ms)
+		return;
+	if (unusual->save_ms != 0)
+		save(unusual);
+	unusual->save_ms = now_ms + UNUSUAL_SAVE_MS;
+}
