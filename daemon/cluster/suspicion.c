@@ -16,6 +16,8 @@
 #define HEARS_MS		PHI_ACCRUAL_PAUSE_MS
 /* Where a path is broken it is asked again so often. */
 #define ASK_AGAIN_MS		2000
+/* And so often about a node that is down. */
+#define ASK_DOWN_MS		10000
 /* A machine that did so within this lives. */
 #define MACHINE_ANSWERS_MS	2000
 #define STANDSTILL_MS		30000
@@ -146,6 +148,17 @@ suspicion_machine_answers(struct suspicions *suspicions, int node,
     int64_t now_ms)
 {
 	find(suspicions, node)->machine_ms = now_ms;
+}
+
+void
+suspicion_counted(struct suspicions *suspicions, int number,
+    const struct suspicion_counters *counters)
+{
+	struct suspicion *node = find(suspicions, number);
+
+	/* By the time it was heard: a silence lets no evidence fade. */
+	if (node->seen)
+		link_signs_add(&node->link, counters, node->heard_ms);
 }
 
 void
@@ -293,6 +306,28 @@ excuse(const struct suspicions *suspicions, struct suspicion *node,
 	    DROVER_NODE_STATE_SUSPECT, cause, now_ms, decision);
 }
 
+static bool
+ask_next(const struct suspicions *suspicions, struct suspicion *node,
+    struct suspicion_decision *decision)
+{
+	if (node->asked == node->witnesses)
+		return false;
+	decision->node = (int)(node - suspicions->nodes);
+	decision->witness = node->witness[node->asked++];
+	return true;
+}
+
+static bool
+question_down(const struct suspicions *suspicions, struct suspicion *node,
+    int64_t now_ms, struct suspicion_decision *decision)
+{
+	if (!node->questioned || now_ms - node->asked_ms >= ASK_DOWN_MS)
+		choose_witnesses(suspicions, node, now_ms);
+	return ask_next(suspicions, node, decision) ||
+	    (count_answers(node, WITNESS_HEARS) > 0 && tell(suspicions, node,
+	    DROVER_NODE_STATE_SUSPECT, SUSPICION_PATH, now_ms, decision));
+}
+
 /* Of a node that is suspect and silent. */
 static bool
 question(const struct suspicions *suspicions, struct suspicion *node,
@@ -305,11 +340,8 @@ question(const struct suspicions *suspicions, struct suspicion *node,
 		return false;
 	if (!node->questioned)
 		choose_witnesses(suspicions, node, now_ms);
-	if (node->asked < node->witnesses) {
-		decision->node = (int)(node - suspicions->nodes);
-		decision->witness = node->witness[node->asked++];
+	if (ask_next(suspicions, node, decision))
 		return true;
-	}
 	waited_ms = now_ms - node->asked_ms;
 	if (waited_ms < CONFIRM_LEAST_MS)
 		return false;
@@ -356,7 +388,8 @@ judge(const struct suspicions *suspicions, struct suspicion *node,
 		    tell(suspicions, node, DROVER_NODE_STATE_UP,
 		    SUSPICION_HEARD, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_DOWN)
-		return false;
+		return suspicions->tells_cut_off &&
+		    question_down(suspicions, node, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_SUSPECT)
 		return question(suspicions, node, now_ms, decision);
 	return tell(suspicions, node, DROVER_NODE_STATE_SUSPECT,

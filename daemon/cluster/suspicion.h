@@ -10,6 +10,11 @@
  * its machine still answers (its kernel, by TCP), its droverd stands
  * still: that may take 30 s.  A good-bye makes it down without questions.
  *
+ * With tells_cut_off the reason says so where a node is cut off rather than
+ * dead (rules/absence.h): a witness hears it, or it fell silent while its
+ * network interfaces were in trouble.  Witnesses are then asked about a node
+ * that is down, too: it may be back for them alone.
+ *
  * Who is late itself must not judge others (after Lifeguard: Dadgar,
  * Phillips and Currey, DSN-W 2018): by as much as our timer was late all
  * waits are longer, and this fades by half in 5 s.
@@ -34,7 +39,7 @@
 #define SUSPICION_WITNESSES_MAX	3
 #define SUSPICION_NAME_BYTES	64
 /* Of each node, its name included. */
-#define SUSPICION_BYTES_MAX	200
+#define SUSPICION_BYTES_MAX	272
 
 /* Why a node is what it is; of a suspicion, the worse the earlier. */
 enum suspicion_cause {
@@ -45,6 +50,19 @@ enum suspicion_cause {
 	SUSPICION_STOPPED	/* it said good-bye */
 };
 
+enum suspicion_sign {
+	SUSPICION_FLAPS,
+	SUSPICION_ERRORS,
+	SUSPICION_DROPS,
+	SUSPICION_SIGNS
+};
+
+/* Of all network interfaces of a node together; zeroed before the first. */
+struct suspicion_counters {
+	double		count[SUSPICION_SIGNS];
+	uint32_t	interfaces;	/* a hash of which were counted */
+};
+
 struct suspicion;
 
 /* Zeroed, with the name of this node, before its first use. */
@@ -53,6 +71,7 @@ struct suspicions {
 	/* Others are asked about a node only when it was silent for so long;
 	   0: as soon as it is suspect. */
 	int64_t	 silence_ms;
+	bool	 tells_cut_off;
 	/*
 	 * Nodes that fell silent within a minute and are still gone.  many:
 	 * they are more than a fifth of all nodes, and more than one.  Then
@@ -109,6 +128,12 @@ void	suspicion_heard(struct suspicions *suspicions, int node,
    kernel acknowledges what is sent, or accepts a connection. */
 void	suspicion_machine_answers(struct suspicions *suspicions, int node,
 	    int64_t now_ms);
+/* Adds a device of a node, if it is a network interface. */
+void	suspicion_count_device(struct suspicion_counters *counters,
+	    const struct drover_device_row *row);
+/* What a node reported last.  Call it as often as is convenient. */
+void	suspicion_counted(struct suspicions *suspicions, int node,
+	    const struct suspicion_counters *counters);
 /* A link ended; in order: the node said before that it stops. */
 void	suspicion_ended(struct suspicions *suspicions, int node,
 	    bool in_order, int64_t now_ms);

@@ -17,7 +17,22 @@ enum witness_answer {
 	WITNESS_SILENT
 };
 
+/* One amount, forgotten at two speeds. */
+struct faded_sum {
+	float	recent;
+	float	usual;
+};
+
+struct link_signs {
+	double			count[SUSPICION_SIGNS];
+	struct faded_sum	grown[SUSPICION_SIGNS];
+	struct faded_sum	seconds;	/* that were watched */
+	int64_t			at_ms;
+	uint32_t		interfaces;	/* 0: nothing yet */
+};
+
 struct suspicion {
+	struct link_signs	link;
 	struct phi_accrual	arrivals;
 	struct flap	flap;
 	int64_t		heard_ms;
@@ -42,6 +57,11 @@ struct suspicion {
 	bool		questioned;	/* a round has begun */
 	char		name[SUSPICION_NAME_BYTES];
 };
+
+void	link_signs_add(struct link_signs *link,
+	    const struct suspicion_counters *counters, int64_t now_ms);
+/* What the link did, "had errors"; NULL: nothing unusual. */
+const char *link_signs_trouble(const struct link_signs *link);
 
 /* Before node changes: fill in the reason for the state of decision. */
 void	suspicion_explain(const struct suspicions *suspicions,

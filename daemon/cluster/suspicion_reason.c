@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/suspicion_parts.h"
+#include "rules/absence.h"
 
 /* Adds to a line, which is cut to size. */
 static void __attribute__((format(printf, 2, 3)))
@@ -63,12 +64,35 @@ say_heard(const struct suspicion *node, int64_t now_ms,
 		    (double)(now_ms - node->state_ms) / 1000);
 }
 
+/* A connection that ended before it fell silent was closed from there. */
+static bool
+has_hung_up(const struct suspicion *node)
+{
+	return node->ended &&
+	    node->ended_ms - node->heard_ms < PHI_ACCRUAL_PAUSE_MS / 2;
+}
+
+static void
+say_cut_off(const struct suspicion *node, struct suspicion_decision *decision)
+{
+	const char *trouble = link_signs_trouble(&node->link);
+
+	if (decision->cause == SUSPICION_PATH)
+		say(decision, ABSENCE_CUT_OFF ": ");
+	else if (decision->cause == SUSPICION_SILENT && trouble != NULL &&
+	    decision->state == DROVER_NODE_STATE_DOWN && !has_hung_up(node))
+		say(decision, ABSENCE_CUT_OFF ", it seems: its link %s; ",
+		    trouble);
+}
+
 void
 suspicion_explain(const struct suspicions *suspicions,
     const struct suspicion *node, int64_t now_ms,
     struct suspicion_decision *decision)
 {
 	decision->reason[0] = '\0';
+	if (suspicions->tells_cut_off)
+		say_cut_off(node, decision);
 	switch (decision->cause) {
 	case SUSPICION_HEARD:
 		say_heard(node, now_ms, decision);

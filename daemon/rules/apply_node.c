@@ -1,6 +1,7 @@
 /* Nodes: coming, and being found up, suspect or down. */
 #include <stdio.h>
 
+#include "rules/absence.h"
 #include "rules/applying.h"
 
 static const char *const found_names[] = {
@@ -102,9 +103,11 @@ apply_node_state(struct applying *applying)
 		    0, 0);
 	node = *before;
 	node.state = entry_number(entry, ARGUMENT_STATE, NODE_UNKNOWN);
-	if (node.state == before->state)
+	if (!absence_is_news(applying->model, before, node.state,
+	    entry_text(entry, ARGUMENT_REASON)))
 		return REPLY_UNCHANGED;
-	node.state_ms = applying->now_ms;
+	if (node.state != before->state)
+		node.state_ms = applying->now_ms;
 	put_text(node.state_reason, entry_text(entry, ARGUMENT_REASON));
 	if (before->state == NODE_UP)
 		applying->changes->meta.serving_index = applying->index;

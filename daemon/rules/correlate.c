@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "rules/absence.h"
 #include "rules/fault.h"
 
 enum where { WHERE_NODE, WHERE_TARGET };
@@ -64,12 +65,13 @@ find(const struct cluster_state *model, const struct row_fault *fault,
 	return NULL;
 }
 
-/* Of a node that is down nothing is known but what was known before. */
+/* Of a node that is not heard nothing is known but what was known before. */
 static const struct row_fault *
-node_down(const struct cluster_state *model, const struct row_fault *fault)
+absence(const struct cluster_state *model, const struct row_fault *fault,
+    enum fault_class class)
 {
-	const struct row_fault *root = fault->class == FAULT_NODE_DOWN ?
-	    NULL : model_fault_of(model, FAULT_NODE_DOWN, fault->node, "");
+	const struct row_fault *root = absence_is_class(fault->class) ?
+	    NULL : model_fault_of(model, class, fault->node, "");
 
 	return root != NULL && is_standing(root) ? root : NULL;
 }
@@ -83,7 +85,9 @@ correlate_cause(const struct cluster_state *model,
 
 	if (!fault_is_live(fault->state))
 		return NULL;
-	root = node_down(model, fault);
+	root = absence(model, fault, FAULT_NODE_DOWN);
+	if (root == NULL)
+		root = absence(model, fault, FAULT_NODE_ISOLATED);
 	for (i = 0; root == NULL && i < CAUSES; i++)
 		if (causes[i].fault == fault->class)
 			root = find(model, fault, i);
@@ -98,7 +102,7 @@ correlate_waits(const struct cluster_state *model,
 
 	if (root == NULL)
 		return false;
-	if (root->class == FAULT_NODE_DOWN ||
+	if (absence_is_class(root->class) ||
 	    root->state == FAULT_STATE_HEALING ||
 	    root->state == FAULT_STATE_VERIFYING)
 		return true;

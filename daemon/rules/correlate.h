@@ -3,7 +3,7 @@
  * it is looked for, healing.md 3.8.  What comes from a fault that is being
  * treated is left alone for the time of that, since it goes with its cause,
  * or is a fault of its own afterwards.  What is found on a node that is down
- * waits until it is up again.  Does no I/O: of the model alone.
+ * or cut off waits until it is up again.  Does no I/O: of the model alone.
  */
 #ifndef DROVER_RULES_CORRELATE_H
 #define DROVER_RULES_CORRELATE_H

@@ -163,6 +163,25 @@ ask_machines(struct cluster *cluster, int64_t now_ms)
 	}
 }
 
+static void
+count_links(struct cluster *cluster, const struct known_node *node)
+{
+	const struct flight_table *devices =
+	    &node->rows.rows.tables[DROVER_TABLE_DEVICE];
+	struct suspicion_counters counters = { .interfaces = 0 };
+	const unsigned char *row;
+	uint32_t slot;
+
+	if (node->suspicion < 0 || node->rows.step == 0 || node->rows.partial)
+		return;
+	for (slot = 0; slot < devices->used; slot++) {
+		row = flight_row(devices, slot);
+		if (flight_generation(row) != 0)
+			suspicion_count_device(&counters, (const void *)row);
+	}
+	suspicion_counted(&cluster->suspicions, node->suspicion, &counters);
+}
+
 int64_t
 cluster_silence_ms(const struct config *config)
 {
@@ -185,11 +204,16 @@ cluster_look(struct cluster *cluster, int64_t late_ms)
 	    NULL, NULL);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	struct suspicion_decision decision;
+	size_t i;
 
 	if (model == NULL)
 		return;
 	watch_all(cluster, model);
 	ask_machines(cluster, now_ms);
+	for (i = 0; i < cluster->known.count; i++)
+		count_links(cluster, cluster->known.nodes[i]);
+	cluster->suspicions.tells_cut_off =
+	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING;
 	cluster->suspicions.silence_ms =
 	    cluster_silence_ms(cluster->config);
 	suspicion_late(&cluster->suspicions, late_ms, now_ms);

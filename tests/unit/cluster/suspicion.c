@@ -486,7 +486,133 @@ whatever_happens_only_the_silent_are_down(void)
 	suspicions_free(&world.suspicions);
 }
 
+#define SEEMS	"cut off, it seems: its link "
+
+/* n6 reports an interface for so long; a counter of it grows each second. */
+static void
+report(struct drover_device_row *nic, double *counter, double per_s,
+    int seconds)
+{
+	struct suspicion_counters counters;
+
+	while (seconds-- > 0) {
+		*counter += per_s;
+		pass(1000);
+		counters = (struct suspicion_counters){ .interfaces = 0 };
+		suspicion_count_device(&counters, nic);
+		suspicion_counted(&world.suspicions, 5, &counters);
+	}
+}
+
+static void
+begin_link(struct drover_device_row *nic)
+{
+	begin(6);
+	world.suspicions.tells_cut_off = true;
+	/* Its counters have a past, and its driver lacks one. */
+	*nic = (struct drover_device_row){ .name = "nic/eth0",
+		.kind = DROVER_DEVICE_KIND_NIC, .carrier_changes = 40,
+		.in_errors = 9000, .out_errors = NAN };
+	report(nic, &nic->in_drops, 0, 600);
+}
+
+static bool
+goes_down_as(const char *start)
+{
+	world.silent[5] = true;
+	pass(40000);
+	return world.last[5].state == DOWN &&
+	    strncmp(world.last[5].reason, start, strlen(start)) == 0;
+}
+
+static void
+silence_after_trouble_on_the_link_is_a_cut(void)
+{
+	struct drover_device_row nic;
+
+	begin_link(&nic);
+	report(&nic, &nic.carrier_changes, 2, 1);
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "went down and up; not heard"));
+	begin_link(&nic);
+	report(&nic, &nic.in_errors, 2, 20);
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "had errors; not heard"));
+	begin_link(&nic);
+	report(&nic, &nic.out_drops, 20, 20);
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "dropped packets; not heard"));
+	begin_link(&nic);
+	world.suspicions.tells_cut_off = false;
+	report(&nic, &nic.carrier_changes, 2, 1);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+}
+
+static void
+what_is_usual_or_past_on_a_link_excuses_nothing(void)
+{
+	struct drover_device_row nic;
+
+	begin_link(&nic);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	begin_link(&nic);
+	report(&nic, &nic.in_drops, 50, 1800);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	begin_link(&nic);
+	report(&nic, &nic.carrier_changes, 2, 1);
+	report(&nic, &nic.carrier_changes, 0, 300);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	/* Another interface brings its own past. */
+	begin_link(&nic);
+	nic.name[7] = '1';
+	report(&nic, &nic.in_errors, 5000, 1);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	begin_link(&nic);
+	strcpy(nic.label, "bridge");
+	report(&nic, &nic.carrier_changes, 1, 10);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+}
+
+static void
+a_machine_that_answers_is_not_cut_off(void)
+{
+	struct drover_device_row nic;
+
+	begin_link(&nic);
+	report(&nic, &nic.carrier_changes, 2, 1);
+	suspicion_ended(&world.suspicions, 5, false, world.now_ms + 200);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	begin_link(&nic);
+	report(&nic, &nic.carrier_changes, 2, 1);
+	world.machine_answers[5] = true;
+	CU_ASSERT_TRUE(goes_down_as("its droverd has said nothing"));
+}
+
+static void
+who_is_back_for_others_alone_is_cut_off(void)
+{
+	struct drover_device_row nic;
+	int i;
+
+	begin_link(&nic);
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	for (i = 0; i < 4; i++)
+		world.answer[i] = 100;
+	pass(11000);
+	CU_ASSERT_EQUAL(world.last[5].state, SUSPECT);
+	CU_ASSERT_PTR_EQUAL(strstr(world.last[5].reason, "cut off: only n0"),
+	    world.last[5].reason);
+	for (i = 0; i < 4; i++)
+		world.answer[i] = NOT_HEARD;
+	CU_ASSERT_TRUE(goes_down_as("not heard"));
+}
+
 static const struct suite_test tests[] = {
+	{ "silence after trouble on the link is a cut",
+	    silence_after_trouble_on_the_link_is_a_cut },
+	{ "what is usual or past on a link excuses nothing",
+	    what_is_usual_or_past_on_a_link_excuses_nothing },
+	{ "a machine that answers is not cut off",
+	    a_machine_that_answers_is_not_cut_off },
+	{ "who is back for others alone is cut off",
+	    who_is_back_for_others_alone_is_cut_off },
 	{ "who is heard is told up, once", who_is_heard_is_told_up_once },
 	{ "patience ends where phi is 8", patience_ends_where_phi_is_8 },
 	{ "who is heard by nobody is down within 5 s",
