@@ -37,6 +37,7 @@ add_library(drover-cluster STATIC
 	stun.c
 	stun_message.c
 	suspicion.c
+	suspicion_link.c
 	suspicion_reason.c
 	transfer.c
 	transport.c

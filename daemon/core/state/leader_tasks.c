@@ -8,6 +8,7 @@
 
 #include "core/state/shared_own.h"
 #include "process/log.h"
+#include "rules/absence.h"
 #include "rules/kind.h"
 
 #define SEEN_ZERO_NEEDED	2
@@ -342,7 +343,7 @@ see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	if (row == NULL || !is_as_registered(&said, row))
 		register_node(tasks, &said);
 	else if (node->found != NODE_UNKNOWN &&
-	    (int64_t)node->found != row->state)
+	    absence_is_news(model, row, node->found, node->reason))
 		tell_state(tasks, node);
 	else if (is_to_be_pinned(tasks, model, node, row))
 		pin_node(tasks, node, row->number);
