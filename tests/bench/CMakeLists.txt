@@ -35,6 +35,8 @@ drover_bench(api SOURCES api.c LIBS drover-core-parts)
 drover_bench(api-tls SOURCES tls.c LIBS drover-core-parts)
 drover_bench(config SOURCES config.c LIBS drover-core-parts)
 drover_bench(detect SOURCES detect.c LIBS detect-virtual)
+add_library(bench-llmsim-rows STATIC llmsim.c)
+target_link_libraries(bench-llmsim-rows PUBLIC drover-detect)
 drover_bench(schedule SOURCES schedule.c goodput.c LIBS drover-schedule)
 drover_bench(state SOURCES state.c LIBS rules-generate drover-store)
 drover_bench(history SOURCES history.c LIBS store-moments drover-series
