@@ -11,6 +11,8 @@ _Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
 #define LEARN_MS		10000
 /* Within this share of the median nothing is slow. */
 #define FLOOR_SHARE		0.05
+/* Of its requests fail, as for backend.crash in thresholds.def. */
+#define JAMMED_PERCENT		60.0
 
 /* A canary that was good so lately shows that it answers again. */
 #define JUDGE_PROOF_MS		10000
@@ -132,6 +134,14 @@ generated(struct judge *judge, const struct judge_row *row)
 	    row->canary_ms > judge->moved_ms);
 }
 
+/* Requests that fail while others wait for their slots have timed out. */
+static bool
+is_jammed(const struct judge_row *row)
+{
+	return row->value[DETECT_BACKEND_failing] >= JAMMED_PERCENT &&
+	    row->value[DETECT_BACKEND_requests_deferred] >= 1;
+}
+
 static bool
 slots_moved(struct judge *judge, const struct judge_row *row)
 {
@@ -141,7 +151,8 @@ slots_moved(struct judge *judge, const struct judge_row *row)
 
 	if (isfinite(busy))
 		judge->slots_busy = busy;
-	return moved || row->value[DETECT_BACKEND_requests] > 0;
+	return !is_jammed(row) &&
+	    (moved || row->value[DETECT_BACKEND_requests] > 0);
 }
 
 /*

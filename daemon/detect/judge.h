@@ -12,7 +12,8 @@
  * shows 100 %), but without an estimate it is taken for a long prompt, for
  * as long as it lasts, and the bound counts from its end: a legitimate one
  * may answer nothing for an hour, and is never restarted.  With nothing
- * known of either the confidence is low.
+ * known of either the confidence is low.  While most requests fail and others
+ * wait, that one ends or leaves its slot is no progress.
  *
  * A backend that is stuck is so until it has moved; one that has nothing to
  * do moves for a canary, and one without a model in memory when it answers.

@@ -606,7 +606,31 @@ a_canary_of_a_model_that_is_gone_proves_nothing(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 }
 
+static void
+requests_that_time_out_are_no_progress(void)
+{
+	struct server server;
+
+	start(&server);
+	work(&server, 2, 0);
+	server.row.work_percent = 0;
+	server.value[DETECT_BACKEND_requests] = 3;
+	server.value[DETECT_BACKEND_failing] = 100;
+	/* One that answers with errors at once does not hang. */
+	go(&server, 30);
+	canary(&server, CANARY_FAILED);
+	go(&server, 30);
+	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
+	server.value[DETECT_BACKEND_requests_deferred] = 5;
+	go(&server, 30);
+	canary(&server, CANARY_FAILED);
+	go(&server, 1);
+	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
+}
+
 static const struct suite_test tests[] = {
+	{ "requests that time out are no progress",
+	    requests_that_time_out_are_no_progress },
 #define TEST(name)	{ #name, name }
 	TEST(a_generating_backend_is_none_of_it),
 	TEST(an_idle_backend_is_not_stuck),
