@@ -6,7 +6,12 @@
 #include "rules/absence.h"
 #include "rules/fault.h"
 
-enum where { WHERE_NODE, WHERE_TARGET };
+/* What began within two samples began together. */
+#define TOGETHER_MS	2000
+
+enum where {
+	WHERE_NODE, WHERE_DEVICE, WHERE_TARGET, WHERE_EARLIER, WHERE_NO_LATER
+};
 
 static const struct {
 	int64_t		root;
@@ -38,15 +43,27 @@ is_standing(const struct row_fault *fault)
 	    fault->end_ms == 0 && fault->state != FAULT_STATE_SUSPECTED;
 }
 
+/* A detector may take longer to find a cause than what it makes. */
+static int64_t
+began_ms(const struct row_fault *fault)
+{
+	return fault->since_ms > 0 && fault->since_ms < fault->first_ms ?
+	    fault->since_ms : fault->first_ms;
+}
+
 static bool
 is_cause(const struct row_fault *root, const struct row_fault *fault,
     enum where where)
 {
-	return is_standing(root) &&
-	    strcmp(root->node, fault->node) == 0 &&
-	    (where == WHERE_NODE ||
-	    strcmp(root->target, fault->target) == 0) &&
-	    root->first_ms <= fault->first_ms + CORRELATE_WINDOW_MS;
+	if (!is_standing(root) || strcmp(root->node, fault->node) != 0 ||
+	    (where != WHERE_NODE && strcmp(root->target, fault->target) != 0) ||
+	    (where == WHERE_DEVICE && strcmp(root->device, fault->device) != 0))
+		return false;
+	if (where == WHERE_EARLIER)
+		return root->since_ms + TOGETHER_MS < fault->since_ms;
+	if (where == WHERE_NO_LATER)
+		return root->since_ms <= fault->since_ms + TOGETHER_MS;
+	return began_ms(root) <= fault->first_ms + CORRELATE_WINDOW_MS;
 }
 
 static const struct row_fault *

@@ -64,7 +64,11 @@ nothing_is_its_own_cause(void)
 		at = root;
 		for (steps = 0, j = 0; steps < 64 && correlate_pair(j,
 		    &next_root, &next_fault); j++) {
-			if (next_fault != at)
+			/* Never with its reverse: see the test of the two. */
+			if (next_fault != at || (at == FAULT_CAP_KVPRESSURE &&
+			    next_root == FAULT_CAP_SATURATED) ||
+			    (at == FAULT_CAP_SATURATED &&
+			    next_root == FAULT_CAP_KVPRESSURE))
 				continue;
 			CU_ASSERT_NOT_EQUAL(next_root, fault);
 			at = next_root;
@@ -88,7 +92,7 @@ put(int64_t id, int64_t class, const char *target, enum fault_state state,
 	fault->id = id;
 	fault->class = class;
 	fault->state = state;
-	fault->first_ms = first_ms;
+	fault->first_ms = fault->since_ms = first_ms;
 	fault->open_ms = state == FAULT_STATE_SUSPECTED ? 0 : first_ms + 1;
 	fault->end_ms = state == FAULT_STATE_CLEARED ? first_ms + 2 : 0;
 	strcpy(fault->node, "n1");
@@ -171,7 +175,64 @@ what_is_on_a_node_that_is_down_waits_until_it_is_up(void)
 	model_free(model);
 }
 
+static void
+of_a_queue_and_a_full_cache_the_first_is_the_cause(void)
+{
+	const struct row_fault *queue, *cache;
+	int64_t cache_ms;
+
+	model = model_new();
+	queue = put(1, FAULT_CAP_SATURATED, "n1/a", FAULT_STATE_OPEN, 100000);
+	for (cache_ms = 1000; cache_ms < 200000; cache_ms += 500) {
+		cache = put(2, FAULT_CAP_KVPRESSURE, "n1/a", FAULT_STATE_OPEN,
+		    cache_ms);
+		CU_ASSERT_PTR_EQUAL(correlate_cause(model, queue),
+		    cache_ms <= 102000 ? cache : NULL);
+		CU_ASSERT_PTR_EQUAL(correlate_cause(model, cache),
+		    cache_ms <= 102000 ? NULL : queue);
+	}
+	model_free(model);
+}
+
+static void
+a_cause_that_is_found_late_counts_from_its_beginning(void)
+{
+	const struct row_fault *crash;
+	struct row_fault *stuck = malloc(sizeof(*stuck));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(stuck);
+	model = model_new();
+	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 5000);
+	*stuck = *put(2, FAULT_BACKEND_STUCK, "n1/a", FAULT_STATE_OPEN, 125000);
+	CU_ASSERT_PTR_NULL(correlate_cause(model, crash));
+	stuck->since_ms = 4000;
+	CU_ASSERT_EQUAL_FATAL(model_put(model, ROW_TABLE_FAULT, stuck), 0);
+	CU_ASSERT_PTR_EQUAL(correlate_cause(model, crash),
+	    model_fault(model, 2));
+	model_free(model);
+}
+
+static void
+what_is_on_a_node_that_is_cut_off_gets_no_plan(void)
+{
+	const struct row_fault *crash, *cut;
+
+	model = model_new();
+	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 500);
+	cut = put(2, FAULT_NODE_ISOLATED, "n1", FAULT_STATE_ESCALATED, 900000);
+	CU_ASSERT_PTR_EQUAL(correlate_cause(model, crash), cut);
+	CU_ASSERT_TRUE(correlate_waits(model, crash, 5000000));
+	CU_ASSERT_FALSE(correlate_waits(model, cut, 5000000));
+	model_free(model);
+}
+
 static const struct suite_test tests[] = {
+	{ "of a queue and a full cache the first is the cause",
+	    of_a_queue_and_a_full_cache_the_first_is_the_cause },
+	{ "a cause that is found late counts from its beginning",
+	    a_cause_that_is_found_late_counts_from_its_beginning },
+	{ "what is on a node that is cut off gets no plan",
+	    what_is_on_a_node_that_is_cut_off_gets_no_plan },
 	{ "the last copy is worse and one of many less bad",
 	    the_last_copy_is_worse_and_one_of_many_less_bad },
 	{ "fifty points are made up for in ten minutes",
