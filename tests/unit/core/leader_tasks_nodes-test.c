@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/state/leader_tasks.h"
+#include "rules/absence.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/suite.h"
 
@@ -234,7 +235,47 @@ the_drain_of_another_node_ends(void)
 	door_close();
 }
 
+/* The class that n2 gets, which is suspect first and cut off then. */
+static enum fault_class
+class_when_cut_off(int64_t level)
+{
+	const struct row_node *row;
+	enum fault_class class;
+	int64_t since_ms, applied;
+
+	begin(level);
+	known[0].level = level;
+	join("n2", MEMBER_PLAIN);
+	known[1].found = NODE_SUSPECT;
+	known[1].reason = "not heard";
+	tick();
+	since_ms = model_node(door.model, "n2")->state_ms;
+	known[1].reason = ABSENCE_CUT_OFF ": only n1 does not hear it";
+	tick();
+	applied = door.applied;
+	tick();
+	CU_ASSERT_EQUAL(door.applied, applied);
+	row = model_node(door.model, "n2");
+	CU_ASSERT_EQUAL(row->state_ms, since_ms);
+	CU_ASSERT_EQUAL(absence_class(row, since_ms + ABSENCE_PATH_MS - 1),
+	    FAULT_NONE);
+	class = absence_class(row, since_ms + ABSENCE_PATH_MS);
+	door_close();
+	return class;
+}
+
+static void
+a_suspect_node_turns_out_to_be_cut_off(void)
+{
+	CU_ASSERT_EQUAL(class_when_cut_off(MODEL_FEATURE_LEARNING),
+	    FAULT_NODE_ISOLATED);
+	CU_ASSERT_EQUAL(class_when_cut_off(MODEL_FEATURE_LEARNING - 1),
+	    FAULT_NONE);
+}
+
 static const struct suite_test tests[] = {
+	{ "a suspect node turns out to be cut off",
+	    a_suspect_node_turns_out_to_be_cut_off },
 	{ "nodes are told of at once",
 	    nodes_are_told_of_at_once },
 	{ "a node that is not heard is told to be down",
