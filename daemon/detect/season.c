@@ -1,0 +1,287 @@
+#include "detect/season.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "detect/order.h"
+#include "detect/season_fit.h"
+
+#define TRIALS		21	/* origins that count, for each day ahead */
+#define AHEAD_DAYS	(SEASON_AHEAD_MAX / SEASON_DAY)
+#define TAIL		0.1	/* of the errors, on each side of a band */
+/* Few trials show less than can happen; see widening(). */
+#define WIDEN_VALUE	1.0
+#define WIDEN_PEAK	2.0
+#define OUTLIER		2.0	/* times the range of what the models say */
+#define SHARP		8	/* a weight is 1 / error^SHARP */
+
+struct season_work {
+	struct season_past	past;
+	bool			positive;	/* it was never below zero */
+	/* Of each trial so far: the highest hour, and the highest forecast. */
+	double			highest[SEASON_DAYS];
+	double			highest_said[SEASON_DAYS];
+	struct season_fit	fits[];		/* by origin */
+};
+
+/* What the trials say of the hours of one day ahead. */
+struct season_lead {
+	double			weight[SEASON_MODELS];
+	struct season_band	value;		/* errors */
+	struct season_band	peak;
+};
+
+/* The origins from which that day ahead can be tried end before this one. */
+static int
+trials_end(const struct season_work *work, int day)
+{
+	return day + 1 + TRIALS < work->past.days ? day + 1 + TRIALS :
+	    work->past.days;
+}
+
+/* What lies far from all models is no reason to take them for equally bad. */
+static double
+within_reach(double value, const double said[SEASON_MODELS])
+{
+	double low = said[0], high = said[0], reach;
+	int i;
+
+	for (i = 1; i < SEASON_MODELS; i++) {
+		low = said[i] < low ? said[i] : low;
+		high = said[i] > high ? said[i] : high;
+	}
+	reach = OUTLIER * (high - low);
+	return fmax(low - reach, fmin(high + reach, value));
+}
+
+/*
+ * By the errors of each model in the trials, of which the late ones count
+ * more.  Without a trial the weights stay those of the day before.
+ */
+static void
+weigh(const struct season_work *work, int day, double weight[SEASON_MODELS])
+{
+	double error[SEASON_MODELS] = { 0 }, said[SEASON_MODELS];
+	double least = INFINITY, sum = 0, share = 1, value;
+	int origin, hour, known = 0, i, power;
+
+	for (origin = day + 1; origin < trials_end(work, day); origin++) {
+		for (hour = 0; work->fits[origin].known && hour < SEASON_DAY;
+		    hour++) {
+			value = work->past.value[origin - day - 1][hour];
+			if (isnan(value))
+				continue;
+			season_fit_at(&work->fits[origin], day * SEASON_DAY +
+			    hour, said);
+			value = within_reach(value, said);
+			for (i = 0; i < SEASON_MODELS; i++)
+				error[i] += share * fabs(value - said[i]);
+			known++;
+		}
+		share *= 1 - 2.0 / TRIALS;
+	}
+	if (known == 0)
+		return;
+	for (i = 0; i < SEASON_MODELS; i++)
+		least = fmin(least, error[i]);
+	for (i = 0; i < SEASON_MODELS; i++) {
+		weight[i] = 1;
+		for (power = 0; error[i] > least && power < SHARP; power++)
+			weight[i] *= least / error[i];
+		sum += weight[i];
+	}
+	for (i = 0; i < SEASON_MODELS; i++)
+		weight[i] /= sum;
+}
+
+static double
+bounded(const struct season_work *work, double value)
+{
+	return work->positive && value < 0 ? 0 : value;
+}
+
+static double
+expected_at(const struct season_work *work, int origin, int hour,
+    const double weight[SEASON_MODELS])
+{
+	double said[SEASON_MODELS], sum = 0;
+	int i;
+
+	season_fit_at(&work->fits[origin], hour, said);
+	for (i = 0; i < SEASON_MODELS; i++)
+		sum += weight[i] * said[i];
+	return bounded(work, sum);
+}
+
+static struct season_band
+quantiles(double *errors, size_t count)
+{
+	size_t tail = (size_t)(TAIL * (double)count);
+
+	return (struct season_band){
+	    .low = order_select(errors, count, tail),
+	    .expected = order_median(errors, count),
+	    .high = order_select(errors, count, count - 1 - tail) };
+}
+
+/* Trials that reach over the same days are worth little more than one. */
+static double
+widening(double widen, size_t trials, int day)
+{
+	return 1 + widen / (1 + (double)(trials - 1) / (day + 1));
+}
+
+/* Further ahead a band is no narrower. */
+static void
+widen(struct season_band *band, double expected, double below, double above)
+{
+	band->low = expected - fmax(below, band->expected - band->low);
+	band->high = expected + fmax(above, band->high - band->expected);
+	band->expected = expected;
+}
+
+/* Makes the lead of a day out of that of the day before; false: no trial. */
+static bool
+try_day(struct season_work *work, int day, struct season_lead *lead)
+{
+	double errors[TRIALS * SEASON_DAY], peaks[TRIALS], value, said, by;
+	size_t count = 0, trials = 0, before;
+	struct season_band found;
+	int origin, hour;
+
+	weigh(work, day, lead->weight);
+	for (origin = day + 1; origin < trials_end(work, day); origin++) {
+		before = count;
+		for (hour = 0; work->fits[origin].known && hour < SEASON_DAY;
+		    hour++) {
+			value = work->past.value[origin - day - 1][hour];
+			if (isnan(value))
+				continue;
+			said = expected_at(work, origin, day * SEASON_DAY +
+			    hour, lead->weight);
+			errors[count++] = value - said;
+			work->highest[origin] = fmax(work->highest[origin],
+			    value);
+			work->highest_said[origin] = fmax(
+			    work->highest_said[origin], said);
+		}
+		if (count > before)
+			peaks[trials++] = work->highest[origin] -
+			    work->highest_said[origin];
+	}
+	if (trials == 0)
+		return false;
+	found = quantiles(errors, count);
+	by = widening(WIDEN_VALUE, trials, day);
+	widen(&lead->value, 0, -by * found.low, by * found.high);
+	found = quantiles(peaks, trials);
+	by = widening(WIDEN_PEAK, trials, day);
+	widen(&lead->peak, fmax(0, found.expected),
+	    fmax(by * (found.expected - found.low), -lead->value.low / 2),
+	    fmax(by * (found.high - found.expected), lead->value.high / 2));
+	return true;
+}
+
+static struct season_band
+band_about(const struct season_work *work, double value,
+    const struct season_band *errors)
+{
+	return (struct season_band){
+	    .low = bounded(work, value + errors->low),
+	    .expected = value + errors->expected,
+	    .high = value + errors->high };
+}
+
+/* The highest hour of a longer time is no lower. */
+static void
+keep_rising(struct season_band *peak, const struct season_band *before)
+{
+	peak->low = fmax(peak->low, before->low);
+	peak->expected = fmax(peak->expected, before->expected);
+	peak->high = fmax(peak->high, before->high);
+}
+
+/* The hours from gap to end after the last known one. */
+static void
+look_ahead(struct season_work *work, size_t gap, size_t end,
+    struct season_forecast *forecast)
+{
+	struct season_lead lead = { .weight = { 0 } };
+	double expected, highest = -INFINITY;
+	bool tried = false;
+	size_t hour, at;
+
+	for (hour = 0; hour < end; hour++) {
+		if (hour % SEASON_DAY == 0 &&
+		    try_day(work, (int)(hour / SEASON_DAY), &lead))
+			tried = true;
+		if (!tried)
+			return;
+		if (hour < gap)
+			continue;
+		expected = expected_at(work, 0, (int)hour, lead.weight);
+		highest = fmax(highest, expected);
+		at = forecast->hours++;
+		forecast->value[at] = band_about(work, expected, &lead.value);
+		forecast->peak[at] = band_about(work, highest, &lead.peak);
+		if (at > 0)
+			keep_rising(&forecast->peak[at],
+			    &forecast->peak[at - 1]);
+	}
+}
+
+/* Hours beyond the last known one of which something can be said. */
+static size_t
+reach_of(const struct season_past *past)
+{
+	size_t days = 0;
+	int day;
+
+	for (day = 0; day < past->days; day++)
+		days += !isnan(past->level[day]);
+	return days * SEASON_DAY / 2;
+}
+
+int
+season_forecast(const double *values, size_t count, size_t ahead,
+    struct season_forecast *forecast)
+{
+	size_t gap = 0, end, i;
+	struct season_work *work;
+	bool positive = true;
+	int origin, origins;
+
+	forecast->known = forecast->hours = 0;
+	for (; count > 0 && !isfinite(values[count - 1]); count--)
+		gap++;
+	while (count > SEASON_HISTORY || (count > 0 && !isfinite(*values))) {
+		values++;
+		count--;
+	}
+	for (i = 0; i < count; i++) {
+		forecast->known += isfinite(values[i]) != 0;
+		positive = positive && !(isfinite(values[i]) && values[i] < 0);
+	}
+	if (forecast->known < SEASON_LEAST || gap >= SEASON_AHEAD_MAX)
+		return 0;
+	end = gap + (ahead < SEASON_AHEAD_MAX ? ahead : SEASON_AHEAD_MAX);
+	origins = (int)(end / SEASON_DAY) + 1 + TRIALS;
+	work = calloc(1, sizeof(*work) + (size_t)origins *
+	    sizeof(work->fits[0]));
+	if (work == NULL)
+		return -ENOMEM;
+	work->positive = positive;
+	season_past_fill(&work->past, values, count);
+	for (origin = 0; origin < origins && origin < work->past.days;
+	    origin++) {
+		season_fit(&work->past, origin, &work->fits[origin]);
+		work->highest[origin] = work->highest_said[origin] = -INFINITY;
+	}
+	if (work->fits[0].known)
+		look_ahead(work, gap, end < reach_of(&work->past) ? end :
+		    reach_of(&work->past), forecast);
+	free(work);
+	return 0;
+}

@@ -1,0 +1,347 @@
+#include "detect/season_fit.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "detect/order.h"
+
+#define WINDOW_DAYS	28	/* of the trend and the weekly pattern */
+#define DAILY_DAYS	14	/* of the daily pattern */
+#define LEAST_DAYS	2
+#define LEVEL_HOURS	6	/* that a day needs to have a level */
+#define LAST_HOURS	3
+#define TURN_DAYS	3	/* in which a new slope must show */
+#define TURN_SPREADS	4.0
+#define STEP_SPREADS	10.0
+/* A pattern is scaled to no less than this; further back it says nothing. */
+#define SCALE_LEAST	0.25
+
+static void
+put_in_order(double *one, double *other)
+{
+	double low = *one < *other ? *one : *other;
+
+	*other = *one > *other ? *one : *other;
+	*one = low;
+}
+
+/* Without a branch on a value: most of the time goes into these. */
+static double
+median_of_few(double *values, size_t count)
+{
+	size_t i, j;
+
+	for (i = 1; i < count; i++)
+		for (j = i; j > 0; j--)
+			put_in_order(&values[j - 1], &values[j]);
+	return (values[(count - 1) / 2] + values[count / 2]) / 2;
+}
+
+/* Of those that are known, which change their places; NaN: none is. */
+static double
+median(double *values, size_t count)
+{
+	size_t known = 0, i;
+
+	for (i = 0; i < count; i++)
+		if (!isnan(values[i]))
+			values[known++] = values[i];
+	if (known == 0)
+		return NAN;
+	return known <= DAILY_DAYS ? median_of_few(values, known) :
+	    order_median(values, known);
+}
+
+static void
+fill_levels(struct season_past *past)
+{
+	double usual[SEASON_DAY], some[SEASON_DAYS], middle;
+	int day, hour, known;
+
+	for (hour = 0; hour < SEASON_DAY; hour++) {
+		for (day = 0; day < past->days; day++)
+			some[day] = past->value[day][hour];
+		usual[hour] = median(some, (size_t)past->days);
+	}
+	for (middle = 0, known = 0, hour = 0; hour < SEASON_DAY; hour++)
+		if (!isnan(usual[hour]))
+			middle += (usual[hour] - middle) / ++known;
+	for (day = 0; day < past->days; day++) {
+		for (known = 0, hour = 0; hour < SEASON_DAY; hour++)
+			if (!isnan(past->value[day][hour]))
+				some[known++] = past->value[day][hour] -
+				    usual[hour];
+		past->level[day] = known < LEVEL_HOURS ? NAN :
+		    middle + median(some, (size_t)known);
+	}
+}
+
+void
+season_past_fill(struct season_past *past, const double *values, size_t count)
+{
+	size_t back;
+
+	past->days = (int)((count + SEASON_DAY - 1) / SEASON_DAY);
+	for (back = 0; back < (size_t)past->days * SEASON_DAY; back++)
+		past->value[back / SEASON_DAY][SEASON_DAY - 1 -
+		    back % SEASON_DAY] = back < count &&
+		    isfinite(values[count - 1 - back]) ?
+		    values[count - 1 - back] : NAN;
+	fill_levels(past);
+}
+
+/* Sen's slope, a day, of days that are a multiple of step apart. */
+static double
+sen_slope(const double *level, int days, int step, int furthest)
+{
+	double slopes[WINDOW_DAYS * WINDOW_DAYS / 2];
+	size_t count = 0;
+	int day, apart;
+
+	for (apart = step; apart <= furthest; apart += step)
+		for (day = 0; day + apart < days; day++)
+			slopes[count++] = (level[day] - level[day + apart]) /
+			    apart;
+	return median(slopes, count);
+}
+
+/*
+ * Days whole weeks apart are compared where there are enough: a weekend is no
+ * trend.  Nor is a single step, which few days one week apart have between
+ * them.
+ */
+static double
+slope_of(const double *level, int days)
+{
+	double all = sen_slope(level, days, 7, days);
+	double near = sen_slope(level, days, 7, 7);
+
+	if (days < 10 || isnan(near)) {
+		all = sen_slope(level, days, 1, days);
+		return isnan(all) ? 0 : all;
+	}
+	return all * near <= 0 ? 0 : fabs(near) < fabs(all) ? near : all;
+}
+
+/*
+ * A disk that began to fill some days ago, or stopped: by how much the slope
+ * has changed, where each of the last days says so clearly, else 0.
+ */
+static double
+slope_change(const double *level, int days, double slope)
+{
+	double sizes[WINDOW_DAYS], last[TURN_DAYS], bar, change, before;
+	int day;
+
+	if (days < 2 * TURN_DAYS + 2)
+		return 0;
+	for (day = 0; day < days - 1; day++)
+		sizes[day] = fabs(level[day] - level[day + 1] - slope);
+	bar = TURN_SPREADS * median(sizes + TURN_DAYS,
+	    (size_t)(days - 1 - TURN_DAYS));
+	for (day = 0; day < TURN_DAYS; day++) {
+		change = last[day] = level[day] - level[day + 1] - slope;
+		before = day + 8 < days ?
+		    level[day + 7] - level[day + 8] - slope : 0;
+		if (!(fabs(change) > bar) || change * last[0] <= 0)
+			return 0;
+		/* It was so on that day of the week before, and over since. */
+		if (fabs(change - before) <= bar && days > 8 &&
+		    fabs(level[0] - level[7] - 7 * slope) <= fabs(change))
+			return 0;
+	}
+	return median(last, TURN_DAYS);
+}
+
+/* Hours from the origin to the middle of a day before it: negative. */
+static double
+middle_of(int day)
+{
+	return -(day + 0.5) * SEASON_DAY;
+}
+
+/*
+ * The slope as a part of the level at the origin; 0: it cannot be one, or no
+ * day would be left to scale.
+ */
+static double
+growth_of(const double *level, int days, double slope)
+{
+	double levels[WINDOW_DAYS], now;
+	int day, last = 0;
+
+	while (isnan(level[last]))
+		last++;
+	for (day = 0; day < days; day++)
+		levels[day] = level[day] - slope * middle_of(day);
+	now = median(levels, (size_t)days);
+	return now > 0 && now + slope * middle_of(last + LEAST_DAYS) >
+	    SCALE_LEAST * now ? slope / now : 0;
+}
+
+/* The last days as they would be at the origin, without the trend. */
+struct window {
+	int	days;
+	double	value[WINDOW_DAYS][SEASON_DAY];
+};
+
+static void
+fit_daily(const struct window *window, double pattern[SEASON_WEEK])
+{
+	int days = window->days < DAILY_DAYS ? window->days : DAILY_DAYS;
+	double some[SEASON_DAY], other;
+	int day, hour;
+
+	for (hour = 0; hour < SEASON_DAY; hour++) {
+		for (day = 0; day < days; day++)
+			some[day] = window->value[day][hour];
+		pattern[hour] = median(some, (size_t)days);
+	}
+	memcpy(some, pattern, sizeof(some));
+	other = median(some, SEASON_DAY);
+	for (hour = 0; hour < SEASON_WEEK; hour++)
+		pattern[hour] = isnan(pattern[hour % SEASON_DAY]) ? other :
+		    pattern[hour % SEASON_DAY];
+}
+
+/* Of two weeks that differ, the daily pattern says which one to believe. */
+static void
+fit_weekly(const struct window *window, const double daily[SEASON_WEEK],
+    double pattern[SEASON_WEEK])
+{
+	double some[WINDOW_DAYS / 7 + 1];
+	size_t count;
+	int day, hour;
+
+	for (hour = 0; hour < SEASON_WEEK; hour++) {
+		count = 0;
+		for (day = 6 - hour / SEASON_DAY; day < window->days; day += 7)
+			if (!isnan(window->value[day][hour % SEASON_DAY]))
+				some[count++] =
+				    window->value[day][hour % SEASON_DAY];
+		if (count % 2 == 0)
+			some[count++] = daily[hour];
+		pattern[hour] = median(some, count);
+	}
+}
+
+/*
+ * How far the last so many known hours lay above the pattern.  Returns by how
+ * much the level has stepped within the week, where that is beyond doubt.
+ */
+static double
+fit_anchors(const struct window *window, const double pattern[SEASON_WEEK],
+    double anchor[SEASON_ANCHORS])
+{
+	static const size_t hours[SEASON_ANCHORS] = { SEASON_WEEK, SEASON_DAY,
+		LAST_HOURS };
+	double above[SEASON_WEEK], step, bar;
+	size_t count = 0, at;
+	int day, hour, i;
+
+	for (day = 0; day < window->days; day++)
+		for (hour = SEASON_DAY - 1; hour >= 0 && count < SEASON_WEEK;
+		    hour--)
+			if (!isnan(window->value[day][hour]))
+				above[count++] = window->value[day][hour] -
+				    pattern[(6 - day % 7) * SEASON_DAY + hour];
+	/* The shortest first: a median changes the order of its values. */
+	for (i = SEASON_ANCHORS - 1; i >= 0; i--)
+		anchor[i] = median(above, count < hours[i] ? count : hours[i]);
+	for (at = 0; at < count; at++)
+		above[at] = fabs(above[at] - anchor[SEASON_LAST_WEEK]);
+	bar = STEP_SPREADS * median(above, count);
+	step = anchor[SEASON_LAST_DAY] - anchor[SEASON_LAST_WEEK];
+	return fabs(step) > bar && fabs(anchor[SEASON_LAST_HOURS] -
+	    anchor[SEASON_LAST_DAY]) < fabs(step) / 2 ? step : 0;
+}
+
+static void
+fit_trend(const struct season_past *past, int origin, int days, int trend,
+    struct season_fit *fit)
+{
+	struct window window = { .days = days };
+	int day, hour, pattern;
+	double at, scale, step;
+
+	for (day = 0; day < days; day++)
+		for (hour = 0; hour < SEASON_DAY; hour++) {
+			at = hour - (day + 1) * SEASON_DAY;
+			scale = 1 + fit->growth[trend] * at;
+			window.value[day][hour] = scale < SCALE_LEAST ? NAN :
+			    (past->value[origin + day][hour] -
+			    fit->slope[trend] * at) / scale;
+		}
+	fit_daily(&window, fit->pattern[trend][SEASON_DAILY]);
+	fit_weekly(&window, fit->pattern[trend][SEASON_DAILY],
+	    fit->pattern[trend][SEASON_WEEKLY]);
+	/* To the daily pattern every weekend is a step. */
+	(void)fit_anchors(&window, fit->pattern[trend][SEASON_DAILY],
+	    fit->anchor[trend][SEASON_DAILY]);
+	step = fit_anchors(&window, fit->pattern[trend][SEASON_WEEKLY],
+	    fit->anchor[trend][SEASON_WEEKLY]);
+	for (pattern = 0; pattern < SEASON_PATTERNS; pattern++)
+		fit->anchor[trend][pattern][SEASON_LAST_WEEK] += step;
+}
+
+/* The level of the week is past then, and the others lag by half their time. */
+static void
+turn(struct season_fit *fit, int trend, double change)
+{
+	double *anchor;
+	int pattern;
+
+	fit->slope[trend] += change;
+	for (pattern = 0; pattern < SEASON_PATTERNS; pattern++) {
+		anchor = fit->anchor[trend][pattern];
+		anchor[SEASON_LAST_HOURS] += change * (LAST_HOURS + 1) / 2;
+		anchor[SEASON_LAST_DAY] += change * (SEASON_DAY + 1) / 2;
+		anchor[SEASON_LAST_WEEK] = anchor[SEASON_LAST_DAY];
+	}
+}
+
+void
+season_fit(const struct season_past *past, int origin, struct season_fit *fit)
+{
+	const double *level = &past->level[origin];
+	int days = past->days - origin, known = 0, i;
+	double slope, change;
+
+	days = days < WINDOW_DAYS ? days : WINDOW_DAYS;
+	for (i = 0; i < days && i < DAILY_DAYS; i++)
+		known += !isnan(level[i]);
+	memset(fit, 0, sizeof(*fit));
+	fit->known = known >= LEAST_DAYS;
+	if (!fit->known)
+		return;
+	slope = slope_of(level, days);
+	change = slope_change(level, days, slope) / SEASON_DAY;
+	slope /= SEASON_DAY;
+	fit->slope[SEASON_LINEAR] = slope;
+	fit->growth[SEASON_SCALED] = growth_of(level, days, slope);
+	if (fit->growth[SEASON_SCALED] == 0)
+		fit->slope[SEASON_SCALED] = slope;
+	for (i = 0; i < SEASON_TRENDS; i++)
+		fit_trend(past, origin, days, i, fit);
+	if (change == 0)
+		return;
+	turn(fit, SEASON_FLAT, slope + change);
+	turn(fit, SEASON_LINEAR, change);
+	turn(fit, SEASON_SCALED, change);
+}
+
+void
+season_fit_at(const struct season_fit *fit, int hour,
+    double said[SEASON_MODELS])
+{
+	int trend, pattern, anchor;
+
+	for (trend = 0; trend < SEASON_TRENDS; trend++)
+		for (pattern = 0; pattern < SEASON_PATTERNS; pattern++)
+			for (anchor = 0; anchor < SEASON_ANCHORS; anchor++)
+				*said++ = fit->slope[trend] * hour +
+				    (1 + fit->growth[trend] * hour) *
+				    (fit->anchor[trend][pattern][anchor] +
+				    fit->pattern[trend][pattern][hour %
+				    SEASON_WEEK]);
+}
