@@ -1,0 +1,359 @@
+#include "capacity.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "list_rows.h"
+#include "text.h"
+
+#define HOUR_S		3600
+#define DAY_S		86400
+#define SPAN_MAX_S	1e9
+#define AMOUNT_BYTES	32
+
+const char *const capacity_headings[CAPACITY_CELLS] = { "RESOURCE", "WHERE",
+	"NOW", "PEAK", "BAND", "LIMIT", "REACHED" };
+
+double
+capacity_number(const json_t *object, const char *member)
+{
+	const json_t *value = json_object_get(object, member);
+
+	return json_is_number(value) ? json_number_value(value) : NAN;
+}
+
+const char *
+capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
+{
+	long hours = lround(fmin(SPAN_MAX_S, fmax(0, seconds)) / HOUR_S);
+
+	if (hours < 24)
+		snprintf(text, CAPACITY_CELL_BYTES, "%ld h", hours);
+	else if (hours % 24 == 0)
+		snprintf(text, CAPACITY_CELL_BYTES, "%ld d", hours / 24);
+	else
+		snprintf(text, CAPACITY_CELL_BYTES, "%ld d %ld h", hours / 24,
+		    hours % 24);
+	return text;
+}
+
+static bool
+is(const json_t *row, const char *member, const char *word)
+{
+	const char *text = json_string_value(json_object_get(row, member));
+
+	return text != NULL && strcmp(text, word) == 0;
+}
+
+static const char *
+word_of(const json_t *row, const char *member, const char *none,
+    char text[CAPACITY_CELL_BYTES])
+{
+	const char *word = json_string_value(json_object_get(row, member));
+
+	text_clean(text, CAPACITY_CELL_BYTES, word == NULL ? none : word);
+	return text;
+}
+
+static const char *
+resource_of(const json_t *row, char text[CAPACITY_CELL_BYTES])
+{
+	if (is(row, "resource", "gpu_memory"))
+		return word_of(NULL, "", "GPU memory", text);
+	return word_of(row, "resource", "", text);
+}
+
+/* Three digits.  All numbers of a row have the unit that suits like. */
+static const char *
+amount(const json_t *row, double value, double like, bool with_unit,
+    char text[AMOUNT_BYTES])
+{
+	static const char *const bytes[] = { " MiB", " GiB", " TiB", " PiB" };
+	const char *unit = is(row, "unit", "per_s") ? "/s" :
+	    is(row, "unit", "percent") ? "%" : "";
+	double by = 1;
+	size_t i = 0;
+
+	if (is(row, "unit", "bytes")) {
+		by = 1 << 20;
+		for (; i < 3 && like / by >= (i == 0 ? 1024 : 10000); i++)
+			by *= 1024;
+		unit = bytes[i];
+	}
+	value /= by;
+	if (isnan(value))
+		snprintf(text, AMOUNT_BYTES, "-");
+	else
+		snprintf(text, AMOUNT_BYTES, "%.*f%s", value == floor(value) ||
+		    value >= 99.95 ? 0 : value >= 0.995 ? 1 : 2,
+		    fmin(value, 1e15), with_unit ? unit : "");
+	return text;
+}
+
+/* "now", "in 3 d 4 h"; NULL: the row has no such time. */
+static const char *
+when_of(const json_t *answer, const json_t *row, const char *member,
+    char text[CAPACITY_CELL_BYTES])
+{
+	double ahead_s = (capacity_number(row, member) -
+	    capacity_number(answer, "time_ns")) / 1e9;
+	char span[CAPACITY_CELL_BYTES];
+
+	if (isnan(ahead_s))
+		return NULL;
+	if (ahead_s < 1)
+		snprintf(text, CAPACITY_CELL_BYTES, "now");
+	else
+		snprintf(text, CAPACITY_CELL_BYTES, "in %.40s",
+		    capacity_span(span, fmax(ahead_s, HOUR_S)));
+	return text;
+}
+
+static void
+reached_of(const json_t *answer, const json_t *row,
+    char text[CAPACITY_CELL_BYTES])
+{
+	double ahead_s = capacity_number(row, "ahead_seconds");
+	char when[CAPACITY_CELL_BYTES];
+
+	if (when_of(answer, row, "reached", text) != NULL)
+		return;
+	if (when_of(answer, row, "earliest", when) != NULL)
+		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
+	else if (!(ahead_s > 0) || isnan(capacity_number(row, "limit")))
+		snprintf(text, CAPACITY_CELL_BYTES, "not known");
+	else if (ahead_s < capacity_number(answer, "in_seconds"))
+		snprintf(text, CAPACITY_CELL_BYTES, "not in %.40s",
+		    capacity_span(when, ahead_s));
+	else
+		snprintf(text, CAPACITY_CELL_BYTES, "no");
+}
+
+bool
+capacity_is_listed(const json_t *answer, size_t index)
+{
+	const json_t *rows = json_object_get(answer, "resources");
+	const json_t *row = json_array_get(rows, index);
+	const json_t *before = index == 0 ? NULL : json_array_get(rows,
+	    index - 1);
+
+	return !isnan(capacity_number(row, "earliest")) ||
+	    !json_is_string(json_object_get(before, "node")) ||
+	    !json_equal(json_object_get(before, "resource"),
+	    json_object_get(row, "resource"));
+}
+
+void
+capacity_cells(const json_t *answer, const json_t *row,
+    char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES])
+{
+	double size = capacity_number(row, "size");
+	char low[AMOUNT_BYTES], high[AMOUNT_BYTES];
+
+	resource_of(row, cells[CAPACITY_RESOURCE]);
+	word_of(row, "node", "all", cells[CAPACITY_WHERE]);
+	amount(row, capacity_number(row, "now"), size, true,
+	    cells[CAPACITY_NOW]);
+	amount(row, capacity_number(row, "peak"), size, true,
+	    cells[CAPACITY_PEAK]);
+	amount(row, capacity_number(row, "limit"), size, true,
+	    cells[CAPACITY_LIMIT]);
+	amount(row, capacity_number(row, "peak_low"), size, false, low);
+	amount(row, capacity_number(row, "peak_high"), size, false, high);
+	if (isnan(capacity_number(row, "peak")))
+		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "-");
+	else
+		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
+		    low, high);
+	reached_of(answer, row, cells[CAPACITY_REACHED]);
+}
+
+bool
+capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
+{
+	double need = capacity_number(row, "need");
+	double high = fmax(need, capacity_number(row, "need_high"));
+	char resource[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
+	char some[AMOUNT_BYTES], most[AMOUNT_BYTES], more[80] = "";
+	bool one = (need > 0 ? need : high) == 1 &&
+	    is(row, "resource", "slots");
+
+	if (!(high > 0))
+		return false;
+	amount(row, high, high, true, most);
+	amount(row, need > 0 ? need : high, high, true, some);
+	if (!(need > 0))
+		snprintf(more, sizeof(more), ", for the top of the band only");
+	else if (strcmp(some, most) != 0)
+		snprintf(more, sizeof(more), "; %s for the top of the band",
+		    most);
+	word_of(row, "node", "", node);
+	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
+	    one ? "slot" : resource_of(row, resource),
+	    node[0] != '\0' ? " on " : "", node, more);
+	return true;
+}
+
+/* The most that any row has of a member. */
+static double
+most_of(const json_t *answer, const char *member)
+{
+	const json_t *row;
+	double most = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "resources"), i, row)
+		most = fmax(most, capacity_number(row, member));
+	return most;
+}
+
+void
+capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
+{
+	const json_t *first = json_object_get(answer, "first");
+	char what[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
+	char when[CAPACITY_CELL_BYTES], early[CAPACITY_CELL_BYTES];
+	double ahead_s = most_of(answer, "ahead_seconds");
+	int length;
+
+	if (when_of(answer, first, "earliest", early) == NULL) {
+		if (ahead_s > 0)
+			snprintf(text, CAPACITY_LINE_BYTES, "no known limit is "
+			    "reached within %s", capacity_span(when, ahead_s));
+		else
+			snprintf(text, CAPACITY_LINE_BYTES, "no forecast: too "
+			    "little history");
+		return;
+	}
+	word_of(first, "node", "", node);
+	length = snprintf(text, CAPACITY_LINE_BYTES, "first limit: %s%s%s, ",
+	    resource_of(first, what), node[0] != '\0' ? " of " : "", node);
+	text += length;
+	if (when_of(answer, first, "reached", when) == NULL)
+		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
+		    "not expected, but possible %s", early);
+	else
+		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
+		    strcmp(when, early) == 0 ? "%s" : "%s; at the earliest %s",
+		    when, early);
+}
+
+/* False: there is enough of it. */
+static bool
+note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
+{
+	double in_s = capacity_number(answer, "in_seconds");
+	double least_s = capacity_number(answer, "least_history_seconds");
+	double ahead_s = most_of(answer, "ahead_seconds");
+	double history_s = most_of(answer, "history_seconds");
+	json_int_t young = list_number(answer, "nodes_short_history");
+	char spans[4][CAPACITY_CELL_BYTES];
+
+	capacity_span(spans[0], history_s);
+	capacity_span(spans[1], in_s);
+	capacity_span(spans[2], fmax(least_s, ceil(2 * in_s / DAY_S) * DAY_S));
+	if (ahead_s == 0 && history_s >= least_s)
+		snprintf(text, CAPACITY_LINE_BYTES, "what is recorded is too "
+		    "old, or has too many gaps");
+	else if (ahead_s == 0)
+		snprintf(text, CAPACITY_LINE_BYTES, "%.20s recorded: a "
+		    "forecast needs %.20s, and one of %.20s needs %.20s",
+		    spans[0], capacity_span(spans[3], least_s), spans[1],
+		    spans[2]);
+	else if (ahead_s < in_s)
+		snprintf(text, CAPACITY_LINE_BYTES, "%.20s recorded: the "
+		    "forecast ends after %.20s; one of %.20s needs %.20s",
+		    spans[0], capacity_span(spans[3], ahead_s), spans[1],
+		    spans[2]);
+	else if (young > 0)
+		snprintf(text, CAPACITY_LINE_BYTES, "%lld node%s too little "
+		    "history for %s", (long long)young, young == 1 ? " has" :
+		    "s have", spans[1]);
+	else
+		return false;
+	return true;
+}
+
+/* Of nodes that reach a limit, those that are in no row. */
+static long long
+left_out(const json_t *answer)
+{
+	const json_t *row;
+	long long count = 0;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "resources"), i, row) {
+		count += (int)list_number(row, "nodes_reaching");
+		if (count > 0 && json_is_string(json_object_get(row, "node")) &&
+		    !isnan(capacity_number(row, "reached")))
+			count--;
+	}
+	return count;
+}
+
+int
+capacity_notes(const json_t *answer,
+    char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES])
+{
+	long long unrecorded = list_number(answer, "nodes_unrecorded");
+	long long untold = list_number(answer, "nodes_without_slots");
+	int count = note_history(answer, notes[0]);
+
+	if (unrecorded > 0)
+		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%lld node%s no "
+		    "series here yet; see store.series in drover.conf(5)",
+		    unrecorded, unrecorded == 1 ? " has" : "s have");
+	if (untold > 0)
+		snprintf(notes[count++], CAPACITY_LINE_BYTES, "the slots of "
+		    "%lld node%s are not known; set backends[].slots", untold,
+		    untold == 1 ? "" : "s");
+	if (left_out(answer) > 0)
+		snprintf(notes[count++], CAPACITY_LINE_BYTES, "limits that are "
+		    "reached later and not listed: %lld", left_out(answer));
+	return count;
+}
+
+static void
+print_table(FILE *stream, const json_t *answer)
+{
+	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
+	struct list_column columns[CAPACITY_CELLS];
+	json_t *rows = json_array(), *row, *line;
+	size_t i, j;
+
+	for (j = 0; j < CAPACITY_CELLS; j++)
+		columns[j] = (struct list_column){ capacity_headings[j],
+		    capacity_headings[j], "" };
+	json_array_foreach(json_object_get(answer, "resources"), i, row) {
+		if (!capacity_is_listed(answer, i))
+			continue;
+		capacity_cells(answer, row, cells);
+		line = json_object();
+		for (j = 0; j < CAPACITY_CELLS; j++)
+			(void)json_object_set_new(line, capacity_headings[j],
+			    json_string(cells[j]));
+		(void)json_array_append_new(rows, line);
+	}
+	LIST(stream, columns, rows, "nothing is measured");
+	json_decref(rows);
+}
+
+void
+capacity_print(FILE *stream, const json_t *answer)
+{
+	char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES];
+	char line[CAPACITY_LINE_BYTES];
+	int count = capacity_notes(answer, notes), note;
+	const json_t *row;
+	size_t i;
+
+	print_table(stream, answer);
+	capacity_verdict(answer, line);
+	fprintf(stream, "\n%s\n", line);
+	json_array_foreach(json_object_get(answer, "resources"), i, row)
+		if (!json_is_integer(json_object_get(row, "nodes_reaching")) &&
+		    capacity_help(row, line))
+			fprintf(stream, "would help: %s\n", line);
+	for (note = 0; note < count; note++)
+		fprintf(stream, "%s\n", notes[note]);
+}

@@ -1,0 +1,258 @@
+/*
+ * How full the cluster will be.  That takes milliseconds a node, so it is
+ * worked out in the thread pool, and for one caller at a time: the log of
+ * raft needs the other threads.
+ */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/resources.h"
+#include "api/server.h"
+#include "capacity/outlook.h"
+#include "shm/clock.h"
+#include "store/series_hours.h"
+
+#define JOBS_MAX	16
+#define USUAL_S		(7ULL * 86400)
+#define AHEAD_MAX_S	(SEASON_AHEAD_MAX * (unsigned long long)SERIES_HOUR_S)
+
+struct capacity_job {
+	uv_work_t		 work;
+	struct capacity_job	*next;
+	struct api_exchange	*exchange;
+	struct api_view		 view;		/* the worker's own */
+	char			 node[ROUTE_NAME_BYTES];	/* "": all */
+	bool			 curves;
+	struct outlook_query	 query;
+	json_t			*gpus;		/* bytes, by node */
+	json_t			*body;
+	int			 error;
+};
+
+static double
+real_of(const json_t *row, const char *name)
+{
+	const json_t *value = json_object_get(row, name);
+
+	return json_is_number(value) ? json_number_value(value) : NAN;
+}
+
+static const char *
+word_of(const json_t *row, const char *name)
+{
+	const char *word = json_string_value(json_object_get(row, name));
+
+	return word == NULL ? "" : word;
+}
+
+static bool
+is_of_gpu(const struct drover_column *column)
+{
+	return strcmp(column->name, "node") == 0 ||
+	    strcmp(column->name, "kind") == 0 ||
+	    strcmp(column->name, "size") == 0;
+}
+
+static void
+take_device(void *context, uint32_t slot, uint32_t generation,
+    const struct json_text *text)
+{
+	struct capacity_job *job = context;
+	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
+	const char *node = word_of(row, "node");
+
+	(void)slot;
+	(void)generation;
+	if (strcmp(word_of(row, "kind"), "gpu") == 0 &&
+	    real_of(row, "size") > 0)
+		(void)json_object_set_new(job->gpus, node, json_real(
+		    real_of(row, "size") + json_number_value(json_object_get(
+		    job->gpus, node))));
+	json_decref(row);
+}
+
+/* The row of a node that is down has what was last heard of it. */
+static void
+fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
+{
+	const char *state = word_of(row, "state");
+	double free_share = real_of(row, "store_free_share");
+	bool down = strcmp(state, "down") == 0;
+	size_t i;
+
+	snprintf(node->name, sizeof(node->name), "%s", word_of(row, "name"));
+	node->serving = !down && strcmp(state, "quarantine") != 0 &&
+	    real_of(row, "drain_since") == 0 && real_of(row, "backends_up") > 0;
+	for (i = 0; i < OUTLOOK_RESOURCES; i++) {
+		node->now[i] = down ? NAN : real_of(row,
+		    outlook_kinds[i].metric);
+		node->size[i] = NAN;
+	}
+	node->size[OUTLOOK_SLOTS] = real_of(row, "slots_total");
+	node->size[OUTLOOK_MEMORY] = real_of(row, "memory_total");
+	node->size[OUTLOOK_GPU_MEMORY] = real_of(gpus, node->name);
+	if (free_share > 0)
+		node->size[OUTLOOK_DISK] = real_of(row, "store_free") * 100 /
+		    free_share;
+}
+
+static void
+take_node(void *context, uint32_t slot, uint32_t generation,
+    const struct json_text *text)
+{
+	struct capacity_job *job = context;
+	struct outlook_query *query = &job->query;
+	json_t *row = json_loadb(text->bytes, text->length, 0, NULL);
+	struct outlook_node *nodes;
+
+	(void)slot;
+	(void)generation;
+	if (query->whole || strcmp(word_of(row, "name"), job->node) == 0) {
+		nodes = row == NULL ? NULL : reallocarray(query->nodes,
+		    query->count + 1, sizeof(*nodes));
+		if (nodes == NULL) {
+			job->error = -ENOMEM;
+		} else {
+			query->nodes = nodes;
+			fill_node(&nodes[query->count++], row, job->gpus);
+		}
+	}
+	json_decref(row);
+}
+
+static int
+take_nodes(struct capacity_job *job)
+{
+	int error = view_refresh(&job->view);
+
+	job->gpus = json_object();
+	if (error == 0)
+		error = view_each(&job->view, "device", is_of_gpu, take_device,
+		    job);
+	if (error == 0)
+		error = view_each(&job->view, "node", NULL, take_node, job);
+	json_decref(job->gpus);
+	view_close(&job->view);
+	return error != 0 ? error : job->error;
+}
+
+/* The recorder puts a link to the series beside the segments. */
+static void
+on_work(uv_work_t *work)
+{
+	struct capacity_job *job = work->data;
+	const char *path = job->view.path;
+	char directory[sizeof(job->view.path) + 8];
+	struct outlook *outlook = NULL;
+
+	snprintf(directory, sizeof(directory), "%.*s/rrd",
+	    (int)(strrchr(path, '/') - path), path);
+	job->query.directory = directory;
+	job->query.now_s = clock_ns(CLOCK_REALTIME) / 1000000000;
+	job->error = take_nodes(job);
+	if (job->error == 0 && job->query.count > 0)
+		job->error = outlook_make(&job->query, &outlook);
+	if (outlook != NULL &&
+	    (job->body = outlook_json(outlook, job->curves)) == NULL)
+		job->error = -ENOMEM;
+	job->query.directory = NULL;
+	outlook_free(outlook);
+	free(job->query.nodes);
+}
+
+static void	on_done(uv_work_t *work, int status);
+
+static void
+on_no_work(uv_work_t *work)
+{
+	((struct capacity_job *)work->data)->error = -ECANCELED;
+}
+
+static void
+start_next(struct api *api)
+{
+	struct capacity_job *job = api->capacity_jobs;
+	bool awaited = !api->stopping && (job->exchange->connection != NULL ||
+	    job->exchange->performed != NULL);
+
+	(void)uv_queue_work(api->loop, &job->work, awaited ? on_work :
+	    on_no_work, on_done);
+}
+
+static void
+on_done(uv_work_t *work, int status)
+{
+	struct capacity_job *job = work->data;
+	struct api *api = job->exchange->api;
+
+	(void)status;
+	api->capacity_jobs = job->next;
+	if (job->next != NULL)
+		start_next(api);
+	if (job->body != NULL)
+		exchange_reply(job->exchange, REPLY_OK, job->body);
+	else if (job->error == 0 && !job->query.whole)
+		exchange_refuse(job->exchange, REPLY_NO_NODE, job->node);
+	else if (job->error == 0 || job->error == -ECANCELED)
+		exchange_refuse(job->exchange, REPLY_STARTING, "");
+	else
+		exchange_refuse(job->exchange, REPLY_INTERNAL,
+		    strerror(-job->error));
+	free(job);
+	api_handle_closed(api);
+}
+
+/* False: it is wrong, and that was answered. */
+static bool
+take_query(struct api_exchange *exchange, struct capacity_job *job)
+{
+	unsigned long long in_s;
+	char word[8] = "", detail[64];
+	int error = route_query(&exchange->request, "curves", word,
+	    sizeof(word));
+
+	job->curves = strcmp(word, "yes") == 0;
+	if (error != -ENOENT && !job->curves) {
+		exchange_refuse(exchange, REPLY_BAD_FIELD, "curves=yes");
+		return false;
+	}
+	if (route_query_number(&exchange->request, "in", 1, AHEAD_MAX_S,
+	    USUAL_S, &in_s) != 0) {
+		snprintf(detail, sizeof(detail), "in: up to %llu days, which "
+		    "are %llu seconds", AHEAD_MAX_S / 86400, AHEAD_MAX_S);
+		exchange_refuse(exchange, REPLY_BAD_FIELD, detail);
+		return false;
+	}
+	job->query.hours = (in_s + SERIES_HOUR_S - 1) / SERIES_HOUR_S;
+	return resource_asked_node(exchange, job->node);
+}
+
+void
+resource_capacity(struct api_exchange *exchange)
+{
+	struct api *api = exchange->api;
+	struct capacity_job asked = { .exchange = exchange }, *job = NULL;
+	struct capacity_job **end = &api->capacity_jobs;
+	int waiting = 0;
+
+	if (!take_query(exchange, &asked))
+		return;
+	for (; *end != NULL; end = &(*end)->next)
+		waiting++;
+	if (waiting >= JOBS_MAX || (job = malloc(sizeof(*job))) == NULL) {
+		exchange_refuse(exchange, REPLY_BUSY, "");
+		return;
+	}
+	*job = asked;
+	job->work.data = job;
+	job->query.whole = job->node[0] == '\0';
+	memcpy(job->view.path, api->view.path, sizeof(job->view.path));
+	*end = job;
+	/* The API outlives what it waits for. */
+	api->handles++;
+	if (waiting == 0)
+		start_next(api);
+}

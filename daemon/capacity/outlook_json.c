@@ -1,0 +1,161 @@
+/* An outlook as the management API tells it. */
+#include <math.h>
+
+#include "api/text.h"
+#include "capacity/outlook.h"
+#include "store/series_hours.h"
+
+#define NS_PER_S	INT64_C(1000000000)
+#define CURVE_POINTS	168	/* ahead, at most; as many lie behind */
+
+/* Decimals up to the sixth digit: the rest is noise. */
+static json_t *
+number(double value)
+{
+	double scale;
+
+	if (!isfinite(value))
+		return json_null();
+	if (fabs(value) < 1e-9)
+		return json_real(0);
+	scale = pow(10, fmax(0, 5 - floor(log10(fabs(value)))));
+	return json_real(round(value * scale) / scale);
+}
+
+/* The beginning of an hour ahead, or now where it has begun. */
+static json_t *
+moment(const struct outlook *outlook, int hour)
+{
+	if (hour < 0)
+		return json_null();
+	return json_integer(NS_PER_S * (hour == 0 ? outlook->now_s :
+	    outlook->start_s + (int64_t)hour * SERIES_HOUR_S));
+}
+
+static json_t *
+seconds(size_t hours)
+{
+	return json_integer((json_int_t)hours * SERIES_HOUR_S);
+}
+
+/* What has to be added so that the limit is above a peak. */
+static double
+need_of(const struct outlook_row *row, double peak)
+{
+	if (isnan(row->size) || isnan(row->limit))
+		return NAN;
+	if (row->resource == OUTLOOK_SLOTS)
+		return peak > 0 && peak >= row->limit ?
+		    floor(peak - row->limit) + 1 : isnan(peak) ? NAN : 0;
+	peak = fmax(peak, row->now);
+	return isnan(peak) ? NAN : fmax(0, row->size * (peak / row->limit - 1));
+}
+
+static void
+add_point(json_t *curve, const char *name, double value)
+{
+	(void)json_array_append_new(json_object_get(curve, name),
+	    number(value));
+}
+
+/* A point is the highest of its hours. */
+static json_t *
+curve_of(const struct outlook *outlook, const struct outlook_row *row)
+{
+	size_t span = outlook->hours < SEASON_DAY ? SEASON_DAY :
+	    outlook->hours < SEASON_AHEAD_MAX ? outlook->hours :
+	    SEASON_AHEAD_MAX;
+	size_t step = (span + CURVE_POINTS - 1) / CURVE_POINTS, at, i;
+	json_t *curve = json_pack("{s:I, s:o, s:[], s:[], s:[], s:[]}",
+	    "start", (json_int_t)outlook->start_s * NS_PER_S, "step_seconds",
+	    seconds(step), "past", "low", "expected", "high");
+	const struct season_band *value = row->forecast.value, *top;
+	double most;
+
+	for (at = SEASON_HISTORY - span / step * step; at < SEASON_HISTORY;
+	    at += step) {
+		for (most = NAN, i = at; i < at + step; i++)
+			most = fmax(most, row->past[i]);
+		add_point(curve, "past", most);
+	}
+	for (at = 0; at < row->forecast.hours; at += step) {
+		top = &value[at];
+		for (i = at; i < at + step && i < row->forecast.hours; i++)
+			top = value[i].expected > top->expected ? &value[i] :
+			    top;
+		add_point(curve, "low", top->low);
+		add_point(curve, "expected", top->expected);
+		add_point(curve, "high", top->high);
+	}
+	return curve;
+}
+
+static json_t *
+row_of(const struct outlook *outlook, const struct outlook_row *row,
+    bool curves)
+{
+	const struct season_forecast *forecast = &row->forecast;
+	struct season_band peak = { NAN, NAN, NAN };
+
+	if (forecast->hours > 0)
+		peak = forecast->peak[forecast->hours - 1];
+	return json_pack("{s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, "
+	    "s:o, s:o, s:o, s:o, s:o, s:o*}",
+	    "resource", outlook_kinds[row->resource].name,
+	    "node", row->node[0] == '\0' ? json_null() : text_json(row->node),
+	    "unit", row->unit, "now", number(row->now),
+	    "peak", number(peak.expected), "peak_low", number(peak.low),
+	    "peak_high", number(peak.high), "limit", number(row->limit),
+	    "size", number(row->size),
+	    "reached", moment(outlook, row->reached),
+	    "earliest", moment(outlook, row->earliest),
+	    "need", number(need_of(row, peak.expected)),
+	    "need_high", number(need_of(row, peak.high)),
+	    "history_seconds", seconds(forecast->known),
+	    "ahead_seconds", seconds(forecast->hours),
+	    "curve", curves ? curve_of(outlook, row) : NULL);
+}
+
+/* The sum of one node is that node. */
+static void
+add_rows(json_t *rows, const struct outlook *outlook,
+    const struct outlook_part *part, bool curves)
+{
+	const struct outlook_row *all = &part->cluster;
+	json_t *row;
+	size_t i;
+
+	if (outlook_kinds[all->resource].limit == 0)
+		(void)json_array_append_new(rows, row_of(outlook, all, curves));
+	if (part->measured > 1) {
+		row = row_of(outlook, all, curves);
+		(void)json_object_set_new(row, "nodes_reaching",
+		    json_integer((json_int_t)part->reaching));
+		(void)json_array_append_new(rows, row);
+	}
+	for (i = 0; i < part->count; i++)
+		(void)json_array_append_new(rows, row_of(outlook,
+		    part->nodes[i], curves));
+}
+
+json_t *
+outlook_json(const struct outlook *outlook, bool curves)
+{
+	const struct outlook_row *first = outlook_first(outlook);
+	json_t *rows = json_array();
+	size_t i;
+
+	for (i = 0; i < OUTLOOK_RESOURCES; i++)
+		add_rows(rows, outlook, &outlook->parts[i], curves);
+	return json_pack("{s:I, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:o}",
+	    "time_ns", (json_int_t)outlook->now_s * NS_PER_S,
+	    "in_seconds", seconds(outlook->hours),
+	    "least_history_seconds", seconds(SEASON_LEAST),
+	    "nodes", (json_int_t)outlook->nodes,
+	    "nodes_unrecorded", (json_int_t)outlook->unrecorded,
+	    "nodes_short_history", (json_int_t)outlook->young,
+	    "nodes_without_slots", (json_int_t)outlook->untold,
+	    "first", first == NULL ? json_null() :
+	    row_of(outlook, first, false),
+	    "resources", rows);
+}
