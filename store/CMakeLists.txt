@@ -15,7 +15,7 @@ endforeach()
 add_library(drover-flight STATIC durable.c flight_check.c flight_codec.c flight_files.c
 	flight_image.c flight_log.c flight_map.c flight_number.c
 	flight_reader.c flight_record.c replay.c
-	series_path.c)
+	series_header.c series_hours.c series_path.c)
 target_link_libraries(drover-flight PUBLIC drover-static PkgConfig::ZLIB m)
 
 # What was, as curves; librrd is loaded when the first is drawn.
@@ -25,7 +25,7 @@ target_link_libraries(drover-history PUBLIC drover-flight ${CMAKE_DL_LIBS})
 
 # The only library that needs librrd from the start.
 add_library(drover-series STATIC series.c series_bin.c series_file.c
-	series_header.c series_metrics.c series_since.c series_write.c)
+	series_metrics.c series_since.c series_write.c)
 target_link_libraries(drover-series PUBLIC drover-flight PkgConfig::RRD)
 
 add_library(drover-store STATIC state.c state_audit.c state_backup.c

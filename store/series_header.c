@@ -22,6 +22,7 @@
 #define CELL_BYTES	80u	/* of a source in an archive */
 #define POINTER_BYTES	8u	/* of an archive */
 #define COUNT_MAX	65536u
+#define HEADER_USUAL	(256u << 10)
 #define HEADER_MAX	(8u << 20)
 
 #define UNDO_MAGIC	UINT64_C(0x4f444e55525644)
@@ -120,14 +121,14 @@ parse(struct series_header *header, uint64_t file_bytes)
 	return 0;
 }
 
-int
-series_header_read(const char *path, struct series_header *header)
+static int
+read_header(const char *path, size_t limit, struct series_header *header)
 {
 	uint64_t file_bytes;
 	int error;
 
 	memset(header, 0, sizeof(*header));
-	error = read_some(path, HEADER_MAX, &header->bytes, &header->length,
+	error = read_some(path, limit, &header->bytes, &header->length,
 	    &file_bytes);
 	if (error != 0)
 		return error;
@@ -135,6 +136,36 @@ series_header_read(const char *path, struct series_header *header)
 	if (error != 0)
 		series_header_free(header);
 	return error;
+}
+
+int
+series_header_read(const char *path, struct series_header *header)
+{
+	int error = read_header(path, HEADER_USUAL, header);
+
+	return error == -EUCLEAN ? read_header(path, HEADER_MAX, header) :
+	    error;
+}
+
+int
+series_header_archive(const struct series_header *header,
+    const char *consolidation, uint64_t step_s, struct series_archive *archive)
+{
+	size_t at = HEAD_BYTES + header->source_count * SOURCE_BYTES, i;
+	uint64_t base_s = number_at(header->bytes, 40);
+
+	archive->offset = header->bytes_used;
+	for (i = 0; i < header->archive_count; i++, at += ARCHIVE_BYTES) {
+		archive->rows = number_at(header->bytes, at + 24);
+		archive->newest = number_at(header->bytes, header->bytes_used -
+		    (header->archive_count - i) * POINTER_BYTES);
+		if (strncmp((const char *)header->bytes + at, consolidation,
+		    20) == 0 && archive->newest < archive->rows &&
+		    base_s * number_at(header->bytes, at + 32) == step_s)
+			return 0;
+		archive->offset += archive->rows * header->source_count * 8;
+	}
+	return -ENOENT;
 }
 
 void

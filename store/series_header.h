@@ -20,11 +20,22 @@ struct series_header {
 	time_t		 last;
 };
 
+/* A ring of rows, each of a number for every data source. */
+struct series_archive {
+	uint64_t	offset;		/* in the file */
+	size_t		rows;
+	size_t		newest;
+};
+
 /* -EUCLEAN: no RRD, or its length is not what its header says. */
 int	series_header_read(const char *path, struct series_header *header);
 void	series_header_free(struct series_header *header);
 void	series_header_names(const struct series_header *header,
 	    char (*names)[SERIES_NAME_BYTES]);
+/* The one of a consolidation whose rows last step_s; -ENOENT. */
+int	series_header_archive(const struct series_header *header,
+	    const char *consolidation, uint64_t step_s,
+	    struct series_archive *archive);
 
 /* The copy is on disk when this returns. */
 int	series_header_arm(const char *path, size_t header_bytes);

@@ -1,5 +1,6 @@
 #include "answer.h"
 
+#include "capacity.h"
 #include "list.h"
 #include "list_plan.h"
 #include "list_served.h"
@@ -45,6 +46,7 @@ static const struct {
 	{ VERB_FAULTS, list_faults },
 	{ VERB_PREDICTIONS, list_predictions },
 	{ VERB_ACCURACY, list_accuracy },
+	{ VERB_CAPACITY, capacity_print },
 	{ VERB_PLANS, list_plans },
 	{ VERB_PLAN, list_plan },
 	{ VERB_WHY, list_why },

@@ -293,10 +293,15 @@ static const char *
 query_value(const struct verb_option_row *row, const char *value,
     char number[24])
 {
-	int64_t wall_ns = 0;
+	int64_t wall_ns = 0, span_ms = 0;
 
 	if (row->type == VERB_TYPE_FLAG)
 		return "yes";
+	if (row->type == VERB_TYPE_SPAN) {
+		(void)verb_span(value, &span_ms);
+		snprintf(number, 24, "%" PRId64, (span_ms - 1) / 1000 + 1);
+		return number;
+	}
 	if (row->type != VERB_TYPE_MOMENT)
 		return value;
 	(void)when_parse(value, clock_ns(CLOCK_REALTIME), &wall_ns);

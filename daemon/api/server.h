@@ -61,6 +61,7 @@ struct api {
 	struct api_limits	 limits;
 	struct api_view		 view;
 	struct api_exchange		*waiters;	/* for events */
+	struct capacity_job	*capacity_jobs;	/* the first one runs */
 	struct api_origin	*origins;
 	size_t			 origin_count;
 	size_t			 origin_room;

@@ -38,6 +38,8 @@ drover_bench(detect SOURCES detect.c LIBS detect-virtual)
 add_library(bench-llmsim-rows STATIC llmsim.c)
 target_link_libraries(bench-llmsim-rows PUBLIC drover-detect)
 drover_bench(schedule SOURCES schedule.c goodput.c LIBS drover-schedule)
+drover_bench(season SOURCES season.c LIBS drover-detect)
+drover_bench(capacity SOURCES capacity.c LIBS capacity-recorded)
 drover_bench(state SOURCES state.c LIBS rules-generate drover-store)
 drover_bench(history SOURCES history.c LIBS store-moments drover-series
 	PkgConfig::RRD PkgConfig::SQLITE)

@@ -229,6 +229,7 @@ set_target_properties(flight-steps PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_process_test(history TIMEOUT 400)
 drover_process_test(history-full TIMEOUT 400)
+drover_process_test(capacity)
 drover_process_test(console-drain)
 drover_process_test(console-connect)
 drover_process_test(console-drain-real TIMEOUT 400)

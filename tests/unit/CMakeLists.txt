@@ -17,7 +17,7 @@ endfunction()
 # kill -9 at a system call of a given number.
 add_library(killing STATIC killing.c)
 
-foreach(room shm config rules detect schedule store tls jwt http api collect cluster
+foreach(room shm config rules detect schedule store capacity tls jwt http api collect cluster
 	process join core effector exporter plan gpu router
 	parent text verb ctl stat ui)
 	add_subdirectory(${room})
