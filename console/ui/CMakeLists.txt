@@ -4,7 +4,8 @@ add_library(drover-ui STATIC
 	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/plain.c
 	draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
-	data/fault_metric.c data/forecast.c data/lookup.c data/manual.c
+	data/fault_metric.c data/forecast.c data/foreseen.c data/lookup.c
+	data/manual.c
 	data/metrics.c data/model.c data/page_file.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 
@@ -15,14 +16,14 @@ add_library(drover-ui STATIC
 
 	state/begun.c state/command_table.c state/flow.c state/flow_answer.c
 	state/flow_lines.c state/flow_log.c state/flow_verb.c
-	state/list.c
+	state/list.c state/outlook_state.c
 	state/past.c state/roll.c state/ui.c
 
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
 	view/node_columns.c view/node_detail.c view/node_place.c view/peer_rows.c
 	view/request_sheet.c view/route_sheet.c view/table_view.c
 	view/table_view_sort.c view/view.c view/view_audit.c view/view_chooser.c
-	view/view_consensus.c view/view_events.c view/view_faults.c
+	view/view_capacity.c view/view_consensus.c view/view_events.c view/view_faults.c
 	view/view_flow.c view/view_graph.c view/view_help.c view/view_list.c
 	view/view_manual.c view/view_model.c view/view_models.c
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
@@ -30,7 +31,7 @@ add_library(drover-ui STATIC
 	view/view_waiting.c
 
 	input/act.c input/chooser.c input/command.c input/complete.c
-	input/loop.c input/loop_past.c input/loop_visit.c
+	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c
 	input/prompt.c input/settings.c input/verb_line.c input/words.c)
 target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client

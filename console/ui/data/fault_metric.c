@@ -7,6 +7,43 @@
 #include "detect/foresee.h"
 #include "detect/metric.h"
 #include "detect/threshold.h"
+#include "draw/graph.h"
+
+/* What is foreseen from several metrics: the one that shows it best. */
+static const struct {
+	const char	*class;
+	const char	*metric;
+} telling[] = {
+	{ "predicted.gpu.thermal", "temperature" },
+	{ "predicted.gpu.lost", "ecc_corrected" },
+	{ "predicted.backend.slow", "ttft" },
+	{ "predicted.net.flap", "in_errors" },
+	{ "predicted.node.down", "psi_io_some" },
+};
+
+bool
+fault_class_is_unusual(const char *class)
+{
+	return strcmp(class, "unusual") == 0 ||
+	    strcmp(class, "backend.unusual") == 0;
+}
+
+/* The first word of a text that is the name of a metric, or NULL. */
+static const char *
+metric_in(const char *text, bool backend)
+{
+	const struct graph_metric *metric = NULL;
+	char word[32];
+	size_t length;
+
+	while (metric == NULL && *text != '\0') {
+		length = strspn(text, "abcdefghijklmnopqrstuvwxyz_0123456789");
+		snprintf(word, sizeof(word), "%.*s", (int)length, text);
+		metric = graph_metric_find(backend ? "backend/" : "node", word);
+		text += length == 0 ? 1 : length;
+	}
+	return metric == NULL ? NULL : metric->name;
+}
 
 /* NULL: none makes a fault of the class by itself. */
 static const char *
@@ -24,12 +61,15 @@ metric_name(const struct fault_kind *kind)
 		if (threshold->number == kind->number)
 			return detect_metric(threshold->scope,
 			    threshold->limit.metric)->name;
+	for (i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
+		if (strcmp(telling[i].class, kind->name) == 0)
+			return telling[i].metric;
 	return NULL;
 }
 
 void
 fault_metric(const char *class, const char *target, const char *device,
-    char *spec, size_t size)
+    const char *text, char *spec, size_t size)
 {
 	const struct fault_kind *kind = fault_kind_by_name(class);
 	const char *name = kind == NULL ? NULL : metric_name(kind);
@@ -38,6 +78,8 @@ fault_metric(const char *class, const char *target, const char *device,
 	spec[0] = '\0';
 	if (kind == NULL)
 		return;
+	if (fault_class_is_unusual(class))
+		name = metric_in(text, backend != NULL);
 	if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
 		snprintf(spec, size, "backend/%s:%s", backend + 1,
 		    name != NULL ? name : "probe_time");

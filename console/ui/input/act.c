@@ -284,6 +284,9 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 	case KEY_GRAPH:
 		view_graph_selection(ui, model);
 		break;
+	case KEY_CAPACITY:
+		ui_show(ui, SCREEN_CAPACITY);
+		break;
 	case KEY_COMMAND:
 		prompt_open(ui, PROMPT_COMMAND);
 		break;

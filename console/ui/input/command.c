@@ -9,6 +9,7 @@
 #include "input/settings.h"
 #include "input/verb_line.h"
 #include "input/words.h"
+#include "option.h"
 #include "state/list.h"
 #include "view/node_columns.h"
 #include "view/view.h"
@@ -203,6 +204,19 @@ draw_graph(struct ui *ui, int count, char **words)
 	return 0;
 }
 
+static int
+show_capacity(struct ui *ui, int count, char **words)
+{
+	int64_t span_ms = ui->outlook.in_s * 1000;
+
+	if (count > 1 && verb_span(words[1], &span_ms) != NULL)
+		return refuse(ui, "capacity: a time such as 12h or 7d, not",
+		    words[1]);
+	ui->outlook.in_s = (span_ms - 1) / 1000 + 1;
+	ui_show(ui, SCREEN_CAPACITY);
+	return 0;
+}
+
 /* Other commands are the names of screens. */
 static int
 show_screen(struct ui *ui, const char *name)
@@ -228,6 +242,8 @@ carry_out(struct ui *ui, enum command command, int count, char **words,
 		return 0;
 	case COMMAND_GRAPH:
 		return draw_graph(ui, count, words);
+	case COMMAND_CAPACITY:
+		return show_capacity(ui, count, words);
 	case COMMAND_MODEL:
 		if (count < 2)
 			return refuse(ui, "model", "which one?");

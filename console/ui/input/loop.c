@@ -61,6 +61,7 @@ loop_open(struct loop *loop, struct ui *ui, struct ui_source *source,
 	memset(loop, 0, sizeof(*loop));
 	loop->ui = ui;
 	loop->source = source;
+	loop->place = options->place;
 	loop->signals = open_signals();
 	loop->timer = open_timer(options->interval_ms);
 	loop->stale = true;
@@ -75,7 +76,6 @@ open_acts(struct loop *loop, const struct loop_options *options)
 {
 	struct ui *ui = loop->ui;
 
-	loop->place = options->place;
 	if (options->place == NULL)
 		ui->no_acts = "an image is past: nothing in it can be acted "
 		    "on";
@@ -90,6 +90,7 @@ static void
 loop_close(struct loop *loop)
 {
 	asker_close(loop->asker);
+	asker_close(loop->outlook_asker);
 	close(loop->timer);
 	close(loop->signals);
 	grid_release(&loop->grid);
@@ -139,6 +140,7 @@ make_grid(struct loop *loop)
 	struct ui *ui = loop->ui;
 
 	load_graph(loop);
+	loop_ask_outlook(loop);
 	if (grid_resize(&loop->grid, ui->width, ui->height) != 0)
 		return;
 	view_settle(ui, shown(loop));
@@ -411,7 +413,8 @@ wait_for_work(struct loop *loop, int tty)
 		    POLLIN, 0},
 		{loop->ui->frozen ? -1 : source_descriptor(loop->source),
 		    POLLIN, 0},
-		{past_descriptor(&loop->past), POLLIN, 0}};
+		{past_descriptor(&loop->past), POLLIN, 0},
+		{loop_outlook_descriptor(loop), POLLIN, 0}};
 
 	if (poll(wait, sizeof(wait) / sizeof(wait[0]), -1) < 0)
 		return;
@@ -432,6 +435,8 @@ wait_for_work(struct loop *loop, int tty)
 		take_image(loop);
 	if (wait[5].revents != 0)
 		loop_take_past(loop);
+	if (wait[6].revents != 0)
+		loop_take_outlook(loop);
 }
 
 int
@@ -531,6 +536,7 @@ loop_once(struct ui *ui, struct ui_source *source,
 		    loop.model.problem);
 		status = 1;
 	} else {
+		loop_await_outlook(&loop);
 		make_grid(&loop);
 		status = plain_write(&loop.grid, stdout) == 0 ? 0 : 1;
 	}

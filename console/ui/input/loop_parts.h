@@ -26,6 +26,7 @@ struct loop {
 	struct term	*term;
 	struct plain	 plain;
 	struct asker	*asker;		/* for acts; NULL: there are none */
+	struct asker	*outlook_asker;	/* NULL: not needed yet */
 	int		 signals;
 	int		 timer;
 	bool		 stop;
@@ -48,6 +49,14 @@ void	loop_travel(struct loop *loop, unsigned int want);
 void	loop_take_past(struct loop *loop);
 /* A step on, where the past is played. */
 void	loop_play(struct loop *loop);
+
+/* loop_outlook.c: asks for the forecast where it is shown, and old or none. */
+void	loop_ask_outlook(struct loop *loop);
+/* Becomes readable when it is there to be taken; -1: it was never asked. */
+int	loop_outlook_descriptor(const struct loop *loop);
+void	loop_take_outlook(struct loop *loop);
+/* Asks, and waits for it. */
+void	loop_await_outlook(struct loop *loop);
 
 /* loop_visit.c: the console of another cluster, until it ends. */
 void	loop_visit(struct loop *loop, const char *cluster);

@@ -401,6 +401,23 @@ name_model(struct ui *ui, const struct model *model, const char *verb)
 }
 
 static void
+call_wrong(struct ui *ui, const struct model *model)
+{
+	struct selection here;
+	char id[32];
+
+	view_selection(ui, model, &here);
+	if (here.fault == NULL) {
+		ui_say(ui, true, "%s", ui->screen == SCREEN_PREDICTIONS ?
+		    "no prediction with a fault is selected" :
+		    "no fault is selected");
+		return;
+	}
+	snprintf(id, sizeof(id), "%lld", (long long)here.fault->id);
+	open_line(ui, "fault wrong", id, "");
+}
+
+static void
 lead(struct ui *ui, const struct model *model)
 {
 	struct selection here;
@@ -535,6 +552,9 @@ verb_line_key(struct ui *ui, const struct model *model, enum key key)
 		break;
 	case KEY_WANT:
 		name_model(ui, model, "model want");
+		break;
+	case KEY_WRONG:
+		call_wrong(ui, model);
 		break;
 	case KEY_HOLD:
 		hold(ui, model);

@@ -37,6 +37,7 @@ ui_init(struct ui *ui)
 	ui->mouse = true;
 	ui->pace = 1;
 	ui->graph.window = GRAPH_WINDOW;
+	ui->outlook.in_s = OUTLOOK_USUAL_S;
 	ui->kept_theme = ui->kept_glyphs = -1;
 	ui->kept_mouse = ui->kept_local = -1;
 	ui->trend = NODE_METRIC_cpu_busy;
@@ -55,6 +56,7 @@ ui_release(struct ui *ui)
 	manual_release(&ui->manual);
 	flow_release(ui);
 	graph_release(&ui->graph);
+	outlook_release(&ui->outlook);
 }
 
 void
@@ -231,4 +233,6 @@ ui_tick(struct ui *ui)
 	if (ui->message_ticks == 0 && !ui->message_bad)
 		ui->message[0] = '\0';
 	flow_tick(ui);
+	if (ui->outlook.ticks > 0)
+		ui->outlook.ticks--;
 }

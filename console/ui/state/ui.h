@@ -16,6 +16,7 @@
 #include "draw/grid.h"
 #include "draw/key_code.h"
 #include "state/flow.h"
+#include "state/outlook_state.h"
 #include "state/roll.h"
 
 #define UI_LEAST_WIDTH	20
@@ -139,6 +140,7 @@ struct ui {
 	char		 served[96];		/* on the Model screen */
 	char		 request[64];		/* on the Request screen */
 	struct graph	 graph;			/* on the Graphs screen */
+	struct outlook_state outlook;		/* on the Capacity screen */
 	uint64_t	 seen;			/* events looked at */
 
 	struct prompt	 prompt;

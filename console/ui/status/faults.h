@@ -8,6 +8,14 @@
 
 /* Is it gone, though it may come back? */
 bool	fault_is_over(const struct drover_fault_row *row);
+/* Is it there, and more than worth knowing? */
+bool	fault_is_trouble(const struct drover_fault_row *row);
+/* What is unusual on a node or its backends, after row; NULL: the first. */
+const struct drover_fault_row *fault_next_unusual(const struct model *model,
+	    const char *node, const struct drover_fault_row *row);
+/* The fault that a prediction raised; NULL: there is none, or no longer. */
+const struct drover_fault_row *fault_of_prediction(const struct model *model,
+	    const struct drover_prediction_row *prediction);
 /* What is over comes last; else the worst first, of those what is urgent. */
 int	fault_compare(const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);

@@ -150,6 +150,8 @@ is_offered(const struct ui *ui, const struct model *model, enum key key,
 		return here->plan != NULL && plan_takes(here->plan, "REJECT");
 	case KEY_ROLLBACK:
 		return here->plan != NULL && plan_goes_back(model, here->plan);
+	case KEY_CAPACITY:
+		return ui->screen == SCREEN_PREDICTIONS;
 	case KEY_QUIT:
 	case KEY_LEAVE:
 		return (ui->visited != NULL) == (key == KEY_LEAVE);

@@ -27,7 +27,7 @@ key_acts(enum key key)
 	    key == KEY_UNLOAD || key == KEY_COPY || key == KEY_WANT ||
 	    key == KEY_DRAIN || key == KEY_UNDRAIN || key == KEY_HOLD ||
 	    key == KEY_LEAD || key == KEY_REMOVE || key == KEY_APPROVE ||
-	    key == KEY_REJECT || key == KEY_ROLLBACK;
+	    key == KEY_REJECT || key == KEY_ROLLBACK || key == KEY_WRONG;
 }
 
 enum key

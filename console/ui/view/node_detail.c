@@ -130,8 +130,9 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 	int length;
 
 	format_moment(since, fault->since, model->now_ns);
-	length = snprintf(line, sizeof(line), "!F%lld %s of %s%s%s since "
-	    "%s%s%s", (long long)fault->id, fault->class, fault->target,
+	length = snprintf(line, sizeof(line), "%sF%lld %s of %s%s%s since "
+	    "%s%s%s", fault_is_trouble(fault) ? "!" : "",
+	    (long long)fault->id, fault->class, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device, since,
 	    said ? "" : ": ", said ? "" : fault->text);
 	/* The key leads there also where it is not named. */

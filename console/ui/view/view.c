@@ -117,7 +117,8 @@ view_is_of_row(const struct ui *ui, const struct model *model, bool plan)
 	ask_about(ui, model, NULL, &whole);
 	return plan ? here.plan != whole.plan || here.waits != whole.waits :
 	    here.node != whole.node || here.hold != whole.hold ||
-	    here.backend != whole.backend || here.copy != whole.copy;
+	    here.backend != whole.backend || here.copy != whole.copy ||
+	    here.fault != whole.fault;
 }
 
 void

@@ -57,12 +57,23 @@ faults_items(const struct model *model, const struct ui *ui,
 	    offsetof(struct drover_fault_row, id), faults_text, compare);
 }
 
+/* What is only worth knowing is no alarm. */
+static struct sign
+state_sign(const struct drover_fault_row *row)
+{
+	struct sign sign = sign_fault_state(row->state);
+
+	if (sign.glyph == GLYPH_BAD && !fault_is_trouble(row))
+		return (struct sign){ sign.word, GLYPH_INFO, ROLE_TEXT };
+	return sign;
+}
+
 static void
 draw_row(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_fault_row *row = fault_row(model, item);
-	struct sign state = sign_fault_state(row->state);
+	struct sign state = state_sign(row);
 	struct sign severity = sign_severity(row->severity);
 	enum role role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
 	char since[FORMAT_BYTES];
@@ -154,8 +165,7 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, row->text);
 	/* The rest makes room for a long text: most of it stands above. */
 	if (y < end) {
-		x = sign_draw(sign_fault_state(row->state), grid, y, 0,
-		    grid->width) + 1;
+		x = sign_draw(state_sign(row), grid, y, 0, grid->width) + 1;
 		x += 1 + sign_draw(sign_severity(row->severity), grid, y, x,
 		    grid->width - x);
 		draw_weight(row, grid, y++, x);
@@ -195,9 +205,9 @@ view_fault_about(const struct model *model,
 		selection->backend = model_backend(model, fault->node,
 		    strchr(fault->target, '/') + 1);
 	selection->page = fault->page;
-	selection->wrong = !fault_is_over(fault);
+	selection->wrong = fault_is_trouble(fault);
 	selection->waits = plan_of_fault(model, fault->id);
-	fault_metric(fault->class, fault->target, fault->device,
+	fault_metric(fault->class, fault->target, fault->device, fault->text,
 	    selection->graph, sizeof(selection->graph));
 }
 

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "data/forecast.h"
+#include "data/foreseen.h"
 #include "draw/canvas.h"
 #include "draw/graph.h"
 #include "draw/scale.h"
@@ -33,6 +34,7 @@ struct graph_layout {
 	int	legend;
 	int	legend_rows;
 	int	signs;		/* what the marks mean; 0: there are none */
+	struct scale	scales[GRAPH_CURVES];
 };
 
 static struct graph_layout
@@ -138,7 +140,7 @@ draw_curves(const struct graph *graph, struct grid *grid,
 		return;
 	for (curve = graph->count - 1; curve >= 0; curve--) {
 		data = &graph->curves[curve].data;
-		scale = graph_scale(graph, curve);
+		scale = layout->scales[curve];
 		for (x = 0; x < data->count; x++)
 			draw_band(&canvas, data, x, &scale);
 		if (graph->curves[curve].before_s == 0)
@@ -158,7 +160,7 @@ static void
 draw_axis(const struct graph *graph, struct grid *grid,
     const struct graph_layout *layout, int curve)
 {
-	struct scale scale = graph_scale(graph, curve);
+	struct scale scale = layout->scales[curve];
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	int marks = layout->rows > 12 ? 4 : 2, i, y;
 	int x = curve == 0 ? 0 : GRAPH_AXIS + layout->width;
@@ -424,6 +426,8 @@ graph_draw(const struct model *model, const struct ui *ui,
 		    ":graph [node:][object:]metric ... says what to draw");
 		return;
 	}
+	for (i = 0; i < graph->count; i++)
+		layout.scales[i] = foreseen_scale(model, graph, i);
 	draw_title(graph, grid, layout.top);
 	draw_axis(graph, grid, &layout, 0);
 	if (graph_right(graph) > 0)

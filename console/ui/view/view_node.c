@@ -6,6 +6,7 @@
 #include "draw/sign.h"
 #include "state/list.h"
 #include "status/drain.h"
+#include "status/faults.h"
 #include "status/sections.h"
 #include "status/node_health.h"
 #include "status/plans.h"
@@ -18,6 +19,7 @@
 #define NAME_WIDTH	SECTION_NAME_WIDTH
 #define VALUE_WIDTH	10
 #define RATE_WIDTH	9
+#define UNUSUAL_ROWS	3
 
 /* An item's kind is its section. */
 
@@ -41,7 +43,21 @@ hint_rows(const struct ui *ui)
 	    DROVER_TABLE_FAULT ? 2 : 1;
 }
 
-/* Why it is not up, and its drain, have lines of their own. */
+/* In the section of faults there is no room for the metrics that they name. */
+static int
+unusual_rows(const struct model *model, const struct ui *ui,
+    const struct drover_node_row *node)
+{
+	const struct drover_fault_row *fault = NULL;
+	int rows = 0;
+
+	while (rows < UNUSUAL_ROWS && rows < frame_body(ui) / 6 &&
+	    (fault = fault_next_unusual(model, node->name, fault)) != NULL)
+		rows++;
+	return rows;
+}
+
+/* Why it is not up, its drain, and what is unusual have lines of their own. */
 static int
 head_rows(const struct model *model, const struct ui *ui)
 {
@@ -50,7 +66,8 @@ head_rows(const struct model *model, const struct ui *ui)
 	if (node == NULL)
 		return 1;
 	return 1 + !node_health_is_up(node) +
-	    (node->drain != DROVER_NODE_DRAIN_NONE);
+	    (node->drain != DROVER_NODE_DRAIN_NONE) +
+	    unusual_rows(model, ui, node);
 }
 
 static uint64_t
@@ -217,6 +234,25 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 	grid_text(grid, y + 1, 1, grid->width - 1, ROLE_NOTICE, line);
 }
 
+/* In the rows before end. */
+static void
+draw_unusual(const struct model *model, const struct ui *ui,
+    const struct drover_node_row *node, struct grid *grid, int end)
+{
+	const struct drover_fault_row *fault = NULL;
+	const char *backend;
+	int y, x;
+
+	for (y = end - unusual_rows(model, ui, node); y < end; y++) {
+		fault = fault_next_unusual(model, node->name, fault);
+		backend = strchr(fault->target, '/');
+		x = 2 + grid_print(grid, y, 1, ROLE_DIM, "unusual%s%s:",
+		    backend == NULL ? "" : " on ", backend == NULL ? "" :
+		    backend + 1);
+		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, fault->text);
+	}
+}
+
 static void
 draw_hint(const struct model *model, const struct ui *ui, struct grid *grid)
 {
@@ -246,6 +282,7 @@ node_draw(const struct model *model, const struct ui *ui,
 	}
 	draw_head(node, model->now_ns, grid, y);
 	y += head_rows(model, ui);
+	draw_unusual(model, ui, node, grid, y);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_item(model, ui, node, &list->items[list->top + i], grid,
 		    y + i);

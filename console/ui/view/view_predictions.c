@@ -10,6 +10,7 @@
 #include "data/fault_metric.h"
 #include "draw/sign.h"
 #include "state/list.h"
+#include "status/faults.h"
 #include "status/quorum.h"
 #include "view/frame.h"
 #include "view/view.h"
@@ -221,10 +222,11 @@ predictions_about(const struct model *model, const struct ui *ui,
 		return;
 	row = prediction_row(model, item);
 	selection->node = model_node(model, row->node);
+	selection->fault = fault_of_prediction(model, row);
 	selection->page = row->page;
 	selection->wrong = row->outcome == DROVER_OUTCOME_OPEN;
-	fault_metric(row->class, row->target, row->device, selection->graph,
-	    sizeof(selection->graph));
+	fault_metric(row->class, row->target, row->device, row->text,
+	    selection->graph, sizeof(selection->graph));
 }
 
 static void

@@ -15,6 +15,7 @@
 #include "draw/plain.h"
 #include "fixture.h"
 #include "input/command.h"
+#include "outlook_answer.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
 
@@ -342,6 +343,14 @@ to_graph_braille(struct stage *stage)
 }
 
 static void
+to_capacity(struct stage *stage)
+{
+	outlook_answered(&stage->ui.outlook, NULL, OUTLOOK_ANSWER,
+	    strlen(OUTLOOK_ANSWER));
+	stage_type(stage, "Fj");
+}
+
+static void
 to_past(struct stage *stage)
 {
 	stage->ui.past = true;
@@ -577,6 +586,12 @@ the_past_looks_as_it_did(void)
 }
 
 static void
+capacity_looks_as_it_did(void)
+{
+	check("capacity", to_capacity);
+}
+
+static void
 the_manual_looks_as_it_did(void)
 {
 	check("manual", to_manual);
@@ -610,6 +625,7 @@ static const struct suite_test tests[] = {
 	{"members look as they did", members_look_as_they_did},
 	{"faults look as they did", faults_look_as_they_did},
 	{"predictions look as they did", predictions_look_as_they_did},
+	{"capacity looks as it did", capacity_looks_as_it_did},
 	{"plans look as they did", plans_look_as_they_did},
 	{"events look as they did", events_look_as_they_did},
 	{"the audit looks as it did", the_audit_looks_as_it_did},

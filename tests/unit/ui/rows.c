@@ -249,6 +249,25 @@ copies_of_the_selected_model_are_wanted(void)
 	close_stage();
 }
 
+static void
+a_fault_is_called_wrong_where_it_is_seen(void)
+{
+	open_stage(80, 24);
+	stage_type(&stage, "3W");
+	CU_ASSERT_TRUE(stage_shows(&stage, "no prediction with a fault"));
+	stage_type(&stage, "jW");
+	CU_ASSERT_TRUE(stage_shows(&stage, ":fault wrong 401"));
+	stage_type(&stage, "\0332W");
+	CU_ASSERT_TRUE(stage_shows(&stage, ":fault wrong 400"));
+	stage_type(&stage, "\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/faults/400/wrong");
+	answer("{\"reply\":{\"number\":1003},\"would\":{\"number\":1000}}");
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.prompt.mode, PROMPT_REASON);
+	close_stage();
+}
+
 /* And loaded, where one backend of it is selected. */
 static void
 a_model_is_copied_where_models_are_seen(void)
@@ -354,6 +373,8 @@ static const struct suite_test tests[] = {
 	    what_is_so_already_is_not_asked_about},
 	{"a log is shown and goes on", a_log_is_shown_and_goes_on},
 	{"the end of a log stays in sight", the_end_of_a_log_stays_in_sight},
+	{"a fault is called wrong where it is seen",
+	    a_fault_is_called_wrong_where_it_is_seen},
 };
 
 SUITE_MAIN("ui-rows", tests)

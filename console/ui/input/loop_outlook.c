@@ -1,0 +1,67 @@
+/* The forecast of the Capacity screen: the loop's part of it. */
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+
+#include "input/loop_parts.h"
+
+/* Of thousands of nodes it takes a while; acts have an asker of their own. */
+#define TIMEOUT_MS	60000
+
+void
+loop_ask_outlook(struct loop *loop)
+{
+	struct outlook_state *outlook = &loop->ui->outlook;
+	char target[OUTLOOK_TARGET_BYTES];
+	int error = 0;
+
+	if (loop->ui->screen != SCREEN_CAPACITY || loop->ui->past ||
+	    !outlook_ask(outlook, target))
+		return;
+	if (loop->place == NULL) {
+		outlook_answered(outlook, "an image holds no series to "
+		    "forecast from", NULL, 0);
+		return;
+	}
+	if (loop->outlook_asker == NULL)
+		error = asker_open(&loop->outlook_asker, loop->place,
+		    TIMEOUT_MS);
+	if (error == 0)
+		error = asker_ask(loop->outlook_asker, &(struct asker_request){
+		    .method = "GET", .target = target });
+	if (error != 0)
+		outlook_answered(outlook, strerror(-error), NULL, 0);
+}
+
+int
+loop_outlook_descriptor(const struct loop *loop)
+{
+	return loop->outlook_asker == NULL ? -1 :
+	    asker_descriptor(loop->outlook_asker);
+}
+
+void
+loop_take_outlook(struct loop *loop)
+{
+	struct asker_answer answer;
+
+	while (asker_take(loop->outlook_asker, &answer)) {
+		outlook_answered(&loop->ui->outlook, answer.fault == CLIENT_OK ?
+		    NULL : answer.problem, answer.answer.body,
+		    answer.answer.length);
+		answer_release(&answer.answer);
+		loop->stale = true;
+	}
+}
+
+void
+loop_await_outlook(struct loop *loop)
+{
+	struct pollfd wait = { .events = POLLIN };
+
+	loop_ask_outlook(loop);
+	wait.fd = loop_outlook_descriptor(loop);
+	while (loop->ui->outlook.waiting &&
+	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
+		loop_take_outlook(loop);
+}

@@ -1,0 +1,367 @@
+/*
+ * The Capacity screen: the first limit, a row for each resource of the
+ * cluster and of its fullest nodes, and the curve of the one under the cursor.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "capacity.h"
+#include "draw/canvas.h"
+#include "draw/scale.h"
+#include "state/list.h"
+#include "text.h"
+#include "view/frame.h"
+#include "view/view.h"
+#include "view/view_list.h"
+
+#define CURVE_LEAST	14	/* rows of the body from which there is one */
+
+/* The table in 80 columns; a wider screen gives more to names. */
+static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
+
+static const json_t *
+answer_of(const struct ui *ui)
+{
+	return ui->past ? NULL : ui->outlook.answer;
+}
+
+static const json_t *
+row_of(const struct ui *ui, const struct item *item)
+{
+	return json_array_get(json_object_get(answer_of(ui), "resources"),
+	    item->index);
+}
+
+static int
+curve_rows(const struct ui *ui)
+{
+	return ui->plain || frame_body(ui) < CURVE_LEAST ? 0 :
+	    frame_body(ui) * 2 / 5;
+}
+
+/* What would help at the first limit stands below it, then the notes. */
+static int
+head_lines(const struct ui *ui,
+    char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES])
+{
+	const json_t *answer = answer_of(ui);
+	char help[CAPACITY_LINE_BYTES];
+	int count = 1;
+
+	capacity_verdict(answer, lines[0]);
+	if (capacity_help(json_object_get(answer, "first"), help))
+		snprintf(lines[count++], CAPACITY_LINE_BYTES,
+		    "would help: %.300s", help);
+	count += capacity_notes(answer, &lines[count]);
+	return count < frame_body(ui) / 3 ? count : frame_body(ui) / 3;
+}
+
+static int
+capacity_first(const struct model *model, const struct ui *ui)
+{
+	char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES];
+
+	(void)model;
+	return frame_top(ui) + head_lines(ui, lines) + 1;
+}
+
+static int
+capacity_page(const struct model *model, const struct ui *ui)
+{
+	return frame_top(ui) + frame_body(ui) - curve_rows(ui) -
+	    capacity_first(model, ui);
+}
+
+static void
+capacity_text(const struct model *model, const struct ui *ui,
+    const struct item *item, char *text, size_t size)
+{
+	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
+
+	(void)model;
+	capacity_cells(answer_of(ui), row_of(ui, item), cells);
+	snprintf(text, size, "%s %s", cells[CAPACITY_RESOURCE],
+	    cells[CAPACITY_WHERE]);
+}
+
+/* A filter also finds the nodes that are not listed. */
+static void
+capacity_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list)
+{
+	const char *filter = ui->filter[SCREEN_CAPACITY];
+	char text[2 * CAPACITY_CELL_BYTES];
+	struct item item = { 0 };
+
+	list_clear(list);
+	for (; row_of(ui, &item) != NULL; item.index++) {
+		capacity_text(model, ui, &item, text, sizeof(text));
+		if (*filter != '\0' ? text_contains(text, filter) :
+		    capacity_is_listed(answer_of(ui), item.index))
+			list_add(list, 0, item.index,
+			    text_hash(TEXT_HASH_START, text));
+	}
+}
+
+static enum role
+role_of(const json_t *row)
+{
+	return !isnan(capacity_number(row, "reached")) ? ROLE_WARNING :
+	    !isnan(capacity_number(row, "earliest")) ? ROLE_NOTICE : ROLE_TEXT;
+}
+
+/* A narrow screen keeps what, where and when. */
+static void
+draw_cells(const char *const cells[CAPACITY_CELLS], enum role role,
+    struct grid *grid, int y)
+{
+	int x = 2, i, width;
+
+	for (i = 0; i < CAPACITY_CELLS; i++) {
+		if (grid->width < 80 && i >= CAPACITY_NOW &&
+		    i < CAPACITY_REACHED && (grid->width < VIEW_WIDE ||
+		    i == CAPACITY_NOW || i == CAPACITY_BAND))
+			continue;
+		width = widths[i];
+		if (i == CAPACITY_WHERE && grid->width > 80)
+			width += grid->width < 104 ? grid->width - 80 : 24;
+		if (i <= CAPACITY_WHERE || i == CAPACITY_REACHED)
+			grid_text(grid, y, x, width, role, cells[i]);
+		else
+			grid_right(grid, y, x, width, role, cells[i]);
+		x += width + 1 + (i == CAPACITY_LIMIT);
+	}
+}
+
+static void
+draw_row(const struct ui *ui, const json_t *row, struct grid *grid, int y)
+{
+	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
+	const char *texts[CAPACITY_CELLS];
+	int i;
+
+	capacity_cells(answer_of(ui), row, cells);
+	for (i = 0; i < CAPACITY_CELLS; i++)
+		texts[i] = cells[i];
+	draw_cells(texts, role_of(row), grid, y);
+}
+
+/* The points of a curve, of which those from now on lie ahead. */
+struct capacity_plot {
+	const json_t	*curve;
+	int		 now;
+	int		 points;
+	struct scale	 scale;
+};
+
+/* The highest of those from first to before end that a member has. */
+static double
+highest(const struct capacity_plot *plot, const char *member, int first,
+    int end)
+{
+	const json_t *values = json_object_get(plot->curve, member), *value;
+	double most = NAN;
+	int i;
+
+	for (i = first < 0 ? 0 : first; i < end; i++) {
+		value = json_array_get(values, (size_t)i);
+		if (json_is_number(value))
+			most = fmax(most, json_number_value(value));
+	}
+	return most;
+}
+
+static int
+dot_row(const struct capacity_plot *plot, const struct canvas *canvas,
+    double value)
+{
+	return scale_row(&plot->scale, fmax(plot->scale.low,
+	    fmin(plot->scale.high, value)), canvas->height * canvas->down);
+}
+
+/* From the row of the point before, -1: none.  Returns that of this one. */
+static int
+draw_line(const struct capacity_plot *plot, struct canvas *canvas, int x,
+    int before, double value, bool ahead)
+{
+	int y = isnan(value) ? -1 : dot_row(plot, canvas, value);
+
+	if (y >= 0)
+		canvas_column(canvas, x, before < 0 ? y : before, y,
+		    ahead ? ROLE_CURVE_2 : ROLE_CURVE_1, ahead ? 'o' : '*');
+	return y;
+}
+
+/* The past, and what is expected within its band. */
+static void
+draw_points(const struct capacity_plot *plot, struct canvas *canvas)
+{
+	int dots = canvas->width * canvas->across, before = -1, x, y;
+	int first, end, low;
+
+	for (x = 0; x < dots; x++) {
+		first = x * plot->points / dots;
+		end = (x + 1) * plot->points / dots;
+		end = end > first ? end : first + 1;
+		if (first < plot->now) {
+			before = draw_line(plot, canvas, x, before,
+			    highest(plot, "past", first, end), false);
+			continue;
+		}
+		first -= plot->now;
+		end -= plot->now;
+		before = draw_line(plot, canvas, x, before,
+		    highest(plot, "expected", first, end), true);
+		y = dot_row(plot, canvas, highest(plot, "high", first, end));
+		low = dot_row(plot, canvas, highest(plot, "low", first, end));
+		for (; before >= 0 && y <= low; y++)
+			canvas_band(canvas, x, y);
+	}
+}
+
+static enum unit
+unit_of(const json_t *row)
+{
+	const char *unit = json_string_value(json_object_get(row, "unit"));
+
+	return unit == NULL ? UNIT_none : strcmp(unit, "bytes") == 0 ?
+	    UNIT_bytes : strcmp(unit, "percent") == 0 ? UNIT_percent :
+	    UNIT_per_s;
+}
+
+/* The limit is in it unless that would flatten the curve. */
+static void
+draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
+    int y, int rows)
+{
+	double limit = capacity_number(row, "limit"), most;
+	char text[FORMAT_BYTES];
+	struct canvas canvas;
+	int x, line;
+
+	most = fmax(highest(plot, "past", 0, plot->now),
+	    highest(plot, "high", 0, plot->points));
+	if (!(most < 1e18) || canvas_init(&canvas, grid->mode,
+	    grid->width - GRAPH_AXIS - 1, rows) != 0)
+		return;
+	plot->scale = (struct scale){ 0, fmax(limit < 3 * most ?
+	    fmax(limit, most) : most, 1e-3) };
+	draw_points(plot, &canvas);
+	canvas_draw(&canvas, grid, y, GRAPH_AXIS);
+	format_short(text, plot->scale.high, unit_of(row));
+	grid_right(grid, y, 0, GRAPH_AXIS - 1, ROLE_DIM, text);
+	grid_right(grid, y + rows - 1, 0, GRAPH_AXIS - 1, ROLE_DIM, "0");
+	if (limit <= plot->scale.high) {
+		line = y + dot_row(plot, &canvas, limit) / canvas.down;
+		grid_right(grid, line, 0, GRAPH_AXIS - 1, ROLE_WARNING,
+		    "  limit");
+		for (x = GRAPH_AXIS; x < grid->width - 1; x++)
+			if (grid->cells[line * grid->width + x].code == ' ')
+				grid_put(grid, line, x, ROLE_WARNING, '-');
+	}
+	canvas_release(&canvas);
+}
+
+static void
+draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
+{
+	struct capacity_plot plot = { .curve = json_object_get(row, "curve") };
+	int rows = curve_rows(ui), y = frame_top(ui) + frame_body(ui) - rows;
+	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
+	char title[CAPACITY_LINE_BYTES], span[CAPACITY_CELL_BYTES];
+
+	capacity_cells(answer_of(ui), row, cells);
+	if (!capacity_help(row, title))
+		snprintf(title, sizeof(title), "%s of %s",
+		    cells[CAPACITY_RESOURCE], cells[CAPACITY_WHERE]);
+	grid_rule(grid, y, title);
+	plot.now = (int)json_array_size(json_object_get(plot.curve, "past"));
+	plot.points = 2 * plot.now;
+	if (plot.now == 0 || plot.now > HISTORY_COLUMNS_MAX)
+		return;
+	draw_plot(row, &plot, grid, y + 1, rows - 2);
+	capacity_span(span, plot.now * capacity_number(plot.curve,
+	    "step_seconds"));
+	y += rows - 1;
+	grid_print(grid, y, GRAPH_AXIS, ROLE_DIM, "%s ago", span);
+	grid_text(grid, y, (GRAPH_AXIS + grid->width) / 2 - 2, 3, ROLE_DIM,
+	    "now");
+	snprintf(title, sizeof(title), "in %s", span);
+	grid_right(grid, y, grid->width - 13, 12, ROLE_DIM, title);
+}
+
+static void
+capacity_draw(const struct model *model, const struct ui *ui,
+    struct grid *grid)
+{
+	const struct ui_list *list = &ui->list[SCREEN_CAPACITY];
+	char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES];
+	int y = frame_top(ui), count = head_lines(ui, lines), i;
+
+	(void)model;
+	if (answer_of(ui) == NULL) {
+		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
+		    "a forecast is made of the present; . leaves the past" :
+		    ui->outlook.problem[0] != '\0' ? ui->outlook.problem :
+		    "asking droverd ...");
+		return;
+	}
+	for (i = 0; i < count; i++)
+		grid_text(grid, y++, 0, grid->width, i == 0 ? ROLE_STRONG :
+		    ROLE_TEXT, lines[i]);
+	draw_cells(capacity_headings, ROLE_HEAD, grid, y++);
+	for (i = 0; i < list->page && list->top + i < list->count; i++) {
+		draw_row(ui, row_of(ui, &list->items[list->top + i]), grid,
+		    y + i);
+		view_list_mark(ui, list->top + i, grid, y + i);
+	}
+	view_list_nothing(ui, grid, y, "nothing is measured");
+	if (curve_rows(ui) > 0 && list_here(list) != NULL)
+		draw_curve(ui, row_of(ui, list_here(list)), grid);
+}
+
+static void
+capacity_about(const struct model *model, const struct ui *ui,
+    const struct item *item, struct selection *selection)
+{
+	const json_t *row = item == NULL ? NULL : row_of(ui, item);
+	const char *node = json_string_value(json_object_get(row, "node"));
+
+	selection->page = "drover-capacity";
+	selection->wrong = role_of(row) != ROLE_TEXT;
+	if (node != NULL)
+		selection->node = model_node(model, node);
+}
+
+static void
+capacity_enter(struct ui *ui, const struct model *model,
+    const struct item *item)
+{
+	const char *node = json_string_value(json_object_get(row_of(ui, item),
+	    "node"));
+
+	if (node != NULL)
+		view_enter_node(ui, model, node);
+}
+
+static bool
+capacity_key(struct ui *ui, enum key key)
+{
+	if (key != KEY_ZOOM_IN && key != KEY_ZOOM_OUT)
+		return false;
+	outlook_step(&ui->outlook, key == KEY_ZOOM_OUT ? 1 : -1);
+	return true;
+}
+
+const struct view view_CAPACITY = {
+	.letter = 'K',
+	.items = capacity_items,
+	.page = capacity_page,
+	.first = capacity_first,
+	.text = capacity_text,
+	.draw = capacity_draw,
+	.about = capacity_about,
+	.enter = capacity_enter,
+	.key = capacity_key,
+};

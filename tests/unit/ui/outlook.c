@@ -1,0 +1,228 @@
+/* What lies ahead, on the screens: capacity, predictions, the unusual. */
+#include <locale.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "data/forecast.h"
+#include "data/foreseen.h"
+#include "fixture.h"
+#include "outlook_answer.h"
+#include "stage.h"
+#include "tests/unit/suite.h"
+
+static struct stage stage;
+static char target[OUTLOOK_TARGET_BYTES];
+
+static void
+open_stage(void)
+{
+	setlocale(LC_CTYPE, "C.UTF-8");
+	stage_open(&stage, 80, 24, GLYPH_MODE_ASCII);
+}
+
+static void
+answer(const char *body)
+{
+	outlook_answered(&stage.ui.outlook, NULL, body, strlen(body));
+	stage_draw(&stage);
+}
+
+static void
+the_forecast_is_asked_once_and_for_another_time_again(void)
+{
+	struct outlook_state *outlook = &stage.ui.outlook;
+	int ticks = 0;
+
+	open_stage();
+	stage_type(&stage, "F");
+	CU_ASSERT_TRUE(stage_shows(&stage, "asking droverd"));
+	CU_ASSERT_TRUE(outlook_ask(outlook, target));
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/capacity?in=604800&curves=yes");
+	stage_type(&stage, "-");
+	CU_ASSERT_FALSE(outlook_ask(outlook, target));
+	answer(OUTLOOK_ANSWER);
+	CU_ASSERT_TRUE(outlook_ask(outlook, target));
+	CU_ASSERT_PTR_NOT_NULL(strstr(target, "in=1209600&"));
+	answer(OUTLOOK_ANSWER);
+	for (; ticks < 1000 && !outlook_ask(outlook, target); ticks++)
+		ui_tick(&stage.ui);
+	CU_ASSERT_EQUAL(ticks, 300);
+	stage_type(&stage, ":capacity 36h\r");
+	CU_ASSERT_EQUAL(outlook->in_s, 36 * 3600);
+	stage_type(&stage, "+++");
+	CU_ASSERT_EQUAL(outlook->in_s, 86400);
+	stage_type(&stage, ":capacity soon\r");
+	CU_ASSERT_TRUE(stage_shows(&stage, "such as 12h or 7d, not: soon"));
+	stage_close(&stage);
+}
+
+static void
+rows_lead_to_their_node_and_a_filter_finds_the_rest(void)
+{
+	open_stage();
+	stage_type(&stage, "F");
+	answer(OUTLOOK_ANSWER);
+	CU_ASSERT_TRUE(stage_shows(&stage, "first limit: disk of n03, in 3 d "
+	    "4 h; at the earliest in 2 d 11 h"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "147 GiB more disk on n03; 225 GiB "
+	    "for the top of the band"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "n04"));
+	stage_type(&stage, "\\n04\r");
+	CU_ASSERT_TRUE(stage_shows(&stage, "12%"));
+	stage_type(&stage, "\033");
+	stage_key(&stage, KEY_CODE_END);
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
+	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n03");
+	stage_close(&stage);
+}
+
+static void
+without_a_forecast_it_says_why(void)
+{
+	open_stage();
+	stage_type(&stage, "F");
+	answer("{\"reply\":{\"text\":\"not found\",\"detail\":\"there\"}}");
+	CU_ASSERT_TRUE(stage_shows(&stage, "not found: there"));
+	answer("[");
+	CU_ASSERT_TRUE(stage_shows(&stage, "the answer holds no forecast"));
+	answer("{\"resources\":[1,{\"now\":1e300,\"curve\":{\"past\":[[]]}}]}");
+	stage_type(&stage, "j");
+	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: too little history"));
+	answer(OUTLOOK_ANSWER);
+	stage.ui.past = true;
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "first limit"));
+	stage_close(&stage);
+}
+
+static void *
+row_at(enum drover_core_table table, uint32_t slot)
+{
+	return (void *)(uintptr_t)model_row(&stage.model, table, slot);
+}
+
+static void
+make_unusual(uint32_t slot, const char *class, const char *where,
+    const char *text)
+{
+	struct drover_fault_row *row = row_at(DROVER_TABLE_FAULT, slot);
+
+	row->state = DROVER_FAULT_STATE_OPEN;
+	row->severity = DROVER_SEVERITY_INFO;
+	row->device[0] = '\0';
+	row->plan = row->ended = 0;
+	snprintf(row->class, sizeof(row->class), "%s", class);
+	snprintf(row->target, sizeof(row->target), "%s", where);
+	snprintf(row->node, sizeof(row->node), "%.3s", where);
+	snprintf(row->text, sizeof(row->text), "%s", text);
+}
+
+static void
+what_is_unusual_is_named_and_is_no_alarm(void)
+{
+	struct selection here;
+
+	open_stage();
+	make_unusual(0, "unusual", "n03",
+	    "unlike before: psi_io_some, disk_write, cpu_iowait, load1");
+	make_unusual(1, "backend.unusual", "n03/ollama", "tpot, kv_used");
+	ui_show_node(&stage.ui, "n03");
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "unusual: unlike before: "
+	    "psi_io_some, disk_write, cpu_iowait, load1"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: tpot, kv_used"));
+	stage_type(&stage, "2e");
+	CU_ASSERT_TRUE(stage_shows(&stage, "no error here"));
+	CU_ASSERT_TRUE(stage_shows(&stage, ". open"));
+	view_selection(&stage.ui, &stage.model, &here);
+	CU_ASSERT_STRING_EQUAL(here.graph, "psi_io_some");
+	stage_type(&stage, "j");
+	view_selection(&stage.ui, &stage.model, &here);
+	CU_ASSERT_STRING_EQUAL(here.graph, "backend/ollama:tpot");
+	stage_close(&stage);
+}
+
+/* The second prediction of the fixture stands first. */
+static void
+predict(const char *class, const char *where, const char *device)
+{
+	struct drover_prediction_row *row = row_at(DROVER_TABLE_PREDICTION, 1);
+
+	snprintf(row->class, sizeof(row->class), "%s", class);
+	snprintf(row->target, sizeof(row->target), "%s", where);
+	snprintf(row->node, sizeof(row->node), "%.3s", where);
+	snprintf(row->device, sizeof(row->device), "%s", device);
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, class));
+	stage_type(&stage, "g");
+	CU_ASSERT_EQUAL_FATAL(stage.ui.graph.count, 1);
+}
+
+static void
+each_class_of_prediction_has_a_curve(void)
+{
+	static const char *const cases[][4] = {
+		{ "predicted.gpu.thermal", "n03", "gpu/0", "temperature" },
+		{ "predicted.gpu.lost", "n03", "gpu/0", "ecc_corrected" },
+		{ "predicted.backend.slow", "n03/ollama", "", "ttft" },
+		{ "predicted.net.flap", "n03", "nic/eth0", "in_errors" },
+		{ "predicted.node.down", "n03", "", "psi_io_some" },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		open_stage();
+		predict(cases[i][0], cases[i][1], cases[i][2]);
+		CU_ASSERT_STRING_EQUAL(stage.ui.graph.curves[0].metric,
+		    cases[i][3]);
+		stage_close(&stage);
+	}
+}
+
+static void
+a_graph_has_room_for_what_is_foreseen(void)
+{
+	struct graph *graph = &stage.ui.graph;
+	struct history_curve *data = &graph->curves[0].data;
+	struct drover_prediction_row *row;
+	struct forecast forecast;
+	double value, most;
+	int i;
+
+	open_stage();
+	predict("predicted.backend.slow", "n03/ollama", "");
+	graph_settle(graph, 71, FIXTURE_NOW_NS / 1000000000);
+	*data = (struct history_curve){ .count = graph->columns,
+	    .start_s = graph->start_s, .column_s = graph->column_s,
+	    .columns = calloc(71, sizeof(*data->columns)) };
+	for (i = 0; i < data->count; i++) {
+		value = i >= graph->now ? NAN :
+		    fmax(100, 990 - 40 * (graph->now - i));
+		data->columns[i] = (struct history_column){ value, value,
+		    value };
+	}
+	forecast_make(data, graph->now, INFINITY, &forecast);
+	most = forecast_at(&forecast, graph->columns - 1).most;
+	CU_ASSERT(foreseen_scale(&stage.model, graph, 0).high >= most);
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	row->outcome = DROVER_OUTCOME_MISS;
+	CU_ASSERT(foreseen_scale(&stage.model, graph, 0).high < most);
+	stage_close(&stage);
+}
+
+static const struct suite_test tests[] = {
+	{"the forecast is asked once, and for another time again",
+	    the_forecast_is_asked_once_and_for_another_time_again},
+	{"rows lead to their node, and a filter finds the rest",
+	    rows_lead_to_their_node_and_a_filter_finds_the_rest},
+	{"without a forecast it says why", without_a_forecast_it_says_why},
+	{"what is unusual is named, and is no alarm",
+	    what_is_unusual_is_named_and_is_no_alarm},
+	{"each class of prediction has a curve",
+	    each_class_of_prediction_has_a_curve},
+	{"a graph has room for what is foreseen",
+	    a_graph_has_room_for_what_is_foreseen},
+};
+SUITE_MAIN("ui-outlook", tests)
