@@ -79,20 +79,26 @@ usual_step(struct usual *usual, int64_t time_ms, const double *row,
 	const struct usual_clock *clock = &usual->clock;
 	struct usual_period period;
 	float votes = 0;
+	bool ends;
 
 	if (time_ms < 0 || time_ms > USUAL_TIME_MAX)
 		return false;
+	ends = usual_clock_row(&usual->clock, time_ms, &period);
 	for (size_t i = 0; i < usual->count; i++)
-		usual_means_add(&usual->tracks[i], time_ms, row[i]);
-	if (!usual_clock_row(&usual->clock, time_ms, &period))
+		usual_means_add(&usual->tracks[i], period.row_seconds, row[i]);
+	if (!ends)
 		return false;
-	for (size_t i = 0; i < usual->count; i++)
+	for (size_t i = 0; i < usual->count; i++) {
 		usual_means_close(&usual->tracks[i]);
+		usual_channels_open(&usual->tracks[i], &period);
+	}
 	usual_factors_step(usual);
 	for (size_t i = 0; i < usual->count; i++) {
-		votes += usual_channels_step(&usual->tracks[i], &period);
+		struct usual_track *track = &usual->tracks[i];
+
+		votes += usual_channels_step(track, &period);
 		if (period.keep < 1 || period.changed)
-			age(&usual->tracks[i].baseline, &period);
+			age(&track->baseline, &period);
 	}
 	usual_clock_vote(&usual->clock, votes / (float)usual->count);
 	verdict->time_ms = time_ms;

@@ -8,10 +8,12 @@
  */
 #include "detect/usual_parts.h"
 
-#define GAP_INTERVALS	T(gapn, 4)
+#define GAP_INTERVALS	4
 /* So many periods in a row at another interval make it the rule. */
 #define ODD_PERIODS	12
-#define HALF_LIFE_MS	(T(half, 14) * DAY_MS)
+/* A mean of so many times fewer rows is noisier than what was learned. */
+#define FEWER_ROWS	4
+#define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
 /* The rival must be this far ahead, so that noise does not choose it. */
 #define LEAD_MIN	2
@@ -33,29 +35,39 @@ slot(int64_t time_ms)
 	    (week_ms >= 5 * DAY_MS ? DAY_SLOTS : 0);
 }
 
-/* The length of the period, or of a usual one where that is unknown. */
+static bool
+alike(int64_t a_ms, int64_t b_ms)
+{
+	return 3 * a_ms > 2 * b_ms && 2 * a_ms < 3 * b_ms;
+}
+
 static void
 measure(struct usual_clock *clock, int64_t passed_ms,
     struct usual_period *period)
 {
-	int64_t interval = clock->interval_ms;
+	int64_t rule_ms = clock->interval_ms;
+	bool thin = FEWER_ROWS * clock->open_rows < clock->rows;
 
 	if (clock->periods == 0) {
 		period->length_ms = USUAL_PERIOD_MS;
 		return;
 	}
-	if (passed_ms > 0 && 3 * passed_ms > 2 * interval &&
-	    2 * passed_ms < 3 * interval)
+	if (alike(passed_ms, rule_ms) && !thin) {
 		clock->odd_periods = 0;
-	else if (passed_ms > 0 &&
-	    (interval == 0 || ++clock->odd_periods >= ODD_PERIODS)) {
-		period->changed = interval != 0;
-		interval = passed_ms < DAY_MS ? passed_ms : DAY_MS;
-		clock->interval_ms = interval;
+		clock->rows += (clock->open_rows - clock->rows) / 2;
+	} else if (passed_ms > 0 &&
+	    (rule_ms == 0 || ++clock->odd_periods >= ODD_PERIODS)) {
+		period->changed = rule_ms != 0;
+		rule_ms = passed_ms < DAY_MS ? passed_ms : DAY_MS;
+		clock->interval_ms = rule_ms;
+		clock->rows = clock->open_rows;
 		clock->odd_periods = 0;
 	}
-	period->gap = passed_ms <= 0 || passed_ms > GAP_INTERVALS * interval;
-	period->length_ms = period->gap ? interval : passed_ms;
+	period->gap = passed_ms <= 0 || passed_ms > GAP_INTERVALS * rule_ms;
+	period->length_ms = period->gap ? rule_ms : passed_ms;
+	/* One long period is a row that was lost. */
+	period->unsure = period->gap || thin || clock->odd_periods > 1 ||
+	    (clock->odd_periods > 0 && passed_ms < rule_ms);
 }
 
 static void
@@ -81,8 +93,27 @@ choose_slots(struct usual_clock *clock, int64_t time_ms,
 	    clock->doubt_ms : period->length_ms;
 }
 
-static bool
-period_ends(struct usual_clock *clock, int64_t time_ms)
+/*
+ * A step unlike those before may be a jump of the clock, by which a counter's
+ * rate must not be divided.
+ */
+static double
+trusted_seconds(struct usual_clock *clock, int64_t step_ms)
+{
+	int64_t before = clock->step_ms;
+
+	if (step_ms <= 0)
+		return 0;
+	if (before == 0)
+		before = step_ms;
+	clock->step_ms = (before + 1 +
+	    (step_ms < 2 * before ? step_ms : 2 * before)) / 2;
+	return alike(step_ms, before) ? (double)step_ms / 1000 : 0;
+}
+
+bool
+usual_clock_row(struct usual_clock *clock, int64_t time_ms,
+    struct usual_period *period)
 {
 	int64_t step_ms = time_ms - clock->row_ms;
 
@@ -92,20 +123,16 @@ period_ends(struct usual_clock *clock, int64_t time_ms)
 	}
 	clock->running = true;
 	clock->row_ms = time_ms;
-	/* With the row that is nearest to the end of the minute. */
-	return time_ms - clock->open_ms + step_ms / 2 >= USUAL_PERIOD_MS;
-}
-
-bool
-usual_clock_row(struct usual_clock *clock, int64_t time_ms,
-    struct usual_period *period)
-{
-	if (!period_ends(clock, time_ms))
+	clock->open_rows++;
+	*period = (struct usual_period){ .keep = 1,
+	    .row_seconds = trusted_seconds(clock, step_ms) };
+	/* It ends with the row that is nearest to the end of the minute. */
+	if (time_ms - clock->open_ms + step_ms / 2 < USUAL_PERIOD_MS)
 		return false;
-	*period = (struct usual_period){ .keep = 1 };
 	measure(clock, time_ms - clock->last_ms, period);
 	choose_slots(clock, time_ms, period);
 	clock->open_ms = clock->last_ms = time_ms;
+	clock->open_rows = 0;
 	clock->periods++;
 	clock->span_ms += period->length_ms;
 	if (period->changed)

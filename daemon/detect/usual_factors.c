@@ -1,16 +1,17 @@
 /*
- * Takes from each metric what moves them all: the first principal components
- * of the standardised metrics, followed by Oja's rule with deflation.
+ * Takes from the step of each metric what moves them all: the first principal
+ * components of the steps, followed by Oja's rule with deflation.
  */
 #include "detect/usual_parts.h"
 
-#define STANDARD_MAX	T(smax, 6)
-#define RATE		T(prate, 0.005f)
+/* A step beyond this is its metric's own, and must not turn a component. */
+#define STEP_MAX	6
+#define RATE		0.02f
 
 static void
 deflate(struct usual *usual, size_t factor)
 {
-	float norm = 0, along = 0, energy = 1, rate;
+	float norm = 0, along = 0, energy = 0, rate;
 
 	for (size_t i = 0; i < usual->count; i++) {
 		struct usual_track *track = &usual->tracks[i];
@@ -19,40 +20,41 @@ deflate(struct usual *usual, size_t factor)
 		/* Any start will do that differs between the factors. */
 		if (track->baseline.periods == 0)
 			*loading = (i >> factor & 1) != 0 ? 0.1f : -0.1f;
+		if (isnan(track->step))
+			continue;
 		norm += *loading * *loading;
-		along += *loading * track->alone;
-		energy += track->alone * track->alone;
+		along += *loading * track->rest;
+		energy += track->rest * track->rest;
 	}
 	norm = 1 / sqrtf(larger(norm, 1e-6f));
 	along *= norm;
-	rate = RATE * 4 * along / (energy + (float)usual->count);
+	rate = RATE * along / (energy + (float)usual->count);
 	for (size_t i = 0; i < usual->count; i++) {
 		struct usual_track *track = &usual->tracks[i];
 		float *loading = &track->baseline.loadings[factor];
 
-		*loading *= norm;
-		if (isnan(track->value))
+		if (isnan(track->step))
 			continue;
-		track->alone -= along * *loading;
-		follow(loading, *loading + rate * track->alone, 1);
+		*loading *= norm;
+		track->rest -= along * *loading;
+		track->step -= along * *loading;
+		follow(loading, *loading + rate * track->rest, 1);
 	}
 }
 
 void
 usual_factors_step(struct usual *usual)
 {
+	size_t known = 0;
+
 	for (size_t i = 0; i < usual->count; i++) {
 		struct usual_track *track = &usual->tracks[i];
-		const struct usual_baseline *b = &track->baseline;
 
-		track->standard = isnan(track->value) ? 0 :
-		    (track->value - b->mean512) / (b->spread +
-		    0.01f * fabsf(b->mean512) + 1 / VALUE_MAX);
-		track->standard = smaller(larger(track->standard,
-		    -STANDARD_MAX), STANDARD_MAX);
-		track->alone = track->standard;
+		track->rest = within(track->step, STEP_MAX);
+		known += !isnan(track->step);
 	}
+	/* Few metrics would be explained by themselves. */
 	for (size_t factor = 0; factor < FACTORS; factor++)
-		if (usual->count > 2 * (factor + 1))
+		if (known > 2 * (factor + 1))
 			deflate(usual, factor);
 }

@@ -4,31 +4,40 @@
 void
 usual_means_reset(struct usual_track *track)
 {
-	track->count_ms = -1;
+	track->count = NAN;
 	track->sum = track->weight = 0;
 	track->missed = 0;
 }
 
-void
-usual_means_add(struct usual_track *track, int64_t time_ms, double value)
+static void
+count(struct usual_track *track, double seconds, double value)
 {
+	if (seconds == 0)
+		track->count = NAN;
+	track->count_seconds += seconds;
 	if (!isfinite(value)) {
-		track->count_ms = -1;
-		return;
-	}
-	if (!track->counter) {
-		track->sum += value;
-		track->weight++;
+		if (track->missed > MISSED_MAX)
+			track->count = NAN;
 		return;
 	}
 	/* How far a counter got before it began anew is not known. */
-	if (track->count_ms >= 0 && time_ms >= track->count_ms &&
-	    value >= track->count) {
+	if (value >= track->count) {
 		track->sum += value - track->count;
-		track->weight += (double)(time_ms - track->count_ms) / 1000;
+		track->weight += track->count_seconds;
 	}
 	track->count = value;
-	track->count_ms = time_ms;
+	track->count_seconds = 0;
+}
+
+void
+usual_means_add(struct usual_track *track, double seconds, double value)
+{
+	if (track->counter)
+		count(track, seconds, value);
+	else if (isfinite(value)) {
+		track->sum += value;
+		track->weight++;
+	}
 }
 
 void
@@ -38,4 +47,10 @@ usual_means_close(struct usual_track *track)
 
 	track->value = fabs(mean) < VALUE_MAX ? (float)mean : NAN;
 	track->sum = track->weight = 0;
+	if (track->missed > MISSED_MAX)
+		track->baseline.run = 0;
+	if (!isnan(track->value))
+		track->missed = 0;
+	else if (track->missed <= MISSED_MAX)
+		track->missed++;
 }

@@ -10,31 +10,31 @@
 
 #include "detect/usual.h"
 
-#ifndef T
-#define T(name, value)	(value)
-#endif
-
 #define HOUR_MS		INT64_C(3600000)
 #define DAY_MS		(24 * HOUR_MS)
 #define WEEK_MS		(7 * DAY_MS)
 
 /* Values are cut to this, so that no float made of them overflows. */
 #define VALUE_MAX	1e24f
-#define RANK_BINS	56
+#define TINY		(1 / VALUE_MAX)
+#define RANK_BINS	64
+#define RANK_SAMPLES_MIN 150
 #define DAY_SLOTS	96
-#define SHAPES		64
-#define SHAPE_AXES	5
 #define FACTORS		3
+#define PEAK_HOURS	168
+/* More periods in a row without a value are a gap of that metric. */
+#define MISSED_MAX	3
 
+/* The distance of a value, or of its short mean, from: */
 enum usual_channel {
-	CHANNEL_SEASON,
-	CHANNEL_SHIFT,
-	CHANNEL_RISE,
-	CHANNEL_UNREST,
-	CHANNEL_RATIO,
-	CHANNEL_STEP,
-	CHANNEL_SHAPE,
-	CHANNEL_ALONE,
+	CHANNEL_SEASON,		/* the profile of this time of day */
+	CHANNEL_SHIFT,		/* the long mean */
+	CHANNEL_RISE,		/* a shorter one, upwards only */
+	CHANNEL_RATIO,		/* the last hour's, as a ratio */
+	CHANNEL_UNREST,		/* (of its moves) their long mean */
+	CHANNEL_STEP,		/* the forecast */
+	CHANNEL_JOLT,		/* the short mean, in recent moves */
+	CHANNEL_ALONE,		/* the forecast and what moves them all */
 	CHANNELS
 };
 
@@ -50,15 +50,13 @@ struct usual_rank {
 struct usual_baseline {
 	float	periods, run;		/* in all; since the last gap */
 	float	last;
-	float	mean4, mean16, mean64, mean256, mean512;
+	float	mean16, mean64, mean256, mean512;	/* of so many periods */
 	float	level, trend;		/* Holt's */
 	float	moves12, moves512;	/* means of |x - last| */
-	float	spread;			/* mean of |x - mean512| */
+	float	misses;			/* mean of |x - profile| */
 	float	loadings[FACTORS];
 	float	profile[2 * DAY_SLOTS];	/* weekdays, then the weekend */
 	uint8_t	visits[2 * DAY_SLOTS];
-	uint8_t	shapes[SHAPE_AXES][SHAPES];
-	uint8_t	shape_next;
 	struct usual_rank ranks[CHANNELS];
 };
 
@@ -66,22 +64,25 @@ struct usual_baseline {
 struct usual_track {
 	char		*name;
 	bool		 counter;
-	double		 count;		/* a counter's last reading */
-	int64_t		 count_ms;	/* -1: none */
+	double		 count;		/* a counter's last reading, or NaN */
+	double		 count_seconds;	/* since then */
 	double		 sum, weight;
 	unsigned	 missed;	/* periods in a row */
 	float		 value;		/* NaN: unknown */
 	float		 expected;
-	float		 standard;	/* value in spreads from its mean */
-	float		 alone;		/* what of that no factor explains */
+	float		 step;		/* from the forecast, in usual moves */
+	float		 rest;		/* of it, while factors are taken off */
 	float		 excess[CHANNELS];
 	struct usual_baseline baseline;
 };
 
 struct usual_clock {
 	int64_t	row_ms;		/* of the last row */
+	int64_t	step_ms;	/* between rows, of late */
 	int64_t	open_ms;	/* when the open period began */
-	bool	running;	/* those two are known */
+	bool	running;	/* those are known */
+	int64_t	open_rows;
+	int64_t	rows;		/* of a period, as a rule */
 	int64_t	last_ms;	/* the end of the last period */
 	int64_t	interval_ms;	/* between periods, as a rule */
 	int64_t	odd_periods;	/* in a row at another interval */
@@ -94,21 +95,26 @@ struct usual_clock {
 	float	lead;		/* of the rival */
 };
 
-/* What the clock says of a period. */
+/* What the clock says of a row, and of the period that it ends. */
 struct usual_period {
+	double		row_seconds;	/* since the last; 0: not trusted */
 	int64_t		length_ms;
 	bool		gap;		/* before it */
-	bool		changed;	/* the interval */
+	bool		unsure;		/* it may not be like the others */
+	bool		changed;	/* the interval, for good */
 	float		keep;		/* share of the past; 1: all */
 	unsigned	slot, rival;	/* in a profile */
 };
 
 struct usual_judge {
-	float	score;
-	float	habit;		/* alarms of late, fading */
-	float	peak;		/* of the last alarm */
-	int64_t	since_ms;	/* it was raised */
-	int64_t	calm_ms;
+	float	evidence;
+	float	peak;			/* of it, not yet among the peaks */
+	float	peaks[PEAK_HOURS];
+	float	daily, twice_daily;	/* peaks passed so often */
+	int64_t	hours, hour_ms;
+	float	alarms;			/* a count that fades */
+	float	worst;			/* of the alarm that stands */
+	int64_t	raised_ms, calm_ms;	/* so long ago; for so long */
 	bool	stands;
 };
 
@@ -122,7 +128,7 @@ struct usual {
 
 /* usual_means.c */
 void	usual_means_reset(struct usual_track *track);
-void	usual_means_add(struct usual_track *track, int64_t time_ms,
+void	usual_means_add(struct usual_track *track, double seconds,
 	    double value);
 /* Sets track->value and opens the next period. */
 void	usual_means_close(struct usual_track *track);
@@ -140,10 +146,13 @@ void	usual_clock_vote(struct usual_clock *clock, float vote);
 float	usual_rank_step(struct usual_rank *rank, float residual);
 void	usual_rank_age(struct usual_rank *rank, float keep);
 
-/* usual_factors.c: sets standard and alone of each track. */
+/* usual_factors.c: takes from the step of each track what they share. */
 void	usual_factors_step(struct usual *usual);
 
-/* usual_channels.c: sets expected and excess; returns a vote. */
+/* usual_channels.c: sets track->step, NaN where it cannot be told. */
+void	usual_channels_open(struct usual_track *track,
+	    const struct usual_period *period);
+/* Sets expected and excess, and learns; returns a vote for the clock. */
 float	usual_channels_step(struct usual_track *track,
 	    const struct usual_period *period);
 
@@ -164,13 +173,19 @@ smaller(float a, float b)
 	return a < b ? a : b;
 }
 
+static inline float
+within(float value, float most)
+{
+	return smaller(larger(value, -most), most);
+}
+
 /* One step of a moving mean, which never gets subnormal: those are slow. */
 static inline void
 follow(float *mean, float value, float rate)
 {
 	float next = *mean + rate * (value - *mean);
 
-	*mean = fabsf(next) > 1 / VALUE_MAX ? next : 0;
+	*mean = fabsf(next) > TINY ? next : 0;
 }
 
 #endif

@@ -6,14 +6,15 @@
  */
 #include "detect/usual_parts.h"
 
-#define SAMPLES_MIN	150
 /* What more than this share of the past has reached is common. */
-#define COMMON		T(common, 0.05f)
+#define COMMON		0.03f
 #define TAIL_SHARE	0.02f
 #define TAIL_MIN	6
-#define INDEX_MIN	T(imin, 1)
-#define INDEX_MAX	T(imax, 10)
-#define SURPRISE_MAX	T(zmax, 12)
+#define INDEX_MIN	1
+#define INDEX_MAX	10
+#define SURPRISE_MAX	12
+/* A record of which this little is left gives way to the next. */
+#define FADED		0.25f
 /* The bits of a float from here up are its exponent and a quarter. */
 #define BIN_SHIFT	21
 #define BIN_LOG		0.1733f		/* ln(2) / 4 */
@@ -106,7 +107,7 @@ usual_rank_step(struct usual_rank *rank, float residual)
 	float found = 0;
 
 	residual = smaller(larger(residual, 0), VALUE_MAX);
-	if (residual > rank->gate && rank->total > SAMPLES_MIN)
+	if (residual > rank->gate && rank->total > RANK_SAMPLES_MIN)
 		found = surprise(rank, residual);
 	if (residual > rank->record)
 		set_record(rank, residual);
@@ -114,9 +115,6 @@ usual_rank_step(struct usual_rank *rank, float residual)
 	rank->total++;
 	return found;
 }
-
-/* A record of which this little is left gives way to the next. */
-#define FADED		T(faded, 0.25f)
 
 void
 usual_rank_age(struct usual_rank *rank, float keep)

@@ -37,18 +37,21 @@ static const struct saved_field object_fields[] = {
 	TIME(last_ms, USUAL_TIME_MAX), TIME(interval_ms, DAY_MS),
 	TIME(periods, USUAL_TIME_MAX), TIME(span_ms, INT64_MAX / 4),
 	TIME(settling, USUAL_LEARN_PERIODS), TIME(unaged_ms, DAY_MS),
-	TIME(phase_ms, WEEK_MS),
-	FIELD(usual, judge.habit, 4, 0, COUNT_MAX),
+	TIME(phase_ms, WEEK_MS), TIME(rows, USUAL_TIME_MAX),
+	FIELD(usual, judge.hours, 8, 0, (double)USUAL_TIME_MAX),
+	FIELD(usual, judge.peaks, 4, 0, COUNT_MAX),
+	FIELD(usual, judge.alarms, 4, 0, COUNT_MAX),
+	FIELD(usual, judge.daily, 4, 0, COUNT_MAX),
+	FIELD(usual, judge.twice_daily, 4, 0, COUNT_MAX),
 	{ 0 }
 };
 
 static const struct saved_field metric_fields[] = {
-	REAL(periods, 0, COUNT_MAX), LEVEL(last), LEVEL(mean4), LEVEL(mean16),
+	REAL(periods, 0, COUNT_MAX), LEVEL(last), LEVEL(mean16),
 	LEVEL(mean64), LEVEL(mean256), LEVEL(mean512), LEVEL(level),
 	LEVEL(trend), REAL(moves12, 0, LEVEL_MAX), REAL(moves512, 0, LEVEL_MAX),
-	REAL(spread, 0, LEVEL_MAX), REAL(loadings, -2, 2), LEVEL(profile),
-	BYTES(visits), BYTES(shapes), BYTES(shape_next),
-	REAL(ranks, 0, LEVEL_MAX),
+	REAL(misses, 0, LEVEL_MAX), REAL(loadings, -2, 2), LEVEL(profile),
+	BYTES(visits), REAL(ranks, 0, LEVEL_MAX),
 	{ 0 }
 };
 
