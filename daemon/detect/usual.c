@@ -6,6 +6,16 @@
 _Static_assert(sizeof(struct usual_track) + USUAL_NAME_MAX + 1 <=
     USUAL_METRIC_BYTES_MAX, "grew");
 
+/*
+ * Only a surprise above the hinge counts: of one metric the rarest 1.6 %.
+ * Among many metrics, or in a long past, some values are that rare by chance,
+ * so it grows with the logarithm of either.
+ */
+#define HINGE		1.8f
+#define HINGE_METRICS	0.3f
+#define HINGE_PERIODS	0.6f
+#define PERIODS_SHORT	2000
+#define PERIODS_LONG	20000
 /* What is left of the past when the interval has changed. */
 #define CHANGED_PERIODS	USUAL_LEARN_PERIODS
 
@@ -78,7 +88,7 @@ usual_step(struct usual *usual, int64_t time_ms, const double *row,
 {
 	const struct usual_clock *clock = &usual->clock;
 	struct usual_period period;
-	float votes = 0;
+	float votes = 0, metrics = 0, hinge;
 	bool ends;
 
 	if (time_ms < 0 || time_ms > USUAL_TIME_MAX)
@@ -91,20 +101,25 @@ usual_step(struct usual *usual, int64_t time_ms, const double *row,
 	for (size_t i = 0; i < usual->count; i++) {
 		usual_means_close(&usual->tracks[i]);
 		usual_channels_open(&usual->tracks[i], &period);
+		metrics += usual->tracks[i].missed <= MISSED_MAX;
 	}
+	metrics = larger(metrics, 1);
+	hinge = HINGE + larger(HINGE_METRICS * log10f(metrics),
+	    HINGE_PERIODS * log10f(smaller((float)clock->periods + 1,
+	    PERIODS_LONG) / PERIODS_SHORT));
 	usual_factors_step(usual);
 	for (size_t i = 0; i < usual->count; i++) {
 		struct usual_track *track = &usual->tracks[i];
 
-		votes += usual_channels_step(track, &period);
+		votes += usual_channels_step(track, &period, hinge);
 		if (period.keep < 1 || period.changed)
 			age(&track->baseline, &period);
 	}
-	usual_clock_vote(&usual->clock, votes / (float)usual->count);
+	usual_clock_vote(&usual->clock, votes / metrics);
 	verdict->time_ms = time_ms;
 	verdict->learning = clock->periods <= USUAL_LEARN_PERIODS ||
 	    clock->span_ms <= USUAL_LEARN_MS || clock->settling > 0;
-	usual_joint_step(usual, &period, verdict);
+	usual_joint_step(usual, metrics, &period, verdict);
 	return true;
 }
 

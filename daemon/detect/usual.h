@@ -53,8 +53,8 @@ struct usual_cause {
 
 struct usual_verdict {
 	int64_t			time_ms;	/* of the period's last row */
-	double			score;		/* 0 or more; 1 is rare for it */
-	double			threshold;	/* for an alarm: the bar */
+	double			score;		/* 0 or more; 1 is rare */
+	double			threshold;	/* 1 or more, times the bar */
 	enum usual_alarm	alarm;
 	bool			learning;	/* no alarm can be raised */
 	/* Largest share first; of a RAISED verdict at least one. */

@@ -16,8 +16,6 @@
 #define HOLT_LEVEL	0.3f
 #define HOLT_TREND	0.05f
 #define HOLT_DAMPING	0.9f
-/* Only the surprise above this counts: the rarest 1.6 % of the past. */
-#define HINGE		1.8f
 
 static float
 dead_band(const struct usual_baseline *b)
@@ -59,13 +57,18 @@ static void
 learn(struct usual_baseline *b, float x, unsigned slot)
 {
 	float all, run, move = b->run > 0 ? fabsf(x - b->last) : b->moves512;
-	float ahead = forecast(b);
+	float ahead = forecast(b), before = b->mean16;
 
 	b->periods = smaller(b->periods + 1, PERIODS_MAX);
 	b->run = smaller(b->run + 1, PERIODS_MAX);
 	all = 1 / b->periods;
 	run = 1 / b->run;
 	follow(&b->mean16, x, larger(run, 1.0f / 16));
+	/* What moved during a gap is no rise: the profile judges it. */
+	if (b->run <= RUN_MIN && b->run < b->periods) {
+		b->mean256 = within(b->mean256 + b->mean16 - before, VALUE_MAX);
+		b->mean512 = within(b->mean512 + b->mean16 - before, VALUE_MAX);
+	}
 	follow(&b->mean64, x, larger(run, 1.0f / 64));
 	follow(&b->mean256, x, larger(all, 1.0f / 256));
 	follow(&b->mean512, x, larger(all, 1.0f / 512));
@@ -109,7 +112,7 @@ expect(const struct usual_baseline *b, float x,
 
 float
 usual_channels_step(struct usual_track *track,
-    const struct usual_period *period)
+    const struct usual_period *period, float hinge)
 {
 	struct usual_baseline *b = &track->baseline;
 	float x = track->value, band = dead_band(b), vote = 0;
@@ -137,6 +140,6 @@ usual_channels_step(struct usual_track *track,
 	for (size_t c = 0; c < CHANNELS; c++)
 		if (!isnan(off[c]) && (b->run > RUN_MIN || c == CHANNEL_SEASON))
 			track->excess[c] = larger(usual_rank_step(&b->ranks[c],
-			    off[c]) - HINGE, 0);
+			    off[c]) - hinge, 0);
 	return vote;
 }

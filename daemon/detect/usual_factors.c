@@ -17,11 +17,11 @@ deflate(struct usual *usual, size_t factor)
 		struct usual_track *track = &usual->tracks[i];
 		float *loading = &track->baseline.loadings[factor];
 
-		/* Any start will do that differs between the factors. */
-		if (track->baseline.periods == 0)
-			*loading = (i >> factor & 1) != 0 ? 0.1f : -0.1f;
 		if (isnan(track->step))
 			continue;
+		/* Any start will do that differs between the factors. */
+		if (*loading == 0)
+			*loading = (i >> factor & 1) != 0 ? 0.01f : -0.01f;
 		norm += *loading * *loading;
 		along += *loading * track->rest;
 		energy += track->rest * track->rest;

@@ -5,18 +5,24 @@
  * several ways of being unusual count for more than many metrics that tell
  * the same.  The score is the evidence over a level that the object's own
  * past sets: by rank again, among the peaks of the hours of the last week.
+ * The threshold is 1, or a peak that is seldom passed if that is more.
  */
 #include "detect/usual_parts.h"
 
 /* The share of the last period's evidence in this one's. */
-#define LEAK		0.3f
-/* The level of an object that has never stirred, over sqrt(metrics). */
-#define FLOOR		0.62f
-/* To that is added this much of the peak that is reached twice a day. */
-#define PEAK_SHARE	0.5f
-/* And this for each recent alarm; with many metrics the peaks see to that. */
+#define LEAK		0.2f
+#define LEAK_SINGLE	0.25f	/* more, over the count of metrics */
+/* The level of an object that has never stirred; it grows with that count. */
+#define FLOOR		0.65f
+#define FLOOR_POWER	0.45f
+/* Added for each recent alarm, over that count: many have peaks to go by. */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
+/* And this much of the peak that is passed once in so many hours. */
+#define PEAK_SHARE	0.5f
+#define OFTEN_HOURS	6
+/* Alarms that get worse are raised again; with those it is one a day. */
+#define SELDOM_HOURS	30
 /* An alarm is over when the score has been low for both of these. */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
@@ -32,12 +38,12 @@
 static const struct {
 	float	single, many;
 } weights[CHANNELS] = {
-	[CHANNEL_SEASON] =	{ 2, 0.75f },
+	[CHANNEL_SEASON] =	{ 2, 0.5f },
 	[CHANNEL_SHIFT] =	{ 1, 0 },
 	[CHANNEL_RISE] =	{ 0, 1 },
 	[CHANNEL_RATIO] =	{ 1, 1 },
 	[CHANNEL_UNREST] =	{ 0, 1 },
-	[CHANNEL_STEP] =	{ 0, 0.75f },
+	[CHANNEL_STEP] =	{ 0, 0.5f },
 	[CHANNEL_JOLT] =	{ 0, 1 },
 	[CHANNEL_ALONE] =	{ 0, 0.75f },
 };
@@ -86,13 +92,13 @@ evidence(const struct usual *usual, float metrics,
 	return total;
 }
 
-/* Of the peaks kept, the one that was passed so many times a day. */
+/* Of the peaks kept, the one that was passed once in so many hours. */
 static float
-peak_passed(const struct usual_judge *judge, int64_t times)
+peak_passed(const struct usual_judge *judge, int64_t every)
 {
-	float top[2 * PEAK_HOURS / 24 + 1] = { 0 };
-	size_t last = (size_t)(times *
-	    (judge->hours < PEAK_HOURS ? judge->hours : PEAK_HOURS) / 24);
+	float top[PEAK_HOURS / OFTEN_HOURS + 1] = { 0 };
+	size_t last = (size_t)((judge->hours < PEAK_HOURS ? judge->hours :
+	    PEAK_HOURS) / every);
 
 	for (size_t hour = 0; hour < PEAK_HOURS; hour++) {
 		float peak = judge->peaks[hour];
@@ -119,8 +125,8 @@ keep_peak(struct usual_judge *judge, int64_t length_ms)
 	    judge->stands ? 0 : judge->peak;
 	if (!judge->stands)
 		judge->peak = 0;
-	judge->daily = peak_passed(judge, 1);
-	judge->twice_daily = peak_passed(judge, 2);
+	judge->seldom = peak_passed(judge, SELDOM_HOURS);
+	judge->often = peak_passed(judge, OFTEN_HOURS);
 }
 
 static enum usual_alarm
@@ -148,21 +154,19 @@ alarm_step(struct usual_judge *judge, bool high, int64_t length_ms)
 }
 
 void
-usual_joint_step(struct usual *usual, const struct usual_period *period,
-    struct usual_verdict *verdict)
+usual_joint_step(struct usual *usual, float metrics,
+    const struct usual_period *period, struct usual_verdict *verdict)
 {
 	struct usual_judge *judge = &usual->judge;
-	float metrics = 0, now;
+	float now, level;
 
-	for (size_t i = 0; i < usual->count; i++)
-		metrics += usual->tracks[i].missed <= MISSED_MAX;
-	metrics = larger(metrics, 1);
 	now = evidence(usual, metrics, verdict);
-	follow(&judge->evidence, period->unsure ? 0 : now, 1 - LEAK);
-	verdict->score = judge->evidence / larger(judge->daily,
-	    (FLOOR + HABIT * judge->alarms / metrics) * sqrtf(metrics) +
-	    PEAK_SHARE * judge->twice_daily);
-	verdict->threshold = usual->bar;
+	follow(&judge->evidence, period->unsure ? 0 : now,
+	    1 - LEAK - LEAK_SINGLE / metrics);
+	level = (FLOOR + HABIT * judge->alarms / metrics) *
+	    powf(metrics, FLOOR_POWER) + PEAK_SHARE * judge->often;
+	verdict->score = judge->evidence / level;
+	verdict->threshold = usual->bar * larger(judge->seldom / level, 1);
 	verdict->alarm = alarm_step(judge, !verdict->learning &&
 	    !period->unsure && now > 0 && verdict->score > verdict->threshold,
 	    period->length_ms);

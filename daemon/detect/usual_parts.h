@@ -110,7 +110,7 @@ struct usual_judge {
 	float	evidence;
 	float	peak;			/* of it, not yet among the peaks */
 	float	peaks[PEAK_HOURS];
-	float	daily, twice_daily;	/* peaks passed so often */
+	float	seldom, often;		/* peaks passed so often */
 	int64_t	hours, hour_ms;
 	float	alarms;			/* a count that fades */
 	float	worst;			/* of the alarm that stands */
@@ -152,12 +152,15 @@ void	usual_factors_step(struct usual *usual);
 /* usual_channels.c: sets track->step, NaN where it cannot be told. */
 void	usual_channels_open(struct usual_track *track,
 	    const struct usual_period *period);
-/* Sets expected and excess, and learns; returns a vote for the clock. */
+/*
+ * Sets expected, and as excess the surprise above the hinge; then learns.
+ * Returns a vote for the clock.
+ */
 float	usual_channels_step(struct usual_track *track,
-	    const struct usual_period *period);
+	    const struct usual_period *period, float hinge);
 
 /* usual_joint.c: all of a verdict but its time and learning. */
-void	usual_joint_step(struct usual *usual,
+void	usual_joint_step(struct usual *usual, float metrics,
 	    const struct usual_period *period, struct usual_verdict *verdict);
 
 /* Unlike fmaxf() and fminf() these need no call; b if a is NaN. */

@@ -41,8 +41,8 @@ static const struct saved_field object_fields[] = {
 	FIELD(usual, judge.hours, 8, 0, (double)USUAL_TIME_MAX),
 	FIELD(usual, judge.peaks, 4, 0, COUNT_MAX),
 	FIELD(usual, judge.alarms, 4, 0, COUNT_MAX),
-	FIELD(usual, judge.daily, 4, 0, COUNT_MAX),
-	FIELD(usual, judge.twice_daily, 4, 0, COUNT_MAX),
+	FIELD(usual, judge.seldom, 4, 0, COUNT_MAX),
+	FIELD(usual, judge.often, 4, 0, COUNT_MAX),
 	{ 0 }
 };
 
