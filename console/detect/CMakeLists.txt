@@ -1,0 +1,7 @@
+# drover-detect(1); a library has that name already.
+add_executable(drover-detect-program cell.c csv.c layout.c main.c options.c
+	readings.c report.c)
+set_target_properties(drover-detect-program PROPERTIES
+	OUTPUT_NAME drover-detect)
+target_link_libraries(drover-detect-program PRIVATE drover-text drover-usual)
+install(TARGETS drover-detect-program DESTINATION ${CMAKE_INSTALL_BINDIR})

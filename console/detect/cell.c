@@ -1,0 +1,193 @@
+#include "cell.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define DIGITS		"0123456789"
+#define MINUS		"\xe2\x88\x92"
+#define NARROW_SPACE	"\xe2\x80\xaf"
+#define NUMBER_BYTES	64
+/* 2200; what is later is a number of another kind. */
+#define EPOCH_MAX	7.26e9
+
+char
+cell_mark(const char *text)
+{
+	const char *digits = text + strspn(text, "+-");
+	const char *first = strpbrk(digits, ".,"), *last = first, *next;
+
+	if (first == NULL)
+		return 0;
+	while ((next = strpbrk(last + 1, ".,")) != NULL)
+		last = next;
+	if (last != first && *last == *first)
+		return *last == '.' ? ',' : '.';
+	if (last == first && *digits != '0' && last > digits &&
+	    last - digits <= 3 && strspn(last + 1, DIGITS) == 3 &&
+	    tolower((unsigned char)last[4]) != 'e')
+		return 0;
+	return *last;
+}
+
+/* The bytes of what parts the thousands there; 0 if nothing does. */
+static size_t
+group_mark(const char *at, char mark)
+{
+	size_t bytes = strncmp(at, NARROW_SPACE, 3) == 0 ? 3 :
+	    *at != mark && strchr(".,' ", *at) != NULL;
+
+	return bytes > 0 && strspn(at + bytes, DIGITS) == 3 ? bytes : 0;
+}
+
+bool
+cell_number(const char *text, char mark, double *value)
+{
+	char plain[NUMBER_BYTES], *end, shown = cell_mark(text);
+	size_t length = 0, skip;
+
+	if (shown != 0)
+		mark = shown;
+	if (strncmp(text, MINUS, 3) == 0) {
+		plain[length++] = '-';
+		text += 3;
+	}
+	for (; *text != '\0' && length < sizeof(plain) - 1; text++) {
+		if (*text >= '0' && *text <= '9')
+			plain[length++] = *text;
+		else if (length > 0 && (skip = group_mark(text, mark)) > 0)
+			text += skip - 1;
+		else if (*text == mark)
+			plain[length++] = '.';
+		else if (strchr("+-eE", *text) != NULL)
+			plain[length++] = *text;
+		else
+			break;
+	}
+	plain[length] = '\0';
+	*value = strtod(plain, &end);
+	return end != plain && *end == '\0' && isfinite(*value) &&
+	    (*text == '\0' || strcmp(text + (*text == ' '), "%") == 0);
+}
+
+bool
+cell_unknown(const char *text)
+{
+	static const char *const words[] = { "", "-", "nan", "-nan", "na",
+	    "n/a", "#n/a", "null", "none", "u", "undefined" };
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strcasecmp(text, words[i]) == 0)
+			return true;
+	return false;
+}
+
+bool
+cell_epoch(const char *text, int64_t *time_ms)
+{
+	double seconds;
+
+	if (!cell_number(text, '.', &seconds) || seconds < 0)
+		return false;
+	for (int unit = 0; unit < 3 && seconds >= 1e11; unit++)
+		seconds /= 1000;
+	if (seconds > EPOCH_MAX)
+		return false;
+	*time_ms = llround(seconds * 1000);
+	return true;
+}
+
+/* Past the first of the formats that fits; NULL if none does. */
+static const char *
+read_any(const char *text, const char *const *formats, struct tm *tm)
+{
+	for (; *formats != NULL; formats++) {
+		struct tm tried = *tm;
+		const char *rest = strptime(text, *formats, &tried);
+
+		/* %Y takes two digits too, and %y leaves two of four. */
+		if (rest != NULL && tried.tm_year >= 70 &&
+		    !isdigit((unsigned char)*rest)) {
+			*tm = tried;
+			return rest;
+		}
+	}
+	return NULL;
+}
+
+static int
+day_read(const char **text, enum date_order order, struct tm *tm)
+{
+	static const char *const plain[] = { "%Y-%m-%d", "%Y/%m/%d",
+	    "%Y.%m.%d", "%d.%m.%Y", "%d.%m.%y", "%d-%b-%Y", "%d-%b-%y",
+	    "%d %b %Y", "%b %d, %Y", "%b %d %Y", "%a, %d %b %Y", NULL };
+	static const char *const days[] = { "%d/%m/%Y", "%d/%m/%y",
+	    "%d-%m-%Y", NULL };
+	static const char *const months[] = { "%m/%d/%Y", "%m/%d/%y",
+	    "%m-%d-%Y", NULL };
+	const char *rest = read_any(*text, plain, tm), *other = NULL;
+
+	if (rest == NULL) {
+		if (order != DATES_MONTH_FIRST)
+			rest = read_any(*text, days, tm);
+		if (order != DATES_DAY_FIRST)
+			other = read_any(*text, months, tm);
+	}
+	*text = rest != NULL ? rest : other;
+	if (*text == NULL)
+		return -EINVAL;
+	return order == DATES_UNKNOWN && rest != NULL && other != NULL ?
+	    -EDOM : 0;
+}
+
+/* What follows the date, as seconds into that day of UTC. */
+static bool
+clock_read(const char *text, double *seconds)
+{
+	static const char *const clocks[] = { "%H:%M:%S", "%H:%M", NULL };
+	struct tm tm = { .tm_year = 70 };
+	double unit = 0.1;
+
+	*seconds = 0;
+	if (*text == '\0')
+		return true;
+	if ((text = read_any(text + strspn(text, "T ,"), clocks, &tm)) == NULL)
+		return false;
+	if (*text == '.' || *text == ',')
+		while (isdigit((unsigned char)*++text)) {
+			*seconds += unit * (*text - '0');
+			unit /= 10;
+		}
+	text += strncmp(text, NARROW_SPACE, 3) == 0 ? 3 : strspn(text, " ");
+	if (strncasecmp(text, "am", 2) == 0 ||
+	    strncasecmp(text, "pm", 2) == 0) {
+		tm.tm_hour = tm.tm_hour % 12 +
+		    (tolower((unsigned char)*text) == 'p' ? 12 : 0);
+		text += 2 + strspn(text + 2, " ");
+	}
+	if (strncmp(text, "UTC", 3) == 0 || strncmp(text, "GMT", 3) == 0)
+		text += 3;
+	if (*text != '\0' && ((text = strptime(text, "%z", &tm)) == NULL ||
+	    *text != '\0'))
+		return false;
+	*seconds += (double)(tm.tm_hour * 3600 + tm.tm_min * 60 + tm.tm_sec -
+	    tm.tm_gmtoff);
+	return true;
+}
+
+int
+cell_date(const char *text, enum date_order order, int64_t *time_ms)
+{
+	struct tm tm = { 0 };
+	int error = day_read(&text, order, &tm), day = tm.tm_mday;
+	double seconds;
+
+	if (error == -EINVAL || !clock_read(text, &seconds))
+		return -EINVAL;
+	*time_ms = (int64_t)timegm(&tm) * 1000 + llround(seconds * 1000);
+	/* timegm() has turned a 30 February into a day of March. */
+	return tm.tm_mday == day && *time_ms >= 0 ? error : -EINVAL;
+}

@@ -1,0 +1,250 @@
+#include "layout.h"
+
+#include <errno.h>
+#include <math.h>
+#include <string.h>
+
+/* Titles and comments above the table may take so many records. */
+#define LOOK_RECORDS	200
+#define NONE		SIZE_MAX
+/* 1973: a column of smaller numbers is no time unless its name says so. */
+#define EPOCH_MIN_MS	INT64_C(100000000000)
+/* Spreadsheets count days since 1900; these are 1970 and 2119. */
+#define SERIAL_1970	25569
+#define SERIAL_MAX	80000
+
+static bool
+is_date(const char *text)
+{
+	int64_t time_ms;
+
+	return cell_date(text, DATES_UNKNOWN, &time_ms) != -EINVAL;
+}
+
+static bool
+is_number(const char *text)
+{
+	double value;
+
+	return cell_number(text, '.', &value);
+}
+
+/* The one with which the most cells make sense. */
+static char
+separator_of(const char *text, struct csv_record *record)
+{
+	size_t most = 0;
+	char best = ',';
+
+	for (const char *tried = "\t;|,"; *tried != '\0'; tried++) {
+		struct csv_place place = { text, 0, *tried };
+		size_t sound = 0;
+
+		for (int n = 0; n < LOOK_RECORDS && csv_next(&place, record);
+		    n++)
+			for (size_t i = 0; record->count > 1 &&
+			    i < record->count; i++)
+				sound += is_number(record->cells[i]) ||
+				    is_date(record->cells[i]);
+		if (sound > most) {
+			most = sound;
+			best = *tried;
+		}
+	}
+	return best;
+}
+
+static bool
+names_time(const char *name)
+{
+	static const char *const names[] = { "time", "timestamp", "time stamp",
+	    "_time", "ts", "t", "epoch", "date", "datetime", "seconds" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcasecmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* How much a cell looks like the time of its row; 0: it is none. */
+static int
+likeness(const char *cell, const char *name, const char *wanted)
+{
+	int64_t time_ms;
+
+	if (wanted != NULL && strcasecmp(name, wanted) != 0)
+		return 0;
+	if (is_date(cell))
+		return names_time(name) ? 5 : 3;
+	if (!cell_epoch(cell, &time_ms))
+		return 0;
+	if (wanted != NULL || names_time(name))
+		return time_ms >= EPOCH_MIN_MS ? 4 : 2;
+	return time_ms >= EPOCH_MIN_MS;
+}
+
+static size_t
+time_column(const struct csv_record *row, const struct csv_record *header,
+    const char *wanted)
+{
+	size_t column = NONE;
+	int most = 0;
+
+	for (size_t i = 0; i < row->count; i++) {
+		int like = likeness(row->cells[i], csv_cell(header, i), wanted);
+
+		/* Bytes of memory look like a time too, but come later. */
+		if (like > most && (like > 1 || i < 2)) {
+			most = like;
+			column = i;
+		}
+	}
+	return column;
+}
+
+/* Titles and comments stand above the names, and units may stand below. */
+static bool
+heads_better(const struct csv_record *record, const struct csv_record *header)
+{
+	bool comment = record->cells[0][0] == '#';
+
+	if (header->count > 0 && comment != (header->cells[0][0] == '#'))
+		return !comment;
+	if (record->filled != header->filled)
+		return record->filled > header->filled;
+	return names_time(record->cells[0]) && !names_time(header->cells[0]);
+}
+
+/* The rows begin with the first record that has a time and is no title. */
+static bool
+rows_find(struct table_layout *layout, const char *wanted,
+    struct csv_record *record)
+{
+	struct csv_record *header = &layout->header;
+	struct csv_place place = layout->rows;
+
+	for (int n = 0; n < LOOK_RECORDS && csv_next(&place, record); n++) {
+		layout->time = time_column(record, header, wanted);
+		if (layout->time != NONE && record->cells[0][0] != '#' &&
+		    (header->filled > 1 || is_number(csv_cell(record,
+		    record->count - 1))))
+			return true;
+		if (layout->time == NONE && heads_better(record, header))
+			*header = *record;
+		layout->rows = place;
+	}
+	return false;
+}
+
+static bool
+serial_day(const char *text, double *day)
+{
+	return cell_number(text, '.', day) && *day >= SERIAL_1970 &&
+	    *day < SERIAL_MAX;
+}
+
+/* Seconds of that size are seldom less than one apart. */
+static bool
+is_serial(const struct table_layout *layout, struct csv_record *record)
+{
+	struct csv_place place = layout->rows;
+	double days[2];
+
+	for (size_t i = 0; i < 2; i++)
+		if (!csv_next(&place, record) ||
+		    !serial_day(csv_cell(record, layout->time), &days[i]))
+			return false;
+	return fabs(days[1] - days[0]) < 1;
+}
+
+int
+layout_time(const struct table_layout *layout, const struct csv_record *record,
+    int64_t *time_ms)
+{
+	const char *cell = csv_cell(record, layout->time);
+	char joined[2 * CSV_CELL_BYTES];
+	double day;
+
+	if (layout->serial) {
+		if (!serial_day(cell, &day))
+			return -EINVAL;
+		*time_ms = llround((day - SERIAL_1970) * 86400) * 1000;
+		return 0;
+	}
+	if (!layout->dated)
+		return cell_epoch(cell, time_ms) ? 0 : -EINVAL;
+	if (layout->split) {
+		snprintf(joined, sizeof(joined), "%s %s", cell,
+		    csv_cell(record, layout->time + 1));
+		cell = joined;
+	}
+	return cell_date(cell, layout->order, time_ms);
+}
+
+/* By the first date that can be read in one way only. */
+static enum date_order
+order_of(const struct table_layout *layout, struct csv_record *record)
+{
+	struct csv_place place = layout->rows;
+	int64_t time_ms;
+
+	while (layout->dated && csv_next(&place, record))
+		if (layout_time(layout, record, &time_ms) == 0)
+			return cell_date(record->cells[layout->time],
+			    DATES_DAY_FIRST, &time_ms) == 0 ?
+			    DATES_DAY_FIRST : DATES_MONTH_FIRST;
+	return DATES_UNKNOWN;
+}
+
+/* By the first number that shows it; else 1,234 goes by the separator. */
+static char
+mark_of(const struct table_layout *layout, struct csv_record *record)
+{
+	struct csv_place place = layout->rows;
+	bool comma = false;
+
+	while (csv_next(&place, record))
+		for (size_t i = 0; i < record->count; i++) {
+			const char *cell = record->cells[i];
+
+			if (i == layout->time || !is_number(cell))
+				continue;
+			if (cell_mark(cell) != 0)
+				return cell_mark(cell);
+			comma = comma || strchr(cell, ',') != NULL;
+		}
+	return comma && place.separator == ';' ? ',' : '.';
+}
+
+bool
+layout_find(struct table_layout *layout, const char *name, const char *text,
+    const struct detect_options *options, struct csv_record *record)
+{
+	int64_t time_ms;
+
+	layout->rows = (struct csv_place){ text, 0,
+	    separator_of(text, record) };
+	if (!rows_find(layout, options->time, record)) {
+		if (options->time != NULL)
+			complain(name, 0, "no column \"%s\" with times in it",
+			    options->time);
+		else
+			complain(name, 0, "no rows of a time and numbers, as "
+			    "in \"2026-11-21 00:12:07,1.5\" or "
+			    "\"1790000000;1.5\"; --time names the column");
+		return false;
+	}
+	layout->columns = layout->header.count > 0 ? layout->header.count :
+	    record->count;
+	layout->dated = is_date(record->cells[layout->time]);
+	/* Try the two cells as one. */
+	layout->split = true;
+	layout->split = layout->dated &&
+	    strchr(csv_cell(record, layout->time + 1), ':') != NULL &&
+	    layout_time(layout, record, &time_ms) != -EINVAL;
+	layout->serial = is_serial(layout, record);
+	layout->order = options->dates != DATES_UNKNOWN ? options->dates :
+	    order_of(layout, record);
+	layout->mark = mark_of(layout, record);
+	return true;
+}

@@ -1,0 +1,75 @@
+/* drover-detect(1): what is unusual in a table, by the code of droverd. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "report.h"
+
+static int
+judge(const char *path, const struct detect_options *options)
+{
+	static struct readings readings;
+	int status = readings_read(&readings, path, options);
+	struct usual *usual = NULL;
+
+	if (status == DETECT_EXIT_DONE && (usual = usual_new(readings.metrics,
+	    readings.metric_count)) == NULL) {
+		status = errno == EINVAL ? DETECT_EXIT_DATA : DETECT_EXIT_ERROR;
+		complain(path, 0, "%s", status == DETECT_EXIT_DATA ?
+		    "two columns have the same name" : strerror(ENOMEM));
+	}
+	if (usual != NULL) {
+		usual_set_bar(usual, options->bar);
+		if (options->scores)
+			report_scores(&readings, usual);
+		else
+			report_alarms(&readings, usual);
+	}
+	usual_free(usual);
+	readings_free(&readings);
+	return status;
+}
+
+/* The status of the first file that failed; the others are read still. */
+static int
+judge_all(const struct detect_options *options, int argc, char **argv)
+{
+	int status = DETECT_EXIT_DONE;
+
+	if (options->first == argc && isatty(STDIN_FILENO)) {
+		options_usage(stderr);
+		return DETECT_EXIT_USAGE;
+	}
+	if (options->scores)
+		puts(REPORT_SCORES_HEADER);
+	if (options->first == argc)
+		return judge("-", options);
+	for (int i = options->first; i < argc; i++) {
+		int one = judge(argv[i], options);
+
+		if (status == DETECT_EXIT_DONE)
+			status = one;
+	}
+	return status;
+}
+
+int
+main(int argc, char **argv)
+{
+	struct detect_options options;
+	int status = DETECT_EXIT_DONE;
+
+	if (options_parse(&options, argc, argv) != 0)
+		return DETECT_EXIT_USAGE;
+	if (options.help)
+		options_usage(stdout);
+	else if (options.version)
+		puts("drover-detect " DROVER_VERSION);
+	else
+		status = judge_all(&options, argc, argv);
+	if (fflush(stdout) != 0 || ferror(stdout)) {
+		complain("standard output", 0, "%s", strerror(errno));
+		return DETECT_EXIT_ERROR;
+	}
+	return status;
+}

@@ -1,0 +1,121 @@
+#include "options.h"
+
+#include <errno.h>
+#include <getopt.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "text.h"
+#include "usage.h"
+
+#define BAR_MAX		100
+#define MESSAGE_BYTES	2048
+
+static const struct option long_options[] = {
+#define OPTION(letter, name, argument, complete, help)			\
+	{ name, (argument)[0] != '\0', NULL, letter },
+#include <drover/tables/options_drover_detect.def>
+#undef OPTION
+	{ NULL, 0, NULL, 0 }
+};
+
+void
+options_usage(FILE *stream)
+{
+	fputs("usage: drover-detect [options] [file ...]\n", stream);
+#define OPTION(letter, name, argument, complete, help)			\
+	usage_option(stream, letter, name, argument, help);
+#include <drover/tables/options_drover_detect.def>
+#undef OPTION
+}
+
+void
+complain(const char *file, size_t line, const char *format, ...)
+{
+	char raw[MESSAGE_BYTES], what[MESSAGE_BYTES], where[MESSAGE_BYTES];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(raw, sizeof(raw), format, arguments);
+	va_end(arguments);
+	text_clean(what, sizeof(what), raw);
+	text_clean(where, sizeof(where), file);
+	if (line > 0)
+		fprintf(stderr, "drover-detect: %s:%zu: %s\n", where, line,
+		    what);
+	else
+		fprintf(stderr, "drover-detect: %s: %s\n", where, what);
+}
+
+static int
+pattern_add(struct column_patterns *list, const char *pattern)
+{
+	if (list->count == PATTERNS_MAX) {
+		complain(pattern, 0, "no more than %d patterns are allowed",
+		    PATTERNS_MAX);
+		return -EINVAL;
+	}
+	list->patterns[list->count++] = pattern;
+	return 0;
+}
+
+static int
+bar_parse(struct detect_options *options, const char *text)
+{
+	if (cell_number(text, '.', &options->bar) && options->bar >= 1 &&
+	    options->bar <= BAR_MAX)
+		return 0;
+	complain("--bar", 0, "\"%s\" is not a number from 1 to %d", text,
+	    BAR_MAX);
+	return -EINVAL;
+}
+
+static int
+dates_parse(struct detect_options *options, const char *text)
+{
+	options->dates = strcasecmp(text, "dmy") == 0 ? DATES_DAY_FIRST :
+	    strcasecmp(text, "mdy") == 0 ? DATES_MONTH_FIRST : DATES_UNKNOWN;
+	if (options->dates != DATES_UNKNOWN)
+		return 0;
+	complain("--dates", 0, "\"%s\" is neither dmy nor mdy", text);
+	return -EINVAL;
+}
+
+static int
+option_apply(struct detect_options *options, int code, const char *value)
+{
+	switch (code) {
+	case 'b': return bar_parse(options, value);
+	case 'c': return pattern_add(&options->counters, value);
+	case 'd': return dates_parse(options, value);
+	case 'h': options->help = true; return 0;
+	case 's': options->scores = true; return 0;
+	case 't': options->time = value; return 0;
+	case 'V': options->version = true; return 0;
+	case 'x': return pattern_add(&options->excluded, value);
+	}
+	return -EINVAL;
+}
+
+int
+options_parse(struct detect_options *options, int argc, char **argv)
+{
+	char letters[64];
+	int code;
+
+	*options = (struct detect_options){ .bar = 1 };
+	usage_letters("", long_options, letters);
+	opterr = 0;
+	while ((code = getopt_long(argc, argv, letters, long_options,
+	    NULL)) != -1) {
+		if (code == '?' || code == ':') {
+			usage_refuse("drover-detect", code, argv[optind - 1]);
+			return -EINVAL;
+		}
+		if (option_apply(options, code, optarg) != 0)
+			return -EINVAL;
+	}
+	options->first = optind;
+	return 0;
+}

@@ -1,0 +1,332 @@
+#include "readings.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "layout.h"
+
+/* If more steps than one in so many go back, it is not the clock. */
+#define DISORDER	20
+
+struct table_reader {
+	struct readings		*readings;
+	struct table_layout	 layout;
+	struct csv_record	 record;
+	size_t			 columns[USUAL_METRICS_MAX];
+	size_t			 texts, text_line;	/* the first's */
+	char			 text[CSV_CELL_BYTES];
+};
+
+static bool
+fits(const char *pattern, const char *name)
+{
+	return strcmp(pattern, name) == 0 ||
+	    fnmatch(pattern, name, FNM_CASEFOLD) == 0;
+}
+
+static bool
+listed(const struct column_patterns *list, const char *name)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (fits(list->patterns[i], name))
+			return true;
+	return false;
+}
+
+static void
+patterns_check(const struct table_reader *reader,
+    const struct column_patterns *list)
+{
+	const struct csv_record *header = &reader->layout.header;
+
+	for (size_t i = 0; i < list->count && header->count > 0; i++) {
+		size_t column = 0;
+
+		while (column < header->count &&
+		    !fits(list->patterns[i], header->cells[column]))
+			column++;
+		if (column == header->count)
+			complain(reader->readings->name, header->line,
+			    "no column is named \"%s\"", list->patterns[i]);
+	}
+}
+
+static bool
+has_numbers(struct table_reader *reader, size_t column)
+{
+	struct csv_place place = reader->layout.rows;
+	double value;
+
+	while (csv_next(&place, &reader->record))
+		if (cell_number(csv_cell(&reader->record, column),
+		    reader->layout.mark, &value))
+			return true;
+	return false;
+}
+
+/* A name that is there twice gets the number of its column. */
+static void
+column_name(const struct table_layout *layout, size_t column,
+    char name[USUAL_NAME_MAX + 1])
+{
+	const char *given = csv_cell(&layout->header, column);
+	size_t first = 0;
+
+	while (strcmp(csv_cell(&layout->header, first), given) != 0)
+		first++;
+	if (*given == '\0' || first < column)
+		snprintf(name, USUAL_NAME_MAX + 1, "%s#%u", given,
+		    (unsigned)column + 1);
+	else
+		snprintf(name, USUAL_NAME_MAX + 1, "%s", given);
+}
+
+static bool
+metrics_choose(struct table_reader *reader,
+    const struct detect_options *options)
+{
+	const struct table_layout *layout = &reader->layout;
+	struct readings *readings = reader->readings;
+	char name[USUAL_NAME_MAX + 1];
+
+	for (size_t column = 0; column < layout->columns; column++) {
+		size_t n = readings->metric_count;
+
+		column_name(layout, column, name);
+		/* A column without a name among others numbers the rows. */
+		if (column == layout->time ||
+		    (layout->split && column == layout->time + 1) ||
+		    (layout->header.count > 0 &&
+		    *csv_cell(&layout->header, column) == '\0') ||
+		    listed(&options->excluded, name))
+			continue;
+		if (!has_numbers(reader, column)) {
+			complain(readings->name, 0, "column \"%s\" is left "
+			    "out: no plain number in it", name);
+			continue;
+		}
+		if (n == USUAL_METRICS_MAX) {
+			complain(readings->name, 0, "more than %d columns of "
+			    "numbers; --exclude some", USUAL_METRICS_MAX);
+			return false;
+		}
+		memcpy(readings->names[n], name, sizeof(name));
+		readings->metrics[n] = (struct usual_metric){
+		    readings->names[n], fits("*_total", name) ||
+		    listed(&options->counters, name) };
+		reader->columns[readings->metric_count++] = column;
+	}
+	if (readings->metric_count == 0)
+		complain(readings->name, 0, "no column of numbers beside the "
+		    "times");
+	return readings->metric_count > 0;
+}
+
+static bool
+room_make(struct readings *readings)
+{
+	size_t room = 2 * readings->row_room + 256;
+	void *grown;
+
+	if (readings->row_count < readings->row_room)
+		return true;
+	if ((grown = reallocarray(readings->rows, room,
+	    sizeof(readings->rows[0]))) == NULL)
+		return false;
+	readings->rows = grown;
+	if ((grown = reallocarray(readings->values, room,
+	    readings->metric_count * sizeof(double))) == NULL)
+		return false;
+	readings->values = grown;
+	readings->row_room = room;
+	return true;
+}
+
+static void
+row_add(struct table_reader *reader, int64_t time_ms)
+{
+	struct readings *readings = reader->readings;
+	size_t first = readings->row_count * readings->metric_count;
+
+	readings->rows[readings->row_count++] =
+	    (struct readings_row){ time_ms, first };
+	for (size_t i = 0; i < readings->metric_count; i++) {
+		const char *cell = csv_cell(&reader->record,
+		    reader->columns[i]);
+		double *value = &readings->values[first + i];
+
+		if (cell_number(cell, reader->layout.mark, value))
+			continue;
+		*value = NAN;
+		if (!cell_unknown(cell) && reader->texts++ == 0) {
+			reader->text_line = reader->record.line;
+			snprintf(reader->text, sizeof(reader->text), "%s",
+			    cell);
+		}
+	}
+}
+
+/* Sums and notes below a table, or a line that is still being written. */
+static bool
+rows_follow(struct table_reader *reader, struct csv_place place)
+{
+	int64_t time_ms;
+
+	while (csv_next(&place, &reader->record))
+		if (layout_time(&reader->layout, &reader->record,
+		    &time_ms) != -EINVAL)
+			return true;
+	return false;
+}
+
+static int
+no_time(struct table_reader *reader, struct csv_place place, int error)
+{
+	const char *name = reader->readings->name;
+	size_t line = reader->record.line;
+	char cell[CSV_CELL_BYTES];
+
+	snprintf(cell, sizeof(cell), "%s",
+	    csv_cell(&reader->record, reader->layout.time));
+	if (error == -EDOM)
+		complain(name, line, "\"%s\" may have the day or the month "
+		    "first; say --dates dmy or --dates mdy", cell);
+	else if (reader->readings->row_count == 0 || rows_follow(reader, place))
+		complain(name, line, "\"%s\" is no time, as 2026-11-21 "
+		    "00:12:07 or 1790000000 in all rows would be", cell);
+	else {
+		complain(name, line, "left out from here on: no times");
+		return DETECT_EXIT_DONE;
+	}
+	return DETECT_EXIT_DATA;
+}
+
+static int
+rows_read(struct table_reader *reader)
+{
+	const struct table_layout *layout = &reader->layout;
+	struct csv_record *record = &reader->record;
+	struct csv_place place = layout->rows;
+	const char *name = reader->readings->name;
+	int64_t time_ms;
+	int error;
+
+	while (csv_next(&place, record)) {
+		if (record->unclosed) {
+			complain(name, record->line, "a quote is not closed");
+			return DETECT_EXIT_DATA;
+		}
+		/* Files that were joined have the header again. */
+		if (record->cells[0][0] == '#' || (layout->header.count > 0 &&
+		    reader->readings->row_count > 0 &&
+		    strcmp(csv_cell(record, layout->time),
+		    csv_cell(&layout->header, layout->time)) == 0))
+			continue;
+		if ((error = layout_time(layout, record, &time_ms)) != 0)
+			return no_time(reader, place, error);
+		if (record->count > layout->columns) {
+			complain(name, record->line, "%zu cells, but %zu "
+			    "columns; a cell with \"%c\" in it needs quotes",
+			    record->count, layout->columns, place.separator);
+			return DETECT_EXIT_DATA;
+		}
+		if (!room_make(reader->readings)) {
+			complain(name, record->line, "%s", strerror(ENOMEM));
+			return DETECT_EXIT_ERROR;
+		}
+		row_add(reader, time_ms);
+	}
+	return DETECT_EXIT_DONE;
+}
+
+static int
+earlier(const void *left, const void *right)
+{
+	const struct readings_row *a = left, *b = right;
+
+	if (a->time_ms != b->time_ms)
+		return a->time_ms < b->time_ms ? -1 : 1;
+	return (a->first > b->first) - (a->first < b->first);
+}
+
+static void
+rows_order(struct readings *readings)
+{
+	struct readings_row *rows = readings->rows;
+	size_t back = 0, same = 0;
+
+	for (size_t i = 1; i < readings->row_count; i++)
+		back += rows[i].time_ms < rows[i - 1].time_ms;
+	if (back * DISORDER > readings->row_count)
+		qsort(rows, readings->row_count, sizeof(rows[0]), earlier);
+	for (size_t i = 1; i < readings->row_count; i++)
+		same += rows[i].time_ms == rows[i - 1].time_ms;
+	if (same * 3 > readings->row_count)
+		complain(readings->name, 0, "%zu rows repeat a time and are "
+		    "averaged; each series needs a column of its own", same);
+}
+
+static int
+text_read(struct table_reader *reader, const char *text,
+    const struct detect_options *options)
+{
+	const char *name = reader->readings->name;
+	int status;
+
+	if (!layout_find(&reader->layout, name, text, options, &reader->record))
+		return DETECT_EXIT_DATA;
+	patterns_check(reader, &options->counters);
+	patterns_check(reader, &options->excluded);
+	if (!metrics_choose(reader, options))
+		return DETECT_EXIT_DATA;
+	if ((status = rows_read(reader)) != DETECT_EXIT_DONE)
+		return status;
+	if (reader->texts > 0)
+		complain(name, reader->text_line, "\"%s\" is no number; such "
+		    "cells count as unknown, %zu in all", reader->text,
+		    reader->texts);
+	rows_order(reader->readings);
+	return DETECT_EXIT_DONE;
+}
+
+int
+readings_read(struct readings *readings, const char *path,
+    const struct detect_options *options)
+{
+	FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+	char *text = stream != NULL ? csv_read(stream) : NULL;
+	struct table_reader *reader = text != NULL ?
+	    calloc(1, sizeof(*reader)) : NULL;
+	int status, error = errno;
+
+	readings->name = path;
+	if (stream != NULL && stream != stdin)
+		fclose(stream);
+	if (reader != NULL) {
+		reader->readings = readings;
+		status = text_read(reader, text, options);
+	} else if (error == EILSEQ) {
+		complain(path, 0, "not a text; unpack it, or save it as CSV");
+		status = DETECT_EXIT_DATA;
+	} else {
+		complain(path, 0, "%s", strerror(error));
+		status = error == ENOMEM ? DETECT_EXIT_ERROR :
+		    DETECT_EXIT_INPUT;
+	}
+	free(reader);
+	free(text);
+	return status;
+}
+
+void
+readings_free(struct readings *readings)
+{
+	free(readings->rows);
+	free(readings->values);
+	readings->rows = NULL;
+	readings->values = NULL;
+	readings->metric_count = readings->row_count = readings->row_room = 0;
+}

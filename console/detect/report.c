@@ -1,0 +1,130 @@
+#include "report.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+
+#include "text.h"
+#include "utc.h"
+
+/* A metric with less is not worth a line. */
+#define SHARE_MIN	0.05
+
+struct alarm_span {
+	int64_t			from_ms, to_ms;
+	struct usual_verdict	worst;
+};
+
+static const char *
+plural(uint64_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static void
+span_print(const struct readings *readings, const struct alarm_span *span)
+{
+	char from[UTC_BYTES], to[UTC_BYTES], name[3 * USUAL_NAME_MAX + 1];
+
+	printf("%s to %s  score %.1f\n", utc_text(from, span->from_ms / 1000),
+	    utc_text(to, span->to_ms / 1000), span->worst.score);
+	for (size_t i = 0; i < span->worst.cause_count; i++) {
+		const struct usual_cause *cause = &span->worst.causes[i];
+		const struct usual_metric *metric =
+		    &readings->metrics[cause->metric];
+		const char *unit = metric->counter ? "/s" : "";
+
+		if (i > 0 && cause->share < SHARE_MIN)
+			break;
+		text_clean(name, sizeof(name), metric->name);
+		printf("  %3.0f %%  %s: %.4g%s, usually %.4g%s\n",
+		    100 * cause->share, name, cause->value, unit, cause->level,
+		    unit);
+	}
+}
+
+static void
+head_print(const struct readings *readings)
+{
+	char from[UTC_BYTES], to[UTC_BYTES], name[PATH_MAX];
+
+	text_clean(name, sizeof(name), readings->name);
+	printf("%s: %zu metric%s, %zu row%s from %s to %s\n", name,
+	    readings->metric_count, plural(readings->metric_count),
+	    readings->row_count, plural(readings->row_count),
+	    utc_text(from, readings->rows[0].time_ms / 1000), utc_text(to,
+	    readings->rows[readings->row_count - 1].time_ms / 1000));
+}
+
+void
+report_alarms(const struct readings *readings, struct usual *usual)
+{
+	struct alarm_span span = { 0 };
+	struct usual_verdict verdict;
+	size_t alarms = 0, judged = 0;
+
+	head_print(readings);
+	for (size_t i = 0; i < readings->row_count; i++) {
+		if (!usual_step(usual, readings->rows[i].time_ms,
+		    &readings->values[readings->rows[i].first], &verdict))
+			continue;
+		judged += !verdict.learning;
+		if (verdict.alarm == USUAL_RAISED) {
+			if (alarms++ > 0)
+				span_print(readings, &span);
+			span = (struct alarm_span){ verdict.time_ms,
+			    verdict.time_ms, verdict };
+		} else if (verdict.alarm == USUAL_STANDS &&
+		    verdict.score > verdict.threshold) {
+			span.to_ms = verdict.time_ms;
+			if (verdict.score > span.worst.score)
+				span.worst = verdict;
+		}
+	}
+	if (alarms > 0)
+		span_print(readings, &span);
+	if (judged == 0)
+		printf("too short to judge: it takes %d hours, and %d rows a "
+		    "minute or more apart, to learn what is usual\n",
+		    USUAL_LEARN_MS / 3600000, USUAL_LEARN_PERIODS);
+	else
+		printf("%zu alarm%s in %.1f days\n", alarms, plural(alarms),
+		    (double)usual_learned(usual).span_ms / 86400000);
+}
+
+static void
+cell_print(const char *text)
+{
+	if (strpbrk(text, ",\"") == NULL) {
+		fputs(text, stdout);
+		return;
+	}
+	putchar('"');
+	for (; *text != '\0'; text++) {
+		if (*text == '"')
+			putchar('"');
+		putchar(*text);
+	}
+	putchar('"');
+}
+
+void
+report_scores(const struct readings *readings, struct usual *usual)
+{
+	struct usual_verdict verdict = { 0 };
+	char name[PATH_MAX];
+
+	text_clean(name, sizeof(name), readings->name);
+	for (size_t i = 0; i < readings->row_count; i++) {
+		int64_t time_ms = readings->rows[i].time_ms;
+		bool raised = usual_step(usual, time_ms,
+		    &readings->values[readings->rows[i].first], &verdict) &&
+		    verdict.alarm == USUAL_RAISED;
+
+		cell_print(name);
+		printf(",%" PRId64, time_ms / 1000);
+		if (time_ms % 1000 != 0)
+			printf(".%03d", (int)(time_ms % 1000));
+		printf(",%.4f,%d\n", verdict.score, raised);
+	}
+}
