@@ -1,0 +1,70 @@
+#!/bin/bash
+# detect-data.sh [--half 1|2] [SET ...] | --check
+#
+# Feeds labelled public series to drover-detect, and prints what score.py
+# says of its scores and alarms.  Sets: NAB SMD ASD JS2 JS3; all when none is
+# named.  --half takes every other file of each, from the first or the second.
+# --check takes a small part and fails if a figure is below its floor.
+#
+# DROVER_DATA	holds score.py and detect/; ../shared/data beside the tree
+# DROVER_BUILD	the build tree; build/test
+set -euo pipefail
+tree=$(cd "$(dirname "$0")/../.." && pwd)
+data=${DROVER_DATA:-$tree/../shared/data}
+program=${DROVER_BUILD:-$tree/build/test}/bin/drover-detect
+known="NAB SMD ASD JS2 JS3"
+half=0 check=false python=
+
+skip() { echo "SKIP: $*"; exit 77; }
+refuse() { echo "detect-data.sh: $*" >&2; exit 64; }
+
+case ${1:-} in
+--check)	check=true; set -- NAB ASD ;;
+--half)		[[ ${2:-} = [12] ]] || refuse "--half takes 1 or 2"
+		half=$2; shift 2 ;;
+esac
+read -ra sets <<<"${*:-$known}"
+for set in "${sets[@]}"; do
+	[[ " $known " = *" $set "* ]] || refuse "$set: not one of $known"
+	[ -f "$data/detect/$set.tar.xz" ] ||
+	    skip "no $set.tar.xz in $data/detect; DROVER_DATA names the place"
+done
+[ -f "$data/score.py" ] || skip "no score.py in $data"
+for tried in python3 /usr/bin/python3; do
+	"$tried" -c 'import numpy' 2>/dev/null && python=$tried && break
+done
+[ -n "$python" ] || skip "no python3 with numpy, which score.py needs"
+[ -x "$program" ] || { echo "FAIL: $program is not built"; exit 1; }
+program=$(realpath "$program") data=$(realpath "$data")
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+cp "$data/detect/labels.csv" .
+for set in "${sets[@]}"; do
+	tar xJf "$data/detect/$set.tar.xz"
+done
+awk -F, -v sets=" ${sets[*]} " -v half="$half" '
+	NR == 1 || (index(sets, " " $2 " ") &&
+	    (half == 0 || ++seen[$2] % 2 == half % 2))
+	' "$data/detect/manifest.csv" >manifest.csv
+mapfile -t files < <(tail -n +2 manifest.csv | cut -d, -f1)
+"$program" --scores "${files[@]}" >scores.csv
+"$python" "$data/score.py" detect --root . --out scores.csv --json figures.json
+$check || exit 0
+
+"$python" - <<'END'
+import json, sys
+
+figures = json.load(open("figures.json"))
+nab, asd = figures["NAB"], figures["ASD"]
+missed = [f"FAIL: {name} is {value}, not from {least} to {most}"
+    for name, value, least, most in [
+        ("NAB standard", nab["standard"]["alarm_as_is"], 71, 100),
+        ("ASD recall at one false alarm a day",
+            asd["score"]["recall@1_fa_per_day"], 0.83, 1),
+        ("ASD recall of the alarms", asd["alarm"]["recall"], 0.55, 1),
+        ("ASD false alarms a day", asd["alarm"]["fa_per_day"], 0, 0.5),
+    ] if not least <= value <= most]
+sys.exit("\n".join(missed) or 0)
+END
