@@ -64,6 +64,12 @@ synopsis_droverd(void)
 }
 
 static void
+synopsis_drover_detect(void)
+{
+#include <drover/tables/options_drover_detect.def>
+}
+
+static void
 synopsis_drovergraph(void)
 {
 #include <drover/tables/options_drovergraph.def>
@@ -116,6 +122,14 @@ options_droverd(void)
 }
 
 static void
+options_drover_detect(void)
+{
+	puts(".Bl -tag -width Ds");
+#include <drover/tables/options_drover_detect.def>
+	puts(".El");
+}
+
+static void
 options_drovergraph(void)
 {
 	puts(".Bl -tag -width Ds");
@@ -149,6 +163,14 @@ exits_droverd(void)
 {
 	puts(".Bl -tag -width Ds");
 #include <drover/tables/exits_droverd.def>
+	puts(".El");
+}
+
+static void
+exits_drover_detect(void)
+{
+	puts(".Bl -tag -width Ds");
+#include <drover/tables/exits_drover_detect.def>
 	puts(".El");
 }
 
@@ -387,12 +409,14 @@ theme(void)
 const struct fragment program_fragments[] = {
 	{ "archives", archives },
 	{ "commands", commands },
+	{ "exits-drover-detect", exits_drover_detect },
 	{ "exits-droverctl", exits_droverctl },
 	{ "exits-droverd", exits_droverd },
 	{ "exits-drovergraph", exits_drovergraph },
 	{ "exits-droverstat", exits_droverstat },
 	{ "keys", keys },
 	{ "options-drover", options_drover },
+	{ "options-drover-detect", options_drover_detect },
 	{ "options-droverctl", options_droverctl },
 	{ "options-droverd", options_droverd },
 	{ "options-drovergraph", options_drovergraph },
@@ -401,6 +425,7 @@ const struct fragment program_fragments[] = {
 	{ "processes", processes },
 	{ "screens", screens },
 	{ "synopsis-drover", synopsis_drover },
+	{ "synopsis-drover-detect", synopsis_drover_detect },
 	{ "synopsis-droverctl", synopsis_droverctl },
 	{ "synopsis-droverd", synopsis_droverd },
 	{ "synopsis-drovergraph", synopsis_drovergraph },

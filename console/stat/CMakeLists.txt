@@ -15,7 +15,7 @@ set_target_properties(completion PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 set(completions)
 file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/completions)
-foreach(program drover droverctl droverd drovergraph droverstat)
+foreach(program drover drover-detect droverctl droverd drovergraph droverstat)
 	set(script ${CMAKE_CURRENT_BINARY_DIR}/completions/${program})
 	add_custom_command(OUTPUT ${script}
 		COMMAND completion ${program} > ${script}

@@ -32,6 +32,11 @@ static const struct option options_droverd[] = {
 	{ 0, NULL, NULL, NULL }
 };
 
+static const struct option options_drover_detect[] = {
+#include <drover/tables/options_drover_detect.def>
+	{ 0, NULL, NULL, NULL }
+};
+
 static const struct option options_drovergraph[] = {
 #include <drover/tables/options_drovergraph.def>
 	{ 0, NULL, NULL, NULL }
@@ -48,12 +53,14 @@ static const struct program {
 	const char		*name;
 	const struct option	*options;
 	bool			 verbs;		/* it has some */
+	bool			 files;		/* it takes some */
 } programs[] = {
-	{ "drover", options_drover, false },
-	{ "droverctl", options_droverctl, true },
-	{ "droverd", options_droverd, false },
-	{ "drovergraph", options_drovergraph, false },
-	{ "droverstat", options_droverstat, false },
+	{ "drover", options_drover, false, false },
+	{ "drover-detect", options_drover_detect, false, true },
+	{ "droverctl", options_droverctl, true, false },
+	{ "droverd", options_droverd, false, false },
+	{ "drovergraph", options_drovergraph, false, false },
+	{ "droverstat", options_droverstat, false, false },
 };
 
 static const char *const tables[] = {
@@ -280,7 +287,8 @@ program_print(const struct program *program)
 	    "\t-*|*,)\twords=$options ;;\n"
 	    "\tesac\n"
 	    "\tCOMPREPLY=($(compgen -W \"$words\" -- \"$cur\"))\n}\n\n"
-	    "complete -F _%s %s\n", program->name, program->name);
+	    "complete %s-F _%s %s\n", program->files ? "-o default " : "",
+	    program->name, program->name);
 }
 
 int

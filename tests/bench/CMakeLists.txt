@@ -37,6 +37,14 @@ drover_bench(config SOURCES config.c LIBS drover-core-parts)
 drover_bench(detect SOURCES detect.c LIBS detect-virtual)
 add_library(bench-llmsim-rows STATIC llmsim.c)
 target_link_libraries(bench-llmsim-rows PUBLIC drover-detect)
+drover_bench(usual SOURCES usual.c ../unit/detect/usual_node.c
+	LIBS detect-virtual drover-usual)
+# No measure of time, so it runs with the other tests.
+add_test(NAME detect-data
+	COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/detect-data.sh --check)
+set_tests_properties(detect-data PROPERTIES
+	TIMEOUT 240 LABELS process SKIP_RETURN_CODE 77
+	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")
 drover_bench(schedule SOURCES schedule.c goodput.c LIBS drover-schedule)
 drover_bench(season SOURCES season.c LIBS drover-detect)
 drover_bench(capacity SOURCES capacity.c LIBS capacity-recorded)

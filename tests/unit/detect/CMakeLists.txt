@@ -16,6 +16,10 @@ drover_unit_test(detect-predict SOURCES predict.c predictor.c
 	LIBS detect-virtual)
 drover_unit_test(detect-property SOURCES property.c predictor.c
 	LIBS detect-virtual)
+drover_unit_test(detect-usual SOURCES usual.c usual_node.c
+	LIBS detect-virtual drover-usual)
+drover_unit_test(detect-usual-save SOURCES usual_save.c usual_node.c
+	LIBS detect-virtual drover-usual)
 
 # Recorded or simulated nodes, see the head of it; no test by itself.
 add_executable(detect-replay predictor.c replay.c)
