@@ -82,7 +82,9 @@ is_too_doubtful(const struct config *config, const struct row_fault *fault)
 bool
 policies_ignore(const struct config *config, const struct row_fault *fault)
 {
-	return !config->fault_tolerance.enabled ||
+	return fault->class == FAULT_UNUSUAL ||
+	    fault->class == FAULT_BACKEND_UNUSUAL ||
+	    !config->fault_tolerance.enabled ||
 	    !config->fault_tolerance.self_healing.enabled ||
 	    bar_predicted(config, (unsigned int)fault->class) != NULL ||
 	    is_too_doubtful(config, fault);
