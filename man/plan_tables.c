@@ -60,6 +60,21 @@ table_operations(void)
 }
 
 void
+table_knobs(void)
+{
+	puts(".Bl -tag -width Ds");
+#define KNOB(NAME, name, option, brief, variable, usual, values, WAY, help) \
+	mdoc_item("Cm", name);						\
+	putchar('\n');							\
+	mdoc_paragraph(help);						\
+	printf(".Dl %s%s%s\n.Dl %s\n", option,				\
+	    sizeof(variable) > 1 ? ", or " : "", variable, values);
+#include <drover/tables/knobs.def>
+#undef KNOB
+	puts(".El");
+}
+
+void
 table_strategies(void)
 {
 	puts(".Bl -tag -width Ds");

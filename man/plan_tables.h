@@ -6,6 +6,7 @@ void	table_plan_states(void);
 void	table_step_states(void);
 void	table_guards(void);
 void	table_operations(void);
+void	table_knobs(void);
 void	table_strategies(void);
 void	table_remedies(void);
 

@@ -528,6 +528,7 @@ static const struct fragment fragments[] = {
 	{ "fault-classes", table_fault_classes },
 	{ "fault-states", table_fault_states },
 	{ "guards", table_guards },
+	{ "knobs", table_knobs },
 	{ "metrics-backend", metrics_backend },
 	{ "metrics-device", metrics_device },
 	{ "metrics-node", metrics_node },

@@ -3,7 +3,7 @@
 add_library(drover-number STATIC idle.c number.c)
 
 # Of model servers, for what reads no configuration either.
-add_library(drover-backend-kind STATIC backend_kind.c group.c)
+add_library(drover-backend-kind STATIC backend_kind.c group.c knob.c)
 
 add_library(drover-config STATIC command.c complain.c defaults.c difference.c
 	document.c form.c hours.c key_file.c load.c node_name.c override.c print.c rules.c

@@ -9,6 +9,7 @@
 #include "config/defaults.h"
 #include "config/form.h"
 #include "config/group.h"
+#include "config/knob.h"
 #include "config/rules.h"
 #include "config/text.h"
 #include "config/value.h"
@@ -355,6 +356,52 @@ check_spread(const struct config *config, const struct origin *origin,
 		    "command of one", i);
 }
 
+/* "slots, kv, context" */
+static void
+list_knobs(enum config_backends_kind kind, char *text, size_t size)
+{
+	enum knob_number knob;
+	size_t length = 0;
+
+	for (knob = 0; knob < KNOBS && length < size; knob++)
+		if (knob_is_of(knob, kind))
+			length += (size_t)snprintf(text + length, size - length,
+			    "%s%s", length == 0 ? "" : ", ", knobs[knob].name);
+}
+
+static void
+check_tune(const struct config *config, const struct origin *origin,
+    struct complaints *complaints, size_t i)
+{
+	const struct config_backend_entry *backend = &config->backends[i];
+	size_t list = list_find("backends");
+	const struct mark *mark = origin_member(origin, list, i,
+	    member_find(list, "tune"));
+	char name[GROUP_NAME_BYTES], allowed[128] = "";
+	const char *rest = backend->tune;
+	enum knob_number knob;
+
+	if (rest[0] == '\0')
+		return;
+	list_knobs(backend->kind, allowed, sizeof(allowed));
+	if (allowed[0] == '\0' || backend->command[0] == '\0' ||
+	    backend->spread[0] != '\0') {
+		complain(complaints, mark, "backends[%zu].tune: drover cannot "
+		    "tune this one; allowed: beside a command and kind "
+		    "llama-server or ollama, without spread", i);
+		return;
+	}
+	while (group_next(&rest, name)) {
+		knob = knob_find(name);
+		if (knob == KNOBS || !knob_is_of(knob, backend->kind))
+			complain(complaints, mark, "backends[%zu].tune: \"%s\" "
+			    "is no knob of it; allowed: %s", i, name, allowed);
+		else if (knob == KNOB_SLOTS && backend->slots != 0)
+			complain(complaints, mark, "backends[%zu].tune: slots "
+			    "are set beside it; allowed: one of the two", i);
+	}
+}
+
 static void
 check_peers(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
@@ -475,8 +522,10 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_telemetry(config, origin, complaints);
 	check_key_files(config, origin, complaints);
 	check_users(config, origin, complaints);
-	for (i = 0; i < config->backend_count; i++)
+	for (i = 0; i < config->backend_count; i++) {
 		check_spread(config, origin, complaints, i);
+		check_tune(config, origin, complaints, i);
+	}
 	rules_check_notify(config, origin, complaints);
 	if (complaints->errors->strict) {
 		check_own_port(config, origin, complaints);

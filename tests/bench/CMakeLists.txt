@@ -70,6 +70,7 @@ drover_bench_script(cluster)
 drover_bench_script(daemon)
 drover_bench_script(heal)
 drover_bench_script(models)
+drover_bench_script(tuning)
 drover_bench_script(console)
 # The floor of router.sh.
 add_executable(relay relay.c)
