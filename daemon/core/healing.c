@@ -149,6 +149,9 @@ carry_out(void *context, const struct row_step *step, char text[257])
 {
 	struct core *core = context;
 
+	if (step->operation == OPERATION_BACKEND_SETTLE &&
+	    core->healer.tuner != NULL)
+		return tuner_settle(core->healer.tuner, step, text);
 	return cluster_carry_out(&core->cluster, step, text);
 }
 
@@ -182,6 +185,13 @@ start_healer(struct core *core)
 	healer->state_directory = core->options.state_directory;
 	snprintf(healer->store, sizeof(healer->store), "%.1000s",
 	    core->config->collect.model_store);
+	healer->tuner = tuner_new(healer, &(struct tuner_tables){
+	    .routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
+	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE),
+	    .faults = publisher_table(publisher, DROVER_TABLE_FAULT),
+	    .plans = publisher_table(publisher, DROVER_TABLE_PLAN),
+	    .holds = publisher_table(publisher, DROVER_TABLE_HOLD) },
+	    &core->sink);
 	healer_start(healer, &core->loop);
 }
 
@@ -217,6 +227,7 @@ healing_free(struct core *core)
 	faults_free(core->faults);
 	watch_free(core->watch);
 	placer_free(core->placer);
+	tuner_free(core->healer.tuner);
 }
 
 /* Of the findings of this node, whoever leads. */
@@ -297,6 +308,7 @@ healing_look(struct core *core)
 	struct notify_nobody nobody = { .since_ms = 0 };
 
 	placer_look(core->placer, &core->healer, now_ms(core));
+	tuner_look(core->healer.tuner, core->faults);
 	if (core->watch != NULL)
 		watch_propose(core->watch, &core->shared, now_ms(core));
 	core->healer.state_room_mib = isnan(room) ? -1 :

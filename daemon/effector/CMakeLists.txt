@@ -1,11 +1,12 @@
 # drover-effector: carries out steps of plans.  The messages, and what can be
 # done here, are the core's too.
 add_library(drover-effector-message STATIC blob_check.c garbage.c hook.c
-	manifests.c message.c spread_status.c)
-target_link_libraries(drover-effector-message PUBLIC drover-rules
-	PkgConfig::JANSSON)
+	manifests.c message.c spread_status.c tuned.c)
+target_link_libraries(drover-effector-message PUBLIC drover-backend-kind
+	drover-rules PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
-	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c effect.c
+	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c
+	builtin_tune.c effect.c
 	effector.c family.c journal.c llama.c log_main.c log_server.c
 	log_source.c log_tail.c occupant.c place.c proof.c runner.c socket.c
 	supervised.c)

@@ -13,6 +13,9 @@ static const struct builtin builtins[] = {
 	{ "model.unload", model_unload, model_unload_probe },
 	{ "disk.clean", disk_clean, NULL },
 	{ "backend.start", backend_start, NULL },
+	{ "tune.try", tune_try, NULL },
+	{ "tune.keep", tune_keep, NULL },
+	{ "tune.undo", tune_undo, NULL },
 };
 
 const struct builtin *

@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 #include "config/config.h"
+#include "config/knob.h"
 
 struct builtin_case {
 	const struct config	*config;
@@ -23,6 +24,7 @@ struct builtin_case {
 	const char		*target;
 	const char		*argument;
 	int64_t			 started_ms;	/* to probe: CLOCK_BOOTTIME */
+	const struct knob_setting *trial;	/* to start with; NULL: none */
 };
 
 typedef int	builtin_function(const struct builtin_case *asked);
@@ -62,6 +64,11 @@ int	spread_start_group(const struct builtin_case *asked,
 /* Has the RPC server of this node run, or not, as the configuration says. */
 void	spread_start_member(const struct builtin_case *asked);
 
+/* What the backend is about to be started with; that is noted (tuned.h). */
+void	tune_command(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend,
+	    char command[KNOB_COMMAND_BYTES]);
+
 builtin_function	backend_restart;
 /* After a hook has done it: has it? */
 builtin_function	backend_restarted;
@@ -77,5 +84,8 @@ builtin_function	model_repair;
 builtin_function	model_unload;
 builtin_function	model_unload_probe;
 builtin_function	disk_clean;
+builtin_function	tune_try;
+builtin_function	tune_keep;
+builtin_function	tune_undo;
 
 #endif

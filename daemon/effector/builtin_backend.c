@@ -145,16 +145,18 @@ start_as(const struct builtin_case *asked,
     bool waits)
 {
 	char log[4096], as[80] = "", why[SPREAD_STATUS_BYTES];
+	char command[KNOB_COMMAND_BYTES];
 	int error;
 
 	tell_guess(backend, runner);
+	tune_command(asked, backend, command);
 	if (runner->changes)
 		snprintf(as, sizeof(as), " as user %s", runner->name);
 	snprintf(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
 	error = backend->spread[0] != '\0' ?
 	    spread_start_group(asked, backend, log) :
-	    supervised_start(asked->directory, backend->name, backend->command,
-	    log, runner);
+	    supervised_start(asked->directory, backend->name, command, log,
+	    runner);
 	if (error != 0)
 		return builtin_say(STEP_CODE_REFUSED, "cannot run \"%s\"%s: "
 		    "%s", backend->command, as, strerror(-error));

@@ -69,8 +69,9 @@ history(const struct planner_case *asked, enum strategy_number strategy)
 		if (!is_of_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
-		/* The model is wanted still, and there may be no other way. */
-		if (fault_kind_is_placement(plan->class) &&
+		/* It is wanted still, and there may be no other way. */
+		if ((fault_kind_is_placement(plan->class) ||
+		    plan->class == FAULT_TUNE_TRIAL) &&
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
 			continue;
 		if (is_failure(plan))
@@ -133,11 +134,24 @@ weigh(const struct planner_case *asked, struct planner_arm *arm)
 	arm->risk = risk_of(&risk);
 }
 
+const struct row_arm *
+planner_learned(const struct planner_case *asked, int64_t strategy)
+{
+	size_t i;
+
+	if (!asked->fixed)
+		return model_arm(asked->model, asked->fault->class, strategy);
+	for (i = 0; i < asked->arm_count; i++)
+		if (asked->arms[i].class == asked->fault->class &&
+		    asked->arms[i].strategy == strategy)
+			return &asked->arms[i];
+	return NULL;
+}
+
 static struct planner_arm
 arm_of(const struct planner_case *asked, const struct strategy *strategy)
 {
-	const struct row_arm *row = model_arm(asked->model,
-	    asked->fault->class, strategy->number);
+	const struct row_arm *row = planner_learned(asked, strategy->number);
 
 	return (struct planner_arm){ .strategy = strategy,
 		.arm = row != NULL ? *row :
@@ -145,7 +159,7 @@ arm_of(const struct planner_case *asked, const struct strategy *strategy)
 }
 
 static void
-score(struct planner_arm *arm, struct draw *draw)
+score(struct planner_arm *arm, struct draw *draw, bool steady)
 {
 	double a = (double)arm->arm.a_milli / 1000;
 	double b = (double)arm->arm.b_milli / 1000;
@@ -153,7 +167,7 @@ score(struct planner_arm *arm, struct draw *draw)
 
 	/* Drawn for each, so that one that is barred changes no other. */
 	arm->success = draw_beta(draw, a, b);
-	if (arm->risk.points > DRAW_RISK_MAX)
+	if (steady || arm->risk.points > DRAW_RISK_MAX)
 		arm->success = a / (a + b);
 	arm->score = cost / fmax(arm->success, 1e-3);
 }
@@ -209,7 +223,7 @@ explore(const struct planner_case *asked, struct planner_plan *plan,
 	size_t may[PLANNER_ARMS_MAX], count = 0, i;
 	double share = draw_share(draw), which = draw_share(draw);
 
-	if (asked->wanted != STRATEGY_NONE ||
+	if (asked->wanted != STRATEGY_NONE || asked->steady ||
 	    asked->fault->severity > DROVER_SEVERITY_MINOR)
 		return;
 	for (i = 0; i < plan->arm_count; i++)
@@ -239,7 +253,7 @@ look_at_arms(const struct planner_case *asked, struct planner_plan *plan)
 		arm = &plan->arms[plan->arm_count++];
 		*arm = arm_of(asked, strategy);
 		weigh(asked, arm);
-		score(arm, &draw);
+		score(arm, &draw, asked->steady);
 		arm->barred = barred(asked, strategy, i, floor);
 	}
 	if (error == 0)
@@ -281,7 +295,8 @@ tries(const struct planner_case *asked)
 	int64_t count = 0;
 	size_t i;
 
-	if (fault_kind_is_placement(asked->fault->class))
+	if (fault_kind_is_placement(asked->fault->class) ||
+	    asked->fault->class == FAULT_TUNE_TRIAL)
 		return 0;
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);

@@ -88,6 +88,12 @@ struct planner_case {
 	   long ago that was. */
 	bool			 again;
 	int64_t			 tries;	/* of a step; 0: as it is usual */
+	/* In the place of the arms of the model, where fixed is set; those that
+	   are not among them are as before any was tried. */
+	const struct row_arm	*arms;
+	size_t			 arm_count;
+	bool			 fixed;
+	bool			 steady;	/* nothing is drawn to learn */
 	/* What an operator asks for; STRATEGY_NONE: the best one. */
 	enum strategy_number	 wanted;
 };

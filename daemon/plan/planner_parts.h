@@ -4,6 +4,9 @@
 
 #include "plan/planner.h"
 
+/* What is known of the strategy for this class; NULL: nothing yet. */
+const struct row_arm *planner_learned(const struct planner_case *asked,
+	    int64_t strategy);
 /* Why the strategy cannot treat this fault here; NULL: it can. */
 const char *planner_lacks(const struct planner_case *asked,
 	    enum strategy_number strategy);

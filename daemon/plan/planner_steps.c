@@ -138,6 +138,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 		why = lacks_unload(asked, false);
 		return why == NULL ? lacks_restart(asked) : why;
 	case STRATEGY_QUARANTINE:
+	case STRATEGY_TUNE:
 		return lacks_others(asked);
 	case STRATEGY_FAILOVER:
 		return lacks_offer(asked);
@@ -356,6 +357,33 @@ steps_retire(const struct planner_case *asked, struct planner_plan *plan)
 	    "%s" PLAN_UNHURRIED, asked->fault->device);
 }
 
+/*
+ * Nothing is in flight when it is started again, with the value or without.
+ * tune.undo undoes the step before tune.try, so that it comes also where nobody
+ * knows how far that got.
+ */
+static void
+steps_tune(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t held = add(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
+	    fault->node, fault->target), settled, released, kept;
+
+	settled = add(plan, STEP_PHASE_ISOLATE, OPERATION_BACKEND_SETTLE,
+	    fault->node, fault->target);
+	(void)add_with(plan, OPERATION_TUNE_TRY, fault, fault->device);
+	released = add(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE, fault->node,
+	    fault->target);
+	kept = add_with(plan, OPERATION_TUNE_KEEP, fault, fault->device);
+	plan->steps[kept].phase = STEP_PHASE_RESTORE;
+	add_undo(plan, OPERATION_QUARANTINE, released);
+	add_undo(plan, OPERATION_BACKEND_SETTLE, released);
+	add_undo(plan, OPERATION_TUNE_UNDO, settled);
+	snprintf(plan->steps[plan->step_count - 1].argument,
+	    sizeof(plan->steps[0].argument), "%s", fault->device);
+	add_undo(plan, OPERATION_RELEASE, held);
+}
+
 /* A load that is cut off begins again, and never ends. */
 static void
 give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
@@ -365,6 +393,8 @@ give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
 
 	for (; step < plan->steps + plan->step_count; step++)
 		if (step->operation == OPERATION_BACKEND_RESTART ||
+		    step->operation == OPERATION_TUNE_TRY ||
+		    step->operation == OPERATION_TUNE_UNDO ||
 		    step->operation == OPERATION_MODEL_LOAD ||
 		    step->operation == OPERATION_MODEL_KEEP)
 			step->timeout_ms += bytes > 0 ?
@@ -460,6 +490,9 @@ steps_of(const struct planner_case *asked, enum strategy_number strategy,
 	case STRATEGY_REPLICA_REPAIR:
 		hand_over(asked, plan);
 		(void)add_with(plan, OPERATION_REPLICA_REPAIR, fault, "");
+		break;
+	case STRATEGY_TUNE:
+		steps_tune(asked, plan);
 		break;
 	case STRATEGY_NODE_FENCE:
 		hand_over(asked, plan);

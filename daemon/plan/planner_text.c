@@ -89,6 +89,11 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	    planner_cuts_off(asked, arm->strategy->number) ?
 	    "; it cuts off requests that are being answered, so a person "
 	    "decides" : "");
+	if (arm->strategy->number == STRATEGY_TUNE)
+		snprintf(plan->reason, sizeof(plan->reason), "%s of %s %s: %s; "
+		    "it is started with that when nothing is in flight, and "
+		    "keeps it only if it does better", kind == NULL ? "?" :
+		    kind->name, fault->target, fault->device, fault->text);
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "plan/planner_parts.h"
+
 #define SNAPSHOT_VERSION	1
 
 struct snapshot {
@@ -29,7 +31,8 @@ is_of_case(const struct planner_case *asked, enum row_table table,
 		plan = model_plan(asked->model, step->plan);
 		return plan != NULL && plan->fault == asked->fault->id;
 	case ROW_TABLE_ARM:
-		return arm->class == asked->fault->class;
+		return arm->class == asked->fault->class &&
+		    planner_learned(asked, arm->strategy) != NULL;
 	case ROW_TABLE_SETTING:
 		return true;
 	default:
@@ -89,9 +92,12 @@ rows_write(const struct planner_case *asked)
 		for (i = 0; row_kind(table)->kept &&
 		    i < model_count(asked->model, table); i++) {
 			row = model_at(asked->model, table, i);
-			if (is_of_case(asked, table, row))
-				json_array_append_new(list,
-				    row_write(table, row));
+			if (!is_of_case(asked, table, row))
+				continue;
+			if (table == ROW_TABLE_ARM)
+				row = planner_learned(asked,
+				    ((const struct row_arm *)row)->strategy);
+			json_array_append_new(list, row_write(table, row));
 		}
 		if (json_array_size(list) > 0)
 			json_object_set(rows, row_kind(table)->name, list);
@@ -150,7 +156,7 @@ snapshot_write(const struct planner_case *asked)
 		json_array_append_new(models, json_string(asked->models[i]));
 	return json_pack("{s:i, s:I, s:I, s:I, s:s, s:s, s:o, s:o, s:o, s:b, "
 	    "s:b, s:b, s:I, s:i, s:{s:I, s:I, s:I}, s:{s:i, s:i, s:i, s:I, "
-	    "s:i}, s:o, s:o}",
+	    "s:i}, s:b, s:o, s:o}",
 	    "version", SNAPSHOT_VERSION,
 	    "level", (json_int_t)model_meta(asked->model)->feature_level,
 	    "now_ms", (json_int_t)asked->now_ms,
@@ -170,7 +176,7 @@ snapshot_write(const struct planner_case *asked)
 	    "repair", (int)asked->backend.repair,
 	    "bytes", (json_int_t)asked->backend.bytes,
 	    "lacks_model", (int)asked->backend.lacks_model,
-	    "bars", bars_write(asked),
+	    "steady", asked->steady, "bars", bars_write(asked),
 	    "rows", rows_write(asked));
 }
 
@@ -307,6 +313,7 @@ case_read(struct planner_case *asked, const json_t *value)
 	asked->leads = json_is_true(json_object_get(value, "leads"));
 	asked->store_clean = json_is_true(json_object_get(value,
 	    "store_clean"));
+	asked->steady = json_is_true(json_object_get(value, "steady"));
 	asked->tries = number(value, "tries");
 	asked->wanted = (enum strategy_number)number(value, "wanted");
 	asked->target_slots = number(slots, "target");

@@ -9,6 +9,7 @@
 #include "rules/guard.h"
 #include "rules/plan_work.h"
 #include "rules/step_effect.h"
+#include "rules/strategy.h"
 
 /* For the probe of a step of which nobody knows. */
 #define PROBE_MS	60000
@@ -294,15 +295,17 @@ apply_step_result(struct applying *applying)
 
 /*
  * What was not claimed has not happened: it may be sent again, as long as
- * the plan has time, and its node is there; what undoes waits for that.
+ * the plan has time, and its node is there; what undoes waits for that.  A
+ * value that was only tried is taken back however late that is.
  */
 static void
 lapse(struct plan_work *work, struct row_step *step)
 {
 	bool lost = step->undo_of == 0 &&
 	    plan_is_lost(work->applying->model, &work->plan);
-	bool late = lost || work->applying->now_ms - work->plan.start_ms >=
-	    PLAN_DECIDE_MS;
+	bool late = lost || (work->applying->now_ms - work->plan.start_ms >=
+	    PLAN_DECIDE_MS && (work->plan.strategy != STRATEGY_TUNE ||
+	    work->plan.state == PLAN_STATE_RUNNING));
 
 	if (late)
 		plan_work_reason(work, lost ? PLAN_LOST :

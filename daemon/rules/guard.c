@@ -73,12 +73,17 @@ stops_a_node(const struct guard_case *asked)
 	    has_operation(asked, OPERATION_REPLICA_REPAIR);
 }
 
+/* A trial that waits for its node to come back keeps no repair waiting. */
 static bool
 plan_disrupts(const struct cluster_state *model, const struct row_plan *plan)
 {
+	const struct row_node *node = model_node(model, plan->node);
 	const struct row_step *step;
 	int64_t n;
 
+	if (plan->strategy == STRATEGY_TUNE && node != NULL &&
+	    node->state == NODE_DOWN)
+		return false;
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
 		if (is_disruptive(step))
 			return true;

@@ -15,6 +15,7 @@ bool
 plan_is_attempt(const struct row_plan *plan)
 {
 	return !plan_is_asked(plan) && plan->strategy != STRATEGY_WATCH &&
+	    plan->strategy != STRATEGY_TUNE &&
 	    !fault_kind_is_placement(plan->class);
 }
 
@@ -26,6 +27,7 @@ plan_bars_settings(const struct cluster_state *model,
 	    (model_meta(model)->feature_level < MODEL_FEATURE_PLACEMENT ||
 	    (plan->strategy != STRATEGY_MODEL_PULL &&
 	    plan->strategy != STRATEGY_MODEL_REPAIR &&
+	    plan->strategy != STRATEGY_TUNE &&
 	    !fault_kind_is_placement(plan->class)));
 }
 

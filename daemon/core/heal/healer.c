@@ -39,6 +39,31 @@ healer_stop(struct healer *healer)
 	healer_forget_rows(healer);
 	free(healer->service);
 	healer->service = NULL;
+	healer_learn(healer, NULL);
+}
+
+void
+healer_learn(struct healer *healer, const struct cluster_state *model)
+{
+	int64_t interval_ms = model == NULL ||
+	    !healer->config->fault_tolerance.self_healing.enable_learning ? 0 :
+	    policies_learning_ms(healer->config);
+	size_t count, i;
+
+	if (healer->learned != NULL &&
+	    healer->now_ms - healer->learned_ms < interval_ms)
+		return;
+	free(healer->learned);
+	healer->learned = NULL;
+	healer->learned_count = 0;
+	if (interval_ms == 0)
+		return;
+	count = model_count(model, ROW_TABLE_ARM);
+	healer->learned = calloc(count + 1, sizeof(*healer->learned));
+	for (i = 0; healer->learned != NULL && i < count; i++)
+		healer->learned[healer->learned_count++] =
+		    *(const struct row_arm *)model_at(model, ROW_TABLE_ARM, i);
+	healer->learned_ms = healer->now_ms;
 }
 
 void
@@ -147,24 +172,34 @@ want_canary(struct healer *healer, const struct row_plan *plan)
 	healer_say(healer, &message);
 }
 
+static enum plan_verdict
+verdict_of_repair(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	struct verify_facts facts;
+	struct verify *verify;
+
+	healer_verify_facts(healer, model, plan, &facts);
+	verify = verify_of(healer, plan->id, facts.gap_ms);
+	if (verify == NULL)
+		return PLAN_VERDICT_NONE;
+	if (!facts.told)
+		want_canary(healer, plan);
+	return verify_look(verify, model, plan, &facts, healer->text);
+}
+
 static bool
 see_to_verdict(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_VERDICT };
-	struct verify_facts facts;
 	enum plan_verdict verdict;
-	struct verify *verify;
 
 	if (plan->verdict != PLAN_VERDICT_NONE)
 		return false;
-	healer_verify_facts(healer, model, plan, &facts);
-	verify = verify_of(healer, plan->id, facts.gap_ms);
-	if (verify == NULL)
-		return false;
-	if (!facts.told)
-		want_canary(healer, plan);
-	verdict = verify_look(verify, model, plan, &facts, healer->text);
+	verdict = plan->class == FAULT_TUNE_TRIAL ?
+	    tuner_verdict(healer->tuner, plan, healer->text) :
+	    verdict_of_repair(healer, model, plan);
 	if (verdict == PLAN_VERDICT_NONE)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
@@ -206,6 +241,14 @@ withdraw(struct healer *healer, const struct row_plan *plan)
 	return true;
 }
 
+/* A trial begins when there is something to compare it with. */
+static bool
+is_unmeasured(const struct healer *healer, int64_t class, const char *target)
+{
+	return class == FAULT_TUNE_TRIAL &&
+	    !tuner_is_ready(healer->tuner, target);
+}
+
 static bool
 see_to_plan(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
@@ -217,7 +260,8 @@ see_to_plan(struct healer *healer, const struct cluster_state *model,
 		return true;
 	}
 	if (plan->state == PLAN_STATE_APPROVED) {
-		if (!healer_is_time(healer->tries, -plan->id, healer->now_ms,
+		if (is_unmeasured(healer, plan->class, plan->target) ||
+		    !healer_is_time(healer->tries, -plan->id, healer->now_ms,
 		    HEALER_START_MS))
 			return false;
 		propose_of_plan(healer, ENTRY_PLAN_START, plan);
@@ -281,6 +325,9 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		if (!planner_wants(model, fault,
 		    shared_time_ms(healer->shared)) ||
 		    policies_ignore(healer->config, fault) ||
+		    policies_is_early(healer->config, model, fault,
+		    shared_time_ms(healer->shared)) ||
+		    is_unmeasured(healer, fault->class, fault->target) ||
 		    is_put_off(healer, fault))
 			continue;
 		healer_case(healer, model, fault, &asked);
@@ -334,8 +381,9 @@ see_to_faults(struct healer *healer, const struct cluster_state *model)
 	error = planner_make(&asked, &healer->planned);
 	if (error != 0 && error != -ENOENT)
 		return;
-	if (error == -ENOENT && shared_time_ms(healer->shared) -
-	    fault->open_ms < ESCALATE_MS) {
+	/* Nobody is called for a trial that cannot be made. */
+	if (error == -ENOENT && (fault->class == FAULT_TUNE_TRIAL ||
+	    shared_time_ms(healer->shared) - fault->open_ms < ESCALATE_MS)) {
 		(void)healer_is_time(healer->put_off, fault->id,
 		    healer->now_ms, 0);
 		return;
@@ -405,6 +453,7 @@ healer_look(struct healer *healer, int64_t now_ms)
 	    NULL);
 
 	healer->now_ms = now_ms;
+	healer_learn(healer, model);
 	if (!shared_leads(healer->shared))
 		healer->heard_count = 0;
 	if (model == NULL || healer->busy || !shared_leads(healer->shared) ||

@@ -27,6 +27,7 @@
 #include "core/heal/pager.h"
 #include "core/serving/service.h"
 #include "core/state/shared.h"
+#include "core/heal/tuner.h"
 #include "core/heal/verify.h"
 #include "core/heal/watch.h"
 #include "effector/message.h"
@@ -80,6 +81,7 @@ struct healer {
 	const char		*node;
 	struct healer_calls	 calls;
 	struct service		*service;	/* of the rows; NULL: none */
+	struct tuner		*tuner;		/* NULL: none */
 	struct pager		 pager;
 	struct verify		 verify[HEALER_VERIFY_MAX];
 	/* Said by effectors, and not in the log yet. */
@@ -99,6 +101,10 @@ struct healer {
 	size_t			 observed_next;
 	/* Faults that nothing can be done about yet. */
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
+	/* The arms as they were at the last round of learning. */
+	struct row_arm		*learned;
+	size_t			 learned_count;
+	int64_t			 learned_ms;
 	struct effector_message	 asking;	/* whose entry is on its way */
 	int64_t			 now_ms;	/* CLOCK_BOOTTIME */
 	int64_t			 state_room_mib; /* -1: not known */

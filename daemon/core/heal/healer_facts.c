@@ -325,7 +325,11 @@ healer_case(const struct healer *healer, const struct cluster_state *model,
 		.policy = policies_find(healer->config, kind == NULL ? "" :
 		    kind->name), .voter = quorum.votes,
 		.leads = quorum.leads && quorum.majority > 1,
-		.tries = tries_of(healer->config) };
+		.tries = tries_of(healer->config),
+		.arms = healer->learned, .arm_count = healer->learned_count,
+		.steady = !healer->config->fault_tolerance.self_healing.
+		    enable_learning };
+	asked->fixed = asked->steady || healer->learned != NULL;
 	add_bars(healer, asked);
 	if (backend != NULL)
 		case_of_backend(service, backend, asked);
@@ -392,7 +396,10 @@ add_room_fact(const struct healer *healer, const struct service_node *node,
 		(void)entry_add_fact(entry, FACT_STATE_ROOM, "", room_mib);
 }
 
-/* Of a plan that acts: what is to be healed is not found any more. */
+/*
+ * Of a plan that acts: what is to be healed is not found any more.  A trial is
+ * found only until it begins.
+ */
 static bool
 is_gone(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
@@ -400,8 +407,8 @@ is_gone(const struct healer *healer, const struct cluster_state *model,
 	const struct row_fault *fault = model_fault(model, plan->fault);
 
 	return healer->watch != NULL && plan->state == PLAN_STATE_RUNNING &&
-	    fault != NULL && watch_is_gone(healer->watch, model, fault,
-	    healer->now_ms);
+	    plan->class != FAULT_TUNE_TRIAL && fault != NULL &&
+	    watch_is_gone(healer->watch, model, fault, healer->now_ms);
 }
 
 /* The other models of the backend stay. */
@@ -497,7 +504,8 @@ healer_verify_facts(const struct healer *healer,
 	*facts = (struct verify_facts){ .now_ms = healer->now_ms,
 		.cluster_ms = now_ms,
 		.gap_ms = 5 * (int64_t)healer->config->collect.interval_ms +
-		    5000, .canaries = true };
+		    5000, .watch_ms = policies_monitoring_ms(healer->config),
+		.canaries = true };
 	facts->stands = healer->watch == NULL || watch_stands(healer->watch,
 	    model, plan, healer->now_ms);
 	facts->answers = strchr(plan->target, '/') == NULL ||

@@ -12,6 +12,11 @@
 /* What nobody has answered for is sent again. */
 #define HEALER_SEND_MS	1000
 
+/*
+ * Takes the arms that plans are made with, when learning_interval says so;
+ * model NULL: forgets them.
+ */
+void	healer_learn(struct healer *healer, const struct cluster_state *model);
 /* One at a time; its texts stay in place until this returns. */
 void	healer_propose(struct healer *healer, struct entry *entry);
 /* Is it time for the next try?  Then that is noted. */

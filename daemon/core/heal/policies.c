@@ -1,8 +1,10 @@
 #include "core/heal/policies.h"
 
 #include <fnmatch.h>
+#include <string.h>
 
 #include "detect/fault.h"
+#include "rules/plan_work.h"
 
 #define SETTING(name)							\
 	offsetof(struct config, name), #name " is false"
@@ -27,6 +29,9 @@ static const struct {
 	    SETTING(fault_tolerance.self_healing.load_redistribution) },
 	{ STRATEGY_FAILOVER,
 	    SETTING(fault_tolerance.self_healing.enable_failover) },
+	{ STRATEGY_TUNE, SETTING(fault_tolerance.enabled) },
+	{ STRATEGY_TUNE, SETTING(fault_tolerance.self_healing.enabled) },
+	{ STRATEGY_TUNE, SETTING(fault_tolerance.config_adaptation.enabled) },
 };
 
 static const struct {
@@ -88,6 +93,42 @@ policies_ignore(const struct config *config, const struct row_fault *fault)
 	    !config->fault_tolerance.self_healing.enabled ||
 	    bar_predicted(config, (unsigned int)fault->class) != NULL ||
 	    is_too_doubtful(config, fault);
+}
+
+#define INTERVAL_MS(config, name)					\
+	(config_is_changed(config, "fault_tolerance.self_healing." #name) ? \
+	    (int64_t)(config)->fault_tolerance.self_healing.name##_ms : 0)
+
+int64_t
+policies_monitoring_ms(const struct config *config)
+{
+	return INTERVAL_MS(config, monitoring_interval);
+}
+
+int64_t
+policies_learning_ms(const struct config *config)
+{
+	return INTERVAL_MS(config, learning_interval);
+}
+
+bool
+policies_is_early(const struct config *config,
+    const struct cluster_state *model, const struct row_fault *fault,
+    int64_t now_ms)
+{
+	int64_t interval_ms = INTERVAL_MS(config, healing_interval);
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; interval_ms > 0 &&
+	    i < model_count(model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (plan_is_attempt(plan) && plan->start_ms != 0 &&
+		    now_ms - plan->start_ms < interval_ms &&
+		    strcmp(plan->target, fault->target) == 0)
+			return true;
+	}
+	return false;
 }
 
 static struct policy

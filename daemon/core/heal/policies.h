@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "config/config.h"
+#include "rules/model.h"
 #include "rules/risk.h"
 #include "rules/row.h"
 #include "rules/strategy.h"
@@ -32,5 +33,13 @@ const char *policies_bar(const struct config *config, unsigned int class,
 /* Such a fault is left alone: nobody is called for it either. */
 bool	policies_ignore(const struct config *config,
 	    const struct row_fault *fault);
+
+/* Intervals of self_healing; 0 while one has its default: nothing waits. */
+int64_t	policies_monitoring_ms(const struct config *config);
+int64_t	policies_learning_ms(const struct config *config);
+/* Is it less than healing_interval since drover last tried on its target? */
+bool	policies_is_early(const struct config *config,
+	    const struct cluster_state *model, const struct row_fault *fault,
+	    int64_t now_ms);
 
 #endif

@@ -29,6 +29,8 @@ look_at_target(struct step_route *route,
 	if (strcmp(message->op, "model.unload") == 0)
 		route->calls.changed(route->calls.context, message->target);
 	else if (strcmp(message->op, "backend.restart") == 0 ||
+	    strcmp(message->op, "tune.try") == 0 ||
+	    strcmp(message->op, "tune.undo") == 0 ||
 	    strncmp(message->op, "model.", strlen("model.")) == 0)
 		route->calls.canary(route->calls.context, message->target);
 }

@@ -116,6 +116,9 @@ verify_look(struct verify *verify, const struct cluster_state *model,
 		verify->good_ms = -1;
 	else if (verify->good_ms < 0)
 		verify->good_ms = facts->now_ms;
+	if (facts->watch_ms > 0 &&
+	    facts->cluster_ms - plan->acted_ms < facts->watch_ms)
+		return PLAN_VERDICT_NONE;
 	if (verify->good_ms >= 0 &&
 	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS) {
 		snprintf(why, 257, "%s", reason_of(plan->strategy));

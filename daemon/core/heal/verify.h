@@ -44,6 +44,7 @@ struct verify_facts {
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;
 	int64_t	gap_ms;		/* further apart nothing lasts */
+	int64_t	watch_ms;	/* after it acted; only "worse" is sooner */
 	bool	stands;		/* the finding */
 	bool	answers;	/* the target, or it is no backend */
 	bool	gone;		/* it is a backend, and nothing listens there */

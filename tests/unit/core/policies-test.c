@@ -1,8 +1,10 @@
 /* Which settings keep drover from which ways to treat a fault. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/heal/policies.h"
 #include "detect/fault.h"
+#include "rules/plan.h"
 #include "tests/unit/suite.h"
 
 static struct config *
@@ -121,7 +123,61 @@ nothing_is_healed_where_either_switch_is_off(void)
 	}
 }
 
+static void
+what_is_only_unusual_is_left_alone(void)
+{
+	struct config *config = load("");
+	struct row_fault fault = { .class = FAULT_UNUSUAL };
+
+	CU_ASSERT_TRUE(policies_ignore(config, &fault));
+	fault.class = FAULT_BACKEND_UNUSUAL;
+	CU_ASSERT_TRUE(policies_ignore(config, &fault));
+	fault.class = FAULT_TUNE_TRIAL;
+	CU_ASSERT_FALSE(policies_ignore(config, &fault));
+	CU_ASSERT_PTR_NULL(policies_bar(config, FAULT_TUNE_TRIAL,
+	    STRATEGY_TUNE));
+	config_free(config);
+	config = load("fault_tolerance: {config_adaptation: {enabled: no}}");
+	CU_ASSERT_PTR_NOT_NULL(policies_bar(config, FAULT_TUNE_TRIAL,
+	    STRATEGY_TUNE));
+	config_free(config);
+}
+
+static void
+intervals_count_when_they_are_changed(void)
+{
+	const struct row_fault fault = { .target = "n1/a" };
+	struct cluster_state *model = model_new();
+	struct row_plan *plan = calloc(1, sizeof(*plan));
+	struct config *config = load("");
+
+	if (model == NULL || plan == NULL)
+		abort();
+	*plan = (struct row_plan){ .id = 1, .class = FAULT_BACKEND_CRASH,
+		.strategy = STRATEGY_BACKEND_RESTART, .target = "n1/a",
+		.state = PLAN_STATE_FAILED, .start_ms = 1000 };
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_PLAN, plan), 0);
+	CU_ASSERT_FALSE(policies_is_early(config, model, &fault, 1001));
+	CU_ASSERT_EQUAL(policies_monitoring_ms(config), 0);
+	CU_ASSERT_EQUAL(policies_learning_ms(config), 0);
+	config_free(config);
+	config = load("fault_tolerance: {self_healing: {healing_interval: 80s, "
+	    "monitoring_interval: 20s, learning_interval: 2m}}");
+	CU_ASSERT_TRUE(policies_is_early(config, model, &fault, 80999));
+	CU_ASSERT_FALSE(policies_is_early(config, model, &fault, 81000));
+	CU_ASSERT_FALSE(policies_is_early(config, model,
+	    &(struct row_fault){ .target = "n1/b" }, 1001));
+	CU_ASSERT_EQUAL(policies_monitoring_ms(config), 20000);
+	CU_ASSERT_EQUAL(policies_learning_ms(config), 120000);
+	config_free(config);
+	model_free(model);
+}
+
 static const struct suite_test tests[] = {
+	{ "what is only unusual is left alone",
+	    what_is_only_unusual_is_left_alone },
+	{ "intervals count when they are changed",
+	    intervals_count_when_they_are_changed },
 	{ "each switch bars its strategies alone",
 	    each_switch_bars_its_strategies_alone },
 	{ "what is foreseen is left alone", what_is_foreseen_is_left_alone },

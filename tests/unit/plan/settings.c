@@ -1,14 +1,17 @@
 /* What settings bar a plan from, and how often its steps are tried. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>
 
+#include "core/heal/verify.h"
 #include "detect/fault.h"
 #include "plan/planner.h"
 #include "plan/snapshot.h"
 #include "rules/fault.h"
+#include "rules/learn.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 
@@ -81,7 +84,71 @@ only_what_may_be_repeated_has_more_tries(void)
 	CU_ASSERT_EQUAL(made.steps[0].tries, 2);
 }
 
+static int64_t
+tried_in_snapshot(const struct planner_case *asked)
+{
+	json_t *value = snapshot_write(asked);
+	struct snapshot *snapshot;
+	int64_t tried;
+
+	CU_ASSERT_EQUAL_FATAL(snapshot_read(&snapshot, value), 0);
+	CU_ASSERT_EQUAL(snapshot_case(snapshot)->steady, asked->steady);
+	CU_ASSERT_EQUAL(planner_make(snapshot_case(snapshot), &made), 0);
+	tried = made.arms[1].arm.tried;
+	CU_ASSERT_EQUAL(planner_make(asked, &made), 0);
+	CU_ASSERT_EQUAL(made.arms[1].arm.tried, tried);
+	snapshot_free(snapshot);
+	json_decref(value);
+	return tried;
+}
+
+static void
+plans_are_made_with_what_may_be_learned(void)
+{
+	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct row_arm *now = malloc(sizeof(*now)), then = strategy_stats_new(
+	    FAULT_BACKEND_CRASH, strategy_find(STRATEGY_BACKEND_RESTART));
+
+	if (now == NULL)
+		abort();
+	then.tried = 3;
+	*now = then;
+	now->tried = 9;
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_ARM, now), 0);
+	CU_ASSERT_EQUAL(tried_in_snapshot(&asked), 9);
+	asked.fixed = true;
+	asked.arms = &then;
+	asked.arm_count = 1;
+	CU_ASSERT_EQUAL(tried_in_snapshot(&asked), 3);
+	asked.arm_count = 0;
+	asked.steady = true;
+	CU_ASSERT_EQUAL(tried_in_snapshot(&asked), 0);
+	CU_ASSERT_DOUBLE_EQUAL(made.arms[1].success, 0.7, 1e-9);
+}
+
+static void
+a_plan_is_watched_as_long_as_is_set(void)
+{
+	const struct row_plan plan = { .id = 6, .acted_ms = 1000,
+		.strategy = STRATEGY_BACKEND_RESTART };
+	struct verify_facts facts = { .gap_ms = 5000, .watch_ms = 20000,
+		.answers = true, .canaries = true };
+	struct verify verify = { 0 };
+	char why[257];
+
+	(void)begin(FAULT_BACKEND_CRASH);
+	do
+		facts.cluster_ms = facts.now_ms += 1000;
+	while (verify_look(&verify, model, &plan, &facts, why) !=
+	    PLAN_VERDICT_HELPED && facts.now_ms < 60000);
+	CU_ASSERT_EQUAL(facts.cluster_ms, 21000);
+}
+
 static const struct suite_test tests[] = {
+	{ "a plan is watched as long as is set",
+	    a_plan_is_watched_as_long_as_is_set },
+	{ "plans are made with what may be learned",
+	    plans_are_made_with_what_may_be_learned },
 	{ "a setting bars a remedy, and is the reason",
 	    a_setting_bars_a_remedy_and_is_the_reason },
 	{ "only what may be repeated has more tries",

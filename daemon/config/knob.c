@@ -1,0 +1,255 @@
+#include "config/knob.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/group.h"
+
+#define BETWEEN_WORDS	" \t'\""
+/* More slots or tokens than any server takes. */
+#define NUMBER_MAX	100000000
+
+const struct knob knobs[KNOBS] = {
+#define KNOB(NAME, name, option, brief, variable, usual, values, WAY, help) \
+	{ name, option, brief, variable, usual, values, KNOB_WAY_##WAY, help },
+#include <drover/tables/knobs.def>
+#undef KNOB
+};
+
+enum knob_number
+knob_find(const char *name)
+{
+	enum knob_number knob = 0;
+
+	while (knob < KNOBS && strcmp(knobs[knob].name, name) != 0)
+		knob++;
+	return knob;
+}
+
+bool
+knob_is_of(enum knob_number knob, enum config_backends_kind kind)
+{
+	return kind == CONFIG_BACKEND_LLAMA_SERVER ||
+	    (kind == CONFIG_BACKEND_OLLAMA && knobs[knob].variable[0] != '\0');
+}
+
+bool
+knob_is_tuned(enum knob_number knob, const struct config_backend_entry *backend)
+{
+	return backend->command[0] != '\0' && backend->spread[0] == '\0' &&
+	    knob_is_of(knob, backend->kind) &&
+	    group_has(backend->tune, knobs[knob].name);
+}
+
+bool
+knob_read(struct knob_setting *setting, const char *text)
+{
+	size_t length = strcspn(text, "=");
+	char name[KNOB_SETTING_BYTES];
+
+	if (text[length] == '\0' || length >= sizeof(name))
+		return false;
+	snprintf(name, sizeof(name), "%.*s", (int)length, text);
+	setting->knob = knob_find(name);
+	if (setting->knob == KNOBS ||
+	    !group_has(knobs[setting->knob].values, text + length + 1))
+		return false;
+	snprintf(setting->value, sizeof(setting->value), "%s",
+	    text + length + 1);
+	return true;
+}
+
+void
+knob_write(const struct knob_setting *setting, char text[KNOB_SETTING_BYTES])
+{
+	snprintf(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
+	    setting->value);
+}
+
+/* A number is its own, a word has its place from 1; 0: it is neither. */
+static long long
+rank_of(enum knob_number knob, const char *value)
+{
+	const char *values = knobs[knob].values;
+	char word[GROUP_NAME_BYTES], *end;
+	long long rank;
+
+	if (isdigit((unsigned char)values[0])) {
+		rank = strtoll(value, &end, 10);
+		return *end == '\0' && rank > 0 && rank < NUMBER_MAX ? rank : 0;
+	}
+	for (rank = 1; group_next(&values, word); rank++)
+		if (strcmp(word, value) == 0)
+			return rank;
+	return 0;
+}
+
+int
+knob_compare(enum knob_number knob, const char *value, const char *other)
+{
+	long long left = rank_of(knob, value), right = rank_of(knob, other);
+
+	return left == 0 || right == 0 ? 0 : (left > right) - (left < right);
+}
+
+bool
+knob_step(enum knob_number knob, const char *from, bool up,
+    struct knob_setting *next)
+{
+	const char *values = knobs[knob].values;
+	char word[GROUP_NAME_BYTES];
+	bool found = false;
+
+	while (!(found && up) && group_next(&values, word)) {
+		if (knob_compare(knob, word, from) != (up ? 1 : -1))
+			continue;
+		next->knob = knob;
+		snprintf(next->value, sizeof(next->value), "%.11s", word);
+		found = true;
+	}
+	return found;
+}
+
+/* What follows the last word that is name, or name and "="; NULL: none is. */
+static const char *
+behind(const char *command, const char *name)
+{
+	size_t length = strlen(name);
+	const char *at, *found = NULL;
+
+	for (at = command; length > 0 && (at = strstr(at, name)) != NULL;
+	    at += length)
+		if ((at == command || strchr(BETWEEN_WORDS, at[-1]) != NULL) &&
+		    strchr(BETWEEN_WORDS "=", at[length]) != NULL)
+			found = at + length;
+	return found == NULL ? NULL : found + strspn(found, BETWEEN_WORDS "=");
+}
+
+static const char *
+behind_option(const char *command, const char *option, const char *brief)
+{
+	const char *one = behind(command, option);
+	const char *other = behind(command, brief);
+
+	return one == NULL || (other != NULL && other > one) ? other : one;
+}
+
+/* False: the command does not set it. */
+static bool
+read_given(const struct config_backend_entry *backend, enum knob_number knob,
+    char value[KNOB_VALUE_BYTES])
+{
+	const char *at = backend->kind == CONFIG_BACKEND_OLLAMA ?
+	    behind(backend->command, knobs[knob].variable) :
+	    behind_option(backend->command, knobs[knob].option,
+	    knobs[knob].brief);
+
+	snprintf(value, KNOB_VALUE_BYTES, "%.*s", at == NULL ? 0 :
+	    (int)strcspn(at, BETWEEN_WORDS), at == NULL ? "" : at);
+	return at != NULL;
+}
+
+static long long
+given_number(const struct config_backend_entry *backend, enum knob_number knob)
+{
+	char value[KNOB_VALUE_BYTES];
+
+	(void)read_given(backend, knob, value);
+	return rank_of(knob, value);
+}
+
+void
+knob_given(const struct config_backend_entry *backend,
+    struct knob_values *values)
+{
+	enum knob_number knob;
+	char *value;
+
+	for (knob = 0; knob < KNOBS; knob++) {
+		value = values->of[knob];
+		if (!read_given(backend, knob, value))
+			snprintf(value, KNOB_VALUE_BYTES, "%s",
+			    knobs[knob].usual);
+		if (knob == KNOB_CONTEXT || rank_of(knob, value) == 0)
+			value[0] = '\0';
+	}
+}
+
+static void __attribute__((format(printf, 2, 3)))
+append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
+{
+	size_t length = strlen(command);
+	va_list list;
+
+	va_start(list, format);
+	(void)vsnprintf(command + length, KNOB_COMMAND_BYTES - length, format,
+	    list);
+	va_end(list);
+}
+
+/*
+ * Where its slots are given, a llama-server divides its context among them,
+ * unless it is told that they share it.
+ */
+static void
+add_context(const struct config_backend_entry *backend,
+    const struct knob_values *values, char command[KNOB_COMMAND_BYTES])
+{
+	long long each = rank_of(KNOB_CONTEXT, values->of[KNOB_CONTEXT]);
+	long long slots = rank_of(KNOB_SLOTS, values->of[KNOB_SLOTS]);
+	long long parts = given_number(backend, KNOB_SLOTS);
+	bool divides = parts > 0 &&
+	    behind_option(backend->command, "--kv-unified", "-kvu") == NULL;
+
+	if (divides && each == 0 && slots > 0)
+		each = given_number(backend, KNOB_CONTEXT) / parts;
+	if (divides && each > 0)
+		each *= slots > 0 ? slots : parts;
+	else if (slots > 0)
+		append(command, " --kv-unified");
+	if (each > 0)
+		append(command, " %s %lld", knobs[KNOB_CONTEXT].option, each);
+}
+
+/* In the place where the command sets it, for that would win. */
+static void
+set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
+    const char *value)
+{
+	char before[KNOB_COMMAND_BYTES];
+	const char *at;
+
+	memcpy(before, command, strlen(command) + 1);
+	at = behind(before, variable);
+	command[0] = '\0';
+	if (at == NULL)
+		append(command, "env %s=%s %s", variable, value, before);
+	else
+		append(command, "%.*s%s%s", (int)(at - before), before, value,
+		    at + strcspn(at, BETWEEN_WORDS));
+}
+
+void
+knob_command(const struct config_backend_entry *backend,
+    const struct knob_values *values, char command[KNOB_COMMAND_BYTES])
+{
+	bool ollama = backend->kind == CONFIG_BACKEND_OLLAMA;
+	enum knob_number knob;
+
+	snprintf(command, KNOB_COMMAND_BYTES, "%s", backend->command);
+	for (knob = 0; knob < KNOBS; knob++) {
+		if (values->of[knob][0] == '\0')
+			continue;
+		if (ollama)
+			set_variable(command, knobs[knob].variable,
+			    values->of[knob]);
+		else if (knob != KNOB_CONTEXT)
+			append(command, " %s %s", knobs[knob].option,
+			    values->of[knob]);
+	}
+	if (!ollama)
+		add_context(backend, values, command);
+}

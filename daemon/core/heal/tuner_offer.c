@@ -1,0 +1,230 @@
+/* Which trials the backends of this node are worth. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/tuner_parts.h"
+#include "effector/tuned.h"
+#include "plan/tuning.h"
+#include "rules/fault.h"
+
+/* With traffic, before anything is said. */
+#define WINDOWS_MIN	2
+/* For the peers of who had the last trial to have their turn. */
+#define YIELD_WINDOWS	4
+/* Then the load may be another, and a value is tried again. */
+#define IN_VAIN_MS	INT64_C(86400000)
+#define PAST_MAX	256
+
+static bool
+is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
+    const char *target)
+{
+	return tuner_copy(tuner, target, track->model) != NULL;
+}
+
+/* One in the pool at a time, the older first. */
+static bool
+has_turn(const struct tuner *tuner, const struct tuner_track *track)
+{
+	const struct row_fault *fault;
+	size_t i;
+
+	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_FAULT); i++) {
+		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
+		if (fault->class == FAULT_TUNE_TRIAL && fault->end_ms == 0 &&
+		    fault_is_live(fault->state) &&
+		    is_of_pool(tuner, track, fault->target))
+			return strcmp(fault->target, track->target) == 0;
+	}
+	return true;
+}
+
+/* Does that plan, which has ended, make it too early for another? */
+static bool
+is_recent(const struct config *config, const struct row_plan *plan, bool own,
+    int64_t ago_ms)
+{
+	int64_t interval_ms =
+	    (int64_t)config->fault_tolerance.config_adaptation.interval_ms;
+
+	if (own)
+		return ago_ms < interval_ms +
+		    YIELD_WINDOWS * tuner_window_ms(config);
+	return plan->start_ms != 0 && ago_ms < interval_ms;
+}
+
+/* One that was broken off says nothing of its value. */
+static bool
+was_in_vain(const struct row_plan *plan)
+{
+	return plan->state == PLAN_STATE_REJECTED ||
+	    ((plan->state == PLAN_STATE_FAILED ||
+	    plan->state == PLAN_STATE_ROLLED_BACK) &&
+	    plan->verdict != PLAN_VERDICT_UNKNOWN);
+}
+
+/* The trials of the pool, the newest first; -1: the last is too recent. */
+static int
+read_past(const struct tuner *tuner, const struct tuner_track *track,
+    struct tuning_past past[PAST_MAX])
+{
+	int64_t now_ms = tuner->cluster_ms;
+	const struct row_plan *plan;
+	struct tuning_past one;
+	int count = 0;
+	size_t i;
+
+	for (i = model_count(tuner->shared, ROW_TABLE_PLAN); i-- > 0;) {
+		plan = model_at(tuner->shared, ROW_TABLE_PLAN, i);
+		if (plan->class != FAULT_TUNE_TRIAL ||
+		    plan_is_live(plan->state) ||
+		    !is_of_pool(tuner, track, plan->target) ||
+		    !knob_read(&one.setting, plan->device))
+			continue;
+		one.own = strcmp(plan->target, track->target) == 0;
+		one.kept = plan->state == PLAN_STATE_SUCCEEDED;
+		if (is_recent(tuner->healer->config, plan, one.own,
+		    now_ms - plan->end_ms))
+			return -1;
+		if (count < PAST_MAX && (one.kept || (one.own &&
+		    was_in_vain(plan) && now_ms - plan->end_ms < IN_VAIN_MS)))
+			past[count++] = one;
+	}
+	return count;
+}
+
+static void
+tell_value(char value[KNOB_VALUE_BYTES], double number)
+{
+	if (value[0] == '\0' && number >= 1 && number < INT_MAX)
+		snprintf(value, KNOB_VALUE_BYTES, "%d", (int)number);
+}
+
+static void
+read_knobs(const struct tuner *tuner,
+    const struct config_backend_entry *entry,
+    const struct drover_backend_row *row, const struct drover_model_row *copy,
+    struct tuning_case *asked)
+{
+	bool ollama = entry->kind == CONFIG_BACKEND_OLLAMA;
+	char directory[PATH_MAX];
+	enum knob_number knob;
+	struct tuned tuned;
+
+	for (knob = 0; knob < KNOBS; knob++)
+		asked->tuned[knob] = knob_is_tuned(knob, entry);
+	asked->processors = sysconf(_SC_NPROCESSORS_ONLN);
+	snprintf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
+	    tuner->healer->state_directory);
+	tuned_read(&tuned, directory, entry);
+	knob_given(entry, &asked->values);
+	tuned_values(&tuned, entry, &asked->values);
+	tell_value(asked->values.of[KNOB_SLOTS], row->slots_total);
+	tell_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
+	tell_value(asked->values.of[KNOB_THREADS], (double)asked->processors);
+	tell_value(asked->values.of[KNOB_CONTEXT], copy->context);
+}
+
+/* Would G1 let it be taken out of service? */
+static bool
+can_be_spared(const struct tuner *tuner, const char *target)
+{
+	struct healer_weight weight;
+
+	healer_weigh(tuner->healer, tuner->shared, FAULT_BACKEND_CRASH, target,
+	    &weight);
+	return weight.room_milli >= 1000;
+}
+
+/* False: nothing is worth a trial there now. */
+static bool
+find(const struct tuner *tuner, const struct config_backend_entry *entry,
+    const char *target, struct finding_standing *standing)
+{
+	const struct tuner_track *track = tuner_track(tuner, target);
+	const struct service_backend *backend;
+	const struct drover_model_row *copy;
+	struct tuning_past past[PAST_MAX];
+	struct tuning_case asked = { .past = past };
+	char device[KNOB_SETTING_BYTES];
+	enum tuning_reason reason;
+	struct knob_setting next;
+	int count;
+
+	if (track == NULL || track->plan != 0 ||
+	    track->before.count < WINDOWS_MIN)
+		return false;
+	backend = service_backend(healer_service(tuner->healer, tuner->shared),
+	    target);
+	copy = tuner_copy(tuner, target, track->model);
+	if (copy == NULL || backend->row->repair != DROVER_REPAIR_COMMAND ||
+	    !has_turn(tuner, track) || !can_be_spared(tuner, target) ||
+	    (count = read_past(tuner, track, past)) < 0)
+		return false;
+	asked.past_count = (size_t)count;
+	asked.queued = trial_is_queued(&track->before);
+	read_knobs(tuner, entry, backend->row, copy, &asked);
+	reason = tuning_next(&asked, &next);
+	if (reason == TUNING_NOTHING)
+		return false;
+	*standing = (struct finding_standing){ .class = FAULT_TUNE_TRIAL,
+		.since_ms = tuner->looked_ms, .confidence_ppm = 1000000,
+		.value_milli = FINDING_NO_VALUE,
+		.threshold_milli = FINDING_NO_VALUE };
+	knob_write(&next, device);
+	finding_place_of(&standing->place, target, device);
+	snprintf(standing->text, sizeof(standing->text), "it has %s=%s; %s%s "
+	    "may serve %.64s better", knobs[next.knob].name,
+	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
+	    ", which a peer has kept," : "", track->model);
+	return true;
+}
+
+/* Of that target one stands, or none; one that is the same stays as it is. */
+static void
+stand(struct findings *findings, const char *target,
+    const struct finding_standing *new)
+{
+	struct finding_standing *old, *more;
+	size_t i;
+
+	for (i = findings->standing_count; i-- > 0;) {
+		old = &findings->standing[i];
+		if (old->class != FAULT_TUNE_TRIAL ||
+		    strcmp(old->place.object, target) != 0)
+			continue;
+		if (new != NULL &&
+		    strcmp(old->place.device, new->place.device) == 0)
+			return;
+		*old = findings->standing[--findings->standing_count];
+		findings->revision++;
+	}
+	if (new == NULL || (more = realloc(findings->standing,
+	    (findings->standing_count + 1) * sizeof(*more))) == NULL)
+		return;
+	findings->standing = more;
+	more[findings->standing_count++] = *new;
+	findings->revision++;
+}
+
+void
+tuner_offer(const struct tuner *tuner, struct findings *findings)
+{
+	const struct config *config = tuner->healer->config;
+	const struct config_backend_entry *entry = config->backends;
+	struct finding_standing standing;
+	char target[TARGET_BYTES];
+
+	for (; entry < config->backends + config->backend_count; entry++) {
+		if (entry->tune[0] == '\0')
+			continue;
+		target_of_backend(target, tuner->healer->node, entry->name);
+		stand(findings, target, find(tuner, entry, target, &standing) ?
+		    &standing : NULL);
+	}
+}

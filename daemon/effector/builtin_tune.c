@@ -1,0 +1,179 @@
+/*
+ * Trials of knobs.  A value that is tried is no part of what is kept, so every
+ * other start of the backend is without it.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "effector/ask.h"
+#include "effector/builtin.h"
+#include "effector/place.h"
+#include "effector/supervised.h"
+#include "effector/tuned.h"
+#include "process/log.h"
+#include "rules/plan.h"
+
+#define ANSWER_MS	5000
+
+/* What a step is about. */
+struct tune_step {
+	const struct config_backend_entry	*backend;
+	struct knob_setting			 setting;
+	struct tuned				 tuned;
+	char					 directory[PLACE_BYTES];
+};
+
+void
+tune_command(const struct builtin_case *asked,
+    const struct config_backend_entry *backend,
+    char command[KNOB_COMMAND_BYTES])
+{
+	struct tuned tuned = { .count = 0 };
+	char directory[PLACE_BYTES];
+	int error = 0;
+
+	if (backend->tune[0] != '\0' && (error = place_open(
+	    asked->state_directory, TUNED_DIRECTORY, directory)) == 0) {
+		tuned_read(&tuned, directory, backend);
+		memset(&tuned.runs, 0, sizeof(tuned.runs));
+		tuned_values(&tuned, backend, &tuned.runs);
+		if (asked->trial != NULL)
+			memcpy(tuned.runs.of[asked->trial->knob],
+			    asked->trial->value, KNOB_VALUE_BYTES);
+		error = tuned_write(&tuned, directory, backend);
+	}
+	if (error != 0)
+		log_warnx("%s/" TUNED_DIRECTORY ": %s", asked->state_directory,
+		    strerror(-error));
+	knob_command(backend, &tuned.runs, command);
+}
+
+/* STEP_CODE_DONE, or it is said what is wrong. */
+static int
+begin(const struct builtin_case *asked, struct tune_step *step)
+{
+	int error;
+
+	step->backend = builtin_backend(asked);
+	if (step->backend == NULL)
+		return STEP_CODE_REFUSED;
+	if (!knob_read(&step->setting, asked->argument))
+		return builtin_say(STEP_CODE_REFUSED, "%s is no value of a "
+		    "knob", asked->argument);
+	error = place_open(asked->state_directory, TUNED_DIRECTORY,
+	    step->directory);
+	if (error != 0)
+		return builtin_say(STEP_CODE_NOT_NOW, "%s/" TUNED_DIRECTORY
+		    ": %s", asked->state_directory, strerror(-error));
+	tuned_read(&step->tuned, step->directory, step->backend);
+	return STEP_CODE_DONE;
+}
+
+static int
+save(const struct builtin_case *asked, const struct tune_step *step)
+{
+	int error = tuned_write(&step->tuned, step->directory, step->backend);
+
+	return error == 0 ? STEP_CODE_DONE : builtin_say(STEP_CODE_NOT_NOW,
+	    "%s/" TUNED_DIRECTORY ": %s", asked->state_directory,
+	    strerror(-error));
+}
+
+/* trial NULL: with what was kept. */
+static int
+restart(const struct builtin_case *asked, const struct knob_setting *trial)
+{
+	struct builtin_case again = *asked;
+
+	again.argument = "";
+	again.trial = trial;
+	return backend_restart(&again);
+}
+
+/* Tokens that a request to a llama-server has room for; 0: it does not say. */
+static json_int_t
+context_of(const struct config_backend_entry *backend)
+{
+	json_t *object;
+	json_int_t tokens;
+
+	(void)ask(backend, "/props", NULL, ANSWER_MS, &object);
+	tokens = json_integer_value(json_object_get(json_object_get(object,
+	    "default_generation_settings"), "n_ctx"));
+	json_decref(object);
+	return tokens;
+}
+
+int
+tune_try(const struct builtin_case *asked)
+{
+	struct tune_step step;
+	json_int_t before, after;
+	int code = begin(asked, &step);
+
+	if (code != STEP_CODE_DONE)
+		return code;
+	if (!knob_is_tuned(step.setting.knob, step.backend))
+		return builtin_say(STEP_CODE_REFUSED, "tune of the backend "
+		    "does not name %s", knobs[step.setting.knob].name);
+	before = context_of(step.backend);
+	code = restart(asked, &step.setting);
+	after = code == STEP_CODE_DONE ? context_of(step.backend) : 0;
+	if (code == STEP_CODE_DONE && (after == 0 || after >= before))
+		return code;
+	/* At once: the word of a leader may be long in coming. */
+	(void)restart(asked, NULL);
+	if (code == STEP_CODE_DONE)
+		return builtin_say(STEP_CODE_REFUSED, "with %s a request has "
+		    "room for %lld tokens, and it had for %lld",
+		    asked->argument, (long long)after, (long long)before);
+	return builtin_say(STEP_CODE_REFUSED, "it does not work with %s, see "
+	    "%s/backends/%s.log", asked->argument, asked->state_directory,
+	    step.backend->name);
+}
+
+int
+tune_keep(const struct builtin_case *asked)
+{
+	struct tune_step step;
+	int code = begin(asked, &step);
+
+	if (code != STEP_CODE_DONE)
+		return code;
+	tuned_keep(&step.tuned, &step.setting);
+	code = save(asked, &step);
+	return code != STEP_CODE_DONE ? code : builtin_say(code,
+	    "it is started with %s from now on", asked->argument);
+}
+
+static bool
+runs_as_kept(const struct builtin_case *asked, const struct tune_step *step)
+{
+	struct knob_values values = { 0 };
+	struct supervised_child child;
+	enum knob_number knob;
+
+	tuned_values(&step->tuned, step->backend, &values);
+	for (knob = 0; knob < KNOBS; knob++)
+		if (strcmp(values.of[knob], step->tuned.runs.of[knob]) != 0)
+			return false;
+	return supervised_read(asked->directory, step->backend->name,
+	    &child) == 0 && supervised_lives(&child);
+}
+
+int
+tune_undo(const struct builtin_case *asked)
+{
+	struct tune_step step;
+	int code = begin(asked, &step);
+
+	if (code != STEP_CODE_DONE)
+		return code;
+	tuned_forget(&step.tuned, &step.setting);
+	code = save(asked, &step);
+	if (code != STEP_CODE_DONE)
+		return code;
+	if (runs_as_kept(asked, &step))
+		return builtin_say(code, "it runs without %s", asked->argument);
+	return restart(asked, NULL);
+}

@@ -1,0 +1,133 @@
+#include "effector/tuned.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MARK_BYTES	17
+
+/* FNV-1a: the command itself may hold a key. */
+static void
+mark_of(const char *command, char mark[MARK_BYTES])
+{
+	uint64_t hash = UINT64_C(14695981039346656037);
+
+	for (; *command != '\0'; command++)
+		hash = (hash ^ (unsigned char)*command) *
+		    UINT64_C(1099511628211);
+	snprintf(mark, MARK_BYTES, "%016" PRIx64, hash);
+}
+
+static void
+set(struct knob_values *values, const struct knob_setting *setting)
+{
+	snprintf(values->of[setting->knob], KNOB_VALUE_BYTES, "%s",
+	    setting->value);
+}
+
+void
+tuned_read(struct tuned *tuned, const char *directory,
+    const struct config_backend_entry *backend)
+{
+	char path[PATH_MAX], mark[MARK_BYTES], what[16], text[32];
+	struct knob_setting setting;
+	bool counts = false;
+	FILE *stream;
+
+	memset(tuned, 0, sizeof(*tuned));
+	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
+	stream = fopen(path, "re");
+	if (stream == NULL)
+		return;
+	mark_of(backend->command, mark);
+	while (fscanf(stream, "%15s %31s", what, text) == 2) {
+		if (strcmp(what, "command") == 0)
+			counts = strcmp(text, mark) == 0;
+		else if (!knob_read(&setting, text))
+			continue;
+		else if (strcmp(what, "runs") == 0)
+			set(&tuned->runs, &setting);
+		else if (strcmp(what, "kept") == 0 && counts)
+			tuned_keep(tuned, &setting);
+	}
+	fclose(stream);
+}
+
+static void
+print(FILE *stream, const struct tuned *tuned, const char *command)
+{
+	char mark[MARK_BYTES], text[KNOB_SETTING_BYTES];
+	size_t i;
+
+	mark_of(command, mark);
+	fprintf(stream, "command %s\n", mark);
+	for (i = 0; i < tuned->count; i++) {
+		knob_write(&tuned->kept[i], text);
+		fprintf(stream, "kept %s\n", text);
+	}
+	for (i = 0; i < KNOBS; i++)
+		if (tuned->runs.of[i][0] != '\0')
+			fprintf(stream, "runs %s=%s\n", knobs[i].name,
+			    tuned->runs.of[i]);
+}
+
+int
+tuned_write(const struct tuned *tuned, const char *directory,
+    const struct config_backend_entry *backend)
+{
+	char path[PATH_MAX], new[PATH_MAX];
+	FILE *stream;
+	int error = 0;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
+	/* No backend has such a name. */
+	snprintf(new, sizeof(new), "%s/+%s", directory, backend->name);
+	stream = fopen(new, "we");
+	if (stream == NULL)
+		return -errno;
+	print(stream, tuned, backend->command);
+	/* The core may be another user. */
+	if (chmod(directory, 0755) != 0 || fchmod(fileno(stream), 0644) != 0 ||
+	    fflush(stream) != 0 || fsync(fileno(stream)) != 0)
+		error = -errno;
+	if (fclose(stream) != 0 && error == 0)
+		error = -errno;
+	if (error == 0 && rename(new, path) != 0)
+		error = -errno;
+	return error;
+}
+
+void
+tuned_forget(struct tuned *tuned, const struct knob_setting *setting)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < tuned->count; i++)
+		if (tuned->kept[i].knob != setting->knob ||
+		    strcmp(tuned->kept[i].value, setting->value) != 0)
+			tuned->kept[count++] = tuned->kept[i];
+	tuned->count = count;
+}
+
+void
+tuned_keep(struct tuned *tuned, const struct knob_setting *setting)
+{
+	tuned_forget(tuned, setting);
+	if (tuned->count < TUNED_MAX)
+		tuned->kept[tuned->count++] = *setting;
+}
+
+void
+tuned_values(const struct tuned *tuned,
+    const struct config_backend_entry *backend, struct knob_values *values)
+{
+	size_t i;
+
+	for (i = 0; i < tuned->count; i++)
+		if (knob_is_tuned(tuned->kept[i].knob, backend))
+			set(values, &tuned->kept[i]);
+}

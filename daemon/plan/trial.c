@@ -1,0 +1,176 @@
+#include "plan/trial.h"
+
+#include <math.h>
+#include <string.h>
+
+/* Of the normal distribution: 2.5 % beyond it, over fifteen looks. */
+#define BOUNDARY	2.5
+/* Few windows overrate how like each other they are. */
+#define LIKENESS_MAX	0.7
+/* Standard deviations of a count of failures that are no chance. */
+#define FAILURES_SIGMAS	2
+
+struct trial_moments {
+	double	count, mean, squares, products;
+};
+
+void
+trial_add(struct trial_windows *windows, const struct trial_window *window)
+{
+	if (windows->count == TRIAL_WINDOWS_MAX)
+		memmove(windows->at, windows->at + 1,
+		    --windows->count * sizeof(*window));
+	windows->at[windows->count++] = *window;
+}
+
+bool
+trial_is_queued(const struct trial_windows *windows)
+{
+	size_t queued = 0, i;
+
+	for (i = 0; i < windows->count; i++)
+		queued += windows->at[i].queued;
+	return 2 * queued > windows->count;
+}
+
+/* Tokens a second that the peers make when they have all that they take. */
+static double
+capacity_of_peers(const struct trial_windows *windows)
+{
+	double tokens = 0, seconds = 0;
+	size_t i;
+
+	for (i = 0; i < windows->count; i++)
+		if (windows->at[i].queued) {
+			tokens += windows->at[i].peers.tokens;
+			seconds += windows->at[i].seconds;
+		}
+	return tokens / seconds;
+}
+
+/*
+ * capacity 0: by time.  Where the queue has run empty the peers could have done
+ * more, and what was only taken from them is no gain.
+ */
+static double
+log_ratio(const struct trial_window *window, double capacity)
+{
+	const struct trial_side *own = &window->own, *peers = &window->peers;
+
+	if (capacity == 0)
+		return log(own->tokens / own->busy_s * peers->busy_s /
+		    peers->tokens);
+	return log(own->tokens / fmax(peers->tokens,
+	    window->queued ? 0 : capacity * window->seconds));
+}
+
+static struct trial_moments
+moments_of(const struct trial_windows *windows, double capacity)
+{
+	struct trial_moments moments = { .count = (double)windows->count };
+	double last = 0, off;
+	size_t i;
+
+	for (i = 0; i < windows->count; i++)
+		moments.mean += log_ratio(&windows->at[i], capacity) /
+		    moments.count;
+	for (i = 0; i < windows->count; i++) {
+		off = log_ratio(&windows->at[i], capacity) - moments.mean;
+		moments.squares += off * off;
+		moments.products += off * last;
+		last = off;
+	}
+	return moments;
+}
+
+/* Student's for those degrees of freedom, by the series of Fisher. */
+static double
+boundary_of(double freedom)
+{
+	double z = BOUNDARY;
+
+	return z + (pow(z, 3) + z) / (4 * freedom) +
+	    (5 * pow(z, 5) + 16 * pow(z, 3) + 3 * z) / (96 * freedom * freedom);
+}
+
+/* From the difference of the means to either bound. */
+static double
+margin_of(const struct trial_moments *one, const struct trial_moments *other)
+{
+	double a = one->squares / (one->count - 1) / one->count;
+	double b = other->squares / (other->count - 1) / other->count;
+	double likeness, freedom;
+
+	if (a + b == 0)
+		return 0;
+	freedom = (a + b) * (a + b) /
+	    (a * a / (one->count - 1) + b * b / (other->count - 1));
+	/* Each mean that was taken off has hidden about one window's worth. */
+	likeness = (one->products + other->products) /
+	    (one->squares + other->squares) + 2 / (one->count + other->count);
+	likeness = fmin(fmax(likeness, 0), LIKENESS_MAX);
+	return boundary_of(freedom) *
+	    sqrt((a + b) * (1 + likeness) / (1 - likeness));
+}
+
+static struct trial_side
+sum_of(const struct trial_windows *windows, bool own)
+{
+	struct trial_side sum = { .requests = 0 };
+	const struct trial_side *side;
+	size_t i;
+
+	for (i = 0; i < windows->count; i++) {
+		side = own ? &windows->at[i].own : &windows->at[i].peers;
+		sum.requests += side->requests;
+		sum.failures += side->failures;
+	}
+	return sum;
+}
+
+static double
+failing(struct trial_side sum)
+{
+	return sum.requests > 0 ? sum.failures / sum.requests : 0;
+}
+
+static bool
+fails_more(const struct trial_windows *before,
+    const struct trial_windows *after)
+{
+	struct trial_side own = sum_of(after, true);
+	double expected = own.requests * fmax(failing(sum_of(before, true)),
+	    failing(sum_of(after, false)));
+
+	return own.failures > expected + FAILURES_SIGMAS * sqrt(expected);
+}
+
+struct trial_result
+trial_judge(const struct trial_windows *before,
+    const struct trial_windows *after)
+{
+	struct trial_result result = { .outcome = TRIAL_OPEN,
+		.queued = trial_is_queued(before) };
+	struct trial_moments old, new;
+	double capacity, margin;
+
+	if (before->count < TRIAL_BEFORE_MIN || after->count < TRIAL_AFTER_MIN)
+		return result;
+	capacity = result.queued ? capacity_of_peers(before) : 0;
+	old = moments_of(before, capacity);
+	new = moments_of(after, capacity);
+	margin = margin_of(&old, &new);
+	result.gain = expm1(new.mean - old.mean);
+	result.lower = expm1(new.mean - old.mean - margin);
+	result.upper = expm1(new.mean - old.mean + margin);
+	if (fails_more(before, after))
+		result.outcome = TRIAL_FAILS;
+	else if (result.lower > TRIAL_WORTH)
+		result.outcome = TRIAL_BETTER;
+	else if (result.upper < -TRIAL_WORTH)
+		result.outcome = TRIAL_SLOWER;
+	else if (result.upper < TRIAL_WORTH ||
+	    after->count == TRIAL_WINDOWS_MAX)
+		result.outcome = TRIAL_NO_BETTER;
+	return result;
+}

@@ -1,0 +1,75 @@
+#include "plan/tuning.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool
+was_in_vain(const struct tuning_case *asked, const struct knob_setting *setting)
+{
+	const struct tuning_past *past = asked->past;
+
+	for (; past < asked->past + asked->past_count; past++)
+		if (past->own && !past->kept &&
+		    past->setting.knob == setting->knob &&
+		    strcmp(past->setting.value, setting->value) == 0)
+			return true;
+	return false;
+}
+
+static bool
+may_try(const struct tuning_case *asked, const struct knob_setting *setting)
+{
+	enum knob_number knob = setting->knob;
+	int order = knob_compare(knob, setting->value, asked->values.of[knob]);
+
+	if (!asked->tuned[knob] || order == 0 ||
+	    (knobs[knob].way == KNOB_WAY_UP && order < 0) ||
+	    (knobs[knob].way == KNOB_WAY_QUEUE && !asked->queued))
+		return false;
+	/* Threads that wait for a processor stall all others. */
+	if (knob == KNOB_THREADS && order > 0 &&
+	    strtol(setting->value, NULL, 10) > asked->processors)
+		return false;
+	return !was_in_vain(asked, setting);
+}
+
+/* What was kept last in the pool; NULL: nothing was. */
+static const struct tuning_past *
+last_kept(const struct tuning_case *asked, enum knob_number knob)
+{
+	const struct tuning_past *past = asked->past;
+
+	for (; past < asked->past + asked->past_count; past++)
+		if (past->kept && past->setting.knob == knob)
+			return past;
+	return NULL;
+}
+
+static bool
+steps(const struct tuning_case *asked, enum knob_number knob, bool up,
+    struct knob_setting *next)
+{
+	return knob_step(knob, asked->values.of[knob], up, next) &&
+	    may_try(asked, next);
+}
+
+enum tuning_reason
+tuning_next(const struct tuning_case *asked, struct knob_setting *next)
+{
+	const struct tuning_past *kept;
+	enum knob_number knob;
+
+	for (knob = 0; knob < KNOBS; knob++) {
+		kept = last_kept(asked, knob);
+		if (kept != NULL && !kept->own &&
+		    may_try(asked, &kept->setting)) {
+			*next = kept->setting;
+			return TUNING_OF_PEER;
+		}
+	}
+	for (knob = 0; knob < KNOBS; knob++)
+		if (steps(asked, knob, true, next) ||
+		    steps(asked, knob, false, next))
+			return TUNING_STEP;
+	return TUNING_NOTHING;
+}

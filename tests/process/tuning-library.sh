@@ -1,0 +1,85 @@
+# Backends that are tuned, with windows as short as can be; after library.sh.
+. "$tests/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+# shellcheck disable=SC2034 # for the tests
+tuning=('policies:' '  - name: tune' '    class: tune.*' '    stage: auto'
+    'fault_tolerance:'
+    '  self_healing: {healing_interval: 10s, monitoring_interval: 1s}'
+    '  predictive_detection: {prediction_interval: 10s}'
+    '  config_adaptation: {interval: 100s}')
+
+# entry NAME PORT COMMAND [KNOBS]: one of backends.
+entry() {
+	printf '  - {name: %s, url: "http://127.0.0.1:%s", kind: llama-server, ' \
+	    "$1" "$2"
+	printf 'command: "%s", tune: "%s"}' "$3" "${4:-}"
+}
+
+# trial FILTER: the first trial, which is in $work/trial then, is so.
+trial() {
+	{ ask n1 plans; ask n1 'plans?ended=yes'; } | jq -se "[.[].plans[] |
+	    select(.class == \"tune.trial\")] | min_by(.id) |
+	    select(. != null) | select($1)" >"$work/trial"
+}
+
+# slots_are PORT COUNT: as the server says.
+slots_are() {
+	curl -fsS --noproxy '*' --max-time 5 "http://127.0.0.1:$1/slots" |
+	    jq -e "length == $2"
+}
+
+# real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
+# Clients ask until await_answers.
+real_pair() {
+	local peer server name
+	real_install
+	port=$(free_port) peer=$(free_port)
+	server="$real/bin/llama-server --offline -m $real/tiny.gguf"
+	server="$server --alias tiny -c 1024 -np 1 -t 1 --metrics --port"
+	found_cluster "${tuning[@]}" 'backends:' \
+	    "$(entry tuned "$port" "$server $port" "$1")" \
+	    "$(entry peer "$peer" "$server $peer")"
+	await 60 'both to serve' has n1 models \
+	    '[.models[] | select(.state == "loaded")] | length == 2'
+	touch "$work/asking"
+	for name in a b c d; do
+		start "$name" ask_on "$name"
+		askers="${askers:-} $last"
+	done
+}
+
+ask_on() {
+	while [ -e "$work/asking" ]; do
+		curl -sS --noproxy '*' --max-time 100 \
+		    -w '\n%{http_code} %header{drover-backend}\n' \
+		    "http://$(router_of n1)/v1/completions?[1-10]" -d "{\"model\":
+		    \"tiny\", \"prompt\": \"$1 $RANDOM\", \"max_tokens\": 8}" |
+		    grep -E '^[0-9]{3} ' || true
+	done >"$work/$1.answers"
+}
+
+answers_of_tuned() {
+	cat "$work"/?.answers | grep -c '^200 n1/tuned'
+}
+has_answered_since() {
+	[ "$(answers_of_tuned)" -gt $(($1 + 40)) ]
+}
+
+# await_answers: the tuned one serves again, and no request was lost.
+await_answers() {
+	await 60 'it to serve again' has_answered_since "$(answers_of_tuned)"
+	rm "$work/asking"
+	# shellcheck disable=SC2086
+	wait $askers
+	! grep -qv '^200' "$work"/?.answers ||
+	    fail "requests were lost: $(sort "$work"/?.answers | uniq -c)"
+}
+
+# command_of NODE BACKEND: of the process that drover has started.
+command_of() {
+	local pid
+	read -r pid _ <"$work/$1/state/effector/children/$2"
+	tr '\0' ' ' <"/proc/$pid/cmdline"
+}

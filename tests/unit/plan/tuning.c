@@ -1,0 +1,312 @@
+/* Knobs, which of them is tried, and how often a trial errs. */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "plan/draw.h"
+#include "plan/trial.h"
+#include "plan/tuning.h"
+#include "tests/unit/suite.h"
+
+#define RUNS	2000
+
+static struct draw draw;
+
+static double
+normal(void)
+{
+	return sqrt(-2 * log(1 - draw_share(&draw))) *
+	    cos(2 * M_PI * draw_share(&draw));
+}
+
+/* The peers do three times as much, and the load swings for all alike. */
+static struct trial_window
+window_of(double factor, bool queued)
+{
+	double load = queued ? 1 : 0.2 + draw_share(&draw);
+
+	return (struct trial_window){ .seconds = 10, .queued = queued,
+		.own = { 1000 * load * factor, 40 * load, 50, 0 },
+		.peers = { 3000 * load, 80 * load, 150, 0 } };
+}
+
+/* likeness: how much of its noise a window has from the last. */
+static enum trial_outcome
+run(double gain, double noise, double likeness, bool queued)
+{
+	struct trial_windows before = { .count = 0 }, after = { .count = 0 };
+	enum trial_outcome outcome = TRIAL_OPEN;
+	struct trial_window window;
+	double off = normal();
+	bool changed;
+
+	while (outcome == TRIAL_OPEN) {
+		changed = before.count == TRIAL_BEFORE_MIN;
+		off = likeness * off + sqrt(1 - likeness * likeness) * normal();
+		window = window_of((changed ? 1 + gain : 1) * exp(noise * off),
+		    queued);
+		trial_add(changed ? &after : &before, &window);
+		outcome = trial_judge(&before, &after).outcome;
+	}
+	return outcome;
+}
+
+static double
+kept_share(double gain, double noise, double likeness)
+{
+	int kept = 0, i;
+
+	CU_ASSERT_FATAL(draw_seed(&draw, "trial", 5) == 0);
+	for (i = 0; i < RUNS; i++)
+		kept += run(gain, noise, likeness, i % 2 == 0) == TRIAL_BETTER;
+	printf("\n\tgain %.2f, noise %.2f, likeness %.1f: %.1f %% are kept ",
+	    gain, noise, likeness, 100.0 * kept / RUNS);
+	return (double)kept / RUNS;
+}
+
+static void
+what_is_not_worth_it_is_seldom_kept(void)
+{
+	CU_ASSERT(kept_share(TRIAL_WORTH, 0.05, 0) < 0.03);
+	CU_ASSERT(kept_share(TRIAL_WORTH, 0.2, 0) < 0.03);
+	CU_ASSERT(kept_share(TRIAL_WORTH, 0.05, 0.5) < 0.08);
+	CU_ASSERT(kept_share(0, 0.05, 0) < 0.01);
+	CU_ASSERT(kept_share(-0.1, 0.05, 0.5) < 0.001);
+}
+
+static void
+a_plain_gain_is_kept(void)
+{
+	CU_ASSERT(kept_share(0.15, 0.05, 0) > 0.95);
+	CU_ASSERT(kept_share(0.3, 0.1, 0) > 0.95);
+}
+
+static struct trial_result
+judge(struct trial_window old, struct trial_window new)
+{
+	struct trial_windows before = { .count = 0 }, after = { .count = 0 };
+
+	while (before.count < TRIAL_BEFORE_MIN)
+		trial_add(&before, &old);
+	while (after.count < TRIAL_AFTER_MIN) {
+		CU_ASSERT(trial_judge(&before, &after).outcome == TRIAL_OPEN);
+		trial_add(&after, &new);
+	}
+	return trial_judge(&before, &after);
+}
+
+static void
+requests_that_only_move_are_no_gain(void)
+{
+	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
+		10, false };
+	struct trial_window new = { { 1500, 15, 75, 0 }, { 500, 5, 25, 0 },
+		10, false };
+
+	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
+	new.own.busy_s = 10;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
+	CU_ASSERT_DOUBLE_EQUAL(judge(old, new).gain, 0.5, 1e-9);
+	/* It takes the queue into its slots, and the peers run dry. */
+	old.queued = true;
+	new.own.tokens = 1000;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
+	new.own.tokens = 1500;
+	CU_ASSERT_DOUBLE_EQUAL(judge(old, new).gain, 0.5, 1e-9);
+	new.own.tokens = 800;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_SLOWER);
+}
+
+static void
+no_gain_makes_up_for_failures(void)
+{
+	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
+		10, true }, new = old;
+
+	new.own.tokens = 2000;
+	new.own.failures = 1;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_FAILS);
+	new.peers.failures = 1;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
+}
+
+static const char *
+command_of(enum config_backends_kind kind, const char *given, const char *one,
+    const char *other)
+{
+	static char command[KNOB_COMMAND_BYTES];
+	const struct config_backend_entry backend = { .kind = kind,
+		.command = (char *)given };
+	struct knob_values values = { 0 };
+	struct knob_setting setting;
+
+	if (knob_read(&setting, one))
+		memcpy(values.of[setting.knob], setting.value,
+		    KNOB_VALUE_BYTES);
+	if (knob_read(&setting, other))
+		memcpy(values.of[setting.knob], setting.value,
+		    KNOB_VALUE_BYTES);
+	knob_command(&backend, &values, command);
+	return command;
+}
+
+#define LLAMA(given, one, other, added)					\
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_LLAMA_SERVER,	\
+	    given, one, other), given added)
+
+static void
+more_slots_take_no_context_from_a_request(void)
+{
+	LLAMA("s -m m", "", "", "");
+	LLAMA("s -m m", "slots=6", "", " --parallel 6 --kv-unified");
+	LLAMA("s -np 2", "slots=3", "", " --parallel 3 --kv-unified");
+	LLAMA("s -c 8192 -np 2", "slots=3", "",
+	    " --parallel 3 --ctx-size 12288");
+	LLAMA("s -c 8192 -np 2 -kvu", "slots=3", "",
+	    " --parallel 3 --kv-unified");
+	LLAMA("s -c 1 -np 2", "context=8192", "", " --ctx-size 16384");
+	LLAMA("s --parallel 2", "context=8192", "slots=4",
+	    " --parallel 4 --ctx-size 32768");
+	LLAMA("s -c 8192 -np 2", "threads=2", "kv=q8_0",
+	    " --threads 2 --cache-type-k q8_0");
+}
+
+static void
+an_ollama_gets_them_in_its_environment(void)
+{
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
+	    "env OLLAMA_NUM_PARALLEL=12 ollama serve", "slots=8", "kv=q8_0"),
+	    "env OLLAMA_KV_CACHE_TYPE=q8_0 env OLLAMA_NUM_PARALLEL=8 ollama "
+	    "serve");
+}
+
+static void
+only_values_of_the_table_are_read(void)
+{
+	const struct config_backend_entry backend = {
+		.kind = CONFIG_BACKEND_LLAMA_SERVER,
+		.command = (char *)
+		    "s -t 2 -tb 9 --threads 5 -np -1 -ctk q4_0" };
+	struct knob_setting setting;
+	struct knob_values values;
+
+	CU_ASSERT(!knob_read(&setting, "slots"));
+	CU_ASSERT(!knob_read(&setting, "slots="));
+	CU_ASSERT(!knob_read(&setting, "slots=5"));
+	CU_ASSERT(!knob_read(&setting, "slots=4 --host 0.0.0.0"));
+	CU_ASSERT(!knob_read(&setting, "port=4"));
+	knob_given(&backend, &values);
+	CU_ASSERT_STRING_EQUAL(values.of[KNOB_THREADS], "5");
+	CU_ASSERT_STRING_EQUAL(values.of[KNOB_BATCH], "512");
+	CU_ASSERT_STRING_EQUAL(values.of[KNOB_SLOTS], "");
+	CU_ASSERT_STRING_EQUAL(values.of[KNOB_KV], "");
+}
+
+static const char *
+next_of(const struct tuning_case *asked)
+{
+	static char text[KNOB_SETTING_BYTES];
+	struct knob_setting next;
+
+	if (tuning_next(asked, &next) == TUNING_NOTHING)
+		return "";
+	knob_write(&next, text);
+	return text;
+}
+
+static void
+each_neighbour_is_tried_once(void)
+{
+	static const char *const order[] = { "slots=6", "slots=3", "threads=4",
+		"context=16384", "" };
+	struct tuning_past past[4];
+	struct tuning_case asked = { .processors = 5, .queued = true,
+		.tuned = { [KNOB_SLOTS] = true, [KNOB_THREADS] = true,
+		    [KNOB_CONTEXT] = true }, .past = past,
+		.values.of = { [KNOB_SLOTS] = "4", [KNOB_THREADS] = "5",
+		    [KNOB_BATCH] = "512", [KNOB_CONTEXT] = "8192" } };
+	size_t i;
+
+	for (i = 0; i < 4; i++) {
+		CU_ASSERT_STRING_EQUAL(next_of(&asked), order[i]);
+		past[i] = (struct tuning_past){ .own = true };
+		CU_ASSERT_FATAL(knob_read(&past[i].setting, order[i]));
+		asked.past_count++;
+	}
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "");
+	asked.past_count = 0;
+	asked.queued = false;
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "threads=4");
+}
+
+static void
+what_a_peer_kept_comes_first(void)
+{
+	struct tuning_past past[] = {
+		{ { KNOB_CONTEXT, "4096" }, false, true },
+		{ { KNOB_BATCH, "128" }, false, true },
+		{ { KNOB_BATCH, "256" }, false, true } };
+	struct tuning_case asked = { .queued = true, .past = past,
+		.tuned = { [KNOB_SLOTS] = true, [KNOB_BATCH] = true,
+		    [KNOB_CONTEXT] = true }, .past_count = 3,
+		.values.of = { [KNOB_SLOTS] = "4", [KNOB_BATCH] = "512",
+		    [KNOB_CONTEXT] = "8192" } };
+
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "batch=128");
+	asked.tuned[KNOB_BATCH] = false;
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "slots=6");
+}
+
+/* What is said of a backend with those members; "": it is taken. */
+static const char *
+complaint(const char *members)
+{
+	static char said[512];
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	char text[256];
+
+	snprintf(text, sizeof(text), "backends: [{name: a, url: "
+	    "'http://127.0.0.1:9', %s}]", members);
+	(void)config_load_text(&config, "test", text, strlen(text), &errors);
+	snprintf(said, sizeof(said), "%s", errors.count == 0 ? "" :
+	    errors.errors[0].text);
+	config_errors_free(&errors);
+	config_free(config);
+	return said;
+}
+
+static void
+what_cannot_be_tuned_is_refused(void)
+{
+	CU_ASSERT_STRING_EQUAL(complaint("kind: ollama, command: o, "
+	    "tune: [slots, kv]"), "");
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, command: o, "
+	    "tune: [threads]"), "allowed: slots, kv, context"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, command: o, "
+	    "slots: 2, tune: slots"), "one of the two"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("command: o, tune: slots"),
+	    "beside a command and kind"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, tune: slots"),
+	    "beside a command and kind"));
+}
+
+static const struct suite_test tests[] = {
+	{ "what cannot be tuned is refused", what_cannot_be_tuned_is_refused },
+	{ "what is not worth it is seldom kept",
+	    what_is_not_worth_it_is_seldom_kept },
+	{ "a plain gain is kept", a_plain_gain_is_kept },
+	{ "requests that only move are no gain",
+	    requests_that_only_move_are_no_gain },
+	{ "no gain makes up for failures", no_gain_makes_up_for_failures },
+	{ "more slots take no context from a request",
+	    more_slots_take_no_context_from_a_request },
+	{ "an ollama gets them in its environment",
+	    an_ollama_gets_them_in_its_environment },
+	{ "only values of the table are read",
+	    only_values_of_the_table_are_read },
+	{ "each neighbour is tried once", each_neighbour_is_tried_once },
+	{ "what a peer kept comes first", what_a_peer_kept_comes_first },
+};
+
+SUITE_MAIN("plan-tuning", tests)
