@@ -134,3 +134,13 @@ accuracy_reference_ppm(const struct accuracy *accuracy)
 		return ACCURACY_UNKNOWN;
 	return (int32_t)(hits_ppm * (PPM - hits_ppm) / PPM);
 }
+
+bool
+accuracy_is_trusted(const struct accuracy *accuracy, int32_t least_ppm)
+{
+	int64_t hits_milli = accuracy->hits_milli +
+	    INT64_C(1000) * ACCURACY_CREDIT;
+
+	return hits_milli * 1000000 >=
+	    least_ppm * (hits_milli + accuracy->misses_milli);
+}

@@ -31,6 +31,7 @@
 #define PREDICTION_LEAST_PPM	500000
 #define PREDICTION_TENTHS	10
 #define ACCURACY_UNKNOWN	(-1)
+#define ACCURACY_CREDIT		8
 
 enum outcome {
 	OUTCOME_NONE = 0,	/* the place is free */
@@ -78,5 +79,10 @@ int32_t	accuracy_recall_ppm(const struct accuracy *accuracy);
 int32_t	accuracy_brier_ppm(const struct accuracy *accuracy);
 /* The same for one who always names the share of hits: worse is worthless. */
 int32_t	accuracy_reference_ppm(const struct accuracy *accuracy);
+/*
+ * Is its precision least_ppm or more, given the benefit of the doubt:
+ * ACCURACY_CREDIT hits that it never had?
+ */
+bool	accuracy_is_trusted(const struct accuracy *accuracy, int32_t least_ppm);
 
 #endif

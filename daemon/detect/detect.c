@@ -6,30 +6,10 @@
 
 #include "detect/detect.h"
 #include "detect/foresee.h"
+#include "detect/latch.h"
 #include "detect/metric.h"
+#include "detect/predictor.h"
 #include "detect/threshold.h"
-
-/*
- * What every detector has: the dwell of its verdicts, and its evidence as
- * it was last seen.
- */
-struct latch {
-	struct dwell		 dwell;
-	const struct fault_kind	*kind;
-	const char		*metric;
-	const char		*unit;
-	const char		*did;		/* "", "grew by " */
-	const char		*remedy;	/* NULL: nothing short */
-	double			 value;		/* NaN: it has none */
-	double			 threshold;
-	int64_t			 at_ms;
-	int32_t			 confidence_ppm;
-	/* Of a prediction. */
-	enum fault_class	 foreseen;
-	double			 probability;
-	int64_t			 horizon_ms;
-	struct trend_span	 span;
-};
 
 struct watched_threshold {
 	struct latch			 latch;
@@ -65,6 +45,9 @@ struct detect {
 	size_t				 threshold_count;
 	struct watched_trend		*trends;
 	size_t				 trend_count;
+	struct foresight		*foresight;	/* NULL: trends alone */
+	struct learned_predictor	*predictors;
+	size_t				 predictor_count;
 	struct watched_leak		*leak;		/* of a GPU */
 	struct watched_backend		*backend;	/* of a backend */
 	struct latch			*conditions;	/* of a model */
@@ -77,19 +60,6 @@ applies(const struct detect *detect, enum drover_metric_scope scope,
     enum drover_device_kind kind)
 {
 	return scope == detect->scope && kind == detect->kind;
-}
-
-static void
-latch_init(struct latch *latch, enum fault_class number, const char *metric,
-    const char *unit)
-{
-	memset(latch, 0, sizeof(*latch));
-	latch->kind = fault_kind_find(number);
-	latch->metric = metric;
-	latch->unit = unit;
-	latch->did = "";
-	latch->value = NAN;
-	latch->threshold = NAN;
 }
 
 static int
@@ -239,6 +209,36 @@ detect_new(struct detect **detect, const struct detect_subject *subject)
 	return 0;
 }
 
+static bool
+predicts(const struct detect *detect, enum predictor_number number)
+{
+	const struct predictor_rule *rule = predictor_rule(number);
+
+	return applies(detect, rule->scope, rule->kind);
+}
+
+int
+detect_foresee(struct detect *detect, struct foresight *foresight)
+{
+	size_t count = 0;
+	int i;
+
+	for (i = 0; i < PREDICTORS; i++)
+		count += predicts(detect, i);
+	if (count > 0) {
+		detect->predictors = calloc(count, sizeof(*detect->predictors));
+		if (detect->predictors == NULL)
+			return -ENOMEM;
+	}
+	for (i = 0; i < PREDICTORS && detect->predictor_count < count; i++)
+		if (predicts(detect, i))
+			predictor_init(
+			    &detect->predictors[detect->predictor_count++], i,
+			    detect->gap_ms);
+	detect->foresight = foresight;
+	return 0;
+}
+
 void
 detect_free(struct detect *detect)
 {
@@ -246,6 +246,7 @@ detect_free(struct detect *detect)
 		return;
 	free(detect->thresholds);
 	free(detect->trends);
+	free(detect->predictors);
 	free(detect->leak);
 	free(detect->backend);
 	free(detect->conditions);
@@ -258,6 +259,7 @@ detect_bytes(const struct detect *detect)
 	return sizeof(*detect) +
 	    detect->threshold_count * sizeof(*detect->thresholds) +
 	    detect->trend_count * sizeof(*detect->trends) +
+	    detect->predictor_count * sizeof(*detect->predictors) +
 	    (detect->leak != NULL ? sizeof(*detect->leak) : 0) +
 	    (detect->backend != NULL ? sizeof(*detect->backend) : 0) +
 	    (detect->conditions != NULL ?
@@ -294,108 +296,53 @@ standing(const struct detect *detect, enum fault_class number)
 
 	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++)
 		count += latch->kind->number == number && latch->dwell.active;
+	for (i = 0; i < detect->predictor_count; i++)
+		count += detect->predictors[i].dwell.active && predictor_rule(
+		    detect->predictors[i].features.predictor)->number == number;
 	return count;
 }
 
-/* "40 s", "12 min", "3.5 h" */
-static void
-duration_text(char *text, size_t size, double seconds)
-{
-	if (!isfinite(seconds))
-		snprintf(text, size, "never");
-	else if (seconds < 120)
-		snprintf(text, size, "%.0f s", seconds);
-	else if (seconds < 7200)
-		snprintf(text, size, "%.0f min", seconds / 60);
-	else
-		snprintf(text, size, "%.1f h", seconds / 3600);
-}
+/* A finding on its way to the caller's sink. */
+struct detect_relay {
+	const struct detect		*detect;
+	const struct finding_sink	*sink;
+};
 
 static void
-prediction_text(const struct latch *latch, struct finding *finding)
+name_and_pass(void *user, const struct finding *finding)
 {
-	char limit[32], expected[32], soonest[32], latest[32];
-	char between[72] = "";
+	const struct detect_relay *relay = user;
+	struct finding named = *finding;
 
-	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	duration_text(expected, sizeof(expected), latch->span.expected_s);
-	duration_text(soonest, sizeof(soonest), latch->span.soonest_s);
-	duration_text(latest, sizeof(latest), latch->span.latest_s);
-	if (strcmp(soonest, latest) != 0)
-		snprintf(between, sizeof(between), " (%s to %s)", soonest,
-		    latest);
-	snprintf(finding->text, sizeof(finding->text),
-	    "%s reaches %s in %s%s: %.0f %% likely", latch->metric, limit,
-	    expected, between, latch->probability * 100);
-}
-
-static void
-evidence_text(const struct latch *latch, struct finding *finding)
-{
-	char value[32], limit[32];
-
-	if (isnan(latch->value)) {
-		snprintf(finding->text, sizeof(finding->text), "%s",
-		    latch->kind->help);
-		return;
-	}
-	finding_text(value, sizeof(value), latch->value, latch->unit);
-	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	snprintf(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
-	    latch->metric, latch->did, value, limit,
-	    latch->remedy != NULL ? "; " : "",
-	    latch->remedy != NULL ? latch->remedy : "");
-}
-
-static int64_t
-span_ms(double seconds)
-{
-	return isfinite(seconds) ? finding_milli(seconds) : FINDING_NO_VALUE;
-}
-
-static void
-fill(const struct detect *detect, const struct latch *latch,
-    enum finding_edge edge, struct finding *finding)
-{
-	memset(finding, 0, sizeof(*finding));
-	finding->edge = edge;
-	finding->number = latch->kind->number;
-	finding->object = detect->object;
-	finding->device = detect->device;
-	finding->metric = latch->metric;
-	finding->unit = latch->unit;
-	finding->value_milli = finding_milli(latch->value);
-	finding->threshold_milli = finding_milli(latch->threshold);
-	finding->since_ms = latch->dwell.since_ms;
-	finding->at_ms = latch->at_ms;
-	finding->confidence_ppm = latch->confidence_ppm;
-	finding->standing = standing(detect, latch->kind->number);
-	finding->foreseen = latch->foreseen;
-	if (latch->horizon_ms == 0) {
-		evidence_text(latch, finding);
-		return;
-	}
-	finding->probability_ppm = finding_ppm(latch->probability);
-	finding->horizon_ms = latch->horizon_ms;
-	finding->soonest_ms = span_ms(latch->span.soonest_s);
-	finding->latest_ms = span_ms(latch->span.latest_s);
-	if (edge == FINDING_CLEAR)
-		snprintf(finding->text, sizeof(finding->text),
-		    "%s no longer moves to its limit", latch->metric);
-	else
-		prediction_text(latch, finding);
+	named.object = relay->detect->object;
+	named.device = relay->detect->device;
+	named.standing = standing(relay->detect, finding->number);
+	relay->sink->found(relay->sink->user, &named);
 }
 
 static void
 emit(const struct detect *detect, const struct latch *latch,
     enum finding_edge edge, const char *text, const struct finding_sink *sink)
 {
+	struct detect_relay relay = { detect, sink };
 	struct finding finding;
 
-	fill(detect, latch, edge, &finding);
+	latch_describe(latch, edge, &finding);
 	if (text != NULL && text[0] != '\0')
 		snprintf(finding.text, sizeof(finding.text), "%s", text);
-	sink->found(sink->user, &finding);
+	name_and_pass(&relay, &finding);
+}
+
+static void
+clear(const struct detect *detect, struct latch *latch, int64_t at_ms,
+    const struct finding_sink *sink)
+{
+	if (!latch->dwell.active)
+		return;
+	latch->dwell.active = false;
+	latch->dwell.leaving = false;
+	latch->at_ms = at_ms;
+	emit(detect, latch, FINDING_CLEAR, NULL, sink);
 }
 
 struct step {
@@ -475,15 +422,27 @@ static void
 trend_row(const struct detect *detect, struct watched_trend *one,
     const struct detect_row *row, const struct finding_sink *sink)
 {
+	const struct foresight_settings *settings = detect->foresight == NULL ?
+	    NULL : &detect->foresight->settings;
+	const struct trend_rule rule = settings == NULL ? *one->rule :
+	    foresight_trend(settings, one->rule);
 	struct step step = { VERDICT_UNKNOWN, row->at_ms, -1,
-	    foresee_times(one->rule, detect->gap_ms), NULL };
+	    foresee_times(&rule, detect->gap_ms), NULL };
+	bool on = settings == NULL || settings->trends;
 
-	if (one->first && foresee_reached(&one->foresee, one->rule,
-	    row->value, row->at_ms, detect->gap_ms))
+	if (one->first && foresee_reached(&one->foresee, &rule, row->value,
+	    row->at_ms, detect->gap_ms) && (on || settings->levels))
 		emit_reached(detect, one, row, sink);
-	step.verdict = foresee_step(&one->foresee, one->rule, row->value,
+	if (rule.window_ms != one->foresee.trend.window_ms)
+		trend_init(&one->foresee.trend, rule.window_ms);
+	step.verdict = foresee_step(&one->foresee, &rule, row->value,
 	    row->at_ms);
-	if (step.verdict == VERDICT_UNKNOWN)
+	if (one->latch.dwell.active &&
+	    foresee_refuted(&one->foresee, &rule, row->value))
+		on = false;
+	if (!on)
+		clear(detect, &one->latch, row->at_ms, sink);
+	if (!on || step.verdict == VERDICT_UNKNOWN)
 		return;
 	one->latch.value = one->foresee.value;
 	one->latch.probability = one->foresee.probability;
@@ -513,6 +472,8 @@ void
 detect_step(struct detect *detect, const struct detect_row *row,
     const struct finding_sink *sink)
 {
+	struct detect_relay relay = { detect, sink };
+	const struct finding_sink named = { name_and_pass, &relay };
 	size_t i;
 
 	if (detect->seen && row->at_ms < detect->at_ms)
@@ -523,6 +484,9 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		threshold_row(detect, &detect->thresholds[i], row, sink);
 	for (i = 0; i < detect->trend_count; i++)
 		trend_row(detect, &detect->trends[i], row, sink);
+	for (i = 0; i < detect->predictor_count; i++)
+		predictor_step(&detect->predictors[i], detect->foresight,
+		    row->value, row->at_ms, &named);
 	if (detect->leak != NULL)
 		leak_row(detect, detect->leak, row, sink);
 }
@@ -572,7 +536,13 @@ detect_wants_canary(const struct detect *detect, const struct judge_row *row)
 bool
 detect_looks_ahead(const struct detect *detect)
 {
-	return detect->trend_count > 0;
+	size_t i;
+
+	for (i = 0; i < detect->predictor_count; i++)
+		if (predictor_is_on(&detect->predictors[i], detect->foresight))
+			return true;
+	return detect->trend_count > 0 &&
+	    (detect->foresight == NULL || detect->foresight->settings.trends);
 }
 
 int
@@ -600,27 +570,31 @@ detect_condition(struct detect *detect, enum fault_class number,
 void
 detect_standing(const struct detect *detect, const struct finding_sink *sink)
 {
+	struct detect_relay relay = { detect, sink };
+	const struct finding_sink named = { name_and_pass, &relay };
 	const struct latch *latch;
 	size_t i;
 
 	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++)
 		if (latch->dwell.active)
 			emit(detect, latch, FINDING_STANDS, NULL, sink);
+	for (i = 0; i < detect->predictor_count; i++)
+		predictor_standing(&detect->predictors[i], detect->foresight,
+		    &named);
 }
 
 void
 detect_clear(struct detect *detect, int64_t at_ms,
     const struct finding_sink *sink)
 {
+	struct detect_relay relay = { detect, sink };
+	const struct finding_sink named = { name_and_pass, &relay };
 	struct latch *latch;
 	size_t i;
 
-	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++) {
-		if (!latch->dwell.active)
-			continue;
-		latch->dwell.active = false;
-		latch->dwell.leaving = false;
-		latch->at_ms = at_ms;
-		emit(detect, latch, FINDING_CLEAR, NULL, sink);
-	}
+	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++)
+		clear(detect, latch, at_ms, sink);
+	for (i = 0; i < detect->predictor_count; i++)
+		predictor_clear(&detect->predictors[i], detect->foresight,
+		    at_ms, &named);
 }

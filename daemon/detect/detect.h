@@ -3,19 +3,15 @@
  * What they look for stands in include/drover/tables/thresholds.def and
  * trends.def; beside that backends are judged (judge.h), a GPU is watched
  * for memory that leaks, and what others found out (a model that is missing)
- * is given dwell.
+ * is given dwell.  With detect_foresee() it has learned predictors too
+ * (predictor.h).
  *
  * Does no I/O: times are of a clock that does not go back (CLOCK_BOOTTIME, or
  * cluster time) and come in as arguments; findings go out through a sink,
  * in the call.  A row older than the last one is passed over.  Memory is
- * taken by detect_new() alone and depends on the kind of the object only:
- * at most DETECT_BYTES_MAX.  Not for threads.
- *
- * Learned detectors will be one more kind beside threshold, judge and
- * trend: a structure of bounded size with an init and a step that takes a
- * value and its time and gives a score, a row in a table of its own, and a
- * latch like every detector here, so that dwell, clearing and findings are
- * the same for all (see struct latch in detect.c).
+ * taken by detect_new() and detect_foresee() alone and depends on the kind of
+ * the object only: at most DETECT_BYTES_MAX and DETECT_FORESEE_BYTES_MAX.  Not
+ * for threads.
  */
 #ifndef DROVER_DETECT_DETECT_H
 #define DROVER_DETECT_DETECT_H
@@ -28,6 +24,7 @@
 #include "detect/judge.h"
 
 #define DETECT_BYTES_MAX	6144
+#define DETECT_FORESEE_BYTES_MAX 4608
 /* Rows further apart than this are a gap, see dwell.h. */
 #define DETECT_GAP_MS		30000
 
@@ -51,10 +48,16 @@ struct detect_row {
 };
 
 struct detect;
+struct foresight;
 
 /* -ENOMEM; -EINVAL: such an object has nothing to be looked at. */
 int	detect_new(struct detect **detect,
 	    const struct detect_subject *subject);
+/*
+ * Once, before the first row: it predicts by the settings of foresight, and
+ * with its models, which it teaches.  foresight outlives it.  -ENOMEM.
+ */
+int	detect_foresee(struct detect *detect, struct foresight *foresight);
 void	detect_free(struct detect *detect);
 size_t	detect_bytes(const struct detect *detect);
 

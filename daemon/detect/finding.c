@@ -45,3 +45,34 @@ finding_text(char *text, size_t size, double value, const char *unit)
 	snprintf(text, size, "%.*f %s", value < 10 && i > 0 ? 1 : 0, value,
 	    sizes[i]);
 }
+
+/* "40 s", "12 min", "3.5 h" */
+static void
+duration_text(char *text, size_t size, double seconds)
+{
+	if (!isfinite(seconds))
+		snprintf(text, size, "never");
+	else if (seconds < 120)
+		snprintf(text, size, "%.0f s", seconds);
+	else if (seconds < 7200)
+		snprintf(text, size, "%.0f min", seconds / 60);
+	else
+		snprintf(text, size, "%.1f h", seconds / 3600);
+}
+
+void
+finding_foresee(struct finding *finding, const char *what,
+    const struct trend_span *span)
+{
+	char expected[24], soonest[24], latest[24], between[56] = "";
+
+	duration_text(expected, sizeof(expected), span->expected_s);
+	duration_text(soonest, sizeof(soonest), span->soonest_s);
+	duration_text(latest, sizeof(latest), span->latest_s);
+	if (strcmp(soonest, latest) != 0)
+		snprintf(between, sizeof(between), " (%s to %s)", soonest,
+		    latest);
+	snprintf(finding->text, sizeof(finding->text),
+	    "%.60s in %s%s: %.0f %% likely", what, expected, between,
+	    finding->probability_ppm / 1e4);
+}

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "detect/fault.h"
+#include "detect/trend.h"
 
 /* A value that is not known; all others are 0 and more, and what is past
    INT64_MAX is that. */
@@ -63,5 +64,8 @@ int32_t	finding_ppm(double share);
 /* "93.4 %", "512 MiB" into text, which is cut to size. */
 void	finding_text(char *text, size_t size, double value,
 	    const char *unit);
+/* Its text: "WHAT in 12 min (9 min to 20 min): 85 % likely". */
+void	finding_foresee(struct finding *finding, const char *what,
+	    const struct trend_span *span);
 
 #endif

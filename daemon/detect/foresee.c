@@ -112,6 +112,23 @@ foresee_step(struct foresee *foresee, const struct trend_rule *rule,
 }
 
 bool
+foresee_refuted(struct foresee *foresee, const struct trend_rule *rule,
+    const double *values)
+{
+	const struct trend *trend = &foresee->trend;
+	size_t i;
+
+	if (rule->window_ms <= FORESEE_LONG_MS || trend->count == 0)
+		return false;
+	for (i = 0; i <= trend->count / 2u; i++)
+		if (!(values[rule->metric] < trend->value[(trend->next +
+		    TREND_POINTS - 1 - i) % TREND_POINTS]))
+			return false;
+	trend_init(&foresee->trend, rule->window_ms);
+	return true;
+}
+
+bool
 foresee_reached(struct foresee *foresee, const struct trend_rule *rule,
     const double *values, int64_t at_ms, int64_t gap_ms)
 {

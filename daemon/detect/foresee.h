@@ -72,6 +72,14 @@ double	foresee_goes_on(const struct foresee *foresee);
 enum verdict foresee_step(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,
 	    int64_t at_ms);
+/*
+ * A window longer than this has its next line late.  True: the value is below
+ * all of the window's later half, so that what leaked was given back; then the
+ * trend begins again.
+ */
+#define FORESEE_LONG_MS		3600000
+bool	foresee_refuted(struct foresee *foresee, const struct trend_rule *rule,
+	    const double *values);
 /* Each value: true once when the limit is reached. */
 bool	foresee_reached(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,

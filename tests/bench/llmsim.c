@@ -277,6 +277,13 @@ llmsim_subject(enum llmsim_part part)
 	return &subjects[part];
 }
 
+double
+llmsim_round_trip_ms(const struct llmsim_row *row)
+{
+	return row->value[LLMSIM_NIC][DETECT_DEVICE_carrier] == 0 ? NAN :
+	    row->round_trip_ms;
+}
+
 struct detect_row
 llmsim_detect_row(const struct llmsim_row *row, enum llmsim_part part)
 {

@@ -32,10 +32,10 @@ struct llmsim_row {
 	/* False: the node is dead, all is NaN, and no detector is run.  Its
 	   counters begin anew afterwards. */
 	bool	runs;
-	/* What another node knows of it; no input of its own detectors. */
+	/* Of its heartbeats, as another node sees them. */
 	double	round_trip_ms;
 	double	beats_missed;		/* since the row before */
-	/* By the table of metrics of the part's scope; the node's is longest. */
+	/* By the table of metrics of each scope; the node's is longest. */
 	double	value[LLMSIM_PARTS][DETECT_NODE_METRICS];
 };
 
@@ -48,6 +48,8 @@ const struct llmsim_row *llmsim_next(struct llmsim *sim);
 void	llmsim_close(struct llmsim *sim);
 
 const struct detect_subject *llmsim_subject(enum llmsim_part part);
+/* What the node itself knows of it: nothing while its link is down. */
+double	llmsim_round_trip_ms(const struct llmsim_row *row);
 /* What detect_step() takes of a part; it points into row. */
 struct detect_row llmsim_detect_row(const struct llmsim_row *row,
 	    enum llmsim_part part);

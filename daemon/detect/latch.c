@@ -1,0 +1,82 @@
+#include "detect/latch.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+void
+latch_init(struct latch *latch, enum fault_class number, const char *metric,
+    const char *unit)
+{
+	memset(latch, 0, sizeof(*latch));
+	latch->kind = fault_kind_find(number);
+	latch->metric = metric;
+	latch->unit = unit;
+	latch->did = "";
+	latch->value = NAN;
+	latch->threshold = NAN;
+}
+
+static void
+prediction_text(const struct latch *latch, struct finding *finding)
+{
+	char limit[32], what[80];
+
+	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
+	snprintf(what, sizeof(what), "%s reaches %s", latch->metric, limit);
+	finding_foresee(finding, what, &latch->span);
+}
+
+static void
+evidence_text(const struct latch *latch, struct finding *finding)
+{
+	char value[32], limit[32];
+
+	if (isnan(latch->value)) {
+		snprintf(finding->text, sizeof(finding->text), "%s",
+		    latch->kind->help);
+		return;
+	}
+	finding_text(value, sizeof(value), latch->value, latch->unit);
+	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
+	snprintf(finding->text, sizeof(finding->text), "%s %s%s, limit %s%s%s",
+	    latch->metric, latch->did, value, limit,
+	    latch->remedy != NULL ? "; " : "",
+	    latch->remedy != NULL ? latch->remedy : "");
+}
+
+static int64_t
+span_ms(double seconds)
+{
+	return isfinite(seconds) ? finding_milli(seconds) : FINDING_NO_VALUE;
+}
+
+void
+latch_describe(const struct latch *latch, enum finding_edge edge,
+    struct finding *finding)
+{
+	memset(finding, 0, sizeof(*finding));
+	finding->edge = edge;
+	finding->number = latch->kind->number;
+	finding->metric = latch->metric;
+	finding->unit = latch->unit;
+	finding->value_milli = finding_milli(latch->value);
+	finding->threshold_milli = finding_milli(latch->threshold);
+	finding->since_ms = latch->dwell.since_ms;
+	finding->at_ms = latch->at_ms;
+	finding->confidence_ppm = latch->confidence_ppm;
+	finding->foreseen = latch->foreseen;
+	if (latch->horizon_ms == 0) {
+		evidence_text(latch, finding);
+		return;
+	}
+	finding->probability_ppm = finding_ppm(latch->probability);
+	finding->horizon_ms = latch->horizon_ms;
+	finding->soonest_ms = span_ms(latch->span.soonest_s);
+	finding->latest_ms = span_ms(latch->span.latest_s);
+	if (edge == FINDING_CLEAR)
+		snprintf(finding->text, sizeof(finding->text),
+		    "%s no longer moves to its limit", latch->metric);
+	else
+		prediction_text(latch, finding);
+}

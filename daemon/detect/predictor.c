@@ -1,0 +1,281 @@
+#include "detect/predictor.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A feature is named as a reason from so much of the log odds on. */
+#define REASON_LEAST	0.3
+#define REASONS_MAX	3
+
+static const struct predictor_rule *
+rule_of(const struct learned_predictor *predictor)
+{
+	return predictor_rule(predictor->features.predictor);
+}
+
+void
+predictor_init(struct learned_predictor *predictor,
+    enum predictor_number number, int64_t gap_ms)
+{
+	memset(predictor, 0, sizeof(*predictor));
+	features_init(&predictor->features, number, gap_ms);
+}
+
+bool
+predictor_is_on(const struct learned_predictor *predictor,
+    const struct foresight *foresight)
+{
+	return rule_of(predictor)->family == FAMILY_EVENTS ?
+	    foresight->settings.events : foresight->settings.levels;
+}
+
+/* Seconds; a claim says that it comes within the horizon. */
+static struct trend_span
+span_of(const struct learned_predictor *predictor,
+    const struct learner_weights *weights)
+{
+	enum predictor_number number = predictor->features.predictor;
+	double horizon_s = (double)rule_of(predictor)->horizon_ms / 1000;
+	double spread = weights->spread[number], lead = 0;
+	size_t first, count = features_of(number, &first), i;
+
+	for (i = 0; i < count; i++)
+		lead += (double)weights->lead[first + i] *
+		    predictor->claim.x[i];
+	lead = fmin(lead, 0);
+	return (struct trend_span){ .expected_s = horizon_s * exp(lead),
+		.soonest_s = horizon_s * exp(lead - spread),
+		.latest_s = horizon_s * exp(fmin(lead + spread, 0)) };
+}
+
+/* The features that carry it, the weightiest first, as many as fit. */
+static void
+add_reasons(const struct learned_predictor *predictor,
+    const struct foresight *foresight, char *text)
+{
+	enum predictor_number number = predictor->features.predictor;
+	const struct learner *learner = &foresight->learned.learner[number];
+	size_t first, count = features_of(number, &first), i, best, told, used;
+	double share[FEATURES_MAX] = { 0 };
+	const char *words;
+
+	for (i = 0; i < count; i++)
+		if (feature_rule(first + i)->direction > 0)
+			share[i] = (double)predictor->claim.x[i] *
+			    (foresight->weights->odds[first + i] +
+			    (learner_fell_back(learner) ? 0 :
+			    learner->drift[i]));
+	for (told = 0; told < REASONS_MAX; told++) {
+		for (best = 0, i = 1; i < count; i++)
+			if (share[i] > share[best])
+				best = i;
+		words = feature_rule(first + best)->words;
+		used = strlen(text);
+		if (share[best] <= (told == 0 ? 0 : REASON_LEAST) ||
+		    used + 2 + strlen(words) >= PREDICTOR_TEXT_BYTES)
+			return;
+		snprintf(text + used, PREDICTOR_TEXT_BYTES - used, "%s %s",
+		    told == 0 ? ";" : ",", words);
+		share[best] = 0;
+	}
+}
+
+static void
+tell(const struct learned_predictor *predictor,
+    const struct foresight *foresight, enum finding_edge edge,
+    const struct finding_sink *sink)
+{
+	const struct features *features = &predictor->features;
+	const struct predictor_rule *rule = rule_of(predictor);
+	struct trend_span span = span_of(predictor, foresight->weights);
+	struct finding finding = { .edge = edge, .number = rule->number,
+		.metric = features_metric(features->predictor)->name,
+		.unit = "",
+		.value_milli = FINDING_NO_VALUE,
+		.threshold_milli = FINDING_NO_VALUE,
+		.since_ms = predictor->dwell.since_ms,
+		.at_ms = predictor->at_ms, .foreseen = rule->foreseen,
+		.confidence_ppm = finding_ppm(predictor->probability),
+		.probability_ppm = finding_ppm(predictor->probability),
+		.horizon_ms = rule->horizon_ms,
+		.soonest_ms = finding_milli(span.soonest_s),
+		.latest_ms = finding_milli(span.latest_s) };
+
+	if (rule->limit > 0) {
+		finding.unit = features_metric(features->predictor)->unit;
+		finding.value_milli = finding_milli(
+		    features->signal[0].mean[0]);
+		finding.threshold_milli = finding_milli(rule->limit);
+	}
+	if (edge == FINDING_REACHED) {
+		finding.since_ms = features->failed.since_ms;
+		finding.at_ms = features->row_ms;
+		snprintf(finding.text, sizeof(finding.text), "%s", rule->what);
+	} else if (edge == FINDING_CLEAR) {
+		snprintf(finding.text, sizeof(finding.text),
+		    "it is no longer foreseen that %s", rule->what);
+	} else {
+		finding_foresee(&finding, rule->what, &span);
+		add_reasons(predictor, foresight, finding.text);
+	}
+	sink->found(sink->user, &finding);
+}
+
+void
+predictor_standing(const struct learned_predictor *predictor,
+    const struct foresight *foresight, const struct finding_sink *sink)
+{
+	if (predictor->dwell.active)
+		tell(predictor, foresight, FINDING_STANDS, sink);
+}
+
+void
+predictor_clear(struct learned_predictor *predictor,
+    struct foresight *foresight, int64_t at_ms,
+    const struct finding_sink *sink)
+{
+	bool stood = predictor->dwell.active;
+
+	predictor->dwell.active = false;
+	predictor->dwell.leaving = false;
+	predictor->dwell.pending = false;
+	if (!stood)
+		return;
+	predictor->at_ms = at_ms;
+	if (rule_of(predictor)->failure == FAILURE_SILENCE)
+		foresight_take_leave(foresight);
+	tell(predictor, foresight, FINDING_CLEAR, sink);
+}
+
+/* Of the moments up to until_ms it is known now. */
+static void
+learn(struct learned_predictor *predictor, struct foresight *foresight,
+    int64_t until_ms, bool failed)
+{
+	enum predictor_number number = predictor->features.predictor;
+
+	while (predictor->kept_count > 0 &&
+	    predictor->kept[0].at_ms <= until_ms) {
+		learner_update(&foresight->learned.learner[number],
+		    foresight->weights, number, &predictor->kept[0].claim,
+		    failed);
+		foresight->revision++;
+		memmove(predictor->kept, predictor->kept + 1,
+		    --predictor->kept_count * sizeof(predictor->kept[0]));
+	}
+}
+
+static void
+keep(struct learned_predictor *predictor, int64_t at_ms)
+{
+	size_t count = predictor->kept_count;
+
+	if (count == PREDICTOR_KEPT || (count > 0 &&
+	    at_ms - predictor->kept[count - 1].at_ms <
+	    rule_of(predictor)->horizon_ms / PREDICTOR_KEPT))
+		return;
+	predictor->kept[predictor->kept_count++] = (struct predictor_moment){
+		at_ms, predictor->claim };
+}
+
+static bool
+has_history(const struct learned_predictor *predictor,
+    const struct foresight *foresight)
+{
+	return predictor->features.known_ms >=
+	    FORESIGHT_WINDOWS * foresight->settings.window_ms;
+}
+
+static enum verdict
+predict(struct learned_predictor *predictor, const struct foresight *foresight,
+    int64_t at_ms)
+{
+	enum predictor_number number = predictor->features.predictor;
+	double threshold = foresight->settings.threshold;
+	struct learner_claim claim;
+
+	predictor->at_ms = at_ms;
+	predictor->probability = 0;
+	if (!has_history(predictor, foresight) ||
+	    !features_get(&predictor->features, claim.x))
+		return VERDICT_GOOD;
+	predictor->probability = learner_predict(
+	    &foresight->learned.learner[number], foresight->weights, number,
+	    &claim);
+	predictor->claim = claim;
+	/* It may have come already. */
+	if (predictor->features.failing)
+		return VERDICT_BETWEEN;
+	keep(predictor, at_ms);
+	if (predictor->probability >= threshold)
+		return VERDICT_BAD;
+	return predictor->probability <= PREDICTOR_CLEAR_SHARE * threshold ?
+	    VERDICT_GOOD : VERDICT_BETWEEN;
+}
+
+static void
+look(struct learned_predictor *predictor, struct foresight *foresight,
+    int64_t at_ms, const struct finding_sink *sink)
+{
+	const struct predictor_rule *rule = rule_of(predictor);
+	const struct dwell_times times = { 0,
+		fault_kind_find(rule->number)->clear_ms,
+		predictor->features.gap_ms + FEATURES_TICK_MS };
+	enum verdict verdict;
+	int edge;
+
+	learn(predictor, foresight, at_ms - rule->horizon_ms, false);
+	verdict = predict(predictor, foresight, at_ms);
+	edge = dwell_step(&predictor->dwell, verdict, at_ms, &times);
+	if (rule->failure == FAILURE_SILENCE && edge > 0) {
+		foresight->learned.last_words = predictor->claim;
+		foresight->revision++;
+	} else if (rule->failure == FAILURE_SILENCE && edge < 0) {
+		foresight_take_leave(foresight);
+	}
+	if (edge == 0 && (!predictor->dwell.active ||
+	    at_ms - predictor->told_ms < foresight->settings.interval_ms))
+		return;
+	predictor->told_ms = at_ms;
+	tell(predictor, foresight, edge > 0 ? FINDING_RAISED :
+	    edge < 0 ? FINDING_CLEAR : FINDING_STANDS, sink);
+}
+
+static void
+fail(struct learned_predictor *predictor, struct foresight *foresight,
+    int64_t at_ms, const struct finding_sink *sink)
+{
+	const struct predictor_rule *rule = rule_of(predictor);
+
+	learn(predictor, foresight, predictor->features.failed.since_ms -
+	    rule->horizon_ms, false);
+	learn(predictor, foresight, at_ms, true);
+	/* Of a backend it takes history to know what is slow. */
+	if (rule->failure != FAILURE_LIMIT &&
+	    rule->failure != FAILURE_SILENCE &&
+	    (rule->failure != FAILURE_SLOW ||
+	    has_history(predictor, foresight)))
+		tell(predictor, foresight, FINDING_REACHED, sink);
+	predictor_clear(predictor, foresight, at_ms, sink);
+}
+
+void
+predictor_step(struct learned_predictor *predictor,
+    struct foresight *foresight, const double *value, int64_t at_ms,
+    const struct finding_sink *sink)
+{
+	const struct features_row row = { at_ms, value, foresight->node,
+		foresight->round_trip_ms };
+	/* Also while it is off: then it has history when it is put on. */
+	enum features_event event = features_step(&predictor->features, &row);
+
+	if (event == FEATURES_GAP || !predictor_is_on(predictor, foresight)) {
+		predictor->kept_count = 0;
+		predictor_clear(predictor, foresight, at_ms, sink);
+	} else if (event == FEATURES_FAILURE) {
+		fail(predictor, foresight, at_ms, sink);
+	} else if (event == FEATURES_TICK) {
+		look(predictor, foresight, at_ms, sink);
+	}
+}

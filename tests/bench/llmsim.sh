@@ -1,0 +1,70 @@
+#!/bin/bash
+# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends] [DATA]: how many
+# failures of simulated nodes are foreseen, and how many warnings are false.
+# DATA, or $DROVER_DATA, holds score.py and llmsim, packed or not.  -w: what
+# predicts, see llmsim_main.c; -n: the first so many files; -c: fail below the
+# floors.
+set -euo pipefail
+
+build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}
+what=unseen check=no count=1000000
+while getopts cn:w: option; do
+	case $option in
+	c)	check=yes ;;
+	n)	count=$OPTARG ;;
+	w)	what=$OPTARG ;;
+	*)	exit 2 ;;
+	esac
+done
+shift $((OPTIND - 1))
+data=${1:-${DROVER_DATA:-}}
+
+leave()
+{
+	echo "llmsim.sh: $2" >&2
+	exit "$1"
+}
+
+[[ $count =~ ^[1-9][0-9]{0,8}$ ]] || leave 2 "-n $count: a number of files"
+[[ $what =~ ^(unseen|shipped|models|trends)$ ]] ||
+    leave 2 "-w $what: unseen, shipped, models or trends"
+if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
+	leave 77 "no score.py and llmsim in '$data'; set DROVER_DATA"
+fi
+for python in python3 /usr/bin/python3 ''; do
+	[ -n "$python" ] || leave 77 "score.py needs Python with numpy"
+	! "$python" -c 'import numpy' 2>/dev/null || break
+done
+data=$(realpath "$data")
+program=$(realpath "$build/bench/bench-llmsim")
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+head -n $((count + 1)) "$data/llmsim/manifest.csv" >manifest.csv
+cp "$data/llmsim/forecast.csv" "$data/llmsim/kinds.csv" .
+mapfile -t files < <(sed '1d; s/,.*//' manifest.csv)
+if [ -d "$data/llmsim/FORECAST" ]; then
+	ln -s "$data/llmsim/FORECAST" .
+else
+	tar -xJf "$data/llmsim/FORECAST.tar.xz" "${files[@]}"
+fi
+
+"$program" "$what" "${files[@]}" >out.csv
+"$python" "$data/score.py" predict --root . --out out.csv \
+    --json score.json >/dev/null
+"$python" - "$check" <<'END'
+import json, sys
+
+figures = json.load(open("score.json"))
+columns = ("failures", "warned", "recall_with_precursor", "false_warnings",
+           "precision", "lead_median_s", "brier_skill")
+print("%-11s" % "kind", *columns)
+for kind, row in figures.items():
+    print("%-11s" % kind,
+          *(str(row.get(name, "-")).rjust(len(name)) for name in columns))
+floors = {"recall_with_precursor": 0.8, "precision": 0.7}
+for name, least in floors.items():
+    if sys.argv[1] == "yes" and figures["ALL"][name] < least:
+        sys.exit("FAIL: %s is below %s" % (name, least))
+END

@@ -1,0 +1,226 @@
+/*
+ * The predictors on simulated nodes, one a file (llmsim.h):
+ *
+ *	bench-llmsim train FILE...	prints daemon/detect/weights.def
+ *	bench-llmsim shipped FILE...	predicts as droverd does
+ *	bench-llmsim unseen FILE...	the same, but each fifth of the files
+ *					with weights trained on the others
+ *	bench-llmsim models FILE...	as unseen, without the trends
+ *	bench-llmsim trends FILE...	without the models
+ *
+ * Predictions are printed as file,timestamp,kind,prob,eta_s: what stands, and
+ * so is told to a person, with its probability, and 0 once it stands no more.
+ * Each node begins with nothing learned.  One that dies loses all but what the
+ * core keeps in its file.  On stderr goes how often a failure came within the
+ * band of its first prediction.
+ */
+#include <err.h>
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "detect/foresight.h"
+#include "tests/bench/llmsim_train.h"
+
+#define FOLDS	5
+
+/* What the set calls the failures. */
+static const char *const kinds[PREDICTORS] = {
+	[PREDICTOR_DISK_FULL] = "disk_full",
+	[PREDICTOR_NODE_MEM] = "host_oom",
+	[PREDICTOR_GPU_MEM] = "vram_oom",
+	[PREDICTOR_GPU_THERMAL] = "thermal",
+	[PREDICTOR_GPU_LOST] = "gpu_fail",
+	[PREDICTOR_BACKEND_SLOW] = "slo_breach",
+	[PREDICTOR_NET_FLAP] = "link_down",
+	[PREDICTOR_NODE_DOWN] = "node_death",
+};
+
+/* Of one class. */
+struct foreseen {
+	int32_t	ppm;		/* the highest that stands, */
+	int32_t	printed_ppm;
+	double	eta_s;		/* and the middle of its band */
+	/* The band that was told first; 0: nothing is open. */
+	int64_t	soonest_ms;
+	int64_t	latest_ms;
+	int64_t	due_ms;
+};
+
+static unsigned int came, came_in_band;
+
+static void
+settle(struct foreseen *one, int64_t at_ms)
+{
+	if (at_ms <= one->due_ms) {
+		came++;
+		came_in_band += at_ms >= one->soonest_ms &&
+		    at_ms <= one->latest_ms;
+	}
+	one->due_ms = 0;
+}
+
+static void
+take(void *user, const struct finding *finding)
+{
+	struct foreseen *one = user;
+	int i = 0;
+
+	while (i < PREDICTORS && predictor_rule(i)->number != finding->number)
+		i++;
+	if (i == PREDICTORS)
+		return;
+	one += i;
+	if (finding->edge == FINDING_REACHED)
+		settle(one, finding->since_ms);
+	if (finding->edge == FINDING_RAISED && finding->at_ms > one->due_ms) {
+		one->soonest_ms = finding->at_ms + finding->soonest_ms;
+		one->due_ms = finding->at_ms + finding->horizon_ms;
+		one->latest_ms = finding->latest_ms < 0 ? one->due_ms :
+		    finding->at_ms + finding->latest_ms;
+	}
+	if (finding->edge != FINDING_STANDS ||
+	    finding->probability_ppm <= one->ppm)
+		return;
+	one->ppm = finding->probability_ppm;
+	one->eta_s = finding->latest_ms < 0 ? NAN :
+	    sqrt((double)finding->soonest_ms * (double)finding->latest_ms) /
+	    1000;
+}
+
+/* Until the next call. */
+static const struct llmsim_row *
+read_node(const char *path, size_t *count)
+{
+	static struct llmsim_row *rows;
+	static size_t room;
+	const struct llmsim_row *row;
+	struct llmsim *sim;
+	int error = llmsim_open(&sim, path);
+
+	if (error != 0)
+		errx(1, "%s: %s", path, error == -EINVAL ?
+		    "its first column must be timestamp" : strerror(-error));
+	for (*count = 0; (row = llmsim_next(sim)) != NULL; ++*count) {
+		if (*count == room) {
+			room = 2 * room + 1024;
+			rows = reallocarray(rows, room, sizeof(*rows));
+			if (rows == NULL)
+				err(1, "%s", path);
+		}
+		rows[*count] = *row;
+	}
+	llmsim_close(sim);
+	return rows;
+}
+
+static void
+start(struct llmsim_node *node, struct foresight *foresight)
+{
+	struct foresight_image image;
+	int part;
+
+	foresight_save(foresight, &image);
+	if (foresight_load(foresight, &image, sizeof(image)) != 0 ||
+	    llmsim_node_begin(node) != 0)
+		errx(1, "a node does not start");
+	for (part = 0; part < LLMSIM_PARTS; part++)
+		if (detect_foresee(node->detect[part], foresight) != 0)
+			errx(1, "no memory");
+}
+
+static void
+print_changes(const char *path, int64_t at_ms, struct foreseen *foreseen)
+{
+	int i;
+
+	for (i = 0; i < PREDICTORS; i++, foreseen++) {
+		if (foreseen->ppm != foreseen->printed_ppm || foreseen->ppm > 0)
+			printf("%s,%lld,%s,%.3f,%.0f\n", path,
+			    (long long)(at_ms / 1000), kinds[i],
+			    foreseen->ppm / 1e6, foreseen->eta_s);
+		foreseen->printed_ppm = foreseen->ppm;
+		foreseen->ppm = 0;
+	}
+}
+
+static void
+predict(const char *path, const struct learner_weights *weights, bool trends)
+{
+	struct foreseen foreseen[PREDICTORS] = { 0 };
+	const struct finding_sink sink = { take, foreseen };
+	struct llmsim_node node = { 0 };
+	struct foresight foresight;
+	size_t count;
+	const struct llmsim_row *row = read_node(path, &count);
+	int part;
+
+	foresight_init(&foresight);
+	if (weights != NULL)
+		foresight.weights = weights;
+	else
+		foresight.settings.levels = foresight.settings.events = false;
+	foresight.settings.trends = trends;
+	for (; count > 0; count--, row++) {
+		if (!row->runs) {
+			settle(&foreseen[PREDICTOR_NODE_DOWN], row->at_ms);
+			llmsim_node_end(&node);
+		} else if (node.detect[0] == NULL) {
+			start(&node, &foresight);
+		}
+		foresight.node = row->value[LLMSIM_NODE];
+		foresight.round_trip_ms = llmsim_round_trip_ms(row);
+		llmsim_node_step(&node, row, &sink);
+		for (part = 0; row->runs && part < LLMSIM_PARTS; part++)
+			detect_standing(node.detect[part], &sink);
+		print_changes(path, row->at_ms, foreseen);
+	}
+	llmsim_node_end(&node);
+}
+
+static void
+add_all(char **paths, int count)
+{
+	const struct llmsim_row *rows;
+	size_t row_count;
+	int i;
+
+	for (i = 0; i < count; i++) {
+		rows = read_node(paths[i], &row_count);
+		train_add(rows, row_count, (uint64_t)i + 1, i % FOLDS);
+	}
+	train_add_made();
+}
+
+int
+main(int argc, char **argv)
+{
+	static struct learner_weights trained[FOLDS];
+	const char *mode = argc > 2 ? argv[1] : "";
+	bool models = strcmp(mode, "models") == 0;
+	bool unseen = models || strcmp(mode, "unseen") == 0;
+	bool shipped = strcmp(mode, "shipped") == 0;
+	int i;
+
+	if (strcmp(mode, "train") == 0) {
+		add_all(argv + 2, argc - 2);
+		train_fit(trained, TRAIN_NO_FOLD);
+		train_print(trained, stdout);
+		return fflush(stdout) != 0;
+	}
+	if (!unseen && !shipped && strcmp(mode, "trends") != 0)
+		errx(2, "usage: bench-llmsim train|shipped|unseen|models|"
+		    "trends FILE...");
+	if (unseen)
+		add_all(argv + 2, argc - 2);
+	for (i = 0; unseen && i < FOLDS; i++)
+		train_fit(&trained[i], i);
+	puts("file,timestamp,kind,prob,eta_s");
+	for (i = 0; i < argc - 2; i++)
+		predict(argv[i + 2], unseen ? &trained[i % FOLDS] :
+		    shipped ? &learner_shipped : NULL, !models);
+	fprintf(stderr, "%u of %u failures came within the first band\n",
+	    came_in_band, came);
+	return fflush(stdout) != 0;
+}
