@@ -18,6 +18,7 @@ faults_new(const char *node)
 	faults->node = node;
 	faults->gap_ms = DETECT_GAP_MS;
 	faults->looked_ms = -1;
+	foresight_init(&faults->foresight);
 	return faults;
 }
 
@@ -27,6 +28,7 @@ forget_all(struct faults *faults)
 	while (faults->looked_count > 0)
 		detect_free(faults->looked[--faults->looked_count].detect);
 	findings_free(&faults->findings);
+	foresight_take_leave(&faults->foresight);
 }
 
 void
@@ -57,6 +59,7 @@ faults_free(struct faults *faults)
 	if (faults == NULL)
 		return;
 	forget_all(faults);
+	faults_save(faults, true);
 	free(faults->looked);
 	free(faults->report);
 	free(faults->whole);

@@ -17,17 +17,30 @@
 #include "core/sample/scrub.h"
 #include "core/serving/copies.h"
 #include "core/heal/findings.h"
+#include "core/publish/table_image.h"
 #include "detect/detect.h"
 
 /* That somebody looks is told so often, and all again so often. */
 #define FAULTS_REPORT_MS	5000
 #define FAULTS_WHOLE_MS		60000
+/* What the predictors learned, and how often at most it is written. */
+#define FAULTS_FILE		"predictors"
+#define FAULTS_SAVE_MS		900000
 
 struct faults;
 
 /* node stays the caller's.  NULL: no memory. */
 struct faults *faults_new(const char *node);
 void	faults_free(struct faults *faults);
+
+/*
+ * Before the first sample: what the predictors learned is read from that
+ * directory, and is written there now and then and by faults_free().  A file
+ * of no use is logged and replaced.
+ */
+void	faults_keep_in(struct faults *faults, const char *directory);
+/* The table member, for the round trips to the others. */
+void	faults_hear(struct faults *faults, const struct table_image *members);
 
 /*
  * So often samples come: rows much further apart are a gap, over which
@@ -37,7 +50,8 @@ void	faults_pace(struct faults *faults, int64_t interval_ms);
 
 /*
  * Which models should be in the memory of which backend, by its lists of
- * backends[].models; it stays the caller's, until the next call.
+ * backends[].models, and what is predicted; it stays the caller's, until the
+ * next call.
  */
 void	faults_want(struct faults *faults, const struct config *config);
 

@@ -120,6 +120,9 @@ found(void *context, const struct finding *finding)
 		reach(faults, finding, &place);
 		return;
 	}
+	/* A model that begins to doubt does not speak for a trend beside it. */
+	if (finding->edge == FINDING_STANDS && finding->standing > 1)
+		return;
 	if (finding->edge != FINDING_CLEAR) {
 		stand(faults, finding, &place);
 		return;
@@ -148,6 +151,11 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	/* What has nothing to be looked at is remembered as such. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;
+	if (more->detect != NULL &&
+	    detect_foresee(more->detect, &faults->foresight) != 0) {
+		detect_free(more->detect);
+		return NULL;
+	}
 	faults->looked_count++;
 	faults->others = true;
 	return more;
@@ -529,6 +537,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 
 	faults->looked_ms = sample->boottime_ns / 1000000;
 	faults->wall_ms = sample->wall_ns / 1000000;
+	faults->foresight.node = sample->node;
 	begin(faults);
 	forget_reached(faults, FINDINGS_REACHED_MAX);
 	for (i = 0; i < faults->looked_count; i++)
@@ -548,12 +557,16 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	forget_gone(faults, faults->looked_ms);
 	if (faults->others)
 		list_ahead(faults);
+	faults->foresight.node = NULL;
+	faults_save(faults, false);
 }
 
 void
 faults_want(struct faults *faults, const struct config *config)
 {
 	faults->wanted = config;
+	if (config != NULL)
+		faults_configure(faults, config);
 }
 
 void

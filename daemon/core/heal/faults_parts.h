@@ -5,7 +5,10 @@
 #ifndef DROVER_CORE_FAULTS_PARTS_H
 #define DROVER_CORE_FAULTS_PARTS_H
 
+#include <limits.h>
+
 #include "core/heal/faults.h"
+#include "detect/foresight.h"
 
 /* An object that is looked at, by its kind and names. */
 struct looked {
@@ -38,10 +41,20 @@ struct faults {
 	const struct config *wanted;	/* models; NULL: none */
 	const struct copy_wanted *copies;
 	size_t		 copy_count;
+	struct foresight foresight;
+	char		 file[PATH_MAX];	/* of what it learned; or "" */
+	uint64_t	 saved;		/* its revision there, */
+	int64_t		 saved_ms;	/* and when that was tried */
+	bool		 saved_last_words;
+	bool		 save_failed;	/* told once */
 	struct finding_sink tap;	/* is told of each finding too; for
 					   tests/unit/detect/replay.c */
 };
 
+/* Takes the settings of predictive_detection. */
+void	faults_configure(struct faults *faults, const struct config *config);
+/* Writes what was learned, if there is news and, unless now, it is time. */
+void	faults_save(struct faults *faults, bool now);
 /* That model of a backend of this node; NULL: no memory. */
 struct looked *faults_model(struct faults *faults, const char *backend,
 	    const char *model);

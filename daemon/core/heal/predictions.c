@@ -4,6 +4,7 @@
 
 #include "detect/accuracy.h"
 #include "rules/kind.h"
+#include "rules/prediction.h"
 
 static void
 begin_entry(struct entry *entry, enum entry_kind kind,
@@ -63,6 +64,40 @@ predictions_tell(const struct finding_reached *reached, int64_t now_ms,
 	    reached->class);
 	(void)entry_add_number(entry, ARGUMENT_AGE_MS,
 	    now_ms > reached->at_ms ? now_ms - reached->at_ms : 0);
+}
+
+bool
+predictions_tell_down(const struct cluster_state *model,
+    const struct row_node *node, int64_t cluster_ms, struct entry *entry)
+{
+	int64_t age_ms = cluster_ms - node->state_ms;
+
+	if (node->state != NODE_DOWN || age_ms > FINDINGS_KEEP_MS ||
+	    (node->drain != DRAIN_NONE && model_prediction_of(model,
+	    FAULT_PREDICTED_NODE_DOWN, node->name, "") == NULL))
+		return false;
+	*entry = (struct entry){ .kind = ENTRY_PREDICTION_REACHED };
+	(void)entry_add_target(entry, node->name);
+	(void)entry_add_number(entry, ARGUMENT_CLASS,
+	    FAULT_PREDICTED_NODE_DOWN);
+	(void)entry_add_number(entry, ARGUMENT_AGE_MS, age_ms > 0 ? age_ms : 0);
+	return true;
+}
+
+const char *
+predictions_bar(const struct config *config, const struct cluster_state *model,
+    int64_t class)
+{
+	const struct row_accuracy *row = model_accuracy(model, class);
+	int32_t least_ppm = finding_ppm(
+	    config->fault_tolerance.predictive_detection.confidence_threshold);
+	struct accuracy accuracy;
+
+	if (row == NULL)
+		return NULL;
+	accuracy = prediction_accuracy(row);
+	return accuracy_is_trusted(&accuracy, least_ppm) ? NULL :
+	    "such predictions were wrong too often, see droverctl accuracy";
 }
 
 bool

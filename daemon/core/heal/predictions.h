@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "config/config.h"
 #include "core/heal/findings.h"
 #include "rules/entry.h"
 #include "rules/model.h"
@@ -34,6 +35,20 @@ bool	predictions_count(const struct cluster_state *model,
 	    int64_t found_ms);
 void	predictions_tell(const struct finding_reached *reached,
 	    int64_t now_ms, struct entry *entry);
+/*
+ * That a node is down, which it cannot say itself: the entry that settles its
+ * prediction, or counts it as unforeseen.  false: it is not, or since long, or
+ * was drained without a prediction.
+ */
+bool	predictions_tell_down(const struct cluster_state *model,
+	    const struct row_node *node, int64_t cluster_ms,
+	    struct entry *entry);
+/*
+ * Why no plan is made for a fault of that class: its predictions were wrong
+ * too often.  NULL: they were not, or it is no class of predictions.
+ */
+const char *predictions_bar(const struct config *config,
+	    const struct cluster_state *model, int64_t class);
 /* Has its time passed, and a while more? */
 bool	predictions_is_due(const struct row_prediction *one,
 	    int64_t cluster_ms);

@@ -478,6 +478,44 @@ next_reached(struct watch_look *look)
 	return false;
 }
 
+/* Had its detectors had their time when it was last heard? */
+static bool
+could_foresee(const struct watched_node *one)
+{
+	return one->taken_ms - one->findings.begun_ms >= WATCH_GRACE_MS &&
+	    findings_looks_ahead(&one->findings, one->node, "");
+}
+
+static bool
+next_fallen(struct watch_look *look)
+{
+	struct watch *watch = look->watch;
+	const struct watched_node *one;
+	const struct row_node *row;
+	size_t i;
+
+	for (i = 0; i < watch->count; i++) {
+		one = &watch->nodes[i];
+		row = model_node(look->model, one->node);
+		if (row == NULL || row->state_ms == one->down_ms ||
+		    !predictions_tell_down(look->model, row, look->cluster_ms,
+		    look->entry) ||
+		    !all_voters_know(look, FAULT_PREDICTED_NODE_DOWN) ||
+		    !could_foresee(one))
+			continue;
+		begin_entry(look, one->node, one->node);
+		snprintf(watch->request, sizeof(watch->request),
+		    "down.%" PRId64, row->state_ms);
+		if (model_request(look->model, watch->caller,
+		    watch->request) != NULL)
+			continue;
+		look->entry->request = watch->request;
+		watch->down_ms = row->state_ms;
+		return true;
+	}
+	return false;
+}
+
 /* Is it known whether somebody looked?  Then *looked says so. */
 static bool
 is_known(const struct watch_look *look, const struct row_prediction *one,
@@ -527,7 +565,7 @@ begin(struct watch_look *look)
 	struct watch *watch = look->watch;
 	size_t i;
 
-	watch->number = 0;
+	watch->number = watch->down_ms = 0;
 	watch->is_news = watch->is_placed = false;
 	watch->now_ms = look->now_ms;
 	if (watch->begun_ms < 0)
@@ -547,7 +585,7 @@ watch_next(struct watch *watch, const struct cluster_state *model,
 	begin(&look);
 	return next_ending(&look) || next_reached(&look) ||
 	    next_due(&look) || next_found_here(&look) || next_news(&look) ||
-	    next_placed(&look);
+	    next_placed(&look) || next_fallen(&look);
 }
 
 void
@@ -564,6 +602,8 @@ watch_told(struct watch *watch, const struct rules_result *result)
 		return;
 	if (watch->number > 0)
 		one->told = watch->number;
+	if (watch->down_ms > 0)
+		one->down_ms = watch->down_ms;
 	if (watch->is_news && !reply_is_done(result->reply))
 		one->paused_ms = watch->now_ms + WATCH_PAUSE_MS;
 }

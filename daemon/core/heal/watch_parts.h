@@ -17,6 +17,7 @@ struct watched_node {
 	   -1: not yet. */
 	int64_t		met_ms;
 	int64_t		told;		/* number of the last limit told */
+	int64_t		down_ms;	/* cluster time of the last fall told */
 	int64_t		paused_ms;	/* nothing new before then */
 };
 
@@ -35,6 +36,7 @@ struct watch {
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[ESCALATION_TEXT_BYTES];
 	int64_t			 number;	/* of the limit told; 0: none */
+	int64_t			 down_ms;	/* of the fall told; 0: none */
 	bool			 is_news;
 	bool			 is_placed;
 	struct finding_standing	 found;		/* here, of a node */

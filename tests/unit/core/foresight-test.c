@@ -1,0 +1,368 @@
+/*
+ * The predictors of a node as the core runs them: by each setting of
+ * predictive_detection, changed while it runs, and over a start.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/faults_parts.h"
+#include "core/heal/predictions.h"
+#include "tests/unit/detect/virtual.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/suite.h"
+
+#define STEP_S	5
+
+static struct faults *faults;
+static struct config *config;
+static struct sample sample;
+static struct sample_device gpu;
+static struct found found;
+static int now_s;
+/* Seconds since all began to go wrong: the node stalls, its GPU heats up. */
+static int wrong_s;
+
+static void
+set(const char *settings)
+{
+	struct config_errors errors = { 0 };
+	struct config *before = config;
+	char text[256];
+
+	snprintf(text, sizeof(text),
+	    "fault_tolerance: {predictive_detection: {%s}}\n", settings);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    strlen(text), &errors), 0);
+	faults_want(faults, config);
+	config_free(before);
+}
+
+static void
+begin(const char *settings)
+{
+	size_t i;
+
+	faults_free(faults);
+	faults = faults_new("n1");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(faults);
+	faults->tap = (struct finding_sink){ found_take, &found };
+	for (i = 0; i < NODE_METRICS; i++)
+		sample.node[i] = NAN;
+	gpu = (struct sample_device){ .name = "gpu/0",
+		.kind = DROVER_DEVICE_KIND_GPU };
+	for (i = 0; i < DEVICE_METRICS; i++)
+		gpu.value[i] = NAN;
+	found.count = 0;
+	now_s = wrong_s = 0;
+	set(settings);
+}
+
+static void
+hear(double round_trip_ms)
+{
+	struct drover_member_row own = { .latency = NAN },
+	    near = { .latency = round_trip_ms }, far = { .latency = 80 };
+	struct table_image_row rows[] = { { .row = (void *)&own }, { 0 },
+		{ .row = (void *)&far }, { .row = (void *)&near } };
+
+	faults_hear(faults, &(struct table_image){ .rows = rows, .slots = 4 });
+}
+
+static void
+run(int seconds, bool wrong)
+{
+	const struct faults_seen seen = { .gpus = &gpu, .gpu_count = 1 };
+
+	for (; seconds > 0; seconds -= STEP_S) {
+		now_s += STEP_S;
+		wrong_s = wrong ? wrong_s + STEP_S : 0;
+		sample.boottime_ns = now_s * INT64_C(1000000000);
+		sample.node[NODE_METRIC_cpu_busy] = 30;
+		sample.node[NODE_METRIC_load1] = 4 + 0.02 * wrong_s;
+		hear(0.5 + 0.03 * wrong_s);
+		gpu.value[DEVICE_METRIC_power] = 200;
+		gpu.value[DEVICE_METRIC_temperature] = 55 + 0.04 * wrong_s;
+		gpu.value[DEVICE_METRIC_used_share] = 60 + 0.05 * wrong_s;
+		faults_sample(faults, &sample, &seen);
+	}
+}
+
+static void
+go_wrong(const char *settings)
+{
+	begin(settings);
+	run(1200, false);
+	run(500, true);
+}
+
+static bool
+stands(enum fault_class class)
+{
+	return findings_find(&faults->findings, class, "n1",
+	    class == FAULT_PREDICTED_NODE_DOWN ? "" : "gpu/0") != NULL;
+}
+
+/* Of a trend or a model; of a model of levels; of one of events. */
+static void
+expect(bool memory, bool heat, bool stall)
+{
+	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_GPU_MEM), memory);
+	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_GPU_THERMAL), heat);
+	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_NODE_DOWN), stall);
+}
+
+static void
+the_defaults_are_those_of_the_tables(void)
+{
+	const struct foresight_settings *settings;
+	const struct trend_rule *rule;
+	struct foresight plain;
+	struct trend_rule used;
+	size_t i;
+
+	begin("");
+	foresight_init(&plain);
+	settings = &faults->foresight.settings;
+	CU_ASSERT_EQUAL(settings->interval_ms, plain.settings.interval_ms);
+	for (i = 0; (rule = trend_rule_at(i)) != NULL; i++) {
+		used = foresight_trend(settings, rule);
+		CU_ASSERT_TRUE(used.window_ms == rule->window_ms &&
+		    used.raise_ppm == rule->raise_ppm &&
+		    used.clear_ppm == rule->clear_ppm);
+	}
+}
+
+static void
+enabled_ends_and_begins_all(void)
+{
+	go_wrong("");
+	expect(true, true, true);
+	set("enabled: false");
+	run(STEP_S, true);
+	expect(false, false, false);
+	CU_ASSERT_EQUAL(faults->findings.ahead_count, 0);
+	set("");
+	run(60, true);
+	expect(true, true, true);
+	CU_ASSERT_EQUAL(faults->findings.ahead_count, 2);
+	set("enabled: false");
+	run(400, true);
+	CU_ASSERT_EQUAL(faults->findings.reached_count, 0);
+}
+
+static void
+each_kind_of_predictor_has_its_switch(void)
+{
+	go_wrong("");
+	set("enable_pattern_recognition: false");
+	run(STEP_S, true);
+	expect(true, true, false);
+	set("enable_ml_detection: false");
+	run(STEP_S, true);
+	expect(true, false, false);
+	set("enable_ml_detection: false, enable_statistical: false");
+	run(STEP_S, true);
+	expect(false, false, false);
+	set("enable_statistical: false");
+	run(60, true);
+	expect(true, true, true);
+	/* What a model foresaw is settled without the trends, too. */
+	run(250, true);
+	CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
+	    FAULT_PREDICTED_GPU_MEM), 1);
+}
+
+static int64_t
+raised_ms(const char *settings, enum fault_class class)
+{
+	size_t i;
+
+	go_wrong(settings);
+	for (i = 0; i < found.count && i < FOUND_MAX; i++)
+		if (found.list[i].edge == FINDING_RAISED &&
+		    found.list[i].number == class)
+			return found.list[i].at_ms;
+	return INT64_MAX;
+}
+
+#define TRENDS	"enable_ml_detection: false"
+
+static void
+the_threshold_holds_for_trends_and_models(void)
+{
+	CU_ASSERT_TRUE(raised_ms("threshold: 0.4",
+	    FAULT_PREDICTED_GPU_THERMAL) < raised_ms("",
+	    FAULT_PREDICTED_GPU_THERMAL));
+	CU_ASSERT_EQUAL(raised_ms(TRENDS ", threshold: 0.9",
+	    FAULT_PREDICTED_GPU_MEM), INT64_MAX);
+	begin("threshold: 0");
+	run(2400, false);
+	expect(false, false, false);
+}
+
+static void
+the_window_is_the_history_that_it_takes(void)
+{
+	CU_ASSERT_TRUE(raised_ms(TRENDS, FAULT_PREDICTED_GPU_MEM) <
+	    raised_ms(TRENDS ", window_size: 15m", FAULT_PREDICTED_GPU_MEM));
+	go_wrong("window_size: 10m");
+	CU_ASSERT_FALSE(stands(FAULT_PREDICTED_GPU_THERMAL));
+	set("");
+	run(20, true);
+	CU_ASSERT_TRUE(stands(FAULT_PREDICTED_GPU_THERMAL));
+}
+
+static size_t
+updates(const char *settings)
+{
+	go_wrong("");
+	set(settings);
+	found.count = 0;
+	run(240, true);
+	return found_count(&found, FINDING_STANDS,
+	    FAULT_PREDICTED_GPU_THERMAL);
+}
+
+static void
+what_stands_is_updated_each_interval(void)
+{
+	CU_ASSERT_EQUAL(updates(""), 8);
+	CU_ASSERT_EQUAL(updates("prediction_interval: 1m"), 4);
+	CU_ASSERT_EQUAL(updates("prediction_interval: 10s"), 24);
+}
+
+static bool
+is_barred(int hits, int misses, enum fault_class class)
+{
+	struct cluster_state *model = model_new();
+	struct row_accuracy *row = calloc(1, sizeof(*row));
+	bool barred;
+
+	CU_ASSERT_TRUE_FATAL(model != NULL && row != NULL);
+	*row = (struct row_accuracy){ .class = FAULT_PREDICTED_DISK_FULL,
+		.hits_milli = INT64_C(1000) * hits,
+		.misses_milli = INT64_C(1000) * misses };
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_ACCURACY, row), 0);
+	barred = predictions_bar(config, model, class) != NULL;
+	model_free(model);
+	return barred;
+}
+
+static void
+a_class_that_was_wrong_too_often_makes_no_plan(void)
+{
+	begin("");
+	CU_ASSERT_FALSE(is_barred(0, 2, FAULT_PREDICTED_DISK_FULL));
+	CU_ASSERT_TRUE(is_barred(0, 3, FAULT_PREDICTED_DISK_FULL));
+	CU_ASSERT_FALSE(is_barred(4, 3, FAULT_PREDICTED_DISK_FULL));
+	CU_ASSERT_FALSE(is_barred(0, 3, FAULT_PREDICTED_NODE_MEM));
+	set("confidence_threshold: 0.5");
+	CU_ASSERT_FALSE(is_barred(0, 3, FAULT_PREDICTED_DISK_FULL));
+	CU_ASSERT_TRUE(is_barred(0, 9, FAULT_PREDICTED_DISK_FULL));
+}
+
+static void
+new_classes_wait_for_their_level(void)
+{
+	const int since = fault_kind_find(FAULT_PREDICTED_GPU_THERMAL)->since;
+
+	go_wrong("");
+	faults_level(faults, since - 1);
+	CU_ASSERT_PTR_NULL(strstr(faults_report_whole(faults), "\"class\":3"));
+	faults_level(faults, since);
+	CU_ASSERT_PTR_NOT_NULL(strstr(faults_report_whole(faults),
+	    "\"class\":32"));
+}
+
+/* Of the bias: positive after a failure, negative after a false alarm. */
+static float
+learned(enum predictor_number number)
+{
+	return faults->foresight.learned.learner[number].drift[0];
+}
+
+static void
+start_in(const char *directory)
+{
+	begin("");
+	faults_keep_in(faults, directory);
+}
+
+static void
+what_was_learned_outlives_a_start(void)
+{
+	char directory[SCRATCH_BYTES], path[2 * SCRATCH_BYTES];
+	float before;
+
+	scratch_make(directory, "foresight");
+	snprintf(path, sizeof(path), "%s/" FAULTS_FILE, directory);
+	start_in(directory);
+	run(1200, false);
+	CU_ASSERT_NOT_EQUAL(access(path, F_OK), 0);
+	run(500, true);
+	run(1200, false);
+	before = learned(PREDICTOR_GPU_THERMAL);
+	CU_ASSERT_TRUE(before < 0);
+	start_in(directory);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_GPU_THERMAL), before);
+	CU_ASSERT_EQUAL(truncate(path, 100), 0);
+	start_in(directory);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_GPU_THERMAL), 0);
+	begin("");
+	scratch_remove(directory);
+}
+
+static void
+a_node_learns_from_its_own_death_alone(void)
+{
+	char directory[SCRATCH_BYTES];
+	float after;
+	int dies;
+
+	scratch_make(directory, "foresight");
+	for (dies = 0; dies <= 1; dies++) {
+		start_in(directory);
+		run(1200, false);
+		run(500, true);
+		CU_ASSERT_TRUE(stands(FAULT_PREDICTED_NODE_DOWN));
+		/* It writes nothing any more. */
+		if (dies)
+			faults->file[0] = '\0';
+		start_in(directory);
+		CU_ASSERT_EQUAL(learned(PREDICTOR_NODE_DOWN) > 0, dies);
+	}
+	after = learned(PREDICTOR_NODE_DOWN);
+	faults->file[0] = '\0';
+	start_in(directory);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_NODE_DOWN), after);
+	begin("");
+	scratch_remove(directory);
+}
+
+static const struct suite_test tests[] = {
+	{ "the defaults are those of the tables",
+	    the_defaults_are_those_of_the_tables },
+	{ "enabled ends and begins all", enabled_ends_and_begins_all },
+	{ "each kind of predictor has its switch",
+	    each_kind_of_predictor_has_its_switch },
+	{ "the threshold holds for trends and models",
+	    the_threshold_holds_for_trends_and_models },
+	{ "the window is the history that it takes",
+	    the_window_is_the_history_that_it_takes },
+	{ "what stands is updated each interval",
+	    what_stands_is_updated_each_interval },
+	{ "a class that was wrong too often makes no plan",
+	    a_class_that_was_wrong_too_often_makes_no_plan },
+	{ "new classes wait for their level",
+	    new_classes_wait_for_their_level },
+	{ "what was learned outlives a start",
+	    what_was_learned_outlives_a_start },
+	{ "a node learns from its own death alone",
+	    a_node_learns_from_its_own_death_alone },
+};
+
+SUITE_MAIN("core-foresight", tests)
