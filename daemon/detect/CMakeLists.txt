@@ -3,6 +3,8 @@ add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c find
 	foresee.c hang.c judge.c metric.c order.c rate.c threshold.c
 	trend.c)
 target_sources(drover-detect PRIVATE season.c season_fit.c)
+target_sources(drover-detect PRIVATE features.c foresight.c latch.c learner.c
+	predictor.c)
 target_link_libraries(drover-detect PUBLIC m)
 
 # What is usual; on its own, so that drover-detect(1) needs no tables.

@@ -45,6 +45,12 @@ add_test(NAME detect-data
 set_tests_properties(detect-data PROPERTIES
 	TIMEOUT 240 LABELS process SKIP_RETURN_CODE 77
 	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")
+target_sources(bench-llmsim-rows PRIVATE llmsim_made.c)
+# The trainer of the predictors too; for llmsim.sh.
+add_executable(bench-llmsim llmsim_main.c llmsim_train.c)
+target_link_libraries(bench-llmsim PRIVATE bench-llmsim-rows)
+set_target_properties(bench-llmsim PROPERTIES
+	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 drover_bench(schedule SOURCES schedule.c goodput.c LIBS drover-schedule)
 drover_bench(season SOURCES season.c LIBS drover-detect)
 drover_bench(capacity SOURCES capacity.c LIBS capacity-recorded)
@@ -87,4 +93,7 @@ set_target_properties(bench-kinds PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 add_test(NAME kinds-floors COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kinds.sh -c -p 20)
 set_tests_properties(kinds-floors PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77
+add_test(NAME llmsim-floors
+	COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/llmsim.sh -c -n 25 -w shipped)
+set_tests_properties(llmsim-floors PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77
 	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")

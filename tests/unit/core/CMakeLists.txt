@@ -33,6 +33,8 @@ drover_unit_test(core-telling SOURCES telling-test.c rows.c
 drover_unit_test(core-inputs SOURCES inputs-test.c LIBS drover-core-parts)
 drover_unit_test(core-faults SOURCES faults-test.c
 	LIBS drover-core-parts rules-generate)
+drover_unit_test(core-foresight SOURCES foresight-test.c
+	LIBS drover-core-parts detect-virtual)
 drover_unit_test(core-watch SOURCES watch-test.c
 	LIBS drover-core-parts rules-generate)
 drover_unit_test(core-service SOURCES service-test.c rows.c

@@ -341,6 +341,37 @@ a_member_with_another_state_is_a_fault(void)
 }
 
 static void
+a_node_that_falls_settles_its_prediction_once(void)
+{
+	const struct row_accuracy *accuracy;
+	size_t i;
+
+	begin(3);
+	for (i = 1; i < 3; i++) {
+		put_node(i, NODE_UP);
+		nodes[i].ahead = calloc(1, sizeof(*nodes[i].ahead));
+		CU_ASSERT_PTR_NOT_NULL_FATAL(nodes[i].ahead);
+		finding_place_of(nodes[i].ahead, name_of(i), "");
+		nodes[i].ahead_count = 1;
+	}
+	find(1, FAULT_PREDICTED_NODE_DOWN, "");
+	nodes[1].standing[0].probability_ppm = 800000;
+	nodes[1].standing[0].horizon_ms = 600000;
+	report_all(true);
+	CU_ASSERT_EQUAL(lead(0), 2);
+	pass(20 * SECOND_MS);
+	put_node(1, NODE_DOWN);
+	put_node(2, NODE_DOWN);
+	CU_ASSERT_EQUAL(lead(0), 4);
+	CU_ASSERT_EQUAL(lead(1), 0);
+	accuracy = model_accuracy(model, FAULT_PREDICTED_NODE_DOWN);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(accuracy);
+	CU_ASSERT_EQUAL(accuracy->hits, 1);
+	CU_ASSERT_EQUAL(accuracy->unforeseen, 1);
+	end();
+}
+
+static void
 other_faults_of_a_node_that_is_down_stay(void)
 {
 	begin(2);
@@ -494,6 +525,8 @@ static const struct suite_test tests[] = {
 	{ "nodes take turns", nodes_take_turns },
 	{ "a sign of life alone tells nothing",
 	    a_sign_of_life_alone_tells_nothing },
+	{ "a node that falls settles its prediction once",
+	    a_node_that_falls_settles_its_prediction_once },
 	{ "what is refused waits", what_is_refused_waits },
 	{ "a fault waits until all voters know its class",
 	    a_fault_waits_until_all_voters_know_its_class },

@@ -14,6 +14,8 @@ drover_unit_test(detect-judge SOURCES judge.c LIBS detect-virtual)
 drover_unit_test(detect-detect SOURCES detect.c LIBS detect-virtual)
 drover_unit_test(detect-predict SOURCES predict.c predictor.c
 	LIBS detect-virtual)
+drover_unit_test(detect-learned SOURCES learned.c
+	LIBS detect-virtual bench-llmsim-rows)
 drover_unit_test(detect-property SOURCES property.c predictor.c
 	LIBS detect-virtual)
 drover_unit_test(detect-usual SOURCES usual.c usual_node.c

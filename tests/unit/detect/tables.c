@@ -1,6 +1,7 @@
 /* The tables of faults, thresholds and trends hang together. */
 #include <string.h>
 
+#include "detect/features.h"
 #include "detect/foresee.h"
 #include "detect/threshold.h"
 #include "tests/unit/detect/virtual.h"
@@ -104,6 +105,8 @@ every_class_can_be_found_by_something(void)
 			found |= threshold->number == kind->number;
 		for (k = 0; (trend = trend_rule_at(k)) != NULL; k++)
 			found |= trend->number == kind->number;
+		for (k = 0; k < PREDICTORS; k++)
+			found |= predictor_rule(k)->number == kind->number;
 		for (k = 0; k < JUDGE_FINDINGS; k++)
 			found |= judge_class(k) == kind->number;
 		CU_ASSERT_TRUE(found);
