@@ -59,6 +59,7 @@ enum {
 	SHAPE_LASTS,	/* share of the last while above the usual, of the
 			   signal of the two that has less */
 	SHAPE_INSTEAD,	/* LASTS of one while the other is not known */
+	SHAPE_ALONE,	/* the same of ABOVE */
 	SHAPE_SHARE	/* of 100 %, the higher of two means */
 };
 
@@ -563,6 +564,8 @@ of_levels(const struct feature_rule *rule, const struct features_level *one,
 		    other->lasts[rule->scale]);
 	case SHAPE_INSTEAD:
 		return isnan(other->usual) ? one->lasts[rule->scale] : 0;
+	case SHAPE_ALONE:
+		return isnan(other->usual) ? log_over(mean, one->usual) : 0;
 	default:
 		return within(fmax(mean, one->mean[rule->scale + 1]) / 100, 1);
 	}

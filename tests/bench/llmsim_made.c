@@ -142,8 +142,6 @@ make_gpu(struct making *making)
 		gpu[DETECT_DEVICE_pcie_replays] = replays;
 		gpu[DETECT_DEVICE_xid_errors] = xid;
 		gpu[DETECT_DEVICE_lost] = 0;
-		making->rows[i].value[LLMSIM_NODE][DETECT_NODE_gpu_busy] =
-		    100 * work;
 	}
 }
 
@@ -184,6 +182,8 @@ make_backend(struct making *making)
 		    backend[DETECT_BACKEND_tpot];
 		backend[DETECT_BACKEND_requests_deferred] = waiting;
 		backend[DETECT_BACKEND_kv_used] = 10 + 70 * fmin(work, 1);
+		making->rows[i].value[LLMSIM_NODE][DETECT_NODE_gpu_busy] =
+		    fmin(100, 100 * work * exp(0.1 * noise(making)));
 	}
 }
 
@@ -221,14 +221,18 @@ make_link(struct making *making)
 {
 	double stray = chance(making, 0.5) ? scale(making, 0.001, 0.3) : 0;
 	double dropping = scale(making, 0.01, 5), errors = 0, drops = 0, *nic;
-	int i;
+	double burst = 0;
+	int i, left = 0;
 
 	for (i = 0; i < ROWS; i++) {
 		nic = making->rows[i].value[LLMSIM_NIC];
 		errors += chance(making, stray) ?
 		    ceil(scale(making, 0.5, 4)) : 0;
-		errors += chance(making, 0.0005) ?
-		    ceil(scale(making, 2, 200)) : 0;
+		if (chance(making, 0.0005)) {
+			left = (int)scale(making, 1, 12);
+			burst = ceil(scale(making, 2, 200));
+		}
+		errors += left-- > 0 ? burst : 0;
 		drops += ROW_S * dropping * making->work[i] *
 		    exp(noise(making));
 		nic[DETECT_DEVICE_in_errors] = errors;

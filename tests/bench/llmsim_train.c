@@ -187,6 +187,12 @@ draw_variant(struct variant *variant, uint64_t *random, bool stretched)
 	for (i = 0; i < VARIED; i++)
 		variant->lacks[varied[i].part][varied[i].metric] =
 		    llmsim_between(random, 0, 1) < LACKS && !varied[i].needed;
+	/* An Ollama without a GPU may tell of none of these. */
+	if (variant->lacks[LLMSIM_BACKEND][DETECT_BACKEND_kv_used] &&
+	    llmsim_between(random, 0, 1) < 0.5) {
+		variant->lacks[LLMSIM_BACKEND][DETECT_BACKEND_in_flight] = true;
+		variant->lacks[LLMSIM_NODE][DETECT_NODE_gpu_busy] = true;
+	}
 }
 
 void

@@ -265,6 +265,14 @@ wakes_up(double second)
 }
 
 static void
+reads_long_prompts(double second)
+{
+	slows(0);
+	values[DETECT_BACKEND_queued] = 0;
+	values[DETECT_BACKEND_ttft] = second < 0 ? 300 : 9000;
+}
+
+static void
 knows_nothing(double second)
 {
 	(void)second;
@@ -288,6 +296,7 @@ ordinary_work_is_no_sign(void)
 	expect_nothing(PREDICTOR_NODE_DOWN, copies_a_model);
 	expect_nothing(PREDICTOR_NET_FLAP, is_plugged_in_late);
 	expect_nothing(PREDICTOR_BACKEND_SLOW, wakes_up);
+	expect_nothing(PREDICTOR_BACKEND_SLOW, reads_long_prompts);
 	for (i = 0; i < PREDICTORS; i++)
 		expect_nothing(i, knows_nothing);
 }
