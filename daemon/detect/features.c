@@ -32,7 +32,8 @@
 /* The history is compared in so many parts: a step moves only two
    differences between them, a climb all three. */
 #define PARTS			4
-#define PART_POINTS		(FEATURES_POINTS / PARTS)
+#define PART_POINTS		3
+_Static_assert(PARTS * PART_POINTS == FEATURES_POINTS, "parts");
 
 static const double mean_s[FEATURES_SCALES] = { 15, 90, 400 };
 static const double lasts_s[] = { 45, 240 };
@@ -41,27 +42,6 @@ static const double points_a_horizon[FEATURES_SCALES] = { 90, 36, 12 };
 
 enum { READING_GAUGE, READING_TIME, READING_COUNTER };
 enum { FROM_OWN, FROM_NODE, FROM_LINKS };
-
-enum {
-	SHAPE_ONE,
-	SHAPE_CLIMB,	/* how often the limit is met within the horizon at the
-			   slowest pace of the history, as a logarithm */
-	SHAPE_GOES_ON,	/* the lesser CLIMB of this scale and the next */
-	SHAPE_EASES,	/* the last pace is less than the one before */
-	SHAPE_JUMPS,	/* the fastest pace is more than the slowest */
-	SHAPE_RISEN,	/* share of the way from the usual to the limit */
-	SHAPE_NEAR,
-	SHAPE_ABOVE,	/* logarithm of a mean over the usual */
-	SHAPE_BOTH,	/* the lesser ABOVE of two signals */
-	SHAPE_BEYOND,	/* ABOVE of one less that of the other */
-	SHAPE_GROWS,	/* logarithm of a mean over the next longer one */
-	SHAPE_FALLS,	/* the other way round */
-	SHAPE_LASTS,	/* share of the last while above the usual, of the
-			   signal of the two that has less */
-	SHAPE_INSTEAD,	/* LASTS of one while the other is not known */
-	SHAPE_ALONE,	/* the same of ABOVE */
-	SHAPE_SHARE	/* of 100 %, the higher of two means */
-};
 
 enum {
 #define SIGNAL(CLASS, name, ...)	SIGNAL_##CLASS##_##name,

@@ -54,6 +54,27 @@ enum predictor_family {
 	FAMILY_EVENTS		/* follows errors and stalls */
 };
 
+enum feature_shape {
+	SHAPE_ONE,
+	SHAPE_CLIMB,	/* how often the limit is met within the horizon at the
+			   slowest pace of the history, as a logarithm */
+	SHAPE_GOES_ON,	/* the lesser CLIMB of this scale and the next */
+	SHAPE_EASES,	/* the last pace is less than the one before */
+	SHAPE_JUMPS,	/* the fastest pace is more than the slowest */
+	SHAPE_RISEN,	/* share of the way from the usual to the limit */
+	SHAPE_NEAR,
+	SHAPE_ABOVE,	/* logarithm of a mean over the usual */
+	SHAPE_BOTH,	/* the lesser ABOVE of two signals */
+	SHAPE_BEYOND,	/* ABOVE of one less that of the other */
+	SHAPE_GROWS,	/* logarithm of a mean over the next longer one */
+	SHAPE_FALLS,	/* the other way round */
+	SHAPE_LASTS,	/* share of the last while above the usual, of the
+			   signal of the two that has less */
+	SHAPE_INSTEAD,	/* LASTS of one while the other is not known */
+	SHAPE_ALONE,	/* the same of ABOVE */
+	SHAPE_SHARE	/* of 100 %, the higher of two means */
+};
+
 struct predictor_rule {
 	const char			*name;		/* as in the table */
 	enum fault_class		 number;
@@ -70,7 +91,7 @@ struct predictor_rule {
 struct feature_rule {
 	enum predictor_number	 predictor;
 	const char		*name;
-	int			 shape;
+	enum feature_shape	 shape;
 	int			 signal;
 	int			 other;
 	int			 scale;
