@@ -131,9 +131,10 @@ start_faults(struct core *core)
 	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE) });
 	core->watch = watch_new(core->name, &calls);
 	core->faults = faults_new(core->name);
-	if (core->faults != NULL)
-		faults_pace(core->faults,
-		    (int64_t)core->config->collect.interval_ms);
+	if (core->faults == NULL)
+		return;
+	faults_pace(core->faults, (int64_t)core->config->collect.interval_ms);
+	faults_keep_in(core->faults, core->options.state_directory);
 }
 
 static void
@@ -293,6 +294,8 @@ healing_sample(struct core *core)
 	if (model != NULL)
 		faults_level(core->faults, model_meta(model)->feature_level);
 	want_copies(core);
+	faults_hear(core->faults, publisher_table(&core->publisher,
+	    DROVER_TABLE_MEMBER));
 	faults_sample(core->faults, &core->sample, &seen);
 	report(core);
 	for (i = 0; i < backends->shown; i++)

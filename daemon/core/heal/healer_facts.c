@@ -7,6 +7,7 @@
 
 #include "core/heal/healer.h"
 #include "core/heal/policies.h"
+#include "core/heal/predictions.h"
 #include "core/serving/wanted.h"
 #include "detect/fault.h"
 #include "rules/plan_work.h"
@@ -282,13 +283,15 @@ static void
 add_bars(const struct healer *healer, struct planner_case *asked)
 {
 	unsigned int class = (unsigned int)asked->fault->class;
+	const char *doubt = predictions_bar(healer->config, asked->model,
+	    class);
 	const struct strategy *strategy;
 	size_t i;
 
 	for (i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(class,
 	    i)) != NULL; i++)
-		asked->bars[i] = policies_bar(healer->config, class,
-		    strategy->number);
+		asked->bars[i] = doubt != NULL ? doubt :
+		    policies_bar(healer->config, class, strategy->number);
 }
 
 /* 0: nobody has set a number. */
