@@ -1,4 +1,5 @@
 /* The table of the classes of faults. */
+#include <fnmatch.h>
 #include <string.h>
 
 #include "detect/fault.h"
@@ -67,4 +68,12 @@ fault_kind_is_placement(int64_t number)
 {
 	return number == FAULT_PLACEMENT_SHORT ||
 	    number == FAULT_PLACEMENT_IDLE || number == FAULT_PLACEMENT_UNMET;
+}
+
+bool
+fault_class_matches(const char *pattern, const char *class)
+{
+	return fnmatch(pattern, class, 0) == 0 ||
+	    (strcmp(class, fault_kind_find(FAULT_NODE_ISOLATED)->name) == 0 &&
+	    fnmatch(pattern, fault_kind_find(FAULT_NODE_DOWN)->name, 0) == 0);
 }

@@ -49,6 +49,11 @@ const struct fault_kind *fault_kind_by_name(const char *name);
 bool	fault_kind_is_predicted(unsigned int number);
 /* Is it about where a model that is wanted should be? */
 bool	fault_kind_is_placement(int64_t number);
+/*
+ * Does a pattern of a policy or a receiver, as fnmatch(3) takes it, mean that
+ * class?  node.down means node.isolated too: it did before there was one.
+ */
+bool	fault_class_matches(const char *pattern, const char *class);
 /* In the order of the table; NULL past the last. */
 const struct fault_kind *fault_kind_at(size_t i);
 

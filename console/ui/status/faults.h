@@ -19,5 +19,8 @@ const struct drover_fault_row *fault_of_prediction(const struct model *model,
 /* What is over comes last; else the worst first, of those what is urgent. */
 int	fault_compare(const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);
+/* The same among causes; what comes from a fault follows it. */
+int	fault_order(const struct model *model, const struct drover_fault_row *a,
+	    const struct drover_fault_row *b);
 
 #endif

@@ -78,7 +78,7 @@ faults_of(const struct model *model, const char *node,
 	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL) {
 		if (strcmp(row->node, node) != 0 || fault_is_over(row))
 			continue;
-		for (i = count; i > 0 && fault_compare(row,
+		for (i = count; i > 0 && fault_order(model, row,
 		    faults[i - 1]) < 0; i--)
 			if (i < FAULTS_MOST)
 				faults[i] = faults[i - 1];

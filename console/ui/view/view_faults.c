@@ -32,7 +32,7 @@ fault_row(const struct model *model, const struct item *item)
 static int
 compare(const void *one, const void *other, void *context)
 {
-	return fault_compare(fault_row(context, one),
+	return fault_order(context, fault_row(context, one),
 	    fault_row(context, other));
 }
 

@@ -10,6 +10,7 @@
 #include "core/heal/predictions.h"
 #include "core/serving/wanted.h"
 #include "detect/fault.h"
+#include "rules/absence.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
@@ -57,13 +58,6 @@ takes_out(int64_t class)
 {
 	return class == FAULT_BACKEND_CRASH || class == FAULT_BACKEND_STUCK ||
 	    class == FAULT_BACKEND_BADOUTPUT;
-}
-
-/* Of such a class: the routers reach no backend of the node. */
-static bool
-takes_node(int64_t class)
-{
-	return class == FAULT_NODE_DOWN || class == FAULT_NODE_ISOLATED;
 }
 
 /* It has the model, or had it as far as is known of one that is down. */
@@ -117,7 +111,7 @@ healer_weigh(const struct healer *healer, const struct cluster_state *model,
     int64_t class, const char *target, struct healer_weight *weight)
 {
 	const struct service *service = healer_service(healer, model);
-	const struct service_node *node = takes_node(class) ?
+	const struct service_node *node = absence_is_class(class) ?
 	    service_node(service, target) : NULL;
 	const struct service_backend *backend = node != NULL ?
 	    node->backends : service_backend(service, target);
@@ -336,7 +330,7 @@ healer_case(const struct healer *healer, const struct cluster_state *model,
 	add_bars(healer, asked);
 	if (backend != NULL)
 		case_of_backend(service, backend, asked);
-	else if (node != NULL && takes_node(fault->class))
+	else if (node != NULL && absence_is_class(fault->class))
 		case_of_node(service, node, asked);
 	if (backend != NULL && fault->class == FAULT_PLACEMENT_SHORT)
 		case_of_placement(healer->rows.models, backend->row, asked);

@@ -169,7 +169,7 @@ policies_find(const struct config *config, const char *class)
 	size_t i;
 
 	for (i = 0; policies_at(config, i, &policy, &pattern); i++)
-		if (fnmatch(pattern, class, 0) == 0)
+		if (fault_class_matches(pattern, class))
 			break;
 	return policy;
 }

@@ -8,6 +8,7 @@
 #include "core/publish/row_text.h"
 #include "core/heal/watch_parts.h"
 #include "process/log.h"
+#include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -46,7 +47,7 @@ is_found(const struct watched_node *one, const struct row_fault *fault)
 static bool
 is_found_here(int64_t class)
 {
-	return class == FAULT_NODE_DOWN || class == FAULT_STATE_DIVERGED ||
+	return absence_is_class(class) || class == FAULT_STATE_DIVERGED ||
 	    fault_kind_is_placement(class);
 }
 
@@ -72,8 +73,8 @@ stands_here(const struct watch *watch, const struct cluster_state *model,
 		return findings == NULL || watch_finding_find(findings, count,
 		    class, target, device) != NULL;
 	}
-	if (class == FAULT_NODE_DOWN)
-		return row != NULL && row->state != NODE_UP;
+	if (absence_is_class(class))
+		return absence_stands(row, class);
 	return row != NULL && watch->calls.diverged != NULL &&
 	    watch->calls.diverged(watch->calls.context, target);
 }
@@ -293,7 +294,7 @@ describe(struct watch_look *look, enum fault_class class,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	finding_place_of(&found->place, row->name, "");
-	if (class == FAULT_NODE_DOWN) {
+	if (absence_is_class(class)) {
 		found->since_ms -= ago_ms;
 		copy_line(found->text, sizeof(found->text),
 		    row->state_reason);
@@ -304,8 +305,10 @@ describe(struct watch_look *look, enum fault_class class,
 static enum fault_class
 class_of(const struct watch_look *look, const struct row_node *row)
 {
-	if (row->state == NODE_DOWN)
-		return FAULT_NODE_DOWN;
+	enum fault_class class = absence_class(row, look->cluster_ms);
+
+	if (class != FAULT_NONE)
+		return class;
 	return row->member != MEMBER_PLAIN && stands_here(look->watch,
 	    look->model, FAULT_STATE_DIVERGED, row->name, "") ?
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
@@ -384,7 +387,7 @@ has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
 	const struct fault_kind *kind = fault_kind_find(FAULT_NODE_DOWN);
 	const struct row_node *row = model_node(look->model, fault->node);
 
-	return fault->class != FAULT_NODE_DOWN || row == NULL ||
+	return !absence_is_class(fault->class) || row == NULL ||
 	    look->cluster_ms - row->state_ms >= kind->clear_ms;
 }
 

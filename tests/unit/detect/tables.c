@@ -100,6 +100,7 @@ every_class_can_be_found_by_something(void)
 		    kind->number == FAULT_GPU_VRAMLEAK ||
 		    fault_kind_is_placement(kind->number) ||
 		    kind->number == FAULT_NODE_DOWN ||
+		    kind->number == FAULT_NODE_ISOLATED ||
 		    kind->number == FAULT_STATE_DIVERGED;
 		for (k = 0; (threshold = threshold_rule_at(k)) != NULL; k++)
 			found |= threshold->number == kind->number;

@@ -5,6 +5,7 @@
 
 #include "cluster.h"
 #include "input/command.h"
+#include "status/faults.h"
 #include "status/quorum.h"
 #include "status/node_health.h"
 #include "tests/unit/suite.h"
@@ -245,7 +246,28 @@ the_whole_of_what_is_wrong_is_shown(void)
 	stage_close(&stage);
 }
 
+static void
+a_fault_follows_its_cause(void)
+{
+	struct drover_fault_row cause = { .id = 901,
+		.state = DROVER_FAULT_STATE_OPEN,
+		.severity = DROVER_SEVERITY_MAJOR };
+	struct drover_fault_row made = cause, other = cause;
+
+	made.id = 902;
+	made.cause = cause.id;
+	made.severity = DROVER_SEVERITY_CRITICAL;
+	other.id = 903;
+	other.severity = DROVER_SEVERITY_MINOR;
+	begin();
+	model_add(&stage.model, DROVER_TABLE_FAULT, &cause);
+	CU_ASSERT(fault_order(&stage.model, &cause, &made) < 0);
+	CU_ASSERT(fault_order(&stage.model, &made, &other) < 0);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{ "a fault follows its cause", a_fault_follows_its_cause },
 	{"the whole of what is wrong is shown",
 	    the_whole_of_what_is_wrong_is_shown},
 	{"what needs a look stands first", what_needs_a_look_stands_first},
