@@ -77,6 +77,8 @@ struct faults_seen {
 /* What was measured; times are of CLOCK_BOOTTIME. */
 void	faults_sample(struct faults *faults, const struct sample *sample,
 	    const struct faults_seen *seen);
+/* What other detectors of this node find: a struct finding_sink of faults. */
+void	faults_found(void *faults, const struct finding *finding);
 /* Would a canary tell more of that backend? */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);

@@ -104,8 +104,8 @@ reach(struct faults *faults, const struct finding *finding,
 		.found_ms = faults->looked_ms };
 }
 
-static void
-found(void *context, const struct finding *finding)
+void
+faults_found(void *context, const struct finding *finding)
 {
 	struct faults *faults = context;
 	struct findings *findings = &faults->findings;
@@ -192,7 +192,7 @@ static struct looked *
 step(struct faults *faults, const struct detect_subject *subject,
     const double *value, double unclaimed_bytes)
 {
-	const struct finding_sink sink = { found, faults };
+	const struct finding_sink sink = { faults_found, faults };
 	const struct detect_row row = { .at_ms = faults->looked_ms,
 		.value = value, .unclaimed_bytes = unclaimed_bytes };
 	struct looked *looked = look_up(faults, subject);
@@ -290,7 +290,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
     size_t which)
 {
 	const struct backend_status *status = &seen->backends[which];
-	const struct finding_sink sink = { found, faults };
+	const struct finding_sink sink = { faults_found, faults };
 	char object[TARGET_BYTES];
 	struct detect_subject subject = { .object = object, .device = "",
 		.scope = DROVER_METRIC_SCOPE_BACKEND };
@@ -378,7 +378,7 @@ void
 faults_condition(struct faults *faults, struct looked *looked,
     enum fault_class class, enum verdict verdict, const char *text)
 {
-	const struct finding_sink sink = { found, faults };
+	const struct finding_sink sink = { faults_found, faults };
 
 	if (looked != NULL && looked->detect != NULL)
 		(void)detect_condition(looked->detect, class, verdict,
@@ -472,7 +472,7 @@ end_wants(struct faults *faults)
 static void
 forget_gone(struct faults *faults, int64_t now_ms)
 {
-	const struct finding_sink sink = { found, faults };
+	const struct finding_sink sink = { faults_found, faults };
 	struct looked *looked;
 	size_t i;
 

@@ -9,6 +9,7 @@
 #include "core/heal/watch_parts.h"
 #include "process/log.h"
 #include "rules/absence.h"
+#include "rules/bar.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -36,11 +37,28 @@ would_be_found(const struct watched_node *one, const struct row_fault *fault,
 	    (one->met_ms >= 0 && fault->last_ms > one->met_ms);
 }
 
+/* It is no more than what an operator has called a false alarm there. */
 static bool
-is_found(const struct watched_node *one, const struct row_fault *fault)
+is_barred(const struct cluster_state *model,
+    const struct finding_standing *standing, int64_t now_ms)
 {
-	return findings_find(&one->findings, fault->class, fault->target,
-	    fault->device) != NULL;
+	return bar_stops(model, &(struct bar_finding){
+	    .class = standing->class, .target = standing->place.object,
+	    .device = standing->place.device,
+	    .value_milli = standing->value_milli,
+	    .threshold_milli = standing->threshold_milli,
+	    .confidence_ppm = standing->confidence_ppm,
+	    .age_ms = now_ms - standing->since_ms });
+}
+
+static bool
+is_found(const struct watched_node *one, const struct cluster_state *model,
+    const struct row_fault *fault, int64_t now_ms)
+{
+	const struct finding_standing *standing = findings_find(&one->findings,
+	    fault->class, fault->target, fault->device);
+
+	return standing != NULL && !is_barred(model, standing, now_ms);
 }
 
 /* What the leader finds itself, of other nodes. */
@@ -89,7 +107,8 @@ watch_finds(const struct watch *watch, const struct cluster_state *model,
 		return stands_here(watch, model, fault->class, fault->target,
 		    fault->device);
 	return watch_reports(one, now_ms) &&
-	    !watch_node_is_down(model, fault->node) && is_found(one, fault);
+	    !watch_node_is_down(model, fault->node) &&
+	    is_found(one, model, fault, now_ms);
 }
 
 bool
@@ -103,7 +122,8 @@ watch_is_gone(const struct watch *watch, const struct cluster_state *model,
 		    fault->device);
 	return watch_reports(one, now_ms) &&
 	    !watch_node_is_down(model, fault->node) &&
-	    !is_found(one, fault) && would_be_found(one, fault, now_ms);
+	    !is_found(one, model, fault, now_ms) &&
+	    would_be_found(one, fault, now_ms);
 }
 
 bool
@@ -196,7 +216,8 @@ is_news(const struct watch_look *look, const struct finding_standing *standing)
 	const struct row_fault *fault = model_fault_of(look->model,
 	    standing->class, standing->place.object, standing->place.device);
 
-	if (!all_voters_know(look, standing->class))
+	if (!all_voters_know(look, standing->class) ||
+	    is_barred(look->model, standing, look->now_ms))
 		return false;
 	if (fault == NULL || fault->state == FAULT_STATE_CLEARED ||
 	    fault->state == FAULT_STATE_RESOLVED)
@@ -401,8 +422,8 @@ ending(const struct watch_look *look, const struct row_fault *fault)
 	    fault->state == FAULT_STATE_RESOLVED) {
 		one = watch_find(look->watch, fault->node);
 		return look->cluster_ms - fault->end_ms >= FAULT_QUIET_MS &&
-		    (one == NULL || !is_found(one, fault)) ?
-		    ENTRY_FAULT_CLOSE : 0;
+		    (one == NULL || !is_found(one, look->model, fault,
+		    look->now_ms)) ? ENTRY_FAULT_CLOSE : 0;
 	}
 	return fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && watch_is_gone(
