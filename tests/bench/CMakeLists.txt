@@ -93,6 +93,7 @@ set_target_properties(bench-kinds PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 add_test(NAME kinds-floors COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kinds.sh -c -p 20)
 set_tests_properties(kinds-floors PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77
+	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")
 add_test(NAME llmsim-floors
 	COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/llmsim.sh -c -n 25 -w shipped)
 set_tests_properties(llmsim-floors PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77

@@ -17,7 +17,7 @@ while getopts acp: option; do
 	esac
 done
 shift $((OPTIND - 1))
-data=${1:-${DROVER_DATA:-}}
+data=${1:-${DROVER_DATA:-$(dirname "$0")/../../../shared/data}}
 
 skip() {
 	echo "kinds.sh: $1" >&2

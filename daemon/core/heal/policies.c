@@ -1,6 +1,5 @@
 #include "core/heal/policies.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 #include "detect/fault.h"

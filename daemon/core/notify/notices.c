@@ -78,7 +78,7 @@ is_wanted(const struct notices_now *now, const struct row_fault *fault)
 
 	return fault->open_ms != 0 && kind != NULL &&
 	    fault->severity >= (int64_t)entry->severity &&
-	    fnmatch(entry->class, kind->name, 0) == 0 &&
+	    fault_class_matches(entry->class, kind->name) &&
 	    fnmatch(entry->node, fault->node, 0) == 0;
 }
 

@@ -17,7 +17,8 @@ every_class_is_found_by_number_and_by_name(void)
 		CU_ASSERT_PTR_EQUAL(fault_kind_find(kind->number), kind);
 		CU_ASSERT_PTR_EQUAL(fault_kind_by_name(kind->name), kind);
 		CU_ASSERT_TRUE(kind->confirm_ms >= 0 && kind->clear_ms >= 0);
-		CU_ASSERT_TRUE(strchr(kind->name, '.') != NULL);
+		CU_ASSERT_TRUE(strchr(kind->name, '.') != NULL ||
+		    kind->number == FAULT_UNUSUAL);
 		CU_ASSERT_TRUE(strlen(kind->help) > 0);
 		for (k = 0; k < i; k++) {
 			other = fault_kind_at(k);
@@ -98,6 +99,9 @@ every_class_can_be_found_by_something(void)
 		    kind->number == FAULT_MODEL_OFFGPU ||
 		    kind->number == FAULT_MODEL_DAMAGED ||
 		    kind->number == FAULT_GPU_VRAMLEAK ||
+		    kind->number == FAULT_UNUSUAL ||
+		    kind->number == FAULT_BACKEND_UNUSUAL ||
+		    kind->number == FAULT_TUNE_TRIAL ||
 		    fault_kind_is_placement(kind->number) ||
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||
@@ -112,6 +116,15 @@ every_class_can_be_found_by_something(void)
 			found |= judge_class(k) == kind->number;
 		CU_ASSERT_TRUE(found);
 	}
+}
+
+static void
+what_was_written_for_a_node_that_is_down_holds_for_one_cut_off(void)
+{
+	CU_ASSERT_TRUE(fault_class_matches("node.down", "node.isolated"));
+	CU_ASSERT_TRUE(fault_class_matches("*.down", "node.isolated"));
+	CU_ASSERT_FALSE(fault_class_matches("node.isolated", "node.down"));
+	CU_ASSERT_FALSE(fault_class_matches("node.down", "node.mem"));
 }
 
 static void
@@ -146,6 +159,8 @@ every_object_takes_no_more_than_its_bound(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "what was written for a node that is down holds for one cut off",
+	    what_was_written_for_a_node_that_is_down_holds_for_one_cut_off },
 #define TEST(name)	{ #name, name }
 	TEST(every_class_is_found_by_number_and_by_name),
 	TEST(a_threshold_has_room_between_raise_and_clear),
