@@ -41,6 +41,7 @@
 struct keeper {
 	const char	*runtime, *state, *configuration;
 	const char	*name;		/* of the backend */
+	char		 node[64];
 	char		 directory[PLACE_BYTES];
 	struct runner	 runner;
 	int		 signals;	/* SIGTERM and SIGCHLD */
@@ -165,7 +166,8 @@ static int
 start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
 {
 	struct tunnel_options options = { .runtime = keeper->runtime,
-		.state = keeper->state, .members = members,
+		.state = keeper->state, .node = keeper->node,
+		.backend = keeper->name, .members = members,
 		.runner = &keeper->runner };
 	int ends[2];
 
@@ -212,10 +214,12 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 	while (report.what == TUNNEL_READY && !ended &&
 	    !(keeper->ends && server == 0)) {
 		await(keeper, reports, -1);
+		if (keeper->ends && server > 0)
+			(void)kill(server, SIGTERM);
 		/* First: the tunnel reports what the server then dies of. */
 		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
 		if (!hear(reports, &report) || report.what != TUNNEL_READY ||
-		    server != 0)
+		    server != 0 || keeper->ends)
 			continue;
 		tell(keeper, "", "");
 		log_info("all members answer: %s", backend->spread);
@@ -233,16 +237,6 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 	return report.what == TUNNEL_LOST;
 }
 
-static struct config *
-configuration(const struct keeper *keeper)
-{
-	struct config *config;
-
-	if (child_configuration(&config, keeper->configuration) != 0)
-		exit(CHILD_EXIT_CONFIGURATION);
-	return config;
-}
-
 static void
 find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 {
@@ -255,6 +249,10 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 	if (error != 0)
 		fatal(1, "cannot run it as user %s: %s", backend->user,
 		    strerror(-error));
+	/* Or it could not open /dev/stderr. */
+	if (keeper->runner.changes && fchown(STDERR_FILENO,
+	    keeper->runner.identity.uid, keeper->runner.identity.gid) != 0)
+		log_warn("its log stays root's");
 }
 
 static void
@@ -269,6 +267,7 @@ keep_group(struct keeper *keeper, const struct config *config)
 		backend++;
 	if (backend == config->backends + config->backend_count)
 		fatal(CHILD_EXIT_USAGE, "no backend is %s", keeper->name);
+	config_node_name(config, keeper->node);
 	find_runner(keeper, backend);
 	if (!has_rpc(keeper, backend->command))
 		return;
@@ -287,20 +286,26 @@ keep_group(struct keeper *keeper, const struct config *config)
 static bool
 run_member(struct keeper *keeper)
 {
-	struct config *config = configuration(keeper);
-	const struct config_backend_entry server = { .name = "rpc-server",
-		.user = config->rpc.user };
+	struct config_backend_entry server = { .name = "rpc-server" };
+	struct config *config;
 	char port[24];
 	pid_t pid = 0;
 
+	/* Somebody may be editing it. */
+	if (child_configuration(&config, keeper->configuration) != 0)
+		return true;
+	server.user = config->rpc.user;
 	snprintf(port, sizeof(port), "%" PRIu64, (uint64_t)config->rpc.port);
 	find_runner(keeper, &server);
 	if (config->rpc.command[0] != '\0')
 		pid = spawn(keeper, config->rpc.command, (const char *[]){
 		    "--host", "127.0.0.1", "--port", port, NULL }, -1);
 	config_free(config);
-	while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0)
+	while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0) {
 		await(keeper, -1, -1);
+		if (keeper->ends)
+			(void)kill(pid, SIGTERM);
+	}
 	return pid != 0;
 }
 
@@ -310,7 +315,7 @@ keep_member(struct keeper *keeper)
 	int64_t begun_ms = clock_ms(CLOCK_MONOTONIC);
 
 	while (!keeper->ends && run_member(keeper)) {
-		log_warnx("the RPC server has ended");
+		log_warnx("the RPC server does not run");
 		pause_after(keeper, begun_ms, PAUSE_STARTING_MS);
 		begun_ms = clock_ms(CLOCK_MONOTONIC);
 	}
@@ -341,8 +346,7 @@ main(int argc, char **argv)
 		fatal(1, "cannot begin in %s", keeper.state);
 	if (keeper.name == NULL) {
 		keep_member(&keeper);
-	} else {
-		config = configuration(&keeper);
+	} else if (child_configuration(&config, keeper.configuration) == 0) {
 		keep_group(&keeper, config);
 		config_free(config);
 	}

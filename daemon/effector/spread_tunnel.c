@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -21,18 +22,20 @@
 
 #define LOOK_MS		1000
 #define CONNECT_MS	10000
-/* A llama-server that cannot use a member loads all of the model itself. */
+/* A llama-server that cannot use a member loads all of the model itself.  One
+   that can has no connection either, for as long as it reads its file. */
 #define UNUSED_MS	30000
-#define NODES_MAX	65536
+#define ROWS_MAX	65536
 
-struct member;
+struct path;
 
 struct end {
 	struct stream	 stream;	/* first */
-	struct member	*member;
+	struct path	*member;
 };
 
-struct member {
+/* To one member. */
+struct path {
 	struct tunnel		*tunnel;
 	struct drover_node_row	 node;
 	uv_tcp_t		 listener;
@@ -53,14 +56,16 @@ struct tunnel {
 	uv_timer_t		 look;
 	struct stream_scratch	 scratch;
 	struct socket_diag	 sockets;
+	struct drover_segment	*segment;	/* core.seg */
+	const struct tunnel_options *options;
 	SSL_CTX			*context;
-	struct member		 members[GROUP_MEMBERS_MAX];
+	struct path		 members[GROUP_MEMBERS_MAX];
 	size_t			 count;
 	int			 report;
 	bool			 ready;
 };
 
-static void	dial(struct member *member);
+static void	dial(struct path *member);
 static void	end_with(const struct tunnel *tunnel, bool for_good,
 		    const char *who, const char *why) __attribute__((noreturn));
 
@@ -77,19 +82,19 @@ end_with(const struct tunnel *tunnel, bool for_good, const char *who,
 }
 
 static void
-lose(const struct member *member, const char *why)
+lose(const struct path *member, const char *why)
 {
 	end_with(member->tunnel, false, member->node.name, why);
 }
 
-static struct member *
+static struct path *
 member_of(struct stream *stream)
 {
 	return ((struct end *)stream)->member;
 }
 
 static struct end *
-end_new(struct member *member, const struct stream_events *events)
+end_new(struct path *member, const struct stream_events *events)
 {
 	struct end *end = calloc(1, sizeof(*end));
 
@@ -123,7 +128,7 @@ pass(struct end *from, struct end *to, const char *bytes, size_t count)
 static void
 on_sent(struct stream *stream)
 {
-	struct member *member = member_of(stream);
+	struct path *member = member_of(stream);
 	struct end *other = stream == &member->far->stream ? member->near :
 	    member->far;
 
@@ -134,7 +139,7 @@ on_sent(struct stream *stream)
 static void
 on_near_came(struct stream *stream, const char *bytes, size_t count)
 {
-	struct member *member = member_of(stream);
+	struct path *member = member_of(stream);
 
 	pass(member->near, member->far, bytes, count);
 }
@@ -143,7 +148,7 @@ on_near_came(struct stream *stream, const char *bytes, size_t count)
 static void
 on_near_ended(struct stream *stream)
 {
-	struct member *member = member_of(stream);
+	struct path *member = member_of(stream);
 
 	stream_close(stream);
 	stream_close(&member->far->stream);
@@ -183,7 +188,7 @@ see_owner(void *context, const struct socket_seen *seen)
 
 /* Who speaks to an RPC server can run any code there. */
 static bool
-is_our_user(struct member *member, const struct end *near)
+is_our_user(struct path *member, const struct end *near)
 {
 	struct sockaddr_storage address;
 	struct owner owner = { .is_ours = false };
@@ -200,7 +205,7 @@ is_our_user(struct member *member, const struct end *near)
 
 /* An RPC server has one client at a time: the next waits, as it would there. */
 static void
-take_near(struct member *member)
+take_near(struct path *member)
 {
 	struct end *near;
 
@@ -221,7 +226,7 @@ take_near(struct member *member)
 static void
 on_knock(uv_stream_t *listener, int status)
 {
-	struct member *member = listener->data;
+	struct path *member = listener->data;
 
 	member->knocks = status == 0;
 	take_near(member);
@@ -246,7 +251,7 @@ tell_ready(struct tunnel *tunnel)
 
 /* A refusal has its reason in {"error":"..."}. */
 static void
-read_answer(struct member *member, const char *bytes, size_t count)
+read_answer(struct path *member, const char *bytes, size_t count)
 {
 	static const char agreed[] = "HTTP/1.1 101 ", error[] = "\"error\":\"";
 	char *body, *why, *end;
@@ -273,7 +278,7 @@ read_answer(struct member *member, const char *bytes, size_t count)
 static void
 on_far_came(struct stream *stream, const char *bytes, size_t count)
 {
-	struct member *member = member_of(stream);
+	struct path *member = member_of(stream);
 
 	if (member->near != NULL) {
 		pass(member->far, member->near, bytes, count);
@@ -288,7 +293,7 @@ on_far_came(struct stream *stream, const char *bytes, size_t count)
 }
 
 static bool
-is_the_member(const struct member *member, const struct tls *tls)
+is_the_member(const struct path *member, const struct tls *tls)
 {
 	const struct drover_node_row *node = &member->node;
 	struct tls_peer peer;
@@ -337,7 +342,7 @@ static const struct stream_events far_events = {
 static void
 on_connected(uv_connect_t *connect, int status)
 {
-	struct member *member = connect->data;
+	struct path *member = connect->data;
 	struct stream *far = &member->far->stream;
 	int error = status;
 
@@ -353,7 +358,7 @@ on_connected(uv_connect_t *connect, int status)
 }
 
 static void
-dial(struct member *member)
+dial(struct path *member)
 {
 	struct sockaddr_storage address;
 	int error;
@@ -373,7 +378,7 @@ dial(struct member *member)
 }
 
 static void
-listen_for(struct member *member)
+listen_for(struct path *member)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET,
 		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -390,49 +395,62 @@ listen_for(struct member *member)
 	member->port = ntohs(address.sin_port);
 }
 
+static int
+read_rows(const struct tunnel *tunnel, enum drover_core_table table,
+    struct table_rows *rows)
+{
+	struct drover_snapshot snapshot;
+	int error = table_rows_bind(rows, tunnel->segment, table);
+
+	if (error == 0)
+		error = drover_snapshot_begin(tunnel->segment, &snapshot);
+	if (error == 0)
+		error = table_rows_add(rows, &snapshot, ROWS_MAX);
+	if (error == 0 && !drover_snapshot_valid(&snapshot))
+		error = -EAGAIN;
+	return error;
+}
+
+/* False also where the core does not tell. */
+static bool
+serves(const struct tunnel *tunnel)
+{
+	struct table_rows backends = { .count = 0 };
+	const struct drover_backend_row *row;
+	bool up = false;
+	size_t i;
+
+	if (drover_segment_liveness(tunnel->segment, 0) ==
+	    DROVER_WRITER_ALIVE &&
+	    read_rows(tunnel, DROVER_TABLE_BACKEND, &backends) == 0)
+		for (i = 0; (row = table_rows_at(&backends, i)) != NULL; i++)
+			up |= row->state == DROVER_BACKEND_STATE_UP &&
+			    strcmp(row->node, tunnel->options->node) == 0 &&
+			    strcmp(row->name, tunnel->options->backend) == 0;
+	table_rows_free(&backends);
+	return up;
+}
+
 static void
 on_look(uv_timer_t *timer)
 {
 	const struct tunnel *tunnel = timer->data;
-	const struct member *member = tunnel->members;
+	const struct path *member = tunnel->members;
 	uint64_t now_ms = uv_now(&tunnel->loop);
 
 	for (; member < tunnel->members + tunnel->count; member++) {
 		if (!member->open && now_ms - member->asked_ms > CONNECT_MS)
 			lose(member, "it does not answer");
 		if (member->near == NULL && member->left_ms != 0 &&
-		    now_ms - member->left_ms > UNUSED_MS)
+		    now_ms - member->left_ms > UNUSED_MS && serves(tunnel))
 			end_with(tunnel, true, member->node.name,
 			    "llama-server does not use it: another build of "
 			    "llama.cpp, or no layers (-ngl)");
 	}
 }
 
-static int
-read_nodes(struct table_rows *nodes, const char *runtime)
-{
-	struct drover_segment *segment;
-	struct drover_snapshot snapshot;
-	char path[PATH_MAX];
-	int error;
-
-	snprintf(path, sizeof(path), "%s/core.seg", runtime);
-	error = drover_segment_attach(&segment, path);
-	if (error != 0)
-		return error;
-	error = table_rows_bind(nodes, segment, DROVER_TABLE_NODE);
-	if (error == 0)
-		error = drover_snapshot_begin(segment, &snapshot);
-	if (error == 0)
-		error = table_rows_add(nodes, &snapshot, NODES_MAX);
-	if (error == 0 && !drover_snapshot_valid(&snapshot))
-		error = -EAGAIN;
-	drover_segment_detach(segment);
-	return error;
-}
-
 static void
-find_member(struct member *member, const struct table_rows *nodes)
+find_member(struct path *member, const struct table_rows *nodes)
 {
 	const struct drover_node_row *row;
 	size_t i;
@@ -450,9 +468,12 @@ find_members(struct tunnel *tunnel, const struct tunnel_options *options)
 {
 	struct table_rows nodes = { .count = 0 };
 	const char *names = options->members;
-	struct member *member = tunnel->members;
+	struct path *member = tunnel->members;
+	char path[PATH_MAX];
 
-	if (read_nodes(&nodes, options->runtime) != 0)
+	snprintf(path, sizeof(path), "%s/core.seg", options->runtime);
+	if (drover_segment_attach(&tunnel->segment, path) != 0 ||
+	    read_rows(tunnel, DROVER_TABLE_NODE, &nodes) != 0)
 		end_with(tunnel, false, "its members", "not known yet");
 	for (; tunnel->count < GROUP_MEMBERS_MAX &&
 	    group_next(&names, member->node.name); tunnel->count++) {
@@ -468,16 +489,22 @@ tunnel_run(const struct tunnel_options *options)
 	static struct tunnel tunnel;
 	char directory[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	pid_t parent = getppid();
+	uid_t user = geteuid();
+	struct stat owner;
 	size_t i;
 
 	tunnel.report = options->report;
+	tunnel.options = options;
+	/* The files are those of the service: root does not read them. */
+	if (stat(options->state, &owner) != 0 || seteuid(owner.st_uid) != 0)
+		end_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
 	snprintf(directory, sizeof(directory), "%s/cluster", options->state);
 	tunnel.context = tls_link_context(directory, detail);
 	if (tunnel.context == NULL)
 		end_with(&tunnel, false, "this node", detail);
 	/* Its user must not read the key out of this process. */
-	if (runner_become(options->runner) != 0 ||
+	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||
 	    uv_loop_init(&tunnel.loop) != 0 ||

@@ -21,6 +21,7 @@ struct tunnel_report {
 
 struct tunnel_options {
 	const char		*runtime, *state;	/* directories */
+	const char		*node, *backend;	/* of the head */
 	const char		*members;		/* config/group.h */
 	/* Who it becomes once it has the key of the node; no other user is let
 	   in at its ports. */
