@@ -40,8 +40,13 @@ apply_fault_wrong(struct applying *applying)
 	before = bar_find(applying->model, bar.class, bar.target, bar.device,
 	    bar.threshold_milli);
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
-	if (before != NULL && !is_higher(&bar, before))
-		return REPLY_UNCHANGED;
+	if (before != NULL && !is_higher(&bar, before)) {
+		/* One that had passed it, and has eased, ends all the same. */
+		if (fault->end_ms != 0 || fault->open_ms <= before->made_ms)
+			return REPLY_UNCHANGED;
+		bar.least = before->least;
+		put_text(bar.text, before->text);
+	}
 	reply = before != NULL || same != NULL ? REPLY_OK :
 	    check_room(applying, ROW_TABLE_BAR, RULES_BARS_MAX);
 	if (reply != REPLY_OK)

@@ -112,6 +112,13 @@ what_has_passed_the_bar_stays_and_can_raise_it_again(void)
 	CU_ASSERT_FALSE(stops_at(40000));
 	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_OK);
 	CU_ASSERT_TRUE(stops_at(60000));
+	clear(id);
+	now_ms += 1000;
+	found.value_milli = 30000;
+	id = see();
+	CU_ASSERT_FALSE(stops_at(30000));
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, id), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(45000));
 	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_BAR), 1);
 }
 
