@@ -23,7 +23,7 @@
 #define WEEK_S		(10078 * ROW_S)
 #define BACKEND		"backend-"
 
-struct archive {
+struct fetched {
 	time_t		  start, end;
 	unsigned long	  step, sources;
 	char		**names;
@@ -32,7 +32,7 @@ struct archive {
 
 /* sources: it is not recorded. */
 static unsigned long
-source_of(const struct archive *archive, const char *metric)
+source_of(const struct fetched *archive, const char *metric)
 {
 	unsigned long i = 0;
 
@@ -44,7 +44,7 @@ source_of(const struct archive *archive, const char *metric)
 /* Of a counter its rate is recorded: it is added up again. */
 static void
 learn_rows(struct baselines *baselines, const char *backend,
-    const struct archive *archive)
+    const struct fetched *archive)
 {
 	static unsigned long sources[USUAL_METRICS_MAX];
 	static double row[USUAL_METRICS_MAX], sums[USUAL_METRICS_MAX];
@@ -75,7 +75,7 @@ learn_rows(struct baselines *baselines, const char *backend,
 static void
 learn_file(struct baselines *baselines, const char *backend, const char *path)
 {
-	struct archive archive = { .end = time(NULL) / ROW_S * ROW_S,
+	struct fetched archive = { .end = time(NULL) / ROW_S * ROW_S,
 		.step = ROW_S };
 
 	archive.start = archive.end - WEEK_S;

@@ -25,7 +25,7 @@ floor_of()
 			floor=2 ;;
 	daemon/http/*|daemon/jwt/*|daemon/schedule/*)
 			floor=2 ;;
-	daemon/collect/*|daemon/process/*|daemon/api/*)
+	daemon/collect/*|daemon/process/*|daemon/api/*|daemon/capacity/*)
 			floor=3 ;;
 	daemon/*|console/*)
 			floor=4 ;;

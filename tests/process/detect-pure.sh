@@ -8,8 +8,8 @@ set -u
 look_at detect
 
 allowed='calloc|free|mem(chr|cmp|cpy|move|set)|snprintf'
-allowed="$allowed|str(chr|cmp|len|ncmp|nlen|spn)|__.*"
-allowed="$allowed|erfc?|exp|fabs|fmax|fmin|log|nearbyint|sqrt"
+allowed="$allowed|fnmatch|str(chr|cmp|len|ncmp|nlen|spn)|__.*"
+allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|sqrt"
 calls_only "$allowed"
 keeps_nothing
 has_no 'time_t|FILE' "$sources"/*.[ch]

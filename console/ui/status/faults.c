@@ -1,9 +1,6 @@
 #include "status/faults.h"
 
 #include <math.h>
-#include <string.h>
-
-#include "data/fault_metric.h"
 
 bool
 fault_is_over(const struct drover_fault_row *row)
@@ -17,36 +14,6 @@ bool
 fault_is_trouble(const struct drover_fault_row *row)
 {
 	return !fault_is_over(row) && row->severity != DROVER_SEVERITY_INFO;
-}
-
-const struct drover_fault_row *
-fault_next_unusual(const struct model *model, const char *node,
-    const struct drover_fault_row *row)
-{
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
-		if (!fault_is_over(row) && strcmp(row->node, node) == 0 &&
-		    fault_class_is_unusual(row->class))
-			break;
-	return row;
-}
-
-const struct drover_fault_row *
-fault_of_prediction(const struct model *model,
-    const struct drover_prediction_row *prediction)
-{
-	int64_t end = prediction->outcome == DROVER_OUTCOME_OPEN ? INT64_MAX :
-	    prediction->settled;
-	const struct drover_fault_row *row = NULL, *found = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
-		if (strcmp(row->class, prediction->class) == 0 &&
-		    strcmp(row->target, prediction->target) == 0 &&
-		    strcmp(row->device, prediction->device) == 0 &&
-		    row->since <= end && (row->ended == 0 ||
-		    row->ended >= prediction->made) &&
-		    (found == NULL || row->id > found->id))
-			found = row;
-	return found;
 }
 
 /* What nobody has weighed yet comes after what somebody has. */

@@ -94,20 +94,22 @@ policies_ignore(const struct config *config, const struct row_fault *fault)
 	    is_too_doubtful(config, fault);
 }
 
-#define INTERVAL_MS(config, name)					\
-	(config_is_changed(config, "fault_tolerance.self_healing." #name) ? \
-	    (int64_t)(config)->fault_tolerance.self_healing.name##_ms : 0)
+/* 0 where it has its default. */
+#define INTERVAL_MS(config, path)					\
+	(config_is_changed(config, #path) ? (int64_t)(config)->path##_ms : 0)
 
 int64_t
 policies_monitoring_ms(const struct config *config)
 {
-	return INTERVAL_MS(config, monitoring_interval);
+	return INTERVAL_MS(config,
+	    fault_tolerance.self_healing.monitoring_interval);
 }
 
 int64_t
 policies_learning_ms(const struct config *config)
 {
-	return INTERVAL_MS(config, learning_interval);
+	return INTERVAL_MS(config,
+	    fault_tolerance.self_healing.learning_interval);
 }
 
 bool
@@ -115,7 +117,8 @@ policies_is_early(const struct config *config,
     const struct cluster_state *model, const struct row_fault *fault,
     int64_t now_ms)
 {
-	int64_t interval_ms = INTERVAL_MS(config, healing_interval);
+	int64_t interval_ms = INTERVAL_MS(config,
+	    fault_tolerance.self_healing.healing_interval);
 	const struct row_plan *plan;
 	size_t i;
 

@@ -17,6 +17,8 @@
 #define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
 /* That it is unusual is sure; whether that is bad, nobody knows. */
 #define CONFIDENCE_PPM	500000
+/* A metric that makes up less of the score is not named. */
+#define NAMED_SHARE	0.1
 
 static void
 save(const struct unusual *unusual)
@@ -171,7 +173,8 @@ describe(char *text, size_t size, const char *backend,
 		snprintf(one, sizeof(one), "%s%.32s %s%s (usual %s)",
 		    length > 0 ? ", " : "", metric->name, value,
 		    metrics[cause->metric].counter ? "/s" : "", level);
-		if (length + strlen(one) >= size)
+		if (length + strlen(one) >= size ||
+		    (length > 0 && cause->share < NAMED_SHARE))
 			return;
 		length += (size_t)snprintf(text + length, size - length, "%s",
 		    one);

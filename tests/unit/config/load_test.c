@@ -521,7 +521,7 @@ policies_name_what_there_is(void)
 	    "else; allowed: text, at most 500 bytes\n");
 	expect_warning("policies: [{name: a, allow: \", \"}]\n", "test:1:29: "
 	    "policies[0].allow: no strategy is \",\"; did you mean "
-	    "\"watch\"?\n");
+	    "\"tune\"?\n");
 	expect_warning("policies:\n"
 	    "  - {name: a, class: backend.crsh}\n"
 	    "  - {name: b, class: \"backend.*\", allow: \"watch restart\"}\n",

@@ -63,8 +63,9 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		    stream);
 		return;
 	}
-	/* It takes the command of a llama-server. */
-	if (strcmp(parameter->name, "spread") == 0) {
+	/* They take the command of a server. */
+	if (strcmp(parameter->name, "spread") == 0 ||
+	    strcmp(parameter->name, "tune") == 0) {
 		fputs("\"\"", stream);
 		return;
 	}
