@@ -59,15 +59,18 @@ is_listed(const struct hang_row *row, int pid)
 	return false;
 }
 
-/* Moves by as much as a model that is loaded moves it. */
+/*
+ * Grows by as much as a model that is loaded makes it.  That it shrinks shows
+ * nothing: the kernel takes pages from an engine that hangs, too.
+ */
 static bool
 loads(struct hang_watched *watched, const struct hang_engine *engine)
 {
-	bool memory = fabs(engine->memory_bytes - watched->memory_bytes) >=
+	bool memory = engine->memory_bytes - watched->memory_bytes >=
 	    MEMORY_BYTES;
 	bool read = engine->read_bytes - watched->read_bytes >= READ_BYTES;
 
-	if (memory)
+	if (memory || engine->memory_bytes < watched->memory_bytes)
 		watched->memory_bytes = engine->memory_bytes;
 	if (read)
 		watched->read_bytes = engine->read_bytes;

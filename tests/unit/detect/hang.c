@@ -93,6 +93,20 @@ an_engine_that_sleeps_over_a_request_is_found(void)
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
+static void
+memory_that_the_kernel_takes_from_an_engine_is_no_work(void)
+{
+	int seconds;
+
+	start(1, 1);
+	engines[0].memory_bytes = 1e10;
+	(void)second();
+	tasks[0].requests = 1;
+	for (seconds = 0; seconds < 60 && second() == HANG_NONE; seconds++)
+		engines[0].memory_bytes -= 1e8;
+	CU_ASSERT_EQUAL(seconds, 14);
+}
+
 /* A client that waits for four seconds, and tries again after one. */
 static void
 callers_that_give_up_add_up(void)
@@ -330,6 +344,8 @@ a_suspended_machine_did_not_hang(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "memory that the kernel takes from an engine is no work",
+	    memory_that_the_kernel_takes_from_an_engine_is_no_work },
 #define TEST(name)	{ #name, name }
 	TEST(one_at_rest_is_left_alone),
 	TEST(a_stopped_process_is_found_without_any_request),
