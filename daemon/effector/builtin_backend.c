@@ -99,8 +99,8 @@ static bool
 is_hindered(const struct builtin_case *asked,
     const struct config_backend_entry *backend, char why[SPREAD_STATUS_BYTES])
 {
-	return backend->spread[0] != '\0' && spread_status_read(
-	    asked->runtime_directory, backend->name, why);
+	return backend->spread[0] != '\0' && asked->runtime_directory != NULL &&
+	    spread_status_read(asked->runtime_directory, backend->name, why);
 }
 
 /* Accepting is enough: whether it works is seen by who verifies. */
@@ -530,6 +530,7 @@ backend_start(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend;
 	struct supervised_child child;
+	char why[SPREAD_STATUS_BYTES];
 	size_t i;
 
 	spread_start_member(asked);
@@ -537,9 +538,11 @@ backend_start(const struct builtin_case *asked)
 		backend = &asked->config->backends[i];
 		if (backend->command[0] == '\0')
 			continue;
-		/* One that lives may not listen yet. */
+		/* One that lives may not listen yet.  What was in the way of a
+		   group may have been put right. */
 		if ((supervised_read(asked->directory, backend->name,
-		    &child) != 0 || (!supervised_is_of_run(&child) &&
+		    &child) != 0 || ((!supervised_is_of_run(&child) ||
+		    is_hindered(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
 			/* The members of a group may be long in coming. */

@@ -42,6 +42,7 @@ struct keeper {
 	const char	*runtime, *state, *configuration;
 	const char	*name;		/* of the backend */
 	char		 node[64];
+	char		 command[1024];	/* that has the RPC backend */
 	char		 directory[PLACE_BYTES];
 	struct runner	 runner;
 	int		 signals;	/* SIGTERM and SIGCHLD */
@@ -151,6 +152,7 @@ has_rpc(struct keeper *keeper, const char *command)
 		    MSG_DONTWAIT);
 		length += got > 0 ? (size_t)got : 0;
 	}
+	help[length] = '\0';
 	close(ends[0]);
 	end_child(pid);
 	if (keeper->ends || strstr(help, "--rpc") != NULL)
@@ -255,28 +257,47 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 		log_warn("its log stays root's");
 }
 
-static void
-keep_group(struct keeper *keeper, const struct config *config)
+/* As run_group(), and as the configuration has it now. */
+static bool
+try_group(struct keeper *keeper, const struct config *config, bool *started)
 {
 	const struct config_backend_entry *backend = config->backends;
-	int64_t begun_ms;
-	bool started;
+	const struct config_backend_entry *end = backend +
+	    config->backend_count;
 
-	while (backend < config->backends + config->backend_count &&
-	    strcmp(backend->name, keeper->name) != 0)
+	while (backend < end && strcmp(backend->name, keeper->name) != 0)
 		backend++;
-	if (backend == config->backends + config->backend_count)
-		fatal(CHILD_EXIT_USAGE, "no backend is %s", keeper->name);
+	if (backend == end || backend->spread[0] == '\0') {
+		tell(keeper, "", "");
+		return false;
+	}
 	config_node_name(config, keeper->node);
 	find_runner(keeper, backend);
-	if (!has_rpc(keeper, backend->command))
-		return;
-	while (!keeper->ends) {
+	if (strcmp(keeper->command, backend->command) != 0 &&
+	    !has_rpc(keeper, backend->command))
+		return false;
+	snprintf(keeper->command, sizeof(keeper->command), "%s",
+	    backend->command);
+	return !keeper->ends && run_group(keeper, backend, started);
+}
+
+static void
+keep_group(struct keeper *keeper)
+{
+	struct config *config;
+	bool goes_on = true, started;
+	int64_t begun_ms;
+
+	while (goes_on && !keeper->ends) {
 		begun_ms = clock_ms(CLOCK_MONOTONIC);
-		if (!run_group(keeper, backend, &started))
-			break;
-		pause_after(keeper, begun_ms, started ? PAUSE_STARTING_MS :
-		    PAUSE_WAITING_MS);
+		started = false;
+		if (child_configuration(&config, keeper->configuration) == 0) {
+			goes_on = try_group(keeper, config, &started);
+			config_free(config);
+		}
+		if (goes_on)
+			pause_after(keeper, begun_ms, started ?
+			    PAUSE_STARTING_MS : PAUSE_WAITING_MS);
 	}
 	if (keeper->ends)
 		tell(keeper, "", "");
@@ -325,7 +346,6 @@ int
 main(int argc, char **argv)
 {
 	static struct keeper keeper;
-	struct config *config;
 	sigset_t signals;
 
 	log_init("spread", LOG_LEVEL_INFO);
@@ -344,12 +364,10 @@ main(int argc, char **argv)
 	if (keeper.signals == -1 ||
 	    place_open(keeper.state, "effector", keeper.directory) != 0)
 		fatal(1, "cannot begin in %s", keeper.state);
-	if (keeper.name == NULL) {
+	if (keeper.name == NULL)
 		keep_member(&keeper);
-	} else if (child_configuration(&config, keeper.configuration) == 0) {
-		keep_group(&keeper, config);
-		config_free(config);
-	}
+	else
+		keep_group(&keeper);
 	runner_free(&keeper.runner);
 	return keeper.ends ? 0 : 1;
 }

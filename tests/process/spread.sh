@@ -59,12 +59,16 @@ rpc_server_of() {
 
 found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
     "    command: $with_rpc $options -ngl 99 --context-shift --alias big-$$" \
-    '    spread: [n2, n3]' \
+    '    spread: [n9, n3]' \
     '  - name: plain' '    url: http://127.0.0.1:8081' \
     "    command: $real/bin/llama-server $options" '    spread: n4'
 await 120 'to be told what the packaged llama-server lacks' backend plain \
     '.message | test("has no RPC backend")'
-await 60 'the group to wait' waits_for 'n2: no node of this cluster'
+await 60 'the group to wait' waits_for 'n9: no node of this cluster'
+sed -i 's/\[n9, /[n2, /' "$work/n1/drover.conf"
+stop_node n1
+run_node n1
+await 60 'the corrected name to count' waits_for 'n2: no node of this cluster'
 
 member n2 n1
 member n3 n2
