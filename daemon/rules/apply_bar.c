@@ -36,7 +36,7 @@ apply_fault_wrong(struct applying *applying)
 	if (fault == NULL)
 		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
 	if (!bar_make(&bar, fault, applying->now_ms))
-		return refuse(applying, REPLY_NO_DETECTOR, "", id, 0);
+		return refuse(applying, REPLY_NO_DETECTOR, "", 0, 0);
 	before = bar_find(applying->model, bar.class, bar.target, bar.device,
 	    bar.threshold_milli);
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
@@ -70,7 +70,7 @@ apply_fault_right(struct applying *applying)
 	    &key);
 
 	if (bar == NULL)
-		return refuse(applying, REPLY_NO_BAR, "", key.id, 0);
+		return refuse(applying, REPLY_NO_BAR, "", 0, 0);
 	applying_delete(applying, ROW_TABLE_BAR, bar);
 	audit(applying, key.id, bar->text, "");
 	return REPLY_OK;

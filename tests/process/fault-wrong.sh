@@ -13,6 +13,9 @@ found_cluster 'backends:' '  - name: gone' \
 await 60 'the fault' stands 1
 await 60 'all to know of bars' has n1 cluster/status \
     '.state.feature_level >= 14'
+# New detectors are given two minutes to find it again; a bar does not wait.
+kill_core n1
+await 60 'the next core' stands 1
 fault=$(ask n1 faults | jq '.faults[] | select(.class == "backend.crash").id')
 
 ! ctl n1 fault wrong "$fault" </dev/null 2>"$work/refused" ||

@@ -120,10 +120,13 @@ watch_is_gone(const struct watch *watch, const struct cluster_state *model,
 	if (is_found_here(fault->class))
 		return !stands_here(watch, model, fault->class, fault->target,
 		    fault->device);
-	return watch_reports(one, now_ms) &&
-	    !watch_node_is_down(model, fault->node) &&
-	    !is_found(one, model, fault, now_ms) &&
-	    would_be_found(one, fault, now_ms);
+	if (!watch_reports(one, now_ms) ||
+	    watch_node_is_down(model, fault->node) ||
+	    is_found(one, model, fault, now_ms))
+		return false;
+	/* Detectors that find it below its bar need no more time. */
+	return would_be_found(one, fault, now_ms) || findings_find(
+	    &one->findings, fault->class, fault->target, fault->device) != NULL;
 }
 
 bool
