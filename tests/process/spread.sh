@@ -28,6 +28,8 @@ with_rpc="$rpc_server $real/bin/llama-server"
 if [ -n "${DROVER_RPC:-}" ]; then
 	rpc_server=$DROVER_RPC/rpc-server
 	with_rpc=$DROVER_RPC/llama-server
+	# Over RPC it aborts when it shifts its context.
+	options="$options -c 16384"
 fi
 # member NODE HEAD
 member() {
