@@ -30,16 +30,18 @@ if [ -z "${TUNING_MODEL:-}" ]; then
 	"$real/node" "$work/model.mjs" "$model" large
 fi
 
+is_settled() {
+	gone "$last" || answers_at "http://127.0.0.1:$port/health"
+}
+
 # serve OPTION...: sets port and last; false: it does not start so.
 serve() {
 	port=$(free_port)
 	# shellcheck disable=SC2086
 	start "server-$port" "$real/bin/llama-server" --offline --port "$port" \
 	    -m "$model" ${TUNING_GIVEN:-} "$@"
-	until answers_at "http://127.0.0.1:$port/health"; do
-		! gone "$last" || return 1
-		sleep 0.05
-	done
+	await 600 'llama-server to serve or to end' is_settled
+	! gone "$last" || return 1
 	# The first round reads the model, and the prompt that all share.
 	answer=1 round "$port" >/dev/null
 }
