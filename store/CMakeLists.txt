@@ -29,8 +29,9 @@ add_library(drover-series STATIC series.c series_bin.c series_file.c
 target_link_libraries(drover-series PUBLIC drover-flight PkgConfig::RRD)
 
 add_library(drover-store STATIC state.c state_audit.c state_backup.c
-	state_check.c state_sql.c)
+	state_check.c state_checkpoint.c state_sql.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE)
+target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
+	Threads::Threads)
 
 add_library(drover-usual-file STATIC usual_file.c)

@@ -255,7 +255,11 @@ open_file(struct state *state, const char *path, struct state_report *report)
 	if (error == 0)
 		error = state_check(state->db, report->why,
 		    sizeof(report->why));
-	return error == 0 ? prepare_all(state) : error;
+	if (error == 0)
+		error = prepare_all(state);
+	if (error == 0)
+		checkpoints_start(&state->checkpoints, state->db);
+	return error;
 }
 
 static void
@@ -263,6 +267,7 @@ close_file(struct state *state)
 {
 	size_t table;
 
+	checkpoints_stop(&state->checkpoints);
 	sqlite3_finalize(state->begin);
 	sqlite3_finalize(state->commit);
 	sqlite3_finalize(state->meta);
@@ -418,8 +423,16 @@ store_in_transaction(struct state *state, const struct changes *changes)
 			error = raise_version(state->db,
 			    changes->list[i].table);
 	}
-	if (error == 0)
-		error = sql_bind_meta(state->meta, &changes->meta);
+	state->last = changes->meta;
+	state->has_last = true;
+	return error;
+}
+
+static int
+store_meta(struct state *state)
+{
+	int error = sql_bind_meta(state->meta, &state->last);
+
 	return error == 0 ? sql_finish(state->db, state->meta) : error;
 }
 
@@ -438,14 +451,17 @@ state_begin(struct state *state)
 	int error = sql_finish(state->db, state->begin);
 
 	state->in_batch = error == 0;
+	state->has_last = false;
 	return error;
 }
 
 int
 state_end(struct state *state)
 {
-	int error = sql_finish(state->db, state->commit);
+	int error = state->has_last ? store_meta(state) : 0;
 
+	if (error == 0)
+		error = sql_finish(state->db, state->commit);
 	if (error != 0)
 		roll_back(state);
 	state->in_batch = false;
@@ -473,6 +489,7 @@ state_rebase(struct state *state)
 	int error = sql_run(state->db, "UPDATE meta SET log_base = "
 	    "applied_index, log_base_ms = cluster_ms WHERE one = 1");
 
+	checkpoints_await(&state->checkpoints);
 	return error == 0 ? sql_run(state->db,
 	    "PRAGMA wal_checkpoint(TRUNCATE)") : error;
 }

@@ -6,7 +6,7 @@
  * not have.
  *
  * One process writes; others may read the file, read-only.  One thread
- * uses a struct state at a time.
+ * uses a struct state at a time; checkpoints run in one of its own.
  *
  * Errors: -ENOSPC the disk is full; -EIO; -EUCLEAN the file is damaged;
  * -ENOMEM; -EBUSY another process holds the file.  After one of
@@ -55,9 +55,9 @@ int	state_load(struct state *state, struct cluster_state *model);
 
 /*
  * What one entry changed, with the index and term in it, in a transaction
- * of its own, or in the one that state_begin() opened.  When that one
- * fails, with state_store() or state_end(), the model is ahead of the disk:
- * end the process.
+ * of its own, or in the one that state_begin() opened, which is to be ended
+ * before the state is read.  When that one fails, with state_store() or
+ * state_end(), the model is ahead of the disk: end the process.
  */
 int	state_store(struct state *state, const struct changes *changes);
 int	state_begin(struct state *state);

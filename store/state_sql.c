@@ -95,10 +95,11 @@ write_fields(FILE *stream, const struct row_kind *kind, size_t first,
 	}
 }
 
+/* What fails ends the transaction anyway: no statement needs a journal. */
 static void
 write_put(FILE *stream, const struct row_kind *kind)
 {
-	fprintf(stream, "INSERT INTO %s (", kind->name);
+	fprintf(stream, "INSERT OR ROLLBACK INTO %s (", kind->name);
 	write_fields(stream, kind, 0, kind->count, ", ", "");
 	fputs(") VALUES (", stream);
 	write_fields(stream, kind, 0, kind->count, ", ", "?");

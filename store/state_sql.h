@@ -8,6 +8,7 @@
 #include <sqlite3.h>
 
 #include "store/state.h"
+#include "store/state_checkpoint.h"
 
 struct state {
 	sqlite3		*db;
@@ -16,8 +17,12 @@ struct state {
 	sqlite3_stmt	*meta;			/* update */
 	sqlite3_stmt	*put[ROW_TABLES];
 	sqlite3_stmt	*delete[ROW_TABLES];
+	struct checkpoints checkpoints;
 	int		 lock;			/* descriptor, or -1 */
 	bool		 in_batch;
+	/* Of the last entry in it, written when it ends. */
+	struct model_meta last;
+	bool		 has_last;
 };
 
 /* What a result of SQLite is as an errno, negative; 0 for OK. */

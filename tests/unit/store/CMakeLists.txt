@@ -3,6 +3,7 @@ target_link_libraries(store-place PUBLIC rules-generate drover-store)
 
 drover_unit_test(store-durable SOURCES durable.c LIBS drover-store)
 drover_unit_test(store-state SOURCES state.c LIBS store-place)
+drover_unit_test(store-checkpoint SOURCES checkpoint.c LIBS store-place)
 drover_unit_test(store-versions SOURCES versions.c LIBS store-place)
 drover_unit_test(store-killed SOURCES killed.c LIBS store-place)
 

@@ -1,0 +1,105 @@
+#include "store/state_checkpoint.h"
+
+#include <signal.h>
+#include <stddef.h>
+
+/* What fails is moved by the next one, at last by the writer. */
+static void *
+run(void *context)
+{
+	struct checkpoints *checkpoints = context;
+
+	(void)sqlite3_exec(checkpoints->db, "PRAGMA wal_checkpoint(PASSIVE)",
+	    NULL, NULL, NULL);
+	(void)sqlite3_db_release_memory(checkpoints->db);
+	atomic_store(&checkpoints->over, true);
+	return NULL;
+}
+
+static bool
+open_own(struct checkpoints *checkpoints, sqlite3 *writer)
+{
+	if (checkpoints->db == NULL && sqlite3_open_v2(
+	    sqlite3_db_filename(writer, "main"), &checkpoints->db,
+	    SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
+		sqlite3_close(checkpoints->db);
+		checkpoints->db = NULL;
+	}
+	return checkpoints->db != NULL;
+}
+
+static bool
+start_thread(struct checkpoints *checkpoints, sqlite3 *writer)
+{
+	sigset_t all, before;
+
+	if (!sqlite3_threadsafe() || !open_own(checkpoints, writer))
+		return false;
+	atomic_store(&checkpoints->over, false);
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	checkpoints->running = pthread_create(&checkpoints->thread, NULL, run,
+	    checkpoints) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return checkpoints->running;
+}
+
+static void
+move_here(sqlite3 *writer)
+{
+	(void)sqlite3_wal_checkpoint(writer, "main");
+}
+
+/*
+ * SQLite before 3.51.3 can damage a file whose WAL begins again while a
+ * checkpoint of another connection starts.  It cannot begin again while it
+ * has pages that are not moved: so a thread starts only behind a commit
+ * during which none ran.
+ */
+static int
+committed(void *context, sqlite3 *writer, const char *name, int pages)
+{
+	struct checkpoints *checkpoints = context;
+
+	(void)name;
+	if (pages <= checkpoints->pages)
+		checkpoints->given = 0;
+	checkpoints->pages = pages;
+	if (checkpoints->running) {
+		if (!atomic_load(&checkpoints->over) &&
+		    pages < CHECKPOINT_PAGES_MAX)
+			return SQLITE_OK;
+		checkpoints_await(checkpoints);
+		if (pages >= CHECKPOINT_PAGES_MANY)
+			move_here(writer);
+	} else if (pages >= CHECKPOINT_PAGES_MAX) {
+		move_here(writer);
+	} else if (pages - checkpoints->given >= CHECKPOINT_PAGES) {
+		checkpoints->given = pages;
+		if (!start_thread(checkpoints, writer))
+			move_here(writer);
+	}
+	return SQLITE_OK;
+}
+
+void
+checkpoints_start(struct checkpoints *checkpoints, sqlite3 *writer)
+{
+	(void)sqlite3_wal_hook(writer, committed, checkpoints);
+}
+
+void
+checkpoints_await(struct checkpoints *checkpoints)
+{
+	if (checkpoints->running)
+		pthread_join(checkpoints->thread, NULL);
+	checkpoints->running = false;
+}
+
+void
+checkpoints_stop(struct checkpoints *checkpoints)
+{
+	checkpoints_await(checkpoints);
+	sqlite3_close(checkpoints->db);
+	checkpoints->db = NULL;
+}

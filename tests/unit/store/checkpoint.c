@@ -1,0 +1,208 @@
+/*
+ * Checkpoints beside the writer.  fdatasync() is this program's: it keeps
+ * what a disk would have after a power cut, and holds other threads back.
+ */
+#include <sys/stat.h>
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "store/state_sql.h"
+#include "tests/unit/store/place.h"
+#include "tests/unit/suite.h"
+
+#define SEED		24
+#define FRAME_BYTES	(4096 + 24)
+/* No transaction of this log has more pages. */
+#define ENTRY_PAGES	64
+
+enum file { FILE_STATE, FILE_WAL, FILES, FILE_NONE };
+
+static struct run run;
+static pthread_t writer;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static char written[FILES][PATH_MAX], synced[FILES][PATH_MAX];
+static enum file slow = FILE_NONE;	/* for other threads */
+static bool held, keeps;
+static int writer_syncs;
+
+static enum file
+file_of(int descriptor)
+{
+	struct stat opened, named;
+	enum file file;
+
+	for (file = 0; file < FILES; file++)
+		if (fstat(descriptor, &opened) == 0 &&
+		    stat(written[file], &named) == 0 &&
+		    opened.st_ino == named.st_ino)
+			return file;
+	return FILE_NONE;
+}
+
+static void
+copy(const char *from, const char *to)
+{
+	struct stat status;
+
+	if (stat(from, &status) == 0)
+		copy_file(from, to, (long)status.st_size);
+}
+
+int
+fdatasync(int descriptor)
+{
+	enum file file = file_of(descriptor);
+
+	if (file == FILE_NONE)
+		return 0;
+	pthread_mutex_lock(&lock);
+	if (pthread_equal(pthread_self(), writer))
+		writer_syncs++;
+	else while (file == slow) {
+		held = true;
+		pthread_cond_broadcast(&changed);
+		pthread_cond_wait(&changed, &lock);
+	}
+	if (keeps)
+		copy(written[file], synced[file]);
+	pthread_mutex_unlock(&lock);
+	return 0;
+}
+
+int
+fsync(int descriptor)
+{
+	return fdatasync(descriptor);
+}
+
+static void
+make_slow(enum file file)
+{
+	pthread_mutex_lock(&lock);
+	slow = file;
+	held = false;
+	pthread_cond_broadcast(&changed);
+	pthread_mutex_unlock(&lock);
+}
+
+static void
+begin(bool keeping)
+{
+	place();
+	place_empty();
+	writer = pthread_self();
+	keeps = keeping;
+	strcpy(written[FILE_STATE], place_of("state"));
+	strcpy(written[FILE_WAL], place_of("state-wal"));
+	strcpy(synced[FILE_STATE], place_of("synced"));
+	strcpy(synced[FILE_WAL], place_of("synced-log"));
+	CU_ASSERT_EQUAL_FATAL(run_begin(&run, written[FILE_STATE], SEED), 0);
+}
+
+static int64_t
+applied(void)
+{
+	return model_meta(run.model)->applied_index;
+}
+
+/* Until a checkpoint waits for that file. */
+static void
+write_until_held(enum file file)
+{
+	make_slow(file);
+	while (!run.state->checkpoints.running) {
+		CU_ASSERT_FATAL(applied() < 10000);
+		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	}
+	pthread_mutex_lock(&lock);
+	while (!held)
+		pthread_cond_wait(&changed, &lock);
+	pthread_mutex_unlock(&lock);
+}
+
+static void
+the_writer_does_not_wait_for_the_disk(void)
+{
+	int64_t last;
+
+	begin(false);
+	writer_syncs = 0;
+	write_until_held(FILE_WAL);
+	while (run.state->checkpoints.pages <
+	    CHECKPOINT_PAGES_MAX - ENTRY_PAGES)
+		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	CU_ASSERT_EQUAL(writer_syncs, 0);
+	make_slow(FILE_NONE);
+	last = applied();
+	run_end(&run);
+	CU_ASSERT_EQUAL(check_file(written[FILE_STATE], SEED), last);
+}
+
+static void
+the_wal_of_a_writer_that_never_pauses_is_bounded(void)
+{
+	struct stat status;
+
+	begin(false);
+	while (applied() < 3000)
+		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	CU_ASSERT_EQUAL_FATAL(stat(written[FILE_WAL], &status), 0);
+	CU_ASSERT_TRUE(status.st_size <= (off_t)FRAME_BYTES *
+	    (CHECKPOINT_PAGES_MAX + ENTRY_PAGES));
+	run_end(&run);
+	CU_ASSERT_EQUAL(check_file(written[FILE_STATE], SEED), 3000);
+}
+
+/* Each file is as it was synced, or as it was written. */
+static void
+cut_power(int64_t at_least)
+{
+	int64_t found;
+	int fate;
+
+	for (fate = 0; fate < 4; fate++) {
+		unlink(place_of("cut-shm"));
+		copy((fate & 1 ? written : synced)[FILE_STATE],
+		    place_of("cut"));
+		copy((fate & 2 ? written : synced)[FILE_WAL],
+		    place_of("cut-wal"));
+		found = check_file(place_of("cut"), SEED);
+		CU_ASSERT_TRUE(found >= at_least && found <= applied());
+	}
+}
+
+static void
+a_power_cut_within_a_checkpoint_leaves_an_earlier_state(void)
+{
+	int64_t safe = 0;
+	int round, i;
+
+	begin(true);
+	for (round = 0; round < 4; round++) {
+		write_until_held(round % 2 == 0 ? FILE_STATE : FILE_WAL);
+		if (round % 2 == 0)
+			safe = applied();
+		for (i = 0; i < 20; i++)
+			CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+		cut_power(safe);
+		make_slow(FILE_NONE);
+		checkpoints_await(&run.state->checkpoints);
+		cut_power(safe);
+	}
+	run_end(&run);
+}
+
+static const struct suite_test tests[] = {
+	{ "the writer does not wait for the disk",
+	    the_writer_does_not_wait_for_the_disk },
+	{ "the WAL of a writer that never pauses is bounded",
+	    the_wal_of_a_writer_that_never_pauses_is_bounded },
+	{ "a power cut within a checkpoint leaves an earlier state",
+	    a_power_cut_within_a_checkpoint_leaves_an_earlier_state },
+};
+
+SUITE_MAIN("store-checkpoint", tests)
