@@ -23,14 +23,13 @@ identify_local(struct api_exchange *exchange, const struct cluster_state *model)
 {
 	struct api_connection *connection = exchange->connection;
 
-	if (model == NULL || exchange->peer.role != ROLE_OPERATOR)
-		return;
 	/* Once for all requests of the connection. */
 	if (connection != NULL) {
 		peer_name(&connection->peer);
 		exchange->peer = connection->peer;
 	}
-	caller_of_group(model, &exchange->peer);
+	if (model != NULL && exchange->peer.role == ROLE_OPERATOR)
+		caller_of_group(model, &exchange->peer);
 }
 
 /* detail gets a line.  REPLY_OK: exchange->peer is who asks. */

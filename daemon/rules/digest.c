@@ -2,15 +2,19 @@
 #include <errno.h>
 #include <string.h>
 
-#include <openssl/evp.h>
+/* EVP looks the method up and allocates, which takes longer than a row. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <openssl/sha.h>
 
 #include "rules/digest.h"
 
 int
 digest(const void *data, size_t length, unsigned char result[DIGEST_BYTES])
 {
-	return EVP_Digest(data, length, result, NULL, EVP_sha256(), NULL) ?
-	    0 : -ENOMEM;
+	SHA256_CTX sum;
+
+	return SHA256_Init(&sum) && SHA256_Update(&sum, data, length) &&
+	    SHA256_Final(result, &sum) ? 0 : -ENOMEM;
 }
 
 void

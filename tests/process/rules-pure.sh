@@ -7,7 +7,8 @@ set -u
 look_at rules
 
 allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
-allowed="$allowed|str(r?chr|cmp|cspn|len|ncmp|nlen|sep|spn)|EVP_Digest|EVP_sha256|__.*"
+allowed="$allowed|str(r?chr|cmp|cspn|len|ncmp|nlen|sep|spn)|__.*"
+allowed="$allowed|SHA256_(Init|Update|Final)"
 # What the other pure room knows.
 allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"

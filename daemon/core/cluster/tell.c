@@ -132,32 +132,39 @@ cluster_hear_rows(struct cluster *cluster, struct known_node *node,
 		ask_anew(cluster, node);
 }
 
+static char *
+event_text(const struct drover_event *event)
+{
+	json_t *object = json_pack("{s:I, s:i, s:s, s:s, s:s, s:s}",
+	    "time_ns", (json_int_t)event->time_ns,
+	    "severity", (int)event->severity, "node", event->node,
+	    "kind", event->kind, "object", event->object,
+	    "text", event->text);
+	char *text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+
+	json_decref(object);
+	return text;
+}
+
 void
 cluster_tell_event(struct cluster *cluster, const struct drover_event *event,
     bool members)
 {
 	const struct known_node *node;
-	json_t *object;
-	char *text;
+	char *text = NULL;
 	size_t i;
 
-	if (cluster->links == NULL)
-		return;
-	object = json_pack("{s:I, s:i, s:s, s:s, s:s, s:s}",
-	    "time_ns", (json_int_t)event->time_ns,
-	    "severity", (int)event->severity, "node", event->node,
-	    "kind", event->kind, "object", event->object,
-	    "text", event->text);
-	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-	for (i = 0; text != NULL && i < cluster->known.count; i++) {
+	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
-		if (node->linked && strcmp(event->node, node->name) != 0 &&
-		    (node->about.has_log ? members : node->views))
-			(void)links_offer(cluster->links, node->name,
-			    MESSAGE_EVENT, text, strlen(text));
+		if (!node->linked || strcmp(event->node, node->name) == 0 ||
+		    !(node->about.has_log ? members : node->views))
+			continue;
+		if (text == NULL && (text = event_text(event)) == NULL)
+			return;
+		(void)links_offer(cluster->links, node->name, MESSAGE_EVENT,
+		    text, strlen(text));
 	}
 	free(text);
-	json_decref(object);
 }
 
 static bool
