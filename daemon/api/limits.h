@@ -43,7 +43,8 @@
 /* How long a node can be away and still be one. */
 #define API_CERTIFICATE_S		(90 * INT64_C(86400))
 /* While there is no leader, what belongs to it is sent again so often, for
-   so long. */
+   so long; sooner where nobody could be asked, which costs nobody. */
+#define API_PASS_SOON_MS	25
 #define API_PASS_AGAIN_MS	200
 #define API_PASS_MS		5000
 /* An act that the leader did is looked for here so often, for so long. */

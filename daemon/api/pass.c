@@ -100,7 +100,8 @@ on_answer(void *context, enum reply reply, const void *bytes, size_t length)
 		if (answered)
 			passing->reply = (enum reply)answer.reply;
 		connection_pause(passing->exchange->connection,
-		    API_PASS_AGAIN_MS, send_again);
+		    answered ? API_PASS_AGAIN_MS : API_PASS_SOON_MS,
+		    send_again);
 	} else {
 		finish(passing, answered ? &answer : NULL);
 	}

@@ -130,12 +130,37 @@ forget_silent_leader(struct consensus *consensus)
 	    contact_age_ms(&consensus->contact,
 	    consensus_boot_ms(consensus)) < 2 * raft->election_timeout)
 		return;
-	raft->follower_state.current_leader.id = 0;
-	raft_free(raft->follower_state.current_leader.address);
-	raft->follower_state.current_leader.address = NULL;
+	messages_forget_leader(raft);
 }
 
-static void
+void
+consensus_lost(struct consensus *consensus, const char *address)
+{
+	struct raft *raft = &consensus->raft;
+	raft_time now = raft->io->time(raft->io);
+	raft_time half = raft->election_timeout / 2;
+
+	if (consensus->phase == PHASE_STARTED &&
+	    raft_state(raft) == RAFT_FOLLOWER &&
+	    raft->follower_state.current_leader.id != 0 &&
+	    strcmp(raft->follower_state.current_leader.address, address) == 0 &&
+	    now >= half && raft->election_timer_start > now - half)
+		raft->election_timer_start = now - half;
+}
+
+/* Who is alone has nobody to be heard by, and nobody to wait for. */
+static bool
+rests(struct consensus *consensus)
+{
+	const struct raft *raft = &consensus->raft;
+
+	return raft->configuration.n == 1 && consensus_leads(consensus) &&
+	    consensus->compaction == NULL && consensus->change == NULL &&
+	    consensus->snapshot_now == consensus->snapshot_threshold &&
+	    consensus->disk.io.capacity >= consensus->threshold_kib;
+}
+
+static bool
 tick(void *context)
 {
 	struct consensus *consensus = context;
@@ -146,6 +171,7 @@ tick(void *context)
 	consensus_tell_time(consensus);
 	consensus_compact_step(consensus);
 	consensus_yield_if_full(consensus);
+	return rests(consensus);
 }
 
 static void
@@ -262,6 +288,7 @@ open_disk(struct consensus *consensus, struct uv_loop_s *loop,
 	struct log_disk *disk = &consensus->disk;
 	struct raft_io *io = &disk->io;
 
+	disk->loop = loop;
 	if (transport == NULL) {
 		transport = &consensus->null_transport;
 		null_transport_init(transport);
@@ -446,7 +473,7 @@ consensus_start(struct consensus *consensus,
 	consensus->phase = PHASE_STARTED;
 	consensus->time.base_ms = consensus->replica.time_ms;
 	consensus->time.boot_ms = consensus_boot_ms(consensus);
-	tick(consensus);
+	(void)tick(consensus);
 	return 0;
 }
 

@@ -289,6 +289,12 @@ int	consensus_transfer(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
 /*
+ * The link with that server has ended.  Where it is the leader, that counts
+ * as a silence of half the election timeout.
+ */
+void	consensus_lost(struct consensus *consensus, const char *address);
+
+/*
  * Take a snapshot once so many entries were applied since the last one,
  * from the next entry on; 0: as consensus_open() was told.
  */

@@ -2,6 +2,7 @@
 #include "cluster/disk_internal.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,6 +54,32 @@ set_vote(struct raft_io *io, raft_id id)
 	return stop_if(disk, disk->engine.set_vote(io, id), "the vote");
 }
 
+static void	tick(struct raft_io *io);
+
+static void
+ticker_fired(uv_timer_t *ticker)
+{
+	tick(ticker->data);
+}
+
+static void
+tick_every(struct log_disk *disk, uint64_t ms)
+{
+	if (disk->ticker != NULL && uv_timer_get_repeat(disk->ticker) != ms)
+		uv_timer_start(disk->ticker, ticker_fired, ms, ms);
+}
+
+static void
+tick(struct raft_io *io)
+{
+	struct log_disk *disk = disk_of(io);
+	bool rests = disk->tick(disk->context);
+
+	tick_every(disk, rests && disk->writing == 0 ? DISK_REST_MS :
+	    disk->tick_ms);
+	disk->engine_tick(io);
+}
+
 static void
 measure(struct log_disk *disk, int64_t us)
 {
@@ -77,6 +104,7 @@ append_done(struct raft_io_append *inner, int status)
 	if (status == 0)
 		measure(disk, now_us() - append->started_us);
 	free(append);
+	disk->writing--;
 	outer->cb(outer, status);
 	if (status == 0)
 		messages_stored(&disk->messages);
@@ -103,6 +131,9 @@ append(struct raft_io *io, struct raft_io_append *outer,
 	    append_done);
 	if (error != 0)
 		free(measured);
+	else
+		disk->writing++;
+	tick_every(disk, disk->tick_ms);
 	return stop_if(disk, error, "entries");
 }
 
@@ -114,15 +145,6 @@ send_message(struct raft_io *io, struct raft_io_send *request,
 }
 
 static void
-tick(struct raft_io *io)
-{
-	struct log_disk *disk = disk_of(io);
-
-	disk->tick(disk->context);
-	disk->engine_tick(io);
-}
-
-static void
 receive(struct raft_io *io, struct raft_message *message)
 {
 	struct log_disk *disk = disk_of(io);
@@ -131,6 +153,7 @@ receive(struct raft_io *io, struct raft_message *message)
 	disk->heard(disk->context, message);
 }
 
+/* The engine's own timer cannot be slowed: it is set to never. */
 static int
 start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
     raft_io_recv_cb engine_receive)
@@ -139,7 +162,33 @@ start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
 
 	disk->engine_tick = engine_tick;
 	disk->messages.receive = engine_receive;
-	return disk->engine.start(io, ms, tick, receive);
+	if (disk->loop == NULL)
+		return disk->engine.start(io, ms, tick, receive);
+	disk->ticker = calloc(1, sizeof(*disk->ticker));
+	if (disk->ticker == NULL)
+		return RAFT_NOMEM;
+	uv_timer_init(disk->loop, disk->ticker);
+	disk->ticker->data = io;
+	disk->tick_ms = ms;
+	tick_every(disk, ms);
+	return disk->engine.start(io, UINT_MAX, NULL, receive);
+}
+
+static void
+free_ticker(uv_handle_t *ticker)
+{
+	free(ticker);
+}
+
+static void
+close_io(struct raft_io *io, raft_io_close_cb closed)
+{
+	struct log_disk *disk = disk_of(io);
+
+	if (disk->ticker != NULL)
+		uv_close((uv_handle_t *)disk->ticker, free_ticker);
+	disk->ticker = NULL;
+	disk->engine.close(io, closed);
 }
 
 static void
@@ -196,6 +245,7 @@ disk_wrap(struct log_disk *disk, struct raft *raft)
 	io->snapshot_get = disk_snapshot_get;
 	io->send = send_message;
 	io->start = start;
+	io->close = close_io;
 	disk->messages.raft = raft;
 	disk->messages.send = disk->engine.send;
 	disk->tracer = (struct raft_tracer) {

@@ -20,8 +20,11 @@
 
 #include <raft.h>
 #include <raft/uv.h>
+#include <uv.h>
 
 #include "cluster/messages.h"
+
+#define DISK_REST_MS	2000
 
 struct log_directory;
 
@@ -29,20 +32,27 @@ struct log_disk {
 	/* First, so that an io leads to its disk; for raft_uv_init(). */
 	struct raft_io	 io;
 	/* Set by the owner. */
+	uv_loop_t	*loop;		/* NULL: the io has the clock */
 	const struct log_directory *directory;
 	void		*context;
 	void		(*fail)(void *context, const char *text);
 	void		(*notice)(void *context, const char *text);
 	/* The last index of the machine, asked when the log is read. */
 	uint64_t	(*applied)(void *context);
-	/* Every heartbeat. */
-	void		(*tick)(void *context);
+	/*
+	 * Every heartbeat.  True: nothing is to be done by the clock, and
+	 * until entries come it is asked only every DISK_REST_MS.
+	 */
+	bool		(*tick)(void *context);
 	/* The engine has seen what another server said. */
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
 	/* Kept here. */
 	struct raft_io		 engine;	/* its own functions */
 	raft_io_tick_cb		 engine_tick;
+	uv_timer_t		*ticker;	/* from start to close */
+	uint64_t		 tick_ms;
+	unsigned int		 writing;	/* appends under way */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
 	bool			 behind;	/* the log, of the machine */

@@ -208,6 +208,14 @@ messages_stored(struct messages *messages)
 	}
 }
 
+void
+messages_forget_leader(struct raft *raft)
+{
+	raft->follower_state.current_leader.id = 0;
+	raft_free(raft->follower_state.current_leader.address);
+	raft->follower_state.current_leader.address = NULL;
+}
+
 static void
 receive_vote_request(struct messages *messages, struct raft_message *message)
 {
@@ -215,6 +223,9 @@ receive_vote_request(struct messages *messages, struct raft_message *message)
 	struct raft_server *self = find_server(raft, raft->id);
 	int role;
 
+	if (raft->state == RAFT_FOLLOWER && raft->io->time(raft->io) >=
+	    raft->election_timer_start + raft->election_timeout)
+		messages_forget_leader(raft);
 	if (self == NULL || self->role != RAFT_STANDBY) {
 		pass(messages, message);
 		return;

@@ -14,6 +14,9 @@
  *   by an entry that it has not got yet and nobody can lead without it
  *   (thesis, 4.1: votes do not depend on the configuration): so it is one
  *   for as long as it answers.
+ *   A voter refuses them until its own timer has run out, so that a leader
+ *   is elected when the slower half has: so it holds on to its leader for
+ *   the election timeout and no longer (thesis, 4.2.3).
  * - Snapshots.  One that comes while another is written, or taken, crashes
  *   the engine or is never freed: so it is not taken; it comes again.
  *
@@ -69,6 +72,8 @@ void	messages_receive(struct messages *messages,
 	    struct raft_message *message);
 /* Entries have come to the disk of this server. */
 void	messages_stored(struct messages *messages);
+/* A follower knows of none until it hears one again. */
+void	messages_forget_leader(struct raft *raft);
 /* As raft_io.send; never returns an error, but tells done of it. */
 int	messages_send(struct messages *messages,
 	    struct raft_io_send *request, const struct raft_message *message,

@@ -1,11 +1,18 @@
 # The replicated state in a simulated cluster: some seeds with every test, and
 # many in a night.
-add_executable(test-sim client.c copy.c healing.c host.c link.c server.c sim.c
+add_library(sim-world STATIC client.c copy.c healing.c host.c link.c server.c
 	world.c)
-target_link_libraries(test-sim PRIVATE drover-cluster drover-detect
+target_link_libraries(sim-world PUBLIC drover-cluster drover-detect
 	rules-generate)
-set_target_properties(test-sim PROPERTIES
+add_executable(test-sim sim.c)
+add_executable(test-sim-failover failover.c)
+target_link_libraries(test-sim PRIVATE sim-world)
+target_link_libraries(test-sim-failover PRIVATE sim-world)
+set_target_properties(test-sim test-sim-failover PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+add_test(NAME sim-failover COMMAND test-sim-failover)
+set_tests_properties(sim-failover PROPERTIES LABELS unit)
 
 # drover_sim(NAME LABEL MUTANT FIRST LAST)
 function(drover_sim name label)

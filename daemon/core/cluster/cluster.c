@@ -146,6 +146,8 @@ down(void *context, const char *name, const char *why)
 	/* One that was removed is forgotten by now. */
 	if (node != NULL)
 		unlink_node(cluster, node, why);
+	if (cluster->shared->consensus != NULL)
+		consensus_lost(cluster->shared->consensus, name);
 	cluster_give_up_requests(cluster, name);
 }
 

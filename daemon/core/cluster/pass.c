@@ -135,12 +135,28 @@ ask(struct cluster *cluster, const struct known_node *node, bool leads,
 	cluster->requests = request;
 }
 
+/* The log knows it before the next look. */
+static bool
+has_new_leader(const struct cluster *cluster)
+{
+	struct consensus_status status;
+
+	if (cluster->links == NULL ||
+	    shared_model(cluster->shared, NULL, NULL) == NULL)
+		return false;
+	consensus_status(cluster->shared->consensus, &status);
+	return status.leader_id != 0 &&
+	    strcmp(status.leader_address, cluster->leader) != 0;
+}
+
 void
 cluster_pass(struct cluster *cluster, enum api_scope scope, const void *bytes,
     size_t length, api_passed *done, void *done_context)
 {
 	bool leads = scope == API_SCOPE_LEADER;
 
+	if (leads && has_new_leader(cluster))
+		cluster_roster_look(cluster);
 	ask(cluster, leads && cluster->anew ? NULL :
 	    whom_to_ask(cluster, scope), leads, bytes, length, done,
 	    done_context);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/consensus_internal.h"
 #include "tests/unit/suite.h"
 
 static struct server server;
@@ -394,6 +395,26 @@ count_status(void *context, int status)
 	*count += status == 0 ? 1 : 100;
 }
 
+static bool
+rests(struct server *it)
+{
+	return uv_timer_get_repeat(it->consensus->disk.ticker) == DISK_REST_MS;
+}
+
+static void
+who_is_alone_rests_until_an_entry_comes(void)
+{
+	server_make(&server);
+	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
+	CU_ASSERT_TRUE(server_await(&server, rests));
+	CU_ASSERT_EQUAL(server_propose(&server, 1, 64), 0);
+	CU_ASSERT_FALSE(rests(&server));
+	CU_ASSERT_TRUE(server_await(&server, server_all_answered));
+	CU_ASSERT_TRUE(server_await(&server, rests));
+	server_close(&server);
+	server_remove(&server);
+}
+
 static void
 the_only_voter_leads_and_reads_without_an_entry(void)
 {
@@ -545,6 +566,8 @@ static const struct suite_test tests[] = {
 	{ "an apply that fails is fatal", an_apply_that_fails_is_fatal },
 	{ "an apply that fails at the start refuses it",
 	    an_apply_that_fails_at_the_start_refuses_it },
+	{ "who is alone rests until an entry comes",
+	    who_is_alone_rests_until_an_entry_comes },
 	{ "the only voter leads and reads without an entry",
 	    the_only_voter_leads_and_reads_without_an_entry },
 	{ "cluster time goes on over restarts",
