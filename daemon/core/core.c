@@ -17,12 +17,8 @@
 
 #define ANSWERED_MS	30
 #define HEARTBEAT_MS	1000
-/* Showing what was applied takes one part of so many of the time, at most,
-   once it costs more than this. */
-#define SHOW_SHARE	10
-#define SHOW_CHEAP_NS	2000000
-/* For an act that is alone: who asked for it looks next. */
-#define SHOW_ANSWER_NS	20000000
+/* Between two looks for entries that nothing waits for. */
+#define LOOK_MS		SHARED_COMMIT_MS
 /* To let another lead; the parent waits for CHILD_STOP_MS in all. */
 #define HAND_OVER_MS	700
 
@@ -294,28 +290,26 @@ open_segments(struct core *core)
 }
 
 static void
-show_later(uv_timer_t *timer)
+later_fired(uv_timer_t *timer)
 {
-	core_show_applied(timer->data);
+	core_look_soon(timer->data);
 }
 
-/* Of a large cluster each entry is not shown by itself, but many at once. */
+static void
+look_in(struct core *core, uint64_t ms)
+{
+	if (!uv_is_active((uv_handle_t *)&core->later) ||
+	    uv_timer_get_due_in(&core->later) > ms)
+		uv_timer_start(&core->later, later_fired, ms, 0);
+}
+
 void
 core_show_applied(struct core *core)
 {
-	int64_t wait_ns = core->shown_ns + SHOW_SHARE * core->show_cost_ns -
-	    clock_ns(CLOCK_MONOTONIC);
-	int64_t cheap_ns = core->asked == 1 ? SHOW_ANSWER_NS : SHOW_CHEAP_NS;
+	int64_t wait_ms = show_due(core);
 
-	if (!core->unshown)
-		return;
-	if (core->show_cost_ns > cheap_ns && wait_ns > 0) {
-		uv_timer_start(&core->later, show_later,
-		    (uint64_t)wait_ns / 1000000 + 1, 0);
-		return;
-	}
-	core->unshown = false;
-	core_show(core);
+	if (wait_ms > 0)
+		look_in(core, (uint64_t)wait_ms);
 }
 
 static void
@@ -325,8 +319,10 @@ loop_turned(uv_check_t *check)
 
 	uv_check_stop(&core->applied);
 	uv_idle_stop(&core->awake);
+	core->looked_ms = uv_now(&core->loop);
 	reload_settings(&core->reload);
 	core_show_applied(core);
+	show_tell(core);
 	/* One duty, one finding and one step follows the other at once. */
 	cluster_tasks(&core->cluster);
 	healing_look(core);
@@ -348,14 +344,23 @@ core_look_soon(void *context)
 	uv_idle_start(&core->awake, stay_awake);
 }
 
-/* Once a turn of the loop, however many entries it applied. */
+/*
+ * Once a turn of the loop, however many entries it applied.  While they come
+ * in a row a follower has the next to acknowledge, and no duty of a leader
+ * follows from a note.
+ */
 static void
 shared_changed(void *context)
 {
 	struct core *core = context;
+	uint64_t since_ms = uv_now(&core->loop) - core->looked_ms;
 
-	core->unshown = true;
-	core_look_soon(core);
+	show_applied(core);
+	if (since_ms >= LOOK_MS || (core->show.due > SHOW_ROWS &&
+	    shared_leads(&core->shared)))
+		core_look_soon(core);
+	else
+		look_in(core, LOOK_MS - since_ms);
 }
 
 static void
@@ -424,6 +429,7 @@ prepare_shared(struct core *core)
 		.sink = &core->sink,
 		.applied_sink = &core->applied_sink,
 		.changed = shared_changed,
+		.row_changed = show_row_changed,
 		.forgotten = shared_forgotten,
 		.context = core,
 	};

@@ -40,6 +40,22 @@
 #include "core/heal/watch.h"
 #include "process/child.h"
 
+/* What has to be drawn again; each has those before it in it. */
+enum show_reach {
+	SHOW_NOTHING,
+	SHOW_ROWS,	/* those that came or went, and where the log is */
+	SHOW_HEALING,	/* faults and plans, which are weighed */
+	SHOW_ALL
+};
+
+struct showing {
+	enum show_reach	due;
+	bool		untold;		/* to the recorder and plain nodes */
+	int64_t		shown_ns;	/* more than rows; CLOCK_MONOTONIC */
+	int64_t		cost_ns;	/* of that */
+	int		error;		/* the last one told */
+};
+
 struct core {
 	uv_loop_t			 loop;
 	uv_timer_t			 sampler;
@@ -81,9 +97,8 @@ struct core {
 	uv_check_t			 applied;	/* it must be shown */
 	uv_idle_t			 awake;		/* and not later */
 	uv_timer_t			 later;		/* or a little */
-	bool				 unshown;
-	int64_t				 shown_ns;	/* CLOCK_MONOTONIC */
-	int64_t				 show_cost_ns;	/* the last time */
+	uint64_t			 looked_ms;	/* for entries, last */
+	struct showing			 show;
 	struct log_reader		 logs;
 	struct api			*api;	/* NULL: not served */
 	unsigned int			 asked;	/* acts without an answer */
@@ -97,7 +112,6 @@ struct core {
 	double				 log_bytes;
 	double				 state_bytes;
 	uint64_t			 signed_ms;	/* to the parent */
-	int				 publish_error;	/* the last one told */
 	bool				 attended;	/* has a parent */
 	bool				 hung_up;	/* within a SIGHUP */
 	bool				 sampled;
@@ -133,9 +147,18 @@ void	drain_next_look(struct core *core);
 int	own_name(struct core *core);
 /* tick.c: take one sample and show it. */
 void	core_tick(struct core *core);
-/* tick.c: show the shared state as it is, and the rest as it was sampled. */
-void	core_show(struct core *core);
 /* core.c: at once, if something was applied that is not shown yet. */
 void	core_show_applied(struct core *core);
+
+/* show.c: an entry changed this row (shared.h), and was applied. */
+void	show_row_changed(void *core, const struct row_change *change);
+void	show_applied(struct core *core);
+/* Publishes what that made due: 0; or the ms after which to ask again. */
+int64_t	show_due(struct core *core);
+/* Passes on what was published, where that is not done yet. */
+void	show_tell(struct core *core);
+/* A tick: the rows of the nodes, and with what that returned all others. */
+int	show_name_nodes(struct core *core);
+void	show_all(struct core *core, int error);
 
 #endif

@@ -41,8 +41,9 @@ model(void *context, enum reply *why, const char **detail)
 static struct state *
 state(void *context)
 {
-	const struct core *core = context;
+	struct core *core = context;
 
+	shared_commit(&core->shared);
 	return core->shared.state;
 }
 

@@ -9,12 +9,8 @@
 #include <sys/stat.h>
 
 #include "core/core.h"
-#include "core/heal/fault_rows.h"
 #include "core/sample/leftovers.h"
-#include "core/heal/plan_rows.h"
-#include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
-#include "process/log.h"
 #include "shm/clock.h"
 
 /* CPU time comes in ticks of 10 ms: a second is too short to see 0.3 %. */
@@ -86,23 +82,6 @@ take_sample(struct core *core)
 	healing_sample(core);
 }
 
-/*
- * What cannot be shown is told once, not every second; the next tick tries
- * again.
- */
-static void
-tell_publish_error(struct core *core, int error)
-{
-	if (error == core->publish_error)
-		return;
-	core->publish_error = error;
-	if (error != 0)
-		log_warnx("%s: cannot publish: %s", core->publisher.path,
-		    strerror(-error));
-	else
-		log_info("%s: published again", core->publisher.path);
-}
-
 static double
 file_bytes(const struct core *core, const char *name)
 {
@@ -142,68 +121,6 @@ see_to_shared(struct core *core)
 	healing_look(core);
 	drain_next_look(core);
 	audit_look(core);
-}
-
-static int
-name_healing(struct core *core)
-{
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
-	int error;
-
-	if (model == NULL)
-		return 0;
-	error = fault_rows_name(&core->publisher, &core->healer, model);
-	return error != 0 ? error : plan_rows_name(&core->publisher,
-	    &core->shared, &core->healer, model);
-}
-
-static int
-name_nodes(struct core *core)
-{
-	struct report *report = &core->report;
-	int error = own_name(core);
-
-	if (error == 0)
-		error = report_take(report, core->own, core->sample.wall_ns);
-	if (error != 0)
-		return error;
-	healer_forget_rows(&core->healer);
-	return cluster_merge(&core->cluster);
-}
-
-/* error: of the rows of the nodes, which were named before. */
-static void
-show(struct core *core, int error)
-{
-	if (error == 0)
-		error = shared_rows_name(&core->publisher, &core->shared);
-	shares_fill_keys(&core->shares, publisher_table(&core->publisher,
-	    DROVER_TABLE_KEY));
-	if (error == 0)
-		error = name_healing(core);
-	if (error == 0)
-		error = publisher_commit(&core->publisher);
-	if (error == 0) {
-		left_out_look(&core->left_out, &core->publisher, core->own,
-		    &core->sink);
-		feed_published(&core->feed);
-		cluster_view_tell(&core->cluster);
-	}
-	tell_publish_error(core, error);
-}
-
-void
-core_show(struct core *core)
-{
-	/* That it had to wait for a processor says nothing of the next time. */
-	int64_t begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
-
-	if (!core->sampled)
-		return;
-	show(core, name_nodes(core));
-	core->shown_ns = clock_ns(CLOCK_MONOTONIC);
-	core->show_cost_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns;
 }
 
 /* As the row of this node says, on a node without a log too. */
@@ -247,10 +164,10 @@ core_tick(struct core *core)
 
 	take_sample(core);
 	core->sampled = true;
-	error = name_nodes(core);
+	error = show_name_nodes(core);
 	see_to_shared(core);
 	spread_limits(core);
-	show(core, error);
+	show_all(core, error);
 	look_at_leftovers(core);
 	core->cluster.knows = core->cluster.knows || core->backends.known;
 	cluster_tell(&core->cluster, core->findings);

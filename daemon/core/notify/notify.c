@@ -162,6 +162,7 @@ recall(void *context, const char *name, struct notices_told *told)
 	const struct state_audit_query query = { .object = object };
 
 	snprintf(object, sizeof(object), "fault/%" PRId64, told->fault);
+	shared_commit(notify->options.shared);
 	(void)state_audit_read(notify->options.shared->state, &query,
 	    recall_row, &recalling);
 }

@@ -221,20 +221,24 @@ publisher_table(struct publisher *publisher, enum drover_core_table table)
 }
 
 static int
-write_tables(struct publisher *publisher)
+write_tables(struct publisher *publisher, bool all)
 {
 	uint32_t table;
 	int error;
 
 	for (table = 0; table < DROVER_TABLES; table++) {
-		error = table_image_write(&publisher->tables[table],
-		    publisher->writer, publisher->most);
+		error = (all ? table_image_write : table_image_write_touched)(
+		    &publisher->tables[table], publisher->writer,
+		    publisher->most);
 		if (error != 0) {
 			segment_abandon(publisher->writer);
 			return error;
 		}
 	}
-	return segment_publish(publisher->writer);
+	error = segment_publish(publisher->writer);
+	for (table = 0; error == 0 && table < DROVER_TABLES; table++)
+		table_image_written(&publisher->tables[table]);
+	return error;
 }
 
 static int
@@ -245,7 +249,7 @@ replace_segment(struct publisher *publisher)
 	segment_close(publisher->writer);
 	publisher->writer = NULL;
 	error = make_segment(publisher);
-	return error != 0 ? error : write_tables(publisher);
+	return error != 0 ? error : write_tables(publisher, true);
 }
 
 static bool
@@ -280,7 +284,7 @@ publisher_commit(struct publisher *publisher)
 	int error;
 
 	error = publisher->writer == NULL || again ? -ENOSPC :
-	    write_tables(publisher);
+	    write_tables(publisher, true);
 	if (error != -ENOSPC)
 		return error;
 	publisher->most = UINT32_MAX;
@@ -288,6 +292,13 @@ publisher_commit(struct publisher *publisher)
 		error = replace_segment(publisher);
 	while (lacks_room(error) && cut(publisher));
 	return error;
+}
+
+int
+publisher_commit_touched(struct publisher *publisher)
+{
+	return publisher->writer != NULL && write_tables(publisher, false) ==
+	    0 ? 0 : publisher_commit(publisher);
 }
 
 uint32_t

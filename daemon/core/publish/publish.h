@@ -36,6 +36,8 @@ struct table_image *publisher_table(struct publisher *publisher,
 	    enum drover_core_table table);
 /* Everything named so far becomes visible at once. */
 int	publisher_commit(struct publisher *publisher);
+/* The same, of the rows that were named or forgotten since. */
+int	publisher_commit_touched(struct publisher *publisher);
 /* Rows that are not in it for want of room. */
 uint32_t publisher_left_out(const struct publisher *publisher,
 	    enum drover_core_table table);

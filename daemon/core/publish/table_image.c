@@ -172,6 +172,15 @@ take_slot(struct table_image *image, const char *key,
 	return 0;
 }
 
+static void
+touch(struct table_image *image, size_t slot)
+{
+	if (image->touched_to == 0 || slot < image->touched_from)
+		image->touched_from = slot;
+	if (slot >= image->touched_to)
+		image->touched_to = slot + 1;
+}
+
 int
 table_image_name(struct table_image *image, const char *key,
     const void *row, bool *fresh)
@@ -191,7 +200,31 @@ table_image_name(struct table_image *image, const char *key,
 	}
 	memcpy(kept->row, row, image->row_bytes);
 	kept->named = true;
+	touch(image, (size_t)(kept - image->rows));
 	return 0;
+}
+
+static void
+free_slot(struct table_image *image, size_t slot)
+{
+	struct table_image_row *row = &image->rows[slot];
+
+	unlink_slot(image, slot);
+	if (slot < image->taken)
+		image->taken = slot;
+	free(row->row);
+	row->row = NULL;
+	row->key[0] = '\0';
+	touch(image, slot);
+}
+
+void
+table_image_forget(struct table_image *image, const char *key)
+{
+	const struct table_image_row *row = find(image, key);
+
+	if (row != NULL)
+		free_slot(image, (size_t)(row - image->rows));
 }
 
 void
@@ -207,12 +240,7 @@ table_image_end(struct table_image *image,
 			continue;
 		if (gone != NULL)
 			gone(context, row->row);
-		unlink_slot(image, slot);
-		if (slot < image->taken)
-			image->taken = slot;
-		free(row->row);
-		row->row = NULL;
-		row->key[0] = '\0';
+		free_slot(image, slot);
 		/* It has a place the next time. */
 		if (image->left_out > 0)
 			image->left_out--;
@@ -237,17 +265,37 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 	return error;
 }
 
+static int
+write_slots(const struct table_image *image, struct segment_writer *writer,
+    size_t from, size_t to, uint32_t most)
+{
+	size_t slot;
+	int error = 0;
+
+	for (slot = from; error == 0 && slot < to && slot < most; slot++)
+		error = write_slot(image, writer, (uint32_t)slot);
+	return error;
+}
+
 int
 table_image_write(const struct table_image *image,
     struct segment_writer *writer, uint32_t most)
 {
-	uint32_t slot;
-	int error = 0;
+	return write_slots(image, writer, 0, image->slots, most);
+}
 
-	for (slot = 0; error == 0 && slot < image->slots && slot < most;
-	    slot++)
-		error = write_slot(image, writer, slot);
-	return error;
+int
+table_image_write_touched(const struct table_image *image,
+    struct segment_writer *writer, uint32_t most)
+{
+	return write_slots(image, writer, image->touched_from,
+	    image->touched_to, most);
+}
+
+void
+table_image_written(struct table_image *image)
+{
+	image->touched_from = image->touched_to = 0;
 }
 
 uint32_t

@@ -2,8 +2,9 @@
  * The wanted contents of one table of the segment: rows by key, each in a
  * slot of its own for as long as it lives.  Between table_image_begin()
  * and table_image_end() the caller names every row there should be; rows
- * that were not named are removed.  The image outlives the segment: it can
- * be written again, as a whole, into a larger one.
+ * that were not named are removed.  At other times single rows may be named
+ * and forgotten.  The image outlives the segment: it can be written again,
+ * as a whole, into a larger one.
  */
 #ifndef DROVER_CORE_TABLE_IMAGE_H
 #define DROVER_CORE_TABLE_IMAGE_H
@@ -37,6 +38,8 @@ struct table_image {
 	uint32_t		 rows_max; /* of a table of the segment */
 	uint32_t		 slots_max; /* of all that it may fill */
 	uint32_t		 left_out; /* have no room, also next time */
+	/* Slots from, and before, which were named or freed; none: 0 and 0. */
+	size_t			 touched_from, touched_to;
 };
 
 void	table_image_init(struct table_image *image, uint32_t table,
@@ -51,6 +54,8 @@ void	table_image_begin(struct table_image *image);
  */
 int	table_image_name(struct table_image *image, const char *key,
 	    const void *row, bool *fresh);
+/* There need not be such a row. */
+void	table_image_forget(struct table_image *image, const char *key);
 /* The row kept under that key, NULL when there is none. */
 const void *table_image_row(struct table_image *image, const char *key);
 /*
@@ -67,6 +72,10 @@ void	table_image_end(struct table_image *image,
  */
 int	table_image_write(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);
+/* The same for the slots that were touched since table_image_written(). */
+int	table_image_write_touched(const struct table_image *image,
+	    struct segment_writer *writer, uint32_t most);
+void	table_image_written(struct table_image *image);
 /* Slots up to and including the last filled one. */
 uint32_t table_image_used(const struct table_image *image);
 /* Rows in use. */

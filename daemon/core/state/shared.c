@@ -32,6 +32,7 @@ shared_start(struct shared *shared, const struct shared_options *options)
 	    options->applied_sink : options->sink;
 	shared->snapshot_threshold = options->snapshot_threshold;
 	shared->changed = options->changed;
+	shared->row_changed = options->row_changed;
 	shared->forgotten = options->forgotten;
 	shared->context = options->context;
 	shared->why = REPLY_STARTING;
@@ -40,7 +41,8 @@ shared_start(struct shared *shared, const struct shared_options *options)
 	if (shared->audit == NULL)
 		return -ENOMEM;
 	uv_timer_init(shared->loop, &shared->retry);
-	shared->retry.data = shared;
+	uv_timer_init(shared->loop, &shared->commit);
+	shared->retry.data = shared->commit.data = shared;
 	return 0;
 }
 
@@ -61,6 +63,8 @@ shared_stop(struct shared *shared)
 
 	if (shared->audit == NULL)
 		return;
+	shared_commit(shared);
+	uv_close((uv_handle_t *)&shared->commit, NULL);
 	uv_close((uv_handle_t *)&shared->retry, NULL);
 	shared->phase = SHARED_CLOSING;
 	shared->why = REPLY_STARTING;
@@ -215,7 +219,7 @@ caught_up(void *context, int status)
 	if (status != 0 || !shared->catching_up)
 		return;
 	shared_is_whole(shared);
-	shared->changed(shared->context);
+	shared_all_changed(shared);
 }
 
 /*
@@ -319,6 +323,8 @@ proposed(void *context, const struct consensus_outcome *outcome)
 		answer(proposal->done, proposal->context,
 		    reply_of(proposal->shared, outcome->status), "");
 	} else {
+		/* A log that is lost is made up for by the store. */
+		shared_commit(proposal->shared);
 		memcpy(&result, outcome->result->bytes, sizeof(result));
 		proposal->done(proposal->context, &result);
 	}

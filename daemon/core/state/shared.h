@@ -5,6 +5,10 @@
  *
  *	shared_propose() -> log -> rules_apply() -> store -> model -> changed()
  *
+ * Entries that are applied together share a transaction of the store.  It
+ * ends before the first of them is answered or shown (shared_commit()), and
+ * after SHARED_COMMIT_MS in any case.
+ *
  * STATE/state.db is the store, STATE/cluster the log and the id of this
  * server in it.  Damage that is found when they are opened:
  *
@@ -52,6 +56,7 @@
 #define SHARED_AUDIT_ROWS	240
 /* So long what the others decided while this node was away is news. */
 #define SHARED_NEWS_MS		60000
+#define SHARED_COMMIT_MS	20
 
 enum shared_phase {
 	SHARED_CLOSED,
@@ -66,6 +71,7 @@ struct shared {
 	enum shared_phase	 phase;
 	uv_loop_t		*loop;
 	uv_timer_t		 retry;
+	uv_timer_t		 commit;	/* runs while one is due */
 	const char		*directory;	/* the state directory */
 	const char		*node;		/* name of this node */
 	const struct event_sink	*sink;
@@ -73,6 +79,12 @@ struct shared {
 	uint32_t		 snapshot_threshold;
 	/* Something was applied: the model is another. */
 	void			(*changed)(void *context);
+	/*
+	 * Before that, of each row that comes or goes, among them those of
+	 * the audit that is kept; with NULL: any may have.  May be NULL.
+	 */
+	void			(*row_changed)(void *context,
+				    const struct row_change *change);
 	/* What was here is given up: the process is to begin again. */
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
@@ -96,6 +108,7 @@ struct shared {
 	struct consensus	*consensus;
 	struct changes		 changes;	/* of the entry applied last */
 	bool			 replaying;
+	bool			 uncommitted;	/* a transaction is open */
 	bool			 mending;	/* the log is to be set aside */
 	bool			 state_lost;	/* it was damaged, or gone */
 	bool			 log_short;	/* and files of the log too */
@@ -123,6 +136,8 @@ struct shared_options {
 	/* Of what was applied, which every member tells; NULL: the same. */
 	const struct event_sink	*applied_sink;
 	void			(*changed)(void *context);
+	void			(*row_changed)(void *context,
+				    const struct row_change *change);
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
 	uint32_t		 snapshot_threshold;	/* 0: the usual one */
@@ -160,6 +175,11 @@ int64_t	shared_applied(const struct shared *shared);
  * holds that ended by themselves.
  */
 void	shared_watch(struct shared *shared);
+/*
+ * What was applied is in the store when this returns, or the process ends
+ * as it does for a log that fails.
+ */
+void	shared_commit(struct shared *shared);
 /* How bad it is that there is no shared state, or that it takes no acts. */
 enum drover_severity shared_severity(const struct shared *shared);
 /* Row i of the audit kept, 0 the newest; NULL past the last. */
@@ -189,10 +209,14 @@ int	shared_forget(struct shared *shared, const char *why);
 void	shared_mended_told(struct shared *shared);
 /* shared_open.c: a snapshot was written. */
 void	shared_log_is_complete(struct shared *shared);
+/* Ends the process with CHILD_EXIT_LOG. */
+_Noreturn void shared_fail(const char *text);
 /* The store has all that there is, also what it had lost. */
 void	shared_is_whole(struct shared *shared);
 /* shared_machine.c: what the log drives. */
 extern const struct consensus_machine shared_machine;
 int	shared_load(struct shared *shared);
+/* The model is another, and not by one entry. */
+void	shared_all_changed(struct shared *shared);
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,10 +60,30 @@ note_rekey(struct shared *shared, const struct row_audit *row)
 }
 
 static void
+tell_row(struct shared *shared, const struct row_change *change)
+{
+	if (shared->row_changed != NULL && !shared->replaying)
+		shared->row_changed(shared->context, change);
+}
+
+void
+shared_all_changed(struct shared *shared)
+{
+	tell_row(shared, NULL);
+	shared->changed(shared->context);
+}
+
+static void
 keep_audit(struct shared *shared, const struct row_audit *row)
 {
+	struct row_audit *kept = &shared->audit[shared->audit_count %
+	    SHARED_AUDIT_ROWS];
+
 	note_rekey(shared, row);
-	shared->audit[shared->audit_count++ % SHARED_AUDIT_ROWS] = *row;
+	if (shared->audit_count++ >= SHARED_AUDIT_ROWS)
+		tell_row(shared, &(struct row_change){ .put = false,
+		    .table = ROW_TABLE_AUDIT, .row = kept });
+	*kept = *row;
 }
 
 static void
@@ -212,14 +233,59 @@ tell(struct shared *shared, const struct entry *entry, uint64_t index)
 	size_t i;
 
 	for (i = 0; i < changes->count; i++) {
-		if (changes->list[i].table != ROW_TABLE_AUDIT)
-			continue;
-		row = changes->list[i].row;
-		keep_audit(shared, row);
-		if (news && reply_is_done((int)row->reply))
+		row = changes->list[i].table == ROW_TABLE_AUDIT ?
+		    changes->list[i].row : NULL;
+		if (row != NULL)
+			keep_audit(shared, row);
+		tell_row(shared, &changes->list[i]);
+		if (row != NULL && news && reply_is_done((int)row->reply))
 			tell_act(shared, entry, row);
 	}
 	note_mended(shared, entry);
+}
+
+void
+shared_commit(struct shared *shared)
+{
+	char text[96];
+	int error;
+
+	if (!shared->uncommitted)
+		return;
+	shared->uncommitted = false;
+	uv_timer_stop(&shared->commit);
+	error = state_end(shared->state);
+	if (error == 0)
+		return;
+	snprintf(text, sizeof(text), "cannot apply entry %" PRIu64 ": %s",
+	    applied(shared), strerror(-error));
+	shared_fail(text);
+}
+
+static void
+commit_due(uv_timer_t *timer)
+{
+	shared_commit(timer->data);
+}
+
+/*
+ * While the log is opened an error is outlived, and the model must not be
+ * ahead of the store then: each entry has a transaction of its own.
+ */
+static int
+store(struct shared *shared)
+{
+	int error;
+
+	if (shared->phase == SHARED_READY && !shared->uncommitted) {
+		error = state_begin(shared->state);
+		if (error != 0)
+			return error;
+		shared->uncommitted = true;
+		uv_timer_start(&shared->commit, commit_due, SHARED_COMMIT_MS,
+		    0);
+	}
+	return state_store(shared->state, &shared->changes);
 }
 
 static int
@@ -236,7 +302,7 @@ apply(void *context, const struct consensus_entry *given,
 		error = rules_apply(shared->model, index,
 		    (int64_t)given->term, &entry, &shared->changes);
 	if (error == 0)
-		error = state_store(shared->state, &shared->changes);
+		error = store(shared);
 	if (error != 0)
 		return error;
 	memcpy(result->bytes, &shared->changes.result,
@@ -254,8 +320,10 @@ snapshot(void *context, const void **bytes, size_t *length)
 {
 	struct shared *shared = context;
 	void *image;
-	int error = state_snapshot(shared->state, &image, length);
+	int error;
 
+	shared_commit(shared);
+	error = state_snapshot(shared->state, &image, length);
 	*bytes = image;
 	return error;
 }
@@ -317,16 +385,17 @@ restore(void *context, const void *bytes, size_t length, uint64_t index)
 {
 	struct shared *shared = context;
 	struct state_report report;
-	int error = state_restore_snapshot(shared->state, bytes, length,
-	    &report);
+	int error;
 
+	shared_commit(shared);
+	error = state_restore_snapshot(shared->state, bytes, length, &report);
 	if (error == 0)
 		error = shared_load(shared);
 	if (error == 0 && applied(shared) != index)
 		error = -EUCLEAN;
 	/* The leader sent it, in the place of many entries. */
 	if (error == 0 && !shared->replaying)
-		shared->changed(shared->context);
+		shared_all_changed(shared);
 	return error;
 }
 

@@ -215,17 +215,23 @@ shared_identify(struct shared *shared, uint64_t *id)
 	return error;
 }
 
-/* Called from within the engine, which cannot be left in any other way. */
-static void
-log_failed(void *context, const char *text)
+_Noreturn void
+shared_fail(const char *text)
 {
 	char line[96];
 
-	(void)context;
 	log_warnx("the log failed, ending: %s", text);
 	snprintf(line, sizeof(line), "the log: %.80s", text);
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, line);
 	_exit(CHILD_EXIT_LOG);
+}
+
+/* Called from within the engine, which cannot be left in any other way. */
+static void
+log_failed(void *context, const char *text)
+{
+	(void)context;
+	shared_fail(text);
 }
 
 static void
@@ -410,6 +416,7 @@ shared_log_is_complete(struct shared *shared)
 void
 shared_is_whole(struct shared *shared)
 {
+	shared_commit(shared);
 	shared->catching_up = false;
 	shared->state_lost = false;
 	mark_clear(shared, MARK_LOST);
@@ -434,7 +441,7 @@ ready(struct shared *shared)
 	log_info("shared state: entry %" PRId64 ", %zu node(s), %zu hold(s)",
 	    meta->applied_index, model_count(shared->model, ROW_TABLE_NODE),
 	    model_count(shared->model, ROW_TABLE_HOLD));
-	shared->changed(shared->context);
+	shared_all_changed(shared);
 }
 
 /* Replays what the log has into a state that was lost. */

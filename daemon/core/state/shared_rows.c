@@ -102,6 +102,25 @@ row_of_curb(struct drover_backend_row *row, const struct shared *shared)
 	row->allowed = curb == NULL ? 100 : (double)curb->limit_ppm / 1e4;
 }
 
+void
+row_of_log(struct drover_member_row *row, const struct shared *shared)
+{
+	const struct model_meta *meta = model_meta(shared->model);
+	struct consensus_status status;
+	char chain[sizeof(row->chain)];
+
+	consensus_status(shared->consensus, &status);
+	digest_text(meta->chain, sizeof(chain) / 2 - 1, chain);
+	COPY(row->chain, chain);
+	row->chain_index = meta->applied_index;
+	row->last_index = (int64_t)status.last_index + meta->log_base;
+	row->commit_index = (int64_t)status.commit_index + meta->log_base;
+	row->applied_index = (int64_t)status.applied_index + meta->log_base;
+	row->feature_level = meta->feature_level;
+	row->outstanding = status.outstanding;
+	row->lag = (double)(status.commit_index - status.applied_index);
+}
+
 static void
 fill_log(struct drover_member_row *row, const struct shared *shared)
 {
@@ -110,12 +129,9 @@ fill_log(struct drover_member_row *row, const struct shared *shared)
 	    shared->node);
 	const struct row_cluster *cluster = model_cluster(shared->model);
 	struct consensus_status status;
-	char chain[sizeof(row->chain)];
 
 	consensus_status(shared->consensus, &status);
-	digest_text(meta->chain, sizeof(chain) / 2 - 1, chain);
-	COPY(row->chain, chain);
-	row->chain_index = meta->applied_index;
+	row_of_log(row, shared);
 	row->role = status.role == CONSENSUS_LEADER ?
 	    DROVER_MEMBER_ROLE_LEADER : status.role == CONSENSUS_CANDIDATE ?
 	    DROVER_MEMBER_ROLE_CANDIDATE : status.role == CONSENSUS_VOTER ?
@@ -127,16 +143,10 @@ fill_log(struct drover_member_row *row, const struct shared *shared)
 	if (status.leader_id != 0)
 		COPY(row->leader, status.leader_address);
 	row->term = (int64_t)status.term;
-	row->last_index = (int64_t)status.last_index + meta->log_base;
-	row->commit_index = (int64_t)status.commit_index + meta->log_base;
-	row->applied_index = (int64_t)status.applied_index + meta->log_base;
 	row->snapshot_index = status.snapshot_index == 0 ? 0 :
 	    (int64_t)status.snapshot_index + meta->log_base;
 	row->log_base = meta->log_base;
-	row->feature_level = meta->feature_level;
 	row->voters = status.voters;
-	row->outstanding = status.outstanding;
-	row->lag = (double)(status.commit_index - status.applied_index);
 	row->appends = (double)status.appends;
 	if (status.appends == 0)
 		return;
@@ -176,12 +186,17 @@ shared_member_name(struct table_image *image, const struct shared *shared,
 }
 
 static int
-name_hold(struct table_image *image, const struct shared *shared,
-    const struct row_hold *hold)
+name_hold(struct table_image *image, const char *key,
+    const struct shared *shared, const void *kept)
 {
+	const struct row_hold *hold = kept;
 	struct drover_hold_row row;
-	char key[24];
 
+	/* Those that ended stay until another is put. */
+	if (hold->until_ms <= shared_time_ms(shared)) {
+		table_image_forget(image, key);
+		return 0;
+	}
 	memset(&row, 0, sizeof(row));
 	row.id = hold->id;
 	COPY(row.scope, hold->scope);
@@ -190,62 +205,36 @@ name_hold(struct table_image *image, const struct shared *shared,
 	row.kind = (uint8_t)hold->kind;
 	row.since = MS_TO_NS(hold->from_wall_ms);
 	row.until = shared_wall_ns(shared, hold->until_ms);
-	snprintf(key, sizeof(key), "%" PRId64, hold->id);
 	return table_image_name(image, key, &row, NULL);
 }
 
 static int
-name_holds(struct table_image *image, const struct shared *shared,
-    const struct cluster_state *model)
+name_note(struct table_image *image, const char *key,
+    const struct shared *shared, const void *kept)
 {
-	int64_t now_ms = shared_time_ms(shared);
-	const struct row_hold *hold;
-	size_t i;
-	int error = 0;
-
-	for (i = 0; error == 0 && i < model_count(model, ROW_TABLE_HOLD);
-	    i++) {
-		hold = model_at(model, ROW_TABLE_HOLD, i);
-		/* Those that ended stay until another is put. */
-		if (hold->until_ms > now_ms)
-			error = name_hold(image, shared, hold);
-	}
-	return error;
-}
-
-static int
-name_notes(struct table_image *image, const struct cluster_state *model)
-{
-	const struct row_note *note;
+	const struct row_note *note = kept;
 	struct drover_note_row row;
-	char key[24];
-	size_t i;
-	int error = 0;
 
-	for (i = 0; error == 0 && i < model_count(model, ROW_TABLE_NOTE);
-	    i++) {
-		note = model_at(model, ROW_TABLE_NOTE, i);
-		memset(&row, 0, sizeof(row));
-		row.id = note->id;
-		COPY(row.object, note->object);
-		COPY(row.who, note->who);
-		COPY(row.text, note->text);
-		row.time = MS_TO_NS(note->wall_ms);
-		snprintf(key, sizeof(key), "%" PRId64, note->id);
-		error = table_image_name(image, key, &row, NULL);
-	}
-	return error;
+	(void)shared;
+	memset(&row, 0, sizeof(row));
+	row.id = note->id;
+	COPY(row.object, note->object);
+	COPY(row.who, note->who);
+	COPY(row.text, note->text);
+	row.time = MS_TO_NS(note->wall_ms);
+	return table_image_name(image, key, &row, NULL);
 }
 
 static int
-name_prediction(struct table_image *image,
-    const struct row_prediction *prediction)
+name_prediction(struct table_image *image, const char *key,
+    const struct shared *shared, const void *kept)
 {
+	const struct row_prediction *prediction = kept;
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
 	struct drover_prediction_row row;
-	char key[24];
 
+	(void)shared;
 	memset(&row, 0, sizeof(row));
 	row.id = prediction->id;
 	if (kind != NULL) {
@@ -263,21 +252,7 @@ name_prediction(struct table_image *image,
 	row.due = MS_TO_NS(prediction->made_wall_ms +
 	    prediction->horizon_ms);
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
-	snprintf(key, sizeof(key), "%" PRId64, prediction->id);
 	return table_image_name(image, key, &row, NULL);
-}
-
-static int
-name_predictions(struct table_image *image, const struct cluster_state *model)
-{
-	size_t i;
-	int error = 0;
-
-	for (i = 0; error == 0 &&
-	    i < model_count(model, ROW_TABLE_PREDICTION); i++)
-		error = name_prediction(image, model_at(model,
-		    ROW_TABLE_PREDICTION, i));
-	return error;
 }
 
 static double
@@ -287,13 +262,16 @@ share_of(int32_t ppm, double whole)
 }
 
 static int
-name_accuracy(struct table_image *image, const struct row_accuracy *kept)
+name_accuracy(struct table_image *image, const char *key,
+    const struct shared *shared, const void *counted)
 {
+	const struct row_accuracy *kept = counted;
 	const struct accuracy accuracy = prediction_accuracy(kept);
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)kept->class);
 	struct drover_accuracy_row row;
 
+	(void)shared;
 	memset(&row, 0, sizeof(row));
 	COPY(row.class, kind == NULL ? "?" : kind->name);
 	row.hits = kept->hits;
@@ -307,27 +285,18 @@ name_accuracy(struct table_image *image, const struct row_accuracy *kept)
 	row.reference = share_of(accuracy_reference_ppm(&accuracy), 1);
 	row.lead = kept->hits == 0 ? NAN :
 	    (double)kept->lead_ms / 1000 / (double)kept->hits;
-	return table_image_name(image, row.class, &row, NULL);
+	return table_image_name(image, key, &row, NULL);
 }
 
+/*
+ * Those that have ended too: a subject of tokens for whom a router knows no
+ * key is let in without limits.  share is filled in afterwards: shares.h.
+ */
 static int
-name_accuracies(struct table_image *image, const struct cluster_state *model)
+name_key(struct table_image *image, const char *name,
+    const struct shared *shared, const void *kept)
 {
-	size_t i;
-	int error = 0;
-
-	for (i = 0; error == 0 &&
-	    i < model_count(model, ROW_TABLE_ACCURACY); i++)
-		error = name_accuracy(image, model_at(model,
-		    ROW_TABLE_ACCURACY, i));
-	return error;
-}
-
-/* share is filled in afterwards: shares.h. */
-static int
-name_key(struct table_image *image, const struct shared *shared,
-    const struct row_key *key)
-{
+	const struct row_key *key = kept;
 	struct drover_key_row row;
 
 	memset(&row, 0, sizeof(row));
@@ -342,32 +311,17 @@ name_key(struct table_image *image, const struct shared *shared,
 	row.share = 100;
 	if (key->expires_ms != 0)
 		row.expires = shared_wall_ns(shared, key->expires_ms);
-	return table_image_name(image, row.name, &row, NULL);
-}
-
-/*
- * Those that have ended too: a subject of tokens for whom a router knows no
- * key is let in without limits.
- */
-static int
-name_keys(struct table_image *image, const struct shared *shared,
-    const struct cluster_state *model)
-{
-	size_t i;
-	int error = 0;
-
-	for (i = 0; error == 0 && i < model_count(model, ROW_TABLE_KEY); i++)
-		error = name_key(image, shared, model_at(model,
-		    ROW_TABLE_KEY, i));
-	return error;
+	return table_image_name(image, name, &row, NULL);
 }
 
 static int
-name_act(struct table_image *image, const struct row_audit *act)
+name_act(struct table_image *image, const char *key,
+    const struct shared *shared, const void *kept)
 {
+	const struct row_audit *act = kept;
 	struct drover_audit_row row;
-	char key[48];
 
+	(void)shared;
 	memset(&row, 0, sizeof(row));
 	row.id = act->id;
 	row.n = act->n;
@@ -382,29 +336,74 @@ name_act(struct table_image *image, const struct row_audit *act)
 	COPY(row.before, act->old);
 	COPY(row.after, act->new);
 	COPY(row.note, act->note);
-	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, act->id, act->n);
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* The oldest go first, so that there is room for the newest. */
-static int
-name_audit(struct table_image *image, const struct shared *shared)
-{
-	const struct row_audit *act;
-	uint64_t i = SHARED_AUDIT_ROWS;
-	int error = 0;
+/* Tables of the segment that have one row for one of the model. */
+static const struct mirror {
+	enum row_table		 from;
+	enum drover_core_table	 to;
+	int			(*name)(struct table_image *image,
+				    const char *key,
+				    const struct shared *shared,
+				    const void *kept);
+} mirrors[] = {
+	{ ROW_TABLE_HOLD, DROVER_TABLE_HOLD, name_hold },
+	{ ROW_TABLE_NOTE, DROVER_TABLE_NOTE, name_note },
+	{ ROW_TABLE_PREDICTION, DROVER_TABLE_PREDICTION, name_prediction },
+	{ ROW_TABLE_ACCURACY, DROVER_TABLE_ACCURACY, name_accuracy },
+	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, name_key },
+	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, name_act },
+};
+#define MIRRORS	(sizeof(mirrors) / sizeof(mirrors[0]))
 
-	while (error == 0 && i-- > 0) {
-		act = shared_audit(shared, i);
-		if (act != NULL)
-			error = name_act(image, act);
-	}
-	return error;
+/* The key of a row is its first column; of an act the second too. */
+static void
+key_of(enum row_table table, const void *row, char key[TABLE_IMAGE_KEY_BYTES])
+{
+	const struct row_audit *act = row;
+
+	if (table == ROW_TABLE_KEY)
+		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%s",
+		    ((const struct row_key *)row)->name);
+	else if (table == ROW_TABLE_AUDIT)
+		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
+		    act->id, act->n);
+	else
+		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
+		    *(const int64_t *)row);
+}
+
+/* The oldest acts go first, so that there is room for the newest. */
+static const void *
+row_at(const struct shared *shared, enum row_table table, size_t i)
+{
+	size_t count = table != ROW_TABLE_AUDIT ?
+	    model_count(shared->model, table) :
+	    shared->audit_count < SHARED_AUDIT_ROWS ?
+	    (size_t)shared->audit_count : SHARED_AUDIT_ROWS;
+
+	if (i >= count)
+		return NULL;
+	return table == ROW_TABLE_AUDIT ? shared_audit(shared, count - 1 - i) :
+	    model_at(shared->model, table, i);
 }
 
 static int
-end(struct table_image *image, int error)
+name_all(struct table_image *image, const struct shared *shared,
+    const struct mirror *mirror)
 {
+	char key[TABLE_IMAGE_KEY_BYTES];
+	const void *row;
+	size_t i;
+	int error = 0;
+
+	table_image_begin(image);
+	for (i = 0; error == 0 &&
+	    (row = row_at(shared, mirror->from, i)) != NULL; i++) {
+		key_of(mirror->from, row, key);
+		error = mirror->name(image, key, shared, row);
+	}
 	table_image_end(image, NULL, NULL);
 	return error;
 }
@@ -412,32 +411,34 @@ end(struct table_image *image, int error)
 int
 shared_rows_name(struct publisher *publisher, const struct shared *shared)
 {
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
-	struct table_image *image;
-	int error;
+	size_t i;
+	int error = 0;
 
-	if (model == NULL)
+	if (shared_model(shared, NULL, NULL) == NULL)
 		return 0;
-	image = publisher_table(publisher, DROVER_TABLE_HOLD);
-	table_image_begin(image);
-	error = end(image, name_holds(image, shared, model));
-	image = publisher_table(publisher, DROVER_TABLE_NOTE);
-	table_image_begin(image);
-	if (error == 0)
-		error = end(image, name_notes(image, model));
-	image = publisher_table(publisher, DROVER_TABLE_PREDICTION);
-	table_image_begin(image);
-	if (error == 0)
-		error = end(image, name_predictions(image, model));
-	image = publisher_table(publisher, DROVER_TABLE_ACCURACY);
-	table_image_begin(image);
-	if (error == 0)
-		error = end(image, name_accuracies(image, model));
-	image = publisher_table(publisher, DROVER_TABLE_KEY);
-	table_image_begin(image);
-	if (error == 0)
-		error = end(image, name_keys(image, shared, model));
-	image = publisher_table(publisher, DROVER_TABLE_AUDIT);
-	table_image_begin(image);
-	return error != 0 ? error : end(image, name_audit(image, shared));
+	for (i = 0; error == 0 && i < MIRRORS; i++)
+		error = name_all(publisher_table(publisher, mirrors[i].to),
+		    shared, &mirrors[i]);
+	return error;
+}
+
+int
+shared_rows_change(struct publisher *publisher, const struct shared *shared,
+    const struct row_change *change)
+{
+	const struct mirror *mirror = mirrors;
+	char key[TABLE_IMAGE_KEY_BYTES];
+	struct table_image *image;
+
+	while (mirror < mirrors + MIRRORS && mirror->from != change->table)
+		mirror++;
+	if (mirror == mirrors + MIRRORS ||
+	    shared_model(shared, NULL, NULL) == NULL)
+		return 0;
+	image = publisher_table(publisher, mirror->to);
+	key_of(change->table, change->row, key);
+	if (change->put)
+		return mirror->name(image, key, shared, change->row);
+	table_image_forget(image, key);
+	return 0;
 }

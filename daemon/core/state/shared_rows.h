@@ -9,6 +9,7 @@
 #include "core/state/shared.h"
 
 struct drover_backend_row;
+struct drover_member_row;
 struct drover_node_row;
 
 /*
@@ -21,6 +22,8 @@ void	row_of_drain(struct drover_node_row *row,
 /* What plans hold the backend back from. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);
+/* What each entry changes of this member; there is shared state. */
+void	row_of_log(struct drover_member_row *row, const struct shared *shared);
 /*
  * The row of this node in the table member; log_bytes and state_bytes as
  * they were measured last.
@@ -34,5 +37,8 @@ int	shared_member_name(struct table_image *image,
  */
 int	shared_rows_name(struct publisher *publisher,
 	    const struct shared *shared);
+/* The same for one row of the model, where one of those tables shows it. */
+int	shared_rows_change(struct publisher *publisher,
+	    const struct shared *shared, const struct row_change *change);
 
 #endif

@@ -9,7 +9,8 @@ endforeach()
 # Shared state on real files.
 add_library(core-node STATIC node.c damage.c rows.c)
 target_link_libraries(core-node PUBLIC drover-core-parts PkgConfig::CUNIT)
-foreach(subject cluster leader_tasks members provider publish report serving shared_open shared_rows)
+foreach(subject cluster leader_tasks members provider publish report serving shared_open shared_rows
+	shared_together)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c
 		LIBS core-node)
 endforeach()

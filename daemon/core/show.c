@@ -1,0 +1,216 @@
+/*
+ * What is drawn into core.seg, and when: everything at each tick, and after
+ * an entry what its changes can have changed.
+ */
+#include <string.h>
+#include <time.h>
+
+#include <drover/rows.h>
+
+#include "core/core.h"
+#include "core/heal/fault_rows.h"
+#include "core/heal/plan_rows.h"
+#include "core/state/shared_rows.h"
+#include "process/log.h"
+#include "shm/clock.h"
+
+/* Showing what was applied takes one part of so many of the time, at most,
+   once it costs more than this. */
+#define SHOW_SHARE	10
+#define SHOW_CHEAP_NS	2000000
+/* For an act that is alone: who asked for it looks next. */
+#define SHOW_ANSWER_NS	20000000
+
+/* Tables that are not listed reach everywhere. */
+static enum show_reach
+reach_of(enum row_table table)
+{
+	switch (table) {
+	case ROW_TABLE_ACCOUNT:
+	case ROW_TABLE_AUDIT:
+	case ROW_TABLE_INVITATION:
+	case ROW_TABLE_KEY:
+	case ROW_TABLE_NOTE:
+	case ROW_TABLE_REQUEST:
+	case ROW_TABLE_TOKEN:
+		return SHOW_ROWS;
+	case ROW_TABLE_ACCURACY:
+	case ROW_TABLE_APPROVAL:
+	case ROW_TABLE_ARM:
+	case ROW_TABLE_BAR:
+	case ROW_TABLE_FLAP:
+	case ROW_TABLE_LOCK:
+	case ROW_TABLE_PACE:
+	case ROW_TABLE_PLACEMENT:
+	case ROW_TABLE_PLAN:
+	case ROW_TABLE_PREDICTION:
+	case ROW_TABLE_STEP:
+		return SHOW_HEALING;
+	default:
+		return SHOW_ALL;
+	}
+}
+
+static void
+reach(struct showing *show, enum show_reach how_far)
+{
+	if (how_far > show->due)
+		show->due = how_far;
+}
+
+void
+show_row_changed(void *context, const struct row_change *change)
+{
+	struct core *core = context;
+
+	reach(&core->show, change == NULL || shared_rows_change(
+	    &core->publisher, &core->shared, change) != 0 ? SHOW_ALL :
+	    reach_of(change->table));
+}
+
+void
+show_applied(struct core *core)
+{
+	reach(&core->show, SHOW_ROWS);
+}
+
+/*
+ * What cannot be shown is told once, not every second; the next tick tries
+ * again.
+ */
+static void
+tell_publish_error(struct core *core, int error)
+{
+	if (error == core->show.error)
+		return;
+	core->show.error = error;
+	if (error != 0)
+		log_warnx("%s: cannot publish: %s", core->publisher.path,
+		    strerror(-error));
+	else
+		log_info("%s: published again", core->publisher.path);
+}
+
+static int
+name_healing(struct core *core)
+{
+	const struct cluster_state *model = shared_model(&core->shared, NULL,
+	    NULL);
+	int error;
+
+	if (model == NULL)
+		return 0;
+	error = fault_rows_name(&core->publisher, &core->healer, model);
+	return error != 0 ? error : plan_rows_name(&core->publisher,
+	    &core->shared, &core->healer, model);
+}
+
+int
+show_name_nodes(struct core *core)
+{
+	struct report *report = &core->report;
+	int error = own_name(core);
+
+	if (error == 0)
+		error = report_take(report, core->own, core->sample.wall_ns);
+	if (error != 0)
+		return error;
+	healer_forget_rows(&core->healer);
+	return cluster_merge(&core->cluster);
+}
+
+static int
+advance_member(struct core *core)
+{
+	struct table_image *image = publisher_table(&core->publisher,
+	    DROVER_TABLE_MEMBER);
+	const struct drover_member_row *shown;
+	struct drover_member_row row;
+	size_t slot;
+
+	for (slot = 0; slot < image->slots; slot++) {
+		shown = (const void *)image->rows[slot].row;
+		if (shown == NULL || strcmp(shown->name, core->name) != 0)
+			continue;
+		row = *shown;
+		row_of_log(&row, &core->shared);
+		replicas_note(&core->replicas, row.chain_index, row.chain);
+		return table_image_name(image, image->rows[slot].key, &row,
+		    NULL);
+	}
+	return 0;
+}
+
+static void
+publish(struct core *core, enum show_reach how_far, int error)
+{
+	struct publisher *publisher = &core->publisher;
+	struct table_image *keys = publisher_table(publisher,
+	    DROVER_TABLE_KEY);
+
+	shared_commit(&core->shared);
+	if (keys->touched_to > 0)
+		shares_fill_keys(&core->shares, keys);
+	if (error == 0 && how_far >= SHOW_HEALING)
+		error = name_healing(core);
+	if (error == 0)
+		error = how_far == SHOW_ALL ? publisher_commit(publisher) :
+		    publisher_commit_touched(publisher);
+	core->show.untold |= error == 0;
+	tell_publish_error(core, error);
+}
+
+void
+show_tell(struct core *core)
+{
+	if (!core->show.untold)
+		return;
+	core->show.untold = false;
+	left_out_look(&core->left_out, &core->publisher, core->own,
+	    &core->sink);
+	feed_published(&core->feed);
+	cluster_view_tell(&core->cluster);
+}
+
+void
+show_all(struct core *core, int error)
+{
+	if (error == 0)
+		error = shared_rows_name(&core->publisher, &core->shared);
+	publish(core, SHOW_ALL, error);
+	show_tell(core);
+}
+
+/* Of a large cluster each entry is not shown by itself, but many at once. */
+int64_t
+show_due(struct core *core)
+{
+	struct showing *show = &core->show;
+	enum show_reach how_far = show->due;
+	int64_t wait_ns = show->shown_ns + SHOW_SHARE * show->cost_ns -
+	    clock_ns(CLOCK_MONOTONIC);
+	int64_t cheap_ns = core->asked == 1 ? SHOW_ANSWER_NS : SHOW_CHEAP_NS;
+	int64_t begin_ns;
+
+	if (how_far == SHOW_NOTHING || !core->sampled)
+		return 0;
+	if (shared_model(&core->shared, NULL, NULL) == NULL)
+		how_far = SHOW_ALL;
+	if (how_far != SHOW_ROWS && show->cost_ns > cheap_ns && wait_ns > 0)
+		return wait_ns / 1000000 + 1;
+	show->due = SHOW_NOTHING;
+	if (how_far == SHOW_ROWS) {
+		publish(core, how_far, advance_member(core));
+		return 0;
+	}
+	/* That it had to wait for a processor says nothing of the next time. */
+	begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
+	if (how_far == SHOW_ALL)
+		show_all(core, show_name_nodes(core));
+	else
+		publish(core, how_far, advance_member(core));
+	show_tell(core);
+	show->shown_ns = clock_ns(CLOCK_MONOTONIC);
+	show->cost_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns;
+	return 0;
+}
