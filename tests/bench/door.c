@@ -9,7 +9,8 @@
  *	etcd	see etcd.h; left out, and said on stderr, where there is none
  *
  * The ratio of a time is value/peer, of a throughput peer/value: smaller
- * is better in both.  Arguments: [--smoke] [DIRECTORY], default TMPDIR.
+ * is better in both.  Each line is of the round with the median ratio.
+ * Arguments: [--smoke] [DIRECTORY], default TMPDIR.
  *
  * With --cluster RUNTIME_DIRECTORY of the droverd that leads three of them:
  * through that one, and against three etcd on the same disk.
@@ -33,16 +34,19 @@
 #include "samples.h"
 
 #define OUTSTANDING	64
-#define TURNS		10
+#define ROUNDS		7
 #define ANSWER_BYTES	8192
 /* About what an act leaves: its audit, its request id, its account. */
 #define ROW_BYTES	600
 
+enum figure { P50, P99, RATE, FIGURES };
+enum side { DOOR, SQLITE, ETCD, SIDES };
+
+static double measured[ROUNDS][SIDES][FIGURES];
 static char directory[256];
 static char runtime[300];	/* of the core that is asked */
 static bool clustered;
-static struct samples door, sqlite_alone, etcd_alone;
-static double door_ops, sqlite_ops, etcd_ops;
+static struct samples samples;
 static sqlite3 *db;
 
 static void
@@ -166,7 +170,7 @@ one_after_the_other(int peer, uint32_t count)
 		reply = act_receive(peer);
 		if (reply != 1000)
 			die("an act was not taken");
-		samples_keep(&door, samples_now_us() - start);
+		samples_keep(&samples, samples_now_us() - start);
 	}
 }
 
@@ -226,7 +230,7 @@ open_sqlite(void)
 	sql("CREATE TABLE act (id INTEGER PRIMARY KEY, bytes BLOB) STRICT");
 }
 
-static void
+static double
 put_in_sqlite(uint32_t count)
 {
 	double begin = samples_now_us(), start;
@@ -242,74 +246,81 @@ put_in_sqlite(uint32_t count)
 		if (sqlite3_step(insert) != SQLITE_DONE)
 			die(sqlite3_errmsg(db));
 		sqlite3_reset(insert);
-		samples_keep(&sqlite_alone, samples_now_us() - start);
+		samples_keep(&samples, samples_now_us() - start);
 	}
 	sqlite3_finalize(insert);
-	sqlite_ops += count / (samples_now_us() - begin) * 1e6;
+	return count / (samples_now_us() - begin) * 1e6;
+}
+
+struct pair {
+	double	value, peer, ratio;
+};
+
+static int
+compare_pairs(const void *one, const void *other)
+{
+	const struct pair *a = one, *b = other;
+
+	return (a->ratio > b->ratio) - (a->ratio < b->ratio);
 }
 
 static void
-print(const char *name, double value, const char *unit, double peer,
-    bool speed)
+print(uint32_t rounds, enum side side)
 {
-	printf("{\"name\":\"%s\",\"value\":%.5g,\"unit\":\"%s\","
-	    "\"peer\":%.5g,\"ratio\":%.3g}\n", name, value, unit, peer,
-	    speed ? peer / value : value / peer);
-}
+	static const char *const names[] = { "p50", "p99", "64_outstanding" };
+	struct pair pairs[ROUNDS], *pair;
+	enum figure figure;
+	uint32_t i;
 
-static void
-print_all(void)
-{
-	double p50 = samples_percentile(&door, 0.5);
-	double p99 = samples_percentile(&door, 0.99);
-
-	if (clustered) {
-		print("cluster_p50_etcd", p50, "us",
-		    samples_percentile(&etcd_alone, 0.5), false);
-		print("cluster_p99_etcd", p99, "us",
-		    samples_percentile(&etcd_alone, 0.99), false);
-		print("cluster_64_outstanding_etcd", door_ops, "1/s",
-		    etcd_ops, true);
-		return;
+	for (figure = 0; figure < FIGURES; figure++) {
+		for (i = 0, pair = pairs; i < rounds; i++, pair++) {
+			pair->value = measured[i][DOOR][figure];
+			pair->peer = measured[i][side][figure];
+			pair->ratio = figure == RATE ?
+			    pair->peer / pair->value : pair->value / pair->peer;
+		}
+		qsort(pairs, rounds, sizeof(*pairs), compare_pairs);
+		pair = &pairs[rounds / 2];
+		printf("{\"name\":\"%s_%s_%s\",\"value\":%.5g,\"unit\":\"%s\","
+		    "\"peer\":%.5g,\"ratio\":%.3g}\n",
+		    clustered ? "cluster" : "door", names[figure],
+		    side == ETCD ? "etcd" : "sqlite", pair->value,
+		    figure == RATE ? "1/s" : "us", pair->peer, pair->ratio);
 	}
-	print("door_p50_sqlite", p50, "us",
-	    samples_percentile(&sqlite_alone, 0.5), false);
-	print("door_p99_sqlite", p99, "us",
-	    samples_percentile(&sqlite_alone, 0.99), false);
-	print("door_64_outstanding_sqlite", door_ops, "1/s", sqlite_ops,
-	    true);
-	if (etcd_alone.count == 0)
-		return;
-	print("door_p50_etcd", p50, "us", samples_percentile(&etcd_alone, 0.5),
-	    false);
-	print("door_p99_etcd", p99, "us", samples_percentile(&etcd_alone, 0.99),
-	    false);
-	print("door_64_outstanding_etcd", door_ops, "1/s", etcd_ops, true);
 }
 
 static void
-measure(uint32_t turns, uint32_t count, int peer, struct etcd *server)
+take_samples(double figures[FIGURES])
+{
+	figures[P50] = samples_percentile(&samples, 0.5);
+	figures[P99] = samples_percentile(&samples, 0.99);
+	samples.count = 0;
+}
+
+static void
+measure(double round[SIDES][FIGURES], uint32_t count, int peer,
+    struct etcd *server)
 {
 	double start;
-	uint32_t i, j;
+	uint32_t i;
 
-	for (i = 0; i < turns; i++) {
-		one_after_the_other(peer, count);
-		put_in_sqlite(count);
-		door_ops += many_at_a_time(count * 5);
-		if (server == NULL)
-			continue;
-		for (j = 0; j < count; j++) {
-			start = samples_now_us();
-			if (!etcd_put(server))
-				die("etcd does not answer");
-			samples_keep(&etcd_alone, samples_now_us() - start);
-		}
-		etcd_ops += etcd_put_many(count * 5, OUTSTANDING);
+	one_after_the_other(peer, count);
+	take_samples(round[DOOR]);
+	round[DOOR][RATE] = many_at_a_time(count * 5);
+	if (!clustered) {
+		round[SQLITE][RATE] = put_in_sqlite(count);
+		take_samples(round[SQLITE]);
 	}
-	door_ops /= turns;
-	sqlite_ops /= turns;
-	etcd_ops /= turns;
+	if (server == NULL)
+		return;
+	for (i = 0; i < count; i++) {
+		start = samples_now_us();
+		if (!etcd_put(server))
+			die("etcd does not answer");
+		samples_keep(&samples, samples_now_us() - start);
+	}
+	take_samples(round[ETCD]);
+	round[ETCD][RATE] = etcd_put_many(count * 5, OUTSTANDING);
 }
 
 int
@@ -318,6 +329,7 @@ main(int argc, char **argv)
 	bool smoke = argc > 1 && strcmp(argv[1], "--smoke") == 0, compared;
 	const char *where = argc > 1 + smoke ? argv[1 + smoke] :
 	    getenv("TMPDIR");
+	uint32_t rounds = smoke ? 2 : ROUNDS, i;
 	struct etcd server;
 	char line[300];
 	pid_t core;
@@ -340,8 +352,9 @@ main(int argc, char **argv)
 	compared = etcd_start(&server, directory, clustered ? 3 : 1);
 	if (!compared)
 		fprintf(stderr, "no etcd: not compared with it\n");
-	measure(smoke ? 2 : TURNS, smoke ? 20 : 200, peer,
-	    compared ? &server : NULL);
+	for (i = 0; i < rounds; i++)
+		measure(measured[i], smoke ? 20 : 1000, peer,
+		    compared ? &server : NULL);
 	etcd_stop(&server);
 	sqlite3_close(db);
 	if (core > 0) {
@@ -351,6 +364,9 @@ main(int argc, char **argv)
 	snprintf(line, sizeof(line), "rm -rf -- '%s'", directory);
 	if (system(line) != 0)
 		fprintf(stderr, "%s is left\n", directory);
-	print_all();
+	if (!clustered)
+		print(rounds, SQLITE);
+	if (compared)
+		print(rounds, ETCD);
 	return 0;
 }
