@@ -11,6 +11,8 @@ _Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
 #define LEARN_MS		10000
 /* Within this share of the median nothing is slow. */
 #define FLOOR_SHARE		0.05
+/* A GPU that rests explains no more than this share of its speed. */
+#define RESTING_SHARE_MIN	0.25
 /* Of its requests fail, as for backend.crash in thresholds.def. */
 #define JAMMED_PERCENT		60.0
 
@@ -65,6 +67,11 @@ judge_tpot_ms(const double *value)
 	/* One that does not tell of its slots is seen by its requests. */
 	if (isnan(busy))
 		return value[DETECT_BACKEND_tpot];
+	/* Between requests that ended, a single slot may have been free. */
+	if (busy >= 1 && busy < 2 && value[DETECT_BACKEND_requests] > 0 &&
+	    value[DETECT_BACKEND_tpot] > 0)
+		return fmin(1000 * busy / tokens_per_s,
+		    value[DETECT_BACKEND_tpot]);
 	return busy >= 1 ? 1000 * busy / tokens_per_s : NAN;
 }
 
@@ -395,24 +402,39 @@ is_slow(double score, double value, double usual)
 	    value >= JUDGE_SLOW_SHARE * usual;
 }
 
+/* Of its full speed, where the GPU saves power that nobody asks for; else 1. */
+static double
+resting_share(const struct judge *judge, const struct judge_row *row)
+{
+	if (!row->gpu_rests || !(row->gpu_mhz > 0) ||
+	    row->value[DETECT_BACKEND_requests_deferred] >= 1 ||
+	    row->value[DETECT_BACKEND_queued] >= 1)
+		return 1;
+	return fmax(row->gpu_mhz / judge->top_mhz, RESTING_SHARE_MIN);
+}
+
 static void
 judge_slow(struct judge *judge, const struct judge_row *row,
     struct judgement *slow)
 {
 	double tpot_ms = judge_tpot_ms(row->value), own, peer, usual, theirs;
 	double busy = row->value[DETECT_BACKEND_slots_busy];
+	double awake_ms;
 	struct band *band;
 	bool by_own, by_peers;
 
+	if (isfinite(row->gpu_mhz))
+		judge->top_mhz = fmax(judge->top_mhz, row->gpu_mhz);
 	if (isnan(tpot_ms))
 		return;
+	awake_ms = tpot_ms * resting_share(judge, row);
 	band = band_for(judge, isnan(busy) ?
 	    row->value[DETECT_BACKEND_in_flight] : busy);
 	usual = band_median(band);
-	own = band_score(band, tpot_ms, FLOOR_SHARE);
+	own = band_score(band, awake_ms, FLOOR_SHARE);
 	peer = band_peer_score(tpot_ms, row->peer_tpot_ms, row->peer_count,
 	    FLOOR_SHARE, &theirs);
-	by_own = is_slow(own, tpot_ms, usual);
+	by_own = is_slow(own, awake_ms, usual);
 	by_peers = is_slow(peer, tpot_ms, theirs);
 	slow->value = tpot_ms;
 	slow->threshold = JUDGE_SLOW_SHARE * (by_peers ? theirs : usual);
@@ -425,7 +447,9 @@ judge_slow(struct judge *judge, const struct judge_row *row,
 		slow->verdict = own >= JUDGE_SLOW_SPREADS ||
 		    peer >= JUDGE_SLOW_SPREADS ? VERDICT_BETWEEN :
 		    VERDICT_GOOD;
-	learn(judge, band, tpot_ms, by_own, row->at_ms);
+	/* How much of it the clock explains is a guess: not to be learned. */
+	if (by_own || JUDGE_SLOW_SHARE * awake_ms > tpot_ms)
+		learn(judge, band, tpot_ms, by_own, row->at_ms);
 }
 
 /* What callers get and what a canary gets count alike: the last of them. */

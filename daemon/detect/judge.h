@@ -19,7 +19,9 @@
  * do moves for a canary, and one without a model in memory when it answers.
  *
  * Slow is the time for a token against what was usual with about as many
- * slots busy, and against peers that serve the same model.
+ * slots busy, and against peers that serve the same model.  A GPU with little
+ * to do lowers its clock: while no request waits, tokens that take longer by as
+ * much are not slow against the past.
  */
 #ifndef DROVER_DETECT_JUDGE_H
 #define DROVER_DETECT_JUDGE_H
@@ -74,6 +76,10 @@ struct judge_row {
 	int64_t				 nonsense_ms;
 	int64_t				 sense_ms;
 	bool				 wants_key;	/* than it is shown */
+	/* Of the GPUs that its models lie on: the highest clock, or 0, and
+	   whether all have little to do and are not throttled. */
+	double				 gpu_mhz;
+	bool				 gpu_rests;
 };
 
 /* What a judge finds, in this order. */
@@ -104,6 +110,7 @@ struct judge {
 	char		remedy[HANG_PIDS_BYTES + 32];
 	double		tokens_total;
 	double		slots_busy;
+	double		top_mhz;	/* of its GPUs so far */
 	int64_t		token_ms;	/* it last generated one */
 	int64_t		moved_ms;	/* it last moved at all */
 	int64_t		steps_ms;	/* a prompt or a slot last moved */

@@ -151,7 +151,7 @@ backend_value(void *state, double value, int64_t now_ms)
 	static const struct finding_sink sink = { ignore, NULL };
 	static double values[VALUES_MAX];
 	struct judge_row row = { now_ms, DROVER_BACKEND_STATE_UP, values,
-	    NAN, NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false };
+	    NAN, NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false, 0, false };
 	int i;
 
 	for (i = 0; i < VALUES_MAX; i++)

@@ -73,6 +73,6 @@ for kind, found in score["alarm_recall_by_kind"].items():
 for pair, count in score.get("confusion", {}).items():
     print("  %d %s" % (count, pair.replace("->", " named ")))
 if sys.argv[2] == "yes" and (alarm["recall"] < .95 or right < .95 or
-                             alarm["fa_per_day"] > .5):
-    sys.exit("kinds.sh: below the floors: .95 found, .95 right, .5 false")
+                             alarm["fa_per_day"] > .3):
+    sys.exit("kinds.sh: below the floors: .95 found, .95 right, .3 false")
 END

@@ -11,6 +11,8 @@
 
 /* Others that serve the same model, that one backend is compared with. */
 #define PEERS_MAX	16
+/* The clock events of NVML that throttle: for power, heat, or by hardware. */
+#define THROTTLE_REASONS	0xec
 /* Names of the models that one backend should have. */
 #define NAME_ENDS	", \t"
 
@@ -286,6 +288,24 @@ work_of(const struct faults_seen *seen, const struct backend_status *status)
 }
 
 static void
+read_clocks(const struct faults_seen *seen, struct judge_row *row)
+{
+	const double *gpu;
+	double reasons;
+	size_t i;
+
+	row->gpu_rests = busiest(seen) < JUDGE_WORK_PERCENT;
+	for (i = 0; i < seen->gpu_count; i++) {
+		gpu = seen->gpus[i].value;
+		reasons = gpu[DEVICE_METRIC_clock_reasons];
+		row->gpu_mhz = fmax(row->gpu_mhz, gpu[DEVICE_METRIC_clock]);
+		if (reasons >= 0 && reasons < 0x1p63 &&
+		    ((uint64_t)reasons & THROTTLE_REASONS) != 0)
+			row->gpu_rests = false;
+	}
+}
+
+static void
 step_backend(struct faults *faults, const struct faults_seen *seen,
     size_t which)
 {
@@ -315,6 +335,8 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 		/* Of some GPUs nobody tells. */
 		hang.gpu_works = !(busiest(seen) < JUDGE_WORK_PERCENT);
 		row.hang = &hang;
+		if (hang.on_gpu)
+			read_clocks(seen, &row);
 	}
 	target_of_backend(object, faults->node, status->name);
 	looked = step(faults, &subject, status->value, NAN);

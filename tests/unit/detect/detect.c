@@ -276,7 +276,7 @@ a_backend_that_hangs_is_asked_and_then_found_stuck(void)
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
 	struct judge_row judged = { 0, DROVER_BACKEND_STATE_UP, values, 0,
-	    NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false };
+	    NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false, 0, false };
 	const struct finding *finding;
 	int64_t asked_ms = 0;
 

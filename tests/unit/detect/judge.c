@@ -21,7 +21,7 @@ start(struct server *server)
 	values_unknown(server->value);
 	server->row = (struct judge_row){ 1000000, DROVER_BACKEND_STATE_UP,
 	    server->value, NAN, NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0,
-	    false };
+	    false, 0, false };
 	server->value[DETECT_BACKEND_slots_busy] = 0;
 	server->value[DETECT_BACKEND_in_flight] = 0;
 	server->value[DETECT_BACKEND_tokens_total] = 500;
@@ -343,6 +343,57 @@ slow_against_its_own_past_with_as_many_slots(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_GOOD);
 }
 
+static enum verdict
+at_clock(struct server *server, double mhz, bool rests, double tpot_ms)
+{
+	server->row.gpu_mhz = mhz;
+	server->row.gpu_rests = rests;
+	work(server, 2, 2000 / tpot_ms);
+	go(server, 1200);
+	return verdict(server, JUDGE_SLOW);
+}
+
+static void
+a_gpu_that_saves_power_is_not_slow(void)
+{
+	struct server server;
+
+	start(&server);
+	CU_ASSERT_EQUAL(at_clock(&server, 1500, false, 30), VERDICT_GOOD);
+	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 90), VERDICT_GOOD);
+	/* That did not become usual. */
+	CU_ASSERT_EQUAL(at_clock(&server, 1500, true, 90), VERDICT_BAD);
+	CU_ASSERT_EQUAL(at_clock(&server, 500, false, 90), VERDICT_BAD);
+	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 180), VERDICT_BAD);
+	/* It rests because the process gets no CPU. */
+	CU_ASSERT_EQUAL(at_clock(&server, 150, true, 300), VERDICT_BAD);
+	server.value[DETECT_BACKEND_requests_deferred] = 1;
+	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 90), VERDICT_BAD);
+}
+
+static void
+a_slot_that_is_free_between_requests_is_not_slow(void)
+{
+	struct server server;
+
+	start(&server);
+	work(&server, 1, 50);
+	server.value[DETECT_BACKEND_tpot] = 20;
+	go(&server, 1200);
+	work(&server, 1, 20);
+	server.value[DETECT_BACKEND_requests] = 1;
+	go(&server, 1);
+	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_GOOD);
+	server.value[DETECT_BACKEND_tpot] = 50;
+	go(&server, 1);
+	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
+	/* While none ends, the router's time is that of an earlier one. */
+	server.value[DETECT_BACKEND_tpot] = 20;
+	server.value[DETECT_BACKEND_requests] = 0;
+	go(&server, 1);
+	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
+}
+
 /* Half as much again is nothing where it always varied as much. */
 static void
 what_varies_widely_needs_more_to_be_slow(void)
@@ -645,6 +696,8 @@ static const struct suite_test tests[] = {
 	TEST(down_and_loading_are_not_stuck),
 	TEST(refusing_the_key_is_a_fault_of_its_own),
 	TEST(slow_against_its_own_past_with_as_many_slots),
+	TEST(a_gpu_that_saves_power_is_not_slow),
+	TEST(a_slot_that_is_free_between_requests_is_not_slow),
 	TEST(what_varies_widely_needs_more_to_be_slow),
 	TEST(after_a_restart_the_old_canary_proves_nothing),
 	TEST(slow_against_its_peers_from_the_first_token),
