@@ -417,6 +417,23 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
+/* The model of its class looks as far ahead, and finds it unlikely. */
+static bool
+is_doubted(const struct detect *detect, const struct trend_rule *rule)
+{
+	const struct learned_predictor *one;
+	size_t i;
+
+	for (i = 0; i < detect->predictor_count; i++) {
+		one = &detect->predictors[i];
+		if (predictor_rule(one->features.predictor)->number ==
+		    rule->number)
+			return predictor_doubts(one, detect->foresight,
+			    rule->horizon_ms);
+	}
+	return false;
+}
+
 static void
 trend_row(const struct detect *detect, struct watched_trend *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -443,11 +460,12 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 		clear(detect, &one->latch, row->at_ms, sink);
 	if (!on || step.verdict == VERDICT_UNKNOWN)
 		return;
+	if (step.verdict == VERDICT_BAD && is_doubted(detect, &rule))
+		step.verdict = VERDICT_BETWEEN;
 	one->latch.value = one->foresee.value;
 	one->latch.probability = one->foresee.probability;
 	one->latch.confidence_ppm = finding_ppm(one->foresee.probability);
-	one->latch.span = trend_time_to(&one->foresee.trend.line,
-	    one->latch.threshold);
+	one->latch.span = foresee_span(&one->foresee, one->latch.threshold);
 	latch_step(detect, &one->latch, &step, sink);
 }
 

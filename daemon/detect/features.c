@@ -527,6 +527,11 @@ of_levels(const struct feature_rule *rule, const struct features_level *one,
 		    fmax(limit - one->usual, HEADROOM_NEAR / 2), 1);
 	case SHAPE_NEAR:
 		return within(1 - (limit - mean) / HEADROOM_NEAR, 1);
+	case SHAPE_HEADS:
+		return log1p(within((mean - one->mean[rule->scale + 1]) /
+		    (mean_s[rule->scale + 1] - mean_s[rule->scale]) *
+		    (double)predictors[rule->predictor].horizon_ms / 1000 /
+		    fmax(limit - mean, HEADROOM_NEAR / 2), REACH_MAX));
 	case SHAPE_ABOVE:
 		return log_over(mean, one->usual);
 	case SHAPE_BOTH:

@@ -19,7 +19,7 @@
 #include "detect/metric.h"
 
 #define FEATURES_TICK_MS	10000
-#define FEATURES_MAX		14	/* of one predictor, */
+#define FEATURES_MAX		16	/* of one predictor, */
 #define FEATURES_SIGNALS_MAX	6	/* as these */
 #define FEATURES_SCALES		3
 #define FEATURES_POINTS		12
@@ -63,6 +63,8 @@ enum feature_shape {
 	SHAPE_JUMPS,	/* the fastest pace is more than the slowest */
 	SHAPE_RISEN,	/* share of the way from the usual to the limit */
 	SHAPE_NEAR,
+	SHAPE_HEADS,	/* as CLIMB, at the pace between a mean and the next
+			   longer one, to 100 % */
 	SHAPE_ABOVE,	/* logarithm of a mean over the usual */
 	SHAPE_BOTH,	/* the lesser ABOVE of two signals */
 	SHAPE_BEYOND,	/* ABOVE of one less that of the other */

@@ -38,6 +38,16 @@ foresee_goes_on(const struct foresee *foresee)
 	    (FORESEE_GOES_ON_OF + foresee->went_on + foresee->turned);
 }
 
+struct trend_span
+foresee_span(const struct foresee *foresee, double limit)
+{
+	struct trend_span span = trend_time_to(&foresee->trend.line, limit);
+
+	span.soonest_s = fmin(span.soonest_s, FORESEE_SOONER * span.expected_s);
+	span.latest_s = fmax(span.latest_s, FORESEE_LATER * span.expected_s);
+	return span;
+}
+
 static void
 age_record(struct foresee *foresee, int64_t at_ms)
 {

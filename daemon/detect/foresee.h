@@ -68,6 +68,14 @@ const struct trend_rule *trend_rule_at(size_t i);
 void	foresee_init(struct foresee *foresee, const struct trend_rule *rule);
 /* By its record: the share of trends that go on. */
 double	foresee_goes_on(const struct foresee *foresee);
+/*
+ * When its line meets the limit.  The interval of a slope holds for what stays
+ * straight, and leaks mostly gather pace: the span is at least from
+ * FORESEE_SOONER to FORESEE_LATER times what is expected.
+ */
+#define FORESEE_SOONER		(1.0 / 3)	/* measured on simulated */
+#define FORESEE_LATER		1.5		/* nodes, for nine of ten */
+struct trend_span foresee_span(const struct foresee *foresee, double limit);
 /* UNKNOWN until there is a new line. */
 enum verdict foresee_step(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,

@@ -16,10 +16,12 @@ const struct learner_weights learner_shipped = {
 #define WEIGHT(CLASS, name, of_odds, of_lead)				\
 	.odds[FEATURE_##CLASS##_##name] = (float)(of_odds),		\
 	.lead[FEATURE_##CLASS##_##name] = (float)(of_lead),
-#define SPREAD(CLASS, value)	.spread[PREDICTOR_##CLASS] = (float)(value),
+#define BAND(CLASS, below, above)					\
+	.sooner[PREDICTOR_##CLASS] = (float)(below),			\
+	.later[PREDICTOR_##CLASS] = (float)(above),
 #include "detect/weights.def"
 #undef WEIGHT
-#undef SPREAD
+#undef BAND
 };
 
 static float

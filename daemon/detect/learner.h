@@ -19,9 +19,10 @@
 struct learner_weights {
 	float	odds[FEATURES];		/* their logarithm */
 	/* The logarithm of the time to the failure, in horizons, and how far
-	   from that nine failures of ten come. */
+	   below and above that nine of ten come, when they are first told. */
 	float	lead[FEATURES];
-	float	spread[PREDICTORS];
+	float	sooner[PREDICTORS];
+	float	later[PREDICTORS];
 };
 
 extern const struct learner_weights learner_shipped;

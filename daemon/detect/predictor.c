@@ -37,7 +37,7 @@ span_of(const struct learned_predictor *predictor,
 {
 	enum predictor_number number = predictor->features.predictor;
 	double horizon_s = (double)rule_of(predictor)->horizon_ms / 1000;
-	double spread = weights->spread[number], lead = 0;
+	double lead = 0;
 	size_t first, count = features_of(number, &first), i;
 
 	for (i = 0; i < count; i++)
@@ -45,8 +45,9 @@ span_of(const struct learned_predictor *predictor,
 		    predictor->claim.x[i];
 	lead = fmin(lead, 0);
 	return (struct trend_span){ .expected_s = horizon_s * exp(lead),
-		.soonest_s = horizon_s * exp(lead - spread),
-		.latest_s = horizon_s * exp(fmin(lead + spread, 0)) };
+		.soonest_s = horizon_s * exp(lead - weights->sooner[number]),
+		.latest_s = horizon_s *
+		    exp(fmin(lead + weights->later[number], 0)) };
 }
 
 /* The features that carry it, the weightiest first, as many as fit. */
@@ -185,6 +186,17 @@ has_history(const struct learned_predictor *predictor,
 {
 	return predictor->features.known_ms >=
 	    FORESIGHT_WINDOWS * foresight->settings.window_ms;
+}
+
+bool
+predictor_doubts(const struct learned_predictor *predictor,
+    const struct foresight *foresight, int64_t horizon_ms)
+{
+	return predictor_is_on(predictor, foresight) &&
+	    has_history(predictor, foresight) &&
+	    horizon_ms <= rule_of(predictor)->horizon_ms &&
+	    predictor->probability <=
+	    PREDICTOR_CLEAR_SHARE * foresight->settings.threshold;
 }
 
 static enum verdict

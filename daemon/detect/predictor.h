@@ -46,6 +46,12 @@ bool	predictor_is_on(const struct learned_predictor *predictor,
 void	predictor_step(struct learned_predictor *predictor,
 	    struct foresight *foresight, const double *value, int64_t at_ms,
 	    const struct finding_sink *sink);
+/*
+ * It is on, has history enough, and holds a failure within that time for
+ * unlikely.  Of a time beyond its horizon it has no opinion.
+ */
+bool	predictor_doubts(const struct learned_predictor *predictor,
+	    const struct foresight *foresight, int64_t horizon_ms);
 /* FINDING_STANDS, if it does. */
 void	predictor_standing(const struct learned_predictor *predictor,
 	    const struct foresight *foresight, const struct finding_sink *sink);

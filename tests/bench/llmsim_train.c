@@ -17,6 +17,7 @@
 #define RIDGE		2.0
 #define ROUNDS		30
 #define BAND		0.9
+#define BINS		400
 
 struct example {
 	float	x[FEATURES_MAX];
@@ -332,23 +333,58 @@ solve(struct regression *fit, float *weights)
 		    (float)(round(fit->w[i] * 100) / 100 + 0.0);
 }
 
-static float
-spread_of(const struct regression *fit)
+static bool
+is_told(const struct learner_weights *weights, const struct regression *fit,
+    const struct example *one)
 {
-	enum { BINS = 400 };	/* of a hundredth */
-	const struct examples *all = &examples[fit->predictor];
-	double bin[BINS + 1] = { 0 }, total = 0, below = 0, slope;
-	size_t i;
+	static const struct learner fresh;
+	struct learner_claim claim;
 
-	for (i = 0; i < all->count; i++)
-		if (takes(fit, &all->list[i])) {
-			bin[(int)fmin(100 * fabs(error_of(fit, &all->list[i],
-			    &slope)), BINS)] += all->list[i].weight;
-			total += all->list[i].weight;
-		}
-	for (i = 0; i < BINS && below < BAND * total; i++)
-		below += bin[i];
+	memcpy(claim.x, one->x, sizeof(claim.x));
+	return learner_predict(&fresh, weights, fit->predictor, &claim) >=
+	    FORESIGHT_THRESHOLD;
+}
+
+/* In hundredths: the least that all but so many are within. */
+static float
+bound_of(const unsigned int bin[BINS + 1], unsigned int beyond)
+{
+	unsigned int passed = 0;
+	int i = BINS;
+
+	while (i > 0 && (passed += bin[i]) <= beyond)
+		i--;
 	return (float)i / 100;
+}
+
+/*
+ * By the moment at which each failure is first told, whose band is the one that
+ * is kept.  The many moments after it are surer, and would make it too narrow.
+ */
+static void
+fit_band(const struct regression *fit, struct learner_weights *weights)
+{
+	const struct examples *all = &examples[fit->predictor];
+	unsigned int sooner[BINS + 1] = { 0 }, later[BINS + 1] = { 0 };
+	unsigned int told = 0, beyond;
+	const struct example *one;
+	int64_t failure_ms = -1;
+	double error, slope;
+
+	for (one = all->list; one < all->list + all->count; one++) {
+		if (!takes(fit, one) ||
+		    one->at_ms + one->lead_ms == failure_ms ||
+		    !is_told(weights, fit, one))
+			continue;
+		failure_ms = one->at_ms + one->lead_ms;
+		error = error_of(fit, one, &slope);
+		(error > 0 ? sooner : later)[(int)fmin(ceil(100 * fabs(error)),
+		    BINS)]++;
+		told++;
+	}
+	beyond = (unsigned int)(told * (1 - BAND) / 2);
+	weights->sooner[fit->predictor] = bound_of(sooner, beyond);
+	weights->later[fit->predictor] = bound_of(later, beyond);
 }
 
 void
@@ -363,7 +399,7 @@ train_fit(struct learner_weights *weights, int without)
 		fit = (struct regression){ .predictor = i, .without = without,
 			.of_lead = true };
 		solve(&fit, weights->lead);
-		weights->spread[i] = spread_of(&fit);
+		fit_band(&fit, weights);
 	}
 }
 
@@ -376,7 +412,8 @@ train_print(const struct learner_weights *weights, FILE *out)
 	fputs("/*\n"
 	    " * Made by \"bench-llmsim train FILE...\" of all files of the set "
 	    "llmsim: do\n * not edit.  See struct learner_weights.\n *\n"
-	    " * WEIGHT(CLASS, feature, odds, lead), SPREAD(CLASS, spread)\n"
+	    " * WEIGHT(CLASS, feature, odds, lead), "
+	    "BAND(CLASS, sooner, later)\n"
 	    " */\n", out);
 	for (k = 0; k < PREDICTORS; k++) {
 		count = features_of(k, &first);
@@ -384,7 +421,7 @@ train_print(const struct learner_weights *weights, FILE *out)
 			fprintf(out, "WEIGHT(%s, %s, %.2f, %.2f)\n",
 			    predictor_rule(k)->name, feature_rule(i)->name,
 			    weights->odds[i], weights->lead[i]);
-		fprintf(out, "SPREAD(%s, %.2f)\n", predictor_rule(k)->name,
-		    weights->spread[k]);
+		fprintf(out, "BAND(%s, %.2f, %.2f)\n", predictor_rule(k)->name,
+		    weights->sooner[k], weights->later[k]);
 	}
 }

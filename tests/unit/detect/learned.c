@@ -308,31 +308,128 @@ count_raised(void *user, const struct finding *finding)
 	    finding->horizon_ms > 0;
 }
 
-/* Ten days of nodes that are restless, and of seeds that were not trained. */
+/* Six hours of a node that is restless, and of a seed that was not trained. */
 static void
-healthy_nodes_are_seldom_warned_of(void)
+run_made(int seed, bool healthy, const struct finding_sink *to)
 {
 	static struct llmsim_row rows[LLMSIM_MADE_ROWS];
 	struct llmsim_node node;
-	int raised = 0, seed, i;
+	int i;
+
+	llmsim_make((uint64_t)seed, healthy, rows);
+	foresight_init(&foresight);
+	foresight.settings.trends = !healthy;
+	CU_ASSERT_EQUAL_FATAL(llmsim_node_begin(&node), 0);
+	for (i = 0; i < LLMSIM_PARTS; i++)
+		CU_ASSERT_EQUAL_FATAL(detect_foresee(node.detect[i],
+		    &foresight), 0);
+	for (i = 0; i < LLMSIM_MADE_ROWS; i++) {
+		foresight.node = rows[i].value[LLMSIM_NODE];
+		foresight.round_trip_ms = rows[i].round_trip_ms;
+		llmsim_node_step(&node, &rows[i], to);
+	}
+	llmsim_node_end(&node);
+}
+
+static void
+healthy_nodes_are_seldom_warned_of(void)
+{
+	int raised = 0, seed;
 	const struct finding_sink count = { count_raised, &raised };
 
-	for (seed = 1001; seed <= 1040; seed++) {
-		llmsim_make((uint64_t)seed, true, rows);
-		begin(PREDICTOR_NODE_MEM, 10000);
-		CU_ASSERT_EQUAL_FATAL(llmsim_node_begin(&node), 0);
-		for (i = 0; i < LLMSIM_PARTS; i++)
-			CU_ASSERT_EQUAL_FATAL(detect_foresee(node.detect[i],
-			    &foresight), 0);
-		for (i = 0; i < LLMSIM_MADE_ROWS; i++) {
-			foresight.node = rows[i].value[LLMSIM_NODE];
-			foresight.round_trip_ms = rows[i].round_trip_ms;
-			llmsim_node_step(&node, &rows[i], &count);
-		}
-		llmsim_node_end(&node);
-	}
+	for (seed = 1001; seed <= 1040; seed++)
+		run_made(seed, true, &count);
 	printf("%d predictions in ten days ", raised);
 	CU_ASSERT_TRUE(raised <= 15);
+}
+
+struct bands {
+	struct finding	first[PREDICTORS];	/* horizon 0: none is open */
+	int		came, within;
+};
+
+static void
+count_within(void *user, const struct finding *finding)
+{
+	struct bands *bands = user;
+	struct finding *first;
+	int64_t lead_ms;
+	int i = 0;
+
+	while (i < PREDICTORS && predictor_rule(i)->number != finding->number)
+		i++;
+	if (i == PREDICTORS)
+		return;
+	first = &bands->first[i];
+	if (finding->edge == FINDING_RAISED &&
+	    finding->at_ms > first->at_ms + first->horizon_ms)
+		*first = *finding;
+	lead_ms = finding->since_ms - first->at_ms;
+	if (finding->edge != FINDING_REACHED || lead_ms > first->horizon_ms)
+		return;
+	bands->came++;
+	bands->within += lead_ms >= first->soonest_ms &&
+	    (first->latest_ms < 0 || lead_ms <= first->latest_ms);
+	first->at_ms = first->horizon_ms = 0;
+}
+
+static void
+nine_failures_of_ten_come_within_the_first_band(void)
+{
+	struct bands bands = { .came = 0 };
+	const struct finding_sink count = { count_within, &bands };
+	int seed;
+
+	for (seed = 2001; seed <= 2100; seed++) {
+		memset(bands.first, 0, sizeof(bands.first));
+		run_made(seed, false, &count);
+	}
+	printf("%d of %d ", bands.within, bands.came);
+	CU_ASSERT_TRUE(bands.came >= 150);
+	CU_ASSERT_TRUE(bands.within >= 0.85 * bands.came);
+	CU_ASSERT_TRUE(bands.within <= 0.97 * bands.came);
+}
+
+/* Another model is read in, which takes a few minutes. */
+static void
+loads_slowly(double second)
+{
+	values[DETECT_DEVICE_used_share] = 30 + 25 * fmin(part(second, 200), 1);
+	values[DETECT_DEVICE_busy] = second < 0 ? 10 : 90;
+}
+
+static void
+a_trend_waits_while_the_model_doubts(void)
+{
+	begin(PREDICTOR_GPU_MEM, 1000);
+	foresight.settings.trends = true;
+	run(loads_slowly, 600);
+	CU_ASSERT_EQUAL(found.count, 0);
+	begin(PREDICTOR_GPU_MEM, 1000);
+	foresight.settings.trends = true;
+	foresight.settings.levels = false;
+	run(loads_slowly, 600);
+	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
+}
+
+/* Requests come until the KV cache is full, and then wait. */
+static void
+is_flooded(double second)
+{
+	double load = 0.4 + 0.6 * part(second, 300);
+
+	slows(0);
+	values[DETECT_BACKEND_in_flight] = 40 * load;
+	values[DETECT_BACKEND_kv_used] = 100 * fmin(load, 1);
+	values[DETECT_BACKEND_requests_deferred] = 40 * fmax(load - 1, 0);
+}
+
+static void
+a_flood_is_foreseen_before_anybody_waits(void)
+{
+	begin(PREDICTOR_BACKEND_SLOW, 1000);
+	run(is_flooded, 270);
+	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_BACKEND_SLOW));
 }
 
 static void
@@ -574,6 +671,12 @@ static const struct suite_test tests[] = {
 	{ "ordinary work is no sign", ordinary_work_is_no_sign },
 	{ "healthy nodes are seldom warned of",
 	    healthy_nodes_are_seldom_warned_of },
+	{ "nine failures of ten come within the first band",
+	    nine_failures_of_ten_come_within_the_first_band },
+	{ "a trend waits while the model doubts",
+	    a_trend_waits_while_the_model_doubts },
+	{ "a flood is foreseen before anybody waits",
+	    a_flood_is_foreseen_before_anybody_waits },
 	{ "a model without history says nothing",
 	    a_model_without_history_says_nothing },
 	{ "what is refuted ends and teaches",
