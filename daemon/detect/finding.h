@@ -6,6 +6,7 @@
 #ifndef DROVER_DETECT_FINDING_H
 #define DROVER_DETECT_FINDING_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -67,5 +68,11 @@ void	finding_text(char *text, size_t size, double value,
 /* Its text: "WHAT in 12 min (9 min to 20 min): 85 % likely". */
 void	finding_foresee(struct finding *finding, const char *what,
 	    const struct trend_span *span);
+/*
+ * The span in such a text, as rounded there, also where reasons follow.  The
+ * text is what nodes of every version report, and what the state keeps of a
+ * prediction.  False: it has none; then span is not written.
+ */
+bool	finding_span_of(const char *text, struct trend_span *span);
 
 #endif

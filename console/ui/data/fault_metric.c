@@ -4,22 +4,10 @@
 #include <string.h>
 
 #include "detect/fault.h"
-#include "detect/foresee.h"
+#include "detect/features.h"
 #include "detect/metric.h"
 #include "detect/threshold.h"
 #include "draw/graph.h"
-
-/* What is foreseen from several metrics: the one that shows it best. */
-static const struct {
-	const char	*class;
-	const char	*metric;
-} telling[] = {
-	{ "predicted.gpu.thermal", "temperature" },
-	{ "predicted.gpu.lost", "ecc_corrected" },
-	{ "predicted.backend.slow", "ttft" },
-	{ "predicted.net.flap", "in_errors" },
-	{ "predicted.node.down", "psi_io_some" },
-};
 
 bool
 fault_class_is_unusual(const char *class)
@@ -50,20 +38,15 @@ static const char *
 metric_name(const struct fault_kind *kind)
 {
 	const struct threshold_rule *threshold;
-	const struct trend_rule *trend;
 	size_t i;
 
-	for (i = 0; (trend = trend_rule_at(i)) != NULL; i++)
-		if (trend->number == kind->number)
-			return detect_metric(trend->scope,
-			    trend->metric)->name;
+	for (i = 0; i < PREDICTORS; i++)
+		if (predictor_rule(i)->number == kind->number)
+			return features_metric(i)->name;
 	for (i = 0; (threshold = threshold_rule_at(i)) != NULL; i++)
 		if (threshold->number == kind->number)
 			return detect_metric(threshold->scope,
 			    threshold->limit.metric)->name;
-	for (i = 0; i < sizeof(telling) / sizeof(telling[0]); i++)
-		if (strcmp(telling[i].class, kind->name) == 0)
-			return telling[i].metric;
 	return NULL;
 }
 

@@ -16,6 +16,12 @@
 #include "view/view.h"
 #include "view/view_list.h"
 
+/* Rows of the details that other lists lack: more text, and the band. */
+#define MORE_ROWS	3
+#define DAY_NS		INT64_C(86400000000000)
+#define TEXT_ROWS	2
+#define TIMELINE_MAX	80	/* columns */
+
 static const struct drover_prediction_row *
 prediction_row(const struct model *model, const struct item *item)
 {
@@ -176,6 +182,63 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
 		    row->lead / 60);
 }
 
+/* The cell of a time, of cells that reach from when it was made to end. */
+static int
+cell_of(const struct drover_prediction_row *row, int64_t end, int64_t time,
+    int cells)
+{
+	double share = ((double)time - (double)row->made) /
+	    ((double)end - (double)row->made);
+
+	return (int)fmin(fmax(share, 0) * cells, cells - 1);
+}
+
+/* Its time from left to right: the band, and what has passed of it. */
+static void
+draw_timeline(const struct drover_prediction_row *row, int64_t now_ns,
+    struct grid *grid, int y)
+{
+	int64_t end = row->band_end > row->due ? row->band_end : row->due;
+	int cells = grid->width < TIMELINE_MAX ? grid->width : TIMELINE_MAX;
+	int first = cell_of(row, end, row->band_begin, cells);
+	int last = cell_of(row, end, row->band_end, cells), x;
+
+	for (x = 0; x < cells; x++)
+		if (x >= first && x <= last)
+			grid_glyph(grid, y, x, ROLE_NOTICE,
+			    GLYPH_PART_UNDER_WAY);
+		else
+			grid_glyph(grid, y, x, ROLE_DIM, GLYPH_RULE);
+	grid_put(grid, y, cell_of(row, end, row->expected, cells), ROLE_STRONG,
+	    '~');
+	grid_put(grid, y, cell_of(row, end, row->outcome ==
+	    DROVER_OUTCOME_OPEN ? now_ns : row->settled, cells), ROLE_KEY, '|');
+}
+
+static void
+draw_band(const struct drover_prediction_row *row, int64_t now_ns,
+    struct grid *grid, int y)
+{
+	char expected[FORMAT_BYTES], begin[FORMAT_BYTES], end[FORMAT_BYTES];
+
+	if (row->expected == 0) {
+		grid_text(grid, y, 0, grid->width, ROLE_DIM,
+		    "no band is known");
+		return;
+	}
+	draw_timeline(row, now_ns, grid, y);
+	format_date(expected, row->expected);
+	format_clock(begin, row->band_begin);
+	format_clock(end, row->band_end);
+	if (row->band_end - row->band_begin >= DAY_NS / 2) {
+		format_date(begin, row->band_begin);
+		format_date(end, row->band_end);
+	}
+	grid_print(grid, y + 1, 0, ROLE_TEXT, "| %s  ~ %s, between %s and %s",
+	    row->outcome == DROVER_OUTCOME_OPEN ? "now" : "settled", expected,
+	    begin, end);
+}
+
 static void
 draw_detail(const struct model *model,
     const struct drover_prediction_row *row, struct grid *grid, int y)
@@ -186,14 +249,15 @@ draw_detail(const struct model *model,
 	snprintf(title, sizeof(title), "%s of %s %s", row->class,
 	    row->target, row->device);
 	grid_rule(grid, y, title);
-	grid_print(grid, y + 1, 0, ROLE_STRONG, "%s", row->text);
-	draw_history(row, grid, y + 2);
-	draw_accuracy(accuracy_row(model, row->class), grid, y + 3);
+	(void)grid_wrapped(grid, y + 1, TEXT_ROWS, ROLE_STRONG, row->text);
+	draw_history(row, grid, y + 3);
+	draw_band(row, model->now_ns, grid, y + 4);
+	draw_accuracy(accuracy_row(model, row->class), grid, y + 6);
 	if (row->page[0] == '\0')
 		return;
-	x = grid_text(grid, y + 5, 0, grid->width, ROLE_TEXT,
+	x = grid_text(grid, y + 8, 0, grid->width, ROLE_TEXT,
 	    "what to do: ");
-	grid_print(grid, y + 5, x, ROLE_LINK, "%s(7)", row->page);
+	grid_print(grid, y + 8, x, ROLE_LINK, "%s(7)", row->page);
 }
 
 static void
@@ -208,7 +272,15 @@ predictions_draw(const struct model *model, const struct ui *ui,
 	    quorum_none(model, "nothing is foreseen"));
 	if (detail >= 0)
 		draw_detail(model, prediction_row(model, here), grid,
-		    detail);
+		    detail - MORE_ROWS);
+}
+
+static int
+predictions_page(const struct model *model, const struct ui *ui)
+{
+	int page = view_list_page(model, ui);
+
+	return page < view_lines_page(model, ui) ? page - MORE_ROWS : page;
 }
 
 static void
@@ -239,7 +311,7 @@ predictions_enter(struct ui *ui, const struct model *model,
 const struct view view_PREDICTIONS = {
 	.letter = 'P',
 	.items = predictions_items,
-	.page = view_list_page,
+	.page = predictions_page,
 	.first = view_list_first,
 	.text = predictions_text,
 	.draw = predictions_draw,

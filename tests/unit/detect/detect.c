@@ -399,6 +399,29 @@ numbers_leave_as_integers_whatever_they_were(void)
 	CU_ASSERT_STRING_EQUAL(text, "3");
 }
 
+static void
+the_span_is_read_from_the_text_that_tells_it(void)
+{
+	static const struct trend_span spans[] = { { 360, 100, 9000 },
+	    { 60, 60, 60 }, { 86400, 0, INFINITY } };
+	static const char *const none[] = { "", "full in 40 min",
+	    "x in never: 9 % likely", "x in 5 min (9 min to 12 min): ",
+	    "x in 5 min (1 min to", "x in 99999999999 h: ", "x in 5 d: " };
+	struct finding finding = { .probability_ppm = 800000 };
+	struct trend_span span;
+	size_t i;
+
+	for (i = 0; i < sizeof(spans) / sizeof(spans[0]); i++) {
+		finding_foresee(&finding, "requests in flight wait", &spans[i]);
+		CU_ASSERT_TRUE_FATAL(finding_span_of(finding.text, &span));
+		CU_ASSERT_EQUAL(span.expected_s, spans[i].expected_s);
+		CU_ASSERT_EQUAL(span.soonest_s, spans[i].soonest_s);
+		CU_ASSERT_EQUAL(span.latest_s, spans[i].latest_s);
+	}
+	for (i = 0; i < sizeof(none) / sizeof(none[0]); i++)
+		CU_ASSERT_FALSE(finding_span_of(none[i], &span));
+}
+
 static const struct suite_test tests[] = {
 	{ "what is stopped is found with how it goes on",
 	    what_is_stopped_is_found_with_how_it_goes_on },
@@ -416,6 +439,7 @@ static const struct suite_test tests[] = {
 	TEST(an_object_that_goes_takes_its_findings_with_it),
 	TEST(an_object_with_nothing_to_look_at_is_refused),
 	TEST(a_name_that_is_long_is_cut),
+	TEST(the_span_is_read_from_the_text_that_tells_it),
 	TEST(numbers_leave_as_integers_whatever_they_were),
 };
 

@@ -308,6 +308,11 @@ fixture_prediction(struct drover_prediction_row *row, int i, int64_t now_ns)
 	row->made = row->due - 7200 * NS_PER_S;
 	if (row->outcome != DROVER_OUTCOME_OPEN)
 		row->settled = row->due;
+	if (i == 1) {
+		row->expected = row->made + 5400 * NS_PER_S;
+		row->band_begin = row->made + 3600 * NS_PER_S;
+		row->band_end = row->made + 6600 * NS_PER_S;
+	}
 	snprintf(row->class, sizeof(row->class), "predicted.disk.full");
 	snprintf(row->device, sizeof(row->device), "filesystem/models");
 	snprintf(row->page, sizeof(row->page), "drover-disk-full");

@@ -168,7 +168,7 @@ each_class_of_prediction_has_a_curve(void)
 		{ "predicted.gpu.lost", "n03", "gpu/0", "ecc_corrected" },
 		{ "predicted.backend.slow", "n03/ollama", "", "ttft" },
 		{ "predicted.net.flap", "n03", "nic/eth0", "in_errors" },
-		{ "predicted.node.down", "n03", "", "psi_io_some" },
+		{ "predicted.node.down", "n03", "", "load1" },
 	};
 	size_t i;
 
