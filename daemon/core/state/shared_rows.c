@@ -9,6 +9,7 @@
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
+#include "detect/finding.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
 #include "rules/prediction.h"
@@ -225,6 +226,23 @@ name_note(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
+/* One without an end lasts as long as the prediction. */
+static void
+put_band(struct drover_prediction_row *row, const char *text)
+{
+	struct trend_span span;
+
+	if (!finding_span_of(text, &span))
+		return;
+	row->expected = row->made + (int64_t)(1e9 * span.expected_s);
+	row->band_begin = row->made + (int64_t)(1e9 * span.soonest_s);
+	if (isfinite(span.latest_s))
+		row->band_end = row->made + (int64_t)(1e9 * span.latest_s);
+	else
+		row->band_end = row->due > row->expected ? row->due :
+		    row->expected;
+}
+
 static int
 name_prediction(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
@@ -252,6 +270,7 @@ name_prediction(struct table_image *image, const char *key,
 	row.due = MS_TO_NS(prediction->made_wall_ms +
 	    prediction->horizon_ms);
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
+	put_band(&row, prediction->text);
 	return table_image_name(image, key, &row, NULL);
 }
 

@@ -413,6 +413,39 @@ a_node_is_as_bad_as_its_faults(void)
 	end();
 }
 
+static const struct drover_prediction_row *
+show_prediction(const char *text)
+{
+	struct row_prediction *one = calloc(1, sizeof(*one));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(one);
+	one->id = 7;
+	one->made_wall_ms = MINUTE_MS;
+	one->horizon_ms = 15 * MINUTE_MS;
+	snprintf(one->text, sizeof(one->text), "%s", text);
+	CU_ASSERT_EQUAL_FATAL(model_put(node.shared->model,
+	    ROW_TABLE_PREDICTION, one), 0);
+	name_rows();
+	return row(DROVER_TABLE_PREDICTION, 0);
+}
+
+static void
+a_prediction_shows_its_band(void)
+{
+	const struct drover_prediction_row *shown;
+
+	begin();
+	shown = show_prediction("it fails in 6 min (90 s to 12 min): 71 % "
+	    "likely; it climbs");
+	CU_ASSERT_EQUAL(shown->band_begin, (60 + 90) * SECOND_NS);
+	CU_ASSERT_EQUAL(shown->expected, (60 + 360) * SECOND_NS);
+	CU_ASSERT_EQUAL(shown->band_end, (60 + 720) * SECOND_NS);
+	shown = show_prediction("it fails in 6 min (3 min to never): 71 %");
+	CU_ASSERT_EQUAL(shown->band_end, shown->due);
+	CU_ASSERT_EQUAL(show_prediction("it fails")->expected, 0);
+	end();
+}
+
 /* An hour passed since then, and cluster time stood still in it. */
 static int64_t
 an_hour_ago_ms(void)
@@ -497,6 +530,7 @@ static const struct suite_test tests[] = {
 	{ "the member counts what was before its log",
 	    the_member_counts_what_was_before_its_log },
 	{ "a node is as bad as its faults", a_node_is_as_bad_as_its_faults },
+	{ "a prediction shows its band", a_prediction_shows_its_band },
 	{ "a member without state says why",
 	    a_member_without_state_says_why },
 	{ "a key shows when it has ended", a_key_shows_when_it_has_ended },
