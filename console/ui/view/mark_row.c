@@ -23,6 +23,7 @@ static const struct {
 	enum role	 role;
 	const char	*means;
 } marks[MARKS] = {
+	[MARK_BAND] = { '=', ROLE_NOTICE, "its band" },
 	[MARK_FORESEEN] = { '~', ROLE_NOTICE, "foreseen for then" },
 	[MARK_ENDED] = { '.', ROLE_GOOD, "a fault ended" },
 	[MARK_BEGAN] = { '!', ROLE_CRITICAL, "a fault began" },
@@ -30,12 +31,8 @@ static const struct {
 };
 
 static void
-put_mark(struct mark_row *row, int64_t time_ns, enum mark mark,
-    enum role role)
+put_at(struct mark_row *row, int column, enum mark mark, enum role role)
 {
-	int column = time_ns == 0 ? -1 : graph_column(row->graph,
-	    time_ns / NS_PER_S);
-
 	if (column < 0 || column >= row->graph->columns)
 		return;
 	row->seen[mark] = true;
@@ -45,6 +42,38 @@ put_mark(struct mark_row *row, int64_t time_ns, enum mark mark,
 		    (uint32_t)marks[mark].sign);
 }
 
+static void
+put_mark(struct mark_row *row, int64_t time_ns, enum mark mark,
+    enum role role)
+{
+	if (time_ns != 0)
+		put_at(row, graph_column(row->graph, time_ns / NS_PER_S), mark,
+		    role);
+}
+
+static void
+put_band(struct mark_row *row, const struct drover_prediction_row *prediction)
+{
+	const struct graph *graph = row->graph;
+	int column = graph_column(graph, prediction->band_begin / NS_PER_S);
+	int last = graph_column(graph, prediction->band_end / NS_PER_S);
+
+	for (; column <= last && column < graph->columns; column++)
+		put_at(row, column, MARK_BAND, marks[MARK_BAND].role);
+}
+
+/* NULL: there is no more that is open and of a node with a curve. */
+static const struct drover_prediction_row *
+next_prediction(const struct mark_row *row, const struct model *model,
+    const struct drover_prediction_row *one)
+{
+	while ((one = model_next(model, DROVER_TABLE_PREDICTION, one)) != NULL)
+		if (one->outcome == DROVER_OUTCOME_OPEN &&
+		    concerns(row->graph, one->node))
+			break;
+	return one;
+}
+
 void
 mark_row_fill(struct mark_row *row, const struct model *model)
 {
@@ -52,12 +81,12 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 	const struct drover_fault_row *fault = NULL;
 	const struct drover_plan_row *plan = NULL;
 
-	while ((prediction = model_next(model, DROVER_TABLE_PREDICTION,
-	    prediction)) != NULL)
-		if (prediction->outcome == DROVER_OUTCOME_OPEN &&
-		    concerns(row->graph, prediction->node))
-			put_mark(row, prediction->due, MARK_FORESEEN,
-			    marks[MARK_FORESEEN].role);
+	while ((prediction = next_prediction(row, model, prediction)) != NULL)
+		if (prediction->expected != 0)
+			put_band(row, prediction);
+	while ((prediction = next_prediction(row, model, prediction)) != NULL)
+		put_mark(row, prediction->expected != 0 ? prediction->expected :
+		    prediction->due, MARK_FORESEEN, marks[MARK_FORESEEN].role);
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
 		if (!concerns(row->graph, fault->node))
 			continue;

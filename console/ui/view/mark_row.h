@@ -10,6 +10,7 @@
 
 /* A later one stands before an earlier one at the same place. */
 enum mark {
+	MARK_BAND,
 	MARK_FORESEEN,
 	MARK_ENDED,
 	MARK_BEGAN,

@@ -212,6 +212,52 @@ a_graph_has_room_for_what_is_foreseen(void)
 	stage_close(&stage);
 }
 
+static void
+the_reasons_of_a_prediction_fit_80_columns(void)
+{
+	struct drover_prediction_row *row;
+
+	open_stage();
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	snprintf(row->text, sizeof(row->text), "temperature reaches 88 C in "
+	    "6 min (3 min to 12 min): 71 %% likely; it climbs steadily, it is "
+	    "hotter than its power explains");
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, "hotter than its power explains"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "what to do: "));
+	stage_close(&stage);
+}
+
+static void
+the_band_of_a_prediction_is_drawn(void)
+{
+	const int64_t minute_ns = INT64_C(60000000000);
+	const int64_t now_s = FIXTURE_NOW_NS / 1000000000;
+	struct drover_prediction_row *row;
+
+	open_stage();
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	row->made = FIXTURE_NOW_NS - minute_ns * 21 / 2;
+	row->due = row->made + 80 * minute_ns;
+	row->band_begin = FIXTURE_NOW_NS + 2 * minute_ns;
+	row->expected = FIXTURE_NOW_NS + 4 * minute_ns;
+	row->band_end = FIXTURE_NOW_NS + 7 * minute_ns;
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, "----------|-==~===---"));
+	predict("predicted.disk.full", "n03", "filesystem/models");
+	(void)graph_settle(&stage.ui.graph, 71, now_s);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "=~="));
+	CU_ASSERT_TRUE(stage_shows(&stage, "= its band"));
+	/* As a node tells it that lacks these columns. */
+	row->expected = row->band_begin = row->band_end = 0;
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "= its band"));
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, "no band is known"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"the forecast is asked once, and for another time again",
 	    the_forecast_is_asked_once_and_for_another_time_again},
@@ -224,5 +270,9 @@ static const struct suite_test tests[] = {
 	    each_class_of_prediction_has_a_curve},
 	{"a graph has room for what is foreseen",
 	    a_graph_has_room_for_what_is_foreseen},
+	{"the reasons of a prediction fit 80 columns",
+	    the_reasons_of_a_prediction_fit_80_columns},
+	{"the band of a prediction is drawn",
+	    the_band_of_a_prediction_is_drawn},
 };
 SUITE_MAIN("ui-outlook", tests)
