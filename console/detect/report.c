@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <limits.h>
+#include <math.h>
 #include <string.h>
 
 #include "text.h"
@@ -9,6 +10,7 @@
 
 /* A metric with less is not worth a line. */
 #define SHARE_MIN	0.05
+#define NUMBER_BYTES	24
 
 struct alarm_span {
 	int64_t			from_ms, to_ms;
@@ -21,10 +23,31 @@ plural(uint64_t count)
 	return count == 1 ? "" : "s";
 }
 
+/* "77.25", "48211", "8.032G": the unit is not known, so powers of 1000. */
+static const char *
+number_text(char text[NUMBER_BYTES], double value)
+{
+	const char *prefix = "MGTPE";
+	double scaled = value / 1e6;
+
+	while (fabs(scaled) >= 999.95 && *prefix != '\0') {
+		scaled /= 1000;
+		prefix++;
+	}
+	if (!(fabs(value) >= 1000) || *prefix == '\0')
+		snprintf(text, NUMBER_BYTES, "%.4g", value);
+	else if (fabs(value) < 999999.5)
+		snprintf(text, NUMBER_BYTES, "%.0f", value);
+	else
+		snprintf(text, NUMBER_BYTES, "%.4g%c", scaled, *prefix);
+	return text;
+}
+
 static void
 span_print(const struct readings *readings, const struct alarm_span *span)
 {
 	char from[UTC_BYTES], to[UTC_BYTES], name[3 * USUAL_NAME_MAX + 1];
+	char value[NUMBER_BYTES], level[NUMBER_BYTES];
 
 	printf("%s to %s  score %.1f\n", utc_text(from, span->from_ms / 1000),
 	    utc_text(to, span->to_ms / 1000), span->worst.score);
@@ -37,9 +60,9 @@ span_print(const struct readings *readings, const struct alarm_span *span)
 		if (i > 0 && cause->share < SHARE_MIN)
 			break;
 		text_clean(name, sizeof(name), metric->name);
-		printf("  %3.0f %%  %s: %.4g%s, usually %.4g%s\n",
-		    100 * cause->share, name, cause->value, unit, cause->level,
-		    unit);
+		printf("  %3.0f %%  %s: %s%s, usually %s%s\n",
+		    100 * cause->share, name, number_text(value, cause->value),
+		    unit, number_text(level, cause->level), unit);
 	}
 }
 

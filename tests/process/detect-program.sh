@@ -23,6 +23,12 @@ finds -F -e '-: 3 metrics, 864 rows from 2026-01-12T00:00:00Z' <expected ||
 grep -A1 '^2026-01-14T02:00:00Z to' expected |
     finds -E '%  load: 8[0-9.]+, usually 2[0-9.]+$' ||
     fail "the high load: $(cat expected)"
+scaled() {
+	awk -F, -v by="$1" 'NR == 1 { print "time,load" }
+	    NR > 1 { printf "%d,%.0f\n", $1, $2 * by }' plain.csv | detect
+}
+output_has 'load: 8[0-9]*, usually 2[0-9]*$' scaled 1e3 || fail "thousands"
+output_has 'load: 8[.0-9]*G, usually 2[.0-9]*G$' scaled 1e8 || fail "billions"
 detect -s <plain.csv >scores
 [ "$(wc -l <scores)" = 865 ] || fail "not a line a row"
 finds -E '^-,1768356000,[0-9.]+,1$' <scores || fail "no alarm in the scores"
