@@ -83,11 +83,28 @@ is_too_doubtful(const struct config *config, const struct row_fault *fault)
 	    1e6 * config->fault_tolerance.self_healing.healing_threshold;
 }
 
+/*
+ * To watch it would fail within seconds of a horizon of minutes, and call a
+ * person for what may not come.  The failure does so when it comes.
+ */
+static bool
+is_only_foreseen(unsigned int class)
+{
+	const struct strategy *strategy;
+	size_t i;
+
+	for (i = 0; (strategy = strategy_for(class, i)) != NULL; i++)
+		if (strategy->number != STRATEGY_WATCH)
+			return false;
+	return fault_kind_is_predicted(class);
+}
+
 bool
 policies_ignore(const struct config *config, const struct row_fault *fault)
 {
 	return fault->class == FAULT_UNUSUAL ||
 	    fault->class == FAULT_BACKEND_UNUSUAL ||
+	    is_only_foreseen((unsigned int)fault->class) ||
 	    !config->fault_tolerance.enabled ||
 	    !config->fault_tolerance.self_healing.enabled ||
 	    bar_predicted(config, (unsigned int)fault->class) != NULL ||

@@ -89,6 +89,32 @@ what_is_foreseen_is_left_alone(void)
 }
 
 static void
+a_prediction_without_a_remedy_calls_nobody(void)
+{
+	static const struct {
+		enum fault_class	class;
+		bool			ignored;
+	} cases[] = {
+		{ FAULT_PREDICTED_GPU_THERMAL, true },
+		{ FAULT_PREDICTED_BACKEND_SLOW, true },
+		{ FAULT_PREDICTED_NET_FLAP, true },
+		{ FAULT_PREDICTED_GPU_LOST, false },
+		{ FAULT_PREDICTED_NODE_DOWN, false },
+		{ FAULT_NET_FLAP, false },
+	};
+	struct row_fault fault = { .confidence_ppm = 990000 };
+	struct config *config = load("");
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		fault.class = cases[i].class;
+		CU_ASSERT_EQUAL(policies_ignore(config, &fault),
+		    cases[i].ignored);
+	}
+	config_free(config);
+}
+
+static void
 what_is_doubtful_is_healed_unless_a_threshold_is_set(void)
 {
 	struct row_fault fault = { .class = FAULT_BACKEND_SLOW,
@@ -181,6 +207,8 @@ static const struct suite_test tests[] = {
 	{ "each switch bars its strategies alone",
 	    each_switch_bars_its_strategies_alone },
 	{ "what is foreseen is left alone", what_is_foreseen_is_left_alone },
+	{ "a prediction without a remedy calls nobody",
+	    a_prediction_without_a_remedy_calls_nobody },
 	{ "what is doubtful is healed, unless a threshold is set",
 	    what_is_doubtful_is_healed_unless_a_threshold_is_set },
 	{ "nothing is healed where either switch is off",
