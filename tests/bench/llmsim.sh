@@ -1,9 +1,9 @@
 #!/bin/bash
-# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends] [DATA]: how many
-# failures of simulated nodes are foreseen, and how many warnings are false.
-# DATA, or $DROVER_DATA, holds score.py and llmsim, packed or not.  -w: what
-# predicts, see llmsim_main.c; -n: the first so many files; -c: fail below the
-# floors.
+# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends|wear] [DATA]: how
+# many failures of simulated nodes are foreseen, and how many warnings are
+# false.  DATA, or $DROVER_DATA, holds score.py and llmsim, packed or not.  -w:
+# what predicts, see llmsim_main.c; wear takes the set cmapss instead, see
+# detect_wear.c.  -n: the first so many files; -c: fail below the floors.
 set -euo pipefail
 
 build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}
@@ -26,31 +26,37 @@ leave()
 }
 
 [[ $count =~ ^[1-9][0-9]{0,8}$ ]] || leave 2 "-n $count: a number of files"
-[[ $what =~ ^(unseen|shipped|models|trends)$ ]] ||
-    leave 2 "-w $what: unseen, shipped, models or trends"
-if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
-	leave 77 "no score.py and llmsim in '$data'; set DROVER_DATA"
+[[ $what =~ ^(unseen|shipped|models|trends|wear)$ ]] ||
+    leave 2 "-w $what: unseen, shipped, models, trends or wear"
+set=llmsim
+[ "$what" != wear ] || set=cmapss
+if [ ! -f "$data/score.py" ] || [ ! -f "$data/$set/manifest.csv" ]; then
+	leave 77 "no score.py and $set in '$data'; set DROVER_DATA"
 fi
 for python in python3 /usr/bin/python3 ''; do
 	[ -n "$python" ] || leave 77 "score.py needs Python with numpy"
 	! "$python" -c 'import numpy' 2>/dev/null || break
 done
 data=$(realpath "$data")
-program=$(realpath "$build/bench/bench-llmsim")
+program=("$(realpath "$build/bench/bench-llmsim")" "$what")
+if [ "$what" = wear ]; then
+	IFS=, read -r kind horizon _ < <(sed 1d "$data/$set/kinds.csv")
+	program=("$(realpath "$build/bench/bench-wear")" "$kind" "$horizon")
+fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-head -n $((count + 1)) "$data/llmsim/manifest.csv" >manifest.csv
-cp "$data/llmsim/forecast.csv" "$data/llmsim/kinds.csv" .
+head -n $((count + 1)) "$data/$set/manifest.csv" >manifest.csv
+cp "$data/$set/forecast.csv" "$data/$set/kinds.csv" .
 mapfile -t files < <(sed '1d; s/,.*//' manifest.csv)
-if [ -d "$data/llmsim/FORECAST" ]; then
-	ln -s "$data/llmsim/FORECAST" .
+if [ -d "$data/$set/FORECAST" ]; then
+	ln -s "$data/$set/FORECAST" .
 else
-	tar -xJf "$data/llmsim/FORECAST.tar.xz" "${files[@]}"
+	tar -xJf "$data/$set/FORECAST.tar.xz" "${files[@]}"
 fi
 
-"$program" "$what" "${files[@]}" >out.csv
+"${program[@]}" "${files[@]}" >out.csv
 "$python" "$data/score.py" predict --root . --out out.csv \
     --json score.json >/dev/null
 "$python" - "$check" <<'END'
