@@ -2,7 +2,7 @@
 add_library(drover-head STATIC chunks.c head.c request.c status.c)
 
 # The server: connections, their requests and answers.
-add_library(drover-httpd STATIC httpd.c)
+add_library(drover-httpd STATIC httpd.c httpd_request.c httpd_response.c)
 target_link_libraries(drover-httpd PUBLIC drover-head drover-stream
 	PkgConfig::LIBUV)
 

@@ -1,0 +1,177 @@
+/* Responses: their framing, and what a slow client has not taken yet. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "http/httpd_parts.h"
+#include "http/status.h"
+
+/* Worth it not to be copied where the client does not take all at once. */
+#define LARGE_BYTES	((size_t)16 << 10)
+
+void
+httpd_set_kept_output(struct httpd_connection *connection, size_t bytes)
+{
+	connection->server->kept_output += bytes - connection->kept_output;
+	connection->kept_output = bytes;
+}
+
+/* What the stream said of so many bytes. */
+static int
+account(struct httpd_connection *connection, int result, uint64_t length)
+{
+	struct httpd *server = connection->server;
+
+	if (result < 0) {
+		/* The loop finds it closed, and ends the request then. */
+		httpd_set_due(connection, 1);
+		connection->framing.keep = false;
+		return result;
+	}
+	connection->sent += length;
+	atomic_fetch_add_explicit(&server->counters.sent, length,
+	    memory_order_relaxed);
+	if (result == 1)
+		return 0;
+	if (!connection->slow)
+		httpd_set_due(connection, server->limits.take_ms);
+	connection->slow = true;
+	httpd_set_kept_output(connection, stream_kept(&connection->stream));
+	return -EAGAIN;
+}
+
+static int
+send_parts(struct httpd_connection *connection, const uv_buf_t *parts,
+    unsigned int count)
+{
+	uint64_t length = 0;
+	unsigned int i;
+
+	if (httpd_is_closing(connection))
+		return -EPIPE;
+	for (i = 0; i < count; i++)
+		length += parts[i].len;
+	return account(connection, stream_pass(&connection->stream, parts,
+	    count), length);
+}
+
+/*
+ * It is refused for its head.  A small body is read away behind the answer; a
+ * client with a large one, or that may not send it, is told that this was the
+ * last.
+ */
+static void
+pass_over_body(struct httpd_connection *connection)
+{
+	struct http_framing *framing = &connection->framing;
+
+	if (framing->chunked || framing->expects ||
+	    framing->body_bytes > HTTPD_AHEAD_BYTES)
+		framing->keep = false;
+	else
+		connection->unwanted = framing->body_bytes;
+}
+
+static void
+add_framing(struct httpd_connection *connection, struct lines *head,
+    const struct httpd_answer *answer)
+{
+	struct http_framing *framing = &connection->framing;
+	bool bodiless = connection->raw || answer->status == 204 ||
+	    answer->status == 304;
+
+	connection->chunked = !bodiless && answer->length < 0 &&
+	    !framing->old && connection->stream.carrier == NULL;
+	if (connection->chunked)
+		lines_header(head, "Transfer-Encoding", "chunked");
+	else if (!bodiless && answer->length >= 0) {
+		lines_text(head, "Content-Length: ");
+		lines_number(head, (uint64_t)answer->length);
+		lines_add(head, "\r\n", 2);
+	} else if (!bodiless)
+		framing->keep = false;
+	if (connection->raw)
+		lines_text(head, "Connection: Upgrade\r\n");
+	else if (!framing->keep)
+		lines_text(head, "Connection: close\r\n");
+	else if (framing->old)
+		lines_text(head, "Connection: keep-alive\r\n");
+	lines_add(head, "\r\n", 2);
+	if (head->cut)
+		framing->keep = false;
+}
+
+void
+httpd_begin_head(struct lines *head, const struct httpd_answer *answer)
+{
+	status_line(head, answer->status);
+	lines_add(head, answer->lines, answer->lines_bytes);
+	if (answer->type != NULL && answer->type[0] != '\0')
+		lines_header(head, "Content-Type", answer->type);
+}
+
+int
+httpd_answer(struct httpd_connection *connection, struct lines *head,
+    const struct httpd_answer *answer)
+{
+	bool part = answer->part_bytes > 0 && !connection->framing.bare;
+	uv_buf_t parts[3];
+	int result;
+
+	if (httpd_has_unread_body(connection))
+		pass_over_body(connection);
+	else if (connection->phase == HTTPD_BODY) {
+		/* Before it was whole: what is to come is dropped. */
+		connection->phase = HTTPD_ANSWER;
+		connection->framing.keep = false;
+		httpd_set_due(connection, 0);
+	}
+	if (connection->raw || (connection->ended &&
+	    connection->input_bytes == 0))
+		connection->framing.keep = false;
+	add_framing(connection, head, answer);
+	if (connection->chunked && part)
+		lines_chunk(head, answer->part_bytes);
+	if (answer->taken && part && answer->part_bytes >= LARGE_BYTES &&
+	    head->length <= STREAM_HEAD_BYTES && !connection->slow &&
+	    !httpd_is_closing(connection))
+		return account(connection, stream_send(&connection->stream,
+		    head->text, head->length, (char *)answer->part,
+		    answer->part_bytes), head->length + answer->part_bytes);
+	parts[0] = uv_buf_init(head->text, (unsigned int)head->length);
+	parts[1] = uv_buf_init((char *)answer->part,
+	    (unsigned int)answer->part_bytes);
+	parts[2] = uv_buf_init((char *)"\r\n", 2);
+	result = send_parts(connection, parts, !part ? 1 :
+	    connection->chunked ? 3 : 2);
+	if (answer->taken)
+		free((char *)answer->part);
+	return result;
+}
+
+int
+httpd_part(struct httpd_connection *connection, const char *bytes,
+    size_t length)
+{
+	char size[20];
+	struct lines lines = { .text = size, .room = sizeof(size) };
+	uv_buf_t parts[3];
+
+	if (length == 0 || connection->framing.bare)
+		return 0;
+	parts[1] = uv_buf_init((char *)bytes, (unsigned int)length);
+	if (!connection->chunked)
+		return send_parts(connection, parts + 1, 1);
+	lines_chunk(&lines, length);
+	parts[0] = uv_buf_init(size, (unsigned int)lines.length);
+	parts[2] = uv_buf_init((char *)"\r\n", 2);
+	return send_parts(connection, parts, 3);
+}
+
+void
+httpd_end(struct httpd_connection *connection)
+{
+	uv_buf_t last = uv_buf_init((char *)"0\r\n\r\n", 5);
+
+	if (connection->chunked && !connection->framing.bare)
+		(void)send_parts(connection, &last, 1);
+}
