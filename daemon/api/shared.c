@@ -3,18 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-
-#include <drover/enums.h>
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "api/shared_json.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/prediction.h"
-#include "rules/strategy.h"
-#include "shm/clock.h"
-#include "text/severity.h"
 
 const struct cluster_state *
 resource_model(struct api_exchange *exchange)
@@ -29,196 +24,6 @@ resource_model(struct api_exchange *exchange)
 	if (model == NULL)
 		exchange_refuse(exchange, why, detail);
 	return model;
-}
-
-static const char *
-word_of_plan(const char *table, const char *field, int64_t value)
-{
-	bool is_step = strcmp(table, "step") == 0;
-
-	if (strcmp(field, "strategy") == 0 &&
-	    strategy_find((unsigned int)value) != NULL)
-		return strategy_find((unsigned int)value)->name;
-	if (strcmp(field, "operation") == 0 && operation_find(value) != NULL)
-		return operation_find(value)->name;
-	if (strcmp(field, "mode") == 0)
-		return plan_mode_word(value);
-	if (strcmp(field, "verdict") == 0)
-		return plan_verdict_word(value);
-	if (strcmp(field, "blocked_by") == 0)
-		return value == 0 ? "" : guard_find(value)->name;
-	if (strcmp(field, "state") == 0)
-		return is_step ? step_state_word(value) :
-		    plan_state_word(value);
-	return NULL;
-}
-
-/* Words of what a row keeps as a number; NULL: it is a number. */
-static const char *
-word_of(const char *table, const char *field, int64_t value)
-{
-	static const char *const drains[] = { "in service", "draining",
-		"drained", "late" };
-	static const char *const kinds[] = { "pause", "maintenance",
-		"silence", "veto" };
-	static const char *const doors[] = { "", "local", "token", "system" };
-	static const char *const classes[] = { "batch", "normal", "urgent" };
-
-	if (strcmp(field, "role") == 0)
-		return role_name((int)value);
-	if (strcmp(field, "seat") == 0)
-		return seat_word(value);
-	if (strcmp(field, "via") == 0 && value >= 0 && value < 4)
-		return doors[value];
-	if (strcmp(field, "drain") == 0 && value >= 0 && value < 4)
-		return drains[value];
-	if (strcmp(field, "severity") == 0 && value >= 0 &&
-	    value <= DROVER_SEVERITY_CRITICAL)
-		return severity_word(value);
-	if (strcmp(table, "fault") == 0 && strcmp(field, "state") == 0)
-		return fault_state_word(value);
-	if (strcmp(table, "prediction") == 0 && strcmp(field, "outcome") == 0)
-		return outcome_word(value);
-	if ((strcmp(table, "plan") == 0 || strcmp(table, "step") == 0 ||
-	    strcmp(table, "arm") == 0) && strcmp(field, "class") != 0)
-		return word_of_plan(table, field, value);
-	if (strcmp(table, "key") == 0 && strcmp(field, "class") == 0 &&
-	    value >= 0 && value < 3)
-		return classes[value];
-	if (strcmp(field, "class") == 0 && strcmp(table, "key") != 0 &&
-	    fault_kind_find((unsigned int)value) != NULL)
-		return fault_kind_find((unsigned int)value)->name;
-	if (strcmp(table, "hold") == 0 && strcmp(field, "kind") == 0 &&
-	    value >= 0 && value < 4)
-		return kinds[value];
-	return NULL;
-}
-
-static void
-add_field(struct json_text *text, const struct row_kind *kind,
-    const struct row_field *field, const void *row)
-{
-	const char *bytes = (const char *)row + field->offset;
-	const char *word;
-	int64_t number;
-
-	if (field->room != 0) {
-		text_add_string(text, bytes);
-		return;
-	}
-	memcpy(&number, bytes, sizeof(number));
-	word = word_of(kind->name, field->name, number);
-	if (word != NULL)
-		text_add_string(text, word);
-	else
-		text_add_integer(text, number);
-}
-
-/*
- * One row as an object.  Hashes of tokens are nobody's business; the
- * times of the cluster come as they are kept, in ms.
- */
-static void
-add_row(struct json_text *text, enum row_table table, const void *row)
-{
-	const struct row_kind *kind = row_kind(table);
-	size_t i, count = 0;
-
-	for (i = 0; i < kind->count; i++) {
-		if ((table == ROW_TABLE_TOKEN || table == ROW_TABLE_KEY ||
-		    table == ROW_TABLE_INVITATION) &&
-		    strcmp(kind->fields[i].name, "hash") == 0)
-			continue;
-		text_add_word(text, count++ == 0 ? "{" : ",");
-		text_add_string(text, kind->fields[i].name);
-		text_add_word(text, ":");
-		add_field(text, kind, &kind->fields[i], row);
-	}
-}
-
-static void
-add_wall(struct json_text *text, const char *name, int64_t wall_ms)
-{
-	text_add_word(text, ",");
-	text_add_string(text, name);
-	text_add_word(text, ":");
-	text_add_integer(text, wall_ms * 1000000);
-}
-
-static void
-add_ppm(struct json_text *text, const char *name, int32_t ppm)
-{
-	text_add_word(text, ",");
-	text_add_string(text, name);
-	text_add_word(text, ":");
-	if (ppm == ACCURACY_UNKNOWN)
-		text_add_word(text, "null");
-	else
-		text_add_integer(text, ppm);
-}
-
-/* What the counts of a class come to. */
-static void
-add_accuracy(struct json_text *text, const struct row_accuracy *row)
-{
-	const struct accuracy accuracy = prediction_accuracy(row);
-
-	add_ppm(text, "precision_ppm", accuracy_precision_ppm(&accuracy));
-	add_ppm(text, "recall_ppm", accuracy_recall_ppm(&accuracy));
-	add_ppm(text, "brier_ppm", accuracy_brier_ppm(&accuracy));
-	add_ppm(text, "reference_ppm", accuracy_reference_ppm(&accuracy));
-}
-
-/* What cluster time comes to on the clock of this node, for people. */
-static int64_t
-wall_of(const struct api_exchange *exchange, int64_t cluster_ms)
-{
-	const struct api_provider *provider = &exchange->api->provider;
-
-	return clock_ms(CLOCK_REALTIME) + cluster_ms -
-	    provider->time_ms(provider->context);
-}
-
-static void
-add_end(const struct api_exchange *exchange, struct json_text *text,
-    const struct row_key *key)
-{
-	if (key->expires_ms == 0)
-		text_add_word(text, ",\"expires\":null");
-	else
-		add_wall(text, "expires", wall_of(exchange,
-		    key->expires_ms));
-}
-
-/* Adds member with the rows of the table that fit. */
-static void
-add_table(struct api_exchange *exchange, struct json_text *text,
-    const struct cluster_state *model, const char *member, enum row_table table,
-    bool (*fits)(const struct api_exchange *exchange, const void *row))
-{
-	const void *row;
-	size_t i, count = 0;
-
-	text_add_word(text, ",");
-	text_add_string(text, member);
-	text_add_word(text, ":[");
-	for (i = 0; i < model_count(model, table); i++) {
-		row = model_at(model, table, i);
-		if (fits != NULL && !fits(exchange, row))
-			continue;
-		if (count++ > 0)
-			text_add_word(text, ",");
-		add_row(text, table, row);
-		if (table == ROW_TABLE_HOLD)
-			add_wall(text, "until", wall_of(exchange,
-			    ((const struct row_hold *)row)->until_ms));
-		if (table == ROW_TABLE_KEY)
-			add_end(exchange, text, row);
-		if (table == ROW_TABLE_ACCURACY)
-			add_accuracy(text, row);
-		text_add_word(text, "}");
-	}
-	text_add_word(text, "]");
 }
 
 /* A member that is not the leader may lie behind it. */
@@ -261,7 +66,7 @@ answer_table(struct api_exchange *exchange, const char *member,
 
 	if (model == NULL)
 		return;
-	add_table(exchange, &text, model, member, table, fits);
+	shared_add_table(exchange, &text, model, member, table, fits);
 	answer(exchange, json_object(), &text);
 }
 
@@ -337,7 +142,7 @@ resource_fault(struct api_exchange *exchange)
 		    exchange->match.name);
 		return;
 	}
-	add_table(exchange, &text, model, "faults", ROW_TABLE_FAULT,
+	shared_add_table(exchange, &text, model, "faults", ROW_TABLE_FAULT,
 	    is_meant);
 	answer(exchange, json_object(), &text);
 }
@@ -409,12 +214,12 @@ resource_plan(struct api_exchange *exchange)
 		    exchange->match.name);
 		return;
 	}
-	add_table(exchange, &text, model, "plans", ROW_TABLE_PLAN,
+	shared_add_table(exchange, &text, model, "plans", ROW_TABLE_PLAN,
 	    is_of_plan);
-	add_table(exchange, &text, model, "steps", ROW_TABLE_STEP,
+	shared_add_table(exchange, &text, model, "steps", ROW_TABLE_STEP,
 	    is_of_plan);
-	add_table(exchange, &text, model, "approvals", ROW_TABLE_APPROVAL,
-	    is_of_plan);
+	shared_add_table(exchange, &text, model, "approvals",
+	    ROW_TABLE_APPROVAL, is_of_plan);
 	answer(exchange, json_object(), &text);
 }
 
@@ -530,9 +335,10 @@ resource_accounts(struct api_exchange *exchange)
 
 	if (model == NULL)
 		return;
-	add_table(exchange, &text, model, "accounts", ROW_TABLE_ACCOUNT,
+	shared_add_table(exchange, &text, model, "accounts", ROW_TABLE_ACCOUNT,
 	    NULL);
-	add_table(exchange, &text, model, "tokens", ROW_TABLE_TOKEN, NULL);
+	shared_add_table(exchange, &text, model, "tokens", ROW_TABLE_TOKEN,
+	    NULL);
 	answer(exchange, json_object(), &text);
 }
 
@@ -545,7 +351,7 @@ resource_keys(struct api_exchange *exchange)
 
 	if (model == NULL)
 		return;
-	add_table(exchange, &text, model, "keys", ROW_TABLE_KEY, NULL);
+	shared_add_table(exchange, &text, model, "keys", ROW_TABLE_KEY, NULL);
 	text_add_word(&text, ",\"usage\":[");
 	if (view_refresh(&exchange->api->view) == 0 &&
 	    view_rows(&exchange->api->view, "usage", NULL, &text) < 0)
@@ -610,8 +416,8 @@ add_audit(void *context, const struct row_audit *row)
 		return 1;
 	if (page->count++ > 0)
 		text_add_word(&page->text, ",");
-	add_row(&page->text, ROW_TABLE_AUDIT, row);
-	add_wall(&page->text, "time", row->wall_ms);
+	shared_add_row(&page->text, ROW_TABLE_AUDIT, row);
+	shared_add_wall(&page->text, "time", row->wall_ms);
 	text_add_word(&page->text, "}");
 	page->last = row->id;
 	return page->text.failed ? -ENOMEM : 0;

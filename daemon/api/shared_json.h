@@ -1,0 +1,28 @@
+/* Rows of the shared state as JSON, with words for what is kept as numbers. */
+#ifndef DROVER_API_SHARED_JSON_H
+#define DROVER_API_SHARED_JSON_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "api/text.h"
+#include "rules/model.h"
+
+struct api_exchange;
+
+/*
+ * One row as an object, which the caller closes.  Hashes of tokens are left
+ * out; the times of the cluster come as they are kept, in ms.
+ */
+void	shared_add_row(struct json_text *text, enum row_table table,
+	    const void *row);
+/* One more member of an object, in ns. */
+void	shared_add_wall(struct json_text *text, const char *name,
+	    int64_t wall_ms);
+/* One more member, with the rows of the table that fit; NULL: all do. */
+void	shared_add_table(struct api_exchange *exchange, struct json_text *text,
+	    const struct cluster_state *model, const char *member,
+	    enum row_table table,
+	    bool (*fits)(const struct api_exchange *exchange, const void *row));
+
+#endif
