@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "id.h"
 #include "text.h"
 
 #define FIRST_CODE	512	/* of the options of verbs */
@@ -141,7 +142,8 @@ verb_read_words(struct verb_call *call, int count, char **words,
 		return -EINVAL;
 	call->arguments = words + used;
 	call->count = count - used;
-	if (verb_check(call->verb, call->count, complaint) != 0)
+	if (verb_check(call->verb, call->count, complaint) != 0 ||
+	    verb_take_ids(call, words + used, complaint) != 0)
 		return -EINVAL;
 	return check_options(call, complaint);
 }

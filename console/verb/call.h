@@ -45,7 +45,8 @@ int	verb_read_options(struct verb_call *call, int argc, char **argv,
 /*
  * The verb and its arguments, after the options: those that do not go with
  * it, and values that cannot be, are refused.  Returns 0, or -EINVAL with
- * a complaint; call->verb is NULL when there is no such verb.
+ * a complaint; call->verb is NULL when there is no such verb.  Numbers lose
+ * their letters, see id.h.
  */
 int	verb_read_words(struct verb_call *call, int count, char **words,
 	    char complaint[VERB_COMPLAINT_BYTES]);

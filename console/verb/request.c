@@ -9,6 +9,7 @@
 
 #include <sys/random.h>
 
+#include "id.h"
 #include "option.h"
 #include "shm/clock.h"
 #include "when.h"
@@ -314,7 +315,7 @@ set_options(struct verb_request *request, const struct verb_call *call,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	const struct verb_option_row *row;
-	char number[24];
+	char number[24], object[VERB_OBJECT_BYTES];
 	int error = 0;
 	size_t i;
 
@@ -327,6 +328,8 @@ set_options(struct verb_request *request, const struct verb_call *call,
 			    call->options[i], complaint);
 		else if (row->place == VERB_PLACE_QUERY)
 			error = verb_query(request->target, row->member,
+			    i == VERB_OPTION_OBJECT ?
+			    verb_object(call, object) :
 			    query_value(row, call->options[i], number));
 	}
 	/* It is done by nobody, and asked of everybody. */

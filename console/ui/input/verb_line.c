@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "id.h"
 #include "state/command_table.h"
 #include "state/flow_verb.h"
 #include "state/roll.h"
@@ -84,7 +85,8 @@ go_to_section(struct ui *ui, enum screen screen, const char *title)
 static void
 narrow(struct ui *ui, const struct verb_call *call, enum screen screen)
 {
-	const char *text = call->options[VERB_OPTION_OBJECT];
+	char object[VERB_OBJECT_BYTES];
+	const char *text = verb_object(call, object);
 
 	if (screen == SCREEN_NODE && call->options[VERB_OPTION_NODE] != NULL)
 		ui_show_node(ui, call->options[VERB_OPTION_NODE]);
@@ -132,45 +134,6 @@ refuse(struct ui *ui, const char *complaint)
 	return -EINVAL;
 }
 
-/* Before the number of what the verb is about; 0: there is none. */
-static char
-letter_of(const struct verb *verb)
-{
-	return strstr(verb->pattern, "/plans/") != NULL ? 'P' :
-	    strstr(verb->pattern, "/faults/") != NULL ? 'F' : '\0';
-}
-
-/* As screens write it, P412 or F5, or the number alone. */
-static int
-take_letters(struct ui *ui, const struct verb_call *call)
-{
-	char name[32], complaint[VERB_COMPLAINT_BYTES], *first;
-	int i;
-
-	/* That of a request is a text, and may begin so. */
-	if (call->verb->id == VERB_TRACE)
-		return 0;
-
-	for (i = 0; i < call->count; i++) {
-		first = call->arguments[i];
-		if (strcmp(verb_argument(call->verb, i, name), "id") != 0 ||
-		    strchr("PF~", *first) == NULL || first[1] < '0' ||
-		    first[1] > '9')
-			continue;
-		/* That one may be asked for a fault, too. */
-		if (call->verb->id == VERB_WHY && *first == 'F') {
-			*first = 'f';
-		} else if (*first == letter_of(call->verb)) {
-			memmove(first, first + 1, strlen(first));
-		} else {
-			snprintf(complaint, sizeof(complaint),
-			    "%s is not for %.32s", call->verb->name, first);
-			return refuse(ui, complaint);
-		}
-	}
-	return 0;
-}
-
 static int
 show_plan(struct ui *ui, const struct verb_call *call)
 {
@@ -202,8 +165,6 @@ verb_line_run(struct ui *ui, int count, char **words)
 	if (first < 0 || verb_read_words(&call, count + 1 - first,
 	    argv + first, complaint) != 0)
 		return refuse(ui, complaint);
-	if (take_letters(ui, &call) != 0)
-		return -EINVAL;
 	if (!verb_is_offered(call.verb)) {
 		snprintf(complaint, sizeof(complaint),
 		    "droverctl %s does that", call.verb->name);

@@ -72,6 +72,20 @@ expect(const char *text, const char *method, const char *target,
 static const struct { const char *line, *method, *target, *body; }
     requests[] = {
 	{ "nodes", "GET", "/api/v1/nodes", "" },
+	{ "fault F20", "GET", "/api/v1/faults/20", "" },
+	{ "fault f20", "GET", "/api/v1/faults/20", "" },
+	{ "fault right F20", "DELETE", "/api/v1/bars/20", "{}" },
+	{ "plan P49", "GET", "/api/v1/plans/49", "" },
+	{ "plan release P49 -r x", "POST", "/api/v1/plans/49/release",
+	    "{\"reason\":\"x\"}" },
+	{ "why P49", "GET", "/api/v1/plans/49/why", "" },
+	{ "why F20", "GET", "/api/v1/plans/f20/why", "" },
+	{ "simulate --plan P49", "GET", "/api/v1/simulate?plan=49", "" },
+	{ "audit --object F20", "GET", "/api/v1/audit?object=fault%2F20", "" },
+	/* Names and other ids may look the same. */
+	{ "node P49", "GET", "/api/v1/nodes/P49", "" },
+	{ "notes --object F20", "GET", "/api/v1/notes?object=F20", "" },
+	{ "account revoke f20", "DELETE", "/api/v1/tokens/f20", "{}" },
 	{ "-n n1 models", "GET", "/api/v1/models?node=n1", "" },
 	{ "node a/b", "GET", "/api/v1/nodes/a%2Fb", "" },
 	{ "drain n1 -r new_disk", "POST", "/api/v1/nodes/n1/drain",
@@ -190,6 +204,14 @@ what_is_wrong_is_said_in_one_line(void)
 		    "a time is 90s, 10m, 2h or 7d" },
 		{ "hold n1 --for 5w", "--for \"5w\" has an unknown unit; "
 		    "a time is 90s, 10m, 2h or 7d" },
+		{ "approve F20", "approve is not for the fault F20: give the "
+		    "number of a plan" },
+		{ "fault wrong p49", "fault wrong is not for the plan p49: "
+		    "give the number of a fault" },
+		{ "release P49", "release is not for the plan P49: give the "
+		    "number of a hold" },
+		{ "simulate --plan F20", "--plan is not for the fault F20: "
+		    "give the number of a plan" },
 		{ "audit -l x", "-l \"x\" is not a whole number" },
 		{ "events -s -1", "-s \"-1\" is not a whole number" },
 	};

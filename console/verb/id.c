@@ -1,0 +1,107 @@
+#include "id.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+enum id_kind { ID_FAULT, ID_PLAN, ID_PREDICTION, ID_HOLD, ID_NOTE, ID_NONE };
+
+static const struct {
+	char		 letter;	/* 0: it has none */
+	const char	*name;
+} kinds[] = {
+	[ID_FAULT] = { 'F', "fault" },
+	[ID_PLAN] = { 'P', "plan" },
+	[ID_PREDICTION] = { '~', "prediction" },
+	[ID_HOLD] = { 0, "hold" },
+	[ID_NOTE] = { 0, "note" },
+};
+
+/* ID_NONE: it is not a letter and a number. */
+static enum id_kind
+kind_of_word(const char *word)
+{
+	enum id_kind kind;
+
+	if (word[0] == '\0' || word[1] == '\0' ||
+	    word[1 + strspn(word + 1, "0123456789")] != '\0')
+		return ID_NONE;
+	for (kind = 0; kind < ID_NONE; kind++)
+		if (kinds[kind].letter == toupper((unsigned char)word[0]))
+			break;
+	return kind;
+}
+
+/* ID_NONE: its first argument is a text, which may begin with any letter. */
+static enum id_kind
+kind_of_verb(const struct verb *verb)
+{
+	static const struct {
+		const char	*path;
+		enum id_kind	 kind;
+	} paths[] = {
+		{ "/faults/:", ID_FAULT }, { "/bars/:", ID_FAULT },
+		{ "/plans/:", ID_PLAN }, { "/holds/:", ID_HOLD },
+		{ "/notes/:", ID_NOTE },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		if (strstr(verb->pattern, paths[i].path) != NULL)
+			return paths[i].kind;
+	return ID_NONE;
+}
+
+static int
+check(const char *taker, enum id_kind wanted, const char *word,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	enum id_kind kind = kind_of_word(word);
+
+	if (kind == ID_NONE || kind == wanted)
+		return 0;
+	snprintf(complaint, VERB_COMPLAINT_BYTES,
+	    "%s is not for the %s %.32s: give the number of a %s", taker,
+	    kinds[kind].name, word, kinds[wanted].name);
+	return -EINVAL;
+}
+
+int
+verb_take_ids(struct verb_call *call, char **first,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	const char **plan = &call->options[VERB_OPTION_PLAN];
+	enum id_kind wanted = kind_of_verb(call->verb);
+
+	if (*plan != NULL && check("--plan", ID_PLAN, *plan, complaint) != 0)
+		return -EINVAL;
+	if (*plan != NULL && kind_of_word(*plan) == ID_PLAN)
+		++*plan;
+	if (wanted == ID_NONE || call->count == 0)
+		return 0;
+	/* It is asked of both, and its route tells them apart so. */
+	if (call->verb->id == VERB_WHY && kind_of_word(*first) == ID_FAULT) {
+		**first = 'f';
+		return 0;
+	}
+	if (check(call->verb->name, wanted, *first, complaint) != 0)
+		return -EINVAL;
+	if (kind_of_word(*first) == wanted)
+		++*first;
+	return 0;
+}
+
+const char *
+verb_object(const struct verb_call *call, char text[VERB_OBJECT_BYTES])
+{
+	const char *word = call->options[VERB_OPTION_OBJECT];
+	enum id_kind kind = word == NULL || call->verb->id != VERB_AUDIT ?
+	    ID_NONE : kind_of_word(word);
+
+	if (kind != ID_FAULT && kind != ID_PLAN)
+		return word;
+	snprintf(text, VERB_OBJECT_BYTES, "%s/%.20s", kinds[kind].name,
+	    word + 1);
+	return text;
+}
