@@ -1,5 +1,6 @@
 /* Of provider.h: plans, beside their rows. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,6 +70,32 @@ asked_for(struct core *core, const char *name, json_t **body)
 	return *body == NULL ? REPLY_INTERNAL : REPLY_OK;
 }
 
+/* Of "f12", the last plan that was made for that fault; NULL: none. */
+static json_t *
+load_last_plan(struct core *core, const char *name)
+{
+	const struct cluster_state *model = shared_model(&core->shared, NULL,
+	    NULL);
+	const struct row_plan *plan;
+	char number[24], *end;
+	int64_t fault;
+	size_t i;
+
+	if (model == NULL || name[0] != 'f')
+		return NULL;
+	fault = strtoll(name + 1, &end, 10);
+	if (fault <= 0 || *end != '\0')
+		return NULL;
+	for (i = model_count(model, ROW_TABLE_PLAN); i-- > 0;) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (plan->fault != fault)
+			continue;
+		snprintf(number, sizeof(number), "%lld", (long long)plan->id);
+		return inputs_load(core->options.state_directory, number);
+	}
+	return NULL;
+}
+
 enum reply
 provide_why(void *context, const char *name, json_t **body)
 {
@@ -76,6 +103,8 @@ provide_why(void *context, const char *name, json_t **body)
 	json_t *kept = inputs_load(core->options.state_directory, name);
 	enum reply reply;
 
+	if (kept == NULL)
+		kept = load_last_plan(core, name);
 	if (kept == NULL)
 		return asked_for(core, name, body);
 	reply = replay(kept, body);

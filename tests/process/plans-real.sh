@@ -100,6 +100,9 @@ await 20 "it is in the segment" output_has succeeded "$bin/droverstat" -t plan
 "$ctl" -j why "$id" | jq -e '.now.same and
     .input.rows.fault[0].target == "n1/llama"' >/dev/null ||
     fail "$("$ctl" -j why "$id")"
+fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
+"$ctl" why "F$fault" | finds 'drover decides the same' ||
+    fail "$("$ctl" why "F$fault" 2>&1)"
 "$ctl" why 1 2>/dev/null && fail "why of no plan"
 "$ctl" why ../state.db 2>/dev/null && fail "why of another file"
 "$ctl" policy | finds '^crashes decides: backend.crash$' ||
