@@ -111,9 +111,8 @@ list_is_behind(const json_t *answer)
 	return json_is_null(age) || json_integer_value(age) > BEHIND_MS;
 }
 
-/* What a list says that has no row: that there is none would be a guess. */
-static const char *
-none_of(const json_t *answer, const char *none)
+const char *
+list_none(const json_t *answer, const char *none)
 {
 	return list_is_behind(answer) ? "not known: no leader is heard" : none;
 }
@@ -128,21 +127,7 @@ list_holds(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "holds"),
-	    none_of(answer, "nothing is held"));
-}
-
-void
-list_faults(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
-		{ "FAULT", "id", "" }, { "state", "state", "" },
-		{ "severity", "severity", "" }, { "class", "class", "" },
-		{ "target", "target", "" }, { "device", "device", "" },
-		{ "since", "first_wall_ms", "ms" }, { "what", "text", "" },
-	};
-
-	LIST(stream, columns, json_object_get(answer, "faults"),
-	    none_of(answer, "nothing is wrong"));
+	    list_none(answer, "nothing is held"));
 }
 
 void
@@ -157,7 +142,7 @@ list_predictions(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "predictions"),
-	    none_of(answer, "nothing is foreseen"));
+	    list_none(answer, "nothing is foreseen"));
 }
 
 void
@@ -173,7 +158,7 @@ list_accuracy(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "accuracy"),
-	    none_of(answer, "no prediction has been settled yet"));
+	    list_none(answer, "no prediction has been settled yet"));
 }
 
 void
@@ -188,7 +173,7 @@ list_plans(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "plans"),
-	    none_of(answer, "nothing is planned"));
+	    list_none(answer, "nothing is planned"));
 }
 
 void
@@ -201,7 +186,7 @@ list_arms(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "arms"),
-	    none_of(answer, "nothing was learned yet"));
+	    list_none(answer, "nothing was learned yet"));
 }
 
 void
@@ -214,7 +199,7 @@ list_notes(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "notes"),
-	    none_of(answer, "there are no notes"));
+	    list_none(answer, "there are no notes"));
 }
 
 void
@@ -227,7 +212,7 @@ list_settings(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "settings"),
-	    none_of(answer, "nothing is set for all nodes"));
+	    list_none(answer, "nothing is set for all nodes"));
 }
 
 void
@@ -240,7 +225,7 @@ list_bars(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "bars"),
-	    none_of(answer, "no fault was called wrong"));
+	    list_none(answer, "no fault was called wrong"));
 }
 
 void
@@ -258,10 +243,10 @@ list_accounts(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, accounts, json_object_get(answer, "accounts"),
-	    none_of(answer, "there are no accounts"));
+	    list_none(answer, "there are no accounts"));
 	fputc('\n', stream);
 	LIST(stream, tokens, json_object_get(answer, "tokens"),
-	    none_of(answer, "there are no tokens"));
+	    list_none(answer, "there are no tokens"));
 }
 
 void
@@ -285,7 +270,7 @@ list_keys(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, keys, json_object_get(answer, "keys"),
-	    none_of(answer, "there are no keys"));
+	    list_none(answer, "there are no keys"));
 	if (json_array_size(json_object_get(answer, "usage")) == 0)
 		return;
 	fputc('\n', stream);
@@ -323,7 +308,7 @@ list_invitations(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "invitations"),
-	    none_of(answer, "nobody is invited"));
+	    list_none(answer, "nobody is invited"));
 }
 
 void

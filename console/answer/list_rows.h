@@ -25,6 +25,8 @@ void	list_rows(FILE *stream, const struct list_column *columns,
 #define LIST(stream, columns, rows, none)				\
 	list_rows(stream, columns, sizeof(columns) / sizeof((columns)[0]), \
 	    rows, none)
+/* What a list says that has no row: that there is none may be a guess. */
+const char *list_none(const json_t *answer, const char *none);
 
 /* A text of an object, clean; "" where there is none. */
 #define LIST_WORD_BYTES		1024

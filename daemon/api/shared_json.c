@@ -6,6 +6,7 @@
 #include <drover/enums.h>
 
 #include "api/server.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/prediction.h"
@@ -168,6 +169,16 @@ add_end(const struct api_exchange *exchange, struct json_text *text,
 		    key->expires_ms));
 }
 
+static void
+add_cause(struct json_text *text, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	const struct row_fault *cause = correlate_cause(model, fault);
+
+	text_add_word(text, ",\"cause\":");
+	text_add_integer(text, cause == NULL ? 0 : cause->id);
+}
+
 void
 shared_add_table(struct api_exchange *exchange, struct json_text *text,
     const struct cluster_state *model, const char *member, enum row_table table,
@@ -189,6 +200,8 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 		if (table == ROW_TABLE_HOLD)
 			shared_add_wall(text, "until", wall_of(exchange,
 			    ((const struct row_hold *)row)->until_ms));
+		if (table == ROW_TABLE_FAULT)
+			add_cause(text, model, row);
 		if (table == ROW_TABLE_KEY)
 			add_end(exchange, text, row);
 		if (table == ROW_TABLE_ACCURACY)

@@ -233,6 +233,35 @@ without_a_leader_no_list_says_that_there_is_nothing(void)
 	    "not known: no leader is heard\n");
 }
 
+#define FAULT(id, state, severity, cause)				\
+	"{\"id\":" #id ",\"state\":\"" state "\",\"severity\":\""	\
+	severity "\",\"cause\":" #cause ",\"text\":\"x\"}"
+
+static void
+a_cause_stands_before_what_comes_from_it(void)
+{
+	shown = faults;
+	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":["
+	    FAULT(1, "cleared", "critical", 6) ","
+	    FAULT(2, "open", "minor", 0) "," FAULT(3, "open", "critical", 4) ","
+	    FAULT(4, "open", "critical", 6) "," FAULT(5, "open", "major", 0) ","
+	    FAULT(6, "open", "major", 0) "]}"),
+	    "FAULT  state    severity  class  target  device  since  from  "
+	    "what\n"
+	    "5      open     major     -      -       -       -      -     x\n"
+	    "6      open     major     -      -       -       -      -     x\n"
+	    "4      open     critical  -      -       -       -      6     x\n"
+	    "3      open     critical  -      -       -       -      4     x\n"
+	    "2      open     minor     -      -       -       -      -     x\n"
+	    "1      cleared  critical  -      -       -       -      -     "
+	    "x\n");
+	CU_ASSERT_PTR_NULL(strstr(printed(NULL, "{\"faults\":["
+	    FAULT(1, "open", "major", 9) "]}"), "from"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"faults\":[7,"
+	    FAULT(1, "open", "major", 2) "," FAULT(2, "open", "major", 1) "]}"),
+	    "from"));
+}
+
 static const char *
 setting(const char *name)
 {
@@ -307,6 +336,8 @@ who_waits_knows_every_name(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a cause stands before what comes from it",
+	    a_cause_stands_before_what_comes_from_it },
 	{ "who waits knows every name", who_waits_knows_every_name },
 	{ "what moves is shown in columns", what_moves_is_shown_in_columns },
 	{ "what would become of it is one line",
