@@ -57,11 +57,10 @@ draw_field(const struct section_field *field, const struct model *model,
 }
 
 void
-section_draw_row(const struct section *section, const struct model *model,
-    uint32_t i, struct grid *grid, int y)
+section_draw_noted(const struct section *section, const struct model *model,
+    uint32_t i, const char *note, struct grid *grid, int y)
 {
 	const void *row = model_row(model, section->table, i);
-	char note[SECTION_NOTE_BYTES];
 	int field, x = 3;
 
 	grid_text(grid, y, x, SECTION_NAME_WIDTH - 1, ROLE_NAME,
@@ -75,8 +74,17 @@ section_draw_row(const struct section *section, const struct model *model,
 	    x + section->fields[field].width <= grid->width; field++)
 		x += draw_field(&section->fields[field], model, row, grid, y,
 		    x);
-	section_row_note(section, model, i, note);
 	if (grid->width - x >= NOTE_LEAST)
 		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
 		    note);
+}
+
+void
+section_draw_row(const struct section *section, const struct model *model,
+    uint32_t i, struct grid *grid, int y)
+{
+	char note[SECTION_NOTE_BYTES];
+
+	section_row_note(section, model, i, note);
+	section_draw_noted(section, model, i, note, grid, y);
 }

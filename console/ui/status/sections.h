@@ -69,6 +69,10 @@ void	section_draw_title(const struct section *section, bool folded,
 	    struct grid *grid, int y);
 void	section_draw_row(const struct section *section,
 	    const struct model *model, uint32_t i, struct grid *grid, int y);
+/* The same with another note than its own. */
+void	section_draw_noted(const struct section *section,
+	    const struct model *model, uint32_t i, const char *note,
+	    struct grid *grid, int y);
 
 double	field_value(const struct section_field *field, const void *row,
 	    int64_t now_ns);

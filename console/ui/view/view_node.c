@@ -57,6 +57,35 @@ unusual_rows(const struct model *model, const struct ui *ui,
 	return rows;
 }
 
+/* The fault of that item, if it has one of those rows; else NULL. */
+static const struct drover_fault_row *
+fault_in_head(const struct model *model, const struct ui *ui,
+    const struct item *item)
+{
+	const struct drover_node_row *node = ui_node(ui, model);
+	const struct drover_fault_row *fault = NULL;
+	int rows;
+
+	if (sections[item->kind].table != DROVER_TABLE_FAULT)
+		return NULL;
+	for (rows = unusual_rows(model, ui, node); rows > 0; rows--) {
+		fault = fault_next_unusual(model, node->name, fault);
+		if (fault == model_row(model, DROVER_TABLE_FAULT, item->index))
+			return fault;
+	}
+	return NULL;
+}
+
+static void
+unusual_label(const struct drover_fault_row *fault,
+    char label[SECTION_NOTE_BYTES])
+{
+	const char *backend = strchr(fault->target, '/');
+
+	snprintf(label, SECTION_NOTE_BYTES, "unusual%s%s:", backend == NULL ?
+	    "" : " on ", backend == NULL ? "" : backend + 1);
+}
+
 /* Why it is not up, its drain, and what is unusual have lines of their own. */
 static int
 head_rows(const struct model *model, const struct ui *ui)
@@ -195,12 +224,16 @@ draw_item(const struct model *model, const struct ui *ui,
     struct grid *grid, int y)
 {
 	const struct section *part = &sections[item->kind];
+	const struct drover_fault_row *fault;
 
 	if (item->index == ITEM_TITLE)
 		section_draw_title(part, ui_has(ui->turned, ui->turned_count,
 		    key_of((int)item->kind)), grid, y);
 	else if (part->fields == NULL)
 		draw_metric(model, ui, node, item->index, grid, y);
+	else if ((fault = fault_in_head(model, ui, item)) != NULL)
+		section_draw_noted(part, model, item->index, fault->target,
+		    grid, y);
 	else
 		section_draw_row(part, model, item->index, grid, y);
 }
@@ -240,17 +273,28 @@ draw_unusual(const struct model *model, const struct ui *ui,
     const struct drover_node_row *node, struct grid *grid, int end)
 {
 	const struct drover_fault_row *fault = NULL;
-	const char *backend;
+	char label[SECTION_NOTE_BYTES];
 	int y, x;
 
 	for (y = end - unusual_rows(model, ui, node); y < end; y++) {
 		fault = fault_next_unusual(model, node->name, fault);
-		backend = strchr(fault->target, '/');
-		x = 2 + grid_print(grid, y, 1, ROLE_DIM, "unusual%s%s:",
-		    backend == NULL ? "" : " on ", backend == NULL ? "" :
-		    backend + 1);
+		unusual_label(fault, label);
+		x = 2 + grid_print(grid, y, 1, ROLE_DIM, "%s", label);
 		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, fault->text);
 	}
+}
+
+static bool
+is_whole_in_head(const struct model *model, const struct ui *ui,
+    const struct item *item)
+{
+	const struct drover_fault_row *fault = fault_in_head(model, ui, item);
+	char label[SECTION_NOTE_BYTES];
+
+	if (fault == NULL)
+		return false;
+	unusual_label(fault, label);
+	return 2 + strlen(label) + strlen(fault->text) <= (size_t)ui->width;
 }
 
 static void
@@ -260,7 +304,8 @@ draw_hint(const struct model *model, const struct ui *ui, struct grid *grid)
 	int rows = hint_rows(ui), y = frame_top(ui) + frame_body(ui) - rows;
 	char note[SECTION_NOTE_BYTES];
 
-	if (rows == 0 || here == NULL || here->index == ITEM_TITLE)
+	if (rows == 0 || here == NULL || here->index == ITEM_TITLE ||
+	    is_whole_in_head(model, ui, here))
 		return;
 	section_row_note(&sections[here->kind], model, here->index, note);
 	grid_wrapped(grid, y, rows, ROLE_DIM, note);

@@ -266,7 +266,46 @@ a_fault_follows_its_cause(void)
 	stage_close(&stage);
 }
 
+static int
+rows_with(const char *text)
+{
+	int count = 0, y;
+
+	/* Each row that has it is wiped, so that the next is found. */
+	while ((y = stage_row_of(&stage, text)) >= 0) {
+		grid_print(&stage.grid, y, 0, ROLE_TEXT, "%*s",
+		    stage.grid.width, "");
+		count++;
+	}
+	return count;
+}
+
+static void
+what_is_unusual_is_said_once(void)
+{
+	struct drover_fault_row fault = { .id = 901, .class = "unusual",
+		.target = "n9", .node = "n9", .text = "psi_x, load1",
+		.state = DROVER_FAULT_STATE_OPEN };
+	struct drover_node_row node = { .name = "n9",
+		.state = DROVER_NODE_STATE_UP };
+	int width;
+
+	setlocale(LC_CTYPE, "C.UTF-8");
+	for (width = 80; width <= 200; width += 120) {
+		stage_open(&stage, width, 24, GLYPH_MODE_ASCII);
+		model_add(&stage.model, DROVER_TABLE_FAULT, &fault);
+		model_add(&stage.model, DROVER_TABLE_NODE, &node);
+		ui_show_node(&stage.ui, "n9");
+		stage_draw(&stage);
+		stage_type(&stage, "j");
+		CU_ASSERT(stage_shows(&stage, "unusual: psi_x, load1"));
+		CU_ASSERT_EQUAL(rows_with("psi_x"), 1);
+		stage_close(&stage);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{"what is unusual is said once", what_is_unusual_is_said_once},
 	{ "a fault follows its cause", a_fault_follows_its_cause },
 	{"the whole of what is wrong is shown",
 	    the_whole_of_what_is_wrong_is_shown},
