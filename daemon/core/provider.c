@@ -180,12 +180,51 @@ name_target(void *context, enum api_named named, const char *given,
 	    detail);
 }
 
+/* Of these the request does not say what is there now, or will be. */
+static bool
+tells_effects(const struct entry *entry)
+{
+	switch (entry->kind) {
+	case ENTRY_FAULT_WRONG:
+	case ENTRY_FAULT_RIGHT:
+	case ENTRY_HOLD_RELEASE:
+	case ENTRY_NOTE_REMOVE:
+	case ENTRY_CONFIG_SET:
+	case ENTRY_CONFIG_UNSET:
+	case ENTRY_PLACEMENT_PUT:
+	case ENTRY_PLACEMENT_REMOVE:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* What the audit would say has changed. */
+static json_t *
+effects_of(const struct changes *changes)
+{
+	json_t *effects = json_array();
+	const struct row_audit *act;
+	size_t i;
+
+	for (i = 0; i < changes->count; i++) {
+		act = changes->list[i].row;
+		if (changes->list[i].table == ROW_TABLE_AUDIT &&
+		    changes->list[i].put && strcmp(act->old, act->new) != 0)
+			(void)json_array_append_new(effects, json_pack(
+			    "{s:s, s:s, s:s}", "object", act->object,
+			    "old", act->old, "new", act->new));
+	}
+	return effects;
+}
+
 static json_t *
 preview(void *context, struct entry *entry, struct rules_result *result)
 {
 	struct core *core = context;
 	struct serving serving = serving_of(core);
 	struct serving_model *models;
+	struct changes changes = { .count = 0 };
 	struct healer_asked plan;
 	json_t *body = NULL;
 	int count;
@@ -195,9 +234,13 @@ preview(void *context, struct entry *entry, struct rules_result *result)
 		    (json_int_t)shared_applied(&core->shared));
 	count = measure(core, entry, &models);
 	if (count >= 0 &&
-	    shared_preview(&core->shared, entry, result) == 0)
+	    shared_preview(&core->shared, entry, &changes) == 0)
 		body = json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
+	*result = changes.result;
+	if (body != NULL && tells_effects(entry))
+		json_object_set_new(body, "effects", effects_of(&changes));
+	changes_free(&changes);
 	if (body != NULL && entry->kind == ENTRY_NODE_DRAIN)
 		json_object_set_new(body, "preview", serving_preview(
 		    &serving, entry->targets, entry->target_count, models,

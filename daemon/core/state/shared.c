@@ -379,16 +379,14 @@ shared_propose(struct shared *shared, struct entry *entry,
 
 int
 shared_preview(struct shared *shared, struct entry *entry,
-    struct rules_result *result)
+    struct changes *changes)
 {
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
-	struct changes changes = { .count = 0 };
+	struct rules_result *result = &changes->result;
 	const struct model_meta *meta;
 	struct entry decoded;
 	size_t length;
-	int error;
 
-	memset(result, 0, sizeof(*result));
 	result->reply = (int)shared->why;
 	if (shared->phase != SHARED_READY)
 		return 0;
@@ -398,10 +396,6 @@ shared_preview(struct shared *shared, struct entry *entry,
 	    entry_decode(&decoded, bytes, length) != 0)
 		return 0;
 	meta = model_meta(shared->model);
-	error = rules_apply(shared->model, meta->applied_index + 1,
-	    meta->applied_term, &decoded, &changes);
-	if (error == 0)
-		*result = changes.result;
-	changes_free(&changes);
-	return error;
+	return rules_apply(shared->model, meta->applied_index + 1,
+	    meta->applied_term, &decoded, changes);
 }

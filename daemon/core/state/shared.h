@@ -196,9 +196,10 @@ typedef void	shared_done(void *context, const struct rules_result *result);
  */
 void	shared_propose(struct shared *shared, struct entry *entry,
 	    shared_done *done, void *context);
-/* What the entry would come to just now; changes nothing. */
+/* What the entry would come to just now; changes nothing.  changes begin as
+   zero, and the caller frees them. */
 int	shared_preview(struct shared *shared, struct entry *entry,
-	    struct rules_result *result);
+	    struct changes *changes);
 
 /*
  * shared_forget.c: what was here gets other names, before it is opened or
