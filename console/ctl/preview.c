@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "effect.h"
 #include "list.h"
 #include "list_plan.h"
 #include "refusal.h"
@@ -141,6 +142,17 @@ print_plan(FILE *stream, const json_t *plan)
 		    number_of(slots, "needed"));
 }
 
+static void
+print_effects(FILE *stream, const json_t *effects)
+{
+	char line[EFFECT_BYTES];
+	const json_t *effect;
+	size_t i;
+
+	json_array_foreach(effects, i, effect)
+		fprintf(stream, "%s\n", effect_line(effect, line));
+}
+
 void
 report_moves(FILE *stream, const json_t *answer)
 {
@@ -149,7 +161,7 @@ report_moves(FILE *stream, const json_t *answer)
 
 	if (json_is_object(plan))
 		print_plan(stream, plan);
-
+	print_effects(stream, json_object_get(answer, "effects"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);
 		print_room(stream, preview);

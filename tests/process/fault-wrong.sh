@@ -20,12 +20,16 @@ fault=$(ask n1 faults | jq '.faults[] | select(.class == "backend.crash").id')
 
 ! ctl n1 fault wrong "$fault" </dev/null 2>"$work/refused" ||
     fail 'no reason is needed'
+output_has "^fault/$fault: backend.crash of n1/gone only after [0-9]* s$" \
+    ctl n1 fault wrong "F$fault" --preview || fail 'the preview has no bar'
 ctl n1 fault wrong "$fault" -r 'it sleeps at night' >/dev/null
 output_has "^$fault  *backend.crash of n1/gone only after .* it sleeps at" \
     ctl n1 fault bars || fail "the bar is not shown: $(ctl n1 fault bars)"
 output_has 'fault.wrong' ctl n1 audit || fail 'it is not in the audit'
 await 30 'the fault to end' stands 0
 
+output_has "^fault/$fault: backend.crash .* -> none$" \
+    ctl n1 fault right "$fault" --preview || fail 'the preview keeps the bar'
 ctl n1 fault right "$fault" >/dev/null
 output_has 'no fault was called wrong' ctl n1 fault bars ||
     fail 'the bar stays'

@@ -6,6 +6,7 @@
 
 #include "answer.h"
 #include "draw/format.h"
+#include "effect.h"
 #include "state/flow.h"
 #include "state/ui.h"
 
@@ -287,6 +288,18 @@ add_plan(struct ui *ui, const json_t *plan)
 	add_steps(ui, json_object_get(plan, "steps"), "to undo it", true);
 }
 
+static void
+add_effects(struct ui *ui, const json_t *effects)
+{
+	char line[EFFECT_BYTES];
+	const json_t *effect;
+	size_t i;
+
+	json_array_foreach(effects, i, effect)
+		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
+		    effect_line(effect, line));
+}
+
 void
 flow_add_preview(struct ui *ui, const json_t *answer)
 {
@@ -300,6 +313,7 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	/* What decides comes first: a small screen ends early. */
 	if (json_is_object(would))
 		add_would(ui, would);
+	add_effects(ui, json_object_get(answer, "effects"));
 	/* Of a node that is not there, there is nothing to say. */
 	if (json_is_object(preview) && ui->flow.would < WRONG) {
 		add_limits(ui, json_object_get(preview, "limits"));

@@ -51,6 +51,20 @@ a_drain_goes_from_preview_to_answer(void)
 }
 
 static void
+the_preview_of_a_false_alarm_names_the_bar(void)
+{
+	open_stage(80, 24);
+	stage_type(&stage, "2W\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer(ANSWER_PREVIEWED "\"would\":{\"number\":1000},\"effects\":[{"
+	    "\"object\":\"fault/401\",\"old\":\"\",\"new\":"
+	    "\"backend.crash of n03/a only after 60 s\"}]}");
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "fault/401: backend.crash of n03/a only after 60 s"));
+	close_stage();
+}
+
+static void
 a_reason_must_be_given(void)
 {
 	open_stage(80, 24);
@@ -734,6 +748,8 @@ static const struct suite_test tests[] = {
 	{"u on a hold ends it", u_on_a_hold_ends_it},
 	{"who drained is seen before it is undone",
 	    who_drained_is_seen_before_it_is_undone},
+	{"the preview of a false alarm names the bar",
+	    the_preview_of_a_false_alarm_names_the_bar},
 	{"the wait is counted", the_wait_is_counted},
 	{"a small screen scrolls the box", a_small_screen_scrolls_the_box},
 	{"tab completes verbs, options and names",
