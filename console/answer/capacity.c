@@ -10,6 +10,8 @@
 #define DAY_S		86400
 #define SPAN_MAX_S	1e9
 #define AMOUNT_BYTES	32
+#define NAMES_MAX	3
+#define NAMES_BYTES	240
 
 const char *const capacity_headings[CAPACITY_CELLS] = { "RESOURCE", "WHERE",
 	"NOW", "PEAK", "BAND", "LIMIT", "REACHED" };
@@ -238,6 +240,36 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 		    when, early);
 }
 
+/*
+ * The nodes that a member counts: "n1", "n1, n2, n3 and 7 more"; "2 nodes"
+ * where droverd tells no names.  Returns how many they are.
+ */
+static long long
+nodes_of(const json_t *answer, const char *member, char text[NAMES_BYTES])
+{
+	const json_t *names = json_object_get(json_object_get(answer, "names"),
+	    member);
+	long long count = list_number(answer, member);
+	const char *name;
+	char clean[64];
+	int length = 0, i;
+
+	for (i = 0; i < NAMES_MAX && i < count && (name = json_string_value(
+	    json_array_get(names, (size_t)i))) != NULL; i++) {
+		text_clean(clean, sizeof(clean), name);
+		length += snprintf(text + length,
+		    (size_t)(NAMES_BYTES - length), "%s%s", i == 0 ? "" :
+		    i + 1 == count ? " and " : ", ", clean);
+	}
+	if (i == 0)
+		snprintf(text, NAMES_BYTES, "%lld node%s", count,
+		    count == 1 ? "" : "s");
+	else if (i < count)
+		snprintf(text + length, (size_t)(NAMES_BYTES - length),
+		    " and %lld more", count - i);
+	return count;
+}
+
 /* False: there is enough of it. */
 static bool
 note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
@@ -246,8 +278,8 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 	double least_s = capacity_number(answer, "least_history_seconds");
 	double ahead_s = most_of(answer, "ahead_seconds");
 	double history_s = most_of(answer, "history_seconds");
-	json_int_t young = list_number(answer, "nodes_short_history");
-	char spans[4][CAPACITY_CELL_BYTES];
+	char spans[4][CAPACITY_CELL_BYTES], nodes[NAMES_BYTES];
+	long long young = nodes_of(answer, "nodes_short_history", nodes);
 
 	capacity_span(spans[0], history_s);
 	capacity_span(spans[1], in_s);
@@ -266,9 +298,9 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 		    spans[0], capacity_span(spans[3], ahead_s), spans[1],
 		    spans[2]);
 	else if (young > 0)
-		snprintf(text, CAPACITY_LINE_BYTES, "%lld node%s too little "
-		    "history for %s", (long long)young, young == 1 ? " has" :
-		    "s have", spans[1]);
+		snprintf(text, CAPACITY_LINE_BYTES, "%s %s too little "
+		    "history for %.20s", nodes, young == 1 ? "has" : "have",
+		    spans[1]);
 	else
 		return false;
 	return true;
@@ -295,18 +327,17 @@ int
 capacity_notes(const json_t *answer,
     char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES])
 {
-	long long unrecorded = list_number(answer, "nodes_unrecorded");
-	long long untold = list_number(answer, "nodes_without_slots");
+	char nodes[NAMES_BYTES];
+	long long unrecorded = nodes_of(answer, "nodes_unrecorded", nodes);
 	int count = note_history(answer, notes[0]);
 
 	if (unrecorded > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%lld node%s no "
-		    "series here yet; see store.series in drover.conf(5)",
-		    unrecorded, unrecorded == 1 ? " has" : "s have");
-	if (untold > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES, "the slots of "
-		    "%lld node%s are not known; set backends[].slots", untold,
-		    untold == 1 ? "" : "s");
+		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%s %s no series "
+		    "here yet; see store.series in drover.conf(5)", nodes,
+		    unrecorded == 1 ? "has" : "have");
+	if (nodes_of(answer, "nodes_without_slots", nodes) > 0)
+		snprintf(notes[count++], CAPACITY_LINE_BYTES, "the slots of %s "
+		    "are not known; set backends[].slots", nodes);
 	if (left_out(answer) > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES, "limits that are "
 		    "reached later and not listed: %lld", left_out(answer));

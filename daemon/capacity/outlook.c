@@ -238,6 +238,15 @@ look_at_resource(struct outlook_work *work, const struct outlook_node *node,
 	return 0;
 }
 
+static void
+add_lack(struct outlook_lack *lack, const struct outlook_node *node)
+{
+	if (lack->count < OUTLOOK_NAMES)
+		memcpy(lack->names[lack->count], node->name,
+		    sizeof(lack->names[0]));
+	lack->count++;
+}
+
 static int
 look_at_node(struct outlook_work *work, const struct outlook_node *node)
 {
@@ -256,10 +265,13 @@ look_at_node(struct outlook_work *work, const struct outlook_node *node)
 			    outlook->parts[i].cluster.now, node->now[i]);
 		else
 			error = look_at_resource(work, node, i, &young);
-	outlook->unrecorded += unread != 0;
-	outlook->young += unread == 0 && young;
+	if (unread != 0)
+		add_lack(&outlook->unrecorded, node);
+	else if (young)
+		add_lack(&outlook->young, node);
 	if (node->serving) {
-		outlook->untold += isnan(node->size[OUTLOOK_SLOTS]) != 0;
+		if (isnan(node->size[OUTLOOK_SLOTS]))
+			add_lack(&outlook->untold, node);
 		slots->size = plus(slots->size, node->size[OUTLOOK_SLOTS]);
 	}
 	return error;
@@ -297,7 +309,7 @@ finish_demand(struct outlook_work *work, enum outlook_resource resource)
 	const struct outlook_row *slots = &parts[OUTLOOK_SLOTS].cluster;
 	struct outlook_row *row = &parts[resource].cluster;
 
-	row->limit = work->outlook->untold > 0 ? NAN : slots->size;
+	row->limit = work->outlook->untold.count > 0 ? NAN : slots->size;
 	if (resource != OUTLOOK_SLOTS)
 		row->limit *= demand_per_slot(row->past, slots->past);
 	return season_forecast(row->past, SEASON_HISTORY, work->query->hours,

@@ -15,6 +15,7 @@
 #include "detect/season.h"
 
 #define OUTLOOK_NODES	8	/* the fullest, of each resource */
+#define OUTLOOK_NAMES	3
 
 enum outlook_resource {
 #define CAPACITY(NAME, ...)	OUTLOOK_##NAME,
@@ -72,14 +73,20 @@ struct outlook_part {
 	size_t			 reaching;	/* of them, reach the limit */
 };
 
+/* Nodes that lack something: how many, and the first by name. */
+struct outlook_lack {
+	size_t	count;
+	char	names[OUTLOOK_NAMES][64];
+};
+
 struct outlook {
 	int64_t			now_s;
 	int64_t			start_s;	/* of the hour that has begun */
 	size_t			hours;		/* as it was asked */
 	size_t			nodes;
-	size_t			unrecorded;	/* nodes without series */
-	size_t			young;		/* with too little history */
-	size_t			untold;		/* whose slots are unknown */
+	struct outlook_lack	unrecorded;	/* nodes without series */
+	struct outlook_lack	young;		/* with too little history */
+	struct outlook_lack	untold;		/* whose slots are unknown */
 	struct outlook_part	parts[OUTLOOK_RESOURCES];
 };
 

@@ -138,6 +138,17 @@ add_rows(json_t *rows, const struct outlook *outlook,
 		    part->nodes[i], curves));
 }
 
+static json_t *
+names_of(const struct outlook_lack *lack)
+{
+	json_t *names = json_array();
+	size_t i;
+
+	for (i = 0; i < lack->count && i < OUTLOOK_NAMES; i++)
+		(void)json_array_append_new(names, text_json(lack->names[i]));
+	return names;
+}
+
 json_t *
 outlook_json(const struct outlook *outlook, bool curves)
 {
@@ -147,14 +158,18 @@ outlook_json(const struct outlook *outlook, bool curves)
 
 	for (i = 0; i < OUTLOOK_RESOURCES; i++)
 		add_rows(rows, outlook, &outlook->parts[i], curves);
-	return json_pack("{s:I, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:o}",
+	return json_pack("{s:I, s:o, s:o, s:I, s:I, s:I, s:I, "
+	    "s:{s:o, s:o, s:o}, s:o, s:o}",
 	    "time_ns", (json_int_t)outlook->now_s * NS_PER_S,
 	    "in_seconds", seconds(outlook->hours),
 	    "least_history_seconds", seconds(SEASON_LEAST),
 	    "nodes", (json_int_t)outlook->nodes,
-	    "nodes_unrecorded", (json_int_t)outlook->unrecorded,
-	    "nodes_short_history", (json_int_t)outlook->young,
-	    "nodes_without_slots", (json_int_t)outlook->untold,
+	    "nodes_unrecorded", (json_int_t)outlook->unrecorded.count,
+	    "nodes_short_history", (json_int_t)outlook->young.count,
+	    "nodes_without_slots", (json_int_t)outlook->untold.count,
+	    "names", "nodes_unrecorded", names_of(&outlook->unrecorded),
+	    "nodes_short_history", names_of(&outlook->young),
+	    "nodes_without_slots", names_of(&outlook->untold),
 	    "first", first == NULL ? json_null() :
 	    row_of(outlook, first, false),
 	    "resources", rows);

@@ -153,7 +153,7 @@ demand_that_grows_needs_slots(void)
 	nodes[1].size[OUTLOOK_SLOTS] = NAN;
 	look();
 	SAYS("no known limit is reached within 7 d");
-	SAYS("the slots of 1 node are not known");
+	SAYS("the slots of n2 are not known");
 	finish();
 }
 
@@ -167,7 +167,7 @@ a_node_that_took_the_place_of_another_keeps_the_history(void)
 	count = 2;
 	look();
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_REQUESTS), 6, 0.1);
-	SAYS("1 node has too little history for 7 d");
+	SAYS("new has too little history for 7 d");
 	CU_ASSERT_PTR_NULL(outlook_first(outlook));
 	finish();
 }
@@ -184,7 +184,7 @@ of_many_nodes_the_fullest_are_kept(void)
 	}
 	look();
 	SAYS("first limit: disk of m5, now");
-	SAYS("10 nodes have no series here");
+	SAYS("m1, m10, m2 and 7 more have no series here");
 	SAYS("reached later and not listed: 2");
 	SAYS("1 d recorded: a forecast needs 3 d");
 	finish();
