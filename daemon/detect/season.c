@@ -15,6 +15,7 @@
 #define WIDEN_VALUE	1.0
 #define WIDEN_PEAK	2.0
 #define OUTLIER		2.0	/* times the range of what the models say */
+#define HALVINGS	20	/* of the range in which a peak is sought */
 #define SHARP		8	/* a weight is 1 / error^SHARP */
 
 struct season_work {
@@ -23,6 +24,12 @@ struct season_work {
 	/* Of each trial so far: the highest hour, and the highest forecast. */
 	double			highest[SEASON_DAYS];
 	double			highest_said[SEASON_DAYS];
+	/* By how much a day's peak lay above its forecast, in rising order. */
+	double			excess[TRIALS];
+	size_t			excesses;
+	/* The highest forecast of each day ahead so far. */
+	double			tops[SEASON_DAYS];
+	size_t			top_count;
 	struct season_fit	fits[];		/* by origin */
 };
 
@@ -142,6 +149,76 @@ widen(struct season_band *band, double expected, double below, double above)
 	band->expected = expected;
 }
 
+static void
+keep_excess(struct season_work *work, const double *peaks, size_t count)
+{
+	size_t i, at;
+
+	for (i = 0; i < count; i++) {
+		for (at = i; at > 0 && work->excess[at - 1] > peaks[i]; at--)
+			work->excess[at] = work->excess[at - 1];
+		work->excess[at] = peaks[i];
+	}
+	work->excesses = count;
+}
+
+/* How likely the peak of a day lies no more than so far above its forecast. */
+static double
+likely_within(const struct season_work *work, double excess)
+{
+	const double *known = work->excess;
+	size_t last = work->excesses - 1, i = 0;
+
+	if (excess >= known[last] || excess < known[0])
+		return excess >= known[last];
+	while (known[i + 1] <= excess)
+		i++;
+	return ((double)i + (excess - known[i]) / (known[i + 1] - known[i])) /
+	    (double)last;
+}
+
+/*
+ * The median of the highest hour of the days so far, above their highest
+ * forecast, if each day draws its excess by itself.  Trials of the whole time
+ * would say it too, but they overlap, and one burst is in most of them.
+ */
+static double
+usual_excess(const struct season_work *work)
+{
+	double low = work->excess[0], high = work->excess[work->excesses - 1];
+	double top = -INFINITY, middle, likely;
+	size_t day;
+	int i;
+
+	for (day = 0; day < work->top_count; day++)
+		top = fmax(top, work->tops[day]);
+	for (i = 0; i < HALVINGS; i++) {
+		middle = (low + high) / 2;
+		for (likely = 1, day = 0; day < work->top_count; day++)
+			likely *= likely_within(work, top + middle -
+			    work->tops[day]);
+		*(likely < 0.5 ? &low : &high) = middle;
+	}
+	return high;
+}
+
+/* The errors of the peak up to the end of the day, from that hour on. */
+static struct season_band
+peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
+{
+	struct season_band errors = lead->peak;
+	double top = -INFINITY;
+
+	do
+		top = fmax(top, expected_at(work, 0, hour, lead->weight));
+	while (++hour % SEASON_DAY != 0);
+	work->tops[work->top_count++] = top;
+	if (work->excesses > 0)
+		errors.expected = fmin(errors.high, fmax(fmax(0, errors.low),
+		    usual_excess(work)));
+	return errors;
+}
+
 /* Makes the lead of a day out of that of the day before; false: no trial. */
 static bool
 try_day(struct season_work *work, int day, struct season_lead *lead)
@@ -173,6 +250,8 @@ try_day(struct season_work *work, int day, struct season_lead *lead)
 	}
 	if (trials == 0)
 		return false;
+	if (day == 0)
+		keep_excess(work, peaks, trials);
 	found = quantiles(errors, count);
 	by = widening(WIDEN_VALUE, trials, day);
 	widen(&lead->value, 0, -by * found.low, by * found.high);
@@ -209,6 +288,7 @@ look_ahead(struct season_work *work, size_t gap, size_t end,
     struct season_forecast *forecast)
 {
 	struct season_lead lead = { .weight = { 0 } };
+	struct season_band errors = { 0 };
 	double expected, highest = -INFINITY;
 	bool tried = false;
 	size_t hour, at;
@@ -221,11 +301,13 @@ look_ahead(struct season_work *work, size_t gap, size_t end,
 			return;
 		if (hour < gap)
 			continue;
+		if (hour == gap || hour % SEASON_DAY == 0)
+			errors = peak_errors(work, (int)hour, &lead);
 		expected = expected_at(work, 0, (int)hour, lead.weight);
 		highest = fmax(highest, expected);
 		at = forecast->hours++;
 		forecast->value[at] = band_about(work, expected, &lead.value);
-		forecast->peak[at] = band_about(work, highest, &lead.peak);
+		forecast->peak[at] = band_about(work, highest, &errors);
 		if (at > 0)
 			keep_rising(&forecast->peak[at],
 			    &forecast->peak[at - 1]);

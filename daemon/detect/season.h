@@ -6,6 +6,7 @@
  * move none of them.  Each is tried on the past, from one origin a day, and
  * weighted by how well it did there.  The bands are quantiles of the errors
  * that the weighted models made in those trials, by how far ahead they were.
+ * The expected peak comes from the errors of single days.
  */
 #ifndef DROVER_DETECT_SEASON_H
 #define DROVER_DETECT_SEASON_H

@@ -160,6 +160,22 @@ the_bands_hold_four_of_five(void)
 	CU_ASSERT(peaks >= 30);
 }
 
+/* It lies in most of the weeks that a short history can be tried on. */
+static void
+one_burst_is_not_expected_every_week(void)
+{
+	const int count = 3 * SEASON_WEEK;
+
+	make_weeks(0, 10);
+	seen[count - 7 * SEASON_DAY + 6] += 1000;
+	CU_ASSERT_EQUAL(season_forecast(seen, count, SEASON_WEEK, &forecast),
+	    0);
+	CU_ASSERT_EQUAL_FATAL(forecast.hours, SEASON_WEEK);
+	CU_ASSERT(forecast.peak[SEASON_WEEK - 1].expected >= 300);
+	CU_ASSERT(forecast.peak[SEASON_WEEK - 1].expected < 500);
+	CU_ASSERT(forecast.peak[SEASON_WEEK - 1].high > 1000);
+}
+
 static void
 what_was_never_negative_stays_so(void)
 {
@@ -183,6 +199,8 @@ static const struct suite_test tests[] = {
 	{"it reaches half as far as its history",
 	    it_reaches_half_as_far_as_its_history},
 	{"the bands hold four of five", the_bands_hold_four_of_five},
+	{"one burst is not expected every week",
+	    one_burst_is_not_expected_every_week},
 	{"what was never negative stays so", what_was_never_negative_stays_so},
 };
 SUITE_MAIN("detect-season", tests)
