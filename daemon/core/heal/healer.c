@@ -7,11 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <drover/rows.h>
+
 #include "core/heal/escalation.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "core/state/shared_own.h"
 #include "process/log.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
@@ -221,16 +224,45 @@ is_due(const struct row_plan *plan, int64_t now_ms)
 }
 
 /*
- * A setting was changed after drover made the plan: who did so wants none of
- * its kind.  One that has begun goes on, for it must end well.
+ * What hung has ended since.  Only an answer would show that it hangs no more,
+ * so that fault stays; but it is the crash that is treated, unless a person
+ * has that.  Requests that fail at what still hangs are no such crash.
  */
 static bool
-withdraw(struct healer *healer, const struct row_plan *plan)
+is_overtaken(const struct healer *healer, const struct cluster_state *model,
+    int64_t class, const char *target)
+{
+	const struct row_fault *crash = class != FAULT_BACKEND_STUCK ? NULL :
+	    model_fault_of(model, FAULT_BACKEND_CRASH, target, "");
+	const struct service_backend *backend;
+
+	if (crash == NULL || crash->end_ms != 0 ||
+	    crash->state == FAULT_STATE_ESCALATED ||
+	    policies_ignore(healer->config, crash) ||
+	    policies_find(healer->config, fault_kind_find(
+	    FAULT_BACKEND_CRASH)->name).stage == POLICY_OBSERVE)
+		return false;
+	backend = service_backend(healer_service(healer, model), target);
+	return backend != NULL &&
+	    backend->row->state == DROVER_BACKEND_STATE_DOWN;
+}
+
+/*
+ * A setting was changed after drover made the plan: who did so wants none of
+ * its kind.  One that has begun goes on, for it must end well.  And nobody
+ * is asked to approve what is for a hang that has ended.
+ */
+static bool
+withdraw(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
 	const char *why = policies_bar(healer->config,
 	    (unsigned int)plan->class, (enum strategy_number)plan->strategy);
 
+	if (plan->state == PLAN_STATE_PROPOSED &&
+	    is_overtaken(healer, model, plan->class, plan->target))
+		why = "the backend has ended since, and is treated for that";
 	if (why == NULL || plan_is_asked(plan) ||
 	    (plan->state != PLAN_STATE_PROPOSED &&
 	    plan->state != PLAN_STATE_APPROVED))
@@ -253,7 +285,7 @@ static bool
 see_to_plan(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
-	if (withdraw(healer, plan))
+	if (withdraw(healer, model, plan))
 		return true;
 	if (is_due(plan, shared_time_ms(healer->shared))) {
 		propose_of_plan(healer, ENTRY_PLAN_DUE, plan);
@@ -311,6 +343,23 @@ is_put_off(const struct healer *healer, const struct row_fault *fault)
 	return false;
 }
 
+/* Behind a cause that is overtaken it counts as having waited its time. */
+static bool
+wants_plan(const struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	int64_t now_ms = shared_time_ms(healer->shared);
+	const struct row_fault *cause = fault->class == FAULT_BACKEND_CRASH &&
+	    fault->state == FAULT_STATE_OPEN ? correlate_cause(model, fault) :
+	    NULL;
+
+	if (cause != NULL &&
+	    is_overtaken(healer, model, cause->class, cause->target))
+		now_ms += CORRELATE_WAIT_MS;
+	return planner_wants(model, fault, now_ms) &&
+	    !is_overtaken(healer, model, fault->class, fault->target);
+}
+
 /* The one that matters most of those that nobody handles; NULL: none. */
 static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
@@ -322,8 +371,7 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (!planner_wants(model, fault,
-		    shared_time_ms(healer->shared)) ||
+		if (!wants_plan(healer, model, fault) ||
 		    policies_ignore(healer->config, fault) ||
 		    policies_is_early(healer->config, model, fault,
 		    shared_time_ms(healer->shared)) ||
@@ -411,6 +459,7 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 
 	if (escalation_why(fault->text)[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||
+	    is_overtaken(healer, model, fault->class, fault->target) ||
 	    !planner_wants_again(model, fault,
 	    shared_time_ms(healer->shared)) || (healer->watch != NULL &&
 	    !watch_finds(healer->watch, model, fault, healer->now_ms)) ||

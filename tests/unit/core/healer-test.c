@@ -45,6 +45,7 @@ static int failures;		/* effects that come to nothing, at first */
 static int64_t begun_ms[JOBS_MAX];	/* each effect */
 static int loss;		/* of 100 messages */
 static const char *acting;	/* the node whose effector has steps */
+static bool hangs;		/* until it is up, it listens all the same */
 static bool lost;		/* n3, with all that it served */
 static int64_t offered_ms;	/* n2 has its model from then on */
 static bool differs;		/* n1 has another state */
@@ -148,7 +149,7 @@ show_rows(void)
 	rows_name_node(&nodes, "n1", DROVER_NODE_STATE_UP, 0);
 	rows_name_node(&nodes, "n2", DROVER_NODE_STATE_UP, 0);
 	rows_name_node(&nodes, "n3", DROVER_NODE_STATE_UP, 0);
-	rows_name_backend(&backends, "n3", "llama", up_ms < 0 ?
+	rows_name_backend(&backends, "n3", "llama", up_ms < 0 && !hangs ?
 	    DROVER_BACKEND_STATE_DOWN : DROVER_BACKEND_STATE_UP, UNTOLD,
 	    UNTOLD, UNTOLD);
 	table_image_end(&nodes, NULL, NULL);
@@ -301,7 +302,9 @@ begin(uint64_t seed)
 	    "    allow: failover\n    stage: auto\n"
 	    "  - name: states\n    class: state.diverged\n"
 	    "    stage: auto\n    auto_below: 99\n    veto_below: 99\n"
-	    "    two_from: 100\n";
+	    "    two_from: 100\n"
+	    "  - name: hangs\n    class: backend.stuck\n"
+	    "    allow: backend.restart\n    stage: propose\n";
 	struct config_errors errors = { 0 };
 	struct finding_standing *standing;
 	size_t i;
@@ -312,7 +315,7 @@ begin(uint64_t seed)
 	effects = failures = loss = 0;
 	offered_ms = 0;
 	acting = "n3";
-	lost = differs = false;
+	lost = differs = hangs = false;
 	job_count = 0;
 	scratch_make(directory, "healer");
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
@@ -644,6 +647,79 @@ a_plan_that_nobody_wants_any_more_is_withdrawn(void)
 }
 
 static void
+go_on_for(int64_t span_ms)
+{
+	int64_t end_ms = door.now_ms + span_ms;
+
+	while (door.now_ms < end_ms)
+		go_on();
+}
+
+/* The plan for the hang waits for approval, and backend.crash is found too. */
+static void
+begin_with_a_hang(void)
+{
+	begin(1);
+	hangs = true;
+	findings.begun_ms -= WATCH_GRACE_MS;
+	findings.standing = reallocarray(findings.standing, 2,
+	    sizeof(*findings.standing));
+	CU_ASSERT_PTR_NOT_NULL_FATAL(findings.standing);
+	findings.standing[1] = findings.standing[0];
+	findings.standing[0].class = FAULT_BACKEND_STUCK;
+	go_on_for(10000);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(only_plan());
+	CU_ASSERT_EQUAL(only_plan()->state, PLAN_STATE_PROPOSED);
+	findings.standing[1].since_ms = door.now_ms;
+	findings.standing_count = 2;
+	findings.revision++;
+}
+
+static void
+a_crash_does_not_wait_behind_a_hang(void)
+{
+	const struct row_plan *first, *second;
+
+	begin_with_a_hang();
+	hangs = false;
+	go_on_for(10000);
+	CU_ASSERT_EQUAL(effects, 1);
+	go_on_for(60000);
+	CU_ASSERT_EQUAL_FATAL(model_count(door.model, ROW_TABLE_PLAN), 2);
+	first = model_at(door.model, ROW_TABLE_PLAN, 0);
+	second = model_at(door.model, ROW_TABLE_PLAN, 1);
+	CU_ASSERT_EQUAL(first->state, PLAN_STATE_SUPERSEDED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(first->end_reason, "has ended since"));
+	CU_ASSERT_EQUAL(second->class, FAULT_BACKEND_CRASH);
+	CU_ASSERT_EQUAL(second->state, PLAN_STATE_SUCCEEDED);
+	CU_ASSERT_EQUAL(effects, 1);
+	end();
+}
+
+static void
+requests_that_fail_at_a_hang_wait_for_its_plan(void)
+{
+	begin_with_a_hang();
+	go_on_for(60000);
+	CU_ASSERT_EQUAL(model_count(door.model, ROW_TABLE_FAULT), 2);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(only_plan());
+	CU_ASSERT_EQUAL(only_plan()->state, PLAN_STATE_PROPOSED);
+	end();
+}
+
+static void
+a_hang_keeps_its_plan_where_crashes_are_only_observed(void)
+{
+	begin_with_a_hang();
+	config->policies[0].stage = CONFIG_STAGE_OBSERVE;
+	hangs = false;
+	go_on_for(60000);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(only_plan());
+	CU_ASSERT_EQUAL(only_plan()->state, PLAN_STATE_PROPOSED);
+	end();
+}
+
+static void
 a_step_is_tried_again_as_often_and_as_late_as_is_said(void)
 {
 	begin(1);
@@ -687,6 +763,12 @@ what_has_no_room_ends_with_a_whole_word(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a crash does not wait behind a hang",
+	    a_crash_does_not_wait_behind_a_hang },
+	{ "requests that fail at a hang wait for its plan",
+	    requests_that_fail_at_a_hang_wait_for_its_plan },
+	{ "a hang keeps its plan where crashes are only observed",
+	    a_hang_keeps_its_plan_where_crashes_are_only_observed },
 	{ "what became possible is done after all",
 	    what_became_possible_is_done_after_all },
 	{ "a plan that nobody wants any more is withdrawn",
