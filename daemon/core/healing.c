@@ -297,6 +297,7 @@ healing_sample(struct core *core)
 	faults_hear(core->faults, publisher_table(&core->publisher,
 	    DROVER_TABLE_MEMBER));
 	faults_sample(core->faults, &core->sample, &seen);
+	faults_explain(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	report(core);
 	for (i = 0; i < backends->shown; i++)
 		if (faults_want_canary(core->faults,

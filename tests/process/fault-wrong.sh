@@ -11,6 +11,9 @@ stands() {
 found_cluster 'backends:' '  - name: gone' \
     "    url: http://127.0.0.1:$((port_base + 2))"
 await 60 'the fault' stands 1
+has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
+    (.text | test("nothing listens there")))' ||
+    fail "it does not say why: $(ctl n1 faults)"
 await 60 'all to know of bars' has n1 cluster/status \
     '.state.feature_level >= 14'
 # New detectors are given two minutes to find it again; a bar does not wait.

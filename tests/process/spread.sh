@@ -67,6 +67,8 @@ found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
 await 120 'to be told what the packaged llama-server lacks' backend plain \
     '.message | test("has no RPC backend")'
 await 60 'the group to wait' waits_for 'n9: no node of this cluster'
+await 90 'its fault to say why' has n1 faults '.faults | any(
+    .target == "n1/big" and (.text | startswith("waits for n9: no node")))'
 sed -i 's/\[n9, /[n2, /' "$work/n1/drover.conf"
 stop_node n1
 run_node n1

@@ -77,6 +77,9 @@ struct faults_seen {
 /* What was measured; times are of CLOCK_BOOTTIME. */
 void	faults_sample(struct faults *faults, const struct sample *sample,
 	    const struct faults_seen *seen);
+/* After it: the crash of a backend of this node gets the message of its row. */
+void	faults_explain(struct faults *faults,
+	    const struct table_image *backends);
 /* What other detectors of this node find: a struct finding_sink of faults. */
 void	faults_found(void *faults, const struct finding *finding);
 /* Would a canary tell more of that backend? */
