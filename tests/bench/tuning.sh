@@ -8,16 +8,32 @@
 # measured anew beside the defaults, in pairs that take turns in going first; no
 # round is left out.  In a round all clients ask at once.
 #
-# Usage: tuning.sh [--smoke]; the programs are taken from PATH.  TUNING_KNOBS are
-# those that are walked, TUNING_PAIRS is from 2 to 10, TUNING_MODEL a GGUF file in
-# the place of one of 17 million random weights.  TUNING_GIVEN are options for
-# both sides: on a busy machine several threads only wait for each other.
+# The loads, and why the defaults might serve them badly:
+#	chat		short requests, more than there are slots
+#	agents		the same with a prompt that all share
+#	documents	prompts that are read once
+#	crowd		more people than slots, who wait for the first token: only
+#			answers within the defaults of routes[].ttft and tpot count
+#	conversations	more histories than slots to keep them
+#	beside		chat, while other work keeps half of the processors busy
+# A round in which no answer counts is taken for one with a single such answer.
+#
+# Usage: tuning.sh [--smoke]; the programs are taken from PATH.  TUNING_LOADS are
+# those that are run, TUNING_KNOBS those that are walked, TUNING_PAIRS is from 2
+# to 10, TUNING_MODEL a GGUF file in the place of one of 17 million random
+# weights.  TUNING_GIVEN are options for both sides: on a busy machine several
+# threads only wait for each other.
 set -u
 source=$(cd "$(dirname "$0")/../.." && pwd)
-# Name, clients, tokens of the prompt that all share, of their own, of an answer.
-loads=('chat 16 0 4 12' 'agents 12 128 4 8' 'documents 4 0 64 4')
+# Name, clients; tokens of the prompt that all share, of the history of each, of
+# what is new, of an answer; and what else holds.
+loads=('chat 16 0 0 4 12' 'agents 12 128 0 4 8' 'documents 4 0 0 64 4'
+    'crowd 12 0 0 8 64 objective' 'conversations 8 0 192 4 8'
+    'beside 4 0 0 4 12 neighbours')
+ttft_ms=1000 tpot_ms=60
 knobs=${TUNING_KNOBS:-slots threads batch kv} pairs=${TUNING_PAIRS:-10}
-[ "${1:-}" != --smoke ] || loads=('smoke 2 0 4 2') knobs=threads pairs=2
+[ "${1:-}" != --smoke ] || loads=('smoke 2 0 2 4 2 objective') knobs=threads \
+    pairs=2
 set -- "$(dirname "$(command -v droverd)")"
 . "$source/tests/process/library.sh"
 export DROVER_SOURCE=$source
@@ -42,7 +58,7 @@ serve() {
 	    -m "$model" ${TUNING_GIVEN:-} "$@"
 	await 600 'llama-server to serve or to end' is_settled
 	! gone "$last" || return 1
-	# The first round reads the model, and the prompt that all share.
+	# The first round reads the model, and the prompts that stay.
 	answer=1 round "$port" >/dev/null
 }
 
@@ -55,19 +71,36 @@ letters() {
 	tr -dc '[:lower:]' </dev/urandom | head -c "$1"
 }
 
-# round PORT: its goodput.  Each letter is a token.
+# round PORT: its goodput.  Each letter is a token.  What a server did not spend
+# on the tokens of an answer has passed before the first.
 round() {
-	local asks=() begin i
+	local asks=() begin end i took
 	rm -f "$work"/answer.*
 	for i in $(seq "$clients"); do
-		asks+=(--next --noproxy '*' -o "$work/answer.$i" -d "{\"prompt\":
-		    \"$common$(letters "$own")\", \"n_predict\": $answer}"
-		    "http://127.0.0.1:$1/completion")
+		asks+=(--next --noproxy '*' -o "$work/answer.$i"
+		    -w "$i %{time_total}\n" -d "{\"prompt\":
+		    \"$common${histories[i]}$(letters "$own")\",
+		    \"n_predict\": $answer}" "http://127.0.0.1:$1/completion")
 	done
 	begin=$EPOCHREALTIME
-	curl --no-progress-meter --parallel --parallel-immediate "${asks[@]:1}"
-	jq -s "(map(select(.tokens_predicted == $answer)) | length) * $answer /
-	    (${EPOCHREALTIME/,/.} - ${begin/,/.})" "$work"/answer.*
+	curl --no-progress-meter --parallel --parallel-immediate "${asks[@]:1}" \
+	    >"$work/times"
+	end=$EPOCHREALTIME
+	while read -r i took; do
+		echo "[$took, $(<"$work/answer.$i")]"
+	done <"$work/times" | jq -s --arg besides "$besides" "map(select(
+	    .[1].tokens_predicted == $answer and (\$besides != \"objective\" or
+	    (1000 * .[0] - .[1].timings.predicted_ms <= $ttft_ms and
+	    .[1].timings.predicted_per_token_ms <= $tpot_ms)))) |
+	    ([length, 1] | max) * $answer / (${end/,/.} - ${begin/,/.})"
+}
+
+start_neighbours() {
+	local i
+	for i in $(seq $((($(nproc) + 1) / 2))); do
+		start "neighbour-$i" sha256sum /dev/zero
+		neighbours+=("$last")
+	done
 }
 
 # The options for the values that are set.
@@ -144,8 +177,13 @@ report() {
 
 declare -A value
 for load in "${loads[@]}"; do
-	read -r name clients shared own answer <<<"$load"
-	common=$(letters "$shared") value=()
+	read -r name clients shared past own answer besides <<<"$load"
+	[[ " ${TUNING_LOADS:-$name} " = *" $name "* ]] || continue
+	common=$(letters "$shared") value=() histories=() neighbours=()
+	for client in $(seq "$clients"); do
+		histories[client]=$(letters "$past")
+	done
+	[ "$besides" != neighbours ] || start_neighbours
 	serve || fail 'llama-server does not start'
 	usual_port=$port usual_pid=$last
 	slots=$(curl -sS --noproxy '*' "http://127.0.0.1:$port/slots" | jq length)
@@ -159,6 +197,7 @@ for load in "${loads[@]}"; do
 	measure >"$work/pairs"
 	cat "$work/pairs" >&2
 	report <"$work/pairs"
-	end_server "$last"
-	end_server "$usual_pid"
+	for pid in "$last" "$usual_pid" "${neighbours[@]}"; do
+		end_server "$pid"
+	done
 done
