@@ -35,3 +35,4 @@ target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::
 	Threads::Threads)
 
 add_library(drover-usual-file STATIC usual_file.c)
+target_link_libraries(drover-usual-file PUBLIC drover-flight)
