@@ -2,7 +2,9 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "store/durable.h"
@@ -54,28 +56,42 @@ write_all(int file, const struct durable_piece *pieces, size_t count)
 
 	for (i = 0; error == 0 && i < count; i++)
 		error = write_piece(file, &pieces[i]);
-	return error == 0 && fsync(file) != 0 ? -errno : error;
+	return error;
+}
+
+int
+durable_replace(const char *path, mode_t mode,
+    const struct durable_piece *pieces, size_t count, unsigned int flags)
+{
+	bool syncs = (flags & DURABLE_UNSYNCED) == 0;
+	char new[PATH_MAX];
+	int file, error;
+
+	if ((size_t)snprintf(new, sizeof(new), "%s+new", path) >= sizeof(new))
+		return -ENAMETOOLONG;
+	if (unlink(new) != 0 && errno != ENOENT)
+		return -errno;
+	file = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+	if (file == -1)
+		return -errno;
+	error = (flags & DURABLE_SHARED) != 0 && fchmod(file, mode) != 0 ?
+	    -errno : write_all(file, pieces, count);
+	if (error == 0 && syncs && fsync(file) != 0)
+		error = -errno;
+	if (close(file) != 0 && error == 0)
+		error = -errno;
+	if (error == 0 && rename(new, path) != 0)
+		error = -errno;
+	if (error != 0)
+		(void)unlink(new);
+	return error == 0 && syncs ? durable_sync_name(path) : error;
 }
 
 int
 durable_write(const char *path, mode_t mode,
     const struct durable_piece *pieces, size_t count)
 {
-	char new[PATH_MAX];
-	int file, error;
-
-	if ((size_t)snprintf(new, sizeof(new), "%s.new", path) >= sizeof(new))
-		return -ENAMETOOLONG;
-	file = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-	if (file == -1)
-		return -errno;
-	error = write_all(file, pieces, count);
-	close(file);
-	if (error == 0 && rename(new, path) != 0)
-		error = -errno;
-	if (error != 0)
-		(void)unlink(new);
-	return error == 0 ? durable_sync_name(path) : error;
+	return durable_replace(path, mode, pieces, count, 0);
 }
 
 int

@@ -13,10 +13,22 @@ struct durable_piece {
 	size_t		 length;
 };
 
+enum durable_flag {
+	/* Readers see it whole, but a power cut may damage it. */
+	DURABLE_UNSYNCED = 1,
+	/* It has that mode whatever the umask is: other users read it. */
+	DURABLE_SHARED = 2
+};
+
 /*
  * The pieces, one after the other, become the file at path, in the place of
- * one that is there.  Beside it path.new is used.
+ * one that is there.  Beside it path+new is used, which is the name of no node
+ * or backend; a link that stands there is not followed.
  */
+int	durable_replace(const char *path, mode_t mode,
+	    const struct durable_piece *pieces, size_t count,
+	    unsigned int flags);
+/* The same without flags. */
 int	durable_write(const char *path, mode_t mode,
 	    const struct durable_piece *pieces, size_t count);
 /* A name stands on disk when the directory that it is in does. */

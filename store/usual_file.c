@@ -8,13 +8,14 @@
 #include <unistd.h>
 
 #include "detect/baselines.h"
+#include "store/durable.h"
 
 static void
 path_of(char path[PATH_MAX], const char *state, const char *node,
-    const char *ending, const char *more)
+    const char *ending)
 {
-	snprintf(path, PATH_MAX, "%.3900s/usual/%.64s.%.16s%.8s", state, node,
-	    ending, more);
+	snprintf(path, PATH_MAX, "%.3900s/usual/%.64s.%.16s", state, node,
+	    ending);
 }
 
 int
@@ -30,22 +31,11 @@ int
 usual_file_write(const char *state, const char *node, const char *ending,
     const void *bytes, size_t length)
 {
-	char path[PATH_MAX], new[PATH_MAX];
-	FILE *stream;
-	int error = 0;
+	char path[PATH_MAX];
 
-	path_of(path, state, node, ending, "");
-	path_of(new, state, node, ending, ".new");
-	stream = fopen(new, "we");
-	if (stream == NULL)
-		return -errno;
-	if (fwrite(bytes, 1, length, stream) != length)
-		error = -errno;
-	if (fclose(stream) != 0 || (error == 0 && rename(new, path) != 0))
-		error = -errno;
-	if (error != 0)
-		(void)unlink(new);
-	return error;
+	path_of(path, state, node, ending);
+	return durable_replace(path, 0666,
+	    &(struct durable_piece){ bytes, length }, 1, DURABLE_UNSYNCED);
 }
 
 int
@@ -58,7 +48,7 @@ usual_file_read(const char *state, const char *node, const char *ending,
 	int error = 0;
 
 	*bytes = NULL;
-	path_of(path, state, node, ending, "");
+	path_of(path, state, node, ending);
 	stream = fopen(path, "re");
 	if (stream == NULL)
 		return -errno;
@@ -78,6 +68,6 @@ usual_file_remove(const char *state, const char *node, const char *ending)
 {
 	char path[PATH_MAX];
 
-	path_of(path, state, node, ending, "");
+	path_of(path, state, node, ending);
 	(void)unlink(path);
 }

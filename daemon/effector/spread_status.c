@@ -5,38 +5,28 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/durable.h"
+
 static void
-path_of(char path[PATH_MAX], const char *runtime, const char *prefix,
-    const char *backend)
+path_of(char path[PATH_MAX], const char *runtime, const char *backend)
 {
-	snprintf(path, PATH_MAX, "%.3900s/%sspread.%.64s", runtime, prefix,
-	    backend);
+	snprintf(path, PATH_MAX, "%.3900s/spread.%.64s", runtime, backend);
 }
 
-/* Root writes it where another user may have left a link. */
 int
 spread_status_write(const char *runtime, const char *backend, const char *text)
 {
-	size_t length = strnlen(text, SPREAD_STATUS_BYTES - 1);
-	char path[PATH_MAX], new[PATH_MAX];
-	int fd, error = 0;
+	const struct durable_piece piece = { text,
+		strnlen(text, SPREAD_STATUS_BYTES - 1) };
+	char path[PATH_MAX];
 
-	path_of(path, runtime, "", backend);
-	if (length == 0)
+	path_of(path, runtime, backend);
+	if (piece.length == 0)
 		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
-	path_of(new, runtime, "new.", backend);
-	(void)unlink(new);
-	fd = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-	if (fd == -1)
-		return -errno;
-	if (fchmod(fd, 0644) != 0 || write(fd, text, length) == -1 ||
-	    rename(new, path) != 0)
-		error = -errno;
-	close(fd);
-	return error;
+	return durable_replace(path, 0644, &piece, 1,
+	    DURABLE_UNSYNCED | DURABLE_SHARED);
 }
 
 bool
@@ -47,7 +37,7 @@ spread_status_read(const char *runtime, const char *backend,
 	ssize_t length, i;
 	int fd;
 
-	path_of(path, runtime, "", backend);
+	path_of(path, runtime, backend);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (fd == -1)
 		return false;

@@ -4,9 +4,11 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
+
+#include "store/durable.h"
 
 #define MARK_BYTES	17
 
@@ -79,25 +81,20 @@ int
 tuned_write(const struct tuned *tuned, const char *directory,
     const struct config_backend_entry *backend)
 {
-	char path[PATH_MAX], new[PATH_MAX];
-	FILE *stream;
-	int error = 0;
+	char path[PATH_MAX], *text = NULL;
+	size_t length = 0;
+	FILE *stream = open_memstream(&text, &length);
+	int error;
 
-	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
-	/* No backend has such a name. */
-	snprintf(new, sizeof(new), "%s/+%s", directory, backend->name);
-	stream = fopen(new, "we");
 	if (stream == NULL)
 		return -errno;
 	print(stream, tuned, backend->command);
+	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
 	/* The core may be another user. */
-	if (chmod(directory, 0755) != 0 || fchmod(fileno(stream), 0644) != 0 ||
-	    fflush(stream) != 0 || fsync(fileno(stream)) != 0)
-		error = -errno;
-	if (fclose(stream) != 0 && error == 0)
-		error = -errno;
-	if (error == 0 && rename(new, path) != 0)
-		error = -errno;
+	error = fclose(stream) != 0 || chmod(directory, 0755) != 0 ? -errno :
+	    durable_replace(path, 0644,
+	    &(struct durable_piece){ text, length }, 1, DURABLE_SHARED);
+	free(text);
 	return error;
 }
 

@@ -17,7 +17,7 @@ begin(void)
 	strcpy(directory, "/tmp/drover-durable-XXXXXX");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
 	snprintf(path, sizeof(path), "%s/file", directory);
-	snprintf(new, sizeof(new), "%s.new", path);
+	snprintf(new, sizeof(new), "%s+new", path);
 }
 
 static void
@@ -75,7 +75,45 @@ what_cannot_be_written_leaves_what_was_there(void)
 	end();
 }
 
+static mode_t
+mode_with(unsigned int flags)
+{
+	struct stat status = { .st_mode = 0 };
+	mode_t mask = umask(077);
+
+	CU_ASSERT_EQUAL(durable_replace(path, 0644, NULL, 0, flags), 0);
+	umask(mask);
+	CU_ASSERT_EQUAL(stat(path, &status), 0);
+	return status.st_mode & 0777;
+}
+
+static void
+only_what_is_shared_overrides_the_umask(void)
+{
+	begin();
+	CU_ASSERT_EQUAL(mode_with(DURABLE_SHARED), 0644);
+	CU_ASSERT_EQUAL(mode_with(DURABLE_UNSYNCED), 0600);
+	end();
+}
+
+static void
+a_link_that_was_left_is_not_followed(void)
+{
+	const struct durable_piece piece = { "first", 5 };
+
+	begin();
+	CU_ASSERT_EQUAL(symlink("other", new), 0);
+	CU_ASSERT_EQUAL(durable_write(path, 0600, &piece, 1), 0);
+	holds("first");
+	/* The directory is empty then: nothing was made of "other". */
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "only what is shared overrides the umask",
+	    only_what_is_shared_overrides_the_umask },
+	{ "a link that was left is not followed",
+	    a_link_that_was_left_is_not_followed },
 	{ "pieces become one file", pieces_become_one_file },
 	{ "what cannot be written leaves what was there",
 	    what_cannot_be_written_leaves_what_was_there },
