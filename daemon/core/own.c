@@ -284,7 +284,8 @@ own_name(struct core *core)
 		error = name_processes(core);
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
-		    core->cluster.known.count + 1, core->publisher.tables);
+		    core->cluster.known.count + 1, core->publisher.tables,
+		    NULL);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],
