@@ -3,6 +3,7 @@
 
 #include "load/mock.h"
 
+#define THRASH_TIMES	4
 #define SLOW_TIMES	20
 /* What is sent before others get their turn. */
 #define BURST_BYTES	65536
@@ -22,6 +23,15 @@ wait_ms(struct client *client, uint64_t time_ms)
 	uv_timer_start(&client->timer, on_due, time_ms, 0);
 }
 
+static uint64_t
+gap_ms(const struct client *client)
+{
+	const struct mock *mock = client->mock;
+
+	return (uint64_t)client->answer.gap_ms * (mock->useful > 0 &&
+	    mock->running > mock->useful ? THRASH_TIMES : 1);
+}
+
 static void
 run(struct client *client)
 {
@@ -37,7 +47,7 @@ run(struct client *client)
 	if (mock->ready_ms > now)
 		wait_ms(client, mock->ready_ms - now);
 	else if (client->answer.gap_ms > 0)
-		wait_ms(client, client->answer.gap_ms);
+		wait_ms(client, gap_ms(client));
 	else
 		go_on(client);
 }
@@ -201,7 +211,7 @@ go_on(struct client *client)
 		} else if (is_over(client)) {
 			end(client);
 		} else if (client->answer.gap_ms > 0 || sent > BURST_BYTES) {
-			wait_ms(client, client->answer.gap_ms);
+			wait_ms(client, gap_ms(client));
 			break;
 		}
 	}

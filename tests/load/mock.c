@@ -283,7 +283,7 @@ read_options(struct mock *mock, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "lk:n:m:s:p:")) != -1)
+	while ((option = getopt(argc, argv, "lk:n:m:s:u:p:")) != -1)
 		switch (option) {
 		case 'l':
 			mock->logs = true;
@@ -299,6 +299,9 @@ read_options(struct mock *mock, int argc, char **argv)
 			break;
 		case 's':
 			mock->slots = (unsigned int)atoi(optarg);
+			break;
+		case 'u':
+			mock->useful = (unsigned int)atoi(optarg);
 			break;
 		case 'p':
 			mock->ports = atoi(optarg);
@@ -321,8 +324,8 @@ main(int argc, char **argv)
 
 	if (read_options(&mock, argc, argv) != 0) {
 		fputs("usage: mock-backend [-l] [-k ollama|llama-server] "
-		    "[-n NAME] [-m MODEL] [-s SLOTS] [-p PORTS] PORT\n",
-		    stderr);
+		    "[-n NAME] [-m MODEL] [-s SLOTS] [-u USEFUL] [-p PORTS] "
+		    "PORT\n", stderr);
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);

@@ -56,6 +56,7 @@ struct mock {
 	enum manner	 manner;
 	uint64_t	 ready_ms;	/* when its model is loaded */
 	unsigned int	 slots;
+	unsigned int	 useful;	/* more at once thrash; 0: any */
 	unsigned int	 running;
 	unsigned int	 leaked;
 	uint64_t	 requests;
