@@ -229,6 +229,10 @@ add_route(struct schedule_model *made, const struct drover_route_row *route)
 	    (unsigned int)route->in_flight : 0;
 	made->open = route->breaker == DROVER_BREAKER_OPEN;
 	made->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
+	if (strcmp(route->tuned_affinity, "none") == 0)
+		made->draws = SCHEDULE_DRAWS_NONE;
+	else if (strcmp(route->tuned_affinity, "chats") == 0)
+		made->draws = SCHEDULE_DRAWS_CHATS;
 }
 
 static void
@@ -270,6 +274,25 @@ make_models(const struct table *table, struct schedule_model *made,
 		made[count++].backend = (uint32_t)(backend - backends);
 	}
 	return count;
+}
+
+/* Tuning may have found that a backend does more with fewer than its slots. */
+static void
+mind_limits(struct table_made *made, const struct core_image *image)
+{
+	const struct drover_backend_row *rows =
+	    table_rows_at(&image->backends, 0), *row;
+	const struct drover_route_row *route;
+	size_t i;
+
+	for (i = 0; (route = table_rows_at(&image->routes, i)) != NULL; i++) {
+		row = route->tuned_limit >= 1 ? core_image_backend(image,
+		    route->node, route->backend) : NULL;
+		if (row != NULL &&
+		    route->tuned_limit < made->backends[row - rows].slots)
+			made->backends[row - rows].slots =
+			    (unsigned int)route->tuned_limit;
+	}
 }
 
 /* A plan unloads the copy: the next request would load it again. */
@@ -401,6 +424,7 @@ make_rows(struct table *table, const struct core_image *image,
 		make_node(&made->nodes[i], node);
 	made->model_count = make_models(table, made->models, image);
 	mark_leaving(made, image);
+	mind_limits(made, image);
 	make_clusters(table, made, view);
 	return 0;
 }

@@ -209,6 +209,21 @@ by_weight(const struct candidate *candidates, size_t count, uint64_t random)
 	return i;
 }
 
+/* False: it belongs nowhere. */
+static bool
+by_affinity(const struct candidate *candidates, size_t count,
+    const struct balance *balance, size_t *chosen)
+{
+	if (where_it_was(candidates, count, balance->stays_at, chosen))
+		return candidates[*chosen].draws != SCHEDULE_DRAWS_NONE;
+	if (balance->policy == SCHEDULE_AUTO)
+		*chosen = soonest(candidates, count, balance->affinity);
+	else if (!where_it_belongs(candidates, count, balance->affinity,
+	    chosen))
+		return false;
+	return candidates[*chosen].draws == SCHEDULE_DRAWS_PROMPTS;
+}
+
 size_t
 balance_choose(struct candidate *candidates, size_t count,
     const struct balance *balance, enum balance_reason *reason)
@@ -228,16 +243,9 @@ balance_choose(struct candidate *candidates, size_t count,
 	*reason = BALANCE_AFFINITY;
 	if (balance->affinity != 0 &&
 	    balance->policy != SCHEDULE_ROUND_ROBIN &&
-	    balance->policy != SCHEDULE_WEIGHTED) {
-		if (where_it_was(candidates, count, balance->stays_at,
-		    &chosen))
-			return chosen;
-		if (balance->policy == SCHEDULE_AUTO)
-			return soonest(candidates, count, balance->affinity);
-		if (where_it_belongs(candidates, count, balance->affinity,
-		    &chosen))
-			return chosen;
-	}
+	    balance->policy != SCHEDULE_WEIGHTED &&
+	    by_affinity(candidates, count, balance, &chosen))
+		return chosen;
 	*reason = BALANCE_LOAD;
 	switch (balance->policy) {
 	case SCHEDULE_ROUND_ROBIN:

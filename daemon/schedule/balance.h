@@ -15,6 +15,9 @@
  * where they belong, unless that has a quarter more to do than the others
  * (bounded loads, Mirrokni and others 2016).
  *
+ * A chat or a prompt whose backend does not draw it belongs nowhere; those of
+ * the other backends stay where they are.
+ *
  * With any policy a part of a request goes where the fewest run: two parts on
  * one backend take as long as one after the other.  Does no I/O.
  */
@@ -35,6 +38,7 @@ struct candidate {
 	bool		loading;	/* asked for there, and not loaded */
 	bool		fits;		/* there is memory free for it */
 	bool		near;		/* in the zone of the router */
+	uint8_t		draws;		/* enum schedule_affinity */
 };
 
 struct balance {

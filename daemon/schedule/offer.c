@@ -151,7 +151,7 @@ consider(struct scan *scan, struct sched_route *route)
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
 			.loaded = route->loaded,
-			.loading = loading,
+			.loading = loading, .draws = route->draws,
 			.fits = route->fits, .near = route->near
 		};
 }

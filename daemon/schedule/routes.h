@@ -100,6 +100,7 @@ struct sched_route {
 	bool		half_open;	/* as its own router says */
 	bool		crowded;	/* others would have to leave for it */
 	bool		abroad;		/* in another cluster */
+	uint8_t		draws;		/* enum schedule_affinity */
 	float		tpot_ms;	/* mean of the last; 0: not known */
 	struct backend	*backend;
 	struct sched_model	*model;

@@ -160,6 +160,7 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 	if (route->plain && route->context > 0)
 		route->plain_context = route->context;
 	route->digest = given->digest;
+	route->draws = (uint8_t)given->draws;
 	route->fits = !given->leaving && backend->memory_free >= given->size;
 	route->crowded = !given->loaded && backend->memory_free < given->size;
 	route->silence.load_ms = given->size > 0 ?

@@ -84,6 +84,13 @@ enum schedule_hang {
 	SCHEDULE_HANGS		/* it answers nobody */
 };
 
+/* What is sent to a backend because the like of it was there. */
+enum schedule_affinity {
+	SCHEDULE_DRAWS_PROMPTS,	/* its chats, and prompts that begin alike */
+	SCHEDULE_DRAWS_CHATS,
+	SCHEDULE_DRAWS_NONE
+};
+
 /* A backend as the cluster shows it; those of this node are counted here. */
 struct schedule_backend {
 	char		node[SCHEDULE_NAME_BYTES];
@@ -113,6 +120,7 @@ struct schedule_model {
 	uint32_t	backend;	/* index of those given with it */
 	bool		loaded;
 	bool		leaving;	/* it is not to be loaded there again */
+	enum schedule_affinity draws;
 	uint32_t	digest;		/* a hash of it; 0: not known */
 	double		size;		/* bytes of memory; NaN: not known */
 	unsigned int	context;	/* tokens, while it is loaded; 0 */

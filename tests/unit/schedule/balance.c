@@ -153,6 +153,36 @@ a_chat_stays_while_there_is_room(void)
 	CU_ASSERT_NOT_EQUAL(choose(3, &balance), hash_mix(2));
 }
 
+/* Of 100 requests that belong to the first of two equal ones. */
+static int
+drawn(enum schedule_affinity draws, bool chat)
+{
+	struct balance balance = { .policy = SCHEDULE_AUTO,
+		.stays_at = chat ? hash_mix(1) : 0 };
+	int count = 0, i;
+
+	begin(2);
+	do
+		balance.affinity++;
+	while (choose(2, &balance) != hash_mix(1));
+	for (i = 0; i < 100; i++) {
+		begin(2);
+		candidates[0].draws = (uint8_t)draws;
+		balance.random = (uint64_t)i;
+		count += choose(2, &balance) == hash_mix(1);
+	}
+	return count;
+}
+
+static void
+what_is_not_drawn_goes_by_load(void)
+{
+	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_PROMPTS, false), 100);
+	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_CHATS, false), 50);
+	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_CHATS, true), 100);
+	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_NONE, true), 50);
+}
+
 /* Of two servers one is four times slower. */
 static void
 a_new_prompt_goes_where_it_is_answered_soonest(void)
@@ -210,6 +240,7 @@ static const struct suite_test tests[] = {
 	    a_prompt_belongs_to_the_same_backend_whoever_asks },
 	{ "a chat stays while there is room",
 	    a_chat_stays_while_there_is_room },
+	{ "what is not drawn goes by load", what_is_not_drawn_goes_by_load },
 	{ "a new prompt goes where it is answered soonest",
 	    a_new_prompt_goes_where_it_is_answered_soonest },
 	{ "a popular prompt does not pile up",
