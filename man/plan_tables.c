@@ -67,8 +67,10 @@ table_knobs(void)
 	mdoc_item("Cm", name);						\
 	putchar('\n');							\
 	mdoc_paragraph(help);						\
-	printf(".Dl %s%s%s\n.Dl %s\n", option,				\
-	    sizeof(variable) > 1 ? ", or " : "", variable, values);
+	if (sizeof(option) > 1)						\
+		printf(".Dl %s%s%s\n", option,				\
+		    sizeof(variable) > 1 ? ", or " : "", variable);	\
+	printf(".Dl %s\n", values);
 #include <drover/tables/knobs.def>
 #undef KNOB
 	puts(".El");

@@ -30,17 +30,35 @@ knob_find(const char *name)
 }
 
 bool
-knob_is_of(enum knob_number knob, enum config_backends_kind kind)
+knob_is_of_router(enum knob_number knob)
 {
-	return kind == CONFIG_BACKEND_LLAMA_SERVER ||
-	    (kind == CONFIG_BACKEND_OLLAMA && knobs[knob].variable[0] != '\0');
+	return knobs[knob].option[0] == '\0';
+}
+
+bool
+knob_sets_router(const char *text)
+{
+	struct knob_setting setting;
+
+	return knob_read(&setting, text) && knob_is_of_router(setting.knob);
+}
+
+bool
+knob_is_of(enum knob_number knob, const struct config_backend_entry *backend)
+{
+	if (knob_is_of_router(knob))
+		return true;
+	if (backend->command[0] == '\0' || backend->spread[0] != '\0')
+		return false;
+	return backend->kind == CONFIG_BACKEND_LLAMA_SERVER ||
+	    (backend->kind == CONFIG_BACKEND_OLLAMA &&
+	    knobs[knob].variable[0] != '\0');
 }
 
 bool
 knob_is_tuned(enum knob_number knob, const struct config_backend_entry *backend)
 {
-	return backend->command[0] != '\0' && backend->spread[0] == '\0' &&
-	    knob_is_of(knob, backend->kind) &&
+	return knob_is_of(knob, backend) &&
 	    group_has(backend->tune, knobs[knob].name);
 }
 
@@ -67,6 +85,15 @@ knob_write(const struct knob_setting *setting, char text[KNOB_SETTING_BYTES])
 {
 	snprintf(text, KNOB_SETTING_BYTES, "%s=%s", knobs[setting->knob].name,
 	    setting->value);
+}
+
+void
+knob_set(struct knob_values *values, const struct knob_setting *setting)
+{
+	snprintf(values->of[setting->knob], KNOB_VALUE_BYTES, "%s",
+	    setting->value);
+	if (setting->knob == KNOB_SLOTS)
+		values->of[KNOB_LIMIT][0] = '\0';
 }
 
 /* A number is its own, a word has its place from 1; 0: it is neither. */
@@ -241,7 +268,7 @@ knob_command(const struct config_backend_entry *backend,
 
 	snprintf(command, KNOB_COMMAND_BYTES, "%s", backend->command);
 	for (knob = 0; knob < KNOBS; knob++) {
-		if (values->of[knob][0] == '\0')
+		if (values->of[knob][0] == '\0' || knob_is_of_router(knob))
 			continue;
 		if (ollama)
 			set_variable(command, knobs[knob].variable,

@@ -1,7 +1,7 @@
 /*
- * The knobs of model servers, include/drover/tables/knobs.def as code, and the
- * command that starts a server with other values of them.  Does no I/O; any
- * thread.
+ * The knobs of model servers and of the routers before them,
+ * include/drover/tables/knobs.def as code, and the command that starts a server
+ * with other values of them.  Does no I/O; any thread.
  */
 #ifndef DROVER_CONFIG_KNOB_H
 #define DROVER_CONFIG_KNOB_H
@@ -23,7 +23,7 @@ enum knob_number {
 	KNOBS
 };
 
-enum knob_way { KNOB_WAY_BOTH, KNOB_WAY_UP, KNOB_WAY_QUEUE };
+enum knob_way { KNOB_WAY_BOTH, KNOB_WAY_UP, KNOB_WAY_QUEUE, KNOB_WAY_FREE };
 
 struct knob {
 	const char	*name;
@@ -50,9 +50,14 @@ struct knob_values {
 
 /* KNOBS: there is none. */
 enum knob_number knob_find(const char *name);
-/* Has that kind of server such a knob? */
-bool	knob_is_of(enum knob_number knob, enum config_backends_kind kind);
-/* Does tune name it, of a backend that can be started with it? */
+/* Then it changes while the server runs on. */
+bool	knob_is_of_router(enum knob_number knob);
+/* The same of "limit=3"; false too where it is no setting. */
+bool	knob_sets_router(const char *text);
+/* Has it such a knob?  One of a server needs drover to start that. */
+bool	knob_is_of(enum knob_number knob,
+	    const struct config_backend_entry *backend);
+/* Has it, and does tune name it? */
 bool	knob_is_tuned(enum knob_number knob,
 	    const struct config_backend_entry *backend);
 
@@ -60,6 +65,9 @@ bool	knob_is_tuned(enum knob_number knob,
 bool	knob_read(struct knob_setting *setting, const char *text);
 void	knob_write(const struct knob_setting *setting,
 	    char text[KNOB_SETTING_BYTES]);
+/* Other slots end a limit, which was measured with those before them. */
+void	knob_set(struct knob_values *values,
+	    const struct knob_setting *setting);
 /* Above 0: value is the greater one; 0 also where one is not known. */
 int	knob_compare(enum knob_number knob, const char *value,
 	    const char *other);

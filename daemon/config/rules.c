@@ -358,13 +358,13 @@ check_spread(const struct config *config, const struct origin *origin,
 
 /* "slots, kv, context" */
 static void
-list_knobs(enum config_backends_kind kind, char *text, size_t size)
+list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
 {
 	enum knob_number knob;
 	size_t length = 0;
 
 	for (knob = 0; knob < KNOBS && length < size; knob++)
-		if (knob_is_of(knob, kind))
+		if (knob_is_of(knob, backend))
 			length += (size_t)snprintf(text + length, size - length,
 			    "%s%s", length == 0 ? "" : ", ", knobs[knob].name);
 }
@@ -383,19 +383,15 @@ check_tune(const struct config *config, const struct origin *origin,
 
 	if (rest[0] == '\0')
 		return;
-	list_knobs(backend->kind, allowed, sizeof(allowed));
-	if (allowed[0] == '\0' || backend->command[0] == '\0' ||
-	    backend->spread[0] != '\0') {
-		complain(complaints, mark, "backends[%zu].tune: drover cannot "
-		    "tune this one; allowed: beside a command and kind "
-		    "llama-server or ollama, without spread", i);
-		return;
-	}
+	list_knobs(backend, allowed, sizeof(allowed));
 	while (group_next(&rest, name)) {
 		knob = knob_find(name);
-		if (knob == KNOBS || !knob_is_of(knob, backend->kind))
+		if (knob == KNOBS || !knob_is_of(knob, backend))
 			complain(complaints, mark, "backends[%zu].tune: \"%s\" "
-			    "is no knob of it; allowed: %s", i, name, allowed);
+			    "is no knob of it; allowed: %s%s", i, name, allowed,
+			    knob_is_of(KNOB_SLOTS, backend) ? "" : ", and "
+			    "others beside a command and kind llama-server or "
+			    "ollama, without spread");
 		else if (knob == KNOB_SLOTS && backend->slots != 0)
 			complain(complaints, mark, "backends[%zu].tune: slots "
 			    "are set beside it; allowed: one of the two", i);

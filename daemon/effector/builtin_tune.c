@@ -1,6 +1,7 @@
 /*
  * Trials of knobs.  A value that is tried is no part of what is kept, so every
- * other start of the backend is without it.
+ * other start of the backend is without it.  A knob of the routers is only
+ * noted: the core reads that, and shows it to them.
  */
 #include <stdio.h>
 #include <string.h>
@@ -38,8 +39,7 @@ tune_command(const struct builtin_case *asked,
 		memset(&tuned.runs, 0, sizeof(tuned.runs));
 		tuned_values(&tuned, backend, &tuned.runs);
 		if (asked->trial != NULL)
-			memcpy(tuned.runs.of[asked->trial->knob],
-			    asked->trial->value, KNOB_VALUE_BYTES);
+			knob_set(&tuned.runs, asked->trial);
 		error = tuned_write(&tuned, directory, backend);
 	}
 	if (error != 0)
@@ -90,6 +90,28 @@ restart(const struct builtin_case *asked, const struct knob_setting *trial)
 	return backend_restart(&again);
 }
 
+/* The same of the routers, while the server stays as it runs. */
+static int
+reroute(const struct builtin_case *asked, struct tune_step *step,
+    const struct knob_setting *trial)
+{
+	struct knob_values values = { 0 };
+	enum knob_number knob;
+	int code;
+
+	tuned_values(&step->tuned, step->backend, &values);
+	if (trial != NULL)
+		knob_set(&values, trial);
+	for (knob = 0; knob < KNOBS; knob++)
+		if (knob_is_of_router(knob))
+			memcpy(step->tuned.runs.of[knob], values.of[knob],
+			    KNOB_VALUE_BYTES);
+	code = save(asked, step);
+	return code != STEP_CODE_DONE ? code : builtin_say(code,
+	    "it gets its requests with%s %s", trial == NULL ? "out" : "",
+	    asked->argument);
+}
+
 /* Tokens that a request to a llama-server has room for; 0: it does not say. */
 static json_int_t
 context_of(const struct config_backend_entry *backend)
@@ -116,6 +138,8 @@ tune_try(const struct builtin_case *asked)
 	if (!knob_is_tuned(step.setting.knob, step.backend))
 		return builtin_say(STEP_CODE_REFUSED, "tune of the backend "
 		    "does not name %s", knobs[step.setting.knob].name);
+	if (knob_is_of_router(step.setting.knob))
+		return reroute(asked, &step, &step.setting);
 	before = context_of(step.backend);
 	code = restart(asked, &step.setting);
 	after = code == STEP_CODE_DONE ? context_of(step.backend) : 0;
@@ -143,7 +167,7 @@ tune_keep(const struct builtin_case *asked)
 	tuned_keep(&step.tuned, &step.setting);
 	code = save(asked, &step);
 	return code != STEP_CODE_DONE ? code : builtin_say(code,
-	    "it is started with %s from now on", asked->argument);
+	    "it has %s from now on", asked->argument);
 }
 
 static bool
@@ -170,6 +194,8 @@ tune_undo(const struct builtin_case *asked)
 	if (code != STEP_CODE_DONE)
 		return code;
 	tuned_forget(&step.tuned, &step.setting);
+	if (knob_is_of_router(step.setting.knob))
+		return reroute(asked, &step, NULL);
 	code = save(asked, &step);
 	if (code != STEP_CODE_DONE)
 		return code;

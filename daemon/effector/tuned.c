@@ -24,13 +24,6 @@ mark_of(const char *command, char mark[MARK_BYTES])
 	snprintf(mark, MARK_BYTES, "%016" PRIx64, hash);
 }
 
-static void
-set(struct knob_values *values, const struct knob_setting *setting)
-{
-	snprintf(values->of[setting->knob], KNOB_VALUE_BYTES, "%s",
-	    setting->value);
-}
-
 void
 tuned_read(struct tuned *tuned, const char *directory,
     const struct config_backend_entry *backend)
@@ -52,7 +45,7 @@ tuned_read(struct tuned *tuned, const char *directory,
 		else if (!knob_read(&setting, text))
 			continue;
 		else if (strcmp(what, "runs") == 0)
-			set(&tuned->runs, &setting);
+			knob_set(&tuned->runs, &setting);
 		else if (strcmp(what, "kept") == 0 && counts)
 			tuned_keep(tuned, &setting);
 	}
@@ -126,5 +119,5 @@ tuned_values(const struct tuned *tuned,
 
 	for (i = 0; i < tuned->count; i++)
 		if (knob_is_tuned(tuned->kept[i].knob, backend))
-			set(values, &tuned->kept[i]);
+			knob_set(values, &tuned->kept[i]);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
+#include "config/knob.h"
 #include "detect/fault.h"
 #include "plan/planner_parts.h"
 
@@ -72,6 +73,8 @@ planner_lacks_setting(const struct planner_case *asked,
 	if (effect == NULL || effect->needs == STRATEGY_NEEDS_NOTHING)
 		return NULL;
 	if (effect->needs == STRATEGY_NEEDS_RESTART &&
+	    !(strategy == STRATEGY_TUNE &&
+	    knob_sets_router(asked->fault->device)) &&
 	    (repair == DROVER_REPAIR_NONE ||
 	    repair == DROVER_REPAIR_UNLISTED))
 		return "it needs a command or a unit for the backend in "
@@ -358,10 +361,33 @@ steps_retire(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
- * Nothing is in flight when it is started again, with the value or without.
  * tune.undo undoes the step before tune.try, so that it comes also where nobody
  * knows how far that got.
  */
+static void
+add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
+    size_t before_try)
+{
+	add_undo(plan, OPERATION_TUNE_UNDO, before_try);
+	snprintf(plan->steps[plan->step_count - 1].argument,
+	    sizeof(plan->steps[0].argument), "%s", fault->device);
+}
+
+/* The backend serves all the while. */
+static void
+steps_tune_router(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t watched = add(plan, STEP_PHASE_ISOLATE, OPERATION_WATCH,
+	    fault->node, fault->target), kept;
+
+	(void)add_with(plan, OPERATION_TUNE_TRY, fault, fault->device);
+	kept = add_with(plan, OPERATION_TUNE_KEEP, fault, fault->device);
+	plan->steps[kept].phase = STEP_PHASE_RESTORE;
+	add_tune_undo(plan, fault, watched);
+}
+
+/* Nothing is in flight when it is started again, with the value or without. */
 static void
 steps_tune(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -378,9 +404,7 @@ steps_tune(const struct planner_case *asked, struct planner_plan *plan)
 	plan->steps[kept].phase = STEP_PHASE_RESTORE;
 	add_undo(plan, OPERATION_QUARANTINE, released);
 	add_undo(plan, OPERATION_BACKEND_SETTLE, released);
-	add_undo(plan, OPERATION_TUNE_UNDO, settled);
-	snprintf(plan->steps[plan->step_count - 1].argument,
-	    sizeof(plan->steps[0].argument), "%s", fault->device);
+	add_tune_undo(plan, fault, settled);
 	add_undo(plan, OPERATION_RELEASE, held);
 }
 
@@ -492,7 +516,10 @@ steps_of(const struct planner_case *asked, enum strategy_number strategy,
 		(void)add_with(plan, OPERATION_REPLICA_REPAIR, fault, "");
 		break;
 	case STRATEGY_TUNE:
-		steps_tune(asked, plan);
+		if (knob_sets_router(fault->device))
+			steps_tune_router(asked, plan);
+		else
+			steps_tune(asked, plan);
 		break;
 	case STRATEGY_NODE_FENCE:
 		hand_over(asked, plan);

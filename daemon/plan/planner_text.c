@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/knob.h"
 #include "detect/fault.h"
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
@@ -91,9 +92,10 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	    "decides" : "");
 	if (arm->strategy->number == STRATEGY_TUNE)
 		snprintf(plan->reason, sizeof(plan->reason), "%s of %s %s: %s; "
-		    "it is started with that when nothing is in flight, and "
-		    "keeps it only if it does better", kind == NULL ? "?" :
-		    kind->name, fault->target, fault->device, fault->text);
+		    "%s, and keeps it only if it does better", kind == NULL ?
+		    "?" : kind->name, fault->target, fault->device, fault->text,
+		    knob_sets_router(fault->device) ? "it serves on with that" :
+		    "it is started with that when nothing is in flight");
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

@@ -10,6 +10,10 @@
 /* Standard deviations of a count of failures that are no chance. */
 #define FAILURES_SIGMAS	2
 
+/* What is compared of a window; capacity: see log_ratio(). */
+typedef double trial_measure(const struct trial_window *window,
+	    double capacity);
+
 struct trial_moments {
 	double	count, mean, squares, products;
 };
@@ -64,18 +68,28 @@ log_ratio(const struct trial_window *window, double capacity)
 	    window->queued ? 0 : capacity * window->seconds));
 }
 
+/* Of the answers of the backend and its peers together. */
+static double
+log_speed(const struct trial_window *window, double capacity)
+{
+	(void)capacity;
+	return log((window->own.tokens + window->peers.tokens) /
+	    (window->own.busy_s + window->peers.busy_s));
+}
+
 static struct trial_moments
-moments_of(const struct trial_windows *windows, double capacity)
+moments_of(const struct trial_windows *windows, trial_measure *measure,
+    double capacity)
 {
 	struct trial_moments moments = { .count = (double)windows->count };
 	double last = 0, off;
 	size_t i;
 
 	for (i = 0; i < windows->count; i++)
-		moments.mean += log_ratio(&windows->at[i], capacity) /
+		moments.mean += measure(&windows->at[i], capacity) /
 		    moments.count;
 	for (i = 0; i < windows->count; i++) {
-		off = log_ratio(&windows->at[i], capacity) - moments.mean;
+		off = measure(&windows->at[i], capacity) - moments.mean;
 		moments.squares += off * off;
 		moments.products += off * last;
 		last = off;
@@ -145,9 +159,9 @@ fails_more(const struct trial_windows *before,
 	return own.failures > expected + FAILURES_SIGMAS * sqrt(expected);
 }
 
-struct trial_result
-trial_judge(const struct trial_windows *before,
-    const struct trial_windows *after)
+static struct trial_result
+judge(const struct trial_windows *before, const struct trial_windows *after,
+    trial_measure *measure)
 {
 	struct trial_result result = { .outcome = TRIAL_OPEN,
 		.queued = trial_is_queued(before) };
@@ -157,8 +171,8 @@ trial_judge(const struct trial_windows *before,
 	if (before->count < TRIAL_BEFORE_MIN || after->count < TRIAL_AFTER_MIN)
 		return result;
 	capacity = result.queued ? capacity_of_peers(before) : 0;
-	old = moments_of(before, capacity);
-	new = moments_of(after, capacity);
+	old = moments_of(before, measure, capacity);
+	new = moments_of(after, measure, capacity);
 	margin = margin_of(&old, &new);
 	result.gain = expm1(new.mean - old.mean);
 	result.lower = expm1(new.mean - old.mean - margin);
@@ -173,4 +187,27 @@ trial_judge(const struct trial_windows *before,
 	    after->count == TRIAL_WINDOWS_MAX)
 		result.outcome = TRIAL_NO_BETTER;
 	return result;
+}
+
+struct trial_result
+trial_judge(const struct trial_windows *before,
+    const struct trial_windows *after)
+{
+	return judge(before, after, log_ratio);
+}
+
+struct trial_result
+trial_judge_pool(const struct trial_windows *before,
+    const struct trial_windows *after)
+{
+	struct trial_result own = judge(before, after, log_ratio);
+	struct trial_result all = judge(before, after, log_speed);
+
+	if (own.outcome != TRIAL_BETTER)
+		return own;
+	/* The load swings: that alone does not make the value a harm. */
+	if (all.outcome == TRIAL_SLOWER)
+		all.outcome = TRIAL_NO_BETTER;
+	all.queued = false;
+	return all.lower < own.lower ? all : own;
 }

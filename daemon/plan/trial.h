@@ -66,5 +66,12 @@ void	trial_add(struct trial_windows *windows,
 bool	trial_is_queued(const struct trial_windows *windows);
 struct trial_result trial_judge(const struct trial_windows *before,
 	    const struct trial_windows *after);
+/*
+ * For a change that moves requests between the backend and its peers, so that
+ * what it gains may be their loss: the answers of all together must be faster
+ * as well.  Then the result is that with the smaller lower bound.
+ */
+struct trial_result trial_judge_pool(const struct trial_windows *before,
+	    const struct trial_windows *after);
 
 #endif

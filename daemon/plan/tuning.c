@@ -24,7 +24,12 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 
 	if (!asked->tuned[knob] || order == 0 ||
 	    (knobs[knob].way == KNOB_WAY_UP && order < 0) ||
-	    (knobs[knob].way == KNOB_WAY_QUEUE && !asked->queued))
+	    (knobs[knob].way == KNOB_WAY_QUEUE && !asked->queued) ||
+	    (knobs[knob].way == KNOB_WAY_FREE && asked->queued))
+		return false;
+	/* What a server has no slot for is better off waiting in a router. */
+	if (knob == KNOB_LIMIT &&
+	    strtol(setting->value, NULL, 10) > asked->slots)
 		return false;
 	/* Threads that wait for a processor stall all others. */
 	if (knob == KNOB_THREADS && order > 0 &&

@@ -23,6 +23,7 @@ struct tuning_case {
 	bool				 tuned[KNOBS];
 	struct knob_values		 values;	/* that it has */
 	long				 processors;
+	long				 slots;		/* 0: not told */
 	bool				 queued;	/* requests wait */
 	const struct tuning_past	*past;		/* the newest first */
 	size_t				 past_count;

@@ -10,10 +10,10 @@ tuning=('policies:' '  - name: tune' '    class: tune.*' '    stage: auto'
     '  predictive_detection: {prediction_interval: 10s}'
     '  config_adaptation: {interval: 100s}')
 
-# entry NAME PORT COMMAND [KNOBS]: one of backends.
+# entry NAME PORT COMMAND [KNOBS]: one of backends, of $kind.
 entry() {
-	printf '  - {name: %s, url: "http://127.0.0.1:%s", kind: llama-server, ' \
-	    "$1" "$2"
+	printf '  - {name: %s, url: "http://127.0.0.1:%s", kind: %s, ' "$1" "$2" \
+	    "${kind:-llama-server}"
 	printf 'command: "%s", tune: "%s"}' "$3" "${4:-}"
 }
 
@@ -30,10 +30,52 @@ slots_are() {
 	    jq -e "length == $2"
 }
 
+# route_is FILTER: that to the backend "tuned", as n1 shows it.
+route_is() {
+	"$bin/droverstat" -d "$work/n1/run" -j -t route | jq -e \
+	    ".tables.route[] | select(.backend == \"tuned\") | $1" >/dev/null
+}
+
+# mock_trio KNOBS OPTION...: three mocks with two slots and those options, that
+# drover did not start.  "tuned" is of n2, which has no log.
+mock_trio() {
+	local knobs=$1 name lines=()
+	shift
+	for name in tuned peer third; do
+		port=$(free_port)
+		start "$name" "$DROVER_BUILD/tests/mock-backend" \
+		    -k llama-server -s 2 "$@" "$port"
+		lines+=("$(entry "$name" "$port" '' "$knobs")")
+		knobs=
+	done
+	found_cluster "${tuning[@]}" 'backends:' "${lines[@]:1}"
+	seat=--plain join_node n2 "${tuning[@]}" 'backends:' "${lines[0]}"
+	await_keys 2
+	await 60 'all to serve' has n1 models \
+	    '[.models[] | select(.state == "loaded")] | length == 3'
+}
+
+# mock_load CLIENTS [GAP_MS]: they ask n1 until end_mock_load.
+mock_load() {
+	local router
+	router=$(router_of n1)
+	start load "$DROVER_BUILD/tests/open-load" -c "$1" -t 600 -T 60 -k 4 \
+	    -g "${2:-25}" -p /v1/completions -o "$work/answers" "${router#*:}"
+	load=$last
+}
+
+# No request was lost.  The last line may be cut.
+end_mock_load() {
+	kill "$load"
+	head -n -1 "$work/answers" >"$work/whole"
+	[ -s "$work/whole" ] || fail 'no request is told of'
+	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
+}
+
 # real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
 # Clients ask until await_answers.
 real_pair() {
-	local peer server name
+	local peer server
 	real_install
 	port=$(free_port) peer=$(free_port)
 	server="$real/bin/llama-server --offline -m $real/tiny.gguf"
@@ -41,10 +83,35 @@ real_pair() {
 	found_cluster "${tuning[@]}" 'backends:' \
 	    "$(entry tuned "$port" "$server $port" "$1")" \
 	    "$(entry peer "$peer" "$server $peer")"
+	ask_pair
+}
+
+# ollama_pair KNOBS: the same of two Ollamas, which have one store.
+ollama_pair() {
+	local peer each
+	real_install
+	port=$(free_port) peer=$(free_port)
+	real_command ollama "$port"
+	real_command ollama "$peer"
+	found_cluster "${tuning[@]}" 'backends:' \
+	    "$(kind=ollama entry tuned "$port" "$work/ollama-$port" "$1")" \
+	    "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"
+	for each in "$port" "$peer"; do
+		real_url=http://127.0.0.1:$each
+		await 60 'Ollama to answer' answers_at "$real_url/api/version"
+		real_has tiny || real_models tiny
+		real_post /api/generate '{"model": "tiny"}' >/dev/null
+	done
+	ask_pair e f g h i j
+}
+
+# ask_pair [NAME...]: four clients, and those.
+ask_pair() {
+	local name
 	await 60 'both to serve' has n1 models \
 	    '[.models[] | select(.state == "loaded")] | length == 2'
 	touch "$work/asking"
-	for name in a b c d; do
+	for name in a b c d "$@"; do
 		start "$name" ask_on "$name"
 		askers="${askers:-} $last"
 	done

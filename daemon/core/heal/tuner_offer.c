@@ -1,4 +1,4 @@
-/* Which trials the backends of this node are worth. */
+/* The knobs of the backends of this node, and which trials they are worth. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,26 +106,76 @@ tell_value(char value[KNOB_VALUE_BYTES], double number)
 }
 
 static void
+read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
+    struct tuned *tuned)
+{
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
+	    tuner->healer->state_directory);
+	tuned_read(tuned, directory, entry);
+}
+
+/* A value that is only tried ends with its plan, whatever the file says. */
+static void
+give_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct drover_route_row *row)
+{
+	struct knob_values values = { 0 };
+	const struct tuner_track *track;
+	char target[TARGET_BYTES];
+	struct tuned tuned;
+
+	target_of_backend(target, tuner->healer->node, entry->name);
+	track = tuner_track(tuner, target);
+	read_tuned(tuner, entry, &tuned);
+	if (track != NULL && track->plan != 0)
+		values = tuned.runs;
+	else
+		tuned_values(&tuned, entry, &values);
+	row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
+	snprintf(row->tuned_affinity, sizeof(row->tuned_affinity), "%.7s",
+	    values.of[KNOB_AFFINITY]);
+}
+
+void
+tuner_routing(const struct tuner *tuner, struct drover_route_row *row)
+{
+	const struct config_backend_entry *entry;
+	size_t i;
+
+	for (i = 0; tuner != NULL && i < tuner->healer->config->backend_count;
+	    i++) {
+		entry = &tuner->healer->config->backends[i];
+		if (strcmp(entry->name, row->backend) == 0 &&
+		    (knob_is_tuned(KNOB_LIMIT, entry) ||
+		    knob_is_tuned(KNOB_AFFINITY, entry)))
+			give_routing(tuner, entry, row);
+	}
+}
+
+static void
 read_knobs(const struct tuner *tuner,
     const struct config_backend_entry *entry,
     const struct drover_backend_row *row, const struct drover_model_row *copy,
     struct tuning_case *asked)
 {
 	bool ollama = entry->kind == CONFIG_BACKEND_OLLAMA;
-	char directory[PATH_MAX];
 	enum knob_number knob;
 	struct tuned tuned;
 
 	for (knob = 0; knob < KNOBS; knob++)
-		asked->tuned[knob] = knob_is_tuned(knob, entry);
+		asked->tuned[knob] = knob_is_tuned(knob, entry) &&
+		    (knob_is_of_router(knob) ||
+		    row->repair == DROVER_REPAIR_COMMAND);
+	asked->slots = row->slots_total >= 1 ? (long)row->slots_total : 0;
 	asked->processors = sysconf(_SC_NPROCESSORS_ONLN);
-	snprintf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
-	    tuner->healer->state_directory);
-	tuned_read(&tuned, directory, entry);
+	read_tuned(tuner, entry, &tuned);
 	knob_given(entry, &asked->values);
 	tuned_values(&tuned, entry, &asked->values);
 	tell_value(asked->values.of[KNOB_SLOTS], row->slots_total);
 	tell_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
+	tell_value(asked->values.of[KNOB_LIMIT], row->slots_total);
 	tell_value(asked->values.of[KNOB_THREADS], (double)asked->processors);
 	tell_value(asked->values.of[KNOB_CONTEXT], copy->context);
 }
@@ -162,8 +212,8 @@ find(const struct tuner *tuner, const struct config_backend_entry *entry,
 	backend = service_backend(healer_service(tuner->healer, tuner->shared),
 	    target);
 	copy = tuner_copy(tuner, target, track->model);
-	if (copy == NULL || backend->row->repair != DROVER_REPAIR_COMMAND ||
-	    !has_turn(tuner, track) || !can_be_spared(tuner, target) ||
+	if (copy == NULL || !has_turn(tuner, track) ||
+	    !can_be_spared(tuner, target) ||
 	    (count = read_past(tuner, track, past)) < 0)
 		return false;
 	asked.past_count = (size_t)count;

@@ -82,17 +82,47 @@ a_plain_gain_is_kept(void)
 }
 
 static struct trial_result
-judge(struct trial_window old, struct trial_window new)
+judge_by(struct trial_result (*test)(const struct trial_windows *,
+    const struct trial_windows *), struct trial_window old,
+    struct trial_window new)
 {
 	struct trial_windows before = { .count = 0 }, after = { .count = 0 };
 
 	while (before.count < TRIAL_BEFORE_MIN)
 		trial_add(&before, &old);
 	while (after.count < TRIAL_AFTER_MIN) {
-		CU_ASSERT(trial_judge(&before, &after).outcome == TRIAL_OPEN);
+		CU_ASSERT(test(&before, &after).outcome == TRIAL_OPEN);
 		trial_add(&after, &new);
 	}
-	return trial_judge(&before, &after);
+	return test(&before, &after);
+}
+
+static struct trial_result
+judge(struct trial_window old, struct trial_window new)
+{
+	return judge_by(trial_judge, old, new);
+}
+
+static void
+what_the_peers_pay_for_is_no_gain_of_affinity(void)
+{
+	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
+		10, false };
+	struct trial_window new = { { 500, 4, 25, 0 }, { 1500, 18, 75, 0 },
+		10, false };
+
+	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
+	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome ==
+	    TRIAL_NO_BETTER);
+	new.peers.busy_s = 15;
+	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome == TRIAL_BETTER);
+	CU_ASSERT_DOUBLE_EQUAL(judge_by(trial_judge_pool, old, new).gain,
+	    1.0 / 19, 1e-9);
+	/* The load has fallen, for all alike. */
+	new.own.busy_s = 2.5;
+	new.peers.busy_s = 7.5;
+	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome ==
+	    TRIAL_NO_BETTER);
 }
 
 static void
@@ -169,6 +199,7 @@ more_slots_take_no_context_from_a_request(void)
 	    " --parallel 4 --ctx-size 32768");
 	LLAMA("s -c 8192 -np 2", "threads=2", "kv=q8_0",
 	    " --threads 2 --cache-type-k q8_0");
+	LLAMA("s -np 2", "limit=1", "affinity=none", "");
 }
 
 static void
@@ -240,6 +271,24 @@ each_neighbour_is_tried_once(void)
 }
 
 static void
+a_limit_is_tried_in_a_queue_and_affinity_without(void)
+{
+	struct tuning_case asked = { .queued = true, .slots = 4,
+		.tuned = { [KNOB_LIMIT] = true, [KNOB_AFFINITY] = true },
+		.values.of = { [KNOB_LIMIT] = "4",
+		    [KNOB_AFFINITY] = "prompts" } };
+
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "limit=3");
+	asked.slots = 8;
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "limit=6");
+	knob_set(&asked.values, &(struct knob_setting){ KNOB_SLOTS, "12" });
+	CU_ASSERT_STRING_EQUAL(asked.values.of[KNOB_LIMIT], "");
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "");
+	asked.queued = false;
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "affinity=chats");
+}
+
+static void
 what_a_peer_kept_comes_first(void)
 {
 	struct tuning_past past[] = {
@@ -281,6 +330,7 @@ what_cannot_be_tuned_is_refused(void)
 {
 	CU_ASSERT_STRING_EQUAL(complaint("kind: ollama, command: o, "
 	    "tune: [slots, kv]"), "");
+	CU_ASSERT_STRING_EQUAL(complaint("tune: [limit, affinity]"), "");
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, command: o, "
 	    "tune: [threads]"), "allowed: slots, kv, context"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, command: o, "
@@ -298,6 +348,10 @@ static const struct suite_test tests[] = {
 	{ "a plain gain is kept", a_plain_gain_is_kept },
 	{ "requests that only move are no gain",
 	    requests_that_only_move_are_no_gain },
+	{ "what the peers pay for is no gain of affinity",
+	    what_the_peers_pay_for_is_no_gain_of_affinity },
+	{ "a limit is tried in a queue, and affinity without",
+	    a_limit_is_tried_in_a_queue_and_affinity_without },
 	{ "no gain makes up for failures", no_gain_makes_up_for_failures },
 	{ "more slots take no context from a request",
 	    more_slots_take_no_context_from_a_request },
