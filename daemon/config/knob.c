@@ -9,6 +9,7 @@
 #include "config/group.h"
 
 #define BETWEEN_WORDS	" \t'\""
+#define FLASH_VARIABLE	"OLLAMA_FLASH_ATTENTION"
 /* More slots or tokens than any server takes. */
 #define NUMBER_MAX	100000000
 
@@ -259,6 +260,17 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 		    at + strcspn(at, BETWEEN_WORDS));
 }
 
+/* Without it an Ollama warns, and has the usual KV cache all the same. */
+static void
+add_flash_attention(const struct knob_values *values,
+    char command[KNOB_COMMAND_BYTES])
+{
+	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
+	    knobs[KNOB_KV].usual) != 0 &&
+	    behind(command, FLASH_VARIABLE) == NULL)
+		set_variable(command, FLASH_VARIABLE, "1");
+}
+
 void
 knob_command(const struct config_backend_entry *backend,
     const struct knob_values *values, char command[KNOB_COMMAND_BYTES])
@@ -277,6 +289,8 @@ knob_command(const struct config_backend_entry *backend,
 			append(command, " %s %s", knobs[knob].option,
 			    values->of[knob]);
 	}
-	if (!ollama)
+	if (ollama)
+		add_flash_attention(values, command);
+	else
 		add_context(backend, values, command);
 }

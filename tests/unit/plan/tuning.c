@@ -207,8 +207,10 @@ an_ollama_gets_them_in_its_environment(void)
 {
 	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
 	    "env OLLAMA_NUM_PARALLEL=12 ollama serve", "slots=8", "kv=q8_0"),
-	    "env OLLAMA_KV_CACHE_TYPE=q8_0 env OLLAMA_NUM_PARALLEL=8 ollama "
-	    "serve");
+	    "env OLLAMA_FLASH_ATTENTION=1 env OLLAMA_KV_CACHE_TYPE=q8_0 "
+	    "env OLLAMA_NUM_PARALLEL=8 ollama serve");
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA, "o", "kv=f16",
+	    ""), "env OLLAMA_KV_CACHE_TYPE=f16 o");
 }
 
 static void
