@@ -271,6 +271,14 @@ name_processes(struct core *core)
 	return error;
 }
 
+static void
+fill_route(void *context, struct drover_route_row *route)
+{
+	const struct core *core = context;
+
+	tuner_routing(core->healer.tuner, route);
+}
+
 int
 own_name(struct core *core)
 {
@@ -285,7 +293,7 @@ own_name(struct core *core)
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables,
-		    NULL);
+		    &(struct route_filler){ fill_route, core });
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],
