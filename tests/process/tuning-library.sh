@@ -102,7 +102,9 @@ ollama_pair() {
 		real_has tiny || real_models tiny
 		real_post /api/generate '{"model": "tiny"}' >/dev/null
 	done
-	ask_pair e f g h i j
+	# More than a router gives two Ollamas before it knows their slots, and
+	# answers that take longer than to ask again: requests wait.
+	tokens=64 ask_pair e f g h i j k l
 }
 
 # ask_pair [NAME...]: four clients, and those.
@@ -122,7 +124,8 @@ ask_on() {
 		curl -sS --noproxy '*' --max-time 100 \
 		    -w '\n%{http_code} %header{drover-backend}\n' \
 		    "http://$(router_of n1)/v1/completions?[1-10]" -d "{\"model\":
-		    \"tiny\", \"prompt\": \"$1 $RANDOM\", \"max_tokens\": 8}" |
+		    \"tiny\", \"prompt\": \"$1 $RANDOM\", \"max_tokens\":
+		    ${tokens:-8}}" |
 		    grep -E '^[0-9]{3} ' || true
 	done >"$work/$1.answers"
 }
