@@ -18,9 +18,9 @@
 #include <sqlite3.h>
 
 /* So many that are not moved yet are worth a thread. */
-#define CHECKPOINT_PAGES	500
-#define CHECKPOINT_PAGES_MANY	1500
-#define CHECKPOINT_PAGES_MAX	2000
+#define CHECKPOINT_PAGES	400
+#define CHECKPOINT_PAGES_MANY	800
+#define CHECKPOINT_PAGES_MAX	1200
 
 struct checkpoints {
 	sqlite3		*db;		/* of the thread; NULL: not yet */

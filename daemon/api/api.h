@@ -118,6 +118,9 @@ struct api_provider {
 	    enum reply *why, const char **detail);
 	struct state		*(*state)(void *context);
 	int64_t			(*time_ms)(void *context);	/* cluster */
+	/* All that model() has is stored, in force and published when this
+	   returns.  NULL: it always is. */
+	void			(*settle)(void *context);
 	/* How far what model() shows may lie behind the leader, in ms; 0 on
 	   the leader, -1: not known. */
 	int64_t			(*age_ms)(void *context);

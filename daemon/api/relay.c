@@ -58,6 +58,16 @@ keep(const struct api_exchange *exchange, const struct passed_answer *answer,
 	return relaying;
 }
 
+/* Who is answered finds what was done, wherever it is looked for. */
+static void
+settle(const struct api_exchange *exchange)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+
+	if (provider->settle != NULL)
+		provider->settle(provider->context);
+}
+
 static void
 look_again(struct api_exchange *exchange)
 {
@@ -70,6 +80,7 @@ look_again(struct api_exchange *exchange)
 		return;
 	}
 	exchange->hurry = NULL;
+	settle(exchange);
 	exchange_relay(exchange, &relaying->answer);
 	free(relaying);
 }
@@ -83,6 +94,8 @@ relay(struct api_exchange *exchange, const struct passed_answer *answer)
 	    keep(exchange, answer, index) : NULL;
 
 	if (relaying == NULL) {
+		if (index > 0)
+			settle(exchange);
 		exchange_relay(exchange, answer);
 		return;
 	}

@@ -24,7 +24,7 @@
 #define SEGMENT_BYTES		(8 * 1024 * 1024)
 #define DISK_RETRY_MS		500
 /* The transport knows at once whether there is a way to a server. */
-#define CONNECT_RETRY_MS	200
+#define CONNECT_RETRY_MS	100
 /* An entry of the greatest length must fit into what is reserved. */
 #define THRESHOLD_BYTES		(CONSENSUS_COMMAND_BYTES_MAX + 65536)
 

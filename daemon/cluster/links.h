@@ -130,6 +130,8 @@ int	links_want(struct links *links, const char *node,
 	    const char *const *addresses, size_t count);
 /* Dial it no more; a link that is there stays. */
 void	links_unwant(struct links *links, const char *node);
+/* Within down(): it is dialed again at once, not some time in a heartbeat. */
+void	links_hurry(struct links *links, const char *node);
 /* End the link with it; why is told to it. */
 void	links_drop(struct links *links, const char *node, const char *why);
 

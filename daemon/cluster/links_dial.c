@@ -10,6 +10,7 @@
 /* Between two rounds through the addresses of a node: doubled each time. */
 #define PAUSE_MS	250
 #define PAUSE_MS_MAX	5000
+#define HURRY_MS	20
 /* Between two links that are dialed again, and before one is tried again. */
 #define RENEW_PAUSE_MS	50
 #define RENEW_AGAIN_MS	10000
@@ -83,7 +84,18 @@ dial_in(struct link_peer *peer, uint64_t wait_ms)
 void
 dialer_lost(struct link_peer *peer)
 {
-	dial_in(peer, random_below(peer->links->common.heartbeat_ms));
+	dial_in(peer, random_below(peer->hurried ? HURRY_MS :
+	    peer->links->common.heartbeat_ms));
+	peer->hurried = false;
+}
+
+void
+links_hurry(struct links *links, const char *node)
+{
+	struct link_peer *peer = peer_find(links, node);
+
+	if (peer != NULL)
+		peer->hurried = true;
 }
 
 void

@@ -28,6 +28,7 @@ struct link_peer {
 	uint64_t		 dial_ms;	/* on the clock of the loop */
 	uint32_t		 failures;
 	char			 why[LINKS_DETAIL_BYTES];
+	bool			 hurried;	/* links_hurry() */
 };
 
 LIST_HEAD(peer_list, link_peer);

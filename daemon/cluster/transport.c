@@ -122,8 +122,12 @@ transport_close(struct raft_uv_transport *raft,
 static void
 on_down(void *context, const char *node)
 {
-	struct server *server = find(context, node);
+	struct transport *transport = context;
+	struct server *server = find(transport, node);
 
+	/* A leader that is still there is to be heard before it is deposed. */
+	if (server != NULL && (server->in != NULL || server->out != NULL))
+		links_hurry(transport->links, node);
 	if (server != NULL && server->in != NULL)
 		channel_close(server->in);
 	if (server != NULL && server->out != NULL)

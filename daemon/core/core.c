@@ -295,21 +295,19 @@ later_fired(uv_timer_t *timer)
 	core_look_soon(timer->data);
 }
 
+/* 0: there is no need. */
 static void
 look_in(struct core *core, uint64_t ms)
 {
-	if (!uv_is_active((uv_handle_t *)&core->later) ||
-	    uv_timer_get_due_in(&core->later) > ms)
+	if (ms > 0 && (!uv_is_active((uv_handle_t *)&core->later) ||
+	    uv_timer_get_due_in(&core->later) > ms))
 		uv_timer_start(&core->later, later_fired, ms, 0);
 }
 
 void
 core_show_applied(struct core *core)
 {
-	int64_t wait_ms = show_due(core);
-
-	if (wait_ms > 0)
-		look_in(core, (uint64_t)wait_ms);
+	look_in(core, (uint64_t)show_due(core));
 }
 
 static void
@@ -322,7 +320,7 @@ loop_turned(uv_check_t *check)
 	core->looked_ms = uv_now(&core->loop);
 	reload_settings(&core->reload);
 	core_show_applied(core);
-	show_tell(core);
+	look_in(core, (uint64_t)show_tell(core));
 	/* One duty, one finding and one step follows the other at once. */
 	cluster_tasks(&core->cluster);
 	healing_look(core);

@@ -51,6 +51,7 @@ enum show_reach {
 struct showing {
 	enum show_reach	due;
 	bool		untold;		/* to the recorder and plain nodes */
+	int64_t		tell_ns;	/* not before; CLOCK_MONOTONIC */
 	int64_t		shown_ns;	/* more than rows; CLOCK_MONOTONIC */
 	int64_t		cost_ns;	/* of that */
 	int		error;		/* the last one told */
@@ -155,8 +156,8 @@ void	show_row_changed(void *core, const struct row_change *change);
 void	show_applied(struct core *core);
 /* Publishes what that made due: 0; or the ms after which to ask again. */
 int64_t	show_due(struct core *core);
-/* Passes on what was published, where that is not done yet. */
-void	show_tell(struct core *core);
+/* Likewise passes on what was published, where that is not done yet. */
+int64_t	show_tell(struct core *core);
 /* A tick: the rows of the nodes, and with what that returned all others. */
 int	show_name_nodes(struct core *core);
 void	show_all(struct core *core, int error);

@@ -47,6 +47,16 @@ state(void *context)
 	return core->shared.state;
 }
 
+static void
+settle(void *context)
+{
+	struct core *core = context;
+
+	shared_commit(&core->shared);
+	reload_settings(&core->reload);
+	core_show_applied(core);
+}
+
 static int64_t
 time_ms(void *context)
 {
@@ -386,6 +396,7 @@ provider_of(struct core *core)
 		.config = config,
 		.model = model,
 		.state = state,
+		.settle = settle,
 		.time_ms = time_ms,
 		.name = name_target,
 		.propose = propose,

@@ -160,16 +160,33 @@ publish(struct core *core, enum show_reach how_far, int error)
 	tell_publish_error(core, error);
 }
 
-void
-show_tell(struct core *core)
+static void
+tell(struct core *core)
 {
-	if (!core->show.untold)
+	struct showing *show = &core->show;
+	int64_t begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
+
+	if (!show->untold)
 		return;
-	core->show.untold = false;
+	show->untold = false;
 	left_out_look(&core->left_out, &core->publisher, core->own,
 	    &core->sink);
 	feed_published(&core->feed);
 	cluster_view_tell(&core->cluster);
+	show->tell_ns = clock_ns(CLOCK_MONOTONIC) + SHOW_SHARE *
+	    (clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns);
+}
+
+/* It copies all that is shown, however little has changed. */
+int64_t
+show_tell(struct core *core)
+{
+	int64_t wait_ns = core->show.tell_ns - clock_ns(CLOCK_MONOTONIC);
+
+	if (core->show.untold && wait_ns > 0)
+		return wait_ns / 1000000 + 1;
+	tell(core);
+	return 0;
 }
 
 void
@@ -178,7 +195,7 @@ show_all(struct core *core, int error)
 	if (error == 0)
 		error = shared_rows_name(&core->publisher, &core->shared);
 	publish(core, SHOW_ALL, error);
-	show_tell(core);
+	tell(core);
 }
 
 /* Of a large cluster each entry is not shown by itself, but many at once. */
@@ -209,7 +226,7 @@ show_due(struct core *core)
 		show_all(core, show_name_nodes(core));
 	else
 		publish(core, how_far, advance_member(core));
-	show_tell(core);
+	tell(core);
 	show->shown_ns = clock_ns(CLOCK_MONOTONIC);
 	show->cost_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns;
 	return 0;

@@ -30,6 +30,11 @@ done
 has n1 audit 'any(.audit[]; .verb == "note.put" and
     (.origin | endswith(" at n4")))' || fail "the audit has no n4"
 
+# A follower shows entries that come in a row only now and then; what it has
+# answered is in its store all the same.
+python3 "$tests/acts-in-a-row.py" "$work/n1" "$work/n2" "$work/n3" ||
+    fail "an act was answered before it was stored"
+
 # An account of the cluster counts on a node that has none.
 ctl n3 account put ann viewer >/dev/null
 token=$(ctl n3 account token ann --expires 1h 2>/dev/null)

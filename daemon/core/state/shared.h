@@ -7,7 +7,8 @@
  *
  * Entries that are applied together share a transaction of the store.  It
  * ends before the first of them is answered or shown (shared_commit()), and
- * after SHARED_COMMIT_MS in any case.
+ * after SHARED_COMMIT_MS in any case.  Events do not wait for that: a node
+ * that is killed in between tells them again.
  *
  * STATE/state.db is the store, STATE/cluster the log and the id of this
  * server in it.  Damage that is found when they are opened:

@@ -126,6 +126,7 @@ mended_note_restored(struct shared *shared)
 void
 shared_mended_told(struct shared *shared)
 {
+	shared_commit(shared);
 	shared->mended[0] = '\0';
 	mark_clear(shared, MENDED);
 	mark_clear(shared, MARK_RESTORED);

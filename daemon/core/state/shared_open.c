@@ -26,7 +26,7 @@
 #define RETRY_MS	5000
 #define NOT_ALL		"the state is lost, and the log does not have all of it"
 #define ID_DIGITS	16
-/* What the state may take before it gives room back to itself, twice. */
+/* More than the WAL of the state takes before it begins again. */
 #define ROOM_BYTES	((uint64_t)8 << 20)
 
 static const char *
