@@ -1,71 +1,69 @@
 #!/bin/bash
-# What a droverd at rest costs: summed PSS of all its processes, and their
-# CPU time over a while, against one CPU and the goals of the design.
-# Usage: daemon.sh [--smoke]; the programs are taken from PATH.
-set -eu
-seconds=60
-[ "${1:-}" != --smoke ] || seconds=1
-directory=$(mktemp -d)
-droverd=
-trap 'kill $droverd 2>/dev/null; wait; rm -rf "$directory"' EXIT
-
-droverd -r "$directory/run" -s "$directory/state" \
-    2>"$directory/log" &
-droverd=$!
-
-# PIDs of droverd and everything below it.
-family() {
-	local pid
-	echo "$1"
-	for pid in $(cat "/proc/$1/task/$1/children" 2>/dev/null); do
-		family "$pid"
-	done
-}
-
-# CPU time in ticks, summed.
-ticks() {
-	local pid sum=0 stat
-	for pid in "$@"; do
-		stat=$(cat "/proc/$pid/stat") || continue
-		set -- ${stat##*) }
-		sum=$((sum + ${12} + ${13}))
-	done
-	echo "$sum"
-}
-
-pss_kb() {
-	local pid sum=0 value
-	for pid in "$@"; do
-		value=$(awk '/^Pss:/ { print $2 }' "/proc/$pid/smaps_rollup")
-		sum=$((sum + ${value:-0}))
-	done
-	echo "$sum"
-}
-
-tries=100
-until droverstat -1 -d "$directory/run" >/dev/null 2>&1; do
-	tries=$((tries - 1))
-	if [ "$tries" -eq 0 ] || ! kill -0 "$droverd"; then
-		cat "$directory/log" >&2
-		exit 1
-	fi
-	sleep 0.1
+# What a droverd at rest costs, with all its processes: alone, and as the
+# dearest of a cluster of five.  rest.py says how it is counted.
+# Usage: daemon.sh [--smoke] [-v] [alone|five]; -v: by process and file.  The
+# programs are taken from PATH.
+set -u
+command -v python3 >/dev/null || { echo "SKIP: no python3"; exit 77; }
+source=$(cd "$(dirname "$0")/../.." && pwd)
+settle=15 seconds=60 verbose='' parts='alone five'
+for word; do
+	case $word in
+	--smoke) settle=0 seconds=1 ;;
+	-v) verbose=-v ;;
+	alone | five) parts=$word ;;
+	*) echo "usage: daemon.sh [--smoke] [-v] [alone|five]" >&2; exit 64 ;;
+	esac
 done
+set -- "$(dirname "$(command -v droverd)")"
+. "$source/tests/process/library.sh"
+tests=$source/tests/process
+. "$tests/cluster-library.sh"
 
-pids=$(family "$droverd")
-before=$(ticks $pids)
-sleep "$seconds"	# the measured time itself, not a wait
-after=$(ticks $pids)
-hertz=$(getconf CLK_TCK)
-memory=$(pss_kb $pids)
+# measure NAME MIB PERCENT PID...
+measure() {
+	local name=$1
+	shift
+	sleep "$settle"	# what is done once after a start is not rest
+	"$source/tests/bench/rest.py" $verbose "$name" "$seconds" "$@"
+}
 
-awk -v t="$((after - before))" -v hz="$hertz" -v s="$seconds" \
-    -v kb="$memory" 'BEGIN {
-	cpu = 100 * t / hz / s
-	printf "{\"name\":\"daemon.cpu_at_rest\",\"value\":%.3f," \
-	    "\"unit\":\"percent\",\"peer\":\"goal 0.3\",\"ratio\":%.3f}\n",
-	    cpu, cpu / 0.3
-	printf "{\"name\":\"daemon.pss_at_rest\",\"value\":%.2f," \
-	    "\"unit\":\"MiB\",\"peer\":\"goal 16\",\"ratio\":%.3f}\n",
-	    kb / 1024, kb / 1024 / 16
-}'
+# With the intervals of a node that nobody has configured, and a router.
+configure() {
+	mkdir -p "$work/$1"
+	cat >"$work/$1/drover.conf" <<-END
+	node:
+	  name: $1
+	  address: 127.0.0.1
+	backend:
+	  discover: false
+	router:
+	  listen: "$(router_of "$1" 5)"
+	  peers: "$(router_of "$1" 10)"
+	cluster:
+	  listen: "$(address_of "$1")"
+	END
+}
+
+alone() {
+	start alone "$bin/droverd" -r "$work/run" -s "$work/state"
+	await 10 "droverd shows itself" "$bin/droverstat" -1 -d "$work/run"
+	measure daemon 14 0.15 "$last"
+	kill -TERM "$last"
+	await 30 "droverd ends" ended "$last"
+}
+
+five() {
+	local node
+	found_cluster
+	for node in n2 n3 n4 n5; do
+		join_node "$node"
+	done
+	await_keys 5
+	# shellcheck disable=SC2046
+	measure daemon_of_five 0 0.5 $(cat "$work"/n?/pid)
+}
+
+for part in $parts; do
+	"$part"
+done
