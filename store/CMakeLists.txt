@@ -23,10 +23,17 @@ add_library(drover-history STATIC history.c history_flight.c history_rrd.c)
 target_include_directories(drover-history SYSTEM PRIVATE ${RRD_INCLUDE_DIRS})
 target_link_libraries(drover-history PUBLIC drover-flight ${CMAKE_DL_LIBS})
 
-# The only library that needs librrd from the start.
-add_library(drover-series STATIC series.c series_bin.c series_file.c
+# The series, for who brings a series_rrd() of its own.
+add_library(drover-series-files STATIC series.c series_bin.c series_file.c
 	series_metrics.c series_since.c series_write.c)
-target_link_libraries(drover-series PUBLIC drover-flight PkgConfig::RRD)
+target_link_libraries(drover-series-files PUBLIC drover-flight)
+
+# The only library that needs librrd from the start, and the series with it.
+add_library(drover-series-rrd STATIC series_rrd.c)
+target_link_libraries(drover-series-rrd PUBLIC PkgConfig::RRD)
+add_library(drover-series INTERFACE)
+target_link_libraries(drover-series INTERFACE drover-series-files
+	drover-series-rrd)
 
 add_library(drover-store STATIC state.c state_audit.c state_backup.c
 	state_check.c state_checkpoint.c state_sql.c)

@@ -386,10 +386,28 @@ take_node(struct series_set *set, const struct flight_image *image,
 	take_objects(set, image, OF_BACKEND, "backend/", node, wall_ns);
 }
 
+static void
+write_along(struct series_set *set)
+{
+	unsigned int left = set->options.along;
+	struct series *series;
+	size_t i;
+
+	for (i = 0; i < set->count && left > 0; i++) {
+		series = set->series[i];
+		if (series->complained ||
+		    2 * series->waiting_count < set->options.batch)
+			continue;
+		(void)series_write(set, series);
+		left--;
+	}
+}
+
 void
 series_take(struct series_set *set, const struct flight_image *image)
 {
 	const struct flight_table *table;
+	uint64_t rows = set->rows;
 	uint32_t slot;
 
 	if (take_schema(set, image) != 0 || set->metrics[OF_NODE].table < 0)
@@ -398,6 +416,8 @@ series_take(struct series_set *set, const struct flight_image *image)
 	for (slot = 0; slot < table->used; slot++)
 		if (flight_generation(flight_row(table, slot)) != 0)
 			take_node(set, image, flight_row(table, slot));
+	if (set->rows != rows)
+		write_along(set);
 }
 
 int

@@ -30,6 +30,9 @@ struct series_options {
 	bool		 devices;	/* its devices and backends too, and
 					   other nodes */
 	unsigned int	 batch;		/* rows; 0: 60 */
+	/* So many other files at most are written with one that is due, if
+	   they have half a batch: for who pays for each beginning. */
+	unsigned int	 along;
 	/* UNIX time; NULL: the clock.  Rows of the future are not written. */
 	int64_t		(*now_ns)(void *context);
 	/* error 0: it goes on after one. */

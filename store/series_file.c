@@ -10,10 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <rrd.h>
-
 #include "store/durable.h"
 #include "store/series_header.h"
+#include "store/series_rrd.h"
 
 #define SPARES		6
 #define ARGUMENT_BYTES	64
@@ -34,7 +33,7 @@ static const struct archive archives[] = {
 #undef ARCHIVE
 };
 
-static char complaint[256];
+static char complaint[SERIES_COMPLAINT_BYTES];
 
 const char *
 series_file_complaint(void)
@@ -43,11 +42,9 @@ series_file_complaint(void)
 }
 
 static int
-librrd_failed(void)
+librrd(const struct series_rrd_call *call)
 {
-	snprintf(complaint, sizeof(complaint), "%s", rrd_get_error());
-	rrd_clear_error();
-	return -EREMOTEIO;
+	return series_rrd(call, complaint) ? 0 : -EREMOTEIO;
 }
 
 unsigned int
@@ -103,6 +100,7 @@ make(const char *path, enum series_kind kind, const char *const *names,
 	const char *arguments[SERIES_SOURCES_MAX + ARCHIVES_MAX];
 	char spare[SERIES_NAME_BYTES];
 	size_t i, n = 0;
+	int error;
 
 	for (i = 0; i < count; i++)
 		source_argument(text[n++], names[i], kind);
@@ -114,9 +112,10 @@ make(const char *path, enum series_kind kind, const char *const *names,
 	n += archive_arguments(text + n, kind);
 	for (i = 0; i < n; i++)
 		arguments[i] = text[i];
-	if (rrd_create_r(path, series_step_s(kind), start, (int)n,
-	    arguments) != 0)
-		return librrd_failed();
+	error = librrd(&(struct series_rrd_call){ SERIES_RRD_CREATE, path,
+	    arguments, n, series_step_s(kind), start });
+	if (error != 0)
+		return error;
 	(void)chmod(path, 0640);
 	let_go(path);
 	return durable_sync_name(path);
@@ -178,22 +177,19 @@ series_file_find(const struct series_file *file, const char *name)
 }
 
 static int
-tune(struct series_file *file, char *option, char *value)
+tune(struct series_file *file, const char *option, const char *value)
 {
-	static char program[] = "tune";
-	char *arguments[] = { program, file->path, option, value, NULL };
-	int error;
+	const char *words[] = { option, value };
+	int error = librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
+	    .path = file->path, .words = words,
+	    .count = value == NULL ? 1 : 2 });
 
-	if (rrd_tune(value == NULL ? 3 : 4, arguments) != 0)
-		return librrd_failed();
-	error = read_header(file);
-	return error;
+	return error != 0 ? error : read_header(file);
 }
 
 int
 series_file_add(struct series_file *file, const char *name)
 {
-	static char rename_option[] = "--data-source-rename";
 	char text[ARGUMENT_BYTES];
 	size_t i;
 	int error;
@@ -204,7 +200,7 @@ series_file_add(struct series_file *file, const char *name)
 	if (i < file->count) {
 		snprintf(text, sizeof(text), "%s:%.19s", file->names[i],
 		    name);
-		error = tune(file, rename_option, text);
+		error = tune(file, "--data-source-rename", text);
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;
 	} else {
@@ -282,9 +278,10 @@ feed(const struct series_file *file, const struct series_row *rows,
 		arguments[i] = at;
 		at += put_row(at, file, &rows[i]);
 	}
-	if (error == 0 && rrd_updatex_r(file->path, NULL,
-	    RRD_SKIP_PAST_UPDATES, (int)count, arguments) != 0)
-		error = librrd_failed();
+	if (error == 0)
+		error = librrd(&(struct series_rrd_call){
+		    .verb = SERIES_RRD_UPDATE, .path = file->path,
+		    .words = arguments, .count = count });
 	free(arguments);
 	free(text);
 	return error;

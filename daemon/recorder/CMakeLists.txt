@@ -4,17 +4,22 @@ add_library(drover-recorder-client STATIC client.c)
 target_link_libraries(drover-recorder-client PUBLIC drover-flight)
 
 add_library(drover-recorder-room STATIC connection.c exporter_process.c
-	history.c recorder.c)
+	history.c recorder.c rrd_process.c)
 target_link_libraries(drover-recorder-room PUBLIC
 	drover-child-configuration drover-config drover-flight
-	drover-child-loop drover-parent drover-process drover-series drover-static
-	drover-text PkgConfig::LIBUV)
+	drover-child-loop drover-parent drover-process drover-series-files
+	drover-static drover-text PkgConfig::LIBUV)
 add_executable(drover-recorder main.c)
 target_link_libraries(drover-recorder PRIVATE drover-recorder-room)
+
+# drover-rrd: calls librrd for it.
+add_executable(drover-rrd rrd_main.c)
+target_link_libraries(drover-rrd PRIVATE drover-series-rrd)
+add_dependencies(drover-recorder drover-rrd)
 
 # drover-learn: what is usual, out of what was recorded.
 add_executable(drover-learn learn_main.c)
 target_link_libraries(drover-learn PRIVATE drover-baselines drover-series
 	drover-usual-file)
-install(TARGETS drover-recorder drover-learn
+install(TARGETS drover-recorder drover-rrd drover-learn
 	DESTINATION ${DROVER_LIBEXEC_DIR})

@@ -7,8 +7,12 @@
 #include <string.h>
 
 #include "process/log.h"
+#include "recorder/rrd_process.h"
 #include "store/flight_reader.h"
 #include "store/series.h"
+
+/* The files of a usual node, for one start of drover-rrd. */
+#define ALONG	16
 
 struct history {
 	struct series_set	*set;
@@ -60,7 +64,7 @@ history_open(const struct config *config, const char *state_directory,
 {
 	struct history *history = calloc(1, sizeof(*history));
 	struct series_options options = { .complain = complain,
-		.context = history, .devices =
+		.context = history, .along = ALONG, .devices =
 		config->store.series == CONFIG_SERIES_ALL };
 	char flight[PATH_MAX], node[64];
 	int error;
@@ -93,6 +97,7 @@ history_close(struct history *history)
 	if (history == NULL)
 		return;
 	series_close(history->set);
+	rrd_process_end();
 	free(history);
 }
 
@@ -101,6 +106,7 @@ history_take(struct history *history, const struct flight_image *image)
 {
 	if (history != NULL && image != NULL)
 		series_take(history->set, image);
+	rrd_process_rest();
 }
 
 int

@@ -12,6 +12,7 @@ prefix=$destination$(sed -n 's/^CMAKE_INSTALL_PREFIX:[A-Z]*=//p' \
 # Each PATTERN below the prefix is there.
 for pattern in bin/drover bin/droverctl bin/droverstat sbin/droverd \
     'libexec/drover/drover*core*' 'libexec/drover/drover*gpu*' \
+    libexec/drover/drover-rrd \
     'lib/**/libdrover.so.[0-9]*' 'lib/**/libdrover.a' \
     'lib/**/pkgconfig/*drover.pc' include/drover/segment.h \
     include/drover/tables/node.def \

@@ -16,7 +16,7 @@ unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
     XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
 chmod 0755 "$work"
 mkdir -m 0755 "$work/libexec"
-install -m 0755 "$bin"/drover-{core,router,effector,recorder,gpu} \
+install -m 0755 "$bin"/drover-{core,router,effector,recorder,rrd,gpu} \
     "$work/libexec"
 run=$work/run
 state=$work/state

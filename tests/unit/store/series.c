@@ -575,7 +575,47 @@ no_kill_and_no_torn_page_bends_a_row(void)
 	moments_end(&dice);
 }
 
+/* In how many steps rows are written, of six batches. */
+static int
+steps_that_write(unsigned int along)
+{
+	char path[SCRATCH_BYTES + 8];
+	const struct series_options options = { .directory = path,
+		.node = "n00", .batch = 12, .along = along, .devices = true,
+		.now_ns = far_ahead };
+	struct series_set *set = NULL;
+	struct moments moments;
+	uint64_t rows = 0;
+	int steps = 0;
+
+	begin();
+	snprintf(path, sizeof(path), "%s/rrd", directory);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	begin_moments(&moments);
+	while (moments.step < 6 * 120) {
+		free(moments_next(&moments));
+		expect(&moments);
+		series_take(set, &moments.now);
+		steps += series_rows(set) != rows;
+		rows = series_rows(set);
+	}
+	series_close(set);
+	CU_ASSERT_EQUAL(compare(0, 6, 72), 0);
+	moments_end(&moments);
+	scratch_remove(directory);
+	return steps;
+}
+
+static void
+files_go_along_with_one_that_is_due(void)
+{
+	CU_ASSERT_TRUE(steps_that_write(0) > 6);
+	CU_ASSERT_TRUE(steps_that_write(16) <= 6);
+}
+
 static const struct suite_test tests[] = {
+	{ "files go along with one that is due",
+	    files_go_along_with_one_that_is_due },
 	{ "what is removed or damaged begins again",
 	    what_is_removed_or_damaged_begins_again },
 	{ "every row is what was fed", every_row_is_what_was_fed },

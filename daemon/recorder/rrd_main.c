@@ -1,0 +1,75 @@
+/* drover-rrd: see recorder/rrd_process.h. */
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "process/child.h"
+#include "recorder/rrd_process.h"
+#include "store/series_rrd.h"
+
+/* text: the path and the words.  False: they are not as many as was said. */
+static bool
+answer(const struct rrd_request *request, const char *text, const char **words)
+{
+	const struct series_rrd_call call = { request->verb, text, words,
+		request->count, request->step_s, request->start_s };
+	char complaint[SERIES_COMPLAINT_BYTES] = "";
+	const char *at = text;
+	size_t i;
+
+	for (i = 0; i < request->count; i++) {
+		at += strlen(at) + 1;
+		if (at >= text + request->bytes)
+			return false;
+		words[i] = at;
+	}
+	if (!series_rrd(&call, complaint) && complaint[0] == '\0')
+		strcpy(complaint, "librrd failed");
+	return write(STDIN_FILENO, complaint, sizeof(complaint)) ==
+	    (ssize_t)sizeof(complaint);
+}
+
+static bool
+serve(const struct rrd_request *request)
+{
+	char *text = calloc((size_t)request->bytes + 1, 1);
+	const char **words = calloc((size_t)request->count + 1, sizeof(*words));
+	bool done = text != NULL && words != NULL &&
+	    request->verb <= SERIES_RRD_UPDATE &&
+	    fread(text, request->bytes, 1, stdin) == 1 &&
+	    answer(request, text, words);
+
+	free(words);
+	free(text);
+	return done;
+}
+
+int
+main(int argc, char **argv)
+{
+	struct pollfd recorder = { .fd = STDIN_FILENO };
+	struct rrd_request request;
+
+	(void)argv;
+	if (argc != 1 || isatty(STDIN_FILENO)) {
+		fputs("usage: " RRD_PROGRAM ", by drover-recorder\n", stderr);
+		return CHILD_EXIT_USAGE;
+	}
+	/*
+	 * The next recorder takes back a batch that was not finished: nothing
+	 * of it may be written after that.  This one may be gone already.
+	 */
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || poll(&recorder, 1, 0) != 0)
+		return 1;
+	/* A recorder that ends in order has its last rows to write. */
+	(void)signal(SIGTERM, SIG_IGN);
+	(void)signal(SIGHUP, SIG_IGN);
+	while (fread(&request, sizeof(request), 1, stdin) == 1)
+		if (!serve(&request))
+			return 1;
+	return 0;
+}

@@ -1,0 +1,163 @@
+#include "recorder/rrd_process.h"
+
+#include <errno.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "parent/program.h"
+#include "shm/clock.h"
+#include "store/series_rrd.h"
+
+/* One that is needed again within this time stays for as long: the files of a
+   large cluster come due all the time. */
+#define OFTEN_MS	30000
+
+static struct {
+	pid_t	pid;		/* 0: there is none */
+	int	socket;
+	int64_t	used_ms;	/* 0: never */
+	bool	stays;
+} process;
+
+/* 0 or an errno. */
+static int
+spawn(int input)
+{
+	char path[PROGRAM_PATH_BYTES], *words[] = { path, NULL };
+	posix_spawn_file_actions_t actions;
+	int error = posix_spawn_file_actions_init(&actions);
+
+	if (error != 0)
+		return error;
+	program_path(NULL, RRD_PROGRAM, path);
+	error = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+	if (error == 0)
+		error = posix_spawn(&process.pid, path, &actions, NULL, words,
+		    environ);
+	posix_spawn_file_actions_destroy(&actions);
+	return error;
+}
+
+static int
+begin(void)
+{
+	int ends[2], error;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return errno;
+	error = spawn(ends[1]);
+	close(ends[1]);
+	if (error != 0) {
+		close(ends[0]);
+		process.pid = 0;
+		return error;
+	}
+	process.socket = ends[0];
+	process.stays = process.used_ms != 0 &&
+	    clock_ms(CLOCK_MONOTONIC) - process.used_ms < OFTEN_MS;
+	return 0;
+}
+
+/* Its status.  It writes to no file after this. */
+static int
+end(void)
+{
+	int status = 0;
+
+	close(process.socket);
+	while (waitpid(process.pid, &status, 0) == -1 && errno == EINTR)
+		continue;
+	process.pid = 0;
+	return status;
+}
+
+static bool
+move(char *bytes, size_t length, bool out)
+{
+	ssize_t moved;
+
+	while (length > 0) {
+		moved = out ? send(process.socket, bytes, length,
+		    MSG_NOSIGNAL) : recv(process.socket, bytes, length, 0);
+		if (moved == -1 && errno == EINTR)
+			continue;
+		if (moved <= 0)
+			return false;
+		bytes += moved;
+		length -= (size_t)moved;
+	}
+	return true;
+}
+
+static char *
+make_request(const struct series_rrd_call *call, size_t *length)
+{
+	struct rrd_request request = { call->verb, call->step_s, call->start_s,
+		(uint32_t)call->count, (uint32_t)strlen(call->path) + 1 };
+	char *bytes, *at;
+	size_t i;
+
+	for (i = 0; i < call->count; i++)
+		request.bytes += (uint32_t)strlen(call->words[i]) + 1;
+	*length = sizeof(request) + request.bytes;
+	bytes = malloc(*length);
+	if (bytes == NULL)
+		return NULL;
+	at = stpcpy(mempcpy(bytes, &request, sizeof(request)), call->path);
+	for (i = 0; i < call->count; i++)
+		at = stpcpy(at + 1, call->words[i]);
+	return bytes;
+}
+
+static void
+tell_end(int status, char complaint[SERIES_COMPLAINT_BYTES])
+{
+	if (WIFSIGNALED(status))
+		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
+		    " was ended by signal %d", WTERMSIG(status));
+	else
+		/* With 127 the dynamic linker has said which, in the log. */
+		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
+		    " ended with %d%s", WEXITSTATUS(status),
+		    WEXITSTATUS(status) == 127 ? ": a library is missing" : "");
+}
+
+bool
+series_rrd(const struct series_rrd_call *call,
+    char complaint[SERIES_COMPLAINT_BYTES])
+{
+	size_t length;
+	char *request = make_request(call, &length);
+	int error = request == NULL ? ENOMEM : process.pid == 0 ? begin() : 0;
+
+	if (error != 0)
+		snprintf(complaint, SERIES_COMPLAINT_BYTES,
+		    "cannot start " RRD_PROGRAM ": %s", strerror(error));
+	else if (!move(request, length, true) ||
+	    !move(complaint, SERIES_COMPLAINT_BYTES, false))
+		tell_end(end(), complaint);
+	free(request);
+	process.used_ms = clock_ms(CLOCK_MONOTONIC);
+	complaint[SERIES_COMPLAINT_BYTES - 1] = '\0';
+	return complaint[0] == '\0';
+}
+
+void
+rrd_process_rest(void)
+{
+	if (!process.stays ||
+	    clock_ms(CLOCK_MONOTONIC) - process.used_ms >= OFTEN_MS)
+		rrd_process_end();
+}
+
+void
+rrd_process_end(void)
+{
+	if (process.pid != 0)
+		(void)end();
+}
