@@ -130,7 +130,9 @@ authority_has_signed(const char *directory)
 	    detail) != 0 ||
 	    X509_verify(node, X509_get0_pubkey(authority)) == 1;
 
-	ERR_clear_error();
+	/* That call sets libcrypto up, which a node alone does without. */
+	if (authority != NULL)
+		ERR_clear_error();
 	X509_free(node);
 	X509_free(authority);
 	return holds;
@@ -199,7 +201,9 @@ authority_settle(const char *directory, char detail[TLS_DETAIL_BYTES])
 	error = read_authority(directory, &authority, &key, detail);
 	if (error == -EKEYREJECTED)
 		error = take_away(directory, CA_KEY, detail);
-	ERR_clear_error();
+	/* As in authority_has_signed(). */
+	if (authority != NULL)
+		ERR_clear_error();
 	EVP_PKEY_free(key);
 	X509_free(authority);
 	return error == -ENOENT ? 0 : error;
