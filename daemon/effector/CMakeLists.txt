@@ -13,8 +13,12 @@ add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-rules drover-schedule
-	drover-static drover-text PkgConfig::CURL PkgConfig::LIBUV)
-add_executable(drover-effector main.c)
+	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
+# libcurl is loaded by the effect that needs it.  Packages depend on it by way
+# of droverctl.
+target_include_directories(drover-effector-room SYSTEM PRIVATE
+	${CURL_INCLUDE_DIRS})
+add_executable(drover-effector main.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)
 

@@ -1,5 +1,6 @@
 #include "effector/ask.h"
 
+#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,13 +8,51 @@
 #include <curl/curl.h>
 
 #include "config/key_file.h"
+#include "process/log.h"
 
 #define ANSWER_BYTES_MAX	(1024 * 1024)
+#define LIBRARY			"libcurl.so.4"
+#define CALLS								\
+	CALL(easy_init) CALL(easy_setopt) CALL(easy_perform)		\
+	CALL(easy_getinfo) CALL(easy_cleanup) CALL(slist_append)	\
+	CALL(slist_free_all)
+
+static struct {
+#define CALL(name)	__typeof__(curl_##name) *name;
+	CALLS
+#undef CALL
+} libcurl;
 
 struct answer_body {
 	char	*bytes;
 	size_t	 length;
 };
+
+/*
+ * It brings thirty libraries with it, and only effects ask, each in a process
+ * of its own: the effector that stays is the same program, and does without.
+ */
+static bool
+load(void)
+{
+	static bool tried, loaded;
+	void *handle;
+
+	if (tried)
+		return loaded;
+	tried = true;
+	handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+	loaded = handle != NULL;
+#define CALL(name)							\
+	loaded = loaded && (*(void **)&libcurl.name = dlsym(handle,	\
+	    "curl_" #name)) != NULL;
+	CALLS
+#undef CALL
+	if (!loaded)
+		log_warnx("no model server can be asked without libcurl: %s",
+		    dlerror());
+	return loaded;
+}
 
 static size_t
 take(char *bytes, size_t one, size_t count, void *context)
@@ -37,13 +76,13 @@ static struct curl_slist *
 make_headers(const struct config_backend_entry *backend)
 {
 	static const char name[] = "Authorization: Bearer ";
-	struct curl_slist *headers = curl_slist_append(NULL,
+	struct curl_slist *headers = libcurl.slist_append(NULL,
 	    "Content-Type: application/json"), *longer = headers;
 	char key[KEY_FILE_BYTES], line[sizeof(name) + KEY_FILE_BYTES];
 
 	if (key_file_read(backend->key_file, key) == 0 && key[0] != '\0') {
 		snprintf(line, sizeof(line), "%s%s", name, key);
-		longer = curl_slist_append(headers, line);
+		longer = libcurl.slist_append(headers, line);
 		explicit_bzero(line, sizeof(line));
 	}
 	explicit_bzero(key, sizeof(key));
@@ -60,36 +99,36 @@ request(const char *method, const char *base, const char *path,
     json_t **object)
 {
 	struct answer_body answer = { NULL, 0 };
-	CURL *curl = curl_easy_init();
+	CURL *curl = libcurl.easy_init();
 	char url[512];
 	long status = 0;
 
 	*object = NULL;
 	snprintf(url, sizeof(url), "%.200s%s", base, path);
 	if (curl != NULL && headers != NULL) {
-		curl_easy_setopt(curl, CURLOPT_URL, url);
-		curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
-		curl_easy_setopt(curl, CURLOPT_PROXY, "");
-		curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-		curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
-		curl_easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
-		curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, wait_ms);
-		curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+		libcurl.easy_setopt(curl, CURLOPT_URL, url);
+		libcurl.easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
+		libcurl.easy_setopt(curl, CURLOPT_PROXY, "");
+		libcurl.easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+		libcurl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
+		libcurl.easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
+		libcurl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, wait_ms);
+		libcurl.easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 		if (own) {
-			curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-			curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+			libcurl.easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+			libcurl.easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
 		}
 		if (body != NULL)
-			curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body);
-		if (curl_easy_perform(curl) == CURLE_OK)
-			curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE,
+			libcurl.easy_setopt(curl, CURLOPT_POSTFIELDS, body);
+		if (libcurl.easy_perform(curl) == CURLE_OK)
+			libcurl.easy_getinfo(curl, CURLINFO_RESPONSE_CODE,
 			    &status);
 	}
 	if (status != 0)
 		*object = json_loadb(answer.bytes, answer.length,
 		    JSON_DISABLE_EOF_CHECK, NULL);
-	curl_easy_cleanup(curl);
-	curl_slist_free_all(headers);
+	libcurl.easy_cleanup(curl);
+	libcurl.slist_free_all(headers);
 	free(answer.bytes);
 	return status;
 }
@@ -98,6 +137,9 @@ long
 ask(const struct config_backend_entry *backend, const char *path,
     const char *body, long wait_ms, json_t **object)
 {
+	*object = NULL;
+	if (!load())
+		return 0;
 	return request(NULL, backend->url, path, make_headers(backend), false,
 	    body, wait_ms, object);
 }
@@ -109,7 +151,7 @@ ask_delete(const struct config_backend_entry *backend, const char *model,
 	json_t *body = json_pack("{s:s}", "model", model), *object = NULL;
 	char *text = body == NULL ? NULL : json_dumps(body, 0);
 
-	if (text != NULL)
+	if (text != NULL && load())
 		(void)request("DELETE", backend->url, "/api/delete",
 		    make_headers(backend), false, text, wait_ms, &object);
 	json_decref(object);
@@ -125,9 +167,9 @@ ask_router(const char *base, const char *path, const char *header,
 	long status = 0;
 
 	*object = NULL;
-	if (text != NULL)
-		status = request(NULL, base, path, curl_slist_append(
-		    curl_slist_append(NULL, header),
+	if (text != NULL && load())
+		status = request(NULL, base, path, libcurl.slist_append(
+		    libcurl.slist_append(NULL, header),
 		    "Content-Type: application/json"), true, text, 0, object);
 	free(text);
 	return status;

@@ -9,7 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <openssl/evp.h>
+/* Not by way of EVP, for the reason of rules/digest.c. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <openssl/sha.h>
 
 #include "effector/manifests.h"
 #include "rules/digest.h"
@@ -22,7 +24,7 @@ struct blob_check {
 	char		 name[BLOB_NAME_BYTES];
 	int		 fd;
 	int		 error;		/* of its opening */
-	EVP_MD_CTX	*hash;
+	SHA256_CTX	 hash;
 	void		*piece;
 };
 
@@ -49,10 +51,8 @@ blob_check_begin(int blobs, const char *name)
 		return NULL;
 	snprintf(check->name, sizeof(check->name), "%s", name);
 	check->fd = open_blob(blobs, name, &check->error);
-	check->hash = EVP_MD_CTX_new();
 	check->piece = aligned_alloc(ALIGNMENT, PIECE_BYTES);
-	if (check->hash != NULL && check->piece != NULL &&
-	    EVP_DigestInit_ex(check->hash, EVP_sha256(), NULL) == 1)
+	if (check->piece != NULL && SHA256_Init(&check->hash) == 1)
 		return check;
 	blob_check_end(check);
 	return NULL;
@@ -65,7 +65,6 @@ blob_check_end(struct blob_check *check)
 		return;
 	if (check->fd != -1)
 		close(check->fd);
-	EVP_MD_CTX_free(check->hash);
 	free(check->piece);
 	free(check);
 }
@@ -83,7 +82,7 @@ compare(struct blob_check *check)
 	unsigned char digest[DIGEST_BYTES];
 	char text[DIGEST_TEXT];
 
-	if (EVP_DigestFinal_ex(check->hash, digest, NULL) != 1)
+	if (SHA256_Final(digest, &check->hash) != 1)
 		return BLOB_UNKNOWN;
 	digest_text(digest, DIGEST_BYTES, text);
 	return strcmp(text, check->name + strlen(BLOB_PREFIX)) == 0 ?
@@ -118,7 +117,7 @@ blob_check_read(struct blob_check *check, int64_t *budget)
 			continue;
 		if (length == -1)
 			return verdict_of_error(errno);
-		if (EVP_DigestUpdate(check->hash, check->piece,
+		if (SHA256_Update(&check->hash, check->piece,
 		    (size_t)length) != 1)
 			return BLOB_UNKNOWN;
 		*budget -= length;

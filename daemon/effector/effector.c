@@ -65,6 +65,8 @@ written(uv_write_t *request, int status)
 	free(request->data);
 }
 
+static void	repeat_fired(uv_timer_t *timer);
+
 /* What is lost is said again: the next second, or to the next core. */
 static void
 tell(struct effector *effector, const struct effector_message *message,
@@ -77,6 +79,9 @@ tell(struct effector *effector, const struct effector_message *message,
 
 	if (effector->core == NULL)
 		return;
+	if (!uv_is_active((uv_handle_t *)&effector->repeat))
+		uv_timer_start(&effector->repeat, repeat_fired,
+		    EFFECTOR_REPEAT_MS, 0);
 	writing = malloc(sizeof(*writing));
 	if (writing == NULL)
 		return;
@@ -436,8 +441,6 @@ start_handles(struct effector *effector, bool attended)
 {
 	uv_timer_init(&effector->loop, &effector->repeat);
 	effector->repeat.data = effector;
-	uv_timer_start(&effector->repeat, repeat_fired, EFFECTOR_REPEAT_MS,
-	    EFFECTOR_REPEAT_MS);
 	/* SIGHUP: each effect reads the configuration itself. */
 	child_loop_start(&effector->child, &effector->loop, attended, NULL,
 	    NULL);
