@@ -121,6 +121,15 @@ flight_image_init_like(struct flight_image *image,
 	}
 }
 
+int
+flight_image_init_twin(struct flight_image *image,
+    const struct flight_image *like)
+{
+	flight_image_init_like(image, like);
+	image->events = calloc(FLIGHT_EVENTS, sizeof(*image->events));
+	return image->events == NULL ? -ENOMEM : 0;
+}
+
 void
 flight_image_free(struct flight_image *image)
 {
@@ -158,7 +167,7 @@ int
 flight_table_reserve(struct flight_table *table, uint32_t slots)
 {
 	unsigned char *rows;
-	uint32_t room = table->room == 0 ? 8 : table->room;
+	uint32_t room = table->room == 0 ? 1 : table->room;
 
 	if (slots <= table->room)
 		return 0;
@@ -212,7 +221,7 @@ copy_table(struct flight_table *table, const struct drover_segment *segment,
 	do {
 		if (error == -ENOSPC) {
 			error = flight_table_reserve(table, table->room == 0 ?
-			    8 : table->room * 2 < table->rows_max ?
+			    1 : table->room * 2 < table->rows_max ?
 			    table->room * 2 : table->rows_max);
 			if (error != 0)
 				return error;

@@ -68,6 +68,9 @@ int	flight_image_init(struct flight_image *image, const void *schema,
  */
 void	flight_image_init_like(struct flight_image *image,
 	    const struct flight_image *like);
+/* The same, with events of its own. */
+int	flight_image_init_twin(struct flight_image *image,
+	    const struct flight_image *like);
 void	flight_image_free(struct flight_image *image);
 /* The same schema, no rows, no events. */
 void	flight_image_clear(struct flight_image *image);

@@ -1,6 +1,6 @@
 # What the parent and its processes share.
 add_library(drover-process STATIC child.c command_line.c directory.c
-	grant.c identity.c log.c)
+	grant.c identity.c log.c memory.c)
 
 # For those of them that have a libuv loop.
 add_library(drover-child-loop STATIC child_loop.c)

@@ -74,6 +74,12 @@ hand_out(struct recorder_connection *connection)
 	memmove(connection->bytes, connection->bytes + done,
 	    connection->used - done);
 	connection->used -= done;
+	/* What a schema or a key has needed, steps do not. */
+	if (connection->used == 0 && connection->room > READ_BYTES) {
+		free(connection->bytes);
+		connection->bytes = NULL;
+		connection->room = 0;
+	}
 	if (done > 0)
 		connection->calls->drained(connection->context, connection);
 	return error == -EAGAIN ? 0 : error;

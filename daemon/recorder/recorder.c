@@ -16,6 +16,7 @@
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
+#include "process/memory.h"
 #include "recorder/connection.h"
 #include "recorder/exporter_process.h"
 #include "recorder/history.h"
@@ -251,10 +252,14 @@ check_next(uv_timer_t *timer)
 {
 	struct recorder *recorder = timer->data;
 	char path[PATH_MAX], name[FLIGHT_NAME_BYTES], text[96];
+	int damaged;
 
 	snprintf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
-	if (flight_check_next(&recorder->check, path, name) != 1)
+	damaged = flight_check_next(&recorder->check, path, name);
+	/* What it has needed, and the batches of the series. */
+	memory_give_back();
+	if (damaged != 1)
 		return;
 	snprintf(text, sizeof(text), "flight log: %.40s is damaged; the rest "
 	    "is read", name);

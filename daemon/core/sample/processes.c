@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/sample/processes.h"
+#include "process/memory.h"
 
 /* Fields of proc(5)'s stat, counted from the one after the name. */
 enum { FIELD_UTIME = 12, FIELD_STIME = 13, FIELD_RSS = 22 };
@@ -128,6 +129,8 @@ processes_measure(struct processes *processes, int64_t boottime_ns)
 {
 	size_t i;
 
+	/* What a burst has left behind is not what the core needs. */
+	memory_give_back();
 	for (i = 0; i < processes->count; i++)
 		measure(&processes->process[i], boottime_ns);
 }

@@ -20,7 +20,6 @@ static const enum drover_core_table core_table[ROUTER_TABLES] = {
 void
 router_reader_init(struct router_reader *reader, const char *path)
 {
-	memset(reader, 0, sizeof(*reader));
 	snprintf(reader->path, sizeof(reader->path), "%s", path);
 }
 

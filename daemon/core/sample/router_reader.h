@@ -41,6 +41,7 @@ struct router_reader {
 	char			 path[PATH_MAX];
 };
 
+/* Of one that is all 0: most of its pages are never touched. */
 void	router_reader_init(struct router_reader *reader, const char *path);
 void	router_reader_close(struct router_reader *reader);
 
