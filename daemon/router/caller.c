@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <uv.h>
 
@@ -42,6 +43,7 @@ struct callers {
 	bool			 informed;	/* of the keys there are */
 	struct terms		*terms;
 	struct origin_addresses	 here;
+	int			 watch;		/* of those */
 	/* Of the main thread: rows taken last, and the file of the tokens. */
 	struct drover_key_row	*rows;
 	size_t			 row_count;
@@ -173,7 +175,9 @@ callers_look(struct callers *callers, char why[256])
 	struct terms *terms;
 	int error;
 
-	look_around(callers);
+	/* Without any the last look has failed. */
+	if (origin_has_news(callers->watch) || callers->here.count == 0)
+		look_around(callers);
 	if (!has_changed(callers))
 		return 0;
 	terms = new_terms();
@@ -202,6 +206,7 @@ callers_make(struct callers **made, const struct config *config,
 		free(callers);
 		return -ENOMEM;
 	}
+	callers->watch = origin_watch();
 	if (callers_change(callers, config, why) == -ENOMEM) {
 		callers_free(callers);
 		return -ENOMEM;
@@ -219,6 +224,8 @@ callers_free(struct callers *callers)
 	grants_free(&callers->grants);
 	let_go(callers->terms);
 	free(callers->rows);
+	if (callers->watch != -1)
+		close(callers->watch);
 	uv_mutex_destroy(&callers->mutex);
 	free(callers);
 }

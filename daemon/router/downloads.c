@@ -184,6 +184,7 @@ downloads_sweep(struct worker *worker)
 	    now_ms < worker->downloads_ms)
 		return;
 	worker->downloads_ms = now_ms + IDLE_MS;
+	worker->downloads = false;
 	(void)downloads_directory(worker, false, path);
 	directory = opendir(path);
 	if (directory == NULL)
@@ -191,6 +192,7 @@ downloads_sweep(struct worker *worker)
 	while ((entry = readdir(directory)) != NULL)
 		if (entry->d_name[0] != '.') {
 			worker->downloads_ms = now_ms + BUSY_MS;
+			worker->downloads = true;
 			look_at(worker, entry->d_name);
 		}
 	closedir(directory);

@@ -16,6 +16,7 @@
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
+#include "process/memory.h"
 #include "router/access.h"
 #include "router/cache.h"
 #include "router/cached.h"
@@ -31,7 +32,7 @@
 #include "router/worker.h"
 #include "tls/memory.h"
 
-/* Between two looks at what the core shows. */
+/* Between two looks at what the core shows, unless it rests. */
 #define LOOK_MS		150
 #define SHOW_MS		1000
 /* Descriptors for everything else. */
@@ -102,9 +103,8 @@ is_over(const struct router *router)
 }
 
 static void
-on_look(uv_timer_t *timer)
+look(struct main_thread *thread)
 {
-	struct main_thread *thread = timer->data;
 	bool leaving = atomic_load(&thread->router.leaving);
 	char backend[SCHEDULE_NAME_BYTES];
 
@@ -123,11 +123,35 @@ on_look(uv_timer_t *timer)
 }
 
 static void
+on_look(uv_timer_t *timer)
+{
+	struct main_thread *thread = timer->data;
+	struct router *router = &thread->router;
+
+	look(thread);
+	if (thread->show.writer != NULL &&
+	    rest_begin(&router->rest, router->worker_count))
+		uv_timer_stop(timer);
+}
+
+static void
+on_roused(uv_async_t *async)
+{
+	struct main_thread *thread = async->data;
+
+	look(thread);
+	rest_end(&thread->router.rest);
+	uv_timer_start(&thread->look, on_look, LOOK_MS, LOOK_MS);
+}
+
+static void
 on_show(uv_timer_t *timer)
 {
 	struct main_thread *thread = timer->data;
 	char why[256];
 
+	if (!uv_is_active((uv_handle_t *)&thread->look))
+		look(thread);
 	access_look(&thread->access);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	contexts_look(&thread->router);
@@ -331,6 +355,7 @@ prepare(struct main_thread *thread)
 	table_init(&thread->table, router);
 	uv_async_init(&thread->loop, &router->many_ended, on_many_ended);
 	router->many_ended.data = thread;
+	rest_init(&router->rest, &thread->loop, on_roused, thread);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -344,6 +369,7 @@ main(int argc, char **argv)
 	int error;
 	size_t i;
 
+	memory_begin();
 	tls_memory_keep();
 	log_init("router", LOG_LEVEL_INFO);
 	if (child_arguments(argc, argv, &router->options) != 0)
@@ -368,6 +394,7 @@ main(int argc, char **argv)
 	if (error != 0)
 		fatal(1, "cannot begin: %s", strerror(-error));
 	open_show(&thread);
+	memory_settle();
 	start_timers(&thread);
 	child_loop_start(&thread.child, &thread.loop, thread.attended,
 	    on_hangup, &thread);

@@ -1,12 +1,16 @@
 #include "router/origin.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
 #include <unistd.h>
+
+#include <linux/rtnetlink.h>
 
 #include "http/lines.h"
 
@@ -26,6 +30,33 @@ address_of(const struct sockaddr *address, struct in6_addr *found)
 	found->s6_addr[10] = found->s6_addr[11] = 0xff;
 	memcpy(found->s6_addr + 12, &four->sin_addr, 4);
 	return true;
+}
+
+int
+origin_watch(void)
+{
+	const struct sockaddr_nl groups = { .nl_family = AF_NETLINK,
+		.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR };
+	int watch = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+	    NETLINK_ROUTE);
+
+	if (watch == -1 || bind(watch, (const struct sockaddr *)&groups,
+	    sizeof(groups)) == 0)
+		return watch;
+	close(watch);
+	return -1;
+}
+
+bool
+origin_has_news(int watch)
+{
+	bool news = false;
+	char byte;
+
+	while (recv(watch, &byte, sizeof(byte), 0) >= 0)
+		news = true;
+	/* There is no watch, or more has happened than it could hold. */
+	return news || errno != EAGAIN;
 }
 
 void

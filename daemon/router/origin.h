@@ -17,6 +17,10 @@ struct origin_addresses {
 	size_t		count;
 };
 
+/* A socket that hears when they change; -1: there is none to be had. */
+int	origin_watch(void);
+/* Since the last time; always, of -1. */
+bool	origin_has_news(int watch);
 void	origin_look(struct origin_addresses *addresses);
 bool	origin_is_here(const struct origin_addresses *addresses,
 	    const struct sockaddr *address);

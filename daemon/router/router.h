@@ -34,6 +34,7 @@
 #include "router/dispatch.h"
 #include "router/editions.h"
 #include "router/feed.h"
+#include "router/rest.h"
 #include "router/spool.h"
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
@@ -62,6 +63,7 @@ struct router {
 	struct editions		 editions;	/* of models, for that */
 	struct spools		 spools;
 	uv_async_t		 many_ended;	/* wakes the main thread */
+	struct router_rest	 rest;
 	struct worker		*workers;
 	size_t			 worker_count;
 	size_t			 clients_max;	/* of each worker */

@@ -69,7 +69,6 @@ show_open(struct show *show, struct router *router)
 	char path[PATH_MAX];
 	bool own;
 
-	memset(show, 0, sizeof(*show));
 	show->router = router;
 	show->started_ns = clock_ns(CLOCK_REALTIME);
 	own = grant_segment(router->options.runtime_directory, path,
@@ -328,6 +327,8 @@ put_requests(struct show *show)
 			put(show, DROVER_TABLE_REQUEST, &count,
 			    &journal->running.rows[i]);
 		uv_mutex_unlock(&journal->mutex);
+		if (atomic_load(&router->workers[worker].rests))
+			continue;
 		/* For the next time. */
 		atomic_store(&router->workers[worker].rows_wanted, true);
 		worker_wake(&router->workers[worker]);

@@ -33,6 +33,7 @@ struct show {
 /* A segment with room for so many rows of each table; as segment_create(). */
 int	show_create(struct segment_writer **writer, const char *path,
 	    mode_t mode, const uint32_t rows[DROVER_TABLES]);
+/* Of one that is all 0, or that could not be opened. */
 int	show_open(struct show *show, struct router *router);
 void	show_close(struct show *show);
 /* The models of a backend have changed: an event, which the core acts on. */

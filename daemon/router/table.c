@@ -17,7 +17,6 @@
 void
 table_init(struct table *table, struct router *router)
 {
-	memset(table, 0, sizeof(*table));
 	table->router = router;
 	table->began_ms = clock_ms(CLOCK_MONOTONIC);
 	snprintf(table->path, sizeof(table->path), "%s/core.seg",

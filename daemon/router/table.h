@@ -33,6 +33,7 @@ struct table {
 	char			 path[PATH_MAX];
 };
 
+/* Of one that is all 0: most of its pages are never touched. */
 void	table_init(struct table *table, struct router *router);
 /* Looks whether there is something new.  begins: as formers_look(). */
 void	table_look(struct table *table, bool begins);

@@ -151,6 +151,9 @@ connection_keep(struct connection *connection)
 	connection->next = *shelf;
 	*shelf = connection;
 	worker->kept_count++;
+	/* Of a question that no client waited for: it is to be swept too. */
+	if (atomic_load(&worker->rests))
+		worker_wake(worker);
 	/* So that its end is seen. */
 	(void)stream_watch(&connection->stream, STREAM_READ_BYTES);
 }

@@ -22,6 +22,14 @@
 
 #define BACKLOG		4096
 #define MILLISECOND_NS	1000000L
+/* After so many sweeps that found nothing it rests. */
+#define IDLE_SWEEPS	8
+/* The first one has chores then too, of which none is in a hurry. */
+#define CHORES_MS	5000
+/* For the main thread to look; then the table of a second ago has to do. */
+#define LOOKED_MS	150
+
+static void	show_running(struct worker *worker);
 
 struct uv_loop_s *
 worker_loop(struct worker *worker)
@@ -83,11 +91,65 @@ take_date(struct worker *worker)
 	    "%a, %d %b %Y %H:%M:%S GMT", &tm);
 }
 
+/* 0: never. */
+static void
+sweep_every(struct worker *worker, uint64_t ms)
+{
+	const struct timespec period = { (time_t)(ms / 1000),
+		(long)(ms % 1000) * MILLISECOND_NS };
+	const struct itimerspec times = { period, period };
+	int timer;
+
+	if (uv_fileno((uv_handle_t *)&worker->sweep, &timer) == 0)
+		(void)timerfd_settime(timer, 0, &times, NULL);
+}
+
+static void
+get_up(struct worker *worker, uint64_t patience_ms)
+{
+	worker->idle_sweeps = 0;
+	if (!atomic_load(&worker->rests))
+		return;
+	atomic_store(&worker->rests, false);
+	rest_get_up(&worker->router->rest, patience_ms);
+	uv_update_time(&worker->loop);
+	take_date(worker);
+	sweep_every(worker, WORKER_SWEEP_MS);
+}
+
+/* Has it anything that a sweep is to look at in time? */
+static bool
+is_needed(const struct worker *worker)
+{
+	return worker->http.connections != NULL || worker->loads != NULL ||
+	    worker->kept_count > 0 || worker->left || (worker->number == 0 &&
+	    (worker->config->peer_count > 0 || worker->downloads));
+}
+
+static void
+rest_if_idle(struct worker *worker)
+{
+	if (is_needed(worker)) {
+		get_up(worker, 0);
+		return;
+	}
+	if (atomic_load(&worker->rests) || ++worker->idle_sweeps < IDLE_SWEEPS)
+		return;
+	show_running(worker);
+	atomic_store(&worker->rests, true);
+	rest_lie_down(&worker->router->rest);
+	sweep_every(worker, worker->number == 0 ? CHORES_MS : 0);
+}
+
 static void
 on_connection(uv_stream_t *handle, int status)
 {
-	if (status == 0)
-		client_accept(handle->data);
+	struct listener *listener = handle->data;
+
+	if (status != 0)
+		return;
+	get_up(listener->worker, LOOKED_MS);
+	client_accept(listener);
 }
 
 /* Another router has taken our place: it accepts whoever comes now. */
@@ -123,6 +185,7 @@ on_read(uv_check_t *check)
 		clusters_ask(worker);
 	if (worker->left && worker->http.connections == NULL)
 		atomic_store(&worker->done, true);
+	rest_if_idle(worker);
 }
 
 static void
@@ -148,16 +211,14 @@ on_sweep(uv_poll_t *poll, int status, int events)
 static int
 start_sweeps(struct worker *worker)
 {
-	const struct timespec period = {
-		.tv_nsec = WORKER_SWEEP_MS * MILLISECOND_NS
-	};
-	const struct itimerspec times = { period, period };
-	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+	/* Setting it anew takes back what the loop has seen, and would read. */
+	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
-	if (timer == -1 || timerfd_settime(timer, 0, &times, NULL) != 0)
+	if (timer == -1)
 		return -errno;
 	worker->sweep.data = worker;
 	uv_poll_init(&worker->loop, &worker->sweep, timer);
+	sweep_every(worker, WORKER_SWEEP_MS);
 	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
 }
 
@@ -231,6 +292,8 @@ on_wake(uv_async_t *async)
 		forward_woken(forward);
 	if (atomic_load(&router->leaving))
 		leave(worker);
+	if (is_needed(worker))
+		get_up(worker, 0);
 	websockets_tell(worker);
 	if (atomic_exchange(&worker->rows_wanted, false))
 		show_running(worker);

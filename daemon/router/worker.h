@@ -76,6 +76,7 @@ struct worker {
 	uint64_t		 remains_ms;	/* remains.h: looked last */
 	uint64_t		 downloads_ms;	/* downloads.h: looks next */
 	uint64_t		 begun_ms;	/* and did first */
+	bool			 downloads;	/* and found some */
 	uint64_t		 news;		/* bulletin told last */
 	struct forward		*woken;		/* under the dispatch's mutex */
 	struct access_journal		 journal;
@@ -85,6 +86,8 @@ struct worker {
 	char			 head[WORKER_HEAD_BYTES];
 	uint64_t		 ids;		/* of requests */
 	uint64_t		 random;
+	unsigned int		 idle_sweeps;	/* in a row */
+	atomic_bool		 rests;		/* rest.h; it has no rows */
 	atomic_bool		 rows_wanted;	/* of what runs */
 	atomic_bool		 stopping;
 	bool			 left;		/* accepts nobody any more */

@@ -9,6 +9,7 @@ target_link_options(test-router-forward PRIVATE -Wl,--wrap=exchange_refuse)
 drover_unit_test(router-grants SOURCES grants.c LIBS drover-router-room)
 drover_unit_test(router-handlers SOURCES handlers.c LIBS drover-router-room)
 drover_unit_test(router-hang SOURCES hang.c LIBS drover-router-room)
+drover_unit_test(router-rest SOURCES rest.c LIBS drover-router-room)
 drover_unit_test(router-pieces SOURCES pieces.c LIBS drover-router-room)
 drover_unit_test(router-caller SOURCES caller.c ../jwt/sign.c
 	LIBS drover-router-room)

@@ -1,0 +1,86 @@
+/* Who ends the rest of a router goes on when the main thread has looked. */
+#include <stdatomic.h>
+
+#include "router/rest.h"
+#include "tests/unit/suite.h"
+
+#define HOUR_MS	3600000
+
+static struct router_rest rest;
+static uv_loop_t loop;
+static atomic_int looks;
+static int seen;
+
+static void
+on_roused(uv_async_t *async)
+{
+	looks++;
+	rest_end(async->data);
+}
+
+/* With two workers that rest, and the main thread. */
+static void
+begin(void)
+{
+	looks = seen = 0;
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	rest_init(&rest, &loop, on_roused, &rest);
+	rest_lie_down(&rest);
+	CU_ASSERT_FALSE(rest_begin(&rest, 2));
+	rest_lie_down(&rest);
+	CU_ASSERT_TRUE(rest_begin(&rest, 2));
+}
+
+static void
+end(void)
+{
+	uv_close((uv_handle_t *)&rest.roused, NULL);
+	(void)uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
+static void
+get_up(void *unused)
+{
+	(void)unused;
+	rest_get_up(&rest, HOUR_MS);
+	seen = looks;
+}
+
+static void
+the_first_waits_for_a_look_and_the_second_does_not(void)
+{
+	uv_thread_t worker;
+
+	begin();
+	CU_ASSERT_EQUAL_FATAL(uv_thread_create(&worker, get_up, NULL), 0);
+	while (looks == 0)
+		(void)uv_run(&loop, UV_RUN_ONCE);
+	(void)uv_thread_join(&worker);
+	CU_ASSERT_EQUAL(seen, 1);
+	CU_ASSERT_FALSE(rest_begin(&rest, 2));
+	rest_get_up(&rest, HOUR_MS);
+	(void)uv_run(&loop, UV_RUN_NOWAIT);
+	CU_ASSERT_EQUAL(looks, 1);
+	end();
+}
+
+static void
+a_main_thread_that_is_stuck_stops_nobody(void)
+{
+	begin();
+	rest_get_up(&rest, 1);
+	CU_ASSERT_EQUAL(looks, 0);
+	(void)uv_run(&loop, UV_RUN_NOWAIT);
+	CU_ASSERT_EQUAL(looks, 1);
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "the first waits for a look, and the second does not",
+	    the_first_waits_for_a_look_and_the_second_does_not },
+	{ "a main thread that is stuck stops nobody",
+	    a_main_thread_that_is_stuck_stops_nobody },
+};
+
+SUITE_MAIN("router-rest", tests)
