@@ -22,6 +22,8 @@ drop(struct pipe_link *link)
 {
 	if (link->pipe != NULL)
 		uv_close((uv_handle_t *)link->pipe, pipe_closed);
+	if (link->up && !link->stopping)
+		uv_timer_again(&link->retry);
 	link->pipe = NULL;
 	link->up = false;
 	if (link->calls->down != NULL)
@@ -52,6 +54,7 @@ connected(uv_connect_t *request, int status)
 		return;
 	}
 	link->up = true;
+	uv_timer_stop(&link->retry);
 	uv_read_start((uv_stream_t *)link->pipe, read_room, came);
 }
 
