@@ -50,7 +50,9 @@ drover_binding_fit(struct drover_binding *binding,
 	index = drover_table_find(segment, wanted->name);
 	if (index < 0)
 		return index;
-	memset(binding, 0, sizeof(*binding));
+	/* What is left of the room for columns need not become resident. */
+	memset(binding->bound, 0,
+	    wanted->column_count * sizeof(binding->bound[0]));
 	binding->table = (uint32_t)index;
 	binding->row_bytes = row_bytes == 0 ? wanted->row_bytes : row_bytes;
 	for (i = 0; i < wanted->column_count; i++) {

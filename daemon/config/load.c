@@ -56,7 +56,7 @@ out:
 static char *
 read_file(int fd, size_t *length)
 {
-	char *text = malloc(CONFIG_FILE_BYTES_MAX + 1);
+	char *text = malloc(CONFIG_FILE_BYTES_MAX + 1), *shorter;
 	ssize_t count;
 
 	if (text == NULL)
@@ -72,10 +72,16 @@ read_file(int fd, size_t *length)
 			count = -1;
 		}
 	} while (count > 0 || (count < 0 && errno == EINTR));
-	if (count == 0)
-		return text;
-	free(text);
-	return NULL;
+	if (count != 0) {
+		free(text);
+		return NULL;
+	}
+	/*
+	 * Freed as large as it is, it would teach malloc to take all smaller
+	 * tables from the heap, where clearing them makes them resident.
+	 */
+	shorter = realloc(text, *length + 1);
+	return shorter != NULL ? shorter : text;
 }
 
 static int

@@ -13,6 +13,7 @@
 #include "join/settle.h"
 #include "process/grant.h"
 #include "process/log.h"
+#include "process/memory.h"
 #include "shm/clock.h"
 
 #define ANSWERED_MS	30
@@ -639,6 +640,7 @@ core_run(const struct child_options *options, struct config *config,
 	if (error != 0)
 		fatal(CHILD_EXIT_OUTPUT, "event loop: %s", uv_strerror(error));
 	error = start(&core, text);
+	memory_settle();
 	if (error == 0)
 		uv_run(&core.loop, UV_RUN_DEFAULT);
 	finish(&core);

@@ -6,6 +6,7 @@
 
 #include "core/core.h"
 #include "process/log.h"
+#include "process/memory.h"
 
 static void
 tell_errors(struct config_errors *errors)
@@ -25,6 +26,8 @@ main(int argc, char **argv)
 	struct reload_text text;
 	struct config *config;
 
+	memory_begin();
+	memory_one_arena();
 	/* A backend may close a connection while a question is sent. */
 	signal(SIGPIPE, SIG_IGN);
 	log_init("core", LOG_LEVEL_INFO);

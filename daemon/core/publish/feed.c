@@ -215,7 +215,7 @@ attach(struct feed *feed)
 	schema = segment_schema_of(feed->segment, &bytes);
 	error = flight_image_init(&feed->now, schema, bytes);
 	if (error == 0)
-		error = flight_image_init(&feed->before, schema, bytes);
+		error = flight_image_init_twin(&feed->before, &feed->now);
 	if (error != 0) {
 		drover_segment_detach(feed->segment);
 		feed->segment = NULL;

@@ -27,15 +27,19 @@ init_image(struct flight_image *image)
 int
 report_init(struct report *report)
 {
+	/* Its schema serves all of them, as long as the process lives. */
+	static struct flight_image wide;
 	int error;
 
 	memset(report, 0, sizeof(*report));
 	/* Parts are steps, too. */
 	report->step = STEP_FIRST;
-	error = init_image(&report->now);
-	if (error == 0)
-		flight_image_init_like(&report->said, &report->now);
-	return error;
+	error = wide.schema == NULL ? init_image(&wide) : 0;
+	if (error != 0)
+		return error;
+	flight_image_init_like(&report->now, &wide);
+	flight_image_init_like(&report->said, &wide);
+	return 0;
 }
 
 void
