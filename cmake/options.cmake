@@ -45,6 +45,19 @@ endif()
 if(DROVER_FUZZ)
 	add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
+# Relocations are read at each start, and stay in memory: packed they are a
+# thirtieth.  The C library has to know of it, too.
+include(CheckCSourceRuns)
+set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--fatal-warnings,-z,pack-relative-relocs)
+if(NOT CMAKE_CROSSCOMPILING)
+	check_c_source_runs("static int a; int *volatile b = &a;
+int main(void) { return *b; }" DROVER_PACKS_RELOCATIONS)
+endif()
+unset(CMAKE_REQUIRED_LINK_OPTIONS)
+if(DROVER_PACKS_RELOCATIONS)
+	add_link_options(-Wl,-z,pack-relative-relocs)
+endif()
+add_link_options(-Wl,--as-needed,--gc-sections)
 # The same sources give the same binaries wherever they lie: no path of
 # the build in assertions, debug information or search paths.
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
