@@ -236,6 +236,7 @@ set_target_properties(flight-steps PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_process_test(history TIMEOUT 400)
 drover_process_test(history-full TIMEOUT 400)
+drover_process_test(rest TIMEOUT 300)
 drover_process_test(capacity)
 drover_process_test(console-drain)
 drover_process_test(console-connect)
