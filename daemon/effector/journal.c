@@ -271,7 +271,8 @@ journal_open(struct journal *journal, const char *directory)
 {
 	int error;
 
-	memset(journal, 0, sizeof(*journal));
+	/* Jobs and fences are cleared as they come: most never do. */
+	journal->job_count = journal->fence_count = 0;
 	journal->fd = -1;
 	if ((size_t)snprintf(journal->path, sizeof(journal->path),
 	    "%s/journal", directory) >= sizeof(journal->path))

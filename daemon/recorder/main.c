@@ -1,5 +1,6 @@
 /* drover-recorder: see recorder/recorder.h. */
 #include "process/child_configuration.h"
+#include "process/memory.h"
 #include "recorder/recorder.h"
 
 int
@@ -9,6 +10,8 @@ main(int argc, char **argv)
 	struct config *config;
 	bool attended;
 
+	/* For good: what is large here is rare, and goes back at once. */
+	memory_begin();
 	config = child_begin("recorder", "parent", argc, argv, &options,
 	    &attended);
 	return recorder_run(&options, config, attended);
