@@ -28,7 +28,8 @@ measure() {
 	"$source/tests/bench/rest.py" $verbose "$name" "$seconds" "$@"
 }
 
-# With the intervals of a node that nobody has configured, and a router.
+# With the intervals of a node that nobody has configured, and a router; it
+# does not look for the model servers that the machine may have.
 configure() {
 	mkdir -p "$work/$1"
 	cat >"$work/$1/drover.conf" <<-END
@@ -46,22 +47,26 @@ configure() {
 }
 
 alone() {
-	start alone "$bin/droverd" -r "$work/run" -s "$work/state"
-	await 10 "droverd shows itself" "$bin/droverstat" -1 -d "$work/run"
-	measure daemon 14 0.15 "$last"
-	kill -TERM "$last"
-	await 30 "droverd ends" ended "$last"
+	configure n0
+	run_node n0
+	await 10 "droverd shows itself" "$bin/droverstat" -1 -d "$work/n0/run"
+	measure daemon 14 0.15 "$(pid_of_node n0)"
+	stop_node n0
+	rm "$work/n0/pid"
 }
 
 five() {
 	local node
-	found_cluster
+	found_cluster 2>"$work/found.log"
 	for node in n2 n3 n4 n5; do
 		join_node "$node"
 	done
 	await_keys 5
 	# shellcheck disable=SC2046
 	measure daemon_of_five 0 0.5 $(cat "$work"/n?/pid)
+	for node in n5 n4 n3 n2 n1; do
+		stop_node "$node"
+	done
 }
 
 for part in $parts; do
