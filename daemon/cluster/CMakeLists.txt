@@ -31,7 +31,7 @@ add_library(drover-cluster STATIC
 	proposal.c
 	recovery.c
 	replica.c
-	null_transport.c
+	null_transport.c outbox.c
 	srv.c
 	status.c
 	stun.c

@@ -15,6 +15,11 @@
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100
+/* Of a leader that has nothing to tell; it is the most of what costs at rest. */
+#define IDLE_HEARTBEAT_MS	300
+#define ALONE_TICK_MS		2000
+/* Beyond them the engine sends an empty message for each entry. */
+#define INFLIGHT_ENTRIES	128
 #define SNAPSHOT_THRESHOLD	8192
 /*
  * A voter that is behind by less gets entries, not a snapshot.  C-Raft
@@ -140,27 +145,35 @@ consensus_lost(struct consensus *consensus, const char *address)
 	raft_time now = raft->io->time(raft->io);
 	raft_time half = raft->election_timeout / 2;
 
-	if (consensus->phase == PHASE_STARTED &&
-	    raft_state(raft) == RAFT_FOLLOWER &&
+	if (consensus->phase != PHASE_STARTED)
+		return;
+	disk_wake(&consensus->disk);
+	if (raft_state(raft) == RAFT_FOLLOWER &&
 	    raft->follower_state.current_leader.id != 0 &&
 	    strcmp(raft->follower_state.current_leader.address, address) == 0 &&
 	    now >= half && raft->election_timer_start > now - half)
 		raft->election_timer_start = now - half;
 }
 
-/* Who is alone has nobody to be heard by, and nobody to wait for. */
-static bool
-rests(struct consensus *consensus)
+/* Until the next tick; 0: there is something to see to. */
+static uint32_t
+rest_ms(struct consensus *consensus)
 {
-	const struct raft *raft = &consensus->raft;
+	struct raft *raft = &consensus->raft;
 
-	return raft->configuration.n == 1 && consensus_leads(consensus) &&
-	    consensus->compaction == NULL && consensus->change == NULL &&
-	    consensus->snapshot_now == consensus->snapshot_threshold &&
-	    consensus->disk.io.capacity >= consensus->threshold_kib;
+	if (!consensus_leads(consensus) || consensus->transferring ||
+	    consensus->compaction != NULL || consensus->change != NULL ||
+	    consensus->snapshot_now != consensus->snapshot_threshold ||
+	    consensus->disk.io.capacity < consensus->threshold_kib ||
+	    raft_commit_index(raft) < raft_last_index(raft))
+		return 0;
+	if (raft->configuration.n == 1)
+		return ALONE_TICK_MS;
+	return raft->election_timeout >= ELECTION_TIMEOUT_MS ?
+	    IDLE_HEARTBEAT_MS : 0;
 }
 
-static bool
+static uint32_t
 tick(void *context)
 {
 	struct consensus *consensus = context;
@@ -171,17 +184,23 @@ tick(void *context)
 	consensus_tell_time(consensus);
 	consensus_compact_step(consensus);
 	consensus_yield_if_full(consensus);
-	return rests(consensus);
+	return rest_ms(consensus);
 }
 
 static void
 heard(void *context, const struct raft_message *message)
 {
 	struct consensus *consensus = context;
+	struct raft *raft = &consensus->raft;
 
-	contact_note(&consensus->contact, &consensus->raft, message,
+	contact_note(&consensus->contact, raft, message,
 	    consensus_boot_ms(consensus));
 	(void)consensus_time_ms(consensus);
+	/* All that a follower does by the clock is to miss its leader. */
+	if (message->type == RAFT_APPEND_ENTRIES &&
+	    raft_state(raft) == RAFT_FOLLOWER &&
+	    raft->follower_state.current_leader.id == message->server_id)
+		disk_put_off(&consensus->disk, raft->election_timeout / 2);
 }
 
 static int
@@ -260,6 +279,7 @@ set_options(struct consensus *consensus,
 	    SNAPSHOT_TRAILING);
 	consensus_set_snapshots(consensus);
 	raft_set_pre_vote(raft, true);
+	raft_set_max_inflight_entries(raft, INFLIGHT_ENTRIES);
 }
 
 static int

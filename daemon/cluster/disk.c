@@ -10,6 +10,9 @@
 
 #include "shm/clock.h"
 
+/* Followers are told at one of them what was committed. */
+#define QUICK_TICKS	5
+
 /* One write of entries, measured. */
 struct append {
 	struct raft_io_append	 inner;
@@ -73,11 +76,29 @@ static void
 tick(struct raft_io *io)
 {
 	struct log_disk *disk = disk_of(io);
-	bool rests = disk->tick(disk->context);
+	uint32_t rest_ms = disk->tick(disk->context);
 
-	tick_every(disk, rests && disk->writing == 0 ? DISK_REST_MS :
-	    disk->tick_ms);
+	if (rest_ms <= disk->tick_ms || disk->writing > 0)
+		disk_wake(disk);
+	else if (disk->quick > 0)
+		disk->quick--;
+	else
+		tick_every(disk, rest_ms);
 	disk->engine_tick(io);
+}
+
+void
+disk_wake(struct log_disk *disk)
+{
+	disk->quick = QUICK_TICKS;
+	tick_every(disk, disk->tick_ms);
+}
+
+void
+disk_put_off(struct log_disk *disk, uint32_t ms)
+{
+	if (disk->ticker != NULL)
+		uv_timer_start(disk->ticker, ticker_fired, ms, disk->tick_ms);
 }
 
 static void
@@ -133,7 +154,7 @@ append(struct raft_io *io, struct raft_io_append *outer,
 		free(measured);
 	else
 		disk->writing++;
-	tick_every(disk, disk->tick_ms);
+	disk_wake(disk);
 	return stop_if(disk, error, "entries");
 }
 
@@ -153,6 +174,13 @@ receive(struct raft_io *io, struct raft_message *message)
 	disk->heard(disk->context, message);
 }
 
+static int
+send_bundled(struct raft_io *io, struct raft_io_send *request,
+    const struct raft_message *message, raft_io_send_cb done)
+{
+	return outbox_send(disk_of(io)->outbox, request, message, done);
+}
+
 /* The engine's own timer cannot be slowed: it is set to never. */
 static int
 start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
@@ -164,13 +192,17 @@ start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
 	disk->messages.receive = engine_receive;
 	if (disk->loop == NULL)
 		return disk->engine.start(io, ms, tick, receive);
+	disk->outbox = outbox_new(disk->loop, io, disk->engine.send);
+	if (disk->outbox == NULL)
+		return RAFT_NOMEM;
+	disk->messages.send = send_bundled;
 	disk->ticker = calloc(1, sizeof(*disk->ticker));
 	if (disk->ticker == NULL)
 		return RAFT_NOMEM;
 	uv_timer_init(disk->loop, disk->ticker);
 	disk->ticker->data = io;
 	disk->tick_ms = ms;
-	tick_every(disk, ms);
+	disk_wake(disk);
 	return disk->engine.start(io, UINT_MAX, NULL, receive);
 }
 
@@ -188,6 +220,10 @@ close_io(struct raft_io *io, raft_io_close_cb closed)
 	if (disk->ticker != NULL)
 		uv_close((uv_handle_t *)disk->ticker, free_ticker);
 	disk->ticker = NULL;
+	if (disk->outbox != NULL)
+		outbox_close(disk->outbox);
+	disk->outbox = NULL;
+	disk->messages.send = disk->engine.send;
 	disk->engine.close(io, closed);
 }
 

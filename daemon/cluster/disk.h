@@ -23,8 +23,7 @@
 #include <uv.h>
 
 #include "cluster/messages.h"
-
-#define DISK_REST_MS	2000
+#include "cluster/outbox.h"
 
 struct log_directory;
 
@@ -40,10 +39,10 @@ struct log_disk {
 	/* The last index of the machine, asked when the log is read. */
 	uint64_t	(*applied)(void *context);
 	/*
-	 * Every heartbeat.  True: nothing is to be done by the clock, and
-	 * until entries come it is asked only every DISK_REST_MS.
+	 * Every heartbeat.  Returns 0, or the ms after which it is early
+	 * enough unless entries come.
 	 */
-	bool		(*tick)(void *context);
+	uint32_t	(*tick)(void *context);
 	/* The engine has seen what another server said. */
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
@@ -51,7 +50,9 @@ struct log_disk {
 	struct raft_io		 engine;	/* its own functions */
 	raft_io_tick_cb		 engine_tick;
 	uv_timer_t		*ticker;	/* from start to close */
+	struct outbox		*outbox;	/* likewise */
 	uint64_t		 tick_ms;
+	unsigned int		 quick;		/* ticks before a rest */
 	unsigned int		 writing;	/* appends under way */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
@@ -70,5 +71,9 @@ struct log_disk {
  * with raft_uv_set_tracer() then.
  */
 void	disk_wrap(struct log_disk *disk, struct raft *raft);
+/* The next ticks are a heartbeat apart. */
+void	disk_wake(struct log_disk *disk);
+/* The next tick is not needed before then. */
+void	disk_put_off(struct log_disk *disk, uint32_t ms);
 
 #endif

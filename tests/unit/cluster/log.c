@@ -398,7 +398,9 @@ count_status(void *context, int status)
 static bool
 rests(struct server *it)
 {
-	return uv_timer_get_repeat(it->consensus->disk.ticker) == DISK_REST_MS;
+	const struct log_disk *disk = &it->consensus->disk;
+
+	return uv_timer_get_repeat(disk->ticker) > 10 * disk->tick_ms;
 }
 
 static void
