@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +49,9 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    SOCK_CLOEXEC, 0);
 	if (with->socket == -1)
 		return -errno;
+	/* Else the question waits 40 ms behind the end of the handshake. */
+	(void)setsockopt(with->socket, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
+	    sizeof(int));
 	if (connect(with->socket, to->ai_addr, to->ai_addrlen) == 0)
 		return 0;
 	if (errno != EINPROGRESS)
