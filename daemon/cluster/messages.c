@@ -7,6 +7,7 @@
 #include "shm/clock.h"
 
 #define BACK_MS	1000
+#define APPLY_MS	10
 
 static struct raft_server *
 find_server(const struct raft *raft, uint64_t id)
@@ -104,6 +105,18 @@ note_commit(struct messages *messages, uint64_t commit)
 	messages->leader_commit = commit;
 }
 
+/* May entries be applied before those of this message are acknowledged? */
+static bool
+may_apply(struct messages *messages, const struct raft_append_entries *append)
+{
+	raft_time now = messages->raft->io->time(messages->raft->io);
+
+	if (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS)
+		return false;
+	messages->applied_ms = now;
+	return true;
+}
+
 /* Not more than what was found to agree, and is on disk. */
 static void
 pass_entries(struct messages *messages, struct raft_message *message)
@@ -115,6 +128,8 @@ pass_entries(struct messages *messages, struct raft_message *message)
 		note_commit(messages, append->leader_commit);
 	if (sure > append->prev_log_index)
 		sure = append->prev_log_index;
+	if (sure > messages->raft->commit_index && !may_apply(messages, append))
+		sure = messages->raft->commit_index;
 	if (append->leader_commit > sure)
 		append->leader_commit = sure;
 	pass(messages, message);

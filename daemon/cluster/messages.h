@@ -10,6 +10,8 @@
  *   server that is killed then has a state that its log does not reach,
  *   which looks like a log that lost entries: so it is told of no more
  *   than it has on disk, as a voter and as the leader.
+ *   And it applies before it acknowledges what came with that news: so while
+ *   entries come in a row it is told only every 10 ms.
  * - Requests for a vote.  A standby refuses them, also when it is a voter
  *   by an entry that it has not got yet and nobody can lead without it
  *   (thesis, 4.1: votes do not depend on the configuration): so it is one
@@ -62,6 +64,7 @@ struct messages {
 	uint64_t		 missed_index;	/* first after a long silence */
 	int64_t			 heard_ms;	/* when it did last; 0: never */
 	int64_t			 back_ms;	/* when that silence ended */
+	raft_time		 applied_ms;	/* last let; the io's clock */
 	/* The snapshot that was read last, to be sent. */
 	uint64_t		 snapshot_index;
 	uint64_t		 snapshot_term;
