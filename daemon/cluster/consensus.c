@@ -15,7 +15,7 @@
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100
-/* Of a leader that has nothing to tell; it is the most of what costs at rest. */
+/* Of a leader that has nothing to tell: most of what it costs at rest. */
 #define IDLE_HEARTBEAT_MS	300
 #define ALONE_TICK_MS		2000
 /* Beyond them the engine sends an empty message for each entry. */
