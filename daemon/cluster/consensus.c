@@ -201,6 +201,8 @@ heard(void *context, const struct raft_message *message)
 	    raft_state(raft) == RAFT_FOLLOWER &&
 	    raft->follower_state.current_leader.id == message->server_id)
 		disk_put_off(&consensus->disk, raft->election_timeout / 2);
+	else if (raft_state(raft) == RAFT_CANDIDATE)
+		disk_wake(&consensus->disk);
 }
 
 static int

@@ -68,7 +68,8 @@ ticker_fired(uv_timer_t *ticker)
 static void
 tick_every(struct log_disk *disk, uint64_t ms)
 {
-	if (disk->ticker != NULL && uv_timer_get_repeat(disk->ticker) != ms)
+	if (disk->ticker != NULL && (uv_timer_get_repeat(disk->ticker) != ms ||
+	    uv_timer_get_due_in(disk->ticker) > ms))
 		uv_timer_start(disk->ticker, ticker_fired, ms, ms);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/consensus_internal.h"
 #include "cluster/log_files.h"
 #include "tests/unit/suite.h"
 
@@ -165,6 +166,34 @@ leadership_goes_where_it_is_sent(void)
 	CU_ASSERT_EQUAL(told[0], 0);
 	CU_ASSERT_TRUE(group_await(group_has_leader));
 	CU_ASSERT_EQUAL(group_leader(), 2);
+	expect_no_failure();
+	group_remove();
+}
+
+static bool
+the_second_leads(void)
+{
+	return status_of(1).role == CONSENSUS_LEADER || told[0] != 1;
+}
+
+static void
+who_is_handed_the_lead_has_a_heartbeat(void)
+{
+	int i;
+
+	group_make();
+	for (i = 0; i < 3; i++)
+		group[i].options.election_timeout_ms = 5000;
+	group_run(3);
+	CU_ASSERT_TRUE(group_await(group_is_equal));
+	told[0] = 1;
+	CU_ASSERT_EQUAL_FATAL(consensus_transfer(group[0].consensus, 2, tell,
+	    &told[0]), 0);
+	CU_ASSERT_TRUE(group_await(the_second_leads));
+	CU_ASSERT_EQUAL(status_of(1).role, CONSENSUS_LEADER);
+	/* As a follower it had put its tick off by half of the timeout. */
+	CU_ASSERT_TRUE(uv_timer_get_due_in(group[1].consensus->disk.ticker) <=
+	    group[1].options.heartbeat_ms);
 	expect_no_failure();
 	group_remove();
 }
@@ -391,6 +420,8 @@ static const struct suite_test tests[] = {
 	{ "one change at a time", one_change_at_a_time },
 	{ "another leads when the leader is gone",
 	    another_leads_when_the_leader_is_gone },
+	{ "who is handed the lead has a heartbeat",
+	    who_is_handed_the_lead_has_a_heartbeat },
 	{ "leadership goes where it is sent",
 	    leadership_goes_where_it_is_sent },
 	{ "a compacted log gives all of the state",
