@@ -183,8 +183,10 @@ tune(struct series_file *file, const char *option, const char *value)
 	int error = librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
 	    .path = file->path, .words = words,
 	    .count = value == NULL ? 1 : 2 });
+	/* It may have been done by a process that did not live to say so. */
+	int unread = read_header(file);
 
-	return error != 0 ? error : read_header(file);
+	return error != 0 ? error : unread;
 }
 
 int

@@ -12,6 +12,7 @@
 
 #define ANSWER_BYTES_MAX	(1024 * 1024)
 #define LIBRARY			"libcurl.so.4"
+#define LIBRARY_GNUTLS		"libcurl-gnutls.so.4"
 #define CALLS								\
 	CALL(easy_init) CALL(easy_setopt) CALL(easy_perform)		\
 	CALL(easy_getinfo) CALL(easy_cleanup) CALL(slist_append)	\
@@ -42,6 +43,8 @@ load(void)
 		return loaded;
 	tried = true;
 	handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
+	if (handle == NULL)
+		handle = dlopen(LIBRARY_GNUTLS, RTLD_NOW | RTLD_LOCAL);
 	loaded = handle != NULL;
 #define CALL(name)							\
 	loaded = loaded && (*(void **)&libcurl.name = dlsym(handle,	\

@@ -276,6 +276,8 @@ look_at(const struct tuner *tuner, struct tuner_track *track, int64_t now_ms)
 		if (track->plan != 0)
 			track->before.count = 0;
 		track->plan = id;
+		if (id == 0 || !knob_read(&track->tried, plan->device))
+			track->tried = (struct knob_setting){ 0 };
 		track->after.count = 0;
 		track->begin_ms = -1;
 		track->served = track->warm = false;

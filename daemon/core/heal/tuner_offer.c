@@ -129,7 +129,9 @@ give_routing(const struct tuner *tuner,
 	target_of_backend(target, tuner->healer->node, entry->name);
 	track = tuner_track(tuner, target);
 	read_tuned(tuner, entry, &tuned);
-	if (track != NULL && track->plan != 0)
+	/* Before its step has written the file, that is of another trial. */
+	if (track != NULL && track->tried.value[0] != '\0' &&
+	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
 		values = tuned.runs;
 	else
 		tuned_values(&tuned, entry, &values);

@@ -40,6 +40,7 @@ struct tuner_track {
 	double			 own_busy_s, peers_busy_s, queued_s;
 	/* Of the trial; plan 0: there is none. */
 	int64_t			 plan;
+	struct knob_setting	 tried;
 	bool			 served, warm;
 	enum plan_verdict	 verdict;
 	char			 why[200];
