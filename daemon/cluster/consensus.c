@@ -155,6 +155,13 @@ consensus_lost(struct consensus *consensus, const char *address)
 		raft->election_timer_start = now - half;
 }
 
+void
+consensus_tell_commit(struct consensus *consensus)
+{
+	if (consensus->phase == PHASE_STARTED && consensus_leads(consensus))
+		disk_beat(&consensus->disk);
+}
+
 /* Until the next tick; 0: there is something to see to. */
 static uint32_t
 rest_ms(struct consensus *consensus)

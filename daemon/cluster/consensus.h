@@ -288,6 +288,8 @@ int	consensus_barrier(struct consensus *consensus,
 int	consensus_transfer(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
+/* The others learn now what is committed, not with the next heartbeat. */
+void	consensus_tell_commit(struct consensus *consensus);
 /*
  * The link with that server has ended.  Where it is the leader, that counts
  * as a silence of half the election timeout.

@@ -77,6 +77,8 @@ static void
 tick(struct raft_io *io)
 {
 	struct log_disk *disk = disk_of(io);
+	struct raft *raft = disk->messages.raft;
+	unsigned int heartbeat_ms = raft->heartbeat_timeout;
 	uint32_t rest_ms = disk->tick(disk->context);
 
 	if (rest_ms <= disk->tick_ms || disk->writing > 0)
@@ -85,7 +87,18 @@ tick(struct raft_io *io)
 		disk->quick--;
 	else
 		tick_every(disk, rest_ms);
+	if (disk->beats)
+		raft_set_heartbeat_timeout(raft, 0);
+	disk->beats = false;
 	disk->engine_tick(io);
+	raft_set_heartbeat_timeout(raft, heartbeat_ms);
+}
+
+void
+disk_beat(struct log_disk *disk)
+{
+	disk->beats = true;
+	disk_put_off(disk, 0);
 }
 
 void

@@ -53,6 +53,7 @@ struct log_disk {
 	struct outbox		*outbox;	/* likewise */
 	uint64_t		 tick_ms;
 	unsigned int		 quick;		/* ticks before a rest */
+	bool			 beats;		/* at the next, due or not */
 	unsigned int		 writing;	/* appends under way */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
@@ -73,6 +74,8 @@ struct log_disk {
 void	disk_wrap(struct log_disk *disk, struct raft *raft);
 /* The next ticks are a heartbeat apart. */
 void	disk_wake(struct log_disk *disk);
+/* A leader sends its heartbeat in the next turn of the loop. */
+void	disk_beat(struct log_disk *disk);
 /* The next tick is not needed before then. */
 void	disk_put_off(struct log_disk *disk, uint32_t ms);
 

@@ -35,6 +35,7 @@ struct passed_act {
 	struct cluster	*cluster;
 	char		 node[65];
 	uint64_t	 number;
+	int64_t		 applied;	/* when it asked */
 };
 
 bool
@@ -274,6 +275,9 @@ performed(void *context, const void *bytes, size_t length)
 	else if (cluster->links != NULL)
 		(void)cluster_send_numbered(cluster, performing->node,
 		    MESSAGE_ANSWER, performing->number, bytes, length);
+	/* That node passes the answer on when it has the entry itself. */
+	if (shared_applied(cluster->shared) > performing->applied)
+		consensus_tell_commit(cluster->shared->consensus);
 	free(performing);
 }
 
@@ -289,6 +293,7 @@ cluster_hear_request(struct cluster *cluster, struct known_node *node,
 		return;
 	}
 	performing->cluster = cluster;
+	performing->applied = shared_applied(cluster->shared);
 	memcpy(performing->node, node->name, sizeof(performing->node));
 	if (api_perform(cluster->api, node->name, bytes, length,
 	    performed, performing) != 0)

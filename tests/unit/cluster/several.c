@@ -198,6 +198,30 @@ who_is_handed_the_lead_has_a_heartbeat(void)
 	group_remove();
 }
 
+static bool
+is_equal_when_told(void)
+{
+	consensus_tell_commit(group[0].consensus);
+	return group_is_equal();
+}
+
+static void
+a_commit_is_told_without_a_heartbeat(void)
+{
+	int i;
+
+	group_make();
+	for (i = 0; i < 3; i++)
+		group[i].options.election_timeout_ms = 60000;
+	group_run(3);
+	raft_set_heartbeat_timeout(&group[0].consensus->raft, 50000);
+	group_fill(1);
+	CU_ASSERT_FALSE(group_is_equal());
+	CU_ASSERT_TRUE(group_await(is_equal_when_told));
+	expect_no_failure();
+	group_remove();
+}
+
 /* What the machine had before the log began, it has from nowhere else. */
 static void
 a_compacted_log_gives_all_of_the_state(void)
@@ -422,6 +446,8 @@ static const struct suite_test tests[] = {
 	    another_leads_when_the_leader_is_gone },
 	{ "who is handed the lead has a heartbeat",
 	    who_is_handed_the_lead_has_a_heartbeat },
+	{ "a commit is told without a heartbeat",
+	    a_commit_is_told_without_a_heartbeat },
 	{ "leadership goes where it is sent",
 	    leadership_goes_where_it_is_sent },
 	{ "a compacted log gives all of the state",
