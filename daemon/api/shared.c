@@ -282,6 +282,27 @@ resource_simulate(struct api_exchange *exchange)
 	    exchange->match.route->query);
 }
 
+/* "412" is a plan, "f398" a fault. */
+static bool
+is_known(const struct api_provider *provider, const char *name)
+{
+	enum reply why;
+	const char *detail;
+	const struct cluster_state *model = provider->model == NULL ? NULL :
+	    provider->model(provider->context, &why, &detail);
+	int64_t number = strtoll(name + (name[0] == 'f'), NULL, 10);
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; model != NULL && number > 0 &&
+	    i < model_count(model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if ((name[0] == 'f' ? plan->fault : plan->id) == number)
+			return true;
+	}
+	return false;
+}
+
 void
 resource_plan_why(struct api_exchange *exchange)
 {
@@ -290,7 +311,10 @@ resource_plan_why(struct api_exchange *exchange)
 	enum reply reply = provider->why == NULL ? REPLY_STARTING :
 	    provider->why(provider->context, exchange->match.name, &body);
 
-	answer_provided(exchange, reply, body, exchange->match.name);
+	answer_provided(exchange, reply, body, reply == REPLY_NO_PLAN &&
+	    is_known(provider, exchange->match.name) ? "not on this leader; "
+	    "only the node that led then keeps what it was decided on" :
+	    exchange->match.name);
 }
 
 void

@@ -105,6 +105,13 @@ fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
     fail "$("$ctl" why "F$fault" 2>&1)"
 "$ctl" why 1 2>/dev/null && fail "why of no plan"
 "$ctl" why ../state.db 2>/dev/null && fail "why of another file"
+# As under another leader, which has not kept it.
+mv "$work/state/inputs" "$work/inputs"
+for name in "$id" "F$fault"; do
+	output=$("$ctl" why "$name" 2>&1) && fail "why without its input"
+	[[ $output = *'only the node that led then'* ]] || fail "$output"
+done
+mv "$work/inputs" "$work/state/inputs"
 "$ctl" policy | finds '^crashes decides: backend.crash$' ||
     fail "$("$ctl" policy)"
 
