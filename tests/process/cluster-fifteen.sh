@@ -12,11 +12,17 @@ for number in $(seq 2 15); do
 	join_node "n$number" "$slow"
 	all="$all n$number"
 done
-nodes=$all
 await 180 "three vote" members n1 voter 3
 await 180 "two stand by" members n1 standby 2
+# On a plain node the same user is another caller, and only looks.
+with_log() {
+	ask n1 cluster/status | jq -r '[.members[] |
+	    select(.kind == "voter" or .kind == "standby") | .name] | join(" ")'
+}
+nodes=$(with_log)
 start_client a
 start_client b
+nodes=$all
 acts_go_on 60
 
 # cost: KiB and ticks of all cores, and how many there are.
@@ -79,8 +85,7 @@ for node in $all; do
 	await 120 "$node sees all of them again" verdicts "$node"
 done
 stop_clients
-ask_again "$work/acked"
 # Who has the log now, its state with it.
-has_log=$(ask n1 cluster/status | jq -r '.members[] |
-    select(.kind == "voter" or .kind == "standby") | .name')
-check_members $has_log
+nodes=$(with_log)
+ask_again "$work/acked"
+check_members $nodes
