@@ -291,16 +291,10 @@ is_known(const struct api_provider *provider, const char *name)
 	const struct cluster_state *model = provider->model == NULL ? NULL :
 	    provider->model(provider->context, &why, &detail);
 	int64_t number = strtoll(name + (name[0] == 'f'), NULL, 10);
-	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; model != NULL && number > 0 &&
-	    i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
-		if ((name[0] == 'f' ? plan->fault : plan->id) == number)
-			return true;
-	}
-	return false;
+	return model != NULL && number > 0 && (name[0] == 'f' ?
+	    model_last_plan_of(model, number) :
+	    model_plan(model, number)) != NULL;
 }
 
 void

@@ -79,21 +79,17 @@ load_last_plan(struct core *core, const char *name)
 	const struct row_plan *plan;
 	char number[24], *end;
 	int64_t fault;
-	size_t i;
 
 	if (model == NULL || name[0] != 'f')
 		return NULL;
 	fault = strtoll(name + 1, &end, 10);
 	if (fault <= 0 || *end != '\0')
 		return NULL;
-	for (i = model_count(model, ROW_TABLE_PLAN); i-- > 0;) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
-		if (plan->fault != fault)
-			continue;
-		snprintf(number, sizeof(number), "%lld", (long long)plan->id);
-		return inputs_load(core->options.state_directory, number);
-	}
-	return NULL;
+	plan = model_last_plan_of(model, fault);
+	if (plan == NULL)
+		return NULL;
+	snprintf(number, sizeof(number), "%lld", (long long)plan->id);
+	return inputs_load(core->options.state_directory, number);
 }
 
 enum reply

@@ -127,6 +127,9 @@ const struct row_plan *model_plan(const struct cluster_state *model,
 /* The live one for that fault. */
 const struct row_plan *model_plan_of(const struct cluster_state *model,
 	    int64_t fault);
+/* The newest, also where it has ended; NULL: none. */
+const struct row_plan *model_last_plan_of(const struct cluster_state *model,
+	    int64_t fault);
 /* One that acts on target just now. */
 const struct row_plan *model_plan_on(const struct cluster_state *model,
 	    const char *target);

@@ -106,6 +106,20 @@ model_plan_of(const struct cluster_state *model, int64_t fault)
 }
 
 const struct row_plan *
+model_last_plan_of(const struct cluster_state *model, int64_t fault)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = model_count(model, ROW_TABLE_PLAN); i-- > 0;) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (plan->fault == fault)
+			return plan;
+	}
+	return NULL;
+}
+
+const struct row_plan *
 model_plan_on(const struct cluster_state *model, const char *target)
 {
 	const struct row_plan *plan;
