@@ -81,7 +81,7 @@ tick(struct raft_io *io)
 	unsigned int heartbeat_ms = raft->heartbeat_timeout;
 	uint32_t rest_ms = disk->tick(disk->context);
 
-	if (rest_ms <= disk->tick_ms || disk->writing > 0)
+	if (rest_ms <= disk->tick_ms)
 		disk_wake(disk);
 	else if (disk->quick > 0)
 		disk->quick--;
@@ -139,7 +139,6 @@ append_done(struct raft_io_append *inner, int status)
 	if (status == 0)
 		measure(disk, now_us() - append->started_us);
 	free(append);
-	disk->writing--;
 	outer->cb(outer, status);
 	if (status == 0)
 		messages_stored(&disk->messages);
@@ -166,8 +165,6 @@ append(struct raft_io *io, struct raft_io_append *outer,
 	    append_done);
 	if (error != 0)
 		free(measured);
-	else
-		disk->writing++;
 	disk_wake(disk);
 	return stop_if(disk, error, "entries");
 }

@@ -54,7 +54,6 @@ struct log_disk {
 	uint64_t		 tick_ms;
 	unsigned int		 quick;		/* ticks before a rest */
 	bool			 beats;		/* at the next, due or not */
-	unsigned int		 writing;	/* appends under way */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
 	bool			 behind;	/* the log, of the machine */

@@ -214,7 +214,7 @@ give_up(struct tuner_track *track, enum plan_verdict verdict, const char *why)
 }
 
 static void
-judge(struct tuner_track *track, const struct row_plan *plan)
+judge(struct tuner_track *track)
 {
 	static const enum plan_verdict verdicts[] = {
 		[TRIAL_OPEN] = PLAN_VERDICT_NONE,
@@ -223,9 +223,7 @@ judge(struct tuner_track *track, const struct row_plan *plan)
 		[TRIAL_SLOWER] = PLAN_VERDICT_WORSE,
 		[TRIAL_FAILS] = PLAN_VERDICT_WORSE,
 	};
-	struct knob_setting setting;
-	struct trial_result result = knob_read(&setting, plan->device) &&
-	    setting.knob == KNOB_AFFINITY ?
+	struct trial_result result = track->tried.knob == KNOB_AFFINITY ?
 	    trial_judge_pool(&track->before, &track->after) :
 	    trial_judge(&track->before, &track->after);
 
@@ -260,7 +258,7 @@ look_after(const struct tuner *tuner, struct tuner_track *track,
 		track->warm = true;
 	} else if (window.seconds > 0) {
 		trial_add(&track->after, &window);
-		judge(track, plan);
+		judge(track);
 	}
 }
 
