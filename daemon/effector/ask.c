@@ -37,14 +37,18 @@ static bool
 load(void)
 {
 	static bool tried, loaded;
+	char why[256];
 	void *handle;
 
 	if (tried)
 		return loaded;
 	tried = true;
 	handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
-	if (handle == NULL)
+	if (handle == NULL) {
+		/* The usual name is the one to tell of if neither serves. */
+		snprintf(why, sizeof(why), "%s", dlerror());
 		handle = dlopen(LIBRARY_GNUTLS, RTLD_NOW | RTLD_LOCAL);
+	}
 	loaded = handle != NULL;
 #define CALL(name)							\
 	loaded = loaded && (*(void **)&libcurl.name = dlsym(handle,	\
@@ -53,7 +57,7 @@ load(void)
 #undef CALL
 	if (!loaded)
 		log_warnx("no model server can be asked without libcurl: %s",
-		    dlerror());
+		    handle == NULL ? why : dlerror());
 	return loaded;
 }
 
