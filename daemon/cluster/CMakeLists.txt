@@ -14,6 +14,7 @@ add_library(drover-cluster STATIC
 	disk.c
 	disk_load.c
 	disk_snapshot.c
+	disk_ticker.c
 	finder.c
 	frame.c
 	link.c

@@ -10,9 +10,6 @@
 
 #include "shm/clock.h"
 
-/* Followers are told at one of them what was committed. */
-#define QUICK_TICKS	5
-
 /* One write of entries, measured. */
 struct append {
 	struct raft_io_append	 inner;
@@ -55,64 +52,6 @@ set_vote(struct raft_io *io, raft_id id)
 	struct log_disk *disk = disk_of(io);
 
 	return stop_if(disk, disk->engine.set_vote(io, id), "the vote");
-}
-
-static void	tick(struct raft_io *io);
-
-static void
-ticker_fired(uv_timer_t *ticker)
-{
-	tick(ticker->data);
-}
-
-static void
-tick_every(struct log_disk *disk, uint64_t ms)
-{
-	if (disk->ticker != NULL && (uv_timer_get_repeat(disk->ticker) != ms ||
-	    uv_timer_get_due_in(disk->ticker) > ms))
-		uv_timer_start(disk->ticker, ticker_fired, ms, ms);
-}
-
-static void
-tick(struct raft_io *io)
-{
-	struct log_disk *disk = disk_of(io);
-	struct raft *raft = disk->messages.raft;
-	unsigned int heartbeat_ms = raft->heartbeat_timeout;
-	uint32_t rest_ms = disk->tick(disk->context);
-
-	if (rest_ms <= disk->tick_ms)
-		disk_wake(disk);
-	else if (disk->quick > 0)
-		disk->quick--;
-	else
-		tick_every(disk, rest_ms);
-	if (disk->beats)
-		raft_set_heartbeat_timeout(raft, 0);
-	disk->beats = false;
-	disk->engine_tick(io);
-	raft_set_heartbeat_timeout(raft, heartbeat_ms);
-}
-
-void
-disk_beat(struct log_disk *disk)
-{
-	disk->beats = true;
-	disk_put_off(disk, 0);
-}
-
-void
-disk_wake(struct log_disk *disk)
-{
-	disk->quick = QUICK_TICKS;
-	tick_every(disk, disk->tick_ms);
-}
-
-void
-disk_put_off(struct log_disk *disk, uint32_t ms)
-{
-	if (disk->ticker != NULL)
-		uv_timer_start(disk->ticker, ticker_fired, ms, disk->tick_ms);
 }
 
 static void
@@ -202,25 +141,14 @@ start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
 	disk->engine_tick = engine_tick;
 	disk->messages.receive = engine_receive;
 	if (disk->loop == NULL)
-		return disk->engine.start(io, ms, tick, receive);
+		return disk->engine.start(io, ms, disk_tick, receive);
 	disk->outbox = outbox_new(disk->loop, io, disk->engine.send);
 	if (disk->outbox == NULL)
 		return RAFT_NOMEM;
 	disk->messages.send = send_bundled;
-	disk->ticker = calloc(1, sizeof(*disk->ticker));
-	if (disk->ticker == NULL)
+	if (!disk_ticker_start(disk, ms))
 		return RAFT_NOMEM;
-	uv_timer_init(disk->loop, disk->ticker);
-	disk->ticker->data = io;
-	disk->tick_ms = ms;
-	disk_wake(disk);
 	return disk->engine.start(io, UINT_MAX, NULL, receive);
-}
-
-static void
-free_ticker(uv_handle_t *ticker)
-{
-	free(ticker);
 }
 
 static void
@@ -228,9 +156,7 @@ close_io(struct raft_io *io, raft_io_close_cb closed)
 {
 	struct log_disk *disk = disk_of(io);
 
-	if (disk->ticker != NULL)
-		uv_close((uv_handle_t *)disk->ticker, free_ticker);
-	disk->ticker = NULL;
+	disk_ticker_close(disk);
 	if (disk->outbox != NULL)
 		outbox_close(disk->outbox);
 	disk->outbox = NULL;

@@ -44,4 +44,10 @@ void	disk_free_snapshot(struct raft_snapshot *snapshot);
 int	disk_copy_configuration(const struct raft_configuration *from,
 	    struct raft_configuration *to);
 
+/* disk_ticker.c: disk_tick() every ms on the loop.  False: no memory. */
+bool	disk_ticker_start(struct log_disk *disk, unsigned int ms);
+void	disk_ticker_close(struct log_disk *disk);
+/* The owner's tick, and then the engine's. */
+void	disk_tick(struct raft_io *io);
+
 #endif
