@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "collect/directory.h"
+
 /*
  * The kernel's idle and iowait times can step back a little (proc(5)); a
  * step of up to a second is taken for none.
@@ -139,4 +141,41 @@ processor_sample(struct processor *processor, struct collect_round *round)
 	node[NODE_METRIC_load1] = load[0];
 	node[NODE_METRIC_load5] = load[1];
 	node[NODE_METRIC_load15] = load[2];
+}
+
+/* Of numbers, as "0,8" or "0-1". */
+static bool
+list_begins_with(struct collect_text list, const char *number)
+{
+	size_t length = strlen(number);
+
+	return text_starts(list, number, length) &&
+	    (text_length(list) == length || !text_is_digit(list.at[length]));
+}
+
+/* A core is counted at the first of its threads. */
+long
+processor_cores(const char *root)
+{
+	struct source_buffer buffer;
+	struct directory directory;
+	struct collect_text text;
+	const char *cpu;
+	long cores = 0;
+	size_t i;
+
+	if (source_buffer_open(&buffer) != 0)
+		return 0;
+	directory_read(&directory, "%s/sys/devices/system/cpu", root);
+	for (i = 0; i < directory.count; i++) {
+		cpu = directory.entries[i]->d_name;
+		if (strncmp(cpu, "cpu", 3) != 0 || !text_is_digit(cpu[3]))
+			continue;
+		text = source_read_once(&buffer, "%s/sys/devices/system/cpu/%s/"
+		    "topology/thread_siblings_list", root, cpu);
+		cores += list_begins_with(text, cpu + 3);
+	}
+	directory_free(&directory);
+	source_buffer_close(&buffer);
+	return cores;
 }

@@ -1,4 +1,4 @@
-/* CPU time, tasks and load: /proc/stat and /proc/loadavg. */
+/* CPU time, tasks and load: /proc/stat and /proc/loadavg; and the cores. */
 #ifndef DROVER_COLLECT_PROCESSOR_H
 #define DROVER_COLLECT_PROCESSOR_H
 
@@ -26,6 +26,9 @@ void	processor_close(struct processor *processor);
 void	processor_retry(struct processor *processor);
 void	processor_sample(struct processor *processor,
 	    struct collect_round *round);
+
+/* Online, each once whatever threads it has; 0: /sys does not say. */
+long	processor_cores(const char *root);
 
 /* What is not in the text is NaN. */
 void	processor_parse(struct collect_text text,

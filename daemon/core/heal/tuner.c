@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "collect/processor.h"
 #include "core/heal/faults_parts.h"
 #include "core/heal/tuner_parts.h"
 #include "process/log.h"
@@ -28,7 +29,7 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 
 	if (tuner != NULL)
 		*tuner = (struct tuner){ .healer = healer, .tables = *tables,
-			.sink = sink };
+			.sink = sink, .cores = processor_cores("") };
 	return tuner;
 }
 

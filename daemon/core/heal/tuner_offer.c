@@ -178,6 +178,8 @@ read_knobs(const struct tuner *tuner,
 	tell_value(asked->values.of[KNOB_SLOTS], row->slots_total);
 	tell_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
 	tell_value(asked->values.of[KNOB_LIMIT], row->slots_total);
+	/* A llama-server that is not told takes a thread for each core. */
+	tell_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
 	tell_value(asked->values.of[KNOB_THREADS], (double)asked->processors);
 	tell_value(asked->values.of[KNOB_CONTEXT], copy->context);
 }

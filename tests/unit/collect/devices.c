@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "collect/processor.h"
 #include "tree.h"
 #include "../suite.h"
 
@@ -260,6 +261,39 @@ test_store_option(void)
 	end();
 }
 
+/* lists: the threads of the core of each processor; "": it is offline. */
+static long
+cores_of(const char *const *lists)
+{
+	char path[128];
+	long cores;
+	int cpu;
+
+	CU_ASSERT_EQUAL_FATAL(tree_open(&tree, "linux-6.1"), 0);
+	tree_remove(&tree, "sys/devices/system/cpu");
+	for (cpu = 0; lists[cpu] != NULL; cpu++) {
+		snprintf(path, sizeof(path), "sys/devices/system/cpu/cpu%d/%s",
+		    cpu, lists[cpu][0] == '\0' ? "online" :
+		    "topology/thread_siblings_list");
+		tree_write(&tree, path, lists[cpu], strlen(lists[cpu]));
+	}
+	cores = processor_cores(tree.root);
+	tree_close(&tree);
+	return cores;
+}
+
+#define CORES_OF(...)	cores_of((const char *const[]){ __VA_ARGS__, NULL })
+
+static void
+test_cores(void)
+{
+	CU_ASSERT_EQUAL(CORES_OF("0\n", "1\n", "2\n"), 3);
+	CU_ASSERT_EQUAL(CORES_OF("0,2\n", "1,3\n", "0,2\n", "1,3\n"), 2);
+	CU_ASSERT_EQUAL(CORES_OF("0-1\n", "0-1\n", "2\n", "3\n"), 3);
+	CU_ASSERT_EQUAL(CORES_OF("0\n", "", "2-3\n", "2-3\n"), 2);
+	CU_ASSERT_EQUAL(processor_cores("/nonexistent"), 0);
+}
+
 static const struct suite_test tests[] = {
 	{"a disk and an interface that appear are found",
 	    test_new_devices},
@@ -274,6 +308,7 @@ static const struct suite_test tests[] = {
 	{"OLLAMA_MODELS names the model store", test_store_variable},
 	{"the model store that is configured is taken, or none",
 	    test_store_option},
+	{"a core counts once, whatever threads it has", test_cores},
 };
 
 SUITE_MAIN("collect devices", tests)
