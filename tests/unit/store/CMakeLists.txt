@@ -16,3 +16,11 @@ target_compile_definitions(test-store-series PRIVATE
 	DROVER_SOURCE="${CMAKE_SOURCE_DIR}")
 drover_unit_test(store-history SOURCES history.c LIBS store-moments
 	drover-history drover-series)
+drover_unit_test(store-series_lost SOURCES series_lost.c
+	${CMAKE_SOURCE_DIR}/daemon/recorder/rrd_process.c
+	LIBS store-moments drover-series-files)
+target_compile_definitions(test-store-series_lost PRIVATE
+	DROVER_SOURCE="${CMAKE_SOURCE_DIR}"
+	DROVER_BIN="$<TARGET_FILE_DIR:drover-rrd>")
+target_link_options(test-store-series_lost PRIVATE -Wl,--wrap=send)
+add_dependencies(test-store-series_lost drover-rrd)

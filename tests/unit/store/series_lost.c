@@ -1,0 +1,199 @@
+/*
+ * The series as the recorder writes them, through a drover-rrd that is killed:
+ * before it has heard a call, or when it has done it and its answer is lost.
+ * The file then has the rows that it has where nobody was killed.
+ */
+#include <math.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include <drover/rows.h>
+
+#include "parent/program.h"
+#include "recorder/rrd_process.h"
+#include "store/series.h"
+#include "store/series_file.h"
+#include "store/series_rrd.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/store/moments.h"
+#include "tests/unit/suite.h"
+
+#define SECOND_NS	INT64_C(1000000000)
+#define STEPS		360
+#define FILE_NAME	"/n00/disk-sda.rrd"
+#define ROWS_BYTES	8192
+
+/* At the first such call for the file. */
+static struct doom {
+	enum { NEVER, UNHEARD, UNANSWERED } when;
+	enum series_rrd_verb	verb;
+} doom;
+static int complaints;
+
+ssize_t	__real_send(int socket, const void *bytes, size_t length, int flags);
+ssize_t	__wrap_send(int socket, const void *bytes, size_t length, int flags);
+
+void
+program_path(const char *directory, const char *program, char *path)
+{
+	(void)directory;
+	snprintf(path, PROGRAM_PATH_BYTES, DROVER_BIN "/%s", program);
+}
+
+/* It is dead afterwards, and left for who started it to wait for. */
+static void
+kill_child(void)
+{
+	FILE *children = fopen("/proc/thread-self/children", "re");
+	siginfo_t ended;
+	int pid;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(children);
+	CU_ASSERT_EQUAL_FATAL(fscanf(children, "%d", &pid), 1);
+	fclose(children);
+	CU_ASSERT_EQUAL(kill(pid, SIGKILL), 0);
+	CU_ASSERT_EQUAL(waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOWAIT), 0);
+	doom.when = NEVER;
+}
+
+ssize_t
+__wrap_send(int socket, const void *bytes, size_t length, int flags)
+{
+	const struct rrd_request *request = bytes;
+	bool is_doomed = doom.when != NEVER && request->verb == doom.verb &&
+	    strstr((const char *)(request + 1), FILE_NAME) != NULL;
+	char answer[SERIES_COMPLAINT_BYTES];
+	ssize_t sent;
+
+	if (is_doomed && doom.when == UNHEARD)
+		kill_child();
+	sent = __real_send(socket, bytes, length, flags);
+	if (is_doomed && doom.when == UNANSWERED) {
+		CU_ASSERT_EQUAL(recv(socket, answer, sizeof(answer),
+		    MSG_WAITALL), (ssize_t)sizeof(answer));
+		CU_ASSERT_STRING_EQUAL(answer, "");
+		kill_child();
+	}
+	return sent;
+}
+
+static int64_t
+far_ahead(void *context)
+{
+	(void)context;
+	return MOMENTS_START_NS + 86400 * SECOND_NS;
+}
+
+static void
+note_complaint(void *context, int error, const char *file, const char *what)
+{
+	(void)context;
+	(void)file;
+	complaints += error != 0 && strstr(what, "ended by signal 9") != NULL;
+}
+
+/* Sorted: a file that is made later has its sources in another order. */
+static void
+read_rows(const char *directory, char rows[ROWS_BYTES])
+{
+	char command[sizeof(DROVER_SOURCE) + SCRATCH_BYTES + 64];
+	FILE *stream;
+
+	snprintf(command, sizeof(command), "%s/tests/check/rrdrows %s"
+	    FILE_NAME " | sort", DROVER_SOURCE, directory);
+	stream = popen(command, "r");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(stream);
+	rows[fread(rows, 1, ROWS_BYTES - 1, stream)] = '\0';
+	CU_ASSERT_TRUE(feof(stream));
+	CU_ASSERT_EQUAL(pclose(stream), 0);
+}
+
+/* Half way the disk gets another metric, for which its file is changed. */
+static void
+record(char rows[ROWS_BYTES])
+{
+	char directory[SCRATCH_BYTES];
+	const struct series_options options = { .directory = directory,
+		.node = "n00", .batch = 12, .devices = true,
+		.now_ns = far_ahead, .complain = note_complaint };
+	struct drover_device_row *row;
+	struct series_set *set = NULL;
+	struct moments moments;
+
+	scratch_make(directory, "series-lost");
+	complaints = 0;
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	moments_begin(&moments, 7, 1, SECOND_NS);
+	moments.mild = true;
+	while (moments.step < STEPS) {
+		free(moments_next(&moments));
+		row = (void *)flight_row(
+		    &moments.now.tables[DROVER_TABLE_DEVICE], 0);
+		row->queue = moments.step > STEPS / 2 ? 42 : NAN;
+		series_take(set, &moments.now);
+	}
+	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+	series_close(set);
+	rrd_process_end();
+	moments_end(&moments);
+	read_rows(directory, rows);
+	scratch_remove(directory);
+}
+
+static void
+no_row_is_lost_with_it(void)
+{
+	static const struct doom dooms[] = {
+		{ UNANSWERED, SERIES_RRD_CREATE },
+		{ UNANSWERED, SERIES_RRD_TUNE },
+		{ UNHEARD, SERIES_RRD_UPDATE },
+		{ UNANSWERED, SERIES_RRD_UPDATE },
+	};
+	char whole[ROWS_BYTES], rows[ROWS_BYTES];
+	size_t i;
+
+	record(whole);
+	CU_ASSERT_PTR_NOT_NULL(strstr(whole, " queue "));
+	CU_ASSERT_EQUAL(complaints, 0);
+	for (i = 0; i < sizeof(dooms) / sizeof(dooms[0]); i++) {
+		doom = dooms[i];
+		record(rows);
+		CU_ASSERT_EQUAL(complaints, 1);
+		CU_ASSERT_STRING_EQUAL(rows, whole);
+	}
+}
+
+/* The file of a node has spare sources, and a name can be taken only once. */
+static void
+a_source_that_was_renamed_is_found(void)
+{
+	static const char *const names[] = { "busy" };
+	static struct series_file file;
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + sizeof(FILE_NAME)];
+
+	scratch_make(directory, "series-lost");
+	snprintf(path, sizeof(path), "%s/n00", directory);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	snprintf(path, sizeof(path), "%s" FILE_NAME, directory);
+	CU_ASSERT_EQUAL_FATAL(series_file_open(&file, path, SERIES_OTHER, names,
+	    1, MOMENTS_START_NS / SECOND_NS, NULL), 0);
+	doom = (struct doom){ UNANSWERED, SERIES_RRD_TUNE };
+	CU_ASSERT_TRUE(series_file_add(&file, "queue") < 0);
+	CU_ASSERT_EQUAL(series_file_find(&file, "queue"), 1);
+	CU_ASSERT_EQUAL(series_file_add(&file, "in"), 2);
+	rrd_process_end();
+	scratch_remove(directory);
+}
+
+static const struct suite_test tests[] = {
+	{ "no row is lost with a killed drover-rrd", no_row_is_lost_with_it },
+	{ "a source that was renamed is found",
+	    a_source_that_was_renamed_is_found },
+};
+
+SUITE_MAIN("series-lost", tests)
