@@ -1,0 +1,135 @@
+/* What the tuner tells the routers of a backend of this node. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/faults_parts.h"
+#include "core/heal/healer.h"
+#include "core/heal/tuner.h"
+#include "effector/tuned.h"
+#include "rules/fault.h"
+#include "tests/unit/core/door.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/suite.h"
+
+static char directory[SCRATCH_BYTES], tuning[SCRATCH_BYTES + 8];
+static struct config *config;
+static struct healer healer;
+static struct faults faults;
+static struct table_image routes, queues;
+static struct tuner *tuner;
+
+static void
+begin(void)
+{
+	static const char text[] = "backends:\n"
+	    "  - {name: a, url: \"http://a:1\", tune: \"limit affinity\"}\n"
+	    "  - {name: b, url: \"http://b:1\", tune: limit}\n"
+	    "  - {name: c, url: \"http://c:1\"}\n";
+	struct config_errors errors = { 0 };
+
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	scratch_make(directory, "tuner");
+	snprintf(tuning, sizeof(tuning), "%s/" TUNED_DIRECTORY, directory);
+	CU_ASSERT_EQUAL_FATAL(mkdir(tuning, 0700), 0);
+	door_open(MODEL_FEATURE_LEVEL);
+	table_image_init(&routes, DROVER_TABLE_ROUTE,
+	    &segment_core_schema.tables[DROVER_TABLE_ROUTE]);
+	table_image_init(&queues, DROVER_TABLE_QUEUE,
+	    &segment_core_schema.tables[DROVER_TABLE_QUEUE]);
+	healer = (struct healer){ .shared = &door.members[0], .config = config,
+		.node = "n1", .state_directory = directory };
+	tuner = tuner_new(&healer, &(struct tuner_tables){ .routes = &routes,
+	    .queues = &queues }, NULL);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(tuner);
+}
+
+static void
+end(void)
+{
+	tuner_free(tuner);
+	table_image_free(&routes);
+	table_image_free(&queues);
+	door_close();
+	config_free(config);
+	scratch_remove(directory);
+}
+
+/* As the step of a trial leaves the file of that backend; kept may be NULL. */
+static void
+write_file(size_t backend, const char *kept, const char *runs)
+{
+	struct tuned tuned = { .count = 0 };
+	struct knob_setting setting;
+
+	if (kept != NULL) {
+		CU_ASSERT_TRUE_FATAL(knob_read(&setting, kept));
+		tuned_keep(&tuned, &setting);
+		knob_set(&tuned.runs, &setting);
+	}
+	CU_ASSERT_TRUE_FATAL(knob_read(&setting, runs));
+	knob_set(&tuned.runs, &setting);
+	CU_ASSERT_EQUAL(tuned_write(&tuned, tuning, &config->backends[backend]),
+	    0);
+}
+
+/* The trial of that number on n1/a is in that state, and the tuner sees it. */
+static void
+set_trial(int64_t id, const char *tried, enum plan_state state)
+{
+	struct row_plan *plan = malloc(sizeof(*plan));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	*plan = (struct row_plan){ .id = id, .class = FAULT_TUNE_TRIAL,
+		.strategy = STRATEGY_TUNE, .state = state, .target = "n1/a" };
+	snprintf(plan->device, sizeof(plan->device), "%s", tried);
+	CU_ASSERT_EQUAL_FATAL(model_put(door.model, ROW_TABLE_PLAN, plan), 0);
+	faults.looked_ms += 1000;
+	tuner_look(tuner, &faults);
+}
+
+/* Is that what the routers are told of n1/a? */
+static bool
+route_has(int limit, const char *affinity)
+{
+	struct drover_route_row route = { .backend = "a" };
+
+	tuner_routing(tuner, &route);
+	return (int)route.tuned_limit == limit &&
+	    strcmp(route.tuned_affinity, affinity) == 0;
+}
+
+/* The undoing of the first fails, so the file goes on saying that it runs. */
+static void
+what_was_tried_does_not_come_back_with_the_next_trial(void)
+{
+	begin();
+	write_file(0, "limit=4", "limit=4");
+	set_trial(1, "limit=1", PLAN_STATE_RUNNING);
+	CU_ASSERT_TRUE(route_has(4, ""));
+	write_file(0, "limit=4", "limit=1");
+	CU_ASSERT_TRUE(route_has(1, ""));
+	set_trial(1, "limit=1", PLAN_STATE_FAILED);
+	CU_ASSERT_TRUE(route_has(4, ""));
+
+	set_trial(2, "limit=6", PLAN_STATE_RUNNING);
+	CU_ASSERT_TRUE(route_has(4, ""));
+	set_trial(2, "limit=6", PLAN_STATE_FAILED);
+
+	set_trial(3, "affinity=none", PLAN_STATE_RUNNING);
+	CU_ASSERT_TRUE(route_has(4, ""));
+	write_file(0, "limit=4", "affinity=none");
+	CU_ASSERT_TRUE(route_has(4, "none"));
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "what was tried does not come back with the next trial",
+	    what_was_tried_does_not_come_back_with_the_next_trial },
+};
+
+SUITE_MAIN("core-tuner", tests)
