@@ -1,114 +1,106 @@
 /* Faults: the worst first, and each cause before what comes from it. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <drover/enums.h>
-
 #include "list.h"
 #include "list_rows.h"
-#include "text/severity.h"
+#include "text/fault_order.h"
 
-/* An answer may hold a circle of causes. */
-#define CAUSES_MAX	8
+#define WORD(dictionary, NAME, value, text)	{ text, value },
 
-struct fault_line {
-	json_t		*row;
-	const json_t	*head;		/* that it all comes from, or row */
-	int		 steps;		/* from there */
+struct word {
+	const char	*text;		/* NULL: the end */
+	uint8_t		 value;
 };
 
-static bool
-has_word(const json_t *row, const char *member, const char *word)
-{
-	const char *text = json_string_value(json_object_get(row, member));
+/* What the order asks of each fault, in the places of the answer. */
+struct answered {
+	struct drover_fault_row	*rows;
+	size_t			 count;
+};
 
-	return text != NULL && strcmp(text, word) == 0;
+/* 0: it is none of the words. */
+static uint8_t
+value_of(const json_t *fault, const char *member, const struct word *word)
+{
+	const char *text = json_string_value(json_object_get(fault, member));
+
+	for (; text != NULL && word->text != NULL; word++)
+		if (strcmp(word->text, text) == 0)
+			return word->value;
+	return 0;
 }
 
-static bool
-is_over(const json_t *row)
+static void
+read_row(struct drover_fault_row *row, const json_t *fault)
 {
-	return has_word(row, "state", "cleared") ||
-	    has_word(row, "state", "resolved") ||
-	    has_word(row, "state", "closed");
+	static const struct word states[] = {
+		DROVER_DICTIONARY_FAULT_STATE(WORD) { NULL, 0 }
+	}, severities[] = {
+		DROVER_DICTIONARY_SEVERITY(WORD) { NULL, 0 }
+	};
+	const json_t *priority = json_object_get(fault, "priority");
+
+	row->id = list_number(fault, "id");
+	row->cause = list_number(fault, "cause");
+	row->state = value_of(fault, "state", states);
+	row->severity = value_of(fault, "severity", severities);
+	row->priority = json_is_number(priority) ?
+	    json_number_value(priority) : NAN;
 }
 
-static int
-severity_of_row(const json_t *row)
+static const struct drover_fault_row *
+find(const void *context, int64_t id)
 {
-	int severity = DROVER_SEVERITY_CRITICAL;
-
-	while (severity > 0 && !has_word(row, "severity",
-	    severity_word(severity)))
-		severity--;
-	return severity;
-}
-
-/* NULL: it has none among the rows. */
-static const json_t *
-cause_of(const json_t *rows, const json_t *row)
-{
-	json_int_t id = is_over(row) ? 0 : list_number(row, "cause");
+	const struct answered *answered = context;
 	size_t i;
 
-	for (i = 0; id != 0 && i < json_array_size(rows); i++)
-		if (list_number(json_array_get(rows, i), "id") == id)
-			return json_array_get(rows, i);
+	for (i = 0; i < answered->count; i++)
+		if (answered->rows[i].id == id)
+			return &answered->rows[i];
 	return NULL;
 }
 
-/* Of two that are as bad, the one that has waited longer. */
 static int
-compare_rows(const json_t *a, const json_t *b)
+compare(const void *one, const void *other, void *context)
 {
-	json_int_t id_a = list_number(a, "id"), id_b = list_number(b, "id");
-	int worse = severity_of_row(b) - severity_of_row(a);
+	const struct fault_set *set = context;
+	const struct answered *answered = set->context;
 
-	if (is_over(a) != is_over(b))
-		return is_over(a) ? 1 : -1;
-	return worse != 0 ? worse : (id_a > id_b) - (id_a < id_b);
+	return fault_set_order(set, &answered->rows[*(const size_t *)one],
+	    &answered->rows[*(const size_t *)other]);
 }
 
-static int
-compare(const void *one, const void *other)
-{
-	const struct fault_line *a = one, *b = other;
-	int order = compare_rows(a->head, b->head);
-
-	if (order != 0)
-		return order;
-	return a->steps != b->steps ? a->steps - b->steps :
-	    compare_rows(a->row, b->row);
-}
-
-/* Copies of the rows in order, with "from" where there is a cause. */
+/* Copies of the faults in order, with "from" where there is a cause. */
 static json_t *
-sorted(const json_t *rows, bool *related)
+sorted(const json_t *faults, bool *related)
 {
-	size_t count = json_array_size(rows), i;
-	struct fault_line *lines = calloc(count + 1, sizeof(*lines)), *line;
-	const json_t *cause;
-	json_t *all, *copy;
+	size_t count = json_array_size(faults), i;
+	struct drover_fault_row *rows = calloc(count + 1, sizeof(*rows));
+	size_t *places = calloc(count + 1, sizeof(*places));
+	struct fault_set set = { find, &(struct answered){ rows, count } };
+	json_t *all = NULL, *copy;
 
-	if (lines == NULL)
-		return NULL;
+	if (rows == NULL || places == NULL)
+		goto out;
 	for (i = 0; i < count; i++) {
-		line = &lines[i];
-		line->head = line->row = json_array_get(rows, i);
-		for (; line->steps < CAUSES_MAX &&
-		    (cause = cause_of(rows, line->head)) != NULL; line->steps++)
-			line->head = cause;
+		read_row(&rows[i], json_array_get(faults, i));
+		places[i] = i;
 	}
-	qsort(lines, count, sizeof(*lines), compare);
+	qsort_r(places, count, sizeof(*places), compare, &set);
 	all = json_array();
 	for (i = 0; i < count; i++) {
-		copy = json_copy(lines[i].row);
-		if (lines[i].steps > 0 && json_object_set(copy, "from",
+		copy = json_copy(json_array_get(faults, places[i]));
+		if (fault_set_cause(&set, &rows[places[i]]) != NULL &&
+		    json_object_set(copy, "from",
 		    json_object_get(copy, "cause")) == 0)
 			*related = true;
 		(void)json_array_append_new(all, copy);
 	}
-	free(lines);
+out:
+	free(places);
+	free(rows);
 	return all;
 }
 

@@ -1,5 +1,7 @@
 #include "api/shared_json.h"
 
+#include <math.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -179,14 +181,32 @@ add_cause(struct json_text *text, const struct cluster_state *model,
 	text_add_integer(text, cause == NULL ? 0 : cause->id);
 }
 
+static void
+add_priority(struct json_text *text, const struct view_number *priorities,
+    int count, const struct row_fault *fault)
+{
+	int i = 0;
+
+	while (i < count && priorities[i].id != fault->id)
+		i++;
+	text_add_word(text, ",\"priority\":");
+	text_add_real(text, i < count ? priorities[i].value : NAN);
+}
+
 void
 shared_add_table(struct api_exchange *exchange, struct json_text *text,
     const struct cluster_state *model, const char *member, enum row_table table,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
+	struct view_number *priorities = NULL;
 	const void *row;
 	size_t i, count = 0;
+	int weighed = 0;
 
+	/* A priority depends on what is served: only the segment has it. */
+	if (table == ROW_TABLE_FAULT && view_refresh(&exchange->api->view) == 0)
+		weighed = view_numbers(&exchange->api->view, "fault",
+		    "priority", &priorities);
 	text_add_word(text, ",");
 	text_add_string(text, member);
 	text_add_word(text, ":[");
@@ -200,8 +220,10 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 		if (table == ROW_TABLE_HOLD)
 			shared_add_wall(text, "until", wall_of(exchange,
 			    ((const struct row_hold *)row)->until_ms));
-		if (table == ROW_TABLE_FAULT)
+		if (table == ROW_TABLE_FAULT) {
 			add_cause(text, model, row);
+			add_priority(text, priorities, weighed, row);
+		}
 		if (table == ROW_TABLE_KEY)
 			add_end(exchange, text, row);
 		if (table == ROW_TABLE_ACCURACY)
@@ -209,4 +231,5 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 		text_add_word(text, "}");
 	}
 	text_add_word(text, "]");
+	free(priorities);
 }

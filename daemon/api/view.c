@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <math.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -305,6 +306,39 @@ view_each(const struct api_view *view, const char *table,
 	}
 	result = text.failed ? -ENOMEM : 0;
 	text_free(&text);
+	copy_free(&copy);
+	return result;
+}
+
+int
+view_numbers(const struct api_view *view, const char *table, const char *column,
+    struct view_number **numbers)
+{
+	const struct filter all = { .value = NULL };
+	struct drover_column id, value;
+	const unsigned char *row;
+	struct copy copy;
+	int result = copy_table(&copy, view->segment, table);
+	uint32_t i;
+
+	*numbers = NULL;
+	if (result != 0)
+		return result;
+	result = drover_column_find(view->segment, copy.table.index, "id", &id);
+	if (result == 0)
+		result = drover_column_find(view->segment, copy.table.index,
+		    column, &value);
+	if (result == 0 &&
+	    (*numbers = calloc(copy.slots + 1, sizeof(**numbers))) == NULL)
+		result = -ENOMEM;
+	for (i = 0; result >= 0 && i < copy.slots; i++) {
+		row = copy.rows + (size_t)i * copy.table.row_bytes;
+		if (row_fits(&copy, &all, row) &&
+		    !isnan(drover_get_f64(&value, row)))
+			(*numbers)[result++] = (struct view_number){
+			    drover_get_i64(&id, row),
+			    drover_get_f64(&value, row) };
+	}
 	copy_free(&copy);
 	return result;
 }

@@ -22,6 +22,11 @@ struct api_view {
 	enum drover_liveness	 liveness;
 };
 
+struct view_number {
+	int64_t	id;
+	double	value;
+};
+
 int	view_init(struct api_view *view, const char *directory,
 	    const char *name);
 void	view_close(struct api_view *view);
@@ -52,6 +57,12 @@ int	view_each(const struct api_view *view, const char *table,
 	    bool (*wanted)(const struct drover_column *column),
 	    void (*take)(void *context, uint32_t slot, uint32_t generation,
 	    const struct json_text *row), void *context);
+/*
+ * A column of real numbers with the "id" of each row, malloc()ed; what is not
+ * known is left out.  Returns how many they are, or a negative error.
+ */
+int	view_numbers(const struct api_view *view, const char *table,
+	    const char *column, struct view_number **numbers);
 /* Adds "time", "time_ns", "segment" and "writer". */
 int	view_frame(const struct api_view *view, json_t *object);
 /* Seconds since the last heartbeat, NaN when not known. */

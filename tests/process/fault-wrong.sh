@@ -14,6 +14,8 @@ await 60 'the fault' stands 1
 has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
     (.text | test("nothing listens there")))' ||
     fail "it does not say why: $(ctl n1 faults)"
+await 60 'its priority' has n1 faults \
+    'any(.faults[]; .target == "n1/gone" and .priority > 0)'
 await 60 'all to know of bars' has n1 cluster/status \
     '.state.feature_level >= 14'
 # New detectors are given two minutes to find it again; a bar does not wait.

@@ -5,9 +5,8 @@
 #include <stdbool.h>
 
 #include "data/model.h"
+#include "text/fault_order.h"
 
-/* Is it gone, though it may come back? */
-bool	fault_is_over(const struct drover_fault_row *row);
 /* Is it there, and more than worth knowing? */
 bool	fault_is_trouble(const struct drover_fault_row *row);
 /* What is unusual on a node or its backends, after row; NULL: the first. */
@@ -16,10 +15,7 @@ const struct drover_fault_row *fault_next_unusual(const struct model *model,
 /* The fault that a prediction raised; NULL: there is none, or no longer. */
 const struct drover_fault_row *fault_of_prediction(const struct model *model,
 	    const struct drover_prediction_row *prediction);
-/* What is over comes last; else the worst first, of those what is urgent. */
-int	fault_compare(const struct drover_fault_row *a,
-	    const struct drover_fault_row *b);
-/* The same among causes; what comes from a fault follows it. */
+/* fault_set_order() among those of the model. */
 int	fault_order(const struct model *model, const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);
 

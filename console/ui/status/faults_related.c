@@ -5,9 +5,6 @@
 
 #include "data/fault_metric.h"
 
-/* A damaged image may hold a circle of causes. */
-#define CAUSES_MAX	8
-
 const struct drover_fault_row *
 fault_next_unusual(const struct model *model, const char *node,
     const struct drover_fault_row *row)
@@ -38,23 +35,14 @@ fault_of_prediction(const struct model *model,
 	return found;
 }
 
-/* The fault that it all comes from, and over how many steps. */
 static const struct drover_fault_row *
-head_of(const struct model *model, const struct drover_fault_row *row,
-    int *steps)
+find(const void *model, int64_t id)
 {
-	const struct drover_fault_row *cause;
+	const struct drover_fault_row *row = NULL;
 
-	for (*steps = 0; *steps < CAUSES_MAX && row->cause != 0 &&
-	    !fault_is_over(row); ++*steps) {
-		cause = NULL;
-		do
-			cause = model_next(model, DROVER_TABLE_FAULT, cause);
-		while (cause != NULL && cause->id != row->cause);
-		if (cause == NULL)
-			break;
-		row = cause;
-	}
+	do
+		row = model_next(model, DROVER_TABLE_FAULT, row);
+	while (row != NULL && row->id != id);
 	return row;
 }
 
@@ -62,11 +50,5 @@ int
 fault_order(const struct model *model, const struct drover_fault_row *a,
     const struct drover_fault_row *b)
 {
-	int steps_a, steps_b;
-	int order = fault_compare(head_of(model, a, &steps_a),
-	    head_of(model, b, &steps_b));
-
-	if (order != 0)
-		return order;
-	return steps_a != steps_b ? steps_a - steps_b : fault_compare(a, b);
+	return fault_set_order(&(struct fault_set){ find, model }, a, b);
 }

@@ -248,10 +248,10 @@ a_cause_stands_before_what_comes_from_it(void)
 	    FAULT(6, "open", "major", 0) "]}"),
 	    "FAULT  state    severity  class  target  device  since  from  "
 	    "what\n"
-	    "5      open     major     -      -       -       -      -     x\n"
 	    "6      open     major     -      -       -       -      -     x\n"
 	    "4      open     critical  -      -       -       -      6     x\n"
 	    "3      open     critical  -      -       -       -      4     x\n"
+	    "5      open     major     -      -       -       -      -     x\n"
 	    "2      open     minor     -      -       -       -      -     x\n"
 	    "1      cleared  critical  -      -       -       -      -     "
 	    "x\n");
@@ -260,6 +260,25 @@ a_cause_stands_before_what_comes_from_it(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"faults\":[7,"
 	    FAULT(1, "open", "major", 2) "," FAULT(2, "open", "major", 1) "]}"),
 	    "from"));
+}
+
+#define WEIGHED(id, priority)						\
+	"{\"id\":" #id ",\"state\":\"open\",\"severity\":\"major\","	\
+	"\"priority\":" #priority ",\"text\":\"x\"}"
+
+static void
+of_faults_as_bad_the_urgent_is_first_and_then_the_newer(void)
+{
+	shown = faults;
+	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":["
+	    WEIGHED(1, null) "," WEIGHED(2, 40.5) "," WEIGHED(3, 61.0) ","
+	    WEIGHED(4, 40.5) "," WEIGHED(5, 12.0) "]}"),
+	    "FAULT  state  severity  class  target  device  since  what\n"
+	    "3      open   major     -      -       -       -      x\n"
+	    "4      open   major     -      -       -       -      x\n"
+	    "2      open   major     -      -       -       -      x\n"
+	    "5      open   major     -      -       -       -      x\n"
+	    "1      open   major     -      -       -       -      x\n");
 }
 
 static const char *
@@ -338,6 +357,8 @@ who_waits_knows_every_name(void)
 static const struct suite_test tests[] = {
 	{ "a cause stands before what comes from it",
 	    a_cause_stands_before_what_comes_from_it },
+	{ "of faults as bad the urgent is first, and then the newer",
+	    of_faults_as_bad_the_urgent_is_first_and_then_the_newer },
 	{ "who waits knows every name", who_waits_knows_every_name },
 	{ "what moves is shown in columns", what_moves_is_shown_in_columns },
 	{ "what would become of it is one line",

@@ -1,0 +1,70 @@
+#include "text/fault_order.h"
+
+#include <math.h>
+#include <stddef.h>
+
+/* A damaged image, or an answer, may hold a circle of causes. */
+#define CAUSES_MAX	8
+
+bool
+fault_is_over(const struct drover_fault_row *row)
+{
+	return row->state == DROVER_FAULT_STATE_CLEARED ||
+	    row->state == DROVER_FAULT_STATE_CLOSED ||
+	    row->state == DROVER_FAULT_STATE_RESOLVED;
+}
+
+/* What nobody has weighed yet comes after what somebody has. */
+static double
+priority_of(const struct drover_fault_row *row)
+{
+	return isnan(row->priority) ? -1 : row->priority;
+}
+
+int
+fault_compare(const struct drover_fault_row *a,
+    const struct drover_fault_row *b)
+{
+	if (fault_is_over(a) != fault_is_over(b))
+		return fault_is_over(a) ? 1 : -1;
+	/* Priority grows with the time that a fault waits. */
+	if (a->severity != b->severity)
+		return a->severity < b->severity ? 1 : -1;
+	if (priority_of(a) < priority_of(b) ||
+	    priority_of(a) > priority_of(b))
+		return priority_of(a) < priority_of(b) ? 1 : -1;
+	return (a->id < b->id) - (a->id > b->id);
+}
+
+const struct drover_fault_row *
+fault_set_cause(const struct fault_set *set, const struct drover_fault_row *row)
+{
+	return row->cause == 0 || fault_is_over(row) ? NULL :
+	    set->find(set->context, row->cause);
+}
+
+/* The fault that it all comes from, and over how many steps. */
+static const struct drover_fault_row *
+head_of(const struct fault_set *set, const struct drover_fault_row *row,
+    int *steps)
+{
+	const struct drover_fault_row *cause;
+
+	for (*steps = 0; *steps < CAUSES_MAX &&
+	    (cause = fault_set_cause(set, row)) != NULL; ++*steps)
+		row = cause;
+	return row;
+}
+
+int
+fault_set_order(const struct fault_set *set, const struct drover_fault_row *a,
+    const struct drover_fault_row *b)
+{
+	int steps_a, steps_b;
+	int order = fault_compare(head_of(set, a, &steps_a),
+	    head_of(set, b, &steps_b));
+
+	if (order != 0)
+		return order;
+	return steps_a != steps_b ? steps_a - steps_b : fault_compare(a, b);
+}
