@@ -11,12 +11,16 @@ foreach(schema schema schema-2 schema-3 schema-4 schema-5
 		CONTENT "@bytes@0\n" @ONLY)
 endforeach()
 
+# Small files; it needs nothing but the C library.
+add_library(drover-durable STATIC durable.c)
+
 # What was: the flight log.
-add_library(drover-flight STATIC durable.c flight_check.c flight_codec.c flight_files.c
+add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 	flight_image.c flight_log.c flight_map.c flight_number.c
 	flight_reader.c flight_record.c replay.c
 	series_header.c series_hours.c series_path.c)
-target_link_libraries(drover-flight PUBLIC drover-static PkgConfig::ZLIB m)
+target_link_libraries(drover-flight PUBLIC drover-durable drover-static
+	PkgConfig::ZLIB m)
 
 # What was, as curves; librrd is loaded when the first is drawn.
 add_library(drover-history STATIC history.c history_flight.c history_rrd.c)

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/durable.h"
+
 static const char *const words[] = {
 	"accepted", "started", "finished", "forgotten", "fence"
 };
@@ -230,20 +232,12 @@ write_all(const struct journal *journal, int fd)
 	return error == 0 && fsync(fd) != 0 ? -errno : error;
 }
 
+/*
+ * Line by line: durable_replace() takes all of it at once, and the heap that
+ * this needs would stay with the effector.
+ */
 static int
-sync_directory(const char *directory)
-{
-	int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), error;
-
-	if (fd == -1)
-		return -errno;
-	error = fsync(fd) == 0 ? 0 : -errno;
-	close(fd);
-	return error;
-}
-
-static int
-rewrite(struct journal *journal, const char *directory)
+rewrite(struct journal *journal)
 {
 	char path[sizeof(journal->path) + 8];
 	int fd, error;
@@ -257,7 +251,7 @@ rewrite(struct journal *journal, const char *directory)
 	if (error == 0 && rename(path, journal->path) != 0)
 		error = -errno;
 	if (error == 0)
-		error = sync_directory(directory);
+		error = durable_sync_name(journal->path);
 	if (error != 0) {
 		close(fd);
 		return error;
@@ -278,7 +272,7 @@ journal_open(struct journal *journal, const char *directory)
 	    "%s/journal", directory) >= sizeof(journal->path))
 		return -ENAMETOOLONG;
 	error = load(journal);
-	return error == 0 ? rewrite(journal, directory) : error;
+	return error == 0 ? rewrite(journal) : error;
 }
 
 void

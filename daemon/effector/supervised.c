@@ -18,6 +18,7 @@
 #include "process/command_line.h"
 #include "process/log.h"
 #include "shm/clock.h"
+#include "store/durable.h"
 
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 #define KILL_WAIT_MS	5000
@@ -200,8 +201,7 @@ make_children(const char *directory)
 static int
 write_record(const char *directory, const char *name, pid_t pid)
 {
-	char path[4096], new[4104], boot[40];
-	FILE *stream;
+	char path[4096], boot[40], line[160];
 	int error = record_path(directory, name, path);
 
 	if (error == 0)
@@ -210,19 +210,11 @@ write_record(const char *directory, const char *name, pid_t pid)
 		error = read_boot(boot);
 	if (error != 0)
 		return error;
-	snprintf(new, sizeof(new), "%s.new", path);
-	stream = fopen(new, "we");
-	if (stream == NULL)
-		return -errno;
-	fprintf(stream, "%d %" PRIu64 " %" PRId64 " %s %s\n", (int)pid,
-	    read_start(pid), clock_ms(CLOCK_BOOTTIME), boot, this_run());
-	if (fflush(stream) != 0 || fsync(fileno(stream)) != 0)
-		error = -errno;
-	if (fclose(stream) != 0 && error == 0)
-		error = -errno;
-	if (error == 0 && rename(new, path) != 0)
-		error = -errno;
-	return error;
+	snprintf(line, sizeof(line), "%d %" PRIu64 " %" PRId64 " %s %s\n",
+	    (int)pid, read_start(pid), clock_ms(CLOCK_BOOTTIME), boot,
+	    this_run());
+	return durable_write(path, 0666,
+	    &(struct durable_piece){ line, strlen(line) }, 1);
 }
 
 static int

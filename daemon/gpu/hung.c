@@ -1,10 +1,11 @@
 #include "gpu/hung.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "store/durable.h"
 
 #define FILE_NAME	"gpu.hung"
 
@@ -30,23 +31,14 @@ hung_read(struct hung *hung, const char *directory, int64_t now_ns)
 int
 hung_add(const char *directory, int gpu, int64_t now_ns)
 {
-	char path[PATH_MAX], made[PATH_MAX];
+	char path[PATH_MAX], line[32];
 	struct hung hung;
-	FILE *file;
-	int error;
 
 	hung_read(&hung, directory, now_ns);
 	snprintf(path, sizeof(path), "%s/" FILE_NAME, directory);
-	snprintf(made, sizeof(made), "%s/" FILE_NAME ".new", directory);
-	file = fopen(made, "we");
-	if (file == NULL)
-		return -errno;
-	error = fprintf(file, "%" PRIx32 " %" PRId64 "\n",
-	    hung.gpus | UINT32_C(1) << gpu, now_ns + HUNG_LEAVE_NS) < 0 ?
-	    -EIO : 0;
-	if (fclose(file) != 0 && error == 0)
-		error = -errno;
-	if (error == 0 && rename(made, path) == -1)
-		error = -errno;
-	return error;
+	snprintf(line, sizeof(line), "%" PRIx32 " %" PRId64 "\n",
+	    hung.gpus | UINT32_C(1) << gpu, now_ns + HUNG_LEAVE_NS);
+	/* It says nothing of another boot. */
+	return durable_replace(path, 0666,
+	    &(struct durable_piece){ line, strlen(line) }, 1, DURABLE_UNSYNCED);
 }

@@ -157,7 +157,10 @@ lend_nothing(const char *runtime, const struct process_identity *owner)
 		    strerror(-error));
 }
 
-/* Whole or not at all, and then for the router. */
+/*
+ * Whole or not at all.  The router is let in before the file has its name, or
+ * it could meet one that it may not read: durable_replace() has no such step.
+ */
 static int
 put_in_place(const struct lend *lend, const char *new, const char *path,
     int error)

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/durable.h"
+
 /* So many at once, so that not each look is for one file. */
 #define REMOVED_AT_ONCE	64
 #define BYTES_MAX	(256 * 1024)
@@ -92,19 +94,23 @@ int
 inputs_save(const char *state_directory, const char *name,
     const json_t *input)
 {
-	char directory[PATH_MAX], path[PATH_MAX + 64], made[PATH_MAX + 64];
+	char directory[PATH_MAX], path[PATH_MAX + 64], *text;
+	int error;
 
 	snprintf(directory, sizeof(directory), "%s/inputs", state_directory);
 	if (mkdir(directory, 0700) != 0 && errno != EEXIST)
 		return -errno;
 	snprintf(path, sizeof(path), "%s/%s.json", directory, name);
-	snprintf(made, sizeof(made), "%s/.new", directory);
-	if (json_dump_file(input, made, JSON_COMPACT) != 0)
-		return -EIO;
-	if (rename(made, path) != 0)
-		return -errno;
-	remove_old(directory);
-	return 0;
+	text = json_dumps(input, JSON_COMPACT);
+	if (text == NULL)
+		return -ENOMEM;
+	/* It only explains a plan: the loop does not wait for the disk. */
+	error = durable_replace(path, 0666,
+	    &(struct durable_piece){ text, strlen(text) }, 1, DURABLE_UNSYNCED);
+	free(text);
+	if (error == 0)
+		remove_old(directory);
+	return error;
 }
 
 json_t *
