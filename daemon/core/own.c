@@ -271,14 +271,6 @@ name_processes(struct core *core)
 	return error;
 }
 
-static void
-fill_route(void *context, struct drover_route_row *route)
-{
-	const struct core *core = context;
-
-	tuner_routing(core->healer.tuner, route);
-}
-
 int
 own_name(struct core *core)
 {
@@ -292,8 +284,8 @@ own_name(struct core *core)
 		error = name_processes(core);
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
-		    core->cluster.known.count + 1, core->publisher.tables,
-		    &(struct route_filler){ fill_route, core });
+		    core->cluster.known.count + 1, core->publisher.tables);
+	tuner_routing(core->healer.tuner, &core->own[DROVER_TABLE_ROUTE]);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],

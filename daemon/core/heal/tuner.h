@@ -17,7 +17,6 @@
 #include "rules/plan.h"
 #include "rules/row.h"
 
-struct drover_route_row;
 struct healer;
 struct tuner;
 
@@ -34,8 +33,8 @@ void	tuner_free(struct tuner *tuner);
 
 /* Once for each sample that faults have had, among which it finds its own. */
 void	tuner_look(struct tuner *tuner, struct faults *faults);
-/* Gives a route of this node the knobs of the routers. */
-void	tuner_routing(const struct tuner *tuner, struct drover_route_row *row);
+/* Gives the routes of this node, just named, the knobs of the routers. */
+void	tuner_routing(const struct tuner *tuner, struct table_image *routes);
 /* Is it known how that backend does, so that a trial can begin? */
 bool	tuner_is_ready(const struct tuner *tuner, const char *target);
 /* Of a trial that has acted; PLAN_VERDICT_NONE: not yet. */

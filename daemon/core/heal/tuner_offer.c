@@ -118,10 +118,9 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 
 /* A value that is only tried ends with its plan, whatever the file says. */
 static void
-give_routing(const struct tuner *tuner,
-    const struct config_backend_entry *entry, struct drover_route_row *row)
+read_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct knob_values *values)
 {
-	struct knob_values values = { 0 };
 	const struct tuner_track *track;
 	char target[TARGET_BYTES];
 	struct tuned tuned;
@@ -132,16 +131,32 @@ give_routing(const struct tuner *tuner,
 	/* Before its step has written the file, that is of another trial. */
 	if (track != NULL && track->tried.value[0] != '\0' &&
 	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
-		values = tuned.runs;
+		*values = tuned.runs;
 	else
-		tuned_values(&tuned, entry, &values);
-	row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
-	snprintf(row->tuned_affinity, sizeof(row->tuned_affinity), "%.7s",
-	    values.of[KNOB_AFFINITY]);
+		tuned_values(&tuned, entry, values);
+}
+
+static void
+give_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct table_image *routes)
+{
+	struct knob_values values = { 0 };
+	struct drover_route_row *row;
+	size_t slot;
+
+	read_routing(tuner, entry, &values);
+	for (slot = 0; slot < routes->slots; slot++) {
+		row = (void *)routes->rows[slot].row;
+		if (row == NULL || strcmp(row->backend, entry->name) != 0)
+			continue;
+		row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
+		snprintf(row->tuned_affinity, sizeof(row->tuned_affinity),
+		    "%.7s", values.of[KNOB_AFFINITY]);
+	}
 }
 
 void
-tuner_routing(const struct tuner *tuner, struct drover_route_row *row)
+tuner_routing(const struct tuner *tuner, struct table_image *routes)
 {
 	const struct config_backend_entry *entry;
 	size_t i;
@@ -149,10 +164,9 @@ tuner_routing(const struct tuner *tuner, struct drover_route_row *row)
 	for (i = 0; tuner != NULL && i < tuner->healer->config->backend_count;
 	    i++) {
 		entry = &tuner->healer->config->backends[i];
-		if (strcmp(entry->name, row->backend) == 0 &&
-		    (knob_is_tuned(KNOB_LIMIT, entry) ||
-		    knob_is_tuned(KNOB_AFFINITY, entry)))
-			give_routing(tuner, entry, row);
+		if (knob_is_tuned(KNOB_LIMIT, entry) ||
+		    knob_is_tuned(KNOB_AFFINITY, entry))
+			give_routing(tuner, entry, routes);
 	}
 }
 

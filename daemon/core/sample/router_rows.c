@@ -154,23 +154,16 @@ room_for(const struct table_image *image, const struct table_image *all,
 
 static int
 name_table(struct table_image *image, const struct router_reader *reader,
-    enum router_table table, size_t most, const struct route_filler *filler)
+    enum router_table table, size_t most)
 {
-	struct drover_route_row route;
 	size_t i;
 	const void *row;
 	int error = 0;
 
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < most && (row = router_reader_row(
-	    reader, table, i)) != NULL; i++) {
-		if (table == ROUTER_TABLE_ROUTE && filler != NULL) {
-			memcpy(&route, row, sizeof(route));
-			filler->fill(filler->context, &route);
-			row = &route;
-		}
+	    reader, table, i)) != NULL; i++)
 		error = name_row(image, row);
-	}
 	table_image_end(image, NULL, NULL);
 	return error;
 }
@@ -198,7 +191,7 @@ name_requests(struct table_image *image, const struct router_reader *reader,
 int
 router_rows_name(struct table_image *tables,
     const struct router_reader *reader, size_t nodes,
-    const struct table_image *shown, const struct route_filler *filler)
+    const struct table_image *shown)
 {
 	int error = name_requests(&tables[DROVER_TABLE_REQUEST], reader,
 	    router_rows_requests(nodes));
@@ -209,7 +202,7 @@ router_rows_name(struct table_image *tables,
 		    reader, ROUTER_TABLE_##NAME,			\
 		    room_for(&tables[DROVER_TABLE_##NAME],		\
 		    shown == NULL ? NULL : &shown[DROVER_TABLE_##NAME],	\
-		    nodes), filler);
+		    nodes));
 	ROUTER_TABLE_LIST(TABLE)
 #undef TABLE
 	return error;

@@ -11,13 +11,6 @@
 #include "core/publish/table_image.h"
 
 struct drover_request_row;
-struct drover_route_row;
-
-/* Adds to a route what the core knows, and its router does not. */
-struct route_filler {
-	void	(*fill)(void *context, struct drover_route_row *route);
-	void	 *context;
-};
 
 /* Requests that a node tells of at most, and all nodes about together. */
 #define ROUTER_REQUESTS_MAX	16
@@ -29,11 +22,11 @@ size_t	router_rows_requests(size_t nodes);
  * Names them in the tables, which are DROVER_TABLES, where there are so many
  * nodes: of the other tables each node has what the others leave in those that
  * are shown, and its part of the rows at least; the first that the router
- * shows.  shown and filler may be NULL.  -ENOMEM.
+ * shows.  shown may be NULL.  -ENOMEM.
  */
 int	router_rows_name(struct table_image *tables,
 	    const struct router_reader *reader, size_t nodes,
-	    const struct table_image *shown, const struct route_filler *filler);
+	    const struct table_image *shown);
 /*
  * Chooses among requests: half of them are those that run longest, a
  * quarter those that failed last, the others ended last; what one kind

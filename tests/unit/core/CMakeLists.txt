@@ -45,3 +45,4 @@ foreach(subject leader_tasks_nodes healer healer_ask tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
+target_link_options(test-core-tuner PRIVATE -Wl,--wrap=tuned_read)

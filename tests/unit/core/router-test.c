@@ -297,7 +297,7 @@ they_are_named_among_the_own_rows(void)
 	for (i = 0; i < DROVER_TABLES; i++)
 		table_image_init(&tables[i], i,
 		    &segment_core_schema.tables[i]);
-	CU_ASSERT_EQUAL(router_rows_name(tables, &reader, 1, NULL, NULL), 0);
+	CU_ASSERT_EQUAL(router_rows_name(tables, &reader, 1, NULL), 0);
 	row = table_image_row(&tables[DROVER_TABLE_ROUTE], "m2/ollama/n1/");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
 	CU_ASSERT_EQUAL(row->in_flight, 2);

@@ -21,6 +21,20 @@ static struct healer healer;
 static struct faults faults;
 static struct table_image routes, queues;
 static struct tuner *tuner;
+static int reads;
+
+void	__real_tuned_read(struct tuned *tuned, const char *place,
+	    const struct config_backend_entry *backend);
+void	__wrap_tuned_read(struct tuned *tuned, const char *place,
+	    const struct config_backend_entry *backend);
+
+void
+__wrap_tuned_read(struct tuned *tuned, const char *place,
+    const struct config_backend_entry *backend)
+{
+	reads++;
+	__real_tuned_read(tuned, place, backend);
+}
 
 static void
 begin(void)
@@ -92,15 +106,39 @@ set_trial(int64_t id, const char *tried, enum plan_state state)
 	tuner_look(tuner, &faults);
 }
 
+/* As the core makes the table, with a route to each of "abca" or the like. */
+static void
+make_routes(const char *backends)
+{
+	struct drover_route_row route = { .node = "n1" };
+	size_t i;
+
+	table_image_begin(&routes);
+	for (i = 0; backends[i] != '\0'; i++) {
+		route.backend[0] = backends[i];
+		snprintf(route.model, sizeof(route.model), "m%zu", i);
+		CU_ASSERT_EQUAL_FATAL(table_image_name(&routes, route.model,
+		    &route, NULL), 0);
+	}
+	table_image_end(&routes, NULL, NULL);
+	tuner_routing(tuner, &routes);
+}
+
+static bool
+model_has(const char *model, int limit, const char *affinity)
+{
+	const struct drover_route_row *route = table_image_row(&routes, model);
+
+	return route != NULL && (int)route->tuned_limit == limit &&
+	    strcmp(route->tuned_affinity, affinity) == 0;
+}
+
 /* Is that what the routers are told of n1/a? */
 static bool
 route_has(int limit, const char *affinity)
 {
-	struct drover_route_row route = { .backend = "a" };
-
-	tuner_routing(tuner, &route);
-	return (int)route.tuned_limit == limit &&
-	    strcmp(route.tuned_affinity, affinity) == 0;
+	make_routes("a");
+	return model_has("m0", limit, affinity);
 }
 
 /* The undoing of the first fails, so the file goes on saying that it runs. */
@@ -127,7 +165,26 @@ what_was_tried_does_not_come_back_with_the_next_trial(void)
 	end();
 }
 
+static void
+a_file_is_read_once_for_all_routes_of_its_backend(void)
+{
+	begin();
+	write_file(0, "limit=4", "limit=4");
+	write_file(1, "limit=2", "limit=2");
+	write_file(2, "limit=8", "limit=8");
+	reads = 0;
+	make_routes("abcaba");
+	CU_ASSERT_EQUAL(reads, 2);
+	CU_ASSERT_TRUE(model_has("m0", 4, "") && model_has("m3", 4, "") &&
+	    model_has("m5", 4, ""));
+	CU_ASSERT_TRUE(model_has("m1", 2, "") && model_has("m4", 2, ""));
+	CU_ASSERT_TRUE(model_has("m2", 0, ""));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a file is read once for all routes of its backend",
+	    a_file_is_read_once_for_all_routes_of_its_backend },
 	{ "what was tried does not come back with the next trial",
 	    what_was_tried_does_not_come_back_with_the_next_trial },
 };
