@@ -36,6 +36,7 @@ target_sources(drover-collect PRIVATE
 	backend_openai.c
 	backend_progress.c
 	backend_prometheus.c
+	backend_round.c
 	backend_text.c
 	backend_values.c
 	canary.c

@@ -1,5 +1,5 @@
 /*
- * Inside the backend watch: what backend.c (time, state) and
+ * Inside the backend watch: what backend.c (time), backend_round.c (state) and
  * drivers (what is asked, what is learned from it) share.
  *
  * A round asks one endpoint after the other over one connection.  The

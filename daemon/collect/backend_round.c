@@ -1,0 +1,389 @@
+#include "collect/backend_round.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "collect/backend_driver.h"
+#include "collect/backend_message.h"
+#include "collect/canary.h"
+
+/*
+ * A probe that gets no answer makes the server SILENT after the timeout,
+ * but it is waited for much longer: each new connection to a server that
+ * hangs would take a place in its queue of connections until that is full.
+ */
+#define PATIENCE_TIMEOUTS	20
+
+/* What changes seldom or costs more is asked every so many rounds. */
+#define SLOW_ROUNDS		30
+#define SLOW_MS_MAX		UINT64_C(60000)
+
+static void
+question(const struct backend_watch *watch, struct backend_question *asked)
+{
+	asked->path = watch->endpoint->path;
+	asked->authority = watch->url.authority;
+	asked->timeout_ms = watch->timeout_ms;
+	asked->has_key = watch->has_key;
+	asked->key_error = watch->key_error;
+}
+
+static void
+round_end(struct backend_watch *watch)
+{
+	if (watch->models_known == MODELS_ASKED)
+		watch->models_known = MODELS_KNOWN;
+	watch->status.first_round = false;
+	watch->endpoint = NULL;
+}
+
+static void
+count_failure(struct backend_watch *watch)
+{
+	if (!watch->late_told)
+		watch->status.value[BACKEND_METRIC_probe_failures]++;
+}
+
+static void
+round_fail(struct backend_watch *watch, const struct http_result *result)
+{
+	struct backend_question asked;
+
+	question(watch, &asked);
+	count_failure(watch);
+	watch->status.state = backend_failure_state(result);
+	backend_message(watch->status.message,
+	    sizeof(watch->status.message), &asked, result);
+	watch->kind_sure = !watch->find_kind;
+	backend_forget(watch);
+	watch->status.refuses = result->error == -ECONNREFUSED &&
+	    result->phase == HTTP_PHASE_CONNECT;
+	watch->status.wants_key = backend_wants_key(result);
+	round_end(watch);
+}
+
+/* All that could be asked was asked; it is a model server, or is it? */
+static void
+round_stranger(struct backend_watch *watch)
+{
+	const struct http_result refusal = { .status = watch->refused,
+		.phase = HTTP_PHASE_ANSWER, .body = "", .location = "" };
+
+	if (watch->refused != 0) {
+		round_fail(watch, &refusal);
+		return;
+	}
+	count_failure(watch);
+	watch->status.state = DROVER_BACKEND_STATE_ERROR;
+	snprintf(watch->status.message, sizeof(watch->status.message),
+	    "answers, but not as a model server");
+	backend_forget(watch);
+	round_end(watch);
+}
+
+static void
+round_loading(struct backend_watch *watch)
+{
+	watch->good_ns = uv_hrtime();
+	watch->status.state = DROVER_BACKEND_STATE_LOADING;
+	snprintf(watch->status.message, sizeof(watch->status.message),
+	    "is loading its model");
+	backend_forget(watch);
+	watch->status.value[BACKEND_METRIC_probe_time] = watch->probe_ms;
+	round_end(watch);
+}
+
+/* The first is due after an interval: by then its work has shown more. */
+static void
+came_up(struct backend_watch *watch)
+{
+	canary_forget(watch->canary);
+	watch->canary_due_ms = uv_now(watch->loop) +
+	    watch->canary_interval_ms;
+}
+
+static void
+set_up(struct backend_watch *watch)
+{
+	if (watch->status.state == DROVER_BACKEND_STATE_UNKNOWN)
+		watch->status.first_round = true;
+	if (watch->status.state == DROVER_BACKEND_STATE_UNKNOWN ||
+	    watch->status.state == DROVER_BACKEND_STATE_DOWN ||
+	    watch->status.state == DROVER_BACKEND_STATE_LOADING)
+		came_up(watch);
+	watch->good_ns = uv_hrtime();
+	if (watch->status.state != DROVER_BACKEND_STATE_UP)
+		watch->status.message[0] = '\0';
+	watch->status.refuses = false;
+	watch->status.wants_key = false;
+	watch->status.state = DROVER_BACKEND_STATE_UP;
+}
+
+static uint64_t
+slow_ms(const struct backend_watch *watch)
+{
+	uint64_t pace = watch->interval_ms * SLOW_ROUNDS;
+
+	if (pace > SLOW_MS_MAX)
+		pace = SLOW_MS_MAX;
+	return pace > watch->interval_ms ? pace : watch->interval_ms;
+}
+
+static void
+round_good(struct backend_watch *watch)
+{
+	if (watch->slow_round && watch->models_known != MODELS_CHANGED)
+		watch->slow_next_ms = uv_now(watch->loop) + slow_ms(watch);
+	set_up(watch);
+	watch->status.message[0] = '\0';
+	backend_conclude(watch);
+	backend_canary_question(watch);
+	round_end(watch);
+}
+
+static bool
+is_wanted(const struct backend_watch *watch,
+    const struct backend_endpoint *endpoint, size_t index)
+{
+	if ((watch->absent & 1U << index) != 0)
+		return false;
+	return endpoint->wanted == NULL || endpoint->wanted(watch);
+}
+
+/* False: there is no such question. */
+static bool
+ask(struct backend_watch *watch, const struct backend_endpoint *endpoint,
+    size_t nth)
+{
+	uint64_t patience = watch->timeout_ms;
+	char path[HTTP_PATH_BYTES];
+
+	if (endpoint->question == NULL)
+		snprintf(path, sizeof(path), "%s", endpoint->path);
+	if (endpoint->question == NULL ? nth > 0 :
+	    !endpoint->question(watch, nth, path))
+		return false;
+	watch->endpoint = endpoint;
+	watch->asked = nth;
+	if (endpoint->probe) {
+		watch->status.value[BACKEND_METRIC_probes]++;
+		patience *= PATIENCE_TIMEOUTS;
+	}
+	if (http_client_get(watch->client, path, watch->timeout_ms,
+	    patience) != 0)
+		round_end(watch);
+	return true;
+}
+
+static const struct backend_driver *
+driver_of(const struct backend_watch *watch)
+{
+	return backend_driver(watch->kind_sure ? watch->status.kind :
+	    DROVER_BACKEND_KIND_UNKNOWN);
+}
+
+/*
+ * The place in the table from which to go on.  When the kind was found on
+ * the way its table is new, and its probe of health has been answered.
+ */
+static size_t
+next_index(const struct backend_watch *watch,
+    const struct backend_endpoint *first, size_t count)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		if (&first[i] == watch->endpoint)
+			return i + 1;
+	return watch->kind_sure ? 1 : 0;
+}
+
+/* There may be a question for each of its models. */
+static bool
+ask_more(struct backend_watch *watch)
+{
+	const struct backend_endpoint *endpoint = watch->endpoint;
+
+	return !watch->rest_round && endpoint->question != NULL &&
+	    is_wanted(watch, endpoint,
+	    (size_t)(endpoint - driver_of(watch)->endpoints)) &&
+	    ask(watch, endpoint, watch->asked + 1);
+}
+
+/* The end of the essential part decides that it is up. */
+static void
+ask_next(struct backend_watch *watch)
+{
+	const struct backend_driver *driver = driver_of(watch);
+	const struct backend_endpoint *first = driver->endpoints;
+	size_t count = driver->endpoint_count, i;
+
+	if (ask_more(watch))
+		return;
+	i = watch->rest_round && watch->kind_sure ? count :
+	    next_index(watch, first, count);
+	for (; i < count; i++) {
+		if (!first[i].essential)
+			set_up(watch);
+		if (is_wanted(watch, &first[i], i) &&
+		    ask(watch, &first[i], 0))
+			return;
+	}
+	if (watch->kind_sure)
+		round_good(watch);
+	else
+		round_stranger(watch);
+}
+
+/*
+ * Endpoints that are switched off, forbidden to us or unknown to this
+ * version are left alone until the next slow round.
+ */
+static bool
+is_absent(const struct http_result *result)
+{
+	switch (result->status) {
+	case 400:
+	case 401:
+	case 403:
+	case 404:
+	case 405:
+	case 410:
+	case 501:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* An answer that says no more than that another kind of server gave it. */
+static bool
+is_strange(const struct http_result *result)
+{
+	return result->error == 0 &&
+	    (result->status == 200 || is_absent(result));
+}
+
+static void
+note_absent(struct backend_watch *watch, int status)
+{
+	/* Of several models: that one went meanwhile. */
+	if (watch->props.several && status == 400)
+		return;
+	watch->absent |= 1U << (watch->endpoint - driver_of(watch)->endpoints);
+}
+
+/* It is up, but something is not as it should be: say so. */
+static void
+round_blemished(struct backend_watch *watch, const struct http_result *result)
+{
+	struct backend_question asked;
+
+	question(watch, &asked);
+	backend_message(watch->status.message,
+	    sizeof(watch->status.message), &asked, result);
+	backend_conclude(watch);
+	round_end(watch);
+}
+
+static enum verdict
+judge(struct backend_watch *watch, const struct http_result *result)
+{
+	const struct backend_driver *driver =
+	    backend_driver(watch->status.kind);
+	const struct backend_endpoint *endpoint = watch->endpoint;
+
+	if (result->error != 0)
+		return VERDICT_FAILED;
+	if (result->status == 503 && endpoint->essential &&
+	    driver->is_loading != NULL &&
+	    driver->is_loading(result->body, result->body_bytes))
+		return VERDICT_LOADING;
+	/* While the kind is looked for an answer of any kind is news. */
+	if (result->status == 200 || !watch->kind_sure)
+		return endpoint->take(watch, result);
+	/* It answers others. */
+	if (endpoint->essential && backend_wants_key(result))
+		return VERDICT_FAILED;
+	if (!endpoint->probe && is_absent(result)) {
+		note_absent(watch, result->status);
+		return VERDICT_NEXT;
+	}
+	return VERDICT_FAILED;
+}
+
+void
+backend_round_take(struct backend_watch *watch,
+    const struct http_result *result)
+{
+	if (watch->endpoint->probe && result->error == 0)
+		watch->probe_ms = (double)result->elapsed_ns / 1e6;
+	switch (judge(watch, result)) {
+	case VERDICT_NEXT:
+		ask_next(watch);
+		break;
+	case VERDICT_LOADING:
+		round_loading(watch);
+		break;
+	case VERDICT_FAILED:
+		if (!watch->kind_sure && is_strange(result))
+			round_stranger(watch);
+		else if (watch->endpoint->essential)
+			round_fail(watch, result);
+		else
+			round_blemished(watch, result);
+		break;
+	}
+}
+
+void
+backend_round_late(void *context)
+{
+	struct backend_watch *watch = context;
+	struct http_result result = {
+		.error = -ETIMEDOUT,
+		.phase = HTTP_PHASE_ANSWER,
+	};
+	const struct backend_endpoint *endpoint = watch->endpoint;
+
+	round_fail(watch, &result);
+	watch->late_told = true;
+	watch->endpoint = endpoint;
+}
+
+void
+backend_round_begin(struct backend_watch *watch,
+    const struct backend_endpoint *endpoint)
+{
+	watch->late_told = false;
+	watch->refused = 0;
+	watch->round_ms = uv_now(watch->loop);
+	watch->rest_round = endpoint != NULL;
+	if (endpoint == NULL) {
+		watch->metrics_known = false;
+		watch->slots_known = false;
+		watch->slow_round = watch->round_ms >= watch->slow_next_ms;
+		if (watch->slow_round)
+			watch->absent = 0;
+		if (watch->models_known == MODELS_CHANGED)
+			watch->models_known = MODELS_ASKED;
+		endpoint = driver_of(watch)->endpoints;
+	}
+	(void)ask(watch, endpoint, 0);
+}
+
+const struct backend_endpoint *
+backend_round_at_rest(struct backend_watch *watch)
+{
+	const struct backend_driver *driver = driver_of(watch);
+	const struct backend_endpoint *first = driver->endpoints, *best = NULL;
+	size_t i;
+
+	watch->rest_turn++;
+	for (i = 0; i < driver->endpoint_count; i++)
+		if (first[i].rest_turns != 0 &&
+		    watch->rest_turn % first[i].rest_turns == 0 &&
+		    (best == NULL || first[i].rest_turns > best->rest_turns))
+			best = &first[i];
+	return best;
+}
