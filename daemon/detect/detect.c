@@ -14,6 +14,7 @@ struct watched_threshold {
 	struct latch			 latch;
 	struct threshold		 threshold;
 	const struct threshold_rule	*rule;
+	bool				 backlog;	/* see end_backlog() */
 };
 
 struct watched_trend {
@@ -385,6 +386,32 @@ threshold_confidence(const struct threshold_rule *rule, double value)
 	return finding_ppm(0.8 + 0.19 * (past < width ? past / width : 1));
 }
 
+static bool
+is_out(const struct detect *detect)
+{
+	return standing(detect, FAULT_BACKEND_CRASH) > 0 ||
+	    standing(detect, FAULT_BACKEND_STUCK) > 0;
+}
+
+/*
+ * A queue of too much load comes back, so it must stay empty for a while.  One
+ * that built up while the backend was out does not: to wait would leave it
+ * standing without its cause, as a lack of capacity to be notified and treated.
+ */
+static void
+end_backlog(struct detect *detect, int64_t at_ms,
+    const struct finding_sink *sink)
+{
+	struct watched_threshold *one;
+	size_t i;
+
+	for (i = 0; i < detect->threshold_count; i++) {
+		one = &detect->thresholds[i];
+		if (one->backlog && one->latch.dwell.leaving && !is_out(detect))
+			clear(detect, &one->latch, at_ms, sink);
+	}
+}
+
 static void
 threshold_row(const struct detect *detect, struct watched_threshold *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -399,6 +426,9 @@ threshold_row(const struct detect *detect, struct watched_threshold *one,
 		one->latch.confidence_ppm = threshold_confidence(one->rule,
 		    one->threshold.value);
 	}
+	if (one->rule->number == FAULT_CAP_SATURATED &&
+	    one->latch.dwell.pending)
+		one->backlog = is_out(detect);
 	latch_step(detect, &one->latch, &step, sink);
 }
 
@@ -536,6 +566,7 @@ detect_judge(struct detect *detect, const struct judge_row *row,
 		    detect->gap_ms }, NULL };
 		latch_step(detect, latch, &step, sink);
 	}
+	end_backlog(detect, row->at_ms, sink);
 }
 
 bool

@@ -303,6 +303,96 @@ a_backend_that_hangs_is_asked_and_then_found_stuck(void)
 	detect_free(detect);
 }
 
+/* What happens to a backend, in seconds: from the first to before the last. */
+struct queue_case {
+	int	out[2];
+	int	waits[2];
+	int	pause[2];	/* of that */
+	int	over;		/* cap.saturated is clear, once */
+};
+
+enum outage { OUTAGE_DOWN, OUTAGE_STOPPED, OUTAGE_FAILING, OUTAGES };
+
+static bool
+is_within(const int span[2], int second)
+{
+	return second >= span[0] && second < span[1];
+}
+
+static void
+follow_queue(const struct queue_case *one, enum outage outage, size_t metric)
+{
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
+	    DROVER_DEVICE_KIND_UNKNOWN);
+	struct hang_row hang = { .processes = true, .steps = NAN,
+		.prompt_speed = NAN };
+	struct judge_row judged = { .value = values, .prefill_s = NAN,
+		.hang = &hang };
+	int second, over = 0;
+	bool out;
+
+	for (second = 0; second < 600 && over == 0; second++) {
+		out = is_within(one->out, second);
+		hang.at_ms = judged.at_ms = 1000 * second;
+		hang.stopped = out && outage == OUTAGE_STOPPED;
+		judged.state = out && outage == OUTAGE_DOWN ?
+		    DROVER_BACKEND_STATE_DOWN : DROVER_BACKEND_STATE_UP;
+		values[DETECT_BACKEND_failing] =
+		    out && outage == OUTAGE_FAILING ? 100 : 0;
+		values[DETECT_BACKEND_tokens] = out ? 0 : 40;
+		values[metric] = is_within(one->waits, second) &&
+		    !is_within(one->pause, second) ? 5 : 0;
+		row(detect, judged.at_ms, NAN);
+		detect_judge(detect, &judged, &sink);
+		if (found_count(&found, FINDING_CLEAR, FAULT_CAP_SATURATED) > 0)
+			over = second;
+	}
+	CU_ASSERT_EQUAL(over, one->over);
+	detect_free(detect);
+}
+
+static void
+follow_queues(const struct queue_case *one)
+{
+	enum outage outage;
+
+	for (outage = 0; outage < OUTAGES; outage++) {
+		follow_queue(one, outage, DETECT_BACKEND_requests_deferred);
+		follow_queue(one, outage, DETECT_BACKEND_queued);
+	}
+}
+
+static void
+the_backlog_of_an_outage_is_over_when_it_is_worked_off(void)
+{
+	/* An outage is clear after 3 s. */
+	static const struct queue_case cases[] = {
+		{ { 10, 200 }, { 10, 260 }, { 0, 0 }, 260 },
+		{ { 10, 200 }, { 10, 200 }, { 0, 0 }, 203 },
+		/* Callers gave up, and others came. */
+		{ { 10, 200 }, { 10, 260 }, { 100, 120 }, 260 },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		follow_queues(&cases[i]);
+}
+
+static void
+a_queue_of_too_much_load_outlasts_a_pause(void)
+{
+	static const struct queue_case cases[] = {
+		{ { 0, 0 }, { 10, 300 }, { 200, 220 }, 330 },
+		/* The outage came of it, or was over before. */
+		{ { 100, 150 }, { 10, 300 }, { 200, 220 }, 330 },
+		{ { 10, 50 }, { 100, 300 }, { 200, 220 }, 330 },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		follow_queues(&cases[i]);
+}
+
 static void
 what_is_stopped_is_found_with_how_it_goes_on(void)
 {
@@ -436,6 +526,8 @@ static const struct suite_test tests[] = {
 	TEST(memory_that_leaks_from_a_gpu_is_found_until_it_is_back),
 	TEST(what_others_know_is_given_dwell),
 	TEST(a_backend_that_hangs_is_asked_and_then_found_stuck),
+	TEST(the_backlog_of_an_outage_is_over_when_it_is_worked_off),
+	TEST(a_queue_of_too_much_load_outlasts_a_pause),
 	TEST(an_object_that_goes_takes_its_findings_with_it),
 	TEST(an_object_with_nothing_to_look_at_is_refused),
 	TEST(a_name_that_is_long_is_cut),
