@@ -7,6 +7,14 @@
 /* A feature is named as a reason from so much of the log odds on. */
 #define REASON_LEAST	0.3
 #define REASONS_MAX	3
+/* Less likely than not. */
+#define DOUBTED_BELOW	0.5
+/*
+ * Memory and disks are taken in steps, as by a model that is loaded, and a step
+ * begins as a leak does.  So a limit must be foreseen for the horizon over
+ * this.  Other failures leave too little time for that.
+ */
+#define LIMIT_DWELLS	30
 
 static const struct predictor_rule *
 rule_of(const struct learned_predictor *predictor)
@@ -195,8 +203,8 @@ predictor_doubts(const struct learned_predictor *predictor,
 	return predictor_is_on(predictor, foresight) &&
 	    has_history(predictor, foresight) &&
 	    horizon_ms <= rule_of(predictor)->horizon_ms &&
-	    predictor->probability <=
-	    PREDICTOR_CLEAR_SHARE * foresight->settings.threshold;
+	    predictor->probability <
+	    fmin(DOUBTED_BELOW, foresight->settings.threshold);
 }
 
 static enum verdict
@@ -231,7 +239,9 @@ look(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t at_ms, const struct finding_sink *sink)
 {
 	const struct predictor_rule *rule = rule_of(predictor);
-	const struct dwell_times times = { 0,
+	const struct dwell_times times = {
+		rule->failure == FAILURE_LIMIT ?
+		    rule->horizon_ms / LIMIT_DWELLS : 0,
 		fault_kind_find(rule->number)->clear_ms,
 		predictor->features.gap_ms + FEATURES_TICK_MS };
 	enum verdict verdict;

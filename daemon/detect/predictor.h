@@ -48,7 +48,8 @@ void	predictor_step(struct learned_predictor *predictor,
 	    const struct finding_sink *sink);
 /*
  * It is on, has history enough, and holds a failure within that time for
- * unlikely.  Of a time beyond its horizon it has no opinion.
+ * less likely than not, and than the threshold.  Of a time beyond its horizon
+ * it has no opinion.
  */
 bool	predictor_doubts(const struct learned_predictor *predictor,
 	    const struct foresight *foresight, int64_t horizon_ms);

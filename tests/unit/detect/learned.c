@@ -412,6 +412,49 @@ a_trend_waits_while_the_model_doubts(void)
 	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
 }
 
+/* Requests mount, and their contexts take memory until all slots are busy. */
+static void
+grows_with_load(double second)
+{
+	double load = fmin(part(second, 150), 1);
+
+	values[DETECT_DEVICE_used_share] = 30 + 30 * load;
+	values[DETECT_DEVICE_busy] = 35 + 65 * load;
+}
+
+static void
+memory_that_grows_with_the_load_is_no_leak(void)
+{
+	begin(PREDICTOR_GPU_MEM, 1000);
+	foresight.settings.trends = true;
+	run(grows_with_load, 600);
+	CU_ASSERT_EQUAL(found.count, 0);
+}
+
+static void
+loads_in_a_minute(double second)
+{
+	values[DETECT_DEVICE_used_share] = 60 + 20 * fmin(part(second, 60), 1);
+}
+
+static void
+leaks_as_fast(double second)
+{
+	values[DETECT_DEVICE_used_share] = 30 + 20 * part(second, 60);
+}
+
+static void
+a_model_that_is_loaded_is_no_leak(void)
+{
+	begin(PREDICTOR_GPU_MEM, 1000);
+	run(loads_in_a_minute, 600);
+	CU_ASSERT_EQUAL(found.count, 0);
+	/* What goes on is told a minute before it is full. */
+	begin(PREDICTOR_GPU_MEM, 1000);
+	run(leaks_as_fast, 204 - 60);
+	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
+}
+
 /* Requests come until the KV cache is full, and then wait. */
 static void
 is_flooded(double second)
@@ -675,6 +718,10 @@ static const struct suite_test tests[] = {
 	    nine_failures_of_ten_come_within_the_first_band },
 	{ "a trend waits while the model doubts",
 	    a_trend_waits_while_the_model_doubts },
+	{ "memory that grows with the load is no leak",
+	    memory_that_grows_with_the_load_is_no_leak },
+	{ "a model that is loaded is no leak",
+	    a_model_that_is_loaded_is_no_leak },
 	{ "a flood is foreseen before anybody waits",
 	    a_flood_is_foreseen_before_anybody_waits },
 	{ "a model without history says nothing",
