@@ -109,17 +109,6 @@ on_timer_closed(uv_handle_t *timer)
 	on_handle_closed(timer->data);
 }
 
-void
-link_close(struct link *link)
-{
-	if (link->is_due)
-		TAILQ_REMOVE(&link->common->due, link, of_due);
-	link->is_due = true;	/* never again */
-	link->state = LINK_OVER;
-	uv_close((uv_handle_t *)&link->timer, on_timer_closed);
-	stream_close(&link->stream);
-}
-
 /* A small one is copied and its buffer used again; a large one is taken. */
 static int
 send_output(struct link *link)
@@ -153,6 +142,19 @@ flush(struct link *link)
 		link_end(link, false, "%s", strerror(-sent));
 	else if (link->state != LINK_OVER)
 		link->common->events->sent(link);
+}
+
+void
+link_close(struct link *link)
+{
+	if (link->state == LINK_OVER)
+		flush(link);
+	if (link->is_due)
+		TAILQ_REMOVE(&link->common->due, link, of_due);
+	link->is_due = true;	/* never again */
+	link->state = LINK_OVER;
+	uv_close((uv_handle_t *)&link->timer, on_timer_closed);
+	stream_close(&link->stream);
 }
 
 static void

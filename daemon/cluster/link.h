@@ -134,7 +134,7 @@ void	link_hold(struct link *link, bool held);
 /* End it; why is told to the peer where told is set. */
 void	link_end(struct link *link, bool told, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
-/* At once, without a word and without over(). */
+/* At once and without over(); without a word, but that of link_end(). */
 void	link_close(struct link *link);
 
 /* link_beat.c; the last one is to be called each heartbeat. */

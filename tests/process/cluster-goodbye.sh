@@ -1,0 +1,10 @@
+#!/bin/bash
+# A node that has no part in the log says that it stops, as members do.
+. "$(dirname "$0")/library.sh"
+. "$tests/cluster-library.sh"
+
+found_cluster
+seat=--plain join_node n2
+stop_node n2
+await 20 "n1 is told why the link ends" grep -q \
+    'the link with n2 ended: n2: droverd stops' "$work/n1.log"
