@@ -481,14 +481,17 @@ cluster_has_log(const struct cluster *cluster)
 void
 cluster_say_goodbye(struct cluster *cluster)
 {
+	const struct known_node *node;
 	size_t i;
 
-	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked)
-			links_drop(cluster->links,
-			    cluster->known.nodes[i]->name,
-			    cluster->anew ? "its core begins anew" :
-			    CLUSTER_GOODBYE);
+	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
+		node = cluster->known.nodes[i];
+		if (!node->linked)
+			continue;
+		cluster_tell_farewell(cluster, node);
+		links_drop(cluster->links, node->name, cluster->anew ?
+		    "its core begins anew" : CLUSTER_GOODBYE);
+	}
 }
 
 void

@@ -225,6 +225,9 @@ void	cluster_tell_event(struct cluster *cluster,
 void	cluster_tell_all(struct cluster *cluster, struct known_node *node);
 void	cluster_tell_schema(struct cluster *cluster,
 	    const struct known_node *node, enum cluster_message type);
+/* Takes that back, before the link ends. */
+void	cluster_tell_farewell(struct cluster *cluster,
+	    const struct known_node *node);
 void	cluster_hear_rows(struct cluster *cluster, struct known_node *node,
 	    const void *bytes, size_t length);
 void	cluster_hear_event(struct cluster *cluster, struct known_node *node,

@@ -41,6 +41,23 @@ cluster_tell_schema(struct cluster *cluster, const struct known_node *node,
 	free(record);
 }
 
+void
+cluster_tell_farewell(struct cluster *cluster, const struct known_node *node)
+{
+	struct flight_record *record;
+
+	if (node->about.schema == cluster->about.schema)
+		return;
+	record = report_farewell();
+	if (record != NULL && node->about.has_log)
+		(void)links_send(cluster->links, node->name, MESSAGE_ROWS,
+		    record, record->bytes);
+	if (record != NULL && node->views)
+		(void)links_send(cluster->links, node->name, MESSAGE_VIEW,
+		    record, record->bytes);
+	free(record);
+}
+
 static struct telling_link
 link_to(const struct cluster *cluster, const struct known_node *node)
 {

@@ -264,6 +264,12 @@ report_schema(const struct report *report)
 	    report->step, report->now.schema, report->now.schema_bytes);
 }
 
+struct flight_record *
+report_farewell(void)
+{
+	return flight_record_make(FLIGHT_SCHEMA, NULL, 0, "", 0);
+}
+
 void
 reported_init(struct reported *reported, const struct flight_image *like)
 {

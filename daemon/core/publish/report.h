@@ -57,6 +57,12 @@ uint32_t report_parts(struct report *report);
 struct flight_record *report_part(struct report *report, uint32_t part);
 /* What its rows consist of. */
 struct flight_record *report_schema(const struct report *report);
+/*
+ * The last word to who was told the schema: an empty one, which is refused,
+ * and the former is forgotten with it.  Version 0.1.0 lacks reported_begin(),
+ * and would read by our schema what one of its own version says next.
+ */
+struct flight_record *report_farewell(void);
 
 /* The side that hears, of one node. */
 struct reported {

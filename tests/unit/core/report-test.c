@@ -263,8 +263,9 @@ take_other(struct flight_image *image, enum flight_kind kind)
 	free(bits.bytes);
 }
 
+/* between: what comes before the same node speaks as our version. */
 static void
-rows_of_another_version_are_translated_by_name(void)
+hear_another_version(void (*between)(void))
 {
 	size_t bytes = segment_schema_bytes(&other_schema);
 	void *schema = malloc(bytes);
@@ -287,8 +288,7 @@ rows_of_another_version_are_translated_by_name(void)
 	CU_ASSERT_STRING_EQUAL(node()->name, "n9");
 	CU_ASSERT_EQUAL(node()->in_flight, 5);
 	CU_ASSERT_TRUE(isnan(node()->memory_total));
-	/* It is upgraded, and begins a new link. */
-	reported_begin(&reported);
+	between();
 	name_node("n9", 3);
 	(void)take_step();
 	CU_ASSERT_EQUAL(take_key(), 0);
@@ -302,6 +302,36 @@ rows_of_another_version_are_translated_by_name(void)
 	end();
 }
 
+static void
+begin_another_link(void)
+{
+	reported_begin(&reported);
+}
+
+static void
+rows_of_another_version_are_translated_by_name(void)
+{
+	hear_another_version(begin_another_link);
+}
+
+static void
+take_farewell(void)
+{
+	struct flight_record *record = report_farewell();
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
+	CU_ASSERT_EQUAL(reported_take(&reported, record, record->bytes),
+	    -EBADMSG);
+	CU_ASSERT_STRING_EQUAL(node()->name, "n9");
+	free(record);
+}
+
+static void
+a_farewell_takes_the_schema_back(void)
+{
+	hear_another_version(take_farewell);
+}
+
 static const struct suite_test tests[] = {
 	{ "rows arrive step by step", rows_arrive_step_by_step },
 	{ "a step that does not follow is refused",
@@ -311,6 +341,8 @@ static const struct suite_test tests[] = {
 	    all_models_of_a_large_cluster_arrive },
 	{ "rows of another version are translated by name",
 	    rows_of_another_version_are_translated_by_name },
+	{ "a farewell takes the schema back",
+	    a_farewell_takes_the_schema_back },
 };
 
 SUITE_MAIN("what nodes say of themselves", tests)
