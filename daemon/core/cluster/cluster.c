@@ -116,6 +116,7 @@ up(void *context, const char *name, uint64_t server, const char *hello)
 	log_info("linked with %s, droverd %s", name, node->about.version);
 	cluster_members_meet(cluster, node);
 	cluster_tell_all(cluster, node);
+	cluster_view_meet(cluster, name);
 	cluster_roster_tell(cluster, name);
 	cluster_authority_tell(cluster, name);
 	cluster_address_tell(cluster, name);

@@ -432,6 +432,7 @@ bool	cluster_mended_hear(struct cluster *cluster,
 
 /* view.c */
 void	cluster_view_look(struct cluster *cluster);
+void	cluster_view_meet(struct cluster *cluster, const char *name);
 void	cluster_hear_view_want(struct cluster *cluster,
 	    struct known_node *node, const char *word);
 void	cluster_hear_view(struct cluster *cluster, struct known_node *node,

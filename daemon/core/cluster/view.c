@@ -509,6 +509,16 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 	    strlen(word));
 }
 
+/* One that is back between two looks has forgotten that it was asked. */
+void
+cluster_view_meet(struct cluster *cluster, const char *name)
+{
+	if (strcmp(name, cluster->viewing) != 0)
+		return;
+	reported_begin(&cluster->whole);
+	want_view(cluster, name, "1");
+}
+
 /* The leader, or the next member after the one that told nothing. */
 static const struct known_node *
 choose(const struct cluster *cluster, const char *former)
