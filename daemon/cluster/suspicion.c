@@ -22,7 +22,7 @@
 #define MACHINE_ANSWERS_MS	2000
 #define STANDSTILL_MS		30000
 /* What stops in order may just be started again. */
-#define STOPPED_MS		2000
+#define STOPPED_MS		4000
 /* Heard for so long, what came and went is up again. */
 #define LATE_HALF_MS		5000
 /* See struct suspicions. */

@@ -123,6 +123,16 @@ up(void *context, const char *name, uint64_t server, const char *hello)
 	cluster_usual_ask(cluster, node);
 }
 
+/* What a peer has said comes behind its name. */
+static bool
+is_goodbye(const struct known_node *node, const char *why)
+{
+	size_t length = strlen(node->name);
+
+	return strncmp(why, node->name, length) == 0 &&
+	    strcmp(why + length, ": " CLUSTER_GOODBYE) == 0;
+}
+
 static void
 unlink_node(struct cluster *cluster, struct known_node *node, const char *why)
 {
@@ -133,8 +143,7 @@ unlink_node(struct cluster *cluster, struct known_node *node, const char *why)
 	telling_clear(&node->viewing);
 	if (node->suspicion >= 0)
 		suspicion_ended(&cluster->suspicions, node->suspicion,
-		    strcmp(why, CLUSTER_GOODBYE) == 0,
-		    (int64_t)uv_now(cluster->loop));
+		    is_goodbye(node, why), (int64_t)uv_now(cluster->loop));
 }
 
 static void

@@ -265,7 +265,7 @@ who_says_good_bye_is_down_without_questions(void)
 	begin(6);
 	world.silent[5] = true;
 	suspicion_ended(&world.suspicions, 5, true, world.now_ms);
-	pass(1500);
+	pass(3500);
 	CU_ASSERT_EQUAL(world.told[5], 1);
 	pass(500);
 	check_last(5, DOWN, SUSPICION_STOPPED, "its droverd was stopped");
