@@ -84,11 +84,9 @@ target_link_libraries(relay PRIVATE PkgConfig::SSL)
 set_target_properties(relay PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_bench_script(router)
-add_executable(bench-kinds kinds.c
-	${CMAKE_SOURCE_DIR}/console/ui/status/faults.c)
-target_include_directories(bench-kinds PRIVATE ${CMAKE_SOURCE_DIR}/console/ui)
+add_executable(bench-kinds kinds.c)
 target_link_libraries(bench-kinds PRIVATE bench-llmsim-rows rules-generate
-	drover-core-parts)
+	drover-core-parts drover-text)
 set_target_properties(bench-kinds PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 add_test(NAME kinds-floors COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kinds.sh -c -p 20)
