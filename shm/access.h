@@ -118,16 +118,27 @@ segment_copy_out(void *to, const void *from, size_t bytes)
 	memcpy(to, from, bytes);
 }
 
+/*
+ * Where it knows the length of a block, GCC copies with a string instruction,
+ * which is slow to start; the C library chooses by the processor.
+ */
+static inline size_t
+segment_hide_length(size_t bytes)
+{
+	__asm__("" : "+r"(bytes));
+	return bytes;
+}
+
 static inline void
 segment_copy_in(void *to, const void *from, size_t bytes)
 {
-	memcpy(to, from, bytes);
+	memcpy(to, from, segment_hide_length(bytes));
 }
 
 static inline void
 segment_clear(void *to, size_t bytes)
 {
-	memset(to, 0, bytes);
+	memset(to, 0, segment_hide_length(bytes));
 }
 
 #endif
