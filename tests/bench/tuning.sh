@@ -4,7 +4,7 @@
 # that of its defaults; lower is the lower 95 % bound of the ratio.
 #
 # For each load the values of knobs.def are walked as the tuner does, a step at a
-# time, but by one round each, and without droverd.  What that ends with is then
+# time, but by six rounds each, and without droverd.  What that ends with is then
 # measured anew beside the defaults, in pairs that take turns in going first; no
 # round is left out.  In a round all clients ask at once.
 #
@@ -16,29 +16,34 @@
 #			answers within the defaults of routes[].ttft and tpot count
 #	conversations	more histories than slots to keep them
 #	beside		chat, while other work keeps half of the processors busy
+#	confined	chat, with half of the processors, as in a container
+#	second		chat, while a second llama-server works without a pause
 # A round in which no answer counts is taken for one with a single such answer.
 #
 # Usage: tuning.sh [--smoke]; the programs are taken from PATH.  TUNING_LOADS are
 # those that are run, TUNING_KNOBS those that are walked, TUNING_PAIRS is from 2
 # to 10, TUNING_MODEL a GGUF file in the place of one of 17 million random
 # weights.  TUNING_GIVEN are options for both sides: on a busy machine several
-# threads only wait for each other.
+# threads only wait for each other.  TUNING_SERVER is a llama-server in the place
+# of that of the tests, which is built without vector instructions.
 set -u
 source=$(cd "$(dirname "$0")/../.." && pwd)
 # Name, clients; tokens of the prompt that all share, of the history of each, of
 # what is new, of an answer; and what else holds.
 loads=('chat 16 0 0 4 12' 'agents 12 128 0 4 8' 'documents 4 0 0 64 4'
     'crowd 12 0 0 8 64 objective' 'conversations 8 0 192 4 8'
-    'beside 4 0 0 4 12 neighbours')
-ttft_ms=1000 tpot_ms=60
+    'beside 4 0 0 4 12 neighbours' 'confined 4 0 0 4 12 confined'
+    'second 4 0 0 4 12 second')
+ttft_ms=1000 tpot_ms=60 rounds=6 half=$((($(nproc) + 1) / 2))
 knobs=${TUNING_KNOBS:-slots threads batch kv} pairs=${TUNING_PAIRS:-10}
 [ "${1:-}" != --smoke ] || loads=('smoke 2 0 2 4 2 objective') knobs=threads \
-    pairs=2
+    pairs=2 rounds=1
 set -- "$(dirname "$(command -v droverd)")"
 . "$source/tests/process/library.sh"
 export DROVER_SOURCE=$source
 . "$source/tests/process/real.sh"
 real_install
+server=${TUNING_SERVER:-$real/bin/llama-server}
 model=${TUNING_MODEL:-$work/small.gguf}
 if [ -z "${TUNING_MODEL:-}" ]; then
 	sed 's/large: \[.*\]/large: [512, 2048, 4, 8]/' \
@@ -54,7 +59,7 @@ is_settled() {
 serve() {
 	port=$(free_port)
 	# shellcheck disable=SC2086
-	start "server-$port" "$real/bin/llama-server" --offline --port "$port" \
+	start "server-$port" "${confine[@]}" "$server" --offline --port "$port" \
 	    -m "$model" ${TUNING_GIVEN:-} "$@"
 	await 600 'llama-server to serve or to end' is_settled
 	! gone "$last" || return 1
@@ -95,12 +100,28 @@ round() {
 	    ([length, 1] | max) * $answer / (${end/,/.} - ${begin/,/.})"
 }
 
+# score PORT: of a step, the geometric mean of its rounds.
+score() {
+	for _ in $(seq "$rounds"); do
+		round "$1"
+	done | jq -s 'map(log) | add / length | exp'
+}
+
 start_neighbours() {
 	local i
-	for i in $(seq $((($(nproc) + 1) / 2))); do
+	for i in $(seq "$half"); do
 		start "neighbour-$i" sha256sum /dev/zero
 		neighbours+=("$last")
 	done
+}
+
+start_second() {
+	serve || fail 'llama-server does not start'
+	neighbours+=("$last")
+	start second-client curl --no-progress-meter --noproxy '*' -o /dev/null \
+	    -d '{"prompt": "a", "n_predict": 64}' \
+	    "http://127.0.0.1:$port/completion?[1-1000000]"
+	neighbours=("$last" "${neighbours[@]}")
 }
 
 # The options for the values that are set.
@@ -140,7 +161,7 @@ walk() {
 		value[$1]=$next
 		# shellcheck disable=SC2046
 		serve $(options) || break
-		got=$(round "$port")
+		got=$(score "$port")
 		end_server "$last"
 		echo "$name: $1=$next: $got" >&2
 		awk "BEGIN { exit !($got > 1.02 * $best) }" || break
@@ -179,15 +200,19 @@ declare -A value
 for load in "${loads[@]}"; do
 	read -r name clients shared past own answer besides <<<"$load"
 	[[ " ${TUNING_LOADS:-$name} " = *" $name "* ]] || continue
-	common=$(letters "$shared") value=() histories=() neighbours=()
+	common=$(letters "$shared") value=() histories=() neighbours=() confine=()
 	for client in $(seq "$clients"); do
 		histories[client]=$(letters "$past")
 	done
-	[ "$besides" != neighbours ] || start_neighbours
+	case $besides in
+	neighbours)	start_neighbours ;;
+	second)		start_second ;;
+	confined)	confine=(taskset -c "0-$((half - 1))") ;;
+	esac
 	serve || fail 'llama-server does not start'
 	usual_port=$port usual_pid=$last
 	slots=$(curl -sS --noproxy '*' "http://127.0.0.1:$port/slots" | jq length)
-	best=$(round "$port")
+	best=$(score "$port")
 	echo "$name: defaults: $best" >&2
 	for knob in $knobs; do
 		walk "$knob" cat || walk "$knob" tac || true
