@@ -32,3 +32,12 @@ model_name_same(const char *one, const char *other)
 	return model_name_core(&other) == length &&
 	    strncasecmp(one, other, length) == 0;
 }
+
+int
+model_name_compare(const char *one, const char *other)
+{
+	size_t left = model_name_core(&one), right = model_name_core(&other);
+	int order = strncasecmp(one, other, left < right ? left : right);
+
+	return order != 0 ? order : (left > right) - (left < right);
+}

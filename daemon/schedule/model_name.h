@@ -11,5 +11,7 @@
 /* Sets name to the part that says which model it is; returns its length. */
 size_t	model_name_core(const char **name);
 bool	model_name_same(const char *one, const char *other);
+/* For sorting: 0 where they are the same. */
+int	model_name_compare(const char *one, const char *other);
 
 #endif

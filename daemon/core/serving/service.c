@@ -11,6 +11,7 @@
 #include "config/group.h"
 #include "detect/fault.h"
 #include "rules/drains.h"
+#include "schedule/model_name.h"
 
 void
 service_free(struct service *service)
@@ -51,7 +52,7 @@ compare_totals(const void *left, const void *right)
 {
 	const struct service_total *a = left, *b = right;
 
-	return strcmp(a->model, b->model);
+	return model_name_compare(a->model, b->model);
 }
 
 /* qsort() must not be given NULL. */
@@ -302,8 +303,8 @@ add_totals(struct service *service)
 	}
 	sort(totals, count, sizeof(*totals), compare_totals);
 	for (i = 0; i < count; i++) {
-		if (i == 0 || strcmp(totals[i].model,
-		    totals[service->total_count - 1].model) != 0) {
+		if (i == 0 || !model_name_same(totals[i].model,
+		    totals[service->total_count - 1].model)) {
 			totals[service->total_count++] = totals[i];
 			continue;
 		}
@@ -361,7 +362,7 @@ has_loaded(const struct service *service,
 
 	for (i = 0; (row = service_copy(service, backend, i)) != NULL; i++)
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
-		    strcmp(row->name, model) == 0)
+		    model_name_same(row->name, model))
 			return true;
 	return false;
 }

@@ -101,6 +101,30 @@ a_second_node_keeps_the_model_ready(void)
 }
 
 static void
+a_model_is_one_by_all_the_names_that_routers_take(void)
+{
+	static const char *const names[] = { "llama:latest", "Llama",
+		"library/llama", "llama2", "llama:8b", "llam" };
+	char node[8];
+	size_t i;
+
+	begin();
+	add_node("n1", DROVER_NODE_STATE_UP);
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		snprintf(node, sizeof(node), "m%zu", i);
+		rows_name_node(&nodes, node, DROVER_NODE_STATE_UP, 0);
+		rows_name_backend(&backends, node, "b", DROVER_BACKEND_STATE_UP,
+		    4, 1, 1);
+		rows_name_model(&models, node, "b", names[i],
+		    DROVER_MODEL_STATE_LOADED);
+	}
+	check("n1/b", 4, 16, 16);
+	check("m0/b", 4, 16, 16);
+	CU_ASSERT_EQUAL(slots_of("m3/b", "llama2").ready, 4);
+	end();
+}
+
+static void
 a_node_that_is_down_is_missed_a_drained_one_is_not(void)
 {
 	begin();
@@ -187,6 +211,8 @@ it_is_made_anew_for_another_state(void)
 static const struct suite_test tests[] = {
 	{ "a second node keeps the model ready",
 	    a_second_node_keeps_the_model_ready },
+	{ "a model is one by all the names that routers take",
+	    a_model_is_one_by_all_the_names_that_routers_take },
 	{ "a node that is down is missed, a drained one is not",
 	    a_node_that_is_down_is_missed_a_drained_one_is_not },
 	{ "what is held back or out of order is not ready",
