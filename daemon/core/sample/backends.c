@@ -358,7 +358,8 @@ look_at_work(struct backends *backends, size_t which,
 	look_at_processes(entry, &backends->round, count, status);
 	look_at_changes(entry, inode);
 	backend_watch_use(entry->watch, use_of(count,
-	    router_reader_in_flight(router, status->name)));
+	    router_reader_in_flight(router, status->name) +
+	    entry->traffic.ended));
 	waiting_look(&entry->waiting, router, status,
 	    entry->report.busy ? 0 : count->waiting,
 	    count->waiting + count->answered > 0);

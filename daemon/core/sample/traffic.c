@@ -197,6 +197,7 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	status->sense_ms = traffic->sense_ms;
 	set_unknown(&value[BACKEND_METRIC_tokens], progress_rate(
 	    &traffic->tokens, look.tokens, (uint64_t)now_ms * 1000000));
+	traffic->ended = fmax(look.ended - traffic->requests.high, 0);
 	set_unknown(&value[BACKEND_METRIC_requests], progress_rate(
 	    &traffic->requests, look.ended,
 	    (uint64_t)now_ms * 1000000));

@@ -39,6 +39,7 @@ struct traffic {
 	int64_t			begin_ms;
 	char			nonsense_model[96]; /* that talks it; "" */
 	double			given;		/* requests, so far */
+	double			ended;		/* since the last step */
 	int64_t			nonsense_ns;	/* as the router says */
 	int64_t			nonsense_ms;	/* when it last said so */
 	int64_t			sense_ms;	/* when it took that back */
