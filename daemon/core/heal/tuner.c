@@ -130,10 +130,15 @@ side_of(const struct tuner_counts *now, const struct tuner_counts *begin,
 }
 
 static bool
+has_requests(const struct trial_side *side)
+{
+	return side->requests >= WINDOW_REQUESTS_MIN && side->tokens > 0;
+}
+
+static bool
 is_enough(const struct trial_side *side)
 {
-	return side->requests >= WINDOW_REQUESTS_MIN && side->tokens > 0 &&
-	    side->busy_s > 0;
+	return has_requests(side) && side->busy_s > 0;
 }
 
 static void
@@ -179,7 +184,10 @@ measure(const struct tuner *tuner, struct tuner_track *track,
 	if (window->own.requests < 0 || window->peers.requests < 0)
 		return "a router has begun again";
 	if (now_ms - track->begin_ms > WINDOW_STRETCH * window_ms)
-		return "too few requests come";
+		return has_requests(&window->own) &&
+		    has_requests(&window->peers) ?
+		    "requests are too short to be measured" :
+		    "too few requests come";
 	if (now_ms - track->begin_ms >= window_ms && is_enough(&window->own) &&
 	    is_enough(&window->peers)) {
 		window->seconds = (double)(now_ms - track->begin_ms) / 1000;
