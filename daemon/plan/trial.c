@@ -37,6 +37,19 @@ trial_is_queued(const struct trial_windows *windows)
 	return 2 * queued > windows->count;
 }
 
+double
+trial_in_flight(const struct trial_windows *windows)
+{
+	double busy_s = 0, seconds = 0;
+	size_t i;
+
+	for (i = 0; i < windows->count; i++) {
+		busy_s += windows->at[i].own.busy_s;
+		seconds += windows->at[i].seconds;
+	}
+	return busy_s / seconds;
+}
+
 /* Tokens a second that the peers make when they have all that they take. */
 static double
 capacity_of_peers(const struct trial_windows *windows)

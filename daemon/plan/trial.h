@@ -64,6 +64,8 @@ void	trial_add(struct trial_windows *windows,
 	    const struct trial_window *window);
 /* Did requests wait in most of them? */
 bool	trial_is_queued(const struct trial_windows *windows);
+/* Requests at the backend, on average; of one window at least. */
+double	trial_in_flight(const struct trial_windows *windows);
 struct trial_result trial_judge(const struct trial_windows *before,
 	    const struct trial_windows *after);
 /*

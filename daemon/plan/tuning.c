@@ -16,6 +16,15 @@ was_in_vain(const struct tuning_case *asked, const struct knob_setting *setting)
 	return false;
 }
 
+/* A router may give a server more than it has slots, if it does not tell. */
+static bool
+requests_wait(const struct tuning_case *asked)
+{
+	double slots = strtod(asked->values.of[KNOB_SLOTS], NULL);
+
+	return asked->queued || (slots > 0 && asked->in_flight > slots + 0.5);
+}
+
 static bool
 may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 {
@@ -24,7 +33,7 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 
 	if (!asked->tuned[knob] || order == 0 ||
 	    (knobs[knob].way == KNOB_WAY_UP && order < 0) ||
-	    (knobs[knob].way == KNOB_WAY_QUEUE && !asked->queued) ||
+	    (knobs[knob].way == KNOB_WAY_QUEUE && !requests_wait(asked)) ||
 	    (knobs[knob].way == KNOB_WAY_FREE && asked->queued))
 		return false;
 	/* What a server has no slot for is better off waiting in a router. */

@@ -24,7 +24,8 @@ struct tuning_case {
 	struct knob_values		 values;	/* that it has */
 	long				 processors;
 	long				 slots;		/* 0: not told */
-	bool				 queued;	/* requests wait */
+	bool				 queued;	/* in a router */
+	double				 in_flight;	/* there, on average */
 	const struct tuning_past	*past;		/* the newest first */
 	size_t				 past_count;
 };

@@ -236,6 +236,7 @@ find(const struct tuner *tuner, const struct config_backend_entry *entry,
 		return false;
 	asked.past_count = (size_t)count;
 	asked.queued = trial_is_queued(&track->before);
+	asked.in_flight = trial_in_flight(&track->before);
 	read_knobs(tuner, entry, backend->row, copy, &asked);
 	reason = tuning_next(&asked, &next);
 	if (reason == TUNING_NOTHING)

@@ -291,6 +291,18 @@ a_limit_is_tried_in_a_queue_and_affinity_without(void)
 }
 
 static void
+requests_that_wait_in_the_server_are_worth_slots(void)
+{
+	struct tuning_case asked = { .in_flight = 4,
+		.tuned = { [KNOB_SLOTS] = true, [KNOB_KV] = true },
+		.values.of = { [KNOB_SLOTS] = "1", [KNOB_KV] = "f16" } };
+
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "slots=2");
+	knob_set(&asked.values, &(struct knob_setting){ KNOB_SLOTS, "4" });
+	CU_ASSERT_STRING_EQUAL(next_of(&asked), "kv=q8_0");
+}
+
+static void
 what_a_peer_kept_comes_first(void)
 {
 	struct tuning_past past[] = {
@@ -354,6 +366,8 @@ static const struct suite_test tests[] = {
 	    what_the_peers_pay_for_is_no_gain_of_affinity },
 	{ "a limit is tried in a queue, and affinity without",
 	    a_limit_is_tried_in_a_queue_and_affinity_without },
+	{ "requests that wait in the server are worth slots",
+	    requests_that_wait_in_the_server_are_worth_slots },
 	{ "no gain makes up for failures", no_gain_makes_up_for_failures },
 	{ "more slots take no context from a request",
 	    more_slots_take_no_context_from_a_request },
