@@ -143,6 +143,12 @@ processor_sample(struct processor *processor, struct collect_round *round)
 	node[NODE_METRIC_load15] = load[2];
 }
 
+bool
+processor_is_cpu(const char *name)
+{
+	return strncmp(name, "cpu", 3) == 0 && text_is_digit(name[3]);
+}
+
 /* Of numbers, as "0,8" or "0-1". */
 static bool
 list_begins_with(struct collect_text list, const char *number)
@@ -169,7 +175,7 @@ processor_cores(const char *root)
 	directory_read(&directory, "%s/sys/devices/system/cpu", root);
 	for (i = 0; i < directory.count; i++) {
 		cpu = directory.entries[i]->d_name;
-		if (strncmp(cpu, "cpu", 3) != 0 || !text_is_digit(cpu[3]))
+		if (!processor_is_cpu(cpu))
 			continue;
 		text = source_read_once(&buffer, "%s/sys/devices/system/cpu/%s/"
 		    "topology/thread_siblings_list", root, cpu);

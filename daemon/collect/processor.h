@@ -27,6 +27,8 @@ void	processor_retry(struct processor *processor);
 void	processor_sample(struct processor *processor,
 	    struct collect_round *round);
 
+/* Of an entry of /sys/devices/system/cpu: "cpu7", and not "cpuidle". */
+bool	processor_is_cpu(const char *name);
 /* Online, each once whatever threads it has; 0: /sys does not say. */
 long	processor_cores(const char *root);
 

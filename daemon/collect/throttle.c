@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "collect/directory.h"
+#include "collect/processor.h"
 
 void
 throttle_close(struct throttle *throttle)
@@ -16,12 +17,6 @@ throttle_close(struct throttle *throttle)
 	free(throttle->counters);
 	throttle->counters = NULL;
 	throttle->count = throttle->cpus = 0;
-}
-
-static bool
-is_cpu(const char *name)
-{
-	return strncmp(name, "cpu", 3) == 0 && text_is_digit(name[3]);
 }
 
 static double
@@ -102,7 +97,7 @@ throttle_scan(struct throttle *throttle, const char *root,
 	    sizeof(*throttle->counters));
 	for (i = 0; throttle->counters != NULL && i < directory.count; i++) {
 		cpu = directory.entries[i]->d_name;
-		if (!is_cpu(cpu))
+		if (!processor_is_cpu(cpu))
 			continue;
 		package = topology(root, cpu, "physical_package_id", buffer);
 		core = topology(root, cpu, "core_id", buffer);
