@@ -29,7 +29,7 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 
 	if (tuner != NULL)
 		*tuner = (struct tuner){ .healer = healer, .tables = *tables,
-			.sink = sink, .cores = processor_cores("") };
+			.sink = sink, .cores = -1 };
 	return tuner;
 }
 
@@ -97,6 +97,8 @@ follow(struct tuner *tuner)
 		if (backend->tune[0] != '\0') {
 			target_of_backend(target, healer->node, backend->name);
 			want(tuner, target);
+			if (tuner->cores < 0)
+				tuner->cores = processor_cores("");
 		}
 	for (i = 0; tuner->shared != NULL && shared_leads(healer->shared) &&
 	    i < model_count(tuner->shared, ROW_TABLE_FAULT); i++) {

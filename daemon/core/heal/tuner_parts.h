@@ -50,7 +50,7 @@ struct tuner {
 	const struct healer		*healer;
 	struct tuner_tables		 tables;
 	const struct event_sink		*sink;
-	long				 cores;		/* 0: unknown */
+	long				 cores;	/* -1: not read; 0: unknown */
 	int64_t				 told_ms;	/* cluster time; 0 */
 	/* During a look; and the time as that has it. */
 	const struct cluster_state	*shared;
