@@ -10,9 +10,8 @@ for needed in jq etcd; do
 done
 source=$(cd "$(dirname "$0")/../.." && pwd)
 set -- "$(dirname "$(command -v droverd)")" "${1:-}"
-. "$source/tests/process/library.sh"
-tests=$source/tests/process
-. "$tests/cluster-library.sh"
+. "$source/tests/process/lib/library.sh"
+. "$tests/lib/cluster-library.sh"
 program=${DROVER_BUILD:-$source/build/test}/bench/bench-door
 rounds=9
 [ "${2:-}" != --smoke ] || rounds=1

@@ -16,9 +16,8 @@ for word; do
 	esac
 done
 set -- "$(dirname "$(command -v droverd)")"
-. "$source/tests/process/library.sh"
-tests=$source/tests/process
-. "$tests/cluster-library.sh"
+. "$source/tests/process/lib/library.sh"
+. "$tests/lib/cluster-library.sh"
 
 # measure NAME MIB PERCENT PID...
 measure() {

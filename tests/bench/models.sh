@@ -15,12 +15,11 @@ count=${MODELS_NODES:-8} megabytes=${MODELS_MB:-200}
 bandwidth=${MODELS_BANDWIDTH:-0}
 [ "${1:-}" != --smoke ] || count=2 megabytes=20
 set -- "$(dirname "$(command -v droverd)")"
-. "$source/tests/process/library.sh"
-tests=$source/tests/process
+. "$source/tests/process/lib/library.sh"
 export DROVER_SOURCE=$source
-. "$tests/real.sh"
-. "$tests/cluster-library.sh"
-. "$tests/models-library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/models-library.sh"
 
 # line NAME VALUE UNIT PEER
 line() {

@@ -39,9 +39,9 @@ knobs=${TUNING_KNOBS:-slots threads batch kv} pairs=${TUNING_PAIRS:-10}
 [ "${1:-}" != --smoke ] || loads=('smoke 2 0 2 4 2 objective') knobs=threads \
     pairs=2 rounds=1
 set -- "$(dirname "$(command -v droverd)")"
-. "$source/tests/process/library.sh"
+. "$source/tests/process/lib/library.sh"
 export DROVER_SOURCE=$source
-. "$source/tests/process/real.sh"
+. "$source/tests/process/lib/real.sh"
 real_install
 server=${TUNING_SERVER:-$real/bin/llama-server}
 model=${TUNING_MODEL:-$work/small.gguf}

@@ -11,9 +11,10 @@ function(drover_process_test name)
 	endif()
 	math(EXPR limit "${TEST_TIMEOUT} - 10")
 	drover_long(process-${name})
+	file(GLOB script */${name}.sh)
 	add_test(NAME process-${name}
 		COMMAND timeout ${limit}
-			bash ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh
+			bash ${script}
 			${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
 			${TEST_UNPARSED_ARGUMENTS})
 	set_tests_properties(process-${name} PROPERTIES
@@ -52,14 +53,14 @@ drover_process_test(cluster-captured TIMEOUT 400)
 drover_process_test(cluster-audit TIMEOUT 400)
 drover_process_test(cluster-removed TIMEOUT 400)
 drover_process_test(cluster-named TIMEOUT 400)
-add_executable(recertify recertify.c)
+add_executable(recertify helpers/recertify.c)
 target_link_libraries(recertify PRIVATE drover-tls)
 set_target_properties(recertify PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_process_test(page-commands)
 drover_process_test(cluster-notices)
 drover_process_test(cluster-notify TIMEOUT 360)
-add_executable(cluster-guest cluster-guest.c)
+add_executable(cluster-guest helpers/cluster-guest.c)
 target_link_libraries(cluster-guest PRIVATE drover-core-parts)
 set_target_properties(cluster-guest PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -68,7 +69,7 @@ drover_process_test(join-limit)
 drover_process_test(cluster-drain)
 
 # A node of another cluster that lets nodes in.
-add_executable(join-server join-server.c)
+add_executable(join-server helpers/join-server.c)
 target_link_libraries(join-server PRIVATE drover-tls PkgConfig::JANSSON)
 set_target_properties(join-server PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -181,12 +182,9 @@ drover_process_test(quickstart LABELS long TIMEOUT 600)
 # Its compilers take all processors, and would starve real servers beside it.
 set_tests_properties(process-quickstart PROPERTIES RUN_SERIAL TRUE)
 drover_process_test(install-tree)
-drover_process_test(rules-pure)
-drover_process_test(detect-pure)
-drover_process_test(schedule-pure)
 
 # A writer of the segment the console tests look at.
-add_executable(console-writer console-writer.c
+add_executable(console-writer helpers/console-writer.c
 	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture.c
 	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture_served.c)
 target_link_libraries(console-writer PRIVATE drover-static m)
@@ -194,12 +192,12 @@ set_target_properties(console-writer PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # A writer of the segment that the tests of droverstat read.
-add_executable(stat-writer stat-writer.c)
+add_executable(stat-writer helpers/stat-writer.c)
 target_link_libraries(stat-writer PRIVATE drover-static)
 set_target_properties(stat-writer PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # The parent and its processes, see parent-library.sh.
-add_subdirectory(programs)
+add_subdirectory(helpers)
 drover_process_test(prometheus TIMEOUT 400)
 drover_process_test(parent-file)
 drover_process_test(parent-supervision)
@@ -224,7 +222,7 @@ drover_process_test(stat-openmetrics)
 drover_process_test(stat-usage)
 
 # Runs a program on a terminal of its own.
-add_executable(pty-run pty-run.c)
+add_executable(pty-run helpers/pty-run.c)
 set_target_properties(pty-run PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 target_link_libraries(pty-run PRIVATE util)
@@ -234,7 +232,7 @@ drover_process_test(console-writer-ends)
 drover_process_test(console-terminal)
 drover_process_test(console-plain)
 drover_process_test(console-droverd)
-add_executable(flight-steps flight-steps.c)
+add_executable(flight-steps helpers/flight-steps.c)
 target_link_libraries(flight-steps PRIVATE drover-flight)
 set_target_properties(flight-steps PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -248,7 +246,7 @@ drover_process_test(console-drain-real TIMEOUT 400)
 drover_process_test(console-heal-real TIMEOUT 400)
 
 # Answers of our own for the tests of droverctl.
-add_executable(answer-server answer-server.c)
+add_executable(answer-server helpers/answer-server.c)
 set_target_properties(answer-server PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_process_test(ctl-acts)
@@ -262,14 +260,14 @@ drover_process_test(ctl-droverd)
 drover_process_test(api-curl)
 drover_process_test(api-accounts)
 drover_process_test(api-keys)
-add_executable(api-idle api-idle.c)
+add_executable(api-idle helpers/api-idle.c)
 set_target_properties(api-idle PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_process_test(api-idle LABELS long)
 
 # The one door for state: what was acknowledged, on disks that fill up and
 # files that are damaged.
-add_executable(state-audit state-audit.c)
+add_executable(state-audit helpers/state-audit.c)
 target_link_libraries(state-audit PRIVATE drover-store)
 set_target_properties(state-audit PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

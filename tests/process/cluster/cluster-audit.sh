@@ -1,0 +1,70 @@
+#!/bin/bash
+# Who had a node read its configuration again, and who had another authority
+# sign, stands in the audit of each member, whichever node was asked; also when
+# nobody led at that moment.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# Who follows goes on to follow, though the leader stands still for a moment.
+three_voters '  election_timeout: 5s'
+seat=--plain join_node n4
+await_keys 4
+await_leader n1
+followers=$(echo "$nodes" | tr ' ' '\n' | grep -vx "$leading")
+user=$(id -un)
+
+# stands VERB FILTER: an act in the audit of each member.
+stands() {
+	local node
+	for node in $nodes; do
+		has "$node" audit "any(.audit[]; .verb == \"$1\" and $2)" ||
+		    return 1
+	done
+}
+change() {
+	sed -i "s/interval: .*/interval: $2/" "$work/$1/drover.conf"
+}
+printf 'healing:\n  notify: "page --key sesame"\n' >>"$work/n4/drover.conf"
+for node in $nodes n4; do
+	change "$node" 300ms
+	ctl "$node" config reload >/dev/null || fail "$node reads nothing"
+done
+for node in $nodes; do
+	await 30 "the reload of $node stands there" stands config.reload \
+	    ".object == \"node/$node\" and .actor == \"$user\""
+done
+await 30 "that of a plain node stands there" stands config.reload \
+    ".object == \"node/n4\" and .actor == \"$user@n4\" and
+    (tostring | contains(\"healing.notify: changed\"))"
+! ask n1 audit | grep -q sesame || fail "the audit has a secret"
+! grep -q sesame "$work/n4.log" || fail "the log has a secret"
+
+asked=$(head -n 1 <<<"$followers")
+ctl "$asked" cluster rekey -r "a key was lost" >"$work/rekey.out" 2>&1 ||
+    fail "no other authority: $(cat "$work/rekey.out")"
+await 30 "the other authority stands there" stands cluster.rekey \
+    ".object == \"cluster/test\" and .actor == \"$user\" and
+    .note == \"a key was lost\" and (.origin | endswith(\"at $asked\"))"
+
+other=$(tail -n 1 <<<"$followers")
+ctl "$asked" cluster transfer "$other" >"$work/out" 2>&1 ||
+    fail "$other does not lead: $(cat "$work/out")"
+await 30 "who had another node lead stands there" stands cluster.transfer \
+    ".object == \"node/$other\" and .actor == \"$user\" and
+    (.origin | endswith(\"at $asked\"))"
+
+# Nobody leads while it is read again, on SIGHUP too.
+for node in $nodes; do
+	[ "$node" = "$asked" ] || stop_node "$node"
+done
+# The last of them may have handed over to it.
+await 30 "nobody leads" has "$asked" cluster/status \
+    'all(.members[]; .role != "leader")'
+change "$asked" 400ms
+kill -HUP "$(pid_of_node "$asked")"
+await 30 "it is read again" grep -q 'by SIGHUP' "$work/$asked.log"
+for node in $nodes; do
+	[ "$node" = "$asked" ] || run_node "$node"
+done
+await 60 "what was done without a leader stands there" stands config.reload \
+    ".object == \"node/$asked\" and .actor == \"drover/$asked\""

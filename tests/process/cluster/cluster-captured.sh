@@ -1,0 +1,50 @@
+#!/bin/bash
+# A member that was removed recovers what it has as a cluster of its own, and a
+# node takes over its log.  When that node meets the members again, these keep
+# theirs: the later recovery is none of their history.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters '  standbys: 0'
+join_node n4 '  standbys: 0'
+await_keys 4
+await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
+await 20 "n4 knows the members" grep -q '"n3"' \
+    "$work/n4/state/cluster/roster.json"
+stop_node n4
+stop_node n3
+ctl n1 cluster remove n3 --force n3 >/dev/null || fail "n3 stays"
+forgets() {
+	! grep -q '"n3"' "$work/$1/state/cluster/roster.json"
+}
+for node in n1 n2; do
+	await 20 "$node has it" forgets $node
+done
+# Only now: one alone may never hear that the removal holds.
+stop_node n1
+stop_node n2
+
+"$bin/droverctl" cluster recover n3 --yes --state-directory "$work/n3/state" \
+    >"$work/out" 2>&1 || fail "not recovered: $(cat "$work/out")"
+run_node n3
+await 20 "n3 leads" has n3 cluster/status \
+    'any(.members[]; .name == "n3" and .role == "leader")'
+for node in n1 n2; do
+	ctl n3 cluster remove $node --force $node >/dev/null ||
+	    fail "$node stays"
+done
+# n4 was offered the log of n3, and the key, when nobody else was heard.
+cp -p "$work"/n3/state/cluster/{epoch,ca.key} "$work/n4/state/cluster/"
+touch "$work/n4/state/cluster/seat"
+# With its seat there n4 would know n1 and n2 no more, before it says anything.
+stop_node n3
+run_node n1
+run_node n2
+await_leader n1
+run_node n4
+await 60 "n4 wants them to give up their log" \
+    grep -q 'n4 has the log of a node that was removed' \
+    "$work/n1.log" "$work/n2.log"
+! grep 'gives up its own' "$work"/n[12].log || fail "a good log is lost"
+ctl n1 note n2 "as ever" >/dev/null || fail "the cluster takes no acts"
+await 10 "n2 has it" has n2 notes 'any(.notes[]; .text == "as ever")'

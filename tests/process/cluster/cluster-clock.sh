@@ -1,0 +1,124 @@
+#!/bin/bash
+# The wall clocks of a cluster jump by an hour, that of the leader too: acts
+# go on, nobody is taken for dead, and the time of the cluster goes on as it did.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
+[ -n "$preload" ] || skip "libfaketime is not installed"
+# Only once they have settled: libfaketime may hang in a process that is
+# started anew.
+place_of() {
+	[ ! -e "$work/settled" ] || echo env "LD_PRELOAD=$preload" FAKETIME_NO_CACHE=1 \
+	    "FAKETIME_TIMESTAMP_FILE=$work/$1.offset" DONT_FAKE_MONOTONIC=1
+}
+nodes='n1 n2 n3'
+for node in $nodes; do
+	echo +0 >"$work/$node.offset"
+done
+
+# Far less than a jump, and more than a busy machine holds up the leader.
+three_voters '  election_timeout: 10s'
+touch "$work/settled"
+for node in $nodes; do
+	stop_node "$node"
+	run_node "$node"
+	await 60 "$node is back" has "$node" cluster/status '.members |
+	    map(select(.role == "leader" or .role == "follows")) | length == 3'
+done
+start_client a
+start_client b
+acts_go_on 60
+await_leader n2
+follower=$(tr ' ' '\n' <<<"$nodes" | grep -vx "$leading" | head -n 1)
+# A node that took its time to start again was missed rightly.
+declare -A since
+for node in $nodes; do
+	since[$node]=$(ask "$node" 'events?limit=1000' | jq .next)
+done
+
+cluster_ms() {
+	ask n2 cluster/status | jq .state.cluster_ms
+}
+# moved_from MS: to $now.  Acts are acknowledged before n2 has them.
+moved_from() {
+	now=$(cluster_ms)
+	[ "$now" -ne "$1" ]
+}
+# set_offset NODE SECONDS: it is read at any time, and so never half written.
+set_offset() {
+	echo "$2" >"$work/offset"
+	mv "$work/offset" "$work/$1.offset"
+}
+jumps() {
+	grep -c 'clock.jump' "$work/$1.log" || true
+}
+more_jumps() {
+	[ "$(jumps "$1")" -gt "$2" ]
+}
+# clock NODE SECONDS
+clock() {
+	local was now told
+	was=$(cluster_ms)
+	told=$(jumps "$1")
+	set_offset "$1" "$2"
+	await 20 "$1 tells the jump" more_jumps "$1" "$told"
+	acts_go_on 60
+	await 20 "the time of the cluster moves" moved_from "$was"
+	[ "$now" -gt "$was" ] && [ "$now" -lt $((was + 120000)) ] ||
+	    fail "the time of the cluster goes from $was to $now ms"
+}
+clock "$leading" +3600
+clock "$follower" -3600
+clock "$leading" -3600
+clock "$follower" +0
+clock "$leading" +0
+acts_go_on 60
+stop_clients
+[ "$(leader n2)" = "$leading" ] || fail "$leading leads no more"
+for node in $nodes; do
+	has "$node" "events?since=${since[$node]}&limit=1000" '[.events[] |
+	    select(.kind == "node.down" or .kind == "node.suspect")] == []' ||
+	    fail "$node misses one: $(ctl "$node" events)"
+done
+check_members $nodes
+
+# Months ahead for a moment: one that starts then gets a certificate of that
+# clock, and is trusted when it is right again.
+# clocks SECONDS NODE...
+clocks() {
+	local node offset=$1
+	shift
+	for node; do
+		: >"$work/$node.log"
+		set_offset "$node" "$offset"
+	done
+	for node; do
+		await 20 "$node tells the jump" grep -q 'clock.jump' \
+		    "$work/$node.log"
+	done
+}
+back() {
+	run_node "$follower"
+	await 60 "$follower is back" has "$follower" cluster/status '.members |
+	    map(select(.role == "leader" or .role == "follows")) | length == 3'
+}
+# shellcheck disable=SC2086
+clocks +6500000 $nodes
+stop_node "$follower"
+back
+await 60 "$follower has a certificate of that clock" grep -q \
+    'has a new certificate' "$work/$follower.log"
+stop_node "$follower"
+echo +0 >"$work/$follower.offset"
+# shellcheck disable=SC2046
+clocks +0 $(tr ' ' '\n' <<<"$nodes" | grep -vx "$follower")
+: >"$work/$follower.log"
+back
+await 60 "$follower has one of the right clock" grep -q \
+    'has a new certificate' "$work/$follower.log"
+check_members $nodes
+
+# Whoever is late by a year joins all the same.
+echo -31536000 >"$work/n4.offset"
+seat=--plain join_node n4

@@ -1,0 +1,95 @@
+#!/bin/bash
+# A node of a cluster loses the end of its log, has a byte of it flipped, or
+# loses everything: it gets back what the others have, and never counts as
+# the one that it was.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+start_client a
+acts_go_on 90
+
+id_of() {
+	cat "$work/$1/state/cluster/id"
+}
+# damage NODE BYTES COMMAND...: of the segment that it wrote last, the command
+# gets the file and where, so many bytes before the end of the entries.
+damage() {
+	local node=$1 before=$2 file end
+	shift 2
+	file=$(ls "$work/$node"/state/cluster/log/open-* | sort -V |
+	    while read -r one; do
+		[ -n "$(head -c 64 "$one" | tail -c 48 | tr -d '\0')" ] &&
+		    echo "$one"
+	    done | tail -n 1)
+	[ -n "$file" ] || fail "$node has no open segment"
+	end=$(tr '\0' '\n' <"$file" | grep -abo . | tail -n 1 | cut -d: -f1)
+	[ "$end" -gt "$before" ] || fail "only $end bytes in $file"
+	"$@" "$file" $((end - before))
+}
+tear() {
+	dd if=/dev/zero of="$1" bs=1 seek="$2" count=4096 conv=notrunc 2>/dev/null
+}
+# Any byte that is simply put there may be the one that was there.
+flip() {
+	local byte
+	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
+	printf %b "\\0$(printf %o $((byte ^ 255)))" |
+	    dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
+}
+# It has entries that came after its loss, and votes.
+whole() {
+	has "$1" cluster/status ".state.applied_index >= $index" &&
+	    members "$1" voter 3
+}
+came_back() {
+	local index
+	run_node "$1"
+	await 20 "$1 is up" is_up n1 "$1"
+	acts_go_on 90
+	index=$(ask n1 cluster/status | jq .state.applied_index)
+	await 90 "$1 votes after $2" whole "$1"
+}
+# One that the others brought up to date by a snapshot has no entries yet.
+kill_with_entries() {
+	local index
+	index=$(ask n1 cluster/status | jq .state.applied_index)
+	await 60 "$1 is up to date" whole "$1"
+	acts_go_on 90
+	kill_node "$1"
+}
+
+# Torn in the last entry, as by a power cut: what was applied is beyond it,
+# or it is not and the leader sends it once more.
+kill_with_entries n3
+acts_go_on 90
+damage n3 60 tear
+came_back n3 'a torn log'
+
+# Far from the end: acknowledged entries are gone, and so is the server.
+kill_with_entries n3
+former=$(id_of n3)
+damage n3 3000 flip
+came_back n3 'a flipped byte'
+[ "$(id_of n3)" != "$former" ] || fail "n3 is who it was, without its log"
+ls "$work"/n3/state/state.db.former* >/dev/null || fail "nothing was kept"
+grep -q 'log.damaged.*given up' "$work/n3.log" || fail "it was not told"
+
+# All gone: a token brings it back, once it is known to be down.
+kill_node n2
+rm -rf "$work/n2/state"
+rejoined() {
+	join n2 "$(invite n1)"
+}
+await 60 "n2 joins again" rejoined
+came_back n2 'a wiped node'
+
+# Its state, and the snapshot that would have given it back.
+kill_with_entries n2
+snapshot=$(ls "$work"/n2/state/cluster/log/snapshot-*[0-9] | tail -n 1)
+dd if=/dev/zero of="$snapshot" bs=4096 seek=1 count=4 conv=notrunc 2>/dev/null
+rm "$work"/n2/state/state.db*
+came_back n2 'a damaged snapshot'
+stop_clients
+ask_again "$work/acked"
+check_members $nodes

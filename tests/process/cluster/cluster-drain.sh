@@ -1,0 +1,31 @@
+#!/bin/bash
+# A drain of several nodes goes one zone at a time, and the leader goes on
+# with it by itself.
+. "$(dirname "$0")/../lib/library.sh"
+. "$(dirname "$0")/../lib/cluster-library.sh"
+
+found_cluster
+# One that got a seat meanwhile would begin anew, and show an empty state.
+for node in n2 n3; do
+	seat=--plain join_node "$node"
+	ctl n1 account put "$(id -un)@$node" operator >/dev/null ||
+	    fail "no account for $node"
+done
+
+ctl n2 drain n1 n2 n3 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
+    fail "the drain: $(cat "$work/drain.out")"
+has n1 nodes '[.nodes[] | select(.drain == "drained" and
+    .drain_reason == "new kernel")] | length == 3' ||
+    fail "not all are drained: $(ctl n1 nodes)"
+
+# The audit has one after the other: each begins when the last has ended.
+order=$(ask n1 'audit?limit=100' | jq -r '[.audit[] | select(.reply < 3000 and
+    (.verb | startswith("drain.") or . == "node.drain"))] | reverse |
+    map(.verb + " " + (.new | split(" by")[0])) | join(", ")')
+expected="node.drain draining, node.drain to be drained"
+expected="$expected, node.drain to be drained, drain.end drained"
+expected="$expected, drain.next draining, drain.end drained"
+expected="$expected, drain.next draining, drain.end drained"
+[ "$order" = "$expected" ] || fail "the audit: $order"
+
+ctl n3 undrain n1 n2 n3 >/dev/null || fail "no undrain"

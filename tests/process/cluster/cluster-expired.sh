@@ -1,0 +1,45 @@
+#!/bin/bash
+# Nodes whose certificates have expired, or were signed by another authority,
+# are known by their keys all the same: they come back, and get new ones.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+seat=--plain join_node n4
+await_keys 4
+keys=$(ask n1 nodes | jq -c '[.nodes[].key] | sort')
+
+# Longer off than certificates are good for: all but n1.
+for node in n2 n3 n4; do
+	stop_node "$node"
+	recertify "$node" "$work/n1/state/cluster" -60
+done
+for node in n2 n3 n4; do
+	run_node "$node"
+done
+for node in n2 n3 n4; do
+	await 30 "n1 sees $node" is_up n1 "$node"
+	await 30 "$node has a new certificate" is_good_for "$node" 86400
+done
+await_leader n2
+ctl n2 note n3 "back again" >/dev/null || fail "the cluster takes no acts"
+
+# The leader does not have the key of the authority, as one that has just got
+# its seat.
+for node in n1 n2 n3; do
+	await 30 "$node can sign" test -e "$work/$node/state/cluster/ca.key"
+done
+stop_node n4
+recertify n4 "$work/n1/state/cluster" -60
+await_leader n1
+rm -f "$work/$leading/state/cluster/ca.key"
+run_node n4
+await 30 "another member signs for n4" is_good_for n4 86400
+
+# By an authority that nobody knows.
+stop_node n4
+recertify n4 "$work/foreign" 864000
+run_node n4
+await 30 "n1 sees n4 with another authority" is_up n1 n4
+[ "$(ask n1 nodes | jq -c '[.nodes[].key] | sort')" = "$keys" ] ||
+    fail "a key has changed"

@@ -1,0 +1,91 @@
+#!/bin/bash
+# Fifteen nodes on one machine, of which seven are killed at once, the leader
+# among them: the rest goes on and says of each node what it is.  What a node
+# costs is printed.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+slow='  election_timeout: 2s'
+found_cluster "$slow"
+all=n1
+for number in $(seq 2 15); do
+	join_node "n$number" "$slow"
+	all="$all n$number"
+done
+await 180 "three vote" members n1 voter 3
+await 180 "two stand by" members n1 standby 2
+# On a plain node the same user is another caller, and only looks.
+with_log() {
+	ask n1 cluster/status | jq -r '[.members[] |
+	    select(.kind == "voter" or .kind == "standby") | .name] | join(" ")'
+}
+nodes=$(with_log)
+start_client a
+start_client b
+nodes=$all
+acts_go_on 60
+
+# cost: KiB and ticks of all cores, and how many there are.
+cost() {
+	local node core
+	for node in $nodes; do
+		core=$(pgrep -P "$(pid_of_node "$node")" -x drover-core)
+		awk '/^VmRSS/ { print $2 }' "/proc/$core/status"
+		awk '{ print $14 + $15 }' "/proc/$core/stat"
+	done | paste - - | awk '{ kib += $1; ticks += $2; n++
+		if ($1 > most) most = $1 }
+		END { print int(kib / n), most, ticks, n }'
+}
+read -r mean most before_ticks count <<<"$(cost)"
+begin=$SECONDS
+acts_go_on 60
+sleep 10	# the measured time itself, not a wait
+read -r mean most ticks count <<<"$(cost)"
+echo "$count cores: memory $mean KiB, at most $most;" \
+    "CPU $(((ticks - before_ticks) * 1000 / (SECONDS - begin) / \
+    $(getconf CLK_TCK) / count)) thousandths each, with acts"
+
+# One voter and one standby stay out of it, so that a majority is left.
+await_leader n1
+former=$leading
+kinds=$(ask n1 cluster/status)
+of_kind() {
+	jq -r ".members[] | select(.kind == \"$1\") | .name" <<<"$kinds"
+}
+members=$(printf '%s\n%s\n' "$(of_kind voter)" "$(of_kind standby)")
+plain=$(tr ' ' '\n' <<<"$all" | grep -vxF "$members" | head -n 6)
+dead=$(printf '%s\n%s\n' "$former" "$plain" | xargs)
+nodes=$(tr ' ' '\n' <<<"$all" | grep -vxF "$(tr ' ' '\n' <<<"$dead")" | xargs)
+[ "$(wc -w <<<"$dead")" -eq 7 ] || fail "seven were to go: $dead"
+for node in $dead; do
+	kill_node "$node"
+done
+acts_go_on 90
+
+# verdicts NODE: the dead are down and all others up, as it sees them.
+verdicts() {
+	local wanted
+	wanted=$(for node in $all; do
+		case " $dead " in
+		*" $node "*)	echo "$node down" ;;
+		*)		echo "$node up" ;;
+		esac
+	done | sort)
+	[ "$(ask "$1" nodes | jq -r '.nodes[] | "\(.name) \(.state)"' |
+	    sort)" = "$wanted" ]
+}
+for node in $nodes; do
+	await 90 "$node knows who is dead" verdicts "$node"
+done
+for node in $dead; do
+	run_node "$node"
+done
+dead=
+for node in $all; do
+	await 120 "$node sees all of them again" verdicts "$node"
+done
+stop_clients
+# Who has the log now, its state with it.
+nodes=$(with_log)
+ask_again "$work/acked"
+check_members $nodes

@@ -1,0 +1,13 @@
+#!/bin/bash
+# A node that has no part in the log says that it stops, as members do, and is
+# taken at its word.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+found_cluster
+seat=--plain join_node n2
+stop_node n2
+await 20 "n1 is told why the link ends" grep -q \
+    'the link with n2 ended: n2: droverd stops' "$work/n1.log"
+await 30 "n2 is down for that reason" has n1 'events?limit=1000' '.events |
+    any(.kind == "node.down" and (tostring | contains("droverd was stopped")))'

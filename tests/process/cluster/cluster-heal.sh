@@ -1,0 +1,68 @@
+#!/bin/bash
+# A backend of one node crashes, the plan is approved on another, and the
+# leader, a third, is killed while the plan acts: it is finished, and each
+# step is done once.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+stand_in_install
+
+stand_in_start llama-server 0
+kill -KILL "$real_pid"
+cat >"$work/llama" <<END
+#!/bin/sh
+echo \$\$ >"$work/llama.pid"
+while [ -e "$work/held" ]; do sleep 0.1; done
+cd "$stand_in" && exec ./node "$DROVER_SOURCE/tests/real/server.mjs" \
+    tiny.gguf llama-server $real_port
+END
+chmod +x "$work/llama"
+# Who leads goes on to lead, though it stands still for a moment.
+policy='  election_timeout: 5s
+policies:
+  - name: crashes
+    class: backend.crash
+    allow: backend.restart'
+
+# plan NODE FILTER: the newest one for its crash, as that node has it.
+plan() {
+	ctl "$1" -j plans --ended | jq -e "[.plans[] |
+	    select(.target == \"n2/llama\" and
+	    .class == \"backend.crash\")][-1] | $2"
+}
+
+found_cluster "$policy"
+export DROVER_EFFECT_LEDGER=$work/ledger
+join_node n2 "$policy" 'backends:' '  - name: llama' \
+    "    url: http://127.0.0.1:$real_port" "    command: $work/llama"
+join_node n3 "$policy"
+await 60 "three voters" members n1 voter 3
+for node in n1 n3; do
+	await 60 "$node sees the backend of n2" has "$node" backends \
+	    '.backends[] | select(.node == "n2") | .state == "up"'
+done
+# A slow start is a crash too, with a plan of its own.
+await 60 "the backend has no fault" has n3 faults \
+    'all(.faults[]; .target != "n2/llama" or .class != "backend.crash")'
+[ "$(leader n3)" = n1 ] || ctl n3 cluster transfer n1 >/dev/null ||
+    fail "n1 does not lead"
+
+# The plan acts for as long as the next one is held.
+touch "$work/held"
+kill -KILL "$(cat "$work/llama.pid")"
+await 60 "a plan is proposed" plan n3 \
+    '.state == "proposed" and .target == "n2/llama"'
+id=$(plan n3 .id)
+ctl n3 approve "$id" -r "seen the log" >/dev/null || fail "approve"
+await 30 "the plan acts" plan n2 '.state == "running"'
+kill_node n1
+rm "$work/held"
+await 90 "it is finished by another leader" plan n3 \
+    '.state == "succeeded" and .verdict == "helped"'
+[ "$(leader n3)" != n1 ] || fail "n1 is dead and leads"
+await 30 "that node is a fault" has n3 faults \
+    '.faults[] | select(.class == "node.down") | .node == "n1"'
+[ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
+    fail "not done once: $(cat "$work/ledger")"
+ctl n2 audit --object "plan/$id" | grep -q 'at n3.*plan.approve' ||
+    fail "who approved it: $(ctl n2 audit --object "plan/$id")"

@@ -1,0 +1,27 @@
+#!/bin/bash
+# Machines that have IPv6 alone, and nothing about it in any configuration: a
+# cluster begins, others join it with its token, and have their links.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/network-library.sh"
+. "$tests/lib/cluster-library.sh"
+address_of() {
+	echo "[fd77::${1#n}]:7433"
+}
+
+lay_switch
+for node in n1 n2 n3; do
+	lay "$node" "fd77::${node#n}/64"
+	configure "$node"
+	sed -i '/^  address:/d; /^cluster:/d; /^  listen: "\[/d' \
+	    "$work/$node/drover.conf"
+done
+configure() {
+	:
+}
+three_voters
+await 20 "n2 knows where they are" jq -e '[.members[].address] | sort ==
+    ["[fd77::1]:7433", "[fd77::2]:7433", "[fd77::3]:7433"]' \
+    "$work/n2/state/cluster/roster.json"
+ctl n3 note n3 "over IPv6" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
+await 20 "n2 sees all" has n2 nodes \
+    '[.nodes[] | select(.state == "up")] | length == 3'

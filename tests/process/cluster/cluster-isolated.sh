@@ -1,0 +1,79 @@
+#!/bin/bash
+# A node that the leader does not hear is cut off while another member hears
+# it, down when it has died, and cut off when its link failed before it fell
+# silent.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/network-library.sh"
+. "$tests/lib/cluster-library.sh"
+command -v python3 >/dev/null || skip "python3 is not here"
+address_of() {
+	echo "10.77.0.${1#n}:7433"
+}
+
+lay_switch
+for node in n1 n2 n3 n4; do
+	lay "$node" "10.77.0.${node#n}/24"
+done
+three_voters '  election_timeout: 5s'
+seat=--plain join_node n4
+await 60 "all voters know node.isolated" has n1 cluster/status \
+    '.state.feature_level >= 14'
+await_leader n1
+
+# is_only CLASS TEXT: of the two classes, that one stands for n4.
+is_only() {
+	has "$leading" faults "[.faults[] | select(.node == \"n4\" and
+	    (.class == \"node.down\" or .class == \"node.isolated\") and
+	    .state != \"cleared\" and .state != \"resolved\")] |
+	    length == 1 and .[0].class == \"$1\" and
+	    (.[0].text | startswith(\"$2\"))"
+}
+was_never() {
+	has "$leading" faults \
+	    "all(.faults[]; .node != \"n4\" or .class != \"$1\")"
+}
+# drops_are NODE COMPARISON: of the interface of n4, which tells each member.
+drops_are() {
+	"$bin/droverstat" -d "$work/$1/run" -1 -j -t device |
+	    jq -e ".tables.device[] | select(.node == \"n4\" and
+	    .name == \"nic/eth0\") | .in_drops $2" >/dev/null
+}
+for node in n1 n2 n3; do
+	await 60 "$node hears n4" drops_are "$node" '>= 0'
+done
+
+echo "the leader alone does not hear it"
+leader_at=10.77.0.${leading#n}
+cut_off "ip saddr 10.77.0.4 ip daddr $leader_at" \
+    "ip saddr $leader_at ip daddr 10.77.0.4"
+await 90 "n4 is cut off" is_only node.isolated "cut off: only $leading does"
+was_never node.down || fail "n4 was taken for dead"
+ctl "$leading" faults
+
+echo "it dies"
+kill_node n4
+await 90 "n4 is down" is_only node.down "not heard"
+ctl "$leading" faults
+
+echo "its link loses packets, and then all"
+cut_off
+run_node n4
+await 90 "n4 is back" is_up "$leading" n4
+# Frames of a type that nobody takes count as dropped.
+drop_frames() {
+	python3 - <<-END
+	import socket
+	out = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+	out.bind(("n4", 0))
+	for _ in range(200):
+	    out.send(b"\\xff" * 6 + b"\\x02" * 6 + b"\\x88\\xb5" + bytes(46))
+	END
+}
+await 60 "the leader sees the link of n4" drops_are "$leading" '>= 0'
+drop_frames
+await 60 "the leader sees the drops" drops_are "$leading" '>= 150'
+ip link set n4 down
+await 90 "n4 is cut off" is_only node.isolated \
+    "cut off, it seems: its link dropped packets"
+ctl "$leading" faults
+ctl "$leading" plans --ended

@@ -1,0 +1,33 @@
+#!/bin/bash
+# A node without a log backs up the whole state, however large: what is longer
+# than a frame comes in parts, while acts go on.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+found_cluster
+seat=--plain join_node n2
+ctl n1 account put "$(id -un)@n2" admin >/dev/null || fail "no account"
+
+# An account that is changed again and again: the audit keeps each reason.
+reason=$(printf 'x%.0s' {1..500})
+for i in $(seq 9000); do
+	printf '%s\n' "unix-socket = $work/n1/run/core.sock" \
+	    'url = http://drover/api/v1/accounts/ann' 'request = PUT' \
+	    'header = "Content-Type: application/json"' \
+	    "data = {\"role\":\"viewer\",\"full_name\":\"$i\",\"reason\":\"$reason\"}" \
+	    'output = /dev/null' next
+done | head -n -1 >"$work/acts"
+curl -sS -Z --parallel-max 16 -K "$work/acts" 2>"$work/curl" ||
+    fail "no acts: $(tail -n 1 "$work/curl")"
+
+ctl n1 backup "$work/n1.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
+size=$(stat -c %s "$work/n1.db")
+[ "$size" -gt $((5 << 20)) ] || fail "a state of $size bytes is not large"
+ctl n2 backup "$work/n2.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
+# Of the same entry they are the same.
+same() {
+	ctl n1 backup "$work/n1.db" --overwrite &&
+	    ctl n2 backup "$work/n2.db" --overwrite &&
+	    cmp "$work/n1.db" "$work/n2.db"
+}
+await 20 "both nodes give the same" same

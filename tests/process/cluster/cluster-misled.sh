@@ -1,0 +1,61 @@
+#!/bin/bash
+# A member that was removed goes on as a cluster of its own, and is the first
+# to answer a plain node that was off meanwhile: that one finds back to the
+# members as soon as they are heard, and brings nothing along from there.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+seat=--plain join_node n4
+await_keys 4
+# knows NODE OTHER: when it is started again, too.
+knows() {
+	grep -q "\"$2\"" "$work/$1/state/cluster/roster.json"
+}
+forgets() {
+	! knows "$@"
+}
+await 20 "n4 knows the members" knows n4 n3
+await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
+stop_node n4
+stop_node n3
+ctl n1 cluster remove n3 --force n3 >/dev/null || fail "n3 stays"
+for node in n1 n2; do
+	await 20 "$node has it" forgets $node n3
+done
+stop_node n1
+stop_node n2
+
+"$bin/droverctl" cluster recover n3 --yes --state-directory "$work/n3/state" \
+    >"$work/out" 2>&1 || fail "not recovered: $(cat "$work/out")"
+run_node n3
+await 20 "n3 leads" has n3 cluster/status \
+    'any(.members[]; .name == "n3" and .role == "leader")'
+# Before that the rules let no second voter go.
+await 20 "n3 is the only voter for the rules too" has n3 nodes \
+    '[.nodes[] | select(.role == "voter") | .name] == ["n3"]'
+for node in n1 n2; do
+	ctl n3 cluster remove $node --force $node >/dev/null ||
+	    fail "$node stays"
+done
+run_node n4
+await 30 "n4 believes n3" is_up n4 n3
+# With the log of n3 it would belong to that alone.
+ctl n3 cluster seat n4 auto >/dev/null || fail "n3 knows no n4"
+await 40 "n3 offers its log" grep -q 'too few members' "$work/n3.log"
+
+run_node n1
+run_node n2
+await 40 "n1 hears n4" is_up n1 n4
+await 40 "n4 hears n1" is_up n4 n1
+await 20 "n4 knows n3 no more" forgets n4 n3
+ctl n4 note n4 "back again" >/dev/null || fail "no note"
+await 10 "the members have it" has n1 notes \
+    'any(.notes[]; .text == "back again")'
+
+# Of the epoch of n3 it says nothing when it gets the log.
+ctl n1 cluster seat n4 auto >/dev/null || fail "n4 gets no seat"
+await 60 "n4 votes" members n1 voter 3
+await 20 "n4 has the log" members n4 voter 3
+! grep 'gives up its own\|recovered cluster' "$work"/n[12].log ||
+    fail "members gave up their log for that of n3"

@@ -1,0 +1,76 @@
+#!/bin/bash
+# A machine gets another address, and a node is given another one by its
+# configuration: the others learn it, and who joins, while no droverd starts
+# anew.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/network-library.sh"
+. "$tests/lib/cluster-library.sh"
+address_of() {
+	echo "10.77.0.${1#n}:7433"
+}
+# Where a node is reached it finds out itself.
+unconfigured() {
+	configure "$1"
+	sed -i '/^  address:/d; s/^  listen: "10.*/  listen: "0.0.0.0:7433"/' \
+	    "$work/$1/drover.conf"
+}
+
+lay_switch
+for node in n1 n2 n3; do
+	lay "$node" "10.77.0.${node#n}/24"
+	unconfigured "$node"
+done
+configure() {
+	:
+}
+found_cluster
+join_node n2
+seat=--plain join_node n3
+await 60 "n2 stands by" members n1 standby 1
+cores() {
+	local node
+	for node in n1 n2 n3; do
+		pgrep -P "$(pid_of_node "$node")" -x drover-core
+	done
+}
+before=$(cores)
+
+# knows NODE OTHER ADDRESS: for its next start, too.
+knows() {
+	jq -e ".members[] | select(.name == \"$2\") | .address == \"$3:7433\"" \
+	    "$work/$1/state/cluster/roster.json"
+}
+# tells NODE ADDRESS...: a token that it gives has these addresses.
+tells() {
+	local text node=$1 address
+	shift
+	text=$(invite "$node" | cut -d. -f2 | tr -- '-_' '+/')
+	text=$(base64 -d 2>/dev/null <<<"$text===" | tr -d '\0')
+	for address; do
+		[[ $text == *"$address"* ]] || return 1
+	done
+}
+
+echo "n2 moves"
+at n2 ip link add docker0 type veth peer name inside
+at n2 ip address add 172.17.0.1/16 dev docker0
+at n2 ip link set docker0 up
+at n2 ip address del 10.77.0.2/24 dev eth0
+at n2 ip address add 10.77.0.12/24 dev eth0
+for node in n1 n2 n3; do
+	await 30 "$node knows where n2 is" knows "$node" n2 10.77.0.12
+done
+await 20 "n1 sees n2" is_up n1 n2
+# Nobody finds it there.
+! grep 'reached at 172.17' "$work/n2.log" || fail "n2 was at docker0"
+tells n1 10.77.0.1: 10.77.0.12: || fail "a token has the former address"
+
+echo "n1, which leads, is given another address"
+at n1 ip address add 10.77.0.11/24 dev eth0
+sed -i 's/^  name: n1/&\n  address: 10.77.0.11/' "$work/n1/drover.conf"
+ctl n1 config reload >"$work/reload" || fail "$(cat "$work/reload")"
+for node in n1 n2 n3; do
+	await 30 "$node knows where n1 is" knows "$node" n1 10.77.0.11
+done
+tells n1 10.77.0.11: 10.77.0.12: || fail "a token has the former address"
+[ "$(cores)" = "$before" ] || fail "a core began anew"

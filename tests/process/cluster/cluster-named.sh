@@ -1,0 +1,59 @@
+#!/bin/bash
+# What a node says of itself wins it no seat that another has; and where nodes
+# were named for the seats, no other gets a free one, or is admin.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# kind_of NODE: in the log, as n1 knows it.
+kind_of() {
+	ask n1 cluster/status | jq -r --arg node "$1" \
+	    '[.members[] | select(.name == $node) | .kind][0] // "plain"'
+}
+# is_refused NODE: an act that only an admin may do.
+is_refused() {
+	! ctl "$1" account put eve admin >"$work/out" 2>&1 &&
+	    grep -q '4043' "$work/out"
+}
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+node_lines='  zone: a'
+few=('  voters: 1' '  standbys: 1')
+found_cluster "${few[@]}"
+join_node n2 "${few[@]}"
+await 60 "n2 stands by" members n1 standby 1
+# shellcheck disable=SC2034
+node_lines='  zone: b'
+join_node n3 "${few[@]}"
+await 40 "the zone of n3 is told" has n1 events 'any(.events[];
+    .kind == "seat.zone" and .object == "node/n3" and
+    (.text | startswith("droverctl cluster seat n3 member # ")))'
+[ "$(kind_of n3)" = plain ] || fail "n3 has the seat of another"
+is_refused n3 || fail "root on n3 is admin: $(cat "$work/out")"
+
+# With the first all are named that have a seat.
+ctl n3 cluster seat n1 member >"$work/out" 2>&1 && fail "n3 names n1"
+ctl n1 cluster seat n1 member >"$work/out" ||
+    fail "n1 is not named: $(cat "$work/out")"
+has n1 cluster/status '.state.named == "n1 n2"' ||
+    fail "not told who was named: $(ctl n1 cluster)"
+stop_node n2
+ctl n1 cluster remove n2 --force n2 >"$work/out" || fail "n2 stays"
+free='droverctl cluster seat n3 member # 1 of 2 seats can be filled'
+await 20 "the free seat is told" has n1 events \
+    "any(.events[]; .kind == \"seat.free\" and .text == \"$free\")"
+ctl n1 cluster | grep -qF "$free" || fail "not shown: $(ctl n1 cluster)"
+join_node n4 "${few[@]}"
+is_refused n4 || fail "root on n4 is admin: $(cat "$work/out")"
+ctl n1 cluster seat n4 member >"$work/out" || fail "n4 is not named"
+# n3 is up for longer.
+await 60 "n4 stands by" members n1 standby 1
+[ "$(kind_of n4) $(kind_of n3)" = 'standby plain' ] ||
+    fail "another has the seat: $(ctl n1 cluster)"
+is_refused n3 || fail "root on n3 is admin: $(cat "$work/out")"
+has n1 cluster/status '.state | has("seats") | not' ||
+    fail "a seat is free: $(ctl n1 cluster)"
+has n1 events '[.events[] | select(.kind == "seat.zone")] | length == 1' ||
+    fail "the zone is told again: $(ask n1 events)"
+await 20 "n4 has the log" members n4 standby 1
+ctl n4 account put ann viewer >"$work/out" 2>&1 ||
+    fail "root on n4 is no admin: $(cat "$work/out")"

@@ -1,0 +1,63 @@
+#!/bin/bash
+# What somebody tried who may not, and who has a copy of the state or the key of
+# the authority: events tell it, once a minute each, and the audit has the acts.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+ctl n1 account put ann operator >"$work/put" || fail "no account"
+token=$(ctl n1 account token ann --expires 1h 2>"$work/advice") ||
+    fail "no token: $(cat "$work/advice")"
+
+# told KIND PATTERN: how many events of that kind, of all nodes, say so.
+told() {
+	local node
+	for node in $nodes; do
+		ask "$node" 'events?limit=1000' | jq ".events[] |
+		    select(.kind == \"$1\" and (.text | test(\"$2\"))) |
+		    .time_ns"
+	done | sort -u | wc -l
+}
+is_told() {
+	[ "$(told "$1" "$2")" -gt 0 ]
+}
+
+for node in $nodes; do
+	await 20 "$node knows the token" has "$node" accounts \
+	    '.tokens | length == 1'
+done
+
+# Whichever node is asked.
+for node in $nodes $nodes; do
+	[ "$(ask "$node" accounts/bo -X PUT -H "Authorization: Bearer $token" \
+	    -H 'Content-Type: application/json' -d '{"role": "admin"}' |
+	    jq .reply.number)" = 4043 ] || fail "$node lets ann make accounts"
+done
+refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
+await 10 'the refusal to be told' is_told api.refused "$refusal"
+refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
+    .actor == "ann" and .object == "account/bo")] | length'
+# It is written down after the answer.
+await 20 'the refusal to stand in the audit' has n2 audit "$refused >= 1"
+has n2 audit "$refused <= 3" || fail "the audit: $(ask n2 audit)"
+has n1 accounts '[.accounts[].name] == ["ann"]' || fail "there are others"
+
+for _ in 1 2; do
+	ctl n2 backup "$work/backup" --overwrite >"$work/taken" ||
+	    fail "no backup: $(cat "$work/taken")"
+done
+await 10 'the backup to be told' is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
+[ "$(told backup.taken .)" = 1 ] || fail "it is told each time"
+# A member asks for it each ten seconds.
+await 30 'who has the key to be told' is_told authority.given '^drover/n[23]$'
+
+# Also by a node that does not lead.
+for node in $nodes; do
+	await 10 "the backup stands in the audit of $node" has "$node" audit \
+	    "any(.audit[]; .verb == \"backup.taken\" and
+	    .object == \"node/n2\" and .actor == \"$(id -un)\")"
+	await 30 "who has the key stands in the audit of $node" has "$node" \
+	    audit '[.audit[] | select(.verb == "authority.given" and
+	    (.actor | startswith("drover/"))) | .new] | unique ==
+	    ["drover/n2", "drover/n3"]'
+done

@@ -1,0 +1,90 @@
+#!/bin/bash
+# A backend dies: who is to be told hears it once, whoever leads; what could not
+# be told is told later; and that nobody leads is told by who is left.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/seen"
+# Its port is free for minutes, and must not be given to another meanwhile.
+start models python3 "$tests/helpers/models-server.py" "$work/ports" \
+    "1@$((port_base + 12))"
+models=$last
+await 60 "a receiver" test -e "$work/port"
+await 60 "a model server" test -e "$work/ports"
+touch "$work/seen"
+hook=http://127.0.0.1:$(cat "$work/port")
+notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
+    "  - name: chat" "    webhook: $hook/chat" "    form: slack"
+    "    delay: 1s" "    severity: critical"
+    "  - name: program"
+    "    command: sh -c 'cat >>$work/program; echo >>$work/program'"
+    "    delay: 1s" "fault_tolerance:" "  self_healing:" "    enabled: false")
+# What is on its way when a stall brings another leader is told twice.
+patient='  election_timeout: 5s'
+found_cluster "$patient" "backends:" "  - name: only" \
+    "    url: http://127.0.0.1:$(cat "$work/ports")" "${notify[@]}"
+nodes='n1 n2 n3'
+for node in n2 n3; do
+	join_node "$node" "$patient" "${notify[@]}"
+done
+for node in $nodes; do
+	await 60 "$node sees three voters" members "$node" voter 3
+done
+
+# heard PATH FILTER: how many such notices came.
+heard() {
+	sed -n "s|^/$1 ||p" "$work/seen" | jq -s "map(select($2)) | length"
+}
+came() {
+	[ "$(heard "$1" "$2")" -gt 0 ]
+}
+
+ctl n1 notify test >"$work/out" || fail "no test: $(cat "$work/out")"
+grep -q '^night .*arrived' "$work/out" || fail "the test: $(cat "$work/out")"
+came night '.what == "test"' || fail "no test came"
+! ctl n1 notify test nobody >"$work/out" 2>&1 || fail "a test went to nobody"
+grep -q 4038 "$work/out" || fail "nobody is there: $(cat "$work/out")"
+
+# One message, though there are two faults: the second comes of the first.
+kill -KILL "$models"
+await 60 "a message" came night '.what == "open" and .target == "n1/only"'
+await 10 "one in a chat" came chat '.text | startswith("critical: backend.")'
+await 10 "what a program reads" grep -q '"what":"open"' "$work/program"
+# That is written down after it has arrived, and needs a majority.
+await 20 "the audit has the message" has n1 audit 'any(.audit[];
+    .verb == "notice.sent" and .new == "night: open")'
+
+# Two of three are gone.
+for node in n2 n3; do
+	stop_node "$node"
+done
+await 60 "that nobody leads" came night '.class == "leader.none" and
+    .what == "open" and (.text | startswith("1 of 3 voters"))'
+run_node n2
+run_node n3
+await 60 "that somebody does" came night '.class == "leader.none" and
+    .what == "over"'
+[ "$(heard night '.class == "leader.none"')" = 2 ] ||
+    fail "told twice: $(cat "$work/seen")"
+
+# Who leads next knows what was told.  Nobody is there for the end of it, which
+# a node that has just begun finds after two minutes.
+await_leader n1
+before=$leading
+touch "$work/seen.closed"
+ctl n1 cluster transfer >/dev/null || fail "nobody else leads"
+other_leads() {
+	see_leader n1 && [ "$leading" != "$before" ]
+}
+await 20 "another leads" other_leads
+start models python3 "$tests/helpers/models-server.py" "$work/again" \
+    "1@$(cat "$work/ports")"
+await 150 "that it cannot be told" has "$leading" notify \
+    'any(.notify[]; .name == "night" and (.problem | test("503")))'
+rm "$work/seen.closed"
+# What could not be told may have been of another fault, and sooner.
+await 180 "that it is over" came night '.class == "backend.crash" and
+    .what == "over"'
+[ "$(heard night '.class == "backend.crash" and .what == "open"')" = 1 ] || fail "told twice: $(cat "$work/seen")"
+await 20 "the audit has it" has "$leading" audit 'any(.audit[];
+    .verb == "notice.sent" and .new == "night: over")'

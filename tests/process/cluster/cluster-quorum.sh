@@ -1,0 +1,58 @@
+#!/bin/bash
+# Two of three voters die: the third says that nobody leads, shows what it
+# hears itself and refuses acts, until one of them is back.  A node without
+# the log that hears no member shows nothing of the others as if it were so.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# tells NODE KIND COUNT: so many events.
+tells() {
+	has "$1" events "[.events[] | select(.kind == \"$2\")] |
+	    length == $3"
+}
+
+# nodes_are NODE STATE COUNT
+nodes_are() {
+	has "$1" nodes "[.nodes[] | select(.state == \"$2\")] | length == $3"
+}
+
+found_cluster '  standbys: 0'
+for node in n2 n3 n4; do
+	join_node $node '  standbys: 0'
+done
+await 60 "three voters" members n1 voter 3
+lone=$(ask n1 nodes | jq -r '[.nodes[] | select(.role == "plain")][0].name')
+voters=$(echo n1 n2 n3 n4 | tr ' ' '\n' | grep -v "$lone")
+# shellcheck disable=SC2086
+set -- $voters
+
+kill_node "$2"
+kill_node "$3"
+await 40 "$1 says that nobody leads" tells "$1" leader.none 1
+await 20 "$1 sees that two are down" nodes_are "$1" down 2
+ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
+    fail "no faults: $(cat "$work/faults.err")"
+! grep -q 'nothing is wrong' "$work/faults.out" ||
+    fail "nothing is wrong, it says, while nobody leads"
+grep -q 'no leader is heard, and what came since' "$work/faults.err" ||
+    fail "no doubt in: $(cat "$work/faults.err")"
+ctl "$1" report >"$work/report.out" 2>&1 ||
+    fail "no report: $(cat "$work/report.out")"
+[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 2 ] ||
+    fail "no faults and plans, it says: $(cat "$work/report.out")"
+got=0
+ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
+[ "$got" -eq 5 ] && grep -q '^droverctl: 5002 NO_LEADER' "$work/hold.log" ||
+    fail "status $got: $(cat "$work/hold.log")"
+
+run_node "$2"
+await 40 "somebody leads" has "$1" events '[.events[] |
+    select(.kind == "leader.change" and (.text | endswith("after nobody")))] |
+    length == 1'
+await 20 "an act is done" ctl "$1" hold cluster --for 1h -r "a test"
+
+kill_node "$1"
+kill_node "$2"
+await 40 "$lone says that it is cut off" tells "$lone" cluster.unreachable 1
+await 10 "$lone knows nothing of the others" nodes_are "$lone" unknown 3
+nodes_are "$lone" up 1 || fail "$lone does not know itself"

@@ -1,0 +1,67 @@
+#!/bin/bash
+# A node that cannot reach the leader asks another member, which passes on.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# n1 is to lead on, also where it stalls for some seconds.
+three_voters '  election_timeout: 5s'
+configure n4
+sed -i 's/^  listen: "127.*/  listen: ""/' "$work/n4/drover.conf"
+join n4 "$(invite n1 --plain)" ||
+    fail "n4 does not join: $(cat "$work/join.out")"
+run_node n4
+await 20 "n1 sees n4" is_up n1 n4
+
+# Nobody is at that address: n1 dials the others, and n4 cannot be dialed.
+stop_node n1
+sed -i 's/^  address: .*/  address: 127.0.0.77/' "$work/n1/drover.conf"
+run_node n1
+await 30 "n1 is back" members n1 voter 3
+# For a moment n2 may show what n1 said before it stopped: that it leads.
+await 40 "n1 leads" ctl n2 cluster transfer n1
+# It would keep the link that it has.
+await 20 "n4 knows where n1 is now" grep -q '127.0.0.77' \
+    "$work/n4/state/cluster/roster.json"
+# Others may still tell it where n1 was found before: then once more.
+is_cut_off() {
+	stop_node n4
+	: >"$work/n4.log"
+	run_node n4
+	await 20 "n4 knows who leads" has n4 cluster/status \
+	    '.members[] | select(.name == "n1") | .role == "leader"'
+	await 30 "n4 does not reach it" grep -q 'no link with n1' \
+	    "$work/n4.log"
+	! grep -q 'linked with n1' "$work/n4.log"
+}
+await 60 "n4 is cut off from n1" is_cut_off
+ctl n4 note n4 "by another way" >"$work/out" 2>&1 ||
+    fail "n4 cannot act: $(cat "$work/out")"
+await 10 "the audit has the way" has n2 audit 'any(.audit[];
+    .verb == "note.put" and (.origin | test(" at n4 at n[23]$")))'
+
+# Its certificate ends soon: another member gives it the next one.
+stop_node n4
+recertify n4 "$work/n1/state/cluster" 864000
+run_node n4
+await 30 "n4 has a new certificate" is_good_for n4 2592000
+
+# The same of a droverd that asks for another key each time.
+key_of_n4() {
+	ask n2 nodes | jq -r '.nodes[] | select(.name == "n4") | .key'
+}
+is_known_anew() {
+	[ "$(key_of_n4)" != "$key" ]
+}
+await 20 "n4 is known by its key" has n2 nodes \
+    '.nodes[] | select(.name == "n4") | .key != ""'
+key=$(key_of_n4)
+stop_node n4
+recertify n4 "$work/n1/state/cluster" 864000
+"$DROVER_BUILD/tests/cluster-guest" "$work/n4/state/cluster" n2 \
+    "$(address_of n2)" renew >"$work/guest.out" 2>"$work/guest.err" ||
+    fail "no certificate for another key: $(cat "$work"/guest.*)"
+is_good_for n4 2592000 || fail "not installed: $(cat "$work"/guest.*)"
+await 10 "n4 is known by the other key" is_known_anew
+: >"$work/n4.log"
+run_node n4
+await 20 "n4 is let in with it" grep -q 'linked with n[23]' "$work/n4.log"

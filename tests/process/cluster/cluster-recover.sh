@@ -1,0 +1,59 @@
+#!/bin/bash
+# Two of three voters are lost for good: the third goes on with all that it
+# had, once a person says so, and others can join it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+set -o pipefail
+
+found_cluster
+join_node n2
+join_node n3
+await 60 "three nodes vote" members n1 voter 3
+await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
+ctl n3 note n3 "before" >/dev/null || fail "no note"
+await 20 "n3 has it" has n3 notes 'any(.notes[]; .text == "before")'
+kill_node n1
+kill_node n2
+! ctl n3 note n3 "without a majority" 2>"$work/err" || fail "it was taken"
+grep -qE '500[126] ' "$work/err" || fail "$(cat "$work/err")"
+stop_node n3
+
+recover() {
+	"$bin/droverctl" cluster recover "$@" \
+	    --state-directory "$work/n3/state" >"$work/out" 2>"$work/err"
+}
+recover || fail "nothing to see: $(cat "$work/err")"
+[ "$(grep -c '^  voter ' "$work/out")" = 3 ] || fail "$(cat "$work/out")"
+recover n3 --yes || fail "not recovered: $(cat "$work/err")"
+run_node n3
+await 20 "n3 leads" has n3 cluster/status \
+    'any(.members[]; .name == "n3" and .role == "leader")'
+has n3 notes 'any(.notes[]; .text == "before")' || fail "something is lost"
+await 20 "n3 is the only voter for the rules too" has n3 audit \
+    '[.audit[] | select(.verb == "node.register" and
+    (.old | startswith("voter")) and (.new | startswith("plain")))] |
+    length == 2'
+ctl n3 cluster remove n1 --force n1 >/dev/null || fail "n1 stays"
+ctl n3 cluster remove n2 --force n2 >/dev/null || fail "n2 stays"
+
+# Another in the place of those that are lost.
+configure n4
+line=$(ctl n3 cluster token 2>/dev/null)
+"$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
+    "${line##* }" >"$work/n4.log" 2>&1 || fail "n4 does not join"
+run_node n4
+await 40 "n4 has the log" has n4 notes 'any(.notes[]; .text == "before")'
+await 40 "n4 stands by" members n3 standby 1
+
+# One that was taken out comes back with the log of before: it says what became
+# of it, and joins like any other.
+says_so() {
+	ctl n1 cluster | finds 'n1 was removed from the cluster; "droverd join"'
+}
+run_node n1
+await 40 "n1 says that it was removed" says_so
+stop_node n1
+join n1 "$(invite n3)" || fail "n1 does not join: $(cat "$work/join.out")"
+run_node n1
+await 40 "n1 is back" is_up n3 n1
+await 60 "three nodes vote again" members n3 voter 3

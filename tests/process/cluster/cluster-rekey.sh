@@ -1,0 +1,92 @@
+#!/bin/bash
+# Another authority signs for the nodes, and no link ends for long; a node that
+# was off meanwhile comes back, and new ones join.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# Who leads does so to the end, also where it stalls for some seconds.
+three_voters '  election_timeout: 5s'
+seat=--plain join_node n4
+await_keys 4
+
+# The key is lost, and one node is off.
+stop_node n3
+rm -f "$work"/n[123]/state/cluster/ca.key
+former=$(cat "$work/n1/state/cluster/ca.crt")
+# shellcheck disable=SC2034	# of the client
+nodes='n1 n2'
+start_client a
+invited=$(invite n1 --plain --uses 2)
+ctl n2 cluster rekey >"$work/rekey.out" 2>&1 ||
+    fail "no other authority: $(cat "$work/rekey.out")"
+await 10 "no invitation of before is left" \
+    has n2 cluster/invitations '.invitations == []'
+has_other() {
+	local node=$1 own="$work/$1/state/cluster"
+	[ "$(cat "$own/ca.crt")" != "$former" ] &&
+	    cmp -s "$own/ca.crt" "$work/n1/state/cluster/ca.crt" &&
+	    openssl verify -CAfile "$own/ca.crt" "$own/node.pem" >/dev/null 2>&1
+}
+for node in n1 n2 n4; do
+	await 30 "$node has the other one" has_other "$node"
+done
+acts_go_on 60
+run_node n3
+await 30 "n3 comes back" is_up n1 n3
+await 30 "n3 has the other one" has_other n3
+for node in n1 n2 n3; do
+	await 40 "$node can sign" test -e "$work/$node/state/cluster/ca.key"
+done
+
+# What stands in the audit is done once: also where it is asked for again, or
+# failed at first.
+fingerprint() {
+	openssl x509 -noout -fingerprint -in "$work/$1/state/cluster/ca.crt"
+}
+# other_than FINGERPRINT: all have that of the leader, and it is another one.
+other_than() {
+	local node
+	for node in n1 n2 n3 n4; do
+		[ "$(fingerprint "$node")" = "$(fingerprint "$leading")" ] &&
+		    [ "$(fingerprint "$node")" != "$1" ] || return 1
+	done
+}
+before=$(fingerprint n1)
+ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
+    fail "not once: $(cat "$work/rekey.out")"
+await_leader n1
+await 30 "all have the third" other_than "$before"
+before=$(fingerprint n1)
+ctl n1 cluster rekey --request again >"$work/rekey.out" 2>&1 ||
+    fail "not again: $(cat "$work/rekey.out")"
+[ "$(fingerprint "$leading")" = "$before" ] || fail "one act makes two"
+invite n1 --plain >/dev/null
+mkdir "$work/$leading/state/cluster/ca.next"
+! ctl n1 cluster rekey -r "a full disk" >"$work/rekey.out" 2>&1 ||
+    fail "it does not fail"
+[ "$(fingerprint "$leading")" = "$before" ] || fail "it has not failed"
+rmdir "$work/$leading/state/cluster/ca.next"
+await 60 "what was asked for is done" other_than "$before"
+await 10 "no invitation of before it is left" \
+    has n1 cluster/invitations '.invitations == []'
+has n1 'audit?object=cluster/test' \
+    '[.audit[] | select(.verb == "cluster.rekey")] | length == 3' ||
+    fail "the audit: $(ask n1 'audit?object=cluster/test')"
+
+# One that was removed before knows the members still, by their keys.
+ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
+ctl n1 cluster rekey >"$work/rekey.out" 2>&1 ||
+    fail "not without n4: $(cat "$work/rekey.out")"
+stop_node n4
+join n4 "$(invite "$leading" --plain)" ||
+    fail "n4 does not join again: $(cat "$work/join.out")"
+run_node n4
+await 20 "n1 sees n4 again" is_up n1 n4
+configure n5
+! join n5 "$invited" || fail "n5 joins by an invitation of before"
+join n5 "$(invite n3 --plain)" ||
+    fail "n5 does not join: $(cat "$work/join.out")"
+run_node n5
+await 20 "n1 sees n5" is_up n1 n5
+stop_clients
+check_members n1 n2 n3

@@ -1,0 +1,83 @@
+#!/bin/bash
+# A node that was removed and runs on says so to whoever looks at it there, and
+# what to do: a voter as well as a plain one, also after a restart.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+seat=--plain join_node n4
+await_keys 4
+await_leader n1
+removed=$(echo "$nodes" | tr ' ' '\n' | grep -vx "$leading" | tail -n 1)
+
+# says_so NODE
+says_so() {
+	ctl "$1" cluster >"$work/out" 2>&1 &&
+	    grep -q "^$1 .*$1 was removed from the cluster; \"droverd join\"" \
+	    "$work/out" && has "$1" nodes ".nodes[] | select(.name == \"$1\") |
+	    .severity == \"major\""
+}
+# Who was off then lets it in by what it knew, until it has heard of it.
+late=$(echo "$nodes" | tr ' ' '\n' | grep -vx -e "$leading" -e "$removed" |
+    head -n 1)
+has_let_go() {
+	[ "$(grep -c 'linked with n4,' "$work/$late.log")" -eq \
+	    "$(grep -c 'link with n4 ended' "$work/$late.log")" ]
+}
+! says_so n4 || fail "n4 is out too early"
+stop_node "$late"
+ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
+: >"$work/$late.log"
+run_node "$late"
+# It counts as up for two seconds after it has stopped.
+await 30 "$late hears the voters" members "$late" voter 3
+await 30 "$late is back" is_up "$leading" "$late"
+await 20 "$late to let n4 go" has_let_go
+! says_so "$removed" || fail "$removed is out too early"
+ctl "$leading" cluster remove "$removed" --force "$removed" >/dev/null ||
+    fail "$removed stays"
+for node in "$removed" n4; do
+	await 30 "$node says that it was removed" says_so "$node"
+	has "$node" events?limit=1000 "any(.events[]; .kind == \"cluster.unreachable\" and
+	    (.text | test(\"was removed\")))" || fail "$node tells no event"
+	stop_node "$node"
+	run_node "$node"
+	await 30 "$node says so again" says_so "$node"
+done
+# What drover-deployment(7) has a script ask, so that such a node joins again.
+asked=$(sed -n 's/^ *\(droverstat .*removed\); then$/\1/p' \
+    "$DROVER_SOURCE/man/drover-deployment.7")
+[ -n "$asked" ] || fail "the page asks nothing"
+is_to_join() {
+	PATH="$bin:$PATH" DROVER_RUNTIME_DIRECTORY="$work/$1/run" sh -c "$asked"
+}
+! is_to_join "$leading" || fail "$leading is to join again"
+for node in "$removed" n4; do
+	is_to_join "$node" || fail "$node is not to join again"
+	! ctl "$node" note "$node" "all is well" >"$work/out" 2>&1 ||
+	    fail "$node takes acts"
+	grep -q '5011 REMOVED: .*"droverd join" brings it back' "$work/out" ||
+	    fail "$node does not say why: $(cat "$work/out")"
+done
+for node in "$removed" n4; do
+	stop_node "$node"
+	join "$node" "$(invite "$leading")" ||
+	    fail "$node does not join again: $(cat "$work/join.out")"
+	run_node "$node"
+	await 30 "$node is back" is_up "$leading" "$node"
+	! says_so "$node" || fail "$node still says that it was removed"
+done
+
+# One that has just stopped counts as up, and that is waited for: with one
+# refusal in the audit, and not one for each time that it asks.
+joins() {
+	ask "$leading" audit | jq '[.audit[] | select(.verb == "node.join" and
+	    .object == "node/n4")] | length'
+}
+before=$(joins)
+stop_node n4
+join n4 "$(invite "$leading")" ||
+    fail "n4 does not join at once: $(cat "$work/join.out")"
+[ "$(joins)" -le $((before + 2)) ] || fail "the audit: $(ask "$leading" audit)"
+run_node n4
+await 30 "n4 is back once more" is_up "$leading" n4

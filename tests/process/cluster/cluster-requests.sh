@@ -1,0 +1,76 @@
+#!/bin/bash
+# Each node of a cluster takes every request: acts reach the leader, with
+# who asked for them, also while the leader changes.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+set -o pipefail
+
+found_cluster
+join_node n2
+join_node n3
+# n4 has no part in the log.
+configure n4
+line=$(ctl n1 cluster token --plain -r "a spare one" 2>/dev/null)
+"$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
+    "${line##* }" >"$work/n4.log" 2>&1 || fail "n4 does not join"
+run_node n4
+await 20 "n1 sees n4" has n1 nodes \
+    '.nodes[] | select(.name == "n4") | .state == "up"'
+for node in n1 n2 n3; do
+	await 60 "$node sees three voters" members "$node" voter 3
+done
+
+# Done by the leader, for who asked elsewhere, who finds it there.
+for node in n1 n2 n3 n4; do
+	ctl "$node" note "$node" "by $node" >/dev/null || fail "$node: no note"
+	has "$node" notes "any(.notes[]; .text == \"by $node\")" ||
+	    fail "$node does not show its note"
+	has "$node" notes '.age_ms >= 0' || fail "$node: how old?"
+done
+has n1 audit 'any(.audit[]; .verb == "note.put" and
+    (.origin | endswith(" at n4")))' || fail "the audit has no n4"
+
+# A follower shows entries that come in a row only now and then; what it has
+# answered is in its store all the same.
+python3 "$tests/helpers/acts-in-a-row.py" "$work/n1" "$work/n2" "$work/n3" ||
+    fail "an act was answered before it was stored"
+
+# An account of the cluster counts on a node that has none.
+ctl n3 account put ann viewer >/dev/null
+token=$(ctl n3 account token ann --expires 1h 2>/dev/null)
+as_ann() {
+	ask n4 "$@" -H "Authorization: Bearer $token" | jq .reply.number
+}
+[ "$(as_ann nodes)" = 1000 ] || fail "ann sees no nodes"
+[ "$(as_ann notes)" = 1000 ] || fail "ann sees no notes"
+[ "$(as_ann nodes/n1/undrain -X POST)" = 4043 ] || fail "ann may too much"
+ctl n3 account revoke "$(cut -d- -f2 <<<"$token")" >/dev/null
+[ "$(as_ann nodes)" = 4041 ] || fail "a token outlives its end"
+
+# What nodes ask each other is nobody else's.
+for path in authority join certificate caller; do
+	method=POST
+	[ "$path" != authority ] || method=GET
+	ask n1 "cluster/$path" -X "$method" | jq -e '.reply.number == 4043' \
+	    >/dev/null || fail "cluster/$path is open"
+done
+
+# Another leader, by choice and by force: no request fails.
+ctl n3 cluster transfer n2 | finds -x 'n2 leads' || fail "n2 does not lead"
+ctl n3 cluster transfer n2 | finds -x 'n2 leads' || fail "n2 leads already"
+await 10 "n3 knows" has n3 cluster/status \
+    'any(.members[]; .name == "n2" and .role == "leader")'
+kill_node n2
+ctl n4 note n4 "while it changes" >/dev/null || fail "it fails with a leader"
+ctl n3 note n3 "afterwards" >/dev/null || fail "n3: no note"
+has n3 notes '[.notes[] | select(.text == "while it changes")] |
+    length == 1' || fail "not once: $(ctl n3 notes)"
+
+# Out for good, and only on purpose.
+! ctl n3 cluster remove n4 2>"$work/err" || fail "it needs no name"
+grep -q '3030 IN_SERVICE' "$work/err" || fail "$(cat "$work/err")"
+ctl n3 cluster remove n4 --force n4 -r "sold" >/dev/null || fail "it stays"
+refused() {
+	! ctl n4 note n4 "still here"
+}
+await 20 "n4 is out" refused

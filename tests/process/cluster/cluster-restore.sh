@@ -1,0 +1,52 @@
+#!/bin/bash
+# All members of a cluster are lost: a backup begins it again on one node,
+# under another authority, and the nodes that knew the former one come back, as
+# drover-backup(7) says it: one command after the other, and none has to wait.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+await_keys 3
+ctl n1 hold cluster --for 1h -r "is kept" >"$work/hold.out" || fail "hold"
+ctl n1 backup "$work/test.db" >"$work/backup.out" || fail "backup"
+
+# Stop droverd on all members.  n1 is one of them, and leaves first.
+for node in $nodes; do
+	stop_node "$node"
+done
+"$bin/droverd" leave -s "$work/n1/state" >"$work/leave.out" 2>&1 ||
+    fail "n1 does not leave: $(cat "$work/leave.out")"
+
+# Restore the backup, start droverd, and begin the cluster again.
+ctl n1 restore "$work/test.db" --state-directory "$work/n1/state" --yes \
+    >"$work/restore.out" 2>&1 || fail "restore: $(cat "$work/restore.out")"
+run_node n1
+await 20 "droverd has started" has n1 health .reply
+got=0
+ctl n1 cluster token >"$work/token.out" 2>&1 || got=$?
+[ "$got" -eq 3 ] && grep -q '3028 NO_CLUSTER' "$work/token.out" ||
+    fail "status $got of a token: $(cat "$work/token.out")"
+ctl n1 cluster init other >"$work/other.out" 2>&1 &&
+    fail "it takes another name"
+ctl n1 cluster init test >"$work/init.out" 2>&1 ||
+    fail "it does not begin again: $(cat "$work/init.out")"
+
+# Have each of the others leave and join.
+for node in n2 n3; do
+	token=$(invite n1)
+	[ -n "$token" ] || fail "no token: $(cat "$work/invite.err")"
+	"$bin/droverd" leave -s "$work/$node/state" >"$work/leave.out" 2>&1 ||
+	    fail "$node does not leave: $(cat "$work/leave.out")"
+	join "$node" "$token" ||
+	    fail "$node does not join: $(cat "$work/join.out")"
+	run_node "$node"
+done
+for node in $nodes; do
+	await 60 "$node sees three voters" members "$node" voter 3
+	await 20 "$node has the hold" has "$node" holds '.holds | length == 1'
+done
+# Who has joined is not what the leader found of the node before.
+has n1 'audit?limit=1000' '[.audit[] | select(.object == "node/n3")] |
+    (map(select(.verb == "node.join"))[0].id) as $joined |
+    all(.[]; .id < $joined or .verb != "node.state" or .new != "down")' ||
+    fail "a node that has joined was told to be down"

@@ -1,0 +1,58 @@
+#!/bin/bash
+# A voter is up, but its log does not run, as there is no room for it: the
+# standby takes its seat, so that one more voter can be lost.
+. "$(dirname "$0")/../lib/library.sh"
+
+# A file system of its own needs a name space, or root.
+if [ "${DROVER_UNSHARED:-}" != yes ]; then
+	if unshare -rm true 2>/dev/null; then
+		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
+	fi
+	skip "no name space for small file systems here"
+fi
+. "$tests/lib/cluster-library.sh"
+cleanup_test() {
+	umount -l "$work/n3/state" 2>/dev/null || true
+}
+mkdir -p "$work/n3/state"
+mount -t tmpfs -o size=64m,mode=0700 none "$work/n3/state" ||
+    skip "no tmpfs can be mounted here"
+
+three_voters
+join_node n4
+# is_kind NODE OTHER KIND: as NODE sees it.
+is_kind() {
+	has "$1" cluster/status \
+	    ".members[] | select(.name == \"$2\") | .kind == \"$3\""
+}
+await 60 "n4 stands by" is_kind n1 n4 standby
+[ "$(leader n1)" != n3 ] || ctl n1 cluster transfer n1 >/dev/null ||
+    fail "n3 still leads"
+
+dd if=/dev/zero of="$work/n3/state/ballast" bs=4k 2>/dev/null || true
+kill_core n3
+rests() {
+	has n1 cluster/status \
+	    '.members[] | select(.name == "n3") | .problem != ""'
+}
+await 30 "the log of n3 does not run" rests
+# It is suspect while its next core is slow to start.
+await 20 "n3 is up" is_up n1 n3
+is_kind n1 n3 voter || fail "n3 lost its seat at once: $(ctl n1 cluster)"
+await 60 "n4 votes" is_kind n1 n4 voter
+await 20 "n3 stands by" is_kind n1 n3 standby
+grep -qh 'the log of n3 has not answered for' "$work"/n?.log ||
+    fail "nobody says why"
+
+kill_node n2
+noted() {
+	ctl n1 note n1 "without n2 and n3" >/dev/null
+}
+await 20 "two of three voters decide" noted
+
+# With room it has the log again.
+rm "$work/n3/state/ballast"
+is_back() {
+	has n3 notes 'any(.notes[]; .text == "without n2 and n3")'
+}
+await 60 "n3 has what it missed" is_back

@@ -1,0 +1,79 @@
+#!/bin/bash
+# The core of the leader stands still for ten seconds, and goes on: another
+# leads meanwhile, nobody takes the node for dead, and what the former leader
+# believed when it woke up changes nothing.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+# shellcheck disable=SC2034 # of act, in the library
+patience=1
+start_client a
+start_client b
+acts_go_on 60
+
+state_of() {
+	ask "$1" nodes | jq -r ".nodes[] | select(.name == \"$2\") | .state"
+}
+# As long as there is a link, the row of the sleeper says that it leads, too.
+another_leads() {
+	has n2 cluster/status \
+	    'any(.members[]; .name != "n1" and .role == "leader")'
+}
+is_suspect() {
+	[ "$(state_of n2 n1)" = suspect ] && [ "$(state_of n3 n1)" = suspect ]
+}
+# A stall may have brought another leader, and makes a transfer fail.
+await 30 "n1 leads at first" ctl n2 cluster transfer n1
+core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
+# Its last word is that of a leader: the socket takes more than it answers.
+late() {
+	ask n1 notes --max-time 40 -X POST -H 'Content-Type: application/json' \
+	    -d '{"object":"n1","text":"late","request":"late"}' \
+	    >"$work/late" 2>&1
+}
+# What n2 had passed on to the sleeper goes to who leads after it.
+passed() {
+	ask n2 notes --max-time 9 -X POST -H 'Content-Type: application/json' \
+	    -d '{"object":"n2","text":"passed","request":"passed"}' \
+	    >"$work/passed" 2>&1
+}
+for round in 1 2; do
+	kill -STOP "$core"
+	stopped=$SECONDS
+	[ "$round" -eq 2 ] || { late & late=$!; passed & passed=$!; }
+	await 20 "another leads" another_leads
+	await 20 "n1 is suspect" is_suspect
+	acts_go_on 30
+	while [ $((SECONDS - stopped)) -lt 10 ]; do
+		[ "$(state_of n2 n1)" != down ] ||
+		    fail "n1 stands still, and is taken for dead"
+		sleep 0.2
+	done
+	[ "$round" -eq 2 ] || { wait "$passed" &&
+	    [ "$(number_of "$(cat "$work/passed")")" = 1000 ]; } ||
+	    fail "n2 waited for the sleeper: $(cat "$work/passed")"
+	kill -CONT "$core"
+	await 20 "n1 is up again" is_up n2 n1
+	[ "$round" -eq 1 ] || break
+	wait "$late" || fail "the late act got no answer"
+	await 30 "n1 can lead again" ctl n2 cluster transfer n1
+	await 10 "n1 leads" has n2 cluster/status \
+	    '.members[] | select(.name == "n1") | .role == "leader"'
+done
+stop_clients
+
+# What was asked of the sleeper was done once, or not at all.
+number=$(number_of "$(cat "$work/late")")
+found=$(ask n2 notes | jq '[.notes[] | select(.text == "late")] | length')
+[ "$found" -eq "$([ "$number" = 1000 ] && echo 1 || echo 0)" ] ||
+    [[ $found -le 1 && $number = 5006 ]] ||
+    fail "$found late notes, answered with $(cat "$work/late")"
+for node in n2 n3; do
+	has $node 'events?limit=1000' '[.events[] | select(.kind == "node.down")]
+	    == []' || fail "a death on $node: $(ctl $node events)"
+done
+# shellcheck disable=SC2034 # here each is asked for once
+patience=30
+ask_again "$work/acked"
+check_members $nodes

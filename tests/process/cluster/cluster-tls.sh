@@ -1,0 +1,123 @@
+#!/bin/bash
+# Who has no business in a cluster comes to its port: garbage, nobody's
+# certificate, another authority's, one that is over, that of a node which was
+# removed, the idle and the many.  None is let in, nothing is left of them, and
+# the cluster goes on.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+command -v openssl >/dev/null || skip "openssl is not here"
+
+found_cluster
+join_node n2
+configure n3
+join n3 "$(invite n1 --plain)" || fail "n3 does not join"
+nodes='n1 n2'
+port=$((port_base + 1))
+ca=$work/n1/state/cluster
+core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
+await 40 "n2 stands by" members n1 standby 1
+
+# certify FILE NAME DAYS CA: for the name, as "URI:drover://test/NAME".
+certify() {
+	openssl ecparam -name prime256v1 -genkey -noout -out "$1.key" &&
+	    openssl req -new -key "$1.key" -subj "/serialNumber=1" \
+		-out "$1.csr" &&
+	    printf 'subjectAltName=URI:drover://test/%s\n' "$2" >"$1.ext" &&
+	    faketime_or_now "$3" openssl x509 -req -in "$1.csr" -days 1 \
+		-CA "$4/ca.crt" -CAkey "$4/ca.key" -extfile "$1.ext" \
+		-out "$1.crt" && cat "$1.key" "$1.crt" >"$1.pem"
+} 2>>"$work/openssl.log"
+preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
+faketime_or_now() {
+	local when=$1
+	shift
+	if [ "$when" = now ]; then
+		"$@"
+	else
+		LD_PRELOAD=$preload FAKETIME=$when "$@"
+	fi
+}
+
+# come [OPTION...]: what the port says to a client of TLS.
+come() {
+	timeout 20 openssl s_client -connect "127.0.0.1:$port" -ign_eof \
+	    -tls1_3 "$@" </dev/null >"$work/client.out" 2>&1 || true
+}
+refusals() {
+	grep -c "was not let in: .*$1" "$work/n1.log" || true
+}
+# turned_away WHY COMMAND...: it is refused for that, and for nothing else.
+turned_away() {
+	local why=$1 before
+	shift
+	before=$(refusals "$why")
+	"$@"
+	more_refusals() {
+		[ "$(refusals "$why")" -gt "$before" ]
+	}
+	await 15 "somebody is turned away: $why" more_refusals
+}
+garbage() {
+	yes 'no TLS at all' | head -c 20000 | timeout 20 bash -c \
+	    "cat >/dev/tcp/127.0.0.1/$port" 2>/dev/null || true
+}
+idle() {
+	for _ in $(seq "$1"); do
+		timeout 20 bash -c "exec 3<>/dev/tcp/127.0.0.1/$port; sleep 8" &
+		started="$started $!"
+	done 2>/dev/null
+}
+
+mkdir "$work/foreign"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -keyout "$work/foreign/ca.key" -out "$work/foreign/ca.crt" -days 2 \
+    -subj "/CN=test" 2>>"$work/openssl.log" || fail "no foreign authority"
+certify "$work/alien" n2 now "$work/foreign" &&
+    certify "$work/other" n2 now "$ca" ||
+    fail "no certificates: $(cat "$work/openssl.log")"
+
+all_of_them() {
+	turned_away "wrong version number" garbage
+	turned_away "did not return a certificate" come
+	turned_away "local issuer certificate" come -cert "$work/alien.pem"
+	turned_away "n2 was removed" come -cert "$work/other.pem"
+	[ -z "$preload" ] || turned_away "has expired" come \
+	    -cert "$work/old.pem"
+	turned_away "greeting took too long" idle 1
+}
+[ -z "$preload" ] || certify "$work/old" n2 -10d "$ca" ||
+    fail "no old certificate: $(cat "$work/openssl.log")"
+[ -n "$preload" ] || echo "SKIP: no libfaketime, so none that is out of date"
+
+# The certificate of a node that is in the cluster, and then is not.
+ctl n1 cluster remove n3 --force n3 -r 'no more' >/dev/null || fail "remove"
+turned_away "n3 was removed" come -cert "$work/n3/state/cluster/node.pem"
+
+# What the first of each costs is kept; more of them cost no more.
+all_of_them
+descriptors() {
+	find "/proc/$core/fd" -mindepth 1 | wc -l
+}
+memory_kib() {
+	awk '/^VmRSS/ { print $2 }' "/proc/$core/status"
+}
+had=$(descriptors)
+used=$(memory_kib)
+start_client a
+for _ in 1 2 3; do
+	all_of_them
+done
+idle 300
+acts_go_on 60
+as_before() {
+	[ "$(descriptors)" -le $((had + 4)) ]
+}
+await 60 "the descriptors are given back: $had" as_before
+stop_clients
+[ "$(memory_kib)" -le $((used + 16384)) ] ||
+    fail "memory grew from $used to $(memory_kib) KiB"
+kill -0 "$core" || fail "the core of n1 is another"
+await 20 "n2 is up" is_up n1 n2
+echo "descriptors $had, then $(descriptors);" \
+    "memory $used KiB, then $(memory_kib)"
+check_members $nodes

@@ -1,0 +1,44 @@
+#!/bin/bash
+# A recovery is taken back, as drover-quorum-lost(7) says: the voters that were
+# thought to be lost go on with all that there was.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+three_voters
+ctl n1 note n1 "before" >/dev/null || fail "no note"
+for node in $nodes; do
+	await 10 "$node has it" has "$node" notes \
+	    'any(.notes[]; .text == "before")'
+done
+for node in $nodes; do
+	stop_node "$node"
+done
+ctl n1 cluster recover n1 --state-directory "$work/n1/state" --yes \
+    >"$work/recover.out" 2>&1 || fail "$(cat "$work/recover.out")"
+run_node n1
+await 20 "n1 leads alone" members n1 voter 1
+knows_nobody() {
+	! grep -q '"n[23]"' "$work/n1/state/cluster/roster.json"
+}
+await 20 "n1 knows no other member" knows_nobody
+stop_node n1
+
+cd "$work/n1/state" || fail "no state"
+mkdir undone
+mv cluster/log cluster/epoch cluster/roster.json state.db* undone
+mv cluster/log.forsaken.1 cluster/log
+cd "$work" || fail "no $work"
+for node in $nodes; do
+	run_node "$node"
+done
+for node in $nodes; do
+	await 40 "$node sees three voters" members "$node" voter 3
+	# n1 may lead before its state is whole, and takes no act then.
+	await 20 "$node has its state" has "$node" notes '.reply.number == 1000'
+done
+await_leader n2
+ctl n3 note n3 "after" >/dev/null || fail "nobody takes an act"
+for node in $nodes; do
+	await 10 "$node has both" has "$node" notes \
+	    '[.notes[].text] | contains(["before", "after"])'
+done

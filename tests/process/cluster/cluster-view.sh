@@ -1,0 +1,16 @@
+#!/bin/bash
+# The member that tells a plain node of the cluster is back before that has
+# missed it: it is asked again, and not waited for until it counts as silent.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+found_cluster
+seat=--plain join_node n2
+for round in 1 2 3 4 5 6; do
+	stop_node n1
+	run_node n1
+	await 20 "n1 leads again" has n1 policies '.reply.number == 1000'
+	index=$(index_of "$(ctl n1 -j note n1 "round $round")")
+	await 20 "n2 shows entry $index" has n2 cluster/status \
+	    ".members[0].applied_index >= $index"
+done

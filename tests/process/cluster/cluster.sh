@@ -1,0 +1,138 @@
+#!/bin/bash
+# Nodes become one cluster: two of three can vote, any of them shows all and
+# takes acts, which are done once; tokens let in whom they should, and who is
+# removed stays away until it has another one.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# refused TEXT TOKEN: in one line, and n9 is what it was.
+refused() {
+	local status=0
+	join n9 "$2" || status=$?
+	[ "$status" -ne 0 ] || fail "it was let in: $1"
+	[ "$(wc -l <"$work/join.out")" -eq 1 ] &&
+	    grep -q "$1" "$work/join.out" ||
+	    fail "not said in one line, $1: $(cat "$work/join.out")"
+}
+
+# So long that nobody is elected for want of a leader.
+patient='  election_timeout: 20s'
+found_cluster "$patient"
+join_node n2 "$patient"
+
+configure n9
+revoked=$(invite n2)
+refused 'not whole, or was changed' "${revoked}x"
+ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
+    jq -r '.invitations[-1].id')" >/dev/null || fail "revoke"
+refused 'refuses: the invitation is not valid' "$revoked"
+expired=$(invite n1 --expires 1s)
+await 20 "nobody is invited any more" has n1 cluster/invitations \
+    '.invitations == []'
+refused 'refuses: the invitation has expired' "$expired"
+await 40 "one votes, the other stands by" members n2 standby 1
+members n2 voter 1 || fail "who votes: $(ctl n2 cluster)"
+
+used=$(invite n2)
+configure n3 "$patient"
+join n3 "$used" || fail "n3 does not join: $(cat "$work/join.out")"
+run_node n3
+refused 'refuses: the invitation' "$used"
+for node in n1 n2 n3; do
+	await 60 "$node sees three voters" members "$node" voter 3
+done
+
+# One that has nothing of the log.
+configure n4 "$patient"
+join n4 "$(invite n3 --plain)" || fail "n4 does not join"
+run_node n4
+nodes='n1 n2 n3 n4'
+await 20 "n1 sees n4" is_up n1 n4
+
+# Whoever is root there is nobody elsewhere, until an account says so.
+me=$(id -un)
+ctl n4 note n4 'at home' >/dev/null || fail "no note on n4 itself"
+ctl n4 note n3 'from abroad' 2>"$work/n4.err" && fail "n4 has a say in n3"
+grep -q "users of n4 act there alone.* account put $me@n4" "$work/n4.err" ||
+    fail "not said what it takes: $(cat "$work/n4.err")"
+ctl n4 backup "$work/n4.db" >/dev/null 2>&1 &&
+    fail "n4 takes a backup, which has all hashes"
+ctl n1 account put ann operator >/dev/null || fail "account put"
+(umask 077 && ctl n1 account token ann --expires 1h >"$work/ann" 2>/dev/null)
+ctl n4 --token-file "$work/ann" note n3 'by a token' >/dev/null ||
+    fail "a token is worth nothing on n4"
+ctl n1 account put "$me@n4" operator >/dev/null || fail "account put"
+for node in $nodes; do
+	for other in $nodes; do
+		await 20 "$node sees $other" is_up "$node" "$other"
+	done
+	ctl "$node" note n3 "told to $node" >/dev/null ||
+	    fail "no note by way of $node"
+done
+for node in $nodes; do
+	has n4 notes "[.notes[] | select(.text == \"told to $node\")] |
+	    length == 1" || fail "the note of $node: $(ctl n4 notes)"
+	origin="uid $(id -u) at $node"
+	actor=$me
+	[ "$node" != n4 ] || actor=$me@n4
+	[ "$node" != "$(leader n4)" ] || origin="uid $(id -u)"
+	has n4 'audit?limit=20' "[.audit[] | select(.new == \"told to $node\"
+	    and .actor == \"$actor\" and .origin == \"$origin\")] |
+	    length == 1" || fail "who noted it at $node: $(ctl n4 audit)"
+done
+
+# Removed, it has no part in the cluster, and comes back by a token alone.
+ctl n1 account put "$me@n4" admin >/dev/null || fail "account put"
+ctl n4 key put theirs >/dev/null 2>&1 || fail "n4 makes no key"
+# What is left is told as n2 has it, and that follows the leader.
+await 20 "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
+ctl n2 cluster remove n4 --force n4 -r 'no more' >/dev/null \
+    2>"$work/left.err" || fail "remove"
+grep -qx "    droverctl account remove $me@n4" "$work/left.err" &&
+    grep -qx '    droverctl key revoke theirs' "$work/left.err" ||
+    fail "not told what n4 has left: $(cat "$work/left.err")"
+out_of_it() {
+	! is_up n1 n4 && ! ctl n4 note n3 'from outside' 2>"$work/n4.err"
+}
+await 20 "n4 is out" out_of_it
+await 20 "n4 is shown no more" has n1 nodes '.nodes | length == 3'
+stop_node n4
+: >"$work/n4.log"
+run_node n4
+await 20 "n4 is told that it was removed" grep -q \
+    'removed from the cluster' "$work/n4.log"
+out_of_it || fail "n4 is in again"
+stop_node n4
+join n4 "$(invite n1 --plain)" ||
+    fail "n4 does not join again: $(cat "$work/join.out")"
+run_node n4
+await 20 "n4 is back" is_up n1 n4
+ctl n4 note n3 'from within' >/dev/null 2>&1 &&
+    fail "another machine by that name has its rights"
+ctl n1 account put "$me@n4" admin >/dev/null || fail "account put again"
+ctl n4 note n3 'from within' >/dev/null || fail "n4 is back, and takes nothing"
+
+# Who leads ends in order: another leads at once, and no act is lost.
+start_client a
+start_client b
+acts_go_on 60
+await_leader n4
+former=$leading
+nodes=$(tr ' ' '\n' <<<"$nodes" | grep -vx "$former" | xargs)
+another_leads() {
+	local now
+	now=$(leader n4)
+	[ -n "$now" ] && [ "$now" != "$former" ]
+}
+begin=$(date +%s%N)
+kill -TERM "$(pid_of_node "$former")"
+await 10 "another leads" another_leads
+echo "another leads after $((($(date +%s%N) - begin) / 1000000)) ms"
+await 10 "$former ends" ended "$(pid_of_node "$former")"
+acts_go_on 60
+run_node "$former"
+await 30 "$former is back" is_up n4 "$former"
+stop_clients
+check_members n1 n2 n3
+"$DROVER_SOURCE/tests/check/mutants" --nodes "$work"/n[12]/state \
+    >"$work/mutants.out" || fail "$(cat "$work/mutants.out")"

@@ -1,0 +1,196 @@
+#!/bin/bash
+# Two clusters of one node each, and each is a peer of the other: what the one
+# cannot take the other answers, and what came from it stays there.  The other
+# one is cut off, silent and killed, and back: no request hangs.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+command -v openssl >/dev/null || skip "openssl is not here"
+
+asia=$port_base europe=$((port_base + 1))
+# ctl CLUSTER ARGUMENT...
+ctl() {
+	local cluster=$1
+	shift
+	"$bin/droverctl" -d "$work/$cluster/run" "$@"
+}
+
+# launch CLUSTER PORT PEER URL [LINE...]: the lines go on in the section router.
+launch() {
+	local name=$1 port=$2 peer=$3 url=$4
+	shift 4
+	mkdir -p "$work/$name"
+	(umask 077 && touch "$work/$name/key")
+	{
+		printf '%s\n' node: "  name: $name" cluster: '  listen: ""' \
+		    backend: '  discover: false' '  probe_interval: 200ms' \
+		    peers: "  - name: $peer" "    limit: 2" \
+		    "    url: $url" "    ca: $work/europe.crt" \
+		    "    key_file: $work/$name/key" \
+		    router: '  peers: ""' "  listen: 127.0.0.1:$port" "$@"
+	} >"$work/$name/drover.conf"
+	start "$name" "$bin/droverd" -v -f "$work/$name/drover.conf" \
+	    -r "$work/$name/run" -s "$work/$name/state"
+}
+
+# Europe speaks TLS.
+url_of() {
+	if [ "$1" = $europe ]; then
+		echo "https://localhost:$1"
+	else
+		echo "http://127.0.0.1:$1"
+	fi
+}
+# generate PORT MODEL TOKENS [CURL OPTION...]: the head and the answer, a token
+# each tenth of a second.
+generate() {
+	local port=$1 model=$2 tokens=$3
+	shift 3
+	curl -sSN -i --max-time 60 --cacert "$work/europe.crt" "$@" \
+	    "$(url_of "$port")/api/generate" \
+	    -d "{\"model\": \"$model\", \"prompt\": \"load 1 $tokens 100\"}"
+}
+# answered_by BACKEND PORT MODEL [CURL OPTION...]
+answered_by() {
+	local backend=$1 port=$2 model=$3
+	shift 3
+	generate "$port" "$model" 3 "$@" >"$work/answer" &&
+	    grep -qi "^drover-backend: $backend.\$" "$work/answer" &&
+	    grep -q '"done":true' "$work/answer"
+}
+refused() {
+	generate "$1" "$2" 3 >"$work/answer" &&
+	    grep -q "^HTTP/[0-9.]* $3" "$work/answer"
+}
+# peer FILTER: of the row that asia has of europe.
+peer() {
+	# Of nothing jq says that it is so.
+	"$bin/droverstat" -d "$work/asia/run" -1 -j -t peer \
+	    >"$work/rows" 2>&1 && [ -s "$work/rows" ] &&
+	    jq -e "[.. | objects | select(.name? == \"europe\")][0] | $1" \
+	    "$work/rows"
+}
+
+mock b001 $((port_base + 2)) -s 8
+mock b002 $((port_base + 3)) -s 8
+mock b003 $((port_base + 4)) -s 8 -m other:latest
+mock b004 $((port_base + 5)) -s 8 -m lonely:latest
+launch_europe() {
+	launch europe $europe asia "$(url_of $asia)" '  keys: always' \
+	    "  certificate: $work/europe.crt" "  key: $work/europe.key" \
+	    backends: \
+	    '  - name: b002' "    url: http://127.0.0.1:$((port_base + 3))" \
+	    '  - name: b003' "    url: http://127.0.0.1:$((port_base + 4))"
+	droverd=$last
+}
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -days 2 -subj /CN=europe -addext subjectAltName=DNS:localhost \
+    -keyout "$work/europe.key" -out "$work/europe.crt" 2>/dev/null
+launch asia $asia europe "$(url_of $europe)" backends: '  - name: b001' \
+    "    url: http://127.0.0.1:$((port_base + 2))" '    slots: 1' \
+    '  - name: b004' "    url: http://127.0.0.1:$((port_base + 5))"
+launch_europe
+
+# Without its key it is of no use, and says why.
+await 60 "europe to refuse asia" peer '.state == "error" and
+    (.message | test("refuses the key"))'
+put_key() {
+	ctl europe key put asia >"$work/asia/key" 2>"$work/advice"
+}
+await 30 "a key" put_key
+# rename HOST HOST: in the address that asia has of europe.
+rename() {
+	sed -i "s|https://$1:|https://$2:|" "$work/asia/drover.conf"
+	ctl asia config reload >/dev/null || fail "no reload"
+}
+# Nor does it get a key or a prompt where its certificate has another name.
+rename localhost 127.0.0.1
+await 30 "a wrong name to be refused" peer '.state == "down" and
+    (.url | test("127.0.0.1"))'
+rename 127.0.0.1 localhost
+await 30 "europe to answer asia" peer '.state == "up" and .models == 2'
+ctl asia peers >"$work/peers" || fail "droverctl peers ends with $?"
+grep -Eq '^ *europe .* up ' "$work/peers" || fail "$(cat "$work/peers")"
+ctl asia -j peers | jq -e '[.. | objects | select(.name? == "europe")][0] |
+    .models == 2' >/dev/null || fail "$(ctl asia -j peers)"
+
+# What asia does not have.
+await 30 "europe to answer for asia" answered_by asia/@europe $asia other
+is_logged() {
+	jq -es 'any(.[]; .node == "asia" and .backend == "@europe" and
+	    .server == "drover" and .state == "done" and
+	    (.why | test("another cluster")))' "$work/asia/state/access.log"
+}
+await 30 "it to be in the access log" is_logged
+await 30 "it to be counted" peer '.requests >= 1 and .failures == 0 and
+    .limit == 2'
+# A client of OpenAI too.
+curl -sS --max-time 20 "http://127.0.0.1:$asia/v1/chat/completions" -d '{
+    "model": "other", "messages": [{"role": "user",
+    "content": "load 2 3 10"}]}' | jq -e '.choices[0]' >/dev/null ||
+    fail "no answer in the API of OpenAI"
+# Each would ask the other for ever.
+refused $asia none 404 || fail "a model that nobody has: $(cat "$work/answer")"
+
+# What it has is answered there while it can; then two more at once go to
+# europe, and the next waits for whichever is free first.
+answered_by asia/b001 $asia mock || fail "not answered here: $(cat "$work/answer")"
+before=$(seen b002)
+for i in 1 2 3 4 5; do
+	generate $asia mock 10 >"$work/at.$i" &
+	waits="${waits:-} $!"
+done
+for pid in $waits; do
+	wait "$pid" || fail "no answer"
+done
+[ "$(cat "$work"/at.* | grep -c '"done":true')" = 5 ] ||
+    fail "not all were answered: $(cat "$work"/at.*)"
+[ "$(seen b002)" -gt "$before" ] || fail "europe has had none of them"
+await 30 "nothing to run" peer '.in_flight == 0'
+
+# What came from another cluster goes to none, neither back nor on.
+key="Authorization: Bearer $(cat "$work/asia/key")"
+await 30 "asia to answer for europe" answered_by europe/@asia $europe lonely \
+    -H "$key"
+! answered_by '.*' $europe lonely -H "$key" -H 'Drover-Hops: 1' &&
+    grep -q '^HTTP/[0-9.]* 404' "$work/answer" ||
+    fail "it goes on: $(cat "$work/answer")"
+
+# All of europe stands still, in the middle of an answer: that is broken off, and
+# what only europe has is refused.
+signal_europe() {
+	# shellcheck disable=SC2046 # a list
+	kill "$1" "$droverd" $(pgrep -P "$droverd")
+}
+# begin_long: an answer of a minute, from europe.
+begin_long() {
+	rm -f "$work/cut"
+	generate $asia other 600 >"$work/cut" 2>"$work/cut.why" &
+	cut=$!
+	await 30 "an answer to begin" grep -q '"done":false' "$work/cut"
+}
+# Status 18 of curl(1): more was to come.
+must_be_cut() {
+	local status=0
+	wait $cut || status=$?
+	[ $status = 18 ] || fail "not broken off: $status $(cat "$work/cut.why")"
+}
+begin_long
+signal_europe -STOP
+refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
+must_be_cut
+await 30 "it to be silent" peer '.state == "silent"'
+refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
+signal_europe -CONT
+await 30 "europe to go on" answered_by asia/@europe $asia other
+
+# Killed, with requests there: those that cannot be answered are refused.
+begin_long
+signal_europe -KILL
+must_be_cut
+refused $asia other 503 || fail "not refused: $(cat "$work/answer")"
+answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
+await 30 "it to be down" peer '.state == "down" and .failures >= 1'
+launch_europe
+await 60 "europe to be back" answered_by asia/@europe $asia other

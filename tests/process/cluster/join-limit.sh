@@ -1,0 +1,44 @@
+#!/bin/bash
+# Who has no valid token does not fill log and audit by asking again and again:
+# one refusal from an address goes there, and after some nobody listens.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+found_cluster
+configure n2
+configure n3
+token=$(invite n1 --uses 2)
+revoked=$(invite n1)
+ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\) .*/\1/p' \
+    "$work/invite.err")" >"$work/revoked"
+
+# refused WORDS: n3 with the token that was revoked.
+refused() {
+	! join n3 "$revoked" || fail 'it joins with a token that was revoked'
+	grep -q "$1" "$work/join.out" || fail "not '$1': $(cat "$work/join.out")"
+}
+# entries: how many the log has.
+entries() {
+	ask n1 cluster/status | jq -e .state.applied_index
+}
+# rows: of the audit that tell of joins.
+rows() {
+	ask n1 audit | jq '[.audit[] | select(.verb == "node.join")] | length'
+}
+
+refused 'the invitation is not valid'
+before=$(entries)
+for _ in 1 2 3; do
+	refused 'the invitation is not valid'
+done
+[ "$(entries)" = "$before" ] || fail "the log grows: $before, $(entries)"
+[ "$(rows)" = 1 ] || fail "the audit: $(ask n1 audit)"
+
+# Who corrects a mistake need not wait, until it was one too often.
+join n2 "$token" || fail "the valid one is refused: $(cat "$work/join.out")"
+refused 'the invitation is not valid'
+has n1 events '[.events[] | select(.kind == "api.guesses")] | length == 1' ||
+    fail "no event: $(ask n1 events)"
+refused 'too many requests; wait a little: several tokens'
+! join n3 "$token" || fail 'it is still listened to'
+[ "$(rows)" = 2 ] || fail "the audit: $(ask n1 audit)"

@@ -1,0 +1,106 @@
+#!/bin/bash
+# A node that was a cluster of its own joins another, and is refused where
+# it cannot.
+. "$(dirname "$0")/../lib/library.sh"
+unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
+    XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
+export HOME="$work"
+state=$work/state
+printf 'node:\n  name: n4\n' >"$work/drover.conf"
+
+# serve NAME ANSWER [ADDRESS ...]: a cluster; its token is in $token.
+serve() {
+	local name=$1
+	shift
+	start "$name" "$DROVER_BUILD/tests/join-server" "$work/$name" "$@"
+	await 10 "the token of $name" grep -q drover1 "$work/$name.log"
+	token=$(cat "$work/$name.log")
+}
+
+# expect STATUS PATTERN ARGUMENT...
+expect() {
+	local status=$1 pattern=$2 got=0
+	shift 2
+	timeout 60 "$bin/droverd" join -f "$work/drover.conf" -s "$state" \
+	    "$@" >"$work/out.log" 2>&1 || got=$?
+	[ "$got" -eq "$status" ] || fail "status $got, not $status: $*"
+	grep -q -- "$pattern" "$work/out.log" || fail "no '$pattern': $*"
+}
+
+# What it has of its own: a log and a state with an entry.
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" -s "$state"
+droverd=$last
+await 20 'a state' [ -f "$state/cluster/id" ]
+await 20 'the socket' [ -S "$work/run/core.sock" ]
+
+serve prod admit 127.0.0.1:1
+expect 75 "another droverd, process $droverd" "$token"
+kill -TERM "$droverd"
+wait "$droverd" || fail "droverd ended with status $?"
+id=$(cat "$state/cluster/id")
+expect 64 'needs the token'
+expect 64 'that is no token' drover-ann-secret
+expect 64 'not whole' drover1.AAAA
+
+# Nobody answers, and each is named with its reason.
+mv "$work/prod.log" "$work/token"
+serve busy busy 127.0.0.1:1
+expect 1 'no member of the cluster' "$token"
+grep -q '  127.0.0.1:1: Connection refused' "$work/out.log" ||
+    fail 'not said of the first'
+grep -q ':[0-9]*: the cluster has no leader just now' "$work/out.log" ||
+    fail 'not said of the second'
+[ "$(cat "$state/cluster/id")" = "$id" ] && [ -f "$state/state.db" ] ||
+    fail 'the node is not what it was'
+
+# The second address takes it.
+expect 64 'No such file' --token-file "$work/nothing"
+expect 0 '^n4 has joined the cluster prod; start droverd$' \
+    --token-file - < <(echo "n4# droverd join $(cat "$work/token")")
+grep -q "kept as $state/state.db.alone.1" "$work/out.log" ||
+    fail 'not said where the state is'
+[ "$(cat "$state/cluster/id.alone.1")" = "$id" ] || fail 'the id is lost'
+[ "$(cat "$state/cluster/name")" = prod ] || fail 'no name'
+grep -q '"name":"n1"' "$state/cluster/roster.json" || fail 'no roster'
+[ "$(stat -c %a "$state/cluster/node.pem")" = 600 ] || fail 'an open key'
+[ ! -e "$state/state.db" ] || fail 'it has a state of its own'
+openssl verify -CAfile "$state/cluster/ca.crt" "$state/cluster/node.pem" \
+    >"$work/verify.log" || fail 'the certificate'
+
+# The cluster may have removed it, and let it in anew; another does not.
+expect 0 '^n4 has joined the cluster prod' "$(cat "$work/token")"
+expect 1 'in the cluster prod already, as n4' "$(cat "$work/busy.log")"
+
+# It leaves, and is alone.
+"$bin/droverd" leave -f "$work/drover.conf" -s "$state" >"$work/out.log" ||
+    fail "it does not leave: $(cat "$work/out.log")"
+grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
+[ ! -e "$state/cluster/node.pem" ] && [ ! -e "$state/cluster/ca.crt" ] ||
+    fail 'it has a certificate still'
+! "$bin/droverd" leave -s "$state" >"$work/out.log" 2>&1 ||
+    fail 'it leaves twice'
+grep -q 'in no cluster' "$work/out.log" || fail 'not said why'
+
+# While it asks, no droverd starts there.
+state=$work/other
+serve silent silent
+start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
+asking=$last
+await 10 'the question' [ -d "$state/cluster/joining.new" ]
+got=0
+timeout 10 "$bin/droverd" -r "$work/run" -s "$state" >"$work/out.log" 2>&1 ||
+    got=$?
+[ "$got" -eq 75 ] || fail "status $got of a droverd that starts meanwhile"
+kill -KILL "$asking"
+
+# As a service: the files are of its user.
+[ "$(id -u)" -eq 0 ] && id nobody >"$work/id.log" 2>&1 || exit 0
+chmod 0755 "$work"
+mkdir -m 0755 "$work/libexec"
+cp "$bin/drover-join" "$work/libexec/drover-join"
+chmod 0755 "$work/libexec/drover-join"
+state=$work/service
+expect 0 '^n4 has joined' --service --user nobody \
+    --libexec-directory "$work/libexec" "$(cat "$work/token")"
+[ "$(stat -c %U "$state/cluster/node.pem")" = nobody ] ||
+    fail 'the key is not of the user of the service'

@@ -1,0 +1,37 @@
+#!/bin/bash
+# Nodes are upgraded, and go back to the released version: it takes what this
+# one has stored, and those that ran on understand them again.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/load-library.sh"
+. "$tests/lib/released-library.sh"
+
+released_cluster
+add_node n4 old --plain
+
+say "a node without the log"
+change n4 new
+show_everywhere
+serve_everywhere
+change n4 old
+show_everywhere
+
+say "a voter that led"
+change n1 new
+lead n1
+act_everywhere
+administer n1
+# This version alone knows that setting.
+succeed new n1 config set scrub.interval 8d -r "of this version"
+# Who begins is told of the cluster by the leader.
+change n4 old
+show_everywhere
+change n1 old
+show_everywhere
+lead n1
+act_everywhere
+administer n2
+await 20 "n3 follows the settings that it knows" output_has \
+    "^3s${acts}ms" old ctl n3 config get backend.probe_timeout
+serve_everywhere
+no_trouble

@@ -1,0 +1,80 @@
+#!/bin/bash
+# The console on a cluster of three: all of it on each node, who leads, a
+# node that goes down, the past of them all, and acts that go to whoever
+# can do them.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/console-library.sh"
+
+cluster_port=$port_base
+# Who leads does so on, also where it stalls for some seconds.
+patient='  election_timeout: 5s'
+found_cluster "$patient"
+join_node n2 "$patient" "api:" "  listen: \"127.0.0.1:$((cluster_port + 12))\""
+join_node n3 "$patient"
+await 60 "three voters" members n1 voter 3
+
+# From n3, which does not lead.
+# shellcheck disable=SC2034 # of console, in the library
+place="-d $work/n3/run"
+open_console 80 24
+see '^drover test  ● ok  3 nodes: 3 up '
+see 'leader n1  quorum 3/3$'
+see '^. n1 .*● up'
+keys 8
+see '^n1 leads; 3/3 voters reachable, 2 needed'
+see 'n3 .*○ voter .*same .*here'
+
+# What an act did may be shown before its answer, and keys do nothing till then.
+is_answered() {
+	! output_has '^Esc wait no longer' screen
+}
+
+# Another leads, by a key; what is asked here is passed on.
+keys '/n2' Enter L
+see '^:cluster transfer n2'
+keys Enter
+see '^n2 leads; 3/3 voters'
+await 20 "the answer to the transfer" is_answered
+keys 1 Home
+keys '/n1' Enter d
+see '^── drain n1: what it would do'
+see 'Enter give the reason'
+keys Enter
+see '^reason:'
+keys "new fans" Enter
+see '^▸ n1 .*▽ drained'
+await 20 "the answer to the drain" is_answered
+keys u
+see '^── undrain n1'
+see 'Enter give the reason'
+keys Enter Enter
+see '^▸ n1 .*● up'
+
+# One goes down: it stands first, with the reason.
+before=$(date -u +%H:%M:%S)
+kill_node n1
+await 30 "n1 is down" output_has '^. n1 .*✗ down' screen
+see '△leader n2  quorum 2/3$'
+keys Escape Home
+see '^▸ n1 .*✗ down'
+see '^down since .*not heard for'
+keys Enter
+see ' n1  ✗ down .*as of'
+
+# The past of the whole cluster, as n3 recorded it.
+keys 1 b "$before" Enter
+see '3 nodes: \(3 up\|2 up 1 drain\) .*REPLAY'
+keys .
+see '3 nodes: 2 up 1 down .*LIVE'
+keys q
+see '^ended: 0'
+
+# The same over TLS, from a node that one is not on.
+ctl n2 account put alice operator >"$work/made" || fail "no account"
+ctl n2 -j account token alice --expires 1d | jq -r .token >"$work/token"
+chmod 600 "$work/token"
+"$drover" --once -c "localhost:$((cluster_port + 12))" \
+    --ca "$work/n2/state/api.crt" --token-file "$work/token" \
+    >"$work/once" 2>&1 || fail "nothing over TLS: $(cat "$work/once")"
+grep -q '2 up 1 down\|1 down' "$work/once" || fail "$(cat "$work/once")"

@@ -1,0 +1,80 @@
+#!/bin/bash
+# Draining, from the console, the node of the last ready copy of a model on
+# a real llama-server: the preview shows the model, its slots and what is
+# in flight, it is refused unless the name is typed, and what is left is
+# counted down on the screen.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/console-library.sh"
+. "$tests/lib/real.sh"
+
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+mkdir -m 700 "$work/daemon"
+ctl() {
+	"$bin/droverctl" -d "$segments" "$@"
+}
+# shows CONDITION: of the backend, as jq has it.
+shows() {
+	ctl -j backends | jq "first(.backends[] | $1)" | grep -q true
+}
+registered() {
+	ctl -j cluster | jq -e '.state.nodes == 1'
+}
+drain_is() {
+	[ "$(ctl -j node n1 | jq -r .node.drain)" = "$1" ]
+}
+
+# An answer goes on until its caller leaves, and no canary takes a slot.
+real_start llama-server 0 --context-shift
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+collect:
+  interval: 250ms
+backend:
+  discover: false
+  probe_interval: 200ms
+  probe_timeout: 30s
+  canary_interval: 0s
+backends:
+  - name: big
+    url: $real_url
+END
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$segments" \
+    -s "$work/daemon"
+await 60 "the llama-server" shows \
+    '.state == "up" and .slots_total == 2 and .in_flight == 0'
+await 20 "the state is there" registered
+
+open_console 80 24
+see '^▸ n1 .*● up'
+start asked curl -sSN --noproxy '*' -o "$work/generated" \
+    "$real_url/completion" -d '{"prompt":"on we go","stream":true,
+    "n_predict":100000000,"ignore_eos":true}'
+posted=$last
+await 60 "a busy slot" shows '.slots_busy == 1 and .in_flight == 1'
+
+keys d
+see '^ would be  *! refused: 3001 the last ready copy of a model would go'
+see '^ breaks  *! last copy of .*: has 0, needs 1'
+see '^ nodes  *n1  up, in service, at most 1 in flight\|n1  up, in service, 1 in flight'
+see '^ models  *! .* 1 here (1 loaded), 0 ready elsewhere'
+see '^ slots  *2 with 1 free -> none'
+keys Enter
+see '^reason:'
+keys 'more memory' Enter
+see 'To do it all the same, type n1'
+drain_is "in service" || fail "drained without its name"
+keys n1 Enter
+see '^n1 drains (entry'
+see '^draining, forced, by .*: more memory - in flight 1'
+before=$(wc -c <"$work/generated")
+answer_grows() {
+	[ "$(wc -c <"$work/generated")" -gt "$before" ]
+}
+await 30 "the answer goes on" answer_grows
+kill -TERM "$posted" 2>/dev/null || fail "the request was cut off"
+await 30 "the drain to end" drain_is drained
+see '^drained, forced, by .*: more memory - in flight 0'
+keys q
+see '^ended: 0'

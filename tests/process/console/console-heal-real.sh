@@ -1,0 +1,94 @@
+#!/bin/bash
+# An Ollama that is killed, one that hangs, and a disk that is full: each is
+# seen on the first screen, with the plan that would help, and approved from
+# there by keys that the screen names.  Needs root for a small disk.
+
+# In mounts of its own, before anything is made that would be left.
+[ "$(id -u)" -eq 0 ] || { echo "SKIP: needs root, to mount a small disk"
+    exit 77; }
+[ -n "${DROVER_MOUNTS:-}" ] || exec env DROVER_MOUNTS=1 unshare -m "$0" "$@"
+. "$(dirname "$0")/../lib/library.sh"
+. "$(dirname "$0")/../lib/healing-library.sh"
+. "$tests/lib/console-library.sh"
+real_install
+
+# A store of models: one that is referred to, and rubbish of long ago.
+mkdir "$work/models"
+mount -t tmpfs -o size=32m none "$work/models" || skip "cannot mount"
+cleanup_test() {
+	[ "${status:-0}" -eq 0 ] || screen >&2 || true
+	mux kill-server 2>/dev/null || true
+	real_end
+	umount -l "$work/models" || true
+}
+mkdir -p "$work/models/blobs" "$work/models/manifests/host/tiny"
+used=$(printf 'a%.0s' $(seq 64))
+rubbish=$(printf 'b%.0s' $(seq 64))
+printf '{"config":{"digest":"sha256:%s"},"layers":[]}' "$used" \
+    >"$work/models/manifests/host/tiny/latest"
+head -c 1000000 /dev/zero >"$work/models/blobs/sha256-$used"
+head -c 20000000 /dev/zero >"$work/models/blobs/sha256-$rubbish"
+touch -d '3 days ago' "$work/models/blobs/sha256-$rubbish"
+
+server() {
+	ss -Hltnp "sport = :$real_port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+
+real_start ollama 0
+kill -KILL "$(server)"
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+collect:
+  model_store: $work/models
+backends:
+  - name: ollama
+    url: $real_url
+    command: $work/ollama-$real_port
+policies:
+  - name: by-hand
+    allow: backend.restart disk.clean
+END
+launch
+await 60 "drover starts it" backend_is up
+real_post /api/generate \
+    '{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}' \
+    >"$work/first.log"
+await 60 "the model is in memory" eval '"$ctl" -j models |
+    jq -e ".models[] | select(.state == \"loaded\")"'
+# shellcheck disable=SC2034 # of console, in the library
+place="-d $work/run"
+open_console 100 24
+# An Ollama that was slow to start is a fault for a while.
+await 60 "all is well" output_has '^drover  ● ok  1 node: 1 up' screen
+
+# approve CLASS STRATEGY: with what the screen says.
+approve() {
+	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*waits for" \
+	    screen
+	see "^!F.* $1 of n1"
+	see '^drover  !.*  ?1 plan to decide on: 4  '
+	see '  a approve  '
+	keys a
+	see '^ would be  *done'
+	see "^ plan  *$2 of n1"
+	see '^Enter give the reason  Esc leave'
+	keys Enter
+	see '^reason:'
+	keys 'seen it' Enter
+	see '^approval of P[0-9]* is given (entry'
+	await 90 "it helped" plan '.state == "succeeded"' "$1"
+}
+
+kill -KILL "$(server)"
+approve backend.crash backend.restart
+await 30 "it answers again" backend_is up
+
+kill -STOP "$(server)"
+approve backend.stuck backend.restart
+await 30 "it answers again" backend_is up
+
+head -c 11500000 /dev/zero >"$work/models/more"
+approve disk.full disk.clean
+[ ! -e "$work/models/blobs/sha256-$rubbish" ] || fail "the disk is full still"
+finish

@@ -1,0 +1,43 @@
+#!/bin/bash
+# A node that is lost, and then the majority: the first screen says which,
+# what comes of it, and leads to the page that says what to do.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/console-library.sh"
+
+found_cluster
+join_node n2
+join_node n3
+await 120 "three voters" members n1 voter 3
+await 60 "n3 knows of them" members n3 voter 3
+# shellcheck disable=SC2034 # of console, in the library
+place="-d $work/n3/run"
+open_console 80 24
+await 60 "all is well" output_has '^drover test  ● ok  3 nodes: 3 up ' screen
+
+kill_node n2
+await 30 "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
+# The fault needs a leader, and that may have been n2.
+await 30 "its fault" output_has \
+    '^!F.* node.down of n2 .*m drover-node-down' screen
+see '^drover test  !major  .*1 down'
+see '^down since .*not heard for'
+keys m
+see '^ DROVER-NODE-DOWN(7)'
+keys q
+see '^\[1 Nodes\]'
+
+# Before it is removed, what becomes of the voters.
+keys X
+see '^── cluster remove n2'
+see '^ voters  *3 -> 2: no standby is there'
+keys Escape
+
+kill_node n1
+await 30 "nobody leads" output_has '!no leader  quorum 1/3$' screen
+see '^drover test  !critical  '
+see '^1 of 3 voters are heard, 2 are needed: nothing can be decided'
+keys m
+see '^ DROVER-QUORUM-LOST(7)'
+keys q q
+see '^ended: 0'

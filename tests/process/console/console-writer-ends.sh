@@ -1,0 +1,41 @@
+#!/bin/bash
+# The writer waits, is stopped, killed, closed and comes back: the console
+# says so and goes on by itself.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/console-library.sh"
+
+open_console 80 24
+see 'Waiting for droverd'
+see 'no segment there yet'
+see 'WAITING$'
+
+start_writer
+see 'LIVE'
+see '^. n02'
+
+kill -STOP "$writer"
+await 20 "it is called hung" output_has 'HUNG [0-9]*s$' screen
+kill -CONT "$writer"
+see 'LIVE'
+
+kill -KILL "$writer"
+see 'DEAD since [0-9:]*$'
+see '^. n02'
+
+start_writer
+see 'LIVE'
+kill -TERM "$writer"
+see 'CLOSED at [0-9:]*$'
+see '^. n02'
+
+start_writer
+see 'LIVE'
+# Another one takes over while this one is still looked at.
+kill -KILL "$writer"
+# It has the lock of the segment until it is gone.
+wait "$writer" 2>/dev/null || true
+start_writer
+see 'LIVE'
+
+keys C-c
+see '^ended: 0'

@@ -1,0 +1,105 @@
+#!/bin/bash
+# What an operator asks for on a backend is done by a plan: it is started where
+# it is down, restarted, and loads and unloads models; each time it is shown
+# first, and stands in the audit.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+stand_in_install
+cleanup_test() {
+	pkill -KILL -f "server.mjs tiny.gguf ollama ${real_port:-none}" || true
+}
+
+# One that drover cannot start again.
+start models python3 "$tests/helpers/models-server.py" "$work/ports" 1
+await 30 "another server" test -e "$work/ports"
+stand_in_start ollama 0
+kill -KILL "$real_pid"
+cat >"$work/ollama" <<END
+#!/bin/sh
+cd "$stand_in" && exec ./node "$DROVER_SOURCE/tests/real/server.mjs" \
+    tiny.gguf ollama $real_port
+END
+chmod +x "$work/ollama"
+configure n1 'policies:' '  - name: none' '    class: "*"' \
+    '    stage: observe' 'backends:' '  - name: one' "    url: $real_url" \
+    "    command: $work/ollama" '  - name: other' \
+    "    url: http://127.0.0.1:$(cat "$work/ports")"
+export DROVER_EFFECT_LEDGER=$work/ledger
+run_node n1
+is() {
+	has n1 backends ".backends[] | select(.name == \"one\") | .state == \"$1\""
+}
+await 60 "it is up" is up
+await 20 "all know such plans" has n1 cluster/status \
+    '.state.feature_level >= 10'
+
+# said STATUS VERB...: what droverctl prints.
+said() {
+	local status=0 wanted=$1
+	shift
+	ctl n1 "$@" >"$work/said" 2>&1 || status=$?
+	[ "$status" -eq "$wanted" ] ||
+	    fail "$*: $status, not $wanted: $(cat "$work/said")"
+}
+shows() {
+	grep -q -- "$1" "$work/said" || fail "no $1: $(cat "$work/said")"
+}
+# The newest plan has ended so.
+ended() {
+	ctl n1 -j plans --ended | jq -e ".plans[-1] | .strategy == \"$1\" and
+	    .state == \"succeeded\" and .fault == .id" >/dev/null
+}
+pid() {
+	pgrep -f "server.mjs tiny.gguf ollama $real_port"
+}
+
+said 0 start n1/one -r "is it there"
+shows 'as it was already'
+said 0 restart n1/one -p
+shows 'backend.restart'
+before=$(pid)
+said 0 restart n1/one -r "new weights"
+shows "^plan [0-9]* restarts n1/one: 'new weights'"
+await 60 "it helped" ended backend.restart
+[ "$(pid)" != "$before" ] || fail "it is the same process"
+id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
+said 0 plan "$id"
+shows '^for no fault; asked for by '
+said 0 simulate --plan "$id" --outcome worse
+
+said 0 load n1/one tiny:latest -r "a demo at noon"
+await 60 "it is loaded" ended model.load
+loaded() {
+	has n1 models ".models[] | select(.name == \"tiny:latest\") |
+	    .state == \"$1\""
+}
+await 10 "it is in memory" loaded loaded
+# Nobody else serves it.
+said 3 unload n1/one tiny:latest -r "make room"
+shows '3001.*--force n1/one overrules it'
+said 0 unload n1/one tiny -r "make room" --force n1/one
+await 60 "it is unloaded" ended model.unload
+await 10 "it is on disk alone" loaded stored
+said 0 unload n1/one tiny:latest -r "make room"
+shows 'as it was already'
+
+said 4 load n1/one nothing:latest -r "a demo"
+shows '4033.*nothing:latest'
+said 4 restart n1/nobody -r "a demo"
+shows '4037.*droverctl backends'
+said 3 restart n1/other -r "it is slow"
+shows '3031.*drover.conf'
+said 4 restart n1/one -r "no"
+shows 4006
+
+# Drover only looks on: a person starts it.
+kill -KILL "$(pid)"
+await 30 "it is down" is down
+said 0 start n1/one -r "it was killed"
+await 60 "it helped" ended backend.restart
+await 30 "it is up again" is up
+ctl n1 audit | grep -q "backend.start.*it was killed" ||
+    fail "the audit: $(ctl n1 audit)"
+[ "$(grep -c '"what":"start"' "$work/ledger")" -eq 4 ] ||
+    fail "not four effects: $(cat "$work/ledger")"

@@ -1,0 +1,147 @@
+#!/bin/bash
+# The logs of droverd and of backends: from a file that the configuration
+# names, from the journal, from what the server writes to; on this node and on
+# another; followed; and only for who may read them.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+start models python3 "$tests/helpers/models-server.py" "$work/ports" 1 1 1
+await 30 "model servers" test -e "$work/ports"
+mapfile -t ports <"$work/ports"
+
+# The journal of a unit, of which each entry has its number as its place.
+mkdir "$work/path"
+cat >"$work/path/journalctl" <<'END'
+#!/bin/bash
+lines=1000 after=0 unit=
+for word; do
+	case $word in
+	--lines=*)		lines=${word#*=} ;;
+	--after-cursor=*)	after=${word##*=} ;;
+	--unit=*|--user-unit=*)	unit=${word#*=} ;;
+	esac
+done
+[ "$unit" = fake.service ] || exit 1
+# As it is at one moment: more may come meanwhile.
+mapfile -t entries <"$DROVER_TEST_DIRECTORY/journal"
+count=${#entries[@]}
+[ "$after" -gt 0 ] || after=$((count > lines ? count - lines : 0))
+last=$((after + lines < count ? after + lines : count))
+for ((; after < last; after++)); do
+	echo "${entries[after]}"
+done
+echo "-- cursor: s=$last"
+END
+chmod +x "$work/path/journalctl"
+printf 'entry %s\n' 1 2 3 >"$work/journal"
+export PATH=$work/path:$PATH
+
+printf 'line %s\n' $(seq 300) >"$work/named"
+printf '\033[32mgreen\033[0m \001 \377 end\r\nand no end' >>"$work/named"
+found_cluster "backends:" \
+    "  - name: named" "    url: http://127.0.0.1:${ports[0]}" \
+    "    log: $work/named" \
+    "  - name: unit" "    url: http://127.0.0.1:${ports[1]}" \
+    "    unit: fake.service" \
+    "  - name: other" "    url: http://127.0.0.1:${ports[2]}"
+join_node n2
+# For the log of the cluster its core begins anew.
+await 60 "n2 stands by" members n2 standby 1
+
+# logs NODE NAME [OPTION...]
+logs() {
+	local node=$1
+	shift
+	ctl "$node" logs "$@"
+}
+
+for node in n1 n2; do
+	[ "$(logs $node n1/named -l 3)" = "line 300
+green � � end
+and no end" ] || fail "$node: $(logs $node n1/named -l 3)"
+	[ "$(logs $node n1/named | wc -l)" -eq 100 ] || fail "$node: not 100"
+	[ "$(logs $node n1/named | head -n 1)" = 'line 203' ] ||
+	    fail "$node: not the last ones"
+	[ "$(logs $node n1/unit -l 2)" = $'entry 2\nentry 3' ] ||
+	    fail "$node: $(logs $node n1/unit)"
+	logs $node n1 | grep -q ' core\[' || fail "$node: no droverd"
+done
+echo "from the other server" >>"$work/models.log"
+[ "$(logs n2 n1/other)" = 'from the other server' ] ||
+    fail "other: $(logs n2 n1/other)"
+logs n2 n1/other -j | jq -e --arg log "$work/models.log" \
+    '.source == $log and .node == "n1" and .backend == "other"' >/dev/null ||
+    fail "whence: $(logs n2 n1/other -j)"
+
+# Followed from another node: each line once, also over a new file.
+start file "$bin/droverctl" -d "$work/n2/run" logs n1/named -l 1 -f
+start unit "$bin/droverctl" -d "$work/n2/run" logs n1/unit -l 1 -f
+await 10 "the last line" grep -q 'and no end' "$work/file.log"
+await 10 "the last entry" grep -q 'entry 3' "$work/unit.log"
+printf ' is no line\nanother\n' >>"$work/named"
+printf 'entry 4\nentry 5\n' >>"$work/journal"
+await 10 "what follows" grep -qx 'another' "$work/file.log"
+await 10 "what follows" grep -qx 'entry 5' "$work/unit.log"
+# In one step: who finds no file says so.
+ln "$work/named" "$work/named.1"
+echo "a new file" >"$work/new"
+mv "$work/new" "$work/named"
+await 10 "the new file" grep -qx 'a new file' "$work/file.log"
+[ "$(cat "$work/file.log")" = "and no end
+and no end is no line
+another
+a new file" ] || fail "followed: $(cat "$work/file.log")"
+[ "$(cat "$work/unit.log")" = $'entry 3\nentry 4\nentry 5' ] ||
+    fail "followed: $(cat "$work/unit.log")"
+mv "$work/named" "$work/named.2"
+await 10 "a word about it" grep -q 'waiting for the log' "$work/file.log"
+echo "the server is back" >"$work/named.3"
+mv "$work/named.3" "$work/named"
+await 10 "what the next one says" grep -qx 'the server is back' \
+    "$work/file.log"
+
+# More at once than an answer holds: each line once for who follows, and else
+# the newest ones.  A journal never shows half an entry.
+cp "$work/journal" "$work/new"
+seq -f 'long %.0f' 600 | sed "s/\$/ $(printf '%01000d' 0)/" >>"$work/new"
+mv "$work/new" "$work/journal"
+await 20 "the last one" grep -q '^long 600 ' "$work/unit.log"
+[ "$(sed -n 's/^long \([0-9]*\) .*/\1/p' "$work/unit.log")" = "$(seq 600)" ] ||
+    fail "followed: $(cut -c 1-9 "$work/unit.log")"
+logs n2 n1/unit -l 1000 | tail -n 1 | grep -q '^long 600 ' ||
+    fail "not the newest"
+
+# refused NODE NAME NUMBER
+refused() {
+	local said
+	! said=$(logs "$1" "$2" 2>&1) && [[ $said == *": $3 "* ]] ||
+	    fail "$2: not $3: $said"
+}
+refused n2 n9/named 5012
+refused n2 n1/nobody 4036
+refused n1 n1/../named 4036
+rm "$work/named"
+ln -s /etc/hostname "$work/named"
+refused n2 n1/named 4036
+
+# Prompts may stand in them.
+ctl n1 account put ann viewer >/dev/null
+token=$(ctl n1 account token ann --expires 1h 2>/dev/null)
+# as_ann NODE PATH NUMBER: she is answered so.
+as_ann() {
+	[ "$(ask "$1" "$2" -H "Authorization: Bearer $token" |
+	    jq .reply.number)" = "$3" ]
+}
+for node in n1 n2; do
+	await 10 "$node knows her" as_ann $node nodes 1000
+	as_ann $node logs/n1 4043 || fail "$node: a viewer reads logs"
+done
+
+# Who follows the log of a node that is removed is told so.
+start removed "$bin/droverctl" -d "$work/n1/run" logs n2 -f
+following=$last
+await 10 "the log of n2" grep -q ' core\[' "$work/removed.log"
+ctl n1 cluster remove n2 --force n2 >/dev/null || fail "n2 stays"
+await 60 "an end" gone "$following"
+tail -n 1 "$work/removed.log" | grep -q 'n2 is no node of the cluster any' ||
+    fail "no word about the end"

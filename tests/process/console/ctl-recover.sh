@@ -1,0 +1,117 @@
+#!/bin/bash
+# The log of a droverd that rests, looked at and made that of an only voter.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/ctl-library.sh"
+set -o pipefail
+command -v jq >/dev/null || skip "jq is not here"
+
+launch() {
+	start droverd "$bin/droverd" -r "$run" -s "$work/state" \
+	    -f "$work/drover.conf"
+	droverd=$last
+	await 15 "the state is there" registered
+}
+registered() {
+	"$ctl" -j cluster | jq -e '.state.nodes == 1'
+}
+recover() {
+	"$ctl" "$@" cluster recover --state-directory "$work/state"
+}
+
+mkdir -m 0700 "$work/state"
+chmod 0700 "$run"
+printf 'node:\n  name: n1\nbackend:\n  discover: false\n' >"$work/drover.conf"
+launch
+ends 0 "$ctl" note n1 "before"
+ends 69 recover
+complains 'end it first'
+kill -TERM "$droverd"
+await 10 "it ends" gone "$droverd"
+
+# To look changes nothing.
+ends 0 recover
+has '^n1 has the log up to entry [0-9]* of term [0-9]*$'
+has '^  voter    n1$'
+ends 0 recover -j
+jq -e '.node == "n1" and .recovered == false and
+    .servers == [{"node": "n1", "seat": "voter"}]' "$work/out" >/dev/null ||
+    fail "no JSON of it: $(cat "$work/out")"
+
+# Only with the name, typed out, and --yes.
+ends 0 "$ctl" cluster recover n1 --state-directory "$work/state"
+has '^n1 has the log up to entry'
+complains 'nothing was done; with --yes too n1 becomes the only voter'
+ends 0 "$ctl" -j cluster recover n1 --state-directory "$work/state"
+jq -e '.recovered == false' "$work/out" >/dev/null || fail "no JSON of it"
+ends 3 "$ctl" cluster recover --yes --state-directory "$work/state"
+grep -q 'not its name; nothing was done' "$work/err" || fail "no complaint"
+ends 3 "$ctl" cluster recover n2 --yes --state-directory "$work/state"
+[ -z "$(find "$work/state/cluster" -name '*forsaken*')" ] ||
+    fail "it was done"
+ends 0 "$ctl" cluster recover n1 --yes --state-directory "$work/state"
+has '^n1 is the only voter now'
+[ -n "$(find "$work/state/cluster" -name '*forsaken*')" ] ||
+    fail "the log as it was is not kept"
+[ -z "$(find "$work/state" ! -user "$(id -u)")" ] || fail "another's files"
+
+# It goes on with all that it had, and the audit says who did it.
+launch
+ends 0 "$ctl" notes
+has 'before'
+mended() {
+	"$ctl" audit | grep "state.mended .*recovered by force by $(id -un)"
+}
+await 10 "the audit says so" mended
+ends 0 "$ctl" note n1 "after"
+kill -TERM "$droverd"
+await 10 "it ends" gone "$droverd"
+
+# After a restore the log begins again, and entries are counted on.
+launch
+ends 0 "$ctl" backup "$work/backup.db"
+kill -TERM "$droverd"
+await 10 "it ends" gone "$droverd"
+ends 0 "$ctl" restore "$work/backup.db" --state-directory "$work/state" --yes
+launch
+restored() {
+	"$ctl" audit | grep 'state.mended .*restored from backup'
+}
+await 10 "the audit has the restore" restored
+ends 0 "$ctl" -j note n1 "restored"
+noted=$(jq -e .index "$work/out")
+member() {
+	"$ctl" -j cluster | jq ".members[0].$1"
+}
+# A busy core answers an act before its row shows it.
+shows_note() {
+	[ "$(member last_index)" -ge "$noted" ]
+}
+await 20 "the last entry is shown" shows_note
+base=$(member log_base)
+[ "$base" -gt 0 ] || fail "the log did not begin again"
+last=$(member last_index)
+core=$(pgrep -P "$droverd" -x drover-core)
+mkdir -m 0700 "$work/copy"
+kill -STOP "$core"
+cp -a "$work"/state/state.db* "$work/state/cluster" "$work/copy"
+kill -CONT "$core"
+kill -TERM "$droverd"
+await 10 "it ends" gone "$droverd"
+ends 0 recover
+has "^n1 has the log up to entry $last of term"
+ends 0 recover -j
+jq -e ".last_index == $last and .log_base == $base" "$work/out" >/dev/null ||
+    fail "other numbers than $last and $base: $(cat "$work/out")"
+# As a power cut leaves it: what it has is not all in one file.
+[ -s "$work/copy/state.db-wal" ] || fail "the copy is that of one that ended"
+ends 0 "$ctl" cluster recover --state-directory "$work/copy"
+has "^n1 has the log up to entry $last of term"
+mv "$work/state/state.db" "$work/state.db"
+ends 0 recover
+has "^n1 has the log up to entry $((last - base)) of term"
+has '^there is no state to count by: '
+[ ! -e "$work/state/state.db" ] || fail "it made a state.db"
+mv "$work/state.db" "$work/state/state.db"
+ends 0 "$ctl" cluster recover n1 --yes --state-directory "$work/state"
+grep -q "from entry $last on" "$work/state/state.mended" ||
+    fail "the audit is to get another number: $(cat "$work/state/state.mended")"

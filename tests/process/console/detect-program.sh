@@ -1,0 +1,104 @@
+#!/bin/bash
+# drover-detect reads a table however it was saved, or says what is wrong.
+. "$(dirname "$0")/../lib/library.sh"
+cd "$work" || fail "no $work"
+
+# Three days from 2026-01-12, a row each five minutes; at 02:00 on the last
+# the load is far too high for a quarter of an hour.
+awk 'BEGIN {
+	print "time,load,bytes,sent_total"
+	for (i = 0; i < 864; i++) {
+		noise = (noise * 75 + 74) % 65537
+		printf "%d,%.2f,%d,%d\n", 1768176000 + 300 * i,
+		    20 + noise % 400 / 100 + (i >= 600 && i < 603) * 60,
+		    900 + noise % 211, sent += 3000 + noise % 97
+	}
+}' >plain.csv
+
+detect() { "$bin/drover-detect" "$@"; }
+
+detect <plain.csv >expected
+finds -F -e '-: 3 metrics, 864 rows from 2026-01-12T00:00:00Z' <expected ||
+    fail "head: $(cat expected)"
+grep -A1 '^2026-01-14T02:00:00Z to' expected |
+    finds -E '%  load: 8[0-9.]+, usually 2[0-9.]+$' ||
+    fail "the high load: $(cat expected)"
+scaled() {
+	awk -F, -v by="$1" 'NR == 1 { print "time,load" }
+	    NR > 1 { printf "%d,%.0f\n", $1, $2 * by }' plain.csv | detect
+}
+output_has 'load: 8[0-9]*, usually 2[0-9]*$' scaled 1e3 || fail "thousands"
+output_has 'load: 8[.0-9]*G, usually 2[.0-9]*G$' scaled 1e8 || fail "billions"
+detect -s <plain.csv >scores
+[ "$(wc -l <scores)" = 865 ] || fail "not a line a row"
+finds -E '^-,1768356000,[0-9.]+,1$' <scores || fail "no alarm in the scores"
+output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv || fail "--bar"
+output_has ': 2 metrics' detect -x 'LO*' plain.csv || fail "--exclude"
+output_has '^too short' detect <(head -n 100 plain.csv) || fail "short"
+
+# same WHAT [OPTION ...]: the table on the standard input gives those scores.
+same() {
+	detect -s "${@:2}" 2>said | cmp -s - scores || fail "$1: $(cat said)"
+}
+
+# dated FORMAT [ZONE]: the table with its times written so.
+dated() {
+	tail -n +2 plain.csv | sed 's/,.*//; s/^/@/' |
+	    LC_ALL=C TZ=${2:-UTC} date -f - "+$1" | sed '1i time' |
+	    paste -d, - <(cut -d, -f2- plain.csv)
+}
+
+sed '1s/^/\xef\xbb\xbf/; s/$/\r/' plain.csv | same "BOM and CRLF"
+tr '\n' '\r' <plain.csv | same "CR"
+tr ,. ';,' <plain.csv | same "semicolons and decimal commas"
+tr , '\t' <plain.csv | iconv -t UTF-16 | same "tabs in UTF-16"
+sed 's/[^,]*/" & "/g' plain.csv | same "quotes"
+sed -E 's/,1([0-9]{3}),/,"1,\1",/' plain.csv | same "thousands"
+sed -E '2,$s/,/000,/' plain.csv | same "milliseconds"
+sed '1s/^/Report,,\n\n# a, b, c, d, e\n/; $a Sum,1,2,3' plain.csv |
+    same "title and sums"
+sed '1s/$/,host/; 2,$s/$/,"n1, rack 2"/' plain.csv | same "a column of text"
+sed '400i time,load,bytes,sent_total' plain.csv | same "joined files"
+(head -n 1 plain.csv; tail -n +2 plain.csv | tac) | same "newest first"
+tail -n +2 plain.csv | same "no header" -c '#4'
+sed '1s/_total//' plain.csv | same "--counter" -c sent
+sed -E 's/([^,]*),(.*)/\2,\1/; 1s/time/at/' plain.csv | same "--time" -t at
+dated '%FT%T.000Z' | same "ISO"
+dated '%FT%T%:z' XXX-5:30 | same "a zone"
+dated '%d.%m.%Y %H:%M' | same "dots"
+dated '%m/%d/%y %I:%M %p' | same "month first"
+dated '%F,%T' | sed '1s/^/date,/' | same "date and time apart"
+awk -F, -v OFS=, 'NR > 1 { $1 = sprintf("%.7f", $1 / 86400 + 25569) } 1' \
+    plain.csv | same "days of a spreadsheet"
+
+sed '5s/,[^,]*,/,,/' plain.csv | detect -s >scores
+sed '5s/,[^,]*,/,oops,/' plain.csv | same "text for a number"
+finds -F -e '-:5: "oops" is no number' <said || fail "text: $(cat said)"
+
+# refused STATUS MESSAGE [ARGUMENT ...]
+refused() {
+	local status=0
+
+	detect "${@:3}" >/dev/null 2>said || status=$?
+	[ "$status" = "$1" ] && [ "$(wc -l <said)" = 1 ] &&
+	    finds -F -e "$2" <said || fail "$2: $status, $(cat said)"
+}
+
+refused 64 'not a number from 1 to 100' -b 0.5 plain.csv
+refused 64 'no such option' --nothing
+refused 66 'missing.csv: No such file' missing.csv plain.csv
+refused 65 'no rows' </dev/null
+refused 65 'no column "when"' -t when plain.csv
+gzip <plain.csv | refused 65 'not a text'
+sed '9s/^[0-9]*/noon/' plain.csv | refused 65 '-:9: "noon" is no time'
+sed '9s/\./,/' plain.csv | refused 65 '-:9: 5 cells, but 4 columns'
+sed '9s/,/,"/' plain.csv | refused 65 '-:9: a quote is not closed'
+printf 't,x\n2026-02-28,1\n2026-02-30,1\n2026-03-01,1\n' |
+    refused 65 '"2026-02-30" is no time'
+printf 't,x\n01/02/2026,1\n' >either.csv
+refused 65 'say --dates dmy or --dates mdy' either.csv
+output_has 'from 2026-02-01T' detect -d dmy either.csv || fail "--dates"
+
+sed '1s/load/lo\x1b[2Jad/' plain.csv | detect >shown
+finds -F '[2Jad: ' <shown && ! finds $'\e' <shown ||
+    fail "a name acts on the terminal"

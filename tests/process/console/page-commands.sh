@@ -1,0 +1,33 @@
+#!/bin/bash
+# Each command that a page shows is taken as it stands there: verbs, options,
+# columns and arguments exist.  What it is about may not be here.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+found_cluster
+cd "$work" || fail "no $work"
+export PATH=$bin:$PATH DROVER_RUNTIME_DIRECTORY=$work/n1/run
+export XDG_STATE_HOME=$work
+mkdir drover try
+for page in "$DROVER_BUILD"/man/man[178]/*.[178]; do
+	awk -f "$tests/helpers/page-commands.awk" "$page"
+done | sed 's|^[^:]*/||' | sort -u >"$work/commands"
+# Other hosts are not there, words in capitals stand for something, and one is
+# what another prints.
+grep -vE 'droverctl -c |[ =][A-Z]{3}|makes it worthless' "$work/commands" \
+    >"$work/runnable"
+[ "$(wc -l <"$work/runnable")" -gt 100 ] || fail "the pages show none"
+
+misused=64
+wrong=0
+while IFS= read -r line; do
+	status=0
+	# What follows something never ends by itself.
+	timeout 2 bash -c "${line#*: }" >"$work/out" 2>&1 </dev/null ||
+	    status=$?
+	if [ "$status" -eq "$misused" ]; then
+		echo "$line: $(head -n 1 "$work/out")"
+		wrong=$((wrong + 1))
+	fi
+done <"$work/runnable"
+[ "$wrong" -eq 0 ] || fail "$wrong commands are not taken"

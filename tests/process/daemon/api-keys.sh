@@ -1,0 +1,47 @@
+#!/bin/bash
+# A key is made once and its secret shown then; limits change without it,
+# and core.seg tells the routers.
+. "$(dirname "$0")/../lib/library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+knows_keys() {
+	ctl -j cluster 2>&1 | grep -q '"feature_level": *\([6-9]\|[1-9][0-9]\)'
+}
+# published JQ: of the rows of the table key.
+published() {
+	[ "$("$bin/droverstat" -d "$work/run" -j |
+	    jq "[.tables.key[]] | $1")" = true ]
+}
+
+mkdir -m 0700 "$work/run" "$work/state"
+start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
+await 15 "the feature level of keys" knows_keys
+
+secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
+    2>"$work/advice") || fail "no key: $(cat "$work/advice")"
+[[ $secret =~ ^drover-key-[0-9a-f]+-[0-9a-f]{64}$ ]] || fail "key: $secret"
+grep -q 'not shown again' "$work/advice" || fail "nothing is said about it"
+digest=$(printf %s "$secret" | sha256sum | cut -d ' ' -f 1)
+await 5 "the key in core.seg" published ".[0].digest == \"$digest\" and
+    .[0].requests_limit == 60 and .[0].class == \"normal\""
+
+ctl key put shop --class urgent --requests 0 >"$work/shown" 2>&1 ||
+    fail "no change: $(cat "$work/shown")"
+grep -q 'drover-key' "$work/shown" && fail "another secret: $(<"$work/shown")"
+await 5 "the change in core.seg" published ".[0].digest == \"$digest\" and
+    .[0].requests_limit == 0 and .[0].class == \"urgent\""
+
+ctl key put ann@example.org --subject --expires 1h >"$work/shown" 2>&1 ||
+    fail "no subject: $(cat "$work/shown")"
+ctl keys >"$work/shown" 2>&1 || fail "no list: $(cat "$work/shown")"
+grep -q 'shop.*urgent.*llama\* qwen\*' "$work/shown" ||
+    fail "the key is not listed: $(cat "$work/shown")"
+ctl -j keys | grep -q "$digest" && fail "the digest is listed"
+
+ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
+await 5 "that it is gone" published 'map(.name) == ["ann@example.org"]'
+ctl key revoke shop >"$work/shown" 2>&1 && fail "revoked what was not there"
+grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

@@ -1,0 +1,19 @@
+#!/bin/bash
+# A request that comes and goes between two looks has used the server: it is
+# asked what it has done, and not taken to be at rest.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+real_install
+router_start llama-server
+
+has_counted() {
+	"$bin/droverstat" -d "$work/run" -j -t backend |
+	    jq -e ".tables.backend[0].tokens_total >= $1"
+}
+for round in 1 2 3; do
+	generate 4 | finds '"done":true' || fail "no answer"
+	made=$(curl -fsS --noproxy '*' "$real_url/metrics" |
+	    awk '$1 ~ /:tokens_predicted_total$/ { print $2 }')
+	await 20 "the $made tokens of round $round" has_counted "$made"
+done

@@ -1,0 +1,109 @@
+#!/bin/bash
+# droverd watches a real llama-server and a real Ollama at once: what
+# droverstat shows of them follows what happens to them.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+export DROVER_RUNTIME_DIRECTORY=$work/run
+mkdir -m 0700 "$work/run" "$work/state"
+
+# shows BACKEND CONDITION: of its row in the segment, as jq has it.
+shows() {
+	"$bin/droverstat" -j | jq -e ".tables.backend[] |
+	    select(.name == \"$1\") | $2" | grep -q true
+}
+
+# loaded MODEL: the segment has it as loaded.
+loaded() {
+	"$bin/droverstat" -j | jq -e ".tables.model[] |
+	    select(.name == \"$1\") | .state == \"loaded\"" | grep -q true
+}
+
+happened() {
+	"$bin/droverstat" -e | grep -q -- "$1.*$2"
+}
+
+core_pid() {
+	"$bin/droverstat" -j | jq '.tables.process[] |
+	    select(.name == "core") | .pid'
+}
+
+# stop_and_go_on NAME PID: a process of its own that hangs for a while.
+stop_and_go_on() {
+	kill -STOP "$2"
+	await 20 "$1 to be silent" shows "$1" '.state == "silent"'
+	# A probe may be late before the process was seen stopped twice.
+	await 20 "the reason for the silence of $1" \
+	    shows "$1" '.message | startswith("a process of it is stopped")'
+	await 30 "the time of its silence" shows "$1" '.silent_time > 1'
+	await 20 "the event" happened backend.silent "$1"
+	kill -CONT "$2"
+	await 20 "$1 to be up again" shows "$1" '.state == "up"'
+}
+
+real_start llama-server 0
+llama_pid=$real_pid llama_url=$real_url
+real_start ollama 0
+ollama_pid=$real_pid ollama_url=$real_url
+cat >"$work/drover.conf" <<END
+backend:
+  probe_interval: 200ms
+  probe_timeout: 5s
+backends:
+  - name: big
+    url: $llama_url
+  - name: small
+    url: $ollama_url
+END
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+droverd=$last
+
+await 60 "the llama-server" shows big \
+    '.state == "up" and .kind == "llama-server" and .slots_total == 2'
+await 20 "the Ollama" shows small \
+    '.state == "up" and .kind == "ollama" and .models_stored == 1'
+
+# A server at rest is asked rarely: it has to be busy until it is seen.
+# Short answers, as it makes less than ten tokens a second on a busy machine.
+real_url=$llama_url
+: >"$work/generated.log"
+while [ ! -e "$work/seen" ]; do
+	real_post /completion '{"prompt":"on we go","n_predict":250}' \
+	    >>"$work/generated.log" || exit 1
+	echo >>"$work/generated.log"
+done &
+generate_pid=$!
+await 60 "tokens per second" shows big '.tokens > 0 and .slots_busy == 1'
+touch "$work/seen"
+wait "$generate_pid" || fail "llama-server did not answer"
+# At rest nobody asks for the last ones: that would keep a server awake.
+await 20 "rest after some tokens" \
+    shows big '.tokens_total > 0 and .tokens == 0 and .slots_busy == 0'
+
+real_url=$ollama_url
+real_post /api/generate '{"model":"tiny","prompt":"on we go","stream":false,
+    "options":{"num_predict":128}}' \
+    >"$work/generated.log" 2>&1
+await 20 "the model of Ollama to be loaded" loaded tiny:latest
+
+stop_and_go_on big "$llama_pid"
+stop_and_go_on small "$ollama_pid"
+shows big '.state == "up"' || fail "the other one is not up any more"
+
+kill -KILL "$llama_pid"
+await 20 "a killed server to be down" shows big '.state == "down"'
+await 20 "the event" happened backend.down big
+shows small '.state == "up"' || fail "the other one is not up any more"
+
+# A write to a server that has just closed its connection must not end it.
+core=$(core_pid)
+kill -PIPE "$core"
+real_port=${llama_url##*:}
+real_start llama-server "$real_port"
+await 60 "the new server to be up" shows big '.state == "up"'
+[ "$(core_pid)" = "$core" ] || fail "SIGPIPE ended the core"
+kill -TERM "$droverd"
+wait "$droverd" || fail "droverd ended with status $?"

@@ -1,0 +1,52 @@
+#!/bin/bash
+# Without a list the servers of one node are found at their usual ports, each
+# with its own name; another program there is no server, and is left in peace.
+# In a network of its own, where those ports are free.
+. "$(dirname "$0")/../lib/library.sh"
+if [ "${DROVER_UNSHARED:-}" != yes ]; then
+	unshare -rn true 2>/dev/null || skip "no name space for a network here"
+	rmdir "$work"
+	exec env DROVER_UNSHARED=yes unshare -rn bash "$0" "$@"
+fi
+ip link set lo up 2>"$work/network" || skip "$(cat "$work/network")"
+command -v jq >/dev/null || skip "jq is not installed"
+unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
+    XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM OLLAMA_HOST
+
+stand_in() {
+	start "$1" python3 "$tests/helpers/openai-server.py" "${@:2}"
+	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+}
+names() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t backend |
+	    jq -r '[.tables.backend[] | .name + " " + .state] | sort | join(", ")'
+}
+has_names() {
+	[ "$(names)" = "$1" ]
+}
+
+stand_in one vllm 8000 mistral
+stand_in two vllm 8080 llama sesame
+printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' 'router:' \
+    '  listen: ""' '  peers: ""' >"$work/drover.conf"
+# Some web service.
+mkdir "$work/files"
+start other python3 -u -m http.server -b 127.0.0.1 -d "$work/files" 30000
+await 20 "the other program to listen" grep -q ^Serving "$work/other.log"
+began=$(date +%s)
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+
+await 30 "two servers, one of which wants a key" has_names \
+    'vllm up, vllm-8080 error'
+"$bin/droverstat" -1 -d "$work/run" -j -t backend |
+    grep -q 'wants a key (401)' || fail "what is missing is not said"
+
+# Each look is three questions at most.
+await 30 "questions to the other program" grep -q 'GET /api' "$work/other.log"
+await 30 "another look" eval \
+    '[ "$(grep -c "GET /api" "$work/other.log")" -gt 1 ]'
+# From the start, as the first look may be written down seconds late.
+at=$(sed -n 's/.*\[\(.*\)\] "GET \/api.*/\1/p' "$work/other.log" | sed -n 2p)
+after=$(($(date -d "${at//\// }" +%s) - began))
+[ "$after" -ge 8 ] || fail "it is asked too often: again after $after s"

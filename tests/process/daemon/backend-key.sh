@@ -1,0 +1,72 @@
+#!/bin/bash
+# A real llama-server that wants a key: without the right one it is an error
+# and gets no requests; with it probes, clients and repairs are answered, and
+# the key is nowhere to be read.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+real_install
+cleanup_test() {
+	real_end
+}
+
+key=sesame-$$-$RANDOM
+mkdir "$work/server"
+echo $key >"$work/server/keys"
+real_start llama-server 0 --api-key-file "$work/server/keys"
+
+backend_says() {
+	output_has "$1" "$bin/droverstat" -1 -d "$work/run" -t backend -j
+}
+asked() {
+	grep -c 'POST ' "$work/server-$real_port.log" || true
+}
+run_with() {
+	router_run 'backends:' '  - name: tiny' "    url: $real_url" \
+	    "    command: $work/llama-server-$real_port" "$@"
+}
+
+# Whoever has no key is told so, and no client is sent there.
+run_with
+await 20 "why it is no use" backend_says 'wants a key (401)'
+backend_says '"state": *"error"' || fail "it is no error"
+grep -q 'backend.error.*wants a key' "$work/droverd.log" || fail "no event"
+! generate 1 --max-time 2 2>/dev/null | grep -q '"done":true' || fail "it has answered"
+[ "$(asked)" = 0 ] || fail "it was sent a request"
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+
+# A file that is not there is told, and no reason not to begin; another key is
+# no better.  Once the file has the right one it counts with the next reload.
+run_with "    key_file: $work/key"
+# The segment of the former droverd says the first half too.
+await 20 "why it is no use" backend_says \
+    'wants a key (401), and its key_file is not read'
+grep -q 'key_file: .* cannot be read' "$work/droverd.log" ||
+    fail "nobody is told of the file"
+echo wrong >"$work/key"
+kill -HUP "$droverd"
+await 20 "that it refuses the key" backend_says 'refuses the key'
+printf '%s\n' $key >"$work/key"
+kill -HUP "$droverd"
+await 20 "an answer for a client" model_answers
+backend_says '"state": *"up"' || fail "it is not up"
+backend_says '"version": *"b[0-9]' || fail "/props was not read"
+
+# The key of the client is its own affair.
+generate 1 -H 'Authorization: Bearer another' | grep -q '"done":true' ||
+    fail "the key of a client reached the backend"
+
+# Where it is restarted, a token proves that it works.
+timeout 60 "$bin/drover-effector" --act "$work/state" "$work/drover.conf" \
+    backend.restart n1 1.1.1 5 n1/tiny '' 0 >"$work/effect.log" 2>&1 ||
+    fail "backend.restart: $(cat "$work/effect.log")"
+grep -q 'it generates' "$work/effect.log" || fail "$(cat "$work/effect.log")"
+await 20 "an answer after the restart" model_answers
+
+# Neither in a segment, a log, a state nor an answer.
+"$bin/droverctl" -d "$work/run" config >"$work/config.log" ||
+    fail "config: $?"
+! grep -rlF -- "$key" "$work/run" "$work/state" "$work/config.log" \
+    "$work/droverd.log" "$work/effect.log" || fail "the key is there"
+! pgrep -af drover | grep -F -- "$key" || fail "the key is in a command line"

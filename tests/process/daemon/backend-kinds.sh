@@ -1,0 +1,88 @@
+#!/bin/bash
+# A vLLM, a SGLang and a llama-server on one node, each with its own name:
+# watched by what each of them tells, and asked for its models.  For the first
+# two openai-server.py stands in.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+
+# stand_in NAME KIND MODEL [KEY]: sets port.
+stand_in() {
+	start "$1" python3 "$tests/helpers/openai-server.py" "$2" 0 "${@:3}"
+	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+	port=$(head -n 1 "$work/$1.log")
+}
+shows() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t backend | jq -e \
+	    ".tables.backend[] | select(.name == \"$1\") | $2" | grep -q true
+}
+# complete MODEL PROMPT: through the router.
+complete() {
+	curl -sS --noproxy '*' --max-time 60 "$router/v1/completions" \
+	    -H 'Content-Type: application/json' -d "{\"model\": \"$1\",
+	    \"prompt\": \"$2\", \"max_tokens\": 40}"
+}
+answers() {
+	complete "$1" "on we go" | grep -q '"finish_reason"'
+}
+
+echo sesame >"$work/key"
+stand_in one vllm /srv/llama sesame
+one=$port
+stand_in two sglang qwen
+two=$port
+stand_in three vllm mistral
+three=$port
+real_start llama-server 0
+router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
+    "    key_file: $work/key" \
+    '  - name: second' "    url: http://127.0.0.1:$two" \
+    '  - name: third' "    url: http://127.0.0.1:$three" '    kind: vllm' \
+    '  - name: small' "    url: $real_url"
+
+await 30 "the vLLM" shows fast '.state == "up" and .kind == "vllm" and
+    .version == "0.10.2" and .models_loaded == 1'
+await 30 "the SGLang" shows second '.state == "up" and .kind == "sglang" and
+    .version == "0.5.3" and .slots_total == 8'
+await 30 "the other vLLM" shows third '.state == "up" and .kind == "vllm"'
+await 30 "the llama-server" shows small '.kind == "llama-server"'
+
+# Each model is asked where it is.
+for model in /srv/llama qwen mistral tiny; do
+	await 30 "an answer of $model" answers "$model"
+done
+
+# And the log says by what.
+for server in vllm sglang llama-server; do
+	await 30 "a request to $server in the access log" \
+	    grep -q "\"server\":\"$server\"" "$work/state/access.log"
+done
+
+# What a request does is seen while it runs.
+while :; do
+	complete qwen "4 s" >"$work/slow.log"
+	grep -q '"completion_tokens"' "$work/slow.log" || exit 1
+	[ ! -e "$work/seen" ] || exit 0
+done &
+slow=$!
+await 30 "its slot and its tokens" shows second \
+    '.slots_busy == 1 and .tokens > 0 and .kv_used == 25'
+touch "$work/seen"
+wait "$slow" || fail "$(cat "$work/slow.log")"
+
+# One that sleeps is not asked, and serves again once it is woken.
+curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/sleep"
+complete mistral "2 s" >"$work/before.log" &
+wait $!
+await 90 "that it sleeps" shows third \
+    '.models_loaded == 0 and (.message | startswith("sleeps"))'
+# The router reads that from the segment a moment later.
+await 10 "the router to know it" eval '! answers mistral'
+asked=$(grep -c '^asleep' "$work/three.log") || true
+! answers mistral || fail "a server that sleeps was asked"
+[ "$(grep -c '^asleep' "$work/three.log")" = "$asked" ] ||
+    fail "it was asked in its sleep"
+curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/wake_up"
+await 90 "an answer once it was woken" answers mistral

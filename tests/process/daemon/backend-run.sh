@@ -1,0 +1,71 @@
+#!/bin/bash
+# systemd ends the model servers that droverd has started with the service, and
+# they are started with it again; one that somebody ended in between is not.
+. "$(dirname "$0")/../lib/library.sh"
+command -v ss >/dev/null || skip "ss is not here"
+
+# It is free much of the time, and whoever listens there is killed.
+take_ports
+port=$port_base
+cat >"$work/server" <<END
+#!/bin/sh
+exec perl -MIO::Socket::INET -e 'my \$s = IO::Socket::INET->new(Listen => 5,
+    LocalAddr => "127.0.0.1:$port", ReuseAddr => 1) or die;
+    while (my \$c = \$s->accept) { close \$c }'
+END
+chmod +x "$work/server"
+printf '%s\n' 'router:' '  listen: ""' 'backend:' '  discover: false' \
+    'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
+    "    command: $work/server" >"$work/drover.conf"
+
+server() {
+	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+is_there() {
+	[ -n "$(server)" ]
+}
+is_gone() {
+	! is_there
+}
+looks() {
+	pgrep -f "^drover-effector --act $work/state " >/dev/null
+}
+has_looked() {
+	! looks
+}
+# service RUN: droverd as in that run of its unit, until its effector is there.
+service() {
+	start "$1" env INVOCATION_ID="$1" "$bin/droverd" -r "$work/run" \
+	    -s "$work/state" -f "$work/drover.conf"
+	await 10 "the effector is up" grep -q 'effector: up' "$work/$1.log"
+}
+# Everything of it ends, and its server if there is one.
+end_service() {
+	local pid
+	# A server listens before it is written down in which run it began.
+	await 20 "the start is over" has_looked
+	pid=$(server)
+	[ -z "$pid" ] || kill -KILL "$pid"
+	kill -TERM "$last"
+	await 10 "droverd ends" stopped "$last"
+	await 5 "nobody listens" is_gone
+}
+stopped() {
+	! kill -0 "$1" 2>/dev/null || grep -q '^State:.Z' "/proc/$1/status"
+}
+
+service first
+await 20 "it is started" is_there
+end_service
+service second
+await 20 "it is started with the service again" is_there
+end_service
+# The same run: droverd alone was started anew.
+service second
+await 20 "droverd answers" "$bin/droverctl" -d "$work/run" version
+await 10 "it has looked for what to start" has_looked
+is_gone || fail "it was started against somebody's will"
+
+# Where there was nothing to start there is nothing to tell.
+! grep -q 'backend.start' "$work/second.log" ||
+    fail "it did nothing: $(grep backend.start "$work/second.log")"

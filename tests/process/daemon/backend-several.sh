@@ -1,0 +1,63 @@
+#!/bin/bash
+# A real llama-server with several models, of which one at a time is in memory:
+# drover shows which, has none loaded by looking, and answers for each.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+
+mkdir "$work/models"
+for model in one two 'three of a kind'; do
+	ln -s "$real/tiny.gguf" "$work/models/$model.gguf"
+done
+port=$(free_port)
+start server "$real/bin/llama-server" --offline --host 127.0.0.1 \
+    --port "$port" --models-dir "$work/models" --models-max 1 -c 2048 -np 2 \
+    -t 1 --metrics
+real_url=http://127.0.0.1:$port
+await 60 "llama-server to be ready" answers_at "$real_url/health"
+
+# shows TABLE CONDITION: a row of it is so.
+shows() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t "$1" | jq -e \
+	    ".tables.$1[] | select($2)" | grep -q .
+}
+# Which the server itself says are loaded.
+loaded() {
+	curl -sS --noproxy '*' "$real_url/v1/models" | jq -r '.data[] |
+	    select(.status.value == "loaded") | .id'
+}
+complete() {
+	curl -sS --noproxy '*' --max-time 120 "$router/v1/completions" \
+	    -H 'Content-Type: application/json' -d "{\"model\": \"$1\",
+	    \"prompt\": \"on we go\", \"max_tokens\": $2}"
+}
+answers() {
+	complete "$1" 4 | grep -q '"finish_reason"'
+}
+
+router_run 'backends:' '  - name: many' "    url: $real_url"
+await 30 "its models" shows backend '.models_stored == 3 and
+    .models_loaded == 0 and .state == "up" and .kind == "llama-server"'
+shows model '.name == "one" and .state == "stored"' || fail "one is not stored"
+[ -z "$(loaded)" ] || fail "$(loaded) was loaded by nobody's request"
+
+for model in one 'three of a kind' two; do
+	await 30 "an answer of $model" answers "$model"
+	[ "$(loaded)" = "$model" ] || fail "$(loaded) is loaded, not $model"
+	# Until it is seen at work.
+	rm -f "$work/seen"
+	while [ ! -e "$work/seen" ]; do
+		complete "$model" 250 >"$work/long.log"
+		grep -q '"completion_tokens":250' "$work/long.log" || exit 1
+	done &
+	long=$!
+	await 30 "$model in memory, and at work" shows backend \
+	    '.models_loaded == 1 and .slots_busy == 1 and .slots_total == 2
+	    and .tokens > 0'
+	await 30 "$model loaded" shows model \
+	    ".name == \"$model\" and .state == \"loaded\" and .context > 0"
+	touch "$work/seen"
+	wait "$long" || fail "$model was cut off: $(cat "$work/long.log")"
+done

@@ -1,0 +1,142 @@
+#!/bin/bash
+# A program that took the port of a model server is not ended by a restart of
+# that; a model server is, whoever had started it.
+. "$(dirname "$0")/../lib/library.sh"
+command -v ss >/dev/null || skip "ss is not here"
+
+# It is free much of the time, and whoever listens there is killed.
+take_ports
+port=$port_base
+mkdir -p "$work/state"
+# One that answers as an Ollama, as the command starts it.
+cat >"$work/server" <<END
+#!/bin/sh
+exec python3 "$tests/helpers/models-server.py" "$work/ports" 1@$port
+END
+chmod +x "$work/server"
+printf '%s\n' 'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
+    "    command: $work/server" >"$work/drover.conf"
+
+# effect CODE TEXT OPERATION
+effect() {
+	local rc=0
+	timeout 60 "$bin/drover-effector" --act "$work/state" \
+	    "$work/drover.conf" "$3" n1 1.1.1 5 n1/one '' 0 \
+	    >"$work/effect.log" 2>&1 || rc=$?
+	[ "$rc" -eq "$1" ] && { [ -z "$2" ] || grep -q "$2" \
+	    "$work/effect.log"; } ||
+	    fail "$3: $rc, not $1: $(cat "$work/effect.log")"
+}
+server() {
+	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+listens() {
+	[ -n "$(server)" ]
+}
+# Of whoever serves there now.
+end() {
+	local pid
+	pid=$(server)
+	kill -KILL "$pid"
+	await 10 "$pid ends" is_free
+}
+# Its last thread may have the port when no process is named for that any more.
+is_free() {
+	[ -z "$(ss -Hltn "sport = :$port")" ]
+}
+gone_from() {
+	[ "$(server)" != "$1" ]
+}
+
+# With the program of the command, python3, and a page for each question.
+mkdir "$work/pages" "$work/pages/v1"
+echo ok >"$work/pages/health"
+start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
+stranger=$last
+await 10 "a stranger listens" listens
+effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
+    backend.restart
+! gone "$stranger" || fail "the stranger was ended"
+[ "$(server)" = "$stranger" ] || fail "it does not serve"
+# Nor one that came while the server that drover had started was down.
+end
+effect 0 "it answers" backend.restart
+effect 0 "it answers" backend.restart
+end
+start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
+stranger=$last
+await 10 "a stranger listens" listens
+effect 20 "(pid $stranger) has its port" backend.restart
+! gone "$stranger" || fail "the stranger was ended"
+end
+
+# by_hand WORD...: a person starts it; a restart ends that one.
+by_hand() {
+	start by-hand "$@"
+	await 10 "it listens" listens
+	by_hand=$(server)
+}
+by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
+effect 0 "it answers" backend.restart
+gone_from "$by_hand" || fail "it was not ended"
+end
+
+# One that hangs answers nothing: it is known by what was seen there.
+by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
+effect 0 '' backend.start
+kill -STOP "$by_hand"
+effect 0 "it answers" backend.restart
+gone_from "$by_hand" || fail "it was not ended"
+end
+by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "3@$port"
+kill -STOP "$by_hand"
+effect 20 "(pid $by_hand) has its port" backend.restart
+kill -CONT "$by_hand"
+end
+
+# Or by its name, or its command line.
+printf '%s\n' 'use IO::Socket::INET;' 'my $s = IO::Socket::INET->new(' \
+    "Listen => 5, LocalAddr => '127.0.0.1:$port', ReuseAddr => 1) or die;" \
+    'sleep' >"$work/hangs"
+cp "$(command -v perl)" "$work/llama-server"
+for program in "$work/llama-server" perl; do
+	by_hand "$program" "$work/hangs"
+	[ "$program" != perl ] ||
+	    sed -i "s|command: .*|command: perl $work/hangs|" \
+	    "$work/drover.conf"
+	start effect "$bin/drover-effector" --act "$work/state" \
+	    "$work/drover.conf" backend.restart n1 1.1.1 5 n1/one '' 0
+	await 20 "$program is ended" gone_from "$by_hand"
+	await 20 "another one listens" listens
+	kill -KILL "$last" 2>/dev/null || true
+	end
+done
+
+# The whole of drover: the fault says who has the port.
+printf '%s\n' 'router:' '  listen: ""' 'backend:' '  discover: false' \
+    'policies:' '  - name: all' '    class: "*"' '    stage: auto' \
+    'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
+    "    command: $work/server" >"$work/drover.conf"
+mkdir -m 0700 "$work/run" "$work/another"
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/another"
+droverd=$last
+await 30 "the backend is up" output_has ' up ' "$bin/droverctl" \
+    -d "$work/run" backends
+# Or it might start the server again before the stranger is there.
+core=$(pgrep -P "$droverd" -x drover-core)
+kill -STOP "$core"
+end
+# shellcheck disable=SC2016 # it is Perl
+start stranger perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(
+    Listen => 5, LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1) or die;
+    while (my $c = $s->accept) { close $c }' "$port"
+stranger=$last
+await 10 "a stranger listens" listens
+kill -CONT "$core"
+await 60 "the fault says it" output_has \
+    "backend.crash .*not mended: perl (pid $stranger) has its port" \
+    "$bin/droverctl" -d "$work/run" faults
+! gone "$stranger" || fail "the stranger was ended"
+kill -TERM "$droverd"
+await 10 "droverd ends" gone "$droverd"

@@ -1,0 +1,42 @@
+#!/bin/bash
+# What droverd says to a service manager.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/parent-library.sh"
+
+start notify "$DROVER_BUILD/tests/programs/notify-listener" "$work/socket"
+await 10 'the socket' [ -S "$work/socket" ]
+
+said() {
+	grep -q -- "$1" "$work/notify.log"
+}
+
+watchdog_times() {
+	[ "$(grep -c WATCHDOG=1 "$work/notify.log")" -ge "$1" ]
+}
+
+# Not ready before the core is.
+does core silent
+does gpu absent
+# The socket holds some ten messages, and more are lost: signs of life must not
+# fill it while the listener waits for a processor.
+export NOTIFY_SOCKET="$work/socket" WATCHDOG_USEC=3000000
+start_droverd
+await 10 'a status' said 'STATUS=core starting, router up, effector up, recorder up, gpu absent (.*nothing'
+await 10 'the core to run' runs_anew core ''
+said READY && fail 'ready without a core'
+old=$(pid_of core)
+does core up
+kill -KILL "$old"
+await 10 'the next core' runs_anew core "$old"
+await 10 'ready' said READY=1
+await 10 'the status' said 'STATUS=core up, router up, effector up, recorder up, gpu absent'
+await 10 'signs of life' watchdog_times 3
+
+# The processes must not speak for the service.
+tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
+    grep -E 'NOTIFY_SOCKET|WATCHDOG' && fail 'inherited by the core'
+
+kill -HUP "$droverd"
+await 10 'reloading' said RELOADING=1
+stop_in 10000
+await 10 'stopping' said STOPPING=1

@@ -1,0 +1,112 @@
+#!/bin/bash
+# A model server at rest is left at rest: with droverd an Ollama unloads its
+# model, and a llama-server falls asleep, just when they do without it; both are
+# asked hardly anything meanwhile.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+real_install
+export DROVER_RUNTIME_DIRECTORY=$work/run
+mkdir -m 0700 "$work/run" "$work/state"
+stay_s=12
+
+now_ms() {
+	echo $(($(date +%s%N) / 1000000))
+}
+
+ask_ollama() {
+	real_post /api/generate '{"model":"tiny","prompt":"a b c",
+	    "stream":false,"options":{"num_predict":3}}' >/dev/null
+}
+
+ask_llama() {
+	real_post /completion '{"prompt":"a b c","n_predict":3}' >/dev/null
+}
+
+# Without a question: its runner has ended.
+ollama_rests() {
+	! pgrep -P "$real_pid" -f 'runner --model'
+}
+
+times_asleep() {
+	grep -c 'entering sleeping state' "$work/server-$llama_port.log" ||
+	    true
+}
+
+llama_rests() {
+	[ "$(times_asleep)" -gt "$slept" ]
+}
+
+# rests SERVER: if not, it was still awake at $awake.
+rests() {
+	local now
+	now=$(now_ms)
+	"$1_rests" || { awake=$now; false; }
+}
+
+# rest_ms SERVER: from the end of a request until it rests, as LEAST-MOST, for
+# this script may stand still at either end.  The first request loads the model,
+# so that the second is short.
+rest_ms() {
+	local sent answered awake
+	"ask_$1"
+	sent=$(now_ms)
+	"ask_$1"
+	answered=$(now_ms)
+	awake=$sent
+	slept=$(times_asleep)
+	await 40 "$1 to rest" rests "$1"
+	[ "$awake" -gt "$answered" ] || awake=$answered
+	echo "$((awake - answered))-$(($(now_ms) - sent))"
+}
+
+same() {
+	echo "$1: rests after $2 ms alone, $3 ms with droverd"
+	[ -n "$3" ] && [ $((${2%-*} - ${3#*-})) -le 1000 ] &&
+	    [ $((${3%-*} - ${2#*-})) -le 1000 ] ||
+	    fail "$1 does not rest as it did"
+}
+
+start_servers() {
+	real_start ollama 0 OLLAMA_KEEP_ALIVE=${stay_s}s
+	ollama_pid=$real_pid ollama_url=$real_url ollama_port=$real_port
+	real_start llama-server 0 --sleep-idle-seconds $stay_s
+	llama_pid=$real_pid llama_url=$real_url llama_port=$real_port
+}
+
+use() {
+	eval "real_pid=\$${1}_pid real_url=\$${1}_url real_port=\$${1}_port"
+}
+
+up() {
+	[ "$("$bin/droverctl" -j backends |
+	    jq '[.backends[] | select(.state == "up")] | length')" -eq 2 ]
+}
+
+asked() {
+	grep -c 'GET ' "$work/server-$ollama_port.log" || true
+}
+
+start_servers
+use ollama
+ollama_alone=$(rest_ms ollama)
+use llama
+llama_alone=$(rest_ms llama)
+kill -TERM "$ollama_pid" "$llama_pid"
+await 20 "the end of both" gone "$llama_pid"
+
+start_servers
+router_run 'backends:' '  - name: one' "    url: $ollama_url" \
+    '  - name: two' "    url: $llama_url"
+await 30 "droverd to see both" up
+use ollama
+same ollama "$ollama_alone" "$(rest_ms ollama)"
+since=$SECONDS before=$(asked)
+use llama
+same llama "$llama_alone" "$(rest_ms llama)"
+# One question in ten seconds, and three once after it has unloaded.
+[ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
+    fail "Ollama was asked $(($(asked) - before)) times while it rested"
+await 30 "that it sleeps is shown" eval '"$bin/droverstat" -j |
+    jq -e ".tables.model[] | select(.backend == \"two\") |
+    .state == \"stored\""'

@@ -1,0 +1,72 @@
+#!/bin/bash
+# A droverd at rest has none of the libraries that it needs only now and then,
+# and its router does not sweep; both are back when they are needed.  A library
+# that cannot be loaded is told of, and costs no row.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v curl >/dev/null || skip "curl is not here"
+
+mkdir "$work/broken"
+: >"$work/broken/librrd.so.8"
+LD_LIBRARY_PATH=$work/broken router_run '  workers: 1' '  idle_time: 1s'
+
+flush() {
+	"$bin/droverctl" -d "$work/run" store flush
+}
+is_refused() {
+	! flush && grep -q 'drover-rrd ended with 127: a library is missing' \
+	    "$work/droverd.log"
+}
+await 60 "that librrd is missed" is_refused
+grep -q 'librrd.so.8' "$work/droverd.log" || fail "it is not said which"
+rm "$work/broken/librrd.so.8"
+flush || fail "no flush with librrd: $?"
+"$DROVER_SOURCE/tests/check/rrdrows" "$work/state/rrd/n1/node.rrd" |
+    finds ' load1 ' || fail "the rows that waited are not written"
+
+pid_of() {
+	pgrep -P "$droverd" -x "drover-$1" || fail "there is no $1"
+}
+recorder=$(pid_of recorder)
+is_alone() {
+	! pgrep -P "$recorder"
+}
+await 90 "the end of drover-rrd" is_alone
+for name in core router effector recorder; do
+	maps=$(cat "/proc/$(pid_of $name)/maps")
+	! grep -E '/lib(rrd|cairo|X11|icu|curl|gnutls)' <<<"$maps" ||
+	    fail "the $name has these"
+done
+! grep /libcrypto "/proc/$(pid_of effector)/maps" || fail "the effector has it"
+
+# sweeps_every 'SECONDS, NANOSECONDS': the timer of the only worker.
+sweeps_every() {
+	grep -qsxF "it_interval: ($1)" "/proc/$(pid_of router)"/fdinfo/*
+}
+await 30 "the router rests" sweeps_every '5, 0'
+exec {client}<>"/dev/tcp/127.0.0.1/$router_port"
+await 30 "the router sweeps again" sweeps_every '0, 250000000'
+timeout 60 cat <&"$client" >/dev/null || fail "an idle client is not cut off"
+await 30 "the router rests again" sweeps_every '5, 0'
+curl -fsS --max-time 30 "$router/api/tags" | finds '"models"' ||
+    fail "no answer after the rest"
+await 30 "the access log" grep -q /api/tags "$work/state/access.log"
+
+# An effect asks with libcurl: here the router, for want of a model server.
+printf '%s\n' 'node:' '  name: n1' 'backends:' '  - name: b' \
+    "    url: $router" >"$work/effect.conf"
+probe() {
+	"$bin/drover-effector" --probe "$work/state" "$work/effect.conf" \
+	    model.pull n1 1.1.1 5 n1/b tiny 0
+}
+output_has 'it does not have tiny' probe || fail "no question: $(probe 2>&1)"
+
+# Where it is built with GnuTLS it has another name, and no other calls.
+libcurl=$(ldd "$bin/drover-exporter" | awk '$1 ~ /^libcurl/ { print $3 }')
+: >"$work/broken/libcurl.so.4"
+ln -s "$libcurl" "$work/broken/libcurl-gnutls.so.4"
+LD_LIBRARY_PATH=$work/broken output_has 'it does not have tiny' probe ||
+    fail "libcurl is not found by its second name"
+ln -sf libcurl.so.4 "$work/broken/libcurl-gnutls.so.4"
+LD_LIBRARY_PATH=$work/broken output_has 'without libcurl: .*libcurl.so.4' probe ||
+    fail "that libcurl is missed is not said"

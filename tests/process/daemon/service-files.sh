@@ -1,0 +1,35 @@
+#!/bin/bash
+# The unit, the user and the directories as systemd's own tools see them.
+. "$(dirname "$0")/../lib/library.sh"
+
+packaging=$DROVER_SOURCE/packaging
+command -v systemd-analyze >/dev/null || skip 'no systemd-analyze here'
+
+# The programs at the place that the unit names, for the verification.
+root=$work/root
+mkdir -p "$root/usr/sbin"
+sed "s|@droverd@|$bin/droverd|" "$packaging/droverd.service.in" \
+    >"$work/droverd.service"
+systemd-analyze verify --man=no "$work/droverd.service" \
+    >"$work/verify.log" 2>&1 || fail 'systemd-analyze verify'
+grep -q droverd.service "$work/verify.log" &&
+    fail "systemd-analyze: $(grep droverd.service "$work/verify.log")"
+
+# The user and the directories, made in a root of the test's own.
+mkdir -p "$root/etc" "$root/run" "$root/var/lib"
+if [ "$(id -u)" -ne 0 ]; then
+	echo 'not tried: sysusers and tmpfiles (need root)'
+	exit 0
+fi
+systemd-sysusers --root="$root" "$packaging/drover.sysusers"
+grep -q '^drover:' "$root/etc/passwd" || fail 'no user drover'
+grep -q '^drover:' "$root/etc/group" || fail 'no group drover'
+grep -q '^drover-router:' "$root/etc/passwd" || fail 'no drover-router'
+grep -q '^drover:.*router' "$root/etc/group" &&
+    fail 'the router is in the group of the operators'
+systemd-tmpfiles --root="$root" --create "$packaging/drover.tmpfiles"
+uid=$(sed -n 's/^drover:[^:]*:\([0-9]*\):.*/\1/p' "$root/etc/passwd")
+for directory in run/drover var/lib/drover; do
+	[ "$(stat -c '%u %a' "$root/$directory")" = "$uid 750" ] ||
+	    fail "$directory: $(stat -c '%u %a' "$root/$directory")"
+done

@@ -1,0 +1,98 @@
+#!/bin/bash
+# What the unit leaves of root is enough: for a router with its own user, for
+# a model server of another user that is found, ended and started again, and
+# for a hook that resets a GPU.
+. "$(dirname "$0")/../lib/library.sh"
+
+[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
+id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+unit=$DROVER_SOURCE/packaging/droverd.service.in
+rights=$(sed -n 's/^CapabilityBoundingSet=//p' "$unit")
+bounds=-all
+for right in $rights; do
+	right=${right#CAP_}
+	bounds=$bounds,+${right,,}
+done
+unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
+    XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
+chmod 0755 "$work"
+mkdir -m 0755 "$work/libexec" "$work/hooks"
+install -m 0755 "$bin"/drover-{core,router,effector,recorder,rrd,gpu} \
+    "$work/libexec"
+
+# A model server as far as an effector looks: it accepts.
+port=$(free_port)
+cat >"$work/server" <<END
+#!/bin/sh
+exec perl -MIO::Socket::INET -e 'my \$s = IO::Socket::INET->new(Listen => 5,
+    LocalAddr => "127.0.0.1:$port", ReuseAddr => 1); 1 while \$s->accept'
+END
+cat >"$work/hooks/gpu.reset" <<'END'
+#!/bin/sh
+sed -n 's/^CapEff:[[:space:]]*/rights /p' /proc/self/status
+END
+chmod 0755 "$work/server" "$work/hooks/gpu.reset"
+printf '%s\n' 'cluster:' '  listen: ""' 'router:' '  listen: ""' \
+    'healing:' "  hooks: $work/hooks" 'backend:' '  discover: false' \
+    'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
+    "    command: $work/server" '    user: daemon' >"$work/drover.conf"
+chmod 0644 "$work/drover.conf"
+
+limited() {
+	setpriv --no-new-privs --bounding-set "$bounds" "$@"
+}
+logged() {
+	grep -q "$1" "$work/droverd.log"
+}
+start_service() {
+	start droverd setpriv --no-new-privs --bounding-set "$bounds" \
+	    "$bin/droverd" -v --service --user nobody --router-user daemon \
+	    -f "$work/drover.conf" -r "$work/run" -s "$work/state" \
+	    --libexec-directory "$work/libexec"
+	droverd=$last
+	await 20 'the router' logged 'router: up'
+	await 20 'the backend' logged 'it runs as user daemon, and accepts'
+}
+start_service
+router=$(sed -n 's/.*router: up, process //p' "$work/droverd.log")
+[ "$(ps -o user= -p "$router")" = daemon ] ||
+    fail "the router: $(ps -o user= -p "$router")"
+
+# effect OPERATION: what it says.
+effect() {
+	limited "$work/libexec/drover-effector" --act "$work/state" \
+	    "$work/drover.conf" "$1" n1 1.1.1 5 n1/one gpu/0 0 2>&1 || true
+}
+server() {
+	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+# It is found by its port alone.
+former=$(server)
+rm "$work/state/effector/children/one"
+start restart effect backend.restart
+await 20 'the end of a server of another user' gone "$former"
+another_serves() {
+	[ -n "$(server)" ]
+}
+await 20 'another in its place' another_serves
+await 20 'the record of it' test -e "$work/state/effector/children/one"
+
+# CAP_SYS_ADMIN is number 21; the driver asks for it.
+got=$(effect gpu.reset)
+[ $((0x${got#rights } >> 21 & 1)) -eq 1 ] || fail "a hook has $got"
+
+# Without the rights to look into it, as in a container, it serves on too.
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+kill -KILL "$(server)"
+# None is started while its port is held.
+none_serves() {
+	! another_serves
+}
+await 20 'the end of the server' none_serves
+rm "$work/state/effector/children/one"
+bounds=$bounds,-sys_ptrace,-sys_admin
+start_service
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+another_serves || fail 'droverd has ended the server of another user'

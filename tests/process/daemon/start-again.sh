@@ -1,0 +1,47 @@
+#!/bin/bash
+# A backend that ends right after it was started is started again without a
+# wait of minutes, and what is in the way until then says how it ends.
+. "$(dirname "$0")/../lib/library.sh"
+command -v ss >/dev/null || skip "ss is not here"
+
+port=$(free_port)
+cat >"$work/server" <<END
+#!/bin/sh
+exec python3 "$tests/helpers/models-server.py" "$work/ports" 1@$port
+END
+chmod +x "$work/server"
+mkdir -m 0700 "$work/run" "$work/state"
+printf '%s\n' 'node:' '  name: n1' 'router:' '  listen: ""' 'backend:' '  discover: false' \
+    'policies:' '  - name: none' '    class: "*"' '    stage: observe' \
+    'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
+    "    command: $work/server" >"$work/drover.conf"
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+# end: the server, when it is up.
+end() {
+	await 30 "the backend is up" output_has ' up ' ctl backends
+	kill -KILL "$(ss -Hltnp "sport = :$port" |
+	    sed -n 's/.*pid=\([0-9]*\).*/\1/p')"
+	await 30 "it is down" output_has ' down ' ctl backends
+}
+
+end
+ctl start n1/one -r 'it died' >"$work/first" || fail "$(cat "$work/first")"
+id=$(sed -n 's/^plan \([0-9]*\) .*/\1/p' "$work/first")
+# An end before the step has seen it answer would fail the plan at once.
+await 30 "the plan has acted" output_has "^$id .*verifying" ctl plans
+end
+rc=0
+ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
+[ "$rc" -eq 3 ] && grep -q "3027.*plan $id; droverctl rollback $id ends it" \
+    "$work/second" || fail "$rc, $(cat "$work/second")"
+ctl why "$id" >"$work/why" || fail "no reason: $(cat "$work/why")"
+grep -q " asked for it, and no fault: 'it died'" "$work/why" ||
+    fail "$(cat "$work/why")"
+await 30 "the plan is given up" output_has "^$id .*\(failed\|rolled-back\)" \
+    ctl plans --ended
+ctl start n1/one -r 'it died again' >"$work/third" || fail "$(cat "$work/third")"
+await 30 "the backend is up" output_has ' up ' ctl backends

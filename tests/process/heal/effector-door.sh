@@ -1,0 +1,41 @@
+#!/bin/bash
+# Only the core of its droverd and root may tell an effector anything.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/parent-library.sh"
+
+[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
+id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+chmod 0755 "$work" "$libexec"
+install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
+start_droverd --service --user nobody
+await 10 'the effector up' logged 'effector: up'
+socket=$run/effector.sock
+[ "$(stat -c '%U %a' "$socket")" = 'nobody 600' ] ||
+    fail "$(stat -c '%U %a' "$socket")"
+
+# As if the file system had let everybody in.
+chmod 0755 "$run"
+chmod 0666 "$socket"
+# told USER: what it answers to a step that it refuses.
+told() {
+	timeout 30 python3 - "$socket" "$(id -u "$1")" <<-'END'
+	import json, os, socket, sys
+	os.setgroups([])
+	os.setresuid(int(sys.argv[2]), int(sys.argv[2]), int(sys.argv[2]))
+	s = socket.socket(socket.AF_UNIX)
+	s.connect(sys.argv[1])
+	step = dict(type="dispatch", plan=1, step=1, attempt=1, token=1,
+	    timeout_ms=1000, code=0, op="drain", node="n1", target="n1",
+	    argument="", text="")
+	try:
+	    s.sendall(json.dumps(step).encode() + b"\n")
+	    print(s.recv(4096).decode() or "nothing")
+	except OSError:
+	    print("nothing")
+	END
+}
+for user in nobody root; do
+	told $user | grep -q 'drain is no operation of an effector' ||
+	    fail "user $user is not heard"
+done
+[ "$(told daemon)" = nothing ] || fail 'another user is heard'

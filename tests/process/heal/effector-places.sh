@@ -1,0 +1,87 @@
+#!/bin/bash
+# The effector of a service is root, its state directory is not: wherever the
+# user of the service leads it, it writes only where root alone can.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/parent-library.sh"
+
+[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
+user=nobody
+id -u $user >/dev/null 2>&1 || skip "no user $user here"
+chmod 0755 "$work" "$libexec"
+install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
+
+# A backend that says who it is, and listens.
+port=$(free_port)
+cat >"$work/server" <<END
+#!/bin/sh
+echo "it runs"
+exec perl -MIO::Socket::INET -e 'my \$s = IO::Socket::INET->new(Listen => 5,
+    LocalAddr => "127.0.0.1:$port", ReuseAddr => 1); 1 while \$s->accept'
+END
+chmod 0755 "$work/server"
+printf '%s\n' 'backend:' '  discover: false' 'backends:' '  - name: one' \
+    "    url: http://127.0.0.1:$port" "    command: $work/server" \
+    >"$work/drover.conf"
+chmod 0644 "$work/drover.conf"
+
+run_service() {
+	start_droverd --service --user $user -f "$work/drover.conf"
+	await 10 'the effector up' logged 'effector: up'
+	await 20 'its backends seen to' has_looked
+}
+# What starts the backends has ended; where all run it says nothing.
+has_looked() {
+	! pgrep -f "^drover-effector --act $work/state " >/dev/null
+}
+
+# As user nobody would have it: links to where only root can write, and what a
+# droverd of that user knew.
+state=$work/state
+mkdir -m 0750 "$state"
+mkdir -m 0700 "$state/effector"
+mkdir "$work/roots"
+echo precious >"$work/roots/journal"
+ln -s "$work/roots" "$state/backends"
+ln -s "$work/roots" "$state/effector/children"
+fence='fence {"type":"ack","plan":0,"step":0,"attempt":0,"token":4711,'
+fence="$fence\"timeout_ms\":0,\"code\":0,\"op\":\"\",\"node\":\"\","
+fence="$fence\"target\":\"n1/one\",\"argument\":\"\",\"text\":\"\"}"
+echo "$fence" >"$state/effector/journal"
+chown -h $user "$state" "$state"/* "$state"/effector/*
+
+is_closed() {
+	[ "$(stat -c '%F %U %a' "$1")" = 'directory root 700' ] ||
+	    fail "$1: $(stat -c '%F %U %a' "$1")"
+}
+untouched() {
+	[ "$(ls "$work/roots")" = journal ] &&
+	    [ "$(cat "$work/roots/journal")" = precious ] ||
+	    fail "root was led to $(ls "$work/roots")"
+}
+run_service
+await 20 'its backend started' logged 'effector.*: it runs'
+untouched
+is_closed "$state/effector"
+is_closed "$state/backends"
+grep -q '"token":4711' "$state/effector/journal" ||
+    fail 'what was known is forgotten'
+grep -q 'it runs' "$state/backends/one.log" || fail 'no log of the backend'
+test -s "$state/effector/children/one" || fail 'no record of the backend'
+logged 'effector can be written by others: set aside as effector.former.1' ||
+    fail 'not said'
+
+# What stands there is root's now; it stays, and is used again.
+kill -TERM "$droverd"
+wait "$droverd"
+run_service
+logged 'set aside' && fail 'its own directory was set aside'
+
+# Exchanged while it runs.
+mv "$state/effector" "$state/moved"
+ln -s "$work/roots" "$state/effector"
+kill -TERM "$droverd"
+wait "$droverd"
+untouched
+run_service
+untouched
+is_closed "$state/effector"

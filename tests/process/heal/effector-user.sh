@@ -1,0 +1,122 @@
+#!/bin/bash
+# Who runs a model server that the effector of a service starts: whom the
+# configuration names, else who ran it before, and never root by itself.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+
+[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
+id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
+real_install
+# Where other users can run it.
+chmod 0755 "$work"
+cp -al "$real/llama.cpp" "$work/llama" 2>/dev/null ||
+    cp -a "$real/llama.cpp" "$work/llama"
+install -m 0644 "$real/tiny.gguf" "$work/tiny.gguf"
+port=$(free_port)
+cat >"$work/server" <<END
+#!/bin/sh
+echo begins >/dev/stderr || exit 1
+exec "$work/llama/bin/llama-server" --offline --host 127.0.0.1 --port $port \
+    -m "$work/tiny.gguf" --alias tiny -c 512 -np 1 -t 1
+END
+chmod 0755 "$work/server"
+usual=nobody
+! id -u ollama >/dev/null 2>&1 || usual=ollama
+
+configure() {
+	printf '%s\n' 'backends:' '  - name: one' \
+	    "    url: http://127.0.0.1:$port" "    command: $work/server" \
+	    "$@" >"$work/drover.conf"
+}
+# The state directory is that of a service.
+mkdir "$work/state"
+chown nobody "$work/state"
+# effect CODE OPERATION
+effect() {
+	local rc=0
+	timeout 60 "$bin/drover-effector" --act "$work/state" \
+	    "$work/drover.conf" "$2" n1 1.1.1 5 n1/one '' 0 \
+	    >"$work/effect.log" 2>&1 || rc=$?
+	[ "$rc" -eq "$1" ] || fail "$2: $rc, $(cat "$work/effect.log")"
+}
+server() {
+	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+server_answers() {
+	answers_at "http://127.0.0.1:$port/health"
+}
+runs_as() {
+	local user
+	user=$(ps -o user= -p "$(server)")
+	[ "$user" = "$1" ] || fail "it runs as $user, not as $1"
+}
+said() {
+	grep -q "$1" "$work/effect.log" || fail "$(cat "$work/effect.log")"
+}
+
+# Whoever listens there while it is down is not who runs it.
+configure
+start stranger setpriv --reuid daemon --regid daemon --clear-groups \
+    perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(Listen => 5,
+    LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1); sleep' "$port"
+stranger=$last
+listens() {
+	[ -n "$(server)" ]
+}
+await 10 'a stranger at its address' listens
+effect 0 backend.start
+kill -KILL "$stranger"
+await 10 'the end of the stranger' gone "$stranger"
+
+# An older droverd had started it as root.
+start server "$work/server"
+await 60 'a server of root' server_answers
+runs_as root
+effect 0 backend.start
+said "one: nothing says who runs it, .* user $usual, and not as root"
+runs_as root
+effect 0 backend.restart
+runs_as $usual
+said "one: nothing says who runs it, .* user $usual, and not as root"
+
+# Whom the configuration names, root as well.
+configure '    user: daemon'
+effect 0 backend.restart
+runs_as daemon
+tr '\0' '\n' <"/proc/$(server)/environ" | grep -qx 'USER=daemon' ||
+    fail 'in the environment of another'
+configure '    user: root'
+effect 0 backend.restart
+runs_as root
+# What the effector alone needs: CAP_SYS_PTRACE, CAP_SYS_ADMIN, CAP_SETPCAP.
+bounds=$(sed -n 's/^CapBnd:[[:space:]]*//p' "/proc/$(server)/status")
+[ $((0x$bounds & (1 << 19 | 1 << 21 | 1 << 8))) -eq 0 ] ||
+    fail "a server of root may have $bounds"
+
+# Who ran it when it was seen last, though it has ended since.
+kill -KILL "$(server)"
+configure
+effect 0 backend.restart
+runs_as daemon
+! grep -q 'nothing says' "$work/effect.log" || fail 'it was known'
+
+# A user that there is not is refused before anything is started.
+configure '    user: drover-no-such-user'
+! "$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 ||
+    fail 'no such user, and no complaint'
+grep -q 'drover.conf:5:11: backends\[0\].user: there is no user' \
+    "$work/check.log" || fail "$(cat "$work/check.log")"
+
+# Who is not root starts it as himself, or not at all.
+mkdir -m 0755 "$work/own"
+install -m 0755 "$bin/drover-effector" "$work/own"
+chown -R daemon "$work/own"
+kill -KILL "$(server)"
+configure '    user: nobody'
+chmod 0644 "$work/drover.conf"
+rc=0
+setpriv --reuid daemon --regid daemon --clear-groups \
+    "$work/own/drover-effector" --act "$work/own" "$work/drover.conf" \
+    backend.restart n1 1.1.1 5 n1/one '' 0 >"$work/effect.log" 2>&1 || rc=$?
+[ "$rc" -eq 20 ] || fail "as another without root: $rc"
+said 'cannot be started as user nobody: droverd is not root'

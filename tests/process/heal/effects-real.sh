@@ -1,0 +1,160 @@
+#!/bin/bash
+# What the effector does itself, on the real servers: models are loaded and
+# unloaded, a runner that hangs is ended, a restart is proven by a token, and
+# ends what the former server left and nobody else's.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+command -v jq >/dev/null || skip "jq is not here"
+real_install
+short='{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}'
+mkdir -p "$work/state/effector/children" "$work/state/backends" "$work/path"
+cleanup_test() {
+	real_end
+}
+
+# effect CODE TEXT OPERATION [ARGUMENT]: it ends with that code, and says so.
+effect() {
+	local code=$1 text=$2 rc=0
+	PATH=$work/path:$PATH timeout 60 "$bin/drover-effector" --act \
+	    "$work/state" "$work/drover.conf" "$3" n1 1.1.1 5 n1/one \
+	    "${4:-}" 0 >"$work/effect.out" 2>&1 || rc=$?
+	[ "$rc" -eq "$code" ] && grep -q "$text" "$work/effect.out" ||
+	    fail "$3 ${4:-}: $rc, $(cat "$work/effect.out")"
+}
+# configure LINE...: of the backend at real_url.
+configure() {
+	printf 'backends:\n  - name: one\n    url: %s\n' "$real_url" \
+	    >"$work/drover.conf"
+	for line in "$@"; do
+		printf '    %s\n' "$line" >>"$work/drover.conf"
+	done
+}
+# loaded MODEL FILTER: it is in the memory of the Ollama, and is so.
+loaded() {
+	curl -fs --noproxy '*' -m 30 "$real_url/api/ps" | jq -e \
+	    --arg model "$1" "[.models[] | select(.name == \$model)][0] |
+	    . != null and ($2)" >/dev/null
+}
+# runner MODEL: the process that computes for it in the server at real_port.
+runner() {
+	local blob
+	blob=$(real_post /api/show "{\"model\":\"$1\"}" |
+	    jq -r .modelfile | sed -n 's/^FROM //p')
+	pgrep -f "runner .*$blob" | while read -r pid; do
+		! tr '\0' '\n' <"/proc/$pid/environ" |
+		    grep -q "^OLLAMA_HOST=.*:$real_port$" || echo "$pid"
+	done
+}
+serves_at() {
+	ss -Hltnp "sport = :$1" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+# kill_server PORT: one that is still dying would be ended with its runner,
+# which then is nothing that it left.
+kill_server() {
+	local pid
+	pid=$(serves_at "$1")
+	kill -KILL "$pid"
+	await 20 "the end of the server at $1" gone "$pid"
+}
+# is_asked RUNNER: something lies unread at its port.
+is_asked() {
+	local port
+	port=$(tr '\0' ' ' <"/proc/$1/cmdline" |
+	    sed -n 's/.* --port \([0-9]*\).*/\1/p')
+	ss -Htn state established "sport = :$port" | finds '^[1-9]'
+}
+
+for name in ollama old-ollama; do
+	# shellcheck disable=SC2034 # of real.sh
+	real_ollama=$real/bin/$name
+	rm -f "$work/tiny"
+	real_start ollama 0
+	real_models vectors
+	configure "models: vectors:latest"
+
+	# The configuration wants one in memory; the other goes as ever.
+	effect 0 "tiny:latest is in memory, and generates" model.load \
+	    tiny:latest
+	effect 0 "in memory" model.load vectors:latest
+	loaded tiny:latest '.expires_at[0:4] | tonumber < 2100' ||
+	    fail "tiny stays for ever"
+	loaded vectors:latest '.expires_at[0:4] | tonumber > 2100' ||
+	    fail "vectors goes"
+	effect 20 "does not have none" model.load none:latest
+	effect 0 "gave .* MiB back" model.unload vectors:latest
+
+	# One that hangs lets go for no request: its runner is ended, and the
+	# server goes on.
+	hung=$(runner tiny:latest)
+	kill -STOP "$hung"
+	real_post /api/generate "$short" \
+	    >"$work/client.log" &
+	started="$started $!"
+	await 30 "the request to wait for the runner" is_asked "$hung"
+	effect 0 "runner of tiny:latest" model.unload "tiny:latest by-force"
+	await 20 "the end of the runner" gone "$hung"
+	effect 0 "generates" model.load tiny:latest
+
+	# Killed, it leaves its runner; so does another, which is not ours.
+	one_port=$real_port one_url=$real_url left=$(runner tiny:latest)
+	real_start ollama 0
+	real_post /api/generate "$short" \
+	    >"$work/client.log"
+	others=$(runner tiny:latest)
+	kill_server "$real_port"
+	kill_server "$one_port"
+	real_port=$one_port real_url=$one_url
+	configure "command: $work/ollama-$one_port"
+	effect 0 "1 process that it had left ended; it generates with 1 model" \
+	    backend.restart tiny:latest
+	await 20 "what it left is gone" gone "$left"
+	kill -0 "$others" || fail "the runner of another server was ended"
+	loaded tiny:latest true || fail "tiny is not in memory"
+
+	# Of one that drover started it knows the whole session.
+	left=$(runner tiny:latest)
+	kill -STOP "$left"
+	kill_server "$one_port"
+	effect 0 "1 process that it had left ended; it generates" \
+	    backend.restart tiny:latest
+	await 20 "what it left is gone" gone "$left"
+
+	# It hangs: what was in memory is not asked of it, but named.
+	kill -STOP "$(serves_at "$one_port")" "$(runner tiny:latest)"
+	effect 0 "it generates with 1 model" backend.restart tiny:latest
+	kill -KILL "$(runner tiny:latest)" "$others" "$(serves_at "$one_port")"
+done
+
+# A unit that does not stop is killed before systemd would do that.
+cat >"$work/path/systemctl" <<END
+#!/bin/sh
+echo "\$*" >>"$work/systemctl"
+case "\$*" in
+*" restart "*)
+	until [ -e "$work/killed" ]; do sleep 0.1; done
+	setsid "$work/ollama-$one_port" >"$work/unit.log" 2>&1 & ;;
+*" show "*)	echo deactivating ;;
+*" kill "*)	touch "$work/killed" ;;
+esac
+END
+chmod +x "$work/path/systemctl"
+configure "unit: ollama.service"
+effect 0 "generates with 1 model" backend.restart tiny:latest
+grep -q -- "kill -s KILL -- ollama.service" "$work/systemctl" ||
+    fail "$(cat "$work/systemctl")"
+kill -KILL "$(serves_at "$one_port")"
+
+# A llama-server answers that it lives before it has read its model; one for
+# embeddings makes no token, and says so.
+real_start llama-server 0
+configure "command: $work/llama-server-$real_port"
+effect 0 "it generates" backend.restart
+kill -STOP "$(serves_at "$real_port")"
+effect 0 "it generates" backend.restart
+effect 20 "does not have" model.load tiny
+kill -KILL "$(serves_at "$real_port")"
+real_command llama-server "$real_port" --embeddings -m "$real/vectors.gguf"
+effect 0 "it answers\|it generates" backend.restart
+kill -KILL "$(serves_at "$real_port")"
+printf '#!/bin/sh\nsleep 0.3\n' >"$work/llama-server-$real_port"
+effect 20 "ended" backend.restart

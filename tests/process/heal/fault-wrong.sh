@@ -1,0 +1,41 @@
+#!/bin/bash
+# A fault that is called wrong ends, and comes back with "fault right".
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# stands COUNT: of faults of the backend, at whose port nothing listens.
+stands() {
+	has n1 faults "[.faults[] | select(.class == \"backend.crash\" and
+	    .state != \"cleared\" and .state != \"suspected\")] | length == $1"
+}
+found_cluster 'backends:' '  - name: gone' \
+    "    url: http://127.0.0.1:$((port_base + 2))"
+await 60 'the fault' stands 1
+has n1 faults '.faults | any(.target == "n1/gone" and .cause == 0 and
+    (.text | test("nothing listens there")))' ||
+    fail "it does not say why: $(ctl n1 faults)"
+await 60 'its priority' has n1 faults \
+    'any(.faults[]; .target == "n1/gone" and .priority > 0)'
+await 60 'all to know of bars' has n1 cluster/status \
+    '.state.feature_level >= 14'
+# New detectors are given two minutes to find it again; a bar does not wait.
+kill_core n1
+await 60 'the next core' stands 1
+fault=$(ask n1 faults | jq '.faults[] | select(.class == "backend.crash").id')
+
+! ctl n1 fault wrong "$fault" </dev/null 2>"$work/refused" ||
+    fail 'no reason is needed'
+output_has "^fault/$fault: backend.crash of n1/gone only after [0-9]* s$" \
+    ctl n1 fault wrong "F$fault" --preview || fail 'the preview has no bar'
+ctl n1 fault wrong "$fault" -r 'it sleeps at night' >/dev/null
+output_has "^$fault  *backend.crash of n1/gone only after .* it sleeps at" \
+    ctl n1 fault bars || fail "the bar is not shown: $(ctl n1 fault bars)"
+output_has 'fault.wrong' ctl n1 audit || fail 'it is not in the audit'
+await 30 'the fault to end' stands 0
+
+output_has "^fault/$fault: backend.crash .* -> none$" \
+    ctl n1 fault right "$fault" --preview || fail 'the preview keeps the bar'
+ctl n1 fault right "$fault" >/dev/null
+output_has 'no fault was called wrong' ctl n1 fault bars ||
+    fail 'the bar stays'
+await 60 'the fault to be back' stands 1

@@ -1,0 +1,175 @@
+#!/bin/bash
+# A real model server that hangs is found, whoever asks it, and one that works
+# on a long prompt is left alone.
+# Usage: hang-real.sh PROGRAMS [-s SERVERS] [-f FAULTS] [-c CALLERS] [-n TRIALS]
+#	SERVERS	ollama old-ollama llama-server
+#	FAULTS	stop (the server) runner (the engine, stopped) wait (a deadlock)
+#		loop (without end) prompt (a long one: no fault)
+#	CALLERS	retry, leave (after 4 s, and try again), none
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+shift
+servers='ollama llama-server' faults='stop runner wait loop'
+callers='retry' trials=1
+while getopts s:f:c:n: option; do
+	case $option in
+	s)	servers=$OPTARG ;;
+	f)	faults=$OPTARG ;;
+	c)	callers=$OPTARG ;;
+	n)	trials=$OPTARG ;;
+	*)	exit 64 ;;
+	esac
+done
+hang=$DROVER_BUILD/tests/real-hang
+[ -x "$hang" ] || skip "code that hangs is for x86-64 only"
+command -v jq >/dev/null || skip "jq is not here"
+real_install
+export DROVER_RUNTIME_DIRECTORY=$work/run
+mkdir -m 0700 "$work/run" "$work/state"
+
+cleanup_test() {
+	[ -z "${engine:-}" ] || kill -KILL "$engine" 2>/dev/null || true
+	# What was started by those that are gone.
+	pkill -KILL -f "$work/ollama-models" || true
+}
+
+now_ms() {
+	echo $(($(date +%s%N) / 1000000))
+}
+
+# ask SECONDS TOKENS [PROMPT]: gives up after so many seconds.
+ask() {
+	printf '{"model":"%s","prompt":"%s","options":{"num_predict":%s}}' \
+	    "$model" "${3:-a b c}" "$2" |
+	    curl -sSN --noproxy '*' --max-time "$1" "$router/api/generate" \
+	    -d @- 2>/dev/null
+}
+
+# Asks until there is a file quiet.
+call() {
+	until [ -e "$work/quiet" ]; do
+		case $1 in
+		retry)	ask 100 5 || true ;;
+		leave)	ask 4 5 || true ;;
+		esac >/dev/null
+	done
+}
+
+engine_of() {
+	case $1 in
+	*ollama)	pgrep -P "$real_pid" -f 'runner --model' | head -n 1 ;;
+	*)	echo "$real_pid" ;;
+	esac
+}
+
+stuck() {
+	"$bin/droverctl" -j faults | jq '.faults[] |
+	    select(.class == "backend.stuck" and .state != "cleared")' |
+	    grep .
+}
+
+up() {
+	"$bin/droverctl" -j backends | jq -e '.backends[0].state == "up"'
+}
+
+# What is made to hang must compute: so a longer answer is on its way.
+inject() {
+	case $1 in
+	stop)	kill -STOP "$real_pid" ;;
+	runner)	kill -STOP "$engine" ;;
+	wait|loop)
+		rm -f "$work/answer.log"
+		ask 100 400 >"$work/answer.log" &
+		await 60 "it generates" grep -q response "$work/answer.log"
+		"$hang" "$engine" "$1" >"$work/hang.log" ||
+		    fail "nothing computed" ;;
+	esac
+}
+
+# In seconds, and what was wrong.
+limit_of() {
+	case $1 in
+	loop)	echo 60 ;;
+	*)	echo 30 ;;
+	esac
+}
+
+begin() {
+	rm -f "$work/quiet" "$work"/state/* 2>/dev/null || true
+	rm -rf "$work/state" "$work/run"
+	mkdir -m 0700 "$work/run" "$work/state"
+	model=large
+	case $1 in
+	llama-server)
+		real_start llama-server 0 -m "$real/large.gguf" \
+		    --alias large -c 16000 -np 1 ;;
+	old-ollama)
+		real_ollama=$real/bin/old-ollama real_start ollama 0
+		real_has large || real_models large ;;
+	*)	real_start ollama 0
+		real_has large || real_models large ;;
+	esac
+	router_run 'backends:' '  - name: one' "    url: $real_url"
+	await 120 "an answer" eval 'ask 100 2 | grep -q "\"done\":true"'
+	engine=$(engine_of "$1")
+}
+
+end() {
+	touch "$work/quiet"
+	kill -TERM "$droverd"
+	kill -KILL "$engine" "$real_pid" 2>/dev/null || true
+	wait 2>/dev/null || true
+}
+
+# The server reads 4,000 tokens on one thread, which takes minutes, and is
+# answered: nothing is found all the while.
+long_prompt() {
+	local begun
+	begin "$1"
+	begun=$(now_ms)
+	{
+		printf '{"model":"large","options":{"num_predict":1,'
+		printf '"num_ctx":16000,"num_thread":1},"prompt":"'
+		printf 'a b c d %.0s' $(seq 1000)
+		printf '"}'
+	} >"$work/long.json"
+	start long curl -sSN --noproxy '*' --max-time 3000 \
+	    "$router/api/generate" -d "@$work/long.json"
+	until gone "$last"; do
+		! stuck >/dev/null || fail "$1: a long prompt: $(stuck)"
+	done
+	grep -q '"done":true' "$work/long.log" || fail "$1: no answer"
+	echo "$1, a long prompt: left alone for $(($(now_ms) - begun)) ms"
+	end
+}
+
+trial() {
+	local server=$1 fault=$2 caller=$3 begun took
+	if [ "$fault" = prompt ]; then
+		long_prompt "$server"
+		return
+	fi
+	begin "$server"
+	[ "$caller" = none ] || start caller call "$caller"
+	begun=$(now_ms)
+	inject "$fault"
+	begun=$(now_ms)
+	await "$(limit_of "$fault")" "$server, $fault, $caller: it is stuck" \
+	    stuck
+	took=$(($(now_ms) - begun))
+	echo "$server, $fault, $caller: found after $took ms:" \
+	    "$(stuck | jq -r .text)"
+	end
+}
+
+for server in $servers; do
+	for fault in $faults; do
+		[ "$server $fault" != 'llama-server runner' ] || continue
+		for caller in $callers; do
+			for _ in $(seq "$trials"); do
+				trial "$server" "$fault" "$caller"
+			done
+		done
+	done
+done

@@ -1,0 +1,99 @@
+#!/bin/bash
+# A real Ollama dies.  Where the configuration does not name it drover plans
+# nothing that it cannot do, and says what would let it; where it knows how, the
+# model is in memory again before the first request comes, and none is refused
+# while it is seen whether it helped.
+. "$(dirname "$0")/../lib/library.sh"
+. "$(dirname "$0")/../lib/healing-library.sh"
+real_install
+cleanup_test() {
+	real_end
+}
+short='{"model":"tiny:latest","prompt":"a","options":{"num_predict":3}}'
+repair() {
+	"$ctl" -j backends | jq -e --arg how "$1" \
+	    '.backends[0].repair == $how' >/dev/null
+}
+server() {
+	ss -Hltnp "sport = :$real_port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
+}
+
+real_start ollama 0
+router=$(free_port)
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+router:
+  listen: 127.0.0.1:$router
+healing:
+  hooks: $work/hooks
+policies:
+  - name: by-itself
+    stage: auto
+END
+# Found where Ollama itself would listen.
+export OLLAMA_HOST=127.0.0.1:$real_port
+launch
+await 30 "it is found" repair unlisted
+# Backends are shown before the log is read.
+await 30 "the state is ready" eval '"$ctl" -j cluster |
+    jq -e ".state.feature_level >= 5"'
+"$ctl" simulate --inject backend.crash@n1/ollama --approve \
+    --outcome no-effect >"$work/simulated" || true
+grep -q '^end: escalated' "$work/simulated" || fail "$(cat "$work/simulated")"
+! grep -q 'backend.restart of' "$work/simulated" ||
+    fail "it would restart it: $(cat "$work/simulated")"
+kill -KILL "$(server)"
+await 180 "a person is called" fault backend.crash '.state == "escalated"'
+"$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/ollama" or
+    .strategy == "watch")' >/dev/null ||
+    fail "it tried what it cannot: $("$ctl" plans --ended)"
+"$ctl" audit >"$work/audit"
+grep -q 'see drover-backend-down(7); .*drover.conf(5)' "$work/audit" ||
+    fail "it does not say what would help: $(cat "$work/audit")"
+# A hook may know what to do with its models.
+mkdir "$work/hooks"
+touch "$work/hooks/model.load"
+await 10 "the hook is seen" repair none
+touch "$work/hooks/backend.restart"
+await 10 "the hook that starts it is seen" repair hook
+rm -r "$work/hooks"
+finish
+unset OLLAMA_HOST
+
+# The same, and drover knows how.
+rm -rf "$work/state"
+mkdir -m 0700 "$work/state"
+cat >>"$work/drover.conf" <<END
+backends:
+  - name: ollama
+    url: $real_url
+    command: $work/ollama-$real_port
+END
+sed -i 's/    stage: auto/&\n    allow: backend.restart/' "$work/drover.conf"
+launch
+await 60 "drover starts it" backend_is up
+await 10 "it says how" repair command
+real_post /api/generate "$short" >"$work/first.log"
+# A server at rest is asked every 10 s.
+await 40 "the model is in memory" eval '"$ctl" -j models |
+    jq -e ".models[] | select(.state == \"loaded\")"'
+kill -KILL "$(server)"
+await 60 "requests are let in while it is watched" plan \
+    '.state == "verifying" or .state == "succeeded"' backend.crash
+curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" | jq -e \
+    '.models[0].name == "tiny:latest"' >/dev/null ||
+    fail "the model is not in memory"
+id=$("$ctl" -j plans --ended |
+    jq '[.plans[] | select(.class == "backend.crash")][-1].id')
+"$ctl" -j plan "$id" | jq -e 'any(.steps[]; .operation == "release" and
+    .state == "done")' >/dev/null ||
+    fail "it is held back: $("$ctl" plan "$id")"
+# The row of the backend follows the state of the plan.
+await 10 "it is shown so" eval '"$ctl" -j backends |
+    jq -e ".backends[0].quarantined == \"no\""'
+await 60 "it helped" plan '.state == "succeeded"' backend.crash
+curl -fsS --noproxy '*' -m 30 "http://127.0.0.1:$router/api/generate" \
+    -d "$short" >"$work/last.log" || fail "no answer: $(cat "$work/last.log")"
+finish
+check --ended

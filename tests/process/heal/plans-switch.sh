@@ -1,0 +1,67 @@
+#!/bin/bash
+# With service_restart false a backend that crashed is not restarted, though
+# the policy would have it done at once: a person is called, and told why.  An
+# operator can restart it, and so does drover once it may.
+. "$(dirname "$0")/../lib/library.sh"
+. "$(dirname "$0")/../lib/healing-library.sh"
+
+backend llama
+cleanup_test() {
+	crash llama || true
+}
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+collect:
+  interval: 200ms
+backend:
+  probe_interval: 200ms
+  probe_timeout: 10s
+backends:
+  - name: llama
+    url: http://127.0.0.1:$port_llama
+    command: $work/llama
+policies:
+  - name: crashes
+    class: backend.crash
+    stage: auto
+    allow: backend.restart
+fault_tolerance:
+  self_healing:
+    service_restart: false
+END
+"$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 ||
+    fail "$(cat "$work/check.log")"
+! grep -q 'nothing acts' "$work/check.log" || fail "$(cat "$work/check.log")"
+
+called() {
+	fault backend.crash '.state == "escalated" and
+	    (.text | test("self_healing.service_restart is false"))'
+}
+begun() {
+	grep -c '"what":"start"' "$work/ledger" || true
+}
+
+launch
+await 60 "drover starts the backend" backend_is up
+before=$(begun)
+crash llama
+await 60 "a person is called" called
+"$ctl" -j plans --ended | jq -e 'all(.plans[]; .target != "n1/llama")' \
+    >/dev/null || fail "a plan was made: $("$ctl" plans --ended)"
+[ "$(begun)" = "$before" ] || fail "it acted: $(cat "$work/ledger")"
+backend_is down || fail "it was restarted: $("$ctl" backends)"
+
+"$ctl" restart n1/llama -r "the card is back" >/dev/null || fail restart
+await 60 "an operator restarts it" backend_is up
+await 60 "its plan ends" plan '.state == "succeeded"' '' n1/llama
+await 60 "the fault is over" fault backend.crash \
+    '.state == "cleared" or .state == "resolved"'
+
+"$ctl" config set fault_tolerance.self_healing.service_restart true \
+    -r "we trust it" >/dev/null || fail "config set"
+crash llama
+await 90 "drover restarts it" plan '.state == "succeeded" and
+    .strategy == "backend.restart"' backend.crash
+backend_is up || fail "it is not up: $("$ctl" backends)"
+finish

@@ -1,0 +1,61 @@
+#!/bin/bash
+# One of two Ollamas is stopped, and all that drover can do is to put it in
+# quarantine.  There it stays, also once drover knows how to restart it, until a
+# person has it restarted, as drover-backend-stuck(7) says.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/healing-library.sh"
+real_install
+cleanup_test() {
+	real_end
+}
+
+real_start ollama 0
+one=$real_pid one_port=$real_port one_url=$real_url
+real_start ollama 0
+# configure TEXT: with that behind the backend "one".
+configure() {
+	cat >"$work/drover.conf" <<-END
+	node:
+	  name: n1
+	router:
+	  listen: 127.0.0.1:$router
+	backend:
+	  discover: false
+	backends:
+	  - name: two
+	    url: $real_url
+	  - name: one
+	    url: $one_url
+	$1
+	END
+}
+quarantined() {
+	"$ctl" -j backends | jq -e --arg is "$1" '.backends[] |
+	    select(.name == "one") | .quarantined == $is' >/dev/null
+}
+router=$(free_port)
+configure 'policies:
+  - name: apart
+    stage: auto
+    allow: quarantine'
+launch
+await 30 "both serve" eval 'backend_is up one && backend_is up two'
+for url in "$one_url" "$real_url"; do
+	curl -fsS --noproxy '*' -m 60 "$url/api/generate" -o "$work/answer" \
+	    -d '{"model":"tiny","prompt":"a","options":{"num_predict":3}}'
+done
+await 30 "both have it in memory" eval '"$ctl" -j models | jq -e "
+    [.models[] | select(.state == \"loaded\")] | length == 2" >/dev/null'
+kill -STOP "$one"
+await 60 "it is set apart" quarantined yes
+await 120 "a person is called" fault backend.stuck '.state == "escalated"'
+finish
+
+configure "    command: $work/ollama-$one_port"
+launch
+await 60 "it is in quarantine still" quarantined yes
+"$ctl" restart n1/one -r 'it hangs' >"$work/restart.log" 2>&1 ||
+    fail "it cannot be restarted: $(cat "$work/restart.log")"
+await 120 "it is restarted" plan '.state == "succeeded"' '' n1/one
+quarantined no || fail "it is held back: $("$ctl" backends)"
+finish

@@ -1,0 +1,75 @@
+#!/bin/bash
+# The only Ollama is stopped, as by a debugger, and drover does not know how to
+# start it.  Who asks is told soon, in the form of the API that was asked, and
+# the fault says what a person can do.  Once drover knows how to restart it
+# there is a plan for it after all.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/healing-library.sh"
+real_install
+cleanup_test() {
+	real_end
+}
+
+real_start ollama 0
+server=$real_pid
+router=$(free_port)
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+router:
+  listen: 127.0.0.1:$router
+backend:
+  discover: false
+backends:
+  - name: ollama
+    url: $real_url
+END
+launch
+
+# ask PATH JSON: the status; the head and the body are in $work.
+ask() {
+	curl -sS --noproxy '*' -m 60 -D "$work/head" -o "$work/body" \
+	    -w '%{http_code}' "http://127.0.0.1:$router$1" -d "$2"
+}
+generate='{"model":"tiny","prompt":"a","options":{"num_predict":3}}'
+chat='{"model":"tiny","max_tokens":3,
+    "messages":[{"role":"user","content":"a"}]}'
+answers() {
+	[ "$(ask /api/generate "$generate")" = 200 ]
+}
+# refused PATH JSON FILTER: soon, and with the reason there in the body.
+refused() {
+	[ "$(ask "$1" "$2")" = 503 ] || fail "$1: $(cat "$work/head")"
+	grep -qi '^Retry-After: [1-9]' "$work/head" ||
+	    fail "$1: $(cat "$work/head")"
+	jq -e "$3 | startswith(\"no backend that has the model answers\")" \
+	    "$work/body" >/dev/null || fail "$1: $(cat "$work/body")"
+}
+
+await 60 "an answer" answers
+kill -STOP "$server"
+refused /api/generate "$generate" .error
+refused /v1/chat/completions "$chat" .error.message
+# Who is told that a model is gone pulls it.
+refused /api/show '{"model":"tiny"}' .error
+
+await 60 "a person is called" fault backend.stuck '.state == "escalated"'
+"$ctl" -j faults | jq -r '.faults[].text' >"$work/text"
+grep -q "goes on with kill -CONT $server;" "$work/text" ||
+    fail "what to do: $(cat "$work/text")"
+grep -q 'a command or a unit for the backend in drover.conf(5)$' \
+    "$work/text" || fail "what is missing: $(cat "$work/text")"
+
+echo "    command: $work/ollama-$real_port" >>"$work/drover.conf"
+finish
+launch
+await 60 "there is a plan" plan \
+    '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
+# A busy machine has faults and plans of its own.
+id=$("$ctl" -j plans |
+    jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
+"$ctl" approve "$id" >/dev/null || fail "it cannot be approved"
+await 120 "it is repaired" plan '.state == "succeeded"' backend.stuck
+answers || fail "no answer: $(cat "$work/body")"
+finish
+check --ended

@@ -1,0 +1,43 @@
+#!/bin/bash
+# What is usual is learned from the series of a version that did not know it,
+# outlives a restart, and comes to the machine that takes the place of its node.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+command -v rrdtool >/dev/null || skip "rrdtool is not here"
+# shellcheck disable=SC2034 # for cluster-library.sh
+seat=--plain
+# knows_from WHERE
+knows_from() {
+	await 60 "n2 to know what is usual from $1" grep -q \
+	    "what is usual is known, from $1" "$work/n2.log"
+}
+
+# Twelve hours, up to now.
+series=$work/n2/state/rrd/n2/node.rrd
+now=$(($(date +%s) / 60 * 60))
+mkdir -p "${series%/*}"
+chmod -R go-w "$work/n2"
+rrdtool create "$series" --start $((now - 43260)) --step 60 \
+    DS:load1:GAUGE:120:U:U DS:forks:GAUGE:120:U:U RRA:AVERAGE:0.5:1:10080
+for ((at = now - 43200; at <= now; at += 60)); do
+	echo "$at:1.$((at / 60 * 7 % 10)):$((20 + at / 60 * 5 % 7))"
+done | xargs rrdtool update "$series"
+
+found_cluster
+join_node n2 'store:' '  series: off'
+knows_from 'the recorded history'
+await 60 'n1 to keep it' test -s "$work/n1/state/usual/n2.usual"
+! grep -q 'what is usual is known' "$work/n1.log" ||
+    fail 'n1 takes what is usual for n2 for its own'
+
+stop_node n2
+rm -r "$work/n2/state/rrd"
+run_node n2
+knows_from 'its file'
+
+kill_node n2
+await 60 'n2 to be down' has n1 nodes/n2 '.node.state == "down"'
+rm -r "$work/n2" "$work/n2.log"
+join_node n2
+knows_from n1

@@ -1,0 +1,284 @@
+# What the tests of several nodes share, after library.sh: nodes n1, n2 ...
+# on loopback, each a droverd of its own below $work, and ways to ask them.
+
+command -v curl >/dev/null || skip "curl is not here"
+command -v jq >/dev/null || skip "jq is not here"
+export LC_ALL=C.UTF-8
+. "$tests/lib/acts-library.sh"
+
+# A port for each node.
+take_ports
+
+# Where a node is reached, and what a command is run with to be there: all
+# are on loopback, unless a test lays a network, see network-library.sh.
+address_of() {
+	echo "127.0.0.1:$((port_base + ${1#n}))"
+}
+place_of() {
+	[ ! -e "$work/$1/place" ] ||
+	    echo "nsenter --net=/proc/$(cat "$work/$1/place")/ns/net"
+}
+
+# configure NODE [LINE...]: its file, which ends with the section cluster;
+# lines go on in that, and may begin others.  $router_lines, $node_lines and
+# $collect_lines go into the sections of these names.
+configure() {
+	local node=$1 address listen='' peers=''
+	address=$(address_of "$1")
+	if [ "${routers:-no}" != no ]; then
+		listen=$(router_of "$node")
+		peers=$(router_of "$node" 8)
+	fi
+	shift
+	mkdir -p "$work/$node"
+	cat >"$work/$node/drover.conf" <<-END
+	node:
+	  name: $node
+	  address: ${address%:*}
+	${node_lines:-}
+	log:
+	  level: debug
+	collect:
+	  interval: 200ms
+	${collect_lines:-}
+	backend:
+	  discover: false
+	router:
+	  listen: "$listen"
+	  peers: "$peers"
+	${router_lines:-}
+	cluster:
+	  listen: "$address"
+	END
+	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$work/$node/drover.conf"
+}
+
+# router_of NODE [PLACE]: where its router answers, of at most four nodes.  A
+# test that wants routers sets routers=yes.
+router_of() {
+	echo "127.0.0.1:$((port_base + ${2:-4} + ${1#n}))"
+}
+
+# run_node NODE: its output goes on in NODE.log from start to start.
+run_node() {
+	# shellcheck disable=SC2046
+	$(place_of "$1") "$bin/droverd" -r "$work/$1/run" -s "$work/$1/state" \
+	    -f "$work/$1/drover.conf" >>"$work/$1.log" 2>&1 &
+	last=$!
+	started="$started $last"
+	echo "$last" >"$work/$1/pid"
+}
+
+pid_of_node() {
+	cat "$work/$1/pid"
+}
+
+# ctl NODE VERB...
+ctl() {
+	local node=$1
+	shift
+	"$bin/droverctl" -d "$work/$node/run" "$@"
+}
+
+# ask NODE PATH [CURL OPTION...]
+ask() {
+	local node=$1 path=$2
+	shift 2
+	curl -sS --max-time 30 --unix-socket "$work/$node/run/core.sock" \
+	    "$@" "http://drover/api/v1/$path"
+}
+
+# act METHOD PATH BODY: of one of $nodes after the other, for $patience s.
+patience=10
+act() {
+	local all
+	read -ra all <<<"$nodes"
+	ask "${all[${tries:-0} % ${#all[@]}]}" "$2" --max-time $patience -X "$1" \
+	    -H 'Content-Type: application/json' -d "$3"
+}
+
+# has NODE PATH FILTER: the answer is so that jq says true.
+has() {
+	local shown
+	shown=$(ask "$1" "$2") && jq -e "$3" >/dev/null <<<"$shown"
+}
+
+ended() {
+	local line
+	line=$(sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' \
+	    "/proc/$1/status" 2>/dev/null) || true
+	[ -z "$line" ] || [ "$line" = Z ]
+}
+
+# Everything of that node at once, as a power cut does.
+kill_node() {
+	local pid family
+	pid=$(pid_of_node "$1")
+	family="$pid $(cat "/proc/$pid/task/$pid/children" 2>/dev/null)"
+	# shellcheck disable=SC2086
+	kill -KILL $family 2>/dev/null || true
+	for pid in $family; do
+		await 30 "$pid is gone" ended "$pid"
+	done
+}
+
+# kill_core NODE: droverd starts another.
+kill_core() {
+	local core
+	core=$(pgrep -P "$(pid_of_node "$1")" -x drover-core) || return 0
+	# It may have ended by itself just now.
+	kill -KILL "$core" 2>/dev/null || true
+	await 30 "the core of $1 is gone" ended "$core"
+}
+
+stop_node() {
+	kill -TERM "$(pid_of_node "$1")"
+	await 30 "$1 ends" ended "$(pid_of_node "$1")"
+}
+
+# Which node leads, as NODE knows it: one that stands still says so as before.
+leader() {
+	ask "$1" cluster/status | jq -r \
+	    '[.members[] | select(.role == "leader")] | max_by(.term).name // ""'
+}
+
+# await_leader NODE: until it knows who leads, which is in $leading then.
+see_leader() {
+	leading=$(leader "$1")
+	[ -n "$leading" ]
+}
+await_leader() {
+	await 20 "$1 knows who leads" see_leader "$1"
+}
+
+# found_cluster: n1 begins the cluster "test".
+found_cluster() {
+	configure n1 "$@"
+	run_node n1
+	await 15 "n1 is ready" has n1 cluster/status \
+	    '.state.nodes == 1 and .state.feature_level >= 5'
+	ctl n1 cluster init test >"$work/init.out" ||
+	    fail "cluster init: $(cat "$work/init.out")"
+	await 15 "n1 has its certificate" has n1 cluster/status \
+	    '.members[0].certificate > 0'
+}
+
+# three_voters [LINE...]: n1, n2 and n3 are a cluster, and each knows that
+# all of them vote.
+three_voters() {
+	local node
+	found_cluster "$@"
+	join_node n2 "$@"
+	join_node n3 "$@"
+	nodes='n1 n2 n3'
+	for node in $nodes; do
+		await 60 "$node sees three voters" members "$node" voter 3
+	done
+}
+
+# invite NODE [OPTION...]: a token that this node gives.
+invite() {
+	local node=$1
+	shift
+	ctl "$node" cluster token "$@" 2>"$work/invite.err" |
+	    grep -o 'drover1\.[A-Za-z0-9_-]*' | head -n 1
+}
+
+# join NODE TOKEN: what it says is in join.out.
+join() {
+	# shellcheck disable=SC2046
+	$(place_of "$1") "$bin/droverd" join -s "$work/$1/state" -f "$work/$1/drover.conf" \
+	    "$2" >"$work/join.out" 2>&1
+}
+
+# join_node NODE [LINE...]: with a token that n1 gives.  Where seat is --plain
+# it has no part in the log, for which its core would begin anew.
+join_node() {
+	local node=$1
+	shift
+	configure "$node" "$@"
+	# shellcheck disable=SC2086
+	join "$node" "$(invite n1 ${seat:-})" || fail "$node does not join: \
+$(cat "$work/invite.err" "$work/join.out")"
+	run_node "$node"
+	await 20 "n1 sees $node" is_up n1 "$node"
+}
+
+# is_up NODE OTHER: as NODE sees it.
+is_up() {
+	has "$1" nodes ".nodes[] | select(.name == \"$2\") | .state == \"up\""
+}
+
+# await_keys COUNT: so many nodes there are, and the log knows the key of each.
+known_by_keys() {
+	has n1 nodes ".nodes | length == $1 and all(.key != \"\")"
+}
+await_keys() {
+	await 30 "nodes are known by their keys" known_by_keys "$1"
+}
+
+# recertify NODE DIRECTORY SECONDS: another certificate for it, while it is
+# stopped, by the authority there; below 0: until so long ago.
+recertify() {
+	"$DROVER_BUILD/tests/recertify" "$work/$1/state/cluster" "$2" "$3" ||
+	    fail "no certificate for $1"
+}
+# is_good_for NODE SECONDS: its certificate.
+is_good_for() {
+	local end
+	end=$(openssl x509 -noout -enddate \
+	    -in "$work/$1/state/cluster/node.pem" | cut -d= -f2)
+	[ "$(date -d "$end" +%s)" -gt $(($(date +%s) + $2)) ]
+}
+
+# members NODE ROLE COUNT
+members() {
+	has "$1" cluster/status \
+	    "[.members[] | select(.kind == \"$2\")] | length == $3"
+}
+
+# start_client NAME: acts by way of all of $nodes, in NAME.acked.
+start_client() {
+	client "$work/$1.acked" "$1" 2>"$work/$1.log" &
+	clients="${clients:-} $!"
+	started="$started $!"
+}
+
+# more_acked COUNT: than there were when $before was set.
+more_acked() {
+	[ "$(cat "$work"/*.acked 2>/dev/null | wc -l)" -ge \
+	    $((before + $1)) ]
+}
+
+# acts_go_on SECONDS
+acts_go_on() {
+	before=$(cat "$work"/*.acked 2>/dev/null | wc -l)
+	await "$1" "acts are acknowledged" more_acked 20
+}
+
+stop_clients() {
+	local pid
+	touch "$work/stop"
+	for pid in $clients; do
+		wait "$pid" || fail "a client was refused: $(cat "$work"/?.log)"
+	done
+	cat "$work"/?.acked >"$work/acked"
+}
+
+# check_members NODE...: those that have the log have the same, and in it
+# what was acknowledged.  Who was away may have to catch up first.
+check_members() {
+	local node directories=
+	for node; do
+		directories="$directories $work/$node/state"
+	done
+	# shellcheck disable=SC2086
+	(await 20 "the members have the same" check $directories) ||
+	    fail "$(cat "$work/check.out")"
+	cat "$work/check.out"
+}
+
+check() {
+	"$DROVER_SOURCE/tests/check/drovercheck" --nodes "$@" \
+	    --acked "$work/acked" >"$work/check.out"
+}

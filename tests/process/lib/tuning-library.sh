@@ -1,0 +1,155 @@
+# Backends that are tuned, with windows as short as can be; after library.sh.
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+# shellcheck disable=SC2034 # for the tests
+tuning=('policies:' '  - name: tune' '    class: tune.*' '    stage: auto'
+    'fault_tolerance:'
+    '  self_healing: {healing_interval: 10s, monitoring_interval: 1s}'
+    '  predictive_detection: {prediction_interval: 10s}'
+    '  config_adaptation: {interval: 100s}')
+
+# entry NAME PORT COMMAND [KNOBS]: one of backends, of $kind.
+entry() {
+	printf '  - {name: %s, url: "http://127.0.0.1:%s", kind: %s, ' "$1" "$2" \
+	    "${kind:-llama-server}"
+	printf 'command: "%s", tune: "%s"}' "$3" "${4:-}"
+}
+
+# trial FILTER: the first trial, which is in $work/trial then, is so.
+trial() {
+	{ ask n1 plans; ask n1 'plans?ended=yes'; } | jq -se "[.[].plans[] |
+	    select(.class == \"tune.trial\")] | min_by(.id) |
+	    select(. != null) | select($1)" >"$work/trial"
+}
+
+# slots_are PORT COUNT: as the server says.
+slots_are() {
+	curl -fsS --noproxy '*' --max-time 5 "http://127.0.0.1:$1/slots" |
+	    jq -e "length == $2"
+}
+
+# route_is FILTER: that to the backend "tuned", as n1 shows it.
+route_is() {
+	"$bin/droverstat" -d "$work/n1/run" -j -t route | jq -e \
+	    ".tables.route[] | select(.backend == \"tuned\") | $1" >/dev/null
+}
+
+# mock_trio KNOBS OPTION...: three mocks with two slots and those options, that
+# drover did not start.  "tuned" is of n2, which has no log.
+mock_trio() {
+	local knobs=$1 name lines=()
+	shift
+	for name in tuned peer third; do
+		port=$(free_port)
+		start "$name" "$DROVER_BUILD/tests/mock-backend" \
+		    -k llama-server -s 2 "$@" "$port"
+		lines+=("$(entry "$name" "$port" '' "$knobs")")
+		knobs=
+	done
+	found_cluster "${tuning[@]}" 'backends:' "${lines[@]:1}"
+	seat=--plain join_node n2 "${tuning[@]}" 'backends:' "${lines[0]}"
+	await_keys 2
+	await 60 'all to serve' has n1 models \
+	    '[.models[] | select(.state == "loaded")] | length == 3'
+}
+
+# mock_load CLIENTS [GAP_MS]: they ask n1 until end_mock_load.
+mock_load() {
+	local router
+	router=$(router_of n1)
+	start load "$DROVER_BUILD/tests/open-load" -c "$1" -t 600 -T 60 -k 4 \
+	    -g "${2:-25}" -p /v1/completions -o "$work/answers" "${router#*:}"
+	load=$last
+}
+
+# No request was lost.  The last line may be cut.
+end_mock_load() {
+	kill "$load"
+	head -n -1 "$work/answers" >"$work/whole"
+	[ -s "$work/whole" ] || fail 'no request is told of'
+	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
+}
+
+# real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
+# Clients ask until await_answers.
+real_pair() {
+	local peer server
+	real_install
+	port=$(free_port) peer=$(free_port)
+	server="$real/bin/llama-server --offline -m $real/tiny.gguf"
+	server="$server --alias tiny -c 1024 -np 1 -t 1 --metrics --port"
+	found_cluster "${tuning[@]}" 'backends:' \
+	    "$(entry tuned "$port" "$server $port" "$1")" \
+	    "$(entry peer "$peer" "$server $peer")"
+	ask_pair
+}
+
+# ollama_pair KNOBS: the same of two Ollamas, which have one store.
+ollama_pair() {
+	local peer each
+	real_install
+	port=$(free_port) peer=$(free_port)
+	real_command ollama "$port"
+	real_command ollama "$peer"
+	found_cluster "${tuning[@]}" 'backends:' \
+	    "$(kind=ollama entry tuned "$port" "$work/ollama-$port" "$1")" \
+	    "$(kind=ollama entry peer "$peer" "$work/ollama-$peer")"
+	for each in "$port" "$peer"; do
+		real_url=http://127.0.0.1:$each
+		await 60 'Ollama to answer' answers_at "$real_url/api/version"
+		real_has tiny || real_models tiny
+		real_post /api/generate '{"model": "tiny"}' >/dev/null
+	done
+	# More than a router gives two Ollamas before it knows their slots, and
+	# answers that take longer than to ask again: requests wait.
+	tokens=64 ask_pair e f g h i j k l
+}
+
+# ask_pair [NAME...]: four clients, and those.
+ask_pair() {
+	local name
+	await 60 'both to serve' has n1 models \
+	    '[.models[] | select(.state == "loaded")] | length == 2'
+	touch "$work/asking"
+	for name in a b c d "$@"; do
+		start "$name" ask_on "$name"
+		askers="${askers:-} $last"
+	done
+}
+
+ask_on() {
+	while [ -e "$work/asking" ]; do
+		curl -sS --noproxy '*' --max-time 100 \
+		    -w '\n%{http_code} %header{drover-backend}\n' \
+		    "http://$(router_of n1)/v1/completions?[1-10]" -d "{\"model\":
+		    \"tiny\", \"prompt\": \"$1 $RANDOM\", \"max_tokens\":
+		    ${tokens:-8}}" |
+		    grep -E '^[0-9]{3} ' || true
+	done >"$work/$1.answers"
+}
+
+answers_of_tuned() {
+	cat "$work"/?.answers | grep -c '^200 n1/tuned'
+}
+has_answered_since() {
+	[ "$(answers_of_tuned)" -gt $(($1 + 40)) ]
+}
+
+# await_answers: the tuned one serves again, and no request was lost.
+await_answers() {
+	await 60 'it to serve again' has_answered_since "$(answers_of_tuned)"
+	rm "$work/asking"
+	# shellcheck disable=SC2086
+	wait $askers
+	! grep -qv '^200' "$work"/?.answers ||
+	    fail "requests were lost: $(sort "$work"/?.answers | uniq -c)"
+}
+
+# command_of NODE BACKEND: of the process that drover has started.
+command_of() {
+	local pid
+	read -r pid _ <"$work/$1/state/effector/children/$2"
+	tr '\0' ' ' <"/proc/$pid/cmdline"
+}

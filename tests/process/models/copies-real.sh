@@ -1,0 +1,39 @@
+#!/bin/bash
+# A model should be on two backends and is on one, a real Ollama: the other
+# fetches it, by a plan, and the fault is over when it has it.  The other is a
+# program of ours: a real one would ask the registry in the internet.
+. "$(dirname "$0")/../lib/library.sh"
+. "$(dirname "$0")/../lib/healing-library.sh"
+
+real_install
+real_start ollama 0
+one=$real_url
+real_post /api/copy '{"source": "tiny", "destination": "extra"}'
+stand_in_start ollama 0
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+router:
+  listen: ""
+  peers: ""
+routes:
+  - model: "extra*"
+    copies: 2
+backends:
+  - name: one
+    url: $one
+  - name: two
+    url: $real_url
+END
+launch
+
+await 100 "a copy is missing" fault model.copies '.state == "planned" and
+    .target == "n1/two" and .device == "extra:latest"'
+id=$("$ctl" -j plans | jq '[.plans[] | select(.class == "model.copies")][0].id')
+"$ctl" approve "$id" -r "fetch it" >/dev/null || fail "approve"
+await 60 "it is fetched" plan '.state == "succeeded" and
+    .strategy == "model.pull"' model.copies
+fault model.copies '.state == "resolved"' || fail "$("$ctl" faults)"
+curl -sS "$real_url/api/tags" | jq -e '[.models[].name] |
+    index("extra:latest")' >/dev/null || fail 'the backend does not have it'
+finish

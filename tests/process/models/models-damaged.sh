@@ -1,0 +1,58 @@
+#!/bin/bash
+# A byte of a model changes on the disk of a real Ollama, which does not notice:
+# a plan fetches the file from the other node, and the model is what it was.
+# Where nobody has the file, all stays as it is and a person is called.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/placement-library.sh"
+
+settings=('scrub:' '  interval: 2s' 'policies:' '  - name: repair'
+    '    class: model.damaged' '    stage: auto')
+collect_lines="  model_store: $work/n1-models" node_with_ollama n1 one \
+    "${settings[@]}"
+store=$work/n2-models
+collect_lines="  model_store: $store" seat=--plain node_with_ollama n2 two \
+    "${settings[@]}"
+# Here tiny has the same weights, and is another model.
+real_post /api/create '{"model": "tiny", "from": "tiny", "system": "Be brief"}' |
+    tail -n 1 | grep -q success || fail 'no system prompt'
+await_placement 2
+await 60 'n2 to know who else has it' has n2 models '.models | any(.name ==
+    "tiny:latest" and .node == "n1")'
+manifest=$store/manifests/registry.ollama.ai/library/tiny/latest
+cp "$manifest" "$work/manifest"
+
+# rot FILE: its size and time stay.
+rot() {
+	touch -r "$1" "$work/time"
+	printf '\125\252' | dd of="$1" bs=1 seek=$(($(stat -c %s "$1") - 2)) \
+	    conv=notrunc status=none
+	touch -r "$work/time" "$1"
+}
+is_sound() {
+	[ "$(sha256sum <"$1")" = "${1##*-}  -" ]
+}
+has_nothing_else() {
+	cmp "$manifest" "$work/manifest" || fail 'it is another model'
+	curl -sS "${url_of[n2]}/api/tags" |
+	    jq -e '[.models[].name] == ["tiny:latest"]' >/dev/null ||
+	    fail "a name is left: $(curl -sS "${url_of[n2]}/api/tags")"
+	[ -z "$(find "$store" -type f -name 'drover*')" ] || fail 'a file is left'
+}
+
+weights=$(find "$store/blobs" -size +100k)
+rot "$weights"
+! is_sound "$weights" || fail 'nothing has rotted'
+await 180 'the repair' has n1 'plans?ended=yes' '.plans | any(.class ==
+    "model.damaged" and .target == "n2/ollama" and .state == "succeeded")'
+is_sound "$weights" || fail 'the weights are damaged still'
+has_nothing_else
+has n1 faults '.faults | all(.class != "model.damaged" or .node == "n2")' ||
+    fail "n1 is blamed: $(ctl n1 faults)"
+
+system=$(grep -lx 'Be brief' "$store"/blobs/*)
+rot "$system"
+cp "$system" "$work/system"
+await 180 'a person to be called' has n1 faults '.faults | any(.class ==
+    "model.damaged" and .state == "escalated" and (.text | test("still")))'
+cmp "$system" "$work/system" || fail 'the damaged file is not back'
+has_nothing_else

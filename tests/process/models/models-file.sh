@@ -1,0 +1,105 @@
+#!/bin/bash
+# A model that only a llama-server has, as a file, comes to the Ollama of
+# another node without the internet.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+mkdir "$work/files"
+cp "$real/tiny.gguf" "$work/own.gguf"
+ln -s "$real/vectors.gguf" "$work/files/listed.gguf"
+head -c 1000 "$real/tiny.gguf" >"$work/files/cut.gguf"
+real_start llama-server 0 -m "$work/own.gguf" --alias own
+at_one=$real_url one=$real_pid
+cd "$work" || exit
+real_start llama-server 0 -m own.gguf --alias relative
+at_relative=$real_url
+real_several "$work/files"
+at_several=$real_url
+found_cluster 'backends:' '  - name: one' "    url: $at_one" \
+    '  - name: relative' "    url: $at_relative" \
+    '  - name: several' "    url: $at_several"
+mkdir "$work/near"
+ln -s "$real/tiny.gguf" "$work/near/listed.gguf"
+ln -s "$real/tiny.gguf" "$work/near/local.gguf"
+real_several "$work/near"
+at_near=$real_url
+real_start ollama 0 HTTPS_PROXY=http://127.0.0.1:9
+seat=--plain join_node n2 'backends:' '  - name: ollama' "    url: $real_url" \
+    '  - name: near' "    url: $at_near"
+await_keys 2
+
+knows() {
+	output_has "\"$1[\":]" curl -sS "http://$(router_of n2)/api/tags"
+}
+for model in own relative cut local tiny; do
+	await 60 "n2 to know of $model" knows $model
+done
+pull() {
+	curl -sSN --max-time 100 "http://$(router_of n2)/api/pull" \
+	    -d "{\"model\": \"$1\"}" >"$work/pull.log"
+}
+# is_made_of MODEL FILE: the Ollama has it so.
+is_made_of() {
+	output_has "blobs/sha256-$(sha256sum <"$2" | cut -c 1-64)" \
+	    real_post /api/show "{\"model\": \"$1\"}"
+}
+
+# One that is silent for a moment is waited for.
+kill -STOP "$one"
+await 60 'n2 to know that it is silent' has n2 backends \
+    '.backends | any(.name == "one" and .state == "silent")'
+pull own &
+client=$!
+await 30 'the pull to wait' has n2 transfers '.transfers | length > 0'
+kill -CONT "$one"
+wait $client
+grep -q '"status":"pulling from node n1"' "$work/pull.log" &&
+    grep -qx '{"status":"success"}' "$work/pull.log" || fail 'no pull from n1'
+is_made_of own "$work/own.gguf" || fail 'it is another model there'
+output_has '"done":true' real_post /api/generate '{"model": "own",
+    "prompt": "a", "options": {"num_predict": 1, "num_thread": 1}}' ||
+    fail 'it does not generate'
+! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
+
+# A file that has changed is another model, also while the Ollama has the one
+# that was removed in memory.
+curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
+    -H 'Drover-Backend: n2/ollama' -d '{"model": "own"}'
+cp "$real/vectors.gguf" "$work/new.gguf"
+mv "$work/new.gguf" "$work/own.gguf"
+pull own
+is_made_of own "$real/vectors.gguf" || fail 'it is the model of before'
+
+# What a backend names is given only where it is a model.
+curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
+    -H 'Drover-Backend: n2/ollama' -d '{"model": "own"}'
+echo secret >"$work/new.gguf"
+mv "$work/new.gguf" "$work/own.gguf"
+pull own
+grep -q 'not from the cluster: .*no GGUF file' "$work/pull.log" ||
+    fail 'what is no model is not refused'
+pull relative
+grep -q 'not from the cluster: .*whole path' "$work/pull.log" ||
+    fail 'it does not say why'
+pull cut
+grep -q '"error":"the Ollama makes no model of the file' "$work/pull.log" &&
+    [ "$(grep -c 'pulling from node' "$work/pull.log")" = 1 ] ||
+    fail 'a broken file is not told, or pulled twice'
+! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
+
+# One of several, which is not loaded for that, by a plan: that a llama-server
+# beside the Ollama has the name is neither a source nor the end.
+await 60 'all to know such plans' has n1 cluster/status \
+    '.state.feature_level >= 11'
+await 60 'n1 to know the models of n2' has n1 backends \
+    '[.backends[] | select(.node == "n2" and .models_stored > 0)] | length == 2'
+! ctl n1 model copy local n2 --yes -r why >"$work/local.log" 2>&1 &&
+    grep -q 'no other node can give local' "$work/local.log" ||
+    fail 'what only the node itself has is not refused'
+timeout 120 "$bin/droverctl" -d "$work/n1/run" model copy listed n2 --wait \
+    --yes -r 'for a test' >"$work/copy.log" 2>&1 || fail 'it is not copied'
+is_made_of listed "$real/vectors.gguf" || fail 'it is another model there'

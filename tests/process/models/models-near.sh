@@ -1,0 +1,137 @@
+#!/bin/bash
+# A model that the Ollama of one node has comes to that of another from there,
+# without the internet: by a pull that is like any other.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+real_start ollama 0 "OLLAMA_MODELS=$work/first-models"
+real_models large
+at_first=$real_url
+found_cluster 'transfers:' '  bandwidth: 0B' \
+    'backends:' '  - name: ollama' "    url: $at_first"
+# Nothing but this machine is reached.
+real_start ollama 0 "OLLAMA_MODELS=$work/second-models" \
+    HTTPS_PROXY=http://127.0.0.1:9
+at_second=$real_url
+real_post /api/copy '{"source": "tiny", "destination": "own"}'
+join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
+await_keys 2
+
+# pull NODE MODEL: what the client is told is in $work/pull.
+pull() {
+	curl -sSN --max-time 200 "http://$(router_of "$1")/api/pull" \
+	    -d "{\"model\": \"$2\"}" >"$work/pull"
+}
+is_whole() {
+	tail -n 1 "$work/pull" | grep -qx '{"status":"success"}'
+}
+knows() {
+	curl -sS "http://$(router_of "$1")/api/tags" | grep -q "$2:latest"
+}
+# A router that does not know yet of its own Ollama sends a pull to the other.
+knows_both() {
+	knows n2 large && knows n2 own
+}
+# digest URL MODEL: of the manifest.
+digest() {
+	curl -sS "$1/api/tags" | jq -r ".models[] |
+	    select(.name == \"$2:latest\").digest"
+}
+no_name_is_left() {
+	curl -sS "$at_second/api/tags" >"$work/tags" &&
+	    ! grep -q 127.0.0.1 "$work/tags"
+}
+await 30 'n2 to know of the models' knows_both
+pull n2 large
+grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
+    fail "no pull from n1: $(cat "$work/pull")"
+[ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
+    fail 'it is another model there'
+no_name_is_left || fail "a name is left: $(cat "$work/tags")"
+
+# The node that gives it is killed, and comes back.
+remove() {
+	curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
+	    -H 'Drover-Backend: n2/ollama' -d "{\"model\": \"$1\"}" ||
+	    fail "$1 is not removed"
+	rm -f "$work/pull"
+}
+# At $slow it takes minutes, so that a kill comes in the middle.
+slow=3MB
+set_bandwidth() {
+	sed -i "s/bandwidth: .*/bandwidth: $1/" "$work/n1/drover.conf"
+}
+give_at() {
+	set_bandwidth "$1"
+	ctl n1 config reload >"$work/reload.log"
+}
+give_at $slow
+remove large
+pull n2 large &
+client=$!
+await 30 'some of it to come' grep -q '"completed":[1-9]' "$work/pull"
+kill_node n1
+set_bandwidth 0B
+run_node n1
+wait "$client" && is_whole ||
+    fail "it does not go on: $(grep -v completed "$work/pull")"
+[ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
+    fail 'it is another model there'
+
+# So is the node that gets it: who asks again gets the rest.
+give_at $slow
+remove large
+pull n2 large 2>"$work/cut" &
+client=$!
+await 30 'some of it to come' grep -q '"completed":[1-9]' "$work/pull"
+kill_node n2
+wait "$client" && fail 'the router was killed, and goes on'
+give_at 0B
+run_node n2
+await 30 'n2 to know of the models' knows_both
+pull n2 large
+is_whole || fail "it does not go on: $(tail -n 5 "$work/pull")"
+await 30 'no temporary name to be there' no_name_is_left
+
+# An operator has it copied, which goes on by itself when the node comes back.
+remove large
+is_gone() {
+	"$bin/droverstat" -1 -d "$work/n1/run" -j -t model | jq -e '[
+	    .tables.model[] | select(.node == "n2" and
+	    (.name | startswith("large")))] | length == 0'
+}
+await 40 'n1 to know that it is gone' is_gone
+await 30 'all to know such plans' has n1 cluster/status \
+    '.state.feature_level >= 11'
+ctl n1 model copy large n2 --wait --timeout 200 -r 'for the evening' --yes \
+    >"$work/copy" 2>&1 &
+client=$!
+await 30 'some of it to come' grep -q '^n2: [1-9]' "$work/copy"
+kill_node n2
+run_node n2
+wait "$client" || fail "the plan does not go on: $(cat "$work/copy")"
+grep -q 'plan [0-9]* copies large to n2' "$work/copy" &&
+    grep -q '^n2: .*' "$work/copy" ||
+    fail "not told how far it is: $(cat "$work/copy")"
+curl -sS "$at_second/api/tags" | grep -q large:latest || fail 'it is not there'
+ctl n1 model copy large n2 -r again >"$work/copy" 2>&1 ||
+    fail "$(cat "$work/copy")"
+! ctl n1 model copy none n2 -r 'what is it?' >"$work/copy" 2>&1 ||
+    fail 'a copy of nothing'
+# A step that does not find the model at its end would fetch it again.
+await 60 'the plan to have acted' has n1 plans \
+    '.plans | all(.state != "running")'
+
+# What was damaged is refused, and not even named.
+remove large
+blob=$(find "$work/first-models/blobs" -size +100M)
+printf damaged | dd of="$blob" bs=1 seek=300000000 conv=notrunc 2>"$work/dd"
+pull n2 large
+! is_whole && grep -q 'digest mismatch' "$work/pull" ||
+    fail "it is not refused: $(tail -n 5 "$work/pull")"
+curl -sS "$at_second/api/tags" >"$work/tags"
+! grep -q large "$work/tags" || fail "it counts: $(cat "$work/tags")"

@@ -1,0 +1,112 @@
+#!/bin/bash
+# A node passes on a model while it gets it.  Nodes that give it and nodes that
+# get it are killed in the middle: it goes on, and what arrives is whole.  What
+# is damaged arrives nowhere.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/models-library.sh"
+
+real_install
+# So slow that nothing ends before n1 is let go faster.
+models_cluster 60 400kB 0B n2 n3 n4
+
+download() {
+	curl -fsS -X POST -H "X-Request-Id: $round-$1" \
+	    -H "Drover-Backend: $1/ollama" \
+	    "http://$(router_of "$1")/api/v1/models/padded/download" \
+	    >"$work/download.log" || fail "$1 does not download it"
+}
+# transfer NODE FILTER
+transfer() {
+	has "$1" transfers ".transfers[] | select(.id == \"$round-$1\") | $2"
+}
+# flows NODE [OTHER]: as that one is told.
+flows() {
+	has "${2:-$1}" transfers ".transfers | any(.id == \"$round-$1\" and
+	    .state == \"running\" and .done > 0)"
+}
+lists() {
+	curl -sS "${url_of[$1]}/api/tags" | grep -q padded:latest
+}
+arrives() {
+	await 120 "$1 to have it" transfer "$1" '.state == "done"'
+	lists "$1" && cmp "$blob" "$(blob_at "$1")" || fail "not whole at $1"
+}
+# pull NODE: in the background; sets client.
+pull() {
+	curl -sSN "http://$(router_of "$1")/api/pull" -d '{"model": "padded"}' \
+	    -H "X-Request-Id: $round-$1" -H "Drover-Backend: $1/ollama" \
+	    >"$work/$1.pull" &
+	client=$!
+}
+
+# These two have the places of n1, and the third gets it of one of them.
+begin_all() {
+	for node in n2 n3; do
+		download $node
+	done
+	for node in n2 n3; do
+		await 60 "n4 to know that it comes to $node" flows $node n4
+	done
+	pull n4
+	await 60 'it to come to n4' flows n4
+	await 30 'the client to be told' grep -q '"completed"' "$work/n4.pull"
+	giver=$(sed -n 's/.*"pulling from node \(n[23]\)".*/\1/p' \
+	    "$work/n4.pull")
+	[ -n "$giver" ] || fail "from whom? $(grep -v completed "$work/n4.pull")"
+	! lists "$giver" || fail "$giver has all of it"
+	other=n$((5 - ${giver#n}))
+}
+set_bandwidth() {
+	sed -i "s/bandwidth: .*/bandwidth: $1/" "$work/n1/drover.conf"
+}
+
+round=damaged
+cp "$blob" "$work/sound"
+printf damaged | dd of="$blob" bs=1 seek=30000000 conv=notrunc 2>"$work/dd"
+begin_all
+set_bandwidth 0B
+ctl n1 config reload >"$work/reload.log"
+for node in n2 n3 n4; do
+	await 120 "$node to refuse it" transfer $node '.state == "failed"'
+	! lists $node && [ ! -e "$(blob_at $node)" ] || fail "$node has it"
+done
+wait "$client"
+grep -q 'digest mismatch' "$work/n4.pull" || fail "$(<"$work/n4.pull")"
+
+# Another router of n1 has given no places.
+round=sound
+mv "$work/sound" "$blob"
+set_bandwidth 400kB
+ctl n1 config reload >"$work/reload.log"
+former=$(pgrep -P "$(pid_of_node n1)" -x drover-router)
+kill -KILL "$former"
+await 60 'the router of n1 to end' ended "$former"
+await 60 'the next one' knows_padded n1
+begin_all
+
+# Another router takes up a download.
+kill -USR2 "$(pid_of_node "$other")"
+await 60 "the next router of $other to go on" \
+    grep -q 'the download of padded goes on' "$work/$other.log"
+
+# Who passes it on is killed and stays away; who has it is killed and comes
+# back.
+kill_node "$giver"
+kill_node n1
+set_bandwidth 0B
+run_node n1
+arrives n4
+wait "$client" && tail -n 1 "$work/n4.pull" | grep -q success ||
+    fail "the client is not told: $(grep -v completed "$work/n4.pull")"
+arrives "$other"
+
+# The first of these was getting it, too.
+! lists "$giver" || fail "$giver names what is not whole"
+run_node "$giver"
+arrives "$giver"
+for node in n2 n3; do
+	[ -z "$(ls "$work/$node/state/downloads")" ] ||
+	    fail "$node would download it again"
+done

@@ -1,0 +1,80 @@
+#!/bin/bash
+# Three nodes want a model that one has: it goes from there twice at most, and
+# the third gets it of the others.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+# ollama_of NODE: without the internet.
+declare -A url_of
+ollama_of() {
+	real_start ollama 0 "OLLAMA_MODELS=$work/$1-models" \
+	    HTTPS_PROXY=http://127.0.0.1:9
+	url_of[$1]=$real_url
+}
+ollama_of n1
+real_models large
+found_cluster 'backends:' '  - name: ollama' "    url: ${url_of[n1]}"
+# A core that gets the log begins anew, and until it is back its router does not
+# learn who else gets the model.
+for node in n2 n3 n4; do
+	ollama_of "$node"
+	seat=--plain join_node "$node" 'backends:' '  - name: ollama' \
+	    "    url: ${url_of[$node]}"
+done
+await_keys 4
+await 30 'all to know such plans' has n1 cluster/status \
+    '.state.feature_level >= 11'
+await 60 'n1 to know all Ollamas' has n1 backends \
+    '.backends | length == 4 and all(.state == "up")'
+knows_large() {
+	curl -sS "http://$(router_of "$1")/api/tags" | grep -q large:latest
+}
+for node in n2 n3 n4; do
+	await 30 "$node to know of the model" knows_large "$node"
+done
+
+ctl n1 model copy large n2 n3 n4 --wait --timeout 200 -r 'for all' --yes \
+    >"$work/copy" 2>&1 || fail "no copy: $(cat "$work/copy")"
+for node in n2 n3 n4; do
+	curl -sS "${url_of[$node]}/api/tags" | grep -q large:latest ||
+	    fail "$node does not have it: $(cat "$work/copy")"
+done
+
+# given NODE: how often all of it has left the node.
+size=$(stat -c %s "$real/large.gguf")
+given() {
+	jq -s "map(select(.path | startswith(\"/api/v1/store/blobs\")) |
+	    .sent_bytes) | add // 0 | . / $size" \
+	    "$work/$1/state/access.log"
+}
+# more_from NODE TIMES: by a tenth at least.
+more_from() {
+	awk "BEGIN { exit !($(given "$1") > $2 + 0.1) }"
+}
+await 30 'n1 to log what it gave' more_from n1 1.8
+for node in n1 n2 n3 n4; do
+	awk "BEGIN { exit !($(given "$node") < 2.1) }" ||
+	    fail "$node gave it $(given "$node") times"
+done
+
+# Who is alone in wanting it gets parts of it from several at once.  The router
+# answers the removal by a newer table than is awaited here.
+await 60 'the plans to have acted' has n1 plans \
+    '.plans | all(.state != "running")'
+await 30 'n4 to know that all have it' has n4 models \
+    '[.models[] | select(.name == "large:latest")] | length == 4'
+await 30 'n4 to know that nobody gets it' has n4 transfers \
+    '.transfers | all(.state != "running")'
+curl -sSf -X DELETE "http://$(router_of n4)/api/delete" \
+    -H 'Drover-Backend: n4/ollama' -d '{"model": "large"}' ||
+    fail 'it is not removed'
+n2=$(given n2) n3=$(given n3)
+curl -sSN --max-time 100 "http://$(router_of n4)/api/pull" \
+    -d '{"model": "large"}' >"$work/pull"
+tail -n 1 "$work/pull" | grep -q success || fail "no pull: $(cat "$work/pull")"
+await 30 'n2 to have given a part' more_from n2 "$n2"
+await 30 'n3 to have given a part' more_from n3 "$n3"

@@ -1,0 +1,49 @@
+#!/bin/bash
+# Requests wait for a model: it gets another copy by itself, which answers; and
+# the first goes while requests go on coming, of which none is lost.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/placement-library.sh"
+
+policy=('policies:' '  - name: place' '    class: placement.*' '    stage: auto')
+node_with_ollama n1 one "${policy[@]}"
+real_post /api/copy '{"source": "tiny", "destination": "own"}'
+seat=--plain node_with_ollama n2 two "${policy[@]}"
+await_placement 2
+await 60 'the model to be seen' has n1 models '.models | any(.name ==
+    "own:latest")'
+
+ctl n1 model want own 1-2 --idle 5s >/dev/null
+await 90 'the first copy' placed n1 '.ready == ["n1/ollama"]'
+
+# client NAME TOKENS PAUSE: one request after the other, while NAME.on is there.
+client() {
+	touch "$work/$1.on"
+	while [ -e "$work/$1.on" ]; do
+		curl -sS -o /dev/null --max-time 100 \
+		    -w '%{http_code} %header{drover-backend}\n' \
+		    "http://$(router_of n1)/api/generate" -d "{\"model\": \"own\",
+		    \"prompt\": \"$1 $RANDOM\", \"stream\": false,
+		    \"options\": {\"num_predict\": $2}}" || true
+		sleep "$3"
+	done >"$work/$1.answers"
+}
+for name in a b c d e f; do
+	start "$name" client "$name" 100 0
+done
+await 120 'a second copy' placed n1 '.ready | length == 2'
+await 60 'it to answer' grep -q '^200 n2/ollama' "$work"/?.answers
+rm "$work"/?.on
+
+# The router of n1 would go on sending them to its own backend.
+start few client few 20 0
+ctl n1 model want own 1 --labels two >/dev/null
+has_left() {
+	has n1 'plans?ended=yes' '.plans | any(.class == "placement.idle" and
+	    .node == "n1" and .state == "succeeded")' && lacks n1 own
+}
+await 200 'the copy of n1 to go' has_left
+rm "$work/few.on"
+wait "$last"
+placed n1 '.ready == ["n2/ollama"]' || fail "$(ctl n1 placements)"
+grep -q '^200' "$work/few.answers" && ! grep -qv '^200' "$work/few.answers" ||
+    fail "requests were lost: $(sort "$work/few.answers" | uniq -c)"

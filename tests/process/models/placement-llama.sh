@@ -1,0 +1,57 @@
+#!/bin/bash
+# Copies of a model on real llama-servers with several models: a server for it
+# is started where its file is, moves for a drain, and ends when it is idle.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/placement-library.sh"
+
+policy=('policies:' '  - name: placement' '    class: placement.*'
+    '    stage: auto')
+# node_with_files NODE MODEL...
+node_with_files() {
+	local node=$1 begin=(join_node "$1") model
+	mkdir "$work/$node-files"
+	for model in "${@:2}"; do
+		ln -s "$real/tiny.gguf" "$work/$node-files/$model.gguf"
+	done
+	real_several "$work/$node-files"
+	url_of[$node]=$real_url
+	[ "$node" != n1 ] || begin=(found_cluster)
+	"${begin[@]}" "${policy[@]}" 'backends:' '  - name: llama' \
+	    "    url: $real_url"
+}
+node_with_files n1 Wanted other
+seat=--plain node_with_files n2 Wanted other
+await_placement 2
+
+# runs_on NODE...: the servers themselves say so, and of no other model.
+runs_on() {
+	local node
+	[ "$(for node in n1 n2; do
+		curl -sS "${url_of[$node]}/v1/models" | jq -r ".data[] |
+		    select(.status.value != \"unloaded\") |
+		    \"$node/\(.id)/\(.status.value)\""
+	done | xargs)" = "$(for node; do
+		echo "$node/Wanted/loaded"
+	done | xargs)" ]
+}
+await 60 'n1 to know all models' has n1 backends \
+    '[.backends[] | select(.state == "up" and .models_stored == 2)] |
+    length == 2'
+runs_on || fail 'a model is loaded that nobody wants'
+
+ctl n1 model want wanted 1 --idle 2s >/dev/null
+await 120 'a copy' placed n1 '.ready | length == 1'
+first=$(ask n1 placements | jq -r '.placements[0].ready[0] | split("/")[0]')
+other=n$((3 - ${first#n}))
+runs_on "$first" || fail "no server runs on $first alone"
+await 60 'all to be well' is_quiet n1
+
+ctl n1 drain "$first" -r 'new kernel' --yes >/dev/null
+await 120 "a copy on $other" placed n1 ".ready == [\"$other/llama\"]"
+await 60 "$first to be drained" has n1 "nodes/$first" \
+    '.node.drain == "drained"'
+ctl n1 undrain "$first" >/dev/null
+
+ctl n1 model want wanted 0 >/dev/null
+await 180 'both servers to end' runs_on
+await 60 'all to be well' is_quiet n1

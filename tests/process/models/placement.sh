@@ -1,0 +1,99 @@
+#!/bin/bash
+# A model that is wanted comes to the nodes with its labels, by plans; it moves
+# before its node is drained, and comes back when its node is lost.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/placement-library.sh"
+
+node_with_ollama n1 small
+real_post /api/copy '{"source": "tiny", "destination": "Own"}'
+node_with_ollama n2 'fast, new'
+node_with_ollama n3 fast
+await_placement 3
+await 60 'three voters' members n1 voter 3
+await 60 'the model to be seen' has n1 models '.models | any(.name ==
+    "Own:latest")'
+
+refused() {
+	local said=$1
+	shift
+	! ctl n1 model "$@" >"$work/out" 2>&1 && grep -q "$said" "$work/out" ||
+	    fail "model $*: $(cat "$work/out")"
+}
+refused 'no such model' want owm 1
+refused 'as 2-5' want own 3-1
+refused 'no copies of that model are wanted' unwant own
+
+# No node has this label.
+ctl n2 model want own:latest 1 --labels fast,huge --idle 2s >/dev/null
+await 90 'a fault that says why' has n1 faults '.faults | any(.class ==
+    "placement.unmet" and .state != "suspected" and (.text | test("labels")))'
+# A new leader has the fault at once, and its own findings a tick later.
+await 30 'the list to say so' output_has 'own finds no place' ctl n3 placements
+
+# approve CLASS NODE OPERATION...: the plan that waits has these steps.
+waits() {
+	has "$asked" plans ".plans | any(.class == \"placement.$1\" and
+	    .node == \"$2\" and .state == \"proposed\")"
+}
+approve() {
+	local id
+	await 90 "a plan for placement.$1 on $2" waits "$1" "$2"
+	id=$(ask "$asked" plans | jq ".plans[] | select(.node == \"$2\" and
+	    .state == \"proposed\" and .class == \"placement.$1\") | .id")
+	has "$asked" "plans/$id" "[.steps[].operation] | join(\" \") ==
+	    \"${*:3}\"" || fail "$(ctl "$asked" plan "$id")"
+	ctl "$asked" approve "$id" --yes -r 'as wanted' >/dev/null
+	await 120 "plan $id to succeed" has "$asked" "plans/$id" \
+	    '.plans[0].state == "succeeded"'
+}
+asked=n1
+
+# It comes from the neighbour, and stays whoever asks it.
+ctl n1 model want OWN 1 --labels new >/dev/null
+approve short n2 model.pull model.keep model.unload
+curl -sSf "http://$(router_of n3)/api/generate" -d '{"model": "Own",
+    "prompt": "a", "stream": false, "options": {"num_predict": 1}}' >/dev/null
+curl -sS "${url_of[n2]}/api/ps" | jq -e '.models[0].expires_at > "2100"' \
+    >/dev/null || fail "it does not stay: $(curl -sS "${url_of[n2]}/api/ps")"
+await 60 'all to be well' is_quiet n1
+placed n1 '.ready == ["n2/ollama"] and .idle_ms == 2000' ||
+    fail "$(ctl n1 placements)"
+
+# No other node could take it: a drain would not wait for that.
+ctl n1 -j drain n2 --preview | jq -e '.preview.models[] |
+    select(.name == "Own:latest") | .moves == false' >/dev/null ||
+    fail "$(ctl n1 drain n2 --preview)"
+
+# The node serves until the model is ready on another.
+ctl n1 model want own 1 --labels fast >/dev/null
+output_has 'moved first' ctl n1 drain n2 --preview ||
+    fail "$(ctl n1 drain n2 --preview)"
+output_has 'once Own:latest is ready' ctl n1 drain n2 -r 'new kernel' --yes ||
+    fail 'the drain does not say what it waits for'
+drain_is() {
+	has n1 nodes/n2 ".node.drain == \"$1\""
+}
+await 90 'a plan to move it' waits short n3
+drain_is waiting || fail "n2 does not wait: $(ctl n1 node n2)"
+approve short n3 model.pull model.keep model.unload
+await 60 'n2 to be drained' drain_is drained
+holds n3 Own || fail 'n3 does not hold it'
+
+curl -sSf "${url_of[n2]}/api/generate" -d '{"model": "Own", "keep_alive": 0}' \
+    >/dev/null
+await 60 'n2 to let it go' has n1 models '.models | any(.name == "Own:latest"
+    and .node == "n2" and .state == "stored")'
+ctl n1 undrain n2 >/dev/null
+
+# The node that has it, and leads, is lost: the next leader knows what is wanted.
+ctl n1 cluster transfer n3 >/dev/null || true
+kill_node n3
+approve short n2 model.keep model.unload
+holds n2 Own || fail 'n2 does not hold it'
+
+# None is wanted: the last copy goes.
+ctl n1 model want own 0 >/dev/null
+approve idle n2 model.unload model.load
+lacks n2 Own || fail 'n2 holds it still'
+ctl n1 model unwant Own:latest >/dev/null
+has n1 placements '.placements == []' || fail "$(ctl n1 placements)"

@@ -1,0 +1,121 @@
+#!/bin/bash
+# A model on three machines: the group starts when every member answers, and
+# fails and drains as one.  The packaged llama.cpp has no RPC backend, so
+# tests/real/rpc.py makes its connections, unless DROVER_RPC names a directory
+# with a llama-server and an rpc-server that have one.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/network-library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+real_install
+lay_switch
+for number in 1 2 3; do
+	lay "n$number" "10.0.0.$number/24"
+done
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes seat=--plain
+address_of() {
+	echo "10.0.0.${1#n}:7433"
+}
+router_of() {
+	[ $# -eq 2 ] && echo "10.0.0.${1#n}:7434" || echo 127.0.0.1:11435
+}
+
+options="--offline -m $real/tiny.gguf -c 512 -np 1 -t 1"
+rpc_server="python3 $DROVER_SOURCE/tests/real/rpc.py"
+with_rpc="$rpc_server $real/bin/llama-server"
+if [ -n "${DROVER_RPC:-}" ]; then
+	rpc_server=$DROVER_RPC/rpc-server
+	with_rpc=$DROVER_RPC/llama-server
+	# Over RPC it aborts when it shifts its context.
+	options="$options -c 16384"
+fi
+# member NODE HEAD
+member() {
+	join_node "$1" 'rpc:' "  head: $2" "  command: $rpc_server"
+}
+# backend NAME FILTER: as n1 shows it.
+backend() {
+	has n1 backends ".backends[] | select(.name == \"$1\") | $2"
+}
+# waits_for TEXT: and no llama-server runs meanwhile.
+waits_for() {
+	backend big ".state == \"down\" and
+	    (.message | startswith(\"waits for $1\"))" &&
+	    ! pgrep -f -- "^[^ ]*/llama-server .* --alias big-$$" >/dev/null
+}
+# complete NODE TOKENS [CURL OPTION...]
+complete() {
+	at "$1" curl -sS "${@:3}" http://127.0.0.1:11435/v1/completions -d "{
+	    \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": $2,
+	    \"ignore_eos\": true, \"stream\": true }"
+}
+answers() {
+	complete "$1" 4 --max-time 20 | grep -q '"finish_reason":"length"'
+}
+# rpc_server_of NODE
+rpc_server_of() {
+	pgrep -P "$(cut -d' ' -f1 "$work/$1/state/effector/children/+rpc")"
+}
+
+found_cluster 'backends:' '  - name: big' '    url: http://127.0.0.1:8080' \
+    "    command: $with_rpc $options -ngl 99 --context-shift --alias big-$$" \
+    '    spread: [n9, n3]' \
+    '  - name: plain' '    url: http://127.0.0.1:8081' \
+    "    command: $real/bin/llama-server $options" '    spread: n4'
+await 120 'to be told what the packaged llama-server lacks' backend plain \
+    '.message | test("has no RPC backend")'
+await 60 'the group to wait' waits_for 'n9: no node of this cluster'
+await 90 'its fault to say why' has n1 faults '.faults | any(
+    .target == "n1/big" and (.text | startswith("waits for n9: no node")))'
+sed -i 's/\[n9, /[n2, /' "$work/n1/drover.conf"
+stop_node n1
+run_node n1
+await 60 'the corrected name to count' waits_for 'n2: no node of this cluster'
+
+member n2 n1
+member n3 n2
+await 60 'n3 to refuse' waits_for 'n3: its rpc.head is not n1'
+sed -i 's/head: n2/head: n1/' "$work/n3/drover.conf"
+ctl n3 config reload >/dev/null
+await 120 'an answer of the group' answers n2
+backend big '.spread == "n2,n3" or .spread == "n2, n3"' ||
+    fail 'its members are not shown'
+at n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
+    fail 'the RPC server is not on loopback alone'
+[ "$(at n2 curl -so /dev/null -w '%{http_code}' \
+    http://127.0.0.1:11435/api/v1/rpc)" = 404 ] ||
+    fail 'a client is not refused at the RPC server'
+
+# The last copy of a model lies on n3 too.  Its drain waits for the request.
+! ctl n1 drain n3 -r kernel --yes >"$work/drain" 2>&1 ||
+    fail "a part of the only copy is drained: $(cat "$work/drain")"
+grep -q "big-$$" "$work/drain" || fail "not named: $(cat "$work/drain")"
+start long at n1 curl -sSN -o /dev/null \
+    http://127.0.0.1:11435/v1/completions -d "{
+    \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,
+    \"ignore_eos\": true, \"stream\": true }"
+await 60 'a request to run' backend big '.in_flight == 1'
+ctl n1 drain n3 -r kernel --yes --force n3 --deadline 4s >/dev/null
+await 60 'the drain to wait past its deadline' has n1 nodes/n3 \
+    '.node.drain == "late"'
+is_refused() {
+	[ "$(complete n2 4 -o /dev/null -w '%{http_code}' -m 5)" = 503 ]
+}
+await 60 'others to be refused' is_refused
+pkill -f -- "curl .*big-$$"
+await 60 'n3 to be drained' has n1 nodes/n3 '.node.drain == "drained"'
+ctl n1 undrain n3 >/dev/null
+await 60 'an answer after the drain' answers n2
+
+# While nothing is asked, as well: the RPC server ends, the machine is gone.
+log=$work/n1/state/backends/big.log
+kill -KILL "$(rpc_server_of n2)"
+await 60 'the end of an RPC server to be seen' grep -q \
+    'waits for n2: its rpc-server or its router has ended' "$log"
+await 120 'an answer with the next RPC server' answers n3
+cut_off 'ip saddr 10.0.0.3' 'ip daddr 10.0.0.3'
+await 90 'the group to end with n3' waits_for 'n3: '
+cut_off
+await 120 'an answer once n3 is back' answers n2

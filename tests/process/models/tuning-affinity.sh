@@ -1,0 +1,15 @@
+#!/bin/bash
+# Slots are free, and the mock has no cache: less affinity is shown to the
+# routers while it is tried, gains nothing, and is undone.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/tuning-library.sh"
+
+mock_trio affinity
+mock_load 4
+await 120 'the value to be shown' route_is '.tuned_affinity == "chats"'
+await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+trial '.state == "rolled-back" and (.end_reason |
+    test("affinity=chats is undone: .* % speed of answers"))' ||
+    fail "$(ctl n1 plans --ended)"
+await 30 'the value to go' route_is '.tuned_affinity == ""'
+end_mock_load

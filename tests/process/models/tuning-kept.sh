@@ -1,0 +1,42 @@
+#!/bin/bash
+# Requests wait, and a backend on another node than the leader's does twice as
+# much with two slots: that is kept, also over a restart, until it is rolled
+# back.  The mock takes the same time for a token whatever the machine does.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/tuning-library.sh"
+
+cat >"$work/server" <<END
+#!/bin/sh
+exec "$DROVER_BUILD/tests/mock-backend" -k llama-server -s "\${3:-1}" "\$1"
+END
+chmod +x "$work/server"
+port=$(free_port) peer=$(free_port) third=$(free_port)
+found_cluster "${tuning[@]}" 'backends:' \
+    "$(entry peer "$peer" "$work/server $peer")" \
+    "$(entry third "$third" "$work/server $third")"
+seat=--plain join_node n2 "${tuning[@]}" 'backends:' \
+    "$(entry tuned "$port" "$work/server $port" slots)"
+await_keys 2
+await 60 'all to serve' has n1 models \
+    '[.models[] | select(.state == "loaded")] | length == 3'
+mock_load 12
+
+await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+trial '.state == "succeeded" and .target == "n2/tuned" and
+    (.reason | contains("it has slots=1")) and
+    (.end_reason | test("slots=2 is kept: \\+[0-9]+ % tokens a second"))' ||
+    fail "$(ctl n1 plans --ended)"
+id=$(jq .id "$work/trial")
+slots_are "$port" 2 || fail 'it has not the slots that were kept'
+slots_are "$peer" 1 || fail 'a peer was changed'
+await 30 'an event' output_has 'slots=2 is kept' ctl n1 events
+end_mock_load
+
+ctl n1 restart n2/tuned -r test -y >/dev/null
+await 60 'a restart' has n1 'plans?ended=yes' '.plans |
+    any(.strategy == "backend.restart" and .state == "succeeded")'
+slots_are "$port" 2 || fail 'it was started without what was kept'
+ctl n1 rollback "$id" -r test >/dev/null
+await 60 'the rollback' trial '.state == "rolled-back"'
+slots_are "$port" 1 || fail 'the rollback has left its slots'
+! grep kept "$work/n2/state/tuning/tuned" || fail 'it is kept still'

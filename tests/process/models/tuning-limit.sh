@@ -1,0 +1,25 @@
+#!/bin/bash
+# A backend that drover cannot start makes twice the tokens with one request as
+# with the two that it has slots for.  That limit is kept while it serves on,
+# also over a restart of its core, until it is rolled back.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/tuning-library.sh"
+
+mock_trio limit -u 1
+mock_load 12 15
+await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
+trial '.state == "succeeded" and (.reason | contains("it has limit=2")) and
+    (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens a second"))' ||
+    fail "$(ctl n1 plans --ended)"
+id=$(jq .id "$work/trial")
+! output_has quarantine ctl n1 plan "$id" || fail 'it was taken out of service'
+route_is '.tuned_limit == 1 and .limit == 1' || fail 'the limit does not hold'
+end_mock_load
+
+kill_core n2
+await 60 'its core to be back' has n2 models '.models | length > 0'
+await 60 'the limit to hold again' output_has '"tuned_limit": *1' \
+    "$bin/droverstat" -d "$work/n2/run" -j -t route
+ctl n1 rollback "$id" -r test >/dev/null
+await 60 'the rollback' trial '.state == "rolled-back"'
+await 30 'both slots to be used' route_is '.tuned_limit == 0 and .limit == 2'

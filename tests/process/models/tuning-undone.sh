@@ -1,0 +1,17 @@
+#!/bin/bash
+# The core that leads dies while a real llama-server runs with a value that is
+# tried: the next one has that undone, and no request is lost.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/tuning-library.sh"
+
+real_pair context
+await 200 'the trial to begin' trial '.state == "verifying"'
+output_has '-c 1024 .* --ctx-size 2048' command_of n1 tuned ||
+    fail "$(command_of n1 tuned)"
+kill_core n1
+await 100 'it to be undone' trial '.state == "rolled-back"'
+trial '.end_reason | startswith("context=2048 is undone: who leads now")' ||
+    fail "$(ctl n1 plans --ended)"
+! output_has --ctx-size command_of n1 tuned || fail "$(command_of n1 tuned)"
+await_answers

@@ -1,0 +1,144 @@
+#!/bin/bash
+# How full the cluster will be, from RRD files of four weeks that rrdtool
+# wrote: through droverctl, over TLS, and on the screen.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/console-library.sh"
+
+command -v jq >/dev/null || skip "jq is not installed"
+command -v rrdtool >/dev/null || skip "rrdtool is not installed"
+take_ports
+state=$work/daemon
+mkdir -m 700 "$state"
+mkdir "$work/models"
+# The recorder is to leave the files as they are made here.
+cat >"$work/drover.conf" <<END
+node:
+  name: here
+collect:
+  interval: 200ms
+  model_store: $work/models
+store:
+  series: "off"
+backend:
+  discover: false
+router:
+  listen: "127.0.0.1:$((port_base + 1))"
+  peers: ""
+api:
+  listen: "127.0.0.1:$port_base"
+END
+ctl() {
+	"$bin/droverctl" -d "$segments" "$@"
+}
+hour=$((EPOCHSECONDS / 3600))
+# series NODE FROM TO: from so many days ago until so many.  Its requests peak
+# at 30/s each day; its disk is as full as it is, and gains 12 % in a day.
+series() {
+	local file=$state/rrd/$1/node.rrd
+	mkdir -p "$state/rrd/$1"
+	rrdtool create "$file" -s 3600 -b $(((hour - 24 * $2) * 3600)) \
+	    DS:{requests,in_flight,store_free_share}:GAUGE:7200:U:U \
+	    RRA:{AVERAGE,MIN,MAX}:0.5:1:800
+	awk -v from=$((-24 * $2)) -v to=$((-24 * $3)) -v now="$hour" \
+	    -v free="$free" 'BEGIN {
+		for (h = from + 1; h <= to; h++) {
+			rate = 20 + 10 * sin((now + h) % 24 * 3.14159265 / 12)
+			printf "%.0f:%f:%f:%f\n", (now + h) * 3600, rate,
+			    rate / 10, free - h / 2
+		}
+	}' | xargs rrdtool update "$file"
+}
+# holds FILTER [OPTION...]: of the answer; row(NAME) is that resource.
+holds() {
+	local filter=$1
+	shift
+	ctl -j capacity "$@" >"$work/answer" || fail "no answer to $*"
+	jq -e "def row(name): .resources[] | select(.resource == name);
+	    def near(value): . > 0.97 * value and . < 1.03 * value;
+	    $filter" "$work/answer" >/dev/null ||
+	    fail "not $filter: $(cat "$work/answer")"
+}
+says() {
+	local pattern=$1
+	shift
+	ctl capacity "$@" >"$work/said" 2>&1 || true
+	grep -q -- "$pattern" "$work/said" ||
+	    fail "not '$pattern': $(cat "$work/said")"
+}
+is_measured() {
+	ctl -j capacity | jq -e 'any(.resources[]; .resource == "disk")'
+}
+
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$segments" -s "$state"
+await 60 "the disk is measured" is_measured
+await 60 "the link to the series" test -L "$segments/rrd"
+
+free=$(ctl -j node here | jq .node.store_free_share)
+
+# With too little history it says so, and forecasts no more than it can.
+holds 'all(.resources[]; .peak == null) and .nodes_unrecorded == 1'
+says '^0 h recorded: a forecast needs 3 d, and one of 7 d needs 14 d$'
+series here 6 0
+holds 'row("requests") | .ahead_seconds <= 3 * 86400 and (.peak | near(30))'
+says '^6 d recorded: the forecast ends after .*; one of 7 d needs 14 d$'
+
+# Whatever it holds, the disk is full within eight days.
+series here 28 0
+holds 'row("slots") | (.peak | near(3)) and .ahead_seconds == 7 * 86400'
+holds '.first | .resource == "disk" and .node == "here" and
+    ((.peak - .now) / .size | near(1.2)) and .peak_high >= .peak and
+    ((.size + .need) * 0.95 / .peak | near(1))' --in 10d
+holds '([0, (.first | (.limit - .now) / .size * 200)] | max) -
+    (.first.reached - .time_ns) / 3600e9 | fabs < 2' --in 10d
+holds '.in_seconds == 43200' --in 12h
+says '^first limit: disk of here, ' --in 10d
+says '^would help: [0-9.]* [MGT]iB more disk on here' --in 10d
+says '^requests  *all .* 30\(\.0\)\?/s '
+
+# Requests of a node that has left count for their time; a damaged file does
+# not stop the rest.
+series former 28 2
+mkdir "$state/rrd/broken"
+head -c 5000 "$state/rrd/here/node.rrd" >"$state/rrd/broken/node.rrd"
+ctl api GET 'capacity?curves=yes' | jq -e '.resources[0].curve.past |
+    (.[:100] | max | round) == 60 and (.[-24:] | max | round) == 30' \
+    >/dev/null || fail "the former node is not in the sum"
+holds 'row("requests") | .peak | near(30)' --node here
+
+says '4002 .*up to 42 days' --in 43d
+says '4021 .*nobody' --node nobody
+says 'soon' --in soon
+
+# Several at once are answered one after the other.
+askers=
+for i in 1 2 3 4; do
+	ctl -j capacity --in "${i}d" >"$work/answer$i" &
+	askers="$askers $!"
+done
+for pid in $askers; do
+	wait "$pid" || fail "one of several had no answer"
+done
+[ "$(jq -sc 'map(.in_seconds / 86400)' "$work"/answer[1-4])" = '[1,2,3,4]' ] ||
+    fail "answers were mixed up"
+
+# A viewer on another host, and the screen there.
+await 60 "an account" ctl account put alice viewer
+(umask 077 && ctl -j account token alice --expires 1d | jq -r .token \
+    >"$work/token")
+far=(-c "localhost:$port_base" --ca "$state/api.crt" --token-file "$work/token")
+output_has '^first limit: disk of here' "$bin/droverctl" "${far[@]}" capacity \
+    --in 10d || fail "not told to another host"
+output_has '^would help: .* more disk on here' "$drover" --once "${far[@]}" \
+    -s 'capacity 10d' || fail "not on one screen"
+# shellcheck disable=SC2034 # open_console reads it
+place=${far[*]}
+open_console 80 24
+see '\[1 Nodes\]'
+keys F
+see '7 d ago .* now .* in 7 d'
+keys - End
+see '14 d ago .* now .* in 14 d'
+see '^first limit: disk of here'
+see '^ *limit '
+keys Enter
+see '\[Node\]'

@@ -1,0 +1,45 @@
+#!/bin/bash
+# A spot of a file of the flight log is overwritten: what lies before and behind
+# it is read, and the damage is an event, once.
+. "$(dirname "$0")/../lib/library.sh"
+export DROVER_RUNTIME_DIRECTORY=$work/run
+mkdir -m 0700 "$work/run" "$work/state"
+printf '%s\n' 'router:' '  listen: ""' 'backend:' '  discover: false' \
+    >"$work/drover.conf"
+
+# run NAME
+run() {
+	start "$1" "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+	    -s "$work/state"
+	droverd=$last
+	await 20 "the flight log of $1" is_there "$1"
+}
+is_there() {
+	"$bin/droverstat" -A "$(date -u +%FT%TZ)" -t node -c name &&
+	    [ "$(find "$work/state/flight" -name '*.flight' | wc -l)" -ge \
+	    "${#1}" ]
+}
+end() {
+	kill -TERM "$droverd"
+	await 10 "droverd ends" gone "$droverd"
+}
+
+run a
+end
+run ab
+# A time that is in no other file.
+past=$(date -u +%FT%TZ)
+end
+file=$(find "$work/state/flight" -name '*.flight' | sort | tail -n 1)
+dd if=/dev/zero of="$file" bs=1024 seek=10 count=2 conv=notrunc 2>/dev/null
+run abc
+"$bin/droverstat" -A "$past" -t node -c name >"$work/node.log" 2>&1 ||
+    fail "the past is lost: $(cat "$work/node.log")"
+# A recorder that has no file of its own at its first check takes the one before
+# this, and comes to this one a minute later.
+await 80 "the damage is told" output_has \
+    "store.trouble.*${file##*/} is damaged; the rest is read" \
+    "$bin/droverstat" -e
+[ "$("$bin/droverstat" -e | grep -c "${file##*/} is damaged")" -eq 1 ] ||
+    fail "more than once: $("$bin/droverstat" -e)"
+end

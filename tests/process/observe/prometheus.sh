@@ -1,0 +1,137 @@
+#!/bin/bash
+# The examples for Prometheus and Grafana, with the real programs: promtool
+# takes the alerts, a Prometheus gets all that they and the dashboard name from
+# the routers, and the same through node_exporter from a file, and sees when a
+# node is down and when nobody leads.
+. "$(dirname "$0")/../lib/library.sh"
+exporter=$(command -v prometheus-node-exporter node_exporter | head -n 1) ||
+    true
+for program in promtool prometheus "${exporter:-prometheus-node-exporter}"; do
+	command -v "$program" >/dev/null || skip "$program is not here"
+done
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/load-library.sh"
+
+rules=$DROVER_SOURCE/examples/prometheus-rules.yaml
+dashboard=$DROVER_SOURCE/examples/grafana-dashboard.json
+promtool check rules "$rules" || fail "promtool check rules"
+promtool test rules "$tests/helpers/prometheus-rules.yaml" ||
+    fail "promtool test rules"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+# shellcheck disable=SC2034
+collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so"
+three_routers
+await 60 "three voters" members n1 voter 3
+
+mkdir "$work/files"
+write_file() {
+	"$bin/droverstat" -d "$work/n1/run" -p "$work/files/drover.prom" ||
+	    fail "droverstat -p: $?"
+}
+write_file
+promtool check metrics <"$work/files/drover.prom" || fail "droverstat -p"
+curl -sSf -H 'Accept: text/plain' "$(router_of n1)/metrics" |
+    promtool check metrics || fail "/metrics as text/plain"
+
+exporter_port=$((port_base + 4))
+prometheus_port=$((port_base + 8))
+start exporter "$exporter" --collector.disable-defaults \
+    --collector.textfile --collector.textfile.directory="$work/files" \
+    --web.listen-address="127.0.0.1:$exporter_port"
+cat >"$work/prometheus.yaml" <<END
+global:
+  scrape_interval: 1s
+  evaluation_interval: 1s
+rule_files: ["$rules"]
+scrape_configs:
+  - job_name: drover
+    static_configs:
+      - targets: ["$(router_of n1)", "$(router_of n2)", "$(router_of n3)"]
+  - job_name: node
+    scrape_interval: 3s
+    static_configs:
+      - targets: ["127.0.0.1:$exporter_port"]
+END
+start prometheus prometheus --config.file="$work/prometheus.yaml" \
+    --storage.tsdb.path="$work/tsdb" \
+    --web.listen-address="127.0.0.1:$prometheus_port"
+
+# query EXPRESSION FILTER: of its result.
+query() {
+	curl -sS "127.0.0.1:$prometheus_port/api/v1/query" \
+	    --data-urlencode "query=$1" >"$work/answer" &&
+	    jq -e ".status == \"success\" and (.data.result | $2)" \
+	    "$work/answer" >/dev/null
+}
+await 60 "all to be scraped" query 'sum(up) == 4' 'length == 1'
+# A scrape that takes longer than its interval leaves no series until the next.
+query 'max_over_time(node_textfile_scrape_error[5m])' '.[0].value[1] == "0"' ||
+    fail "node_exporter refuses the file: $(cat "$work/exporter.log")"
+
+# alerts NAME FILTER: its labels; that it lasts is left to promtool.
+alerts() {
+	curl -sS "127.0.0.1:$prometheus_port/api/v1/alerts" >"$work/answer" &&
+	    jq -e "[.data.alerts[].labels | select(.alertname == \"$1\")] |
+	    $2" "$work/answer" >/dev/null
+}
+# An expression may be sound, and fail with what it is given.
+rules_work() {
+	curl -sS "127.0.0.1:$prometheus_port/api/v1/rules" >"$work/answer" &&
+	    jq -e '[.data.groups[].rules[].health] |
+	    length > 0 and all(. == "ok")' "$work/answer" >/dev/null
+}
+is_sound() {
+	rules_work && alerts DroverNodeDown 'length == 0' &&
+	    alerts DroverNoLeader 'length == 0' &&
+	    alerts DroverSilent 'length == 0' &&
+	    alerts DroverFileOld 'length == 0'
+}
+await 20 "no alert of a sound cluster" is_sound
+
+load asked -c 4 -t 4 -k 4 "$(router_of n1 | sed 's/.*://')"
+await_leader n1
+[ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 does not lead"
+kill_node n3
+# By the leader alone, for n3 tells nothing.
+await 60 "the alert that n3 is down" alerts DroverNodeDown \
+    'length == 1 and .[0].node == "n3"'
+await 30 "the alert that its droverd is silent" alerts DroverSilent \
+    "length == 1 and .[0].instance == \"$(router_of n3)\""
+await 20 "the fault and its plan" query \
+    'drover_plan_info{job="drover"} and on (node) drover_fault_info' \
+    'length > 0'
+# gives EXPRESSION: the file is of one moment, and n1 may have lagged then.
+gives() {
+	query "$1" 'length > 0' || { write_file; false; }
+}
+await 30 "the file to be read again" gives 'drover_plan_info{job="node"}'
+
+rules_work || fail "a rule fails: $(cat "$work/answer")"
+
+# What is named is there, in both ways.
+for name in $(grep -oh 'drover_[a-z0-9_]*' "$rules" "$dashboard" | sort -u); do
+	for job in drover node; do
+		await 30 "$job to have $name" gives "$name{job=\"$job\"}"
+	done
+done
+jq -r '.panels[].targets[]?.expr' "$dashboard" |
+    sed 's/\$__rate_interval/1m/g; s/\$node/.*/g' >"$work/expressions"
+[ -s "$work/expressions" ] || fail "a dashboard without expressions"
+while read -r expression; do
+	(await 30 "a panel" gives "$expression") ||
+	    fail "the dashboard shows nothing for $expression: $(
+	    cat "$work/answer")"
+done <"$work/expressions"
+
+# Both at once: one after the other, n1 would go on alone.
+run_node n3
+await 60 "three voters again" members n1 voter 3
+kill_node n2
+kill_node n3
+nobody_leads() {
+	write_file
+	alerts DroverNoLeader 'length == 1'
+}
+await 60 "the alert that nobody leads" nobody_leads

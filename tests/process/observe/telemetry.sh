@@ -1,0 +1,160 @@
+#!/bin/bash
+# Each request is a span and each event a log record of OpenTelemetry, within
+# the trace of the client, without a word of what was asked; and a collector
+# that is away, or refuses, delays them, is told once, and costs nobody else
+# anything.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+start backend python3 "$tests/helpers/head-server.py" "$work/backend.port" "$work/asked"
+start collector python3 "$tests/helpers/otlp-server.py" "$work/collector.port" \
+    "$work/seen" "x-token: secret-of-ours"
+await 30 "a backend and a collector" \
+    test -s "$work/backend.port" -a -s "$work/collector.port"
+echo 'X-Token: secret-of-ours' >"$work/headers"
+touch "$work/seen"
+backends=("backends:" "  - name: one"
+    "    url: http://127.0.0.1:$(<"$work/backend.port")" "    kind: ollama")
+
+# ask ID [CURL OPTION...]
+ask() {
+	local id=$1
+	shift
+	curl -sS --noproxy '*' --max-time 20 -o "$work/answer" \
+	    -H "X-Request-Id: $id" -w '%{http_code}' "$@" \
+	    "$router/api/generate" \
+	    -d '{"model": "small", "prompt": "whisper of mine"}'
+}
+answers() {
+	[ "$(ask first)" = 200 ]
+}
+# span_of ID: the span of that request, as it came.
+span_of() {
+	jq -sec --arg id "$1" '.[] | select(
+	    .spans.attributes["drover.request.id"] == $id)' "$work/seen"
+}
+# event_seen KIND: a log record of it came.
+event_seen() {
+	jq -se --arg kind "$1" 'any(.logRecords.eventName == $kind)' \
+	    "$work/seen"
+}
+# told KIND: how often of traces, in the events of the node; logs have troubles
+# of their own.
+told() {
+	"$bin/droverstat" -d "$work/run" -e | grep -c " $1 .*traces: " || true
+}
+exporters() {
+	pgrep -f "^drover-exporter -r $work/run " || true
+}
+
+exporter_runs() {
+	[ -n "$(exporters)" ]
+}
+
+# Off: no process, and the trace of the client is passed on as it is.
+trace=0af7651916cd43dd8448eb211c80319c
+parent=b7ad6b7169203331
+router_run "${backends[@]}"
+await 30 "an answer" answers
+[ "$(ask plain -H "traceparent: 00-$trace-$parent-01")" = 200 ] ||
+    fail "$(<"$work/answer")"
+grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked" ||
+    fail "another trace: $(<"$work/asked")"
+[ -z "$(exporters)" ] || fail "an exporter that nobody asked for"
+
+# A reload turns it on.
+printf '%s\n' 'telemetry:' "  headers: $work/headers" \
+    "  endpoint: http://127.0.0.1:$(<"$work/collector.port")" \
+    >>"$work/drover.conf"
+kill -HUP "$droverd"
+# It begins with what is logged from then on.
+await 30 "the exporter" test -s "$work/state/telemetry.place"
+own_span() {
+	: >"$work/asked"
+	ask traced -H "traceparent: 00-$trace-$parent-01" >/dev/null
+	! grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked"
+}
+await 10 "a span of the router" own_span
+span=$(sed -n "s/^traceparent: 00-$trace-\(.*\)-01.*/\1/Ip" "$work/asked" |
+    tail -n 1)
+# Those that were asked before the router had reloaded have the same id.
+traced_span() {
+	span_of traced | jq -ec --arg span "$span" \
+	    'select(.spans.spanId == $span)'
+}
+await 20 "the span $span of a request" traced_span
+traced_span | jq -e --arg trace $trace --arg parent $parent \
+    --arg span "$span" '.spans.traceId == $trace and
+    .spans.parentSpanId == $parent and .spans.spanId == $span and
+    .spans.name == "text_completion small" and .spans.kind == 2 and
+    (.spans.attributes | .["gen_ai.operation.name"] == "text_completion" and
+    .["gen_ai.provider.name"] == "ollama" and
+    .["gen_ai.request.model"] == "small" and
+    .["gen_ai.usage.input_tokens"] > 0 and
+    .["gen_ai.usage.output_tokens"] == 1 and
+    .["gen_ai.response.time_to_first_chunk"] >= 0 and
+    .["http.response.status_code"] == 200 and
+    .["server.address"] == "127.0.0.1" and
+    .["drover.request.state"] == "done" and
+    .["drover.backend.name"] == "one") and
+    (.resource | .["service.name"] == "drover" and .["host.name"] != "" and
+    .["service.instance.id"] == "n1")' >/dev/null ||
+    fail "span $span: $(span_of traced)"
+await 10 "an event" event_seen core.start
+# Who wants no traces gets none; who has no trace begins one.
+ask unwanted -H "traceparent: 00-$trace-$parent-00" >/dev/null
+ask root >/dev/null
+await 10 "a span without a parent" span_of root
+span_of root | jq -e '.spans.parentSpanId == null' >/dev/null || fail "a parent"
+! span_of unwanted || fail "a span that its client did not want"
+
+# The collector is away for a while: one event, and nothing is lost, not by a
+# new exporter either.
+echo 503 >"$work/seen.status"
+ask away >/dev/null
+trouble_told() {
+	[ "$(told telemetry.trouble)" = 1 ]
+}
+await 20 "the trouble to be told" trouble_told
+kill -KILL "$(exporters)"
+ask later >/dev/null
+rm "$work/seen.status"
+for id in away later; do
+	await 30 "the span $id" span_of $id
+	[ "$(span_of $id | wc -l)" = 1 ] || fail "$id came twice"
+done
+
+# What it refuses for good is not sent again, and told.
+echo 'X-Token: wrong' >"$work/headers"
+ask refused >/dev/null
+refusal_told() {
+	"$bin/droverstat" -d "$work/run" -e | grep -q 'traces: status 401'
+}
+await 20 "the refusal to be told" refusal_told
+echo 'X-Token: secret-of-ours' >"$work/headers"
+is_well() {
+	ask well >/dev/null
+	"$bin/droverstat" -d "$work/run" -e |
+	    grep -q 'telemetry.mended .*traces: sent again; [1-9]'
+}
+await 20 "the end of the trouble" is_well
+! span_of refused || fail "what was refused came all the same"
+
+! grep '"wrong"' "$work/seen" || fail "it is not as the protocol has it"
+! grep -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
+    fail "a prompt or a token"
+# It ends with droverd, and when a reload turns it off.
+none_runs() {
+	[ -z "$(exporters)" ]
+}
+cp "$work/drover.conf" "$work/on"
+sed -i '/^telemetry:/,$d' "$work/drover.conf"
+kill -HUP "$droverd"
+await 10 "the end of the exporter" none_runs
+cp "$work/on" "$work/drover.conf"
+kill -HUP "$droverd"
+await 30 "another exporter" exporter_runs
+kill -TERM "$droverd"
+await 10 "the end of droverd" gone "$droverd"
+await 10 "the end of the exporter" none_runs

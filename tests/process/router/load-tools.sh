@@ -1,0 +1,46 @@
+#!/bin/bash
+# Load sees what a backend does to its clients, each fault as what it is:
+# no test of the router is worth more than that.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+
+port=$((port_base + 1))
+mock b001 $port
+
+# sees MANNER OUTCOME [OPTION...]: all requests have that outcome.
+sees() {
+	local manner=$1 outcome=$2
+	shift 2
+	behave $port "$manner"
+	load "$manner" -r 1000 -n 20 "$@" $port
+	expect "$manner" ".asked == 20 and .$outcome == 20"
+}
+
+for path in /api/generate /api/chat /v1/chat/completions /v1/completions; do
+	sees good answered -p "$path"
+	sees good answered -p "$path" -w
+	sees wrong wrong -p "$path"
+	sees wrong wrong -p "$path" -w
+	sees less less -p "$path"
+	sees twice twice -p "$path"
+	sees broken cut -p "$path"
+	sees broken cut -p "$path" -w
+done
+grep -qvE '^[0-9]+ answered 200 b001 ' "$work/good.asked" &&
+    fail "a request without its backend: $(head -n 3 "$work/good.asked")"
+sees fail failed
+sees busy refused
+sees limit refused
+sees garbage wrong
+sees early lost
+sees hang silent -T 0.3
+sees slow answered -k 1 -g 1
+behave $port crash
+# Its connections may be closed before its port is.
+await 10 'the backend to end' gone "$last"
+load unreached -r 100 -n 5 $port
+expect unreached '.unreached == 5'
+for what in got began ended left refused broke; do
+	grep -q " $what [0-9]* /" "$work/b001.seen" ||
+	    fail "the backend did not tell of one that it $what"
+done

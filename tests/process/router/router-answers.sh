@@ -1,0 +1,38 @@
+#!/bin/bash
+# What a real Ollama, new and old, and a real llama-server answer is what
+# drover answers for them, also to requests that are wrong.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+real_install
+real_start llama-server 0 --alias llama
+llama=$real_url
+
+# compare NAME=URL...: the servers that drover has.
+compare() {
+	router_run 'backends:' '  - name: llama' "    url: $llama" \
+	    '  - name: ollama' "    url: $real_url"
+	await 30 'the one' output_has '"llama:latest"' \
+	    curl -sS "$router/api/tags"
+	await 30 'the other' output_has '"tiny:latest"' \
+	    curl -sS "$router/api/tags"
+	python3 "$DROVER_SOURCE/tests/real/answers.py" \
+	    "$DROVER_SOURCE/tests/real/answers.table" \
+	    "$DROVER_SOURCE/tests/real/answers.open" "$router" "$@" ||
+	    fail 'drover does not answer as the server does'
+	kill -TERM "$droverd"
+	wait "$droverd" || fail "droverd ended with status $?"
+	# The next one knows nothing of the servers of this one.
+	rm -rf "$work/run" "$work/state"
+}
+
+real_start ollama 0
+real_models vectors tools
+compare "ollama=$real_url" "new-ollama=$real_url" "llama-server=$llama"
+
+# Versions told the same mistakes in other ways.
+# shellcheck disable=SC2034 # for real.sh
+real_ollama=$real/bin/old-ollama
+real_start ollama 0
+compare "ollama=$real_url"

@@ -1,0 +1,80 @@
+#!/bin/bash
+# The management API through the router: nobody is let in for being on this
+# machine, a token of an account is, and so is a session until it ends.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+# ask METHOD PATH [TOKEN [BODY]]: the answer in $answer, its number in $number
+ask() {
+	answer=$(curl -sS --max-time 20 -X "$1" -D "$work/head" \
+	    ${3:+-H "Authorization: Bearer $3"} \
+	    ${4:+-H "Content-Type: application/json" -d "$4"} \
+	    "$router/api/v1/$2") || return 1
+	number=$(jq -r .reply.number <<<"$answer")
+}
+# gives NUMBER METHOD PATH [TOKEN [BODY]]
+gives() {
+	ask "${@:2}" && [ "$number" = "$1" ]
+}
+must_give() {
+	gives "$@" || fail "$*: $answer"
+}
+# The owner of droverd, on its own socket.
+owns() {
+	answer=$(curl -sS --max-time 20 --unix-socket "$work/run/core.sock" \
+	    -X "$1" -H "Content-Type: application/json" -d "$3" \
+	    "http://d/api/v1/$2")
+	[ "$(jq .reply.number <<<"$answer")" = 1000 ]
+}
+must_own() {
+	owns "$@" || fail "$*: $answer"
+}
+
+router_run
+await 20 "the core, through the router" gives 4040 GET holds
+grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
+must_give 1000 GET version
+[ "$(jq -r .caller.role <<<"$answer")" = none ] || fail "a role: $answer"
+
+# Who has no token is told so before the core has read its state.
+await 30 "an account" owns PUT accounts/ann '{"role": "operator"}'
+must_own POST accounts/ann/tokens '{"expires_seconds": 600}'
+token=$(jq -r .token <<<"$answer")
+id=$(jq -r .id <<<"$answer")
+must_give 1000 GET holds "$token"
+must_give 1000 POST notes "$token" '{"object": "n1", "text": "by way of ann"}'
+must_give 1000 GET 'audit?actor=ann' "$token"
+[ "$(jq -r '.audit[0].origin' <<<"$answer")" = 127.0.0.1 ] ||
+    fail "another origin: $answer"
+must_give 4043 PUT accounts/bo "$token" '{"role": "admin"}'
+[ "$(curl -sS --max-time 10 -I "$router/api/v1/health" | head -n 1 |
+    cut -d ' ' -f 2)" = 200 ] || fail "HEAD is not answered"
+
+# A session is worth what its token is, and no longer than that.
+must_give 4041 POST auth/login "" '{"account": "bo", "token": "'"$token"'"}'
+must_give 4040 POST auth/login "" '{"account": "ann"}'
+must_give 1000 POST auth/login "" '{"account": "ann", "token": "'"$token"'"}'
+session=$(jq -r .token <<<"$answer")
+[ "$session" != "$token" ] || fail "the token itself: $answer"
+[ "$(jq -r .role <<<"$answer")" = operator ] || fail "$answer"
+must_give 1000 GET holds "$session"
+must_give 1000 POST auth/logout "$session"
+must_give 4041 GET holds "$session"
+must_give 1000 POST auth/login "$token"
+session=$(jq -r .token <<<"$answer")
+must_own DELETE "tokens/$id" ''
+must_give 4041 GET holds "$session"
+
+# Without a core there is an answer too.
+core=$(pid_of core)
+kill -STOP "$last"
+kill -KILL "$core"
+# Its socket takes connections until its last thread has ended.
+is_dead() {
+	[ "$(grep -cE '^(State:.Z|Threads:.1$)' "/proc/$core/status")" = 2 ]
+}
+await 20 "the core to end" is_dead
+ask GET health && [ "$number" = 5004 ] || fail "no core: $answer"
+kill -CONT "$last"
+await 20 "another core" gives 1000 GET health

@@ -1,0 +1,175 @@
+#!/bin/bash
+# A request for many embeddings is split over the backends that have the model,
+# and its answer is the one that a backend gives alone.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+put_key() {
+	secret=$("$bin/droverctl" -d "$work/run" key put "$@" \
+	    2>"$work/advice") && [ -n "$secret" ]
+}
+# shown TABLE FILTER: jq says true of its rows.
+shown() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t "$1" | jq -e ".tables.$1 | $2"
+}
+lists() {
+	curl -fsS --max-time 30 -H "X-Api-Key: $secret" "$router/v1/models"
+}
+# request MODEL COUNT [MEMBERS]: no two of its inputs are alike.
+request() {
+	jq -nc "{model: \"$1\", input: [range($2) | \"on we go \" * (. % 3 + 1) +
+	    tostring], ${3:-}}"
+}
+# ask ID PATH JSON
+ask() {
+	exec curl -sS --max-time 120 -D "$work/head" -o "$work/answer" \
+	    -H "X-Api-Key: $secret" -H "X-Request-Id: $1" "$router$2" -d "$3"
+}
+header() {
+	sed -n "s/^$1: \(.*\)\r$/\1/Ip" "$work/head"
+}
+# logged ID FILTER
+logged() {
+	await 60 "$1 to be logged" grep -qF "\"id\":\"$1\"" \
+	    "$work/state/access.log"
+	jq -se "map(select(.id | startswith(\"$1\"))) | length == 1 and
+	    (.[0] | $2)" "$work/state/access.log" >/dev/null ||
+	    fail "$1 is not logged as $2: $(grep -F "$1" "$work/state/access.log")"
+}
+# The tokens, and each vector with its index.  A server rounds in other ways
+# with other inputs beside one.
+is_like_direct() {
+	python3 - "$work/direct" "$work/answer" <<-'END' ||
+	import array, base64, json, sys
+	def numbers(vector):
+	    if isinstance(vector, str):
+	        return array.array('f', base64.b64decode(vector))
+	    return vector
+	def read(path):
+	    answer = json.load(open(path))
+	    if 'data' not in answer:
+	        return answer['prompt_eval_count'], answer['embeddings']
+	    rows, usage = answer['data'], answer['usage']
+	    assert [row['index'] for row in rows] == list(range(len(rows)))
+	    assert usage['total_tokens'] == usage['prompt_tokens']
+	    return usage['prompt_tokens'], [row['embedding'] for row in rows]
+	def is_near(one, other):
+	    return type(one) == type(other) and len(one) > 0 and max(abs(a - b)
+	        for a, b in zip(numbers(one), numbers(other), strict=True)) < 1e-3
+	(tokens, wanted), (counted, got) = map(read, sys.argv[1:])
+	assert tokens == counted, (tokens, counted)
+	assert not any(is_near(wanted[0], other) for other in wanted[1:])
+	assert all(is_near(*pair) for pair in zip(wanted, got, strict=True))
+	END
+	    fail "$1: another answer: $(head -c 300 "$work/answer")"
+}
+# is_split ID PARTS PATH JSON URL [PATH]: as the server there answers.
+is_split() {
+	curl -sS --max-time 120 -o "$work/direct" "$5${6:-$3}" -d "$4"
+	(ask "$1" "$3" "$4")
+	is_like_direct "$1"
+	[ "$(header drover-parts)" = "$2" ] ||
+	    fail "$1: not $2 parts: $(<"$work/head")"
+}
+by_both() {
+	logged "$1" "(.why | contains(\"n1/${2}1\") and contains(\"n1/${2}2\"))
+	    and .prompt_tokens == $(jq '.prompt_eval_count //
+	    .usage.prompt_tokens' "$work/direct")"
+}
+
+real_install
+# With what it has kept of other texts it would give other vectors.
+options=(--alias llama --embeddings --pooling mean -np 1 --no-cache-prompt)
+real_start llama-server 0 "${options[@]}"
+llama1=$real_url pid1=$real_pid
+real_start llama-server 0 "${options[@]}"
+llama2=$real_url pid2=$real_pid
+real_start ollama 0
+real_models vectors
+ollama1=$real_url
+real_post /api/copy '{"source": "vectors", "destination": "whole"}'
+real_start ollama 0
+router_run '  keys: always' 'backends:' \
+    '  - name: llama1' "    url: $llama1" '  - name: llama2' "    url: $llama2" \
+    '  - name: ollama1' "    url: $ollama1" \
+    '  - name: ollama2' "    url: $real_url" \
+    'routes:' '  - model: whole' '    batch: 0' \
+    '  - model: llama' '    batch: 4' '    cache: true'
+await 60 'a key' put_key one --concurrency 1
+await 60 'all backends' shown route 'length == 8'
+await 60 'the key to be known' lists
+
+is_split ollama-own 2 /api/embed "$(request vectors 33)" "$ollama1"
+by_both ollama-own ollama
+is_split ollama-base64 2 /v1/embeddings \
+    "$(request vectors 40 'encoding_format: "base64"')" "$ollama1"
+by_both ollama-base64 ollama
+is_split few '' /api/embed "$(request vectors 32)" "$ollama1"
+is_split unsplit '' /api/embed "$(request whole 33)" "$ollama1"
+is_split llama-own 8 /v1/embeddings "$(request llama 50)" "$llama1"
+by_both llama-own llama
+is_split again '' /v1/embeddings "$(request llama 50)" "$llama1"
+[ "$(header drover-cache)" = hit ] || fail 'the whole is not kept'
+is_split translated 3 /api/embed "$(request llama 11)" "$llama1" /v1/embeddings
+by_both translated llama
+is_split tokens '' /v1/embeddings \
+    '{"model": "llama", "input": [5, 6, 7, 8, 9, 10]}' "$llama1"
+# Those eight, and the list of models.
+await 60 'each to be counted once' shown usage '.[0].requests == 9'
+
+# What one part is refused for is the answer.
+(ask refused /v1/embeddings "$(request llama 12 |
+    jq -c '.input[9] = "on we go " * 4000')")
+jq -e '.error.message and .data == null' "$work/answer" >/dev/null &&
+    grep -q '^HTTP/1.1 [45]' "$work/head" ||
+    fail "no error: $(head -c 300 "$work/answer")"
+logged refused '.status >= 400'
+
+# running COUNT: parts are at backends.
+running() {
+	shown route "map(select(.model == \"llama\").in_flight) | add == $1"
+}
+await 60 'nothing to run' running 0
+kill -STOP "$pid1" "$pid2"
+ask leaves /v1/embeddings "$(request llama 13)" &
+client=$!
+await 60 'two parts to run' running 2
+kill "$client"
+logged leaves '.state == "cancelled"'
+await 60 'the parts to end' running 0
+kill -CONT "$pid1" "$pid2"
+
+# A backend dies with a part, which the other one answers.
+is_shared() {
+	count=$((count + 1))
+	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")
+	(logged "try$count" '.why | contains("llama1") and contains("llama2")')
+}
+count=0
+await 60 'both to get parts again' is_shared
+await 60 'nothing to run' running 0
+curl -sS --max-time 120 -o "$work/direct" "$llama1/v1/embeddings" \
+    -d "$(request llama 14)"
+kill -STOP "$pid2"
+ask dies /v1/embeddings "$(request llama 14)" &
+client=$!
+stays() {
+	gone "$client" ||
+	    shown route 'any(.backend == "llama2" and .in_flight == 1)'
+}
+await 60 'a part to stay there' stays
+kill -KILL "$pid2"
+wait "$client"
+is_like_direct dies
+logged dies '.attempts == 2'
+
+await 60 'it to be missed' shown backend \
+    'any(.name == "llama2" and .state == "down")'
+is_alone() {
+	count=$((count + 1))
+	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")
+	grep -q '^HTTP/1.1 200' "$work/head" && [ -z "$(header drover-parts)" ]
+}
+await 60 'one backend to get it whole' is_alone

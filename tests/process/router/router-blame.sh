@@ -1,0 +1,139 @@
+#!/bin/bash
+# In front of a real Ollama and a real llama-server one client sends requests
+# that are wrong in all the ways that they answer with a status from 500 on,
+# and others, while another client sends good ones.  The good ones are all
+# answered, and nothing is thought to be ill, or restarted, though drover may.
+# DROVER_SECONDS: how long, 12 unless it is set.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+command -v jq >/dev/null || skip "jq is not here"
+real_install
+take_ports
+llama=$port_base
+# What drover has started outlives it.
+cleanup_test() {
+	local pid
+	for pid in $(pgrep -x ollama); do
+		! grep -qs "OLLAMA_MODELS=$work/" "/proc/$pid/environ" ||
+		    kill -KILL "$pid"
+	done
+	pkill -KILL -f -- "--port $llama " || true
+}
+ctl=$bin/droverctl
+export DROVER_RUNTIME_DIRECTORY=$work/run
+seconds=${DROVER_SECONDS:-12}
+
+# drover runs both itself, so that it could start them again.
+real_start ollama $((port_base + 1))
+real_models tiny vectors
+kill "$real_pid"
+await 20 "it ends" gone "$real_pid"
+ollama=$real_port
+real_command llama-server "$llama"
+sed -i "s/--alias tiny/--alias small/" "$work/llama-server-$llama"
+router=$((port_base + 2))
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+cluster:
+  listen: ""
+backend:
+  discover: false
+  probe_interval: 500ms
+backends:
+  - name: ollama
+    url: http://127.0.0.1:$ollama
+    command: $work/ollama-$ollama
+  - name: llama
+    url: http://127.0.0.1:$llama
+    command: $work/llama-server-$llama
+router:
+  peers: ""
+  listen: 127.0.0.1:$router
+policies:
+  - name: by-itself
+    stage: auto
+    allow: backend.restart model.unload
+END
+mkdir -m 0700 "$work/run" "$work/state"
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+droverd=$last
+
+# post PATH JSON: the status; the answer is in $work/answer of this process.
+post() {
+	curl -sS --noproxy '*' --max-time 60 -o "$work/answer.$BASHPID" \
+	    -w '%{http_code}\n' "http://127.0.0.1:$router$1" -d "$2"
+}
+good() {
+	post /api/generate '{"model": "tiny", "prompt": "a",
+	    "options": {"num_predict": 2}}'
+	post /v1/chat/completions '{"model": "small", "max_tokens": 2,
+	    "stream": true, "messages": [{"role": "user", "content": "a"}]}'
+}
+both_answer() {
+	[ "$(good | sort -u)" = 200 ]
+}
+await 60 "both to answer" both_answer
+
+picture='data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=='
+words=$(printf 'word %.0s' $(seq 9000))
+cat >"$work/wrong" <<END
+/api/generate	{"model":"tiny","prompt":"a","options":{"num_predict":"four"}}
+/v1/embeddings	{"model":"small","input":"a"}
+/api/chat	{"model":"tiny","messages":[{"role":"user","content":"a"}],"format":"xml"}
+/v1/chat/completions	{"model":"small","messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"$picture"}}]}]}
+/api/generate	{"model":"tiny","prompt":"a","template":"{{ .Nope"}
+/v1/completions	{"model":"small","prompt":"$words"}
+/api/embed	{"model":"vectors","truncate":false,"input":"$words"}
+/api/generate	{"model":"tiny","prompt":"a","images":["!!"]}
+/v1/embeddings	{"model":"tiny","input":{"a":1}}
+END
+# Twice a second, and after each tenth one leaves before it has an answer.  Not
+# of the Ollama: after that 0.24 may hang, also without a router.
+wrong() {
+	local path body i=0
+	while read -r path body; do
+		post "$path" "$body" >>"$work/wrong.status" &
+		sleep 0.5
+		i=$((i + 1))
+		[ $((i % 10)) -ne 0 ] || curl -s --noproxy '*' --max-time 0.2 \
+		    "http://127.0.0.1:$router/v1/completions" -d '{
+		    "model": "small", "prompt": "a", "stream": true,
+		    "max_tokens": 2000}' >/dev/null || true
+	done
+	wait
+}
+for _ in $(seq $((seconds / 4 + 1))); do
+	cat "$work/wrong"
+done | head -n $((2 * seconds)) >"$work/all"
+end=$((SECONDS + seconds))
+wrong <"$work/all" &
+while [ $SECONDS -lt $end ]; do
+	good >>"$work/good.status" ||
+	    fail "a good one has no answer: $("$ctl" requests | tail -n 40)
+$("$bin/droverstat" -t route) $("$bin/droverstat" -t queue)"
+	sleep 1
+done
+wait $!
+
+[ "$(sort -u "$work/good.status")" = 200 ] ||
+    fail "good requests: $(sort "$work/good.status" | uniq -c)"
+[ "$(grep -c '^5' "$work/wrong.status")" -ge "$seconds" ] ||
+    fail "the wrong ones: $(sort "$work/wrong.status" | uniq -c)"
+"$bin/droverstat" -j -t route | jq -e '.tables.route | length >= 2 and
+    all(.failures == 0 and .breaker == "closed")' >/dev/null ||
+    fail "a backend is blamed: $("$bin/droverstat" -t route)"
+# has_none faults|plans: but for those of the machine that the test runs on.
+has_none() {
+	"$ctl" -j "$1" | jq -e --arg rows "$1" '.[$rows] | all(.class |
+	    test("^(node|disk|net|gpu|predicted)[.]"))' >/dev/null
+}
+has_none faults || fail "a fault: $("$ctl" faults)"
+has_none plans || fail "a plan: $("$ctl" plans)"
+await 30 "the log to have what the server said" grep -q \
+    'on n1: option .*must be of type integer' "$work/state/access.log"
+echo "$(wc -l <"$work/good.status") good, $(sort "$work/wrong.status" |
+    uniq -c | tr -s ' \n' ' ') wrong"
+kill -TERM "$droverd"
+await 20 "it ends" gone "$droverd"

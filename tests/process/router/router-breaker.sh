@@ -1,0 +1,62 @@
+#!/bin/bash
+# A backend whose probes are fine fails all its requests: its breaker opens,
+# others answer, and it is a fault with a plan.  Once a canary shows that it
+# generates, it gets requests again, and the fault ends.  router-breaker-real
+# has what a real server can be made to fail.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/load-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+one=$((port_base + 14))
+two=$((port_base + 15))
+mock b001 $one -s 8
+mock b002 $two -s 8
+configure n1 'backends:' '  - name: good' "    url: http://127.0.0.1:$one" \
+    '  - name: bad' "    url: http://127.0.0.1:$two"
+run_node n1
+at_n1=$(router_of n1)
+
+# shown TABLE FILTER: of the rows of that table.
+shown() {
+	"$bin/droverstat" -d "$work/n1/run" -j -t "$1" |
+	    jq -e "[.tables.$1[] | select($2)] | length > 0" >/dev/null
+}
+await 60 'requests to reach the one' reaches b001 "$at_n1"
+await 60 'requests to reach the other' reaches b002 "$at_n1"
+
+behave $two fail
+load fails -c 4 -t 6 -k 20 "${at_n1#*:}"
+expect fails '.answered + .failed == .asked and .failed <= .asked / 10'
+# The log tells the way of a request that another backend answered.
+moved=$(grep -o '[^ ]*: bad on n1 answers with an error' "$work/n1.log" |
+    head -n 1)
+for line in 'goes to bad on n1, attempt 1' 'goes to good on n1, attempt 2'; do
+	grep -qF "${moved%%: *}: $line" "$work/n1.log" ||
+	    fail "not in the log: ${moved%%: *}: $line"
+done
+await 20 'an open breaker' shown route '.backend == "bad" and
+    .breaker != "closed"'
+await 20 'the fault' shown fault '.target == "n1/bad" and
+    .class == "backend.crash" and .state != "cleared"'
+await 30 'a plan' shown plan '.target == "n1/bad"'
+
+behave $two good
+await 60 'requests to reach it again' reaches b002 "$at_n1"
+await 40 'the fault to end' shown fault '.target == "n1/bad" and
+    (.state == "cleared" or .state == "resolved" or .state == "closed")'
+
+# The router is killed while it answers: what it had is named.
+"$load_tools/open-load" -i 5000 -c 1 -n 1 -k 2000 -g 100 "${at_n1#*:}" \
+    >"$work/cut.json" &
+load=$!
+await 30 'a stream' shown request '.id == "load-5000" and .state == "running"'
+pkill -KILL -P "$(pid_of_node n1)" -x drover-router
+wait $load || true
+expect cut '.answered == 0'
+events() {
+	"$bin/droverstat" -d "$work/n1/run" -e
+}
+await 30 'the request to be named' output_has 'request.cut.*mock for' events
+await 20 'the next router to answer' reaches b001 "$at_n1"

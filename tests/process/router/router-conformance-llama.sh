@@ -1,0 +1,51 @@
+#!/bin/bash
+# The client of OpenAI gets the same from a llama-server directly and through
+# drover, and clients of Ollama the like of what an Ollama with that model says.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+. "$tests/lib/conformance-library.sh"
+
+stand_in_install
+real_install
+# It takes no requests of Ollama.
+model_answers() {
+	curl -fsS --max-time 20 "$router/v1/completions" \
+	    -d '{"model": "tiny", "prompt": "a", "max_tokens": 1}'
+}
+router_start llama-server
+calls direct "$real_url" openai
+calls drover "$router" openai
+same drover
+
+curl -fsS "$router/api/tags" >"$work/tags"
+grep -q '"name":"tiny:latest".*"parameter_size":"204.4K"' "$work/tags" ||
+    fail "no entry for Ollama: $(cat "$work/tags")"
+curl -sS "$router/api/chat" -d '{"model": "tiny", "messages": []}' |
+    grep -q '"done_reason":"load"' || fail 'it is not loaded'
+
+kill -TERM "$droverd"
+wait "$droverd" || fail "droverd ended with status $?"
+tiny=$real_url
+real_start llama-server 0 -m "$real/vectors.gguf" --alias vectors --embeddings
+router_run 'backends:' '  - name: tiny' "    url: $tiny" \
+    '  - name: vectors' "    url: $real_url"
+await 30 'the model for vectors' output_has '"vectors:latest"' \
+    curl -sS "$router/api/tags"
+await 30 'the other model' output_has '"tiny:latest"' \
+    curl -sS "$router/api/tags"
+calls translated "$router" generation
+
+# How long all that took is scraped.
+knows_times() {
+	curl -fsS "$router/metrics" >"$work/metrics" &&
+	    awk -f "$tests/helpers/openmetrics.awk" "$work/metrics" >"$work/awk.log" &&
+	    grep -q '^drover_latency_seconds_bucket{measure="ttft",'`
+	    `'model="tiny",backend="tiny",node="n1",le="60.0"} [1-9]' \
+	    "$work/metrics"
+}
+await 30 'histograms of the answers' knows_times
+
+ollama_start
+calls direct "$real_url" generation
+same translated

@@ -1,0 +1,47 @@
+#!/bin/bash
+# The clients of Ollama and OpenAI get the same from a real Ollama directly and
+# through each of three nodes, of which one has it: streams, vectors, errors,
+# and models that come and go.  A request that is broken off in the middle ends
+# on the server too.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/conformance-library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+stand_in_install
+real_install
+ollama_start
+calls direct "$real_url" ollama
+
+found_cluster 'backends:' '  - name: tiny' "    url: $real_url"
+# shellcheck disable=SC2034 # for cluster-library.sh
+seat=--plain
+join_node n2
+join_node n3
+
+# How many generations Ollama has ended.
+ended_requests() {
+	grep -c 'POST *"/api/generate"' "$work/server-$real_port.log" || true
+}
+has_ended() {
+	[ "$(ended_requests)" -ge "$1" ]
+}
+
+# answers NODE
+answers() {
+	curl -fsS --max-time 20 "http://$(router_of "$1")/api/generate" \
+	    -d '{"model": "tiny", "prompt": "a", "options": {"num_predict": 1}}'
+}
+
+take_key n1 "http://$(router_of n1)" "http://$(router_of n2)" \
+    "http://$(router_of n3)"
+for node in n1 n2 n3; do
+	await 60 "$node to answer" answers $node
+	calls $node "http://$(router_of $node)" ollama
+	same $node
+	before=$(ended_requests)
+	leave "http://$(router_of $node)"
+	await 8 "an end of what was left at $node" has_ended $((before + 1))
+done

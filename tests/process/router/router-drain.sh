@@ -1,0 +1,111 @@
+#!/bin/bash
+# A node is drained while its Ollama answers: no stream is cut, nothing new
+# reaches it, and the drain ends when the last answer has.  What is left at a
+# deadline is named.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+# One that has its model in memory, or the router waits for the other.
+start_warm() {
+	real_start ollama 0 OLLAMA_NUM_PARALLEL=4
+	real_post /api/generate '{"model": "tiny"}' >"$work/loaded.log"
+}
+start_warm
+found_cluster 'backends:' '  - name: ollama' "    url: $real_url"
+start_warm
+join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
+at_n1=http://$(router_of n1)
+
+# generate PROMPT TOKENS: is it answered whole?
+generate() {
+	curl -sSN --max-time 300 "$at_n1/api/generate" -d "{
+	    \"model\": \"tiny\", \"prompt\": \"$1\",
+	    \"options\": {\"num_predict\": $2}}" | tail -n 1 |
+	    grep -q "\"eval_count\":$2,"
+}
+# Requests that n1 has given to that node, and that have ended.
+given_to() {
+	grep -c "\"status\":200.*\"node\":\"$1\"" "$work/n1/state/access.log"
+}
+# reaches NODE: of some requests at once, each of another who asks.
+reaches() {
+	local before i pids=
+	before=$(given_to "$1")
+	for i in 1 2 3 4 5 6; do
+		generate "$i of $RANDOM" 100 &
+		pids="$pids $!"
+	done
+	# shellcheck disable=SC2086
+	wait $pids
+	[ "$(given_to "$1")" -gt "$before" ]
+}
+# client NAME: asks until it is told to stop; a line for each answer.
+client() {
+	local count=0
+	until [ -e "$work/stop" ]; do
+		count=$((count + 1))
+		if generate "$1 asks $count" 200; then
+			echo whole
+		else
+			echo cut
+		fi >>"$work/answers"
+	done
+}
+await 60 'requests to reach n2' reaches n2
+
+clients=
+for name in a b c d; do
+	client $name &
+	clients="$clients $!"
+done
+started="$started $clients"
+await 20 'streams on n2' has n1 nodes \
+    '.nodes[] | select(.name == "n2") | .in_flight > 0'
+begin=$(date +%s%N)
+ctl n1 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
+    fail "the drain: $(cat "$work/drain.out")"
+echo "drained after $((($(date +%s%N) - begin) / 1000000)) ms"
+drained=$(date -u +%FT%T.%3NZ)
+count=$(wc -l <"$work/answers")
+more_answers() {
+	[ "$(wc -l <"$work/answers")" -ge $((count + 8)) ]
+}
+await 60 'n1 to answer alone' more_answers
+touch "$work/stop"
+# shellcheck disable=SC2086
+wait $clients
+# By when they came: a request is logged a while after its end.
+jq -se --arg drained "$drained" 'any(.node == "n2") and
+    all(.node != "n2" or .time <= $drained)' "$work/n1/state/access.log" \
+    >/dev/null || fail 'a drained node got requests'
+! grep -q cut "$work/answers" || fail "cut: $(sort "$work/answers" | uniq -c)"
+
+ctl n1 undrain n2 >/dev/null || fail 'no undrain'
+await 60 'requests to reach n2 again' reaches n2
+
+# A stream that is longer than its node has time.
+# A busy machine may not know yet that n2 is ready.
+await 20 'n1 to be drained' ctl n1 drain n1 -r 'all to n2' --wait -y
+generate 'on we go' 3000 &
+late=$!
+await 20 'a stream on n2' has n1 nodes \
+    '.nodes[] | select(.name == "n2") | .in_flight == 1'
+# Its row follows that count by a second, and the deadline does not wait.
+await 20 'the stream to be shown' has n1 requests \
+    'any(.requests[]; .backend_node == "n2" and .state == "running")'
+ctl n1 undrain n1 >/dev/null || fail 'no undrain of n1'
+ctl n1 drain n2 -r 'in haste' --deadline 1s --wait -y >"$work/late.out" 2>&1 &&
+    fail 'a drain ended with a stream'
+grep -q ': tiny for ' "$work/late.out" ||
+    fail "the stream is not named: $(cat "$work/late.out")"
+events() {
+	"$bin/droverstat" -d "$work/n1/run" -e
+}
+await 30 'the stream to be named' output_has 'request.left.*tiny for' events
+wait $late || fail 'the late stream was cut'
+await 30 'the drain to end with it' has n1 nodes \
+    '.nodes[] | select(.name == "n2") | .drain == "drained"'

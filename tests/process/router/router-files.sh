@@ -1,0 +1,79 @@
+#!/bin/bash
+# Files for browsers, none of them outside their directory, and metrics for
+# who scrapes them, with the core and without it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+
+# status PATH [CURL OPTION...]: the path goes out as it is written.
+status() {
+	curl -sS --max-time 10 --path-as-is -o "$work/answer" \
+	    -D "$work/head" -w '%{http_code}' "${@:2}" "$router$1"
+}
+must_give() {
+	[ "$(status "${@:2}")" = "$1" ] || fail "$*: $(cat "$work/head")"
+}
+has_head() {
+	grep -qi "^$1" "$work/head" || fail "no $1: $(cat "$work/head")"
+}
+
+mkdir -p "$work/site/ui/.git" "$work/outer"
+echo '<h1>drover</h1>' >"$work/site/index.html"
+echo 'let a = 1;' >"$work/site/ui/a.js"
+echo secret | tee "$work/secret" "$work/outer/secret" "$work/site/.env" \
+    "$work/site/ui/.git/config" >/dev/null
+ln -s "$work/secret" "$work/site/link"
+ln -s "$work/outer" "$work/site/outer"
+mkfifo "$work/site/pipe"
+
+router_run "  files: \"$work/site\""
+await 20 "the router" curl -sSf "$router/api/version"
+
+must_give 200 / -H 'Accept: text/html,*/*'
+grep -q '<h1>' "$work/answer" || fail "no page"
+has_head 'Content-Type: text/html'
+has_head 'X-Content-Type-Options: nosniff'
+must_give 200 /
+grep -q '<h1>' "$work/answer" && fail "a program was given a page"
+must_give 200 /ui/a.js
+has_head 'Content-Type: text/javascript'
+tag=$(sed -n 's/^ETag: \(.*\)\r$/\1/p' "$work/head")
+must_give 304 /ui/a.js -H "If-None-Match: $tag"
+echo 'let a = 22;' >"$work/site/ui/a.js"
+must_give 200 /ui/a.js -H "If-None-Match: $tag"
+must_give 200 /ui/a.js -I
+for path in /none /ui /ui/ /.env /ui/.git/config /link /outer/secret /pipe \
+    /../secret /ui/../../secret /%2e%2e/secret /ui/..%2f..%2fsecret \
+    /%2fetc/passwd //etc/passwd '/ui\..\..\secret' /ui/a.js/; do
+	got=$(status "$path")
+	[[ $got = 404 || $got = 400 ]] || fail "$path: $got"
+	! grep -q -e secret -e root: "$work/answer" || fail "$path is told"
+done
+[ "$(status /none -X POST)" = 404 ] || fail "a file that can be written to"
+
+# As droverstat -o, but without rows that come and go all the time.
+scrape() {
+	status /metrics >/dev/null
+	awk -f "$tests/helpers/openmetrics.awk" "$work/answer" >"$work/awk.log"
+}
+knows_router() {
+	scrape && grep -q '^drover_worker_requests_total{worker="0",node="n1"}' \
+	    "$work/answer"
+}
+await 30 "something to show" curl -sSf "$router/metrics"
+must_give 200 /metrics
+has_head 'Content-Type: application/openmetrics-text'
+# Prometheus, and one that knows the older text alone.
+must_give 200 /metrics -H 'Accept: application/openmetrics-text;version=1.0.0;'`
+    `'q=0.5,text/plain;version=0.0.4;q=0.2,*/*;q=0.1'
+has_head 'Content-Type: application/openmetrics-text'
+must_give 200 /metrics -H 'Accept: text/plain;version=0.0.4;q=1,*/*;q=0.1'
+has_head 'Content-Type: text/plain; version=0.0.4'
+grep -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" &&
+    fail "the older text has what is new"
+await 30 "what the router has" knows_router
+grep -q '^drover_request_' "$work/answer" && fail "a series for each request"
+# The router shows that without a core that is up, too.
+await 30 "the core" pid_of core
+kill -STOP "$last"
+kill -KILL "$(pid_of core)"
+await 30 "the same without a core" knows_router

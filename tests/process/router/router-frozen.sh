@@ -1,0 +1,135 @@
+#!/bin/bash
+# Two real backends with one model, under the load of clients that wait for 30
+# seconds.  One is frozen: a server, and the runner of an Ollama, whose server
+# goes on answering.  No request is lost, and from 5 s on none is sent there,
+# until it goes on.  What has no other backend waits for it.
+# DROVER_SECONDS: how long it stands still, 20 unless it is set.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+command -v jq >/dev/null || skip "jq is not here"
+real_install
+# The runner of an Ollama that was killed.
+cleanup_test() {
+	pkill -KILL -f "runner --model $work/" || true
+}
+seconds=${DROVER_SECONDS:-20}
+
+# Each has the model loaded.
+begin() {
+	real_start ollama 0
+	real_post /api/generate '{"model": "tiny", "keep_alive": -1}' |
+	    grep -q '"done":true' || fail "the model is not loaded"
+}
+begin
+one=$real_port
+server=$real_pid
+begin
+two=$real_port
+router=$(free_port)
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+log:
+  level: debug
+cluster:
+  listen: ""
+backend:
+  discover: false
+backends:
+  - name: one
+    url: http://127.0.0.1:$one
+  - name: two
+    url: http://127.0.0.1:$two
+router:
+  peers: ""
+  listen: 127.0.0.1:$router
+END
+mkdir -m 0700 "$work/run" "$work/state"
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+droverd=$last
+
+# ask: which backend answers, or the status.
+ask() {
+	curl -sS --noproxy '*' --max-time 30 -D - -o "$work/answer.$BASHPID" \
+	    "http://127.0.0.1:$router/api/generate" -d "{
+	    \"model\": \"tiny\", \"prompt\": \"$BASHPID $RANDOM\",
+	    \"options\": {\"num_predict\": 3}}" | tr -d '\r' |
+	    awk 'NR == 1 && $2 != 200 { print $2 }
+	    /^Drover-Backend/ { print $2 }'
+}
+# Of ten requests.
+reaches() {
+	for _ in 1 2 3 4 5 6 7 8 9 10; do
+		[ "$(ask)" != "n1/$1" ] || return 0
+	done
+	return 1
+}
+# given NAME: requests that it was given so far.  The router logs that at once;
+# the core shows it seconds later.
+given() {
+	grep -c ": goes to $1 on n1, attempt" "$work/droverd.log" || true
+}
+client() {
+	while [ ! -e "$work/enough" ]; do
+		ask >>"$work/answers" 2>>"$work/lost"
+	done
+}
+
+# frozen WHAT COMMAND...: while the process whose number that prints stands
+# still.
+frozen() {
+	local what=$1 pid at_five clients=
+	shift
+	await 60 "requests to reach one" reaches one
+	await 60 "requests to reach two" reaches two
+	rm -f "$work/enough" "$work/answers" "$work/lost"
+	for _ in 1 2 3 4 5; do
+		client &
+		clients="$clients $!"
+	done
+	started="$started $clients"
+	await 30 "$what: answers of one" grep -q n1/one "$work/answers"
+	pid=$("$@") && kill -STOP "$pid" || fail "$what: there is none"
+	sleep 5
+	at_five=$(given one)
+	sleep $((seconds - 5))
+	[ "$(given one)" = "$at_five" ] || fail "$what: it was given more: \
+$at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
+	touch "$work/enough"
+	# shellcheck disable=SC2086
+	wait $clients
+	kill -CONT "$pid"
+	await 150 "$what: requests to reach it again" reaches one
+	# Whoever has had a part of the answer cannot be helped.
+	! grep -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
+	    fail "$what: lost: $(cat "$work/lost")"
+	! grep -v '^n1/' "$work/answers" || fail "$what: some were refused"
+	echo "$what: $(wc -l <"$work/answers") answered, none lost"
+}
+
+frozen "a server" echo "$server"
+frozen "a runner" pgrep -n -P "$server"
+
+# Without another one requests go there still, and wait: for 5 s at least.
+is() {
+	"$bin/droverstat" -d "$work/run" -j -t backend | jq -e --arg name "$1" \
+	    --arg state "$2" '.tables.backend[] |
+	    select(.name == $name) | .state == $state' >/dev/null
+}
+has_more() {
+	[ "$(given one)" -gt "$before" ]
+}
+kill -KILL "$real_pid"
+await 40 "two to be down" is two down
+kill -STOP "$server"
+await 40 "one to be silent" is one silent
+before=$(given one)
+ask >"$work/alone" &
+last=$!
+await 30 "one to be given a request" has_more
+kill -CONT "$server"
+wait "$last"
+[ "$(cat "$work/alone")" = n1/one ] || fail "alone: $(cat "$work/alone")"
+kill -TERM "$droverd"
+await 20 "it ends" gone "$droverd"

@@ -1,0 +1,39 @@
+#!/bin/bash
+# One of two backends has stopped generating, and nothing else shows it yet:
+# with router.hedging the other is asked as well, and nobody waits for the
+# first; each request is answered once.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+
+# In turns: else one that happened to be slower might get neither of two.
+launch_router 2 'hedging: true
+routes:
+  - model: mock
+    policy: round-robin'
+for name in b001 b002; do
+	await 30 "requests to reach $name" reaches $name 127.0.0.1:$router_port
+done
+# What is unusual shows once enough is known.  A hundred requests earn the two
+# hedges that can be saved, unless one of them is late, and spends one.
+given() {
+	echo $(($(seen b001) + $(seen b002)))
+}
+for _ in {1..20}; do
+	before=$(given)
+	load warm -c 2 -n 110 -t 60 -k 1 $router_port
+	expect warm '.answered == 110'
+	[ "$(given)" -gt $((before + 110)) ] || break
+done
+
+behave $((port_base + 1)) hang
+load late -i 1000 -c 2 -n 2 -k 4 -g 20 -T 8 $router_port
+expect late '.answered == 2'
+is_hedged() {
+	grep '"why":"asked as well, for b001 on [^"]* was slow' \
+	    "$work/state/access.log"
+}
+await 30 'the log to say so' is_hedged
+check_hedged late
+
+# It is let go at once.
+await 30 'the first to be let go' grep -q ' left 100[01] ' "$work/b001.seen"

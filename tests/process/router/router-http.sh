@@ -1,0 +1,148 @@
+#!/bin/bash
+# What HTTP asks of a proxy: streams that another proxy passes on at once, a
+# head that is refused before its body is read, reasons that a program can
+# read, and headers that stay on their connection.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+# head_has PATTERN: of the last answer.
+head_has() {
+	grep -qi -- "$1" "$work/head" || fail "no $1: $(<"$work/head")"
+}
+head_lacks() {
+	! grep -qi -- "$1" "$work/head" || fail "$1: $(<"$work/head")"
+}
+# ask PATH [CURL OPTION...]: its status in $status, the body in answer.
+ask() {
+	local path=$1
+	shift
+	status=$(curl -sS --max-time 20 -o "$work/answer" -D "$work/head" \
+	    -w '%{http_code}' "$@" "$router$path")
+}
+# must_give STATUS PATH [CURL OPTION...]
+gives() {
+	ask "${@:2}" && [ "$status" = "$1" ]
+}
+must_give() {
+	gives "$@" || fail "$*: $(cat "$work/head" "$work/answer")"
+}
+# send BYTES: on one connection, as printf makes them; what is answered until
+# the router closes it, or has been silent for $patience seconds.
+send() {
+	exec 3<>"/dev/tcp/127.0.0.1/$router_port"
+	# shellcheck disable=SC2059
+	printf "$1" >&3
+	timeout "${patience:-10}" cat <&3 || true
+	exec 3<&- 3>&-
+}
+
+start server python3 "$tests/helpers/head-server.py" "$work/port" "$work/seen"
+await 30 "a server" test -s "$work/port"
+# set_keys WORD: for whom there must be one.
+run() {
+	router_run "  keys: $1" 'backends:' '  - name: tiny' \
+	    "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: ollama'
+}
+generates='{"model": "small", "prompt": "a"}'
+run auto
+await 20 "an answer" gives 200 /api/generate -d "$generates"
+
+# nginx keeps a stream back until 4 or 8 KiB are there, unless it is told.
+head_has '^X-Accel-Buffering: no'
+must_give 200 /api/version
+head_lacks '^X-Accel-Buffering'
+
+# What is said of one connection is not for the next, either way.
+must_give 200 /api/generate -d "$generates" -H 'X-Own: 1' -H 'X-Far: 1' \
+    -H 'Connection: x-own, keep-alive'
+head_lacks '^X-Hop:'
+head_has '^X-End: 1'
+tail -n 20 "$work/seen" >"$work/last"
+grep -qi '^X-Far: 1' "$work/last" || fail "no X-Far: $(<"$work/last")"
+! grep -qi '^X-Own:' "$work/last" || fail "X-Own went on: $(<"$work/last")"
+
+# The reason, for people and for programs.
+must_give 405 /api/chat
+head_has $'^Allow: POST\r$'
+must_give 405 /api/version -X DELETE
+head_has $'^Allow: GET, HEAD\r$'
+must_give 415 /api/generate -H 'Content-Encoding: gzip' -d "$generates"
+head_has '^Accept-Encoding: identity'
+grep -q 'Content-Encoding' "$work/answer" || fail "$(<"$work/answer")"
+must_give 200 /api/generate -H 'Content-Encoding: identity' -d "$generates"
+
+kill -TERM "$droverd"
+wait "$droverd" || fail "droverd ended with status $?"
+run always
+await 20 "the router to ask for a key" gives 401 /api/tags
+
+# Nobody waits for the body of a request that its head has decided.
+post='POST /api/generate HTTP/1.1\r\nHost: [::1]\r\n'
+send "${post}Content-Length: 100000\r\nExpect: 100-continue\r\n\r\n" \
+    >"$work/refused"
+head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
+    fail "not refused at once: $(<"$work/refused")"
+send "${post}Transfer-Encoding: chunked\r\n\r\n5\r\nhe" >"$work/refused"
+head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
+    fail "its chunks are waited for: $(<"$work/refused")"
+grep -q '^Connection: close' "$work/refused" ||
+    fail "the rest of its chunks may be taken for a request"
+# Nor where the core has to say whose token it is.
+await 20 "the core" gives 200 /api/v1/version
+send "POST /api/create HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
+Authorization: Bearer drover-0-0\r\nExpect: 100-continue\r\n\r\n" >"$work/refused"
+head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
+    fail "a body for a wrong token: $(<"$work/refused")"
+# The management API is anybody's to ask, but takes no large body.
+send "POST /api/v1/notes HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
+Expect: 100-continue\r\n\r\n" >"$work/refused"
+head -n 1 "$work/refused" | grep -q '^HTTP/1.1 413' ||
+    fail "a large body for the core: $(<"$work/refused")"
+# A small one is read away, and the next request is a request.
+send "${post}Content-Length: 40\r\n\r\n$(printf 'GET /%035d' 0)GET / \
+HTTP/1.1\r\nHost: [::1]\r\nConnection: close\r\n\r\n" >"$work/both"
+[ "$(grep -o 'HTTP/1.1 [0-9]*' "$work/both" | xargs)" = \
+    'HTTP/1.1 401 HTTP/1.1 200' ] || fail "$(<"$work/both")"
+# Who sends a large one for longer, and reads then, finds his answer.  A pause
+# of a second ends the connection, so no process is started in the middle.
+exec 3<>"/dev/tcp/127.0.0.1/$router_port"
+python3 - "$(printf '%b' "${post}Content-Length: 9000000")" >&3 <<'END' ||
+import sys, time
+out = sys.stdout.buffer
+out.write(sys.argv[1].encode() + b"\r\n\r\n")
+for _ in range(30):
+    out.write(bytes(300000))
+    out.flush()
+    time.sleep(0.1)
+END
+    fail "the connection was broken"
+head -n 1 <&3 | grep -q '^HTTP/1.1 401' || fail "no answer after a large body"
+exec 3<&- 3>&-
+
+# A key is shown what it is for.
+put_key() {
+	secret=$(ctl key put shop --models 'small*' 2>"$work/advice") &&
+	    [ -n "$secret" ]
+}
+await 20 "a key" put_key
+key="X-Api-Key: $secret"
+await 30 "the router to know it, and the backend" \
+    gives 200 /v1/models/small -H "$key"
+names() {
+	jq -r "[$1] | join(\" \")" "$work/answer"
+}
+for path in /api/tags /api/ps; do
+	must_give 200 $path -H "$key"
+	[ "$(names '.models[].name')" = small:latest ] ||
+	    fail "$path: $(<"$work/answer")"
+done
+must_give 200 /v1/models -H "$key"
+[ "$(names '.data[].id')" = small:latest ] || fail "$(<"$work/answer")"
+must_give 200 /v1/models/small -H "$key"
+must_give 403 /v1/models/large -H "$key"
+must_give 403 /v1/models/none -H "$key"
+must_give 403 /api/show -H "$key" -d '{"model": "large"}'

@@ -1,0 +1,163 @@
+#!/bin/bash
+# Clients of HTTP/2, over TLS and plain: many requests of one connection, each
+# with its own pace and its own end, as if it had a connection to itself.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+command -v openssl >/dev/null || skip "openssl is not here"
+curl --version | grep -q '^Features:.* HTTP2' || skip "curl has no HTTP/2"
+
+# As many may wait as would run within queue_time, and some answers are long.
+launch_router 2 "request_size: 4MiB" "idle_time: 3s" "queue_time: 1h"
+router=http://127.0.0.1:$router_port
+log=$work/state/access.log
+has_logged() {
+	grep -q "$1" "$log"
+}
+
+# ask PATH [CURL OPTION...]: status and protocol in $told, the body in answer.
+ask() {
+	local path=$1
+	shift
+	told=$(curl -sS --max-time 20 -o "$work/answer" -D "$work/head" \
+	    -w '%{http_code} %{http_version}' "$@" "$router$path")
+}
+must_tell() {
+	ask "${@:2}" && [ "$told" = "$1" ] ||
+	    fail "${*:2}: $told, not $1: $(cat "$work/head" "$work/answer")"
+}
+generates() {
+	echo "{\"model\": \"mock\", \"stream\": $1, \"prompt\": \"load $2\"}"
+}
+# client WHAT [ARGUMENT...]: what it says.
+client() {
+	timeout 60 python3 "$tests/helpers/http2-client.py" "${router%%:*}" \
+	    "$router_port" "$@"
+}
+must_say() {
+	[ "$(client "${@:2}")" = "$1" ] || fail "${*:2}: not '$1'"
+}
+
+for path in /api/generate /v1/completions; do
+	for stream in true false; do
+		ask $path --http1.1 -d "$(generates $stream '5 20 0')"
+		sed 's/b00.-//g' "$work/answer" >"$work/before"
+		must_tell "200 2" $path --http2-prior-knowledge \
+		    -d "$(generates $stream '5 20 0')"
+		sed 's/b00.-//g' "$work/answer" | cmp - "$work/before" ||
+		    fail "another answer of $path in HTTP/2"
+	done
+done
+must_tell "200 2" /api/version --http2-prior-knowledge -I
+must_tell "404 2" /nowhere --http2-prior-knowledge
+must_tell "405 2" /api/chat --http2-prior-knowledge
+grep -q '^allow: POST' "$work/head" || fail "no Allow: $(<"$work/head")"
+await 30 "a line of the log" has_logged '"http":"2","method":"POST"'
+grep -q '"http":"2".*"path":"/api/generate".*"tokens":20,' "$log" ||
+    fail "not counted: $(<"$log")"
+
+# Bodies that are longer than a window, with and without a length.
+head -c 3000000 /dev/zero | tr '\0' x >"$work/long"
+{
+	printf '{"model": "mock", "stream": false, "prompt": "load 7 1 0 '
+	cat "$work/long"
+	printf '"}'
+} >"$work/body"
+must_tell "200 2" /api/generate --http2-prior-knowledge -d "@$work/body"
+must_tell "200 2" /api/generate --http2-prior-knowledge -X POST \
+    -T - <"$work/body"
+cat "$work/long" "$work/long" >"$work/longer"
+must_tell "413 2" /api/show --http2-prior-knowledge -d "@$work/longer"
+must_tell "413 2" /api/show --http2-prior-knowledge -X POST \
+    -T - <"$work/longer"
+
+# A client that leaves one request leaves it alone.
+has_left() {
+	cat "$work"/b00?.seen | grep -q ' left '
+}
+must_say "then 200" cancel
+await 30 "the backend to be left" has_left
+await 30 "a cancelled request" has_logged '"http":"2".*"state":"cancelled"'
+
+must_say "goaway 0 last 1 closed" idle
+
+# Whoever does not read stops its backend, and no other.
+tokens() {
+	local port sum=0
+	for port in $((port_base + 1)) $((port_base + 2)); do
+		sum=$((sum + $(curl -s "127.0.0.1:$port/mock" | jq .tokens)))
+	done
+	echo $sum
+}
+stands() {
+	local before
+	before=$(tokens)
+	sleep 0.3	# that nothing moves takes time to see, and is no wait
+	[ "$(tokens)" = "$before" ]
+}
+before=$(tokens)
+mkfifo "$work/go"
+client stall 20000 <"$work/go" >"$work/stalled" &
+stalled=$!
+started="$started $stalled"
+exec 4>"$work/go"
+await 20 "a request beside it" grep -q 'another 200' "$work/stalled"
+await 20 "the backend to stand still" stands
+[ $(($(tokens) - before)) -lt 150000 ] || fail "all of it is kept"
+echo go >&4
+wait $stalled || fail "the client ended with $?"
+grep -q whole "$work/stalled" || fail "not whole: $(<"$work/stalled")"
+
+# Another configuration, or another router: what runs is answered, and what
+# comes next is for another connection.
+stays() {
+	# The one before has said the same.
+	: >"$work/stays"
+	client stay >>"$work/stays" &
+	started="$started $!"
+	await 20 "a request that runs" grep -q runs "$work/stays"
+}
+has_ended() {
+	stayed=$(tr '\n' ' ' <"$work/stays")
+	[[ $stayed = "runs goaway 0 last any goaway 0 last 1 whole closed " ]]
+}
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -days 2 -subj /CN=router -keyout "$work/router.key" \
+    -out "$work/router.crt" 2>/dev/null
+stays
+kill -USR2 "$droverd"
+await 20 "the client to be asked to leave" has_ended
+stays
+sed -i "s|^router:\$|&\\n  certificate: $work/router.crt\\n  key: $work/router.key|" \
+    "$work/drover.conf"
+kill -HUP "$droverd"
+await 20 "the client to be asked to leave" has_ended
+
+# Over TLS the client says whether it can.
+router=https://127.0.0.1:$router_port
+must_tell "200 2" /api/version -k --http2
+must_tell "200 1.1" /api/version -k --http1.1
+must_tell "200 2" /api/generate -k --http2 -d "$(generates true '5 20 10')"
+# Fifty at once on one connection.
+options=(-sS -Z --parallel-max 50)
+for i in $(seq 50); do
+	options+=(-k --http2 -o "$work/many.$i"
+	    -d "$(generates true "$i 30 10")" "$router/api/generate")
+	[ "$i" = 50 ] || options+=(--next -sS)
+done
+curl "${options[@]}" || fail "curl ended with $?"
+lacks=$(grep -L '"done":true' "$work"/many.*) || true
+[ -z "$lacks" ] || fail "not whole: $lacks: $(tail -n 3 "$log")"
+
+# What a client may not do, or not as often.
+must_say "answered 100 refused 20 told" crowd 120
+must_say "$(printf 'large 431\nsplit refused\nthen 200')" large 40000
+must_say "goaway 11" reset 2000
+must_tell "200 2" /api/version -k --http2
+
+# It can be switched off.
+sed -i 's/^router:$/&\n  http2: false/' "$work/drover.conf"
+kill -HUP "$droverd"
+is_off() {
+	ask /api/version -k --http2 && [ "$told" = "200 1.1" ]
+}
+await 20 "HTTP/1.1 alone" is_off

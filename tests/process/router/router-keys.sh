@@ -1,0 +1,161 @@
+#!/bin/bash
+# Who may ask the router, which has a real Ollama: with keys, from web pages,
+# and how often.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+# status [CURL OPTION...]: of a request that every key is for.
+status() {
+	curl -sS --max-time 10 -o "$work/answer" -D "$work/head" \
+	    -w '%{http_code}' "$@" "$router/api/tags"
+}
+# gives STATUS [CURL OPTION...]
+gives() {
+	local wanted=$1
+	shift
+	[ "$(status "$@")" = "$wanted" ]
+}
+must_give() {
+	gives "$@" || fail "$*: $(cat "$work/head" "$work/answer")"
+}
+put_key() {
+	secret=$(ctl key put "$@" 2>"$work/advice") && [ -n "$secret" ]
+}
+
+real_install
+real_start ollama 0
+router_run '  keys: always' '  origins: "https://shop.example"' \
+    'backends:' '  - name: tiny' "    url: $real_url"
+await 20 "the router to ask for a key" gives 401
+grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
+await 20 "it to know that there are no keys" \
+    gives 401 -H 'Authorization: Bearer drover-key-0-0'
+
+# Two requests a minute, and a third one too many.
+await 20 "a key" put_key shop --requests 2
+await 30 "the router to know it" gives 200 -H "Authorization: Bearer $secret"
+must_give 200 -H "X-Api-Key: $secret"
+must_give 429 -H "Authorization: Bearer $secret"
+grep -qi '^Retry-After: [123]' "$work/head" || fail "no Retry-After"
+used() {
+	ctl -j keys | jq -r '.usage[] | "\(.key) \(.requests) \(.refused)"' |
+	    grep -qx 'shop 3 1'
+}
+await 30 "what it had to be shown" used
+
+# The examples of drover-keys(7), with the model and the address of this test,
+# and a short answer.
+example() {
+	sed -n "/^$1/,/^\.Ed/p" "$DROVER_SOURCE/man/drover-keys.7" |
+	    sed '/^\.Ed/,$d; s/\\e$/\\/; s/llama3\*/tiny/
+		s/"llama3"/"tiny", "max_tokens": 1/
+		s/key=$(droverctl key put shop/key=$(ctl key put page/
+		s|http://127.0.0.1:11435|'"$router"'|'
+}
+example_answers() {
+	eval "$(example 'curl http')" | jq -e '.choices[0].message.content'
+}
+eval "$(example key=)" 2>"$work/advice" || fail "no key: $(<"$work/advice")"
+await 30 "an answer to: $(example 'curl http')" example_answers
+
+# Models are managed by keys that are for it, and by operators.
+delete_gives() {
+	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -X DELETE -H "Authorization: Bearer $2" "$router/api/delete" \
+	    -d '{"model": "none"}')" = "$1" ]
+}
+must_delete() {
+	delete_gives "$@" || fail "not $1: $(cat "$work/answer")"
+}
+# token ACCOUNT ROLE: one for it.
+token() {
+	ctl account put "$1" "$2" >"$work/shown" 2>&1 &&
+	    ctl account token "$1" --expires 1h 2>"$work/advice"
+}
+shop=$secret
+put_key deploy || fail "no key: $(cat "$work/advice")"
+await 30 "the router to know it" delete_gives 403 "$secret"
+grep -q 'not for managing models' "$work/answer" || fail "$(<"$work/answer")"
+ctl key put deploy --manage >"$work/shown" || fail "no change"
+await 30 "that to be shown" output_has 'deploy.* yes ' ctl keys
+await 30 "the key to be for it" delete_gives 404 "$secret"
+ctl key put deploy --no-manage >"$work/shown" || fail "no change back"
+await 30 "that to be taken back" delete_gives 403 "$secret"
+must_delete 404 "$(token ann operator)"
+
+# generates MODEL: with that key.
+generates() {
+	curl -sS --max-time 30 "$router/api/generate" \
+	    -H "Authorization: Bearer $secret" -d "{\"model\": \"$1\",
+	    \"prompt\": \"a\", \"options\": {\"num_predict\": 2}}"
+}
+await 20 "an answer for a key" output_has '"eval_count":2' generates tiny
+must_delete 403 "$(token bo viewer)"
+must_delete 401 drover-0-0
+
+# What a model is made of must be allowed, too, and be one.
+creates() {
+	curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -H "Authorization: Bearer $secret" "$router/api/create" -d "$1"
+}
+put_key small --manage --models 'small*' ||
+    fail "no other key: $(cat "$work/advice")"
+is_held() {
+	[ "$(creates '{"model": "small-2", "from": "large"}')" = 403 ]
+}
+await 30 "the router to know it" is_held
+[ "$(creates '{"model": "small-2", "from": "small", "FROM": "large"}')" = \
+    400 ] || fail "it may be made of two: $(cat "$work/answer")"
+await 30 "a model that is not for it to be refused" \
+    output_has 'error' generates tiny
+secret=$shop
+
+# Revoked, it is worth nothing at once.
+ctl key revoke shop >"$work/shown" || fail "not revoked"
+await 5 "the router to know that" gives 401 -H "X-Api-Key: $secret"
+
+# A page may ask from where the file says, and from nowhere else.
+must_give 403 -H 'Origin: https://evil.example'
+must_give 401 -H 'Origin: https://shop.example'
+grep -qi '^Access-Control-Allow-Origin: https://shop.example' "$work/head" ||
+    fail "a page is not told that it may ask: $(cat "$work/head")"
+curl -sS --max-time 10 -X OPTIONS -D "$work/head" -o /dev/null \
+    -H 'Origin: https://shop.example' \
+    -H 'Access-Control-Request-Method: POST' \
+    -H 'Access-Control-Request-Headers: authorization, content-type' \
+    "$router/v1/chat/completions"
+grep -qi '^Access-Control-Allow-Headers: authorization, content-type' \
+    "$work/head" || fail "no leave for a page: $(cat "$work/head")"
+grep -qi '^Vary: Origin' "$work/head" || fail "a cache may mix origins up"
+
+# What Ollama itself lets in, and as it says that, but not to manage the
+# cluster.
+preflight() {
+	curl -sS --max-time 10 -X OPTIONS -D "$work/head" -o /dev/null \
+	    -w '%{http_code}' -H "Origin: $1" \
+	    -H 'Access-Control-Request-Method: POST' \
+	    -H "Access-Control-Request-Headers: $stainless" "$2"
+}
+stainless=authorization,x-stainless-lang
+for origin in http://localhost:3000 tauri://localhost; do
+	must_give 401 -H "Origin: $origin"
+	for server in "$real_url" "$router"; do
+		[ "$(preflight "$origin" "$server/api/chat")" = 204 ] ||
+		    fail "$server to $origin: $(cat "$work/head")"
+		grep -qi "^Access-Control-Allow-Origin: $origin" "$work/head" ||
+		    fail "$server gives $origin no leave: $(cat "$work/head")"
+		grep -i '^Access-Control-Allow-Methods:' "$work/head" \
+		    >"$work/methods.${server##*:}"
+		grep -qi '^Access-Control-Allow-Headers:.*x-stainless-lang' \
+		    "$work/head" || fail "$server: $(cat "$work/head")"
+	done
+	cmp "$work/methods.${real_url##*:}" "$work/methods.${router##*:}" ||
+	    fail "other methods than those of Ollama"
+	[ "$(preflight "$origin" "$router/api/v1/nodes")" = 403 ] ||
+	    fail "$origin may manage the cluster"
+done

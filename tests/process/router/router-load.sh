@@ -1,0 +1,48 @@
+#!/bin/bash
+# Clients that give up while an Ollama loads its model: the load goes on, and
+# the next one finds the model there.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+real_start ollama 0
+real_models large
+
+loaded() {
+	output_has '"name":"large:latest"' curl -sS "$real_url/api/ps"
+}
+
+# What the core says, and the router goes by.
+is_known_as() {
+	"$bin/droverstat" -d "$work/run" -j | jq -e ".tables.model[] |
+	    select(.name == \"large:latest\").state == \"$1\""
+}
+
+# leaves SECONDS OPTION
+leaves() {
+	! curl -sS --max-time "$1" "$router/api/generate" -d '{"model": "large",
+	    "prompt": "a", "options": {"num_predict": 100000}'"$2"'}' \
+	    >>"$work/answers.txt" 2>&1 || fail "it was answered"
+}
+
+# One after the other gives up, as long as it is not there.
+impatient() {
+	loaded || { leaves 0.1 "$1"; false; }
+}
+
+router_run 'backends:' '  - name: ollama' "    url: $real_url"
+await 30 "the router to answer for the backend" model_answers
+for whole in '' ', "stream": false'; do
+	! loaded || fail "it is loaded already"
+	await 60 "the model is loaded for impatient clients" \
+	    impatient "$whole"
+	# It generates for nobody.
+	await 20 "nothing is left in flight" output_has '^0$' eval \
+	    '"$bin/droverstat" -d "$work/run" -j |
+	    jq "[.tables.route[].in_flight] | add // 0"'
+	await 60 "the router to know that it is loaded" is_known_as loaded
+	real_post /api/generate '{"model": "large", "keep_alive": 0}' >/dev/null
+	await 60 "the router to know that it is unloaded" is_known_as stored
+done

@@ -1,0 +1,99 @@
+#!/bin/bash
+# Who has taken over a node without a part in the log manages no models of
+# others with it.  Its users do, with a key, which a member checks.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+real_start ollama 0
+at_first=$real_url
+found_cluster 'backends:' '  - name: ollama' "    url: $at_first"
+real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
+real_models tiny
+at_second=$real_url
+# shellcheck disable=SC2034
+seat=--plain
+join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
+await_keys 2
+
+secret=$(ctl n1 key put deploy --manage --models 'shop-* tiny' \
+    2>"$work/advice") || fail "no key: $(cat "$work/advice")"
+
+# answers STATUS CURL-ARGUMENT...
+answers() {
+	local wanted=$1
+	shift
+	[ "$(curl -sS --max-time 30 -o "$work/answer" -w '%{http_code}' \
+	    "$@")" = "$wanted" ]
+}
+must() {
+	answers "$@" || fail "$*: $(cat "$work/answer")"
+}
+# by_n2 STATUS METHOD PATH BODY [CURL OPTION...]: a user of n2.
+by_n2() {
+	answers "$1" -X "$2" "http://$(router_of n2)$3" -d "$4" "${@:5}"
+}
+key=(-H "Authorization: Bearer $secret")
+copy='{"source": "tiny", "destination": "shop-1"}'
+# Everywhere is where the router knows of it, which follows its core.
+await 30 'n2 to know both models' has n2 models \
+    '[.models[] | select(.name == "tiny:latest")] | length == 2'
+for node in n1 n2; do
+	await 30 "the router of n2 to know that of $node" by_n2 200 POST \
+	    /api/show '{"model": "tiny"}' -H "Drover-Backend: $node/ollama"
+done
+await 30 'a model to be copied everywhere' \
+    by_n2 200 POST /api/copy "$copy" "${key[@]}"
+for real_url in "$at_first" "$at_second"; do
+	real_has shop-1 || fail "no copy at $real_url"
+done
+by_n2 403 DELETE /api/delete '{"model": "other"}' "${key[@]}" ||
+    fail "a key is for other models: $(cat "$work/answer")"
+by_n2 403 DELETE /api/delete '{"model": "shop-1"}' ||
+    fail "without a key: $(cat "$work/answer")"
+
+
+# So do operators, with the token of their account.
+ctl n1 account put ann operator >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
+ctl n1 account put bo viewer >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
+ann=$(ctl n1 account token ann --expires 1h 2>"$work/advice")
+bo=$(ctl n1 account token bo --expires 1h 2>"$work/advice")
+await 20 'an operator to be known at n2' by_n2 200 POST /api/copy \
+    '{"source": "tiny", "destination": "ann"}' -H "Authorization: Bearer $ann"
+by_n2 403 DELETE /api/delete '{"model": "ann"}' -H "Authorization: Bearer $bo" ||
+    fail "a viewer removes models: $(cat "$work/answer")"
+
+# What root there can send.
+as_node=(-k --no-alpn --cert "$work/n2/state/cluster/node.pem"
+    -H 'Drover-Node: n1' -H 'Drover-Backend: ollama')
+at_n1=https://$(router_of n1 8)
+must 200 "${as_node[@]}" "$at_n1/api/tags"
+while read -r method path body; do
+	must 401 "${as_node[@]}" -X "$method" "$at_n1$path" -d "$body"
+	grep -q 'without a part in the log' "$work/answer" ||
+	    fail "not said why: $(cat "$work/answer")"
+done <<-END
+	DELETE /api/delete {"model": "shop-1"}
+	POST /api/copy $copy
+	POST /api/pull {"model": "shop-1"}
+	POST /api/create {"model": "shop-2", "from": "tiny"}
+	POST /api/push {"model": "shop-1"}
+	POST /api/v1/models/shop-1/download {}
+END
+must 403 "${as_node[@]}" -H "Authorization: Bearer $bo" -X DELETE \
+    "$at_n1/api/delete" -d '{"model": "ann"}'
+must 403 "${as_node[@]}" "${key[@]}" -X DELETE "$at_n1/api/delete" \
+    -d '{"model": "other"}'
+
+by_n2 200 DELETE /api/delete '{"model": "shop-1"}' "${key[@]}" ||
+    fail "not removed: $(cat "$work/answer")"
+for real_url in "$at_first" "$at_second"; do
+	! real_has shop-1 || fail "still at $real_url"
+done
+# Counted where it was asked, and nowhere else; and all of it is over.
+await 10 'the requests of the key' has n1 keys '.usage | map(select(
+    .key == "deploy")) | length == 1 and .[0].node == "n2" and
+    .[0].requests >= 3 and .[0].in_flight == 0'

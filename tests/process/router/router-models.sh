@@ -1,0 +1,176 @@
+#!/bin/bash
+# Models of two nodes, managed through a third: a model comes to the backend
+# that lacks it, is shown on its way, can be cancelled, copied and removed
+# everywhere.  The backends are programs of ours: a real Ollama would ask the
+# registry in the internet.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/conformance-library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+stand_in_install
+stand_in_start ollama 0
+first=$real_url
+mv "$work/server.log" "$work/first.log"
+stand_in_start ollama 0
+second=$real_url
+found_cluster 'backends:' '  - name: one' "    url: $first"
+# shellcheck disable=SC2034 # for cluster-library.sh
+seat=--plain
+join_node n2 'backends:' '  - name: two' "    url: $second"
+join_node n3
+at_n1=http://$(router_of n1)
+at_n3=http://$(router_of n3)
+
+# post PATH BODY [CURL OPTION...]: at n3, which has no backend, with the key if
+# there is one.
+post() {
+	local path=$1 body=$2
+	shift 2
+	curl -sS --max-time 40 ${DROVER_KEY:+-H "X-Api-Key: $DROVER_KEY"} \
+	    "$@" "$at_n3$path" -d "$body"
+}
+
+# names URL: of all models, each once.
+names() {
+	curl -fsS "$1/api/tags" | jq -r '[.models[].name] | sort | join(" ")'
+}
+
+# row ID FILTER: of the table transfer, as n3 knows it.
+row() {
+	has n3 "transfers/$1" ".transfers[0] | $2"
+}
+
+# running MODEL: the id of its transfer.
+running() {
+	ask n3 transfers | jq -r "[.transfers[] | select(.model == \"$1\" and
+	    .state == \"running\")][0].id // empty" | grep .
+}
+
+# refused URL KEY ID: this key is not for the model of that transfer.
+refused() {
+	local status
+	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
+	    -H "X-Api-Key: $2" "$1/api/v1/transfers/$3/cancel" -d '{}')
+	[ "$status" = 403 ] && grep -q 'not for model .*slow' "$work/answer"
+}
+
+both_known() {
+	post /api/show '{"model": "tiny"}' -o "$work/shown" -w '%{http_code}' |
+	    grep -q 200 && has n3 models \
+	    '[.models[] | select(.name == "tiny:latest")] | length == 2'
+}
+await 60 'n3 to know both backends' both_known
+[ "$(names "$at_n3")" = tiny:latest ] || fail "not once: $(names "$at_n3")"
+
+# Without a key those on this machine manage what is on this node alone.
+# must_give STATUS WORDS URL PATH BODY [CURL OPTION...]
+must_give() {
+	local status
+	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
+	    "${@:6}" "$3$4" -d "$5")
+	[[ "$status $(cat "$work/answer")" =~ ^$1\ .*$2 ]] ||
+	    fail "$4 $5: $status, $(cat "$work/answer")"
+}
+theirs='concerns node n2, and without a key .* see drover-keys'
+for _ in 1 2; do
+	must_give 200 success "$at_n1" /api/pull \
+	    '{"model": "here", "stream": false}'
+done
+[ "$(names "$first")" = 'here:latest tiny:latest' ] || fail 'not at n1'
+[ "$(names "$second")" = tiny:latest ] || fail 'at n2 as well'
+must_give 200 '' "$at_n1" /api/delete '{"model": "here"}' -X DELETE
+must_give 403 "$theirs" "$at_n1" /api/pull '{"model": "there"}' \
+    -H 'Drover-Backend: n2/two'
+must_give 403 "$theirs" "$at_n1" /api/delete '{"model": "tiny"}' -X DELETE
+must_give 403 "$theirs" "$at_n1" /api/copy \
+    '{"source": "tiny", "destination": "other"}'
+must_give 200 '' "$at_n1" /api/copy \
+    '{"source": "tiny", "destination": "other"}' -H 'Drover-Backend: n1/one'
+must_give 200 '' "$at_n1" /api/delete '{"model": "other"}' -X DELETE
+must_give 503 'no Ollama of this node .* drover-keys' "$at_n3" /api/pull \
+    '{"model": "there"}'
+[ "$(names "$first") $(names "$second")" = 'tiny:latest tiny:latest' ] ||
+    fail "changed: $(names "$first") $(names "$second")"
+take_key n1 "$at_n1" "$at_n3"
+
+calls direct "$first" registry
+calls n3 "$at_n3" registry
+same n3
+
+# To the one that is named, and then to the other, for that lacks it.
+post /api/pull '{"model": "new", "stream": false}' \
+    -H 'Drover-Backend: n2/two' | grep -q success || fail 'no pull to n2'
+[ "$(names "$second")" = 'new:latest tiny:latest' ] || fail 'not at n2'
+[ "$(names "$first")" = tiny:latest ] || fail 'at n1 as well'
+post /api/pull '{"model": "new", "stream": false}' | grep -q success ||
+    fail 'no second pull'
+[ "$(names "$first")" = 'new:latest tiny:latest' ] || fail 'not at n1'
+
+# Wherever it is.
+post /api/copy '{"source": "new", "destination": "other"}' -f ||
+    fail 'no copy'
+post /api/delete '{"model": "new"}' -f -X DELETE || fail 'not deleted'
+for url in "$first" "$second" "$at_n3"; do
+	[ "$(names "$url")" = 'other:latest tiny:latest' ] ||
+	    fail "$url has $(names "$url")"
+done
+
+# Of use at once: the routers of the backends may know them later than n3.
+for i in $(seq 20); do
+	post /api/copy "{\"source\": \"other\", \"destination\": \"copy$i\"}" -f
+	status=$(post /api/generate "{\"model\": \"copy$i\", \"prompt\": \"a\"}" \
+	    -o "$work/used.log" -w '%{http_code}')
+	[ "$status" = 200 ] || fail "copy $i cannot be used: $status"
+	post /api/delete "{\"model\": \"copy$i\"}" -f -X DELETE
+done
+
+# Before the pull below, which takes only ten seconds.
+other=$(ctl n1 key put other --manage --models 'shop-*' 2>"$work/advice") ||
+    fail "no key: $(cat "$work/advice")"
+for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
+	await 20 "$url to know the other key" curl -fsS -H "X-Api-Key: $other" \
+	    "$url/api/tags"
+done
+
+# Shown on its way, and cancelled from another node.
+post /api/pull '{"model": "slow"}' >"$work/slow" &
+slow=$!
+await 20 'the transfer to be shown' running slow
+id=$(running slow)
+await 20 'its progress' row "$id" '.done > 0 and .done < .size'
+# A key for other models does not end it, at the node where it runs either.
+for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
+	await 20 "the key to be refused at $url" refused "$url" "$other" "$id"
+done
+post "/api/v1/transfers/$id/cancel" '{}' | grep -q '"number":1000' ||
+    fail 'not cancelled'
+wait $slow || fail 'the stream broke off'
+tail -n 1 "$work/slow" | grep -q '"error":"it was cancelled"' ||
+    fail "the stream does not say so: $(tail -n 1 "$work/slow")"
+await 10 'it to be shown as cancelled' row "$id" '.state == "cancelled"'
+post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
+    fail 'cancelled what is not there'
+
+# leave_pull BODY COMMAND...: its client leaves once that says it has begun.
+leave_pull() {
+	start left curl -sSN -H "X-Api-Key: $DROVER_KEY" "$at_n3/api/pull" \
+	    -d "$1"
+	await 20 "the pull of $1 to begin" "${@:2}"
+	kill "$last" 2>/dev/null || true
+}
+
+# Who watches it and leaves ends it; who waits for the end does not.
+leave_pull '{"model": "slow-watched"}' grep -q pulling "$work/left.log"
+await 10 'the pull to end with who watched it' has n3 transfers \
+    '.transfers[] | select(.model == "slow-watched") | .state == "cancelled"'
+leave_pull '{"model": "slow-awaited", "stream": false}' has n3 transfers \
+    'any(.transfers[]; .model == "slow-awaited")'
+post /api/v1/models/slow-asked/download '{}' >"$work/asked"
+id=$(jq -r 'select(.reply.number == 1002).transfer' "$work/asked")
+[ -n "$id" ] || fail "no transfer: $(cat "$work/asked")"
+await 40 'the one that was asked for to be there' row "$id" '.state == "done"'
+await 40 'the one that was waited for to be there' has n3 transfers \
+    '.transfers[] | select(.model == "slow-awaited") | .state == "done"'

@@ -1,0 +1,94 @@
+#!/bin/bash
+# A model that was just made on an Ollama is served at once, though the list
+# of one at rest is read only now and then; and one that nobody has is 404.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+command -v jq >/dev/null || skip "jq is not installed"
+real_install
+real_start ollama 0
+
+# A request that came before the router knew any model has waited.
+early_waits() {
+	"$bin/droverstat" -d "$work/run" -j -t request |
+	    jq -e 'any(.tables.request[]; .state == "waiting")'
+}
+kill -STOP "$real_pid"
+router_run 'backends:' '  - name: ollama' "    url: $real_url"
+await 20 "the router to answer" curl -fsS "$router/"
+start early generate 1 -H 'X-Request-Id: early'
+await 20 "the early request to wait" early_waits
+kill -CONT "$real_pid"
+wait "$last" && grep -q '"done":true' "$work/early.log" ||
+    fail "the early request is not answered"
+await 10 "its line in the log" grep -q '"id":"early"' "$work/state/access.log"
+jq -e 'select(.id == "early") | .wait_ms > 0' "$work/state/access.log" \
+    >/dev/null || fail "$(cat "$work/state/access.log")"
+
+# status PATH BODY
+status() {
+	curl -sS --max-time 60 -o "$work/answer.json" -w '%{http_code}' \
+	    "$router$1" -d "$2" "${@:3}"
+}
+
+for name in one two three; do
+	real_post /api/copy "{\"source\": \"tiny\", \"destination\": \"$name\"}"
+	code=$(status /api/generate "{\"model\": \"$name\", \"prompt\": \"a\",
+	    \"options\": {\"num_predict\": 2}, \"stream\": false}")
+	[ "$code" = 200 ] || fail "$name: $code $(cat "$work/answer.json")"
+done
+# What the Ollama says is enough: the core need not have seen it.
+core=$(pid_of core)
+real_post /api/copy '{"source": "tiny", "destination": "unseen"}'
+kill -STOP "$core"
+code=$(status /api/generate '{"model": "unseen", "prompt": "a",
+    "options": {"num_predict": 2}, "stream": false}')
+kill -CONT "$core"
+[ "$code" = 200 ] || fail "without the core: $code $(cat "$work/answer.json")"
+
+real_post /api/copy '{"source": "tiny", "destination": "four"}'
+code=$(status /v1/chat/completions '{"model": "four", "max_tokens": 2,
+    "messages": [{"role": "user", "content": "a"}]}')
+[ "$code" = 200 ] || fail "over /v1: $code $(cat "$work/answer.json")"
+
+# So it is shown, copied and removed.
+real_post /api/copy '{"source": "tiny", "destination": "five"}'
+code=$(status /api/show '{"model": "five"}')
+[ "$code" = 200 ] || fail "to show it: $code $(cat "$work/answer.json")"
+real_post /api/copy '{"source": "tiny", "destination": "six"}'
+code=$(status /api/copy '{"source": "six", "destination": "seven"}')
+[ "$code" = 200 ] || fail "to copy it: $code $(cat "$work/answer.json")"
+real_has seven || fail "there is no copy"
+real_post /api/copy '{"source": "tiny", "destination": "eight"}'
+code=$(status /api/delete '{"model": "eight"}' -X DELETE)
+[ "$code" = 200 ] || fail "to remove it: $code $(cat "$work/answer.json")"
+! real_has eight || fail "it is there still"
+code=$(status /api/show '{"model": "nobody"}')
+[ "$code" = 404 ] || fail "to show what nobody has: $code"
+
+code=$(status /api/chat '{"model": "nobody",
+    "messages": [{"role": "user", "content": "a"}]}')
+[ "$code" = 404 ] || fail "what nobody has: $code"
+grep -q 'model \\"nobody\\" not found' "$work/answer.json" ||
+    fail "$(cat "$work/answer.json")"
+
+# The first one of an Ollama is listed, too, before the core sees it.
+kill "$droverd"
+wait "$droverd" || true
+real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
+curl -sS -X DELETE "$real_url/api/delete" -d '{"model": "tiny"}'
+router_run 'backends:' '  - name: ollama' "    url: $real_url"
+lists() {
+	curl -sS --max-time 10 "$router/api/tags" >"$work/tags" &&
+	    [ "$(jq -r '.models | map(.name) | join(" ")' "$work/tags")" = "$1" ]
+}
+# The list first: until then the router may go by the former core.
+await 30 "an empty list" lists ''
+await 30 "the router to know the Ollama" curl -fsS "$router/health"
+await 30 "an empty list of the Ollama" lists ''
+core=$(pid_of core)
+kill -STOP "$core"
+real_models tiny
+await 15 "the first model in the list" lists tiny:latest
+kill -CONT "$core"

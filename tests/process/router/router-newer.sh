@@ -1,0 +1,71 @@
+#!/bin/bash
+# Newer clients, which ask /v1/responses and /v1/messages, get from an Ollama
+# that has neither what one that has them says, but for the words.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+# answers NAME URL: in NAME.txt.
+answers() {
+	python3 "$DROVER_SOURCE/tests/real/newer.py" "$2" >"$work/$1.txt" ||
+	    fail "the requests of $1 ended"
+}
+
+real_install
+real_start ollama 0
+real_models tools
+answers direct "$real_url"
+
+# shellcheck disable=SC2034 # for real.sh
+real_ollama=$real/bin/old-ollama
+router_start ollama
+[ "$(curl -sS -o "$work/none" -w '%{http_code}' "$real_url/v1/responses" \
+    -d '{"model": "tiny", "input": "a"}')" = 404 ] ||
+    fail 'this Ollama has them itself'
+answers drover "$router"
+diff "$work/direct.txt" "$work/drover.txt" >"$work/difference.log" ||
+    fail 'drover does not answer as a new Ollama does'
+
+# count WORDS: the tokens of a chat in which a tool was called with those.
+count() {
+	curl -sS --max-time 60 "$router/v1/messages/count_tokens" -d '{
+	    "model": "tools", "messages": [{"role": "user", "content": "a"},
+	    {"role": "assistant", "content": [{"type": "text", "text": "b"},
+	    {"type": "tool_use", "id": "t", "name": "look",
+	    "input": {"at": "'"$1"'"}}]}, {"role": "user", "content": [
+	    {"type": "tool_result", "tool_use_id": "t", "content": "c"}]}]}' |
+	    jq -e .input_tokens
+}
+few=$(count abcd) && many=$(count abcdefghijkl) || fail 'tokens are not counted'
+[ "$((many - few))" = 8 ] ||
+    fail "the model does not see what it called: $few and $many tokens"
+
+# refuses PATH JSON FIELD: which the reason names.
+refuses() {
+	curl -sS "$router$1" -d "$2" >"$work/refused"
+	jq -er .error.message "$work/refused" | grep -q "^$3" ||
+	    fail "$3 is not refused: $(cat "$work/refused")"
+}
+refuses /v1/responses '{"model": "tiny", "input": "a",
+    "previous_response_id": "resp_1"}' previous_response_id
+refuses /v1/messages '{"model": "tiny", "max_tokens": 1, "messages": [
+    {"role": "user", "content": [{"type": "search_result"}]}]}' \
+    messages.content.type
+
+# In the middle of an answer its server dies.
+for path in responses messages; do
+	curl -sSN --max-time 60 "$router/v1/$path" -d '{"model": "tiny",
+	    "stream": true, "max_tokens": 12000, "input": "a",
+	    "messages": [{"role": "user", "content": "a"}]}' \
+	    >"$work/$path.txt" &
+done
+for path in responses messages; do
+	await 30 "tokens of $path" grep -q delta "$work/$path.txt"
+done
+kill -KILL "$real_pid"
+await 30 'the end of responses' grep -q '^event: response.failed' \
+    "$work/responses.txt"
+await 30 'the end of messages' grep -q '^event: error' "$work/messages.txt"
+grep -A 1 '^event: error' "$work/messages.txt" | sed -n 's/^data: //p' |
+    jq -e '.error.type == "api_error"' >"$work/error.log" ||
+    fail 'the error has another form'

@@ -1,0 +1,83 @@
+#!/bin/bash
+# A model that says one token again and again: one caller may have asked for
+# that, two make a fault, whether their answers stream or come whole, and good
+# answers clear it.  Canaries are off, so the answers alone tell.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+command -v jq >/dev/null || skip "jq is not here"
+stand_in_install
+export DROVER_RUNTIME_DIRECTORY=$work/run
+mkdir -m 0700 "$work/run" "$work/state"
+
+# ask ADDRESS [PATH JSON]: as a client with that address, an answer of 40
+# tokens.
+ask() {
+	curl -sSN --noproxy '*' --max-time 30 --interface "$1" \
+	    "$router${2:-/api/generate}" -d "${3:-$stream}" \
+	    >"$work/answer.log" || fail "no answer: $(cat "$work/answer.log")"
+}
+stream='{"model": "tiny", "prompt": "a b c", "options": {"num_predict": 40}}'
+whole='{"model": "tiny", "prompt": "a b c", "max_tokens": 40}'
+
+# fault STATE: that is there, in a state that matches.
+fault() {
+	"$bin/droverctl" -j faults | jq -e --arg state "$1" 'any(.faults[];
+	    .class == "backend.badoutput" and (.state | test($state)))' \
+	    >"$work/fault.log"
+}
+stands='suspected|open|planned|escalated'
+nonsense() {
+	"$bin/droverstat" -j -t route | jq -e \
+	    'any(.tables.route[]; .nonsense > 0)' >"$work/route.log"
+}
+# What the tiny model says may end with a token twice.
+good() {
+	ask 127.0.0.1 "$@"
+	! nonsense
+}
+
+stand_in_start ollama 0
+router=http://127.0.0.1:$(free_port)
+cat >"$work/drover.conf" <<END
+node:
+  name: n1
+cluster:
+  listen: ""
+backend:
+  discover: false
+  canary_interval: 0s
+backends:
+  - name: mad
+    url: $real_url
+router:
+  peers: ""
+  listen: ${router#http://}
+END
+start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
+    -s "$work/state"
+droverd=$last
+# In a shell of its own: ask ends it as long as nobody listens.
+await 60 "an answer" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
+    "$work/answer.log"'
+for each in stream whole; do
+	path=/api/generate body=$stream
+	[ $each = stream ] || path=/v1/completions body=$whole
+	kill -USR2 "$real_pid"
+	for _ in 1 2 3 4 5 6; do
+		ask 127.0.0.1 "$path" "$body"
+		sleep 0.5
+	done
+	grep -q '@' "$work/answer.log" || fail "it talks sense"
+	! nonsense || fail "$each: one caller is enough"
+	! fault "$stands" || fail "$each: a fault for one"
+	begun=$SECONDS
+	ask 127.0.0.2 "$path" "$body"
+	await 20 "$each: the router to see it" nonsense
+	await 20 "$each: the fault" fault "$stands"
+	echo "$each: found after $((SECONDS - begun)) s"
+	kill -USR2 "$real_pid"
+	await 20 "$each: the router to see sense" good "$path" "$body"
+	await 20 "$each: it is cleared" fault 'cleared|resolved'
+done
+kill -TERM "$droverd"
+await 20 "it ends" gone "$droverd"

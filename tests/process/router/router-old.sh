@@ -1,0 +1,27 @@
+#!/bin/bash
+# A client of HTTP/1.0 knows the end of an answer by that of the connection: one
+# that was cut off in the middle is told by a reset, and not taken for whole.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+launch_router 1
+
+ask() {
+	python3 - "$router_port" <<-'END'
+	import socket, sys
+	body = b'{"model": "mock:latest", "prompt": "a"}'
+	client = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+	client.settimeout(20)
+	client.sendall(b"POST /api/generate HTTP/1.0\r\nContent-Length: %d"
+	    b"\r\n\r\n%s" % (len(body), body))
+	answer = b""
+	try:
+	    while part := client.recv(65536):
+	        answer += part
+	    print("whole" if b" 200 OK" in answer else answer)
+	except ConnectionResetError:
+	    print("reset")
+	END
+}
+[ "$(ask)" = whole ] || fail "no whole answer"
+behave $((port_base + 1)) broken
+[ "$(ask)" = reset ] || fail "an answer that was cut off looks whole"

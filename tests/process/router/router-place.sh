@@ -1,0 +1,64 @@
+#!/bin/bash
+# Who waits for a slot can see how many go before it, and so can operators.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+. "$tests/lib/router-library.sh"
+
+ctl=$bin/droverctl
+export DROVER_RUNTIME_DIRECTORY=$work/run
+# A real server holds a slot only while it is stopped, and then those that wait
+# are refused after some ten seconds, for it hangs.
+mock b001 "$port_base" -m tiny:latest
+router_run '  queue_time: 100s' 'backends:' '  - name: one' \
+    "    url: http://127.0.0.1:$port_base" '    slots: 1'
+await 30 "the router to answer for the backend" model_answers
+
+table() {
+	"$bin/droverstat" -d "$work/run" -j | jq -e "[.tables.$1[] | $2]$3"
+}
+await 20 "its one slot is known" table route .limit ' == [1]'
+
+# ask NAME TOKENS: in the background; ten of them come in a second.
+ask() {
+	curl -sSN --max-time 100 -D "$work/$1.head" -H 'Drover-Queue: 1' \
+	    -H "X-Request-Id: $1" -o "$work/$1.answer" \
+	    "$router/api/generate" \
+	    -d "{\"model\": \"tiny\", \"prompt\": \"load 1 $2 100\"}" &
+}
+
+# told NAME PLACE: the last that it heard.
+told() {
+	[ "$(grep -i '^drover-queue:' "$work/$1.head" | tail -n 1 |
+	    tr -dc 0-9)" = "$2" ]
+}
+
+ask first 1000
+first=$!
+asked=
+await 20 "the first has the slot" table request \
+    'select(.id == "first" and .state == "running")' ' != []'
+for name in second third; do
+	ask "$name" 4
+	asked="$asked $!"
+	await 20 "the $name waits" table request \
+	    "select(.id == \"$name\") | .state" ' == ["waiting"]'
+done
+await 10 "the second is next" told second 0
+await 10 "the third is behind it" told third 1
+# Its row may be from before it had a place.
+is_placed() {
+	"$ctl" queues >"$work/queues.log" && grep -Eq \
+	    '^third .* waiting .*127\.0\.0\.1 +[0-9.]+ +1 ' "$work/queues.log"
+}
+await 10 "its place in the queue" is_placed
+"$ctl" trace third |
+    grep -q 'behind 1 others' || fail "no place in its trace"
+await 10 "tokens of the first" grep -q '"done":false' "$work/first.answer"
+kill "$first"
+for process in $asked; do
+	wait "$process" || fail "a client ended with status $?"
+done
+for name in second third; do
+	grep -q '"done":true' "$work/$name.answer" || fail "$name: no answer"
+done
+! grep -qi '^drover-queue' "$work/first.head" || fail "it did not wait"

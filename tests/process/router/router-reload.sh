@@ -1,0 +1,98 @@
+#!/bin/bash
+# The ports of the router belong to one droverd alone, can be changed while it
+# runs, and are taken as soon as they are free; no stream is cut by any of it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+. "$tests/lib/router-library.sh"
+
+# configure NAME PORT [WORKERS]: at one stroke, for a process may still be about
+# to read the former file.
+configure() {
+	cat >"$work/next.conf" <<-EOF
+	node:
+	  name: $1
+	cluster:
+	  listen: ""
+	backend:
+	  discover: false
+	router:
+	  listen: "127.0.0.1:$2"
+	  peers: ""
+	  workers: ${3:-2}
+	backends:
+	  - name: mock
+	    url: http://127.0.0.1:$port_base
+	EOF
+	mv "$work/next.conf" "$work/$1.conf"
+}
+
+run() {
+	start "$1" "$bin/droverd" -v -f "$work/$1.conf" -r "$work/$1.run" \
+	    -s "$work/$1.state"
+}
+
+# serves PORT NODE: that node answers there.
+serves() {
+	curl -sSi --max-time 20 "http://127.0.0.1:$1/api/version" |
+	    grep -qi "^x-request-id: $2-"
+}
+
+generates() {
+	curl -sS --max-time 20 "http://127.0.0.1:$1/api/generate" \
+	    -d '{"model": "mock", "prompt": "#1 "}' | grep -q '"done":true'
+}
+
+mock b001 "$port_base"
+one=$((port_base + 1)) two=$((port_base + 2))
+configure n1 $one
+run n1
+first=$last
+await 20 'n1 to answer' generates $one
+
+# Another droverd does not share its port, and has it once it is free.
+configure n2 $one
+run n2
+second=$last
+await 20 'n2 to complain' grep -q "router.listen: cannot listen at .*:$one" \
+    "$work/n2.log"
+for _ in 1 2 3 4 5 6 7 8; do
+	serves $one n1 || fail 'not n1 alone has its port'
+done
+
+# n1 moves while it answers.
+load moved -i 1000 -c 2 -t 4 -k 400 -g 5 $one &
+moved=$!
+for id in 1000 1001; do
+	await 20 'requests in flight' grep -q " began $id " "$work/b001.seen"
+done
+configure n1 $two 3
+kill -HUP "$first"
+await 20 'n1 to answer elsewhere' serves $two n1
+await 20 'n2 to have the port' serves $one n2
+wait $moved || fail 'the load failed'
+expect moved '.cut == 0 and .lost == 0 and .answered > 0'
+generates $two || fail 'n1 has lost its backend'
+
+# One thread takes over what many had.
+ups() {
+	[ "$(grep -c 'router: up' "$work/n1.log")" -ge "$1" ]
+}
+await 20 'the router that moved in the log' ups 2
+before=$(grep -c 'router: up' "$work/n1.log")
+configure n1 $two 40
+kill -HUP "$first"
+await 20 'forty threads' ups $((before + 1))
+configure n1 $two 1
+kill -HUP "$first"
+await 20 'one thread' ups $((before + 2))
+generates $two || fail 'one thread does not answer'
+
+# An end does not wait for a router that was replaced.
+load left -i 900000000 -c 1 -n 1 -k 2000 -g 10 $two &
+await 20 'another request' grep -q ' began 900000000 ' "$work/b001.seen"
+kill -USR2 "$first"
+await 20 'a new router' ups $((before + 3))
+begin=$(date +%s%N)
+kill -TERM "$first" "$second"
+wait "$first" || fail "droverd ended with status $?"
+[ $((($(date +%s%N) - begin) / 1000000)) -lt 2500 ] || fail 'a long end'

@@ -1,0 +1,102 @@
+#!/bin/bash
+# The runner of a real Ollama is killed within a chat, and then the server
+# itself: another Ollama goes on, and the text and its numbers are those of an
+# answer that was not broken off.  Where the template of a model closes each
+# message nobody can go on, and the client gets the error of the first.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+command -v jq >/dev/null || skip "jq is not here"
+real_install
+
+backends=('backends:')
+for i in 0 1; do
+	real_start ollama 0
+	pids[i]=$real_pid
+	backends+=("  - name: b$i" "    url: $real_url")
+done
+# create MODEL END: END is behind each message that is not the user's.  It is a
+# large one, so that there is time to break off its answer.
+create() {
+	printf 'FROM %s\nPARAMETER num_thread 1\nTEMPLATE """%s"""\n' \
+	    "$real/large.gguf" "{{ range .Messages }}{{ .Content }}{{
+	    if eq .Role \"user\" }}
+{{ else }}$2{{ end }}{{ end }}" >"$work/Modelfile"
+	HOME="$work" OLLAMA_HOST="${real_url#http://}" "$real/bin/ollama" \
+	    create "$1" -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
+	    fail "ollama create $1: $(cat "$work/create.log")"
+}
+create open ''
+create closed ' the end'
+router_run "${backends[@]}"
+
+# No token comes twice within 25: Ollama ends an answer that repeats itself.
+rules='"temperature": 0, "presence_penalty": 100, "repeat_last_n": 25'
+# ask MODEL
+ask() {
+	curl -sSN --max-time 100 -D "$work/head" "$router/api/chat" -d "{
+	    \"model\": \"$1\", \"options\": {$rules, \"num_predict\": 50},
+	    \"messages\": [{\"role\": \"user\", \"content\": \"on we go\"}]}"
+}
+ask_openai() {
+	curl -sSN --max-time 100 -D "$work/head" \
+	    "$router/v1/chat/completions" -d "{\"model\": \"$1\",
+	    \"temperature\": 0, \"presence_penalty\": 2, \"max_tokens\": 50,
+	    \"stream\": true, \"stream_options\": {\"include_usage\": true},
+	    \"messages\": [{\"role\": \"user\", \"content\": \"on we go\"}]}"
+}
+# What is another each time is left out.
+seen() {
+	sed -n 's/^data: //; /^{/p' "$1" | jq -c '[.message.content,
+	    .choices[0].delta.content, .choices[0].finish_reason, .done_reason,
+	    .prompt_eval_count, .eval_count, .usage, .error]'
+}
+has_lines() {
+	[ "$(grep -c content "$work/answer")" -ge "$1" ]
+}
+# broken HOW COMMAND...: what the command asks, while its backend is ended.
+broken() {
+	local how=$1 i
+	shift
+	while :; do
+		: >"$work/answer"
+		"$@" >"$work/answer" 2>"$work/curl.log" &
+		asks=$!
+		await 60 'some tokens' has_lines 10
+		i=$(sed -n 's|^Drover-Backend: n1/b\([01]\).*|\1|p' \
+		    "$work/head")
+		pkill -STOP -P "${pids[i]}"
+		has_lines 40 || break
+		# Too late to be sure that there is something to break off.
+		pkill -CONT -P "${pids[i]}"
+		wait "$asks" || true
+	done
+	if [ "$how" = runner ]; then
+		pkill -KILL -P "${pids[i]}"
+	else
+		kill -KILL "${pids[i]}"
+	fi
+	wait "$asks" || true
+}
+model_is_there() {
+	ask open | grep -q '"done":true'
+}
+await 60 'the router to answer' model_is_there
+
+ask open >"$work/whole"
+ask_openai open >"$work/whole-openai"
+broken runner ask open
+cmp <(seen "$work/whole") <(seen "$work/answer") ||
+    fail "another answer: $(seen "$work/answer")"
+
+broken runner ask closed
+! grep -q '"done":true' "$work/answer" || fail 'a closed message went on'
+tail -n 1 "$work/answer" | grep -q '^{"error":' ||
+    fail "no error: $(tail -n 2 "$work/answer")"
+
+broken server ask_openai open
+cmp <(seen "$work/whole-openai") <(seen "$work/answer") ||
+    fail "another answer: $(seen "$work/answer")"
+await 10 'the log to say so' jq -se \
+    '[.[] | select(.resumed == 1)] | length == 2' "$work/state/access.log"

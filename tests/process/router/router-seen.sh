@@ -1,0 +1,39 @@
+#!/bin/bash
+# What operators see of requests, in the console and with droverctl: where one
+# went and why, and a backend that fails its requests, with since when.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+# screen NAME PATTERN: does it show that?
+screen() {
+	COLUMNS=100 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
+	    --screen "$1" >"$work/screen" && grep -q "$2" "$work/screen"
+}
+told() {
+	local pattern=$1
+	shift
+	ctl "$@" >"$work/told" && grep -q "$pattern" "$work/told"
+}
+
+launch_router 2
+model=$(ctl -j models | jq -r '.models[0].name')
+curl -sS -H 'X-Request-Id: mine-1' "127.0.0.1:$router_port/api/generate" \
+    -d "{\"model\": \"$model\", \"prompt\": \"on\"}" >/dev/null
+await 10 'the request to be listed' told '^mine-1 .*done' requests
+told 'mine-1  done, HTTP 200' trace mine-1 || fail 'it is not traced'
+grep -q 'backend   .*/b00[12], 1 tried' "$work/told" || fail 'went nowhere'
+screen requests 'done .*200' || fail 'it is not on the screen'
+await 10 'its backends on the screen' screen "model $model" '/b002 .*closed'
+ctl trace nothing >"$work/told" 2>&1 && fail 'a request that never was'
+grep -q NO_REQUEST "$work/told" || fail 'another complaint'
+
+behave $((port_base + 2)) fail
+load fails -c 4 -t 6 -k 20 "$router_port"
+await 10 'the breaker' told 'b002 .*open' route "$model"
+grep -q 'the last requests went to' "$work/told" || fail 'not why they went'
+screen models '1 open' || fail 'the models do not show it'
+screen requests 'b002: breaker .*open for' || fail 'the requests do not'
+told "^$model" queues || fail 'there is no queue'

@@ -1,0 +1,75 @@
+#!/bin/bash
+# Every model gets its requests, however many there are: more than one table
+# of core.seg has room for, than a link takes at once, and than a thousand of
+# one server; also through a node without a log, which is told of them.  A
+# server that has too many is named.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+counts=(8000 8000 8000 9000)
+start servers python3 "$tests/helpers/models-server.py" "$work/ports" "${counts[@]}"
+await 30 "the servers" test -f "$work/ports"
+mapfile -t ports <"$work/ports"
+backends=('backends:')
+for i in 0 1 2 3; do
+	backends+=("  - name: b$((i + 1))"
+	    "    url: http://127.0.0.1:${ports[i]}")
+done
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+found_cluster "${backends[@]}"
+# shellcheck disable=SC2034 # for cluster-library.sh
+seat=--plain
+join_node n2
+
+# answers NODE MODEL SERVER: the right one.
+answers() {
+	curl -sS --max-time 30 "http://$(router_of "$1")/api/generate" \
+	    -d "{\"model\": \"$2\", \"prompt\": \"x\"}" |
+	    grep -qF "\"response\": \"$3\""
+}
+
+for node in n1 n2; do
+	for server in 1 2 3 4; do
+		for model in 1 1025 8000; do
+			await 60 "$node to have m$server-$model answered" \
+			    answers $node "m$server-$model" "$server"
+		done
+	done
+done
+
+# Nothing stands still under the word LIVE: what is shown is new.
+export DROVER_RUNTIME_DIRECTORY=$work/n1/run
+version() {
+	"$bin/droverstat" -j | jq .segment.version
+}
+former=$(version)
+is_newer() {
+	[ "$(version)" -gt "$former" ]
+}
+await 10 "another version" is_newer
+
+told=$(grep -c 'table.full backend/b4: has 9000 models, of which 8192' \
+    "$work/n1.log") || fail "nobody says what is left out"
+cores=$(grep -c 'core.start' "$work/n1.log")
+[ "$told" -le "$cores" ] || fail "said $told times by $cores cores"
+output_has table.full "$bin/droverstat" -e || fail "there is no event of it"
+rows=$("$bin/droverstat" -t model -j | jq '.tables.model | length')
+[ "$rows" -eq 32192 ] || fail "droverstat shows $rows models"
+listed=$(ask n2 models | jq '.models | length')
+[ "$listed" -eq 32192 ] || fail "n2 lists $listed models"
+tags() {
+	[ "$(curl -sS --max-time 30 "http://$(router_of n2)/api/tags" |
+	    jq '.models | length')" -eq 33000 ]
+}
+await 60 "all models in the list" tags
+
+# Of so many routes not all are shown, but those with trouble are.
+is_open() {
+	curl -sS --max-time 30 "http://$(router_of n1)/api/generate" \
+	    -d '{"model": "m3-7999", "prompt": "trouble"}'
+	"$bin/droverstat" -t route -j | jq -e '.tables.route[] |
+	    select(.model == "m3-7999:latest" and .breaker == "open")'
+}
+await 60 "the open breaker to be shown" is_open
+echo "$rows models, each of them asked for where it is"

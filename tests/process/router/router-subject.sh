@@ -1,0 +1,60 @@
+#!/bin/bash
+# A subject of tokens is locked out by the end of his key: at a node outside of
+# the log too, and also where that one begins while no member is reached.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+# shellcheck disable=SC2034 # the same
+router_lines="  jwks: $work/jwks.json
+  audience: drover"
+secret=0123456789abcdef0123456789abcdef
+base64url() {
+	base64 -w 0 | tr '+/' '-_' | tr -d '='
+}
+printf '{"keys":[{"kty":"oct","alg":"HS256","k":"%s"}]}' \
+    "$(printf %s $secret | base64url)" >"$work/jwks.json"
+
+# token SUBJECT: for an hour.
+token() {
+	local text
+	text=$(printf '{"alg":"HS256"}' | base64url).$(printf \
+	    '{"sub":"%s","aud":"drover","exp":%d}' "$1" \
+	    $(($(date +%s) + 3600)) | base64url)
+	echo "$text.$(printf %s "$text" |
+	    openssl dgst -sha256 -hmac $secret -binary | base64url)"
+}
+# gives STATUS SUBJECT: at n2.
+gives() {
+	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -H "Authorization: Bearer $(token "$2")" \
+	    "http://$(router_of n2)/metrics" 2>"$work/curl.err")" = "$1" ]
+}
+
+found_cluster
+# shellcheck disable=SC2034 # for join_node
+seat=--plain
+join_node n2
+await 30 "a subject without a key to be let in" gives 200 bo
+await 30 "eve to have a key" ctl n1 key put eve --subject --expires 2s
+await 30 "her to be locked out" gives 401 eve
+grep -q 'your key has expired' "$work/answer" || fail "$(<"$work/answer")"
+gives 200 bo || fail "bo: $(<"$work/answer")"
+
+# Its core alone begins anew: the router knows the keys still, also when it has
+# seen that there is another core.
+kill_node n1
+kill_core n2
+await 30 "another core" has n2 version .reply
+for ((i = 0; i < 40; i++)); do
+	gives 401 eve || fail "eve is let in: $(<"$work/answer")"
+done
+
+kill_node n2
+run_node n2
+await 30 "n2 to know no keys" gives 503 eve
+grep -q 'does not know the keys' "$work/answer" || fail "$(<"$work/answer")"
+run_node n1
+await 60 "n2 to know them again" gives 401 eve
+gives 200 bo || fail "bo: $(<"$work/answer")"

@@ -1,0 +1,141 @@
+#!/bin/bash
+# Clients over TLS: 1.3 alone, or 1.2 too, ALPN, and a certificate that is
+# replaced while requests run, which none of them notices.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/load-library.sh"
+command -v openssl >/dev/null || skip "openssl is not here"
+
+# certify NAME [DATE]: a certificate of that name in the place of the other.
+certify() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+	    -nodes -days 2 -subj "/CN=$1" -keyout "$work/new.key" \
+	    -out "$work/new.crt" 2>/dev/null
+	touch -d "${2:-now}" "$work/new.key" "$work/new.crt"
+	mv "$work/new.key" "$work/router.key"
+	mv "$work/new.crt" "$work/router.crt"
+}
+
+# shake OPTION...: a handshake, as openssl tells of it.
+shake() {
+	timeout 10 openssl s_client -connect "127.0.0.1:$router_port" "$@" \
+	    </dev/null >"$work/shake.out" 2>&1
+}
+
+certify first
+# shellcheck disable=SC2034 # for load-library.sh
+tls=-s
+launch_router 3 "certificate: $work/router.crt" "key: $work/router.key"
+
+shake || fail "no handshake: $(cat "$work/shake.out")"
+grep -q 'TLSv1.3' "$work/shake.out" || fail "not TLS 1.3"
+for version in tls1 tls1_1 tls1_2; do
+	shake -$version -cipher 'ALL:@SECLEVEL=0' && fail "it speaks $version"
+done
+# Older clients, where the file says so; and of their ciphers the good ones.
+sed -i 's/^router:$/&\n  tls_version: 1.2/' "$work/drover.conf"
+kill -HUP "$droverd"
+await 20 "TLS 1.2" shake -tls1_2
+for cipher in ECDHE-ECDSA-AES256-GCM-SHA384 ECDHE-ECDSA-CHACHA20-POLY1305; do
+	shake -tls1_2 -cipher $cipher || fail "not $cipher"
+done
+for cipher in ECDHE-ECDSA-AES128-SHA256 ECDHE-ECDSA-AES256-SHA; do
+	shake -tls1_2 -cipher $cipher && fail "it takes $cipher"
+done
+for version in tls1 tls1_1; do
+	shake -$version -cipher 'ALL:@SECLEVEL=0' && fail "it speaks $version"
+done
+curl -sk --max-time 20 --tls-max 1.2 \
+    "https://127.0.0.1:$router_port/api/version" | grep -q version ||
+    fail "curl gets no answer through TLS 1.2"
+shake && grep -q 'TLSv1.3' "$work/shake.out" || fail "TLS 1.3 is lost"
+sed -i '/tls_version/d' "$work/drover.conf"
+kill -HUP "$droverd"
+speaks_1_3_alone() {
+	! shake -tls1_2
+}
+await 20 "TLS 1.3 alone again" speaks_1_3_alone
+
+# chooses OFFERED CHOSEN: of these protocols.
+chooses() {
+	shake -alpn "$1" && grep -q "ALPN protocol: $2" "$work/shake.out"
+}
+chooses http/1.1,h2 h2 || fail "not h2: $(grep ALPN "$work/shake.out")"
+chooses http/1.1 http/1.1 || fail "not http/1.1"
+chooses spdy/3 spdy && fail "it takes SPDY, which it does not speak"
+curl -s --max-time 5 "http://127.0.0.1:$router_port/api/version" |
+    grep -q version && fail "it answers without TLS"
+curl -sk --max-time 20 "https://127.0.0.1:$router_port/api/version" |
+    grep -q version || fail "curl gets no answer"
+
+# Who never begins the handshake does not stay.
+exec 3<>"/dev/tcp/127.0.0.1/$router_port"
+timeout 15 cat <&3 >/dev/null || fail "a connection without a handshake stays"
+exec 3<&- 3>&-
+
+# has_certificate NAME: whoever connects now sees it.
+has_certificate() {
+	shake && grep -q "subject=.*CN *= *$1" "$work/shake.out"
+}
+
+# rounds NAME OPTION...: that load, again until there is a file enough.
+rounds() {
+	while :; do
+		load "$@" -s -t 100 "$router_port"
+		expect "$1" '.answered == .asked'
+		[ ! -e "$work/enough" ] || break
+	done
+}
+rounds long -i 1000 -c 8 -n 160 -k 40 -g 10 &
+long=$!
+rounds short -1 -i 500000 -r 30 -n 240 -k 5 -g 10 &
+short=$!
+started="$started $long $short"
+for name in second third; do
+	await_load b001
+	certify $name
+	kill -HUP "$droverd"
+	await 20 "the certificate is the $name" has_certificate $name
+done
+# Each name has its own certificate, and any other that of the router.
+mkdir "$work/other"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -days 2 -subj /CN=other -addext subjectAltName=DNS:*.other.example \
+    -keyout "$work/other/key" -out "$work/other/crt" 2>/dev/null
+printf '%s\n' certificates: "  - certificate: $work/other/crt" \
+    "    key: $work/other/key" >>"$work/drover.conf"
+kill -HUP "$droverd"
+is_named() {
+	shake -servername "$1" && grep -q "subject=.*CN *= *$2" "$work/shake.out"
+}
+await 20 "the other name has its certificate" is_named a.other.example other
+is_named b.example third || fail "another name has not that of the router"
+is_named other.example third || fail "a name that it does not have"
+
+# One that is none changes nothing.
+echo none >"$work/router.crt"
+kill -HUP "$droverd"
+touch "$work/enough"
+wait $long && wait $short || fail "the load ended"
+has_certificate third || fail "a broken file took the certificate away"
+expect long '.answered == .asked and .asked > 50'
+expect short '.answered == .asked and .asked > 200'
+cat "$work/long.json" "$work/short.json"
+
+# A router that begins with such a file answers nobody, rather than plain.
+former=$(router_pid)
+kill -KILL "$former"
+begins_anew() {
+	[ -n "$(router_pid)" ] && [ "$(router_pid)" != "$former" ]
+}
+await 20 "another router" begins_anew
+code=$(curl -s --max-time 10 -o "$work/plain" -w '%{http_code}' \
+    "http://127.0.0.1:$router_port/api/version") || true
+[ "$code" = 000 ] || fail "it answers without TLS: $(cat "$work/plain")"
+certify fourth
+await 20 "the certificate is the fourth" has_certificate fourth
+
+# Files that were made long ago, and are put in their place now.
+for name in fifth sixth; do
+	certify $name 2001-01-01
+	await 10 "the certificate is the $name" has_certificate $name
+done

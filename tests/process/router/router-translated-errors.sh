@@ -1,0 +1,48 @@
+#!/bin/bash
+# A client of Ollama learns of an error of a llama-server as Ollama tells it: by
+# the status while nothing was said, else by one last line.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+
+start server python3 "$tests/helpers/failing-server.py" "$work/port"
+await 30 "a server" test -s "$work/port"
+router_run 'backends:' '  - name: small' \
+    "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: llama-server'
+
+# ask PROMPT STREAM: the status, the type and the answer.
+ask() {
+	curl -sS --noproxy '*' --max-time 20 -o "$work/answer" \
+	    -w '%{http_code} %{content_type}\n' "$router/api/generate" \
+	    -d "{\"model\": \"small\", \"prompt\": \"$1\", \"stream\": $2}"
+	cat "$work/answer"
+}
+# must_say PROMPT STREAM TEXT: the text is all, but for names and times.
+must_say() {
+	local got
+	got=$(ask "$1" "$2" | sed 's/"model":"small","created_at":"[^"]*",//')
+	[ "$got" = "$3" ] || fail "$1, stream $2: $got"
+}
+await 30 "an answer" output_has '"done":true' ask good true
+
+error='{"error":"no room"}'
+word='{"response":"a","done":false}'
+half='{"error":"the server ended its answer before it was whole"}'
+must_say first true "500 application/json
+$error"
+must_say first false "500 application/json
+$error"
+must_say late true "200 application/x-ndjson
+$word
+$error"
+must_say late false "500 application/json
+$error"
+# Its breaker opens after several in a row.
+ask good true >/dev/null
+must_say half true "200 application/x-ndjson
+$word
+$half"
+must_say cut true "200 application/x-ndjson
+$word
+$half"
+must_say half false "502 application/json
+$half"

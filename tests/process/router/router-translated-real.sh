@@ -1,0 +1,44 @@
+#!/bin/bash
+# Clients of Ollama get from a llama-server, through drover, the like of what the
+# real Ollama answers with the same models, also to requests that are wrong; and
+# the program ollama does its work there.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+
+real_install
+real_start llama-server 0
+tiny=$real_url
+real_start llama-server 0 -m "$real/vectors.gguf" --alias vectors --embeddings
+router_run 'backends:' '  - name: tiny' "    url: $tiny" \
+    '  - name: vectors' "    url: $real_url"
+real_start ollama 0
+real_models vectors
+await 30 'both models' output_has '"tiny:latest".*"vectors:latest"' \
+    curl -sS "$router/api/tags"
+python3 "$DROVER_SOURCE/tests/real/answers.py" --like \
+    "$DROVER_SOURCE/tests/real/translated.table" \
+    "$DROVER_SOURCE/tests/real/translated.open" "$router" \
+    "ollama=$real_url" || fail 'drover does not answer as Ollama does'
+
+# ollama WORD...: the program, with drover for its server.
+ollama() {
+	HOME="$work" OLLAMA_HOST="$router" timeout 30 "$real/bin/ollama" \
+	    "$@" </dev/null >"$work/ollama.log" 2>&1
+}
+# says PATTERN: the program has said it.
+says() {
+	grep -qE "$1" "$work/ollama.log" || fail "ollama does not say $1"
+}
+ollama list || fail 'ollama list'
+says '^tiny:latest'
+ollama ps || fail 'ollama ps'
+says '^tiny:latest.* 4096 .*Forever'
+ollama show tiny || fail 'ollama show'
+says 'context length +4096'
+says '^ +completion'
+ollama show vectors || fail 'ollama show'
+says '^ +embedding *$'
+ollama run vectors hello || fail 'ollama run'
+! ollama stop tiny || fail 'a llama-server has let go of its model'
+says 'keeps it in memory'

@@ -1,0 +1,100 @@
+#!/bin/bash
+# A part of a model may be of any size: it goes to the Ollama as it comes, also
+# to that of another node, no faster than that takes it, and no router holds it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/cluster-library.sh"
+
+# shellcheck disable=SC2034 # for cluster-library.sh
+routers=yes
+real_install
+real_start ollama 0
+first=$real_url first_pid=$real_pid
+found_cluster 'backends:' '  - name: ollama' "    url: $first"
+real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
+join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
+await_keys 2
+# For the port of the peers n1 gets another router, and that one is measured.
+await 30 "the first router of n1 to leave" \
+    grep -q 'router: former process .* has left' "$work/n1.log"
+secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
+    fail "no key: $(cat "$work/advice")"
+
+file=$real/large.gguf
+[ "$(stat -L -c %s "$file")" -gt 300000000 ] || fail "$file is small"
+routers_are_small() {
+	local node most
+	for node in n1 n2; do
+		most=$(awk '/^VmHWM/ { print $2 }' "/proc/$(pgrep -P \
+		    "$(pid_of_node $node)" -x drover-router)/status")
+		[ "$most" -lt 300000 ] || fail "the router of $node had $most kB"
+	done
+}
+
+# As a user makes a model on his node.
+tags() {
+	curl -sS --max-time 10 "http://$(router_of n1)/api/tags"
+}
+await 30 "n1 to have its models" output_has tiny tags
+printf 'FROM %s\n' "$file" >"$work/Modelfile"
+HOME="$work" OLLAMA_HOST=$(router_of n1) "$real/bin/ollama" create heavy \
+    -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
+    fail "ollama create: $(tail -c 500 "$work/create.log")"
+output_has '"heavy:latest"' curl -sS "$first/api/tags" || fail "no such model"
+routers_are_small
+
+# put FILE DIGEST [CURL OPTION...]: through n2 to n1; its status.
+put() {
+	curl -sS --max-time 100 -o "$work/answer" -w '%{http_code}' \
+	    -H "Authorization: Bearer $secret" -H 'Drover-Backend: n1/ollama' \
+	    -X POST -T "$1" "${@:3}" \
+	    "http://$(router_of n2)/api/blobs/sha256:$2"
+}
+digest_of() {
+	sha256sum "$1" | cut -d ' ' -f 1
+}
+is_put() {
+	[ "$(put "$@")" = 201 ]
+}
+head -c 50000000 "$file" >"$work/part"
+part=$(digest_of "$work/part")
+await 30 "n2 to know the key and the node" is_put "$work/part" "$part"
+for framing in 'Transfer-Encoding: chunked' 'Expect: 100-continue' 'Expect:'; do
+	head -c 1000000 /dev/urandom >>"$work/part"
+	part=$(digest_of "$work/part")
+	code=$(put "$work/part" "$part" -H "$framing")
+	[ "$code" = 201 ] || fail "$framing: $code $(cat "$work/answer")"
+	curl -sSfI "$first/api/blobs/sha256:$part" >"$work/head" ||
+	    fail "$framing: it is not there"
+done
+code=$(put "$work/part" "$(digest_of "$work/Modelfile")")
+[ "$code" = 400 ] || fail "of another digest: $code $(cat "$work/answer")"
+
+# While the Ollama takes nothing, the client is not asked for more.
+position() {
+	awk '$1 == "pos:" && $2 > most { most = $2 } END { print most + 0 }' \
+	    "/proc/$upload/fdinfo"/*
+}
+stands_still() {
+	local former
+	former=$(position)
+	sleep 0.3	# that nothing moves takes time to see, and is no wait
+	[ "$former" -gt 0 ] && [ "$(position)" = "$former" ]
+}
+cat "$file" "$work/part" >"$work/whole"
+whole=$(digest_of "$work/whole")
+kill -STOP "$first_pid"
+start upload curl -sS --max-time 100 -o "$work/answer" -w '%{http_code}' \
+    -H "Authorization: Bearer $secret" -H 'Drover-Backend: n1/ollama' \
+    -X POST -T "$work/whole" \
+    "http://$(router_of n2)/api/blobs/sha256:$whole"
+upload=$last
+await 20 "the upload to stand still" stands_still
+sent=$(position)
+kill -CONT "$first_pid"
+[ "$sent" -lt 50000000 ] || fail "$sent bytes went to an Ollama that stands"
+wait "$upload" || fail "the upload broke: $(cat "$work/upload.log")"
+[ "$(cat "$work/upload.log")" = 201 ] || fail "then: $(cat "$work/upload.log" \
+    "$work/answer")"
+routers_are_small
+echo "$sent bytes were on their way to an Ollama that took none"

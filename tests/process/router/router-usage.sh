@@ -1,0 +1,113 @@
+#!/bin/bash
+# Tokens are counted as the servers count them, whether or not the client asks
+# for that, so that nobody gets past the limit of a key.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@"
+}
+put_key() {
+	secret=$(ctl key put "$@" 2>"$work/advice") && [ -n "$secret" ]
+}
+# ask URL PATH JSON [CURL OPTION...]: an answer of $most tokens.
+most=4
+streams=true
+ask() {
+	local url=$1 path=$2 json=$3
+	shift 3
+	curl -sSN --noproxy '*' --max-time 60 "$url/v1/$path" "$@" -d "{
+	    \"stream\": $streams, \"temperature\": 0, \"max_tokens\": $most, $json}"
+}
+# usage_of, with what ask takes: "PROMPT GENERATED", as the server counts.
+usage_of() {
+	ask "$@" | sed -n 's/^data: {/{/p' |
+	    jq -r 'select(.usage.total_tokens > 0) |
+	    "\(.usage.prompt_tokens) \(.usage.completion_tokens)"'
+}
+# counted ID: the same of the request with that id, as the router has.
+counted() {
+	jq -r --arg id "$1" 'select(.id == $id) |
+	    "\(.prompt_tokens) \(.tokens)"' "$work/state/access.log"
+}
+is_counted() {
+	[ "$(counted "$1")" = "$2" ]
+}
+# gives STATUS: to a request of that key, which takes no tokens.
+gives() {
+	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
+	    -H "X-Api-Key: $secret" "$router/api/tags")" = "$1" ]
+}
+has() {
+	curl -sS --max-time 10 -H "X-Api-Key: $secret" "$router/v1/models" |
+	    grep -q "\"id\":\"$1"
+}
+
+real_install
+real_start llama-server 0 --alias llama
+llama=$real_url
+real_start llama-server 0 --alias vectors --embeddings --pooling mean
+vectors=$real_url
+real_start ollama 0
+ollama=$real_url
+router_run '  keys: always' 'backends:' \
+    '  - name: llama' "    url: $llama" '  - name: ollama' "    url: $ollama" \
+    '  - name: vectors' "    url: $vectors"
+await 20 "a key" put_key free
+for model in llama vectors tiny; do
+	await 30 "$model" has $model
+done
+
+long=$(printf 'well %.0s' {1..60})
+chat="\"messages\": [{\"role\": \"user\", \"content\": \"$long\"}]"
+text="\"prompt\": \"$long\""
+asked='"stream_options": {"include_usage": true}'
+for row in "llama $llama chat/completions $chat" \
+    "llama $llama completions $text" \
+    "tiny $ollama chat/completions $chat" "tiny $ollama completions $text"; do
+	read -r model url path json <<<"$row"
+	json="\"model\": \"$model\", $json"
+	wanted=$(usage_of "$url" "$path" "$json, $asked")
+	echo "$model $path: $wanted"
+	[ "${wanted% *}" -ge 60 ] || fail "the server counts '$wanted'"
+	ask "$router" "$path" "$json" -H "X-Api-Key: $secret" \
+	    -H "X-Request-Id: $model-$path" >"$work/answer"
+	grep -q '^data: \[DONE\]' "$work/answer" || fail "$(<"$work/answer")"
+	await 10 "$model $path to be counted as $wanted" \
+	    is_counted "$model-$path" "$wanted"
+done
+
+# One long text is more than this key may send in a minute, also where the
+# server says less: of one prompt alone, or nothing.
+limits() {
+	local name=$1
+	shift
+	put_key "$name" --tokens 40 || fail "no key: $(<"$work/advice")"
+	await 20 "the router to know it" gives 200
+	ask "$router" "$@" -H "X-Api-Key: $secret" >"$work/answer"
+	await 20 "$name: the limit to hold" gives 429
+}
+limits llama chat/completions "\"model\": \"llama\", $chat"
+limits ollama chat/completions "\"model\": \"tiny\", $chat"
+limits vectors embeddings "\"model\": \"vectors\", \"input\": \"$long\""
+several="\"model\": \"llama\", \"prompt\": [\"a\", \"$long\"]"
+limits prompts completions "$several"
+streams=false
+limits whole completions "$several"
+streams=true
+# One answer is within the limit, and two are beyond it for half a minute.
+most=30
+limits answers completions '"model": "llama", "prompt": "a", "n": 2'
+
+# Who leaves in the middle has used the prompt all the same, which is longer
+# than any answer here.
+put_key leaves --tokens 600 || fail "no key: $(<"$work/advice")"
+await 20 "the router to know it" gives 200
+most=500
+long=$(printf 'well %.0s' {1..900})
+ask "$router" chat/completions "\"model\": \"llama\",
+    \"messages\": [{\"role\": \"user\", \"content\": \"$long\"}]" \
+    -H "X-Api-Key: $secret" 2>"$work/left" | head -n 1 >"$work/answer"
+await 20 "the limit to hold for who leaves" gives 429

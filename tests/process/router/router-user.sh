@@ -1,0 +1,272 @@
+#!/bin/bash
+# The router of a service has a user of its own.  It answers, logs, serves the
+# API and TLS as before, and whoever takes it over gets at nothing else.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/real.sh"
+
+[ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
+user=nobody
+other=daemon
+id -u $user >/dev/null 2>&1 || skip "no user $user here"
+id -u $other >/dev/null 2>&1 || skip "no user $other here"
+real_install
+real_start llama-server 0 --api-key sesame-for-all
+
+unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
+    XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
+chmod 0755 "$work"
+mkdir -m 0755 "$work/libexec"
+install -m 0755 "$bin"/drover-{core,router,effector,recorder,rrd,gpu} \
+    "$work/libexec"
+run=$work/run
+state=$work/state
+
+# Keys that the service alone can read, as is the configuration.
+mkdir -m 0700 "$work/keys"
+certificate() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+	    -nodes -days 30 -subj "/CN=$1" -addext "subjectAltName=DNS:$1" \
+	    -keyout "$work/keys/key.new" -out "$work/keys/crt.new" \
+	    2>/dev/null
+	chmod 0600 "$work"/keys/*.new
+	chown $user "$work/keys" "$work"/keys/*.new
+	mv "$work/keys/key.new" "$work/keys/api.key"
+	mv "$work/keys/crt.new" "$work/keys/api.crt"
+}
+certificate first.example
+printf 'sesame-for-all\n' >"$work/keys/backend"
+chmod 0600 "$work/keys/backend"
+chown $user "$work/keys/backend"
+port=$(free_port)
+links=$(free_port)
+peers=$(free_port)
+configure() {
+	printf '%s\n' 'node:' '  name: n1' '  address: 127.0.0.1' \
+	    'cluster:' "  listen: \"127.0.0.1:$links\"" \
+	    'backend:' '  discover: false' \
+	    'router:' "  peers: \"127.0.0.1:$peers\"" \
+	    "  listen: \"127.0.0.1:$port\"" \
+	    "  certificate: $work/keys/api.crt" \
+	    "  key: $work/keys/api.key" "$@" \
+	    'healing:' '  notify: "true sesame"' \
+	    'backends:' '  - name: tiny' "    url: $real_url" \
+	    '    command: "false sesame"' \
+	    "    key_file: $work/keys/backend" >"$work/drover.conf"
+	chown $user "$work/drover.conf"
+	chmod 0600 "$work/drover.conf"
+}
+configure
+
+# What it is run by, if anything.
+by=()
+start_service() {
+	start droverd "${by[@]}" "$bin/droverd" -v --service --user $user "$@" \
+	    -f "$work/drover.conf" -r "$run" -s "$state" \
+	    --libexec-directory "$work/libexec"
+	droverd=$last
+}
+pid_of() {
+	grep -o "$1: up, process [0-9]*" "$work/droverd.log" |
+	    tail -n 1 | grep -o '[0-9]*$'
+}
+user_of() {
+	ps -o user= -p "$(pid_of "$1")"
+}
+is_run_by() {
+	[ "$(user_of "$1")" = "$2" ]
+}
+ask() {
+	curl -sSk --noproxy '*' --max-time 30 "$@"
+}
+model_answers() {
+	ask "https://127.0.0.1:$port/api/generate" -d '{"model": "tiny",
+	    "prompt": "on we go", "options": {"num_predict": 4}}' |
+	    grep -q '"done":true'
+}
+# shows PORT NAME: whose certificate is shown there.
+shows() {
+	openssl s_client -alpn drover/1,http/1.1 -connect "127.0.0.1:$1" \
+	    </dev/null 2>/dev/null | openssl x509 -noout -subject |
+	    grep -q "$2"
+}
+entries() {
+	grep -c '"model":"tiny"' "$state/access.log" || true
+}
+logs_more() {
+	model_answers && [ "$(entries)" -gt "$1" ]
+}
+serves() {
+	await 30 "the router to answer $1" model_answers
+	await 30 "entries in the access log $1" logs_more "$(entries)"
+	# Through inner.sock; without an account nobody is told much.
+	await 30 "the API behind the router $1" output_has '"reply"' \
+	    ask "https://127.0.0.1:$port/api/v1/nodes"
+	# The core sees what the router does.
+	await 30 "requests in core.seg $1" output_has tiny \
+	    "$bin/droverstat" -1 -d "$run" -t route
+	await 30 "the times of answers $1" output_has \
+	    '^drover_latency_.*model="tiny"' \
+	    ask "https://127.0.0.1:$port/metrics"
+}
+
+# As a released droverd left it: all is the service's.
+start_service --router-user $user
+serves 'as the service'
+await 30 "a router of $user" is_run_by router $user
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+
+start_service --router-user $other
+serves 'as a user of its own'
+await 30 "a router of $other" is_run_by router $other
+await 30 "a core of $user" is_run_by core $user
+await 30 'droverstat to find its segment' output_has tiny \
+    "$bin/droverstat" -1 -d "$run" -S router -t route
+grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
+    fail 'it may make every system call'
+shows "$port" first.example || fail 'not that certificate'
+grep -q sesame "$run/lent/drover.conf" && fail 'it is told commands'
+
+# To the routers of other nodes it proves to be of the cluster.
+former=$(pid_of router)
+core=$(pid_of core)
+"$bin/droverctl" -d "$run" cluster init farm >"$work/init.log" 2>&1 ||
+    fail 'cluster init'
+await 20 'the port for other routers' shows "$peers" n1
+has_another_core() {
+	[ "$(pid_of core)" != "$core" ]
+}
+await 30 'the core to begin anew, in a cluster' has_another_core
+
+# For that port it was replaced, and the former one ends.
+only_one() {
+	[ "$(find "$run/router" -name '*.seg' | wc -l)" -eq 1 ]
+}
+await 20 'the former router gone' gone "$former"
+await 20 'its segment gone' only_one
+await 20 'the segment of the next' "$bin/droverstat" -1 -d "$run" -S router \
+    -t route
+
+# What there is for who runs as the router, beside its descriptors.
+find "$run" "$state" "$work/keys" ! -type d ! -type l >"$work/all"
+python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
+	import os, socket, sys
+	paths = open(sys.argv[1]).read().splitlines()
+	uid, gid = int(sys.argv[2]), int(sys.argv[3])
+	os.setgroups([])
+	os.setresgid(gid, gid, gid)
+	os.setresuid(uid, uid, uid)
+	def attempt(word, what, *arguments):
+	    try:
+	        what(*arguments)
+	        print(word, arguments[0])
+	    except OSError:
+	        pass
+	for path in paths:
+	    if path.endswith(".sock"):
+	        attempt("connects", socket.socket(socket.AF_UNIX).connect, path)
+	        continue
+	    attempt("reads", os.open, path, os.O_RDONLY)
+	    attempt("writes", os.open, path, os.O_WRONLY)
+	END
+sed "s|$work/||" "$work/open" | sort -u >"$work/reached"
+printf '%s\n' 'connects run/inner.sock' 'reads run/core.seg' \
+    'reads run/lent/backend-0.key' 'reads run/lent/cluster/ca.crt' \
+    'reads run/lent/cluster/node.pem' 'reads run/lent/drover.conf' \
+    'reads run/lent/router.crt' 'reads run/lent/router.key' \
+    'reads run/router/router.seg' 'writes run/router/router.seg' \
+    'writes state/access.log' |
+    sort >"$work/expected"
+diff "$work/expected" "$work/reached" >"$work/reach.log" ||
+    fail 'it reaches more, or less, than it should'
+
+# Models on their way need a place on the disk of the state.
+setpriv --reuid $other --regid "$(id -g $other)" --clear-groups \
+    touch "$run/lent/downloads/made" && rm "$state/downloads/made" ||
+    fail 'it has no place for downloads'
+
+# What it writes may be cut off under the core, which reads it.
+core=$(pid_of core)
+router=$(pid_of router)
+await 10 'the core to read it' grep -q 'router.seg$' "/proc/$core/maps"
+kill -STOP "$router"
+truncate -s 4096 "$run/router/router.seg"
+is_sampled_after() {
+	[ "$("$bin/droverstat" -1 -d "$run" -j -t node |
+	    jq '[.. | .sampled? // empty] | max')" -gt "$1" ]
+}
+await 20 'the core to look once more' is_sampled_after \
+    "$(($(date +%s) + 3))000000000"
+grep -q 'core: killed' "$work/droverd.log" && fail 'the router ended the core'
+kill -KILL "$router"
+
+# A new certificate and a new configuration are taken over.
+certificate second.example
+await 30 'the new certificate' shows "$port" second.example
+configure '  queue_time: 7s'
+kill -HUP "$droverd"
+await 10 'the configuration read' grep -q 'configuration read again' \
+    "$work/droverd.log"
+grep -q 'queue_time: 7s' "$run/lent/drover.conf" || fail 'not handed on'
+serves 'after a reload'
+
+# Another router beside it, and another core.
+former=$(pid_of router)
+kill -USR2 "$droverd"
+await 20 'the former router gone' gone "$former"
+is_run_by router $other || fail "the next runs as $(user_of router)"
+serves 'after it was replaced'
+kill -KILL "$(pid_of core)"
+serves 'with another core'
+
+# The access log is turned over by who may.
+truncate -s 64M "$state/access.log"
+await 10 'the former access log' test -e "$state/access.log.1"
+serves 'after the access log was turned over'
+[ "$(stat -c %U "$state/access.log")" = $user ] || fail 'not its log'
+# Removed, and the router sees it before there is another.
+logs_nowhere() {
+	! find "/proc/$1/fd" -lname '*/access.log*' | grep -q .
+}
+kill -STOP "$droverd"
+rm "$state/access.log"
+await 10 'the removed access log closed' logs_nowhere "$(pid_of router)"
+kill -CONT "$droverd"
+await 10 'another access log' test -e "$state/access.log"
+serves 'after the access log was removed'
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+
+# Its configuration could not be written for a while.
+rm "$run/lent/drover.conf"
+mkdir "$run/lent/drover.conf.new"
+start_service --router-user $other
+await 30 'a router without a configuration' grep -q \
+    'router: .*configuration' "$work/droverd.log"
+rmdir "$run/lent/drover.conf.new"
+serves 'once its configuration could be written'
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"
+
+# The certificate is on a file server that is gone: the last copy is good.
+install -m 0755 "$DROVER_BUILD/tests/programs/libhung-file.so" "$work"
+by=(env LD_PRELOAD="$work/libhung-file.so" HUNG_FILE="$work/keys/api.crt")
+start_service --router-user $other
+serves 'while its certificate cannot be read'
+by=()
+
+# A process that stands still ends with its parent too.
+await 30 'an effector' pid_of effector
+effector=$(pid_of effector)
+kill -STOP "$effector"
+kill -KILL "$droverd"
+has_ended() {
+	! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null
+}
+await 10 'the end of the effector' has_ended "$effector"
+
+# Back to what it was, where there is no such user any more.
+start_service --router-user $user
+serves 'as the service again'
+kill -TERM "$droverd"
+wait "$droverd" || fail "the end was $?"

@@ -1,0 +1,60 @@
+#!/bin/bash
+# A WebSocket tells who may see the state what changes in it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v jq >/dev/null || skip "jq is not here"
+
+own() {
+	curl -sS --max-time 10 --unix-socket "$work/run/core.sock" -X "$1" \
+	    -H "Content-Type: application/json" -d "$3" "http://d/api/v1/$2"
+}
+has_state() {
+	own PUT accounts/ann '{"role": "viewer"}' | grep -q '"number": *100[01]'
+}
+# listen NAME TARGET [MESSAGE...]: what comes goes to NAME.log
+listen() {
+	start "$1" python3 "$tests/helpers/websocket.py" "$router_port" "${@:2}"
+}
+# told NAME JQ: a message of which that holds
+told() {
+	[ "$(jq -s "any(.[]; $2)" <"$work/$1.log" 2>/dev/null)" = true ]
+}
+
+router_run
+await 20 "the state" has_state
+token=$(own POST accounts/ann/tokens '{"expires_seconds": 600}' |
+    jq -r .token)
+
+for target in /ws '/ws?token=drover-0-0'; do
+	[ "$(python3 "$tests/helpers/websocket.py" "$router_port" "$target")" = \
+	    "refused 401" ] || fail "$target: let in"
+done
+[ "$(curl -s -o /dev/null -w '%{http_code}' \
+    "http://127.0.0.1:$router_port/ws")" = 400 ] || fail "no WebSocket asked"
+
+listen all "/ws?token=$token" '{"type": "ping"}' '{"type": "nonsense"}' \
+    '{"type": "subscribe", "data": {"topic": "none"}}' \
+    '{"type": "subscribe", "data": {"topic": "nodes"}}' \
+    '{"type": "subscribe", "topic": "metrics"}'
+listen quiet "/ws?token=$token"
+await 30 "a welcome" told all '.type == "welcome" and .data.role == "viewer"'
+await 10 "a pong" told all '.type == "pong"'
+await 10 "what is wrong" told all '.type == "error" and .data.topics != null'
+await 10 "all nodes" told all '.type == "node_update" and .data.complete and
+    .data.rows[0].name == "n1" and (.data.rows[0] | has("load1") | not)'
+await 10 "what changes" told all '.type == "metrics_update" and
+    (.data.complete | not) and .data.rows[0].name == "n1"'
+
+# A drain is told, in a message that has what changed alone.
+own POST nodes/n1/drain '{"reason": "new fans"}' >/dev/null
+await 10 "the drain" told all '.type == "node_update" and
+    (.data.complete | not) and .data.rows[0].drain_reason == "new fans"'
+
+# Whoever did not ask is told nothing, and a router that leaves says so.
+await 30 "a welcome for the other" told quiet '.type == "welcome"'
+[ "$(jq -r .type <"$work/quiet.log")" = welcome ] ||
+    fail "too much: $(cat "$work/quiet.log")"
+kill -USR2 "$droverd"
+await 30 "the router to say that it leaves" \
+    grep -q 'closed 1001' "$work/all.log"
+await 10 "the same to all" grep -q 'closed 1001' "$work/quiet.log"
