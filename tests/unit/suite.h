@@ -7,6 +7,7 @@
 #define DROVER_TESTS_SUITE_H
 
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <CUnit/Basic.h>
@@ -15,6 +16,18 @@ struct suite_test {
 	const char	*name;
 	void		(*run)(void);
 };
+
+/*
+ * Report that part of a test cannot run on this machine.  The runner looks
+ * for "SKIP: " at the start of a line, and CUnit has already printed the
+ * name of the test on the current one.
+ */
+static inline void
+suite_skip(const char *reason)
+{
+	printf("\nSKIP: %s\n", reason);
+	fflush(stdout);
+}
 
 static inline int
 suite_run(const char *name, const struct suite_test *tests, size_t count,

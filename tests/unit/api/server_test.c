@@ -539,8 +539,10 @@ roles_follow_the_credentials(void)
 	CU_ASSERT_NOT_EQUAL(peer.name[0], '\0');
 	close(pair[0]);
 	close(pair[1]);
-	if (geteuid() != 0)
-		return;		/* only root can be somebody else */
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
+		return;
+	}
 	CU_ASSERT_EQUAL(role_of(40001, 40002, 40003, (gid_t)-1), ROLE_NONE);
 	CU_ASSERT_EQUAL(role_of(40001, 40002, 40003, 40004), ROLE_NONE);
 	CU_ASSERT_EQUAL(role_of(40001, 40002, 40003, 40002), ROLE_OPERATOR);

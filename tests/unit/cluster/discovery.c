@@ -290,8 +290,10 @@ avahi_itself_is_understood(void)
 	uv_timer_t beat;
 	uv_loop_t loop;
 
-	if (system("avahi-browse -t _drover._tcp >/dev/null 2>&1") != 0)
+	if (system("avahi-browse -t _drover._tcp >/dev/null 2>&1") != 0) {
+		suite_skip("Avahi is not installed or not running");
 		return;
+	}
 	loop_begin(&loop, &beat);
 	CU_ASSERT_EQUAL_FATAL(discovery_start(&discovery, &loop, &options),
 	    0);

@@ -219,7 +219,7 @@ nothing_is_lost_at_any_system_call(void)
 		    (i % 2 == 0 ? STOPS : STOPS_OF_START);
 		end = killing_follow(child, &killing);
 		if (end == KILLING_UNTRACED) {
-			printf("SKIP: no tracing here ");
+			suite_skip("cannot trace a child process");
 			history.sure = history.starts = 1;
 			break;
 		}

@@ -313,7 +313,7 @@ an_ipv6_address_is_as_good(void)
 
 	two_open(&two);
 	if (links_listen(two.a.links, "[::1]:0", detail) != 0) {
-		CU_PASS("this machine has none");
+		suite_skip("cannot bind to the IPv6 loopback address");
 		two_close(&two);
 		return;
 	}

@@ -240,8 +240,10 @@ a_server_is_asked_until_it_answers(void)
 	CU_ASSERT_TRUE(server.asked >= 4);
 	CU_ASSERT_TRUE(server.same);
 	error = ask(AF_INET6, "y", &outer, &code);
-	if (error == -EADDRNOTAVAIL)
+	if (error == -EADDRNOTAVAIL) {
+		suite_skip("cannot bind to the IPv6 loopback address");
 		return;
+	}
 	CU_ASSERT_EQUAL(error, 0);
 	check_outer(&outer, "::1",
 	    ntohs(((struct sockaddr_in6 *)&outer)->sin6_port));

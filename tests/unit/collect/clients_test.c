@@ -372,8 +372,10 @@ nor_do_those_of_a_router_with_a_user_of_its_own(void)
 	int server, port, client;
 	pid_t router;
 
-	if (geteuid() != 0)
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
 		return;
+	}
 	open_clients();
 	server = server_at("127.0.0.1", 0);
 	port = port_of(server);

@@ -492,7 +492,7 @@ test_ipv6_works(void)
 	bench_open(&bench);
 	mock = mock_open(&bench.loop, "::1", 0);
 	if (mock == NULL) {
-		printf("SKIP: no IPv6 on loopback here; ");
+		suite_skip("cannot bind to the IPv6 loopback address");
 		bench_close(&bench);
 		return;
 	}

@@ -255,7 +255,7 @@ kill_at_points(const struct scenario *scenario)
 
 	make_origin(scenario);
 	if (run(scenario, &killing, &acknowledged) == KILLING_UNTRACED) {
-		printf("SKIP: no tracing here ");
+		suite_skip("cannot trace a child process");
 		goto out;
 	}
 	/* Nobody killed it. */

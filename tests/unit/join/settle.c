@@ -225,7 +225,7 @@ no_kill_leaves_it_between_the_two(void)
 		joined += join_killed(&killing, &end);
 	}
 	if (end == KILLING_UNTRACED) {
-		printf("SKIP: no tracing here ");
+		suite_skip("cannot trace a child process");
 		return;
 	}
 	printf("%d kills, %d of them after the decision: ", killing.at - 1,

@@ -22,8 +22,10 @@ it_gets_copies_of_the_keys_for_other_servers(void)
 	FILE *file;
 
 	/* No other can take the rights of two users. */
-	if (geteuid() != 0)
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
 		return;
+	}
 	scratch_make(directory, "drover-lend");
 	snprintf(run, sizeof(run), "%s/run", directory);
 	snprintf(state, sizeof(state), "%s/state", directory);

@@ -61,6 +61,7 @@ one_user_is_let_in_and_nobody_else(void)
 	make(0640);
 	error = grant(file, 4711, GRANT_READ | GRANT_WRITE);
 	if (error == -EOPNOTSUPP) {
+		suite_skip("the file system does not support ACLs");
 		clean();
 		return;
 	}
@@ -76,6 +77,7 @@ what_an_operator_granted_stays(void)
 {
 	make(0600);
 	if (grant(file, 4711, GRANT_READ) == -EOPNOTSUPP) {
+		suite_skip("the file system does not support ACLs");
 		clean();
 		return;
 	}

@@ -63,6 +63,8 @@ no_program_is_run_and_no_process_traced(void)
 	CU_ASSERT_EQUAL_FATAL(waitpid(child, &status, 0), child);
 	CU_ASSERT(WIFEXITED(status));
 	CU_ASSERT(WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 77);
+	if (WEXITSTATUS(status) == 77)
+		suite_skip("cannot install a seccomp filter");
 }
 
 static const struct suite_test tests[] = {

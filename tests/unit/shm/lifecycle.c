@@ -379,7 +379,7 @@ a_directory_without_room_is_told(void)
 	waitpid(child, &status, 0);
 	CU_ASSERT_TRUE_FATAL(WIFEXITED(status));
 	if (WEXITSTATUS(status) == 77)
-		puts("(skipped: no file system of its own here)");
+		suite_skip("cannot mount a tmpfs in a private namespace");
 	else
 		CU_ASSERT_EQUAL(WEXITSTATUS(status), 0);
 	toy_leave();
@@ -545,8 +545,10 @@ with_sudo_it_is_that_of_the_user(void)
 	struct segment_writer *writer;
 	char directory[64], place[96], path[256], number[16];
 
-	if (geteuid() != 0)
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
 		return;
+	}
 	snprintf(directory, sizeof(directory), "/tmp/drover-%u", uid);
 	snprintf(place, sizeof(place), "%s/toy.seg", directory);
 	snprintf(number, sizeof(number), "%u", uid);

@@ -631,7 +631,7 @@ a_full_disk_loses_nothing(void)
 	CU_ASSERT_EQUAL(waitpid(child, &status, 0), child);
 	CU_ASSERT_TRUE_FATAL(WIFEXITED(status));
 	if (WEXITSTATUS(status) == 77)
-		printf("(not root: no small file system to fill) ");
+		suite_skip("cannot mount a tmpfs in a private namespace");
 	else
 		CU_ASSERT_EQUAL(WEXITSTATUS(status), 0);
 }
