@@ -50,4 +50,4 @@ await 20 'gpu up again' heard 'told gpu state 2 pid .*has not come back'
 # A stuck driver must not hold up the end either.
 echo 'hang nvmlDeviceGetName' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
-stop_in 2000
+stop_parent

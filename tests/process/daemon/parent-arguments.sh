@@ -56,10 +56,10 @@ kill -HUP "$droverd"
 await 10 'the new reading' logged 'configuration read again'
 
 # gpu: off means no gpu process.
-stop_in 10000
+stop_parent
 printf 'collect:\n  gpu: off\n' >"$work/live.conf"
 rm -f "$run"/*
 start_droverd -f "$work/live.conf"
 await 10 'gpu switched off' heard 'told gpu state 4 .*switched off'
 [ ! -e "$run/gpu.pid" ] || fail 'gpu was started'
-stop_in 10000
+stop_parent

@@ -29,7 +29,7 @@ refused 75 "process $droverd, runs on $work/state" \
 ln -s run "$work/alias"
 refused 75 "process $droverd" try -r "$work/alias" -s "$work/other"
 kill -0 "$droverd" || fail 'the first did not survive the second'
-stop_in 10000
+stop_parent
 
 mkdir -m 0777 "$work/open"
 chmod 0777 "$work/open"

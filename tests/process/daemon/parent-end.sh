@@ -3,21 +3,32 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
-start_droverd
-await 10 'the processes up' all_up
-core=$(pid_of core) gpu=$(pid_of gpu)
-stop_in 2000
-ended "$core" || fail 'core left'
-ended "$gpu" || fail 'gpu left'
+# With this configuration the shutdown deadline is an hour away.  Any exit then
+# shows that droverd did not wait for the deadline.
+printf 'router:\n  listen: ""\n  stop_time: 1h\n' >"$work/patient.conf"
+
+# droverd kills a child that is stalled for 1.5 s before it has read SIGTERM,
+# so repeat the shutdown in that case.
+for _ in 1 2 3 4 5; do
+	rm -f "$run"/*
+	start_droverd -f "$work/patient.conf"
+	await 10 'the processes up' all_up
+	core=$(pid_of core) gpu=$(pid_of gpu)
+	stop_parent
+	ended "$core" || fail 'core left'
+	ended "$gpu" || fail 'gpu left'
+	logged 'core: does not end, killing' || break
+done
 grep -q 'signal 15' "$run/core.heard" || fail 'core was not asked'
 rm -f "$run"/*
 
-# A process that ignores SIGTERM is killed, still within two seconds.
+# A process that ignores SIGTERM is killed before the default shutdown deadline.
+# parent-notify.sh checks the length of that deadline.
 does gpu stubborn
 start_droverd
 await 10 'the processes up' all_up
 gpu=$(pid_of gpu)
-stop_in 2000
+stop_parent
 ended "$gpu" || fail 'the stubborn one is left'
 logged 'gpu: does not end, killing' || fail 'not said'
 rm -f "$run"/*
@@ -35,28 +46,27 @@ wait "$droverd" || fail "ended with status $? after a stall"
 rm -f "$run"/*
 
 # A stopped one as well.
-start_droverd
+start_droverd -f "$work/patient.conf"
 await 10 'the processes up' all_up
 core=$(pid_of core)
 kill -STOP "$core"
-stop_in 2000
+stop_parent
 ended "$core" || fail 'the stopped one is left'
 rm -f "$run"/*
 
 # What a process leaves behind goes with it, even in another session.
 does gpu leaver
-start_droverd
+start_droverd -f "$work/patient.conf"
 await 10 'the processes up' all_up
 await 10 'a process left behind' [ -s "$run/gpu.left" ]
 left=$(cat "$run/gpu.left")
 ended "$left" && fail 'nothing was left behind'
-stop_in 2000
+stop_parent
 ended "$left" || fail 'what gpu left behind is left'
 rm -f "$run"/*
 
 # Ctrl-C twice does not wait.  After one the router has an hour, so that droverd
 # is there for the second.
-printf 'router:\n  listen: ""\n  stop_time: 1h\n' >"$work/patient.conf"
 does core stubborn
 does router stubborn
 start_droverd -f "$work/patient.conf"
@@ -81,6 +91,6 @@ await 10 'gpu gone with its parent' ended "$gpu"
 
 # And the directory is free for the next one.
 rm -f "$run"/*.do "$run"/*.heard
-start_droverd
+start_droverd -f "$work/patient.conf"
 await 10 'the next droverd' all_up
-stop_in 2000
+stop_parent

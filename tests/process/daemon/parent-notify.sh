@@ -38,5 +38,7 @@ tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
 
 kill -HUP "$droverd"
 await 10 'reloading' said RELOADING=1
-stop_in 10000
+stop_parent
 await 10 'stopping' said STOPPING=1
+# The shutdown deadline is 1.9 s.  droverd asks for one second more than that.
+await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=2900000\b'

@@ -35,8 +35,16 @@ logged 'gpu: exit 78.*again in [23][0-9]\.' ||
     fail 'not the longest back-off'
 # ... but at once after a SIGHUP.
 does gpu up
+starts=$(grep -c 'gpu: starting' "$work/droverd.log")
 kill -HUP "$droverd"
-await 5 'gpu up after SIGHUP' heard 'told gpu state 2 pid .*exit 78'
+await 10 'the second SIGHUP' heard_times 2 'signal 1$'
+# The restart of a process that is killed after the SIGHUP must come later.
+old=$(pid_of recorder)
+kill -KILL "$old"
+await 10 'the recorder to restart' runs_anew recorder "$old"
+[ "$(grep -c 'gpu: starting' "$work/droverd.log")" -gt "$starts" ] ||
+    fail 'SIGHUP did not cancel the back-off'
+await 10 'gpu up after SIGHUP' heard 'told gpu state 2 pid .*exit 78'
 
 # Nothing to do on this machine is no fault, and said once.
 does gpu absent
@@ -54,4 +62,4 @@ kill -HUP "$droverd"
 await 10 'the program missed' logged \
     'cannot run .*/drover-gpu: No such file or directory'
 
-stop_in 10000
+stop_parent

@@ -84,7 +84,7 @@ await 10 'gpu gone with its parent' ended "$gpu"
 rm -f "$run"/core.heard
 start_droverd --service --user $user -f "$work/gpu.conf"
 await 10 'the next service' all_up
-stop_in 2000
+stop_parent
 
 # A directory that is root's own is not given away.
 mkdir -m 0755 "$work/roots"

@@ -64,13 +64,11 @@ all_up() {
 	heard 'told core state 2' && heard 'told gpu state 2'
 }
 
-# stop_in MILLISECONDS: SIGTERM, and droverd must be gone within that.
-stop_in() {
-	local begin end
-	begin=$(date +%s%N)
+# Send SIGTERM to droverd and require a clean exit.  droverd exits with status
+# 1 if a child outlives the shutdown deadline, so status 0 also shows that all
+# children stopped in time.
+stop_parent() {
 	kill -TERM "$droverd"
+	await 30 'droverd to exit' ended "$droverd"
 	wait "$droverd" || fail "droverd ended with status $?"
-	end=$(date +%s%N)
-	[ $(((end - begin) / 1000000)) -le "$1" ] ||
-	    fail "the end took $(((end - begin) / 1000000)) ms, not $1"
 }
