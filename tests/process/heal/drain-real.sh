@@ -22,28 +22,54 @@ ends() {
 	"$bin/droverstat" -e | grep -c -- node.drained || true
 }
 
-# post URL PATH JSON: in the background.  On a busy machine it takes minutes.
+# post NAME URL CURL-OPTION...: send a request in the background.  The response
+# goes to NAME.out, and the pid of the client is in $last.
 post() {
-	curl -sS --noproxy '*' "$1$2" -d "$3" >>"$work/generated.log" 2>&1 &
-	started="$started $!"
-	posted="$posted $!"
+	start "$1" curl -fsSN --noproxy '*' -o "$work/$1.out" "${@:2}"
 }
 
-# One request more than it has slots, and one to who tells nothing.  The one
-# that waits is in flight as long as the others, however little it asks for.
+# Start four requests that stay in flight until the test releases them.  Two
+# endless ones fill the slots of the llama-server, and a third is queued behind
+# them.  The request to Ollama waits for its body.
 generate() {
-	local text='{"prompt":"on we go","n_predict":1500}'
+	local text='{"prompt":"on we go","stream":true,"ignore_eos":true,
+	    "n_predict":100000000}'
 
-	posted=
-	post "$llama_url" /completion "$text"
-	post "$llama_url" /completion "$text"
+	post first "$llama_url/completion" -d "$text"
+	first=$last
+	post second "$llama_url/completion" -d "$text"
+	second=$last
 	await 60 "two slots busy" shows backend big '.slots_busy == 2'
-	post "$llama_url" /completion '{"prompt":"on we go","n_predict":8}'
-	post "$ollama_url" /api/generate '{"model":"tiny","prompt":"on we go",
-	    "stream":false,"options":{"num_predict":2000}}'
+	post queued "$llama_url/completion" \
+	    -d '{"prompt":"on we go","n_predict":8}'
+	queued=$last
+	mkfifo "$work/body"
+	start held send_held
+	held=$last
 }
 
-real_start llama-server 0
+send_held() {
+	{
+		printf '{"model":"tiny","prompt":"on we go","stream":false,'
+		cat "$work/body"
+	} | curl -fsS --noproxy '*' -X POST -H Expect: -T - \
+	    "$ollama_url/api/generate"
+}
+
+# has_grown FILE SIZE
+has_grown() {
+	[ "$(wc -c <"$1")" -gt "$2" ]
+}
+
+# still_drains COUNT: wait until COUNT requests are in flight, and check that
+# the drain has not ended.
+still_drains() {
+	await 60 "$1 in flight" shows node n1 ".in_flight == $1"
+	shows node n1 '.drain == "draining"' && [ "$(ends)" -eq "$ended" ] ||
+	    fail "drained with something in flight"
+}
+
+real_start llama-server 0 --context-shift
 llama_url=$real_url
 real_start ollama 0
 ollama_url=$real_url
@@ -55,7 +81,8 @@ collect:
 backend:
   discover: false
   probe_interval: 200ms
-  probe_timeout: 5s
+  probe_timeout: 30s
+  canary_interval: 0s
 backends:
   - name: big
     url: $llama_url
@@ -119,12 +146,23 @@ await 30 "what the drain waits for" grep -q \
 shows node n1 '.drain == "draining" and .in_flight > 0' ||
     fail "not draining with something in flight"
 
-# They end in any order: one that is there after the count was in flight at it.
-for pid in $posted; do
-	[ "$(ends)" -eq "$ended" ] || gone "$pid" ||
-	    fail "drained with something in flight"
-	wait "$pid" || fail "a request was not answered"
+# The drain does not interrupt running requests.
+for name in first second; do
+	await 60 "output of the $name request" test -s "$work/$name.out"
+	await 60 "more output of the $name request" has_grown \
+	    "$work/$name.out" "$(wc -c <"$work/$name.out")"
 done
+still_drains 4
+
+# Release the requests one at a time.  The drain ends only after the last one.
+kill "$first" || fail "the first request was cut off"
+wait "$queued" || fail "the queued request was not answered"
+still_drains 2
+kill "$second" || fail "the second request was cut off"
+still_drains 1
+echo '"options":{"num_predict":8}}' >"$work/body"
+wait "$held" && grep -q '"done":true' "$work/held.log" ||
+    fail "the request to Ollama was not answered"
 await 20 "the drain to end" shows node n1 '.drain == "drained"'
 shows node n1 '.in_flight == 0' || fail "drained with something in flight"
 [ "$(ends)" -gt "$ended" ] || fail "no event"

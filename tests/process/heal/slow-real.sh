@@ -1,6 +1,9 @@
 #!/bin/bash
-# Of three real llama-servers that serve one model, one gets a twentieth of a
-# processor: it is found slow within two minutes, and the others are not.
+# Three real llama-servers serve one model, and one gets a ninth of the CPU time
+# of each of the others.  It is reported as slow, and the others are not.
+#
+# All three are pinned to one CPU, where their nice values fix the ratio of
+# their speeds regardless of what else runs on the machine.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
@@ -18,7 +21,7 @@ slow() {
 call() {
 	until [ -e "$work/quiet" ]; do
 		curl -sS --noproxy '*' "$1/completion" -d '{"prompt":"on we go",
-		    "n_predict":2000,"ignore_eos":true}' || exit 1
+		    "n_predict":500,"ignore_eos":true}' || exit 1
 	done
 }
 
@@ -27,9 +30,11 @@ generates() {
 	    select(.name == \"$1\") | .slots_busy > 0 and .tokens > 0"
 }
 
+processor=$(taskset -cp $$ | sed 's/.*[ ,-]//')
 echo 'backends:' >"$work/drover.conf"
 for name in a b c; do
 	real_start llama-server 0
+	taskset -acp "$processor" "$real_pid" >>"$work/taskset.log"
 	printf '  - name: %s\n    url: %s\n' "$name" "$real_url" \
 	    >>"$work/drover.conf"
 	start "caller-$name" call "$real_url"
@@ -41,13 +46,11 @@ for name in a b c; do
 	await 60 "work of $name" generates "$name"
 done
 
-# The last of them shares one processor with somebody of 19 times its weight.
-processor=$(taskset -cp $$ | sed 's/.*[ ,-]//')
-taskset -acp "$processor" "$real_pid" >"$work/taskset.log"
+# Ten nice levels are a factor of 9.3 in scheduler weight.
+niceness=$(($(nice) + 10))
 for task in /proc/"$real_pid"/task/*; do
-	renice -n 13 -p "${task##*/}" >>"$work/renice.log"
+	renice "$niceness" -p "${task##*/}" >>"$work/renice.log"
 done
-start rival taskset -c "$processor" sh -c 'while :; do :; done'
 begun=$SECONDS
 await 120 "c to be slow" output_has '/c$' slow
 echo "found after $((SECONDS - begun)) s"
