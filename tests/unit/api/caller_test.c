@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "../collect/loop_await.h"
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "api/caller.h"
 #include "api/route.h"

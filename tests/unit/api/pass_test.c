@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "../collect/loop_await.h"
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "api/passed.h"
 #include "fixture.h"

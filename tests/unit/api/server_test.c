@@ -16,6 +16,7 @@
 #include <jansson.h>
 
 #include "../collect/loop_await.h"
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "api/peer.h"
 #include "api/route.h"

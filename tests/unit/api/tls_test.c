@@ -11,6 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include "../collect/loop_await.h"
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "tls_client.h"
 

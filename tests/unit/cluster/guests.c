@@ -10,6 +10,7 @@
 #include "cluster/links_internal.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/collect/loop_await.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 #include "tls/authority.h"
 #include "tls/context.h"

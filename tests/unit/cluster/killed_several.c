@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "tests/unit/killing.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define SERVERS		3
@@ -165,7 +166,8 @@ now_ms(void)
 {
 	struct timespec now;
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
+	/* The loop clock does not count the time spent in poll(). */
+	clock_gettime(CLOCK_MONOTONIC_RAW, &now);
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 

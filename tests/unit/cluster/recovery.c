@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tests/unit/cluster/group.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 static struct consensus_text complaint;

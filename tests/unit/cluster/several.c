@@ -9,6 +9,7 @@
 
 #include "cluster/consensus_internal.h"
 #include "cluster/log_files.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 static struct consensus_status

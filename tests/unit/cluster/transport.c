@@ -9,6 +9,7 @@
 #include "cluster/transport.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/collect/loop_await.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define CHUNK_BYTES	100000

@@ -6,6 +6,7 @@
 #include "cluster/transport.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/cluster/group.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define VOTERS	3

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend.h"
 #include "loop_await.h"
@@ -22,19 +22,6 @@
 #define HEALTH	"{\"status\":\"ok\"}"
 #define OURS	"{\"data\":[{\"id\":\"tiny\",\"owned_by\":\"llamacpp\"," \
 	"\"meta\":{\"n_params\":1500000,\"size\":1200000}}]}"
-
-static int64_t wall_jump_s;
-
-/* The clock of this whole program, libraries included. */
-int
-clock_gettime(clockid_t id, struct timespec *time)
-{
-	long result = syscall(SYS_clock_gettime, id, time);
-
-	if (result == 0 && id == CLOCK_REALTIME)
-		time->tv_sec += wall_jump_s;
-	return (int)result;
-}
 
 static sem_t lookup_gate;
 static atomic_int lookups;
@@ -614,13 +601,13 @@ test_a_jump_of_the_wall_clock_changes_nothing(void)
 		AWAIT_VALUE(&bench, tokens_total, (double)i * 1000);
 		/* 1000 tokens in the two intervals that it can be. */
 		CU_ASSERT_FALSE(value(&bench, BACKEND_METRIC_tokens) < 100);
-		wall_jump_s = jumps_s[i];
+		loop_clock_wall_offset_s = jumps_s[i];
 		clock_gettime(CLOCK_REALTIME, &wall);
 		CU_ASSERT_TRUE(llabs(wall.tv_sec - time(NULL)) > 1800);
 	}
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_probe_failures), 0);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_UP);
-	wall_jump_s = 0;
+	loop_clock_wall_offset_s = 0;
 	bench_close(&bench);
 }
 
@@ -732,6 +719,8 @@ test_a_hanging_name_server_holds_up_nothing(void)
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(bench.status.message,
 	    "no address of hanging.test:"));
+	/* The resolver thread may not have been scheduled yet. */
+	AWAIT(&bench.loop, atomic_load(&lookups) > 0);
 	/* All of them waited for the one lookup. */
 	CU_ASSERT_EQUAL(atomic_load(&lookups), 1);
 	sem_post(&lookup_gate);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend.h"
 #include "loop_await.h"

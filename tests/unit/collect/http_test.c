@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/http_client.h"
 #include "collect/http_response.h"

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend_openai.h"
 #include "loop_await.h"

@@ -10,6 +10,7 @@
 #include <sqlite3.h>
 
 #include "tests/unit/core/damage.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define INTERVAL_MS	1000

@@ -17,6 +17,7 @@
 #include "rules/plan.h"
 #include "shm/clock.h"
 #include "tests/unit/core/damage.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define MINUTE_MS	60000
@@ -197,7 +198,7 @@ a_hold_shows_until_it_ends(void)
 	CU_ASSERT_TRUE(is_now(hold->since));
 	CU_ASSERT_TRUE(is_now(hold->until - 600 * SECOND_NS));
 	/* Of the next one only the row in the model is left. */
-	put_hold("cluster", 1);
+	put_hold("cluster", 50);
 	CU_ASSERT_TRUE(node_await(&node, is_over));
 	name_rows();
 	CU_ASSERT_EQUAL_FATAL(rows(DROVER_TABLE_HOLD), 1);

@@ -13,6 +13,7 @@
 #include "core/state/shared_marks.h"
 #include "tests/unit/cluster/cable.h"
 #include "tests/unit/core/damage.h"
+#include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
 #define SERVERS		4
