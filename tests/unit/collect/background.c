@@ -9,6 +9,7 @@
 
 #include "collect/background.h"
 #include "../suite.h"
+#include "timed_waits.h"
 
 #define MS	INT64_C(1000000)
 
@@ -50,15 +51,6 @@ static const struct background_work work = {
 	.pace_ns = 1 * MS,
 };
 
-static int64_t
-now_ns(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
-}
-
 static struct background *
 begin(struct stuck *stuck)
 {
@@ -85,17 +77,17 @@ test_stuck(void)
 {
 	struct background *background;
 	struct stuck stuck;
-	int64_t start;
 	char byte;
 
 	background = begin(&stuck);
-	start = now_ns();
+	timed_waits_ns = 0;
 	CU_ASSERT(!background_wait_first(background, 20 * MS));
 	background_lock(background);
 	CU_ASSERT_EQUAL(stuck.rounds, 0);
 	background_unlock(background);
 	background_stop(background);
-	CU_ASSERT(now_ns() - start < 5000 * MS);
+	/* Both calls returned while the round was still blocked. */
+	CU_ASSERT(timed_waits_ns < 5000 * MS);
 	/* What it holds is let go once the kernel lets go of it. */
 	CU_ASSERT_EQUAL(write(stuck.wait[1], "x", 1), 1);
 	CU_ASSERT_EQUAL(read(stuck.released[0], &byte, 1), 1);

@@ -16,6 +16,7 @@
 
 #include "collect/host.h"
 #include "../suite.h"
+#include "timed_waits.h"
 
 #define MS	INT64_C(1000000)
 
@@ -42,34 +43,23 @@ __wrap_statvfs(const char *path, struct statvfs *status)
 	return __real_statvfs(path, status);
 }
 
-static int64_t
-now_ns(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
-}
-
 /* Sample until the space left for models is known, or no longer known. */
 static bool
 wait_known(struct host_collector *collector, struct sample *sample,
     bool known)
 {
 	struct timespec pause = {.tv_nsec = 20 * MS};
-	int64_t start, slowest = 0;
 	int i;
 
+	timed_waits_ns = 0;
 	for (i = 0; i < 1500; i++) {
-		start = now_ns();
 		host_collector_sample(collector, sample);
-		if (now_ns() - start > slowest)
-			slowest = now_ns() - start;
 		if (isnan(sample->node[NODE_METRIC_store_free]) != known)
 			break;
 		nanosleep(&pause, NULL);
 	}
-	CU_ASSERT(slowest < 1000 * MS);
+	/* Sampling never waits for the thread that calls statvfs(). */
+	CU_ASSERT_EQUAL(timed_waits_ns, 0);
 	return i < 1500;
 }
 
@@ -81,7 +71,6 @@ test_stuck(void)
 	    .model_store = directory, .state_directory = "/tmp"};
 	struct host_collector *collector;
 	struct sample sample = {0};
-	int64_t start;
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
 	CU_ASSERT_EQUAL_FATAL(pipe(entered), 0);
@@ -104,9 +93,10 @@ test_stuck(void)
 	CU_ASSERT(wait_known(collector, &sample, true));
 	__atomic_store_n(&stuck, true, __ATOMIC_RELEASE);
 	CU_ASSERT_EQUAL(read(entered[0], &byte, 1), 1);
-	start = now_ns();
+	timed_waits_ns = 0;
 	host_collector_close(collector);
-	CU_ASSERT(now_ns() - start < 2000 * MS);
+	/* It returned while statvfs() was still blocked. */
+	CU_ASSERT(timed_waits_ns < 2000 * MS);
 	CU_ASSERT_EQUAL(write(gate[1], "x", 1), 1);
 	CU_ASSERT_EQUAL(read(passed[0], &byte, 1), 1);
 	sample_free(&sample);

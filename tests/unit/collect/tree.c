@@ -124,7 +124,8 @@ sample_twice(struct host_collector *collector, const struct tree *tree,
 {
 	int i;
 
-	for (i = 0; i < 200; i++) {
+	/* Wait for the background threads; the limit only prevents a hang. */
+	for (i = 0; i < 3000; i++) {
 		host_collector_sample(collector, sample);
 		if (is_awake(sample, tree))
 			break;
