@@ -10,27 +10,17 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "tests/unit/suite.h"
 #include "tls_server.h"
 
-#define TIMEOUT_MS	5000
-#define SOON_MS		1000
+#define TIMEOUT_MS	20000	/* only guards against a hang */
+#define NEVER_MS	(24 * 3600 * 1000)
 
 static const struct tls_server_settings usual = { .name = "localhost",
     .from_seconds = -60, .until_seconds = 86400 };
 static char where[64];
-
-static int64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static struct asker *
 open_asker(int port, const char *ca, const char *token_file,
@@ -221,14 +211,20 @@ nobody_waits_for_a_silent_server_at_the_end(void)
 {
 	int port, listener = listen_silently(&port), i;
 	struct tls_server server;
-	struct asker *asker = open_trusting(&server, port, 60000);
-	int64_t began_ms = now_ms();
+	struct asker *asker = open_trusting(&server, port, NEVER_MS);
+	struct pollfd connection = { .fd = listener, .events = POLLIN };
 
 	for (i = 0; i < ASKER_REQUESTS_MAX; i++)
 		CU_ASSERT_EQUAL(ask(asker, 1), 0);
 	CU_ASSERT_EQUAL(ask(asker, 1), -EBUSY);
+	/*
+	 * The first request is in flight and can neither finish nor time
+	 * out, so asker_close() returns only if it cancels the request.
+	 */
+	CU_ASSERT_EQUAL(poll(&connection, 1, TIMEOUT_MS), 1);
+	alarm(TIMEOUT_MS / 1000);
 	asker_close(asker);
-	CU_ASSERT_TRUE(now_ms() - began_ms < SOON_MS);
+	alarm(0);
 	asker_close(NULL);
 	close(listener);
 	tls_server_stop(&server);

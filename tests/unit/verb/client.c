@@ -16,7 +16,7 @@
 #include "tests/unit/suite.h"
 #include "tls_server.h"
 
-#define TIMEOUT_MS	5000
+#define TIMEOUT_MS	20000	/* only guards against a hang */
 #define DAY_SECONDS	86400L
 
 static const struct tls_server_settings usual = { .name = "localhost",
@@ -191,7 +191,7 @@ who_may_not_wait_goes_by_steps(void)
 	struct api_client client;
 	struct answer answer;
 	char where[64];
-	int step = -EINPROGRESS, rounds = 0, timeout_ms;
+	int step, timeout_ms;
 	size_t count;
 
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, &usual));
@@ -202,15 +202,19 @@ who_may_not_wait_goes_by_steps(void)
 	    CLIENT_OK);
 	CU_ASSERT_EQUAL(client_descriptors(&client, some, &timeout_ms), 0);
 	CU_ASSERT_EQUAL(timeout_ms, -1);
+	/* Hold the server, or it could respond within the first step. */
+	pthread_mutex_lock(&server.gate);
 	CU_ASSERT_EQUAL(client_begin(&client, &hello, &answer), CLIENT_OK);
-	while ((step = client_step(&client)) == -EINPROGRESS) {
+	step = client_step(&client);
+	CU_ASSERT_EQUAL(step, -EINPROGRESS);
+	pthread_mutex_unlock(&server.gate);
+	while (step == -EINPROGRESS) {
 		count = client_descriptors(&client, some, &timeout_ms);
 		CU_ASSERT_TRUE(timeout_ms >= 0);
 		poll(some, count, timeout_ms);
-		rounds++;
+		step = client_step(&client);
 	}
 	CU_ASSERT_EQUAL(step, CLIENT_OK);
-	CU_ASSERT_TRUE(rounds > 0);
 	CU_ASSERT_EQUAL(answer.status, 200);
 	answer_release(&answer);
 	/* Left half way. */

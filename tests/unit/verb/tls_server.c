@@ -45,6 +45,8 @@ run(void *context)
 	int descriptor;
 
 	while ((descriptor = accept(server->listener, NULL, NULL)) != -1) {
+		pthread_mutex_lock(&server->gate);
+		pthread_mutex_unlock(&server->gate);
 		if (server->settings.plain)
 			(void)!write(descriptor, "220 mail\r\n", 10);
 		else
@@ -128,6 +130,7 @@ tls_server_start(struct tls_server *server,
 {
 	memset(server, 0, sizeof(*server));
 	server->settings = *settings;
+	pthread_mutex_init(&server->gate, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	if (!listen_anywhere(server) || !set_context(server))
 		return false;

@@ -19,6 +19,8 @@ struct tls_server_settings {
 struct tls_server {
 	struct tls_server_settings settings;
 	pthread_t	 thread;
+	/* New connections are not served while a test holds this. */
+	pthread_mutex_t	 gate;
 	SSL_CTX		*context;
 	int		 listener;
 	int		 port;
