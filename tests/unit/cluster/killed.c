@@ -177,6 +177,16 @@ make_small_steps(void)
 	server.options.disk_retry_ms = 20;
 }
 
+/*
+ * On a busy machine every planned kill may come before the first entry is
+ * written.  Continue until one is, with a limit in case none ever is.
+ */
+static bool
+needs_another_kill(const struct history *history, int done, int planned)
+{
+	return done < planned || (history->sure == 0 && done < planned + 500);
+}
+
 static void
 end_history(const struct history *history, int kills)
 {
@@ -195,12 +205,12 @@ nothing_acknowledged_is_lost(void)
 	pid_t child;
 
 	make_small_steps();
-	for (i = 0; i < kills; i++) {
+	for (i = 0; needs_another_kill(&history, i, kills); i++) {
 		child = run_proposer(&reports, false);
 		kill_somewhere(child, reports, i);
 		judge(&history, reports);
 	}
-	end_history(&history, kills);
+	end_history(&history, i);
 }
 
 static void
@@ -213,7 +223,7 @@ nothing_is_lost_at_any_system_call(void)
 	pid_t child;
 
 	make_small_steps();
-	for (i = 0; i < kills; i++) {
+	for (i = 0; needs_another_kill(&history, i, kills); i++) {
 		child = run_proposer(&reports, true);
 		killing.at = 1 + rand() %
 		    (i % 2 == 0 ? STOPS : STOPS_OF_START);

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -104,7 +105,25 @@ static struct server {
 	const char	*script;
 	int		 asked;
 	bool		 same;		/* all requests were the same */
+	bool		 running;
+	sem_t		 handled;	/* posted once for each request */
 } server;
+
+/*
+ * Replace the send() that stun_ask() calls, and return only after the server
+ * has handled the request.  Otherwise the short retransmission timeouts could
+ * all expire before the server thread is scheduled.
+ */
+ssize_t
+send(int fd, const void *bytes, size_t length, int flags)
+{
+	ssize_t sent = sendto(fd, bytes, length, flags, NULL, 0);
+
+	if (server.running && sent == STUN_REQUEST_BYTES)
+		while (sem_wait(&server.handled) != 0)
+			continue;
+	return sent;
+}
 
 struct message {
 	unsigned char	bytes[64];
@@ -189,6 +208,7 @@ serve(void *context)
 			    length);
 		if (server.script[1] != '\0')
 			server.script++;
+		sem_post(&server.handled);
 	}
 	return NULL;
 }
@@ -214,13 +234,17 @@ ask(int family, const char *script, struct sockaddr_storage *outer, int *code)
 		return -EADDRNOTAVAIL;
 	}
 	getsockname(server.socket, (struct sockaddr *)&address, &length);
+	sem_init(&server.handled, 0, 0);
 	CU_ASSERT_EQUAL_FATAL(pthread_create(&server.thread, NULL, serve,
 	    NULL), 0);
+	server.running = true;
 	error = stun_ask((struct sockaddr *)&address, length, 4, outer, code);
+	server.running = false;
 	/* Not a request: it ends. */
 	(void)sendto(server.socket, "", 1, 0, (struct sockaddr *)&address,
 	    length);
 	pthread_join(server.thread, NULL);
+	sem_destroy(&server.handled);
 	close(server.socket);
 	return error;
 }

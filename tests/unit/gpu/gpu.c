@@ -272,12 +272,15 @@ a_call_that_does_not_come_back_is_noticed_and_named(void)
 	CU_ASSERT_EQUAL(report.state, WORKER_SAMPLING);
 	CU_ASSERT_EQUAL(report.count, 2);
 	script("hang nvmlDeviceGetPowerUsage/1\n");
-	for (i = 0; i < 1000 && !worker_stuck(&worker, 100000000, text,
-	    sizeof(text)); i++)
+	/* A descheduled worker may appear stuck in an earlier call first. */
+	for (i = 0; i < 1000; i++) {
+		if (worker_stuck(&worker, 100000000, text, sizeof(text)) &&
+		    strncmp(text, "nvmlDeviceGetPowerUsage of gpu/1 has not",
+		    40) == 0)
+			break;
 		poll(NULL, 0, 10);
+	}
 	CU_ASSERT(i < 1000);
-	CU_ASSERT(strncmp(text, "nvmlDeviceGetPowerUsage of gpu/1 has not",
-	    40) == 0);
 	/* The owner can still take what there was. */
 	(void)worker_take(&worker, &report);
 	CU_ASSERT_EQUAL(report.devices[0].value[DEVICE_METRIC_busy], 40);
