@@ -7,6 +7,10 @@
  * Without -m it fails when a reader accepts rows that no publish left
  * behind.  With -m it is linked with a mutant of the segment and fails when
  * none is found in that time (and ends as soon as one is).
+ *
+ * The time is the CPU time of the writer and the readers, divided by the two
+ * cores that the limits were chosen for, so a busy machine does not reduce
+ * the amount of work.
  */
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -23,6 +27,7 @@
 #include "tests/unit/shm/checked.h"
 
 #define READERS_MAX	16
+#define CORES		2
 #define POOL_BYTES	(96u * 1024)
 
 struct counts {
@@ -40,6 +45,7 @@ static struct shared {
 	struct counts	readers[READERS_MAX];
 } *shared;
 
+static pid_t children[READERS_MAX + 1];
 static struct toy_middle rows[CHECKED_ROWS];
 static uint64_t turn = 88172645463325252u;
 
@@ -124,7 +130,7 @@ read_all(struct counts *counts)
 	void *memory;
 	size_t size;
 
-	while (!shared->ready)
+	while (!shared->ready && !shared->stop)
 		sched_yield();
 	if (drover_segment_attach(&segment, toy_path()) != 0)
 		return 1;
@@ -177,22 +183,41 @@ sum(int readers)
 	return all;
 }
 
-/* Until the time is over, or torn rows were seen. */
+/* Return the CPU seconds used by the writer and the readers together. */
+static double
+sum_cpu_seconds(int readers)
+{
+	struct timespec used;
+	double seconds = 0;
+	clockid_t id;
+	int i;
+
+	for (i = 0; i <= readers; i++)
+		if (clock_getcpuclockid(children[i], &id) == 0 &&
+		    clock_gettime(id, &used) == 0)
+			seconds += (double)used.tv_sec +
+			    (double)used.tv_nsec / 1e9;
+	return seconds;
+}
+
+static int
+has_child_exited(void)
+{
+	siginfo_t info = { 0 };
+
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+	    info.si_pid != 0;
+}
+
+/* Wait until the CPU time is used up, a read is torn or a child fails. */
 static void
 watch(int readers, double seconds)
 {
 	const struct timespec step = { 0, 10000000 };
-	struct timespec now;
-	double end;
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	end = (double)now.tv_sec + (double)now.tv_nsec / 1e9 + seconds;
-	do {
+	while (sum(readers).torn == 0 && !has_child_exited() &&
+	    sum_cpu_seconds(readers) < seconds * CORES)
 		nanosleep(&step, NULL);
-		clock_gettime(CLOCK_MONOTONIC, &now);
-	} while (sum(readers).torn == 0 &&
-	    (double)now.tv_sec + (double)now.tv_nsec / 1e9 < end);
-	shared->stop = 1;
 }
 
 static int
@@ -236,9 +261,11 @@ main(int argc, char **argv)
 	if (shared == MAP_FAILED)
 		return 2;
 	for (i = -1; i < readers; i++)
-		if (start(i) == -1)
+		if ((children[i + 1] = start(i)) == -1)
 			failed = 1;
-	watch(readers, seconds);
+	if (!failed)
+		watch(readers, seconds);
+	shared->stop = 1;
 	while (wait(&status) > 0)
 		if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
 			failed = 1;
