@@ -3,14 +3,9 @@
 # cluster begins, others join it with its token, and have their links.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
-. "$tests/lib/cluster-library.sh"
-address_of() {
-	echo "[fd77::${1#n}]:7433"
-}
 
-lay_switch
 for node in n1 n2 n3; do
-	lay "$node" "fd77::${node#n}/64"
+	add_host "$node" "fd77::${node#n}/64"
 	configure "$node"
 	sed -i '/^  address:/d; /^cluster:/d; /^  listen: "\[/d' \
 	    "$work/$node/drover.conf"

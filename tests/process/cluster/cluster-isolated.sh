@@ -4,16 +4,9 @@
 # silent.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
-. "$tests/lib/cluster-library.sh"
 command -v python3 >/dev/null || skip "python3 is not here"
-address_of() {
-	echo "10.77.0.${1#n}:7433"
-}
 
-lay_switch
-for node in n1 n2 n3 n4; do
-	lay "$node" "10.77.0.${node#n}/24"
-done
+add_hosts n1 n2 n3 n4
 three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
 await 60 "all voters know node.isolated" has n1 cluster/status \
@@ -43,9 +36,7 @@ for node in n1 n2 n3; do
 done
 
 echo "the leader alone does not hear it"
-leader_at=10.77.0.${leading#n}
-cut_off "ip saddr 10.77.0.4 ip daddr $leader_at" \
-    "ip saddr $leader_at ip daddr 10.77.0.4"
+cut_link n4 "$leading"
 await 90 "n4 is cut off" is_only node.isolated "cut off: only $leading does"
 was_never node.down || fail "n4 was taken for dead"
 ctl "$leading" faults
@@ -56,7 +47,7 @@ await 90 "n4 is down" is_only node.down "not heard"
 ctl "$leading" faults
 
 echo "its link loses packets, and then all"
-cut_off
+restore_link n4 "$leading"
 run_node n4
 await 90 "n4 is back" is_up "$leading" n4
 # Frames of a type that nobody takes count as dropped.
@@ -72,7 +63,7 @@ drop_frames() {
 await 60 "the leader sees the link of n4" drops_are "$leading" '>= 0'
 drop_frames
 await 60 "the leader sees the drops" drops_are "$leading" '>= 150'
-ip link set n4 down
+cut_link n4
 await 90 "n4 is cut off" is_only node.isolated \
     "cut off, it seems: its link dropped packets"
 ctl "$leading" faults

@@ -4,10 +4,7 @@
 # anew.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
-. "$tests/lib/cluster-library.sh"
-address_of() {
-	echo "10.77.0.${1#n}:7433"
-}
+
 # Where a node is reached it finds out itself.
 unconfigured() {
 	configure "$1"
@@ -15,9 +12,8 @@ unconfigured() {
 	    "$work/$1/drover.conf"
 }
 
-lay_switch
 for node in n1 n2 n3; do
-	lay "$node" "10.77.0.${node#n}/24"
+	add_host "$node"
 	unconfigured "$node"
 done
 configure() {
@@ -27,6 +23,8 @@ found_cluster
 join_node n2
 seat=--plain join_node n3
 await 60 "n2 stands by" members n1 standby 1
+# The core of n2 restarts when it becomes a member.  Wait for the new one.
+await 60 "n2 has the log" members n2 standby 1
 cores() {
 	local node
 	for node in n1 n2 n3; do
@@ -52,11 +50,10 @@ tells() {
 }
 
 echo "n2 moves"
-at n2 ip link add docker0 type veth peer name inside
-at n2 ip address add 172.17.0.1/16 dev docker0
-at n2 ip link set docker0 up
-at n2 ip address del 10.77.0.2/24 dev eth0
-at n2 ip address add 10.77.0.12/24 dev eth0
+on_host n2 ip link add docker0 type veth peer name inside
+on_host n2 ip address add 172.17.0.1/16 dev docker0
+on_host n2 ip link set docker0 up
+change_address n2 10.77.0.12/24
 for node in n1 n2 n3; do
 	await 30 "$node knows where n2 is" knows "$node" n2 10.77.0.12
 done
@@ -66,7 +63,7 @@ await 20 "n1 sees n2" is_up n1 n2
 tells n1 10.77.0.1: 10.77.0.12: || fail "a token has the former address"
 
 echo "n1, which leads, is given another address"
-at n1 ip address add 10.77.0.11/24 dev eth0
+on_host n1 ip address add 10.77.0.11/24 dev eth0
 sed -i 's/^  name: n1/&\n  address: 10.77.0.11/' "$work/n1/drover.conf"
 ctl n1 config reload >"$work/reload" || fail "$(cat "$work/reload")"
 for node in n1 n2 n3; do

@@ -5,16 +5,9 @@
 # heard by another; and in the end all have the same.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
-. "$tests/lib/cluster-library.sh"
-address_of() {
-	echo "10.77.0.${1#n}:7433"
-}
 
 nodes='n1 n2 n3'
-lay_switch
-for node in $nodes; do
-	lay "$node" "10.77.0.${node#n}/24"
-done
+add_hosts $nodes
 
 # A cut brings another leader, and no stall of some seconds.
 three_voters '  election_timeout: 5s'
@@ -40,8 +33,8 @@ another_leads() {
 nobody_leads() {
 	[ -z "$(leader "$former")" ]
 }
-cut_off "ip saddr $(address_of "$former" | cut -d: -f1)" \
-    "ip daddr $(address_of "$former" | cut -d: -f1)"
+# Unlike cut_link, this lets ARP through, so no sender ever gets an error.
+drop_packets "ip saddr $(ip_of "$former")" "ip daddr $(ip_of "$former")"
 await 40 "another leads" another_leads
 acts_go_on 60
 await 30 "$former is down for the others" is_in "$one" "$former" down
@@ -49,7 +42,7 @@ await 30 "$former knows that it does not lead" nobody_leads
 status=0
 ctl "$former" note n1 'from the smaller part' 2>"$work/refused" || status=$?
 [ "$status" -eq 5 ] || fail "status $status: $(cat "$work/refused")"
-cut_off
+drop_packets
 await 40 "$former is back" is_in "$one" "$former" up
 for node in $nodes; do
 	await 20 "$node knows who leads" another_leads
@@ -60,8 +53,8 @@ await 20 "three voters" members n2 voter 3
 await_leader n2
 # shellcheck disable=SC2046
 set -- $(tr ' ' '\n' <<<"$nodes" | grep -vx "$leading")
-one=$(address_of "$1" | cut -d: -f1)
-other=$(address_of "$2" | cut -d: -f1)
+one=$(ip_of "$1")
+other=$(ip_of "$2")
 deaths() {
 	ask "$leading" 'events?limit=1000' |
 	    jq '[.events[] | select(.kind == "node.down")] | length'
@@ -74,7 +67,7 @@ ends() {
 }
 missed=$(ends "$1" "$2")
 dead=$(deaths)
-cut_off "ip saddr $one ip daddr $other" "ip saddr $other ip daddr $one"
+drop_packets "ip saddr $one ip daddr $other" "ip saddr $other ip daddr $one"
 is_missed() {
 	[ "$(ends "$1" "$2")" -gt "$missed" ]
 }
@@ -84,10 +77,10 @@ acts_go_on 60
 [ "$(deaths)" -eq "$dead" ] || fail "one is taken for dead that is heard"
 
 echo "every tenth packet is lost"
-cut_off "numgen random mod 100 < 10"
+drop_packets "numgen random mod 100 < 10"
 acts_go_on 120
 acts_go_on 120
-cut_off
+drop_packets
 stop_clients
 [ "$(deaths)" -eq "$dead" ] || fail "one is taken for dead that is heard"
 # Each is asked for once, and of n1, whose links may have been lost.
