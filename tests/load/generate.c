@@ -5,6 +5,8 @@
 
 #define THRASH_TIMES	4
 #define SLOW_TIMES	20
+/* MANNER_hurry applies to responses of at least this many tokens. */
+#define LONG_TOKENS	1000
 /* What is sent before others get their turn. */
 #define BURST_BYTES	65536
 #define BUFFER_BYTES	16384
@@ -198,6 +200,9 @@ go_on(struct client *client)
 	size_t sent = 0, length;
 	bool breaks;
 
+	if (client->mock->manner == MANNER_hurry &&
+	    client->answer.tokens >= LONG_TOKENS)
+		client->answer.gap_ms = 0;
 	/* Whoever reads slowly is waited for: generate_drained(). */
 	while (uv_stream_get_write_queue_size(stream) == 0 &&
 	    client->state == CLIENT_RUNS) {

@@ -4,7 +4,8 @@
  *
  *	-r RATE		so many requests a second, whatever comes back
  *	-c CLIENTS	so many at once, each sends its next after an answer
- *	-t SECONDS	begins none after that; 5
+ *	-t SECONDS	begins none after that; 5, or no limit with -n or -e
+ *	-e FILE		start no more requests once FILE exists
  *	-n COUNT	begins no more than that
  *	-p PATH		/api/generate, and those that answer.c knows
  *	-m MODEL	mock
@@ -26,6 +27,7 @@
 
 #include <arpa/inet.h>
 #include <inttypes.h>
+#include <math.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +57,7 @@ struct run {
 	double		 seconds;
 	uint64_t	 count;		/* at most */
 	uint64_t	 first_id;
+	const char	*stop_file;
 
 	double		 began_us;
 	double		 ended_us;
@@ -164,6 +167,8 @@ on_slow(uv_timer_t *timer)
 {
 	struct run *run = timer->data;
 
+	if (run->stop_file != NULL && access(run->stop_file, F_OK) == 0)
+		run->count = run->asked;
 	lines_go_on(&run->load);
 }
 
@@ -240,12 +245,13 @@ read_options(struct run *run, int argc, char **argv)
 	int option;
 
 	while ((option = getopt(argc, argv,
-	    "r:c:t:n:p:m:k:g:wf:1b:sH:T:Li:o:")) != -1)
+	    "r:c:t:e:n:p:m:k:g:wf:1b:sH:T:Li:o:")) != -1)
 		switch (option) {
 		case 'r':	run->rate = atof(optarg); break;
 		case 'c':	run->clients = (unsigned int)atoi(optarg);
 				break;
 		case 't':	run->seconds = atof(optarg); break;
+		case 'e':	run->stop_file = optarg; break;
 		case 'n':	run->count = strtoull(optarg, NULL, 10); break;
 		case 'i':	run->first_id = strtoull(optarg, NULL, 10);
 				break;
@@ -254,6 +260,9 @@ read_options(struct run *run, int argc, char **argv)
 			if (!read_request_option(&run->load, option))
 				return -1;
 		}
+	if (run->seconds < 0)
+		run->seconds = run->stop_file != NULL ||
+		    run->count != UINT64_MAX ? INFINITY : 5;
 	run->load.answer.form = answer_form(run->load.path);
 	run->load.address.sin_family = AF_INET;
 	run->load.address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -278,7 +287,10 @@ go(struct run *run)
 	run->pace.data = run->slow.data = run->prepare.data = run;
 	run->began_us = samples_now_us();
 	run->due = run->clients;
-	uv_timer_start(&run->pace, on_pace, 0, 1);
+	/* Wake about twice per request, and at most once a millisecond. */
+	if (run->rate > 0)
+		uv_timer_start(&run->pace, on_pace, 0,
+		    1 + (uint64_t)(500 / run->rate));
 	uv_timer_start(&run->slow, on_slow, 0, 1000 / SLOW_ROUNDS);
 	uv_prepare_start(&run->prepare, on_prepare);
 	uv_run(loop, UV_RUN_DEFAULT);
@@ -291,7 +303,7 @@ main(int argc, char **argv)
 		.load = { .path = "/api/generate", .model = "mock",
 		    .headers = "", .keeps = true, .patience_ms = 10000,
 		    .answer = { .tokens = 8, .stream = true } },
-		.seconds = 5, .count = UINT64_MAX, .first_id = 1,
+		.seconds = -1, .count = UINT64_MAX, .first_id = 1,
 	};
 	struct rlimit files;
 

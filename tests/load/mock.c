@@ -10,6 +10,7 @@
 #include "load/mock.h"
 
 #include <inttypes.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,23 +18,43 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+/* The coarsest resolution of the times in TCP_INFO. */
+#define JIFFY_MS	10
+
 struct sending {
 	uv_write_t	 write;
 	struct client	*client;
 	char		 bytes[];
 };
 
+/* Return a lower bound on the time since the last data arrived. */
+static uint64_t
+input_age_us(const struct client *client)
+{
+	struct tcp_info info;
+	socklen_t length = sizeof(info);
+	uv_os_fd_t fd;
+
+	if (uv_fileno((const uv_handle_t *)&client->tcp, &fd) != 0 ||
+	    getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length) != 0 ||
+	    info.tcpi_last_data_recv <= JIFFY_MS)
+		return 0;
+	return (uint64_t)(info.tcpi_last_data_recv - JIFFY_MS) * 1000;
+}
+
 void
 mock_log(const struct client *client, const char *what)
 {
-	char line[MOCK_PATH_BYTES + 80];
+	char line[MOCK_PATH_BYTES + 100];
+	uint64_t now_us;
 	int length;
 
 	if (!client->mock->logs)
 		return;
+	now_us = uv_hrtime() / 1000;
 	length = snprintf(line, sizeof(line), "%" PRIu64 " %s %" PRIu64
-	    " %s\n", uv_hrtime() / 1000, what, client->answer.id,
-	    client->path);
+	    " %s %" PRIu64 "\n", now_us, what, client->answer.id, client->path,
+	    now_us - input_age_us(client));
 	if (write(STDOUT_FILENO, line, (size_t)length) != length)
 		exit(1);
 }

@@ -24,6 +24,7 @@
 	MANNER(crash, "ends at once, with all its connections") \
 	MANNER(hang, "generates nothing; whatever else is asked is answered") \
 	MANNER(slow, "each token takes twenty times as long") \
+	MANNER(hurry, "sends long responses without delay, even running ones") \
 	MANNER(fail, "status 500") \
 	MANNER(busy, "status 503, as Ollama when its queue is full") \
 	MANNER(limit, "status 429") \
@@ -96,7 +97,11 @@ void	client_answer(struct client *client, int status, const char *body);
 /* The answer is out: the next request may come. */
 void	client_done(struct client *client);
 void	client_close(struct client *client);
-/* WHAT ID PATH, with the time in us, where the log is asked for. */
+/*
+ * Write "TIME WHAT ID PATH ARRIVED" to standard output if logging is enabled.
+ * ARRIVED is when the kernel received the request, at most 20 ms late, even if
+ * this process was stalled.  Both times are monotonic, in microseconds.
+ */
 void	mock_log(const struct client *client, const char *what);
 
 void	generate(struct client *client);

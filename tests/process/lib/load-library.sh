@@ -34,6 +34,50 @@ load() {
 	    >"$work/$name.json" || fail "no load: $name"
 }
 
+# start_load NAME OPTION... PORT: run a load in the background until stop_load
+# is called, or until the count given with -n is reached.
+declare -A load_pids
+start_load() {
+	rm -f "$work/$1.stop"
+	load "$1" -e "$work/$1.stop" -T 60 "${@:2}" &
+	load_pids[$1]=$!
+	started="$started $!"
+}
+
+# wait_load NAME: wait for a load from start_load to finish.
+wait_load() {
+	wait "${load_pids[$1]}" || fail "load $1 exited with status $?"
+}
+
+# stop_load NAME: start no more requests, and wait for those in flight.
+stop_load() {
+	: >"$work/$1.stop"
+	wait_load "$1"
+}
+
+# start_streams NAME ID COUNT [OPTION...] PORT: start COUNT streams, numbered
+# from ID.  They run for ten minutes, longer than any test, unless the test
+# completes them with "behave PORT hurry".
+start_streams() {
+	start_load "$1" -i "$2" -c "$3" -n "$3" -k 6000 -g 100 "${@:4}"
+}
+
+# total_seen: print how many load requests all mock backends have received.
+total_seen() {
+	awk '$2 == "got" && $3 > 0 { count++ } END { print count + 0 }' \
+	    "$work"/*.seen
+}
+
+total_reaches() {
+	[ "$(total_seen)" -ge "$1" ]
+}
+
+# await_requests COUNT: wait until the backends have received COUNT more.
+await_requests() {
+	await 120 "$1 more requests at the backends" total_reaches \
+	    $(($(total_seen) + $1))
+}
+
 # seen NAME: how many requests of the load that backend has had.
 seen() {
 	grep -c ' got [1-9]' "$work/$1.seen" || true
@@ -112,7 +156,7 @@ launch_router() {
 		backend:
 		  discover: false
 		  probe_interval: 200ms
-		  probe_timeout: 1s
+		  probe_timeout: 10s
 		backends:
 		END
 		for i in $(seq "$count"); do
@@ -135,7 +179,7 @@ launch_router() {
 answers() {
 	local port=$1
 	shift
-	"$load_tools/open-load" -c 1 -n 1 -k 1 -T 1 "$@" "$port" |
+	"$load_tools/open-load" -c 1 -n 1 -k 1 "$@" "$port" |
 	    jq -e '.answered == .asked'
 }
 
@@ -152,7 +196,7 @@ check_answered_once() {
 	[ -z "$twice" ] || fail "answered by two backends: $twice"
 	for file in "$work"/b*.seen; do
 		awk -v name="$(basename "$file" .seen)" \
-		    '$2 == "got" { print $1, $3, name }' "$file"
+		    '$2 == "got" { print $5, $3, name }' "$file"
 	done | sort -n >"$work/given"
 }
 
@@ -170,6 +214,8 @@ check_once() {
 
 # check_hedged NAME: the same with router.hedging, where two backends may have
 # a request at once, and the second may be told of it a moment too late.
+# The arrival times come from the kernel, so a stalled backend does not change
+# the order.  The tolerance covers the resolution of the kernel's clock.
 check_hedged() {
 	check_answered_once
 	awk 'NR == FNR { first[$1] = $6; backend[$1] = $4; next }

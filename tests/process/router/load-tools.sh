@@ -35,6 +35,29 @@ sees garbage wrong
 sees early lost
 sees hang silent -T 0.3
 sees slow answered -k 1 -g 1
+behave $port good
+start_streams long 1000 2 $port
+await 30 'two streams' grep -q ' began 1001 ' "$work/b001.seen"
+start_load open -i 2000 -r 100 $port
+await_requests 10
+stop_load open
+expect open '.asked >= 10 and .answered == .asked'
+behave $port hurry
+wait_load long
+expect long '.answered == 2'
+
+# A request that arrives while the backend is stopped is logged with the time
+# of its arrival, which is at least the length of the stop before it is read.
+kill -STOP "$last"
+exec 3<>"/dev/tcp/127.0.0.1/$port"
+printf 'GET /stopped HTTP/1.0\r\n\r\n' >&3
+sleep 0.3
+kill -CONT "$last"
+cat <&3 >/dev/null
+exec 3<&-
+awk '$4 == "/stopped" && $1 - $5 > 200000' "$work/b001.seen" | finds . ||
+    fail "wrong arrival time: $(grep /stopped "$work/b001.seen")"
+
 behave $port crash
 # Its connections may be closed before its port is.
 await 10 'the backend to end' gone "$last"
