@@ -46,11 +46,29 @@ same() {
 	    fail "$1 does not answer as the server does"
 }
 
-# leave URL: in the middle of an answer that takes at least 15 s.
+# How many generations the Ollama at real_port has ended.
+ended_requests() {
+	grep -c 'POST *"/api/generate"' "$work/server-$real_port.log" || true
+}
+has_ended() {
+	[ "$(ended_requests)" -ge "$1" ]
+}
+
+# leave URL [COMMAND...]: disconnect in the middle of a stream, and wait until
+# Ollama has ended the request and COMMAND succeeds.  Ollama's runner is stopped
+# meanwhile, so only a cancellation by the router can end the request.
 leave() {
+	local client before
 	rm -f "$work/left"
 	curl -sSN -o "$work/left" "$1/api/generate" -d '{"model": "tiny",
 	    "prompt": "a", "options": {"num_predict": 4000}}' &
-	await 20 'its first tokens' [ -s "$work/left" ]
-	kill $!
+	client=$!
+	await 60 'its first tokens' [ -s "$work/left" ]
+	pkill -STOP -P "$real_pid"
+	before=$(ended_requests)
+	kill $client
+	await 60 "Ollama to end the request abandoned at $1" has_ended \
+	    $((before + 1))
+	[ $# -eq 1 ] || await 60 "${*:2} after the client left" "${@:2}"
+	pkill -CONT -P "$real_pid"
 }

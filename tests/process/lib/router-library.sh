@@ -36,7 +36,7 @@ model_answers() {
 generate() {
 	local tokens=$1
 	shift
-	curl -sSN --max-time 60 "$@" "$router/api/generate" -d "{
+	curl -sSN --max-time 300 "$@" "$router/api/generate" -d "{
 	    \"model\": \"tiny\", \"prompt\": \"on we go\",
 	    \"options\": {\"num_predict\": $tokens}}"
 }

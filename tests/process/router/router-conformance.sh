@@ -21,14 +21,6 @@ seat=--plain
 join_node n2
 join_node n3
 
-# How many generations Ollama has ended.
-ended_requests() {
-	grep -c 'POST *"/api/generate"' "$work/server-$real_port.log" || true
-}
-has_ended() {
-	[ "$(ended_requests)" -ge "$1" ]
-}
-
 # answers NODE
 answers() {
 	curl -fsS --max-time 20 "http://$(router_of "$1")/api/generate" \
@@ -41,7 +33,5 @@ for node in n1 n2 n3; do
 	await 60 "$node to answer" answers $node
 	calls $node "http://$(router_of $node)" ollama
 	same $node
-	before=$(ended_requests)
 	leave "http://$(router_of $node)"
-	await 8 "an end of what was left at $node" has_ended $((before + 1))
 done

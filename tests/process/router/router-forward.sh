@@ -5,9 +5,12 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
+. "$tests/lib/conformance-library.sh"
 
 real_install
-router_start ollama OLLAMA_NUM_PARALLEL=2
+real_start ollama 0 OLLAMA_NUM_PARALLEL=2
+router_run '  stop_time: 1h' 'backends:' '  - name: tiny' "    url: $real_url"
+await 30 "the router to answer for the backend" model_answers
 
 # The answer is that of the server.
 generate 500 >"$work/long" || fail 'a stream was cut'
@@ -15,21 +18,25 @@ generate 500 >"$work/long" || fail 'a stream was cut'
 tail -n 1 "$work/long" | grep -q '"eval_count":500' || fail 'no end'
 
 # Each token comes when it is made, and who goes away after the first stops
-# what is generated for him.  All of them would take 15 s.
-generate 3900 2>"$work/left" | grep -q '"done":false' || fail 'no first token'
-await 30 'the end to be seen' jq -se \
-    'any(.state == "cancelled" and .tokens < 3900)' "$work/state/access.log"
-begin=$(date +%s%N)
+# what is generated for him.
+slot_is_free() {
+	jq -se 'any(.state == "cancelled" and .tokens < 3900)' \
+	    "$work/state/access.log" &&
+	    "$bin/droverstat" -d "$work/run" -j -t route |
+	    jq -e '.tables.route | any(.requests >= 3 and .in_flight == 0)'
+}
+leave "$router" slot_is_free
+grep -q '"done":false' "$work/left" || fail 'no first token'
 model_answers || fail 'no answer after one that was left'
-[ $((($(date +%s%N) - begin) / 1000000)) -lt 8000 ] ||
-    fail 'the slot of one who left was not free'
 
 # The core is killed while an answer runs, and nobody notices.
 generate 300 >"$work/coreless" &
 stream=$!
 await 20 'the first tokens' [ -s "$work/coreless" ]
+pkill -STOP -P "$real_pid"
 old=$(pid_of core)
 kill -KILL "$old"
+pkill -CONT -P "$real_pid"
 for _ in 1 2 3 4 5; do
 	model_answers || fail 'no answer without a core'
 done
@@ -50,30 +57,34 @@ done
 generate 1500 >"$work/replaced" &
 stream=$!
 await 20 'the first tokens' [ -s "$work/replaced" ]
+# Stop Ollama's runner, so that the stream outlasts the replacement.
+pkill -STOP -P "$real_pid"
 old=$(pid_of router)
 kill -USR2 "$droverd"
 while ! runs_anew router "$old"; do
 	curl -sS "$router/api/version" >/dev/null || fail 'refused'
 done
 kill -0 $stream || fail 'the stream was too short to tell'
+pkill -CONT -P "$real_pid"
 model_answers || fail 'no answer of the new router'
 wait $stream || fail 'a stream was cut by a replacement'
 tail -n 1 "$work/replaced" | grep -q '"eval_count":1500' || fail 'no end'
 await 30 'the former router to leave' gone "$old"
 
-# Killed, it is back at once, and who connects meanwhile waits.
+# Killed, it is back at once, and who connects meanwhile waits.  The core is
+# stopped to show that the new router does not wait for it.
 old=$(pid_of router)
-begin=$(date +%s%N)
+core=$(pid_of core)
+kill -STOP "$core"
 kill -KILL "$old"
-curl -sS --max-time 5 "$router/api/version" >/dev/null ||
+curl -sS --max-time 20 "$router/api/version" >/dev/null ||
     fail 'refused after the router was killed'
-took=$((($(date +%s%N) - begin) / 1000000))
-echo "back after $took ms"
-[ $took -lt 1000 ] || fail "an answer only after $took ms"
+grep -q 'router: killed by signal 9 .*starting it again in 0\.0 s' \
+    "$work/droverd.log" || fail 'the restart of the router was delayed'
 model_answers || fail 'the next router does not know the models'
+kill -CONT "$core"
 
-# An orderly end is as short as ever.
-begin=$(date +%s%N)
+# An idle droverd exits without waiting for stop_time, which is an hour.
 kill -TERM "$droverd"
+await 30 'droverd to exit' gone "$droverd"
 wait "$droverd" || fail "droverd ended with status $?"
-[ $((($(date +%s%N) - begin) / 1000000)) -lt 2000 ] || fail 'a long end'
