@@ -37,12 +37,17 @@ class Client:
             self.socket = context.wrap_socket(self.socket)
         self.stream = self.socket.makefile("rb")
         self.next = 1
+        self.batch = None  # if a list, send() collects frames in it
         self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send(SETTINGS, 0, 0, struct.pack("!HI", 4, window))
 
     def send(self, kind, flags, stream, payload=b""):
-        self.socket.sendall(struct.pack("!I", len(payload))[1:] + struct.pack(
-            "!BBI", kind, flags, stream) + payload)
+        frame = struct.pack("!I", len(payload))[1:] + struct.pack(
+            "!BBI", kind, flags, stream) + payload
+        if self.batch is None:
+            self.socket.sendall(frame)
+        else:
+            self.batch.append(frame)
 
     def ask(self, method, path, ends=True, **headers):
         stream, self.next = self.next, self.next + 2
@@ -113,7 +118,7 @@ def number(payload, at=0):
 def cancel(server):
     """One that is answered for a long time, and left after its first part."""
     client = Client(server)
-    stream = client.generate("load 1 1000 20")
+    stream = client.generate("load 1 30000 20")
     client.until(DATA)
     client.send(RST_STREAM, 0, stream, struct.pack("!I", 8))
     client.ask("GET", "/api/version")
@@ -166,10 +171,12 @@ def crowd(server, count):
     """So many at once: how many are refused, and whether those that wait for a
     slot are told their place."""
     client = Client(server)
-    client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+    # One write, so that no response can end before the last request is sent.
+    client.batch = []
     for _ in range(int(count)):
         client.generate("load 1 2 200", drover_queue="1")
-    client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+    client.socket.sendall(b"".join(client.batch))
+    client.batch = None
     refused = answered = 0
     places = set()
     while refused + answered < int(count):
@@ -208,8 +215,10 @@ def idle(server):
 
 def stay(server):
     """One that runs while the router asks the client to leave."""
-    client = Client(server)
-    stream = client.generate("load 1 100 100")
+    client = Client(server, 1 << 30)
+    client.send(WINDOW, 0, 0, struct.pack("!I", 1 << 30))
+    # Ten minutes, unless the test tells the backend to hurry.
+    client.generate("load 1 6000 100")
     client.until(DATA)
     print("runs", flush=True)
     while True:

@@ -109,9 +109,14 @@ grep -q whole "$work/stalled" || fail "not whole: $(<"$work/stalled")"
 
 # Another configuration, or another router: what runs is answered, and what
 # comes next is for another connection.
+all_behave() {
+	behave $((port_base + 1)) "$1"
+	behave $((port_base + 2)) "$1"
+}
 stays() {
 	# The one before has said the same.
 	: >"$work/stays"
+	all_behave good
 	client stay >>"$work/stays" &
 	started="$started $!"
 	await 20 "a request that runs" grep -q runs "$work/stays"
@@ -120,17 +125,24 @@ has_ended() {
 	stayed=$(tr '\n' ' ' <"$work/stays")
 	[[ $stayed = "runs goaway 0 last any goaway 0 last 1 whole closed " ]]
 }
+# The stream is completed only after the client has received both notices.
+await_goaway() {
+	await 30 "the client to be asked to leave" grep -q 'last 1$' \
+	    "$work/stays"
+	all_behave hurry
+	await 30 "the stream to complete" has_ended
+}
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -days 2 -subj /CN=router -keyout "$work/router.key" \
     -out "$work/router.crt" 2>/dev/null
 stays
 kill -USR2 "$droverd"
-await 20 "the client to be asked to leave" has_ended
+await_goaway
 stays
 sed -i "s|^router:\$|&\\n  certificate: $work/router.crt\\n  key: $work/router.key|" \
     "$work/drover.conf"
 kill -HUP "$droverd"
-await 20 "the client to be asked to leave" has_ended
+await_goaway
 
 # Over TLS the client says whether it can.
 router=https://127.0.0.1:$router_port

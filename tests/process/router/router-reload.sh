@@ -60,8 +60,8 @@ for _ in 1 2 3 4 5 6 7 8; do
 done
 
 # n1 moves while it answers.
-load moved -i 1000 -c 2 -t 4 -k 400 -g 5 $one &
-moved=$!
+# Each client sends a second request after its stream is complete.
+start_streams moved 1000 2 -n 4 $one
 for id in 1000 1001; do
 	await 20 'requests in flight' grep -q " began $id " "$work/b001.seen"
 done
@@ -69,8 +69,10 @@ configure n1 $two 3
 kill -HUP "$first"
 await 20 'n1 to answer elsewhere' serves $two n1
 await 20 'n2 to have the port' serves $one n2
-wait $moved || fail 'the load failed'
-expect moved '.cut == 0 and .lost == 0 and .answered > 0'
+behave "$port_base" hurry
+wait_load moved
+behave "$port_base" good
+expect moved '.cut == 0 and .lost == 0 and .answered >= 2'
 generates $two || fail 'n1 has lost its backend'
 
 # One thread takes over what many had.
@@ -88,11 +90,16 @@ await 20 'one thread' ups $((before + 2))
 generates $two || fail 'one thread does not answer'
 
 # An end does not wait for a router that was replaced.
-load left -i 900000000 -c 1 -n 1 -k 2000 -g 10 $two &
+start_streams left 900000000 1 $two
 await 20 'another request' grep -q ' began 900000000 ' "$work/b001.seen"
+former=$(sed -n 's/.*router: up, process //p' "$work/n1.log" | tail -n 1)
 kill -USR2 "$first"
 await 20 'a new router' ups $((before + 3))
-begin=$(date +%s%N)
 kill -TERM "$first" "$second"
+await 30 'droverd to exit' gone "$first"
 wait "$first" || fail "droverd ended with status $?"
-[ $((($(date +%s%N) - begin) / 1000000)) -lt 2500 ] || fail 'a long end'
+# This line is missing if droverd gave up on the former router at its deadline.
+grep -q "router: former process $former has left" "$work/n1.log" ||
+    fail 'droverd did not stop the former router'
+wait_load left
+expect left '.answered == 0'

@@ -18,6 +18,7 @@ backends:
     slots: 3
 router:
   peers: ""
+  queue_time: 1h
   listen: 127.0.0.1:$router_port
 END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
@@ -37,16 +38,22 @@ knows() {
 	    jq -e "[.tables.route[].in_flight] | max == $1"
 }
 
-# They outlast the start of a router and two ticks, and those that wait for them
-# stay within router.queue_time.
-load former -i 1000 -c 3 -n 3 -k 150 -g 100 -T 20 "$router_port" &
-former=$!
-await 10 "three streams" running 3
+all_are_queued() {
+	"$bin/droverstat" -d "$work/run" -j -t request |
+	    jq -e '[.tables.request[] | select(.state == "waiting")] |
+	    length == 6'
+}
+
+start_streams former 1000 3 "$router_port"
+await 30 "three streams" running 3
 kill -USR2 "$droverd"
 await 20 "another router" is_replaced
-await 10 "it knows of them" knows 3
-load next -i 2000 -c 6 -n 6 -k 10 -g 20 -T 40 "$router_port"
-wait $former || fail "the load ended with $?"
+await 30 "it knows of them" knows 3
+start_load next -i 2000 -c 6 -n 6 -k 10 -g 20 "$router_port"
+await 30 "six queued requests" all_are_queued
+behave $((port_base + 1)) hurry
+wait_load former
+wait_load next
 expect former '.answered == 3'
 expect next '.answered == 6'
 
@@ -59,4 +66,4 @@ most=$(awk '$3 >= 1000 && $2 == "got" && ++count > most { most = count }
 left() {
 	[ -z "$(find "$work/run" -name 'router.*.seg')" ]
 }
-await 10 "the former one to be gone" left
+await 30 "the former one to be gone" left

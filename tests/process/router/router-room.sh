@@ -37,10 +37,20 @@ another_than() {
 	[ -n "$(router_pid)" ] && [ "$(router_pid)" != "$1" ]
 }
 
-launch_router 1
-load streams -c 24 -n 24 -k 1000 -g 40 -T 90 "$router_port"
-expect streams '.answered == 24'
-await 10 'the last answer to be shown' is_idle_after '. > 24'
-[ "$(limit)" -gt 23 ] || fail "a limit of $(limit) was found"
+all_are_running() {
+	[ "$(grep -c ' began 10[0-9][0-9] ' "$work/b001.seen")" -ge 25 ]
+}
+
+# No stream ends until all 25 run, which takes a limit above 24.
+launch_router 1 'queue_time: 1h'
+start_streams streams 1000 25 -k 10000 -g 40 -T 300 "$router_port"
+await 240 'all streams to run at once' all_are_running
+behave $((port_base + 1)) hurry
+wait_load streams
+expect streams '.answered == 25'
+await 10 'the last answer to be shown' is_idle_after '. > 25'
+# A stall slows the streams, and the router then rightly lowers the limit.  It
+# must not fall back to its initial value.
+[ "$(limit)" -gt 4 ] || fail "a limit of $(limit) was found"
 keeps_limit USR2 "$droverd" 2
 keeps_limit KILL "$(router_pid)" 1
