@@ -26,11 +26,13 @@ router:
 END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
+# shellcheck disable=SC2034 # for load-library.sh
+droverd=$last
 await 30 "the router answers" answers "$router_port"
 
 # ask_large FILE: its status.
 ask_large() {
-	curl -sS --max-time 60 -o "$work/large.answer" -w '%{http_code}' \
+	curl -sS --max-time 120 -o "$work/large.answer" -w '%{http_code}' \
 	    -H 'Content-Type: application/json' --data-binary "@$1" \
 	    "http://127.0.0.1:$router_port/api/chat"
 }
@@ -48,16 +50,78 @@ messages = [{"role": "user", "content": "how are you"}] * 600000
 with open(sys.argv[1], "w", encoding="ascii") as body:
     json.dump({"model": "large", "messages": messages}, body)
 END
-load others -i 1000 -r 100 -t 6 -1 "$router_port" &
-others=$!
-started="$started $others"
+router=$(router_pid)
+
+# switches: print the ID and the context switches of each thread but the first.
+switches() {
+	awk -v main="$router" '$1 == "Pid:" { id = $2 }
+	    $1 ~ /ctxt_switches/ && id != main { count[id] += $2 }
+	    END { for (id in count) print id, count[id] }' \
+	    /proc/"$router"/task/*/status
+}
+# The threads have no names.  The event loop is the one that requests wake.
+switches >"$work/switches"
+load warm -c 1 -n 200 "$router_port"
+loop=$(switches | awk 'NR == FNR { before[$1] = $2; next }
+    { print $2 - before[$1], $1 }' "$work/switches" - | sort -n |
+    awk 'END { print $2 }')
+
+# read_cpu: set loop_cpu and pool_cpu to the clock ticks that the event loop and
+# the thread pool have used.
+read_cpu() {
+	local file fields
+	loop_cpu=0 pool_cpu=0
+	for file in /proc/"$router"/task/*/stat; do
+		read -ra fields <"$file" || continue
+		case ${fields[0]} in
+		"$router")	;;
+		"$loop")	loop_cpu=$((fields[13] + fields[14])) ;;
+		*)		: $((pool_cpu += fields[13] + fields[14])) ;;
+		esac
+	done
+}
+translation_has_started() {
+	read_cpu
+	[ "$pool_cpu" -ge $((pool_before + 3)) ] || gone "$large"
+}
+
+# Succeeds if a request that was sent after the translation started is answered
+# before it ends.  A blocked event loop never passes; a stall of the test can
+# miss the translation, so the caller tries again.
+answers_during_translation() {
+	local loop_before pool_before pool_at_response large status
+	read_cpu
+	loop_before=$loop_cpu pool_before=$pool_cpu
+	ask_large "$work/large.json" >"$work/status" &
+	large=$!
+	await 120 'the translation to start' translation_has_started
+	load small -c 1 -n 1 -T 60 "$router_port"
+	read_cpu
+	pool_at_response=$pool_cpu
+	wait $large || fail "curl exited with status $?"
+	read_cpu
+	status=$(<"$work/status")
+	[ "$status" = 200 ] ||
+	    fail "status $status: $(head -c 300 "$work/large.answer")"
+	expect small '.answered == 1'
+	loop_cpu=$((loop_cpu - loop_before))
+	echo "ticks: event loop $loop_cpu, pool $((pool_cpu - pool_before))," \
+	    "pool after the response $((pool_cpu - pool_at_response))"
+	[ $((2 * loop_cpu)) -lt $((pool_cpu - pool_before)) ] &&
+	    [ "$pool_cpu" -ge $((pool_at_response + 3)) ]
+}
+
+start_load others -i 1000 -r 20 -1 "$router_port"
 await_load b001
-status=$(ask_large "$work/large.json")
-[ "$status" = 200 ] || fail "status $status: $(head -c 300 "$work/large.answer")"
-wait $others || fail 'the load ended'
+tries=1
+until answers_during_translation; do
+	[ $((tries += 1)) -le 5 ] ||
+	    fail 'the translation blocks the event loop'
+done
+await_load b001
+stop_load others
 cat "$work/others.json"
 expect others '.answered == .asked'
-expect others '.first_p99 < 500000'
 "$bin/droverstat" -d "$work/run" -j -t route | jq -e '[.tables.route[] |
     select(.breaker != "closed" or .failures > 0)] | length == 0' \
     >/dev/null || fail 'a sound backend is taken for one that fails'
