@@ -107,9 +107,8 @@ wrong() {
 for _ in $(seq $((seconds / 4 + 1))); do
 	cat "$work/wrong"
 done | head -n $((2 * seconds)) >"$work/all"
-end=$((SECONDS + seconds))
 wrong <"$work/all" &
-while [ $SECONDS -lt $end ]; do
+until gone $!; do
 	good >>"$work/good.status" ||
 	    fail "a good one has no answer: $("$ctl" requests | tail -n 40)
 $("$bin/droverstat" -t route) $("$bin/droverstat" -t queue)"

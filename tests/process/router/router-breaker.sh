@@ -27,7 +27,13 @@ await 60 'requests to reach the one' reaches b001 "$at_n1"
 await 60 'requests to reach the other' reaches b002 "$at_n1"
 
 behave $two fail
-load fails -c 4 -t 6 -k 20 "${at_n1#*:}"
+start_load fails -c 4 -k 20 -g 2 "${at_n1#*:}"
+await 60 'an open breaker' shown route '.backend == "bad" and
+    .breaker != "closed"'
+await 60 'the fault' shown fault '.target == "n1/bad" and
+    .class == "backend.crash" and .state != "cleared"'
+await_requests 300
+stop_load fails
 expect fails '.answered + .failed == .asked and .failed <= .asked / 10'
 # The log tells the way of a request that another backend answered.
 moved=$(grep -o '[^ ]*: bad on n1 answers with an error' "$work/n1.log" |
@@ -36,10 +42,6 @@ for line in 'goes to bad on n1, attempt 1' 'goes to good on n1, attempt 2'; do
 	grep -qF "${moved%%: *}: $line" "$work/n1.log" ||
 	    fail "not in the log: ${moved%%: *}: $line"
 done
-await 20 'an open breaker' shown route '.backend == "bad" and
-    .breaker != "closed"'
-await 20 'the fault' shown fault '.target == "n1/bad" and
-    .class == "backend.crash" and .state != "cleared"'
 await 30 'a plan' shown plan '.target == "n1/bad"'
 
 behave $two good

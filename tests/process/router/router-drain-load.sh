@@ -19,36 +19,23 @@ drain_state() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .drain == \"$2\""
 }
 
-# loads NAME ID RATE PORT: the requests of 16 s, as often as it takes until it
-# is told to stop; each is answered.
-loads() {
-	local round=0 count=$((16 * $3))
-	until [ $round -gt 0 ] && [ -e "$work/enough" ]; do
-		round=$((round + 1))
-		load "$1$round" -i $(($2 + round * 1000)) -r "$3" -n $count \
-		    -t 100 -k 60 -g 20 -T 40 "$4"
-		cat "$work/$1$round.json"
-		expect "$1$round" ".answered == .asked and .asked == $count"
-	done
-}
-
 # Answers of a second and more, to n1 and to the node that is drained.
-loads first 10000 8 $((port_base + 5)) &
-first=$!
-loads second 50000 3 $((port_base + 6)) &
-second=$!
-started="$started $first $second"
+start_load first -i 10000 -r 8 -k 60 -g 20 $((port_base + 5))
+start_load second -i 50000 -r 3 -k 60 -g 20 $((port_base + 6))
 await_load b001 b002 b003
 ctl n3 drain n2 -r 'new kernel' --wait -y >"$work/drain.out" 2>&1 ||
     fail "the drain: $(cat "$work/drain.out")"
 await 20 "n1 to show n2 as drained" drain_state n2 drained
 before=$(seen b002)
-sleep 2		# nothing may come now
+await_requests 30
 [ "$(seen b002)" -le "$before" ] || fail "n2 is given requests when drained"
 ctl n1 undrain n2 >/dev/null || fail "no undrain"
 # If it was slow at last, it may be given nothing for 30 s.
 await 50 "requests at b002 again" has_seen b002 $((before + 3))
-touch "$work/enough"
-wait $first && wait $second || fail "the load ended"
-cat "$work"/first*.asked "$work"/second*.asked >"$work/all.asked"
+for name in first second; do
+	stop_load $name
+	cat "$work/$name.json"
+	expect $name '.answered == .asked and .asked > 0'
+done
+cat "$work/first.asked" "$work/second.asked" >"$work/all.asked"
 check_once all

@@ -5,26 +5,30 @@
 . "$tests/lib/load-library.sh"
 
 launch_router 3
+first_id=0
 
 # under_load NAME COMMAND...: while requests come; figures in NAME.json.
 under_load() {
-	local name=$1 under
+	local name=$1
 	shift
-	load "$name" -i $((SECONDS * 10000 + 1000)) -r 100 -n 1000 -t 100 \
-	    -k 5 -g 10 -T 20 $router_port &
-	under=$!
-	started="$started $under"
+	start_load "$name" -i $((first_id += 100000)) -r 100 -k 5 -g 10 \
+	    $router_port
 	await_load b001 b002 b003
 	"$@"
-	wait $under || fail "the load ended with $?"
+	await_requests 300
+	stop_load "$name"
 	cat "$work/$name.json"
-	expect "$name" '.asked == 1000 and .unreached + .silent + .refused +
+	expect "$name" '.asked > 200 and .unreached + .silent + .refused +
 	    .failed + .wrong + .twice + .less + .mute + .stray == 0'
 	check_once "$name"
 }
 
+has_new_core() {
+	[ "$(grep -c 'core: up' "$work/droverd.log")" -ge 2 ]
+}
 kill_core() {
 	kill -KILL "$(pgrep -P "$droverd" -x drover-core)"
+	await 30 "a new core" has_new_core
 }
 under_load core kill_core
 expect core '.answered == .asked'

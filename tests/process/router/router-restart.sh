@@ -27,21 +27,21 @@ cores() {
 links() {
 	grep -c 'linked with n2' "$work/n1.log"
 }
+is_back() {
+	[ "$(cores)" -gt "$started_cores" ] && [ "$(links)" -gt "$linked" ]
+}
 await 30 'n1 to reach it' far_answers
+at_n1=$(router_of n1)
+start_load far -m far -r 50 -k 1 -1 "${at_n1#*:}"
+await_load b002
 for _ in 1 2 3; do
 	started_cores=$(cores)
 	linked=$(links)
 	# It may have ended by itself just now, to take its part in the log.
 	pkill -KILL -P "$(pid_of_node n2)" -x drover-core || true
-	asked=0
-	enough=100
+	await 60 'the new core of n2 to link with n1' is_back
 	# What it finds comes with its next looks.
-	until [ "$(cores)" -gt "$started_cores" ] &&
-	    [ "$(links)" -gt "$linked" ] && [ $asked -ge $enough ]; do
-		status=$(far)
-		[ "$status" = 200 ] ||
-		    fail "$status after $asked: $(cat "$work/far.log")"
-		asked=$((asked + 1))
-		[ "$(links)" -gt "$linked" ] || enough=$((asked + 100))
-	done
+	await_requests 100
 done
+stop_load far
+expect far '.answered == .asked'

@@ -34,12 +34,13 @@ rules() {
 	    stream_options: {include_usage: true}, logit_bias:
 	    [range(26) | [260 + 2 * ., 1000 + 50 * (. * $step % 26)]]}'
 }
+for i in $(seq "$clients"); do
+	client_rules[i]=$(rules "$i")
+done
 
 # ask URL I TOKENS: what a client gets.
 ask() {
-	local same
-	same=$(rules "$2")
-	same=${same:1:-1}
+	local same=${client_rules[$2]:1:-1}
 	if [ $(($2 % 2)) = 0 ]; then
 		curl -sSN --noproxy '*' --max-time 60 \
 		    "$1/v1/chat/completions" -d "{\"model\": \"tiny\", $same,

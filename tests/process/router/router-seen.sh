@@ -31,9 +31,12 @@ ctl trace nothing >"$work/told" 2>&1 && fail 'a request that never was'
 grep -q NO_REQUEST "$work/told" || fail 'another complaint'
 
 behave $((port_base + 2)) fail
-load fails -c 4 -t 6 -k 20 "$router_port"
-await 10 'the breaker' told 'b002 .*open' route "$model"
+# The load continues, so that the breaker opens again after each trial.
+start_load fails -c 4 -k 20 -g 2 "$router_port"
+await 60 'the breaker' told 'b002 .*open' route "$model"
 grep -q 'the last requests went to' "$work/told" || fail 'not why they went'
-screen models '1 open' || fail 'the models do not show it'
-screen requests 'b002: breaker .*open for' || fail 'the requests do not'
+await 30 'the breaker on the models screen' screen models '1 open'
+await 30 'the breaker on the requests screen' screen requests \
+    'b002: breaker .*open for'
+stop_load fails
 told "^$model" queues || fail 'there is no queue'

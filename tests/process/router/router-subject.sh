@@ -47,9 +47,11 @@ gives 200 bo || fail "bo: $(<"$work/answer")"
 kill_node n1
 kill_core n2
 await 30 "another core" has n2 version .reply
-for ((i = 0; i < 40; i++)); do
-	gives 401 eve || fail "eve is let in: $(<"$work/answer")"
-done
+curl -sS --max-time 20 --rate 20/s -o "$work/answer" -w '%{http_code}\n' \
+    -H "Authorization: Bearer $(token eve)" \
+    "http://$(router_of n2)/metrics?[1-40]" >"$work/statuses"
+[ "$(grep -cx 401 "$work/statuses")" = 40 ] ||
+    fail "eve is let in: $(sort "$work/statuses" | uniq -c)"
 
 kill_node n2
 run_node n2

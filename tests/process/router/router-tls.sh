@@ -77,19 +77,8 @@ has_certificate() {
 	shake && grep -q "subject=.*CN *= *$1" "$work/shake.out"
 }
 
-# rounds NAME OPTION...: that load, again until there is a file enough.
-rounds() {
-	while :; do
-		load "$@" -s -t 100 "$router_port"
-		expect "$1" '.answered == .asked'
-		[ ! -e "$work/enough" ] || break
-	done
-}
-rounds long -i 1000 -c 8 -n 160 -k 40 -g 10 &
-long=$!
-rounds short -1 -i 500000 -r 30 -n 240 -k 5 -g 10 &
-short=$!
-started="$started $long $short"
+start_load long -i 1000 -c 8 -k 40 -g 10 -s "$router_port"
+start_load short -1 -i 500000 -r 30 -k 5 -g 10 -s "$router_port"
 for name in second third; do
 	await_load b001
 	certify $name
@@ -114,8 +103,14 @@ is_named other.example third || fail "a name that it does not have"
 # One that is none changes nothing.
 echo none >"$work/router.crt"
 kill -HUP "$droverd"
-touch "$work/enough"
-wait $long && wait $short || fail "the load ended"
+has_enough_load() {
+	awk '$2 == "got" && $3 >= 1000 { count[$3 >= 500000]++ }
+	    END { exit !(count[0] > 60 && count[1] > 210) }' "$work"/*.seen
+}
+await_requests 100
+await 120 "enough requests of both loads" has_enough_load
+stop_load long
+stop_load short
 has_certificate third || fail "a broken file took the certificate away"
 expect long '.answered == .asked and .asked > 50'
 expect short '.answered == .asked and .asked > 200'
