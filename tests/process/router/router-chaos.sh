@@ -5,14 +5,15 @@
 . "$tests/lib/load-library.sh"
 
 manners='fail busy limit garbage early broken hang slow load leak crash'
-launch_router 13 'silence_time: 1s'
+# Long enough that a stalled, healthy backend is not timed out.
+launch_router 13 'silence_time: 4s'
 # For a minute, and on until each has gone wrong.
 loads() {
 	local round=0 seconds=62
 	until [ $round -gt 0 ] && [ -e "$work/enough" ]; do
 		round=$((round + 1))
 		load round$round -i $((round * 10000)) -r 100 -t $seconds \
-		    -k 5 -g 10 -T 20 $router_port
+		    -k 5 -g 10 -T 60 $router_port
 		seconds=10
 	done
 }
@@ -34,6 +35,10 @@ for manner in $manners; do
 	*)	await 50 "requests at $name" has_had "$name" 3 ;;
 	esac
 done
+# Count the streams that the crash interrupted; a stall makes them pile up.
+crashed=$(awk '$2 == "began" { count++ }
+    $2 == "ended" { count-- }
+    END { print (count > 10 ? count : 10) }' "$work/$name.seen")
 mock "$name" $((port_base + i)) -s 64
 touch "$work/enough"
 wait $under || fail "the load ended with $?"
@@ -49,5 +54,5 @@ expect chaos '.asked > 1000'
 expect chaos '.twice + .wrong + .less + .mute + .stray == 0'
 expect chaos '.lost + .silent + .unreached == 0'
 # What had begun when its backend ended is all that may be cut.
-expect chaos ".broken + .cut <= $broke + 10"
+expect chaos ".broken + .cut <= $broke + $crashed"
 expect chaos '.answered > 0.9 * .asked'

@@ -57,6 +57,7 @@ client() {
 }
 await 60 'requests to reach n2' reaches n2
 
+: >"$work/answers"
 clients=
 for name in a b c d; do
 	client $name &

@@ -73,17 +73,26 @@ given() {
 client() {
 	while [ ! -e "$work/enough" ]; do
 		ask >>"$work/answers" 2>>"$work/lost"
+		[ ! -e "$work/settled" ] || sleep 0.25
 	done
+}
+
+# settle_time: print the seconds after which the router must avoid backend one.
+# It waits three times the usual time to the first byte, which a stall inflates.
+settle_time() {
+	jq -s '[.[] | select(.backend == "one" and .attempts == 1) |
+	    .ttft_ms // 0] | [5, 3 * (max // 0) / 1000 + 1] | max | ceil' \
+	    "$work/state/access.log"
 }
 
 # frozen WHAT COMMAND...: while the process whose number that prints stands
 # still.
 frozen() {
-	local what=$1 pid at_five clients=
+	local what=$1 pid at_five end clients=
 	shift
 	await 60 "requests to reach one" reaches one
 	await 60 "requests to reach two" reaches two
-	rm -f "$work/enough" "$work/answers" "$work/lost"
+	rm -f "$work/enough" "$work/settled" "$work/answers" "$work/lost"
 	for _ in 1 2 3 4 5; do
 		client &
 		clients="$clients $!"
@@ -91,9 +100,17 @@ frozen() {
 	started="$started $clients"
 	await 30 "$what: answers of one" grep -q n1/one "$work/answers"
 	pid=$("$@") && kill -STOP "$pid" || fail "$what: there is none"
-	sleep 5
+	end=$((SECONDS + seconds))
+	# The router cannot notice the freeze until a request is waiting there.
 	at_five=$(given one)
-	sleep $((seconds - 5))
+	for _ in {1..15}; do
+		[ "$(given one)" = "$at_five" ] || break
+		sleep 0.2
+	done
+	sleep "$(settle_time)"
+	at_five=$(given one)
+	: >"$work/settled"
+	sleep $((end - SECONDS > 5 ? end - SECONDS : 5))
 	[ "$(given one)" = "$at_five" ] || fail "$what: it was given more: \
 $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	touch "$work/enough"

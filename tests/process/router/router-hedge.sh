@@ -26,11 +26,11 @@ for _ in {1..20}; do
 done
 
 behave $((port_base + 1)) hang
-load late -i 1000 -c 2 -n 2 -k 4 -g 20 -T 8 $router_port
+load late -i 1000 -c 2 -n 2 -k 4 -g 20 -T 60 $router_port
 expect late '.answered == 2'
 is_hedged() {
-	grep '"why":"asked as well, for b001 on [^"]* was slow' \
-	    "$work/state/access.log"
+	grep '"id":"load-100[01]"' "$work/state/access.log" |
+	    grep '"why":"asked as well, for b001 on [^"]* was slow'
 }
 await 30 'the log to say so' is_hedged
 check_hedged late

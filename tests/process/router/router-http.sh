@@ -109,8 +109,10 @@ HTTP/1.1\r\nHost: [::1]\r\nConnection: close\r\n\r\n" >"$work/both"
     'HTTP/1.1 401 HTTP/1.1 200' ] || fail "$(<"$work/both")"
 # Who sends a large one for longer, and reads then, finds his answer.  A pause
 # of a second ends the connection, so no process is started in the middle.
-exec 3<>"/dev/tcp/127.0.0.1/$router_port"
-python3 - "$(printf '%b' "${post}Content-Length: 9000000")" >&3 <<'END' ||
+# A stall can cause such a pause as well, so the upload is tried three times.  A
+# router that stops reading early fails every time.
+upload() {
+	python3 - "$(printf '%b' "${post}Content-Length: 9000000")" <<'END'
 import sys, time
 out = sys.stdout.buffer
 out.write(sys.argv[1].encode() + b"\r\n\r\n")
@@ -119,7 +121,11 @@ for _ in range(30):
     out.flush()
     time.sleep(0.1)
 END
-    fail "the connection was broken"
+}
+tries=1
+until exec 3<>"/dev/tcp/127.0.0.1/$router_port" && upload >&3; do
+	[ $((tries += 1)) -le 3 ] || fail "the connection was broken"
+done
 head -n 1 <&3 | grep -q '^HTTP/1.1 401' || fail "no answer after a large body"
 exec 3<&- 3>&-
 

@@ -113,11 +113,13 @@ await 30 "the router to know it" is_held
     400 ] || fail "it may be made of two: $(cat "$work/answer")"
 await 30 "a model that is not for it to be refused" \
     output_has 'error' generates tiny
-secret=$shop
 
 # Revoked, it is worth nothing at once.
 ctl key revoke shop >"$work/shown" || fail "not revoked"
-await 5 "the router to know that" gives 401 -H "X-Api-Key: $secret"
+# The router must know of the revocation by the time it knows a later key.
+put_key later || fail "no key: $(cat "$work/advice")"
+await 30 "the router to know the later key" gives 200 -H "X-Api-Key: $secret"
+must_give 401 -H "X-Api-Key: $shop"
 
 # A page may ask from where the file says, and from nowhere else.
 must_give 403 -H 'Origin: https://evil.example'

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
-launch_router 1
+launch_router 1 'idle_time: 1h'
 router=$(router_pid)
 
 # send BYTES: to the router, as printf makes them; its answer.  They go line by
@@ -19,11 +19,16 @@ send() {
 }
 
 # A request that is begun and never ended has its time, too.
+# The head's timeout must be the shorter one: an incomplete body that was sent
+# earlier must still be pending when the head is dropped.
 (
-	began=$SECONDS
-	patience=30 send 'POST /api/chat HTTP/1.1\r\nHost: [::1]\r\nX-A' \
+	exec 4<>"/dev/tcp/127.0.0.1/$router_port"
+	printf '%s\r\n' 'POST /api/chat HTTP/1.1' 'Host: [::1]' \
+	    'Content-Length: 2' '' >&4
+	sleep 1
+	patience=60 send 'POST /api/chat HTTP/1.1\r\nHost: [::1]\r\nX-A' \
 	    >"$work/slow.out"
-	echo $((SECONDS - began)) >"$work/slow.time"
+	read -r -t 0 -u 4 || : >"$work/slow.first"
 ) &
 slow=$!
 
@@ -157,15 +162,18 @@ for line in 'POST  /api/generate HTTP/1.1' 'POST /api/generate  HTTP/1.1' \
 	refused "$line" "$line\r\nHost: [::1]\r\n$counted$end$body"
 done
 # HTTP/2 begins at the first empty line of its preface, where the router may say
-# its settings; when the rest is wrong it ends the connection.
+# its settings; when the rest is wrong it ends the connection.  It must do so
+# before an earlier, incomplete head times out.
+exec 4<>"/dev/tcp/127.0.0.1/$router_port"
+printf 'GET / HTTP/1.1\r\nX-A' >&4
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 printf 'PRI * HTTP/2.0\r\n\r\n' >&3
 [ "$(timeout 20 head -c 4 <&3 | od -An -tx1 -j3)" = ' 04' ] ||
     fail "no settings after half a preface of HTTP/2"
 (printf 'SN\r\n\r\n') >&3 2>/dev/null || true
-timeout 5 cat <&3 >/dev/null 2>&1 || [ $? != 124 ] ||
-    fail "a wrong preface of HTTP/2 may stay"
-exec 3<&-
+timeout 60 cat <&3 >/dev/null 2>&1 || true
+! read -r -t 0 -u 4 || fail "a wrong preface of HTTP/2 may stay"
+exec 3<&- 4<&-
 # In one piece, as cat writes it, it gets no answer.
 printf 'PRI * HTTP/2.0\r\n\r\nSN\r\n\r\n' >"$work/preface"
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
@@ -211,7 +219,7 @@ grep -q /hidden "$work/b001.seen" && fail "a path that no backend has is sent"
 wait $slow
 [ ! -s "$work/slow.out" ] || grep -q '^HTTP/1.1 4' "$work/slow.out" ||
     fail "a slow head: $(cat "$work/slow.out")"
-[ "$(cat "$work/slow.time")" -le 20 ] || fail "a slow head may stay"
+[ -e "$work/slow.first" ] || fail "a slow head may stay"
 wait $deaf || true
 [ ! -s "$work/deaf.out" ] || fail "$(cat "$work/deaf.out")"
 [ "$(router_pid)" = "$router" ] || fail "the router ended"

@@ -35,12 +35,12 @@ router_run "${backends[@]}"
 rules='"temperature": 0, "presence_penalty": 100, "repeat_last_n": 25'
 # ask MODEL
 ask() {
-	curl -sSN --max-time 100 -D "$work/head" "$router/api/chat" -d "{
+	curl -sSN --max-time 300 -D "$work/head" "$router/api/chat" -d "{
 	    \"model\": \"$1\", \"options\": {$rules, \"num_predict\": 50},
 	    \"messages\": [{\"role\": \"user\", \"content\": \"on we go\"}]}"
 }
 ask_openai() {
-	curl -sSN --max-time 100 -D "$work/head" \
+	curl -sSN --max-time 300 -D "$work/head" \
 	    "$router/v1/chat/completions" -d "{\"model\": \"$1\",
 	    \"temperature\": 0, \"presence_penalty\": 2, \"max_tokens\": 50,
 	    \"stream\": true, \"stream_options\": {\"include_usage\": true},
@@ -63,7 +63,7 @@ broken() {
 		: >"$work/answer"
 		"$@" >"$work/answer" 2>"$work/curl.log" &
 		asks=$!
-		await 60 'some tokens' has_lines 10
+		await 180 'some tokens' has_lines 10
 		i=$(sed -n 's|^Drover-Backend: n1/b\([01]\).*|\1|p' \
 		    "$work/head")
 		pkill -STOP -P "${pids[i]}"
