@@ -65,12 +65,17 @@ void
 copy_file(const char *from, const char *to, long bytes)
 {
 	FILE *in = fopen(from, "r"), *out = fopen(to, "w");
-	int c;
+	size_t left = bytes < 0 ? SIZE_MAX : (size_t)bytes, count;
+	char block[16384];
 
 	if (out == NULL)
 		abort();
-	while (in != NULL && bytes-- != 0 && (c = getc(in)) != EOF)
-		putc(c, out);
+	while (in != NULL && (count = fread(block, 1,
+	    left < sizeof(block) ? left : sizeof(block), in)) > 0) {
+		if (fwrite(block, 1, count, out) != count)
+			abort();
+		left -= count;
+	}
 	if (in != NULL)
 		fclose(in);
 	fclose(out);
