@@ -13,6 +13,7 @@ set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 
 option(DROVER_TESTS "build the tests and benchmarks" ON)
 option(DROVER_WERROR "take warnings for errors" OFF)
+option(DROVER_CCACHE "share objects between builds through ccache" OFF)
 option(DROVER_FUZZ "build the fuzzers (clang only)" OFF)
 option(DROVER_PACKAGE "build what Debian packages are made of" OFF)
 set(DROVER_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined")
@@ -58,10 +59,21 @@ if(DROVER_PACKS_RELOCATIONS)
 	add_link_options(-Wl,-z,pack-relative-relocs)
 endif()
 add_link_options(-Wl,--as-needed,--gc-sections)
-# The same sources give the same binaries wherever they lie: no path of
-# the build in assertions, debug information or search paths.
+if(DROVER_CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
+	set(CMAKE_C_COMPILER_LAUNCHER
+		${CMAKE_SOURCE_DIR}/cmake/compile ${CMAKE_SOURCE_DIR})
+endif()
+# Keep the location of the source and build trees out of assertions, debug
+# information and search paths, so that builds are reproducible and can share
+# objects.  ccache passes relative paths to the compiler.
+file(RELATIVE_PATH source_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
+string(REGEX REPLACE "/$" "" source_from_build "${source_from_build}")
+if(source_from_build)
+	add_compile_options(-ffile-prefix-map=${source_from_build}/=)
+endif()
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
-	-ffile-prefix-map=${CMAKE_BINARY_DIR}/=build/)
+	-ffile-prefix-map=${CMAKE_BINARY_DIR}=build
+	-ffile-prefix-map=${CMAKE_BINARY_DIR}/=)
 set(CMAKE_BUILD_RPATH_USE_ORIGIN ON)
 # An installed tree finds its library wherever it is put; /usr needs none.
 if(NOT CMAKE_INSTALL_PREFIX STREQUAL "/usr")

@@ -2,7 +2,10 @@
 # The same sources give the same bytes, wherever they are built.
 . "$(dirname "$0")/../lib/library.sh"
 
+# The first build compiles through an empty ccache, and the second without one.
+export CCACHE_DIR=$work/ccache
 for place in one a/second/place; do
+	[ $place = one ] || export CCACHE_DISABLE=1
 	mkdir -p "$work/$place"
 	(cd "$DROVER_SOURCE" && tests/lint/files | tar -cf - -T -) |
 	    tar -xf - -C "$work/$place"
