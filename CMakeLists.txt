@@ -9,6 +9,7 @@ include(cmake/dependencies.cmake)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME drover)
 
 # Floors, lowest first: a room uses rooms above its line, never below it.
+add_subdirectory(lib)
 add_subdirectory(shm)
 add_subdirectory(text)
 add_subdirectory(daemon/config)

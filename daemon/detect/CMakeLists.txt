@@ -5,7 +5,7 @@ add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c find
 target_sources(drover-detect PRIVATE season.c season_fit.c)
 target_sources(drover-detect PRIVATE features.c foresight.c latch.c learner.c
 	predictor.c)
-target_link_libraries(drover-detect PUBLIC m)
+target_link_libraries(drover-detect PUBLIC drover-lib m)
 
 # What is usual; on its own, so that drover-detect(1) needs no tables.
 add_library(drover-usual STATIC usual.c usual_channels.c usual_clock.c

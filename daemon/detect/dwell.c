@@ -1,5 +1,7 @@
 #include "detect/dwell.h"
 
+#include "lib/time_scale.h"
+
 _Static_assert(sizeof(struct dwell) <= DWELL_BYTES_MAX, "grew");
 
 static int
@@ -14,7 +16,7 @@ wait_to_raise(struct dwell *dwell, enum verdict verdict, int64_t at_ms,
 		dwell->pending = true;
 		dwell->since_ms = at_ms;
 	}
-	if (at_ms - dwell->since_ms < raise_ms)
+	if (at_ms - dwell->since_ms < policy_time(raise_ms))
 		return 0;
 	dwell->pending = false;
 	dwell->active = true;
@@ -33,7 +35,7 @@ wait_to_clear(struct dwell *dwell, enum verdict verdict, int64_t at_ms,
 		dwell->leaving = true;
 		dwell->back_ms = at_ms;
 	}
-	if (at_ms - dwell->back_ms < clear_ms)
+	if (at_ms - dwell->back_ms < policy_time(clear_ms))
 		return 0;
 	dwell->leaving = false;
 	dwell->active = false;

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "detect/fault.h"
+#include "lib/time_scale.h"
 #include "rules/applying.h"
 #include "rules/fault.h"
 #include "rules/plan_rate.h"
@@ -108,7 +109,8 @@ confirm(struct applying *applying, struct row_fault *fault)
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
 
-	if (applying->now_ms - fault->since_ms < kind->confirm_ms ||
+	if (applying->now_ms - fault->since_ms <
+	    policy_time(kind->confirm_ms) ||
 	    model_plan_on(applying->model, fault->target) != NULL ||
 	    !go(fault, FAULT_EVENT_CONFIRM))
 		return;

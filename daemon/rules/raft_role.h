@@ -27,11 +27,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/time_scale.h"
 #include "rules/row.h"
 
 /* Down for so long, a member is replaced; up for so long, a node is used. */
-#define ROLE_DOWN_MS	30000
-#define ROLE_UP_MS	10000
+#define ROLE_DOWN_MS	policy_time(30000)
+#define ROLE_UP_MS	policy_time(10000)
 
 #define ROLE_NOBODY	SIZE_MAX
 #define ROLE_ADVICE_BYTES 176

@@ -15,8 +15,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RATE_LIMIT_BACKOFF_MIN_MS	30000
-#define RATE_LIMIT_BACKOFF_MAX_MS	600000
+#include "lib/time_scale.h"
+
+#define RATE_LIMIT_BACKOFF_MIN_MS	policy_time(30000)
+#define RATE_LIMIT_BACKOFF_MAX_MS	policy_time(600000)
 #define RATE_LIMIT_WIDTH_MAX		64
 
 #define FLAP_POINTS		1000	/* for each return */

@@ -4,4 +4,4 @@ add_library(drover-schedule STATIC balance.c blame.c breaker.c hedge.c
 	hang.c histogram.c learn.c limit.c map.c model_name.c name.c offer.c
 	outlier.c routes.c routes_take.c prompt_speed.c queue.c retry.c
 	schedule.c sense.c show.c silence.c ticket.c turns.c waiting.c)
-target_link_libraries(drover-schedule PUBLIC m)
+target_link_libraries(drover-schedule PUBLIC drover-lib m)

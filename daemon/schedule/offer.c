@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "schedule/internal.h"
+#include "lib/time_scale.h"
 #include "schedule/random.h"
 
 /* More than that are not compared; they begin anywhere, but for requests
@@ -15,8 +16,8 @@
 #define SOON_MS		2500
 /* After a trial that showed nothing: who asked may have had no time for a
    model to be loaded.  Longer where others would have to leave for it. */
-#define TRIAL_MS	30000
-#define TRIAL_CROWDED_MS 300000
+#define TRIAL_MS	policy_time(30000)
+#define TRIAL_CROWDED_MS policy_time(300000)
 
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];

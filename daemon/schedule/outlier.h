@@ -18,11 +18,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/time_scale.h"
+
 #define OUTLIER_PEERS_MIN	3
 #define OUTLIER_PEERS_MAX	64	/* looked at together */
 #define OUTLIER_SAMPLES_MIN	20
-#define OUTLIER_EJECT_MS	15000
-#define OUTLIER_EJECT_MAX_MS	300000
+#define OUTLIER_EJECT_MS	policy_time(15000)
+#define OUTLIER_EJECT_MAX_MS	policy_time(300000)
 
 struct outlier {
 	int64_t		until_ms;	/* left aside; 0 */

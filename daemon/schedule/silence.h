@@ -21,9 +21,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/time_scale.h"
+
 #define SILENCE_MIN_MS		2000
 #define SILENCE_WHOLE_MIN_MS	30000
-#define SILENCE_TRIAL_MS	30000
+#define SILENCE_TRIAL_MS	policy_time(30000)
 /* Its requests go elsewhere after twice as long, and this. */
 #define SILENCE_LOST_MS		10000
 

@@ -13,6 +13,7 @@ allowed="$allowed|SHA256_(Init|Update|Final)"
 allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
-calls_only "$allowed"
+# The time scale is constant while a process runs.
+calls_only "$allowed|policy_time"
 has_no 'float|double|time_t|FILE' "$sources"/*.[ch]
 passed

@@ -9,7 +9,8 @@ look_at schedule
 allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|st[pr]n?cpy|str(n?casecmp|chr|cmp|len|ncmp)|__.*"
 allowed="$allowed|exp|fabs|fmaxf?|fmin"
-calls_only "$allowed"
+# The time scale is constant while a process runs.
+calls_only "$allowed|policy_time"
 keeps_nothing
 has_no 'time_t|FILE' "$sources"/*.[ch]
 passed

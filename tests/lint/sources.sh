@@ -19,7 +19,8 @@ breach()
 floor_of()
 {
 	case $1 in
-	include/*)	floor=0 ;;
+	include/*|lib/*)
+			floor=0 ;;
 	shm/*|text/*)	floor=1 ;;
 	daemon/config/*|daemon/rules/*|daemon/detect/*|daemon/tls/*|store/*)
 			floor=2 ;;

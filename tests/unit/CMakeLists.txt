@@ -8,17 +8,16 @@ function(drover_unit_test name)
 	set_target_properties(test-${name} PROPERTIES
 		RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 	add_test(NAME ${name} COMMAND test-${name})
-	drover_long(${name})
 	# The limit ends what hangs: sanitizers make 40 s of work two minutes.
 	set_tests_properties(${name} PROPERTIES
-		TIMEOUT 400 LABELS "unit;${long}")
+		TIMEOUT 400 LABELS unit SKIP_RETURN_CODE 77)
 endfunction()
 
 # kill -9 at a system call of a given number.
 add_library(killing STATIC killing.c)
 
-foreach(room shm config rules detect schedule store capacity tls jwt http api collect cluster
-	process join core effector exporter plan gpu router
+foreach(room lib shm config rules detect schedule store capacity tls jwt http
+	api collect cluster process join core effector exporter plan gpu router
 	parent text verb ctl stat ui)
 	add_subdirectory(${room})
 endforeach()

@@ -13,6 +13,7 @@
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "core/state/shared_own.h"
+#include "lib/time_scale.h"
 #include "process/log.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
@@ -23,10 +24,10 @@
 #define PLANS_LEVEL	4
 /* A person is called for a fault that is open for so long: what a plan needs,
    as another backend or what a node tells of its own, may come late. */
-#define ESCALATE_MS	10000
+#define ESCALATE_MS	policy_time(10000)
 #define PUT_OFF_MS	1000
 /* A fault that a person was called for is looked at again. */
-#define AGAIN_MS	5000
+#define AGAIN_MS	policy_time(5000)
 
 void
 healer_start(struct healer *healer, uv_loop_t *loop)

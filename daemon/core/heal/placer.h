@@ -12,11 +12,12 @@
 #include "core/heal/healer.h"
 #include "core/heal/watch.h"
 #include "core/serving/serving.h"
+#include "lib/time_scale.h"
 
 /* Moves that stand at one time; others wait. */
 #define PLACER_MOVES_MAX	64
 /* After its start a core has not heard of the backends of all nodes. */
-#define PLACER_GRACE_MS		10000
+#define PLACER_GRACE_MS		policy_time(10000)
 
 struct placer;
 

@@ -19,14 +19,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "lib/time_scale.h"
 #include "rules/model.h"
 #include "rules/plan.h"
 
 /* It must hold for so long. */
-#define VERIFY_DWELL_MS		5000
+#define VERIFY_DWELL_MS		policy_time(5000)
 /* No help after so long, and as long again as the strategy takes. */
 #define VERIFY_LIMIT_MS		60000
-#define VERIFY_WATCH_MS		15000
+#define VERIFY_WATCH_MS		policy_time(15000)
 /* While a server says that it reads its model it is let do so. */
 #define VERIFY_LOAD_MS		1800000
 

@@ -7,6 +7,7 @@
 #include "core/heal/predictions.h"
 #include "core/publish/row_text.h"
 #include "core/heal/watch_parts.h"
+#include "lib/time_scale.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/bar.h"
@@ -228,7 +229,7 @@ is_news(const struct watch_look *look, const struct finding_standing *standing)
 	if (fault->state == FAULT_STATE_SUSPECTED &&
 	    model_plan_on(look->model, fault->target) == NULL)
 		return look->cluster_ms - fault->since_ms >=
-		    kind->confirm_ms;
+		    policy_time(kind->confirm_ms);
 	if (fault->state == FAULT_STATE_SILENCED ||
 	    fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_SILENCE) != FAULT_STATE_NONE)
@@ -412,7 +413,7 @@ has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
 	const struct row_node *row = model_node(look->model, fault->node);
 
 	return !absence_is_class(fault->class) || row == NULL ||
-	    look->cluster_ms - row->state_ms >= kind->clear_ms;
+	    look->cluster_ms - row->state_ms >= policy_time(kind->clear_ms);
 }
 
 /* The kind of the entry that ends it a step further; 0: none is due. */

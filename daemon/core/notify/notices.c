@@ -10,13 +10,14 @@
 
 #include "config/hours.h"
 #include "detect/fault.h"
+#include "lib/time_scale.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
 /* Within it there is a plan, or a person is called with the reason. */
-#define DECIDED_MS	10000
+#define DECIDED_MS	policy_time(10000)
 
 static struct notices_told *
 find(const struct notices *notices, int64_t fault)

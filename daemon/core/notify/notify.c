@@ -14,13 +14,14 @@
 #include "core/notify/send.h"
 #include "core/publish/events.h"
 #include "core/state/shared_own.h"
+#include "lib/time_scale.h"
 #include "process/log.h"
 #include "rules/kind.h"
 #include "text/severity.h"
 
 #define RECEIVERS	16	/* as the list of drover.conf */
-#define FIRST_WAIT_MS	5000	/* doubles */
-#define LONGEST_WAIT_MS	600000
+#define FIRST_WAIT_MS	((uint64_t)policy_time(5000))	/* doubles */
+#define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
 #define TEST_MS		4000	/* less than a request may wait */
 
 struct receiver {

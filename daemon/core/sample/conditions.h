@@ -16,6 +16,7 @@
 #include "collect/sample.h"
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
+#include "lib/time_scale.h"
 
 /* A condition begins or ends when its cause has lasted for the dwell. */
 struct condition {
@@ -24,7 +25,7 @@ struct condition {
 	bool	active;
 };
 
-#define CONDITION_DWELL_NS	INT64_C(10000000000)
+#define CONDITION_DWELL_NS	policy_time(INT64_C(10000000000))
 
 /*
  * bad begins the condition, good ends it; when neither holds it stays what

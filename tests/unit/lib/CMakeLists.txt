@@ -1,0 +1,15 @@
+drover_unit_test(lib-time_scale SOURCES time_scale_test.c LIBS drover-lib)
+
+# The same tests must see a scale in a build with tests, and none in a release.
+add_test(NAME lib-time_scale-scaled COMMAND test-lib-time_scale)
+set_tests_properties(lib-time_scale-scaled PROPERTIES LABELS unit
+	ENVIRONMENT "DROVER_TEST_TIME_SCALE=4;EXPECTED_SCALE=4")
+drover_unit_test(lib-time_scale-release SOURCES time_scale_test.c
+	${CMAKE_SOURCE_DIR}/lib/time_scale.c)
+set_tests_properties(lib-time_scale-release PROPERTIES
+	ENVIRONMENT DROVER_TEST_TIME_SCALE=4)
+
+add_test(NAME lib-time_scale-invalid COMMAND test-lib-time_scale)
+set_tests_properties(lib-time_scale-invalid PROPERTIES LABELS unit
+	ENVIRONMENT DROVER_TEST_TIME_SCALE=0
+	PASS_REGULAR_EXPRESSION "invalid DROVER_TEST_TIME_SCALE \"0\"")
