@@ -1,8 +1,30 @@
-# Programs that stand in for others while a script watches.
+# The C programs that the process tests run.
+# add_helper(NAME [LIBRARY...]) builds NAME.c.
+function(add_helper name)
+	add_executable(${name} ${name}.c)
+	target_link_libraries(${name} PRIVATE ${ARGN})
+endfunction()
+
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_helper(answer-server)
+add_helper(api-idle)
+add_helper(api-request llhttp)
+add_helper(cluster-guest drover-core-parts)
+add_helper(console-writer drover-static m)
+target_sources(console-writer PRIVATE
+	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture.c
+	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture_served.c)
+add_helper(flight-steps drover-flight)
+add_helper(join-server drover-tls PkgConfig::JANSSON)
+add_helper(pty-run util)
+add_helper(recertify drover-tls)
+add_helper(stat-writer drover-static)
+add_helper(state-audit drover-store)
+
+# These replace droverd's own processes, its service manager and a file system.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
-add_executable(stand-in stand-in.c)
-target_link_libraries(stand-in PRIVATE drover-process)
-add_executable(notify-listener notify-listener.c)
+add_helper(stand-in drover-process)
+add_helper(notify-listener)
 add_library(hung-file MODULE hung-file.c)
 set_target_properties(hung-file PROPERTIES
 	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)

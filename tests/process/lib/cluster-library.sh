@@ -84,6 +84,10 @@ ctl() {
 ask() {
 	local node=$1 path=$2
 	shift 2
+	if [ $# -eq 0 ]; then
+		api_request "$work/$node/run/core.sock" 30 GET "$path"
+		return
+	fi
 	curl -sS --max-time 30 --unix-socket "$work/$node/run/core.sock" \
 	    "$@" "http://drover/api/v1/$path"
 }
@@ -93,8 +97,8 @@ patience=10
 act() {
 	local all
 	read -ra all <<<"$nodes"
-	ask "${all[${tries:-0} % ${#all[@]}]}" "$2" --max-time $patience -X "$1" \
-	    -H 'Content-Type: application/json' -d "$3"
+	api_request "$work/${all[${tries:-0} % ${#all[@]}]}/run/core.sock" \
+	    $patience "$@"
 }
 
 # has NODE PATH FILTER: the answer is so that jq says true.

@@ -28,13 +28,17 @@ start_droverd() {
 ask() {
 	local path=$1
 	shift
+	if [ $# -eq 0 ]; then
+		api_request "$run/core.sock" 70 GET "$path"
+		return
+	fi
 	curl -sS --max-time 70 --unix-socket "$run/core.sock" "$@" \
 	    "http://drover/api/v1/$path"
 }
 
 # act METHOD PATH BODY
 act() {
-	ask "$2" -X "$1" -H 'Content-Type: application/json' -d "$3"
+	api_request "$run/core.sock" 70 "$@"
 }
 
 # replies NUMBER METHOD PATH BODY: it does; the answer is left in $answer.

@@ -10,21 +10,37 @@ started=
 # In the environment of all that a test starts, and of what that starts.
 export DROVER_TEST_DIRECTORY=$work
 
-# Those that nobody waits for: the runner of an Ollama outlives its server,
-# and what drover started outlives drover.
-end_orphans() {
+# kill_marked NAME=VALUE: kill every process with that in its environment.  This
+# finds those that are not our children: an Ollama's runner outlives its server,
+# and a server that drover started outlives drover.
+kill_marked() {
 	local found pid
 	for _ in 1 2 3 4 5; do
 		# Some end while it reads, which is an error.
-		found=$(env -u DROVER_TEST_DIRECTORY grep -lzxF \
-		    "DROVER_TEST_DIRECTORY=$work" /proc/[0-9]*/environ \
-		    2>/dev/null) || true
+		found=$(env -u DROVER_TEST_DIRECTORY grep -lzxF "$1" \
+		    /proc/[0-9]*/environ 2>/dev/null) || true
 		[ -n "$found" ] || return 0
 		for pid in $found; do
 			pid=${pid#/proc/}
 			kill -KILL "${pid%/environ}" 2>/dev/null || true
 		done
 	done
+}
+
+# droverd restarts a process that a sanitizer has stopped, so a test could pass
+# all the same.  Collect the reports in files, and fail if there are any.
+if [ -n "${DROVER_SANITIZE:-}" ]; then
+	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:log_path=$work/sanitizer
+	export TSAN_OPTIONS=${TSAN_OPTIONS:-}:log_path=$work/sanitizer
+fi
+sanitizer_reported() {
+	local reports
+	# GCC's UBSan ignores log_path when ASan is linked too.
+	reports=$(grep -sh 'runtime error: ' "$work"/*.log || true
+	    grep -slE '(ERROR|WARNING): [A-Za-z]+Sanitizer' "$work"/sanitizer.* |
+	    xargs -r cat) || true
+	[ -n "$reports" ] || return 1
+	printf 'FAIL: a sanitizer found an error\n%s\n' "$reports" >&2
 }
 
 cleanup() {
@@ -36,10 +52,13 @@ cleanup() {
 		kill -CONT "$pid" 2>/dev/null || true
 		kill -KILL "$pid" 2>/dev/null || true
 	done
-	end_orphans
+	kill_marked "DROVER_TEST_DIRECTORY=$work"
 	wait 2>/dev/null || true
 	if type cleanup_test >/dev/null 2>&1; then
 		cleanup_test
+	fi
+	if [ -n "${DROVER_SANITIZE:-}" ] && sanitizer_reported; then
+		status=1
 	fi
 	if [ "$status" -ne 0 ] && [ "$status" -ne 77 ]; then
 		for file in "$work"/*.log; do
@@ -61,17 +80,34 @@ too_late() {
 }
 trap 'too_late "${what:-$BASH_COMMAND}"' TERM
 
-# With -e jq 1.6 says of nothing at all that it is so.
+# Tests poll with "jq -e" and "jq -r".  Those go to gojq, which starts ten times
+# faster than jq 1.6; the rest do not, because gojq sorts the keys of objects.
+# With -e, an empty input is false.
+fast_jq=$(type -P gojq || echo jq)
 jq() {
-	local word result
+	local word result flags=
 	for word; do
-		[[ $word = -[a-zA-Z]* && $word = *e* && $word != --* ]] || continue
-		result=$(command jq "$@") || return
-		[ -n "$result" ] || return 1
-		printf '%s\n' "$result"
-		return
+		[[ ! $word =~ ^-[a-zA-Z]+$ ]] || flags+=$word
 	done
-	command jq "$@"
+	case $flags in
+	*e*)	result=$(command "$fast_jq" "$@") || return
+		[ -n "$result" ] || return 1
+		printf '%s\n' "$result" ;;
+	*r*)	command "$fast_jq" "$@" ;;
+	*)	command jq "$@" ;;
+	esac
+}
+
+# api_request SOCKET SECONDS METHOD PATH [JSON]: print the response of the
+# management API.  It is much cheaper than curl.
+api_request() {
+	"$bin/../tests/api-request" "$@"
+}
+
+# time_scale FACTOR: divide the policy timers of the programs that start from
+# now on; see lib/time_scale.h.
+time_scale() {
+	export DROVER_TEST_TIME_SCALE=$1
 }
 
 fail() {
@@ -79,9 +115,15 @@ fail() {
 	exit 1
 }
 
-# Exit status 77 is SKIP for ctest (SKIP_RETURN_CODE).
+# skip REASON: a tool or a permission is missing.  This fails tests/run --all.
 skip() {
 	echo "SKIP: $*"
+	exit 77
+}
+
+# not_applicable REASON: the test has no meaning on this hardware.
+not_applicable() {
+	echo "NOT RUN: $*"
 	exit 77
 }
 
@@ -97,12 +139,11 @@ start() {
 	started="$started $last"
 }
 
-# Between two looks: three times as long as the last one took, which began at
-# that $EPOCHREALTIME, from 0.05 to 0.3 s.  One jq 1.6 takes 70 ms of a
-# processor to start, so three tests that only wait would starve what they wait
-# for.
+# pause_since TIME: pause after a check that started at that $EPOCHREALTIME, for
+# ten times as long as the check took, but for 0.05 to 0.3 s.  Polling then
+# leaves the CPU to the programs that it waits for.
 pause_since() {
-	local ms=$(((${EPOCHREALTIME/[.,]/} - ${1/[.,]/}) * 3 / 1000))
+	local ms=$(((${EPOCHREALTIME/[.,]/} - ${1/[.,]/}) / 100))
 	printf -v ms %03d $((ms < 50 ? 50 : ms > 300 ? 300 : ms))
 	sleep "0.$ms"
 }

@@ -86,12 +86,7 @@ real_several() {
 # real_end: every server of this test ends, with what it has started: those
 # that drover started are no children of ours.
 real_end() {
-	local process
-	for process in /proc/[0-9]*; do
-		! tr '\0' '\n' 2>/dev/null <"$process/environ" |
-		    grep -qx "DROVER_TEST=$work" ||
-		    kill -KILL "${process#/proc/}" 2>/dev/null || true
-	done
+	kill_marked "DROVER_TEST=$work"
 }
 
 # What a model needs in its template to be given tools.
