@@ -5,10 +5,22 @@
 set -u
 command -v shellcheck >/dev/null ||
     { echo "SKIP: shellcheck is not here"; exit 77; }
-mapfile -t scripts < <(tests/lint/files | while read -r file; do
-	head -n 1 "$file" | grep -qE '^#!.*(bash|/sh)$' && echo "$file"
-done)
+scripts=()
+while read -r file; do
+	read -r line <"$file"
+	[[ $file = *.sh || $line =~ ^#!.*(bash|/sh)$ ]] && scripts+=("$file")
+done < <(tests/lint/files)
 [ ${#scripts[@]} -gt 0 ] || { echo "FAIL: found no scripts"; exit 1; }
-shellcheck -S warning -e SC2154,SC2254,SC2206,SC2046,SC1091 "${scripts[@]}" ||
-    exit 1
+if [ -n "${DROVER_CHANGED+set}" ]; then
+	mapfile -t scripts < <(printf '%s\n' "${scripts[@]}" |
+	    grep -xF -e "$DROVER_CHANGED")
+fi
+for script in "${scripts[@]}"; do
+	# A library has no #! line that names its shell.
+	read -r line <"$script"
+	[[ $line = '#!'* ]] && shell=() || shell=(-s bash)
+	shellcheck "${shell[@]}" -S warning \
+	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$script" || failed=yes
+done
+[ -z "${failed:-}" ] || exit 1
 echo "${#scripts[@]} scripts, no breach"

@@ -138,7 +138,8 @@ def main(table, open_file, drover, *servers, like=False):
         reason = next((why for pattern, why in known
                        if fnmatch.fnmatchcase(name, pattern)), None)
         new += reason is None
-        print(f"{'DIFFERS' if reason is None else 'open'} {name}:{reason or ''}")
+        state = "DIFFERS" if reason is None else "open"
+        print(f"{state} {name}:{reason or ''}")
         for who, text in zip((server, "drover"),
                              first_difference(own, through)):
             print(f"\t{who}: {text}")

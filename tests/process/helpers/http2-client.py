@@ -237,7 +237,8 @@ def stay(server):
 def main():
     scheme, port, what, *arguments = sys.argv[1:]
     {"cancel": cancel, "stall": stall, "reset": reset, "crowd": crowd,
-     "large": large, "idle": idle, "stay": stay}[what]((scheme, port), *arguments)
+     "large": large, "idle": idle, "stay": stay}[what](
+        (scheme, port), *arguments)
 
 
 main()

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A receiver of notices: notify-receiver.py PORT_FILE SEEN.
 
-Each body goes to SEEN, a line each, after the path.  While SEEN.closed is there,
-each is refused.
+Each body goes to SEEN, a line each, after the path.  While SEEN.closed is
+there, each is refused.
 """
 import http.server
 import os
