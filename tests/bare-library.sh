@@ -1,12 +1,16 @@
-# A Debian that has nothing but apt and sudo, for tests that install into it:
-# made afresh by mmdebstrap in a directory of its own, from the apt sources of
-# this machine.  Everything in it runs in a mount and a process namespace: when
-# they end, no mount and no process is left, and only then the directory is
-# removed.  Who includes this has a function inside().
+# A Debian that has nothing but apt and sudo, for tests that install into it.
+# mmdebstrap makes it from the apt sources of this machine, and each test
+# unpacks its own copy from a cache.  Everything in it runs in a mount and a
+# process namespace, so no mount or process is left when the copy is removed.
+#
+# The script that includes this file defines inside(), which is the test, and
+# inputs(), which prints everything that its result depends on.
 # shellcheck shell=bash
 set -eu
 source_tree=$(cd "$(dirname "$0")/.." && pwd)
 name=$(basename "$0" .sh)
+cache=${XDG_CACHE_HOME:-${HOME:?}/.cache}/drover-tests
+base_packages=(--variant=minbase --include=sudo)
 
 say()
 {
@@ -40,11 +44,20 @@ mount_what_programs_need()
 	mount -t tmpfs -o mode=1777 tmpfs "$root/tmp"
 }
 
-# The apt source files that serve the release, and how this machine's apt
-# reaches them.
-make_root()
+# Print the versions that apt offers for the packages of the given sets.
+package_versions()
 {
-	local codename files=() file
+	awk -v sets=" $* " '!/^#/ && NF >= 2 && index(sets, " " $1 " ") {
+		print $2
+	}' tools/packages | LC_ALL=C xargs apt-cache policy |
+	    sed -n '/^[^ ]/p; s/^  Candidate: //p'
+}
+
+# Set $archive to a tar file of the bare system, and make it if the cache has
+# none that is less than a week old for the same packages and apt sources.
+find_archive()
+{
+	local codename files=() file key
 
 	codename=$(. /etc/os-release && echo "$VERSION_CODENAME")
 	for file in /etc/apt/sources.list.d/*.sources; do
@@ -63,21 +76,39 @@ make_root()
 	[ ${#files[@]} -gt 0 ] || skip "no apt source serves $codename"
 	apt-config dump | grep -E '^Acquire::(https?::|Check-|Retries)' \
 	    >"$work/apt.conf" || :
-	local root=$work/root
-	mmdebstrap --variant=minbase --include=sudo --quiet \
-	    --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
-	    "$codename" "$root" "${files[@]}" 2>"$work/mmdebstrap.log" ||
-	    { tail -n 20 "$work/mmdebstrap.log"; fail "mmdebstrap: exit $?"; }
-	cp /etc/hosts "$root/etc/hosts" 2>/dev/null || :
+	key=$(echo "$codename ${base_packages[*]} $(dpkg --print-architecture)" |
+	    cat - "$work/apt.conf" "${files[@]}" | sha256sum | cut -c 1-16)
+	archive=$cache/debian-$key.tar
+	mkdir -p "$cache"
+	exec {lock}>"$cache/debian.lock"
+	flock "$lock"
+	find "$cache" -maxdepth 1 -name 'debian-*.tar' -mtime +6 -delete
+	if [ ! -e "$archive" ]; then
+		mmdebstrap "${base_packages[@]}" --quiet --format=tar \
+		    --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
+		    "$codename" "$archive.new" "${files[@]}" \
+		    2>"$work/mmdebstrap.log" || {
+			tail -n 20 "$work/mmdebstrap.log"
+			fail "mmdebstrap cannot make the root"
+		}
+		mv "$archive.new" "$archive"
+	fi
+	exec {lock}>&-
 }
 
-# Calls the inside() of the script that includes this, in a root of its own;
-# before it, prepare() on this machine, where there is one.
-bare_run()
+make_root()
+{
+	find_archive
+	mkdir "$work/root"
+	tar -xpf "$archive" --numeric-owner -C "$work/root"
+	cp /etc/hosts "$work/root/etc/hosts" 2>/dev/null || :
+}
+
+# Check what making a root requires, and create $work.
+set_up()
 {
 	local program
 
-	cd "$source_tree"
 	shopt -s nullglob
 	[ "$(id -u)" -eq 0 ] || skip "only root can make another root"
 	for program in mmdebstrap unshare; do
@@ -89,13 +120,20 @@ bare_run()
 	inner=
 	trap finish EXIT
 	trap 'exit 1' INT TERM HUP
+}
+
+# Call the inside() of the including script in a new root.  Its prepare(), if
+# it has one, runs on this machine first.
+bare_run()
+{
+	set_up
 	SECONDS=0
 	make_root
 	say "the root is made, after $SECONDS s," \
 	    "$(du -shx "$work/root" | cut -f 1)"
 	! declare -F prepare >/dev/null || prepare "$work/root"
 	unshare --mount --propagation private --pid --fork --kill-child \
-	    bash "$0" inside "$work/root" &
+	    bash "$source_tree/tests/$name.sh" inside "$work/root" &
 	inner=$!
 	wait "$inner"
 	inner=
@@ -113,13 +151,19 @@ finish()
 	exit $status
 }
 
-# bare ARGUMENT...: those of the script.
+# bare [inputs | prefetch]: the main function of the including script.
 bare()
 {
-	if [ "${1:-}" != inside ]; then
-		bare_run
-		return
-	fi
+	cd "$source_tree"
+	case ${1:-} in
+	'')		bare_run
+			return ;;
+	inputs)		inputs
+			return ;;
+	prefetch)	set_up
+			find_archive
+			return ;;
+	esac
 	root=$2
 	mount_what_programs_need
 	! in_root sh -c 'command -v gcc || command -v cmake' ||

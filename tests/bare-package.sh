@@ -4,6 +4,13 @@
 # purged without a trace.
 . "$(dirname "$0")/bare-library.sh"
 
+inputs()
+{
+	tests/lint/files | grep -v '^tests/' | xargs -d '\n' sha256sum
+	cat tests/bare-library.sh tests/bare-package.sh
+	package_versions build package root
+}
+
 # The same as a later version.
 make_later()
 {

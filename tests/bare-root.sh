@@ -10,6 +10,29 @@ as_user()
 	in_root su -l "$user" -c "export LANG=C.UTF-8; cd drover && $*"
 }
 
+# The tests in the root only configure the process tests, and do not run them.
+inputs()
+{
+	git ls-tree -r HEAD |
+	    grep -vE '	(tests/process/.*\.(sh|py|awk)|.*\.md)$'
+	cat tests/bare-library.sh tests/bare-root.sh
+	package_versions build unit
+}
+
+# Let the builds in the root read this machine's compiler cache.  That cannot
+# hide a missing header or compiler: ccache hashes the ones that it finds.
+share_compiler_cache()
+{
+	local here there=$root/home/$user/.cache/ccache
+
+	here=$(ccache --get-config cache_dir) && [ -d "$here" ] || return 0
+	in_root su -l "$user" -c 'mkdir -p .cache/ccache .config/ccache'
+	mount --bind -o ro "$here" "$there"
+	printf '%s\n' 'read_only = true' 'stats = false' \
+	    'temporary_dir = /tmp/ccache' \
+	    >"$root/home/$user/.config/ccache/ccache.conf"
+}
+
 make_user()
 {
 	in_root useradd -m -s /bin/bash "$user"
@@ -96,6 +119,7 @@ check_tests()
 inside()
 {
 	make_user
+	share_compiler_cache
 	check_without_sudo
 	check_quickstart
 	check_quickstart_again
@@ -105,7 +129,7 @@ inside()
 
 git -C "$source_tree" rev-parse --verify -q HEAD >/dev/null ||
     skip "not a git tree"
-[ "${1:-}" = inside ] ||
+[ $# -gt 0 ] ||
     [ -z "$(git -C "$source_tree" status --porcelain)" ] ||
     say "there are uncommitted changes: what is tested is HEAD"
 bare "$@"

@@ -17,13 +17,18 @@ function(drover_fuzzer name)
 		target_link_options(fuzz-${name} PRIVATE -fsanitize=fuzzer)
 		set(corpus ${CMAKE_BINARY_DIR}/fuzz/corpus-${name})
 		file(MAKE_DIRECTORY ${corpus})
-		add_test(NAME fuzz-${name} COMMAND fuzz-${name}
-			-max_total_time=${DROVER_FUZZ_SECONDS} -timeout=5
-			-rss_limit_mb=1024 -print_final_stats=1
+		set(program $<TARGET_FILE:fuzz-${name}>)
+		set(options -seed=1 -max_total_time=${DROVER_FUZZ_SECONDS}
+			-timeout=5 -rss_limit_mb=1024 -print_final_stats=1)
+		string(JOIN " " check fuzz-${name} ${options})
+		add_test(NAME fuzz-${name}
+			COMMAND ${CMAKE_SOURCE_DIR}/tests/once
+			-f ${program} -f ${seeds} ${check}
+			${program} ${options}
 			-artifact_prefix=${CMAKE_BINARY_DIR}/fuzz/
 			${corpus} ${seeds})
 		set_tests_properties(fuzz-${name} PROPERTIES
-			TIMEOUT 600 LABELS fuzz)
+			TIMEOUT 600 LABELS "fuzz;cpu" SKIP_RETURN_CODE 77)
 	else()
 		target_sources(fuzz-${name} PRIVATE
 			${CMAKE_SOURCE_DIR}/tests/fuzz/replay.c)
