@@ -277,7 +277,7 @@ nodes_on_the_lan_are_found_by_name(void)
 	scratch_remove(directory);
 }
 
-/* Only where it runs: this node tells of itself, and finds that. */
+/* The node announces itself through the real Avahi, and finds itself. */
 static void
 avahi_itself_is_understood(void)
 {
@@ -290,10 +290,6 @@ avahi_itself_is_understood(void)
 	uv_timer_t beat;
 	uv_loop_t loop;
 
-	if (system("avahi-browse -t _drover._tcp >/dev/null 2>&1") != 0) {
-		suite_skip("Avahi is not installed or not running");
-		return;
-	}
 	loop_begin(&loop, &beat);
 	CU_ASSERT_EQUAL_FATAL(discovery_start(&discovery, &loop, &options),
 	    0);
@@ -359,10 +355,21 @@ static const struct suite_test tests[] = {
 	    what_does_not_work_is_said_once },
 	{ "nodes on the LAN are found by name",
 	    nodes_on_the_lan_are_found_by_name },
-	{ "Avahi itself is understood", avahi_itself_is_understood },
 	{ "without Avahi that is said", without_avahi_that_is_said },
 	{ "a service that leaves is forgotten",
 	    a_service_that_leaves_is_forgotten },
 };
 
-SUITE_MAIN("discovery", tests)
+/* tests/process/cluster/avahi.sh starts Avahi and runs this with --avahi. */
+static const struct suite_test with_avahi[] = {
+	{ "Avahi itself is understood", avahi_itself_is_understood },
+};
+
+int
+main(int argc, char **argv)
+{
+	if (argc > 1 && strcmp(argv[1], "--avahi") == 0)
+		return suite_run("avahi", with_avahi, 1, 1, argv);
+	return suite_run("discovery", tests, sizeof(tests) / sizeof(tests[0]),
+	    argc, argv);
+}
