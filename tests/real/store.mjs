@@ -1,6 +1,7 @@
 // The models that the pretended Ollama has: they can be pulled, copied,
 // built, removed, and are all the same file.  Pulling takes as long as the
-// name says: "slow..." some ten seconds; "missing..." is nowhere.
+// name says: "slow..." some ten seconds; "endless..." until it is cancelled;
+// "missing..." is nowhere.
 import { createHash } from "node:crypto";
 
 const fail = (status, message) => Object.assign(new Error(message),
@@ -59,6 +60,11 @@ export class Store {
 			await sleep(wanted.startsWith("slow") ? 1000 : 10);
 			yield { ...layer, completed: Math.floor(
 				size * part / 10) };
+			while (wanted.startsWith("endless")) {
+				await sleep(1000);
+				yield { ...layer, completed: Math.floor(
+					size / 10) };
+			}
 		}
 		yield { status: "verifying sha256 digest" };
 		yield { status: "writing manifest" };

@@ -54,7 +54,7 @@ refused() {
 	local status
 	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
 	    -H "X-Api-Key: $2" "$1/api/v1/transfers/$3/cancel" -d '{}')
-	[ "$status" = 403 ] && grep -q 'not for model .*slow' "$work/answer"
+	[ "$status" = 403 ] && grep -q 'not for model .*endless' "$work/answer"
 }
 
 both_known() {
@@ -136,10 +136,10 @@ for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 done
 
 # Shown on its way, and cancelled from another node.
-post /api/pull '{"model": "slow"}' >"$work/slow" &
+post /api/pull '{"model": "endless"}' >"$work/slow" &
 slow=$!
-await 20 'the transfer to be shown' running slow
-id=$(running slow)
+await 20 'the transfer to be shown' running endless
+id=$(running endless)
 await 20 'its progress' row "$id" '.done > 0 and .done < .size'
 # A key for other models does not end it, at the node where it runs either.
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
@@ -163,9 +163,9 @@ leave_pull() {
 }
 
 # Who watches it and leaves ends it; who waits for the end does not.
-leave_pull '{"model": "slow-watched"}' grep -q pulling "$work/left.log"
+leave_pull '{"model": "endless-watched"}' grep -q pulling "$work/left.log"
 await 10 'the pull to end with who watched it' has n3 transfers \
-    '.transfers[] | select(.model == "slow-watched") | .state == "cancelled"'
+    '.transfers[] | select(.model == "endless-watched") | .state == "cancelled"'
 leave_pull '{"model": "slow-awaited", "stream": false}' has n3 transfers \
     'any(.transfers[]; .model == "slow-awaited")'
 post /api/v1/models/slow-asked/download '{}' >"$work/asked"
