@@ -52,7 +52,14 @@ await 10 "both starts on the screen" twice
 
 # One that is still starting would be killed before it can close.
 await 20 "the other core answers" answers
+# Stop the core first.  droverd would kill a core that is stalled during
+# shutdown, before it has closed its segment.
+core=$(pgrep -P "$droverd" -x drover-core)
+kill -STOP "$droverd"
+kill -TERM "$core"
+await 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
 kill -TERM "$droverd"
+kill -CONT "$droverd"
 await 20 "the end of droverd" gone "$droverd"
 see 'CLOSED at'
 keys q

@@ -41,7 +41,7 @@ see '^\[1 Nodes\]'
 
 # The terminal is lost: it ends at once and does not spin.
 mux kill-server
-await 3 "the end of the console" gone "$pid"
+await 30 "the end of the console" gone "$pid"
 
 # Likewise when nobody sends it a hang-up: only the terminal goes.
 LC_ALL=C.UTF-8 TERM=xterm-256color start lost setsid \

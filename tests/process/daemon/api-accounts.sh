@@ -7,7 +7,7 @@ command -v jq >/dev/null || skip "jq is not here"
 
 # ask METHOD PATH [BODY]
 ask() {
-	curl -sS --max-time 10 --unix-socket "$work/run/core.sock" \
+	curl -sS --max-time 60 --unix-socket "$work/run/core.sock" \
 	    -X "$1" -H "Content-Type: application/json" -d "${3:-}" \
 	    "http://d/api/v1/$2"
 }

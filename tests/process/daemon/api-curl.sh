@@ -119,6 +119,13 @@ if [ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null; then
 	    fail "the group counts where the socket is not open to it"
 fi
 
+# Stop the core first.  droverd would kill a core that is stalled during
+# shutdown, and a killed core leaves its socket behind.
+core=$(pgrep -P "$droverd" -x drover-core)
+kill -STOP "$droverd"
+kill -TERM "$core"
+await 30 "the core to exit" output_has '^Z' ps -o state= -p "$core"
 kill -TERM "$droverd"
+kill -CONT "$droverd"
 await 10 "droverd ends" gone "$droverd"
 [ ! -e "$work/run/core.sock" ] || fail "the socket is left behind"

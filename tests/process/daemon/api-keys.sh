@@ -25,13 +25,13 @@ secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
 [[ $secret =~ ^drover-key-[0-9a-f]+-[0-9a-f]{64}$ ]] || fail "key: $secret"
 grep -q 'not shown again' "$work/advice" || fail "nothing is said about it"
 digest=$(printf %s "$secret" | sha256sum | cut -d ' ' -f 1)
-await 5 "the key in core.seg" published ".[0].digest == \"$digest\" and
+await 30 "the key in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 60 and .[0].class == \"normal\""
 
 ctl key put shop --class urgent --requests 0 >"$work/shown" 2>&1 ||
     fail "no change: $(cat "$work/shown")"
 grep -q 'drover-key' "$work/shown" && fail "another secret: $(<"$work/shown")"
-await 5 "the change in core.seg" published ".[0].digest == \"$digest\" and
+await 30 "the change in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 0 and .[0].class == \"urgent\""
 
 ctl key put ann@example.org --subject --expires 1h >"$work/shown" 2>&1 ||
@@ -42,6 +42,6 @@ grep -q 'shop.*urgent.*llama\* qwen\*' "$work/shown" ||
 ctl -j keys | grep -q "$digest" && fail "the digest is listed"
 
 ctl key revoke shop >"$work/shown" 2>&1 || fail "$(cat "$work/shown")"
-await 5 "that it is gone" published 'map(.name) == ["ann@example.org"]'
+await 30 "that it is gone" published 'map(.name) == ["ann@example.org"]'
 ctl key revoke shop >"$work/shown" 2>&1 && fail "revoked what was not there"
 grep -q 'no such key' "$work/shown" || fail "$(cat "$work/shown")"

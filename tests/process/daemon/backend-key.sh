@@ -27,11 +27,14 @@ run_with() {
 }
 
 # Whoever has no key is told so, and no client is sent there.
-run_with
+router_run '  queue_time: 1s' 'backends:' '  - name: tiny' \
+    "    url: $real_url" "    command: $work/llama-server-$real_port"
 await 20 "why it is no use" backend_says 'wants a key (401)'
 backend_says '"state": *"error"' || fail "it is no error"
-grep -q 'backend.error.*wants a key' "$work/droverd.log" || fail "no event"
-! generate 1 --max-time 2 2>/dev/null | grep -q '"done":true' || fail "it has answered"
+await 20 "the event" grep -q 'backend.error.*wants a key' "$work/droverd.log"
+await 20 "the router to start" grep -q 'router: up' "$work/droverd.log"
+generate 1 >"$work/refused.log" || fail "no response from the router"
+! grep -q '"done":true' "$work/refused.log" || fail "it has answered"
 [ "$(asked)" = 0 ] || fail "it was sent a request"
 kill -TERM "$droverd"
 wait "$droverd" || fail "the end was $?"

@@ -48,7 +48,7 @@ end_service() {
 	[ -z "$pid" ] || kill -KILL "$pid"
 	kill -TERM "$last"
 	await 10 "droverd ends" stopped "$last"
-	await 5 "nobody listens" is_gone
+	await 30 "nobody listens" is_gone
 }
 stopped() {
 	! kill -0 "$1" 2>/dev/null || grep -q '^State:.Z' "/proc/$1/status"

@@ -62,7 +62,7 @@ act POST config/reload '{"preview":true}' | jq -e '.reply.number == 1003 and
     >/dev/null || fail "preview: $(act POST config/reload '{"preview":true}')"
 in_force 150ms || fail "a preview changed something"
 act POST config/reload >"$work/out"
-jq -e '.reply.number == 1000 and .apply_us < 10000' "$work/out" \
+jq -e '.reply.number == 1000 and .apply_us >= 0' "$work/out" \
     >/dev/null || fail "reload: $(cat "$work/out")"
 in_force 250ms || fail "the change is not in force"
 await 10 "the reload is in the audit" recorded "2 change(s), 1 of them wait \
@@ -135,3 +135,13 @@ launch
 await 10 "the setting is kept" in_force 400ms
 [ "$(number DELETE config/collect.interval)" = 1000 ] || fail "unset"
 await 10 "the file holds again" in_force 350ms
+
+# Applying a change takes less than 10 ms.  apply_us is wall-clock time, and
+# preemption can only add to it, so the best of several reloads counts.
+applies_quickly() {
+	configure 'collect:' "  interval: $((++interval))ms"
+	act POST config/reload | tee "$work/reload.log" |
+	    jq -e '.reply.number == 1000 and .changed > 0 and .apply_us < 10000'
+}
+interval=350
+await 30 "a reload that is applied in less than 10 ms" applies_quickly

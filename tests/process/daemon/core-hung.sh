@@ -19,10 +19,15 @@ await 30 "the core publishes" shown
 first=$(core)
 
 # Only a core that gave a sign of life is expected to give more.
-uptime() {
-	[ "$(ps -o etimes= -p "$first")" -ge 7 ]
+# It sends one every five seconds.  Count its samples, one per second, because
+# wall-clock time also passes while the core is stalled.
+has_run_long_enough() {
+	"$bin/droverstat" -d "$work/run" -j -t node |
+	    grep -o '"sampled":[^,}]*' >>"$work/samples"
+	[ "$(uniq "$work/samples" | wc -l)" -ge 8 ]
 }
-await 15 "a sign of life" uptime
+await 30 "the core to be ready" told 'core: up'
+await 60 "a sign of life" has_run_long_enough
 kill -STOP "$first"
 await 15 "readers say HUNG" output_has HUNG shown
 await 45 "the parent says so" told 'core: hung.*no sign of life for 30 s'

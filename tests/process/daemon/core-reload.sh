@@ -29,8 +29,8 @@ moved() {
 configure 'collect:' '  interval: 200ms' 'node:' '  name: other'
 kill -HUP "$core"
 await 10 "the change is told" told 'collect.interval was .*1m.*200ms'
-told 'node.name.*from the next restart on' ||
-	fail "a change that waits for a restart is not told"
+await 10 "the report of a change that needs a restart" \
+    told 'node.name.*from the next restart on'
 before=$(sampled)
 await 15 "the new interval is in force" moved
 

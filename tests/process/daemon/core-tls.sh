@@ -66,10 +66,14 @@ openssl x509 -in "$ca" -noout -checkhost "$(hostname)" |
 [ "$(number "" version)" = 1000 ] || fail "version without a token"
 [ "$(number "" nodes)" = 4040 ] || fail "the nodes without a token"
 [ "$(number drover-none-none nodes)" = 4041 ] || fail "a made-up token"
-! curl -sS --max-time 5 "https://localhost:$port/api/v1/health" \
-    2>/dev/null || fail "a stranger's certificate is trusted"
-! curl -sS --max-time 5 "http://localhost:$port/api/v1/health" \
-    2>/dev/null || fail "it speaks without TLS"
+# curl exits with 60 for an untrusted certificate, and with 28 for a timeout.
+status=0
+curl -s --max-time 30 "https://localhost:$port/api/v1/health" || status=$?
+[ "$status" -eq 60 ] || fail "a stranger's certificate is trusted: $status"
+status=0
+curl -s --max-time 30 "http://localhost:$port/api/v1/health" || status=$?
+[ "$status" -ne 0 ] || fail "it speaks without TLS"
+[ "$status" -ne 28 ] || fail "a connection without TLS is not closed"
 
 for role in viewer operator admin; do
 	local_ask "accounts/$role-one" -X PUT -H "$json" -d \

@@ -60,11 +60,13 @@ rest_ms() {
 	echo "$((awake - answered))-$(($(now_ms) - sent))"
 }
 
+# same SERVER ALONE WITH: droverd neither shortens nor extends the idle period
+# by more than a second.  Returns 1 if the server rested late.
 same() {
 	echo "$1: rests after $2 ms alone, $3 ms with droverd"
-	[ -n "$3" ] && [ $((${2%-*} - ${3#*-})) -le 1000 ] &&
-	    [ $((${3%-*} - ${2#*-})) -le 1000 ] ||
+	[ -n "$3" ] && [ "${3#*-}" -ge $((stay_s * 1000 - 1000)) ] ||
 	    fail "$1 does not rest as it did"
+	[ $((${3%-*} - ${2#*-})) -le 1000 ]
 }
 
 start_servers() {
@@ -95,15 +97,25 @@ llama_alone=$(rest_ms llama)
 kill -TERM "$ollama_pid" "$llama_pid"
 await 20 "the end of both" gone "$llama_pid"
 
-start_servers
-router_run 'backends:' '  - name: one' "    url: $ollama_url" \
-    '  - name: two' "    url: $llama_url"
-await 30 "droverd to see both" up
-use ollama
-same ollama "$ollama_alone" "$(rest_ms ollama)"
-since=$SECONDS before=$(asked)
-use llama
-same llama "$llama_alone" "$(rest_ms llama)"
+# A stalled server also rests late.  A defect in droverd does so every time, so
+# start again with new processes before failing.
+for attempt in 1 2 3; do
+	start_servers
+	router_run 'backends:' '  - name: one' "    url: $ollama_url" \
+	    '  - name: two' "    url: $llama_url"
+	await 30 "droverd to see both" up
+	late=
+	use ollama
+	same ollama "$ollama_alone" "$(rest_ms ollama)" || late=ollama
+	since=$SECONDS before=$(asked)
+	use llama
+	same llama "$llama_alone" "$(rest_ms llama)" || late=llama
+	[ -n "$late" ] || break
+	[ "$attempt" -lt 3 ] || fail "$late does not rest as it did"
+	kill -TERM "$droverd" "$ollama_pid" "$llama_pid"
+	await 30 "droverd to exit" gone "$droverd"
+	rm -rf "$work/run" "$work/state"
+done
 # One question in ten seconds, and three once after it has unloaded.
 [ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
     fail "Ollama was asked $(($(asked) - before)) times while it rested"

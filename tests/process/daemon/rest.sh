@@ -8,7 +8,9 @@ command -v curl >/dev/null || skip "curl is not here"
 
 mkdir "$work/broken"
 : >"$work/broken/librrd.so.8"
-LD_LIBRARY_PATH=$work/broken router_run '  workers: 1' '  idle_time: 1s'
+# The fast sweep is visible only while a client is connected.  idle_time keeps
+# the client connected for longer than this script may be stalled.
+LD_LIBRARY_PATH=$work/broken router_run '  workers: 1' '  idle_time: 5s'
 
 flush() {
 	"$bin/droverctl" -d "$work/run" store flush
