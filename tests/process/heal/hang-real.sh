@@ -63,10 +63,14 @@ engine_of() {
 	esac
 }
 
+# Print the text of the backend.stuck fault.  This is polled for minutes, so jq
+# is started only when there is such a fault.
 stuck() {
-	"$bin/droverctl" -j faults | jq '.faults[] |
-	    select(.class == "backend.stuck" and .state != "cleared")' |
-	    grep .
+	local faults
+	faults=$("$bin/droverctl" -j faults)
+	[[ $faults = *'"backend.stuck"'* ]] && jq -r '.faults[] |
+	    select(.class == "backend.stuck" and .state != "cleared") |
+	    .text' <<<"$faults" | grep .
 }
 
 up() {
@@ -74,20 +78,26 @@ up() {
 }
 
 # What is made to hang must compute: so a longer answer is on its way.
+# inject FAULT CALLER: the caller starts after that answer, so that the two do
+# not compete for the only slot.
 inject() {
+	if [ "$1" = wait ] || [ "$1" = loop ]; then
+		rm -f "$work/answer.log"
+		ask 300 400 >"$work/answer.log" &
+		await 120 "it generates" grep -q response "$work/answer.log"
+	fi
+	[ "$2" = none ] || start caller call "$2"
 	case $1 in
 	stop)	kill -STOP "$real_pid" ;;
 	runner)	kill -STOP "$engine" ;;
 	wait|loop)
-		rm -f "$work/answer.log"
-		ask 100 400 >"$work/answer.log" &
-		await 60 "it generates" grep -q response "$work/answer.log"
 		"$hang" "$engine" "$1" >"$work/hang.log" ||
 		    fail "nothing computed" ;;
 	esac
 }
 
-# In seconds, and what was wrong.
+# The longest time in seconds for which the symptom may have been observed when
+# the fault is raised.
 limit_of() {
 	case $1 in
 	loop)	echo 60 ;;
@@ -138,6 +148,7 @@ long_prompt() {
 	    "$router/api/generate" -d "@$work/long.json"
 	until gone "$last"; do
 		! stuck >/dev/null || fail "$1: a long prompt: $(stuck)"
+		sleep 0.5
 	done
 	grep -q '"done":true' "$work/long.log" || fail "$1: no answer"
 	echo "$1, a long prompt: left alone for $(($(now_ms) - begun)) ms"
@@ -145,21 +156,22 @@ long_prompt() {
 }
 
 trial() {
-	local server=$1 fault=$2 caller=$3 begun took
+	local server=$1 fault=$2 caller=$3 begun took text
 	if [ "$fault" = prompt ]; then
 		long_prompt "$server"
 		return
 	fi
 	begin "$server"
-	[ "$caller" = none ] || start caller call "$caller"
+	inject "$fault" "$caller"
 	begun=$(now_ms)
-	inject "$fault"
-	begun=$(now_ms)
-	await "$(limit_of "$fault")" "$server, $fault, $caller: it is stuck" \
-	    stuck
+	await 100 "$server, $fault, $caller: it is stuck" stuck
 	took=$(($(now_ms) - begun))
-	echo "$server, $fault, $caller: found after $took ms:" \
-	    "$(stuck | jq -r .text)"
+	text=$(stuck)
+	echo "$server, $fault, $caller: found after $took ms: $text"
+	# The detector's own count shows that no slower rule raised the fault.
+	[[ $text =~ \ ([0-9]+)(\.[0-9]+)?\ s,\ limit\  ]] &&
+	    [ "${BASH_REMATCH[1]}" -le "$(limit_of "$fault")" ] ||
+	    fail "$server, $fault, $caller: found too late: $text"
 	end
 }
 
