@@ -1,7 +1,7 @@
 # For promtool test rules: what each alert of the example is for makes it
 # fire, under the names that its text shows, and a sound cluster makes none.
 rule_files:
-  - ../../examples/prometheus-rules.yaml
+  - ../../../examples/prometheus-rules.yaml
 evaluation_interval: 1m
 
 tests:

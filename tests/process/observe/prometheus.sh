@@ -104,7 +104,11 @@ await 20 "the fault and its plan" query \
     'length > 0'
 # gives EXPRESSION: the file is of one moment, and n1 may have lagged then.
 gives() {
-	query "$1" 'length > 0' || { write_file; false; }
+	# This runs for every metric and panel, so it avoids the cost of jq.
+	curl -sS "127.0.0.1:$prometheus_port/api/v1/query" \
+	    --data-urlencode "query=$1" >"$work/answer" &&
+	    grep -q '^{"status":"success".*"result":\[[^]]' "$work/answer" ||
+	    { write_file; false; }
 }
 await 30 "the file to be read again" gives 'drover_plan_info{job="node"}'
 
