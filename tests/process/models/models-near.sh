@@ -107,11 +107,13 @@ is_gone() {
 await 40 'n1 to know that it is gone' is_gone
 await 30 'all to know such plans' has n1 cluster/status \
     '.state.feature_level >= 11'
+give_at $slow
 ctl n1 model copy large n2 --wait --timeout 200 -r 'for the evening' --yes \
     >"$work/copy" 2>&1 &
 client=$!
 await 30 'some of it to come' grep -q '^n2: [1-9]' "$work/copy"
 kill_node n2
+give_at 0B
 run_node n2
 wait "$client" || fail "the plan does not go on: $(cat "$work/copy")"
 grep -q 'plan [0-9]* copies large to n2' "$work/copy" &&
