@@ -6,8 +6,7 @@
 . "$tests/lib/load-library.sh"
 . "$tests/lib/released-library.sh"
 
-released_cluster
-add_node n4 old --plain
+released_cluster n4
 
 say "a node without the log"
 change n4 new
@@ -21,7 +20,7 @@ change n1 new
 lead n1
 act_everywhere
 administer n1
-# This version alone knows that setting.
+# Release 0.1.0 does not know this setting.
 succeed new n1 config set scrub.interval 8d -r "of this version"
 # Who begins is told of the cluster by the leader.
 change n4 old

@@ -6,10 +6,11 @@
 . "$tests/lib/load-library.sh"
 . "$tests/lib/released-library.sh"
 
-policy='policies:
+policy="  election_timeout: $election_timeout
+policies:
   - name: crashes
     class: backend.crash
-    allow: backend.restart'
+    allow: backend.restart"
 
 # with_command NODE: the lines for a backend that it starts itself.
 with_command() {

@@ -51,6 +51,10 @@ under() {
 	lose_leader "$1"
 }
 
+# Check that the heartbeats of each version satisfy the other's default timeout.
+# A stall would cause an election, so this test must run alone.
+# shellcheck disable=SC2034 # for released-library.sh
+election_timeout=1s
 released_cluster
 change n1 new
 under n1 n2

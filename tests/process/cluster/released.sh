@@ -1,17 +1,18 @@
 #!/bin/bash
-# A cluster of the released version is upgraded node by node: it serves at each
-# mix, has all that it had in the end, and the programs of then still ask it.
+# Upgrade a cluster from the release given as the second argument, one node at a
+# time.  It must serve requests at every step, keep all its data, and still work
+# with the clients of that release.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
 . "$tests/lib/released-library.sh"
 
-# Of the released droverctl, all that only look.
+# The read-only commands of the released droverctl.
 looks=(status nodes 'node n2' devices backends models route queues requests
     transfers processes events holds notes faults predictions accuracy plans
     policy arms audit cluster 'cluster tokens' config settings accounts keys
     version)
-# fields NODE: "VERB FIELD TYPE" of all that they are answered.
+# fields NODE: print "VERB FIELD TYPE" for every field of their responses.
 fields() {
 	local verb
 	for verb in "${looks[@]}"; do
@@ -19,51 +20,56 @@ fields() {
 		succeed old "$1" $verb
 		# shellcheck disable=SC2086
 		succeed old "$1" -j $verb
-		jq -r --arg verb "$verb" 'paths(. != null) as $path |
-		    "\($verb) \($path | map(strings) | join(".")) " +
-		    (getpath($path) | type)' "$work/out"
-	done >"$work/fields"
+		printf '"%s"\n%s\n' "$verb" "$(<"$work/out")"
+	done >"$work/responses"
+	# One jq for all responses; each is preceded by its verb as a string.
+	jq -rn 'foreach inputs as $input (null;
+	    if $input | type == "string" then $input else . end;
+	    . as $verb | $input | paths(. != null) as $path |
+	    "\($verb) \($path | map(strings) | join(".")) " +
+	    (getpath($path) | type))' "$work/responses" >"$work/fields"
 	sort -u "$work/fields"
 }
 
-# What people have put in, a line each.
+# records NODE: print the records that operators created, one per line.
 records() {
 	local verb
 	for verb in notes holds accounts keys; do
 		succeed old "$1" -j $verb
-		# That is reckoned from the time that is left, for each answer.
-		jq -cS ".${verb}[] | del(.until)" "$work/out"
-	done
+		printf '["%s", %s]\n' $verb "$(<"$work/out")"
+	done >"$work/responses"
+	# "until" is computed anew for each response.
+	jq -cS '.[1][.[0]][] | del(.until)' "$work/responses"
 	succeed old "$1" -j audit --limit 1000
 	jq -cS . "$work/out"
 }
 
-# has_all WHAT BEFORE AFTER: no line of the first file is missed in the second.
+# has_all WHAT BEFORE AFTER: every line of the first file is in the second.
 has_all() {
 	[ -s "$2" ] || fail "there were no $1"
 	! grep -vxFf "$3" "$2" >"$work/missed" ||
-	    fail "$1 are missed: $(head -n 20 "$work/missed")"
+	    fail "$1 are missing: $(head -n 20 "$work/missed")"
 }
 
-series() {
-	"$DROVER_SOURCE/tests/check/rrdrows" "$work/$1/state/rrd/$1/node.rrd"
-}
+# more_series NODE COUNT FILE: save the node's time series in FILE, and succeed
+# if it has at least COUNT samples.
 more_series() {
 	old ctl "$1" store flush &&
-	    [ "$(series "$1" | grep -c ' cpu_busy ')" -ge "$2" ]
+	    "$DROVER_SOURCE/tests/check/rrdrows" \
+	    "$work/$1/state/rrd/$1/node.rrd" >"$3" &&
+	    [ "$(grep -c ' cpu_busy ' "$3")" -ge "$2" ]
 }
 steps() {
 	"$DROVER_BUILD/tests/flight-steps" "$work/$1/state/flight"
 }
-# moment NODE TIME: what the flight log has of then.
+# moment NODE TIME: print the state that the flight log holds for that time.
 moment() {
 	"$bin/droverstat" -d "$work/$1/run" --at "@$2" -t node,member,hold \
 	    -j | jq -r '.tables | paths(scalars) as $path |
 	    "\($path) \(getpath($path))"'
 }
 
-released_cluster
-add_node n4 old --plain
+released_cluster n4
 level=$(ask n1 cluster/status | jq .state.feature_level)
 say "the released version alone"
 succeed old n1 hold n4 --for 24h -r "to be kept"
@@ -72,8 +78,7 @@ administer n1
 serve_everywhere
 then=$EPOCHSECONDS
 for node in $all; do
-	await 60 "series of $node" more_series "$node" 2
-	series "$node" >"$work/$node.series"
+	await 60 "series of $node" more_series "$node" 2 "$work/$node.series"
 	steps "$node" >"$work/$node.steps" || true
 	old moment "$node" $then >"$work/$node.moment"
 done
@@ -112,8 +117,8 @@ fields n1 >"$work/new.fields"
 has_all fields "$work/old.fields" "$work/new.fields"
 for node in $all; do
 	await 60 "series of $node go on" more_series "$node" \
-	    $(($(grep -c ' cpu_busy ' "$work/$node.series") + 2))
-	has_all "rows of $node" "$work/$node.series" <(series "$node")
+	    $(($(grep -c ' cpu_busy ' "$work/$node.series") + 2)) "$work/series"
+	has_all "rows of $node" "$work/$node.series" "$work/series"
 	has_all "steps of $node" "$work/$node.steps" <(steps "$node")
 	has_all "values of $node" "$work/$node.moment" <(moment "$node" $then)
 done
@@ -121,10 +126,11 @@ no_trouble
 
 old moment n1 "$EPOCHSECONDS" | finds ' n4$' ||
     fail "the released droverstat does not read the flight log"
+succeed old n1 store flush
 "$released/bin/drovergraph" -d "$work/n1/run" -s -1min --step 10 --csv \
     cpu_busy | finds 'Z,[0-9]' || fail "the released drovergraph has no values"
 
-# A reader of then, with the library of then and with that of today.
+# The release's example reader must work with the old and the new library.
 cc -o "$work/reader" -I"$released_source/include" \
     "$released_source/examples/nodes.c" -L"$released/shm" -ldrover
 for library in "$released/shm" "$DROVER_BUILD/shm"; do
@@ -133,7 +139,7 @@ for library in "$released/shm" "$DROVER_BUILD/shm"; do
 	    fail "the reader with $library: $(cat "$work/out")"
 done
 
-# The cluster begins again from a backup of then.
+# The new version must restore a backup that the release made.
 for node in $all; do
 	stop_node "$node"
 done

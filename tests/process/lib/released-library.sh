@@ -1,36 +1,27 @@
-# A released version beside this one, after load-library.sh.  It is built out
-# of the history, once, unless DROVER_RELEASED names the build directory of a
-# release, whose sources are still where they were.
+# Clusters that mix an earlier release ("old") with this tree ("new").  Source
+# this file after cluster-library.sh and load-library.sh.
+#
+# The test's second argument is the commit of the release, which
+# helpers/build-release builds or finds in its cache.  DROVER_RELEASED overrides
+# it with an existing build directory, whose source tree must still exist.
 
-release_commit=3fbd3e9
-
-# Not optimized, to save time; its warnings are not mended any more.
-build_release() {
-	git -C "$DROVER_SOURCE" cat-file -e "$release_commit^{commit}" \
-	    2>/dev/null || skip "the history here lacks commit $release_commit"
-	local place=$DROVER_BUILD/released-$release_commit
-	released=$place/build
-	[ ! -e "$place/built" ] || return 0
-	mkdir -p "$place"
-	git -C "$DROVER_SOURCE" archive $release_commit | tar -xf - -C "$place"
-	{
-		cmake -S "$place" -B "$released" -G Ninja -DDROVER_TESTS=OFF \
-		    -DCMAKE_BUILD_TYPE=None -DCMAKE_C_FLAGS=-w &&
-		    ninja -C "$released" -j "$(nproc)"
-	} >"$work/build.log" 2>&1 || fail "$release_commit cannot be built"
-	rm "$work/build.log"
-	touch "$place/built"
-}
 if [ -n "${DROVER_RELEASED:-}" ]; then
 	released=$(cd "$DROVER_RELEASED" && pwd)
 else
-	build_release
+	[ $# -ge 2 ] || fail "usage: $0 PROGRAM-DIRECTORY RELEASE-COMMIT"
+	released=$("$tests/helpers/build-release" "$2" 2>"$work/err") ||
+	    case $? in
+	    77)	skip "$(cat "$work/err")" ;;
+	    *)	fail "$(cat "$work/err")" ;;
+	    esac
 fi
+# shellcheck disable=SC2034 # for the tests
 released_source=$(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' \
     "$released/CMakeCache.txt")
 present=$bin
 
-# old COMMAND..., new COMMAND...: with the programs of that version.
+# old COMMAND..., new COMMAND...
+# Run a library function with the programs of that version.
 old() {
 	local bin=$released/bin
 	"$@"
@@ -40,53 +31,62 @@ new() {
 	"$@"
 }
 
-# Which one each node runs: old or new.
+# A release is built without test helpers, so use this tree's even under "old".
+api_request() {
+	"$present/../tests/api-request" "$@"
+}
+
+# The version that each node runs: old or new.
 declare -A version
 
-# change NODE VERSION: as drover-deployment(7) says it.
+# Long enough that a stalled process does not cause an election.  A test that
+# runs alone may set it to the default of 1s.
+election_timeout=5s
+
+# change NODE VERSION
+# Upgrade or downgrade a node, as described in drover-deployment(7).
 change() {
 	stop_node "$1"
 	version[$1]=$2
-	echo "== from here on the $2 version" >>"$work/$1.log"
+	echo "== restarting with the $2 version" >>"$work/$1.log"
 	come_back "$1"
 }
 
-# come_back NODE: it is started, and has what the others have.
+# come_back NODE
+# Start a node and wait until it has caught up.
 come_back() {
 	"${version[$1]}" run_node "$1"
 	await 60 "$1 answers" has "$1" policies '.reply.number == 1000'
 	await_agreement
 }
 
-# state_of NODE: its last entry, and the hash over all up to there.
-state_of() {
-	python3 - "$work/$1/state/state.db" <<-'END'
-	import sqlite3, sys
-	print(*sqlite3.connect(f"file:{sys.argv[1]}?mode=ro", uri=True).execute(
-	    "SELECT applied_index, hex(chain), hex(audit_hash), hex(sum) "
-	    "FROM meta").fetchone())
-	END
-}
+# Succeed if all of $nodes have applied the same entries and have equal hashes.
 agree() {
-	local node
-	for node in $nodes; do
-		state_of "$node" || return
-	done >"$work/digests.log"
-	[ "$(uniq "$work/digests.log" | wc -l)" -eq 1 ]
+	python3 -S - "$work" $nodes >"$work/digests.log" <<-'END'
+	import sqlite3, sys
+	states = [sqlite3.connect(
+	    f"file:{sys.argv[1]}/{node}/state/state.db?mode=ro", uri=True
+	    ).execute("SELECT applied_index, hex(chain), hex(audit_hash), "
+	    "hex(sum) FROM meta").fetchone() for node in sys.argv[2:]]
+	print(*states, sep="\n")
+	sys.exit(None in states or len(set(states)) != 1)
+	END
 }
 await_agreement() {
 	await 60 "the members have the same state" agree
 }
 
-# succeed VERSION NODE VERB...: by the droverctl of that version; what it said
-# is in out.
+# succeed VERSION NODE VERB...
+# Run the droverctl of that version and fail the test if it fails.  Its output
+# is left in $work/out.
 succeed() {
 	"$1" ctl "${@:2}" >"$work/out" 2>"$work/err" ||
 	    fail "$1 droverctl at $2, ${version[$2]}: ${*:3}: exit $?:" \
 	    "$(cat "$work/out" "$work/err")"
 }
 
-# lead NODE: from now on.
+# leads NODE
+# Succeed if all of $nodes regard NODE as the leader.
 leads() {
 	local node
 	for node in $nodes; do
@@ -96,8 +96,11 @@ leads() {
 one_leads() {
 	see_leader n1 && leads "$leading"
 }
+
+# lead NODE
+# Make NODE the leader.
 lead() {
-	await 30 "all know who leads" one_leads
+	await 30 "all nodes agree on the leader" one_leads
 	[ "$leading" = "$1" ] || succeed old "$1" cluster transfer "$1"
 	await 30 "all know that $1 leads" leads "$1"
 }
@@ -108,6 +111,8 @@ nodes='n1 n2 n3'
 all=
 acts=0
 
+# say TEXT
+# Report progress, with the version of each node.
 say() {
 	local node
 	printf '%4d s ' $SECONDS
@@ -117,12 +122,14 @@ say() {
 	echo ": $*"
 }
 
-# add_node NODE VERSION [--plain]: with a backend and a model of its own.
+# add_node NODE VERSION [--plain]
+# Add a node with its own mock backend, which serves the model "of-NODE".
 add_node() {
 	local lines its_port
 	its_port=$(free_port)
 	mock "b00${1#n}" "$its_port" -m "of-$1"
-	lines="backends:
+	lines="  election_timeout: $election_timeout
+backends:
   - name: b00${1#n}
     url: http://127.0.0.1:$its_port"
 	version[$1]=$2
@@ -134,11 +141,16 @@ add_node() {
 	all="$all $1"
 }
 
-# released_cluster: three voters, and who runs this is an admin on each.
+# released_cluster [NODE...]
+# Start three voters and the given non-member nodes, all with the old version.
+# The current user becomes an admin on each voter.
 released_cluster() {
 	local node
 	for node in $nodes; do
 		add_node "$node" old
+	done
+	for node; do
+		add_node "$node" old --plain
 	done
 	for node in $nodes; do
 		await 60 "$node sees three voters" members "$node" voter 3
@@ -146,10 +158,10 @@ released_cluster() {
 	done
 }
 
-# By way of each member, by both droverctl.
+# Run operator commands through each member, with both versions of droverctl.
 act_everywhere() {
 	local node by id drained=n3
-	# One that leads would hand that over.
+	# Draining the leader would transfer leadership.
 	[ "$(leader n1)" != n3 ] || drained=n1
 	for node in $nodes; do
 		for by in old new; do
@@ -166,7 +178,8 @@ act_everywhere() {
 	await_agreement
 }
 
-# What only an admin may, by way of that node.
+# administer NODE
+# Run the commands that need the admin role through NODE.
 administer() {
 	succeed old "$1" account put "user$acts" viewer
 	succeed old "$1" account token "user$acts" --expires 1h
@@ -175,43 +188,57 @@ administer() {
 	    -r "another time"
 	succeed old "$1" config reload
 	succeed old "$1" cluster token
-	# The file is checked by droverctl, which must know its version.
+	# droverctl verifies the backup, so it must know the format.
 	succeed "${version[$1]}" "$1" backup --overwrite "$work/backup.db"
 	await_agreement
 }
 
-# Each node once, and each member as it is now.
+# shows_all NODE INDEX
+# Succeed if NODE lists every node once, with metrics, and shows that every
+# member has applied the log entry INDEX.
 shows_all() {
 	has "$1" nodes "(.nodes | length) == $(wc -w <<<"$all") and
 	    all(.nodes[]; .cpu_busy != null)" &&
 	    has "$1" cluster/status \
 	    "all(.members[]; .applied_index >= $2)"
 }
+
+# Wait until every node has a current view of the cluster.
 show_everywhere() {
 	local node index
 	succeed old n1 -j note n1 "to be seen"
 	index=$(jq .index "$work/out")
 	for node in $all; do
-		# A plain node of 0.1.0 may miss a quick restart for 30 s.
+		# In 0.1.0, a non-member can miss a quick restart for 30 s.
 		await 90 "$node shows the others" shows_all "$node" "$index"
 	done
 }
 
-# Each router reaches the backend of each node.
+# Wait until every router has served a request from the backend of every node.
 serve_everywhere() {
 	local node other
 	for node in $all; do
 		for other in $all; do
 			await 60 "the router of $node reaches $other" \
-			    answers "$(router_of "$node" | cut -d: -f2)" \
-			    -m "of-$other"
+			    serves "$node" "of-$other"
 		done
 	done
 }
 
+# serves NODE MODEL
+# Succeed if the router of NODE completes one request.  This is the same check
+# as answers in load-library.sh, without the cost of starting jq.
+serves() {
+	local router
+	router=$(router_of "$1")
+	[[ $("$load_tools/open-load" -c 1 -n 1 -k 1 -T 1 -m "$2" \
+	    "${router#*:}") =~ \"answered\":\ *1[^0-9] ]]
+}
+
+# Fail if a node diverged, crashed or discarded a damaged file.
 no_trouble() {
 	! grep 'diverged\|killed by signal' "$work"/n?.log ||
-	    fail "a node had trouble"
+	    fail "a node diverged or crashed"
 	! find "$work"/n?/state -name '*damaged*' -o -name '*.former*' |
-	    grep . || fail "something was set aside"
+	    grep . || fail "a node discarded a state file"
 }
