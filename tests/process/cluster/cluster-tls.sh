@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
+preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
+[ -n "$preload" ] || skip "libfaketime is not installed"
 
 found_cluster
 join_node n2
@@ -27,7 +29,6 @@ certify() {
 		-CA "$4/ca.crt" -CAkey "$4/ca.key" -extfile "$1.ext" \
 		-out "$1.crt" && cat "$1.key" "$1.crt" >"$1.pem"
 } 2>>"$work/openssl.log"
-preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
 faketime_or_now() {
 	local when=$1
 	shift
@@ -61,11 +62,16 @@ garbage() {
 	yes 'no TLS at all' | head -c 20000 | timeout 20 bash -c \
 	    "cat >/dev/tcp/127.0.0.1/$port" 2>/dev/null || true
 }
+# idle COUNT: open connections that send nothing and stay open until the test
+# ends, so that only the server can free its descriptors.
 idle() {
-	for _ in $(seq "$1"); do
-		timeout 20 bash -c "exec 3<>/dev/tcp/127.0.0.1/$port; sleep 8" &
-		started="$started $!"
-	done 2>/dev/null
+	start idle bash -c 'for _ in $(seq "$1"); do
+		exec {socket}<>"/dev/tcp/127.0.0.1/$2" || exit
+	done
+	echo connected
+	exec sleep infinity' bash "$1" "$port"
+	await 60 "$1 idle connections are open" \
+	    grep -qx connected "$work/idle.log"
 }
 
 mkdir "$work/foreign"
@@ -81,13 +87,11 @@ all_of_them() {
 	turned_away "did not return a certificate" come
 	turned_away "local issuer certificate" come -cert "$work/alien.pem"
 	turned_away "n2 was removed" come -cert "$work/other.pem"
-	[ -z "$preload" ] || turned_away "has expired" come \
-	    -cert "$work/old.pem"
+	turned_away "has expired" come -cert "$work/old.pem"
 	turned_away "greeting took too long" idle 1
 }
-[ -z "$preload" ] || certify "$work/old" n2 -10d "$ca" ||
+certify "$work/old" n2 -10d "$ca" ||
     fail "no old certificate: $(cat "$work/openssl.log")"
-[ -n "$preload" ] || echo "SKIP: no libfaketime, so none that is out of date"
 
 # The certificate of a node that is in the cluster, and then is not.
 ctl n1 cluster remove n3 --force n3 -r 'no more' >/dev/null || fail "remove"
