@@ -55,10 +55,22 @@ mock_trio() {
 	    '[.models[] | select(.state == "loaded")] | length == 3'
 }
 
+# Send more requests than n1 has slots, and succeed if n2 serves one of them.
+reaches_tuned() {
+	output_has '^200 n2/tuned' curl -sS --noproxy '*' --max-time 60 \
+	    --parallel --parallel-immediate \
+	    -w '\n%{http_code} %header{drover-backend}\n' \
+	    "http://$(router_of n1)/v1/completions#[1-8]" \
+	    -d '{"model": "mock", "prompt": "a", "max_tokens": 8}'
+}
+
 # mock_load CLIENTS [GAP_MS]: they ask n1 until end_mock_load.
 mock_load() {
 	local router
 	router=$(router_of n1)
+	# The router of n1 is replaced shortly after the cluster is founded.
+	# Until then its requests to n2 can fail.
+	await 120 'n1 to reach the backend on n2' reaches_tuned
 	start load "$DROVER_BUILD/tests/open-load" -c "$1" -t 600 -T 60 -k 4 \
 	    -g "${2:-25}" -p /v1/completions -o "$work/answers" "${router#*:}"
 	load=$last
@@ -70,6 +82,14 @@ end_mock_load() {
 	head -n -1 "$work/answers" >"$work/whole"
 	[ -s "$work/whole" ] || fail 'no request is told of'
 	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
+	# The mock reports no tokens while it works, so a long busy period
+	# looks like prefill.  The plan that watches that fault locks the
+	# backend, and would block a restart or a rollback.
+	await 120 'prefill faults to end' has n1 faults '.faults |
+	    all(.class != "backend.prefill" or .state == "cleared" or
+	    .state == "resolved")'
+	await 120 'prefill plans to end' has n1 plans \
+	    '.plans | all(.class != "backend.prefill")'
 }
 
 # real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
