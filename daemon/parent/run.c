@@ -22,6 +22,8 @@
 #define MILLISECOND_NS	INT64_C(1000000)
 /* A process that SIGKILL does not end is in the kernel's hands. */
 #define GIVE_UP_NS	INT64_C(1900000000)
+_Static_assert(CHILD_STOP_MS * MILLISECOND_NS < GIVE_UP_NS,
+    "a child must be killed before droverd gives up on it");
 /* From when it is seen that the time is over: on a busy machine that may be
    before the signal was even sent. */
 #define LAST_WAIT_NS	INT64_C(900000000)
