@@ -51,4 +51,5 @@ if(DROVER_TESTS)
 	enable_testing()
 	add_test(NAME man-lint COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lint.sh
 		${CMAKE_CURRENT_BINARY_DIR})
+	set_tests_properties(man-lint PROPERTIES LABELS lint)
 endif()

@@ -1,16 +1,7 @@
-# Labels: unit, process (programs, terminals, installation), lint, fuzz,
-# bench, and long for what takes more than ten seconds, which the file long
-# lists.  tests/run chooses among them.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS long)
-file(STRINGS long DROVER_LONG REGEX "^[^#]")
-# drover_long(TEST): sets $long to that label, or to nothing.
-function(drover_long test)
-	set(long "")
-	if(test IN_LIST DROVER_LONG)
-		set(long long)
-	endif()
-	set(long "${long}" PARENT_SCOPE)
-endfunction()
+# tests/run selects tests by the labels that docs/testing.md lists.
+file(STRINGS releases DROVER_RELEASES)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS releases)
+list(GET DROVER_RELEASES -1 DROVER_LAST_RELEASE)
 
 pkg_check_modules(CUNIT IMPORTED_TARGET cunit)
 if(NOT CUNIT_FOUND)
@@ -27,9 +18,21 @@ add_subdirectory(lint)
 add_subdirectory(bench)
 add_subdirectory(fuzz)
 
-# Only tests/run --all runs them: each makes a whole Debian.
+add_executable(measure measure.c)
+set_target_properties(measure PROPERTIES
+	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+if(NOT DROVER_SANITIZE)
+	add_test(NAME runner COMMAND python3 -B
+		${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
+	set_tests_properties(runner PROPERTIES LABELS runner)
+endif()
+
+# Each of these installs drover in a fresh Debian.
 foreach(name bare-root bare-package)
-	add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
+	set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
+	add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/once
+		-i "'${script}' inputs" ${name} ${script})
 	set_tests_properties(${name} PROPERTIES
-		TIMEOUT 1800 LABELS root SKIP_RETURN_CODE 77)
+		TIMEOUT 1800 LABELS "root;cpu" SKIP_RETURN_CODE 77)
 endforeach()

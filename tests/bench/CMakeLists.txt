@@ -20,7 +20,7 @@ function(drover_bench_smoke name program)
 	add_test(NAME bench-${name}
 		COMMAND ${CMAKE_SOURCE_DIR}/tests/bench/smoke ${program})
 	set_tests_properties(bench-${name} PROPERTIES
-		TIMEOUT 60 LABELS bench SKIP_RETURN_CODE 77 RUN_SERIAL ON
+		TIMEOUT 300 LABELS bench SKIP_RETURN_CODE 77
 		ENVIRONMENT "DROVER_SOURCE=${CMAKE_SOURCE_DIR};DROVER_BUILD=${CMAKE_BINARY_DIR}"
 		ENVIRONMENT_MODIFICATION
 		"PATH=path_list_prepend:${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")

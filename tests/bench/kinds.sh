@@ -34,7 +34,8 @@ odd)	rows='NR % 2 == 1' ;;
 *)	rows="NR <= $part + 1" ;;
 esac
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
-	skip "no score.py and llmsim in '$data'; set DROVER_DATA"
+	echo "NOT RUN: no score.py and llmsim in '$data'; set DROVER_DATA" >&2
+	exit 77
 fi
 for python in python3 /usr/bin/python3 ''; do
 	[ -n "$python" ] || skip "score.py needs Python with numpy"

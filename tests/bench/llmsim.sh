@@ -31,7 +31,8 @@ leave()
 set=llmsim
 [ "$what" != wear ] || set=cmapss
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/$set/manifest.csv" ]; then
-	leave 77 "no score.py and $set in '$data'; set DROVER_DATA"
+	echo "NOT RUN: no score.py and $set in '$data'; set DROVER_DATA" >&2
+	exit 77
 fi
 for python in python3 /usr/bin/python3 ''; do
 	[ -n "$python" ] || leave 77 "score.py needs Python with numpy"

@@ -1,316 +1,84 @@
-# Tests of whole programs, as scripts.  drover_process_test(NAME
-# [arguments ...] [LABELS ...] [TIMEOUT SECONDS]): NAME.sh is run with the
-# directory of the programs, and finds the trees in DROVER_SOURCE and
-# DROVER_BUILD; exit status 77 is a SKIP with its reason.  Those that may take
-# longest begin first.  One that is late is told to end a little before ctest
-# kills it, so that it shows what its programs have said.
-function(drover_process_test name)
-	cmake_parse_arguments(TEST "" "TIMEOUT" "LABELS" ${ARGN})
-	if(NOT TEST_TIMEOUT)
-		set(TEST_TIMEOUT 240)
+# Tests of whole programs.  Each script AREA/NAME.sh is the test process-NAME,
+# with the labels "process" and AREA.  It gets the directory of the programs as
+# its argument, and the trees in DROVER_SOURCE and DROVER_BUILD.
+set(areas cluster console daemon heal install models observe router)
+
+# Tests that compute or compile, and get a core each.  All others mostly wait.
+set(label_cpu quickstart reproducible-build router-campaign router-size
+	tuning-confined tuning-ollama tuning-refused tuning-undone)
+
+# Tests that also run against the builds with sanitizers.
+set(label_asan api-curl cluster-killed core-reload ctl-acts history
+	router-chaos router-http2 router-malformed router-translated)
+set(label_tsan router-batch router-cache router-chaos router-http2
+	router-keys router-reload router-tls router-translated router-websocket)
+
+set(label_long api-idle core-hung quickstart)
+set(label_root avahi)
+set(label_nightly cluster-fifteen hang-nightly repair-real reproducible-build
+	router-campaign tuning-confined)
+
+# Time limits in seconds.  They only end a test that hangs.
+set(timeout_default 500)
+set(timeout_cluster-fifteen 900)
+set(timeout_hang-nightly 40000)
+set(timeout_quickstart 1200)
+set(timeout_reproducible-build 1200)
+set(timeout_router-campaign 900)
+set(timeout_tuning-confined 1000)
+
+# add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A late test is told
+# to stop shortly before ctest kills it, so that it can print its logs.
+function(add_process_test name script)
+	cmake_parse_arguments(TEST "" "" LABELS ${ARGN})
+	cmake_path(GET script STEM stem)
+	cmake_path(GET script PARENT_PATH area)
+	foreach(label cpu asan tsan long root nightly)
+		if(stem IN_LIST label_${label})
+			list(APPEND TEST_LABELS ${label})
+		endif()
+	endforeach()
+	set(timeout ${timeout_default})
+	if(DEFINED timeout_${stem})
+		set(timeout ${timeout_${stem}})
 	endif()
-	math(EXPR limit "${TEST_TIMEOUT} - 10")
-	drover_long(process-${name})
-	file(GLOB script */${name}.sh)
-	add_test(NAME process-${name}
-		COMMAND timeout ${limit}
-			bash ${script}
-			${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
-			${TEST_UNPARSED_ARGUMENTS})
+	math(EXPR limit "${timeout} - 10")
+	add_test(NAME process-${name} COMMAND timeout ${limit}
+		bash ${CMAKE_CURRENT_SOURCE_DIR}/${script}
+		${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${TEST_UNPARSED_ARGUMENTS})
+	set(environment DROVER_SOURCE=${CMAKE_SOURCE_DIR}
+		DROVER_BUILD=${CMAKE_BINARY_DIR}
+		DROVER_SANITIZE=${DROVER_SANITIZE})
 	set_tests_properties(process-${name} PROPERTIES
-		LABELS "process;${TEST_LABELS};${long}" SKIP_RETURN_CODE 77
-		TIMEOUT ${TEST_TIMEOUT} COST ${TEST_TIMEOUT}
-		ENVIRONMENT "DROVER_SOURCE=${CMAKE_SOURCE_DIR};DROVER_BUILD=${CMAKE_BINARY_DIR}")
+		LABELS "process;${area};${TEST_LABELS}" SKIP_RETURN_CODE 77
+		TIMEOUT ${timeout} ENVIRONMENT "${environment}")
 endfunction()
 
-drover_process_test(core-clock-jump)
-drover_process_test(core-confirm)
-drover_process_test(core-gpu)
-drover_process_test(core-hung LABELS long)
-drover_process_test(core-killed)
-drover_process_test(core-reload)
-drover_process_test(detect-program)
-drover_process_test(core-silent-backend)
-drover_process_test(core-listen)
-drover_process_test(core-tls)
-drover_process_test(cluster-recover TIMEOUT 400)
-drover_process_test(cluster-begin TIMEOUT 400)
-drover_process_test(cluster-large TIMEOUT 400)
-drover_process_test(cluster-ipv6 TIMEOUT 400)
-drover_process_test(cluster-moved TIMEOUT 400)
-drover_process_test(cluster-reach TIMEOUT 400)
-drover_process_test(cluster-dialing TIMEOUT 400)
-drover_process_test(cluster-forsaken TIMEOUT 400)
-drover_process_test(cluster-requests TIMEOUT 400)
-drover_process_test(cluster-guest)
-drover_process_test(cluster-goodbye)
-drover_process_test(cluster-view)
-drover_process_test(cluster-undo TIMEOUT 400)
-drover_process_test(cluster-expired TIMEOUT 400)
-drover_process_test(cluster-rekey TIMEOUT 400)
-drover_process_test(cluster-misled TIMEOUT 400)
-drover_process_test(cluster-captured TIMEOUT 400)
-drover_process_test(cluster-audit TIMEOUT 400)
-drover_process_test(cluster-removed TIMEOUT 400)
-drover_process_test(cluster-named TIMEOUT 400)
-add_executable(recertify helpers/recertify.c)
-target_link_libraries(recertify PRIVATE drover-tls)
-set_target_properties(recertify PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(page-commands)
-drover_process_test(cluster-notices)
-drover_process_test(cluster-notify TIMEOUT 360)
-add_executable(cluster-guest helpers/cluster-guest.c)
-target_link_libraries(cluster-guest PRIVATE drover-core-parts)
-set_target_properties(cluster-guest PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(join)
-drover_process_test(join-limit)
-drover_process_test(cluster-drain)
+# CI upgrades from the last release.  The rest of the matrix runs nightly.
+function(add_upgrade_tests name script)
+	foreach(release ${DROVER_RELEASES})
+		if(name STREQUAL released AND release STREQUAL
+		    DROVER_LAST_RELEASE)
+			add_process_test(${name} ${script} ${release}
+				LABELS long)
+		else()
+			add_process_test(${name}-${release} ${script} ${release}
+				LABELS nightly)
+		endif()
+	endforeach()
+endfunction()
 
-# A node of another cluster that lets nodes in.
-add_executable(join-server helpers/join-server.c)
-target_link_libraries(join-server PRIVATE drover-tls PkgConfig::JANSSON)
-set_target_properties(join-server PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-
-drover_process_test(backend-real TIMEOUT 400)
-drover_process_test(backend-found)
-drover_process_test(backend-key)
-drover_process_test(backend-several TIMEOUT 400)
-drover_process_test(backend-kinds TIMEOUT 400)
-drover_process_test(backend-run)
-drover_process_test(backend-taken)
-drover_process_test(start-again)
-drover_process_test(flight-damaged)
-drover_process_test(drain-real TIMEOUT 400)
-drover_process_test(faults-real TIMEOUT 400)
-drover_process_test(models-real TIMEOUT 400)
-drover_process_test(models-near TIMEOUT 600)
-drover_process_test(models-file TIMEOUT 400)
-drover_process_test(models-spread TIMEOUT 600)
-drover_process_test(models-pieces TIMEOUT 400)
-drover_process_test(copies-real TIMEOUT 400)
-drover_process_test(copies-busy TIMEOUT 400)
-drover_process_test(models-damaged TIMEOUT 400)
-drover_process_test(placement TIMEOUT 500)
-drover_process_test(placement-demand TIMEOUT 400)
-drover_process_test(placement-llama TIMEOUT 400)
-drover_process_test(tuning-affinity TIMEOUT 400)
-drover_process_test(tuning-confined LABELS night TIMEOUT 1000)
-drover_process_test(tuning-kept TIMEOUT 400)
-drover_process_test(tuning-limit TIMEOUT 400)
-drover_process_test(tuning-ollama TIMEOUT 400)
-drover_process_test(tuning-refused TIMEOUT 400)
-drover_process_test(tuning-undone TIMEOUT 400)
-drover_process_test(spread TIMEOUT 500)
-drover_process_test(spread-user)
-drover_process_test(unusual)
-drover_process_test(fault-wrong)
-drover_process_test(plans-two-real TIMEOUT 400)
-drover_process_test(router-forward TIMEOUT 400)
-drover_process_test(router-reload)
-drover_process_test(router-manage TIMEOUT 400)
-drover_process_test(router-nodes TIMEOUT 400)
-drover_process_test(clusters TIMEOUT 400)
-drover_process_test(router-conformance TIMEOUT 400)
-drover_process_test(router-models TIMEOUT 400)
-drover_process_test(router-answers TIMEOUT 400)
-drover_process_test(router-conformance-llama TIMEOUT 400)
-drover_process_test(router-keys)
-drover_process_test(router-subject TIMEOUT 400)
-drover_process_test(router-limits)
-drover_process_test(router-usage TIMEOUT 400)
-drover_process_test(router-user TIMEOUT 400)
-drover_process_test(router-api)
-drover_process_test(router-clear)
-drover_process_test(router-drain TIMEOUT 400)
-drover_process_test(router-breaker TIMEOUT 400)
-drover_process_test(telemetry)
-drover_process_test(router-blame)
-drover_process_test(router-nonsense TIMEOUT 400)
-drover_process_test(router-frozen TIMEOUT 400)
-drover_process_test(hang-real TIMEOUT 600)
-drover_process_test(stuck-real TIMEOUT 400)
-drover_process_test(quarantine-real TIMEOUT 400)
-drover_process_test(hang-night LABELS night TIMEOUT 40000)
-drover_process_test(rest-real TIMEOUT 400)
-drover_process_test(slow-real TIMEOUT 400)
-# Beside other tests the sound servers starve as well, and then none is slower.
-set_tests_properties(process-slow-real PROPERTIES RUN_SERIAL TRUE)
-drover_process_test(router-breaker-real TIMEOUT 400)
-drover_process_test(router-hedge)
-drover_process_test(router-cache TIMEOUT 400)
-drover_process_test(router-batch TIMEOUT 400)
-drover_process_test(router-resume TIMEOUT 400)
-drover_process_test(router-resume-ollama TIMEOUT 400)
-drover_process_test(router-room TIMEOUT 400)
-drover_process_test(router-replaced)
-drover_process_test(router-context)
-drover_process_test(router-load TIMEOUT 400)
-drover_process_test(router-place)
-drover_process_test(router-newcomer)
-drover_process_test(router-headers)
-drover_process_test(router-registry)
-drover_process_test(router-newcomer-far)
-drover_process_test(router-nameless)
-drover_process_test(router-files)
-drover_process_test(router-http)
-drover_process_test(router-http2)
-drover_process_test(router-size TIMEOUT 400)
-drover_process_test(router-translated)
-# It tells by the waits of others that the loop was free.
-set_tests_properties(process-router-translated PROPERTIES RUN_SERIAL TRUE)
-drover_process_test(router-newer TIMEOUT 400)
-drover_process_test(router-servers)
-drover_process_test(router-translated-errors)
-drover_process_test(router-translated-real)
-drover_process_test(router-upload TIMEOUT 400)
-drover_process_test(router-stop)
-drover_process_test(router-websocket)
-drover_process_test(repair-real LABELS night TIMEOUT 500)
-drover_process_test(effects-real TIMEOUT 400)
-drover_process_test(plans-ollama-real TIMEOUT 400)
-drover_process_test(plans-real TIMEOUT 400)
-drover_process_test(plans-switch TIMEOUT 400)
-drover_process_test(backports-entry)
-if(NOT DROVER_SANITIZE)
-	drover_process_test(libdrover-install)
-endif()
-drover_process_test(reproducible-build LABELS night TIMEOUT 600)
-drover_process_test(quickstart LABELS long TIMEOUT 600)
-# Its compilers take all processors, and would starve real servers beside it.
-set_tests_properties(process-quickstart PROPERTIES RUN_SERIAL TRUE)
-drover_process_test(install-tree)
-
-# A writer of the segment the console tests look at.
-add_executable(console-writer helpers/console-writer.c
-	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture.c
-	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture_served.c)
-target_link_libraries(console-writer PRIVATE drover-static m)
-set_target_properties(console-writer PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-
-# A writer of the segment that the tests of droverstat read.
-add_executable(stat-writer helpers/stat-writer.c)
-target_link_libraries(stat-writer PRIVATE drover-static)
-set_target_properties(stat-writer PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-# The parent and its processes, see parent-library.sh.
-add_subdirectory(helpers)
-drover_process_test(prometheus TIMEOUT 400)
-drover_process_test(parent-file)
-drover_process_test(parent-supervision)
-drover_process_test(parent-end)
-drover_process_test(parent-directories)
-drover_process_test(parent-arguments)
-drover_process_test(parent-notify)
-drover_process_test(gpu-watchdog)
-drover_process_test(service-mode)
-drover_process_test(effector-door)
-drover_process_test(effector-places)
-drover_process_test(effector-logs)
-drover_process_test(effector-user TIMEOUT 400)
-drover_process_test(service-files)
-drover_process_test(service-rights)
-drover_process_test(backend-brief)
-drover_process_test(backend-droverd TIMEOUT 400)
-drover_process_test(stat-follow)
-drover_process_test(stat-image)
-drover_process_test(stat-liveness)
-drover_process_test(stat-openmetrics)
-drover_process_test(stat-usage)
-
-# Runs a program on a terminal of its own.
-add_executable(pty-run helpers/pty-run.c)
-set_target_properties(pty-run PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-target_link_libraries(pty-run PRIVATE util)
-
-drover_process_test(console-tmux)
-drover_process_test(console-writer-ends)
-drover_process_test(console-terminal)
-drover_process_test(console-plain)
-drover_process_test(console-droverd)
-add_executable(flight-steps helpers/flight-steps.c)
-target_link_libraries(flight-steps PRIVATE drover-flight)
-set_target_properties(flight-steps PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(history TIMEOUT 400)
-drover_process_test(history-full TIMEOUT 400)
-drover_process_test(rest TIMEOUT 300)
-drover_process_test(capacity)
-drover_process_test(console-drain)
-drover_process_test(console-connect)
-drover_process_test(console-drain-real TIMEOUT 400)
-drover_process_test(console-heal-real TIMEOUT 400)
-
-# Answers of our own for the tests of droverctl.
-add_executable(answer-server helpers/answer-server.c)
-set_target_properties(answer-server PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(ctl-acts)
-drover_process_test(ctl-recover)
-drover_process_test(ctl-errors)
-drover_process_test(ctl-follow)
-drover_process_test(ctl-logs)
-drover_process_test(ctl-backends TIMEOUT 400)
-drover_process_test(ctl-droverd)
-# The management API.
-drover_process_test(api-curl)
-drover_process_test(api-accounts)
-drover_process_test(api-keys)
-add_executable(api-idle helpers/api-idle.c)
-set_target_properties(api-idle PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(api-idle LABELS long)
-
-# The one door for state: what was acknowledged, on disks that fill up and
-# files that are damaged.
-add_executable(state-audit helpers/state-audit.c)
-target_link_libraries(state-audit PRIVATE drover-store)
-set_target_properties(state-audit PROPERTIES
-	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-drover_process_test(core-door TIMEOUT 400)
-drover_process_test(core-door-service TIMEOUT 400)
-drover_process_test(core-door-full TIMEOUT 400)
-drover_process_test(core-door-damage TIMEOUT 400)
-
-# Several nodes on loopback.
-drover_process_test(cluster TIMEOUT 400)
-drover_process_test(cluster-killed TIMEOUT 400)
-drover_process_test(cluster-stopped TIMEOUT 400)
-drover_process_test(cluster-damage TIMEOUT 400)
-drover_process_test(cluster-clock TIMEOUT 400)
-drover_process_test(cluster-partition TIMEOUT 400)
-drover_process_test(cluster-isolated TIMEOUT 400)
-drover_process_test(cluster-full TIMEOUT 400)
-drover_process_test(cluster-silent TIMEOUT 400)
-drover_process_test(cluster-mended TIMEOUT 400)
-drover_process_test(cluster-tls TIMEOUT 400)
-drover_process_test(cluster-fifteen LABELS night TIMEOUT 900)
-drover_process_test(cluster-stun)
-drover_process_test(cluster-heal TIMEOUT 400)
-drover_process_test(cluster-quorum TIMEOUT 400)
-drover_process_test(cluster-restore TIMEOUT 400)
-# Beside the released version, which the first of them builds.
-foreach(name released released-back released-join released-leaders)
-	drover_process_test(${name} LABELS night TIMEOUT 1200)
-	set_tests_properties(process-${name} PROPERTIES RUN_SERIAL TRUE)
+foreach(area ${areas})
+	file(GLOB scripts CONFIGURE_DEPENDS
+		RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*.sh)
+	foreach(script ${scripts})
+		cmake_path(GET script STEM name)
+		if(name MATCHES "^released")
+			add_upgrade_tests(${name} ${script})
+		elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
+			add_process_test(${name} ${script})
+		endif()
+	endforeach()
 endforeach()
-drover_process_test(console-cluster TIMEOUT 400)
-drover_process_test(console-clusters)
-drover_process_test(console-lost TIMEOUT 400)
 
-# The router under load: mock backends and clients of tests/load.
-drover_process_test(load-tools)
-drover_process_test(router-malformed)
-drover_process_test(router-chaos TIMEOUT 400)
-drover_process_test(router-killed)
-drover_process_test(router-begins)
-drover_process_test(router-old)
-drover_process_test(router-tls)
-drover_process_test(router-restart)
-drover_process_test(router-seen)
-drover_process_test(router-drain-load)
-drover_process_test(router-campaign LABELS night TIMEOUT 900)
+add_subdirectory(helpers)

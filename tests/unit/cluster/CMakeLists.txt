@@ -5,7 +5,7 @@ drover_unit_test(cluster-suspicion-days SOURCES suspicion_days.c
 	LIBS drover-cluster detect-virtual)
 add_test(NAME cluster-suspicion-days-long COMMAND test-cluster-suspicion-days)
 set_tests_properties(cluster-suspicion-days-long PROPERTIES TIMEOUT 1200
-	LABELS night ENVIRONMENT "DROVER_DAYS=40")
+	LABELS nightly ENVIRONMENT "DROVER_DAYS=40")
 
 # Where it is reached.
 drover_unit_test(cluster-address SOURCES address.c LIBS drover-cluster)
@@ -31,10 +31,9 @@ drover_unit_test(consensus-killed-several SOURCES killed_several.c
 	LIBS group-test killing)
 set_tests_properties(consensus-killed-several PROPERTIES LABELS long)
 drover_unit_test(consensus-full-disk SOURCES full_disk.c LIBS consensus-test)
-set_tests_properties(consensus-full-disk PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME consensus-killed-long COMMAND test-consensus-killed)
 set_tests_properties(consensus-killed-long PROPERTIES TIMEOUT 1200
-	LABELS night ENVIRONMENT "DROVER_KILLS=300")
+	LABELS nightly ENVIRONMENT "DROVER_KILLS=300")
 
 # Links between nodes, on the loopback.
 add_library(links-test STATIC ends.c)

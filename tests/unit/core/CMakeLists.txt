@@ -24,10 +24,10 @@ drover_unit_test(core-shared_killed SOURCES shared_killed-test.c
 	LIBS core-node killing rules-generate)
 add_test(NAME core-shared_killed-long COMMAND test-core-shared_killed)
 set_tests_properties(core-shared_killed-long PROPERTIES TIMEOUT 1200
-	LABELS night ENVIRONMENT "DROVER_KILLS=30")
-add_test(NAME core-shared_killed-night COMMAND test-core-shared_killed)
-set_tests_properties(core-shared_killed-night PROPERTIES TIMEOUT 2400
-	LABELS night ENVIRONMENT "DROVER_KILLS=all")
+	LABELS nightly ENVIRONMENT "DROVER_KILLS=30")
+add_test(NAME core-shared_killed-nightly COMMAND test-core-shared_killed)
+set_tests_properties(core-shared_killed-nightly PROPERTIES TIMEOUT 2400
+	LABELS nightly ENVIRONMENT "DROVER_KILLS=all")
 
 drover_unit_test(core-telling SOURCES telling-test.c rows.c
 	LIBS drover-core-parts)

@@ -2,7 +2,11 @@ drover_unit_test(router-alike SOURCES alike.c LIBS drover-router-reading)
 drover_unit_test(router-answer SOURCES answer.c LIBS drover-router-reading)
 drover_unit_test(router-traceparent SOURCES traceparent.c
 	LIBS drover-router-reading)
-drover_unit_test(router-confine SOURCES confine.c LIBS drover-router-room)
+# A router with a sanitizer installs no seccomp filter.
+if(NOT DROVER_SANITIZE)
+	drover_unit_test(router-confine SOURCES confine.c
+		LIBS drover-router-room)
+endif()
 drover_unit_test(router-endpoint SOURCES endpoint.c LIBS drover-router-room)
 drover_unit_test(router-forward SOURCES forward.c LIBS drover-router-room)
 target_link_options(test-router-forward PRIVATE -Wl,--wrap=exchange_refuse)
@@ -19,3 +23,4 @@ foreach(part cache catalog context fields form json_scan merge outcome resume
 	drover_unit_test(router-${part} SOURCES ${part}.c
 		LIBS drover-router-surface)
 endforeach()
+set_property(TEST router-caller router-rest APPEND PROPERTY LABELS tsan)

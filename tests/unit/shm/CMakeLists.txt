@@ -33,9 +33,10 @@ endfunction()
 
 segment_stress(segment-stress)
 add_test(NAME segment-stress COMMAND segment-stress -r 2 -s 2)
-set_tests_properties(segment-stress PROPERTIES TIMEOUT 60 LABELS unit)
+set_tests_properties(segment-stress PROPERTIES TIMEOUT 300 LABELS unit)
 add_test(NAME segment-stress-long COMMAND segment-stress -r 3 -s 20)
-set_tests_properties(segment-stress-long PROPERTIES TIMEOUT 120 LABELS long)
+set_tests_properties(segment-stress-long PROPERTIES TIMEOUT 400
+	LABELS "long;cpu")
 
 # The same with one deliberate mistake each (shm/mutant.h): the stress must
 # find what it lets through.  Its three files stand before those of the
@@ -51,7 +52,7 @@ foreach(mutant RANGE 1 5)
 	add_test(NAME segment-mutant-${mutant}
 		COMMAND segment-mutant-${mutant} -m -r 2 -s 60)
 	set_tests_properties(segment-mutant-${mutant} PROPERTIES
-		TIMEOUT 90 LABELS unit)
+		TIMEOUT 400 LABELS unit)
 endforeach()
 
 # The order of loads and stores, verified as a model (spin).

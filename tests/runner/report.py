@@ -1,0 +1,82 @@
+"""Turn the JUnit file of a run into counts and a list of reasons.
+
+A test that cannot check something prints one of these lines, and exits with
+status 77 if it checked nothing at all:
+
+    SKIP: REASON     A tool or a permission is missing.  This is a failure in
+                     a strict run, which must check everything.
+    NOT RUN: REASON  The check does not apply to this hardware or build, or it
+                     has already passed for the same inputs.
+"""
+
+import re
+from dataclasses import dataclass, field
+from pathlib import Path
+from xml.etree import ElementTree
+
+FAILURE = re.compile(r"FAIL|ERROR|WARNING: \w+Sanitizer|runtime error|error:")
+# CUnit prints the name of a case in front of what the case prints.
+NOTE = re.compile(r"(?:^|\.\.\.)((?:SKIP|NOT RUN): .*)", re.MULTILINE)
+ILLEGAL_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
+REASONS_SHOWN = 5
+
+
+@dataclass
+class Results:
+    passed: list[str] = field(default_factory=list)
+    skipped: list[str] = field(default_factory=list)
+    # The lines to show for each test, by its name.
+    failed: dict[str, list[str]] = field(default_factory=dict)
+    notes: dict[str, list[str]] = field(default_factory=dict)
+
+
+def failure_reasons(output: str) -> list[str]:
+    lines = [line[:400] for line in output.splitlines() if line.strip()]
+    telling = [line for line in lines if FAILURE.search(line)]
+    return telling[:REASONS_SHOWN] or lines[-REASONS_SHOWN:]
+
+
+def add_case(results: Results, case: ElementTree.Element,
+             strict: bool) -> None:
+    name = case.get("name")
+    output = case.findtext("system-out") or ""
+    notes = NOTE.findall(output)
+    missing = [note for note in notes if note.startswith("SKIP")]
+    skip = case.find("skipped")
+    # ctest also reports a program that it could not start as skipped.
+    skipped = skip is not None and "SKIP_RETURN_CODE" in skip.get("message")
+
+    if case.get("status") != "run" and not skipped:
+        results.failed[name] = failure_reasons(output) or ["no output"]
+    elif strict and (missing or skipped and not notes):
+        results.failed[name] = [
+            "skipped, but this run must check everything",
+            *(missing or failure_reasons(output))]
+    else:
+        (results.skipped if skipped else results.passed).append(name)
+        if notes:
+            results.notes[name] = notes
+
+
+def read(path: Path, strict: bool) -> Results:
+    results = Results()
+    text = ILLEGAL_IN_XML.sub("?", path.read_text(errors="replace"))
+    for case in ElementTree.fromstring(text).iter("testcase"):
+        add_case(results, case, strict)
+    return results
+
+
+def print_section(title: str, entries: dict[str, list[str]]) -> None:
+    if entries:
+        print(f"\n== {title}")
+    for name, lines in sorted(entries.items()):
+        print(name)
+        for line in lines:
+            print(f"\t{line}")
+
+
+def closing_line(results: Results) -> str:
+    line = f"{len(results.passed)} passed, {len(results.failed)} failed"
+    if results.skipped:
+        line += f", {len(results.skipped)} skipped"
+    return line

@@ -1,0 +1,129 @@
+"""Tests of the test runner, with the real ctest and the real build graph."""
+
+import contextlib
+import io
+import os
+import tempfile
+import unittest
+from fnmatch import fnmatch
+from pathlib import Path
+from unittest import mock
+
+import catalog
+import changed
+import report
+import schedule
+from schedule import SHARES, Timing
+
+
+def shell_test(name, script, *labels, **properties):
+    return catalog.Test(name, "test", ["sh", "-c", script], properties,
+                        set(labels))
+
+
+class RunTest(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.scratch = Path(scratch.name)
+
+    def run_tests(self, tests, timings=None, cores=1):
+        with contextlib.redirect_stdout(io.StringIO()), \
+                mock.patch("schedule.read_timings", lambda: timings or {}), \
+                mock.patch("os.sched_getaffinity", lambda _: range(cores)):
+            schedule.run(tests, self.scratch / "run")
+
+    def results(self, strict):
+        return report.read(self.scratch / "run" / "results.xml", strict)
+
+    def test_only_a_strict_run_fails_for_a_missing_tool(self):
+        self.run_tests([
+            shell_test("whole", "echo 'SKIP: no tool'; exit 77"),
+            shell_test("silent", "exit 77"),
+            shell_test("part", "seq 2000; echo '  Test: a ...SKIP: no tool'"),
+            shell_test("cached", "echo 'NOT RUN: passed before'; exit 77"),
+            shell_test("good", "true")])
+        lenient, strict = self.results(False), self.results(True)
+        self.assertEqual(report.closing_line(lenient),
+                         "2 passed, 0 failed, 3 skipped")
+        self.assertEqual(set(strict.failed), {"whole", "silent", "part"})
+        self.assertIn("SKIP: no tool", strict.failed["part"])
+        self.assertEqual(strict.notes, {"cached": ["NOT RUN: passed before"]})
+
+    def test_every_kind_of_failure_is_counted(self):
+        self.run_tests([
+            shell_test("status", "printf '\\377\\1\\nFAIL: why\\n'; exit 1"),
+            shell_test("signal", "kill -KILL $$"),
+            shell_test("hang", "exec sleep 1000", TIMEOUT=1),
+            shell_test("after-skip", "echo 'SKIP: a part'; exit 1"),
+            catalog.Test("absent", "test", ["/nonexistent"], {})])
+        results = self.results(False)
+        self.assertEqual(report.closing_line(results), "0 passed, 5 failed")
+        self.assertEqual(results.failed["status"], ["FAIL: why"])
+
+    def test_waiting_tests_share_a_core(self):
+        # Each test ends only when all of them have started.
+        count = SHARES // schedule.MINIMUM_SHARES
+        meet = self.scratch / "meet"
+        meet.mkdir()
+        tests = [shell_test(f"wait{i}", f"touch {meet}/{i}; until [ $(ls "
+                            f"{meet} | wc -l) = {count} ]; do sleep 0.1; done",
+                            TIMEOUT=60) for i in range(count)]
+        self.run_tests(tests, {test.name: Timing(60, 1) for test in tests})
+        self.assertEqual(len(self.results(True).passed), count)
+
+    def test_cpu_tests_run_one_per_core_and_longest_first(self):
+        log = self.scratch / "log"
+        seconds = {"short": 2, "longest": 90, "middle": 30}
+        self.run_tests(
+            [shell_test(name, f"echo {name} >>{log}; sleep 0.2; "
+                        f"echo end >>{log}", "cpu") for name in seconds],
+            {name: Timing(time, 0) for name, time in seconds.items()})
+        self.assertEqual(log.read_text().split(),
+                         ["longest", "end", "middle", "end", "short", "end"])
+
+
+class ChangedTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.tests = catalog.load("test")
+
+    def affected(self, *files):
+        return {test.name for test in changed.affected(self.tests, files)}
+
+    def test_a_module_selects_its_own_tests_and_its_users(self):
+        names = self.affected("daemon/schedule/outlier.c")
+        self.assertLessEqual({"schedule-outlier", "router-forward",
+                              "process-router-forward", "lint-style"}, names)
+        self.assertFalse(names & {"segment-stress", "process-cluster-tls"})
+
+    def test_a_public_header_selects_everything(self):
+        self.assertEqual(len(self.affected("include/drover/segment.h")),
+                         len(self.tests))
+
+    def test_a_script_selects_itself_and_no_other_script(self):
+        names = self.affected("tests/process/cluster/join.sh")
+        self.assertEqual({name for name in names if "process-" in name},
+                         {"process-join"})
+
+    def test_a_deleted_folder_is_no_error(self):
+        self.assertIn("lint-tree", self.affected("gone/away/file.c"))
+
+    def test_every_pattern_of_the_table_matches_a_test(self):
+        for row in changed.read_rows():
+            for pattern in row[1:]:
+                self.assertTrue(
+                    any(changed.matches(test, pattern) for test in self.tests),
+                    f"tests/modules: no test matches {pattern}")
+
+    def test_every_product_module_has_a_row(self):
+        rows = changed.read_rows()[:-1]
+        for top in ("daemon", "console"):
+            for name in os.listdir(catalog.SOURCE / top):
+                file = f"{top}/{name}/file.c"
+                self.assertTrue(any(fnmatch(file, row[0]) for row in rows),
+                                f"tests/modules: no row for {top}/{name}")
+
+
+if __name__ == "__main__":
+    unittest.main()
