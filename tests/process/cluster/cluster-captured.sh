@@ -29,6 +29,9 @@ stop_node n2
 run_node n3
 await 20 "n3 leads" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
+# Removing n1 and n2 is refused while the state still lists them as voters.
+await 20 "the state lists n3 as the only voter" has n3 nodes \
+    '[.nodes[] | select(.role == "voter") | .name] == ["n3"]'
 for node in n1 n2; do
 	ctl n3 cluster remove $node --force $node >/dev/null ||
 	    fail "$node stays"

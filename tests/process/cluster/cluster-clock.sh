@@ -56,17 +56,33 @@ jumps() {
 more_jumps() {
 	[ "$(jumps "$1")" -gt "$2" ]
 }
+uptime_ms() {
+	local seconds
+	read -r seconds _ </proc/uptime
+	echo $((10#${seconds/./} * 10))
+}
+last_acked_index() {
+	cut -d' ' -f2 "$work"/?.acked | sort -n | tail -n 1
+}
 # clock NODE SECONDS
 clock() {
-	local was now told
+	local was now told begin elapsed
+	# Cluster time is that of the last log entry, so commit a fresh one.
+	begin=$(uptime_ms)
+	acts_go_on 60
+	await 20 "n2 has a fresh entry" has n2 cluster/status \
+	    ".state.applied_index >= $(last_acked_index)"
 	was=$(cluster_ms)
 	told=$(jumps "$1")
 	set_offset "$1" "$2"
 	await 20 "$1 tells the jump" more_jumps "$1" "$told"
 	acts_go_on 60
 	await 20 "the time of the cluster moves" moved_from "$was"
-	[ "$now" -gt "$was" ] && [ "$now" -lt $((was + 120000)) ] ||
-	    fail "the time of the cluster goes from $was to $now ms"
+	# It must not outrun real time, however long this step took.  The extra
+	# second allows for rounding.
+	elapsed=$(($(uptime_ms) - begin))
+	[ "$now" -gt "$was" ] && [ "$now" -le $((was + elapsed + 1000)) ] ||
+	    fail "cluster time went from $was to $now ms in $elapsed ms"
 }
 clock "$leading" +3600
 clock "$follower" -3600

@@ -6,6 +6,7 @@
 # File systems of its own need a name space, or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
+		rmdir "$work"
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
 	skip "no name space for small file systems here"

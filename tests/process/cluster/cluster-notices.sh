@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-three_voters
+# The leader counts the refusals, so a stall must not change the leader.
+three_voters '  election_timeout: 5s'
 ctl n1 account put ann operator >"$work/put" || fail "no account"
 token=$(ctl n1 account token ann --expires 1h 2>"$work/advice") ||
     fail "no token: $(cat "$work/advice")"

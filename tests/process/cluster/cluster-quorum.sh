@@ -21,10 +21,18 @@ for node in n2 n3 n4; do
 	join_node $node '  standbys: 0'
 done
 await 60 "three voters" members n1 voter 3
+# The roles in the node list follow the Raft configuration with a delay.
+await 60 "the node list shows three voters" has n1 nodes \
+    '[.nodes[] | select(.role == "voter")] | length == 3'
 lone=$(ask n1 nodes | jq -r '[.nodes[] | select(.role == "plain")][0].name')
 voters=$(echo n1 n2 n3 n4 | tr ' ' '\n' | grep -v "$lone")
 # shellcheck disable=SC2086
 set -- $voters
+for node; do
+	await 60 "$node sees three voters" members "$node" voter 3
+	await 60 "$node sees four nodes up" nodes_are "$node" up 4
+done
+await 60 "$lone sees four nodes up" nodes_are "$lone" up 4
 
 kill_node "$2"
 kill_node "$3"

@@ -9,6 +9,9 @@ found_cluster
 join_node n2
 join_node n3
 await 60 "three nodes vote" members n1 voter 3
+# The audit check below needs the state, not only Raft, to list them as voters.
+await 60 "the state of n3 lists three voters" has n3 nodes \
+    '[.nodes[] | select(.role == "voter")] | length == 3'
 await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
 ctl n3 note n3 "before" >/dev/null || fail "no note"
 await 20 "n3 has it" has n3 notes 'any(.notes[]; .text == "before")'

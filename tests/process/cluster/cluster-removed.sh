@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-three_voters
+# The test picks its nodes by role, so a stall must not change the leader.
+three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
 await_keys 4
 await_leader n1

@@ -56,7 +56,9 @@ for path in authority join certificate caller; do
 done
 
 # Another leader, by choice and by force: no request fails.
-ctl n3 cluster transfer n2 | finds -x 'n2 leads' || fail "n2 does not lead"
+# A transfer is abandoned if n2 stalls for one election timeout.  With a longer
+# timeout, cluster-audit.sh checks that the first attempt succeeds.
+await 30 "n2 leads" output_has '^n2 leads$' ctl n3 cluster transfer n2
 ctl n3 cluster transfer n2 | finds -x 'n2 leads' || fail "n2 leads already"
 await 10 "n3 knows" has n3 cluster/status \
     'any(.members[]; .name == "n2" and .role == "leader")'

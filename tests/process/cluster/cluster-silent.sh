@@ -6,6 +6,7 @@
 # A file system of its own needs a name space, or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
+		rmdir "$work"
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
 	fi
 	skip "no name space for small file systems here"
@@ -29,6 +30,7 @@ await 60 "n4 stands by" is_kind n1 n4 standby
 [ "$(leader n1)" != n3 ] || ctl n1 cluster transfer n1 >/dev/null ||
     fail "n3 still leads"
 
+filled=$SECONDS
 dd if=/dev/zero of="$work/n3/state/ballast" bs=4k 2>/dev/null || true
 kill_core n3
 rests() {
@@ -38,7 +40,15 @@ rests() {
 await 30 "the log of n3 does not run" rests
 # It is suspect while its next core is slow to start.
 await 20 "n3 is up" is_up n1 n3
-is_kind n1 n3 voter || fail "n3 lost its seat at once: $(ctl n1 cluster)"
+is_replaced() {
+	has n1 cluster/status '[.members[] | select(.kind == "voter") | .name] |
+	    sort != ["n1", "n2", "n3"]'
+}
+await 60 "the voters change" is_replaced
+# ROLE_DOWN_MS is 30 s, counted from the last response of n3, which may have
+# come a little before the disk was filled.
+[ $((SECONDS - filled)) -ge 25 ] ||
+    fail "n3 was replaced after only $((SECONDS - filled)) s: $(ctl n1 cluster)"
 await 60 "n4 votes" is_kind n1 n4 voter
 await 20 "n3 stands by" is_kind n1 n3 standby
 grep -qh 'the log of n3 has not answered for' "$work"/n?.log ||

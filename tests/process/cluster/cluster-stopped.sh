@@ -32,9 +32,10 @@ late() {
 	    -d '{"object":"n1","text":"late","request":"late"}' \
 	    >"$work/late" 2>&1
 }
-# What n2 had passed on to the sleeper goes to who leads after it.
+# A request that n2 forwarded to the stopped leader must go to its successor.
+# The test collects the response before it lets the stopped core continue.
 passed() {
-	ask n2 notes --max-time 9 -X POST -H 'Content-Type: application/json' \
+	ask n2 notes -X POST -H 'Content-Type: application/json' \
 	    -d '{"object":"n2","text":"passed","request":"passed"}' \
 	    >"$work/passed" 2>&1
 }

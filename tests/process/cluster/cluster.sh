@@ -124,10 +124,9 @@ another_leads() {
 	now=$(leader n4)
 	[ -n "$now" ] && [ "$now" != "$former" ]
 }
-begin=$(date +%s%N)
 kill -TERM "$(pid_of_node "$former")"
+# Only a handover can meet this deadline: it is half the election timeout.
 await 10 "another leads" another_leads
-echo "another leads after $((($(date +%s%N) - begin) / 1000000)) ms"
 await 10 "$former ends" ended "$(pid_of_node "$former")"
 acts_go_on 60
 run_node "$former"

@@ -135,16 +135,23 @@ refused $asia none 404 || fail "a model that nobody has: $(cat "$work/answer")"
 # europe, and the next waits for whichever is free first.
 answered_by asia/b001 $asia mock || fail "not answered here: $(cat "$work/answer")"
 before=$(seen b002)
+# Keep the only local slot busy until a request has overflowed to europe.
+generate $asia mock 600 >"$work/occupant" 2>&1 &
+occupant=$!
+await 30 "the local slot is busy" grep -q '"done":false' "$work/occupant"
+grep -qi '^drover-backend: asia/b001' "$work/occupant" ||
+    fail "the idle local backend was not used: $(head "$work/occupant")"
 for i in 1 2 3 4 5; do
 	generate $asia mock 10 >"$work/at.$i" &
 	waits="${waits:-} $!"
 done
+await 30 "europe receives a request" has_seen b002 $((before + 1))
+kill $(pgrep -P $occupant)
 for pid in $waits; do
 	wait "$pid" || fail "no answer"
 done
 [ "$(cat "$work"/at.* | grep -c '"done":true')" = 5 ] ||
     fail "not all were answered: $(cat "$work"/at.*)"
-[ "$(seen b002)" -gt "$before" ] || fail "europe has had none of them"
 await 30 "nothing to run" peer '.in_flight == 0'
 
 # What came from another cluster goes to none, neither back nor on.

@@ -7,6 +7,8 @@
 found_cluster
 configure n2
 configure n3
+# A distinctive name makes it possible to find the node in the Raft log.
+sed -i 's/^  name: n3$/  name: uninvited/' "$work/n3/drover.conf"
 token=$(invite n1 --uses 2)
 revoked=$(invite n1)
 ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\) .*/\1/p' \
@@ -17,9 +19,10 @@ refused() {
 	! join n3 "$revoked" || fail 'it joins with a token that was revoked'
 	grep -q "$1" "$work/join.out" || fail "not '$1': $(cat "$work/join.out")"
 }
-# entries: how many the log has.
+# Count the mentions of the refused node in the Raft log.  The log index would
+# not do, because the leader appends unrelated entries at any time.
 entries() {
-	ask n1 cluster/status | jq -e .state.applied_index
+	cat "$work"/n1/state/cluster/log/* | grep -ao uninvited | wc -l
 }
 # rows: of the audit that tell of joins.
 rows() {
@@ -27,7 +30,10 @@ rows() {
 }
 
 refused 'the invitation is not valid'
+await 20 "the refusal is in the audit" has n1 audit \
+    'any(.audit[]; .verb == "node.join")'
 before=$(entries)
+[ "$before" -gt 0 ] || fail "the first refusal is not in the Raft log"
 for _ in 1 2 3; do
 	refused 'the invitation is not valid'
 done

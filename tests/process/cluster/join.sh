@@ -87,6 +87,8 @@ serve silent silent
 start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
 asking=$last
 await 10 'the question' [ -d "$state/cluster/joining.new" ]
+# Stop it, so that it cannot time out and release the directory meanwhile.
+kill -STOP "$asking"
 got=0
 timeout 10 "$bin/droverd" -r "$work/run" -s "$state" >"$work/out.log" 2>&1 ||
     got=$?
