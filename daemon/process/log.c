@@ -21,8 +21,9 @@ enum priority {
 };
 
 static const char *log_process = "drover";
-static enum log_level log_level = LOG_LEVEL_INFO;
-static bool log_journal;
+/* A reload changes these while other threads are logging. */
+static _Atomic enum log_level log_level = LOG_LEVEL_INFO;
+static _Atomic bool log_journal;
 
 /* JOURNAL_STREAM names the device and inode of the journal's socket. */
 static bool

@@ -69,7 +69,8 @@ is_news(uint64_t *made, uint64_t now)
 }
 
 static void
-put(struct router_contexts *contexts, SSL_CTX **place, SSL_CTX *context)
+put(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
+    SSL_CTX *context)
 {
 	SSL_CTX *former;
 
@@ -81,12 +82,13 @@ put(struct router_contexts *contexts, SSL_CTX **place, SSL_CTX *context)
 }
 
 SSL_CTX *
-contexts_take(struct router_contexts *contexts, SSL_CTX *const *context)
+contexts_take(struct router_contexts *contexts,
+    SSL_CTX *_Atomic const *context)
 {
 	SSL_CTX *taken;
 
 	/* Plain HTTP takes no lock. */
-	if (*(SSL_CTX *const volatile *)context == NULL)
+	if (*context == NULL)
 		return NULL;
 	uv_mutex_lock(&contexts->mutex);
 	taken = *context;

@@ -17,8 +17,8 @@ struct router;
 
 struct router_contexts {
 	uv_mutex_t	 mutex;
-	SSL_CTX		*clients;	/* NULL: plain HTTP */
-	SSL_CTX		*peers;		/* NULL: in no cluster */
+	SSL_CTX *_Atomic clients;	/* NULL: plain HTTP */
+	SSL_CTX *_Atomic peers;		/* NULL: in no cluster */
 	/* Of their files, when they were made. */
 	uint64_t	 clients_made, peers_made;
 	struct tls_known known;		/* who the peers are */
@@ -31,6 +31,6 @@ void	contexts_look(struct router *router);
 void	contexts_change(struct router *router);
 /* With a reference of its own; NULL: there is none. */
 SSL_CTX	*contexts_take(struct router_contexts *contexts,
-	    SSL_CTX *const *context);
+	    SSL_CTX *_Atomic const *context);
 
 #endif
