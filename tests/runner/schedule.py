@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from catalog import SOURCE, Test, build_directory
@@ -28,6 +29,7 @@ LONG_CPU_S = 4
 SANITIZER_OPTIONS = [
     f"LSAN_OPTIONS=suppressions={SOURCE}/tests/leaks.supp"
     ":print_suppressions=0",
+    f"TSAN_OPTIONS=suppressions={SOURCE}/tests/races.supp",
     "UBSAN_OPTIONS=print_stacktrace=1",
 ]
 
@@ -77,6 +79,19 @@ def shares(test: Test, timing: Timing | None) -> int:
     return min(max(need, MINIMUM_SHARES), SHARES)
 
 
+@cache
+def isolation() -> list[str]:
+    """Return the command that gives a test its own process ids, if allowed.
+
+    Process ids wrap around within a minute of a parallel run, so a signal for
+    a process that has exited could hit another test.
+    """
+    command = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
+    trial = subprocess.run([*command, "true"], stderr=subprocess.DEVNULL,
+                           check=False)
+    return command if trial.returncode == 0 else []
+
+
 def quote(value: object) -> str:
     if isinstance(value, list):
         value = ";".join(value)
@@ -87,6 +102,8 @@ def describe(test: Test, timing: Timing | None, directory: Path) -> str:
     """Return the lines of CTestTestfile.cmake for one test."""
     command = [str(build_directory("test") / "tests" / "measure"),
                str(directory / "times" / test.name), *test.command]
+    if test.labels & {"process", "bench"}:
+        command = isolation() + command
     properties = {
         "TIMEOUT": 300,
         **test.properties,

@@ -4,8 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
-[ -n "$preload" ] || skip "libfaketime is not installed"
+find_faketime
 # Only once they have settled: libfaketime may hang in a process that is
 # started anew.
 place_of() {

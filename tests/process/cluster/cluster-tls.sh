@@ -6,8 +6,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
-preload=$(find /usr/lib -name libfaketime.so.1 2>/dev/null | head -n 1)
-[ -n "$preload" ] || skip "libfaketime is not installed"
+find_faketime
 
 found_cluster
 join_node n2

@@ -96,7 +96,8 @@ timeout 10 "$bin/droverd" -r "$work/run" -s "$state" >"$work/out.log" 2>&1 ||
 kill -KILL "$asking"
 
 # As a service: the files are of its user.
-[ "$(id -u)" -eq 0 ] && id nobody >"$work/id.log" 2>&1 || exit 0
+[ "$(id -u)" -eq 0 ] && id nobody >"$work/id.log" 2>&1 ||
+    skip "only root can act as the user nobody"
 chmod 0755 "$work"
 mkdir -m 0755 "$work/libexec"
 cp "$bin/drover-join" "$work/libexec/drover-join"

@@ -286,7 +286,7 @@ complains 'needs --yes'
 head -c 8000 "$work/backup" >"$work/torn"
 ends 4 "$ctl" restore "$work/torn" --state-directory "$work/state" -y
 complains 'no sound backup'
-if [ "$(id -u)" = 0 ]; then
+if have_root; then
 	# For the user that droverd runs as.
 	mkdir -m 0700 "$work/other"
 	chown 65534:65534 "$work/other"
@@ -315,7 +315,7 @@ has 'it goes on'
 
 # A person at a terminal is shown what moves, and asked.
 tmux() {
-	command tmux -L "ctl$$" "$@"
+	command tmux -S "$work/tmux" "$@"
 }
 cleanup_test() {
 	tmux kill-server 2>/dev/null || true

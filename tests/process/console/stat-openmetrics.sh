@@ -73,7 +73,7 @@ END {
 		print "line " NR ": " $0
 	exit bad
 }' "$work/drover.prom" || fail "not the text of Prometheus"
-if command -v promtool >/dev/null; then
+if have promtool; then
 	promtool check metrics <"$work/drover.prom" || fail "promtool"
 fi
 ends 0 "$stat" -p - -t node

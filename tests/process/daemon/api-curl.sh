@@ -101,7 +101,7 @@ other() {
 await 20 "the next core answers" other
 
 # Others are told apart where this test may be somebody else.
-if [ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null; then
+if have_root && have setpriv; then
 	chmod 0711 "$work" && chmod 0711 "$work/run"
 	chmod 0666 "$work/run/core.sock"
 	as() {

@@ -3,9 +3,7 @@
 # on sampling every second.
 . "$(dirname "$0")/../lib/library.sh"
 
-preload=$(find /usr/lib -maxdepth 3 -name libfaketime.so.1 2>/dev/null |
-    head -n 1)
-[ -n "$preload" ] || skip "libfaketime is not installed"
+find_faketime
 
 echo +0 >"$work/offset"
 mkdir "$work/run" "$work/state"

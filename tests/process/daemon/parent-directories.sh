@@ -42,7 +42,7 @@ as_nobody() {
 }
 
 mkdir -m 0700 "$work/closed"
-if [ "$(id -u)" -eq 0 ]; then
+if have_root; then
 	# Where nobody may look for the programs.
 	cp "$bin/droverd" "$work"
 	chmod 0755 "$work" "$libexec" "$work/droverd"

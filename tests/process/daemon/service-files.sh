@@ -18,7 +18,7 @@ grep -q droverd.service "$work/verify.log" &&
 # The user and the directories, made in a root of the test's own.
 mkdir -p "$root/etc" "$root/run" "$root/var/lib"
 if [ "$(id -u)" -ne 0 ]; then
-	echo 'not tried: sysusers and tmpfiles (need root)'
+	echo 'SKIP: sysusers and tmpfiles need root'
 	exit 0
 fi
 systemd-sysusers --root="$root" "$packaging/drover.sysusers"

@@ -105,7 +105,7 @@ drain_at_terminal() {
 	    "$bin/droverctl drain n1 -r 'new memory'" /dev/null \
 	    >"$work/terminal.log" 2>&1
 }
-if command -v script >/dev/null; then
+if have script; then
 	status=0
 	drain_at_terminal n2 || status=$?
 	[ "$status" -eq 3 ] || fail "another name: status $status"

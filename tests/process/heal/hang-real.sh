@@ -22,7 +22,7 @@ while getopts s:f:c:n: option; do
 	esac
 done
 hang=$DROVER_BUILD/tests/real-hang
-[ -x "$hang" ] || skip "code that hangs is for x86-64 only"
+[ -x "$hang" ] || not_applicable "code that hangs is for x86-64 only"
 command -v jq >/dev/null || skip "jq is not here"
 real_install
 export DROVER_RUNTIME_DIRECTORY=$work/run

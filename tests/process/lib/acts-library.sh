@@ -43,6 +43,12 @@ client() {
 	done
 }
 
+# is_answered PATH BODY: the response, left in $again, asks for no retry.
+is_answered() {
+	again=$(act POST "$@") &&
+	    [[ ! $(number_of "$again") =~ ^(500[1-6]|5010)?$ ]]
+}
+
 # ask_again FILE: the newest acts in it are still remembered by their id:
 # asked for again each is repeated, and nothing comes of it.
 ask_again() {
@@ -52,7 +58,8 @@ ask_again() {
 		[ $((${request##*-} % 8)) -eq 0 ] && continue
 		body="{\"object\":\"${request%-*}\""
 		body+=",\"text\":\"note ${request##*-}\""
-		again=$(act POST notes "$body,\"request\":\"$request\"}")
+		await 60 "a leader to answer $request" is_answered notes \
+		    "$body,\"request\":\"$request\"}"
 		[[ $again == *'"repeated":true'* ]] &&
 		    [ "$(index_of "$again")" = "$index" ] ||
 		    fail "$request at $index asked for again: $again"

@@ -48,9 +48,10 @@ cleanup() {
 	# set -e and signals end a test without a word.
 	[[ $last_command = exit* ]] || [ "$status" -eq 0 ] ||
 	    echo "FAIL: status $status of: $last_command" >&2
-	for pid in $started; do
-		kill -CONT "$pid" 2>/dev/null || true
-		kill -KILL "$pid" 2>/dev/null || true
+	# The id of a process that has exited may belong to another test by now.
+	for pid in $(jobs -rp; jobs -sp); do
+		[[ "$started " != *" $pid "* ]] ||
+		    kill -KILL "$pid" 2>/dev/null || true
 	done
 	kill_marked "DROVER_TEST_DIRECTORY=$work"
 	wait 2>/dev/null || true
@@ -100,8 +101,20 @@ jq() {
 
 # api_request SOCKET SECONDS METHOD PATH [JSON]: print the response of the
 # management API.  It is much cheaper than curl.
+api_client=$bin/../tests/api-request
 api_request() {
-	"$bin/../tests/api-request" "$@"
+	"$api_client" "$@"
+}
+
+# find_faketime: set $preload to libfaketime, or skip the test.
+find_faketime() {
+	for preload in /usr/lib/{*/,}faketime/libfaketime.so.1; do
+		[ ! -e "$preload" ] || break
+	done
+	[ -e "$preload" ] || skip "libfaketime is not installed"
+	# Its workaround for monotonic clocks makes pthread_cond_timedwait()
+	# return at once, and a thread that waits in it then uses a whole core.
+	export FAKETIME_FORCE_MONOTONIC_FIX=0
 }
 
 # time_scale FACTOR: divide the policy timers of the programs that start from
@@ -119,6 +132,15 @@ fail() {
 skip() {
 	echo "SKIP: $*"
 	exit 77
+}
+
+# have PROGRAM, have_root: the condition for a part of a test.  If it is false,
+# the part is reported as skipped.
+have() {
+	command -v "$1" >/dev/null || ! echo "SKIP: a part needs $1"
+}
+have_root() {
+	[ "$(id -u)" -eq 0 ] || ! echo "SKIP: a part needs root"
 }
 
 # not_applicable REASON: the test has no meaning on this hardware.
@@ -180,11 +202,11 @@ gone() {
 # take_ports: sets port_base to the first of sixteen ports that no other test
 # has meanwhile, below those that the kernel gives away.
 take_ports() {
-	local place i slot
+	local place i slot first=$((SRANDOM % 1250))
 	place=${TMPDIR:-/tmp}/drover-test-ports.$UID
 	mkdir -p "$place"
 	for i in $(seq 0 1249); do
-		slot=$((($$ + i) % 1250))
+		slot=$(((first + i) % 1250))
 		port_base=$((10000 + slot * 16))
 		# Those of Ollama and of the router, where nothing says others.
 		[ $((11434 / 16)) -ne $((port_base / 16)) ] || continue

@@ -247,9 +247,3 @@ router_of() {
 		address_of "$1" 7434
 	fi
 }
-
-# Former names, still used by models/spread.sh.
-lay_switch() { :; }
-lay() { add_host "$@"; }
-at() { on_host "$@"; }
-cut_off() { drop_packets "$@"; }

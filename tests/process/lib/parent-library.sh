@@ -24,7 +24,7 @@ start_droverd() {
 does() {
 	local name=$1
 	shift
-	mkdir -p -m 0700 "$run"
+	[ -d "$run" ] || mkdir -m 0700 "$run"
 	echo "$*" >"$run/$name.do"
 }
 

@@ -31,11 +31,6 @@ new() {
 	"$@"
 }
 
-# A release is built without test helpers, so use this tree's even under "old".
-api_request() {
-	"$present/../tests/api-request" "$@"
-}
-
 # The version that each node runs: old or new.
 declare -A version
 

@@ -6,12 +6,10 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/real.sh"
-. "$tests/lib/cluster-library.sh"
 
 real_install
-lay_switch
 for number in 1 2 3; do
-	lay "n$number" "10.0.0.$number/24"
+	add_host "n$number" "10.0.0.$number/24"
 done
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes seat=--plain
@@ -47,7 +45,8 @@ waits_for() {
 }
 # complete NODE TOKENS [CURL OPTION...]
 complete() {
-	at "$1" curl -sS "${@:3}" http://127.0.0.1:11435/v1/completions -d "{
+	on_host "$1" curl -sS "${@:3}" \
+	    http://127.0.0.1:11435/v1/completions -d "{
 	    \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": $2,
 	    \"ignore_eos\": true, \"stream\": true }"
 }
@@ -82,9 +81,9 @@ ctl n3 config reload >/dev/null
 await 120 'an answer of the group' answers n2
 backend big '.spread == "n2,n3" or .spread == "n2, n3"' ||
     fail 'its members are not shown'
-at n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
+on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
     fail 'the RPC server is not on loopback alone'
-[ "$(at n2 curl -so /dev/null -w '%{http_code}' \
+[ "$(on_host n2 curl -so /dev/null -w '%{http_code}' \
     http://127.0.0.1:11435/api/v1/rpc)" = 404 ] ||
     fail 'a client is not refused at the RPC server'
 
@@ -92,7 +91,7 @@ at n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
 ! ctl n1 drain n3 -r kernel --yes >"$work/drain" 2>&1 ||
     fail "a part of the only copy is drained: $(cat "$work/drain")"
 grep -q "big-$$" "$work/drain" || fail "not named: $(cat "$work/drain")"
-start long at n1 curl -sSN -o /dev/null \
+start long on_host n1 curl -sSN -o /dev/null \
     http://127.0.0.1:11435/v1/completions -d "{
     \"model\": \"big-$$\", \"prompt\": \"hello\", \"max_tokens\": 100000000,
     \"ignore_eos\": true, \"stream\": true }"
@@ -115,7 +114,7 @@ kill -KILL "$(rpc_server_of n2)"
 await 60 'the end of an RPC server to be seen' grep -q \
     'waits for n2: its rpc-server or its router has ended' "$log"
 await 120 'an answer with the next RPC server' answers n3
-cut_off 'ip saddr 10.0.0.3' 'ip daddr 10.0.0.3'
+drop_packets 'ip saddr 10.0.0.3' 'ip daddr 10.0.0.3'
 await 90 'the group to end with n3' waits_for 'n3: '
-cut_off
+drop_packets
 await 120 'an answer once n3 is back' answers n2

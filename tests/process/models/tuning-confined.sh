@@ -6,9 +6,9 @@
 . "$tests/lib/real.sh"
 . "$tests/lib/tuning-library.sh"
 [ "$(nproc)" -ge 2 ] && [ "$(nproc)" = "$(nproc --all)" ] ||
-    skip 'it needs two processors or more, and all that there are'
+    not_applicable 'it needs two processors or more, and all that there are'
 [ "$(lscpu -p=core | grep -v '^#' | sort -u | wc -l)" = "$(nproc)" ] ||
-    skip 'where cores have several threads, more are tried first'
+    not_applicable 'where cores have several threads, more are tried first'
 
 real_install
 port=$(free_port) peer=$(free_port)

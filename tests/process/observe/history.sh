@@ -88,7 +88,7 @@ flushed() {
 }
 await 40 "rows of the series" flushed
 # Whatever reads RRD files reads these.
-if command -v rrdtool >/dev/null; then
+if have rrdtool; then
 	rrd=$run/rrd/here/node.rrd
 	rrdtool info "$rrd" | grep -q '^step = 10$' || fail "rrdtool info"
 	rrdtool fetch "$rrd" AVERAGE -s -2min | grep -q '[0-9]: [0-9]' ||

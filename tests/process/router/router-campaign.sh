@@ -12,7 +12,7 @@
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 seconds=${DROVER_CAMPAIGN_SECONDS:-600}
-seed=${DROVER_CAMPAIGN_SEED:-$$}
+seed=${DROVER_CAMPAIGN_SEED:-$RANDOM}
 check=check_once
 router_lines='  silence_time: 2s'
 if [ $((seed % 2)) = 1 ]; then
