@@ -10,7 +10,7 @@ fail() {
 look_at() {
 	room=$1
 	library=$DROVER_BUILD/daemon/$room/libdrover-$room.a
-	sources=$DROVER_SOURCE/daemon/$room
+	sources=daemon/$room
 	[ -f "$library" ] || fail "no $library"
 }
 

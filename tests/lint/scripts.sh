@@ -16,10 +16,10 @@ if [ -n "${DROVER_CHANGED+set}" ]; then
 	    grep -xF -e "$DROVER_CHANGED")
 fi
 for script in "${scripts[@]}"; do
-	# A library has no #! line that names its shell.
+	# A library has no #! line, and sets variables for its users (2034).
 	read -r line <"$script"
-	[[ $line = '#!'* ]] && shell=() || shell=(-s bash)
-	shellcheck "${shell[@]}" -S warning \
+	[[ $line = '#!'* ]] && library=() || library=(-s bash -e SC2034)
+	shellcheck "${library[@]}" -S warning \
 	    -e SC2154,SC2254,SC2206,SC2046,SC1091 "$script" || failed=yes
 done
 [ -z "${failed:-}" ] || exit 1

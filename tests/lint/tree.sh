@@ -3,6 +3,7 @@
 # the paths where it lies, not the hosts that packages come from.  Both are
 # read off this machine, so that the lint holds wherever it runs.
 set -u
+export LC_ALL=C
 failures=0
 mapfile -t files < <(tests/lint/files)
 [ ${#files[@]} -gt 0 ] || { echo "FAIL: found no files"; exit 1; }
@@ -58,11 +59,10 @@ while read -r host; do
 	refuse "$host" "the host of a package registry"
 done < <(registry_hosts | sort -u | grep '\.' | quoted)
 while read -r file; do
-	[ "$(tail -c 1 "$file" | wc -l)" -eq 1 ] || {
-		echo "$file: no newline at its end"
-		failures=$((failures + 1))
-	}
+	echo "$file: no newline at its end"
+	failures=$((failures + 1))
 done < <(printf '%s\n' "${files[@]}" |
-    grep -E '\.(c|h|def|sh|awk|md|cmake|txt|json|[1-8])$')
+    grep -E '\.(c|h|def|sh|awk|md|cmake|txt|json|[1-8])$' |
+    xargs -d '\n' grep -LPz '\n\z')
 echo "${#files[@]} files, $failures breaches"
 [ $failures -eq 0 ]

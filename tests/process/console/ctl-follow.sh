@@ -5,7 +5,7 @@
 
 # page INSTANCE SINCE NEXT SEQUENCE...: the answer to since=SINCE.
 page() {
-	local instance=$1 since=$2 next=$3 events= sequence
+	local instance=$1 since=$2 next=$3 events='' sequence
 	shift 3
 	for sequence; do
 		events="$events${events:+,}{\"sequence\":$sequence,\"time\":

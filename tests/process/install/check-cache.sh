@@ -3,7 +3,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 export XDG_CACHE_HOME=$work/cache
 unset DROVER_TEST_RERUN
-cd "$work"
+cd "$work" || exit
 mkdir seeds
 echo one >seeds/a
 echo 1.0 >version

@@ -225,6 +225,8 @@ ask(int family, const char *script, struct sockaddr_storage *outer, int *code)
 	socklen_t length = family == AF_INET ? sizeof(four) : sizeof(six);
 	int error;
 
+	*outer = (struct sockaddr_storage){ 0 };
+	*code = 0;
 	memcpy(&address, family == AF_INET ? (void *)&four : (void *)&six,
 	    length);
 	server = (struct server){ .script = script };

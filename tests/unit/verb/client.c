@@ -342,7 +342,8 @@ begin_again(void *argument)
 	ssize_t count;
 	int listener, peer;
 
-	count = read(restarted->watch, bytes, sizeof(bytes));
+	if (read(restarted->watch, bytes, sizeof(bytes)) < 0)
+		abort();
 	listener = listen_at(&restarted->address);
 	do {
 		/* Those who only look whether somebody listens send nothing. */
