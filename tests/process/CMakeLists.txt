@@ -4,11 +4,11 @@
 set(areas cluster console daemon heal install models observe router)
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
-set(label_cpu quickstart reproducible-build router-campaign router-size
-	tuning-confined tuning-ollama tuning-refused tuning-undone)
+set(label_cpu quickstart released-leaders reproducible-build router-campaign
+	router-size tuning-confined tuning-ollama tuning-refused tuning-undone)
 
 # Tests that also run against the builds with sanitizers.
-set(label_asan api-curl cluster-killed core-reload ctl-acts history
+set(label_asan api-curl capacity cluster-killed core-reload ctl-acts
 	router-chaos router-http2 router-malformed router-translated)
 set(label_tsan router-batch router-cache router-chaos router-http2
 	router-keys router-reload router-tls router-translated router-websocket)
@@ -21,7 +21,7 @@ set(label_nightly cluster-fifteen hang-nightly repair-real reproducible-build
 # Time limits in seconds.  They only end a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
-set(timeout_hang-nightly 40000)
+set(timeout_hang-nightly 10000)
 set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_router-campaign 900)
@@ -68,6 +68,15 @@ function(add_upgrade_tests name script)
 	endforeach()
 endfunction()
 
+function(add_hang_tests name script)
+	foreach(server ollama old-ollama llama-server)
+		foreach(caller retry leave none)
+			add_process_test(${name}-${server}-${caller} ${script}
+				${server} ${caller})
+		endforeach()
+	endforeach()
+endfunction()
+
 foreach(area ${areas})
 	file(GLOB scripts CONFIGURE_DEPENDS
 		RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*.sh)
@@ -75,6 +84,8 @@ foreach(area ${areas})
 		cmake_path(GET script STEM name)
 		if(name MATCHES "^released")
 			add_upgrade_tests(${name} ${script})
+		elseif(name STREQUAL hang-nightly)
+			add_hang_tests(${name} ${script})
 		elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
 			add_process_test(${name} ${script})
 		endif()

@@ -1,6 +1,5 @@
 #!/bin/bash
-# hang-real at length: each server, each way to hang and each kind of caller
-# twenty times, and long prompts, which are no hangs.
+# hang-nightly.sh PROGRAMS SERVER CALLER: hang-real at length.  It tries each way
+# to hang, and a long prompt, which is no hang, DROVER_TRIALS times.
 exec bash "$(dirname "$0")/hang-real.sh" "$1" -n "${DROVER_TRIALS:-20}" \
-    -s 'ollama old-ollama llama-server' -c 'retry leave none' \
-    -f 'prompt stop runner wait loop'
+    -s "$2" -c "$3" -f 'prompt stop runner wait loop'
