@@ -20,11 +20,12 @@
 
 #include "core/heal/findings.h"
 #include "core/state/shared.h"
+#include "lib/time_scale.h"
 
 /* Evidence of what stands is dated again this often. */
 #define WATCH_REFRESH_MS	60000
 /* For detectors to find again what stood before a start. */
-#define WATCH_GRACE_MS		120000
+#define WATCH_GRACE_MS		policy_time(120000)
 /* After a refusal nothing new is told of that node for so long. */
 #define WATCH_PAUSE_MS		60000
 /* Entries between two samples, at most. */

@@ -4,6 +4,7 @@
 # nobody led at that moment.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 # Who follows goes on to follow, though the leader stands still for a moment.
 three_voters '  election_timeout: 5s'

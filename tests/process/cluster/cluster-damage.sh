@@ -4,6 +4,7 @@
 # the one that it was.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 start_client a

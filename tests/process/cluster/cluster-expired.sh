@@ -3,6 +3,7 @@
 # are known by their keys all the same: they come back, and get new ones.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 seat=--plain join_node n4

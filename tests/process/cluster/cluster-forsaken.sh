@@ -4,6 +4,7 @@
 # a majority of their own.  DROVER_ROUNDS says how many times.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 rounds=${DROVER_ROUNDS:-2}
 
 three_voters

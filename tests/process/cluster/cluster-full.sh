@@ -12,6 +12,7 @@ if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	skip "no name space for small file systems here"
 fi
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 nodes='n1 n2 n3'
 cleanup_test() {
 	local node

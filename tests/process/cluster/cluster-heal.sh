@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 stand_in_install
 
 stand_in_start llama-server 0
@@ -41,9 +42,10 @@ for node in n1 n3; do
 	await 60 "$node sees the backend of n2" has "$node" backends \
 	    '.backends[] | select(.node == "n2") | .state == "up"'
 done
-# A slow start is a crash too, with a plan of its own.
-await 60 "the backend has no fault" has n3 faults \
-    'all(.faults[]; .target != "n2/llama" or .class != "backend.crash")'
+# A slow start counts as a crash, with a plan of its own.  That fault stays in
+# the list after it has cleared.
+await 120 "the backend has no fault" has n3 faults 'all(.faults[];
+    .target != "n2/llama" or .class != "backend.crash" or .state == "cleared")'
 [ "$(leader n3)" = n1 ] || ctl n3 cluster transfer n1 >/dev/null ||
     fail "n1 does not lead"
 

@@ -3,6 +3,7 @@
 # cluster begins, others join it with its token, and have their links.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
+time_scale 4
 
 for node in n1 n2 n3; do
 	add_host "$node" "fd77::${node#n}/64"

@@ -4,6 +4,7 @@
 # stands once, and every node has the same in the end.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 start_client a

@@ -4,6 +4,7 @@
 # leads.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 # n1 leads on, also where it stalls for some seconds.
 three_voters '  election_timeout: 5s'

@@ -3,6 +3,7 @@
 # the authority: events tell it, once a minute each, and the audit has the acts.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 # The leader counts the refusals, so a stall must not change the leader.
 three_voters '  election_timeout: 5s'

@@ -5,6 +5,7 @@
 # heard by another; and in the end all have the same.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
+time_scale 4
 
 nodes='n1 n2 n3'
 add_hosts $nodes

@@ -5,6 +5,7 @@
 # lost.  cluster-moved.sh covers an address change on a running host.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
+time_scale 4
 
 # Let each node detect its address, as it would with DHCP.
 add_hosts n1 n2 n3

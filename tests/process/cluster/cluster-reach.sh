@@ -2,6 +2,7 @@
 # A node that cannot reach the leader asks another member, which passes on.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 # n1 is to lead on, also where it stalls for some seconds.
 three_voters '  election_timeout: 5s'

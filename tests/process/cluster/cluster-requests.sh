@@ -3,6 +3,7 @@
 # who asked for them, also while the leader changes.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 set -o pipefail
 
 found_cluster

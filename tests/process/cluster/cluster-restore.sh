@@ -4,6 +4,7 @@
 # drover-backup(7) says it: one command after the other, and none has to wait.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 await_keys 3

@@ -4,6 +4,7 @@
 # believed when it woke up changes nothing.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 # shellcheck disable=SC2034 # of act, in the library

@@ -3,6 +3,7 @@
 # thought to be lost go on with all that there was.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 
 three_voters
 ctl n1 note n1 "before" >/dev/null || fail "no note"

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/console-library.sh"
+time_scale 4
 
 cluster_port=$port_base
 # Who leads does so on, also where it stalls for some seconds.

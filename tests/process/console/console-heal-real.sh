@@ -10,6 +10,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 . "$tests/lib/console-library.sh"
+time_scale 4
 real_install
 
 # A store of models: one that is referred to, and rubbish of long ago.

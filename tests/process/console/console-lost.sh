@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/console-library.sh"
+time_scale 4
 
 found_cluster
 join_node n2

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
+time_scale 4
 stand_in_install
 cleanup_test() {
 	pkill -KILL -f "server.mjs tiny.gguf ollama ${real_port:-none}" || true

@@ -4,6 +4,7 @@
 # core and of the effector; with all of it in the audit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
+time_scale 4
 
 # The backend that drover runs itself.
 backend llama

@@ -4,6 +4,7 @@
 # operator can restart it, and so does drover once it may.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
+time_scale 4
 
 backend llama
 cleanup_test() {

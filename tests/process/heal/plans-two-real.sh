@@ -3,6 +3,7 @@
 # rolled back; and people who decide on one plan at the same moment.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
+time_scale 4
 
 backend a
 backend b

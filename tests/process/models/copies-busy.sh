@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
+time_scale 4
 
 command -v jq >/dev/null || skip "jq is not here"
 real_install

@@ -4,6 +4,7 @@
 # Where nobody has the file, all stays as it is and a person is called.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
+time_scale 4
 
 settings=('scrub:' '  interval: 2s' 'policies:' '  - name: repair'
     '    class: model.damaged' '    stage: auto')

@@ -4,6 +4,7 @@
 # needs a program of ours.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
+time_scale 4
 
 real_install
 stand_in_start ollama 0

@@ -3,6 +3,7 @@
 # is started where its file is, moves for a drain, and ends when it is idle.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
+time_scale 4
 
 policy=('policies:' '  - name: placement' '    class: placement.*'
     '    stage: auto')

@@ -3,6 +3,7 @@
 # before its node is drained, and comes back when its node is lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
+time_scale 4
 
 node_with_ollama n1 small
 real_post /api/copy '{"source": "tiny", "destination": "Own"}'

@@ -11,6 +11,7 @@ for program in promtool prometheus "${exporter:-prometheus-node-exporter}"; do
 done
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
+time_scale 4
 
 rules=$DROVER_SOURCE/examples/prometheus-rules.yaml
 dashboard=$DROVER_SOURCE/examples/grafana-dashboard.json
