@@ -3,7 +3,6 @@
 # be told is told later; and that nobody leads is told by who is left.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
-time_scale 4
 
 start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/seen"
 # Its port is free for minutes, and must not be given to another meanwhile.
