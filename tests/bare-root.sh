@@ -19,18 +19,24 @@ inputs()
 	package_versions build unit
 }
 
-# Let the builds in the root read this machine's compiler cache.  That cannot
-# hide a missing header or compiler: ccache hashes the ones that it finds.
+# Give the builds in the root a compiler cache that outlives it.  The cache
+# starts with the objects that this machine has used lately, but must be
+# writable, because newer system headers in the root make many of them useless.
+# It cannot hide a missing header or compiler: ccache hashes the ones it finds.
 share_compiler_cache()
 {
-	local here there=$root/home/$user/.cache/ccache
+	local own=$cache/bare-ccache host
 
-	here=$(ccache --get-config cache_dir) && [ -d "$here" ] || return 0
-	in_root su -l "$user" -c 'mkdir -p .cache/ccache .config/ccache'
-	mount --bind -o ro "$here" "$there"
-	printf '%s\n' 'read_only = true' 'stats = false' \
-	    'temporary_dir = /tmp/ccache' \
-	    >"$root/home/$user/.config/ccache/ccache.conf"
+	if [ ! -d "$own" ]; then
+		mkdir -p "$own"
+		host=$(ccache --get-config cache_dir)
+		[ ! -d "$host" ] || (cd "$host" && find . -type f -mmin -120 \
+		    -name '*[MR]' -exec cp --parents -t "$own" {} +) || :
+		echo 'max_size = 1G' >"$own/ccache.conf"
+	fi
+	chown -R "$(in_root id -u "$user")" "$own"
+	in_root su -l "$user" -c 'mkdir .ccache'
+	mount --bind "$own" "$root/home/$user/.ccache"
 }
 
 make_user()
