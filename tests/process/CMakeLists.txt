@@ -4,7 +4,7 @@
 set(areas cluster console daemon heal install models observe router)
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
-set(label_cpu quickstart released-leaders reproducible-build router-campaign
+set(label_cpu quickstart released-leaders reproducible-build
 	router-size tuning-confined tuning-ollama tuning-refused tuning-undone)
 
 # Tests that also run against the builds with sanitizers.
