@@ -28,7 +28,8 @@ static void
 stop_test(int number)
 {
 	(void)number;
-	kill(-test, SIGTERM);
+	if (test > 0)
+		kill(-test, SIGTERM);
 }
 
 static double
@@ -64,6 +65,9 @@ main(int argc, char **argv)
 	if (argc < 3)
 		errx(EX_USAGE, "usage: measure FILE COMMAND [ARGUMENT...]");
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	signal(SIGHUP, stop_test);
+	signal(SIGINT, stop_test);
+	signal(SIGTERM, stop_test);
 	if ((test = fork()) == -1)
 		err(EX_OSERR, "cannot fork");
 	if (test == 0) {
@@ -71,9 +75,6 @@ main(int argc, char **argv)
 		execvp(argv[2], argv + 2);
 		err(127, "cannot run %s", argv[2]);
 	}
-	signal(SIGHUP, stop_test);
-	signal(SIGINT, stop_test);
-	signal(SIGTERM, stop_test);
 	while ((pid = wait(&status)) != test)
 		if (pid == -1 && errno != EINTR)
 			err(EX_OSERR, "cannot wait for %s", argv[2]);

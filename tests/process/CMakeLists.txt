@@ -1,7 +1,8 @@
 # Tests of whole programs.  Each script AREA/NAME.sh is the test process-NAME,
 # with the labels "process" and AREA.  It gets the directory of the programs as
 # its argument, and the trees in DROVER_SOURCE and DROVER_BUILD.
-set(areas cluster console daemon heal install models observe router)
+file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.sh)
+list(FILTER scripts EXCLUDE REGEX "^(lib|helpers)/")
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
 set(label_cpu quickstart released-leaders reproducible-build
@@ -72,24 +73,22 @@ function(add_hang_tests name script)
 	foreach(server ollama old-ollama llama-server)
 		foreach(caller retry leave none)
 			add_process_test(${name}-${server}-${caller} ${script}
-				${server} ${caller})
+				${server} ${caller} stop runner wait loop)
 		endforeach()
+		add_process_test(${name}-${server}-prompt ${script}
+			${server} none prompt LABELS cpu)
 	endforeach()
 endfunction()
 
-foreach(area ${areas})
-	file(GLOB scripts CONFIGURE_DEPENDS
-		RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*.sh)
-	foreach(script ${scripts})
-		cmake_path(GET script STEM name)
-		if(name MATCHES "^released")
-			add_upgrade_tests(${name} ${script})
-		elseif(name STREQUAL hang-nightly)
-			add_hang_tests(${name} ${script})
-		elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
-			add_process_test(${name} ${script})
-		endif()
-	endforeach()
+foreach(script ${scripts})
+	cmake_path(GET script STEM name)
+	if(name MATCHES "^released")
+		add_upgrade_tests(${name} ${script})
+	elseif(name STREQUAL hang-nightly)
+		add_hang_tests(${name} ${script})
+	elseif(NOT (DROVER_SANITIZE AND name STREQUAL libdrover-install))
+		add_process_test(${name} ${script})
+	endif()
 endforeach()
 
 add_subdirectory(helpers)

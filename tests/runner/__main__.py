@@ -4,12 +4,12 @@ import argparse
 import os
 import sys
 import time
-from fnmatch import fnmatch
 
 import catalog
 import changed
 import report
 import schedule
+import selection
 from catalog import SOURCE, Test
 
 RUN_DIRECTORY = SOURCE / "build" / "run"
@@ -32,11 +32,6 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def refuse(message: str) -> None:
-    print(f"tests/run: {message}", file=sys.stderr)
-    sys.exit(EX_USAGE)
-
-
 def load_tests(presets: list[str]) -> list[Test]:
     timings = schedule.read_timings()
     tests = [test for preset in presets for test in catalog.load(preset)]
@@ -46,52 +41,23 @@ def load_tests(presets: list[str]) -> list[Test]:
     return tests
 
 
-def select_named(tests: list[Test], names: list[str]) -> list[Test]:
-    for name in names:
-        if not any(fnmatch(test.name, name) for test in tests):
-            refuse(f'no test is named "{name}"; see tests/run --all --list')
-    return [test for test in tests
-            if any(fnmatch(test.name, name) for name in names)]
-
-
-def select_labelled(tests: list[Test], labels: list[str]) -> list[Test]:
-    known = set().union(*(test.labels for test in tests))
-    for label in labels:
-        if label not in known:
-            refuse(f'no test has the label "{label}"; the labels are '
-                   f'{", ".join(sorted(known))}')
-    return [test for test in tests if test.labels & set(labels)
-            and ("nightly" not in test.labels or "nightly" in labels)]
-
-
-def select_changed(tests: list[Test], commit: str, mode: str) -> list[Test]:
-    try:
-        files = changed.files_since(commit)
-    except changed.GitError as error:
-        refuse(f"cannot find the changed files: {error}")
+def select(tests: list[Test], options: argparse.Namespace) -> list[Test]:
+    if not options.since:
+        return selection.by_name(tests, options.mode, options.names,
+                                 options.label)
+    files = changed.files_since(options.since)
     # The slow linters check only these files.
     os.environ["DROVER_CHANGED"] = "\n".join(files)
-    affected = changed.affected(tests, files)
-    selected = [
-        test for test in affected
-        if catalog.in_mode(test, mode) or "nightly" not in test.labels
-        and ("incremental" in test.labels or changed.is_edited(test, files))]
-    longer = [test for test in affected
-              if test not in selected and catalog.in_mode(test, "long")]
+    if not files:
+        print(f"Nothing has changed since {options.since}.  To test the last "
+              "commit, use --since HEAD~1.", file=sys.stderr)
+        sys.exit(0)
+    selected, others = selection.by_change(tests, options.mode, files)
     print(f"Changed files: {len(files)}.  Affected tests: {len(selected)}"
-          + (f", and {len(longer)} more with --long." if longer else "."),
+          + "".join(f"; {count} more with --{mode}"
+                    for mode, count in others.items() if count) + ".",
           file=sys.stderr)
     return selected
-
-
-def select(tests: list[Test], options: argparse.Namespace) -> list[Test]:
-    if options.names:
-        return select_named(tests, options.names)
-    if options.label:
-        return select_labelled(tests, options.label)
-    if options.since:
-        return select_changed(tests, options.since, options.mode)
-    return [test for test in tests if catalog.in_mode(test, options.mode)]
 
 
 def run(tests: list[Test], options: argparse.Namespace) -> report.Results:
@@ -112,16 +78,21 @@ def record(results: report.Results, tests: list[Test],
                    if preset not in presets)
     known = {test.name for test in tests} | {
         name for name in schedule.read_timings() if name.startswith(absent)}
-    schedule.record_timings(
-        {name: timing
-         for name, timing in schedule.measured(RUN_DIRECTORY).items()
-         if name in results.passed and name not in results.notes}, known)
+    measured = {name: timing
+                for name, timing in schedule.measured(RUN_DIRECTORY).items()
+                if name in results.passed and name not in results.notes}
+    schedule.record_timings(measured, known)
+    print(f"Recorded the times of {len(measured)} tests in tests/timings.")
 
 
 def main() -> int:
     options = parse_arguments()
     tests = load_tests(options.preset)
-    selected = select(tests, options) if tests else []
+    try:
+        selected = select(tests, options) if tests else []
+    except (selection.UsageError, changed.GitError) as error:
+        print(f"tests/run: {error}", file=sys.stderr)
+        return EX_USAGE
     if options.list and not options.broken:
         for test in selected:
             print(test.name)
@@ -130,7 +101,8 @@ def main() -> int:
     if options.record and selected:
         record(results, tests, options.preset)
     for step in options.broken:
-        results.failed[step] = ["see above"]
+        results.failed[step] = report.build_errors(
+            SOURCE / "build" / f"{step.removeprefix('build ')}.log")
 
     report.print_section("what was not checked", results.notes)
     report.print_section("what failed, and why", results.failed)
@@ -138,6 +110,8 @@ def main() -> int:
     print(f"\n== total, after {total} s")
     for name, seconds in options.phase:
         print(f"{seconds:>6} s  {name}")
+    if not results.passed and not results.failed:
+        print("No test passed, so this run does not count as a success.")
     print(report.closing_line(results))
     return 1 if results.failed or not results.passed else 0
 
@@ -146,6 +120,7 @@ if __name__ == "__main__":
     try:
         sys.exit(main())
     except KeyboardInterrupt:
+        print("\ntests/run: interrupted", file=sys.stderr)
         sys.exit(130)
     except BrokenPipeError:
         os._exit(0)

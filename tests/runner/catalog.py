@@ -36,6 +36,10 @@ class Test:
     properties: dict
     labels: set[str] = field(default_factory=set)
 
+    def names(self) -> set[str]:
+        """Return its name, and the name of the same test in other builds."""
+        return {self.name, self.name.removeprefix(f"{self.preset}-")}
+
 
 def build_directory(preset: str) -> Path:
     return SOURCE / "build" / preset
@@ -66,7 +70,8 @@ def load(preset: str) -> list[Test]:
     return tests
 
 
-def in_mode(test: Test, mode: str) -> bool:
+def in_mode(test: Test, mode: str, wanted: frozenset = frozenset()) -> bool:
+    """Return whether a mode runs the test.  It excludes no wanted label."""
     if mode in REQUIRED and REQUIRED[mode] not in test.labels:
         return False
-    return not test.labels & EXCLUDED[mode]
+    return not test.labels & (EXCLUDED[mode] - wanted)

@@ -14,7 +14,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from xml.etree import ElementTree
 
-FAILURE = re.compile(r"FAIL|ERROR|WARNING: \w+Sanitizer|runtime error|error:")
+FAILURE = re.compile(r"FAIL|ERROR|WARNING: \w+Sanitizer|runtime error|error:"
+                     r"|^ +\d+\. \S+:\d+ +- ")
 # CUnit prints the name of a case in front of what the case prints.
 NOTE = re.compile(r"(?:^|\.\.\.)((?:SKIP|NOT RUN): .*)", re.MULTILINE)
 ILLEGAL_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
@@ -34,6 +35,13 @@ def failure_reasons(output: str) -> list[str]:
     lines = [line[:400] for line in output.splitlines() if line.strip()]
     telling = [line for line in lines if FAILURE.search(line)]
     return telling[:REASONS_SHOWN] or lines[-REASONS_SHOWN:]
+
+
+def build_errors(log: Path) -> list[str]:
+    """Return the lines of a build's log that say why it failed."""
+    text = log.read_text(errors="replace") if log.exists() else ""
+    errors = re.findall(r".*(?:error:|CMake Error|undefined ref).*", text)
+    return errors[:REASONS_SHOWN] or ["see the output above"]
 
 
 def add_case(results: Results, case: ElementTree.Element,
@@ -60,6 +68,9 @@ def add_case(results: Results, case: ElementTree.Element,
 
 def read(path: Path, strict: bool) -> Results:
     results = Results()
+    if not path.exists():
+        results.failed["ctest"] = ["it stopped before it wrote its results"]
+        return results
     text = ILLEGAL_IN_XML.sub("?", path.read_text(errors="replace"))
     for case in ElementTree.fromstring(text).iter("testcase"):
         add_case(results, case, strict)

@@ -13,6 +13,7 @@ import catalog
 import changed
 import report
 import schedule
+import selection
 from schedule import SHARES, Timing
 
 
@@ -81,6 +82,41 @@ class RunTest(unittest.TestCase):
             {name: Timing(time, 0) for name, time in seconds.items()})
         self.assertEqual(log.read_text().split(),
                          ["longest", "end", "middle", "end", "short", "end"])
+
+
+class SelectionTest(unittest.TestCase):
+    TESTS = [
+        shell_test("jwt", "", "unit"),
+        shell_test("jwt-slow", "", "unit", "long"),
+        shell_test("jwt-night", "", "unit", "nightly"),
+        shell_test("join", "", "cluster"),
+        shell_test("avahi", "", "cluster", "root"),
+        catalog.Test("asan-jwt", "asan", [], {}, {"unit"})]
+
+    def select(self, mode, names=(), labels=()):
+        return [test.name for test in
+                selection.by_name(self.TESTS, mode, names, labels)]
+
+    def test_names_and_labels_narrow_the_mode(self):
+        self.assertEqual(self.select("quick", labels=["unit"]),
+                         ["jwt", "asan-jwt"])
+        self.assertEqual(self.select("nightly", ["jwt*"]), ["jwt-night"])
+        self.assertEqual(self.select("default", ["j*"], ["cluster"]), ["join"])
+        self.assertEqual(self.select("default", labels=["cluster"]), ["join"])
+
+    def test_a_wildcard_includes_long_but_not_nightly_tests(self):
+        self.assertEqual(self.select("default", ["jwt-*"]), ["jwt-slow"])
+
+    def test_a_full_name_or_its_own_label_reaches_any_test(self):
+        self.assertEqual(self.select("default", ["jwt-night"]), ["jwt-night"])
+        self.assertEqual(self.select("default", labels=["root"]), ["avahi"])
+        self.assertEqual(self.select("default", ["jwt"]), ["jwt", "asan-jwt"])
+
+    def test_a_selection_of_nothing_is_refused(self):
+        with self.assertRaisesRegex(selection.UsageError, "names: jwt"):
+            self.select("default", ["jwtt"])
+        with self.assertRaisesRegex(selection.UsageError, "of --quick"):
+            self.select("quick", labels=["cluster"])
 
 
 class ChangedTest(unittest.TestCase):

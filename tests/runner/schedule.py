@@ -86,7 +86,9 @@ def isolation() -> list[str]:
     Process ids wrap around within a minute of a parallel run, so a signal for
     a process that has exited could hit another test.
     """
-    command = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
+    # After Ctrl-C, unshare must outlive the cleanup of the test.
+    command = ["env", "--ignore-signal=INT",
+               "unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
     trial = subprocess.run([*command, "true"], stderr=subprocess.DEVNULL,
                            check=False)
     return command if trial.returncode == 0 else []

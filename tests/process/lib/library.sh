@@ -45,16 +45,21 @@ sanitizer_reported() {
 
 cleanup() {
 	status=$? last_command=$BASH_COMMAND
+	# After Ctrl-C nobody reads the output, and a second signal may follow.
+	set +e
+	trap '' PIPE TERM
 	# set -e and signals end a test without a word.
 	[[ $last_command = exit* ]] || [ "$status" -eq 0 ] ||
 	    echo "FAIL: status $status of: $last_command" >&2
 	# The id of a process that has exited may belong to another test by now.
-	for pid in $(jobs -rp; jobs -sp); do
-		[[ "$started " != *" $pid "* ]] ||
-		    kill -KILL "$pid" 2>/dev/null || true
-	done
-	kill_marked "DROVER_TEST_DIRECTORY=$work"
-	wait 2>/dev/null || true
+	# The shell's "Killed" messages would look like the cause of a failure.
+	{
+		for pid in $(jobs -rp; jobs -sp); do
+			[[ "$started " != *" $pid "* ]] || kill -KILL "$pid"
+		done
+		kill_marked "DROVER_TEST_DIRECTORY=$work"
+		wait
+	} 2>/dev/null
 	if type cleanup_test >/dev/null 2>&1; then
 		cleanup_test
 	fi

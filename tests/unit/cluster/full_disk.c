@@ -16,6 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tests/unit/mounts.h"
 #include "tests/unit/suite.h"
 
 #define ENTRY_BYTES	8192
@@ -216,11 +217,7 @@ can_mount(void)
 	char probe[] = "/tmp/drover-mount-XXXXXX";
 	bool can;
 
-	if (unshare(CLONE_NEWNS) != 0 &&
-	    unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0)
-		return false;
-	if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-	    mkdtemp(probe) == NULL)
+	if (!mounts_make_private() || mkdtemp(probe) == NULL)
 		return false;
 	can = mount("drover-test", probe, "tmpfs", 0, "size=1m") == 0;
 	if (can)

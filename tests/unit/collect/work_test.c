@@ -158,6 +158,11 @@ nothing_is_known_of_a_socket_of_roots_that_nobody_holds(void)
 {
 	struct work work = { 0 };
 
+	/* Any other user would guess that it is a model server of root's. */
+	if (geteuid() != 0) {
+		suite_skip("inspecting root's processes requires root");
+		return;
+	}
 	CU_ASSERT_TRUE(isnan(look(&work, 1, 0).percent));
 	CU_ASSERT_TRUE(isnan(look(&work, 1, 0).percent));
 	CU_ASSERT_EQUAL(work.at_ns, 0);

@@ -16,6 +16,7 @@
 
 #include "shm/layout.h"
 #include "tests/unit/shm/toy.h"
+#include "tests/unit/mounts.h"
 #include "tests/unit/suite.h"
 
 #define POOL_BYTES	(96u * 1024)
@@ -316,36 +317,6 @@ a_directory_without_permission_is_told(void)
 	toy_leave();
 }
 
-static bool
-write_text(const char *path, const char *text)
-{
-	int file = open(path, O_WRONLY);
-	bool written;
-
-	written = file != -1 &&
-	    write(file, text, strlen(text)) == (ssize_t)strlen(text);
-	close(file);
-	return written;
-}
-
-/* Mounts of its own, with a user namespace where it takes one. */
-static bool
-enter_namespaces(void)
-{
-	char users[32], groups[32];
-
-	if (unshare(CLONE_NEWNS) != 0) {
-		snprintf(users, sizeof(users), "0 %u 1", geteuid());
-		snprintf(groups, sizeof(groups), "0 %u 1", getegid());
-		if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0 ||
-		    !write_text("/proc/self/setgroups", "deny") ||
-		    !write_text("/proc/self/uid_map", users) ||
-		    !write_text("/proc/self/gid_map", groups))
-			return false;
-	}
-	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
-}
-
 /* In a child with a file system of its own, of 64 KB. */
 static int
 create_without_room(void)
@@ -355,7 +326,7 @@ create_without_room(void)
 
 	snprintf(directory, sizeof(directory), "%.*s",
 	    (int)(strrchr(toy_path(), '/') - toy_path()), toy_path());
-	if (!enter_namespaces() ||
+	if (!mounts_make_private() ||
 	    mount("tmpfs", directory, "tmpfs", 0, "size=64k") != 0)
 		return 77;
 	if (create_at(&writer, toy_path()) != -ENOSPC)
