@@ -31,7 +31,8 @@ if(DROVER_WERROR)
 	add_compile_options(-Werror)
 endif()
 if(DROVER_SANITIZE)
-	add_compile_options(-O1 -fsanitize=${DROVER_SANITIZE}
+	# Reports need only line numbers, and full debug information is slow.
+	add_compile_options(-O1 -g1 -fsanitize=${DROVER_SANITIZE}
 		-fno-omit-frame-pointer -fno-sanitize-recover=undefined)
 	add_link_options(-fsanitize=${DROVER_SANITIZE})
 	# These two guess from the optimised code, which a sanitizer changes;

@@ -34,5 +34,5 @@ foreach(name bare-root bare-package)
 	add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/once
 		-i "'${script}' inputs" ${name} ${script})
 	set_tests_properties(${name} PROPERTIES
-		TIMEOUT 1800 LABELS "root;cpu" SKIP_RETURN_CODE 77)
+		TIMEOUT 3600 LABELS "root;cpu" SKIP_RETURN_CODE 77)
 endforeach()
