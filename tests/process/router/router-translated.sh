@@ -23,6 +23,8 @@ router:
   peers: ""
   listen: 127.0.0.1:$router_port
   workers: 1
+  # Requests that pile up while the test is stalled must not be refused.
+  queue_time: 1h
 END
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
