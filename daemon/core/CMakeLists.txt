@@ -7,6 +7,7 @@ add_library(drover-core-parts STATIC
 
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
 	sample/leftovers.c sample/log_reader.c sample/processes.c sample/router_reader.c
+	sample/router_progress.c
 	sample/router_rows.c sample/rows.c sample/traffic.c sample/waiting.c
 	sample/scrub.c sample/scrubber.c sample/waste.c
 

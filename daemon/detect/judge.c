@@ -127,6 +127,23 @@ bound_ms(const struct judge_row *row)
 	return estimate < 1e12 ? (int64_t)estimate : INT64_C(1000000000000);
 }
 
+/*
+ * Check whether clients have received response bytes since the previous row.
+ * The caller must not have passed this row to hang_step() yet.
+ */
+static bool
+has_output(const struct hang *hang, const struct hang_row *row)
+{
+	size_t i, k;
+
+	for (i = 0; row != NULL && i < row->task_count; i++)
+		for (k = 0; k < hang->tasks; k++)
+			if (hang->task[k].model == row->tasks[i].model &&
+			    hang->task[k].came_out < row->tasks[i].came_out)
+				return true;
+	return false;
+}
+
 /* A counter that fell was set back with its server. */
 static bool
 generated(struct judge *judge, const struct judge_row *row)
@@ -137,6 +154,7 @@ generated(struct judge *judge, const struct judge_row *row)
 	if (isfinite(total))
 		judge->tokens_total = total;
 	return grew || row->value[DETECT_BACKEND_tokens] > 0 ||
+	    has_output(&judge->hang, row->hang) ||
 	    ((row->canary == CANARY_GOOD || row->canary == CANARY_WRONG) &&
 	    row->canary_ms > judge->moved_ms);
 }

@@ -1,7 +1,7 @@
 # drover-router: carries requests for models to backends.  What reads bytes
 # of others is pure, and apart for the tests.
-add_library(drover-router-reading STATIC alike.c reader.c tokens.c
-	traceparent.c)
+add_library(drover-router-reading STATIC activity.c alike.c reader.c
+	tokens.c traceparent.c)
 target_link_libraries(drover-router-reading PUBLIC drover-head llhttp)
 
 # What the surface knows of requests, models and lists.

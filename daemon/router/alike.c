@@ -3,21 +3,24 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "router/member.h"
+
 /* Bytes of a token, as far as it is looked for in a whole text. */
 #define PERIOD_MAX	8
 
-/* Members that hold a token, of all servers: "reasoning_content" is one, too.
-   Within the text of a model the quotes have a backslash in front. */
+/* The members that hold a token.  A name also matches as a suffix, so
+   "content" covers "reasoning_content". */
 static const struct alike_name {
 	const char	*text;
 	size_t		 length;
 } names[] = {
 #define NAME(text)	{ text, sizeof(text) - 1 }
-	NAME("response\":\""),
-	NAME("content\":\""),
-	NAME("text\":\""),
-	NAME("thinking\":\""),
-	NAME("delta\":\""),
+	NAME("response\""),
+	NAME("content\""),
+	NAME("text\""),
+	NAME("thinking\""),
+	NAME("reasoning\""),
+	NAME("delta\""),
 #undef NAME
 };
 #define NAMES	(sizeof(names) / sizeof(names[0]))
@@ -35,12 +38,15 @@ hash_value(const char *at, const char *end, uint32_t *hash)
 	return at < end ? at : NULL;
 }
 
-/* False: nothing, or no end of it. */
+/* Check for a complete, non-empty string after a name, which may be NULL. */
 static bool
-is_token(const char *value, const char *end, uint32_t *hash)
+is_token(const char *name_end, const char *end, uint32_t *hash)
 {
-	const char *after = hash_value(value, end, hash);
+	const char *value = member_string(name_end, end), *after;
 
+	if (value == NULL)
+		return false;
+	after = hash_value(value, end, hash);
 	return after != NULL && after > value;
 }
 
@@ -65,12 +71,9 @@ find(struct alike *alike, const char *line, const char *end, uint32_t *hash)
 	if (find_again(alike, line, end, hash))
 		return true;
 	for (i = 0; i < NAMES; i++) {
-		at = memmem(line, (size_t)(end - line), names[i].text,
-		    names[i].length);
-		if (at == NULL ||
-		    !is_token(at + names[i].length, end, hash))
+		at = member_find(line, end, names[i].text, ":\"");
+		if (!is_token(at, end, hash))
 			continue;
-		at += names[i].length;
 		alike->at = at - line <= UINT16_MAX ?
 		    (uint16_t)(at - line) : 0;
 		alike->name = (uint16_t)i;
@@ -79,17 +82,24 @@ find(struct alike *alike, const char *line, const char *end, uint32_t *hash)
 	return false;
 }
 
-/* The parts of a call of a tool are tokens, but repeat for good reasons. */
+static bool
+has_tool_call(const char *line, const char *end)
+{
+	uint32_t hash;
+
+	return member_find(line, end, "\"tool_calls\"", ":[{") != NULL ||
+	    member_find(line, end, "\"function_call\"", ":{") != NULL ||
+	    is_token(member_find(line, end, "\"partial_json\"", ":\""), end,
+	    &hash);
+}
+
+/* Fragments of a tool call count as tokens, but may legitimately repeat. */
 static void
 take_other(struct alike *alike, const char *line, const char *end)
 {
-	static const char call[] = "\"tool_calls\":[{",
-	    reason[] = "\"finish_reason\":\"";
-	size_t length = (size_t)(end - line);
-
-	if (memmem(line, length, call, sizeof(call) - 1) != NULL)
+	if (has_tool_call(line, end))
 		alike->tokens++;
-	else if (memmem(line, length, reason, sizeof(reason) - 1) != NULL)
+	else if (member_find(line, end, "\"finish_reason\"", ":\"") != NULL)
 		alike->ends++;
 }
 
@@ -138,9 +148,9 @@ text_in(const char *tail, size_t length, size_t *text_length)
 	size_t i;
 
 	for (i = 0; i < NAMES; i++) {
-		at = memmem(tail, length, names[i].text, names[i].length);
-		if (at != NULL && is_token(at + names[i].length, end, &hash)) {
-			text = at + names[i].length;
+		at = member_find(tail, end, names[i].text, ":\"");
+		if (is_token(at, end, &hash)) {
+			text = member_string(at, end);
 			break;
 		}
 	}

@@ -1,8 +1,8 @@
 /*
- * How many tokens of an answer have come, and how many of the last ones were
- * the same, which is what a model says whose numbers have become NaN.  It is
- * asked of each token that passes, so it reads no JSON: it looks where the
- * last token was.  Does no I/O.
+ * Count the tokens of a response, and how many of the last ones were equal: a
+ * model whose weights have become NaN repeats one token.  This runs for every
+ * token, so it does not parse JSON, and first tries the previous position.
+ * Liveness must not depend on it; see activity.h.  Does no I/O.
  */
 #ifndef DROVER_ROUTER_ALIKE_H
 #define DROVER_ROUTER_ALIKE_H

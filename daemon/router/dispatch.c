@@ -400,6 +400,7 @@ static void
 tell_answer(struct forward *forward)
 {
 	forward->ticket->held = forward->held;
+	forward->ticket->made = forward->activity.events;
 	if (forward->streams)
 		forward->ticket->alike = forward->alike.count;
 }
@@ -410,7 +411,7 @@ dispatch_began(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 
 	uv_mutex_lock(&dispatch->mutex);
-	forward->ticket->made = forward_made(forward);
+	forward->ticket->made = forward->activity.events;
 	ticket_began(dispatch->schedule, forward->ticket, dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
 }
@@ -425,7 +426,6 @@ dispatch_is_lost(struct forward *forward, bool began,
 
 	uv_mutex_lock(&dispatch->mutex);
 	if (began) {
-		forward->ticket->made = forward_made(forward);
 		tell_answer(forward);
 		forward->held = forward->paused;
 		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
@@ -453,6 +453,18 @@ dispatch_hangs(struct forward *forward)
 	    ticket->backend, dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
 	return hangs;
+}
+
+int64_t
+dispatch_progress_ms(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	int64_t progress_ms;
+
+	uv_mutex_lock(&dispatch->mutex);
+	progress_ms = ticket_progress_ms(forward->ticket);
+	uv_mutex_unlock(&dispatch->mutex);
+	return progress_ms;
 }
 
 int64_t

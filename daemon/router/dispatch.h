@@ -126,6 +126,8 @@ bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
 /* As schedule_hangs(), of the backend that it was sent to. */
 bool	dispatch_hangs(struct forward *forward);
+/* As ticket_progress_ms(). */
+int64_t	dispatch_progress_ms(struct forward *forward);
 /* As ticket_load_ms(). */
 int64_t	dispatch_load_ms(struct forward *forward);
 /* As ticket_hedge(). */

@@ -21,6 +21,9 @@
 
 #define LOST_MS	2000	/* before, nobody asks whether it is */
 
+_Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
+    "a forward must fit in a worker's block");
+
 /* A backend that is asked as well, with a ticket of its own. */
 struct second {
 	struct forward	forward;	/* first: freed as one */
@@ -393,20 +396,34 @@ forward_drained(struct forward *forward)
 	if (!forward->paused)
 		return;
 	forward->paused = false;
+	forward->progress_ms = uv_now(&forward->worker->loop);
 	if (forward->outgoing != NULL)
 		upstream_pause(forward->outgoing, false);
 }
 
 /* Slow is not stuck: a long prompt may take longer than any answer. */
 static bool
-moves(const struct forward *forward, uint64_t silence_ms)
+moves(struct forward *forward, uint64_t silence_ms)
 {
 	const struct ticket *ticket = forward->ticket;
 	struct upstream upstream;
 
+	if (!forward->direct && dispatch_progress_ms(forward) +
+	    (int64_t)silence_ms > dispatch_now_ms())
+		return true;
 	return dispatch_upstream(&forward->worker->router->dispatch,
 	    ticket->node, ticket->backend, &upstream) &&
 	    upstream.moved_ms + (int64_t)silence_ms > dispatch_now_ms();
+}
+
+/* Return the time without progress, which keep-alive comments do not reset. */
+static uint64_t
+time_stalled_ms(const struct forward *forward, uint64_t silent_ms)
+{
+	if (forward->direct || !forward->streams || forward->asks ||
+	    forward->tail_bytes == 0)
+		return silent_ms;
+	return uv_now(&forward->worker->loop) - forward->progress_ms;
 }
 
 /*
@@ -419,6 +436,8 @@ is_lost(struct forward *forward, uint64_t silent_ms,
 {
 	bool began = forward->tail_bytes > 0;
 
+	if (began && forward->streams && !forward->activity.seen)
+		return false;
 	if (forward->direct || forward->fails || (began ?
 	    silent_ms > WORKER_SWEEP_MS && !forward->paused :
 	    silent_ms < LOST_MS))
@@ -473,7 +492,7 @@ forward_look(struct forward *forward)
 	const struct config *config = forward->worker->config;
 	struct upstream_request *outgoing = forward->outgoing;
 	enum ticket_outcome outcome;
-	uint64_t silent_ms;
+	uint64_t silent_ms, stalled_ms;
 	bool connected;
 
 	if (outgoing == NULL) {
@@ -481,7 +500,8 @@ forward_look(struct forward *forward)
 		return;
 	}
 	silent_ms = upstream_silent_ms(outgoing, &connected);
-	if (is_lost(forward, silent_ms, &outcome)) {
+	stalled_ms = time_stalled_ms(forward, silent_ms);
+	if (is_lost(forward, stalled_ms, &outcome)) {
 		upstream_stop(outgoing);
 		forward_give_up(forward, outcome);
 		return;
@@ -503,7 +523,7 @@ forward_look(struct forward *forward)
 	if (forward->paused)
 		return;
 	ask_second(forward);
-	if (silent_ms < (connected ? config->router.silence_time_ms :
+	if (stalled_ms < (connected ? config->router.silence_time_ms :
 	    UPSTREAM_CONNECT_MS) || (connected &&
 	    moves(forward, config->router.silence_time_ms)))
 		return;

@@ -19,6 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "router/activity.h"
 #include "router/alike.h"
 #include "schedule/schedule.h"
 
@@ -40,6 +41,8 @@ struct forward {
 	struct request	*request;
 	struct usage_filter *usage;	/* NULL: the client gets all of it */
 	struct resume	*resume;	/* NULL: no other goes on with it */
+	uint64_t	 progress_ms;	/* of a stream, in loop time */
+	struct activity	 activity;	/* of a stream */
 	struct alike	 alike;		/* of one that streams */
 	uint16_t	 tail_at;	/* where its next byte goes */
 	uint16_t	 tail_bytes;

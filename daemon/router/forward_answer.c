@@ -48,6 +48,7 @@ forward_forget(struct forward *forward)
 	forward->status = 0;
 	forward->tail_bytes = forward->tail_at = 0;
 	memset(&forward->alike, 0, sizeof(forward->alike));
+	memset(&forward->activity, 0, sizeof(forward->activity));
 }
 
 static void
@@ -155,6 +156,9 @@ straighten_tail(struct forward *forward)
 static void
 tell_began(struct forward *forward)
 {
+	/* A keep-alive comment is not the first token. */
+	if (forward->streams && !forward->activity.seen)
+		return;
 	if (!forward->direct && forward->streams && !forward->began)
 		dispatch_began(forward);
 	forward->began = true;
@@ -289,10 +293,13 @@ count_prompt(struct forward *forward, const char *bytes, size_t length)
 	    forward->ticket->prompt_tokens;
 }
 
-/* Also what is said is looked at. */
+/* Record the progress of a stream, and count its tokens. */
 static void
-count_tokens(struct forward *forward, const char *bytes, size_t length)
+scan_stream(struct forward *forward, const char *bytes, size_t length)
 {
+	if (activity_scan(&forward->activity, bytes, length) ||
+	    forward->tail_bytes == 0)
+		forward->progress_ms = uv_now(&forward->worker->loop);
 	alike_in_lines(&forward->alike, bytes, length);
 	forward->request->exchange.tokens = forward->earlier +
 	    forward->alike.tokens;
@@ -321,7 +328,7 @@ on_part(void *context, const char *bytes, size_t length)
 		count_prompt(forward, bytes, length);
 	}
 	if (forward->streams)
-		count_tokens(forward, bytes, length);
+		scan_stream(forward, bytes, length);
 	keep_tail(forward, bytes, length);
 	if (forward->resume != NULL) {
 		bytes = forward_take(forward, bytes, &length);

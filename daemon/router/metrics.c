@@ -18,6 +18,7 @@
 #include "router/thread_job.h"
 #include "router/worker.h"
 #include "shm/clock.h"
+#include "shm/progress_table.h"
 #include "text/openmetrics.h"
 
 /* A snapshot may be written over while it is read. */
@@ -68,6 +69,7 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 
 	if (drover_table_describe(snapshot->segment, index, &described) != 0 ||
 	    !openmetrics_lasts(described.name) ||
+	    strcmp(described.name, PROGRESS_TABLE_NAME) == 0 ||
 	    is_more(snapshot->segment, index) || (scrape->only != NULL &&
 	    strcmp(described.name, scrape->only) != 0))
 		return 0;

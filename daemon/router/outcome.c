@@ -4,16 +4,10 @@
 #include <string.h>
 
 #include "router/json_scan.h"
+#include "router/member.h"
 
 /* So many tokens at the end are looked at; Ollama stops after 30 alike. */
 #define ALIKE_MIN	3
-
-static bool
-begins(const char *bytes, size_t length, const char *text)
-{
-	return length >= strlen(text) &&
-	    memcmp(bytes, text, strlen(text)) == 0;
-}
 
 /* An object of JSON that has an error, and nothing else. */
 static bool
@@ -52,7 +46,7 @@ outcome_of_error(int status, const char *body, size_t length)
 		return outcome_of_refusal(status, body, length);
 	/* Of a long one, which quotes the request, only the begin is here. */
 	if (!find_error(body, length, &error) && (length < OUTCOME_BYTES_MAX ||
-	    !begins(body, length, "{\"error\":")))
+	    member_match(body, body + length, "{\"error\":") == NULL))
 		return TICKET_FAILED;
 	/* It loads its model, or has as many requests as it takes. */
 	if (status == 503)
@@ -64,10 +58,12 @@ outcome_of_error(int status, const char *body, size_t length)
 static bool
 is_error_line(const char *line, size_t length)
 {
-	return begins(line, length, "{\"error\":") ||
-	    begins(line, length, "data: {\"error\":") ||
-	    begins(line, length, "data: {\"type\":\"error\"") ||
-	    begins(line, length, "error: {");
+	const char *end = line + length;
+
+	return member_match(line, end, "{\"error\":") != NULL ||
+	    member_match(line, end, "data:{\"error\":") != NULL ||
+	    member_match(line, end, "data:{\"type\":\"error\"") != NULL ||
+	    member_match(line, end, "error:{") != NULL;
 }
 
 enum ticket_outcome
@@ -102,39 +98,43 @@ last_line(const char *tail, size_t length)
 static bool
 blames_request(struct json_part line)
 {
-	static const char *const names[] = { "\"code\":4", "\"status\":4",
-		"\"status_code\":4", "\"invalid_request_error\"" };
+	static const char *const names[] = { "\"code\"", "\"status\"",
+		"\"status_code\"" };
+	const char *end = line.at + line.length;
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (memmem(line.at, line.length, names[i],
-		    strlen(names[i])) != NULL)
+		if (member_find(line.at, end, names[i], ":4") != NULL)
 			return true;
-	return false;
+	return member_find(line.at, end, "\"invalid_request_error\"", "") !=
+	    NULL;
 }
 
-/* The token in a line of a stream, with its quotes. */
+/*
+ * Return the first non-empty token in a line of a stream.  If the line has
+ * only empty ones, the result has length 0; if it has none, "at" is NULL.
+ */
 static struct json_part
 token_of(struct json_part line)
 {
-	static const char *const names[] = { "\"response\":", "\"content\":",
-		"\"text\":", "\"thinking\":", "\"delta\":" };
-	const char *end = line.at + line.length, *at = NULL, *quote;
+	static const char *const names[] = { "\"response\"", "content\"",
+		"\"text\"", "\"thinking\"", "\"reasoning\"", "\"delta\"" };
+	const char *end = line.at + line.length, *at, *quote;
+	struct json_part token = { 0 };
 	size_t i;
 
-	for (i = 0; i < sizeof(names) / sizeof(names[0]) && at == NULL; i++) {
-		at = memmem(line.at, line.length, names[i],
-		    strlen(names[i]));
-		if (at != NULL)
-			at += strlen(names[i]);
+	for (i = 0; i < sizeof(names) / sizeof(names[0]) && token.length == 0;
+	    i++) {
+		at = member_string(member_find(line.at, end, names[i], ":\""),
+		    end);
+		if (at == NULL)
+			continue;
+		for (quote = at; quote < end && *quote != '"'; quote++)
+			quote += *quote == '\\' && quote + 1 < end;
+		if (quote < end)
+			token = (struct json_part){ at, (size_t)(quote - at) };
 	}
-	if (at == NULL || at == end || *at != '"')
-		return (struct json_part){ 0 };
-	quote = at + 1;
-	while (quote < end && *quote != '"')
-		quote += *quote == '\\' ? 2 : 1;
-	return quote < end ? (struct json_part){ at, (size_t)(quote - at) } :
-	    (struct json_part){ 0 };
+	return token;
 }
 
 static bool
@@ -161,15 +161,16 @@ repeats_itself(const char *tail, size_t length)
 static bool
 is_last(struct json_part line)
 {
-	static const char *const marks[] = {
+	static const char *const marks[][2] = {
 		/* Ollama; /v1/messages; /v1/responses; /completion */
-		"\"done\":true", "\"done\": true", "\"total_duration\":",
-		"\"message_stop\"", "\"output_tokens\":", "\"predicted_n\":" };
+		{ "\"done\"", ":true" }, { "\"total_duration\"", ":" },
+		{ "\"message_stop\"", "" }, { "\"output_tokens\"", ":" },
+		{ "\"predicted_n\"", ":" } };
 	size_t i;
 
 	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
-		if (memmem(line.at, line.length, marks[i],
-		    strlen(marks[i])) != NULL)
+		if (member_find(line.at, line.at + line.length, marks[i][0],
+		    marks[i][1]) != NULL)
 			return true;
 	return false;
 }
@@ -180,7 +181,8 @@ last_event(const char *tail, size_t length, bool *ends)
 {
 	struct json_part line = last_line(tail, length);
 
-	*ends = begins(line.at, line.length, "data: [DONE]");
+	*ends = member_match(line.at, line.at + line.length,
+	    "data:[DONE]") != NULL;
 	return *ends ? last_line(tail, (size_t)(line.at - tail)) : line;
 }
 

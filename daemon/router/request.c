@@ -406,6 +406,11 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->ahead = NAN;
 	row->ttft = request->first_ms == 0 ? NAN :
 	    since(request, request->first_ms);
+	/* After only keep-alive comments, the prompt is still being read. */
+	if (request->forward != NULL && request->forward->streams &&
+	    request->forward->tail_bytes > 0 &&
+	    !request->forward->activity.seen)
+		row->ttft = NAN;
 	row->duration = since(request,
 	    uv_now(&((struct worker *)worker)->loop));
 	/* A vector is there as soon as its text is read. */

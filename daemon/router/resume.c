@@ -5,11 +5,12 @@
 #include <string.h>
 
 #include "router/edits.h"
+#include "router/member.h"
 #include "router/outcome.h"
 
 static const struct resume_api apis[] = {
 #define API(path, member, chat, servers)				\
-	{ path, "\"" member "\":\"", sizeof(member) + 3, chat, servers }
+	{ path, "\"" member "\"", sizeof(member) + 1, chat, servers }
 	API("/api/chat", "content", true, false),
 	API("/api/generate", "response", false, false),
 	API("/v1/chat/completions", "content", true, false),
@@ -60,9 +61,10 @@ resume_suits(const struct resume *resume, enum drover_backend_kind server)
 }
 
 static bool
-has(struct json_part line, const char *word)
+has(struct json_part line, const char *name, const char *pattern)
 {
-	return memmem(line.at, line.length, word, strlen(word)) != NULL;
+	return member_find(line.at, line.at + line.length, name, pattern) !=
+	    NULL;
 }
 
 static bool
@@ -71,13 +73,15 @@ is_blank(struct json_part line)
 	return line.length == 1 || (line.length == 2 && line.at[0] == '\r');
 }
 
-/* What stands in the quotes; within them each one has a backslash. */
+/* Return the contents of the string after the name that ends at that offset. */
 static struct json_part
 value_at(struct json_part line, size_t at)
 {
-	const char *begin = line.at + at, *end = line.at + line.length;
-	const char *quote = begin;
+	const char *end = line.at + line.length;
+	const char *begin = member_string(line.at + at, end), *quote = begin;
 
+	if (begin == NULL)
+		return (struct json_part){ 0 };
 	while (quote < end && *quote != '"')
 		quote += *quote == '\\' ? 2 : 1;
 	return quote < end ? (struct json_part){ begin,
@@ -93,7 +97,8 @@ is_there(const struct resume *resume, struct json_part line)
 	return resume->at >= api->member_length &&
 	    line.length > resume->at &&
 	    memcmp(line.at + resume->at - api->member_length, api->member,
-	    api->member_length) == 0;
+	    api->member_length) == 0 &&
+	    member_string(line.at + resume->at, line.at + line.length) != NULL;
 }
 
 static struct json_part
@@ -104,10 +109,10 @@ find_token(struct resume *resume, struct json_part line)
 
 	if (is_there(resume, line))
 		return value_at(line, resume->at);
-	at = memmem(line.at, line.length, api->member, api->member_length);
+	at = member_find(line.at, line.at + line.length, api->member, ":\"");
 	if (at == NULL)
 		return (struct json_part){ 0 };
-	resume->at = (uint32_t)(at - line.at + api->member_length);
+	resume->at = (uint32_t)(at - line.at);
 	return value_at(line, resume->at);
 }
 
@@ -122,13 +127,12 @@ keep_token(struct resume *resume, struct json_part token)
 static void
 keep_id(struct resume *resume, struct json_part line)
 {
-	static const char name[] = "\"id\":\"";
-	const char *at = memmem(line.at, line.length, name, sizeof(name) - 1);
+	const char *at = member_find(line.at, line.at + line.length, "\"id\"",
+	    ":\"");
 	struct json_part id = { 0 };
 
 	if (at != NULL)
-		id = value_at(line, (size_t)(at - line.at) +
-		    sizeof(name) - 1);
+		id = value_at(line, (size_t)(at - line.at));
 	if (id.at != NULL && id.length + 3 <= sizeof(resume->id)) {
 		resume->id[0] = '"';
 		memcpy(resume->id + 1, id.at, id.length);
@@ -276,9 +280,10 @@ is_failure(struct json_part line)
 static bool
 is_more_than_text(struct json_part line)
 {
-	return has(line, "\"tool_calls\":[") || has(line, "\"thinking\":\"") ||
-	    has(line, "\"reasoning_content\":\"") ||
-	    has(line, "\"reasoning\":\"");
+	return has(line, "\"tool_calls\"", ":[") ||
+	    has(line, "\"thinking\"", ":\"") ||
+	    has(line, "\"reasoning_content\"", ":\"") ||
+	    has(line, "\"reasoning\"", ":\"");
 }
 
 /* Without a token: it is the first of an answer, of its end, or an error. */
@@ -291,11 +296,11 @@ take_other(struct resume *resume, struct json_part line)
 		text_add(&resume->error, line.at, line.length);
 		if (line.at[0] != '{')
 			text_add(&resume->error, "\n", 1);
-	} else if (has(line, "data: [DONE]") || has(line, "\"done\":true") ||
-	    is_more_than_text(line)) {
+	} else if (has(line, "data:", "[DONE]") ||
+	    has(line, "\"done\"", ":true") || is_more_than_text(line)) {
 		put_line(resume, line, &resume->last);
 		let_go(resume);
-	} else if (resume->ends || has(line, "\"finish_reason\":\"")) {
+	} else if (resume->ends || has(line, "\"finish_reason\"", ":\"")) {
 		resume->ends = true;
 		put_line(resume, line, &resume->last);
 	} else if (resume->again) {

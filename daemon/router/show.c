@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <math.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,9 +15,11 @@
 #include "router/handlers.h"
 #include "router/worker.h"
 #include "shm/clock.h"
+#include "shm/progress_table.h"
 
 #define MILLISECOND_NS	INT64_C(1000000)
 #define REQUESTS_MAX	2000
+#define TABLE_PROGRESS	DROVER_TABLES
 
 /* As many rows as there is room for; more are not shown. */
 static const uint32_t rows_max[DROVER_TABLES] = {
@@ -44,12 +47,25 @@ static const char *const event_kinds[EVENTS] = {
 #undef EVENT
 };
 
+static const struct segment_column progress_columns[] = {
+#define COLUMN(name, type, semantics, unit, help)			\
+	{ #name, unit, help, NULL, DROVER_TYPE_##type,			\
+	    DROVER_SEMANTICS_##semantics,				\
+	    offsetof(struct progress_row, name),			\
+	    sizeof(((struct progress_row *)NULL)->name) }
+	COLUMN(model, CHAR, ID, "none", "name of the model"),
+	COLUMN(backend, CHAR, ID, "none", "backend that serves it"),
+	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)")
+#undef COLUMN
+};
+
 /* The room that tables have in core.seg, for all nodes, costs memory here. */
 int
 show_create(struct segment_writer **writer, const char *path, mode_t mode,
     const uint32_t rows[DROVER_TABLES])
 {
-	struct segment_table tables[DROVER_TABLES];
+	struct segment_table tables[DROVER_TABLES + 1];
+	uint32_t counts[DROVER_TABLES + 1];
 	struct segment_schema schema = segment_core_schema;
 	struct segment_options options = { .mode = mode };
 	uint32_t i;
@@ -57,9 +73,21 @@ show_create(struct segment_writer **writer, const char *path, mode_t mode,
 	for (i = 0; i < DROVER_TABLES; i++) {
 		tables[i] = schema.tables[i];
 		tables[i].rows_max = rows[i] > 0 ? rows[i] : 1;
+		counts[i] = rows[i];
 	}
+	counts[TABLE_PROGRESS] = PROGRESS_ROWS_MAX;
+	tables[TABLE_PROGRESS] = (struct segment_table){
+		.name = PROGRESS_TABLE_NAME,
+		.help = "when each busy model last sent a response byte",
+		.columns = progress_columns,
+		.column_count = sizeof(progress_columns) /
+		    sizeof(progress_columns[0]),
+		.row_bytes = sizeof(struct progress_row),
+		.rows_max = PROGRESS_ROWS_MAX
+	};
+	schema.table_count = DROVER_TABLES + 1;
 	schema.tables = tables;
-	options.pool_bytes = segment_pool_bytes(&schema, rows);
+	options.pool_bytes = segment_pool_bytes(&schema, counts);
 	return segment_create(writer, path, &schema, &options);
 }
 
@@ -117,7 +145,7 @@ put(struct show *show, enum drover_core_table table, uint32_t *count,
 
 /* Those of the last time that are not there any more. */
 static void
-settle(struct show *show, enum drover_core_table table, uint32_t count)
+settle(struct show *show, uint32_t table, uint32_t count)
 {
 	uint32_t slot;
 
@@ -167,6 +195,22 @@ put_route(struct show *show, uint32_t *count,
 	row.prompt_speed = route->prompt_speed;
 	row.nonsense = wall_ns(show, route->nonsense_ms, now_ms);
 	put(show, DROVER_TABLE_ROUTE, count, &row);
+}
+
+static void
+put_progress(struct show *show, uint32_t *count,
+    const struct schedule_route *route, int64_t now_ms)
+{
+	struct progress_row row;
+
+	if (route->in_flight == 0 || route->progress_ms == 0 ||
+	    *count == PROGRESS_ROWS_MAX)
+		return;
+	memset(&row, 0, sizeof(row));
+	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
+	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
+	row.last = wall_ns(show, route->progress_ms, now_ms);
+	(void)segment_put(show->writer, TABLE_PROGRESS, (*count)++, &row);
 }
 
 static void
@@ -264,8 +308,8 @@ take_standings(struct show *show, int64_t now_ms)
 
 /* Those that stand so. */
 static void
-put_routes(struct show *show, uint32_t *count, size_t places,
-    enum schedule_standing wanted, int64_t now_ms)
+put_routes(struct show *show, uint32_t *count, uint32_t *progress_count,
+    size_t places, enum schedule_standing wanted, int64_t now_ms)
 {
 	struct dispatch *dispatch = &show->router->dispatch;
 	struct schedule_route route;
@@ -283,6 +327,8 @@ put_routes(struct show *show, uint32_t *count, size_t places,
 		/* Another cluster may have many models. */
 		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
 			put_route(show, count, &route, now_ms);
+		if (found)
+			put_progress(show, progress_count, &route, now_ms);
 	}
 }
 
@@ -290,7 +336,7 @@ static void
 put_schedule(struct show *show)
 {
 	struct dispatch *dispatch = &show->router->dispatch;
-	uint32_t routes = 0, queues = 0;
+	uint32_t routes = 0, progress = 0, queues = 0;
 	struct schedule_queue queue;
 	int64_t now_ms = dispatch_now_ms();
 	size_t i, places = take_standings(show, now_ms);
@@ -298,9 +344,10 @@ put_schedule(struct show *show)
 	int standing;
 
 	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
-		put_routes(show, &routes, places,
+		put_routes(show, &routes, &progress, places,
 		    (enum schedule_standing)standing, now_ms);
 	settle(show, DROVER_TABLE_ROUTE, routes);
+	settle(show, TABLE_PROGRESS, progress);
 	for (i = 0; found; i++) {
 		uv_mutex_lock(&dispatch->mutex);
 		found = schedule_queue(dispatch->schedule, i, &queue,

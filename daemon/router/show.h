@@ -22,7 +22,8 @@ struct show {
 	struct segment_writer		*writer;
 	int64_t				 started_ns;
 	int64_t				 offset_ns;	/* wall time at 0 ms */
-	uint32_t			 shown[DROVER_TABLES];	/* rows */
+	/* Rows of each table; the last is the table "progress". */
+	uint32_t			 shown[DROVER_TABLES + 1];
 	struct drover_request_row	 ended[SHOW_ENDED];
 	size_t				 ended_next;
 	unsigned char			*standings;	/* of routes, now */

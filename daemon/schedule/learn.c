@@ -376,6 +376,9 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 {
 	bool whole = comes_whole(ticket);
 
+	/* The events of a stream count even if no token was recognized. */
+	if (!whole && tokens < ticket->made)
+		tokens = ticket->made;
 	if (whole && ticket->cold)
 		/* Much of its time the model was loaded. */;
 	else if (outcome == TICKET_DONE ||

@@ -190,7 +190,7 @@ struct ticket {
 	uint32_t		 prompt_counted; /* by the backend: tokens */
 	float			 prompt_speed;	/* said by it: a second */
 	uint32_t		 alike;		/* its last tokens: sense.h */
-	uint32_t		 made;		/* tokens of a stream, so far */
+	uint32_t		 made;		/* events of a stream, so far */
 	bool			 held;		/* its client reads slowly */
 	bool			 plain;		/* asks for no context */
 	bool			 resumes;	/* another backend may go on
@@ -296,6 +296,9 @@ bool	schedule_hangs(struct schedule *schedule, const char *node,
  */
 bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
+/* Return when its backend last sent any client a response byte for its model,
+   or 0 if it never has or the ticket is not running. */
+int64_t	ticket_progress_ms(const struct ticket *ticket);
 /* For so long its model may be loaded yet, where it runs; 0: it is there. */
 int64_t	ticket_load_ms(const struct ticket *ticket);
 /*
@@ -349,6 +352,7 @@ struct schedule_route {
 	uint64_t	requests, failures, tokens;
 	double		ttft_p50, ttft_p90, tpot_p50, tpot_p90;	/* ms, NaN */
 	double		prompt_speed;	/* tokens a second, NaN */
+	int64_t		progress_ms;	/* of the last response byte; 0 */
 	int64_t		nonsense_ms;	/* several got some; 0: sense.h */
 };
 

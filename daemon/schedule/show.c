@@ -75,6 +75,7 @@ schedule_route(const struct schedule *schedule, size_t index,
 	row->prompt_speed = prompt_speed_slowest(&route->prompt);
 	if (row->prompt_speed == 0)
 		row->prompt_speed = NAN;
+	row->progress_ms = route->answered_ms;
 	row->nonsense_ms = route->sense.several_ms;
 	return true;
 }

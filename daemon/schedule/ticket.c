@@ -405,6 +405,14 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 }
 
 int64_t
+ticket_progress_ms(const struct ticket *ticket)
+{
+	const struct sched_route *route = ticket->route;
+
+	return ticket->state == TICKET_RUNS ? route->answered_ms : 0;
+}
+
+int64_t
 ticket_load_ms(const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;

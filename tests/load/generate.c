@@ -132,6 +132,20 @@ put_chunk(char *to, size_t size, const char *part, size_t length)
 	return (size_t)snprintf(to, size, "%zx\r\n%s\r\n", length, part);
 }
 
+/* Apply the manners that change the format.  Returns the new length. */
+static size_t
+change_format(enum manner manner, char part[ANSWER_PART_BYTES], size_t length)
+{
+	char *name;
+
+	if (manner == MANNER_ping)
+		return (size_t)snprintf(part, ANSWER_PART_BYTES, ": ping\n\n");
+	name = manner == MANNER_novel ? strstr(part, "\"response\"") : NULL;
+	if (name != NULL)
+		name[1] = 'x';
+	return length;
+}
+
 /* The next part as it goes over the wire. */
 static size_t
 put_part(struct client *client, char *to, size_t size)
@@ -140,6 +154,7 @@ put_part(struct client *client, char *to, size_t size)
 	size_t length = answer_part(&client->answer, client->next, part);
 	size_t count = 0;
 
+	length = change_format(client->manner, part, length);
 	if (client->next == 0) {
 		mock_log(client, "began");
 		count = put_head(client, to, size, length);

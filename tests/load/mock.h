@@ -34,6 +34,8 @@
 	MANNER(less, "half of the answer, as if it were all") \
 	MANNER(wrong, "another byte in the middle of the answer") \
 	MANNER(twice, "the end of a stream twice") \
+	MANNER(novel, "sends the tokens of /api/generate in an unknown field") \
+	MANNER(ping, "sends keep-alive comments instead of tokens") \
 	MANNER(load, "loads its model first, for three seconds") \
 	MANNER(leak, "each request takes a slot and never gives it back")
 

@@ -6,6 +6,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "core/sample/router_progress.h"
 #include "schedule/model_name.h"
 #include "shm/clock.h"
 
@@ -87,8 +88,8 @@ add_request(const struct drover_request_row *request,
 }
 
 /*
- * Rows of requests that have ended go some time, and take their tokens with
- * them: so only what grew came out.
+ * Any response byte is progress.  A router of an earlier release reports only
+ * tokens; their sum falls when a request ends, so only an increase counts.
  */
 static void
 look_at(struct backend_waiting *waiting, const struct router_reader *router,
@@ -97,7 +98,8 @@ look_at(struct backend_waiting *waiting, const struct router_reader *router,
 	struct waiting_model *model = find_model(waiting,
 	    number_of(route->model));
 	const struct drover_request_row *request;
-	struct requests requests = { .count = 0 };
+	struct requests requests = {
+		.answered_ns = router_progress_ns(router, route) };
 	double speed = route->prompt_speed;
 	size_t i;
 

@@ -546,6 +546,30 @@ an_engine_that_stood_still_is_proved_by_a_canary(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
 }
 
+static void
+output_without_recognized_tokens_is_progress(void)
+{
+	struct hang_task task = { .model = 3, .requests = 1 };
+	struct hang_row hang = { .tasks = &task, .task_count = 1,
+		.steps = NAN, .prompt_speed = NAN };
+	struct server server;
+	int i;
+
+	start(&server);
+	work(&server, 1, 0);
+	server.row.hang = &hang;
+	server.row.work_percent = 100;
+	for (i = 0; i < 600; i++) {
+		hang.at_ms = server.row.at_ms + 1000;
+		task.came_out++;
+		go(&server, 1);
+		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK),
+		    VERDICT_BAD);
+		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_PREFILL),
+		    VERDICT_BAD);
+	}
+}
+
 /* It may have been the other that answered it. */
 static void
 a_canary_proves_no_engine_beside_another(void)
@@ -703,6 +727,7 @@ static const struct suite_test tests[] = {
 	TEST(slow_against_its_peers_from_the_first_token),
 	TEST(one_that_tells_nothing_is_slow_by_its_requests),
 	TEST(an_engine_that_stood_still_is_proved_by_a_canary),
+	TEST(output_without_recognized_tokens_is_progress),
 	TEST(a_canary_proves_no_engine_beside_another),
 	TEST(silence_alone_is_less_than_sure),
 	TEST(one_without_a_model_works_when_it_answers),

@@ -1,3 +1,4 @@
+drover_unit_test(router-activity SOURCES activity.c LIBS drover-router-reading)
 drover_unit_test(router-alike SOURCES alike.c LIBS drover-router-reading)
 drover_unit_test(router-answer SOURCES answer.c LIBS drover-router-reading)
 drover_unit_test(router-traceparent SOURCES traceparent.c

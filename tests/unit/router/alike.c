@@ -40,6 +40,12 @@ each_server_is_understood(void)
 		"event: content_block_delta\ndata: {\"type\":"
 		"\"content_block_delta\",\"index\":0,\"delta\":{\"type\":"
 		"\"text_delta\",\"text\":\"%\"}}\n\n",
+		"data: {\"choices\":[{\"delta\":{\"content\":\"\","
+		"\"reasoning\":\"%\"}}]}\n\n",
+		"data: {\"choices\": [{\"delta\": {\"content\": null, "
+		"\"reasoning\": \"%\"}}]}\n\n",
+		"{\"model\": \"m\", \"response\": \"%\", \"done\": false}\n",
+		"{ \"type\" : \"text\" , \"text\"\t:  \"%\" }\n",
 	};
 	size_t i;
 
@@ -108,6 +114,24 @@ only_tokens_are_counted(void)
 	CU_ASSERT_EQUAL(alike.ends, 1);
 }
 
+static void
+tool_calls_are_counted_with_any_spacing(void)
+{
+	static const char answer[] =
+	    "data: {\"delta\": {\"tool_calls\": [ {\"index\": 0}]}}\n\n"
+	    "data: {\"delta\": {\"function_call\": {\"name\": \"f\"}}}\n\n"
+	    "data: {\"delta\": {\"partial_json\": \"{\"}}\n\n"
+	    "data: {\"delta\": {\"partial_json\": \"\"}}\n\n"
+	    "data: {\"delta\": {\"tool_calls\": []}}\n\n"
+	    "data: {\"finish_reason\": \"tool_calls\"}\n\n";
+
+	memset(&alike, 0, sizeof(alike));
+	alike_in_lines(&alike, answer, strlen(answer));
+	CU_ASSERT_EQUAL(alike.tokens, 3);
+	CU_ASSERT_EQUAL(alike.count, 0);
+	CU_ASSERT_EQUAL(alike.ends, 1);
+}
+
 static uint32_t
 tail(const char *text)
 {
@@ -123,6 +147,8 @@ a_whole_answer_is_known_by_its_end(void)
 	    "\"GGGGGGGGGGGGGGGGGGGGGGGG\"}}],\"usage\":{}}"), 24);
 	CU_ASSERT_EQUAL(tail("{\"response\":\"It is a good answer.\","
 	    "\"done\":true}"), 1);
+	CU_ASSERT_EQUAL(tail("{\"response\": \"@@@@@@@@@@@@@@@@@@@@@@@@\"}"),
+	    24);
 	/* Too short to tell, no text, and one that begins before. */
 	CU_ASSERT_EQUAL(tail("{\"response\":\"yes\",\"done\":true}"), 0);
 	CU_ASSERT_EQUAL(tail("{\"models\":[\"a\",\"a\",\"a\",\"a\"]}"), 0);
@@ -142,6 +168,8 @@ static const struct suite_test tests[] = {
 	    a_line_may_be_longer_than_the_last },
 	{ "a token in two pieces is left out",
 	    a_token_in_two_pieces_is_left_out },
+	{ "tool calls are counted with any spacing",
+	    tool_calls_are_counted_with_any_spacing },
 	{ "only tokens are counted", only_tokens_are_counted },
 	{ "a whole answer is known by its end",
 	    a_whole_answer_is_known_by_its_end },

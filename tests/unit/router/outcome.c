@@ -199,6 +199,20 @@ requests_of_one_kind_have_one_shape(void)
 	CU_ASSERT_NOT_EQUAL(shape("not JSON"), 0);
 }
 
+static void
+spacing_does_not_change_the_outcome(void)
+{
+	CU_ASSERT_EQUAL(of_stream(CHUNK("a") "data:[DONE]\n\n"), TICKET_DONE);
+	CU_ASSERT_EQUAL(of_stream("{\"done\" : true}\n"), TICKET_DONE);
+	CU_ASSERT_EQUAL(of_stream(CHUNK("a")
+	    "data: {\"error\": {\"code\": 400}}\n\n"), TICKET_NEUTRAL);
+	CU_ASSERT_EQUAL(of_stream("data: {\"type\": \"error\"}\n\n"
+	    "data: [DONE]\n\n"), TICKET_FAILED);
+	CU_ASSERT_EQUAL(of_stream("{\"reasoning\": \"a\"}\n"
+	    "{\"reasoning\": \"a\"}\n{\"reasoning\": \"a\"}\n"),
+	    TICKET_NEUTRAL);
+}
+
 static const struct suite_test tests[] = {
 	{ "a server that says what is wrong works",
 	    a_server_that_says_what_is_wrong_works },
@@ -206,6 +220,8 @@ static const struct suite_test tests[] = {
 	    a_long_error_is_one_though_its_end_is_cut },
 	{ "another backend may have what one lacks",
 	    another_backend_may_have_what_one_lacks },
+	{ "spacing does not change the outcome",
+	    spacing_does_not_change_the_outcome },
 	{ "a stream has an end", a_stream_has_an_end },
 	{ "an error after tokens counts, unless it is the request's",
 	    an_error_after_tokens_counts_unless_it_is_the_requests },

@@ -365,10 +365,28 @@ tokens_pass_where_they_are(void)
 	resume_free(resume);
 }
 
+/* Otherwise the next backend would repeat text that the client has. */
+static void
+text_is_kept_with_any_spacing(void)
+{
+	struct resume *resume = resume_make(CHAT);
+	struct client client = { .length = 0 };
+	char *request;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(resume);
+	say(&client, resume, "data: {\"delta\": {\"content\": \"one\"}}\n\n"
+	    "data: {\"delta\": {\"content\" : \" two\"}}\n\n", 7);
+	request = ask(resume, ASKED);
+	CU_ASSERT(request != NULL && strstr(request, "\"one two\"") != NULL);
+	free(request);
+	resume_free(resume);
+}
+
 static const struct suite_test tests[] = {
 	{ "two answers are one", two_answers_are_one },
 	{ "an event is ended by the next backend",
 	    an_event_is_ended_by_the_next_backend },
+	{ "text is kept with any spacing", text_is_kept_with_any_spacing },
 	{ "the id stays", the_id_stays },
 	{ "an end is told once", an_end_is_told_once },
 	{ "an answer with its reason is whole",

@@ -1,0 +1,18 @@
+/* Read the table "progress" of router.seg; see shm/progress_table.h. */
+#ifndef DROVER_CORE_ROUTER_PROGRESS_H
+#define DROVER_CORE_ROUTER_PROGRESS_H
+
+#include <stdint.h>
+
+#include <drover/rows.h>
+
+#include "core/sample/router_reader.h"
+
+/*
+ * Return the UNIX time in ns of the last response byte on a route, or 0 if the
+ * route is idle or the time is not known.
+ */
+int64_t	router_progress_ns(const struct router_reader *reader,
+	    const struct drover_route_row *route);
+
+#endif

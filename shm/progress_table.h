@@ -1,0 +1,25 @@
+/*
+ * The table "progress" of router.seg, which tells the core when each model of
+ * a local backend last sent a response byte.  It follows the tables of
+ * core.seg, and has a row only for routes with requests in flight.  It is not
+ * a public interface, and a router of an earlier release does not have it.
+ */
+#ifndef DROVER_SHM_PROGRESS_TABLE_H
+#define DROVER_SHM_PROGRESS_TABLE_H
+
+#include <stdint.h>
+
+#include <drover/rows.h>
+
+#define PROGRESS_TABLE_NAME	"progress"
+#define PROGRESS_ROWS_MAX	1000
+
+/* The core reads rows in place, so new columns must be appended. */
+struct progress_row {
+	struct drover_row_header	header;
+	char				model[96];
+	char				backend[64];
+	int64_t				last;		/* UNIX time, ns */
+};
+
+#endif
