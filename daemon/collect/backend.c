@@ -290,9 +290,12 @@ backend_watch_want_canary(struct backend_watch *watch)
 void
 backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
-	if (strcmp(watch->canary_model, model) != 0)
-		snprintf(watch->canary_model, sizeof(watch->canary_model),
-		    "%s", model);
+	if (strcmp(watch->canary_model, model) == 0)
+		return;
+	snprintf(watch->canary_model, sizeof(watch->canary_model), "%s", model);
+	/* The model of the next canary is chosen when the models are polled. */
+	if (model[0] != '\0')
+		backend_watch_look(watch);
 }
 
 void

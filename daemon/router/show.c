@@ -55,7 +55,8 @@ static const struct segment_column progress_columns[] = {
 	    sizeof(((struct progress_row *)NULL)->name) }
 	COLUMN(model, CHAR, ID, "none", "name of the model"),
 	COLUMN(backend, CHAR, ID, "none", "backend that serves it"),
-	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)")
+	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)"),
+	COLUMN(abandoned, I64, STATE, "none", "1 if clients gave up on it")
 #undef COLUMN
 };
 
@@ -203,13 +204,14 @@ put_progress(struct show *show, uint32_t *count,
 {
 	struct progress_row row;
 
-	if (route->in_flight == 0 || route->progress_ms == 0 ||
+	if ((route->in_flight == 0 && !route->ejected) ||
 	    *count == PROGRESS_ROWS_MAX)
 		return;
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
 	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
 	row.last = wall_ns(show, route->progress_ms, now_ms);
+	row.abandoned = route->abandoned;
 	(void)segment_put(show->writer, TABLE_PROGRESS, (*count)++, &row);
 }
 

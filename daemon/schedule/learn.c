@@ -245,6 +245,45 @@ hear_answer(struct sched_route *route, int64_t now_ms)
 	route->answered_ms = route->backend->answered_ms = now_ms;
 }
 
+/* A route without a history of its own is compared with the slowest replica. */
+static int64_t
+overdue_ms(const struct sched_route *route,
+    const struct silence_request *request)
+{
+	const struct sched_model *model = route->model;
+	int64_t other_ms, most_ms = silence_overdue_ms(&route->silence,
+	    request);
+	uint32_t i;
+
+	if (most_ms > 0)
+		return most_ms;
+	for (i = 0; i < model->count; i++) {
+		other_ms = silence_overdue_ms(&model->routes[i]->silence,
+		    request);
+		if (most_ms < other_ms)
+			most_ms = other_ms;
+	}
+	return most_ms;
+}
+
+/*
+ * Check whether the request has waited much longer than normal.  The time
+ * until another client last received a byte does not count, and neither does
+ * a request that had to load the model.
+ */
+static bool
+is_overdue(const struct sched_route *route, const struct ticket *ticket,
+    const struct silence_request *request, int64_t now_ms)
+{
+	int64_t limit_ms, waited_ms = now_ms - (ticket->given_ms >
+	    route->answered_ms ? ticket->given_ms : route->answered_ms);
+
+	if (ticket->cold || waited_ms <= SILENCE_MIN_MS)
+		return false;
+	limit_ms = overdue_ms(route, request);
+	return limit_ms > 0 && waited_ms > limit_ms;
+}
+
 /* Its backend owes it nothing more.  Only a whole answer, or the beginning
    of one, tells how long they take. */
 static void
@@ -255,6 +294,9 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
 		ticket->prompt_tokens, ticket->whole
 	};
 
+	if (outcome == TICKET_LEFT &&
+	    is_overdue(route, ticket, &request, now_ms))
+		silence_abandoned(&route->silence, ticket->given_ms, now_ms);
 	if (outcome == TICKET_DONE && !ticket->cold)
 		silence_answered(&route->silence, &request,
 		    now_ms - ticket->given_ms, now_ms);

@@ -252,6 +252,8 @@ needs_trial(const struct sched_route *route, int64_t now_ms)
 	const struct breaker *breaker = &route->breaker;
 	int64_t since_ms = route->tried_ms;
 
+	if (route_is_abandoned(route))
+		return !route_is_silent(route, now_ms);
 	if (breaker_state(breaker, now_ms) == DROVER_BREAKER_HALF_OPEN) {
 		if (breaker->trials > 0)
 			return false;

@@ -176,6 +176,12 @@ route_is_silent(const struct sched_route *route, int64_t now_ms)
 	    silence_lasts(&route->silence, now_ms);
 }
 
+bool
+route_is_abandoned(const struct sched_route *route)
+{
+	return route->loaded && silence_is_ejected(&route->silence);
+}
+
 static void
 free_place(struct sched_route *route)
 {

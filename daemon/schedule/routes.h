@@ -200,6 +200,8 @@ void	route_listen(struct sched_route *route);
 int64_t	route_load_ms(const struct sched_route *route);
 /* It takes requests and answers none. */
 bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
+/* Check whether clients gave up on it, and it has not recovered since. */
+bool	route_is_abandoned(const struct sched_route *route);
 
 /* NULL: there is none. */
 struct sched_model *routes_model(const struct routes *routes,

@@ -63,7 +63,8 @@ route_refresh(struct sched_route *route)
 	    route->backend->most < shared)
 		route->backend->most = (uint16_t)shared;
 	route->guarded = !breaker_plain(&route->breaker);
-	route->model->in_doubt |= route->half_open || route->breaker.open;
+	route->model->in_doubt |= route->half_open || route->breaker.open ||
+	    route_is_abandoned(route);
 }
 
 static void

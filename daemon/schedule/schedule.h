@@ -343,6 +343,7 @@ struct schedule_route {
 	char		backend[SCHEDULE_NAME_BYTES];
 	int		breaker;	/* DROVER_BREAKER_* */
 	bool		ejected;
+	bool		abandoned;	/* ejected because clients gave up */
 	bool		silent, ill;	/* others are preferred */
 	bool		abroad;
 	int64_t		since_ms;

@@ -12,6 +12,25 @@ quantile(const struct histogram *histogram, double share, int64_t now_ms)
 	    histogram_quantile(histogram, share, now_ms);
 }
 
+/* Without a healthy replica, an abandoned route still gets the requests. */
+static bool
+has_healthy_replica(const struct sched_route *route, int64_t now_ms)
+{
+	const struct sched_model *model = route->model;
+	const struct sched_route *other;
+	uint32_t i;
+
+	for (i = 0; i < model->count; i++) {
+		other = model->routes[i];
+		if (other != route && other->in_service && !other->leaves &&
+		    !other->open && !other->breaker.open && !other->ill &&
+		    !other->ejected && !route_is_abandoned(other) &&
+		    !route_is_silent(other, now_ms))
+			return true;
+	}
+	return false;
+}
+
 /* One line for the table: why it is not given all that it could take. */
 static void
 say_state(const struct sched_route *route, struct schedule_route *row,
@@ -27,13 +46,16 @@ say_state(const struct sched_route *route, struct schedule_route *row,
 	else if (row->breaker == DROVER_BREAKER_HALF_OPEN)
 		snprintf(row->message, size, "it failed; %u trials run",
 		    breaker->trials);
-	else if (row->ejected)
+	else if (route->ejected)
 		snprintf(row->message, size, "much worse than others; "
 		    "ejected for %.0f s",
 		    (double)(route->outlier.until_ms - now_ms) / 1000);
 	else if (row->ill)
 		snprintf(row->message, size,
 		    "it is unhealthy; others are preferred");
+	else if (row->abandoned)
+		snprintf(row->message, size,
+		    "clients gave up waiting; ejected until a trial succeeds");
 	else if (row->silent)
 		snprintf(row->message, size,
 		    "it sends no response; others are preferred");
@@ -58,6 +80,12 @@ schedule_route(const struct schedule *schedule, size_t index,
 	row->ejected = route->ejected;
 	row->since_ms = route->ejected ? route->outlier.since_ms :
 	    route->breaker.since_ms;
+	row->abandoned = route_is_abandoned(route) &&
+	    has_healthy_replica(route, now_ms);
+	if (row->abandoned && !row->ejected) {
+		row->ejected = true;
+		row->since_ms = route->silence.heard_ms;
+	}
 	row->ill = route->ill;
 	row->abroad = route->abroad;
 	row->silent = route_is_silent(route, now_ms);
@@ -90,7 +118,8 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 	if (index >= schedule->routes.here_count)
 		return false;
 	route = schedule->routes.routes.at[index];
-	if (route->guarded || route->ejected || (route->requests > 0 &&
+	if (route->guarded || route->ejected || route_is_abandoned(route) ||
+	    (route->requests > 0 &&
 	    (route->ill || route_is_silent(route, now_ms))))
 		*standing = SCHEDULE_TROUBLED;
 	else if (route->in_flight > 0)

@@ -1,11 +1,13 @@
 #include "schedule/silence.h"
 
 #include <assert.h>
+#include <math.h>
 
 #define SPEED_SLOW	20	/* tokens a second, where none is known */
 /* A part of the difference is forgotten. */
 #define FIRST_FADES	16
 #define WHOLE_FADES	64	/* their lengths differ more */
+#define PROMPT_FADES	8
 
 static double
 prompts_ms(const struct silence *silence, uint64_t tokens)
@@ -75,6 +77,19 @@ learn(float *usual_ms, double took_ms, float fades)
 		*usual_ms -= (*usual_ms - took) / fades;
 }
 
+static void
+learn_baseline(struct silence *silence, const struct silence_request *request,
+    int64_t took_ms)
+{
+	struct silence_baseline *baseline = &silence->baseline[request->whole];
+
+	baseline->prompt_tokens += ((float)request->prompt_tokens -
+	    baseline->prompt_tokens) /
+	    (baseline->took_ms == 0 ? 1 : PROMPT_FADES);
+	learn(&baseline->took_ms, (double)took_ms,
+	    request->whole ? WHOLE_FADES : FIRST_FADES);
+}
+
 void
 silence_answered(struct silence *silence,
     const struct silence_request *request, int64_t took_ms, int64_t now_ms)
@@ -85,10 +100,59 @@ silence_answered(struct silence *silence,
 	take_off(silence, request);
 	silence_heard(silence, now_ms);
 	silence->begun++;
+	learn_baseline(silence, request, took_ms);
 	if (request->whole)
 		learn(&silence->whole_ms, rest_ms, WHOLE_FADES);
 	else
 		learn(&silence->first_ms, rest_ms, FIRST_FADES);
+}
+
+/*
+ * There are two estimates of the cost of the prompt, and each can be far too
+ * high: the prompt speed may be unknown, and a response that is mostly
+ * generation does not take longer in proportion to its prompt.
+ */
+int64_t
+silence_overdue_ms(const struct silence *silence,
+    const struct silence_request *request)
+{
+	const struct silence_baseline *baseline =
+	    &silence->baseline[request->whole];
+	double by_speed, by_length = 3 * (double)baseline->took_ms;
+
+	if (baseline->took_ms == 0)
+		return 0;
+	by_speed = by_length + 2 * prompts_ms(silence, request->prompt_tokens);
+	by_length *= fmax(1, request->prompt_tokens /
+	    fmax(1, (double)baseline->prompt_tokens));
+	return (int64_t)fmax(SILENCE_MIN_MS, fmin(by_speed, by_length));
+}
+
+static int64_t
+trial_pause_ms(const struct silence *silence)
+{
+	int64_t pause_ms = (int64_t)SILENCE_TRIAL_MS << silence->failed_trials;
+
+	return pause_ms < SILENCE_TRIAL_MAX_MS ? pause_ms :
+	    SILENCE_TRIAL_MAX_MS;
+}
+
+void
+silence_abandoned(struct silence *silence, int64_t given_ms, int64_t now_ms)
+{
+	if (silence->gone && given_ms >= silence->trial_ms &&
+	    trial_pause_ms(silence) < SILENCE_TRIAL_MAX_MS)
+		silence->failed_trials++;
+	if (silence->abandoned < SILENCE_ABANDONED_MAX)
+		silence->abandoned++;
+	silence->gone |= silence->abandoned == SILENCE_ABANDONED_MAX;
+	silence->trial_ms = now_ms + trial_pause_ms(silence);
+}
+
+bool
+silence_is_ejected(const struct silence *silence)
+{
+	return silence->gone && silence->abandoned > 0;
 }
 
 void
@@ -101,7 +165,7 @@ silence_left(struct silence *silence, const struct silence_request *request,
 	if (!lasts || silence->owed > 0)
 		return;
 	silence->gone = true;
-	silence->trial_ms = now_ms + SILENCE_TRIAL_MS;
+	silence->trial_ms = now_ms + trial_pause_ms(silence);
 }
 
 void
@@ -109,6 +173,7 @@ silence_heard(struct silence *silence, int64_t now_ms)
 {
 	silence->heard_ms = now_ms;
 	silence->gone = false;
+	silence->abandoned = silence->failed_trials = 0;
 }
 
 int64_t

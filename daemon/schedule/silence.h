@@ -12,6 +12,11 @@
  * An answer that comes whole has no byte until all of it is generated: while
  * it has such ones a backend may be silent for much longer.
  *
+ * Clients with a short timeout leave before those limits are reached.  If
+ * SILENCE_ABANDONED_MAX of them in a row give up after much longer than such a
+ * request normally takes, the route is treated as silent at once.  The pause
+ * before a trial doubles each time that the client of a trial gives up too.
+ *
  * A server that hangs accepts everything, and answers what is asked of its
  * state.  Does no I/O.
  */
@@ -26,6 +31,8 @@
 #define SILENCE_MIN_MS		2000
 #define SILENCE_WHOLE_MIN_MS	30000
 #define SILENCE_TRIAL_MS	policy_time(30000)
+#define SILENCE_TRIAL_MAX_MS	policy_time(300000)
+#define SILENCE_ABANDONED_MAX	3
 /* Its requests go elsewhere after twice as long, and this. */
 #define SILENCE_LOST_MS		10000
 
@@ -40,6 +47,14 @@ struct silence {
 	float		speed;		/* tokens of prompts a second; 0 */
 	float		load_ms;	/* that its model may take to load */
 	uint32_t	begun;		/* answers, so far */
+	/* Recent times to the first byte, including the prompt, and the mean
+	   length of those prompts; indexed by silence_request.whole. */
+	struct silence_baseline {
+		float	took_ms;	/* 0: no response yet */
+		float	prompt_tokens;
+	}		baseline[2];
+	uint8_t		abandoned;	/* requests in a row */
+	uint8_t		failed_trials;	/* in a row */
 	bool		gone;		/* all left it while it was silent */
 };
 
@@ -58,6 +73,18 @@ void	silence_answered(struct silence *silence,
 /* The request has left it without an answer. */
 void	silence_left(struct silence *silence,
 	    const struct silence_request *request, int64_t now_ms);
+/*
+ * Return how long a client must have waited for its disconnect to count against
+ * the route, or 0 if the route has not yet served such a request.
+ */
+int64_t	silence_overdue_ms(const struct silence *silence,
+	    const struct silence_request *request);
+/* Record that the client of an overdue request, sent at given_ms, gave up.
+   Call this before silence_left(). */
+void	silence_abandoned(struct silence *silence, int64_t given_ms,
+	    int64_t now_ms);
+/* Check whether the route is avoided because clients gave up on it. */
+bool	silence_is_ejected(const struct silence *silence);
 /* A byte of any answer came, or it has shown otherwise that it works. */
 void	silence_heard(struct silence *silence, int64_t now_ms);
 

@@ -9,6 +9,7 @@
 #include "config/key_file.h"
 #include "core/sample/backends.h"
 #include "core/sample/conditions.h"
+#include "core/sample/router_progress.h"
 #include "detect/judge.h"
 #include "process/log.h"
 #include "shm/clock.h"
@@ -245,19 +246,39 @@ shown_entry(const struct backends *backends, size_t which)
 	return NULL;
 }
 
+/* Return a model that the router has ejected and that is idle, or NULL. */
+static const char *
+find_ejected_model(const struct router_reader *router, const char *backend)
+{
+	const struct drover_route_row *route;
+	size_t i;
+
+	for (i = 0; router->lives && (route = router_reader_row(router,
+	    ROUTER_TABLE_ROUTE, i)) != NULL; i++)
+		if (route->ejected && route->in_flight < 1 &&
+		    strcmp(route->backend, backend) == 0 &&
+		    router_progress_is_abandoned(router, route))
+			return route->model;
+	return NULL;
+}
+
 /*
- * Where a breaker is open only a canary tells whether it generates, and lets
- * requests through again.
+ * A backend whose breaker is open, or whose clients gave up, gets no requests.
+ * Only a canary can show whether it has recovered or is stuck.
  */
 static void
-see_to_doubt(struct backends *backends, size_t which)
+see_to_doubt(struct backends *backends, size_t which,
+    const struct router_reader *router)
 {
 	struct backend_entry *entry = shown_entry(backends, which);
+	const char *ejected = find_ejected_model(router,
+	    backends->statuses[which].name);
 
-	if (entry->traffic.open)
+	/* A canary for another model would prove nothing. */
+	backend_watch_doubt(entry->watch, ejected != NULL ? ejected :
+	    entry->traffic.nonsense_model);
+	if (entry->traffic.open || ejected != NULL)
 		backend_watch_want_canary(entry->watch);
-	/* Another model that is fine proves nothing for it. */
-	backend_watch_doubt(entry->watch, entry->traffic.nonsense_model);
 }
 
 void
@@ -293,13 +314,16 @@ is_in_doubt(const struct backend_status *status, double work_percent)
 
 static void
 look_at_processes(struct backend_entry *entry, struct work_round *round,
-    const struct client_count *count, struct backend_status *status)
+    const struct client_count *count, bool ejected,
+    struct backend_status *status)
 {
+	/* A failed canary is proof only if the processes are measured too. */
 	const struct work_question question = {
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
 		.has_runners = backend_traits(status->kind)->has_engines,
-		.in_doubt = is_in_doubt(status, entry->report.percent),
+		.in_doubt = ejected ||
+		    is_in_doubt(status, entry->report.percent),
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
 	work_look(&entry->work, &question, &entry->report);
@@ -355,7 +379,8 @@ look_at_work(struct backends *backends, size_t which,
 	uint64_t inode;
 
 	inode = entry->work.inode;
-	look_at_processes(entry, &backends->round, count, status);
+	look_at_processes(entry, &backends->round, count,
+	    find_ejected_model(router, status->name) != NULL, status);
 	look_at_changes(entry, inode);
 	backend_watch_use(entry->watch, use_of(count,
 	    router_reader_in_flight(router, status->name) +
@@ -405,7 +430,7 @@ count_clients(struct backends *backends,
 		backend_status_conclude(status, counts[i].connections,
 		    (double)counts[i].idle,
 		    router_reader_in_flight(requests->router, status->name));
-		see_to_doubt(backends, i);
+		see_to_doubt(backends, i, requests->router);
 		look_at_work(backends, i, requests->router);
 	}
 	work_round_end(&backends->round);

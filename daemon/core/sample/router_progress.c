@@ -16,62 +16,72 @@ find_table(const struct drover_segment *segment)
 	struct drover_column last;
 
 	if (table < 0 ||
-	    drover_column_find(segment, (uint32_t)table, "last", &last) != 0 ||
-	    last.offset != offsetof(struct progress_row, last) ||
+	    drover_column_find(segment, (uint32_t)table, "abandoned",
+	    &last) != 0 ||
+	    last.offset != offsetof(struct progress_row, abandoned) ||
 	    last.width != sizeof(int64_t))
 		return -1;
 	return table;
 }
 
-static int64_t
-find_time(const struct drover_snapshot *snapshot, uint32_t table,
-    const struct drover_route_row *route)
+static bool
+find_row(const struct drover_snapshot *snapshot, uint32_t table,
+    const struct drover_route_row *route, struct progress_row *row)
 {
 	uint32_t slot, slots = drover_rows(snapshot, table);
-	struct progress_row row;
 	const void *source;
 
 	for (slot = 0; slot < slots && slot < PROGRESS_ROWS_MAX; slot++) {
 		source = drover_row(snapshot, table, slot);
 		if (source == NULL)
 			continue;
-		memcpy(&row, source, sizeof(row));
-		if (strncmp(row.model, route->model, sizeof(row.model)) == 0 &&
-		    strncmp(row.backend, route->backend,
-		    sizeof(row.backend)) == 0)
-			return row.last;
+		memcpy(row, source, sizeof(*row));
+		if (strncmp(row->model, route->model,
+		    sizeof(row->model)) == 0 && strncmp(row->backend,
+		    route->backend, sizeof(row->backend)) == 0)
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static int64_t
-read_time(const struct drover_segment *segment,
-    const struct drover_route_row *route)
+static bool
+read_row(const struct drover_segment *segment,
+    const struct drover_route_row *route, struct progress_row *row)
 {
 	struct drover_snapshot snapshot;
-	int attempt, table = find_table(segment);
-	int64_t last_ns;
+	bool found = false, valid = false;
+	int attempt, table;
 
-	for (attempt = 0; table >= 0 && attempt < ATTEMPTS; attempt++) {
+	if (segment == NULL)
+		return false;
+	sigbus_endure(true);
+	table = find_table(segment);
+	for (attempt = 0; table >= 0 && !valid && attempt < ATTEMPTS;
+	    attempt++) {
 		if (drover_snapshot_begin(segment, &snapshot) != 0)
 			continue;
-		last_ns = find_time(&snapshot, (uint32_t)table, route);
-		if (drover_snapshot_valid(&snapshot))
-			return last_ns;
+		found = find_row(&snapshot, (uint32_t)table, route, row);
+		valid = drover_snapshot_valid(&snapshot);
 	}
-	return 0;
+	sigbus_endure(false);
+	return found && valid;
 }
 
 int64_t
 router_progress_ns(const struct router_reader *reader,
     const struct drover_route_row *route)
 {
-	int64_t last_ns;
+	struct progress_row row;
 
-	if (reader->segment == NULL || !(route->in_flight >= 1))
-		return 0;
-	sigbus_endure(true);
-	last_ns = read_time(reader->segment, route);
-	sigbus_endure(false);
-	return last_ns;
+	return route->in_flight >= 1 && read_row(reader->segment, route, &row) ?
+	    row.last : 0;
+}
+
+bool
+router_progress_is_abandoned(const struct router_reader *reader,
+    const struct drover_route_row *route)
+{
+	struct progress_row row;
+
+	return read_row(reader->segment, route, &row) && row.abandoned != 0;
 }

@@ -2,6 +2,7 @@
 #ifndef DROVER_CORE_ROUTER_PROGRESS_H
 #define DROVER_CORE_ROUTER_PROGRESS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <drover/rows.h>
@@ -13,6 +14,9 @@
  * route is idle or the time is not known.
  */
 int64_t	router_progress_ns(const struct router_reader *reader,
+	    const struct drover_route_row *route);
+/* Check whether a route was ejected for not responding, not for being slow. */
+bool	router_progress_is_abandoned(const struct router_reader *reader,
 	    const struct drover_route_row *route);
 
 #endif

@@ -355,7 +355,183 @@ what_a_silent_one_has_loaded_is_not_known(void)
 	bed_free(&bed);
 }
 
+/* Send "a" a non-streaming request whose client gives up after waited_ms. */
+static void
+abandon(uint32_t prompt_tokens, int64_t waited_ms)
+{
+	struct ticket ticket = bed_ticket();
+
+	ticket.pin_backend = "a";
+	ticket.whole = true;
+	ticket.prompt_tokens = prompt_tokens;
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed.now_ms += waited_ms;
+	bed_end(&bed, &ticket, TICKET_LEFT, false);
+}
+
+static void
+abandon_three(uint32_t prompt_tokens, int64_t waited_ms)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		abandon(prompt_tokens, waited_ms);
+}
+
+/* Complete a non-streaming request without reporting a prompt speed. */
+static void
+succeed(const char *backend, int64_t took_ms)
+{
+	struct ticket ticket = bed_ticket();
+
+	ticket.pin_backend = backend;
+	ticket.whole = true;
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed.now_ms += took_ms;
+	bed_end(&bed, &ticket, TICKET_DONE, false);
+}
+
+static bool
+is_ejected(const char *backend)
+{
+	struct schedule_route route;
+	size_t i;
+
+	for (i = 0; schedule_route(bed.schedule, i, &route, bed.now_ms); i++)
+		if (strcmp(route.backend, backend) == 0)
+			return route.ejected;
+	return false;
+}
+
+static void
+three_abandoned_requests_in_a_row_eject_a_backend(void)
+{
+	begin();
+	abandon(100, 4000);
+	abandon(100, 4000);
+	succeed("a", 100);
+	abandon(100, 4000);
+	abandon(100, 4000);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	CU_ASSERT_TRUE(given("a") > 0);
+	abandon(100, 4000);
+	CU_ASSERT_TRUE(is_ejected("a"));
+	CU_ASSERT_EQUAL(given("a"), 0);
+	/* A successful canary ends the ejection. */
+	bed.backends[0].canary_ms = bed.now_ms += 1000;
+	bed_take(&bed);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	CU_ASSERT_TRUE(given("a") > 0);
+	bed_free(&bed);
+}
+
+static void
+impatient_clients_eject_nothing(void)
+{
+	struct ticket stream;
+	int i;
+
+	begin();
+	abandon_three(100, 1500);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	/* A long prompt explains the wait. */
+	abandon_three(20000, 20000);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	/* So does the response to another client. */
+	stream = at("a", 100);
+	ticket_began(bed.schedule, &stream, bed.now_ms);
+	for (i = 0; i < 3; i++) {
+		struct ticket ticket = at("a", 100);
+
+		bed.now_ms += 4000;
+		ticket_goes_on(bed.schedule, &stream, bed.now_ms - 200);
+		bed_end(&bed, &ticket, TICKET_LEFT, false);
+		CU_ASSERT_FALSE(is_ejected("a"));
+	}
+	bed_end(&bed, &stream, TICKET_DONE, false);
+	/* So does loading the model. */
+	bed.models[0].loaded = false;
+	bed_take(&bed);
+	abandon_three(100, 4000);
+	bed.models[0].loaded = true;
+	bed_take(&bed);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	bed_free(&bed);
+
+	/* This backend has always been slow. */
+	bed_make(&bed, 2);
+	succeed("a", 5000);
+	succeed("b", 100);
+	abandon_three(100, 4000);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	bed_free(&bed);
+}
+
+static void
+a_backend_without_history_is_compared_with_its_replicas(void)
+{
+	bed_make(&bed, 2);
+	abandon_three(100, 4000);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	succeed("b", 100);
+	abandon_three(100, 4000);
+	CU_ASSERT_TRUE(is_ejected("a"));
+	bed_free(&bed);
+}
+
+static void
+the_last_replica_is_not_ejected(void)
+{
+	begin();
+	abandon_three(100, 4000);
+	bed.backends[1].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_FALSE(is_ejected("a"));
+	CU_ASSERT_EQUAL(given("a"), 10);
+	bed_free(&bed);
+}
+
+static void
+trials_back_off_until_one_succeeds(void)
+{
+	static const int64_t pauses_ms[] = { 30000, 60000, 120000, 240000,
+		300000, 300000 };
+	const size_t count = sizeof(pauses_ms) / sizeof(pauses_ms[0]);
+	struct ticket trial;
+	size_t i;
+
+	begin();
+	abandon_three(100, 4000);
+	for (i = 0; i < count; i++) {
+		bed.now_ms += pauses_ms[i] - 1;
+		bed_take(&bed);
+		CU_ASSERT_EQUAL(given("a"), 0);
+		bed.now_ms++;
+		trial = bed_ticket();
+		trial.whole = true;
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &trial), TICKET_RUNS);
+		CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+		CU_ASSERT_EQUAL(given("a"), 0);
+		bed.now_ms += 4000;
+		bed_end(&bed, &trial, i + 1 < count ? TICKET_LEFT :
+		    TICKET_DONE, false);
+	}
+	CU_ASSERT_FALSE(is_ejected("a"));
+	CU_ASSERT_TRUE(given("a") > 0);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "three abandoned requests in a row eject a backend",
+	    three_abandoned_requests_in_a_row_eject_a_backend },
+	{ "impatient clients eject nothing",
+	    impatient_clients_eject_nothing },
+	{ "a backend without history is compared with its replicas",
+	    a_backend_without_history_is_compared_with_its_replicas },
+	{ "the last replica is not ejected",
+	    the_last_replica_is_not_ejected },
+	{ "trials back off until one succeeds",
+	    trials_back_off_until_one_succeeds },
 	{ "who waits in vain is told that nothing answers",
 	    who_waits_in_vain_is_told_that_nothing_answers },
 	{ "what a silent one has loaded is not known",
