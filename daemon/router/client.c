@@ -14,6 +14,7 @@
 #include "router/cors.h"
 #include "router/endpoint.h"
 #include "router/forward.h"
+#include "router/peer_socket.h"
 #include "router/request.h"
 #include "router/upload.h"
 #include "router/worker.h"
@@ -23,6 +24,8 @@
 #define BODY_FIRST	((size_t)16 << 10)
 /* An idle connection is closed so soon where another router is. */
 #define LEAVE_MS	2000
+/* Interval between checks for dead peers, each of which is a system call. */
+#define PEER_CHECK_MS	2000
 
 void
 client_cut(struct client *client)
@@ -379,6 +382,8 @@ start(struct client *client)
 	if (tls == NULL && (context != NULL || client->peer ||
 	    client->worker->config->router.certificate[0] != '\0'))
 		return -ENOTCONN;
+	if (client->peer)
+		peer_socket_watch(&client->http.stream.uv.tcp);
 	return httpd_start(&client->http, tls);
 }
 
@@ -463,6 +468,7 @@ void
 client_sweep(struct worker *worker, bool leaving)
 {
 	uint64_t now_ms = uv_now(&worker->loop);
+	bool checks_peers = now_ms % PEER_CHECK_MS < WORKER_SWEEP_MS;
 	struct httpd_connection *http, *next;
 	struct request *request;
 
@@ -472,7 +478,11 @@ client_sweep(struct worker *worker, bool leaving)
 		request = ((struct client *)http)->request;
 		if (httpd_is_closing(http) || httpd_expire(http, now_ms))
 			continue;
-		if (request != NULL && request->batch != NULL)
+		if (checks_peers && request != NULL &&
+		    ((struct client *)http)->peer &&
+		    peer_socket_is_dead(&http->stream.uv.tcp))
+			cut(http);
+		else if (request != NULL && request->batch != NULL)
 			look_at_parts(request->batch);
 		else if (request != NULL)
 			look_at_request(request);

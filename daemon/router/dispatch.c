@@ -283,6 +283,20 @@ dispatch_is_plain(struct dispatch *dispatch, const char *name)
 }
 
 bool
+dispatch_is_down(struct dispatch *dispatch, const char *name)
+{
+	bool down = false;
+	size_t i;
+
+	uv_mutex_lock(&dispatch->mutex);
+	for (i = 0; i < dispatch->node_count && !down; i++)
+		down = dispatch->nodes[i].down &&
+		    strcmp(dispatch->nodes[i].name, name) == 0;
+	uv_mutex_unlock(&dispatch->mutex);
+	return down;
+}
+
+bool
 dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 {
 	const struct router_node *node;

@@ -50,6 +50,7 @@ struct router_node {
 	char	router[HOP_AUTHORITY_BYTES];	/* where it answers others */
 	bool	up;
 	bool	plain;		/* without a part in the log */
+	bool	down;		/* a suspect node is neither up nor down */
 };
 
 struct dispatch {
@@ -98,6 +99,8 @@ bool	dispatch_is_known(void *dispatch, const struct identity *identity);
  * their keys, as before the upgrade of them all.
  */
 bool	dispatch_is_plain(struct dispatch *dispatch, const char *node);
+/* Check whether the cluster has marked a node down. */
+bool	dispatch_is_down(struct dispatch *dispatch, const char *node);
 /* The router of a node that has a part in it.  False: none is known, and
    upstream stays as it was. */
 bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);

@@ -486,6 +486,20 @@ is_cut_off(struct forward *forward, uint64_t silent_ms)
 	    dispatch_hangs(forward);
 }
 
+/*
+ * Check whether a response has begun on a node that is now down.  One that is
+ * still arriving is left alone, because a router can outlive its node's core.
+ */
+static bool
+is_on_lost_node(struct forward *forward, uint64_t silent_ms)
+{
+	return silent_ms >= LOST_MS && !forward->direct && !forward->paused &&
+	    !forward->ticket->here &&
+	    (forward->request->begun || forward->tail_bytes > 0) &&
+	    dispatch_is_down(&forward->worker->router->dispatch,
+	    forward->ticket->node);
+}
+
 void
 forward_look(struct forward *forward)
 {
@@ -518,6 +532,11 @@ forward_look(struct forward *forward)
 		upstream_stop(outgoing);
 		forward_failed(forward, false, "the other cluster does not "
 		    "answer");
+		return;
+	}
+	if (is_on_lost_node(forward, silent_ms) || upstream_is_dead(outgoing)) {
+		upstream_stop(outgoing);
+		forward_failed(forward, false, "its node is unreachable");
 		return;
 	}
 	if (forward->paused)

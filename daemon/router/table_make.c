@@ -332,6 +332,7 @@ make_node(struct router_node *made, const struct drover_node_row *row)
 	snprintf(made->key, sizeof(made->key), "%.64s", row->key);
 	snprintf(made->router, sizeof(made->router), "%s", row->router);
 	made->up = row->state == DROVER_NODE_STATE_UP;
+	made->down = row->state == DROVER_NODE_STATE_DOWN;
 	made->plain = row->role == DROVER_MEMBER_KIND_PLAIN;
 }
 

@@ -11,6 +11,7 @@
 #include "http/lines.h"
 #include "router/clusters.h"
 #include "router/errand.h"
+#include "router/peer_socket.h"
 #include "router/worker.h"
 #include "schedule/random.h"
 
@@ -401,6 +402,13 @@ make_session(const struct connection *connection)
 	return tls;
 }
 
+/* Check whether it leads to the router of another node of this cluster. */
+static bool
+is_to_peer(const struct connection *connection)
+{
+	return connection->secure && connection->cluster == 0;
+}
+
 static void
 on_connected(uv_connect_t *connect, int status)
 {
@@ -412,6 +420,8 @@ on_connected(uv_connect_t *connect, int status)
 	if (connection->outgoing == NULL ||
 	    uv_is_closing(&connection->stream.uv.handle))
 		return;
+	if (error == 0 && is_to_peer(connection))
+		peer_socket_watch(&connection->stream.uv.tcp);
 	if (error == 0 && connection->secure) {
 		tls = make_session(connection);
 		error = tls == NULL ? UV_ENOTCONN :
@@ -597,6 +607,17 @@ upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
 	*connected = outgoing->errand == NULL ||
 	    (outgoing->connection != NULL && outgoing->connection->connected);
 	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms;
+}
+
+bool
+upstream_is_dead(const struct upstream_request *outgoing)
+{
+	const struct connection *connection = outgoing->connection;
+
+	return uv_now(&outgoing->worker->loop) - outgoing->heard_ms >=
+	    PEER_SOCKET_DEAD_MS && connection != NULL &&
+	    is_to_peer(connection) &&
+	    peer_socket_is_dead(&connection->stream.uv.tcp);
 }
 
 static void

@@ -84,6 +84,8 @@ void	upstream_pause(struct upstream_request *outgoing, bool paused);
 /* How long nothing has come, in ms of the loop; *connected: it is there. */
 uint64_t upstream_silent_ms(const struct upstream_request *outgoing,
 	    bool *connected);
+/* Check whether another node has stopped acknowledging the request's data. */
+bool	upstream_is_dead(const struct upstream_request *outgoing);
 /* Closes the connections that were kept for too long; all: every one. */
 void	upstream_sweep(struct worker *worker, bool all);
 
