@@ -107,6 +107,24 @@ is_early(struct exchange *exchange, const char *model)
 	return request->early;
 }
 
+/*
+ * Return the kinds of backends that could serve the request.  A hung Ollama
+ * must not prevent translation for a healthy server of another kind.  Requests
+ * that only a llama-server understands have no such alternative.
+ */
+static unsigned int
+available_kinds(const struct exchange *exchange, const char *model)
+{
+	struct dispatch *dispatch = &exchange->worker->router->dispatch;
+	const struct ticket *ticket = &exchange->ticket;
+
+	if (ticket->kinds == SCHEDULE_ANY || ticket->spreads)
+		return ticket->kinds;
+	return exchange->dialect == DIALECT_OLLAMA ?
+	    dispatch_usable_kinds(dispatch, model) :
+	    dispatch_kinds(dispatch, model);
+}
+
 /* Whose answer is as it should be, as far as that is known before. */
 static unsigned int
 kinds_of(const struct exchange *exchange)
@@ -221,10 +239,7 @@ answer_inference(struct exchange *exchange)
 	if (request_of(exchange)->embeds && !ticket->spreads &&
 	    batch_begin(request_of(exchange)))
 		return;
-	/* Most requests are for any server that has the model. */
-	kinds = ticket->kinds == SCHEDULE_ANY || ticket->spreads ?
-	    ticket->kinds :
-	    dispatch_kinds(&exchange->worker->router->dispatch, fields.model);
+	kinds = available_kinds(exchange, fields.model);
 	if (request_of(exchange)->translates ||
 	    (exchange->dialect == DIALECT_OLLAMA &&
 	    kinds == SCHEDULE_LLAMA_SERVER)) {

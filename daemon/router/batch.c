@@ -382,7 +382,7 @@ count_backends(struct exchange *exchange, unsigned int *kinds)
 {
 	struct dispatch *dispatch = &exchange->worker->router->dispatch;
 
-	*kinds = dispatch_kinds(dispatch, exchange->model) ==
+	*kinds = dispatch_usable_kinds(dispatch, exchange->model) ==
 	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
 	return dispatch_takers(dispatch, exchange->model, *kinds);
 }

@@ -381,6 +381,18 @@ dispatch_kinds(struct dispatch *dispatch, const char *model)
 	return kinds;
 }
 
+unsigned int
+dispatch_usable_kinds(struct dispatch *dispatch, const char *model)
+{
+	unsigned int kinds;
+
+	uv_mutex_lock(&dispatch->mutex);
+	kinds = schedule_usable_kinds(dispatch->schedule, model,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return kinds;
+}
+
 size_t
 dispatch_takers(struct dispatch *dispatch, const char *model,
     unsigned int kinds)

@@ -116,6 +116,9 @@ int	dispatch_admit(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model);
 /* As schedule_kinds(). */
 unsigned int dispatch_kinds(struct dispatch *dispatch, const char *model);
+/* As schedule_usable_kinds(). */
+unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
+	    const char *model);
 /* As schedule_takers(). */
 size_t	dispatch_takers(struct dispatch *dispatch, const char *model,
 	    unsigned int kinds);

@@ -81,7 +81,8 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers)
 			    (route->good + route->bad),
 			.samples = route->good + route->bad,
 			.ready = route->in_service && !route->leaves &&
-			    !route->open && !route->breaker.open
+			    !route->open && !route->breaker.open &&
+			    !route->ill && !route_is_abandoned(route)
 		};
 	}
 	return count;
@@ -188,6 +189,35 @@ schedule_kinds(const struct schedule *schedule, const char *name)
 	    model->kinds_abroad != 0 ? model->kinds_abroad : model->kinds;
 }
 
+/* An ejected route counts again when a trial is due, so that it can get one. */
+static bool
+is_hung(const struct sched_route *route, int64_t now_ms)
+{
+	return route->backend->ailing_ms != 0 ||
+	    (route_is_abandoned(route) && (route->ill ||
+	    route_is_silent(route, now_ms)));
+}
+
+unsigned int
+schedule_usable_kinds(const struct schedule *schedule, const char *name,
+    int64_t now_ms)
+{
+	const struct sched_model *model = routes_model(&schedule->routes, name);
+	const struct sched_route *route;
+	unsigned int kinds = 0;
+	uint32_t i;
+
+	if (model == NULL || model->kinds_in_service != SCHEDULE_ANY)
+		return schedule_kinds(schedule, name);
+	for (i = 0; i < model->count && kinds != SCHEDULE_ANY; i++) {
+		route = model->routes[i];
+		if (route->in_service && !route->leaves && !route->abroad &&
+		    !is_hung(route, now_ms))
+			kinds |= route->kind;
+	}
+	return kinds != 0 ? kinds : SCHEDULE_ANY;
+}
+
 size_t
 schedule_takers(const struct schedule *schedule, const char *name,
     unsigned int kinds)
@@ -207,7 +237,8 @@ schedule_takers(const struct schedule *schedule, const char *name,
 			return 0;
 		digest |= route->digest;
 		count += !route->leaves && !route->open && !route->ill &&
-		    !route->ejected && (route->loaded || route->fits);
+		    !route->ejected && !route_is_abandoned(route) &&
+		    (route->loaded || route->fits);
 	}
 	return count;
 }

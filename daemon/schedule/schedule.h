@@ -264,6 +264,11 @@ int	schedule_admit(struct schedule *schedule, const char *node,
 unsigned int schedule_kinds(const struct schedule *schedule,
 	    const char *model);
 
+/* As schedule_kinds(), but without the backends that are known to hang, unless
+   that leaves none. */
+unsigned int schedule_usable_kinds(const struct schedule *schedule,
+	    const char *model, int64_t now_ms);
+
 /* How many backends of these kinds in this cluster could work at parts of one
    request: they are well, and have the model loaded, or memory for it.
    0 where the name stands for another digest on one of them. */

@@ -521,6 +521,35 @@ trials_back_off_until_one_succeeds(void)
 	bed_free(&bed);
 }
 
+static unsigned int
+usable_kinds(void)
+{
+	bed_take(&bed);
+	return schedule_usable_kinds(bed.schedule, "tiny", bed.now_ms);
+}
+
+static void
+a_hung_backend_is_not_a_usable_replica(void)
+{
+	begin();
+	bed.backends[1].kind = SCHEDULE_LLAMA_SERVER;
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
+	bed.backends[0].ill = true;
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
+	/* Translation gains nothing if both hang. */
+	bed.backends[1].ill = true;
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
+	bed.backends[0].ill = bed.backends[1].ill = false;
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
+	abandon_three(100, 4000);
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
+	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY), 1);
+	/* Its trial is due. */
+	bed.now_ms += 30000;
+	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "three abandoned requests in a row eject a backend",
 	    three_abandoned_requests_in_a_row_eject_a_backend },
@@ -532,6 +561,8 @@ static const struct suite_test tests[] = {
 	    the_last_replica_is_not_ejected },
 	{ "trials back off until one succeeds",
 	    trials_back_off_until_one_succeeds },
+	{ "a hung backend is not a usable replica",
+	    a_hung_backend_is_not_a_usable_replica },
 	{ "who waits in vain is told that nothing answers",
 	    who_waits_in_vain_is_told_that_nothing_answers },
 	{ "what a silent one has loaded is not known",
