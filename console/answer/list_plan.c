@@ -37,8 +37,19 @@ print_risk(FILE *stream, const json_t *plan, const json_t *why)
 	fputc('\n', stream);
 }
 
+void
+list_impact(FILE *stream, const json_t *object)
+{
+	char text[LIST_WORD_BYTES];
+
+	if (list_word(json_object_get(object, "impact"), "text", text)[0] !=
+	    '\0')
+		fprintf(stream, "impact: %s\n", text);
+}
+
 static void
-print_head(FILE *stream, const json_t *plan, const json_t *why)
+print_head(FILE *stream, const json_t *answer, const json_t *plan,
+    const json_t *why)
 {
 	char a[LIST_WORD_BYTES], b[LIST_WORD_BYTES], c[LIST_WORD_BYTES];
 
@@ -61,6 +72,7 @@ print_head(FILE *stream, const json_t *plan, const json_t *why)
 	fprintf(stream, "takes %" JSON_INTEGER_FORMAT " slot-seconds, may "
 	    "give %" JSON_INTEGER_FORMAT " back\n",
 	    list_number(plan, "cost_slot_s"), list_number(plan, "gain_slot_s"));
+	list_impact(stream, answer);
 	print_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
 }
@@ -130,7 +142,7 @@ list_plan(FILE *stream, const json_t *answer)
 	const char *text = json_string_value(json_object_get(plan, "why"));
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
 
-	print_head(stream, plan, why);
+	print_head(stream, answer, plan, why);
 	list_steps(stream, json_object_get(answer, "steps"));
 	fputc('\n', stream);
 	if (why != NULL) {
@@ -171,11 +183,18 @@ list_simulation(FILE *stream, const json_t *answer)
 		{ "need", "need", "" },
 	};
 	char end[LIST_WORD_BYTES];
-	const json_t *act;
+	const json_t *act, *plan;
 	size_t i;
 
 	LIST(stream, plans, json_object_get(answer, "plans"),
 	    "no plan would be made");
+	json_array_foreach(json_object_get(answer, "plans"), i, plan) {
+		if (json_object_get(plan, "impact") == NULL)
+			continue;
+		fprintf(stream, "plan %" JSON_INTEGER_FORMAT " ",
+		    list_number(plan, "id"));
+		list_impact(stream, plan);
+	}
 	fputc('\n', stream);
 	if (json_array_size(json_object_get(answer, "guards")) > 0) {
 		LIST(stream, guards, json_object_get(answer, "guards"), "");

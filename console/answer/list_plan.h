@@ -15,5 +15,7 @@ void	list_simulation(FILE *stream, const json_t *answer);
 
 /* Those of a plan that is not made yet. */
 void	list_steps_to_be(FILE *stream, const json_t *steps);
+/* Print the member "impact" of an object on one line, if it has one. */
+void	list_impact(FILE *stream, const json_t *object);
 
 #endif

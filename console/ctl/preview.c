@@ -161,6 +161,7 @@ report_moves(FILE *stream, const json_t *answer)
 
 	if (json_is_object(plan))
 		print_plan(stream, plan);
+	list_impact(stream, answer);
 	print_effects(stream, json_object_get(answer, "effects"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);

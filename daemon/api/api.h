@@ -205,6 +205,11 @@ struct api_provider {
 	   the same now; likewise. */
 	enum reply		(*why)(void *context, const char *name,
 				    json_t **body);
+	/*
+	 * Return the member "impact" of a plan, which the caller owns, or NULL
+	 * if there is none.
+	 */
+	json_t			*(*impact)(void *context, int64_t plan);
 	enum reply		(*policies)(void *context, json_t **body);
 	enum reply		(*placements)(void *context, json_t **body);
 	/*

@@ -203,13 +203,15 @@ is_of_plan(const struct api_exchange *exchange, const void *row)
 void
 resource_plan(struct api_exchange *exchange)
 {
+	const struct api_provider *provider = &exchange->api->provider;
 	const struct cluster_state *model = resource_model(exchange);
+	int64_t id = strtoll(exchange->match.name, NULL, 10);
 	struct json_text text = { 0 };
+	json_t *impact;
 
 	if (model == NULL)
 		return;
-	if (model_plan(model, strtoll(exchange->match.name, NULL, 10)) ==
-	    NULL) {
+	if (model_plan(model, id) == NULL) {
 		exchange_refuse(exchange, REPLY_NO_PLAN,
 		    exchange->match.name);
 		return;
@@ -220,7 +222,9 @@ resource_plan(struct api_exchange *exchange)
 	    is_of_plan);
 	shared_add_table(exchange, &text, model, "approvals",
 	    ROW_TABLE_APPROVAL, is_of_plan);
-	answer(exchange, json_object(), &text);
+	impact = provider->impact == NULL ? NULL :
+	    provider->impact(provider->context, id);
+	answer(exchange, json_pack("{s:o*}", "impact", impact), &text);
 }
 
 void

@@ -6,6 +6,7 @@
 
 #include "core/core.h"
 #include "core/heal/healer_ask.h"
+#include "core/heal/impact.h"
 #include "core/provider.h"
 #include "core/serving/names.h"
 #include "core/serving/serving.h"
@@ -228,6 +229,23 @@ effects_of(const struct changes *changes)
 	return effects;
 }
 
+/* Add the impact of the plan that an entry requests or approves. */
+static void
+add_impact(struct core *core, const struct entry *entry,
+    const struct healer_asked *asked, json_t *body)
+{
+	json_t *impact = NULL;
+
+	if (healer_is_asked(entry))
+		impact = impact_preview(&core->healer,
+		    shared_model(&core->shared, NULL, NULL), &asked->plan);
+	else if (entry->kind == ENTRY_PLAN_APPROVE)
+		impact = provide_impact(core,
+		    entry_number(entry, ARGUMENT_ID, 0));
+	if (impact != NULL)
+		json_object_set_new(body, "impact", impact);
+}
+
 static json_t *
 preview(void *context, struct entry *entry, struct rules_result *result)
 {
@@ -258,6 +276,8 @@ preview(void *context, struct entry *entry, struct rules_result *result)
 	if (body != NULL && healer_is_asked(entry))
 		json_object_set_new(body, "plan",
 		    healer_asked_steps(&core->healer));
+	if (body != NULL)
+		add_impact(core, entry, &plan, body);
 	free(models);
 	return body;
 }
@@ -406,6 +426,7 @@ provider_of(struct core *core)
 		.noticed = noticed,
 		.simulate = provide_simulation,
 		.why = provide_why,
+		.impact = provide_impact,
 		.policies = provide_policies,
 		.placements = placements,
 		.log = provide_log,

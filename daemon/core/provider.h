@@ -28,6 +28,7 @@ void	reload_was_undone(struct core *core);
  * What the planner was asked for that plan ("41") or fault ("f12"), and
  * what it makes of the same question now.
  */
+json_t	*provide_impact(void *context, int64_t id);
 enum reply provide_why(void *context, const char *name, json_t **body);
 /* The policies, in the order in which they are asked, with the classes that
    each decides, and what was learned well enough for the next stage. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/heal/impact.h"
 #include "core/heal/inputs.h"
 #include "core/heal/policies.h"
 #include "core/provider.h"
@@ -106,6 +107,18 @@ provide_why(void *context, const char *name, json_t **body)
 	reply = replay(kept, body);
 	json_decref(kept);
 	return reply;
+}
+
+json_t *
+provide_impact(void *context, int64_t id)
+{
+	struct core *core = context;
+	const struct cluster_state *model = shared_model(&core->shared, NULL,
+	    NULL);
+	const struct row_plan *plan = model == NULL ? NULL :
+	    model_plan(model, id);
+
+	return plan == NULL ? NULL : impact_preview(&core->healer, model, plan);
 }
 
 static json_t *

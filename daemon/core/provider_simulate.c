@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/heal/impact.h"
 #include "core/provider.h"
 #include "plan/simulate.h"
 
@@ -40,19 +41,19 @@ take_guard(void *context, const struct row_plan *plan,
 }
 
 static void
-take_plan(void *context, const struct row_plan *plan,
-    const struct planner_plan *made)
+take_plan(void *context, const struct cluster_state *model,
+    const struct row_plan *plan)
 {
 	struct collecting *collecting = context;
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)plan->strategy);
 
-	(void)made;
 	json_array_append_new(collecting->plans, json_pack("{s:I, s:s, s:s, "
-	    "s:s, s:I, s:s}", "id", (json_int_t)plan->id, "strategy",
+	    "s:s, s:I, s:s, s:o*}", "id", (json_int_t)plan->id, "strategy",
 	    strategy == NULL ? "?" : strategy->name, "target", plan->target,
 	    "mode", plan_mode_word(plan->mode), "risk",
-	    (json_int_t)plan->risk, "reason", plan->reason));
+	    (json_int_t)plan->risk, "reason", plan->reason, "impact",
+	    impact_preview(&collecting->core->healer, model, plan)));
 }
 
 static void
@@ -100,6 +101,23 @@ cut(char *text, char by)
 	return at + 1;
 }
 
+/* Return the node that an injected fault is on; by default, this one. */
+static const char *
+find_target_node(const struct core *core, const char *target)
+{
+	const struct cluster_state *model = core->shared.model;
+	const struct row_node *node;
+	size_t i;
+
+	for (i = 0; target != NULL && i < model_count(model, ROW_TABLE_NODE);
+	    i++) {
+		node = model_at(model, ROW_TABLE_NODE, i);
+		if (target_is_on(target, node->name))
+			return node->name;
+	}
+	return core->name;
+}
+
 static enum reply
 reply_of(int end, struct collecting *collecting, json_t **body)
 {
@@ -127,7 +145,8 @@ provide_simulation(void *context, const struct api_simulate *asked,
 	char *code = cut(copy.fail, '='), *target = cut(copy.inject, '@');
 	struct simulate_options options = { .plan = asked->plan,
 		.approve = asked->approve, .class = copy.inject,
-		.target = target == NULL ? "" : target, .node = core->name,
+		.target = target == NULL ? "" : target,
+		.node = find_target_node(core, target),
 		.verdict = verdict_of(asked->outcome), .fail_op = copy.fail,
 		.fail_code = code == NULL ? STEP_CODE_UNKNOWN :
 		    strtoll(code, NULL, 10), .measure = measure,

@@ -163,8 +163,8 @@ make_plan(struct simulation *simulation)
 	simulation->plan = model_meta(simulation->model)->applied_index;
 	simulation->plans++;
 	simulation->asked_guards = false;
-	simulation->sink->plan(simulation->sink->context,
-	    plan_of(simulation), simulation->made);
+	simulation->sink->plan(simulation->sink->context, simulation->model,
+	    plan_of(simulation));
 	return 0;
 }
 
@@ -402,7 +402,8 @@ begin(struct simulation *simulation)
 	if (plan == NULL)
 		return 0;
 	simulation->plans = 1;
-	simulation->sink->plan(simulation->sink->context, plan, NULL);
+	simulation->sink->plan(simulation->sink->context, simulation->model,
+	    plan);
 	return 0;
 }
 

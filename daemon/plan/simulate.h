@@ -48,8 +48,9 @@ struct simulate_sink {
 	void	(*guard)(void *context, const struct row_plan *plan,
 		    const struct guard_kind *guard,
 		    const struct guard_answer *answer);
-	void	(*plan)(void *context, const struct row_plan *plan,
-		    const struct planner_plan *made);
+	/* model is the simulated state in which the plan was proposed. */
+	void	(*plan)(void *context, const struct cluster_state *model,
+		    const struct row_plan *plan);
 	void	*context;
 };
 

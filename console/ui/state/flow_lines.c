@@ -273,13 +273,17 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 
 /* One that is asked for, and approved with that. */
 static void
-add_plan(struct ui *ui, const json_t *plan)
+add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
 	const json_t *slots = json_object_get(json_object_get(plan, "why"),
 	    "slots");
 	long long ready = number(slots, "ready");
 	long long rest = ready - number(slots, "target");
 
+	if (json_is_object(impact))
+		flow_add(ui, json_array_size(json_object_get(impact,
+		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
+		    word(impact, "text"));
 	if (json_is_object(slots))
 		flow_add(ui, rest < number(slots, "needed") ? ROLE_WARNING :
 		    ROLE_TEXT, "slots", "%lld ready now, %lld while it acts; "
@@ -322,7 +326,8 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 		add_capacity(ui, preview);
 	}
 	if (json_is_object(json_object_get(answer, "plan")))
-		add_plan(ui, json_object_get(answer, "plan"));
+		add_plan(ui, json_object_get(answer, "plan"),
+		    json_object_get(answer, "impact"));
 	flow_add_changes(ui, answer);
 }
 

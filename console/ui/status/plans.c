@@ -280,3 +280,10 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 		    plan->end_reason);
 	}
 }
+
+bool
+plan_has_impact(const struct drover_plan_row *plan)
+{
+	/* Model names follow a heading such as "unavailable:". */
+	return strchr(plan->impact, ':') != NULL;
+}

@@ -55,5 +55,7 @@ bool	plan_goes_on(const struct drover_plan_row *plan);
 /* "waits for 1 of 2 approvals", "starts in 37s unless rejected" ... */
 void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);
+/* Return whether the plan's impact column names any model. */
+bool	plan_has_impact(const struct drover_plan_row *plan);
 
 #endif

@@ -123,6 +123,9 @@ add_outlook(struct flow *flow, const struct model *model,
 
 	if (plan_cuts(model, steps, count, text))
 		add(flow, ROLE_WARNING, "users", "%s", text);
+	if (plan->impact[0] != '\0')
+		add(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
+		    "impact", "%s", plan->impact);
 	if (plan->slots_before >= 0)
 		add(flow, plan->slots_while < plan->slots_needed ?
 		    ROLE_WARNING : ROLE_TEXT, "slots",

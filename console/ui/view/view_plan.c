@@ -25,6 +25,7 @@ enum line {
 	LINE_RISK,
 	LINE_SERVICE,
 	LINE_USERS,
+	LINE_MODELS,
 	LINE_IMPACT,
 	LINE_GUARD,		/* index: where it stands in plan->guards */
 	LINE_FAULT,
@@ -132,6 +133,8 @@ plan_items(const struct model *model, const struct ui *ui,
 	count = plan_steps(model, plan, steps);
 	if (plan_goes_on(plan) && plan_cuts(model, steps, count, text))
 		add(list, LINE_USERS, 0);
+	if (plan->impact[0] != '\0')
+		add(list, LINE_MODELS, 0);
 	if (plan->slots_before >= 0)
 		add(list, LINE_IMPACT, 0);
 	for (guard = plan->guards; guard != NULL && *guard != '\0'; ) {
@@ -359,6 +362,10 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 		break;
 	case LINE_SERVICE:
 		draw_service(plan, grid, y);
+		break;
+	case LINE_MODELS:
+		grid_print(grid, y, 2, plan_has_impact(plan) ? ROLE_NOTICE :
+		    ROLE_TEXT, "impact: %s", plan->impact);
 		break;
 	case LINE_IMPACT:
 		draw_impact(plan, grid, y);

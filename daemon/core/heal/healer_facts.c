@@ -6,6 +6,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
+#include "core/heal/impact.h"
 #include "core/heal/policies.h"
 #include "core/heal/predictions.h"
 #include "core/serving/wanted.h"
@@ -14,9 +15,6 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* At most six of ten copies stay needed, one at least. */
-#define DESIRED_NUM	6
-#define DESIRED_DEN	10
 /* A disk with so much room left is not the one that is full. */
 #define ROOM_PERCENT	25
 
@@ -47,9 +45,7 @@ quorum_of(const struct healer *healer, const char *node)
 static int64_t
 needed(const struct service_slots *slots)
 {
-	int64_t need = slots->desired * DESIRED_NUM / DESIRED_DEN;
-
-	return need < 1 ? 1 : need;
+	return impact_slots_needed(slots->desired);
 }
 
 /* Of such a class: what it is of serves nobody. */
@@ -336,30 +332,21 @@ healer_case(const struct healer *healer, const struct cluster_state *model,
 		case_of_placement(healer->rows.models, backend->row, asked);
 }
 
-/* only: of that model, NULL: of all that it has in memory. */
 static void
-add_model_facts(const struct service *service,
-    const struct service_backend *backend, const char *only,
+add_impact_facts(const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan,
     struct entry *entry)
 {
-	const struct drover_model_row *copy;
-	struct service_slots slots;
-	size_t i;
+	static struct impact_model worst = { .name = "?", .needed = 1,
+		.unavailable = true };
+	struct impact impact;
 
-	for (i = 0; (copy = service_copy(service, backend, i)) != NULL;
-	    i++) {
-		if (copy->state != DROVER_MODEL_STATE_LOADED ||
-		    (only != NULL && strcmp(copy->name, only) != 0) ||
-		    strlen(copy->name) > ENTRY_NAME_MAX)
-			continue;
-		slots = service_slots(service, backend, copy->name);
-		if (entry_add_fact(entry, FACT_SLOTS_NEEDED, copy->name,
-		    needed(&slots)) != 0 || entry_add_fact(entry,
-		    FACT_READY_AFTER, copy->name,
-		    slots.ready - slots.target) != 0 || entry_add_fact(
-		    entry, FACT_TARGET_SLOTS, copy->name, slots.target) != 0)
-			return;
-	}
+	/* A plan whose impact is unknown must not pass the guard. */
+	if (impact_measure(&impact, healer, model, plan) != 0)
+		impact_add_facts(&(struct impact){ &worst, 1 }, entry);
+	else
+		impact_add_facts(&impact, entry);
+	impact_free(&impact);
 }
 
 /* The only voter does not stop another from leading. */
@@ -431,8 +418,6 @@ healer_facts(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, struct entry *entry)
 {
 	const struct service *service = healer_service(healer, model);
-	const struct service_backend *backend = service_backend(service,
-	    plan->target);
 	int64_t looked_ms = healer->watch == NULL ? -1 :
 	    watch_looked_ms(healer->watch, plan->class, plan->node,
 	    healer->now_ms);
@@ -444,9 +429,8 @@ healer_facts(const struct healer *healer, const struct cluster_state *model,
 	if (looked_ms >= 0)
 		(void)entry_add_fact(entry, FACT_EVIDENCE_AGE, "",
 		    healer->now_ms - looked_ms);
-	if (backend != NULL && !needs_none(model, plan))
-		add_model_facts(service, backend, unloads_one(plan) ?
-		    plan->device : NULL, entry);
+	if (!needs_none(model, plan))
+		add_impact_facts(healer, model, plan, entry);
 }
 
 /*

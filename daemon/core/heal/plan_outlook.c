@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/impact.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
 
@@ -42,7 +43,8 @@ tell_risk(struct drover_plan_row *row, const json_t *risk)
 static void
 tell_slots(struct drover_plan_row *row, const json_t *slots)
 {
-	if (!json_is_object(slots))
+	/* The planner does not measure slots for most faults of a node. */
+	if (number(slots, "needed") == 0)
 		return;
 	row->slots_before = number(slots, "ready");
 	row->slots_while = row->slots_before - number(slots, "target");
@@ -78,6 +80,22 @@ tell_guards(struct drover_plan_row *row, const struct healer *healer,
 		snprintf(row->guards, sizeof(row->guards), "all pass");
 }
 
+static void
+describe_impact(struct drover_plan_row *row, const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan)
+{
+	struct impact impact;
+
+	if (impact_measure(&impact, healer, model, plan) == 0)
+		impact_format(&impact, row->impact, sizeof(row->impact));
+	if (row->slots_before < 0 && impact.count > 0) {
+		row->slots_before = impact.models[0].ready;
+		row->slots_while = row->slots_before - impact.models[0].lost;
+		row->slots_needed = impact.models[0].needed;
+	}
+	impact_free(&impact);
+}
+
 void
 plan_outlook(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
@@ -92,6 +110,8 @@ plan_outlook(struct drover_plan_row *row, const struct healer *healer,
 	tell_slots(row, json_object_get(why, "slots"));
 	json_decref(why);
 	if (healer != NULL && (plan->state == PLAN_STATE_PROPOSED ||
-	    plan->state == PLAN_STATE_APPROVED))
+	    plan->state == PLAN_STATE_APPROVED)) {
 		tell_guards(row, healer, model, plan);
+		describe_impact(row, healer, model, plan);
+	}
 }

@@ -267,8 +267,8 @@ add_copies(struct service *service, const struct serving *serving)
 	}
 }
 
-static int64_t
-ready_slots(const struct service_backend *backend)
+int64_t
+service_ready_slots(const struct service_backend *backend)
 {
 	return backend->works && (backend->node == NULL ||
 	    backend->node->in_service) ? backend->slots : 0;
@@ -299,7 +299,7 @@ add_totals(struct service *service)
 			totals[count++] = (struct service_total){
 				copy->row->name,
 				is_desired(backend) ? backend->slots : 0,
-				ready_slots(backend) };
+				service_ready_slots(backend) };
 	}
 	sort(totals, count, sizeof(*totals), compare_totals);
 	for (i = 0; i < count; i++) {
@@ -367,21 +367,26 @@ has_loaded(const struct service *service,
 	return false;
 }
 
-struct service_slots
-service_slots(const struct service *service,
-    const struct service_backend *target, const char *model)
+struct service_total
+service_total(const struct service *service, const char *model)
 {
 	const struct service_total key = { .model = model }, *total;
-	bool loaded = has_loaded(service, target, model);
-	struct service_slots slots = { .target = ready_slots(target) };
 
 	total = service->total_count == 0 ? NULL : bsearch(&key,
 	    service->totals, service->total_count, sizeof(key),
 	    compare_totals);
-	if (total != NULL) {
-		slots.desired = total->desired;
-		slots.ready = total->ready;
-	}
+	return total == NULL ? key : *total;
+}
+
+struct service_slots
+service_slots(const struct service *service,
+    const struct service_backend *target, const char *model)
+{
+	struct service_total total = service_total(service, model);
+	bool loaded = has_loaded(service, target, model);
+	struct service_slots slots = { .target = service_ready_slots(target),
+		.ready = total.ready, .desired = total.desired };
+
 	/* The target counts, whatever it has in memory just now. */
 	if (!loaded)
 		slots.ready += slots.target;

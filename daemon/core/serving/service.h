@@ -98,6 +98,12 @@ const struct service_backend *service_backend(const struct service *service,
 const struct drover_model_row *service_copy(const struct service *service,
 	    const struct service_backend *backend, size_t i);
 
+/* Return the slots of a backend, or 0 if it cannot serve requests now. */
+int64_t	service_ready_slots(const struct service_backend *backend);
+/* Return the slots of all backends that have the model loaded. */
+struct service_total service_total(const struct service *service,
+	    const char *model);
+
 /* Of one model, as far as a target and all others serve it. */
 struct service_slots {
 	int64_t	target;		/* ready ones of the target */

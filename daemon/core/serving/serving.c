@@ -41,9 +41,8 @@ is_target(const char *const *targets, size_t count, const char *node)
 	return false;
 }
 
-/* Does a drain of the targets take it out of service? */
-static bool
-is_taken(const char *const *targets, size_t count,
+bool
+serving_is_taken(const char *const *targets, size_t count,
     const struct drover_backend_row *backend)
 {
 	size_t i;
@@ -72,7 +71,7 @@ stays_in_service(const struct service *service, const char *name)
 }
 
 /* The backend that can answer from it; NULL: none. */
-static const struct drover_backend_row *
+static const struct service_backend *
 server_of(const struct service *service, const struct drover_model_row *row)
 {
 	const struct service_backend *backend;
@@ -86,7 +85,15 @@ server_of(const struct service *service, const struct drover_model_row *row)
 	return backend != NULL && !backend->drained &&
 	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
 	    backend->row->state == DROVER_BACKEND_STATE_LOADING) ?
-	    backend->row : NULL;
+	    backend : NULL;
+}
+
+const struct service_backend *
+serving_lasting_backend(const struct service *service,
+    const struct drover_model_row *replica)
+{
+	return stays_in_service(service, replica->node) ?
+	    server_of(service, replica) : NULL;
 }
 
 static int
@@ -116,7 +123,7 @@ add_here(const struct serving *serving, const struct service *service,
     const char *const *targets, size_t target_count,
     struct serving_model *models)
 {
-	const struct drover_backend_row *server;
+	const struct service_backend *server;
 	const struct drover_model_row *row;
 	struct serving_model *model;
 	char name[97];
@@ -125,7 +132,8 @@ add_here(const struct serving *serving, const struct service *service,
 	for (slot = 0; slot < serving->models->slots; slot++) {
 		row = row_at(serving->models, slot);
 		server = row == NULL ? NULL : server_of(service, row);
-		if (server == NULL || !is_taken(targets, target_count, server))
+		if (server == NULL ||
+		    !serving_is_taken(targets, target_count, server->row))
 			continue;
 		copy_name(name, row->name);
 		for (i = 0; i < count; i++)
@@ -148,7 +156,7 @@ count_elsewhere(const struct serving *serving, const struct service *service,
     const char *const *targets, size_t target_count,
     struct serving_model *models, size_t count)
 {
-	const struct drover_backend_row *server;
+	const struct service_backend *server;
 	const struct drover_model_row *row;
 	struct serving_model key, *model;
 	size_t slot;
@@ -160,9 +168,10 @@ count_elsewhere(const struct serving *serving, const struct service *service,
 		copy_name(key.name, row->name);
 		model = bsearch(&key, models, count, sizeof(*models),
 		    compare);
-		server = model == NULL ? NULL : server_of(service, row);
-		if (server == NULL || is_taken(targets, target_count, server) ||
-		    !stays_in_service(service, row->node))
+		server = model == NULL ? NULL :
+		    serving_lasting_backend(service, row);
+		if (server == NULL ||
+		    serving_is_taken(targets, target_count, server->row))
 			continue;
 		model->elsewhere++;
 		model->ready += row->state == DROVER_MODEL_STATE_LOADED;
@@ -253,7 +262,7 @@ capacity_without(const struct service *service, const char *const *targets,
 		backend = service->backends[i].row;
 		if (is_in_service(service, backend->node) &&
 		    !service->backends[i].drained &&
-		    !is_taken(targets, target_count, backend))
+		    !serving_is_taken(targets, target_count, backend))
 			add_backend(&capacity, backend);
 	}
 	return capacity;

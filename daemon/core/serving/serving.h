@@ -28,6 +28,17 @@ struct serving_model {
 	bool		moves;
 };
 
+/* Return whether a drain of the targets takes the backend out of service. */
+bool	serving_is_taken(const char *const *targets, size_t count,
+	    const struct drover_backend_row *backend);
+/*
+ * Return the backend that serves a loaded or stored replica, or NULL if the
+ * backend does not respond or its node is not going to stay in service.
+ */
+const struct service_backend *serving_lasting_backend(
+	    const struct service *service,
+	    const struct drover_model_row *replica);
+
 /* By name; *models is freed with free().  The count, or -ENOMEM. */
 int	serving_models(const struct serving *serving,
 	    const char *const *targets, size_t target_count,

@@ -41,7 +41,7 @@ drover_unit_test(core-watch SOURCES watch-test.c
 drover_unit_test(core-service SOURCES service-test.c rows.c
 	LIBS drover-core-parts)
 # In virtual time: door.c stands in the place of shared.c.
-foreach(subject leader_tasks_nodes healer healer_ask tuner)
+foreach(subject leader_tasks_nodes healer healer_ask healer_plans tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()

@@ -6,6 +6,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_ask.h"
+#include "core/heal/impact.h"
 #include "rules/plan.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/rows.h"
@@ -130,6 +131,48 @@ a_model_goes_by_its_own_copies(void)
 }
 
 static void
+check_impact(const char *expected)
+{
+	json_t *impact = impact_preview(&healer, door.model, &asked.plan);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(impact);
+	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(impact,
+	    "text")), expected);
+	json_decref(impact);
+}
+
+static void
+the_impact_names_the_models(void)
+{
+	begin();
+	CU_ASSERT_EQUAL(ask(ENTRY_BACKEND_RESTART, ""), REPLY_OK);
+	check_impact("unavailable: big:latest; reduced: small:latest "
+	    "(6 -> 2 slots)");
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big"), REPLY_OK);
+	check_impact("reduced: big:latest (4 -> 0 slots)");
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_LOAD, "new"), REPLY_OK);
+	check_impact("no model loses capacity");
+	asked.plan.strategy = STRATEGY_NODE_REBOOT;
+	check_impact("unavailable: big:latest, new:latest; reduced: "
+	    "small:latest (6 -> 2 slots)");
+	end();
+}
+
+static void
+a_long_impact_counts_the_models_that_do_not_fit(void)
+{
+	struct impact_model many[30];
+	char text[192];
+	size_t i;
+
+	for (i = 0; i < 30; i++)
+		many[i] = (struct impact_model){ .name = "llama3:70b",
+			.unavailable = true };
+	impact_format(&(struct impact){ many, 30 }, text, sizeof(text));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, ", llama3:70b and 18 more"));
+}
+
+static void
 a_name_is_good_without_its_tag(void)
 {
 	begin();
@@ -181,6 +224,9 @@ nothing_is_known_of_a_node_that_is_down(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the impact names the models", the_impact_names_the_models },
+	{ "a long impact counts the models that do not fit",
+	    a_long_impact_counts_the_models_that_do_not_fit },
 	{ "nothing is known of a node that is down",
 	    nothing_is_known_of_a_node_that_is_down },
 	{ "a model of vLLM is not copied", a_model_of_vllm_is_not_copied },

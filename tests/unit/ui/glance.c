@@ -232,6 +232,23 @@ set_plan(int64_t id, int state)
 }
 
 static void
+the_plan_screen_and_the_approval_name_the_models(void)
+{
+	struct drover_plan_row *plan = NULL;
+
+	begin(120, 40);
+	while ((plan = (struct drover_plan_row *)model_next(&stage.model,
+	    DROVER_TABLE_PLAN, plan)) != NULL)
+		strcpy(plan->impact, "unavailable: big");
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "impact: unavailable: big"));
+	stage_type(&stage, "a");
+	CU_ASSERT(stage_shows(&stage, "impact     unavailable: big"));
+	stage_close(&stage);
+}
+
+static void
 who_comes_second_is_told_who_was_first(void)
 {
 	begin(120, 24);
@@ -568,6 +585,8 @@ the_voters_are_counted_before_one_is_removed(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the plan screen and the approval name the models",
+	    the_plan_screen_and_the_approval_name_the_models },
 	{"a new plan takes no cursor away", a_new_plan_takes_no_cursor_away},
 	{"nobody approves what came in just then",
 	    nobody_approves_what_came_in_just_then},

@@ -93,7 +93,8 @@ the_end_of_a_log_stays_in_sight(void)
 
 #define WOULD							 \
 	"{\"reply\":{\"number\":1003},\"version\":12,\"would\":{"	 \
-	"\"number\":%d,\"text\":\"%s\",\"detail\":\"\"},\"plan\":{"	 \
+	"\"number\":%d,\"text\":\"%s\",\"detail\":\"\"},"		 \
+	"\"impact\":{\"text\":\"unavailable: big\"},\"plan\":{"		 \
 	"\"why\":{\"slots\":{\"ready\":8,\"target\":4,\"needed\":5}}," \
 	"\"steps\":["						 \
 	"{\"n\":0,\"operation\":\"quarantine\","			 \
@@ -133,6 +134,7 @@ a_restart_is_a_plan_that_is_seen_first(void)
 	    stage_row_of(&stage, "2 release n02/ollama"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "8 ready now, 4 while it acts; 5 "
 	    "are needed"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "unavailable: big"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "requests that run on n02/ollama "
 	    "are cut off: 3 now"));
 	/* There must be a reason, and it says how long. */

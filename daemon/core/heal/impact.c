@@ -1,0 +1,353 @@
+#include "core/heal/impact.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "config/knob.h"
+#include "core/serving/serving.h"
+#include "detect/fault.h"
+#include "rules/line.h"
+#include "rules/plan_work.h"
+#include "schedule/model_name.h"
+
+/* A model must keep six tenths of its slots, and at least one. */
+#define NEEDED_NUM	6
+#define NEEDED_DEN	10
+#define FACTS_PER_MODEL	3
+/* Space at the end of a line for the count of models that did not fit. */
+#define MORE_BYTES	32
+#define TEXT_BYTES	256
+
+/* What a plan takes out of service: a node, a backend, or neither. */
+struct impact_scope {
+	const struct service		*service;
+	const struct table_image	*replicas;
+	const char			*node;
+	const struct service_backend	*backend;
+	const char			*model;	/* the only one; NULL: all */
+};
+
+int64_t
+impact_slots_needed(int64_t desired)
+{
+	int64_t needed = desired * NEEDED_NUM / NEEDED_DEN;
+
+	return needed < 1 ? 1 : needed;
+}
+
+/* Return the single model that a plan unloads, or NULL. */
+static const char *
+unloaded_model(const struct cluster_state *model, const struct row_plan *plan)
+{
+	const struct row_step *step;
+
+	if (plan->strategy != STRATEGY_MODEL_UNLOAD ||
+	    plan->class == FAULT_BACKEND_STUCK)
+		return NULL;
+	if (plan_is_asked(plan) || plan->class == FAULT_PLACEMENT_IDLE)
+		return plan->device;
+	step = model_step(model, plan->id, 0);
+	return step == NULL ? NULL : step->argument;
+}
+
+static struct impact_scope
+find_scope(const struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct strategy_effect *effect = strategy_effect(plan->strategy);
+	struct impact_scope scope = { .service = healer_service(healer, model),
+		.replicas = healer->rows.models };
+
+	if (effect == NULL || effect->takes == STRATEGY_TAKES_NOTHING ||
+	    (plan->strategy == STRATEGY_TUNE && knob_sets_router(plan->device)))
+		return scope;
+	if (effect->takes == STRATEGY_TAKES_NODE) {
+		scope.node = plan->node;
+	} else {
+		scope.backend = service_backend(scope.service, plan->target);
+		scope.model = unloaded_model(model, plan);
+	}
+	return scope;
+}
+
+static bool
+is_in_scope(const struct impact_scope *scope,
+    const struct service_backend *backend)
+{
+	return scope->node == NULL ? backend == scope->backend :
+	    serving_is_taken(&scope->node, 1, backend->row);
+}
+
+/*
+ * A backend that is down, hung or already out of service has nothing to lose,
+ * so it can be repaired even if it holds the last replica.  A drain outlasts
+ * the loading of a model or a few missed heartbeats, so those do not count.
+ */
+static bool
+has_something_to_lose(const struct impact_scope *scope,
+    const struct service_backend *backend)
+{
+	if (scope->node == NULL)
+		return service_ready_slots(backend) > 0;
+	if (backend->drained || (backend->node != NULL &&
+	    (backend->node->drained ||
+	    backend->node->row->state == DROVER_NODE_STATE_DOWN)))
+		return false;
+	return backend->works ||
+	    backend->row->state == DROVER_BACKEND_STATE_LOADING;
+}
+
+/* Stored replicas count when a node is taken, as for an operator's drain. */
+static bool
+is_affected(const struct impact_scope *scope,
+    const struct service_backend *backend,
+    const struct drover_model_row *replica)
+{
+	if (replica == NULL || strcmp(replica->node, backend->row->node) != 0 ||
+	    strcmp(replica->backend, backend->row->name) != 0 ||
+	    (scope->model != NULL && strcmp(replica->name, scope->model) != 0))
+		return false;
+	return replica->state == DROVER_MODEL_STATE_LOADED ||
+	    (replica->state == DROVER_MODEL_STATE_STORED &&
+	    scope->node != NULL);
+}
+
+/* Find the entry of a model, or append one.  Returns NULL without memory. */
+static struct impact_model *
+add_model(struct impact *impact, const struct impact_scope *scope,
+    const char *name)
+{
+	struct service_total total;
+	struct impact_model *models;
+	size_t i;
+
+	for (i = 0; i < impact->count; i++)
+		if (model_name_same(impact->models[i].name, name))
+			return &impact->models[i];
+	models = reallocarray(impact->models, i + 1, sizeof(*models));
+	if (models == NULL)
+		return NULL;
+	impact->models = models;
+	impact->count++;
+	total = service_total(scope->service, name);
+	/* An unloaded model stays on disk and is loaded again on demand. */
+	models[i] = (struct impact_model){ .name = name, .ready = total.ready,
+		.needed = impact_slots_needed(total.desired),
+		.unavailable = scope->model == NULL };
+	return &models[i];
+}
+
+static int
+add_backend(struct impact *impact, const struct impact_scope *scope,
+    const struct service_backend *backend)
+{
+	const struct drover_model_row *replica;
+	struct impact_model *model;
+	size_t slot;
+
+	for (slot = 0; slot < scope->replicas->slots; slot++) {
+		replica = (const void *)scope->replicas->rows[slot].row;
+		if (!is_affected(scope, backend, replica))
+			continue;
+		model = add_model(impact, scope, replica->name);
+		if (model == NULL)
+			return -ENOMEM;
+		if (replica->state == DROVER_MODEL_STATE_LOADED)
+			model->lost += service_ready_slots(backend);
+	}
+	return 0;
+}
+
+static int
+compare_names(const void *left, const void *right)
+{
+	const struct impact_model *a = left, *b = right;
+
+	return model_name_compare(a->name, b->name);
+}
+
+/* Mark the models that keep a usable replica outside the scope. */
+static void
+find_other_replicas(struct impact *impact, const struct impact_scope *scope)
+{
+	const struct service_backend *backend;
+	const struct drover_model_row *replica;
+	struct impact_model key, *model;
+	size_t slot;
+
+	qsort(impact->models, impact->count, sizeof(key), compare_names);
+	for (slot = 0; slot < scope->replicas->slots; slot++) {
+		replica = (const void *)scope->replicas->rows[slot].row;
+		if (replica == NULL)
+			continue;
+		key.name = replica->name;
+		model = bsearch(&key, impact->models, impact->count,
+		    sizeof(key), compare_names);
+		if (model == NULL || !model->unavailable)
+			continue;
+		backend = serving_lasting_backend(scope->service, replica);
+		if (backend != NULL && backend->works &&
+		    !is_in_scope(scope, backend))
+			model->unavailable = false;
+	}
+}
+
+static int64_t
+slots_after(const struct impact_model *model)
+{
+	return model->unavailable ? 0 : model->ready - model->lost;
+}
+
+/* What is cut off at the end of an entry or a line must matter least. */
+static int
+compare_harm(const void *left, const void *right)
+{
+	const struct impact_model *a = left, *b = right;
+	int64_t difference = slots_after(a) * b->needed -
+	    slots_after(b) * a->needed;
+
+	if (a->unavailable != b->unavailable)
+		return a->unavailable ? -1 : 1;
+	if (difference != 0)
+		return difference < 0 ? -1 : 1;
+	return compare_names(left, right);
+}
+
+int
+impact_measure(struct impact *impact, const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan)
+{
+	struct impact_scope scope = find_scope(healer, model, plan);
+	const struct service_backend *backend;
+	size_t i, kept = 0;
+
+	*impact = (struct impact){ .models = NULL };
+	for (i = 0; i < scope.service->backend_count; i++) {
+		backend = &scope.service->backends[i];
+		if (is_in_scope(&scope, backend) &&
+		    has_something_to_lose(&scope, backend) &&
+		    add_backend(impact, &scope, backend) != 0) {
+			impact_free(impact);
+			return -ENOMEM;
+		}
+	}
+	if (impact->models == NULL)
+		return 0;
+	find_other_replicas(impact, &scope);
+	for (i = 0; i < impact->count; i++)
+		if (impact->models[i].unavailable || impact->models[i].lost > 0)
+			impact->models[kept++] = impact->models[i];
+	impact->count = kept;
+	qsort(impact->models, kept, sizeof(*impact->models), compare_harm);
+	return 0;
+}
+
+void
+impact_free(struct impact *impact)
+{
+	free(impact->models);
+	*impact = (struct impact){ .models = NULL };
+}
+
+/* Names come from the backends, and entries and JSON accept only valid text. */
+static const char *
+valid_name(const struct impact_model *model)
+{
+	return line_is_valid(model->name, strlen(model->name)) ? model->name :
+	    "?";
+}
+
+void
+impact_add_facts(const struct impact *impact, struct entry *entry)
+{
+	const struct impact_model *model;
+	const char *name;
+	size_t i;
+
+	for (i = 0; i < impact->count &&
+	    entry->fact_count + FACTS_PER_MODEL <= ENTRY_FACTS_MAX; i++) {
+		model = &impact->models[i];
+		name = valid_name(model);
+		(void)entry_add_fact(entry, FACT_SLOTS_NEEDED, name,
+		    model->needed);
+		(void)entry_add_fact(entry, FACT_READY_AFTER, name,
+		    slots_after(model));
+		/*
+		 * G1 ignores a target without slots, so a last replica that is
+		 * only stored counts as one slot.
+		 */
+		(void)entry_add_fact(entry, FACT_TARGET_SLOTS, name,
+		    model->lost > 0 ? model->lost : 1);
+	}
+}
+
+/* Format model i, with the heading or separator that precedes it. */
+static void
+format_model(const struct impact *impact, size_t i, char text[TEXT_BYTES])
+{
+	const struct impact_model *model = &impact->models[i];
+	const char *before = ", ";
+
+	if (i == 0)
+		before = model->unavailable ? "unavailable: " : "reduced: ";
+	else if (model->unavailable != impact->models[i - 1].unavailable)
+		before = "; reduced: ";
+	if (model->unavailable)
+		snprintf(text, TEXT_BYTES, "%s%s", before, valid_name(model));
+	else
+		snprintf(text, TEXT_BYTES, "%s%s (%" PRId64 " -> %" PRId64
+		    " slots)", before, valid_name(model), model->ready,
+		    slots_after(model));
+}
+
+void
+impact_format(const struct impact *impact, char *text, size_t size)
+{
+	char item[TEXT_BYTES];
+	size_t length = 0, i;
+
+	snprintf(text, size, "no model loses capacity");
+	for (i = 0; i < impact->count; i++) {
+		format_model(impact, i, item);
+		if (length + strlen(item) + MORE_BYTES > size) {
+			snprintf(text + length, size - length, " and %zu more",
+			    impact->count - i);
+			return;
+		}
+		length += (size_t)snprintf(text + length, size - length, "%s",
+		    item);
+	}
+}
+
+json_t *
+impact_preview(const struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct impact_model *one;
+	struct impact impact;
+	char text[TEXT_BYTES];
+	json_t *models;
+	size_t i;
+
+	if (plan->start_ms != 0 || plan->end_ms != 0 ||
+	    impact_measure(&impact, healer, model, plan) != 0)
+		return NULL;
+	models = json_array();
+	for (i = 0; i < impact.count; i++) {
+		one = &impact.models[i];
+		(void)json_array_append_new(models, json_pack(
+		    "{s:s, s:I, s:I, s:I, s:b}", "name", valid_name(one),
+		    "before", (json_int_t)one->ready,
+		    "after", (json_int_t)slots_after(one),
+		    "needed", (json_int_t)one->needed,
+		    "unavailable", one->unavailable));
+	}
+	impact_format(&impact, text, sizeof(text));
+	impact_free(&impact);
+	return json_pack("{s:s, s:o}", "text", text, "models", models);
+}

@@ -1,0 +1,337 @@
+/*
+ * Which plans the leader proposes and starts, from findings to the real rules,
+ * in virtual time.  The cluster has three nodes; n1 leads.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/healer.h"
+#include "core/heal/plan_outlook.h"
+#include "rules/fault.h"
+#include "rules/guard.h"
+#include "rules/kind.h"
+#include "tests/unit/core/door.h"
+#include "tests/unit/core/rows.h"
+#include "tests/unit/rules/generate.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/suite.h"
+
+#define NODES		3
+#define FINDINGS_MAX	8
+#define STEP_MS		500
+
+static const char *const names[NODES] = { "n1", "n2", "n3" };
+static struct config *config;
+static char directory[SCRATCH_BYTES];
+static struct healer healer;
+static struct watch *watch;
+static struct table_image nodes, backends, models;
+static struct finding_standing standing[NODES][FINDINGS_MAX];
+static struct findings findings[NODES];
+
+static void
+ignore_look(void *context)
+{
+	(void)context;
+}
+
+static void
+ignore_message(void *context, const char *node,
+    const struct effector_message *message)
+{
+	(void)context;
+	(void)node;
+	(void)message;
+}
+
+static void
+put(enum row_table table, const void *row)
+{
+	void *copy = malloc(row_kind(table)->bytes);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(copy);
+	memcpy(copy, row, row_kind(table)->bytes);
+	CU_ASSERT_EQUAL_FATAL(model_put(door.model, table, copy), 0);
+}
+
+static void
+begin_image(struct table_image *image, unsigned int table)
+{
+	table_image_init(image, table, &segment_core_schema.tables[table]);
+	table_image_begin(image);
+}
+
+/* Each node has a backend "a" with four slots and no models. */
+static void
+begin(int64_t level)
+{
+	static const char text[] =
+	    "policies:\n"
+	    "  - name: heat\n    class: gpu.thermal\n    allow: drain\n"
+	    "  - name: crashes\n    class: backend.crash\n"
+	    "    allow: backend.restart\n    stage: auto\n"
+	    "  - name: slowness\n    class: backend.slow\n"
+	    "    allow: backend.restart\n"
+	    "  - name: nodes\n    class: node.down\n"
+	    "    allow: failover\n    stage: auto\n";
+	struct config_errors errors = { 0 };
+	struct row_node node = { .member = MEMBER_VOTER, .state = NODE_UP };
+	size_t i;
+
+	door_open(level);
+	scratch_make(directory, "plans");
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	begin_image(&nodes, DROVER_TABLE_NODE);
+	begin_image(&backends, DROVER_TABLE_BACKEND);
+	begin_image(&models, DROVER_TABLE_MODEL);
+	for (i = 0; i < NODES; i++) {
+		snprintf(node.name, sizeof(node.name), "%s", names[i]);
+		put(ROW_TABLE_NODE, &node);
+		rows_name_node(&nodes, names[i], DROVER_NODE_STATE_UP, 0);
+		rows_name_backend(&backends, names[i], "a",
+		    DROVER_BACKEND_STATE_UP, 4, 0, 0);
+		findings[i] = (struct findings){ .run = 1, .revision = 1,
+			.begun_ms = door.now_ms - WATCH_GRACE_MS,
+			.gap_ms = 30000, .standing = standing[i] };
+	}
+	watch = watch_new("n1", NULL);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(watch);
+	healer = (struct healer){ .shared = &door.members[0], .watch = watch,
+		.rows = { &nodes, &backends, &models, NULL },
+		.calls = { .look_soon = ignore_look, .send = ignore_message },
+		.config = config, .node = "n1", .state_room_mib = -1,
+		.state_directory = directory };
+	healer_start(&healer, NULL);
+}
+
+static void
+end(void)
+{
+	healer_stop(&healer);
+	watch_free(watch);
+	table_image_free(&nodes);
+	table_image_free(&backends);
+	table_image_free(&models);
+	door_close();
+	config_free(config);
+	scratch_remove(directory);
+}
+
+static void
+add_replica(const char *node, const char *name, enum drover_model_state state)
+{
+	rows_name_model(&models, node, "a", name, state);
+}
+
+/* Have the detectors of the target's node report a finding from now on. */
+static void
+find(enum fault_class class, const char *target, const char *device)
+{
+	struct findings *node = &findings[target[1] - '1'];
+	struct finding_standing *one = &node->standing[node->standing_count++];
+
+	*one = (struct finding_standing){ .class = class,
+		.since_ms = door.now_ms - 60000, .confidence_ppm = 990000,
+		.value_milli = FINDING_NO_VALUE,
+		.threshold_milli = FINDING_NO_VALUE, .text = "found" };
+	finding_place_of(&one->place, target, device);
+	node->revision++;
+}
+
+/* Finish a running drain, as the leader does when nothing is in flight. */
+static void
+finish_drain(const char *name)
+{
+	struct row_node node = *model_node(door.model, name);
+
+	if (node.drain != DRAIN_RUNNING)
+		return;
+	node.drain = DRAIN_DONE;
+	put(ROW_TABLE_NODE, &node);
+}
+
+static void
+run(int64_t span_ms)
+{
+	char *bytes;
+	size_t i;
+
+	for (; span_ms > 0; span_ms -= STEP_MS) {
+		door.now_ms += STEP_MS;
+		healer_forget_rows(&healer);
+		for (i = 0; i < NODES; i++) {
+			finish_drain(names[i]);
+			bytes = findings_write(&findings[i], door.now_ms, true);
+			CU_ASSERT_PTR_NOT_NULL_FATAL(bytes);
+			CU_ASSERT_EQUAL(watch_take(watch, names[i], bytes,
+			    strlen(bytes), door.now_ms), 0);
+			free(bytes);
+		}
+		watch_propose(watch, &door.members[0], door.now_ms);
+		door_commit();
+		healer_look(&healer, door.now_ms);
+		door_commit();
+	}
+}
+
+static size_t
+count_plans(void)
+{
+	return model_count(door.model, ROW_TABLE_PLAN);
+}
+
+static const struct row_plan *
+plan_at(size_t i)
+{
+	CU_ASSERT_TRUE_FATAL(i < count_plans());
+	return model_at(door.model, ROW_TABLE_PLAN, i);
+}
+
+static void
+check_reply(void *context, const struct rules_result *result)
+{
+	(void)context;
+	CU_ASSERT_EQUAL(result->reply, REPLY_OK);
+}
+
+/* Approve, reject or roll back a plan as an operator. */
+static void
+decide(enum entry_kind kind, const struct row_plan *plan)
+{
+	struct entry entry;
+	char request[32];
+
+	snprintf(request, sizeof(request), "decide.%u", door.applied);
+	begin_entry(&entry, kind, request);
+	entry.caller = (struct entry_caller){ .name = "alice", .origin = "",
+		.role = ROLE_OPERATOR, .via = VIA_LOCAL };
+	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
+	if (kind == ENTRY_PLAN_APPROVE)
+		(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH, plan->hash);
+	shared_propose(&door.members[0], &entry, check_reply, NULL);
+	door_commit();
+}
+
+/* Approve the plan for a hot GPU of n2, and return whether n2 is drained. */
+static bool
+drain_hot_node(void)
+{
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_DRAIN);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(20000);
+	if (model_node(door.model, "n2")->drain != DRAIN_NONE)
+		return true;
+	CU_ASSERT_EQUAL(plan_at(0)->blocked_by, GUARD_MIN_READY);
+	return false;
+}
+
+static void
+a_drain_plan_waits_for_a_second_replica(void)
+{
+	struct drover_plan_row row = { .id = 0 };
+
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	CU_ASSERT_FALSE(drain_hot_node());
+	plan_outlook(&row, &healer, door.model, plan_at(0));
+	CU_ASSERT_STRING_EQUAL(row.impact, "unavailable: big");
+	CU_ASSERT_EQUAL(row.slots_before, 4);
+	CU_ASSERT_EQUAL(row.slots_while, 0);
+	CU_ASSERT_EQUAL(row.slots_needed, 2);
+	add_replica("n3", "big:latest", DROVER_MODEL_STATE_LOADED);
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	end();
+}
+
+static void
+a_drain_plan_keeps_the_last_stored_replica(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_FALSE(drain_hot_node());
+	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	end();
+}
+
+static void
+a_quarantined_replica_is_no_substitute(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_STORED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	put(ROW_TABLE_CURB, &(struct row_curb){ .target = "n3/a",
+	    .quarantined = 1 });
+	CU_ASSERT_FALSE(drain_hot_node());
+	end();
+}
+
+static void
+a_replica_that_waits_to_be_drained_is_no_substitute(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	put(ROW_TABLE_NODE, &(struct row_node){ .name = "n3",
+	    .state = NODE_UP, .drain = DRAIN_WAITING });
+	CU_ASSERT_FALSE(drain_hot_node());
+	end();
+}
+
+static void
+a_backend_that_serves_nothing_does_not_block_a_drain(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	put(ROW_TABLE_CURB, &(struct row_curb){ .target = "n2/a",
+	    .quarantined = 1 });
+	CU_ASSERT_TRUE(drain_hot_node());
+	end();
+}
+
+/* An entry has space for the facts of about twenty models. */
+static void
+a_last_replica_is_found_among_many_models(void)
+{
+	char name[96];
+	int i;
+
+	begin(MODEL_FEATURE_LEVEL);
+	for (i = 0; i < 40; i++) {
+		snprintf(name, sizeof(name), "m%080d", i);
+		add_replica("n2", name, DROVER_MODEL_STATE_LOADED);
+		if (i < 39)
+			add_replica("n3", name, DROVER_MODEL_STATE_LOADED);
+	}
+	CU_ASSERT_FALSE(drain_hot_node());
+	add_replica("n3", name, DROVER_MODEL_STATE_LOADED);
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "a drain plan waits for a second replica",
+	    a_drain_plan_waits_for_a_second_replica },
+	{ "a drain plan keeps the last stored replica",
+	    a_drain_plan_keeps_the_last_stored_replica },
+	{ "a quarantined replica is no substitute",
+	    a_quarantined_replica_is_no_substitute },
+	{ "a replica that waits to be drained is no substitute",
+	    a_replica_that_waits_to_be_drained_is_no_substitute },
+	{ "a backend that serves nothing does not block a drain",
+	    a_backend_that_serves_nothing_does_not_block_a_drain },
+	{ "a last replica is found among many models",
+	    a_last_replica_is_found_among_many_models },
+};
+
+SUITE_MAIN("core-healer_plans", tests)
