@@ -286,24 +286,27 @@ choose(const struct planner_case *asked, struct planner_plan *plan)
 	return found ? 0 : -ENOENT;
 }
 
-/* Tries that acted on the target within the hour, or on the fault; what a
-   person asked for was none. */
+/*
+ * Count the attempts that guard G4 would count.  For an escalated fault, its
+ * own plans count however old they are.
+ */
 static int64_t
 tries(const struct planner_case *asked)
 {
+	const struct row_fault *fault = asked->fault;
 	const struct row_plan *plan;
 	int64_t count = 0;
 	size_t i;
 
-	if (fault_kind_is_placement(asked->fault->class) ||
-	    asked->fault->class == FAULT_TUNE_TRIAL)
+	if (fault_kind_is_placement(fault->class) ||
+	    fault->class == FAULT_TUNE_TRIAL)
 		return 0;
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (plan->start_ms > 0 && plan_is_attempt(plan) &&
-		    ((asked->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
-		    strcmp(plan->target, asked->fault->target) == 0) ||
-		    (asked->again && plan->fault == asked->fault->id)))
+		if ((asked->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS ||
+		    (asked->again && plan->fault == fault->id)) &&
+		    plan_is_attempt_for(asked->model, plan, fault->class,
+		    fault->target, fault->device))
 			count++;
 	}
 	return count;

@@ -247,10 +247,10 @@ attempts(const struct guard_case *asked)
 		return passed;
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (plan->id != asked->plan->id && plan->start_ms > 0 &&
-		    plan_is_attempt(plan) &&
+		if (plan->id != asked->plan->id &&
 		    asked->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
-		    strcmp(plan->target, asked->plan->target) == 0)
+		    plan_is_attempt_for(asked->model, plan, asked->plan->class,
+		    asked->plan->target, asked->plan->device))
 			count++;
 	}
 	return count >= GUARD_ATTEMPTS_MAX ?

@@ -17,7 +17,7 @@
 #include "rules/model.h"
 #include "rules/plan.h"
 
-/* G4: plans that act on one target within so long. */
+/* G4: related plans that act on one target within so long. */
 #define GUARD_ATTEMPTS_MAX	3
 #define GUARD_ATTEMPTS_MS	3600000
 /* G7 */

@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version knows. */
-#define MODEL_FEATURE_LEVEL	14
+#define MODEL_FEATURE_LEVEL	15
 /*
  * The one that a log begins with, whichever version begins it: who reads it
  * from its first entry on comes to the same as who wrote it.  The leader
@@ -39,6 +39,8 @@
 #define MODEL_FEATURE_PLACEMENT	13
 /* What is unusual, learned predictions, false alarms, tuning. */
 #define MODEL_FEATURE_LEARNING	14
+/* From this level on, only related plans count as attempts (guard G4). */
+#define MODEL_FEATURE_ATTEMPTS	15
 
 /* What there is one of. */
 struct model_meta {

@@ -19,6 +19,39 @@ plan_is_attempt(const struct row_plan *plan)
 	    !fault_kind_is_placement(plan->class);
 }
 
+/* Later remedies are left out, because they differ between versions. */
+static bool
+is_remedy_of(int64_t class, int64_t number)
+{
+	const struct strategy *strategy;
+	size_t i;
+
+	for (i = 0; (strategy = strategy_of_class((unsigned int)class, i)) !=
+	    NULL; i++)
+		if ((int64_t)strategy->number == number)
+			return true;
+	return false;
+}
+
+bool
+plan_is_attempt_for(const struct cluster_state *model,
+    const struct row_plan *plan, int64_t class, const char *target,
+    const char *device)
+{
+	const struct strategy_effect *effect = strategy_effect(plan->strategy);
+
+	if (plan->start_ms <= 0 || !plan_is_attempt(plan) ||
+	    strcmp(plan->target, target) != 0)
+		return false;
+	if (model_meta(model)->feature_level < MODEL_FEATURE_ATTEMPTS)
+		return true;
+	if (plan->class != class && !is_remedy_of(class, plan->strategy))
+		return false;
+	/* A plan that disrupted the whole target counts for every device. */
+	return strcmp(plan->device, device) == 0 ||
+	    (effect != NULL && effect->takes != STRATEGY_TAKES_NOTHING);
+}
+
 bool
 plan_bars_settings(const struct cluster_state *model,
     const struct row_plan *plan)

@@ -36,6 +36,13 @@ bool	plan_is_asked(const struct row_plan *plan);
 /* Is it one of the few tries that drover has to mend its target (G4)?  To
    place a model is none: demand may change many times in an hour. */
 bool	plan_is_attempt(const struct row_plan *plan);
+/*
+ * Return whether an earlier plan counts against the attempts (G4) for a fault
+ * of the given class, target and device, regardless of when it started.
+ */
+bool	plan_is_attempt_for(const struct cluster_state *model,
+	    const struct row_plan *plan, int64_t class, const char *target,
+	    const char *device);
 /* Does it keep settings from being changed (G13)?  What only moves a model may
    take hours, and is not judged by anything that a setting changes. */
 bool	plan_bars_settings(const struct cluster_state *model,

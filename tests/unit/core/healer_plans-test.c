@@ -319,6 +319,90 @@ a_last_replica_is_found_among_many_models(void)
 	end();
 }
 
+/* Record that three plans have acted on a target within the last minute. */
+static void
+use_budget(enum fault_class class, enum strategy_number strategy,
+    const char *target, const char *device)
+{
+	struct row_plan plan = { .class = class, .strategy = strategy,
+		.state = PLAN_STATE_SUCCEEDED, .start_ms = door.now_ms - 60000,
+		.end_ms = door.now_ms - 60000 };
+
+	snprintf(plan.target, sizeof(plan.target), "%s", target);
+	snprintf(plan.device, sizeof(plan.device), "%s", device);
+	for (plan.id = -GUARD_ATTEMPTS_MAX; plan.id < 0; plan.id++) {
+		plan.fault = plan.id;
+		put(ROW_TABLE_PLAN, &plan);
+	}
+}
+
+static void
+lose_node_after_heat(int64_t level)
+{
+	begin(level);
+	use_budget(FAULT_GPU_THERMAL, STRATEGY_DRAIN, "n2", "gpu/0");
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
+	put(ROW_TABLE_NODE, &(struct row_node){ .name = "n2",
+	    .member = MEMBER_VOTER, .state = NODE_DOWN,
+	    .state_ms = door.now_ms });
+	run(60000);
+}
+
+static void
+plans_for_heat_do_not_use_the_budget_of_a_failover(void)
+{
+	lose_node_after_heat(MODEL_FEATURE_LEVEL);
+	CU_ASSERT_EQUAL(plan_at(3)->strategy, STRATEGY_FAILOVER);
+	CU_ASSERT_EQUAL(plan_at(3)->state, PLAN_STATE_RUNNING);
+	end();
+}
+
+/* An older voter would block the plan, so the operator is called instead. */
+static void
+all_plans_count_while_a_voter_is_older(void)
+{
+	lose_node_after_heat(MODEL_FEATURE_LEARNING);
+	CU_ASSERT_EQUAL(count_plans(), 3);
+	CU_ASSERT_EQUAL(model_fault_of(door.model, FAULT_NODE_DOWN, "n2",
+	    "")->state, FAULT_STATE_ESCALATED);
+	end();
+}
+
+static void
+only_related_plans_use_the_budget(void)
+{
+	static const struct {
+		enum fault_class	 earlier;
+		enum strategy_number	 strategy;
+		enum fault_class	 class;
+		const char		*target, *device;
+		bool			 planned;
+	} cases[] = {
+		{ FAULT_BACKEND_STUCK, STRATEGY_BACKEND_RESTART,
+		    FAULT_BACKEND_CRASH, "n2/a", "", false },
+		{ FAULT_MODEL_MISSING, STRATEGY_MODEL_LOAD,
+		    FAULT_BACKEND_CRASH, "n2/a", "", true },
+		{ FAULT_MODEL_MISSING, STRATEGY_MODEL_LOAD,
+		    FAULT_MODEL_MISSING, "n2/a", "one", false },
+		{ FAULT_MODEL_MISSING, STRATEGY_MODEL_LOAD,
+		    FAULT_MODEL_MISSING, "n2/a", "two", true },
+		{ FAULT_GPU_THERMAL, STRATEGY_DRAIN,
+		    FAULT_GPU_THERMAL, "n2", "two", false },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		begin(MODEL_FEATURE_LEVEL);
+		use_budget(cases[i].earlier, cases[i].strategy,
+		    cases[i].target, "one");
+		find(cases[i].class, cases[i].target, cases[i].device);
+		run(5000);
+		CU_ASSERT_EQUAL(count_plans(), cases[i].planned ? 4 : 3);
+		end();
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a drain plan waits for a second replica",
 	    a_drain_plan_waits_for_a_second_replica },
@@ -332,6 +416,12 @@ static const struct suite_test tests[] = {
 	    a_backend_that_serves_nothing_does_not_block_a_drain },
 	{ "a last replica is found among many models",
 	    a_last_replica_is_found_among_many_models },
+	{ "plans for heat do not use the budget of a failover",
+	    plans_for_heat_do_not_use_the_budget_of_a_failover },
+	{ "all plans count while a voter is older",
+	    all_plans_count_while_a_voter_is_older },
+	{ "only related plans use the budget",
+	    only_related_plans_use_the_budget },
 };
 
 SUITE_MAIN("core-healer_plans", tests)

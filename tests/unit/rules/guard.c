@@ -252,6 +252,25 @@ g4_calls_a_person_after_a_few(void)
 	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
 }
 
+/* Older voters count every plan, and all replicas must reach one decision. */
+static void
+g4_ignores_unrelated_plans_from_level_15(void)
+{
+	struct row_plan other;
+	int64_t i;
+
+	begin_restart();
+	for (i = 0; i < GUARD_ATTEMPTS_MAX; i++) {
+		other = another_plan(10 + i, "n1/a");
+		other.class = FAULT_MODEL_MISSING;
+		other.strategy = STRATEGY_MODEL_LOAD;
+		put(ROW_TABLE_PLAN, &other);
+	}
+	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
+	set_level(model, MODEL_FEATURE_ATTEMPTS - 1);
+	denies(GUARD_ATTEMPTS, GUARD_ATTEMPTS_MAX, GUARD_ATTEMPTS_MAX);
+}
+
 static void
 g5_and_g6_keep_the_voters_and_the_leader(void)
 {
@@ -430,6 +449,8 @@ g15_acts_only_where_it_can_write_that_down(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "G4 ignores unrelated plans from level 15",
+	    g4_ignores_unrelated_plans_from_level_15 },
 	{ "G1 keeps enough ready and lets repair what gives nothing",
 	    g1_keeps_enough_ready_and_lets_repair_what_gives_nothing },
 	{ "G2 lets one at a time", g2_lets_one_at_a_time },
