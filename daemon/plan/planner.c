@@ -8,9 +8,9 @@
 #include <drover/enums.h>
 
 #include "detect/fault.h"
+#include "plan/cover.h"
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
-#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
@@ -21,9 +21,12 @@
 /* Up to this risk what is unlikely is tried now and then. */
 #define DRAW_RISK_MAX	20
 
+/* Return whether the plan was made for this fault, or has covered it. */
 static bool
 is_of_fault(const struct planner_case *asked, const struct row_plan *plan)
 {
+	if (cover_is_shared(plan, asked->fault))
+		return plan->end_ms >= asked->fault->since_ms;
 	return plan->fault == asked->fault->id &&
 	    plan->proposed_ms >= asked->fault->since_ms;
 }
@@ -79,6 +82,10 @@ history(const struct planner_case *asked, enum strategy_number strategy)
 		if (strategy_relieves(strategy) &&
 		    plan->state == PLAN_STATE_SUCCEEDED)
 			return "it was done already";
+		if (strategy_isolates(strategy) &&
+		    plan->fault != asked->fault->id &&
+		    plan->state == PLAN_STATE_SUCCEEDED)
+			return "it was already done for another device";
 		if (plan->state == PLAN_STATE_REJECTED && (asked->again ||
 		    asked->now_ms - plan->end_ms < PLANNER_REJECTED_MS))
 			return "it was rejected";
@@ -483,22 +490,19 @@ planner_entry(const struct planner_case *asked,
 }
 
 static bool
-is_free(const struct cluster_state *model, const struct row_fault *fault,
-    int64_t now_ms)
+is_free(const struct cluster_state *model, const struct row_fault *fault)
 {
 	return model_hold_on(model, HOLD_VETO, fault->node) == NULL &&
 	    model_hold_on(model, HOLD_VETO, fault->target) == NULL &&
 	    model_plan_of(model, fault->id) == NULL &&
 	    model_plan_on(model, fault->target) == NULL &&
-	    !correlate_waits(model, fault, now_ms);
+	    cover_find(model, fault) == NULL;
 }
 
 bool
-planner_wants(const struct cluster_state *model, const struct row_fault *fault,
-    int64_t now_ms)
+planner_wants(const struct cluster_state *model, const struct row_fault *fault)
 {
-	return fault->state == FAULT_STATE_OPEN &&
-	    is_free(model, fault, now_ms);
+	return fault->state == FAULT_STATE_OPEN && is_free(model, fault);
 }
 
 bool
@@ -507,5 +511,5 @@ planner_wants_again(const struct cluster_state *model,
 {
 	return fault->state == FAULT_STATE_ESCALATED &&
 	    !model_is_silenced(model, fault, now_ms) &&
-	    is_free(model, fault, now_ms);
+	    is_free(model, fault);
 }

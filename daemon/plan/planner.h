@@ -137,11 +137,11 @@ int	planner_entry(const struct planner_case *asked,
 /* What the fault is worth just now, thousandths of a point. */
 int64_t	planner_priority(const struct planner_case *asked);
 /*
- * Of the model: open, not acted on, not held, and not of a cause that is
- * being treated.  False: leave it alone.
+ * Return whether a fault is open, not held, and not covered by any plan.  The
+ * caller checks whether it must wait for its cause.
  */
 bool	planner_wants(const struct cluster_state *model,
-	    const struct row_fault *fault, int64_t now_ms);
+	    const struct row_fault *fault);
 /* The same of one that a person was called for, as nothing could be done. */
 bool	planner_wants_again(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);

@@ -111,19 +111,26 @@ correlate_cause(const struct cluster_state *model,
 	return root;
 }
 
+static bool
+stops_service(const struct row_fault *fault)
+{
+	return fault->class == FAULT_BACKEND_CRASH ||
+	    fault->class == FAULT_BACKEND_STUCK ||
+	    fault->class == FAULT_BACKEND_BADOUTPUT;
+}
+
 bool
 correlate_waits(const struct cluster_state *model,
-    const struct row_fault *fault, int64_t now_ms)
+    const struct row_fault *fault)
 {
 	const struct row_fault *root = correlate_cause(model, fault);
 
 	if (root == NULL)
 		return false;
-	if (absence_is_class(root->class) ||
-	    root->state == FAULT_STATE_HEALING ||
-	    root->state == FAULT_STATE_VERIFYING)
+	if (absence_is_class(root->class))
 		return true;
-	return (root->state == FAULT_STATE_OPEN ||
-	    root->state == FAULT_STATE_PLANNED) &&
-	    now_ms - fault->open_ms < CORRELATE_WAIT_MS;
+	/* A backend must not stay out of service until an operator arrives. */
+	if (root->state == FAULT_STATE_ESCALATED)
+		return !stops_service(fault);
+	return root->state != FAULT_STATE_SILENCED;
 }

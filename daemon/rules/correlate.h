@@ -1,9 +1,9 @@
 /*
  * Which faults come from others: causes.def says what makes what, and where
- * it is looked for, healing.md 3.8.  What comes from a fault that is being
- * treated is left alone for the time of that, since it goes with its cause,
- * or is a fault of its own afterwards.  What is found on a node that is down
- * or cut off waits until it is up again.  Does no I/O: of the model alone.
+ * it is looked for, healing.md 3.8.  A fault gets no plan while its cause is
+ * open: it ends with the cause, or is a fault of its own afterwards.
+ * A fault on a node that is down or cut off waits until the node is up again.
+ * These functions read only the state and do no I/O.
  */
 #ifndef DROVER_RULES_CORRELATE_H
 #define DROVER_RULES_CORRELATE_H
@@ -16,8 +16,6 @@
 
 /* A cause may be seen this much after what it made. */
 #define CORRELATE_WINDOW_MS	30000
-/* What waits for leave to be treated is waited for no longer than this. */
-#define CORRELATE_WAIT_MS	120000
 
 /*
  * The fault that it comes from, the first in the order of the table; NULL:
@@ -25,9 +23,9 @@
  */
 const struct row_fault *correlate_cause(const struct cluster_state *model,
 	    const struct row_fault *fault);
-/* Is it to be left alone until its cause has been treated? */
+/* Return whether the fault must get no plan because its cause is open. */
 bool	correlate_waits(const struct cluster_state *model,
-	    const struct row_fault *fault, int64_t now_ms);
+	    const struct row_fault *fault);
 
 /* The pairs of the table by number; false past the last. */
 bool	correlate_pair(size_t i, int64_t *root, int64_t *fault);

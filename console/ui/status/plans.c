@@ -31,7 +31,14 @@ const struct drover_plan_row *
 plan_of_fault(const struct model *model, int64_t fault)
 {
 	const struct drover_plan_row *newest = NULL, *row = NULL;
+	const struct drover_fault_row *one = NULL;
 
+	/* A plan that was made for another fault may cover this one. */
+	while ((one = model_next(model, DROVER_TABLE_FAULT, one)) != NULL)
+		if (one->id == fault && one->plan != 0)
+			newest = plan_find(model, one->plan);
+	if (newest != NULL)
+		return newest;
 	while ((row = model_next(model, DROVER_TABLE_PLAN, row)) != NULL)
 		if (row->fault == fault &&
 		    (newest == NULL || row->id > newest->id))

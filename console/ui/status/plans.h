@@ -11,7 +11,7 @@ bool	plan_is_asked(const struct drover_plan_row *plan);
 /* NULL: there is none. */
 const struct drover_plan_row *plan_find(const struct model *model,
 	    int64_t id);
-/* The newest for that fault. */
+/* Return the plan that covers a fault, or else its newest plan, or NULL. */
 const struct drover_plan_row *plan_of_fault(const struct model *model,
 	    int64_t fault);
 /* That of the node which waits for a yes, the one of the worst fault first. */

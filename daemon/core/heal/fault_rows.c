@@ -12,6 +12,7 @@
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
 #include "detect/fault.h"
+#include "plan/cover.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 
@@ -23,6 +24,8 @@ relate(struct drover_fault_row *row, const struct cluster_state *model,
 	const struct row_fault *cause = correlate_cause(model, fault);
 	const struct row_plan *plan = model_plan_of(model, fault->id);
 
+	if (plan == NULL && fault->state == FAULT_STATE_OPEN)
+		plan = cover_find(model, fault);
 	row->cause = cause == NULL ? 0 : cause->id;
 	row->plan = plan == NULL ? 0 : plan->id;
 }

@@ -14,7 +14,9 @@
 #include "core/heal/policies.h"
 #include "core/state/shared_own.h"
 #include "lib/time_scale.h"
+#include "plan/cover.h"
 #include "process/log.h"
+#include "rules/absence.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
@@ -26,6 +28,8 @@
    as another backend or what a node tells of its own, may come late. */
 #define ESCALATE_MS	policy_time(10000)
 #define PUT_OFF_MS	1000
+/* How long a fault waits for a cause that the policy leaves untreated. */
+#define UNTREATED_MS	120000
 /* A fault that a person was called for is looked at again. */
 #define AGAIN_MS	policy_time(5000)
 
@@ -248,10 +252,71 @@ is_overtaken(const struct healer *healer, const struct cluster_state *model,
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN;
 }
 
+static bool
+is_untreated(const struct healer *healer, const struct row_fault *fault)
+{
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	return kind == NULL || policies_ignore(healer->config, fault) ||
+	    policies_find(healer->config, kind->name).stage == POLICY_OBSERVE;
+}
+
+/* Return the cause that keeps a fault from getting a plan, or NULL. */
+static const struct row_fault *
+awaited_cause(const struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	const struct row_fault *cause;
+
+	if (!correlate_waits(model, fault))
+		return NULL;
+	cause = correlate_cause(model, fault);
+	if (absence_is_class(cause->class) ||
+	    cause->state == FAULT_STATE_HEALING ||
+	    cause->state == FAULT_STATE_VERIFYING)
+		return cause;
+	if (fault->class == FAULT_BACKEND_CRASH &&
+	    is_overtaken(healer, model, cause->class, cause->target))
+		return NULL;
+	/* Such a cause is never repaired, and never escalated either. */
+	if (is_untreated(healer, cause) &&
+	    shared_time_ms(healer->shared) - fault->open_ms >= UNTREATED_MS)
+		return NULL;
+	return cause;
+}
+
+/*
+ * Return why a plan that awaits approval is no longer needed, or NULL.  The
+ * text may be stored in the healer.
+ */
+static const char *
+why_unneeded(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct row_fault *fault = model_fault(model, plan->fault);
+	const struct row_fault *cause = fault == NULL ? NULL :
+	    awaited_cause(healer, model, fault);
+	const struct row_plan *other = cover_find_duplicate(model, plan);
+
+	if (is_overtaken(healer, model, plan->class, plan->target))
+		return "the backend has ended since, and is treated for that";
+	if (other != NULL)
+		snprintf(healer->text, sizeof(healer->text),
+		    "plan %" PRId64 " takes the same action", other->id);
+	/* The plan is still right when an absent node returns. */
+	else if (cause != NULL && !absence_is_class(cause->class))
+		snprintf(healer->text, sizeof(healer->text),
+		    "its fault is caused by fault %" PRId64, cause->id);
+	else
+		return NULL;
+	return healer->text;
+}
+
 /*
  * A setting was changed after drover made the plan: who did so wants none of
  * its kind.  One that has begun goes on, for it must end well.  And nobody
- * is asked to approve what is for a hang that has ended.
+ * is asked to approve a plan that is no longer needed.
  */
 static bool
 withdraw(struct healer *healer, const struct cluster_state *model,
@@ -261,9 +326,8 @@ withdraw(struct healer *healer, const struct cluster_state *model,
 	const char *why = policies_bar(healer->config,
 	    (unsigned int)plan->class, (enum strategy_number)plan->strategy);
 
-	if (plan->state == PLAN_STATE_PROPOSED &&
-	    is_overtaken(healer, model, plan->class, plan->target))
-		why = "the backend has ended since, and is treated for that";
+	if (why == NULL && plan->state == PLAN_STATE_PROPOSED)
+		why = why_unneeded(healer, model, plan);
 	if (why == NULL || plan_is_asked(plan) ||
 	    (plan->state != PLAN_STATE_PROPOSED &&
 	    plan->state != PLAN_STATE_APPROVED))
@@ -344,21 +408,49 @@ is_put_off(const struct healer *healer, const struct row_fault *fault)
 	return false;
 }
 
-/* Behind a cause that is overtaken it counts as having waited its time. */
 static bool
 wants_plan(const struct healer *healer, const struct cluster_state *model,
     const struct row_fault *fault)
 {
-	int64_t now_ms = shared_time_ms(healer->shared);
-	const struct row_fault *cause = fault->class == FAULT_BACKEND_CRASH &&
-	    fault->state == FAULT_STATE_OPEN ? correlate_cause(model, fault) :
-	    NULL;
-
-	if (cause != NULL &&
-	    is_overtaken(healer, model, cause->class, cause->target))
-		now_ms += CORRELATE_WAIT_MS;
-	return planner_wants(model, fault, now_ms) &&
+	return planner_wants(model, fault) &&
+	    awaited_cause(healer, model, fault) == NULL &&
 	    !is_overtaken(healer, model, fault->class, fault->target);
+}
+
+static bool
+has_live_plan(const struct cluster_state *model, const char *target)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (strcmp(plan->target, target) == 0 &&
+		    plan_is_live(plan->state))
+			return true;
+	}
+	return false;
+}
+
+/* Return whether another plan already does what the planner would choose. */
+static bool
+would_duplicate(struct healer *healer, struct planner_case *asked)
+{
+	const struct planner_plan *made = &healer->planned;
+	const struct row_fault *fault = asked->fault;
+	struct row_plan plan = { .class = fault->class };
+
+	if (asked->policy.stage == POLICY_OBSERVE ||
+	    !has_live_plan(asked->model, fault->target))
+		return false;
+	healer_offers(healer, asked);
+	if (planner_make(asked, &healer->planned) != 0)
+		return false;
+	plan.mode = made->mode;
+	plan.strategy = made->arms[made->chosen].strategy->number;
+	memcpy(plan.target, fault->target, sizeof(plan.target));
+	memcpy(plan.device, fault->device, sizeof(plan.device));
+	return cover_find_duplicate(asked->model, &plan) != NULL;
 }
 
 /* The one that matters most of those that nobody handles; NULL: none. */
@@ -384,7 +476,8 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		    is_observed(healer, fault))
 			continue;
 		priority = planner_priority(&asked);
-		if (best == NULL || priority > most) {
+		if ((best == NULL || priority > most) &&
+		    !would_duplicate(healer, &asked)) {
 			best = fault;
 			most = priority;
 		}
@@ -462,7 +555,9 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 	    policies_ignore(healer->config, fault) ||
 	    is_overtaken(healer, model, fault->class, fault->target) ||
 	    !planner_wants_again(model, fault,
-	    shared_time_ms(healer->shared)) || (healer->watch != NULL &&
+	    shared_time_ms(healer->shared)) ||
+	    awaited_cause(healer, model, fault) != NULL ||
+	    (healer->watch != NULL &&
 	    !watch_finds(healer->watch, model, fault, healer->now_ms)) ||
 	    !healer_is_time(healer->put_off, -fault->id, healer->now_ms,
 	    AGAIN_MS))

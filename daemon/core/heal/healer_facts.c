@@ -275,13 +275,20 @@ add_bars(const struct healer *healer, struct planner_case *asked)
 	unsigned int class = (unsigned int)asked->fault->class;
 	const char *doubt = predictions_bar(healer->config, asked->model,
 	    class);
+	const struct row_node *node = model_node(asked->model,
+	    asked->fault->node);
 	const struct strategy *strategy;
 	size_t i;
 
 	for (i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(class,
-	    i)) != NULL; i++)
+	    i)) != NULL; i++) {
 		asked->bars[i] = doubt != NULL ? doubt :
 		    policies_bar(healer->config, class, strategy->number);
+		if (asked->bars[i] == NULL && node != NULL &&
+		    strategy->number == STRATEGY_DRAIN &&
+		    node->drain != DRAIN_NONE)
+			asked->bars[i] = "the node is already drained";
+	}
 }
 
 /* 0: nobody has set a number. */

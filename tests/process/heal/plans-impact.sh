@@ -64,3 +64,12 @@ ctl approve "$id" -r hot >/dev/null || fail "cannot approve the plan"
 await 30 "G1 to block the plan" output_has '^blocked by guard min-ready' \
     ctl plan "$id"
 json_is '.plans[0].state == "approved"' plan "$id" || fail "$(ctl plan "$id")"
+
+# Both GPUs are hot, and the one plan covers both faults.
+plan_covers_both() {
+	"$bin/droverstat" -d "$work/run" -j | jq -e --argjson id "$id" \
+	    '[.tables.fault[] | select(.class == "gpu.thermal") | .plan] ==
+	    [$id, $id]' >/dev/null
+}
+await 60 "both faults to name the plan" plan_covers_both
+json_is "$drains | length == 1" plans --ended || fail "$(ctl plans --ended)"

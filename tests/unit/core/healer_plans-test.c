@@ -403,6 +403,159 @@ only_related_plans_use_the_budget(void)
 	}
 }
 
+static void
+heat_gpus(const char *node)
+{
+	find(FAULT_GPU_THERMAL, node, "gpu/0");
+	find(FAULT_GPU_THERMAL, node, "gpu/1");
+	find(FAULT_GPU_THERMAL, node, "gpu/2");
+}
+
+static void
+six_hot_gpus_on_two_nodes_give_two_plans(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	heat_gpus("n2");
+	heat_gpus("n3");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	CU_ASSERT_STRING_NOT_EQUAL(plan_at(0)->target, plan_at(1)->target);
+	end();
+}
+
+static void
+a_drain_covers_every_gpu_until_it_is_rolled_back(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	heat_gpus("n2");
+	run(10000);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(30000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/3");
+	find(FAULT_NODE_OVERHEAT, "n2", "");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	findings[1].standing_count--;
+	run(5000);
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	run(30000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_ROLLED_BACK);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end();
+}
+
+static void
+a_rejection_applies_to_every_gpu(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	heat_gpus("n2");
+	run(10000);
+	decide(ENTRY_PLAN_REJECT, plan_at(0));
+	run(60000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	CU_ASSERT_EQUAL(model_fault_of(door.model, FAULT_GPU_THERMAL, "n2",
+	    "gpu/2")->state, FAULT_STATE_ESCALATED);
+	end();
+}
+
+static void
+a_node_that_an_operator_drained_gets_no_drain_plan(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	put(ROW_TABLE_NODE, &(struct row_node){ .name = "n2",
+	    .state = NODE_UP, .drain = DRAIN_DONE, .drain_who = "alice" });
+	heat_gpus("n2");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 0);
+	end();
+}
+
+static void
+faults_of_two_classes_share_one_drain(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	find(FAULT_NODE_OVERHEAT, "n2", "");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	end();
+}
+
+static void
+each_missing_model_has_its_own_plan(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_MODEL_MISSING, "n2/a", "one");
+	find(FAULT_MODEL_MISSING, "n2/a", "two");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	end();
+}
+
+static void
+an_automatic_restart_replaces_one_that_awaits_approval(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_BACKEND_SLOW, "n2/a", "");
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	find(FAULT_BACKEND_CRASH, "n2/a", "");
+	run(5000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
+	CU_ASSERT_EQUAL(plan_at(1)->state, PLAN_STATE_RUNNING);
+	end();
+}
+
+static void
+a_symptom_gets_no_plan_while_its_cause_lasts(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	find(FAULT_BACKEND_SLOW, "n2/a", "");
+	run(300000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	decide(ENTRY_PLAN_REJECT, plan_at(0));
+	run(60000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	/* The GPU has cooled down, and the backend is still slow. */
+	standing[1][0] = standing[1][1];
+	findings[1].standing_count = 1;
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(1)->class, FAULT_BACKEND_SLOW);
+	end();
+}
+
+static void
+a_plan_is_withdrawn_when_the_cause_is_found(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_BACKEND_SLOW, "n2/a", "");
+	run(5000);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	run(30000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
+	CU_ASSERT_EQUAL(plan_at(1)->class, FAULT_GPU_THERMAL);
+	end();
+}
+
+static void
+a_cause_that_is_only_observed_does_not_block_for_ever(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	config->policies[0].stage = CONFIG_STAGE_OBSERVE;
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	find(FAULT_BACKEND_SLOW, "n2/a", "");
+	run(60000);
+	CU_ASSERT_EQUAL(count_plans(), 0);
+	run(120000);
+	CU_ASSERT_EQUAL(plan_at(0)->class, FAULT_BACKEND_SLOW);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a drain plan waits for a second replica",
 	    a_drain_plan_waits_for_a_second_replica },
@@ -422,6 +575,26 @@ static const struct suite_test tests[] = {
 	    all_plans_count_while_a_voter_is_older },
 	{ "only related plans use the budget",
 	    only_related_plans_use_the_budget },
+	{ "six hot gpus on two nodes give two plans",
+	    six_hot_gpus_on_two_nodes_give_two_plans },
+	{ "a drain covers every gpu until it is rolled back",
+	    a_drain_covers_every_gpu_until_it_is_rolled_back },
+	{ "a rejection applies to every gpu",
+	    a_rejection_applies_to_every_gpu },
+	{ "a node that an operator drained gets no drain plan",
+	    a_node_that_an_operator_drained_gets_no_drain_plan },
+	{ "faults of two classes share one drain",
+	    faults_of_two_classes_share_one_drain },
+	{ "each missing model has its own plan",
+	    each_missing_model_has_its_own_plan },
+	{ "an automatic restart replaces one that awaits approval",
+	    an_automatic_restart_replaces_one_that_awaits_approval },
+	{ "a symptom gets no plan while its cause lasts",
+	    a_symptom_gets_no_plan_while_its_cause_lasts },
+	{ "a plan is withdrawn when the cause is found",
+	    a_plan_is_withdrawn_when_the_cause_is_found },
+	{ "a cause that is only observed does not block for ever",
+	    a_cause_that_is_only_observed_does_not_block_for_ever },
 };
 
 SUITE_MAIN("core-healer_plans", tests)

@@ -138,23 +138,22 @@ what_is_of_a_target_comes_from_faults_of_that_target(void)
 }
 
 static void
-what_comes_from_another_waits_for_its_treatment_and_not_for_ever(void)
+a_crash_waits_until_its_cause_is_escalated(void)
 {
 	const struct row_fault *crash;
 
 	model = model_new();
 	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 500);
-	CU_ASSERT_FALSE(correlate_waits(model, crash, 600));
+	CU_ASSERT_FALSE(correlate_waits(model, crash));
 	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_PLANNED, 400);
-	CU_ASSERT_TRUE(correlate_waits(model, crash, 600));
-	CU_ASSERT_FALSE(correlate_waits(model, crash,
-	    501 + CORRELATE_WAIT_MS));
+	CU_ASSERT_TRUE(correlate_waits(model, crash));
+	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_OPEN, 400);
+	CU_ASSERT_TRUE(correlate_waits(model, crash));
 	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_HEALING, 400);
-	CU_ASSERT_TRUE(correlate_waits(model, crash,
-	    501 + CORRELATE_WAIT_MS));
+	CU_ASSERT_TRUE(correlate_waits(model, crash));
 	/* Nobody treats it: then the crash is mended alone. */
 	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_ESCALATED, 400);
-	CU_ASSERT_FALSE(correlate_waits(model, crash, 600));
+	CU_ASSERT_FALSE(correlate_waits(model, crash));
 	model_free(model);
 }
 
@@ -168,10 +167,10 @@ what_is_on_a_node_that_is_down_waits_until_it_is_up(void)
 	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 500);
 	down = put(2, FAULT_NODE_DOWN, "n1", FAULT_STATE_ESCALATED, 900000);
 	CU_ASSERT_PTR_EQUAL(correlate_cause(model, crash), down);
-	CU_ASSERT_TRUE(correlate_waits(model, crash, 5000000));
-	CU_ASSERT_FALSE(correlate_waits(model, down, 5000000));
+	CU_ASSERT_TRUE(correlate_waits(model, crash));
+	CU_ASSERT_FALSE(correlate_waits(model, down));
 	put(2, FAULT_NODE_DOWN, "n1", FAULT_STATE_CLEARED, 900000);
-	CU_ASSERT_FALSE(correlate_waits(model, crash, 5000000));
+	CU_ASSERT_FALSE(correlate_waits(model, crash));
 	model_free(model);
 }
 
@@ -221,8 +220,8 @@ what_is_on_a_node_that_is_cut_off_gets_no_plan(void)
 	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 500);
 	cut = put(2, FAULT_NODE_ISOLATED, "n1", FAULT_STATE_ESCALATED, 900000);
 	CU_ASSERT_PTR_EQUAL(correlate_cause(model, crash), cut);
-	CU_ASSERT_TRUE(correlate_waits(model, crash, 5000000));
-	CU_ASSERT_FALSE(correlate_waits(model, cut, 5000000));
+	CU_ASSERT_TRUE(correlate_waits(model, crash));
+	CU_ASSERT_FALSE(correlate_waits(model, cut));
 	model_free(model);
 }
 
@@ -243,8 +242,8 @@ static const struct suite_test tests[] = {
 	    a_cause_is_of_the_node_and_not_much_later },
 	{ "what is of a target comes from faults of that target",
 	    what_is_of_a_target_comes_from_faults_of_that_target },
-	{ "what comes from another waits for its treatment and not for ever",
-	    what_comes_from_another_waits_for_its_treatment_and_not_for_ever },
+	{ "a crash waits until its cause is escalated",
+	    a_crash_waits_until_its_cause_is_escalated },
 	{ "what is on a node that is down waits until it is up",
 	    what_is_on_a_node_that_is_down_waits_until_it_is_up },
 };

@@ -1,0 +1,128 @@
+#include "plan/cover.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "rules/plan_work.h"
+#include "rules/strategy.h"
+
+/* Return whether the action depends on the model, GPU or knob of the fault. */
+static bool
+acts_on_device(int64_t strategy)
+{
+	switch (strategy) {
+	case STRATEGY_MODEL_LOAD:
+	case STRATEGY_MODEL_UNLOAD:
+	case STRATEGY_MODEL_PULL:
+	case STRATEGY_MODEL_PLACE:
+	case STRATEGY_MODEL_REPAIR:
+	case STRATEGY_GPU_RESET:
+	case STRATEGY_TUNE:
+		return true;
+	default:
+		return false;
+	}
+}
+
+bool
+cover_is_shared(const struct row_plan *plan, const struct row_fault *fault)
+{
+	return plan->class == fault->class && !plan_is_asked(plan) &&
+	    !acts_on_device(plan->strategy) &&
+	    strcmp(plan->target, fault->target) == 0 &&
+	    strcmp(plan->device, fault->device) != 0;
+}
+
+static bool
+has_remedy(const struct row_fault *fault, enum strategy_number number)
+{
+	const struct strategy *strategy;
+	size_t i;
+
+	for (i = 0; (strategy = strategy_for((unsigned int)fault->class, i)) !=
+	    NULL; i++)
+		if (strategy->number == number)
+			return true;
+	return false;
+}
+
+/* A drain stays in force after its plan has succeeded. */
+static bool
+keeps_drained(const struct cluster_state *model, const struct row_plan *plan,
+    const struct row_fault *fault)
+{
+	const struct row_node *node;
+	char owner[32];
+
+	if (plan->strategy != STRATEGY_DRAIN ||
+	    strcmp(plan->target, fault->target) != 0 ||
+	    !has_remedy(fault, STRATEGY_DRAIN))
+		return false;
+	node = model_node(model, plan->node);
+	snprintf(owner, sizeof(owner), "plan/%" PRId64, plan->id);
+	return node != NULL && node->drain != DRAIN_NONE &&
+	    strcmp(node->drain_who, owner) == 0;
+}
+
+const struct row_plan *
+cover_find(const struct cluster_state *model, const struct row_fault *fault)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (plan->fault != fault->id &&
+		    ((cover_is_shared(plan, fault) &&
+		    plan_is_live(plan->state)) ||
+		    keeps_drained(model, plan, fault)))
+			return plan;
+	}
+	return NULL;
+}
+
+/* Watching takes no action, and its verdict says nothing of another class. */
+static bool
+is_same_action(const struct row_plan *plan, const struct row_plan *other)
+{
+	return plan->strategy == other->strategy &&
+	    strcmp(plan->target, other->target) == 0 &&
+	    (plan->strategy != STRATEGY_WATCH || plan->class == other->class) &&
+	    (!acts_on_device(plan->strategy) ||
+	    strcmp(plan->device, other->device) == 0);
+}
+
+/*
+ * An automatic repair must not wait behind a plan that needs approval, nor
+ * behind a guard that applies only to the other plan's class of fault.
+ */
+static bool
+starts_no_later(const struct row_plan *other, const struct row_plan *plan)
+{
+	if (other->state != PLAN_STATE_PROPOSED)
+		return other->class == plan->class ||
+		    (other->blocked_by != GUARD_FLAP &&
+		    other->blocked_by != GUARD_PACE &&
+		    other->blocked_by != GUARD_ATTEMPTS);
+	if (other->mode != plan->mode)
+		return other->mode < plan->mode;
+	return plan->id == 0 || other->id < plan->id;
+}
+
+const struct row_plan *
+cover_find_duplicate(const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct row_plan *other;
+	size_t i;
+
+	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
+		other = model_at(model, ROW_TABLE_PLAN, i);
+		if (other->id != plan->id && !plan_is_asked(other) &&
+		    is_same_action(plan, other) && plan_is_live(other->state) &&
+		    starts_no_later(other, plan))
+			return other;
+	}
+	return NULL;
+}
