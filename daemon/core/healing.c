@@ -27,6 +27,14 @@ room_milli(void *context, int64_t class, const char *target)
 }
 
 static bool
+disproves(void *context, const struct row_fault *fault)
+{
+	const struct core *core = context;
+
+	return healer_disproves(&core->healer, fault);
+}
+
+static bool
 leads(void *context)
 {
 	const struct core *core = context;
@@ -122,7 +130,7 @@ start_faults(struct core *core)
 {
 	const struct watch_calls calls = { .room_milli = room_milli,
 		.soon = core_look_soon, .diverged = has_diverged,
-		.placed = placed, .context = core };
+		.placed = placed, .disproves = disproves, .context = core };
 	struct publisher *publisher = &core->publisher;
 
 	core->placer = placer_new(&(struct placer_tables){

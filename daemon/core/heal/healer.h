@@ -147,6 +147,9 @@ void	healer_weigh(const struct healer *healer,
 /* The same for severities, of a healer. */
 int64_t	healer_room_milli(const struct healer *healer, int64_t class,
 	    const char *target);
+/* Return whether the published state of a backend proves the fault over. */
+bool	healer_disproves(const struct healer *healer,
+	    const struct row_fault *fault);
 void	healer_facts(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_plan *plan, struct entry *entry);

@@ -142,6 +142,28 @@ healer_room_milli(const struct healer *healer, int64_t class,
 	return weight.room_milli;
 }
 
+bool
+healer_disproves(const struct healer *healer, const struct row_fault *fault)
+{
+	const struct service_backend *backend;
+	const struct drover_backend_row *row;
+
+	if ((fault->class != FAULT_BACKEND_CRASH &&
+	    fault->class != FAULT_BACKEND_STUCK) || fault->device[0] != '\0')
+		return false;
+	backend = service_backend(healer_service(healer,
+	    shared_model(healer->shared, NULL, NULL)), fault->target);
+	if (backend == NULL)
+		return false;
+	row = backend->row;
+	if (fault->class == FAULT_BACKEND_CRASH)
+		return row->state == DROVER_BACKEND_STATE_UP ||
+		    row->state == DROVER_BACKEND_STATE_LOADING;
+	/* A hung server may still respond to health checks. */
+	return row->state == DROVER_BACKEND_STATE_UP &&
+	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0);
+}
+
 static bool
 has_model(const struct planner_case *asked, const char *model)
 {

@@ -6,7 +6,8 @@
  * got lost, a restart, another leader and a log that began again need no care.
  *
  * After a start the detectors of a node know nothing: a fault that none of
- * them finds is left alone until they have had their time.  So it is while
+ * them finds is left alone until they have had their time, unless the state
+ * of its backend disproves it.  A fault is also left alone while
  * a node does not report, or is down.  That it is down, node.down, is found
  * here, out of its row of the shared state; and so is state.diverged, for it
  * takes more than one to see that.  Placement is the leader's too (placer.h).
@@ -59,6 +60,11 @@ struct watch_calls {
 	void	*context;
 	/* What stands of placement; where it is or gives NULL: not known. */
 	const struct watch_finding *(*placed)(void *context, size_t *count);
+	/*
+	 * Return whether the current state of a backend proves that the fault
+	 * is over.  May be NULL.
+	 */
+	bool	(*disproves)(void *context, const struct row_fault *fault);
 };
 
 /* node: this one; it stays the caller's.  calls NULL: none.  NULL: no

@@ -38,6 +38,24 @@ would_be_found(const struct watched_node *one, const struct row_fault *fault,
 	    (one->met_ms >= 0 && fault->last_ms > one->met_ms);
 }
 
+/*
+ * Detectors that have just started report only what is wrong, so their silence
+ * proves nothing.  Direct evidence of health does, once they have run long
+ * enough to confirm and to clear a fault of this class.
+ */
+static bool
+is_disproved(const struct watch *watch, const struct watched_node *one,
+    const struct row_fault *fault)
+{
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	return kind != NULL && watch->calls.disproves != NULL &&
+	    one->taken_ms - one->findings.begun_ms >=
+	    policy_time(kind->confirm_ms + kind->clear_ms) &&
+	    watch->calls.disproves(watch->calls.context, fault);
+}
+
 /* It is no more than what an operator has called a false alarm there. */
 static bool
 is_barred(const struct cluster_state *model,
@@ -126,7 +144,8 @@ watch_is_gone(const struct watch *watch, const struct cluster_state *model,
 	    is_found(one, model, fault, now_ms))
 		return false;
 	/* Detectors that find it below its bar need no more time. */
-	return would_be_found(one, fault, now_ms) || findings_find(
+	return would_be_found(one, fault, now_ms) ||
+	    is_disproved(watch, one, fault) || findings_find(
 	    &one->findings, fault->class, fault->target, fault->device) != NULL;
 }
 

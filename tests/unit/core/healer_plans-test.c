@@ -47,6 +47,13 @@ ignore_message(void *context, const char *node,
 	(void)message;
 }
 
+static bool
+disproves_fault(void *context, const struct row_fault *fault)
+{
+	(void)context;
+	return healer_disproves(&healer, fault);
+}
+
 static void
 put(enum row_table table, const void *row)
 {
@@ -98,7 +105,8 @@ begin(int64_t level)
 			.begun_ms = door.now_ms - WATCH_GRACE_MS,
 			.gap_ms = 30000, .standing = standing[i] };
 	}
-	watch = watch_new("n1", NULL);
+	watch = watch_new("n1", &(struct watch_calls){
+	    .disproves = disproves_fault });
 	CU_ASSERT_PTR_NOT_NULL_FATAL(watch);
 	healer = (struct healer){ .shared = &door.members[0], .watch = watch,
 		.rows = { &nodes, &backends, &models, NULL },
@@ -556,6 +564,67 @@ a_cause_that_is_only_observed_does_not_block_for_ever(void)
 	end();
 }
 
+/* Open a fault of n2/a, then restart n2 with a backend in the given state. */
+static void
+restart_with(enum fault_class class, enum drover_backend_state state,
+    enum drover_canary canary)
+{
+	struct drover_backend_row row = { .node = "n2", .name = "a",
+		.state = (uint8_t)state, .canary = (uint8_t)canary };
+
+	begin(MODEL_FEATURE_LEVEL);
+	config->policies[1].stage = CONFIG_STAGE_PROPOSE;
+	find(class, "n2/a", "");
+	run(10000);
+	healer_forget_rows(&healer);
+	table_image_begin(&backends);
+	CU_ASSERT_EQUAL(table_image_name(&backends, "n2/a", &row, NULL), 0);
+	table_image_end(&backends, NULL, NULL);
+	findings[1].run++;
+	findings[1].begun_ms = door.now_ms;
+	findings[1].standing_count = 0;
+}
+
+static void
+a_working_backend_is_cleared_soon_after_a_restart(void)
+{
+	static const struct {
+		enum fault_class		class;
+		enum drover_backend_state	state;
+		enum drover_canary		canary;
+		bool				cleared;
+	} cases[] = {
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_OFF, true },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_LOADING,
+		    DROVER_CANARY_OFF, true },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_UNKNOWN,
+		    DROVER_CANARY_OFF, false },
+		{ FAULT_BACKEND_CRASH, DROVER_BACKEND_STATE_DOWN,
+		    DROVER_CANARY_OFF, false },
+		{ FAULT_BACKEND_STUCK, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_GOOD, true },
+		{ FAULT_BACKEND_STUCK, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_OFF, false },
+		{ FAULT_BACKEND_SLOW, DROVER_BACKEND_STATE_UP,
+		    DROVER_CANARY_GOOD, false },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		restart_with(cases[i].class, cases[i].state, cases[i].canary);
+		/* At first the detectors have had no time to find it again. */
+		run(2000);
+		CU_ASSERT_EQUAL(model_fault_of(door.model, cases[i].class,
+		    "n2/a", "")->end_ms, 0);
+		run(8000);
+		CU_ASSERT_EQUAL(model_fault_of(door.model, cases[i].class,
+		    "n2/a", "")->state == FAULT_STATE_CLEARED,
+		    cases[i].cleared);
+		end();
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a drain plan waits for a second replica",
 	    a_drain_plan_waits_for_a_second_replica },
@@ -595,6 +664,8 @@ static const struct suite_test tests[] = {
 	    a_plan_is_withdrawn_when_the_cause_is_found },
 	{ "a cause that is only observed does not block for ever",
 	    a_cause_that_is_only_observed_does_not_block_for_ever },
+	{ "a working backend is cleared soon after a restart",
+	    a_working_backend_is_cleared_soon_after_a_restart },
 };
 
 SUITE_MAIN("core-healer_plans", tests)
