@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # Each change of main that users get has a higher one: nodes tell it each other.
-project(drover VERSION 0.4.1 LANGUAGES C
+project(drover VERSION 0.4.2 LANGUAGES C
 	DESCRIPTION "operations console for clusters that serve models")
 
 include(cmake/options.cmake)
