@@ -322,7 +322,7 @@ look(struct work *work, const struct work_question *question,
 			all = false;
 			continue;
 		}
-		report->seen = true;
+		report->seen = report->identified = true;
 		if (process.state == 'T' || process.state == 't')
 			add_stopped(report, &process);
 		*cpu_s += (double)process.ticks / (double)sysconf(_SC_CLK_TCK);

@@ -54,6 +54,10 @@ struct work_question {
 
 struct work_report {
 	bool			seen;		/* any of its processes */
+	/* They are known to be the server, and not merely to hold its port. */
+	bool			identified;
+	/* False only if it is known that none of them uses a GPU. */
+	bool			may_use_gpu;
 	bool			stopped;	/* one of them is */
 	char			stopped_pids[HANG_PIDS_BYTES];
 	bool			busy;		/* it works beside its runners:

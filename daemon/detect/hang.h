@@ -68,6 +68,13 @@ struct hang_engine {
 	double		memory_bytes;
 	double		read_bytes;
 	bool		waits;		/* for a disk */
+	/* The remaining fields are zero where they cannot be measured. */
+	double		runnable_s;	/* time spent waiting for a CPU */
+	bool		traffic_known;	/* output_bytes is measured */
+	double		output_bytes;	/* of responses to its front end */
+	bool		requests_known;	/* requests is measured */
+	unsigned int	requests;	/* from its front end, unfinished */
+	char		model[96];	/* the name of the model it runs */
 };
 
 /* The requests for one model. */
