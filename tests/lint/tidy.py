@@ -4,6 +4,7 @@
 "new" checks the C files that changed since the last release, tests included,
 or only those in DROVER_CHANGED if that is set.  A changed header is checked
 through the C file of the same name, or else through one that includes it.
+A file in which only comments, names and strings changed has no new code.
 "all" also checks every other file of the product.
 
 A file is not checked again if it has passed with the same contents, headers,
@@ -19,6 +20,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
+
+from c_tokens import outline
 
 SOURCE = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["DROVER_BUILD"]).resolve()
@@ -62,13 +65,29 @@ def read_commands() -> dict[Path, dict]:
     return commands
 
 
+def has_new_code(release: str, old: str, new: str) -> bool:
+    return new.endswith((".c", ".h", ".def")) and (
+        outline(output_of("git", "show", f"{release}:{old}")) !=
+        outline((SOURCE / new).read_text()))
+
+
+def changed_since(release: str) -> str:
+    """Return the names of the files with new code, one on each line."""
+    changes = output_of("git", "diff", "--name-status", "--diff-filter=d",
+                        "-M20%", release, "--").splitlines()
+    return "".join(
+        names[-1] + "\n"
+        for status, *names in (line.split("\t") for line in changes)
+        if status == "A" or has_new_code(release, names[0], names[-1]))
+
+
 def changed_files() -> set[Path]:
     if "DROVER_CHANGED" in os.environ:
         names = os.environ["DROVER_CHANGED"]
     else:
         release = (SOURCE / "tests" / "releases").read_text().split()[-1]
         try:
-            names = (output_of("git", "diff", "--name-only", release, "--") +
+            names = (changed_since(release) +
                      output_of("git", "ls-files", "-o", "--exclude-standard"))
         except (subprocess.CalledProcessError, FileNotFoundError):
             print(f"SKIP: this tree has no git history with commit {release}")
