@@ -64,6 +64,9 @@ struct backend_status {
 	bool			in_flight_is_bound; /* no more than that */
 	bool			passes_on;	/* some of its models are on
 						   other machines */
+	bool			proxy;		/* starts engines on demand, so
+						   a request may wait for
+						   another model */
 	bool			first_round;	/* up, and has yet to say which
 						   models it has */
 	enum canary_outcome	canary;		/* the last that ended */
