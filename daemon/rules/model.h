@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version knows. */
-#define MODEL_FEATURE_LEVEL	15
+#define MODEL_FEATURE_LEVEL	16
 /*
  * The one that a log begins with, whichever version begins it: who reads it
  * from its first entry on comes to the same as who wrote it.  The leader
@@ -41,6 +41,8 @@
 #define MODEL_FEATURE_LEARNING	14
 /* From this level on, only related plans count as attempts (guard G4). */
 #define MODEL_FEATURE_ATTEMPTS	15
+/* From this level on, failing and unavailable models are faults. */
+#define MODEL_FEATURE_AVAILABILITY 16
 
 /* What there is one of. */
 struct model_meta {

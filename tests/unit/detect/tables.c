@@ -98,6 +98,9 @@ every_class_can_be_found_by_something(void)
 		    kind->number == FAULT_MODEL_COPIES ||
 		    kind->number == FAULT_MODEL_OFFGPU ||
 		    kind->number == FAULT_MODEL_DAMAGED ||
+		    kind->number == FAULT_MODEL_FAILING ||
+		    kind->number == FAULT_MODEL_UNAVAILABLE ||
+		    kind->number == FAULT_QUORUM_LOST ||
 		    kind->number == FAULT_GPU_VRAMLEAK ||
 		    kind->number == FAULT_UNUSUAL ||
 		    kind->number == FAULT_BACKEND_UNUSUAL ||
