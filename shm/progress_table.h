@@ -2,8 +2,8 @@
  * The table "progress" of router.seg, which tells the core when each model of
  * a local backend last sent a response byte, and whether clients gave up on it.
  * It follows the tables of core.seg, and has a row only for routes that are
- * busy or ejected.  It is not a public interface, and a router of an earlier
- * release does not have it.
+ * busy, ejected or failing.  It is not a public interface, and a router of an
+ * earlier release does not have it.
  */
 #ifndef DROVER_SHM_PROGRESS_TABLE_H
 #define DROVER_SHM_PROGRESS_TABLE_H
@@ -22,6 +22,8 @@ struct progress_row {
 	char				backend[64];
 	int64_t				last;		/* UNIX time, ns */
 	int64_t				abandoned;	/* 1 or 0 */
+	/* The server's error if every request fails, else empty. */
+	char				error[160];
 };
 
 #endif

@@ -10,6 +10,7 @@
 #include "config/backend_kind.h"
 #include "core/core.h"
 #include "core/notify/notify.h"
+#include "core/sample/router_progress.h"
 #include "core/sample/scrubber.h"
 
 static int64_t
@@ -286,6 +287,18 @@ scrubbed(const struct core *core)
 	    core->sample.wall_ns / 1000000);
 }
 
+static void
+check_failing(struct core *core)
+{
+	/* Only the pages that hold rows are ever touched. */
+	static struct progress_row rows[PROGRESS_ROWS_MAX];
+	int count = router_progress_failing(&core->router, rows,
+	    PROGRESS_ROWS_MAX);
+
+	if (count >= 0)
+		faults_check_failing(core->faults, rows, (size_t)count);
+}
+
 void
 healing_sample(struct core *core)
 {
@@ -306,6 +319,7 @@ healing_sample(struct core *core)
 	    DROVER_TABLE_MEMBER));
 	faults_sample(core->faults, &core->sample, &seen);
 	faults_explain(core->faults, &core->own[DROVER_TABLE_BACKEND]);
+	check_failing(core);
 	report(core);
 	for (i = 0; i < backends->shown; i++)
 		if (faults_want_canary(core->faults,

@@ -7,7 +7,7 @@ target_link_libraries(drover-router-reading PUBLIC drover-head llhttp)
 # What the surface knows of requests, models and lists.
 add_library(drover-router-surface STATIC api_error.c catalog.c catalog_build.c
 	chat_answer.c chat_request.c context.c edits.c fields.c form.c
-	json_scan.c merge.c outcome.c progress.c resume.c resume_request.c
+	json_scan.c load_error.c merge.c outcome.c progress.c resume.c resume_request.c
 	shape.c sse.c thought.c transfers.c
 	translate.c translate_form.c translate_messages.c
 	translate_messages_request.c translate_options.c translate_parts.c
@@ -22,6 +22,7 @@ add_library(drover-router-room STATIC access.c admission.c answer_inference.c
 	answer_lists.c answer_models.c answer_pull.c answer_server.c
 	answer_show.c ask.c await.c backend_keys.c caller.c client.c clusters.c
 	confine.c contexts.c core.c core_image.c cors.c dispatch.c endpoint.c
+	dispatch_error.c
 	errand.c exchange.c feed.c files.c former.c forward.c forward_answer.c
 	forward_request.c forward_resume.c grants.c handlers.c journal.c load.c
 	metrics.c newcomer.c origin.c peer_socket.c request.c resolve.c rest.c

@@ -414,6 +414,7 @@ dispatch_ask(struct forward *forward)
 	int64_t now_ms;
 
 	forward->ticket->caller = name_hash(caller, strlen(caller));
+	dispatch_prepare_key(forward);
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
 	state = ticket_ask(dispatch->schedule, forward->ticket, now_ms);
@@ -544,10 +545,12 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome,
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	unsigned int tokens = forward_made(forward);
+	struct ticket_error error;
 	enum ticket_state state;
 	int64_t now_ms;
 
 	log_outcome(forward, outcome);
+	outcome = dispatch_attach_error(forward, outcome, &error);
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
 	tell_answer(forward);
@@ -555,6 +558,7 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome,
 	take_back(forward);
 	state = ticket_end(dispatch->schedule, forward->ticket, outcome,
 	    again, tokens, now_ms);
+	forward->ticket->error = NULL;
 	hand_out(dispatch, now_ms);
 	unlock(dispatch, forward->worker, now_ms);
 	forward->over = !again;

@@ -60,6 +60,7 @@ struct dispatch {
 	size_t		 upstream_count;
 	struct router_node *nodes;
 	size_t		 node_count;
+	_Atomic int64_t	 load_error_ms;	/* of the latest load error; 0 */
 };
 
 /* Of schedule_table(); upstreams and nodes are taken. */
@@ -146,5 +147,17 @@ struct forward *dispatch_woken(struct worker *worker);
 void	dispatch_due(struct worker *worker);
 /* Milliseconds of the clock that the schedule has. */
 int64_t	dispatch_now_ms(void);
+
+/* Answer a request that was refused as TICKET_FAILING with the server's own
+   error.  Defined in dispatch_error.c, like the next two. */
+void	dispatch_repeat_error(struct forward *forward);
+/* Set the ticket's load key, if any route may be backing off. */
+void	dispatch_prepare_key(struct forward *forward);
+/*
+ * Attach the backend's error, if any, to the ticket, using the given storage.
+ * Returns the outcome to report to the scheduler.
+ */
+enum ticket_outcome dispatch_attach_error(struct forward *forward,
+	    enum ticket_outcome outcome, struct ticket_error *error);
 
 #endif

@@ -97,6 +97,11 @@ refuse(struct forward *forward)
 	    (long long)(ticket->retry_after_ms + 999) / 1000);
 	if (ticket->retry_after_ms > 0)
 		exchange_add(exchange, "Retry-After", seconds);
+	if (ticket->state == TICKET_REFUSED &&
+	    ticket->refusal == TICKET_FAILING) {
+		dispatch_repeat_error(forward);
+		return;
+	}
 	if (exchange->caller.peer)
 		exchange_add(exchange, "Drover-Busy", "1");
 	snprintf(why, sizeof(why), "%s", ticket->why[0] != '\0' ?

@@ -56,7 +56,8 @@ static const struct segment_column progress_columns[] = {
 	COLUMN(model, CHAR, ID, "none", "name of the model"),
 	COLUMN(backend, CHAR, ID, "none", "backend that serves it"),
 	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)"),
-	COLUMN(abandoned, I64, STATE, "none", "1 if clients gave up on it")
+	COLUMN(abandoned, I64, STATE, "none", "1 if clients gave up on it"),
+	COLUMN(error, CHAR, STATE, "none", "why every request fails")
 #undef COLUMN
 };
 
@@ -204,14 +205,16 @@ put_progress(struct show *show, uint32_t *count,
 {
 	struct progress_row row;
 
-	if ((route->in_flight == 0 && !route->ejected) ||
-	    *count == PROGRESS_ROWS_MAX)
+	if ((route->in_flight == 0 && !route->ejected &&
+	    route->error[0] == '\0') || *count == PROGRESS_ROWS_MAX)
 		return;
 	memset(&row, 0, sizeof(row));
 	snprintf(row.model, sizeof(row.model), "%.95s", route->model);
 	snprintf(row.backend, sizeof(row.backend), "%s", route->backend);
 	row.last = wall_ns(show, route->progress_ms, now_ms);
 	row.abandoned = route->abandoned;
+	if (!route->abroad)
+		memcpy(row.error, route->error, strlen(route->error));
 	(void)segment_put(show->writer, TABLE_PROGRESS, (*count)++, &row);
 }
 

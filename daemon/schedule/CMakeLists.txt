@@ -1,6 +1,7 @@
 # Which backend answers a request, and when: no I/O, no clock, no
 # random but a seed.
 add_library(drover-schedule STATIC balance.c blame.c breaker.c hedge.c
+	failure.c
 	hang.c histogram.c learn.c limit.c map.c model_name.c name.c offer.c
 	outlier.c routes.c routes_take.c prompt_speed.c queue.c retry.c
 	schedule.c sense.c show.c silence.c ticket.c turns.c waiting.c)

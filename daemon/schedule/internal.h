@@ -42,6 +42,7 @@ schedule_now(struct schedule *schedule, int64_t now_ms)
 /* What there is for a request now. */
 struct offer {
 	struct sched_route	*route;	/* to run there; NULL: all are full */
+	const struct sched_route *failing; /* one that backs off; or NULL */
 	enum balance_reason reason;
 	int64_t		 later_ms;	/* one may have a free slot then */
 	bool		 exists;	/* a backend that has the model */

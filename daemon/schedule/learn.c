@@ -193,7 +193,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 		model->caller_turn = ticket->turn;
 	ticket->trial = route->guarded && breaker_take(&route->breaker);
 	ticket->free_retry = ticket->trial || route->half_open;
-	if (ticket->free_retry)
+	if (ticket->free_retry || failure_is_confirmed(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
 	ticket->here = route->here;
@@ -622,6 +622,7 @@ ticket_take_back(struct schedule *schedule, struct ticket *ticket,
 
 	if (!ticket->began)
 		learn_silence(route, ticket, outcome, now_ms);
+	failure_record(schedule, ticket, outcome, tokens, now_ms);
 	route->tokens += tokens;
 	model->tokens += tokens;
 	if (outcome == TICKET_LEFT && ticket->cold && !ticket->began)

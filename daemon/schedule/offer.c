@@ -137,6 +137,12 @@ consider(struct scan *scan, struct sched_route *route)
 	if (!is_open_to(route, scan->ticket))
 		return;
 	offer->in_service = true;
+	if (route->guarded && failure_holds(route, scan->ticket,
+	    scan->now_ms)) {
+		offer->failing = route;
+		later(offer, route->failure->until_ms);
+		return;
+	}
 	if (route->open || breaker_holds(scan, route) || (!scan->outliers &&
 	    (route->ejected || route->ill ||
 	    route_is_silent(route, scan->now_ms))))
@@ -254,7 +260,12 @@ needs_trial(const struct sched_route *route, int64_t now_ms)
 
 	if (route_is_abandoned(route))
 		return !route_is_silent(route, now_ms);
-	if (breaker_state(breaker, now_ms) == DROVER_BREAKER_HALF_OPEN) {
+	if (failure_is_confirmed(route) && !breaker->open) {
+		if (route->in_flight > 0)
+			return false;
+		if (since_ms < route->failure->last_ms)
+			since_ms = route->failure->last_ms;
+	} else if (breaker_state(breaker, now_ms) == DROVER_BREAKER_HALF_OPEN) {
 		if (breaker->trials > 0)
 			return false;
 		if (since_ms <= breaker->opened_ms && !route->crowded)
@@ -329,6 +340,8 @@ add_abroad(struct offer *offer, const struct offer *abroad)
 	offer->exists |= abroad->exists;
 	offer->in_service |= abroad->in_service;
 	offer->hopeful |= abroad->hopeful;
+	if (offer->failing == NULL)
+		offer->failing = abroad->failing;
 	later(offer, abroad->later_ms);
 }
 

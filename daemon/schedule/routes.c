@@ -188,6 +188,7 @@ free_place(struct sched_route *route)
 	route->backend->used--;
 	route->model->used--;
 	free(route->blame);
+	free(route->failure);
 	free(route->ttft);
 	free(route->tpot);
 	free(route);

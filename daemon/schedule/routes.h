@@ -8,6 +8,7 @@
 
 #include "schedule/blame.h"
 #include "schedule/breaker.h"
+#include "schedule/failure.h"
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
 #include "schedule/map.h"
@@ -94,7 +95,7 @@ struct sched_route {
 	bool		in_service, leaves;
 	bool		here, near, loaded, fits;
 	bool		open;		/* the breaker of its own router */
-	bool		guarded;	/* ask the breaker */
+	bool		guarded;	/* ask the breaker and failure.h */
 	bool		ejected;		/* an outlier */
 	bool		ill;		/* the backend is */
 	bool		half_open;	/* as its own router says */
@@ -123,6 +124,7 @@ struct sched_route {
 	int64_t		answered_ms;	/* a byte of an answer came last */
 	struct sense	sense;
 	struct blame	*blame;		/* NULL: it has answered none */
+	struct failure	*failure;	/* NULL: no error since a success */
 	uint32_t	good, bad;	/* lately, for the outliers */
 	int64_t		shared_ms;	/* two were in flight, the last time */
 	uint64_t	requests, failures, tokens;

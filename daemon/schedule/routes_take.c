@@ -62,7 +62,9 @@ route_refresh(struct sched_route *route)
 	if (shared < UINT16_MAX && route->in_flight > 0 &&
 	    route->backend->most < shared)
 		route->backend->most = (uint16_t)shared;
-	route->guarded = !breaker_plain(&route->breaker);
+	route->guarded = !breaker_plain(&route->breaker) ||
+	    failure_is_confirmed(route);
+	route->model->in_doubt |= failure_is_confirmed(route);
 	route->model->in_doubt |= route->half_open || route->breaker.open ||
 	    route_is_abandoned(route);
 }
@@ -194,6 +196,7 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 		if (backend->canary_ms > route->silence.heard_ms)
 			silence_heard(&route->silence, backend->canary_ms);
 	}
+	failure_review(route, now_ms);
 	route_listen(route);
 	route_refresh(route);
 }

@@ -212,6 +212,7 @@ schedule_usable_kinds(const struct schedule *schedule, const char *name,
 	for (i = 0; i < model->count && kinds != SCHEDULE_ANY; i++) {
 		route = model->routes[i];
 		if (route->in_service && !route->leaves && !route->abroad &&
+		    !failure_backs_off(route, now_ms) &&
 		    !is_hung(route, now_ms))
 			kinds |= route->kind;
 	}

@@ -31,6 +31,7 @@
 #define SCHEDULE_NAME_BYTES	64	/* of nodes, backends; NUL included */
 #define SCHEDULE_MODEL_BYTES	97
 #define SCHEDULE_WHY_BYTES	128
+#define SCHEDULE_ERROR_BYTES	256
 
 /* Kinds of backends, as bits: not each answers what another does. */
 #define SCHEDULE_OLLAMA		1u
@@ -143,6 +144,7 @@ enum ticket_state {
 enum ticket_refusal {
 	TICKET_NO_MODEL,	/* no backend has it */
 	TICKET_NO_BACKEND,	/* those that have it are out of service */
+	TICKET_FAILING,		/* they cannot load it: schedule_load_error() */
 	TICKET_FULL,		/* the queue is */
 	TICKET_LATE		/* it waited as long as it may */
 };
@@ -162,6 +164,18 @@ enum ticket_outcome {
 	TICKET_MOVED,		/* ticket_is_lost() */
 	TICKET_HUNG,		/* ticket_hangs() */
 	TICKET_FAILED		/* nonsense, broken off, or silent */
+};
+
+/* An error response of a backend. */
+struct ticket_error {
+	enum ticket_error_kind {
+		TICKET_ERROR_OTHER,
+		TICKET_ERROR_OPTIONS,	/* a load error that the request's
+					   options may have caused */
+		TICKET_ERROR_LOAD	/* any other load error */
+	}	kind;
+	int	status;
+	char	message[SCHEDULE_ERROR_BYTES];
 };
 
 struct ticket {
@@ -187,6 +201,8 @@ struct ticket {
 	/* The caller's, until ticket_end(); 0: not known. */
 	uint64_t		 shape;		/* blame.h */
 	uint64_t		 caller;	/* who asks */
+	uint64_t		 load_key;	/* hash of the load options */
+	const struct ticket_error *error;	/* only during ticket_end() */
 	uint32_t		 prompt_counted; /* by the backend: tokens */
 	float			 prompt_speed;	/* said by it: a second */
 	uint32_t		 alike;		/* its last tokens: sense.h */
@@ -301,6 +317,13 @@ bool	schedule_hangs(struct schedule *schedule, const char *node,
  */
 bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
+/*
+ * Copy the server's error for a ticket that was refused as TICKET_FAILING.
+ * Returns false if the back-off has ended in the meantime.
+ */
+bool	schedule_load_error(struct schedule *schedule,
+	    const struct ticket *ticket, struct ticket_error *error,
+	    int64_t now_ms);
 /* Return when its backend last sent any client a response byte for its model,
    or 0 if it never has or the ticket is not running. */
 int64_t	ticket_progress_ms(const struct ticket *ticket);
@@ -353,6 +376,7 @@ struct schedule_route {
 	bool		abroad;
 	int64_t		since_ms;
 	char		message[96];
+	char		error[160];	/* "" unless every request fails */
 	unsigned int	limit, in_flight;
 	unsigned int	former;		/* those of the routers before */
 	uint64_t	requests, failures, tokens;

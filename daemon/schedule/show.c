@@ -40,7 +40,14 @@ say_state(const struct sched_route *route, struct schedule_route *row,
 	size_t size = sizeof(row->message);
 
 	row->message[0] = '\0';
-	if (row->breaker == DROVER_BREAKER_OPEN)
+	row->error[0] = '\0';
+	if (failure_is_confirmed(route))
+		snprintf(row->error, sizeof(row->error), "%.159s",
+		    route->failure->error.message);
+	if (row->error[0] != '\0' && row->breaker == DROVER_BREAKER_CLOSED)
+		snprintf(row->message, size, "every request fails: %.74s",
+		    row->error);
+	else if (row->breaker == DROVER_BREAKER_OPEN)
 		snprintf(row->message, size, "it failed; next trial in %.1f s",
 		    (double)(breaker->until_ms - now_ms) / 1000);
 	else if (row->breaker == DROVER_BREAKER_HALF_OPEN)

@@ -64,7 +64,7 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 	ticket->refusal = refusal;
 	ticket->retry_after_ms = after_ms <= 0 ? 0 :
 	    within(after_ms, AFTER_MIN_MS, AFTER_MAX_MS);
-	snprintf(ticket->why, sizeof(ticket->why), "%s", why);
+	snprintf(ticket->why, sizeof(ticket->why), "%.127s", why);
 	if (model != NULL)
 		model->refused++;
 	return ticket->state;
@@ -121,6 +121,10 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 		return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
 		    "no backend that has the model is in service",
 		    AFTER_MIN_MS);
+	if (offer.failing != NULL)
+		return ticket_refuse(model, ticket, TICKET_FAILING,
+		    offer.failing->failure->error.message,
+		    offer.later_ms - now_ms);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
 	    "all backends that have the model failed lately",
 	    offer.later_ms == INT64_MAX ? AFTER_MIN_MS :

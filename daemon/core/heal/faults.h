@@ -19,6 +19,7 @@
 #include "core/heal/findings.h"
 #include "core/publish/table_image.h"
 #include "detect/detect.h"
+#include "shm/progress_table.h"
 
 /* That somebody looks is told so often, and all again so often. */
 #define FAULTS_REPORT_MS	5000
@@ -26,6 +27,8 @@
 /* What the predictors learned, and how often at most it is written. */
 #define FAULTS_FILE		"predictors"
 #define FAULTS_SAVE_MS		900000
+/* The most model.failing faults that one backend can have. */
+#define FAULTS_FAILING_MAX	8
 
 struct faults;
 
@@ -80,6 +83,9 @@ void	faults_sample(struct faults *faults, const struct sample *sample,
 /* After it: the crash of a backend of this node gets the message of its row. */
 void	faults_explain(struct faults *faults,
 	    const struct table_image *backends);
+/* After a sample, make the model.failing findings match the router's rows. */
+void	faults_check_failing(struct faults *faults,
+	    const struct progress_row *rows, size_t count);
 /* What other detectors of this node find: a struct finding_sink of faults. */
 void	faults_found(void *faults, const struct finding *finding);
 /* Would a canary tell more of that backend? */

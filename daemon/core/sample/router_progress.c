@@ -85,3 +85,61 @@ router_progress_is_abandoned(const struct router_reader *reader,
 
 	return read_row(reader->segment, route, &row) && row.abandoned != 0;
 }
+
+static int
+copy_failing(const struct drover_snapshot *snapshot, uint32_t table,
+    struct progress_row *rows, int max)
+{
+	uint32_t slot, slots = drover_rows(snapshot, table);
+	const struct progress_row *source;
+	struct progress_row *row;
+	int count = 0;
+
+	for (slot = 0; slot < slots && slot < PROGRESS_ROWS_MAX && count < max;
+	    slot++) {
+		source = drover_row(snapshot, table, slot);
+		if (source == NULL || source->error[0] == '\0')
+			continue;
+		row = &rows[count++];
+		memcpy(row, source, sizeof(*row));
+		row->model[sizeof(row->model) - 1] = '\0';
+		row->backend[sizeof(row->backend) - 1] = '\0';
+		row->error[sizeof(row->error) - 1] = '\0';
+	}
+	return count;
+}
+
+static bool
+has_error_column(const struct drover_segment *segment, int table)
+{
+	struct drover_column column;
+
+	return table >= 0 && drover_column_find(segment, (uint32_t)table,
+	    "error", &column) == 0 &&
+	    column.offset == offsetof(struct progress_row, error) &&
+	    column.width == sizeof(((struct progress_row *)NULL)->error);
+}
+
+int
+router_progress_failing(const struct router_reader *reader,
+    struct progress_row *rows, int max)
+{
+	struct drover_snapshot snapshot;
+	int attempt, table, count = -1;
+
+	if (reader->segment == NULL)
+		return 0;
+	sigbus_endure(true);
+	table = find_table(reader->segment);
+	if (!has_error_column(reader->segment, table))
+		count = 0;
+	for (attempt = 0; count < 0 && attempt < ATTEMPTS; attempt++) {
+		if (drover_snapshot_begin(reader->segment, &snapshot) != 0)
+			continue;
+		count = copy_failing(&snapshot, (uint32_t)table, rows, max);
+		if (!drover_snapshot_valid(&snapshot))
+			count = -1;
+	}
+	sigbus_endure(false);
+	return count;
+}

@@ -19,6 +19,7 @@ drover_unit_test(router-pieces SOURCES pieces.c LIBS drover-router-room)
 drover_unit_test(router-caller SOURCES caller.c ../jwt/sign.c
 	LIBS drover-router-room)
 foreach(part cache catalog context fields form json_scan merge outcome resume
+    load_error
 	split store thought transfers translate translate_messages
 	translate_request translate_responses translate_show usage)
 	drover_unit_test(router-${part} SOURCES ${part}.c

@@ -1,0 +1,176 @@
+#include "schedule/failure.h"
+
+#include <stdlib.h>
+
+#include "schedule/internal.h"
+
+static void
+forget(struct sched_route *route)
+{
+	free(route->failure);
+	route->failure = NULL;
+}
+
+static bool
+has_key(const struct failure *failure, uint64_t key)
+{
+	unsigned int i;
+
+	for (i = 0; i < failure->key_count && i < FAILURE_KEYS; i++)
+		if (failure->keys[i] == key)
+			return true;
+	return false;
+}
+
+static void
+back_off(struct failure *failure, const struct breaker_rules *rules,
+    int64_t now_ms)
+{
+	if (rules->failures == 0)
+		return;
+	failure->delay_ms = failure->delay_ms == 0 ? FAILURE_BACKOFF_MS :
+	    2 * failure->delay_ms;
+	if (failure->delay_ms > rules->reset_ms)
+		failure->delay_ms = rules->reset_ms;
+	failure->until_ms = now_ms + failure->delay_ms;
+}
+
+static void
+count_error(struct failure *failure, const struct ticket *ticket)
+{
+	const struct sched_route *route = ticket->route;
+
+	if (route->blame != NULL &&
+	    !blame_is_able(route->blame, ticket->shape, ticket->prompt_tokens))
+		return;
+	if (failure->errors++ == 0)
+		failure->caller = ticket->caller;
+	failure->several |= failure->caller != ticket->caller;
+}
+
+static void
+record_error(const struct schedule *schedule, const struct ticket *ticket,
+    enum ticket_outcome outcome, int64_t now_ms)
+{
+	const struct ticket_error *error = ticket->error;
+	struct sched_route *route = ticket->route;
+	struct failure *failure = route->failure;
+	/* Requests that waited for the same load count as one attempt. */
+	bool attempt = ticket->given_ms >= failure->last_ms;
+
+	if (error->kind != TICKET_ERROR_OTHER || failure->key_count == 0)
+		failure->error = *error;
+	if (error->kind == TICKET_ERROR_OTHER) {
+		failure->breaker |= outcome == TICKET_FAILED ||
+		    (route->blame != NULL &&
+		    route->blame->answered[0].shape != 0);
+	} else if (!has_key(failure, ticket->load_key)) {
+		failure->keys[failure->key_count++ % FAILURE_KEYS] =
+		    ticket->load_key;
+	}
+	if (error->kind == TICKET_ERROR_LOAD)
+		failure->loads += attempt;
+	else
+		count_error(failure, ticket);
+	failure->confirmed = failure->loads >= FAILURE_LOADS ||
+	    (failure->errors >= FAILURE_ERRORS && failure->several);
+	failure->cold |= ticket->cold;
+	failure->loaded_ms = 0;
+	failure->last_ms = now_ms;
+	if (failure->confirmed && attempt && error->kind != TICKET_ERROR_OTHER)
+		back_off(failure, &schedule->breaker, now_ms);
+}
+
+void
+failure_record(const struct schedule *schedule, struct ticket *ticket,
+    enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms)
+{
+	struct sched_route *route = ticket->route;
+
+	if (outcome == TICKET_DONE || (outcome == TICKET_LEFT && tokens > 0)) {
+		forget(route);
+		return;
+	}
+	if (ticket->error == NULL)
+		return;
+	/* The server did no work, so a retry adds no load to the cluster. */
+	if (ticket->error->kind == TICKET_ERROR_LOAD && !schedule->options.once)
+		ticket->free_retry = true;
+	if (route->failure == NULL) {
+		route->failure = malloc(sizeof(*route->failure));
+		if (route->failure == NULL)
+			return;
+		*route->failure = (struct failure){ .first_ms = now_ms,
+			.digest = route->digest };
+	}
+	record_error(schedule, ticket, outcome, now_ms);
+}
+
+void
+failure_review(struct sched_route *route, int64_t now_ms)
+{
+	struct failure *failure = route->failure;
+
+	if (failure == NULL)
+		return;
+	/* Ollama lists a model as loaded while it is still trying to load it. */
+	if (!route->loaded || route->in_flight + route->others > 0)
+		failure->loaded_ms = 0;
+	else if (failure->loaded_ms == 0)
+		failure->loaded_ms = now_ms;
+	if ((route->digest != 0 && failure->digest != 0 &&
+	    route->digest != failure->digest) ||
+	    (failure->cold && failure->key_count > 0 &&
+	    failure->loaded_ms != 0 &&
+	    now_ms - failure->loaded_ms >= FAILURE_LOADED_MS))
+		forget(route);
+	else if (route->backend->returns)
+		failure->until_ms = failure->delay_ms = 0;
+}
+
+bool
+failure_is_confirmed(const struct sched_route *route)
+{
+	const struct failure *failure = route->failure;
+
+	/*
+	 * Errors that the breaker counts are reported as a crash of the
+	 * backend, unless a canary has shown since that the server works.
+	 */
+	return failure != NULL && failure->confirmed &&
+	    (!failure->breaker || failure->loads >= FAILURE_LOADS ||
+	    route->backend->canary_ms > failure->first_ms);
+}
+
+bool
+failure_backs_off(const struct sched_route *route, int64_t now_ms)
+{
+	return route->failure != NULL && now_ms < route->failure->until_ms;
+}
+
+/* Other options, such as a smaller context, may let the model load. */
+bool
+failure_holds(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	return failure_backs_off(route, now_ms) &&
+	    has_key(route->failure, ticket->load_key);
+}
+
+bool
+schedule_load_error(struct schedule *schedule, const struct ticket *ticket,
+    struct ticket_error *error, int64_t now_ms)
+{
+	const struct sched_model *model = routes_model(&schedule->routes,
+	    ticket->model);
+	struct offer offer;
+
+	if (model == NULL)
+		return false;
+	offer = schedule_offer(schedule, model, ticket,
+	    schedule_now(schedule, now_ms));
+	if (offer.failing == NULL)
+		return false;
+	*error = offer.failing->failure->error;
+	return true;
+}

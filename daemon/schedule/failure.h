@@ -1,0 +1,55 @@
+/*
+ * Detect a model for which a backend fails every request, and back off when
+ * the server cannot load it.  The breaker is not used for load errors, because
+ * an open breaker counts against the whole backend.  No I/O is done here.
+ */
+#ifndef DROVER_SCHEDULE_FAILURE_H
+#define DROVER_SCHEDULE_FAILURE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "schedule/schedule.h"
+
+/* Failed load attempts in a row, for which no request can be blamed. */
+#define FAILURE_LOADS		3
+/* Other errors in a row.  They must come from at least two callers. */
+#define FAILURE_ERRORS		5
+#define FAILURE_BACKOFF_MS	2000
+#define FAILURE_KEYS		4
+/* A model that stays in memory for this long has been loaded successfully. */
+#define FAILURE_LOADED_MS	10000
+
+struct sched_route;
+
+/* The errors on a route since its last successful response. */
+struct failure {
+	struct ticket_error error;	/* a load error, if there was one */
+	uint64_t	keys[FAILURE_KEYS];	/* load options that failed */
+	unsigned int	key_count;	/* including overwritten keys */
+	unsigned int	loads, errors;
+	uint64_t	caller;		/* of the first counted error */
+	bool		several;	/* a second caller got an error */
+	bool		breaker;	/* the breaker counts these errors too */
+	bool		cold;		/* the model was not in memory */
+	bool		confirmed;
+	uint32_t	digest;
+	int64_t		first_ms, last_ms;
+	int64_t		delay_ms, until_ms;	/* of the back-off */
+	int64_t		loaded_ms;	/* in memory and idle since; 0: no */
+};
+
+/* Record the outcome of a request that is still counted on its route. */
+void	failure_record(const struct schedule *schedule, struct ticket *ticket,
+	    enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms);
+/* Forget the errors if the model has been replaced, or loaded directly. */
+void	failure_review(struct sched_route *route, int64_t now_ms);
+/* Check whether every request on the route fails. */
+bool	failure_is_confirmed(const struct sched_route *route);
+/* Check whether the route is backing off, for at least some requests. */
+bool	failure_backs_off(const struct sched_route *route, int64_t now_ms);
+/* Check whether this request must not be sent to the route now. */
+bool	failure_holds(const struct sched_route *route,
+	    const struct ticket *ticket, int64_t now_ms);
+
+#endif

@@ -1,0 +1,97 @@
+/* Classification of error responses, and of the options of a request. */
+#include <string.h>
+
+#include "router/load_error.h"
+#include "rules/line.h"
+#include "tests/unit/suite.h"
+
+static struct ticket_error
+parse(const char *body, bool demanding)
+{
+	struct ticket_error error;
+
+	load_error_parse(&error, 500, body, strlen(body), demanding);
+	return error;
+}
+
+static struct load_options
+options(const char *body)
+{
+	return load_options_parse(body, strlen(body));
+}
+
+static void
+test_kinds(void)
+{
+	static const struct {
+		const char		*body;
+		enum ticket_error_kind	 plain, demanding;
+	} cases[] = {
+		{ "{\"error\":\"unable to load model: /blobs/sha256-0\"}",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "{\"error\": {\"message\": \"model requires more system "
+		    "memory (19.1 GiB) than is available (1.0 GiB)\"}}",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_OPTIONS },
+		{ "data: {\"error\":{\"message\":\"model name=a failed to "
+		    "load\"}}\n\n", TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "{\"error\":{\"message\":\"unspecific error: upstream "
+		    "command exited prematurely\"}}",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "unable to start process: exit status 1\n",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "{\"error\":\"unknown role: unable to load model\"}",
+		    TICKET_ERROR_OTHER, TICKET_ERROR_OTHER },
+		{ "{\"error\":\"the input length exceeds the context length\"}",
+		    TICKET_ERROR_OTHER, TICKET_ERROR_OTHER },
+		{ "", TICKET_ERROR_OTHER, TICKET_ERROR_OTHER },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		CU_ASSERT_EQUAL(parse(cases[i].body, false).kind,
+		    cases[i].plain);
+		CU_ASSERT_EQUAL(parse(cases[i].body, true).kind,
+		    cases[i].demanding);
+	}
+}
+
+static void
+test_sanitizing(void)
+{
+	static const char *const bodies[] = {
+		"{\"error\":\"a\\u001b[2J\\n\\u202e\\u009bb\"}",
+		"a\033[2J\r\n\377\302\233b", "\n", "",
+	};
+	struct ticket_error error;
+	size_t i;
+
+	for (i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
+		error = parse(bodies[i], false);
+		CU_ASSERT_TRUE(error.message[0] != '\0');
+		CU_ASSERT_TRUE(line_is_valid(error.message,
+		    strlen(error.message)));
+	}
+}
+
+static void
+test_options(void)
+{
+	struct load_options small = options("{\"options\":{\"num_ctx\":4096}}");
+	struct load_options huge = options(
+	    "{\"Options\": {\"num_ctx\": 1e8, \"seed\": 1}}");
+
+	CU_ASSERT_EQUAL(options("{\"model\":\"a\"}").key, 0);
+	CU_ASSERT_EQUAL(options("{\"options\":{\"temperature\":0}}").key, 0);
+	CU_ASSERT_TRUE(small.key != 0 && !small.demanding);
+	CU_ASSERT_TRUE(huge.key != small.key && huge.demanding);
+	CU_ASSERT_TRUE(options("{\"options\":{\"num_gpu\":999}}").demanding);
+	CU_ASSERT_TRUE(options("{\"options\":{},\"options\":{}}").demanding);
+}
+
+static const struct suite_test tests[] = {
+	{ "load errors are recognized", test_kinds },
+	{ "messages are safe to display", test_sanitizing },
+	{ "load options are recognized", test_options },
+};
+
+SUITE_MAIN("router load_error", tests)
