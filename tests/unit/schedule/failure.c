@@ -8,6 +8,7 @@
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
+#define TINY		"tiny:latest"
 #define HUGE_CONTEXT	7	/* a load key */
 
 static const struct ticket_error unloadable = { TICKET_ERROR_LOAD, 500,
@@ -44,7 +45,7 @@ route_of(const char *backend, const char *model)
 static bool
 is_failing(void)
 {
-	return route_of("a", "tiny").error[0] != '\0';
+	return route_of("a", TINY).error[0] != '\0';
 }
 
 /* End a ticket as the router does.  error NULL: it succeeded. */
@@ -112,8 +113,8 @@ test_back_off(void)
 	for (i = 0; i < 1200; i++)
 		sent += request(1, 0, &unloadable);
 	CU_ASSERT_TRUE(sent >= 5 && sent <= 8);
-	CU_ASSERT_EQUAL(route_of("a", "tiny").failures, 0);
-	CU_ASSERT_EQUAL(route_of("a", "tiny").breaker, DROVER_BREAKER_CLOSED);
+	CU_ASSERT_EQUAL(route_of("a", TINY).failures, 0);
+	CU_ASSERT_EQUAL(route_of("a", TINY).breaker, DROVER_BREAKER_CLOSED);
 	bed.now_ms += 30000;
 	CU_ASSERT_TRUE(request(1, 0, NULL));
 	CU_ASSERT_FALSE(is_failing());
@@ -158,7 +159,7 @@ test_other_replica(void)
 		finish(&ticket, NULL);
 	}
 	CU_ASSERT_EQUAL(trials, 3);
-	CU_ASSERT_EQUAL(route_of("a", "tiny").failures, 0);
+	CU_ASSERT_EQUAL(route_of("a", TINY).failures, 0);
 	bed_free(&bed);
 }
 
@@ -204,7 +205,7 @@ test_unrecognized_errors(void)
 	begin(1);
 	for (i = 0; i < 4 * FAILURE_ERRORS; i++)
 		CU_ASSERT_TRUE(request((uint64_t)i % 2 + 1, 0, &other));
-	CU_ASSERT_STRING_EQUAL(route_of("a", "tiny").error, "oops");
+	CU_ASSERT_STRING_EQUAL(route_of("a", TINY).error, "oops");
 	bed_free(&bed);
 }
 
