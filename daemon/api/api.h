@@ -124,6 +124,10 @@ struct api_provider {
 	/* How far what model() shows may lie behind the leader, in ms; 0 on
 	   the leader, -1: not known. */
 	int64_t			(*age_ms)(void *context);
+	/* Get the fault that this node has but cannot store in the shared
+	   state, if there is one.  May be NULL. */
+	bool			(*local_fault)(void *context,
+				    struct row_fault *fault);
 	/*
 	 * Does this node answer what is of that scope?  API_SCOPE_MEMBER: it
 	 * has the shared state, be it that it still reads it;

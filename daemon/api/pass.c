@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "api/relay.h"
+#include "api/resources.h"
 #include "api/serve.h"
 #include "api/server.h"
+#include "api/shared_json.h"
 
 #define CALLER_PATH	"/api/v1/cluster/caller"
 
@@ -36,7 +38,15 @@ pass_is_elsewhere(const struct api_exchange *exchange, enum api_scope scope)
 bool
 pass_is_due(const struct api_exchange *exchange)
 {
-	return pass_is_elsewhere(exchange, exchange->match.route->scope);
+	const struct route *route = exchange->match.route;
+	struct row_fault local;
+
+	/* A node that is cut off must still be able to say so. */
+	if ((route->handle == resource_faults ||
+	    route->handle == resource_fault) &&
+	    shared_local_fault(exchange, &local))
+		return false;
+	return pass_is_elsewhere(exchange, route->scope);
 }
 
 static void

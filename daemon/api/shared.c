@@ -114,10 +114,28 @@ is_wanted(const struct api_exchange *exchange, const void *row)
 	    sizeof(closed)) == 0 && strcmp(closed, "yes") == 0);
 }
 
+/* The local fault can be shown even on a node without the shared state. */
+static void
+answer_with_local_fault(struct api_exchange *exchange,
+    bool (*fits)(const struct api_exchange *exchange, const void *row))
+{
+	const struct api_provider *provider = &exchange->api->provider;
+	struct json_text text = { 0 };
+
+	shared_add_table(exchange, &text, provider->model(provider->context,
+	    NULL, NULL), "faults", ROW_TABLE_FAULT, fits);
+	answer(exchange, json_pack("{s:n}", "age_ms"), &text);
+}
+
 void
 resource_faults(struct api_exchange *exchange)
 {
-	answer_table(exchange, "faults", ROW_TABLE_FAULT, is_wanted);
+	struct row_fault local;
+
+	if (shared_local_fault(exchange, &local))
+		answer_with_local_fault(exchange, is_wanted);
+	else
+		answer_table(exchange, "faults", ROW_TABLE_FAULT, is_wanted);
 }
 
 static bool
@@ -131,9 +149,16 @@ is_meant(const struct api_exchange *exchange, const void *row)
 void
 resource_fault(struct api_exchange *exchange)
 {
-	const struct cluster_state *model = resource_model(exchange);
+	const struct cluster_state *model;
 	struct json_text text = { 0 };
+	struct row_fault local;
 
+	if (shared_local_fault(exchange, &local) &&
+	    is_meant(exchange, &local)) {
+		answer_with_local_fault(exchange, is_meant);
+		return;
+	}
+	model = resource_model(exchange);
 	if (model == NULL)
 		return;
 	if (model_fault(model, strtoll(exchange->match.name, NULL, 10)) ==

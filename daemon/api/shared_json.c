@@ -193,12 +193,22 @@ add_priority(struct json_text *text, const struct view_number *priorities,
 	text_add_real(text, i < count ? priorities[i].value : NAN);
 }
 
+bool
+shared_local_fault(const struct api_exchange *exchange, struct row_fault *fault)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+
+	return provider->local_fault != NULL &&
+	    provider->local_fault(provider->context, fault);
+}
+
 void
 shared_add_table(struct api_exchange *exchange, struct json_text *text,
     const struct cluster_state *model, const char *member, enum row_table table,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
 	struct view_number *priorities = NULL;
+	struct row_fault local;
 	const void *row;
 	size_t i, count = 0;
 	int weighed = 0;
@@ -210,7 +220,13 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 	text_add_word(text, ",");
 	text_add_string(text, member);
 	text_add_word(text, ":[");
-	for (i = 0; i < model_count(model, table); i++) {
+	if (table == ROW_TABLE_FAULT && shared_local_fault(exchange, &local) &&
+	    (fits == NULL || fits(exchange, &local))) {
+		shared_add_row(text, table, &local);
+		text_add_word(text, ",\"cause\":0,\"priority\":null}");
+		count++;
+	}
+	for (i = 0; model != NULL && i < model_count(model, table); i++) {
 		row = model_at(model, table, i);
 		if (fits != NULL && !fits(exchange, row))
 			continue;

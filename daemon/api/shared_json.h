@@ -19,7 +19,13 @@ void	shared_add_row(struct json_text *text, enum row_table table,
 /* One more member of an object, in ns. */
 void	shared_add_wall(struct json_text *text, const char *name,
 	    int64_t wall_ms);
-/* One more member, with the rows of the table that fit; NULL: all do. */
+/* Get the provider's local fault.  Returns false if there is none. */
+bool	shared_local_fault(const struct api_exchange *exchange,
+	    struct row_fault *fault);
+/*
+ * Add a member with the rows of the table that fit, or all if fits is NULL.
+ * The faults include the local one, and model may be NULL for them.
+ */
 void	shared_add_table(struct api_exchange *exchange, struct json_text *text,
 	    const struct cluster_state *model, const char *member,
 	    enum row_table table,

@@ -20,6 +20,7 @@
 #include "core/sample/conditions.h"
 #include "core/serving/copies.h"
 #include "core/state/leader_tasks.h"
+#include "core/heal/availability.h"
 #include "core/heal/faults.h"
 #include "core/publish/feed.h"
 #include "core/sample/gpu_reader.h"
@@ -92,6 +93,7 @@ struct core {
 	struct replicas			 replicas;
 	struct healer			 healer;
 	struct placer			*placer;	/* NULL: no memory */
+	struct availability		 availability;
 	struct notifier			*notify;	/* NULL: no memory */
 	struct step_route		 route;
 	struct reload			 reload;

@@ -125,12 +125,21 @@ placed(void *context, size_t *count)
 	return placer_findings(core->placer, count);
 }
 
+static const struct watch_finding *
+unavailable(void *context, size_t *count)
+{
+	const struct core *core = context;
+
+	return availability_findings(&core->availability, count);
+}
+
 /* Without memory nothing is found, and the rest goes on. */
 static void
 start_faults(struct core *core)
 {
 	const struct watch_calls calls = { .room_milli = room_milli,
 		.soon = core_look_soon, .diverged = has_diverged,
+		.unavailable = unavailable,
 		.placed = placed, .disproves = disproves, .context = core };
 	struct publisher *publisher = &core->publisher;
 
@@ -334,6 +343,7 @@ healing_look(struct core *core)
 	struct notify_nobody nobody = { .since_ms = 0 };
 
 	placer_look(core->placer, &core->healer, now_ms(core));
+	availability_update(&core->availability, &core->healer, now_ms(core));
 	tuner_look(core->healer.tuner, core->faults);
 	if (core->watch != NULL)
 		watch_propose(core->watch, &core->shared, now_ms(core));

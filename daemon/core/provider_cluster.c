@@ -8,6 +8,7 @@
 
 #include "cluster/membership.h"
 #include "core/core.h"
+#include "core/heal/quorum_fault.h"
 #include "core/provider.h"
 #include "core/state/shared_own.h"
 #include "rules/kind.h"
@@ -227,6 +228,14 @@ age_ms(void *context)
 }
 
 static bool
+local_fault(void *context, struct row_fault *fault)
+{
+	const struct core *core = context;
+
+	return quorum_fault_get(&core->cluster, fault);
+}
+
+static bool
 answers(void *context, enum api_scope scope)
 {
 	const struct core *core = context;
@@ -279,6 +288,7 @@ provide_cluster(struct core *core, struct api_provider *provider)
 	provider->open = open_cluster;
 	provider->address = address;
 	provider->age_ms = age_ms;
+	provider->local_fault = local_fault;
 	provider->answers = answers;
 	provider->pass = pass;
 	provider->pass_to = pass_to;

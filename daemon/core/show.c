@@ -10,6 +10,7 @@
 #include "core/core.h"
 #include "core/heal/fault_rows.h"
 #include "core/heal/plan_rows.h"
+#include "core/heal/quorum_fault.h"
 #include "core/state/shared_rows.h"
 #include "process/log.h"
 #include "shm/clock.h"
@@ -96,11 +97,12 @@ name_healing(struct core *core)
 {
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
-	int error;
+	struct row_fault quorum;
+	int error = fault_rows_name(&core->publisher, &core->healer, model,
+	    quorum_fault_get(&core->cluster, &quorum) ? &quorum : NULL);
 
 	if (model == NULL)
-		return 0;
-	error = fault_rows_name(&core->publisher, &core->healer, model);
+		return error;
 	return error != 0 ? error : plan_rows_name(&core->publisher,
 	    &core->shared, &core->healer, model);
 }

@@ -63,7 +63,9 @@ is_cause(const struct row_fault *root, const struct row_fault *fault,
 		return root->since_ms + TOGETHER_MS < fault->since_ms;
 	if (where == WHERE_NO_LATER)
 		return root->since_ms <= fault->since_ms + TOGETHER_MS;
-	return began_ms(root) <= fault->first_ms + CORRELATE_WINDOW_MS;
+	/* A fault that has returned can have a new cause. */
+	return began_ms(root) <= CORRELATE_WINDOW_MS + (fault->since_ms >
+	    fault->first_ms ? fault->since_ms : fault->first_ms);
 }
 
 static const struct row_fault *
@@ -109,6 +111,27 @@ correlate_cause(const struct cluster_state *model,
 		if (causes[i].fault == fault->class)
 			root = find(model, fault, i);
 	return root;
+}
+
+bool
+correlate_is_symptom(const struct cluster_state *model,
+    const struct row_fault *fault, int64_t now_ms)
+{
+	const struct row_fault *root;
+	size_t i;
+
+	if (correlate_cause(model, fault) != NULL)
+		return true;
+	for (i = 0; i < CAUSES && fault->class == FAULT_MODEL_UNAVAILABLE;
+	    i++) {
+		root = causes[i].fault != fault->class ? NULL :
+		    model_fault_of(model, causes[i].root, fault->target, "");
+		if (root != NULL && root->open_ms != 0 &&
+		    root->end_ms >= fault->since_ms &&
+		    now_ms - root->end_ms < TOGETHER_MS)
+			return true;
+	}
+	return false;
 }
 
 static bool

@@ -23,6 +23,12 @@
  */
 const struct row_fault *correlate_cause(const struct cluster_state *model,
 	    const struct row_fault *fault);
+/*
+ * Return whether the fault has a cause, or is about to be cleared because its
+ * cause has just ended.  Such a fault is not notified.
+ */
+bool	correlate_is_symptom(const struct cluster_state *model,
+	    const struct row_fault *fault, int64_t now_ms);
 /* Return whether the fault must get no plan because its cause is open. */
 bool	correlate_waits(const struct cluster_state *model,
 	    const struct row_fault *fault);

@@ -169,6 +169,7 @@ struct cluster {
 	/* leader.c */
 	char				 led[65];	/* who was told last */
 	int64_t				 led_ms;	/* somebody did */
+	int64_t				 leaderless_wall_ms;
 	bool				 leaderless;	/* and that was told */
 	bool				 removed;	/* that was told */
 
@@ -324,6 +325,9 @@ bool	cluster_trusts(struct cluster *cluster, const char *node);
 
 /* leader.c: after cluster_roster_look(). */
 void	cluster_leader_look(struct cluster *cluster);
+/* Count the voters, and those that are connected; 0 if they are not known. */
+void	cluster_count_voters(const struct cluster *cluster, int *reachable,
+	    int *voters);
 /* Since when nobody leads, UNIX time, and text why; 0: somebody does, or
    another node that is heard is to tell of it. */
 void	cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,

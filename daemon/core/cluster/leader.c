@@ -6,7 +6,10 @@
 #include <string.h>
 #include <time.h>
 
+#include <drover/rows.h>
+
 #include "core/cluster/cluster.h"
+#include "core/publish/publish.h"
 
 /* An election takes a second or two, and may fail once. */
 #define NOBODY_MS	10000
@@ -30,6 +33,38 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 		*heard += node != NULL ? node->linked :
 		    strcmp(servers[i].address, cluster->name) == 0;
 	}
+}
+
+void
+cluster_count_voters(const struct cluster *cluster, int *reachable,
+    int *voters)
+{
+	const struct table_image *nodes = publisher_table(cluster->publisher,
+	    DROVER_TABLE_NODE);
+	const struct drover_node_row *row;
+	const struct known_node *node;
+	size_t slot;
+
+	count_voters(cluster, reachable, voters);
+	if (*voters > 0)
+		return;
+	/* A node without the log relies on what a member reported last. */
+	for (slot = 0; slot < nodes->slots; slot++) {
+		row = (const void *)nodes->rows[slot].row;
+		if (row == NULL || row->role != DROVER_MEMBER_KIND_VOTER)
+			continue;
+		node = known_find(&cluster->known, row->name);
+		(*voters)++;
+		*reachable += node != NULL && node->linked;
+	}
+}
+
+static void
+set_leaderless(struct cluster *cluster)
+{
+	cluster->leaderless = true;
+	cluster->leaderless_wall_ms = (int64_t)time(NULL) * 1000 -
+	    ((int64_t)uv_now(cluster->loop) - cluster->led_ms);
 }
 
 /* Why there is no link with one of those that are dialed; "": not known. */
@@ -95,7 +130,7 @@ tell_nobody(struct cluster *cluster)
 	event_emit(cluster->applied_sink, EVENT_LEADER_NONE, object, "%s",
 	    text);
 	cluster->led[0] = '\0';
-	cluster->leaderless = true;
+	set_leaderless(cluster);
 }
 
 static void
@@ -117,7 +152,7 @@ tell_cut_off(struct cluster *cluster)
 {
 	const char *why = find_why(cluster);
 
-	cluster->leaderless = true;
+	set_leaderless(cluster);
 	/* That it was removed is told already. */
 	if (!cluster->removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,

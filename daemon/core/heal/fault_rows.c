@@ -75,22 +75,42 @@ name_fault(struct table_image *image, const struct healer *healer,
 	row.since = MS_TO_NS(fault->first_wall_ms);
 	row.ended = MS_TO_NS(fault->end_wall_ms);
 	row.flaps = fault->flaps;
-	relate(&row, model, fault);
+	if (model != NULL)
+		relate(&row, model, fault);
 	weigh(&row, healer, model, fault);
 	snprintf(key, sizeof(key), "%" PRId64, fault->id);
 	return table_image_name(image, key, &row, NULL);
 }
 
+/* The rows that a member sent last may include its own version of the fault. */
+static int
+replace_local(struct table_image *image, const struct row_fault *local)
+{
+	const struct drover_fault_row *row;
+	size_t slot;
+
+	for (slot = 0; slot < image->slots; slot++) {
+		row = (const void *)image->rows[slot].row;
+		if (row != NULL && row->id == local->id)
+			table_image_forget(image, image->rows[slot].key);
+	}
+	return name_fault(image, NULL, NULL, local);
+}
+
 int
 fault_rows_name(struct publisher *publisher, const struct healer *healer,
-    const struct cluster_state *model)
+    const struct cluster_state *model, const struct row_fault *local)
 {
 	struct table_image *image = publisher_table(publisher,
 	    DROVER_TABLE_FAULT);
 	size_t i;
 	int error = 0;
 
+	if (model == NULL)
+		return local == NULL ? 0 : replace_local(image, local);
 	table_image_begin(image);
+	if (local != NULL)
+		error = name_fault(image, NULL, NULL, local);
 	for (i = 0; error == 0 && i < model_count(model, ROW_TABLE_FAULT);
 	    i++)
 		error = name_fault(image, healer, model, model_at(model,

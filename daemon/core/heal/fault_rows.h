@@ -9,9 +9,13 @@
 #include "core/heal/healer.h"
 #include "core/publish/publish.h"
 
-/* healer NULL: nothing more is known.  -ENOMEM; a full table shows what
-   fits. */
+/*
+ * Publish the faults of the shared state, and a local one that is not stored
+ * there.  healer, model and local may each be NULL.  Returns 0 or -ENOMEM;
+ * rows that do not fit into the table are omitted.
+ */
 int	fault_rows_name(struct publisher *publisher,
-	    const struct healer *healer, const struct cluster_state *model);
+	    const struct healer *healer, const struct cluster_state *model,
+	    const struct row_fault *local);
 
 #endif

@@ -7,6 +7,7 @@
 #include "detect/fault.h"
 #include "process/command_line.h"
 #include "process/log.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 
@@ -81,13 +82,15 @@ look_at_plan(struct pager *pager, const char *command,
 
 static void
 look_at_fault(struct pager *pager, const char *command,
-    const struct row_fault *fault)
+    const struct cluster_state *model, const struct row_fault *fault)
 {
 	const struct variables_subject page = { "fault", fault->id,
 	    fault_state_word(fault->state), fault->node, fault->target,
 	    class_name(fault->class), fault->text };
 
 	if (fault->state == FAULT_STATE_ESCALATED &&
+	    (fault->class != FAULT_MODEL_UNAVAILABLE ||
+	    correlate_cause(model, fault) == NULL) &&
 	    is_new(pager, fault->id, fault->open_ms))
 		tell(pager, command, &page);
 }
@@ -104,6 +107,6 @@ pager_look(struct pager *pager, const char *command,
 		look_at_plan(pager, command, model_at(model, ROW_TABLE_PLAN,
 		    i));
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++)
-		look_at_fault(pager, command, model_at(model,
+		look_at_fault(pager, command, model, model_at(model,
 		    ROW_TABLE_FAULT, i));
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/heal/watch_parts.h"
+#include "rules/priority.h"
 
 struct watch *
 watch_new(const char *node, const struct watch_calls *calls)
@@ -174,4 +175,39 @@ watch_node_is_down(const struct cluster_state *model, const char *node)
 	const struct row_node *row = model_node(model, node);
 
 	return row != NULL && row->state == NODE_DOWN;
+}
+
+bool
+watch_is_about_replicas(int64_t class)
+{
+	return class == FAULT_MODEL_UNAVAILABLE ||
+	    fault_kind_is_placement(class);
+}
+
+const struct watch_finding *
+watch_replica_findings(const struct watch *watch, int64_t class, size_t *count)
+{
+	const struct watch_finding *(*get)(void *, size_t *) =
+	    class == FAULT_MODEL_UNAVAILABLE ? watch->calls.unavailable :
+	    watch->calls.placed;
+
+	*count = 0;
+	return get == NULL ? NULL : get(watch->calls.context, count);
+}
+
+int64_t
+watch_severity(const struct watch *watch,
+    const struct finding_standing *standing)
+{
+	const struct fault_kind *kind = fault_kind_find(standing->class);
+	int64_t room_milli = -1;
+
+	/* The capacity of the target's other models does not help these. */
+	if (watch->calls.room_milli != NULL &&
+	    standing->class != FAULT_MODEL_FAILING &&
+	    standing->class != FAULT_MODEL_UNAVAILABLE)
+		room_milli = watch->calls.room_milli(watch->calls.context,
+		    standing->class, standing->place.object);
+	return severity_of(kind->severity, room_milli,
+	    fault_kind_is_predicted(standing->class));
 }

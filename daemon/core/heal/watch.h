@@ -10,7 +10,8 @@
  * of its backend disproves it.  A fault is also left alone while
  * a node does not report, or is down.  That it is down, node.down, is found
  * here, out of its row of the shared state; and so is state.diverged, for it
- * takes more than one to see that.  Placement is the leader's too (placer.h).
+ * takes more than one to see that.  The leader also checks placement (placer.h)
+ * and whether each model has a usable replica (availability.h).
  */
 #ifndef DROVER_CORE_WATCH_H
 #define DROVER_CORE_WATCH_H
@@ -65,6 +66,9 @@ struct watch_calls {
 	 * is over.  May be NULL.
 	 */
 	bool	(*disproves)(void *context, const struct row_fault *fault);
+	/* Like placed(), for models that have no usable replica. */
+	const struct watch_finding *(*unavailable)(void *context,
+		    size_t *count);
 };
 
 /* node: this one; it stays the caller's.  calls NULL: none.  NULL: no

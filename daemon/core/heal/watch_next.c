@@ -14,7 +14,6 @@
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
-#include "rules/priority.h"
 
 /* Voters that know less cannot decide on what is found. */
 #define FINDINGS_LEVEL	6
@@ -85,15 +84,7 @@ static bool
 is_found_here(int64_t class)
 {
 	return absence_is_class(class) || class == FAULT_STATE_DIVERGED ||
-	    fault_kind_is_placement(class);
-}
-
-static const struct watch_finding *
-placed(const struct watch *watch, size_t *count)
-{
-	*count = 0;
-	return watch->calls.placed == NULL ? NULL :
-	    watch->calls.placed(watch->calls.context, count);
+	    watch_is_about_replicas(class);
 }
 
 /* Not of a node that was removed. */
@@ -105,8 +96,8 @@ stands_here(const struct watch *watch, const struct cluster_state *model,
 	const struct watch_finding *findings;
 	size_t count;
 
-	if (fault_kind_is_placement(class)) {
-		findings = placed(watch, &count);
+	if (watch_is_about_replicas(class)) {
+		findings = watch_replica_findings(watch, class, &count);
 		return findings == NULL || watch_finding_find(findings, count,
 		    class, target, device) != NULL;
 	}
@@ -259,19 +250,6 @@ is_news(const struct watch_look *look, const struct finding_standing *standing)
 	    lacks_refusal(look, standing, fault);
 }
 
-static int64_t
-severity_here(const struct watch *watch,
-    const struct finding_standing *standing)
-{
-	const struct fault_kind *kind = fault_kind_find(standing->class);
-	int64_t room_milli = watch->calls.room_milli == NULL ? -1 :
-	    watch->calls.room_milli(watch->calls.context, standing->class,
-	    standing->place.object);
-
-	return severity_of(kind->severity, room_milli,
-	    fault_kind_is_predicted(standing->class));
-}
-
 static void
 make_seen(struct watch_look *look, const char *node, const char *finder,
     const struct finding_standing *standing)
@@ -286,7 +264,7 @@ make_seen(struct watch_look *look, const char *node, const char *finder,
 		    standing->place.device);
 	(void)entry_add_text(entry, ARGUMENT_NODE, node);
 	(void)entry_add_number(entry, ARGUMENT_SEVERITY,
-	    severity_here(look->watch, standing));
+	    watch_severity(look->watch, standing));
 	(void)entry_add_number(entry, ARGUMENT_CONFIDENCE_PPM,
 	    standing->confidence_ppm);
 	if (look->now_ms > standing->since_ms)
@@ -385,10 +363,11 @@ next_found_here(struct watch_look *look)
 }
 
 static bool
-next_placed(struct watch_look *look)
+next_of_replicas(struct watch_look *look, enum fault_class class)
 {
 	size_t count, i;
-	const struct watch_finding *findings = placed(look->watch, &count);
+	const struct watch_finding *findings = watch_replica_findings(
+	    look->watch, class, &count);
 
 	for (i = 0; findings != NULL && i < count; i++)
 		if (look->now_ms >= look->watch->paused_ms &&
@@ -632,7 +611,9 @@ watch_next(struct watch *watch, const struct cluster_state *model,
 	begin(&look);
 	return next_ending(&look) || next_reached(&look) ||
 	    next_due(&look) || next_found_here(&look) || next_news(&look) ||
-	    next_placed(&look) || next_fallen(&look);
+	    next_of_replicas(&look, FAULT_MODEL_UNAVAILABLE) ||
+	    next_of_replicas(&look, FAULT_PLACEMENT_SHORT) ||
+	    next_fallen(&look);
 }
 
 void

@@ -51,6 +51,14 @@ struct watch {
 struct watched_node *watch_find(const struct watch *watch, const char *node);
 /* Does it report, so that what it does not find is not there? */
 bool	watch_reports(const struct watched_node *one, int64_t now_ms);
+/* Check whether the leader finds this class by examining all replicas. */
+bool	watch_is_about_replicas(int64_t class);
+/* Return the leader's findings for such a class, or NULL if unknown. */
+const struct watch_finding *watch_replica_findings(const struct watch *watch,
+	    int64_t class, size_t *count);
+/* Return the severity of a finding, given the capacity that remains. */
+int64_t	watch_severity(const struct watch *watch,
+	    const struct finding_standing *standing);
 bool	watch_node_is_down(const struct cluster_state *model, const char *node);
 
 #endif

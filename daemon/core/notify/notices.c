@@ -111,7 +111,7 @@ is_kept_back(const struct notices_now *now, const struct row_fault *fault)
 	    fault->state == FAULT_STATE_SILENCED ||
 	    is_quiet(now, fault) ||
 	    model_is_silenced(now->model, fault, now->now_ms) ||
-	    correlate_cause(now->model, fault) != NULL;
+	    correlate_is_symptom(now->model, fault, now->now_ms);
 }
 
 /* NOTICE_KINDS: nothing. */

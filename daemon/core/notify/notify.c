@@ -14,6 +14,7 @@
 #include "core/notify/send.h"
 #include "core/publish/events.h"
 #include "core/state/shared_own.h"
+#include "detect/fault.h"
 #include "lib/time_scale.h"
 #include "process/log.h"
 #include "rules/kind.h"
@@ -314,6 +315,17 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 	tell(receiver, entry, &notice);
 }
 
+/*
+ * The fault quorum.lost is not in the log, so leader.none is the only notice
+ * for it.  A receiver may select it by either name.
+ */
+static bool
+wants_leaderless(const struct config_notify_entry *entry, const char *class)
+{
+	return fnmatch(entry->class, class, 0) == 0 || fnmatch(entry->class,
+	    fault_kind_find(FAULT_QUORUM_LOST)->name, 0) == 0;
+}
+
 /* Whether there was something to tell. */
 static bool
 tell_of_nobody(struct receiver *receiver,
@@ -330,7 +342,7 @@ tell_of_nobody(struct receiver *receiver,
 		.page = "drover-quorum-lost", .since_ms = nobody->since_ms };
 
 	if (uv_now(notify->options.loop) < receiver->next_ms ||
-	    fnmatch(entry->class, class, 0) != 0 ||
+	    !wants_leaderless(entry, class) ||
 	    (nobody->since_ms != 0) == (receiver->nobody_ms != 0) ||
 	    (nobody->since_ms != 0 && now_ms - nobody->since_ms <
 	    (int64_t)entry->delay_ms))

@@ -16,6 +16,16 @@ nodes_are() {
 	has "$1" nodes "[.nodes[] | select(.state == \"$2\")] | length == $3"
 }
 
+# quorum_faults NODE COUNT [TEXT]: droverctl and the fault table both list that
+# many quorum.lost faults.
+quorum_faults() {
+	local pattern="quorum lost: ${3:-}.*drover-quorum-lost(7)" listed table
+	listed=$(ctl "$1" faults 2>/dev/null) &&
+	    table=$("$bin/droverstat" -d "$work/$1/run" -t fault -c text) &&
+	    [ "$(grep -c "$pattern" <<<"$listed")" -eq "$2" ] &&
+	    [ "$(grep -c "$pattern" <<<"$table")" -eq "$2" ]
+}
+
 found_cluster '  standbys: 0'
 for node in n2 n3 n4; do
 	join_node $node '  standbys: 0'
@@ -34,10 +44,18 @@ for node; do
 done
 await 60 "$lone sees four nodes up" nodes_are "$lone" up 4
 
+quorum_faults "$1" 0 || fail "a normal start raised quorum.lost"
+
 kill_node "$2"
 kill_node "$3"
 await 40 "$1 says that nobody leads" tells "$1" leader.none 1
 await 20 "$1 sees that two are down" nodes_are "$1" down 2
+for node in "$1" "$lone"; do
+	await 20 "quorum.lost on $node" quorum_faults "$node" 1 \
+	    '1 of 3 voters are reachable.* 2 needed'
+done
+has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
+    fail "the fault cannot be read by its ID"
 ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
     fail "no faults: $(cat "$work/faults.err")"
 ! grep -q 'nothing is wrong' "$work/faults.out" ||
@@ -46,8 +64,9 @@ grep -q 'no leader is heard, and what came since' "$work/faults.err" ||
     fail "no doubt in: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||
     fail "no report: $(cat "$work/report.out")"
-[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 2 ] ||
-    fail "no faults and plans, it says: $(cat "$work/report.out")"
+[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 1 ] &&
+    grep -q quorum.lost "$work/report.out" ||
+    fail "unexpected report: $(cat "$work/report.out")"
 got=0
 ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
 [ "$got" -eq 5 ] && grep -q '^droverctl: 5002 NO_LEADER' "$work/hold.log" ||
@@ -58,9 +77,13 @@ await 40 "somebody leads" has "$1" events '[.events[] |
     select(.kind == "leader.change" and (.text | endswith("after nobody")))] |
     length == 1'
 await 20 "an act is done" ctl "$1" hold cluster --for 1h -r "a test"
+for node in "$1" "$lone"; do
+	await 20 "quorum.lost to end on $node" quorum_faults "$node" 0
+done
 
 kill_node "$1"
 kill_node "$2"
 await 40 "$lone says that it is cut off" tells "$lone" cluster.unreachable 1
 await 10 "$lone knows nothing of the others" nodes_are "$lone" unknown 3
 nodes_are "$lone" up 1 || fail "$lone does not know itself"
+await 10 "quorum.lost on $lone" quorum_faults "$lone" 1 '0 of 3 voters'

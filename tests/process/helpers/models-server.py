@@ -5,7 +5,8 @@ models-server.py PORTS COUNT...: the server with the number I, from 1 on, has
 the models mI-1 to mI-COUNT; their ports go to the file PORTS, one a line.
 COUNT@PORT is one at that port.
 Each answers in two lines, with its own number; asked for "trouble", it ends the
-connection.
+connection.  While the file PORTS.unloadable exists, m1-1 cannot be loaded, and
+each attempt adds a line to that file.
 """
 import http.server
 import json
@@ -31,8 +32,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *arguments):
         pass
 
-    def say(self, kind, body):
-        self.send_response(200)
+    def say(self, kind, body, status=200):
+        self.send_response(status)
         self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -50,6 +51,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         asked = json.loads(self.rfile.read(int(
             self.headers.get("Content-Length", 0))))
+        unloadable = sys.argv[1] + ".unloadable"
+        if asked["model"].split(":")[0] == "m1-1" and os.path.exists(
+                unloadable):
+            with open(unloadable, "a", encoding="ascii") as attempts:
+                print(self.path, file=attempts)
+            error = "unable to load model: /blobs/sha256-0"
+            if self.path.startswith("/v1/"):
+                error = {"message": error, "type": "api_error"}
+            self.say("application/json",
+                     json.dumps({"error": error}).encode(), 500)
+            return
         if asked["prompt"] == "trouble":
             self.close_connection = True
             return

@@ -38,6 +38,8 @@ drover_unit_test(core-foresight SOURCES foresight-test.c
 	LIBS drover-core-parts detect-virtual)
 drover_unit_test(core-watch SOURCES watch-test.c
 	LIBS drover-core-parts rules-generate)
+drover_unit_test(core-availability SOURCES availability-test.c rows.c
+	LIBS drover-core-parts)
 drover_unit_test(core-service SOURCES service-test.c rows.c
 	LIBS drover-core-parts)
 # In virtual time: door.c stands in the place of shared.c.

@@ -1,0 +1,440 @@
+#include "core/heal/availability.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "config/group.h"
+#include "core/heal/escalation.h"
+#include "core/publish/row_text.h"
+#include "lib/time_scale.h"
+#include "rules/fault.h"
+#include "rules/line.h"
+#include "schedule/model_name.h"
+
+/* A core needs this long after its start to hear from all other nodes. */
+#define GRACE_MS	policy_time(10000)
+#define CONFIDENCE_PPM	990000
+/* The space for model names in a text; the rest is for the reason. */
+#define NAMES_BYTES	66
+
+/*
+ * Why a replica is unusable.  A model is attributed to the replica with the
+ * highest reason, so failures take precedence over deliberate actions.
+ */
+enum reason {
+	REASON_NONE,
+	REASON_FAILING,		/* already reported as model.failing */
+	REASON_DRAINED,
+	REASON_QUARANTINED,
+	REASON_CRASHED,
+	REASON_HUNG,
+	REASON_NODE_DOWN
+};
+
+static const char *const reasons[] = {
+	[REASON_DRAINED] = "is drained",
+	[REASON_QUARANTINED] = "is quarantined",
+	[REASON_CRASHED] = "has crashed or is failing",
+	[REASON_HUNG] = "is hung",
+	[REASON_NODE_DOWN] = "is down or unreachable",
+};
+
+struct outage {
+	enum reason	 reason;
+	const char	*node;
+	const char	*target;	/* the node itself, or a backend */
+};
+
+/* The state of a backend, by its index in the service. */
+struct backend_outage {
+	struct outage	whole;
+	bool		partial;	/* single models have faults */
+};
+
+struct lost_model {
+	const char	*name;
+	bool		 stored;	/* it was not loaded on that replica */
+	bool		 served;	/* another replica is usable */
+	struct outage	 outage;
+};
+
+struct search {
+	const struct service		*service;
+	const struct table_image	*replicas;
+	const struct cluster_state	*state;
+	struct backend_outage		*backends;
+	struct lost_model		*lost;
+	size_t				 count;
+};
+
+static bool
+is_open(const struct row_fault *fault)
+{
+	return fault != NULL && fault_is_live(fault->state) &&
+	    fault->state != FAULT_STATE_SUSPECTED && fault->open_ms != 0 &&
+	    fault->end_ms == 0;
+}
+
+static enum reason
+reason_of_fault(const struct row_fault *fault)
+{
+	if (!is_open(fault))
+		return REASON_NONE;
+	switch (fault->class) {
+	case FAULT_BACKEND_STUCK:
+		return REASON_HUNG;
+	case FAULT_BACKEND_CRASH:
+		return REASON_CRASHED;
+	case FAULT_MODEL_FAILING:
+		return REASON_FAILING;
+	default:
+		return REASON_NONE;
+	}
+}
+
+/* A node that is shut down while it is drained is out of service on purpose. */
+static struct outage
+node_outage(const struct service_node *node)
+{
+	struct outage outage = { REASON_NONE, NULL, NULL };
+
+	if (node == NULL)
+		return outage;
+	outage.node = outage.target = node->row->name;
+	if (node->drained)
+		outage.reason = REASON_DRAINED;
+	else if (node->row->state == DROVER_NODE_STATE_DOWN)
+		outage.reason = REASON_NODE_DOWN;
+	else if (node->row->state == DROVER_NODE_STATE_QUARANTINE)
+		outage.reason = REASON_QUARANTINED;
+	return outage;
+}
+
+static struct outage
+backend_outage(const struct service *service,
+    const struct service_backend *backend)
+{
+	const struct drover_backend_row *row = backend->row;
+	struct outage outage = node_outage(backend->node);
+	const char *members = row->spread;
+	char name[GROUP_NAME_BYTES];
+
+	while (outage.reason == REASON_NONE && members[0] != '\0' &&
+	    group_next(&members, name))
+		outage = node_outage(service_node(service, name));
+	if (outage.reason != REASON_NONE)
+		return outage;
+	outage.node = row->node;
+	outage.target = backend->target;
+	if (row->state == DROVER_BACKEND_STATE_DOWN ||
+	    row->state == DROVER_BACKEND_STATE_ERROR)
+		outage.reason = REASON_CRASHED;
+	else if (row->quarantined)
+		outage.reason = REASON_QUARANTINED;
+	return outage;
+}
+
+static void
+worsen(struct outage *outage, const struct service_backend *backend,
+    enum reason reason)
+{
+	/* The state of the node explains that of its backends. */
+	if (outage->target == backend->target && outage->reason < reason)
+		outage->reason = reason;
+}
+
+/* Return whether any replica may be unusable. */
+static bool
+check_backends(struct search *search)
+{
+	const struct service *service = search->service;
+	const struct service_backend *backend;
+	const struct row_fault *fault;
+	struct backend_outage *one;
+	bool any = false;
+	size_t i;
+
+	for (i = 0; i < service->backend_count; i++) {
+		search->backends[i].whole = backend_outage(service,
+		    &service->backends[i]);
+		any |= search->backends[i].whole.reason != REASON_NONE;
+	}
+	for (i = 0; i < model_count(search->state, ROW_TABLE_FAULT); i++) {
+		fault = model_at(search->state, ROW_TABLE_FAULT, i);
+		backend = reason_of_fault(fault) == REASON_NONE ? NULL :
+		    service_backend(service, fault->target);
+		if (backend == NULL)
+			continue;
+		one = &search->backends[backend - service->backends];
+		if (fault->device[0] != '\0')
+			one->partial = true;
+		else
+			worsen(&one->whole, backend, reason_of_fault(fault));
+		any = true;
+	}
+	return any;
+}
+
+/* Returns false if the row is not a replica on a known backend. */
+static bool
+check_replica(const struct search *search,
+    const struct drover_model_row *replica, struct outage *outage)
+{
+	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
+		FAULT_MODEL_FAILING };
+	const struct service_backend *backend;
+	const struct backend_outage *one;
+	struct finding_place place;
+	char target[TARGET_BYTES];
+	size_t i;
+
+	if (replica == NULL)
+		return false;
+	target_of_backend(target, replica->node, replica->backend);
+	backend = service_backend(search->service, target);
+	if (backend == NULL)
+		return false;
+	one = &search->backends[backend - search->service->backends];
+	*outage = one->whole;
+	if (!one->partial)
+		return true;
+	finding_place_of(&place, target, replica->name);
+	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++)
+		worsen(outage, backend, reason_of_fault(model_fault_of(
+		    search->state, classes[i], target, place.device)));
+	return true;
+}
+
+static int
+compare_names(const void *left, const void *right)
+{
+	const struct lost_model *a = left, *b = right;
+
+	return model_name_compare(a->name, b->name);
+}
+
+static int
+compare_replicas(const void *left, const void *right)
+{
+	const struct lost_model *a = left, *b = right;
+	int order = compare_names(left, right);
+
+	if (order == 0)
+		order = (int)b->outage.reason - (int)a->outage.reason;
+	return order != 0 ? order : strcmp(a->outage.target, b->outage.target);
+}
+
+/* Models that were in use are named first. */
+static int
+compare_targets(const void *left, const void *right)
+{
+	const struct lost_model *a = left, *b = right;
+	int order = strcmp(a->outage.target, b->outage.target);
+
+	if (order == 0)
+		order = a->stored - b->stored;
+	return order != 0 ? order : compare_names(left, right);
+}
+
+/* List each model that has an unusable replica once, sorted by name. */
+static void
+list_affected(struct search *search)
+{
+	const struct drover_model_row *replica;
+	struct lost_model *lost = search->lost;
+	struct outage outage;
+	size_t i, count = 0;
+
+	for (i = 0; i < search->replicas->slots; i++) {
+		replica = (const void *)search->replicas->rows[i].row;
+		if (check_replica(search, replica, &outage) &&
+		    outage.reason > REASON_FAILING)
+			lost[count++] = (struct lost_model){ replica->name,
+				replica->state == DROVER_MODEL_STATE_STORED,
+				false, outage };
+	}
+	qsort(lost, count, sizeof(*lost), compare_replicas);
+	for (i = 0; i < count; i++)
+		if (search->count == 0 ||
+		    compare_names(&lost[search->count - 1], &lost[i]) != 0)
+			lost[search->count++] = lost[i];
+}
+
+static void
+remove_served(struct search *search)
+{
+	const struct drover_model_row *replica;
+	struct lost_model key, *lost;
+	struct outage outage;
+	size_t i, kept = 0;
+
+	for (i = 0; i < search->replicas->slots; i++) {
+		replica = (const void *)search->replicas->rows[i].row;
+		if (replica == NULL)
+			continue;
+		key.name = replica->name;
+		lost = bsearch(&key, search->lost, search->count, sizeof(key),
+		    compare_names);
+		if (lost != NULL && !lost->served)
+			lost->served = check_replica(search, replica,
+			    &outage) && outage.reason == REASON_NONE;
+	}
+	for (i = 0; i < search->count; i++)
+		if (!search->lost[i].served)
+			search->lost[kept++] = search->lost[i];
+	search->count = kept;
+}
+
+static void
+add_finding(struct availability *availability, const char *node,
+    const char *target, const char *text, int64_t now_ms)
+{
+	struct watch_finding *finding;
+
+	if (availability->count == AVAILABILITY_FINDINGS_MAX)
+		return;
+	finding = &availability->findings[availability->count++];
+	finding->standing = (struct finding_standing){
+		.class = FAULT_MODEL_UNAVAILABLE, .since_ms = now_ms,
+		.confidence_ppm = CONFIDENCE_PPM,
+		.value_milli = FINDING_NO_VALUE,
+		.threshold_milli = FINDING_NO_VALUE };
+	finding_place_of(&finding->standing.place, target, "");
+	COPY(finding->node, node);
+	COPY(finding->standing.text, text);
+	line_make(finding->standing.text);
+}
+
+/* Add one finding for models that have the same target. */
+static void
+report_models(struct availability *availability, const struct lost_model *lost,
+    size_t count, int64_t now_ms)
+{
+	const struct outage *outage = &lost[0].outage;
+	char names[NAMES_BYTES], more[32] = "", text[256];
+	size_t i, length;
+
+	COPY(names, lost[0].name);
+	for (i = 1; i < count; i++) {
+		length = strlen(names);
+		if (length + 2 + strlen(lost[i].name) >= sizeof(names))
+			break;
+		stpcpy(stpcpy(names + length, ", "), lost[i].name);
+	}
+	if (i < count)
+		snprintf(more, sizeof(more), " and %zu more", count - i);
+	snprintf(text, sizeof(text), "no usable replica of %s%s: %s %.28s %s",
+	    names, more, outage->target == outage->node ? "node" : "backend",
+	    outage->target, reasons[outage->reason]);
+	add_finding(availability, outage->node, outage->target, text, now_ms);
+}
+
+static void
+report_lost(struct availability *availability, struct search *search,
+    int64_t now_ms)
+{
+	struct lost_model *lost = search->lost;
+	size_t i, first = 0;
+
+	qsort(lost, search->count, sizeof(*lost), compare_targets);
+	for (i = 1; i <= search->count; i++) {
+		if (i < search->count && strcmp(lost[i].outage.target,
+		    lost[first].outage.target) == 0)
+			continue;
+		report_models(availability, &lost[first], i - first, now_ms);
+		first = i;
+	}
+}
+
+/*
+ * A leader that started after a node went down has never seen that node's
+ * models, which is no evidence that they are available again.
+ */
+static void
+keep_unverifiable(struct availability *availability,
+    const struct search *search, int64_t now_ms)
+{
+	const struct service_node *node;
+	const struct row_fault *fault;
+	char text[ESCALATION_TEXT_BYTES];
+	size_t i;
+
+	for (i = 0; i < model_count(search->state, ROW_TABLE_FAULT); i++) {
+		fault = model_at(search->state, ROW_TABLE_FAULT, i);
+		if (fault->class != FAULT_MODEL_UNAVAILABLE || !is_open(fault))
+			continue;
+		node = service_node(search->service, fault->node);
+		if (node == NULL || node->backends != NULL ||
+		    node->row->state != DROVER_NODE_STATE_DOWN ||
+		    watch_finding_find(availability->findings,
+		    availability->count, fault->class, fault->target,
+		    "") != NULL)
+			continue;
+		escalation_what(text, fault->text);
+		add_finding(availability, fault->node, fault->target, text,
+		    now_ms);
+	}
+}
+
+void
+availability_find(struct availability *availability,
+    const struct service *service, const struct table_image *replicas,
+    const struct cluster_state *state, int64_t now_ms)
+{
+	struct search search = { .service = service, .replicas = replicas,
+		.state = state };
+
+	availability->count = 0;
+	availability->valid = false;
+	search.backends = calloc(service->backend_count + 1,
+	    sizeof(*search.backends));
+	if (search.backends == NULL || !service->made)
+		goto out;
+	if (check_backends(&search)) {
+		search.lost = calloc(replicas->slots + 1, sizeof(*search.lost));
+		if (search.lost == NULL)
+			goto out;
+		list_affected(&search);
+		remove_served(&search);
+		report_lost(availability, &search, now_ms);
+	}
+	keep_unverifiable(availability, &search, now_ms);
+	availability->valid = true;
+out:
+	free(search.backends);
+	free(search.lost);
+}
+
+void
+availability_update(struct availability *availability,
+    const struct healer *healer, int64_t now_ms)
+{
+	const struct cluster_state *state = shared_model(healer->shared, NULL,
+	    NULL);
+
+	if (availability->started_ms == 0)
+		availability->started_ms = now_ms;
+	if (state == NULL || !shared_leads(healer->shared) ||
+	    now_ms - availability->started_ms < GRACE_MS) {
+		availability->valid = false;
+		return;
+	}
+	/* A finding must end together with its cause, not a sample later. */
+	if (now_ms == availability->updated_ms && (availability->count == 0 ||
+	    availability->applied_index == model_meta(state)->applied_index))
+		return;
+	availability->updated_ms = now_ms;
+	availability->applied_index = model_meta(state)->applied_index;
+	availability_find(availability, healer_service(healer, state),
+	    healer->rows.models, state, now_ms);
+}
+
+const struct watch_finding *
+availability_findings(const struct availability *availability, size_t *count)
+{
+	*count = availability->valid ? availability->count : 0;
+	return availability->valid ? availability->findings : NULL;
+}

@@ -1,0 +1,41 @@
+/*
+ * Find the models that have no usable replica (model.unavailable).  The leader
+ * does this from the published rows.  The models are grouped by the node or
+ * backend that is out of service, so there is one finding for each of those,
+ * however many models it has.  Call these functions from the core's loop.
+ */
+#ifndef DROVER_CORE_AVAILABILITY_H
+#define DROVER_CORE_AVAILABILITY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/heal/healer.h"
+#include "core/heal/watch.h"
+#include "core/serving/service.h"
+
+#define AVAILABILITY_FINDINGS_MAX	64
+
+/* Zero it before its first use. */
+struct availability {
+	struct watch_finding	findings[AVAILABILITY_FINDINGS_MAX];
+	size_t			count;
+	bool			valid;		/* the findings are current */
+	int64_t			started_ms;	/* of the first update */
+	int64_t			updated_ms;
+	int64_t			applied_index;	/* at the last update */
+};
+
+/* Compute the findings.  They are not valid if memory is short. */
+void	availability_find(struct availability *availability,
+	    const struct service *service, const struct table_image *replicas,
+	    const struct cluster_state *state, int64_t now_ms);
+/* Do that if this node is the leader and the findings may have changed. */
+void	availability_update(struct availability *availability,
+	    const struct healer *healer, int64_t now_ms);
+/* Return the findings, or NULL if they are not known. */
+const struct watch_finding *availability_findings(
+	    const struct availability *availability, size_t *count);
+
+#endif

@@ -1,0 +1,70 @@
+#!/bin/bash
+# A model that cannot be loaded raises a fault and is retried with a back-off.
+# A forced drain and a crash each raise one fault for all of a node's models.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+time_scale 4
+
+start models python3 "$tests/helpers/models-server.py" "$work/ports" 300
+models=$last
+await 10 "the server to listen" test -s "$work/ports"
+routers=yes configure n1 'backends:' '  - name: one' \
+    "    url: http://127.0.0.1:$(cat "$work/ports")" \
+    'circuit_breaker:' '  reset_timeout: 2s'
+run_node n1
+
+# post PATH MODEL [MEMBERS]: print the response and its status.
+post() {
+	curl -sS --noproxy '*' --max-time 30 -w ' %{http_code}\n' \
+	    "http://$(router_of n1)$1" \
+	    -d "{\"model\": \"$2\", \"prompt\": \"a\"${3:+, $3}}" | tr -d '\n'
+}
+
+# active CLASS FILTER: the filter accepts the list of its open faults.
+active() {
+	has n1 faults "[.faults[] | select(.class == \"$1\" and
+	    .state != \"suspected\" and .end_ms == 0)] | $2"
+}
+
+attempts() {
+	wc -l <"$work/ports.unloadable"
+}
+
+await 30 "the model to work" output_has ' 200$' post /api/generate m1-2
+
+: >"$work/ports.unloadable"
+error='unable to load model: /blobs/sha256-0'
+began=$SECONDS
+for _ in 1 2 3 4 5; do
+	for request in '/api/generate m1-1' '/api/embeddings m1-1' \
+	    '/api/generate m1-1 "stream":false' '/v1/completions m1-1'; do
+		# shellcheck disable=SC2086
+		response=$(post $request)
+		[[ $response == *"$error"*' 500' ]] ||
+		    fail "$request: $response"
+	done
+done
+[ "$(attempts)" -le $((4 + (SECONDS - began) / 2)) ] ||
+    fail "20 requests caused $(attempts) attempts to load the model"
+await 30 "model.failing" active model.failing "length == 1 and
+    .[0].device == \"m1-1:latest\" and (.[0].text | contains(\"$error\"))"
+output_has ' 200$' post /api/generate m1-2 || fail "another model fails"
+has n1 faults 'all(.faults[]; .class == "model.failing" or
+    .severity == "info" or (.target != "n1/one"))' ||
+    fail "the backend is blamed: $(ctl n1 faults)"
+
+rm "$work/ports.unloadable"
+await 30 "a trial to succeed" output_has ' 200$' post /api/generate m1-1
+await 30 "model.failing to clear" active model.failing 'length == 0'
+
+ctl n1 drain n1 -r fans --force n1 >/dev/null </dev/null
+await 30 "one fault for the drain" active model.unavailable 'length == 1 and
+    (.[0].text | test("m1-1:latest.* more: node n1 is drained"))'
+ctl n1 undrain n1 -r fans >/dev/null
+await 30 "that fault to clear" active model.unavailable 'length == 0'
+
+kill -KILL "$models"
+await 60 "the crash to be the cause" has n1 faults '.faults |
+    [.[] | select(.class == "backend.crash").id] ==
+    [.[] | select(.class == "model.unavailable" and .end_ms == 0).cause] and
+    any(.class == "backend.crash")'

@@ -1,0 +1,227 @@
+/* Models without a usable replica, and the reasons that are given. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/heal/availability.h"
+#include "rules/correlate.h"
+#include "rules/fault.h"
+#include "shm/writer.h"
+#include "tests/unit/core/rows.h"
+#include "tests/unit/suite.h"
+
+static struct table_image nodes, backends, models;
+static struct cluster_state *state;
+static struct availability availability;
+
+static void
+init_image(struct table_image *image, enum drover_core_table table)
+{
+	table_image_init(image, table, &segment_core_schema.tables[table]);
+	table_image_begin(image);
+}
+
+static void
+begin(void)
+{
+	init_image(&nodes, DROVER_TABLE_NODE);
+	init_image(&backends, DROVER_TABLE_BACKEND);
+	init_image(&models, DROVER_TABLE_MODEL);
+	state = model_new();
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
+}
+
+static void
+end(void)
+{
+	model_free(state);
+	table_image_free(&nodes);
+	table_image_free(&backends);
+	table_image_free(&models);
+}
+
+/* Add or change a node whose backend "b" has the model on disk. */
+static void
+set_node(const char *name, enum drover_node_state node,
+    enum drover_backend_state backend, const char *model)
+{
+	rows_name_node(&nodes, name, node, 0);
+	rows_name_backend(&backends, name, "b", backend, 4, 0, 0);
+	rows_name_model(&models, name, "b", model, DROVER_MODEL_STATE_STORED);
+}
+
+static void
+set_healthy(const char *name, const char *model)
+{
+	set_node(name, DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_UP, model);
+}
+
+static void
+drain(const char *name)
+{
+	struct row_node *row = calloc(1, sizeof(*row));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
+	snprintf(row->name, sizeof(row->name), "%s", name);
+	row->drain = DRAIN_DONE;
+	CU_ASSERT_EQUAL(model_put(state, ROW_TABLE_NODE, row), 0);
+}
+
+/* Open a fault on n1.  Its ID is its class. */
+static struct row_fault *
+open_fault(enum fault_class class, const char *target, const char *device)
+{
+	struct row_fault *row = malloc(sizeof(*row));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
+	*row = (struct row_fault){ .id = class, .class = class, .node = "n1",
+		.state = FAULT_STATE_OPEN, .first_ms = 1000, .since_ms = 1000,
+		.open_ms = 1000, .text = "earlier" };
+	snprintf(row->target, sizeof(row->target), "%s", target);
+	snprintf(row->device, sizeof(row->device), "%s", device);
+	CU_ASSERT_EQUAL_FATAL(model_put(state, ROW_TABLE_FAULT, row), 0);
+	return row;
+}
+
+/* Return the text of the only finding, or "" if there is none. */
+static const char *
+finding(void)
+{
+	struct serving serving = { &nodes, &backends, &models, state };
+	struct service service = { .made = false };
+
+	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
+	availability_find(&availability, &service, &models, state, 1000);
+	service_free(&service);
+	CU_ASSERT_TRUE(availability.valid && availability.count <= 1);
+	return availability.count == 0 ? "" :
+	    availability.findings[0].standing.text;
+}
+
+static void
+test_reasons(void)
+{
+	struct drover_backend_row *row;
+
+	begin();
+	set_healthy("n1", "a");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	set_node("n1", DROVER_NODE_STATE_SUSPECT, DROVER_BACKEND_STATE_LOADING,
+	    "a");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	row = (void *)backends.rows[0].row;
+	row->quarantined = 1;
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: backend n1/b is quarantined");
+	set_node("n1", DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_DOWN, "a");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: backend n1/b has crashed or is failing");
+	set_healthy("n1", "a");
+	open_fault(FAULT_BACKEND_STUCK, "n1/b", "");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: backend n1/b is hung");
+	set_node("n1", DROVER_NODE_STATE_DOWN, DROVER_BACKEND_STATE_UNKNOWN,
+	    "a");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: node n1 is down or unreachable");
+	drain("n1");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of a: node n1 is drained");
+	table_image_begin(&models);
+	table_image_end(&models, NULL, NULL);
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	end();
+}
+
+static void
+test_other_replicas(void)
+{
+	begin();
+	set_healthy("n1", "a:latest");
+	set_healthy("n2", "A");
+	drain("n2");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	open_fault(FAULT_MODEL_FAILING, "n1/b", "a:latest");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of A: node n2 is drained");
+	open_fault(FAULT_BACKEND_CRASH, "n1/b", "");
+	CU_ASSERT_PTR_NOT_NULL(strstr(finding(), "n1/b has crashed"));
+	end();
+}
+
+static void
+test_single_models(void)
+{
+	begin();
+	set_healthy("n1", "a");
+	set_healthy("n1", "b");
+	set_healthy("n1", "c");
+	open_fault(FAULT_MODEL_FAILING, "n1/b", "a");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	open_fault(FAULT_BACKEND_STUCK, "n1/b", "b");
+	CU_ASSERT_STRING_EQUAL(finding(),
+	    "no usable replica of b: backend n1/b is hung");
+	end();
+}
+
+static void
+test_many_models(void)
+{
+	char name[32];
+	int i;
+
+	begin();
+	for (i = 0; i < 3000; i++) {
+		snprintf(name, sizeof(name), "a-long-model-name-%04d", i);
+		set_healthy("n1", name);
+	}
+	rows_name_model(&models, "n1", "b", "used", DROVER_MODEL_STATE_LOADED);
+	drain("n1");
+	CU_ASSERT_STRING_EQUAL(finding(), "no usable replica of used, "
+	    "a-long-model-name-0000, a-long-model-name-0001 and 2998 more: "
+	    "node n1 is drained");
+	end();
+}
+
+static void
+test_restarted_leader(void)
+{
+	begin();
+	rows_name_node(&nodes, "n1", DROVER_NODE_STATE_DOWN, 0);
+	open_fault(FAULT_MODEL_UNAVAILABLE, "n1", "");
+	CU_ASSERT_STRING_EQUAL(finding(), "earlier");
+	set_healthy("n1", "a");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	end();
+}
+
+static void
+test_causes(void)
+{
+	struct row_fault *fault, *cause;
+
+	begin();
+	fault = open_fault(FAULT_MODEL_UNAVAILABLE, "n1/b", "");
+	CU_ASSERT_FALSE(correlate_is_symptom(state, fault, 2000));
+	cause = open_fault(FAULT_BACKEND_STUCK, "n1/b", "");
+	CU_ASSERT_TRUE(correlate_waits(state, fault));
+	/* The fault returns minutes later, with a cause that is new. */
+	cause->first_ms = cause->since_ms = fault->since_ms = 300000;
+	CU_ASSERT_PTR_EQUAL(correlate_cause(state, fault), cause);
+	cause->state = FAULT_STATE_CLEARED;
+	cause->end_ms = 400000;
+	CU_ASSERT_TRUE(correlate_is_symptom(state, fault, 400100));
+	CU_ASSERT_FALSE(correlate_is_symptom(state, fault, 410000));
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "each reason is named", test_reasons },
+	{ "one usable replica is enough", test_other_replicas },
+	{ "a fault of one model does not affect others", test_single_models },
+	{ "thousands of models make one finding", test_many_models },
+	{ "a restarted leader keeps the fault", test_restarted_leader },
+	{ "only the cause is notified", test_causes },
+};
+
+SUITE_MAIN("availability", tests)
