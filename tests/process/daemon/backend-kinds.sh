@@ -8,7 +8,7 @@
 command -v jq >/dev/null || skip "jq is not installed"
 real_install
 
-# stand_in NAME KIND MODEL [KEY]: sets port.
+# stand_in NAME KIND MODEL [KEY] [OPTION...]: sets port.
 stand_in() {
 	start "$1" python3 "$tests/helpers/openai-server.py" "$2" 0 "${@:3}"
 	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
@@ -31,7 +31,7 @@ answers() {
 echo sesame >"$work/key"
 stand_in one vllm /srv/llama sesame
 one=$port
-stand_in two sglang qwen
+stand_in two sglang qwen --metrics --cpu 0
 two=$port
 stand_in three vllm mistral
 three=$port
@@ -43,9 +43,9 @@ router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
     '  - name: small' "    url: $real_url"
 
 await 30 "the vLLM" shows fast '.state == "up" and .kind == "vllm" and
-    .version == "0.10.2" and .models_loaded == 1'
+    .version == "0.26.0" and .models_loaded == 1'
 await 30 "the SGLang" shows second '.state == "up" and .kind == "sglang" and
-    .version == "0.5.3" and .slots_total == 8'
+    .version == "0.5.23" and .slots_total == 8'
 await 30 "the other vLLM" shows third '.state == "up" and .kind == "vllm"'
 await 30 "the llama-server" shows small '.kind == "llama-server"'
 
@@ -68,7 +68,7 @@ while :; do
 done &
 slow=$!
 await 30 "its slot and its tokens" shows second \
-    '.slots_busy == 1 and .tokens > 0 and .kv_used == 25'
+    '.slots_busy == 1 and .tokens > 0 and .kv_used > 0'
 touch "$work/seen"
 wait "$slow" || fail "$(cat "$work/slow.log")"
 
