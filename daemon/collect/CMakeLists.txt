@@ -41,6 +41,7 @@ target_sources(drover-collect PRIVATE
 	backend_values.c
 	canary.c
 	driver_llama.c
+	driver_llama_swap.c
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c

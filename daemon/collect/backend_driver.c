@@ -11,24 +11,27 @@
 #include "config/backend_kind.h"
 
 /*
- * Which kind?  A server that has both interfaces is taken for Ollama.
- * That something answers /health says little: half of all web services do;
- * the owner of its models says who it is.
+ * Find out the kind of a server.  /health says little, because many web
+ * services have it.  /api/version suggests Ollama, but llama-swap and others
+ * have that path too, so a list of models in Ollama's format must confirm it.
+ * All other servers are identified by the owner of their models.
  */
 static enum verdict
-find_ollama(struct backend_watch *watch, const struct http_result *result)
+find_by_version(struct backend_watch *watch, const struct http_result *result)
 {
+	char version[sizeof(watch->status.version)];
+
 	if (result->status == 503 &&
 	    llama_is_loading(result->body, result->body_bytes)) {
 		watch->status.kind = DROVER_BACKEND_KIND_LLAMA_SERVER;
+		watch->status.proxy = false;
 		return VERDICT_LOADING;
 	}
-	if (result->status == 200 && ollama_parse_version(result->body,
-	    result->body_bytes, watch->status.version,
-	    sizeof(watch->status.version)) == 0) {
-		watch->status.kind = DROVER_BACKEND_KIND_OLLAMA;
-		watch->kind_sure = true;
-	}
+	watch->maybe_ollama = result->status == 200 &&
+	    ollama_parse_version(result->body, result->body_bytes, version,
+	    sizeof(version)) == 0;
+	if (watch->maybe_ollama)
+		memcpy(watch->status.version, version, sizeof(version));
 	/* A redirect or an error says more than silence about a path. */
 	return (result->status >= 300 && result->status < 400) ||
 	    result->status >= 502 ? VERDICT_FAILED : VERDICT_NEXT;
@@ -39,15 +42,33 @@ found(struct backend_watch *watch, enum drover_backend_kind kind)
 {
 	if (kind == DROVER_BACKEND_KIND_UNKNOWN)
 		return VERDICT_FAILED;
-	if (watch->status.kind != kind)
+	if (kind != DROVER_BACKEND_KIND_OLLAMA &&
+	    (watch->status.kind != kind || watch->maybe_ollama))
 		watch->status.version[0] = '\0';
+	if (kind != DROVER_BACKEND_KIND_OPENAI)
+		watch->status.proxy = false;
 	watch->status.kind = kind;
 	watch->kind_sure = true;
 	return VERDICT_NEXT;
 }
 
-/* Whoever lists one of which no more is known says that it is a model
-   server. */
+/*
+ * Check /api/ps, and then /api/tags for versions that lack /api/ps.  A server
+ * that has the path but fails is an Ollama whose driver will report the error.
+ */
+static enum verdict
+confirm_ollama(struct backend_watch *watch, const struct http_result *result)
+{
+	int status = result->status;
+
+	if (status == 200 ? ollama_is_genuine_list(result->body,
+	    result->body_bytes) : status == 401 || status == 403 ||
+	    (status >= 500 && status != 501))
+		return found(watch, DROVER_BACKEND_KIND_OLLAMA);
+	return VERDICT_NEXT;
+}
+
+/* A configured server with an unknown owner is a generic OpenAI server. */
 static enum verdict
 find_by_models(struct backend_watch *watch, const struct http_result *result)
 {
@@ -67,7 +88,14 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	    openai_parse_models(result->body, result->body_bytes,
 	    &watch->loaded) == 0)
 		kind = DROVER_BACKEND_KIND_OPENAI;
-	return found(watch, kind);
+	if (found(watch, kind) != VERDICT_NEXT)
+		return VERDICT_FAILED;
+	/* The round skips the first endpoint of the new driver. */
+	if (backend_driver(kind) == &openai_driver)
+		return openai_take_listing(watch, result);
+	if (backend_driver(kind) == &sglang_driver)
+		return openai_take_models(watch, result);
+	return VERDICT_NEXT;
 }
 
 /* These two keep their metrics from nobody. */
@@ -93,9 +121,19 @@ still_looking(const struct backend_watch *watch)
 	return !watch->kind_sure;
 }
 
+static bool
+may_be_ollama(const struct backend_watch *watch)
+{
+	return !watch->kind_sure && watch->maybe_ollama;
+}
+
 static const struct backend_endpoint unknown_endpoints[] = {
 	{ .path = "/api/version", .probe = true, .essential = true,
-	    .take = find_ollama },
+	    .take = find_by_version },
+	{ .path = "/api/ps", .essential = true, .wanted = may_be_ollama,
+	    .take = confirm_ollama },
+	{ .path = "/api/tags", .essential = true, .wanted = may_be_ollama,
+	    .take = confirm_ollama },
 	{ .path = "/v1/models", .essential = true, .wanted = still_looking,
 	    .take = find_by_models },
 	{ .path = "/metrics", .essential = true, .wanted = still_looking,
@@ -129,6 +167,15 @@ backend_driver(enum drover_backend_kind kind)
 		if (drivers[i]->kind == kind)
 			return drivers[i];
 	return &unknown_driver;
+}
+
+const struct backend_driver *
+backend_driver_of(const struct backend_watch *watch)
+{
+	if (!watch->kind_sure)
+		return &unknown_driver;
+	return watch->status.proxy ? &llama_swap_driver :
+	    backend_driver(watch->status.kind);
 }
 
 enum verdict

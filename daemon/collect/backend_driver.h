@@ -36,9 +36,12 @@ struct backend_driver {
 };
 
 extern const struct backend_driver ollama_driver, llama_driver, vllm_driver,
-    sglang_driver, openai_driver;
+    sglang_driver, openai_driver, llama_swap_driver;
 
 /* Of UNKNOWN: it asks which kind it is, and has no canary. */
 const struct backend_driver *backend_driver(enum drover_backend_kind kind);
+/* Return the driver that polls this backend now. */
+const struct backend_driver *backend_driver_of(
+	    const struct backend_watch *watch);
 
 #endif

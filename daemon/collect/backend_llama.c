@@ -135,16 +135,17 @@ format_parameters(char *text, size_t size, double count)
 		snprintf(text, size, "%.1fK", count / 1e3);
 }
 
-static enum drover_model_state
-model_state(const json_t *entry)
+enum drover_model_state
+llama_model_state(const json_t *entry)
 {
 	const char *value = json_string_value(json_object_get(
 	    json_object_get(entry, "status"), "value"));
 
-	/* Only a router of several models tells; a plain one has loaded it. */
+	/* A server that reports no status has loaded the models it lists. */
 	if (value == NULL || strcmp(value, "loaded") == 0)
 		return DROVER_MODEL_STATE_LOADED;
-	return DROVER_MODEL_STATE_STORED;
+	return strcmp(value, "loading") == 0 ? DROVER_MODEL_STATE_LOADING :
+	    DROVER_MODEL_STATE_STORED;
 }
 
 /* A model without an alias is named by its path. */
@@ -166,7 +167,7 @@ take_model(struct backend_model *model, const json_t *entry)
 {
 	const json_t *meta = json_object_get(entry, "meta");
 
-	backend_model_init(model, model_state(entry));
+	backend_model_init(model, llama_model_state(entry));
 	take_name(model, entry);
 	model->size_bytes = backend_json_amount(meta, "size");
 	format_parameters(model->parameters, sizeof(model->parameters),
@@ -222,6 +223,7 @@ llama_parse_metrics(const char *body, size_t length,
 		METRIC_NAME("llamacpp:requests_deferred", requests_deferred),
 		METRIC_NAME("llamacpp:kv_cache_usage_ratio",
 		    kv_cache_usage_ratio),
+		METRIC_NAME("llamacpp:n_decode_total", steps),
 	};
 
 	return server_metrics_parse(body, length, names,

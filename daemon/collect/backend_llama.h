@@ -48,6 +48,8 @@ void	llama_parse_error(const char *body, size_t length, char *message,
 	    size_t size);
 int	llama_parse_slots(const char *body, size_t length,
 	    struct llama_slots *slots);
+/* Return the state of an entry of /v1/models, according to its "status". */
+enum drover_model_state llama_model_state(const json_t *entry);
 /* The list is cleared first and sorted afterwards; empty on error. */
 int	llama_parse_models(const char *body, size_t length,
 	    struct model_list *models);

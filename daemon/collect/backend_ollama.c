@@ -195,3 +195,19 @@ ollama_parse_ps(const char *body, size_t length, struct model_list *loaded)
 {
 	return parse_models(body, length, loaded, take_loaded);
 }
+
+bool
+ollama_is_genuine_list(const char *body, size_t length)
+{
+	json_t *root = backend_json_parse(body, length);
+	const json_t *models = json_object_get(root, "models");
+	char family[16];
+	bool genuine;
+
+	backend_json_text(json_object_get(json_array_get(models, 0), "details"),
+	    "family", family, sizeof(family));
+	genuine = (json_is_array(models) || json_is_null(models)) &&
+	    strcmp(family, "koboldcpp") != 0;
+	json_decref(root);
+	return genuine;
+}

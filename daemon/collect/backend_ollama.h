@@ -22,4 +22,10 @@ int	ollama_parse_ps(const char *body, size_t length,
  */
 int64_t	ollama_parse_time(const char *text);
 
+/*
+ * Return true if the body of /api/ps or /api/tags is a list of models that
+ * describes the server.  KoboldCpp sends invented names, sizes and digests.
+ */
+bool	ollama_is_genuine_list(const char *body, size_t length);
+
 #endif

@@ -5,12 +5,13 @@
 #include <stdio.h>
 
 #include "collect/backend_json.h"
+#include "config/backend_kind.h"
 
-/* By its id it is asked for: nothing of that may go. */
+/* The id is kept whole, because requests must name the model by it. */
 static void
 take_model(struct backend_model *model, const json_t *entry)
 {
-	backend_model_init(model, DROVER_MODEL_STATE_LOADED);
+	backend_model_init(model, llama_model_state(entry));
 	backend_json_text(entry, "id", model->name, sizeof(model->name));
 	model->context_tokens = backend_json_amount(entry, "max_model_len");
 }
@@ -46,6 +47,45 @@ openai_take_models(struct backend_watch *watch,
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
+enum verdict
+openai_take_listing(struct backend_watch *watch,
+    const struct http_result *result)
+{
+	char owner[64];
+	size_t i;
+
+	openai_parse_owner(result->body, result->body_bytes, owner,
+	    sizeof(owner));
+	if (owner[0] != '\0' &&
+	    watch->status.proxy != backend_owner_is_proxy(owner)) {
+		watch->status.proxy = !watch->status.proxy;
+		watch->status.version[0] = '\0';
+		watch->loaded_known = false;
+		watch->absent = 0;
+		model_list_clear(&watch->loaded);
+	}
+	if (!watch->status.proxy) {
+		model_list_clear(&watch->stored);
+		return openai_take_models(watch, result);
+	}
+	watch->stored_known = openai_parse_models(result->body,
+	    result->body_bytes, &watch->stored) == 0;
+	/* See driver_llama_swap.c for why the listed status is not used. */
+	for (i = 0; i < watch->stored.count; i++)
+		watch->stored.models[i].state = DROVER_MODEL_STATE_STORED;
+	return watch->stored_known ? VERDICT_NEXT : VERDICT_FAILED;
+}
+
+double
+openai_count_loaded(const struct model_list *models)
+{
+	size_t count = models->seen, i;
+
+	for (i = 0; i < models->count; i++)
+		count -= models->models[i].state != DROVER_MODEL_STATE_LOADED;
+	return (double)count;
+}
+
 /* One that sleeps does so until it is woken, and must be asked nothing. */
 static void
 conclude_models(struct backend_watch *watch)
@@ -60,7 +100,7 @@ conclude_models(struct backend_watch *watch)
 	    sleeps ? &none : &watch->loaded);
 	value[BACKEND_METRIC_models_stored] = (double)watch->loaded.seen;
 	value[BACKEND_METRIC_models_loaded] = sleeps ? 0 :
-	    (double)watch->loaded.seen;
+	    openai_count_loaded(&watch->loaded);
 	if (sleeps)
 		snprintf(watch->status.message, sizeof(watch->status.message),
 		    "sleeps, and gets no requests until it is woken");
@@ -86,21 +126,25 @@ conclude_requests(struct backend_watch *watch)
 static void
 conclude_rates(struct backend_watch *watch)
 {
-	const struct server_metrics *metrics = &watch->metrics;
+	struct server_metrics metrics = watch->metrics;
 	double *value = watch->status.value;
 	uint64_t now_ns = uv_hrtime();
 	struct backend_rates rates;
 
-	backend_progress_step(&watch->progress, now_ns, metrics, NULL,
+	if (!isnan(metrics.live_predicted_total)) {
+		metrics.tokens_predicted_total = metrics.live_predicted_total;
+		metrics.prompt_tokens_total = metrics.live_prompt_total;
+	}
+	backend_progress_step(&watch->progress, now_ns, &metrics, NULL,
 	    &rates);
 	value[BACKEND_METRIC_tokens] = rates.tokens_per_s;
-	value[BACKEND_METRIC_tokens_total] = rates.tokens_total;
+	/* The live counter omits the first token of each request. */
+	value[BACKEND_METRIC_tokens_total] = fmax(rates.tokens_total,
+	    watch->metrics.tokens_predicted_total);
 	value[BACKEND_METRIC_prompt_tokens] = rates.prompt_per_s;
 	value[BACKEND_METRIC_requests] = progress_rate(
-	    &watch->progress.requests, metrics->requests_total, now_ns);
-	/* Both count while a request runs. */
-	watch->status.steps = metrics->tokens_predicted_total +
-	    metrics->prompt_tokens_total;
+	    &watch->progress.requests, metrics.requests_total, now_ns);
+	watch->status.steps = metrics.steps;
 }
 
 void

@@ -25,6 +25,14 @@ int	sglang_parse_metrics(const char *body, size_t length,
 /* For drivers. */
 enum verdict openai_take_models(struct backend_watch *watch,
 	    const struct http_result *result);
+/*
+ * Parse /v1/models of a backend of the kind "openai", and switch between the
+ * generic driver and that for llama-swap according to the owner of the models.
+ */
+enum verdict openai_take_listing(struct backend_watch *watch,
+	    const struct http_result *result);
+/* Return how many models of the list are loaded. */
+double	openai_count_loaded(const struct model_list *models);
 void	openai_conclude(struct backend_watch *watch);
 int	openai_question(const struct canary_question *question,
 	    json_t **value);

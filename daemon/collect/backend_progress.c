@@ -12,6 +12,10 @@ backend_progress_reset(struct backend_progress *progress)
 	progress->prompt.high = NAN;
 	progress->requests.high = NAN;
 	progress->predicted = NAN;
+	progress->steps = NAN;
+	progress->last_position = NAN;
+	progress->last_batches = NAN;
+	progress->last_answers = NAN;
 }
 
 /*
@@ -152,4 +156,72 @@ backend_progress_step(struct backend_progress *progress, uint64_t now_ns,
 	rates->tokens_total = progress->tokens.high;
 	rates->prompt_per_s = progress_rate(&progress->prompt,
 	    metrics != NULL ? metrics->prompt_tokens_total : NAN, now_ns);
+}
+
+/* Remember value, and return true if it differs from the one seen before. */
+static bool
+has_changed(double *last, double value)
+{
+	bool changed = !isnan(*last) && !isnan(value) && *last != value;
+
+	if (!isnan(value))
+		*last = value;
+	return changed;
+}
+
+static double
+slots_position(const struct llama_slots *slots)
+{
+	double sum = 0;
+	size_t i;
+
+	/* fmax() maps NaN to 0. */
+	for (i = 0; i < slots->count; i++)
+		sum += fmax(slots->slot[i].processed, 0) +
+		    fmax(slots->slot[i].decoded, 0) +
+		    (double)slots->slot[i].task;
+	return sum;
+}
+
+/*
+ * Older builds respond only between two batches, so a response shows that a
+ * batch has ended.  Newer builds also respond during a batch that never ends,
+ * but they report the position in the prompt and the number of batches.
+ */
+static bool
+responds_between_batches(const struct server_metrics *metrics,
+    const struct llama_slots *slots)
+{
+	size_t i;
+
+	if (slots == NULL)
+		return isnan(metrics->steps);
+	for (i = 0; i < slots->count; i++)
+		if (slots->slot[i].busy && isnan(slots->slot[i].processed))
+			return true;
+	return false;
+}
+
+/*
+ * Each source is compared only with its own last value.  Otherwise a poll that
+ * lacks one of them would look like progress.
+ */
+double
+backend_progress_count_steps(struct backend_progress *progress,
+    const struct server_metrics *metrics, const struct llama_slots *slots,
+    double answers)
+{
+	bool moved;
+
+	if (metrics == NULL && slots == NULL)
+		return progress->steps;
+	moved = has_changed(&progress->last_answers, answers) &&
+	    responds_between_batches(metrics, slots);
+	if (slots != NULL)
+		moved |= has_changed(&progress->last_position,
+		    slots_position(slots));
+	if (metrics != NULL)
+		moved |= has_changed(&progress->last_batches, metrics->steps);
+	progress->steps = fmax(progress->steps, 0) + moved;
+	return progress->steps;
 }

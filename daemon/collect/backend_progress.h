@@ -32,6 +32,12 @@ struct backend_progress {
 	double			finished;	/* requests seen to end */
 	struct llama_slots	slots;		/* last seen */
 	bool			slots_known;
+
+	/* For backend_progress_count_steps(); NaN until first seen. */
+	double			steps;
+	double			last_position;	/* of all slots together */
+	double			last_batches;	/* n_decode_total */
+	double			last_answers;
 };
 
 struct backend_rates {
@@ -46,5 +52,13 @@ void	backend_progress_reset(struct backend_progress *progress);
 void	backend_progress_step(struct backend_progress *progress,
 	    uint64_t now_ns, const struct server_metrics *metrics,
 	    const struct llama_slots *slots, struct backend_rates *rates);
+/*
+ * Return a number that grows whenever llama-server is seen to make progress, or
+ * NaN if it has reported neither slots nor metrics.  answers is the number of
+ * responses to /slots and /metrics so far.
+ */
+double	backend_progress_count_steps(struct backend_progress *progress,
+	    const struct server_metrics *metrics,
+	    const struct llama_slots *slots, double answers);
 
 #endif

@@ -86,7 +86,7 @@ server_metrics_parse(const char *body, size_t length,
 	size_t bytes, i, word, known = 0;
 
 	*metrics = (struct server_metrics){ NAN, NAN, NAN, NAN, NAN, NAN, NAN,
-		NAN };
+		NAN, NAN, NAN, NAN };
 	for (; body < end; body = newline + 1) {
 		newline = memchr(body, '\n', (size_t)(end - body));
 		if (newline == NULL)

@@ -18,6 +18,11 @@ struct server_metrics {
 	double	kv_cache_usage_ratio;
 	double	preemptions_total;
 	double	awake;			/* 0: it sleeps */
+	/* Where the first two counters move only when a request ends. */
+	double	live_predicted_total;
+	double	live_prompt_total;
+	/* Changes while the engine works; see backend_status.steps. */
+	double	steps;
 };
 
 struct metric_name {

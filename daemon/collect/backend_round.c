@@ -175,13 +175,6 @@ ask(struct backend_watch *watch, const struct backend_endpoint *endpoint,
 	return true;
 }
 
-static const struct backend_driver *
-driver_of(const struct backend_watch *watch)
-{
-	return backend_driver(watch->kind_sure ? watch->status.kind :
-	    DROVER_BACKEND_KIND_UNKNOWN);
-}
-
 /*
  * The place in the table from which to go on.  When the kind was found on
  * the way its table is new, and its probe of health has been answered.
@@ -206,7 +199,7 @@ ask_more(struct backend_watch *watch)
 
 	return !watch->rest_round && endpoint->question != NULL &&
 	    is_wanted(watch, endpoint,
-	    (size_t)(endpoint - driver_of(watch)->endpoints)) &&
+	    (size_t)(endpoint - backend_driver_of(watch)->endpoints)) &&
 	    ask(watch, endpoint, watch->asked + 1);
 }
 
@@ -214,7 +207,7 @@ ask_more(struct backend_watch *watch)
 static void
 ask_next(struct backend_watch *watch)
 {
-	const struct backend_driver *driver = driver_of(watch);
+	const struct backend_driver *driver = backend_driver_of(watch);
 	const struct backend_endpoint *first = driver->endpoints;
 	size_t count = driver->endpoint_count, i;
 
@@ -270,7 +263,8 @@ note_absent(struct backend_watch *watch, int status)
 	/* Of several models: that one went meanwhile. */
 	if (watch->props.several && status == 400)
 		return;
-	watch->absent |= 1U << (watch->endpoint - driver_of(watch)->endpoints);
+	watch->absent |= 1U <<
+	    (watch->endpoint - backend_driver_of(watch)->endpoints);
 }
 
 /* It is up, but something is not as it should be: say so. */
@@ -367,7 +361,7 @@ backend_round_begin(struct backend_watch *watch,
 			watch->absent = 0;
 		if (watch->models_known == MODELS_CHANGED)
 			watch->models_known = MODELS_ASKED;
-		endpoint = driver_of(watch)->endpoints;
+		endpoint = backend_driver_of(watch)->endpoints;
 	}
 	(void)ask(watch, endpoint, 0);
 }
@@ -375,7 +369,7 @@ backend_round_begin(struct backend_watch *watch,
 const struct backend_endpoint *
 backend_round_at_rest(struct backend_watch *watch)
 {
-	const struct backend_driver *driver = driver_of(watch);
+	const struct backend_driver *driver = backend_driver_of(watch);
 	const struct backend_endpoint *first = driver->endpoints, *best = NULL;
 	size_t i;
 

@@ -140,5 +140,5 @@ backend_conclude(struct backend_watch *watch)
 {
 	values_clear(watch);
 	watch->status.value[BACKEND_METRIC_probe_time] = watch->probe_ms;
-	backend_driver(watch->status.kind)->conclude(watch);
+	backend_driver_of(watch)->conclude(watch);
 }

@@ -60,6 +60,8 @@ struct backend_watch {
 	int			 key_error;	/* of reading it */
 	bool			 find_kind;	/* not given: ask for it */
 	bool			 kind_sure;	/* since it last came up */
+	bool			 maybe_ollama;	/* has /api/version; its kind is
+						   not confirmed yet */
 	bool			 looked_for;	/* nobody says that it is one */
 
 	/* the round under way */

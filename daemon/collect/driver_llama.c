@@ -31,6 +31,7 @@ add_metrics(struct backend_watch *watch, const struct server_metrics *more)
 	sum->prompt_tokens_total += more->prompt_tokens_total;
 	sum->requests_processing += more->requests_processing;
 	sum->requests_deferred += more->requests_deferred;
+	sum->steps += more->steps;
 }
 
 static enum verdict
@@ -273,45 +274,24 @@ conclude_llama_slots(struct backend_watch *watch)
 		    100 * watch->metrics.kv_cache_usage_ratio;
 }
 
-/*
- * What its slots have done so far.  Where they do not say how far a prompt is
- * read, that they are told at all shows that another batch of it has ended.
- */
-static double
-steps_of(const struct backend_watch *watch)
-{
-	const struct llama_slots *slots = &watch->slots;
-	double steps = 0;
-	bool told = false;
-	size_t i;
-
-	for (i = 0; watch->slots_known && i < slots->count; i++) {
-		if (isnan(slots->slot[i].processed))
-			continue;
-		told = true;
-		steps += slots->slot[i].processed + slots->slot[i].decoded +
-		    (double)slots->slot[i].task;
-	}
-	if (told)
-		return steps;
-	/* It may keep both to itself. */
-	return watch->answers > 0 ? watch->answers : NAN;
-}
-
 static void
 conclude_llama_rates(struct backend_watch *watch)
 {
+	const struct server_metrics *metrics = watch->metrics_known ?
+	    &watch->metrics : NULL;
+	const struct llama_slots *slots = watch->slots_known ?
+	    &watch->slots : NULL;
 	double *value = watch->status.value;
 	struct backend_rates rates;
 
-	backend_progress_step(&watch->progress, uv_hrtime(),
-	    watch->metrics_known ? &watch->metrics : NULL,
-	    watch->slots_known ? &watch->slots : NULL, &rates);
+	backend_progress_step(&watch->progress, uv_hrtime(), metrics, slots,
+	    &rates);
 	value[BACKEND_METRIC_tokens] = rates.tokens_per_s;
 	value[BACKEND_METRIC_tokens_total] = rates.tokens_total;
 	value[BACKEND_METRIC_prompt_tokens] = rates.prompt_per_s;
 	value[BACKEND_METRIC_requests] = rates.requests_per_s;
-	watch->status.steps = steps_of(watch);
+	watch->status.steps = backend_progress_count_steps(&watch->progress,
+	    metrics, slots, watch->answers);
 }
 
 static void

@@ -80,10 +80,27 @@ sglang_parse_metrics(const char *body, size_t length,
 		    .highest = true),
 		METRIC_NAME("sglang:num_retracted_requests_total",
 		    preemptions_total),
+		METRIC_NAME("sglang:realtime_tokens_total",
+		    live_predicted_total, .label = "mode=\"decode\""),
+		METRIC_NAME("sglang:realtime_tokens_total",
+		    live_prompt_total, .label = "mode=\"prefill_compute\""),
 	};
-
-	return server_metrics_parse(body, length, names,
+	int error = server_metrics_parse(body, length, names,
 	    sizeof(names) / sizeof(names[0]), metrics);
+
+	/*
+	 * Only realtime_tokens moves while a request runs.  Versions without it
+	 * report no steps.
+	 */
+	if (isnan(metrics->live_predicted_total) &&
+	    isnan(metrics->live_prompt_total))
+		return error;
+	/* A series appears with its first token.  fmax() maps NaN to 0. */
+	metrics->live_predicted_total = fmax(metrics->live_predicted_total, 0);
+	metrics->live_prompt_total = fmax(metrics->live_prompt_total, 0);
+	metrics->steps = metrics->live_predicted_total +
+	    metrics->live_prompt_total;
+	return error;
 }
 
 const struct backend_driver sglang_driver = {

@@ -9,6 +9,9 @@
 #include "collect/backend_ollama.h"
 #include "collect/backend_openai.h"
 
+/* Keeps a small change of the KV cache usage visible beside large counters. */
+#define KV_USAGE_SCALE	1e6
+
 /* Without a body; 503 once its engine is dead. */
 static enum verdict
 take_health(struct backend_watch *watch, const struct http_result *result)
@@ -82,10 +85,23 @@ vllm_parse_metrics(const char *body, size_t length,
 		METRIC_NAME("vllm:num_preemptions_total", preemptions_total),
 		METRIC_NAME("vllm:engine_sleep_state", awake,
 		    .label = "sleep_state=\"awake\"", .highest = true),
+		/* The sum over all engines, so that each of them shows. */
+		METRIC_NAME("vllm:kv_cache_usage_perc", steps),
+		METRIC_NAME("vllm:gpu_cache_usage_perc", steps),
 	};
-
-	return server_metrics_parse(body, length, names,
+	int error = server_metrics_parse(body, length, names,
 	    sizeof(names) / sizeof(names[0]), metrics);
+
+	/*
+	 * No counter moves during a chunked prompt, which is counted with its
+	 * first output token.  But each chunk allocates KV cache blocks, and
+	 * that gauge is updated only by a step of the engine.  fmax() maps NaN
+	 * to 0.
+	 */
+	metrics->steps = metrics->tokens_predicted_total +
+	    fmax(metrics->prompt_tokens_total, 0) +
+	    KV_USAGE_SCALE * fmax(metrics->steps, 0);
+	return error;
 }
 
 const struct backend_driver vllm_driver = {

@@ -17,9 +17,29 @@ static const struct backend_traits traits[] = {
 	    .setting = CONFIG_BACKEND_SGLANG,
 	    .program = "sglang", .owner = "sglang" },
 	{ .kind = DROVER_BACKEND_KIND_OPENAI,
-	    .setting = CONFIG_BACKEND_OPENAI },
+	    .setting = CONFIG_BACKEND_OPENAI, .program = "openai" },
 };
 #define COUNT	(sizeof(traits) / sizeof(traits[0]))
+
+/* Servers of the kind "openai" that can be recognized by their models. */
+static const struct known_owner {
+	const char	*owner;
+	bool		 proxy;
+} openai_owners[] = {
+	{ "llama-swap", true },
+	{ "koboldcpp", false },
+};
+
+static const struct known_owner *
+find_openai_owner(const char *owner)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(openai_owners) / sizeof(openai_owners[0]); i++)
+		if (strcmp(openai_owners[i].owner, owner) == 0)
+			return &openai_owners[i];
+	return NULL;
+}
 
 const struct backend_traits *
 backend_traits(enum drover_backend_kind kind)
@@ -39,7 +59,7 @@ backend_kind_of_program(const char *name)
 	size_t i;
 
 	for (i = 0; i < COUNT; i++)
-		if (traits[i].program != NULL &&
+		if (traits[i].kind != DROVER_BACKEND_KIND_OPENAI &&
 		    strcmp(traits[i].program, name) == 0)
 			return traits[i].kind;
 	return DROVER_BACKEND_KIND_UNKNOWN;
@@ -54,7 +74,16 @@ backend_kind_of_owner(const char *owner)
 		if (traits[i].owner != NULL &&
 		    strcmp(traits[i].owner, owner) == 0)
 			return traits[i].kind;
-	return DROVER_BACKEND_KIND_UNKNOWN;
+	return find_openai_owner(owner) != NULL ? DROVER_BACKEND_KIND_OPENAI :
+	    DROVER_BACKEND_KIND_UNKNOWN;
+}
+
+bool
+backend_owner_is_proxy(const char *owner)
+{
+	const struct known_owner *known = find_openai_owner(owner);
+
+	return known != NULL && known->proxy;
 }
 
 enum drover_backend_kind

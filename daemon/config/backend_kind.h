@@ -14,7 +14,9 @@
 struct backend_traits {
 	enum drover_backend_kind	kind;
 	enum config_backends_kind	setting;	/* backends[].kind */
-	const char			*program;	/* in ps(1); or NULL */
+	/* Its name in ps(1), and the name of a backend that was discovered.
+	   The kind "openai" has no program, so there it is only the latter. */
+	const char			*program;
 	/* Of its models, in /v1/models; NULL: others say that too. */
 	const char			*owner;
 	bool				ollama_api;	/* it speaks */
@@ -36,6 +38,8 @@ const struct backend_traits *backend_traits(enum drover_backend_kind kind);
 enum drover_backend_kind backend_kind_of_program(const char *name);
 /* Whose models those are; UNKNOWN: nobody's. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
+/* Return true if that owner is a proxy that starts engines on demand. */
+bool	backend_owner_is_proxy(const char *owner);
 /* UNKNOWN: it is not set. */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
 

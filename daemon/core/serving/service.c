@@ -250,7 +250,8 @@ add_copies(struct service *service, const struct serving *serving)
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
 		row = (const void *)serving->models->rows[slot].row;
-		if (row == NULL || row->state == DROVER_MODEL_STATE_STORED)
+		if (row == NULL || row->state == DROVER_MODEL_STATE_STORED ||
+		    row->state == DROVER_MODEL_STATE_LOADING)
 			continue;
 		target_of_backend(target, row->node, row->backend);
 		backend = find_backend(service, target);

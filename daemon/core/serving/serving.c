@@ -78,6 +78,7 @@ server_of(const struct service *service, const struct drover_model_row *row)
 	char target[TARGET_BYTES];
 
 	if (row->state != DROVER_MODEL_STATE_LOADED &&
+	    row->state != DROVER_MODEL_STATE_LOADING &&
 	    row->state != DROVER_MODEL_STATE_STORED)
 		return NULL;
 	target_of_backend(target, row->node, row->backend);

@@ -184,6 +184,8 @@ test_a_sglang_is_found_and_read(void)
 	CU_ASSERT_EQUAL(VALUE(&bench, kv_used), 75);
 	CU_ASSERT_EQUAL(VALUE(&bench, preemptions), 3);
 	CU_ASSERT_EQUAL(VALUE(&bench, tokens_total), 50);
+	/* These counters move only when a request ends. */
+	CU_ASSERT_TRUE(isnan(bench.status.steps));
 	/* It would make a token each time. */
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/health"), 0);
 	bench_close(&bench);
@@ -232,7 +234,250 @@ test_one_is_up_before_its_models_are_known(void)
 	bench_close(&bench);
 }
 
+/* Run the loop until the path has been polled twice more. */
+static void
+await_polls(struct bench *bench, const char *path)
+{
+	size_t polls = mock_asked(bench->mock, path);
+
+	AWAIT(&bench->loop, mock_asked(bench->mock, path) >= polls + 3);
+}
+
+/* Return true if steps changes once the path responds with this body. */
+static bool
+steps_change(struct bench *bench, const char *path, const char *body)
+{
+	double before = status(bench)->steps;
+
+	CU_ASSERT_FALSE(isnan(before));
+	mock_json(bench->mock, path, 200, body);
+	await_polls(bench, path);
+	return status(bench)->steps != before;
+}
+
+#define SGLANG_TOTALS	"sglang:generation_tokens_total 50.0\n" \
+	"sglang:prompt_tokens_total 20.0\n"
+#define SGLANG_LIVE(mode, count)					\
+	"sglang:realtime_tokens_total{mode=\"" mode "\",tp_rank=\"0\"} " \
+	count "\n"
+
+static void
+test_sglang_progress_follows_the_live_counters(void)
+{
+	struct bench bench;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/v1/models", 200, SGLANG_MODELS);
+	mock_json(bench.mock, "/metrics", 200,
+	    SGLANG_TOTALS SGLANG_LIVE("prefill_compute", "20"));
+	bench_watch(&bench, true);
+	await_polls(&bench, "/metrics");
+	CU_ASSERT_FALSE(steps_change(&bench, "/metrics",
+	    SGLANG_TOTALS SGLANG_LIVE("prefill_compute", "20")));
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
+	    SGLANG_TOTALS SGLANG_LIVE("prefill_compute", "2068")));
+	mock_json(bench.mock, "/metrics", 200, SGLANG_TOTALS
+	    SGLANG_LIVE("prefill_compute", "2068") SGLANG_LIVE("decode", "9"));
+	AWAIT(&bench.loop, VALUE(&bench, tokens) > 0);
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics", SGLANG_TOTALS
+	    SGLANG_LIVE("prefill_compute", "2068")
+	    SGLANG_LIVE("decode", "10")));
+	bench_close(&bench);
+}
+
+#define VLLM_USAGE(first, second)					\
+	VLLM_METRICS "vllm:kv_cache_usage_perc{engine=\"0\"} " first "\n" \
+	"vllm:kv_cache_usage_perc{engine=\"1\"} " second "\n"
+
+static void
+test_vllm_progress_follows_a_chunked_prompt(void)
+{
+	struct bench bench;
+
+	bench_open(&bench);
+	script_vllm(&bench, "");
+	mock_json(bench.mock, "/metrics", 200, VLLM_USAGE("0.5", "0.001"));
+	bench_watch(&bench, true);
+	await_polls(&bench, "/metrics");
+	CU_ASSERT_FALSE(steps_change(&bench, "/metrics",
+	    VLLM_USAGE("0.5", "0.001")));
+	/* The engine that works need not be the fullest. */
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
+	    VLLM_USAGE("0.5", "0.002")));
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
+	    VLLM_USAGE("0.5", "0.002") "vllm:generation_tokens_total 1\n"));
+	bench_close(&bench);
+}
+
+#define BUSY_SLOT(fields, decoded)					\
+	"[{\"id\":0,\"id_task\":7,\"is_processing\":true," fields	\
+	"\"next_token\":[{\"n_decoded\":" decoded "}]}]"
+#define PROCESSED(count)	"\"n_prompt_tokens_processed\":" count ","
+#define LLAMA_METRICS		"llamacpp:requests_processing 1\n"
+
+static void
+watch_llama(struct bench *bench, const char *path, const char *body)
+{
+	bench_open(bench);
+	mock_json(bench->mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(bench->mock, "/props", 200, "{\"total_slots\":1}");
+	mock_json(bench->mock, "/v1/models", 200,
+	    "{\"data\":[{\"id\":\"m\",\"owned_by\":\"llamacpp\"}]}");
+	mock_json(bench->mock, path, 200, body);
+	bench_watch(bench, true);
+	await_polls(bench, path);
+}
+
+static void
+test_a_response_of_a_new_llama_server_is_not_progress(void)
+{
+	struct bench bench;
+
+	watch_llama(&bench, "/slots", BUSY_SLOT(PROCESSED("2048"), "0"));
+	CU_ASSERT_FALSE(steps_change(&bench, "/slots",
+	    BUSY_SLOT(PROCESSED("2048"), "0")));
+	CU_ASSERT_TRUE(steps_change(&bench, "/slots",
+	    BUSY_SLOT(PROCESSED("4096"), "0")));
+	CU_ASSERT_TRUE(steps_change(&bench, "/slots",
+	    BUSY_SLOT(PROCESSED("4096"), "1")));
+	/* A poll that fails is not progress, and neither is the next one. */
+	CU_ASSERT_FALSE(steps_change(&bench, "/slots", "garbage"));
+	CU_ASSERT_FALSE(steps_change(&bench, "/slots",
+	    BUSY_SLOT(PROCESSED("4096"), "1")));
+	bench_close(&bench);
+
+	/* With --no-slots, the number of batches decides. */
+	watch_llama(&bench, "/metrics",
+	    LLAMA_METRICS "llamacpp:n_decode_total 5\n");
+	CU_ASSERT_FALSE(steps_change(&bench, "/metrics",
+	    LLAMA_METRICS "llamacpp:n_decode_total 5\n"));
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics",
+	    LLAMA_METRICS "llamacpp:n_decode_total 6\n"));
+	bench_close(&bench);
+}
+
+static void
+test_a_response_of_an_old_llama_server_is_progress(void)
+{
+	struct bench bench;
+
+	watch_llama(&bench, "/slots", BUSY_SLOT("", "0"));
+	CU_ASSERT_TRUE(steps_change(&bench, "/slots", BUSY_SLOT("", "0")));
+	bench_close(&bench);
+	watch_llama(&bench, "/metrics", LLAMA_METRICS);
+	CU_ASSERT_TRUE(steps_change(&bench, "/metrics", LLAMA_METRICS));
+	bench_close(&bench);
+}
+
+#define SWAP_RUNNING(state)						\
+	"{\"running\":[{\"model\":\"b\",\"state\":\"" state "\"}]}"
+
+static void
+test_llama_swap_is_found_with_the_states_of_its_models(void)
+{
+	struct backend_options options = { .name = "tested",
+		.looked_for = true, .interval_ms = 10, .timeout_ms = 5000,
+		.canary_interval_ms = 10, .canary_timeout_ms = 5000 };
+	struct bench bench;
+
+	bench_open(&bench);
+	options.url = mock_url(bench.mock);
+	mock_json(bench.mock, "/api/version", 200, "{\"version\":\"v250\"}");
+	/* Older versions list no status; newer ones say "loaded" too early. */
+	mock_json(bench.mock, "/v1/models", 200, "{\"data\":["
+	    "{\"id\":\"a\",\"owned_by\":\"llama-swap\"},"
+	    "{\"id\":\"b\",\"owned_by\":\"llama-swap\","
+	    "\"status\":{\"value\":\"loaded\"}}]}");
+	mock_json(bench.mock, "/running", 200, SWAP_RUNNING("starting"));
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&bench.watch, &bench.loop,
+	    &options), 0);
+	await_polls(&bench, "/running");
+	CU_ASSERT_EQUAL(status(&bench)->kind, DROVER_BACKEND_KIND_OPENAI);
+	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
+	CU_ASSERT_TRUE(bench.status.proxy);
+	CU_ASSERT_STRING_EQUAL(bench.status.version, "v250");
+	CU_ASSERT_EQUAL(VALUE(&bench, models_loaded), 0);
+	CU_ASSERT_EQUAL_FATAL(bench.status.model_count, 2);
+	CU_ASSERT_EQUAL(bench.status.models[0].state,
+	    DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_EQUAL(bench.status.models[1].state,
+	    DROVER_MODEL_STATE_LOADING);
+	/* A canary for either model would make it swap. */
+	backend_watch_doubt(bench.watch, "a");
+	backend_watch_want_canary(bench.watch);
+	await_polls(&bench, "/running");
+	CU_ASSERT_STRING_EQUAL(mock_posted(bench.mock), "");
+
+	mock_json(bench.mock, "/running", 200, SWAP_RUNNING("ready"));
+	AWAIT(&bench.loop, mock_posted(bench.mock)[0] != '\0');
+	CU_ASSERT_PTR_NOT_NULL(strstr(mock_posted(bench.mock), "\"b\""));
+	CU_ASSERT_EQUAL(VALUE(&bench, models_loaded), 1);
+	mock_json(bench.mock, "/running", 200, SWAP_RUNNING("stopping"));
+	AWAIT(&bench.loop, VALUE(&bench, models_loaded) == 0);
+
+	/* Another server takes the port. */
+	mock_json(bench.mock, "/v1/models", 200, OTHER_MODELS);
+	AWAIT(&bench.loop, !status(&bench)->proxy);
+	AWAIT(&bench.loop, status(&bench)->model_count == 1);
+	bench_close(&bench);
+}
+
+/* Return the kind of a server that has /api/version and these lists. */
+static enum drover_backend_kind
+kind_with_lists(const char *ps, const char *tags)
+{
+	enum drover_backend_kind kind;
+	struct bench bench;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/api/version", 200, "{\"version\":\"0.7.0\"}");
+	mock_json(bench.mock, "/api/ps", ps != NULL ? 200 : 404,
+	    ps != NULL ? ps : "");
+	mock_json(bench.mock, "/api/tags", tags != NULL ? 200 : 404,
+	    tags != NULL ? tags : "");
+	mock_json(bench.mock, "/v1/models", 200, OTHER_MODELS);
+	bench_watch(&bench, false);
+	AWAIT(&bench.loop, status(&bench)->state == DROVER_BACKEND_STATE_UP);
+	kind = bench.status.kind;
+	CU_ASSERT_FALSE(bench.status.proxy);
+	CU_ASSERT_STRING_EQUAL(bench.status.version,
+	    kind == DROVER_BACKEND_KIND_OLLAMA ? "0.7.0" : "");
+	bench_close(&bench);
+	return kind;
+}
+
+static void
+test_a_version_alone_does_not_make_an_ollama(void)
+{
+	static const char empty[] = "{\"models\":[]}";
+	static const char kobold[] = "{\"models\":[{\"name\":\"koboldcpp\","
+	    "\"details\":{\"family\":\"koboldcpp\"}}]}";
+
+	CU_ASSERT_EQUAL(kind_with_lists(empty, empty),
+	    DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT_EQUAL(kind_with_lists(NULL, empty),
+	    DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT_EQUAL(kind_with_lists(NULL, NULL),
+	    DROVER_BACKEND_KIND_OPENAI);
+	CU_ASSERT_EQUAL(kind_with_lists("<html>", "<html>"),
+	    DROVER_BACKEND_KIND_OPENAI);
+	CU_ASSERT_EQUAL(kind_with_lists(kobold, kobold),
+	    DROVER_BACKEND_KIND_OPENAI);
+}
+
 static const struct suite_test tests[] = {
+	{ "SGLang's progress follows the live counters",
+	    test_sglang_progress_follows_the_live_counters },
+	{ "vLLM's progress follows a chunked prompt",
+	    test_vllm_progress_follows_a_chunked_prompt },
+	{ "a response of a new llama-server is not progress",
+	    test_a_response_of_a_new_llama_server_is_not_progress },
+	{ "a response of an old llama-server is progress",
+	    test_a_response_of_an_old_llama_server_is_progress },
+	{ "llama-swap is found, with the states of its models",
+	    test_llama_swap_is_found_with_the_states_of_its_models },
+	{ "a version alone does not make an Ollama",
+	    test_a_version_alone_does_not_make_an_ollama },
 	{ "a vLLM is found and read", test_a_vllm_is_found_and_read },
 	{ "a vLLM that sleeps has no model to ask",
 	    test_a_vllm_that_sleeps_has_no_model_to_ask },

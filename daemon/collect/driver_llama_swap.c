@@ -1,0 +1,67 @@
+/*
+ * The driver for llama-swap, a proxy that starts and stops a server for each
+ * model on demand.  Its kind is "openai".  /v1/models lists every model that it
+ * can serve, but the status there is missing in older versions and is already
+ * "loaded" while a server starts, so the states are read from /running.
+ */
+#include <string.h>
+
+#include "collect/backend_json.h"
+#include "collect/backend_openai.h"
+
+static void
+parse_running_model(struct backend_model *model, const json_t *entry)
+{
+	char state[16];
+
+	backend_json_text(entry, "state", state, sizeof(state));
+	backend_model_init(model, DROVER_MODEL_STATE_STORED);
+	if (strcmp(state, "ready") == 0)
+		model->state = DROVER_MODEL_STATE_LOADED;
+	else if (strcmp(state, "starting") == 0)
+		model->state = DROVER_MODEL_STATE_LOADING;
+	backend_json_text(entry, "model", model->name, sizeof(model->name));
+}
+
+static enum verdict
+take_running(struct backend_watch *watch, const struct http_result *result)
+{
+	json_t *root = backend_json_parse(result->body, result->body_bytes);
+
+	watch->loaded_known = model_list_read(&watch->loaded,
+	    json_object_get(root, "running"), parse_running_model) == 0;
+	json_decref(root);
+	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
+}
+
+/* None of these starts a model or keeps one running. */
+static const struct backend_endpoint swap_endpoints[] = {
+	{ .path = "/v1/models", .probe = true, .essential = true,
+	    .take = openai_take_listing, .rest_turns = 3 },
+	{ .path = "/running", .essential = true, .take = take_running,
+	    .rest_turns = 1 },
+	{ .path = "/api/version", .wanted = backend_now_and_then,
+	    .take = backend_take_version },
+};
+
+static void
+conclude_swap(struct backend_watch *watch)
+{
+	double *value = watch->status.value;
+
+	model_list_merge(&watch->models, &watch->stored, &watch->loaded);
+	value[BACKEND_METRIC_models_stored] = (double)watch->stored.seen;
+	if (watch->loaded_known)
+		value[BACKEND_METRIC_models_loaded] =
+		    openai_count_loaded(&watch->loaded);
+	if (watch->slots_given > 0)
+		value[BACKEND_METRIC_slots_total] = watch->slots_given;
+}
+
+/* Canaries are built by the driver of the kind, openai_driver. */
+const struct backend_driver llama_swap_driver = {
+	.kind = DROVER_BACKEND_KIND_OPENAI,
+	.endpoints = swap_endpoints,
+	.endpoint_count = sizeof(swap_endpoints) / sizeof(swap_endpoints[0]),
+	.conclude = conclude_swap,
+};
