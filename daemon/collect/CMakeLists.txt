@@ -7,15 +7,21 @@ target_sources(drover-collect PRIVATE
 	directory.c
 	disk.c
 	filesystem.c
+	forwarder.c
 	hardware.c
 	held.c
 	holder.c
 	host.c
+	locate.c
 	memory.c
+	netns.c
 	nic.c
 	pressure.c
+	process_table.c
 	processor.c
+	program.c
 	protocol.c
+	runner_traffic.c
 	sensor.c
 	socket_diag.c
 	source.c

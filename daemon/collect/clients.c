@@ -349,6 +349,7 @@ tell(const struct clients *clients, const struct counted_server *server,
 		listener = &clients->listeners[server->listener[i]];
 		count->listener_inode = listener->inode;
 		count->listener_uid = listener->uid;
+		count->listener_port = listener->local.port;
 		return;
 	}
 }
@@ -370,6 +371,7 @@ clients_count(struct clients *clients, struct client_count *counts,
 		counts[i].idle = 0;
 		counts[i].listener_inode = 0;
 		counts[i].listener_uid = 0;
+		counts[i].listener_port = 0;
 		server = error == 0 ? &clients->servers[i] : NULL;
 		if (server != NULL && server->here &&
 		    !is_elsewhere(server, &counts[i]))

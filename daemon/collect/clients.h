@@ -46,6 +46,7 @@ struct client_count {
 	/* Filled, of the socket that it listens on; 0: not found. */
 	uint64_t listener_inode;
 	uint32_t listener_uid;
+	uint16_t listener_port;
 };
 
 struct clients;

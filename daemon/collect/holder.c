@@ -9,33 +9,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "collect/socket_diag.h"
+#include "collect/process_table.h"
 
-static bool
-holds(const char *pid, const char *socket)
+int
+holder_holds(int pid, uint64_t inode)
 {
-	char path[64], target[64];
-	struct dirent *entry;
-	bool found = false;
-	DIR *directory;
-	ssize_t length;
+	char link[48];
 
-	snprintf(path, sizeof(path), "/proc/%.20s/fd", pid);
-	directory = opendir(path);
-	if (directory == NULL)
-		return false;
-	while (!found && (entry = readdir(directory)) != NULL) {
-		length = readlinkat(dirfd(directory), entry->d_name, target,
-		    sizeof(target) - 1);
-		if (length <= 0)
-			continue;
-		target[length] = '\0';
-		found = strcmp(target, socket) == 0;
-	}
-	closedir(directory);
-	return found;
+	snprintf(link, sizeof(link), "socket:[%" PRIu64 "]", inode);
+	return process_has_open(pid, (const char *const[]){ link, NULL });
 }
 
 int
@@ -43,53 +26,60 @@ holder_of_socket(uint64_t inode)
 {
 	DIR *directory = opendir("/proc");
 	struct dirent *entry;
-	char socket[48];
 	int pid = 0;
 
-	snprintf(socket, sizeof(socket), "socket:[%" PRIu64 "]", inode);
 	if (directory == NULL)
 		return 0;
 	while (pid == 0 && (entry = readdir(directory)) != NULL)
 		if (isdigit((unsigned char)entry->d_name[0]) &&
-		    holds(entry->d_name, socket))
+		    holder_holds(atoi(entry->d_name), inode) == 1)
 			pid = atoi(entry->d_name);
 	closedir(directory);
 	return pid;
 }
 
 struct found_listener {
-	struct socket_end	end;
-	uint64_t		inode;
-	int			fit;
+	struct socket_end	 end;
+	struct socket_seen	*best;
+	int			 fit;
 };
 
 static void
-take(void *context, const struct socket_seen *seen)
+keep_best_listener(void *context, const struct socket_seen *seen)
 {
 	struct found_listener *listener = context;
 	int fit = socket_end_fit(&seen->local, &listener->end);
 
 	if (fit <= listener->fit)
 		return;
-	listener->inode = seen->inode;
+	*listener->best = *seen;
 	listener->fit = fit;
 }
 
-int
-holder_of_address(const struct sockaddr_storage *address)
+bool
+holder_find_listener(const struct sockaddr_storage *address,
+    struct socket_seen *seen)
 {
-	struct found_listener listener = { .inode = 0 };
+	struct found_listener listener = { .best = seen };
 	struct socket_diag diag;
 	int error;
 
 	if (!socket_end_of(&listener.end, address) ||
 	    socket_diag_open(&diag) != 0)
-		return 0;
+		return false;
 	error = socket_diag_is_here(&diag, address) ?
 	    socket_diag_dump(&diag, 1U << TCP_LISTEN, SOCKET_DIAG_LOCAL,
-	    &listener.end.port, 1, take, &listener) : -1;
+	    &listener.end.port, 1, keep_best_listener, &listener) : -1;
 	socket_diag_close(&diag);
-	return error == 0 && listener.inode != 0 ?
+	return error == 0 && listener.fit > 0;
+}
+
+int
+holder_of_address(const struct sockaddr_storage *address)
+{
+	struct socket_seen listener;
+
+	return holder_find_listener(address, &listener) ?
 	    holder_of_socket(listener.inode) : 0;
 }
 

@@ -1,6 +1,7 @@
 /*
- * Which process holds a socket, by the links of /proc/PID/fd: of other
- * users only root may look.  Reads all of /proc; not for each round.
+ * Finds the process that holds a socket, by the links in /proc/PID/fd.  Only
+ * root can read those of other users.  Holding a port does not make a process
+ * the model server; see locate.h.
  */
 #ifndef DROVER_COLLECT_HOLDER_H
 #define DROVER_COLLECT_HOLDER_H
@@ -9,18 +10,28 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-/* The first that holds the socket with that inode; 0: none is seen. */
-int	holder_of_socket(uint64_t inode);
-/*
- * The one that listens on the address, or on all addresses with its port;
- * 0: none does, or it is not seen.
- */
-int	holder_of_address(const struct sockaddr_storage *address);
-/* As ps(1) shows it; "" where it does not run. */
+#include "collect/socket_diag.h"
+
 #define HOLDER_NAME_BYTES	32
+
+/* Return 1 if the process holds the socket, 0 if not, and -1 if unknown. */
+int	holder_holds(int pid, uint64_t inode);
+/*
+ * Return the first process that holds the socket, or 0.  This reads the
+ * descriptors of every process, so callers should cache the result.
+ */
+int	holder_of_socket(uint64_t inode);
+/* Find the socket that accepts connections to a local address. */
+bool	holder_find_listener(const struct sockaddr_storage *address,
+	    struct socket_seen *seen);
+/* Return the first process that holds that listening socket, or 0. */
+int	holder_of_address(const struct sockaddr_storage *address);
+/* Get the name that ps(1) shows, or "" if the process does not exist. */
 void	holder_name(int pid, char name[HOLDER_NAME_BYTES]);
-/* Is it no server, but a program that listens for one: ssh, docker-proxy ...?
-   What it does tells nothing, and it is not to be ended. */
+/*
+ * Check whether the process is a general-purpose proxy such as ssh or nginx,
+ * whose CPU use, children and log have nothing to do with the backend.
+ */
 bool	holder_passes_on(int pid);
 
 #endif

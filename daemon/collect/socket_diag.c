@@ -200,7 +200,7 @@ waits(const struct tcp_info *info)
 
 /* An older kernel tells less: the rest is 0. */
 static void
-take_times(const struct nlmsghdr *header, struct socket_seen *seen)
+parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 {
 	const char *at = (const char *)NLMSG_DATA(header) +
 	    NLMSG_ALIGN(sizeof(struct inet_diag_msg));
@@ -225,8 +225,14 @@ take_times(const struct nlmsghdr *header, struct socket_seen *seen)
 			    info.tcpi_last_data_recv ?
 			    info.tcpi_last_data_sent :
 			    info.tcpi_last_data_recv;
-			return;
-		}
+			seen->same_tick = info.tcpi_last_data_sent ==
+			    info.tcpi_last_data_recv;
+			seen->bytes_out = info.tcpi_bytes_acked;
+			seen->segments_in = info.tcpi_data_segs_in;
+			seen->segments_out = info.tcpi_data_segs_out;
+		} else if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
+		    length == sizeof(seen->cgroup))
+			memcpy(&seen->cgroup, at + RTA_LENGTH(0), length);
 		at += RTA_ALIGN(attribute.rta_len);
 	}
 }
@@ -235,7 +241,7 @@ static void
 take_socket(const struct dump *dump, const struct nlmsghdr *header)
 {
 	struct inet_diag_msg message;
-	struct socket_seen seen;
+	struct socket_seen seen = { 0 };
 
 	if (header->nlmsg_len < NLMSG_LENGTH(sizeof(message)))
 		return;
@@ -247,9 +253,8 @@ take_socket(const struct dump *dump, const struct nlmsghdr *header)
 	seen.state = message.idiag_state;
 	seen.uid = message.idiag_uid;
 	seen.inode = message.idiag_inode;
-	seen.waits = seen.sends = false;
-	seen.silent_ms = 0;
-	take_times(header, &seen);
+	seen.unread = message.idiag_rqueue;
+	parse_attributes(header, &seen);
 	dump->take(dump->context, &seen);
 }
 

@@ -42,6 +42,12 @@ struct socket_seen {
 	uint32_t		silent_ms; /* since either end has sent */
 	uint32_t		uid;	/* who owns it */
 	uint64_t		inode;
+	uint64_t		cgroup;	/* of its creator; 0: unknown */
+	uint32_t		unread;	/* bytes in the receive queue */
+	/* Both ends last sent data within the same tick of the clock. */
+	bool			same_tick;
+	uint64_t		bytes_out;	/* acknowledged by the peer */
+	uint32_t		segments_in, segments_out;	/* with data */
 };
 
 struct socket_diag {

@@ -2,282 +2,306 @@
 
 #include <ctype.h>
 #include <dirent.h>
-#include <fcntl.h>
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "collect/forwarder.h"
 #include "collect/holder.h"
+#include "collect/locate.h"
+#include "collect/netns.h"
 
+/* Status requests cost a server less than this, in CPUs and bytes/s. */
 #define OWN_CPU		0.02
 #define OWN_WRITTEN	5e5
 
-struct work_process {
-	int		pid;
-	int		parent;
-	uint32_t	uid;
-	char		state;
-	uint64_t	ticks;
-	uint64_t	pages;
-	bool		serves;		/* has the name of a model server */
-};
-
-/* The first bytes of a file of a process; 0: none. */
-static size_t
-read_file(int pid, const char *name, char *text, size_t size, uint32_t *uid)
-{
-	struct stat status;
-	ssize_t length = -1;
-	char path[64];
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	if (fstat(fd, &status) == 0)
-		length = read(fd, text, size - 1);
-	close(fd);
-	if (length <= 0)
-		return 0;
-	*uid = status.st_uid;
-	text[length] = '\0';
-	return (size_t)length;
-}
-
-static bool
-is_model_server(const char *name)
-{
-	return strncmp(name, "(ollama", 7) == 0 ||
-	    strncmp(name, "(llama", 6) == 0;
-}
-
-/* Fields of proc(5) stat; the name may hold any character. */
-static bool
-read_stat(int pid, struct work_process *process)
-{
-	char text[1024], *name, *rest;
-	uint64_t user, system;
-
-	if (read_file(pid, "stat", text, sizeof(text), &process->uid) == 0)
-		return false;
-	name = strchr(text, '(');
-	rest = strrchr(text, ')');
-	if (name == NULL || rest == NULL || sscanf(rest + 1,
-	    " %c %d %*d %*d %*d %*d %*u %*u %*u %*u %*u %" SCNu64
-	    " %" SCNu64 " %*d %*d %*d %*d %*d %*d %*u %*u %" SCNu64,
-	    &process->state, &process->parent, &user, &system,
-	    &process->pages) != 5)
-		return false;
-	process->pid = pid;
-	process->ticks = user + system;
-	process->serves = is_model_server(name);
-	return true;
-}
-
-static bool
-add(struct work_round *round, const struct work_process *process)
-{
-	struct work_process *more;
-	size_t room;
-
-	if (round->count == round->room) {
-		room = round->room * 2 + 256;
-		more = realloc(round->list, room * sizeof(*more));
-		if (more == NULL)
-			return false;
-		round->list = more;
-		round->room = room;
-	}
-	round->list[round->count++] = *process;
-	return true;
-}
-
-static int
-compare(const void *one, const void *other)
-{
-	const struct work_process *a = one, *b = other;
-
-	return (a->pid > b->pid) - (a->pid < b->pid);
-}
-
-static void
-read_all(struct work_round *round)
-{
-	struct work_process process;
-	struct dirent *entry;
-	DIR *directory;
-
-	if (round->readings > 0)
-		return;
-	round->readings++;
-	directory = opendir("/proc");
-	if (directory == NULL)
-		return;
-	while ((entry = readdir(directory)) != NULL)
-		if (isdigit((unsigned char)entry->d_name[0]) &&
-		    read_stat(atoi(entry->d_name), &process) &&
-		    !add(round, &process))
-			break;
-	closedir(directory);
-	if (round->count > 0)
-		qsort(round->list, round->count, sizeof(*round->list),
-		    compare);
-}
+/* Each is both a node or directory and a prefix of the driver's other nodes. */
+static const char *const gpu_devices[] = { "/dev/nvidiactl", "/dev/nvidia-uvm",
+	"/dev/nvgpu", "/dev/nvmap", "/dev/kfd", "/dev/dri", "/dev/dxg",
+	"/dev/accel", "/dev/mali0", NULL };
 
 void
 work_round_end(struct work_round *round)
 {
-	free(round->list);
-	memset(round, 0, sizeof(*round));
+	process_table_clear(&round->table);
 }
 
-static const struct work_process *
-parent_of(const struct work_round *round,
-    const struct work_process *process)
-{
-	const struct work_process wanted = { .pid = process->parent };
-
-	return bsearch(&wanted, round->list, round->count,
-	    sizeof(wanted), compare);
-}
-
-/* Did that start it, at some remove? */
 static bool
-descends(const struct work_round *round,
-    const struct work_process *process, int pid)
+machine_has_gpu(void)
 {
-	size_t steps;
+	size_t i;
 
-	for (steps = 0; process != NULL && steps < round->count;
-	    steps++) {
-		if (process->parent == pid)
+	for (i = 0; gpu_devices[i] != NULL; i++)
+		if (access(gpu_devices[i], F_OK) == 0)
 			return true;
-		process = parent_of(round, process);
-	}
 	return false;
 }
 
-/* Where the holder is not seen, what has a parent like itself is a runner. */
 static bool
-is_started(const struct work_round *round,
-    const struct work_process *process, int holder)
+may_use_gpu(const struct work *work)
 {
-	const struct work_process *parent;
+	size_t i;
 
-	if (holder != 0)
-		return descends(round, process, holder);
-	parent = parent_of(round, process);
-	return parent != NULL && parent->serves &&
-	    parent->uid == process->uid;
+	if (work->server == 0)
+		return true;
+	if (!machine_has_gpu())
+		return false;
+	for (i = 0; i < work->count; i++)
+		if (process_has_open(work->members[i].pid, gpu_devices) != 0)
+			return true;
+	return false;
+}
+
+/* Search again if the server has exited, and periodically if there is none. */
+static void
+update_server(struct work *work, const struct work_question *question)
+{
+	const struct process_table *table = &question->round->table;
+	const struct process_stat *server = process_table_find(table,
+	    work->server);
+	bool new_socket = work->inode != question->inode;
+
+	if (!new_socket && work->kind == question->kind && (work->server != 0 ?
+	    server != NULL && server->start_ticks == work->server_start_ticks :
+	    question->now_ns - work->located_ns < WORK_LIST_NS))
+		return;
+	if (new_socket || (work->holder != 0 &&
+	    process_table_find(table, work->holder) == NULL))
+		work->holder = holder_of_socket(question->inode);
+	work->server = locate_server(table, &(struct locate_query){
+	    .inode = question->inode, .uid = question->uid,
+	    .port = question->port, .holder = work->holder,
+	    .kind = question->kind });
+	server = process_table_find(table, work->server);
+	work->server_start_ticks = server != NULL ? server->start_ticks : 0;
+	work->kind = question->kind;
+	work->located_ns = question->now_ns;
+}
+
+/*
+ * Reading a command line blocks while its process holds its memory lock, as a
+ * hung engine may.  So it is only read again while the process is new and may
+ * not have called exec yet.
+ */
+static struct work_member
+make_member(const struct work *work, const struct process_stat *process,
+    int64_t now_ns)
+{
+	struct work_member member = { .pid = process->pid,
+		.start_ticks = process->start_ticks, .found_ns = now_ns };
+	size_t i;
+
+	for (i = 0; i < work->count; i++)
+		if (work->members[i].pid == process->pid &&
+		    work->members[i].start_ticks == process->start_ticks)
+			member = work->members[i];
+	if (member.program.role != PROGRAM_RUNNER &&
+	    (member.found_ns == now_ns ||
+	    work->listed_ns - member.found_ns < WORK_LIST_NS))
+		member.program = program_of_process(process->pid);
+	return member;
 }
 
 static void
-list(struct work *work, const struct work_question *question)
+free_unused_runners(struct work *work)
 {
-	struct work_round *round = question->round;
-	const struct work_process *process;
-	size_t i, servers = 0;
-	bool started;
+	size_t i, j;
 
-	if (work->inode != question->inode) {
-		work->holder = question->inode == 0 ? 0 :
-		    holder_of_socket(question->inode);
-		work->at_ns = 0;
+	for (i = 0; i < HANG_ENGINES_MAX; i++) {
+		for (j = 0; j < work->count; j++)
+			if (work->members[j].pid == work->runners[i].pid)
+				break;
+		if (j == work->count && work->runners[i].pid != 0)
+			memset(&work->runners[i], 0, sizeof(work->runners[i]));
 	}
-	work->inode = question->inode;
-	work->listed_ns = question->now_ns;
-	work->count = 0;
-	/* It is on another machine, or behind somebody who passes on. */
-	if (question->inode == 0 || holder_passes_on(work->holder))
-		return;
-	read_all(round);
-	for (i = 0; i < round->count && work->count < WORK_PROCESSES_MAX;
-	    i++) {
-		process = &round->list[i];
-		started = is_started(round, process, work->holder);
-		if (work->holder != 0 ? !started &&
-		    process->pid != work->holder : geteuid() == 0 ||
-		    !process->serves || process->uid != question->uid)
-			continue;
-		servers += !started;
-		work->started[work->count] = started;
-		work->pids[work->count++] = process->pid;
-	}
-	/* Of several servers of one user nobody knows which is this one. */
-	if (work->holder == 0 && servers > 1)
-		work->count = 0;
 }
 
-/* name: "read_bytes".  0 where that may not be read, too: then it never
-   changes. */
+static void
+list_members(struct work *work, const struct work_question *question)
+{
+	const struct process_table *table = &question->round->table;
+	struct work_member members[WORK_PROCESSES_MAX];
+	const struct process_stat *process;
+	struct forwarder forwarder;
+	size_t i, count = 0;
+	bool alone;
+
+	/* The children of a forwarder can be unrelated containers. */
+	alone = work->server == 0 &&
+	    forwarder_read(&forwarder, work->root, question->port);
+	process = process_table_find(table, work->root);
+	if (process != NULL)
+		members[count++] = make_member(work, process, question->now_ns);
+	for (i = 0; count > 0 && !alone && i < table->count &&
+	    count < WORK_PROCESSES_MAX; i++) {
+		process = &table->list[i];
+		if (!process_table_descends(table, process, work->root))
+			continue;
+		members[count] = make_member(work, process, question->now_ns);
+		count += members[count].program.role != PROGRAM_HELPER;
+	}
+	memcpy(work->members, members, count * sizeof(members[0]));
+	work->count = count;
+	free_unused_runners(work);
+}
+
+static void
+list_processes(struct work *work, const struct work_question *question)
+{
+	int root;
+
+	/* Without a listening socket the server is down or on another host. */
+	if (question->inode == 0)
+		work->holder = work->server = 0;
+	else {
+		process_table_fill(&question->round->table);
+		update_server(work, question);
+	}
+	root = work->server != 0 ? work->server :
+	    holder_passes_on(work->holder) ? 0 : work->holder;
+	if (work->inode != question->inode || work->root != root)
+		work->at_ns = 0;
+	work->inode = question->inode;
+	work->root = root;
+	list_members(work, question);
+	work->listed_ns = question->now_ns;
+	work->may_use_gpu = may_use_gpu(work);
+}
+
+/* Return a counter from /proc/PID/io, or 0 if the file cannot be read. */
 static double
-bytes_of(int pid, const char *name)
+read_io_counter(int pid, const char *name)
 {
 	char text[512];
 	const char *line;
-	uint32_t uid;
 
-	if (read_file(pid, "io", text, sizeof(text), &uid) == 0)
+	if (process_read_file(pid, "io", text, sizeof(text)) == 0)
 		return 0;
 	line = strstr(text, name);
 	return line == NULL ? 0 : strtod(line + strlen(name) + 1, NULL);
 }
 
-/* A sum of the numbers of its children: another one, another sum, mostly. */
+/* Add up what parse returns for one file of each thread of a process. */
 static uint64_t
-children_of(int pid)
+sum_over_threads(int pid, const char *name, uint64_t (*parse)(const char *text))
 {
-	char path[64], text[512], *at, *end;
+	char path[64], text[512];
 	struct dirent *entry;
 	uint64_t sum = 0;
-	uint32_t uid;
 	DIR *directory;
 
 	snprintf(path, sizeof(path), "/proc/%d/task", pid);
 	directory = pid == 0 ? NULL : opendir(path);
-	while (directory != NULL && (entry = readdir(directory)) != NULL) {
-		snprintf(path, sizeof(path), "task/%.20s/children",
-		    entry->d_name);
-		if (!isdigit((unsigned char)entry->d_name[0]) ||
-		    read_file(pid, path, text, sizeof(text), &uid) == 0)
-			continue;
-		for (at = text; (sum += strtoull(at, &end, 10)), end != at;)
-			at = end;
+	if (directory == NULL)
+		return 0;
+	while ((entry = readdir(directory)) != NULL) {
+		snprintf(path, sizeof(path), "task/%.20s/%s", entry->d_name,
+		    name);
+		if (isdigit((unsigned char)entry->d_name[0]) &&
+		    process_read_file(pid, path, text, sizeof(text)) > 0)
+			sum += parse(text);
 	}
-	if (directory != NULL)
-		closedir(directory);
+	closedir(directory);
 	return sum;
 }
 
-static void
-take_engine(const struct work_process *process, bool in_doubt,
-    struct work_report *report)
+static uint64_t
+sum_pids(const char *text)
 {
-	if (report->engine_count == HANG_ENGINES_MAX)
-		return;
-	report->engines[report->engine_count++] = (struct hang_engine){
-		.pid = process->pid,
-		.cpu_s = (double)process->ticks / (double)sysconf(_SC_CLK_TCK),
-		.memory_bytes = (double)process->pages *
-		    (double)sysconf(_SC_PAGESIZE),
-		.read_bytes = in_doubt ?
-		    bytes_of(process->pid, "\nread_bytes") : 0,
-		.waits = process->state == 'D' };
+	uint64_t sum = 0;
+	char *end;
+
+	for (;; text = end) {
+		sum += strtoull(text, &end, 10);
+		if (end == text)
+			return sum;
+	}
 }
 
-/* Half a megabyte a second, or two hundredths of a CPU: no answers to those
-   who ask how it is cost as much. */
+/* The second field of schedstat is the time spent on a run queue, in ns. */
+static uint64_t
+parse_run_delay(const char *text)
+{
+	return strtoull(text + strcspn(text, " "), NULL, 10);
+}
+
+static double
+update_runnable(struct work_member *member)
+{
+	double delay_s = (double)sum_over_threads(member->pid, "schedstat",
+	    parse_run_delay) / 1e9;
+
+	/* The sum drops when a thread exits. */
+	if (delay_s > member->delay_s)
+		member->runnable_s += delay_s - member->delay_s;
+	member->delay_s = delay_s;
+	return member->runnable_s;
+}
+
 static void
-take_server(struct work *work, const struct work_process *process,
+sample_runner(struct work *work, const struct work_member *member,
+    struct hang_engine *engine)
+{
+	struct work_runner *runner = NULL;
+	size_t i;
+
+	for (i = 0; i < HANG_ENGINES_MAX; i++)
+		if (work->runners[i].pid == member->pid ||
+		    (work->runners[i].pid == 0 && runner == NULL))
+			runner = &work->runners[i];
+	if (runner == NULL)
+		return;
+	runner->pid = member->pid;
+	runner_traffic_sample(&runner->traffic, &member->program, engine);
+}
+
+static double
+cpu_seconds(const struct process_stat *process)
+{
+	return (double)process->ticks / (double)sysconf(_SC_CLK_TCK);
+}
+
+static void
+add_engine(struct work *work, struct work_member *member,
+    const struct process_stat *process, bool in_doubt,
+    struct work_report *report)
+{
+	struct hang_engine *engine;
+
+	if (report->engine_count == HANG_ENGINES_MAX)
+		return;
+	engine = &report->engines[report->engine_count++];
+	*engine = (struct hang_engine){
+		.pid = process->pid,
+		.cpu_s = cpu_seconds(process),
+		.memory_bytes = (double)process->pages *
+		    (double)sysconf(_SC_PAGESIZE),
+		.waits = process->state == 'D',
+		.runnable_s = member->runnable_s };
+	if (in_doubt) {
+		engine->read_bytes = read_io_counter(process->pid,
+		    "\nread_bytes");
+		engine->runnable_s = update_runnable(member);
+	}
+	/*
+	 * Recognizing the next request takes a sample from after the previous
+	 * one, so a runner on the host is also sampled whenever it has run.
+	 */
+	if (member->program.role == PROGRAM_RUNNER && work->server != 0 &&
+	    (in_doubt || (member->ticks != process->ticks &&
+	    netns_of_process(member->pid) == netns_of_process(getpid()))))
+		sample_runner(work, member, engine);
+	member->ticks = process->ticks;
+}
+
+static void
+sample_front_end(struct work *work, const struct process_stat *process,
     const struct work_question *question, struct work_report *report)
 {
-	double cpu_s = (double)process->ticks / (double)sysconf(_SC_CLK_TCK);
-	double written = bytes_of(process->pid, "\nwrite_bytes");
+	double cpu_s = cpu_seconds(process);
+	double written = read_io_counter(process->pid, "\nwrite_bytes");
 	double seconds = (double)(question->now_ns - work->at_ns) / 1e9;
 
 	report->busy = work->at_ns != 0 &&
@@ -287,10 +311,12 @@ take_server(struct work *work, const struct work_process *process,
 	work->own_written = written;
 }
 
-/* As words of a command; what finds no room is found when these go on.  One
-   that its debugger has stopped ("t") goes on by that alone. */
+/*
+ * The pids are arguments for "kill -CONT", which cannot resume a process that a
+ * debugger has stopped.  Those that do not fit are listed in a later sample.
+ */
 static void
-add_stopped(struct work_report *report, const struct work_process *process)
+add_stopped(struct work_report *report, const struct process_stat *process)
 {
 	size_t length = strlen(report->stopped_pids);
 	char word[16];
@@ -304,12 +330,13 @@ add_stopped(struct work_report *report, const struct work_process *process)
 		memcpy(report->stopped_pids + length, word, strlen(word) + 1);
 }
 
-/* False: one of them has ended. */
+/* Returns false if one of the members has exited. */
 static bool
-look(struct work *work, const struct work_question *question,
+sample_members(struct work *work, const struct work_question *question,
     struct work_report *report, double *cpu_s)
 {
-	struct work_process process;
+	struct process_stat process;
+	struct work_member *member;
 	bool all = true;
 	size_t i;
 
@@ -317,20 +344,24 @@ look(struct work *work, const struct work_question *question,
 	report->percent = NAN;
 	*cpu_s = 0;
 	for (i = 0; i < work->count; i++) {
-		if (!read_stat(work->pids[i], &process) ||
-		    process.state == 'Z') {
+		member = &work->members[i];
+		if (!process_read(member->pid, &process) ||
+		    process.start_ticks != member->start_ticks) {
 			all = false;
 			continue;
 		}
-		report->seen = report->identified = true;
+		report->seen = true;
 		if (process.state == 'T' || process.state == 't')
 			add_stopped(report, &process);
-		*cpu_s += (double)process.ticks / (double)sysconf(_SC_CLK_TCK);
-		if (work->started[i] || !question->has_runners)
-			take_engine(&process, question->in_doubt, report);
+		*cpu_s += cpu_seconds(&process);
+		if (member->pid != work->root || !question->has_runners)
+			add_engine(work, member, &process, question->in_doubt,
+			    report);
 		else if (question->in_doubt)
-			take_server(work, &process, question, report);
+			sample_front_end(work, &process, question, report);
 	}
+	report->identified = report->seen && work->server != 0;
+	report->may_use_gpu = !report->identified || work->may_use_gpu;
 	return all;
 }
 
@@ -339,7 +370,7 @@ work_look(struct work *work, const struct work_question *question,
     struct work_report *report)
 {
 	uint64_t children = question->has_runners ?
-	    children_of(work->holder) : 0;
+	    sum_over_threads(work->root, "children", sum_pids) : 0;
 	bool listed = work->inode != question->inode || question->in_doubt ||
 	    work->children != children ||
 	    question->now_ns - work->listed_ns >= WORK_LIST_NS;
@@ -347,12 +378,12 @@ work_look(struct work *work, const struct work_question *question,
 
 	work->children = children;
 	if (listed)
-		list(work, question);
-	if (!look(work, question, report, &cpu_s) && !listed) {
-		list(work, question);
-		(void)look(work, question, report, &cpu_s);
+		list_processes(work, question);
+	if (!sample_members(work, question, report, &cpu_s) && !listed) {
+		list_processes(work, question);
+		(void)sample_members(work, question, report, &cpu_s);
 	}
-	/* Less than before: one of them has ended. */
+	/* The total drops when a member exits. */
 	if (report->seen && work->at_ns != 0 && cpu_s >= work->cpu_s &&
 	    question->now_ns > work->at_ns)
 		report->percent = 100e9 * (cpu_s - work->cpu_s) /

@@ -1,10 +1,8 @@
 /*
- * What the processes of a model server do: the one that holds its listening
- * socket, and all that it started, as Ollama's runners are.  Only they show
- * whether a server that answers nothing works or hangs, see detect/hang.h.
- *
- * Who may not look into that process (drover as a user of its own) takes all
- * of its user that have the name of a model server.
+ * Measures the processes of a model server: the server itself and everything
+ * that it started, such as Ollama's runners.  They show whether a server that
+ * sends nothing is working or hung; see detect/hang.h.  If the server cannot be
+ * identified (see locate.h), the holder of its port is measured instead.
  */
 #ifndef DROVER_COLLECT_WORK_H
 #define DROVER_COLLECT_WORK_H
@@ -13,42 +11,61 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "collect/process_table.h"
+#include "collect/program.h"
+#include "collect/runner_traffic.h"
 #include "detect/hang.h"
 
 #define WORK_PROCESSES_MAX	32
-/* All processes of the machine are looked through this often. */
+/* At rest, the process table is read this often. */
 #define WORK_LIST_NS		INT64_C(10000000000)
 
-/* Of one server; zero it first. */
+struct work_member {
+	int		pid;
+	uint64_t	start_ticks;
+	int64_t		found_ns;
+	struct program_info program;
+	uint64_t	ticks;		/* at the previous sample */
+	double		delay_s;	/* of the threads that lived then */
+	double		runnable_s;
+};
+
+/* The state for one server.  Zero it before its first use. */
 struct work {
-	uint64_t	inode;		/* of the socket it was found by */
-	int		holder;		/* 0: not seen, see above */
-	int		pids[WORK_PROCESSES_MAX];
-	bool		started[WORK_PROCESSES_MAX];	/* by another of them */
+	uint64_t	inode;		/* of the listening socket */
+	int		holder;		/* of that socket; 0: not visible */
+	int		server;		/* 0: not identified */
+	uint64_t	server_start_ticks;
+	enum drover_backend_kind kind;	/* when the server was searched for */
+	int64_t		located_ns;
+	int		root;		/* the other members descend from it */
+	struct work_member members[WORK_PROCESSES_MAX];
 	size_t		count;
-	uint64_t	children;	/* of the holder, all numbers added */
+	struct work_runner {
+		int			pid;	/* 0: the slot is free */
+		struct runner_traffic	traffic;
+	}		runners[HANG_ENGINES_MAX];
+	bool		may_use_gpu;
+	uint64_t	children;	/* the sum of the root's child pids */
 	int64_t		listed_ns;
 	double		cpu_s;
-	double		own_cpu_s, own_written;	/* of those with runners */
+	double		own_cpu_s, own_written;	/* without its runners */
 	int64_t		at_ns;
 };
 
-struct work_process;
-
-/* All processes of the machine, for all servers that are looked at one after
-   the other; zero it first. */
+/* Shared by all servers that are sampled together.  Zero it first. */
 struct work_round {
-	struct work_process	*list;
-	size_t			 count, room;
-	unsigned int		 readings;	/* of /proc: 0 or 1 */
+	struct process_table	table;
 };
 
 struct work_question {
 	struct work_round *round;
 	uint64_t	inode;		/* of its listening socket */
-	uint32_t	uid;		/* that has it */
+	uint32_t	uid;		/* the owner of that socket */
+	uint16_t	port;
+	enum drover_backend_kind kind;
 	bool		has_runners;	/* its children compute, not itself */
-	bool		in_doubt;	/* look closely */
+	bool		in_doubt;	/* take the costlier measurements too */
 	int64_t		now_ns;		/* monotonic */
 };
 
@@ -60,17 +77,21 @@ struct work_report {
 	bool			may_use_gpu;
 	bool			stopped;	/* one of them is */
 	char			stopped_pids[HANG_PIDS_BYTES];
-	bool			busy;		/* it works beside its runners:
-						   it fetches a model */
+	/* The server itself is working, for example on a download. */
+	bool			busy;
 	double			percent;	/* of a CPU; NaN: not yet */
 	struct hang_engine	engines[HANG_ENGINES_MAX];
 	size_t			engine_count;
 };
 
-/* Reads a few files of /proc for each process of the server; now and then, and
-   each time while in doubt, one of each process there is, once a round. */
+/*
+ * Sample the processes of one server.  This reads a few files in /proc for each
+ * of them.  While in doubt, and every WORK_LIST_NS otherwise, it also reads the
+ * process table, at most once in a round.
+ */
 void	work_look(struct work *work, const struct work_question *question,
 	    struct work_report *report);
+/* Free the process table after the last server of a round. */
 void	work_round_end(struct work_round *round);
 
 #endif

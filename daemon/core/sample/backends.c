@@ -321,6 +321,7 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 	const struct work_question question = {
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
+		.port = count->listener_port, .kind = status->kind,
 		.has_runners = backend_traits(status->kind)->has_engines,
 		.in_doubt = ejected ||
 		    is_in_doubt(status, entry->report.percent),

@@ -407,9 +407,9 @@ the_own_connections_of_all_are_left_out_from_each(void)
 	pair_of(server, "127.0.0.1", port_of(server), own[0]);
 	pair_of(server, "127.0.0.1", port_of(server), own[1]);
 	counts[0] = (struct client_count){ &address, 1,
-	    { own[0][0], -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[0][0], -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &address, 1,
-	    { own[1][0], -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[1][0], -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 0);
@@ -437,9 +437,9 @@ a_client_with_the_port_of_our_own_connection_counts(void)
 	addresses[0] = address_of("127.0.0.1", port_of(server));
 	addresses[1] = address_of("127.0.0.1", port_of(other));
 	counts[0] = (struct client_count){ &addresses[0], 1,
-	    { own, -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { own, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &addresses[1], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 1);
@@ -478,7 +478,7 @@ a_server_on_another_machine_is_not_known(void)
 {
 	struct sockaddr_storage addresses[2];
 	struct client_count count = { addresses, 2, { -1, -1 }, 0, 0,
-	    0, 0, 0, 0, 0 };
+	    0, 0, 0, 0, 0, 0 };
 
 	open_clients();
 	CU_ASSERT_TRUE(isnan(counted("192.0.2.1", 11434, -1)));
@@ -522,7 +522,7 @@ many_servers_are_told_apart(void)
 		servers[i] = server_at("127.0.0.1", 0);
 		addresses[i] = address_of("127.0.0.1", port_of(servers[i]));
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 		for (j = 0; j < i % 4; j++)
 			pair_of(servers[i], "127.0.0.1", port_of(servers[i]),
 			    pairs[i][j]);
@@ -549,7 +549,7 @@ more_servers_than_one_look_takes_are_not_known(void)
 	for (i = 0; i <= SOCKET_DIAG_PORTS_MAX; i++) {
 		addresses[i] = address_of("127.0.0.1", 20000 + i);
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
 	}
 	clients_count(clients, counts, SOCKET_DIAG_PORTS_MAX + 1, 0);
 	for (i = 0; i < SOCKET_DIAG_PORTS_MAX; i++)

@@ -256,10 +256,10 @@ a_round_reads_all_processes_once(void)
 		report = look_in(&round, &works[i], inodes[i], getuid());
 		CU_ASSERT_EQUAL(works[i].holder, pids[i]);
 		CU_ASSERT_EQUAL(report.engine_count, 1);
-		CU_ASSERT_EQUAL(round.readings, 1);
+		CU_ASSERT_EQUAL(round.table.readings, 1);
 	}
 	work_round_end(&round);
-	CU_ASSERT_EQUAL(round.readings, 0);
+	CU_ASSERT_EQUAL(round.table.readings, 0);
 	for (i = 0; i < 3; i++)
 		server_end(pids[i]);
 }

@@ -1,0 +1,343 @@
+#include "collect/locate.h"
+
+#include <netinet/tcp.h>
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "collect/forwarder.h"
+#include "collect/holder.h"
+#include "collect/netns.h"
+#include "collect/program.h"
+
+#define AMBIGUOUS	(-1)
+#define NAMESPACES_MAX	256
+
+/* A listening socket, and the network namespace that it is in. */
+struct listen_socket {
+	uint64_t	netns;
+	uint64_t	inode;		/* 0: there is none */
+	uint64_t	cgroup;		/* 0: unknown */
+	uint32_t	uid;
+	uint16_t	port;
+};
+
+/* Combine two results, each of which is a pid, 0 or AMBIGUOUS. */
+static int
+merge_results(int one, int other)
+{
+	if (one == 0 || one == other)
+		return other;
+	return other == 0 ? one : AMBIGUOUS;
+}
+
+static void
+keep_listener(void *context, const struct socket_seen *seen)
+{
+	struct listen_socket *listener = context;
+
+	if (listener->inode != 0 && listener->inode != seen->inode)
+		return;
+	listener->inode = seen->inode;
+	listener->uid = seen->uid;
+	listener->cgroup = seen->cgroup;
+}
+
+/* Find a listener on a port in the network namespace of a process. */
+static struct listen_socket
+find_listener(int pid, uint16_t port)
+{
+	struct listen_socket listener = { .netns = netns_of_process(pid),
+		.port = port };
+
+	(void)netns_visit_sockets(pid, TCP_LISTEN, port, keep_listener,
+	    &listener);
+	return listener;
+}
+
+static void
+read_socket_cgroup(struct listen_socket *listener)
+{
+	struct socket_diag diag;
+
+	if (socket_diag_open(&diag) != 0)
+		return;
+	(void)socket_diag_dump(&diag, 1U << TCP_LISTEN, SOCKET_DIAG_LOCAL,
+	    &listener->port, 1, keep_listener, listener);
+	socket_diag_close(&diag);
+}
+
+/* The id of a cgroup is the inode number of its directory. */
+static bool
+is_in_other_cgroup(int pid, uint64_t cgroup)
+{
+	char text[2048], path[PATH_MAX];
+	struct stat status;
+	const char *line;
+
+	if (cgroup == 0 ||
+	    access("/sys/fs/cgroup/cgroup.controllers", F_OK) != 0 ||
+	    process_read_file(pid, "cgroup", text, sizeof(text)) == 0 ||
+	    (line = strstr(text, "0::/")) == NULL ||
+	    strncmp(line + 3, "/..", 3) == 0)
+		return false;
+	snprintf(path, sizeof(path), "/sys/fs/cgroup%.*s",
+	    (int)strcspn(line + 3, "\n"), line + 3);
+	return stat(path, &status) == 0 && status.st_ino != cgroup;
+}
+
+/*
+ * Decide whether a server whose descriptors are hidden can be the one that
+ * listens.  The port may come from its environment, which is hidden too.
+ */
+static bool
+may_listen(const struct process_stat *process,
+    const struct program_info *program, const struct listen_socket *listener)
+{
+	struct listen_socket usual;
+
+	if (process->uid != listener->uid)
+		return false;
+	if (program->port != 0)
+		return program->port == listener->port;
+	if (is_in_other_cgroup(process->pid, listener->cgroup))
+		return false;
+	if (program->default_port == listener->port)
+		return true;
+	/* If its user listens on the default port, that is probably it. */
+	usual = find_listener(process->pid, program->default_port);
+	return usual.inode == 0 || usual.uid != process->uid;
+}
+
+/* Forked workers inherit both the command line and the listening socket. */
+static bool
+is_forked_worker(const struct process_stat *process,
+    const struct program_info *program)
+{
+	struct program_info parent = program_of_process(process->parent);
+
+	return parent.role == PROGRAM_SERVER && parent.kind == program->kind &&
+	    parent.port == program->port;
+}
+
+/*
+ * Find the server that listens on a socket.  If the listener has no inode, any
+ * server of exactly this kind in its namespace matches.
+ */
+static int
+find_listening_server(const struct process_table *table,
+    const struct listen_socket *listener, enum drover_backend_kind kind)
+{
+	const struct process_stat *process;
+	struct program_info program;
+	int found = 0, holds;
+	size_t i;
+
+	for (i = 0; i < table->count; i++) {
+		process = &table->list[i];
+		if (process->pages == 0 ||
+		    (listener->inode != 0 && process->uid != listener->uid) ||
+		    netns_of_process(process->pid) != listener->netns)
+			continue;
+		program = program_of_process(process->pid);
+		if (program.role != PROGRAM_SERVER ||
+		    is_forked_worker(process, &program))
+			continue;
+		holds = listener->inode == 0 ? program.kind == kind :
+		    holder_holds(process->pid, listener->inode);
+		if (holds == 1 || (holds < 0 &&
+		    program_serves(&program, kind) &&
+		    may_listen(process, &program, listener)))
+			found = merge_results(found, process->pid);
+	}
+	return found;
+}
+
+/* Processes of a rootless container have subordinate uids, but not conmon. */
+static bool
+was_started_by_user(const struct process_table *table,
+    const struct process_stat *process, uint32_t uid)
+{
+	size_t steps;
+
+	for (steps = 0; process != NULL && steps < table->count; steps++) {
+		if (process->uid == uid)
+			return true;
+		process = process_table_find(table, process->parent);
+	}
+	return uid == 0;
+}
+
+/* Return 1 if path is the namespace of the process, 0 if not, -1 if unknown. */
+static int
+is_in_named_netns(int pid, const char *path)
+{
+	struct stat named, actual;
+	char link[64];
+
+	snprintf(link, sizeof(link), "/proc/%d/ns/net", pid);
+	/* Outside the mount namespace of Podman, path is a plain file. */
+	if (path[0] == '\0' || stat(link, &actual) != 0 ||
+	    stat(path, &named) != 0 || named.st_dev != actual.st_dev)
+		return -1;
+	return named.st_ino == actual.st_ino;
+}
+
+/* Check whether the forwarder can lead to the namespace of a process. */
+static bool
+may_forward_to(const struct forwarder *forwarder, int pid)
+{
+	return is_in_named_netns(pid, forwarder->netns) != 0 &&
+	    (forwarder->address[0] == '\0' ||
+	    netns_has_address(pid, forwarder->address)) &&
+	    (forwarder->port == 0 ||
+	    find_listener(pid, forwarder->port).inode != 0);
+}
+
+static bool
+add_namespace(uint64_t *list, size_t *count, uint64_t netns)
+{
+	size_t i;
+
+	for (i = 0; i < *count; i++)
+		if (list[i] == netns)
+			return false;
+	list[(*count)++] = netns;
+	return true;
+}
+
+/*
+ * Return a process in the only other network namespace that the forwarder can
+ * lead to, or 0 or AMBIGUOUS.  Namespaces without a known server count too,
+ * because the backend may be an unknown server in one of them.
+ */
+static int
+find_container(const struct process_table *table,
+    const struct process_stat *owner, const struct forwarder *forwarder,
+    bool descendants_only)
+{
+	uint64_t checked[NAMESPACES_MAX] = { 0, netns_of_process(owner->pid) };
+	const struct process_stat *process;
+	size_t i, count = 2;
+	int found = 0;
+
+	for (i = 0; i < table->count && found != AMBIGUOUS; i++) {
+		process = &table->list[i];
+		if (count == NAMESPACES_MAX)
+			return AMBIGUOUS;
+		if (process->pages == 0 || !(descendants_only ?
+		    process_table_descends(table, process, owner->pid) :
+		    was_started_by_user(table, process, owner->uid)))
+			continue;
+		if (add_namespace(checked, &count,
+		    netns_of_process(process->pid)) &&
+		    may_forward_to(forwarder, process->pid))
+			found = merge_results(found, process->pid);
+	}
+	return found;
+}
+
+static int
+follow_forwarder(const struct process_table *table,
+    const struct process_stat *owner, const struct forwarder *forwarder,
+    enum drover_backend_kind kind)
+{
+	struct listen_socket listener = { 0 };
+	int inside = forwarder->pid;
+
+	/* rootlessport, and pasta with a command, have a child in there. */
+	if (inside == 0)
+		inside = find_container(table, owner, forwarder, true);
+	if (inside == 0 &&
+	    (forwarder->port != 0 || forwarder->netns[0] != '\0'))
+		inside = find_container(table, owner, forwarder, false);
+	if (inside <= 0)
+		return inside;
+	if (forwarder->port == 0)
+		listener.netns = netns_of_process(inside);
+	else if ((listener = find_listener(inside, forwarder->port)).inode == 0)
+		return 0;
+	return find_listening_server(table, &listener, kind);
+}
+
+/*
+ * Follow a process if it forwards the port.  Unless it is known to hold the
+ * socket, a command line must name the port.
+ */
+static int
+find_forwarded_server(const struct process_table *table,
+    const struct process_stat *owner, const struct locate_query *query)
+{
+	const struct process_stat *process;
+	struct forwarder forwarder, inner;
+	int found = 0;
+	size_t i;
+
+	if (!forwarder_read(&forwarder, owner->pid, query->port))
+		return 0;
+	/* Rootless Docker runs a docker-proxy for each port in rootlesskit. */
+	for (i = 0; forwarder.port == 0 && i < table->count; i++) {
+		process = &table->list[i];
+		if (process_table_descends(table, process, owner->pid) &&
+		    forwarder_read(&inner, process->pid, query->port) &&
+		    inner.port != 0)
+			return follow_forwarder(table, process, &inner,
+			    query->kind);
+	}
+	if (forwarder.port != 0 || owner->pid == query->holder)
+		found = follow_forwarder(table, owner, &forwarder, query->kind);
+	/* The port is forwarded, so no server on the host is the backend. */
+	return found == 0 && forwarder.port != 0 ? AMBIGUOUS : found;
+}
+
+/* Try every forwarder that can be the hidden holder of the socket. */
+static int
+find_behind_hidden_holder(const struct process_table *table,
+    const struct locate_query *query, const struct listen_socket *listener)
+{
+	const struct process_stat *process;
+	int found = 0;
+	size_t i;
+
+	for (i = 0; i < table->count; i++) {
+		process = &table->list[i];
+		if (process->uid == query->uid && process->pages > 0 &&
+		    netns_of_process(process->pid) == listener->netns)
+			found = merge_results(found,
+			    find_forwarded_server(table, process, query));
+	}
+	return found;
+}
+
+int
+locate_server(const struct process_table *table,
+    const struct locate_query *query)
+{
+	struct listen_socket listener = { .netns = netns_of_process(getpid()),
+		.inode = query->inode, .uid = query->uid, .port = query->port };
+	const struct process_stat *holder = process_table_find(table,
+	    query->holder);
+	struct program_info program;
+	int found;
+
+	if (holder == NULL) {
+		read_socket_cgroup(&listener);
+		found = find_behind_hidden_holder(table, query, &listener);
+		if (found == 0)
+			found = find_listening_server(table, &listener,
+			    query->kind);
+		return found > 0 ? found : 0;
+	}
+	/* After pids wrap around, the first holder may be a forked worker. */
+	if (program_of_process(holder->parent).role == PROGRAM_SERVER &&
+	    holder_holds(holder->parent, query->inode) == 1)
+		return holder->parent;
+	program = program_of_process(holder->pid);
+	if (program.role == PROGRAM_SERVER)
+		return holder->pid;
+	found = find_forwarded_server(table, holder, query);
+	return found > 0 ? found : 0;
+}

@@ -1,0 +1,31 @@
+/*
+ * Finds the model server behind a listening socket.  The server either holds
+ * the socket or runs in a container to which the holder forwards the port.
+ * If the evidence fits several processes, none of them is reported.
+ */
+#ifndef DROVER_COLLECT_LOCATE_H
+#define DROVER_COLLECT_LOCATE_H
+
+#include <stdint.h>
+
+#include <drover/enums.h>
+
+#include "collect/process_table.h"
+
+struct locate_query {
+	uint64_t		 inode;		/* of the listening socket */
+	uint32_t		 uid;		/* its owner */
+	uint16_t		 port;
+	int			 holder;	/* see holder_of_socket() */
+	enum drover_backend_kind kind;		/* of the backend */
+};
+
+/*
+ * Return the pid of the server, or 0 if no process is known to be it.  The
+ * table must be filled.  This can read the command lines of many processes, so
+ * callers should cache the result.
+ */
+int	locate_server(const struct process_table *table,
+	    const struct locate_query *query);
+
+#endif

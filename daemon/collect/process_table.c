@@ -1,0 +1,177 @@
+#include "collect/process_table.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+size_t
+process_read_file(int pid, const char *name, char *text, size_t size)
+{
+	ssize_t length;
+	char path[96];
+	int fd;
+
+	text[0] = '\0';
+	snprintf(path, sizeof(path), "/proc/%d/%s", pid, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	length = read(fd, text, size - 1);
+	close(fd);
+	if (length <= 0)
+		return 0;
+	text[length] = '\0';
+	return (size_t)length;
+}
+
+bool
+process_read(int pid, struct process_stat *process)
+{
+	uint64_t user, system;
+	struct stat status;
+	char text[1024];
+	const char *rest;
+
+	/* The files of a process that cannot dump core belong to root. */
+	snprintf(text, sizeof(text), "/proc/%d", pid);
+	if (stat(text, &status) != 0 ||
+	    process_read_file(pid, "stat", text, sizeof(text)) == 0)
+		return false;
+	/* The name in parentheses may contain any character. */
+	rest = strrchr(text, ')');
+	if (rest == NULL || sscanf(rest + 1,
+	    " %c %d %*d %*d %*d %*d %*u %*u %*u %*u %*u %" SCNu64 " %" SCNu64
+	    " %*d %*d %*d %*d %*d %*d %" SCNu64 " %*u %" SCNu64,
+	    &process->state, &process->parent, &user, &system,
+	    &process->start_ticks, &process->pages) != 6)
+		return false;
+	process->pid = pid;
+	process->uid = status.st_uid;
+	process->ticks = user + system;
+	return process->state != 'Z';
+}
+
+static bool
+has_prefix(const char *text, const char *const prefixes[])
+{
+	for (; *prefixes != NULL; prefixes++)
+		if (strncmp(text, *prefixes, strlen(*prefixes)) == 0)
+			return true;
+	return false;
+}
+
+int
+process_has_open(int pid, const char *const prefixes[])
+{
+	char path[64], target[64];
+	struct dirent *entry;
+	DIR *directory;
+	ssize_t length;
+	int found = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
+	directory = opendir(path);
+	if (directory == NULL)
+		return -1;
+	while (found == 0 && (entry = readdir(directory)) != NULL) {
+		if (entry->d_name[0] == '.')
+			continue;
+		length = readlinkat(dirfd(directory), entry->d_name, target,
+		    sizeof(target) - 1);
+		if (length > 0) {
+			target[length] = '\0';
+			found = has_prefix(target, prefixes);
+		} else if (errno == EACCES || errno == EPERM)
+			found = -1;
+	}
+	closedir(directory);
+	return found;
+}
+
+static bool
+add_entry(struct process_table *table, const struct process_stat *process)
+{
+	struct process_stat *larger;
+	size_t capacity;
+
+	if (table->count == table->capacity) {
+		capacity = table->capacity * 2 + 256;
+		larger = realloc(table->list, capacity * sizeof(*larger));
+		if (larger == NULL)
+			return false;
+		table->list = larger;
+		table->capacity = capacity;
+	}
+	table->list[table->count++] = *process;
+	return true;
+}
+
+static int
+compare_pids(const void *one, const void *other)
+{
+	const struct process_stat *a = one, *b = other;
+
+	return (a->pid > b->pid) - (a->pid < b->pid);
+}
+
+void
+process_table_fill(struct process_table *table)
+{
+	struct process_stat process;
+	struct dirent *entry;
+	DIR *directory;
+
+	if (table->readings > 0)
+		return;
+	table->readings++;
+	directory = opendir("/proc");
+	if (directory == NULL)
+		return;
+	while ((entry = readdir(directory)) != NULL)
+		if (isdigit((unsigned char)entry->d_name[0]) &&
+		    process_read(atoi(entry->d_name), &process) &&
+		    !add_entry(table, &process))
+			break;
+	closedir(directory);
+	if (table->count > 0)
+		qsort(table->list, table->count, sizeof(*table->list),
+		    compare_pids);
+}
+
+void
+process_table_clear(struct process_table *table)
+{
+	free(table->list);
+	memset(table, 0, sizeof(*table));
+}
+
+const struct process_stat *
+process_table_find(const struct process_table *table, int pid)
+{
+	const struct process_stat wanted = { .pid = pid };
+
+	return table->count == 0 ? NULL : bsearch(&wanted, table->list,
+	    table->count, sizeof(wanted), compare_pids);
+}
+
+bool
+process_table_descends(const struct process_table *table,
+    const struct process_stat *process, int ancestor)
+{
+	size_t steps;
+
+	/* The table is not a snapshot, so a reused pid could form a cycle. */
+	for (steps = 0; process != NULL && steps < table->count; steps++) {
+		if (process->parent == ancestor)
+			return true;
+		process = process_table_find(table, process->parent);
+	}
+	return false;
+}

@@ -1,0 +1,216 @@
+#include "collect/program.h"
+
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "collect/process_table.h"
+
+#define KIND(name)	DROVER_BACKEND_KIND_##name
+
+/*
+ * The name is a pattern for an executable, a Python script or a Python module.
+ * If there is a verb, it must be the first argument.
+ */
+static const struct known_program {
+	const char			*name;
+	const char			*verb;
+	enum program_role		 role;
+	enum drover_backend_kind	 kind;
+	uint16_t			 default_port;
+} known_programs[] = {
+	{ "ollama", "serve", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
+	{ "ollama", "start", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
+	{ "ollama", "runner", PROGRAM_RUNNER, KIND(OLLAMA), 0 },
+	{ "ollama-linux-*", "serve", PROGRAM_SERVER, KIND(OLLAMA), 11434 },
+	{ "ollama-linux-*", "runner", PROGRAM_RUNNER, KIND(OLLAMA), 0 },
+	{ "llama-server", NULL, PROGRAM_SERVER, KIND(LLAMA_SERVER), 8080 },
+	{ "vllm", "serve", PROGRAM_SERVER, KIND(VLLM), 8000 },
+	{ "vllm.entrypoints.*api_server", NULL, PROGRAM_SERVER, KIND(VLLM),
+	    8000 },
+	{ "vllm.entrypoints.cli.main", "serve", PROGRAM_SERVER, KIND(VLLM),
+	    8000 },
+	{ "sglang", "serve", PROGRAM_SERVER, KIND(SGLANG), 30000 },
+	{ "sglang.launch_server", NULL, PROGRAM_SERVER, KIND(SGLANG), 30000 },
+	{ "mlx_lm.server", NULL, PROGRAM_SERVER, KIND(OPENAI), 8080 },
+	{ "mlx_lm", "server", PROGRAM_SERVER, KIND(OPENAI), 8080 },
+};
+
+/* Text in the first argument of a Python helper process. */
+static const char *const helper_marks[] = {
+	"multiprocessing.resource_tracker",
+	"torch/_inductor/compile_worker",
+};
+
+bool
+program_line_read(struct program_line *line, int pid)
+{
+	line->length = process_read_file(pid, "cmdline", line->bytes,
+	    sizeof(line->bytes));
+	return line->length > 0;
+}
+
+const char *
+program_line_next(const struct program_line *line, const char *argument)
+{
+	const char *next = argument + strlen(argument) + 1;
+
+	return next < line->bytes + line->length ? next : NULL;
+}
+
+const char *
+program_line_option(const struct program_line *line, const char *option)
+{
+	const char *argument = line->bytes, *value = NULL;
+	size_t length = strlen(option);
+
+	/* If an option is repeated, the last value applies. */
+	while ((argument = program_line_next(line, argument)) != NULL) {
+		if (strncmp(argument, option, length) != 0)
+			continue;
+		if (argument[length] == '=')
+			value = argument + length + 1;
+		else if (argument[length] == '\0')
+			value = program_line_next(line, argument);
+	}
+	return value;
+}
+
+static const char *
+base_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash == NULL ? path : slash + 1;
+}
+
+uint16_t
+program_parse_port(const char *text)
+{
+	unsigned long port;
+	char *end;
+
+	if (text == NULL)
+		return 0;
+	port = strtoul(text, &end, 10);
+	return *end == '\0' && port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+/* Return the program, or the script, module or code that Python runs. */
+static const char *
+find_target(const struct program_line *line)
+{
+	const char *argument = program_line_next(line, line->bytes);
+
+	if (strncmp(base_name(line->bytes), "python", 6) != 0)
+		return line->bytes;
+	while (argument != NULL && argument[0] == '-') {
+		if (argument[1] == 'm' && argument[2] != '\0')
+			return argument + 2;
+		if (strcmp(argument, "-W") == 0 || strcmp(argument, "-X") == 0)
+			argument = program_line_next(line, argument);
+		if (argument != NULL)
+			argument = program_line_next(line, argument);
+	}
+	return argument != NULL ? argument : line->bytes;
+}
+
+const char *
+program_line_name(const struct program_line *line)
+{
+	return base_name(find_target(line));
+}
+
+static bool
+is_helper(const char *target)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(helper_marks) / sizeof(helper_marks[0]); i++)
+		if (strstr(target, helper_marks[i]) != NULL)
+			return true;
+	return false;
+}
+
+static const struct known_program *
+find_known(const char *path, const char *verb)
+{
+	const struct known_program *known;
+	size_t i;
+
+	for (i = 0; i < sizeof(known_programs) / sizeof(*known); i++) {
+		known = &known_programs[i];
+		if (fnmatch(known->name, base_name(path), 0) == 0 &&
+		    (known->verb == NULL ||
+		    (verb != NULL && strcmp(known->verb, verb) == 0)))
+			return known;
+	}
+	return NULL;
+}
+
+struct program_info
+program_classify(const struct program_line *line, const char *executable)
+{
+	struct program_info program = { .role = PROGRAM_UNKNOWN };
+	const struct known_program *known;
+	const char *target = find_target(line);
+	const char *verb = program_line_next(line, target);
+
+	if (is_helper(target))
+		return (struct program_info){ .role = PROGRAM_HELPER };
+	known = find_known(target, verb);
+	/* The server may have been started through a symbolic link. */
+	if (known == NULL)
+		known = find_known(executable, verb);
+	if (known == NULL)
+		return program;
+	program.role = known->role;
+	program.kind = known->kind;
+	program.default_port = known->default_port;
+	program.port = program_parse_port(program_line_option(line, "--port"));
+	return program;
+}
+
+static struct program_info
+classify_process(int pid)
+{
+	static const char deleted[] = " (deleted)";
+	char link[64], executable[PATH_MAX], *suffix;
+	struct program_line line;
+	ssize_t length;
+
+	if (!program_line_read(&line, pid))
+		return (struct program_info){ .role = PROGRAM_UNKNOWN };
+	snprintf(link, sizeof(link), "/proc/%d/exe", pid);
+	length = readlink(link, executable, sizeof(executable) - 1);
+	executable[length > 0 ? length : 0] = '\0';
+	/* An upgrade replaces the file while the server keeps running. */
+	suffix = strstr(executable, deleted);
+	if (suffix != NULL)
+		*suffix = '\0';
+	return program_classify(&line, executable);
+}
+
+struct program_info
+program_of_process(int pid)
+{
+	struct program_info program = classify_process(pid);
+	struct process_stat process;
+
+	if (program.kind == KIND(LLAMA_SERVER) && process_read(pid, &process) &&
+	    classify_process(process.parent).kind == KIND(OLLAMA))
+		program.role = PROGRAM_RUNNER;
+	return program;
+}
+
+bool
+program_serves(const struct program_info *program,
+    enum drover_backend_kind kind)
+{
+	/* Every known server also has the OpenAI API. */
+	return program->role == PROGRAM_SERVER && (kind == program->kind ||
+	    kind == KIND(UNKNOWN) || kind == KIND(OPENAI));
+}
