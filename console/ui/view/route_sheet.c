@@ -80,7 +80,7 @@ served_state(const struct served *served, struct table_cell *cell)
 		cell_sign(cell, (struct sign){"queue", GLYPH_BUSY,
 		    ROLE_WARNING}, -3);
 	} else if (served->ejected > 0) {
-		cell_sign(cell, (struct sign){"slow", GLYPH_AWAY,
+		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
 		    ROLE_WARNING}, -2);
 	} else if (served->loaded > 0 || served->in_flight > 0) {
 		cell_sign(cell, (struct sign){"ok", GLYPH_GOOD, ROLE_GOOD},
@@ -140,7 +140,7 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
 		cell_sign(cell, (struct sign){"node away", GLYPH_BAD,
 		    ROLE_MAJOR}, -(double)trouble);
 	else if (trouble == TROUBLE_EJECTED)
-		cell_sign(cell, (struct sign){"aside", GLYPH_AWAY,
+		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
 		    ROLE_WARNING}, -(double)trouble);
 	else
 		cell_sign(cell, sign_breaker(row->breaker),
