@@ -109,9 +109,56 @@ lacks_unload(const struct planner_case *asked, bool stuck)
 	    "its droverd cannot end what hangs" : NULL;
 }
 
+/* A server with one engine for each model still responds if an engine hangs. */
+static bool
+is_engine_hung(const struct planner_case *asked)
+{
+	return asked->fault->class == FAULT_BACKEND_STUCK &&
+	    asked->backend.kind != DROVER_BACKEND_KIND_UNKNOWN &&
+	    lacks_unload(asked, true) == NULL;
+}
+
+/* Check whether a repair of this fault has failed or was not wanted. */
+static bool
+has_failed_repair(const struct planner_case *asked)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+		if (plan->fault == asked->fault->id && plan->end_ms != 0 &&
+		    strategy_effect(plan->strategy)->takes !=
+		    STRATEGY_TAKES_NOTHING &&
+		    plan->state != PLAN_STATE_SUCCEEDED &&
+		    plan->state != PLAN_STATE_SUPERSEDED)
+			return true;
+	}
+	return false;
+}
+
+/* Ending the hung engine spares the other models, so it is tried first. */
+static bool
+prefers_unload(const struct planner_case *asked)
+{
+	const struct strategy *strategy;
+	size_t i;
+
+	if (!is_engine_hung(asked) || has_failed_repair(asked))
+		return false;
+	for (i = 0; i < PLANNER_ARMS_MAX &&
+	    (strategy = strategy_for(FAULT_BACKEND_STUCK, i)) != NULL; i++)
+		if (strategy->number == STRATEGY_MODEL_UNLOAD)
+			return asked->bars[i] == NULL &&
+			    policy_allows(&asked->policy, strategy->name);
+	return false;
+}
+
 static const char *
 lacks_restart(const struct planner_case *asked)
 {
+	if (prefers_unload(asked))
+		return "unloading the hung model is tried first";
 	return asked->backend.state == DROVER_BACKEND_STATE_LOADING ?
 	    "it loads its model just now" : NULL;
 }
@@ -141,6 +188,8 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 		why = lacks_unload(asked, false);
 		return why == NULL ? lacks_restart(asked) : why;
 	case STRATEGY_QUARANTINE:
+		return is_engine_hung(asked) ? "the routers already isolate "
+		    "the hung model" : lacks_others(asked);
 	case STRATEGY_TUNE:
 		return lacks_others(asked);
 	case STRATEGY_FAILOVER:
@@ -275,21 +324,20 @@ steps_restart(const struct planner_case *asked, struct planner_plan *plan,
 	add_undo(plan, OPERATION_RELEASE, held);
 }
 
-/* Its server stays, with the models of other runners once they are back. */
+/*
+ * The backend is not quarantined, so that its other models stay in service.
+ * The routers isolate a hung model until its engine is gone.
+ */
 static void
 steps_reload(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t held = add(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
-	    fault->node, fault->target), i;
+	size_t i;
 
 	steps_unload(asked, plan);
 	for (i = 0; i < asked->model_count; i++)
 		(void)add_with(plan, OPERATION_MODEL_LOAD, fault,
 		    asked->models[i]);
-	(void)add(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE, fault->node,
-	    fault->target);
-	add_undo(plan, OPERATION_RELEASE, held);
 }
 
 /* Whoever leads goes on doing so until another does. */

@@ -434,14 +434,12 @@ a_runner_that_hangs_goes_without_a_restart(void)
 
 	asked.policy.allow = "model.unload";
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	CU_ASSERT_EQUAL_FATAL(made.step_count, 7);
-	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_QUARANTINE);
-	CU_ASSERT_EQUAL(made.steps[1].operation, OPERATION_MODEL_UNLOAD);
-	CU_ASSERT_STRING_EQUAL(made.steps[1].argument,
+	CU_ASSERT_EQUAL_FATAL(made.step_count, 4);
+	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_MODEL_UNLOAD);
+	CU_ASSERT_STRING_EQUAL(made.steps[0].argument,
 	    "llama3:70b by-force");
-	CU_ASSERT_EQUAL(made.steps[3].operation, OPERATION_MODEL_LOAD);
-	CU_ASSERT_STRING_EQUAL(made.steps[3].argument, "llama3:70b");
-	CU_ASSERT_EQUAL(made.steps[5].operation, OPERATION_RELEASE);
+	CU_ASSERT_EQUAL(made.steps[2].operation, OPERATION_MODEL_LOAD);
+	CU_ASSERT_STRING_EQUAL(made.steps[2].argument, "llama3:70b");
 	/* Not where an older effector would, nor a server that is silent. */
 	asked.backend.repair = DROVER_REPAIR_UNKNOWN;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
