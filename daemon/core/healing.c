@@ -194,7 +194,8 @@ start_healer(struct core *core)
 		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
 		.backends = publisher_table(publisher,
 		    DROVER_TABLE_BACKEND),
-		.models = publisher_table(publisher, DROVER_TABLE_MODEL) };
+		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
+		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE) };
 	healer->config = core->config;
 	healer->node = core->name;
 	healer->calls = (struct healer_calls){ .look_soon = core_look_soon,

@@ -77,6 +77,7 @@ serving_of(struct core *core)
 		    DROVER_TABLE_BACKEND),
 		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
 		.shared = core->shared.model,
+		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
 	};
 }
 

@@ -24,7 +24,8 @@ add_library(drover-router-room STATIC access.c admission.c answer_inference.c
 	confine.c contexts.c core.c core_image.c cors.c dispatch.c endpoint.c
 	dispatch_error.c
 	errand.c exchange.c feed.c files.c former.c forward.c forward_answer.c
-	forward_request.c forward_resume.c grants.c handlers.c journal.c load.c
+	forward_request.c forward_resume.c forward_stall.c grants.c handlers.c
+	journal.c load.c
 	metrics.c newcomer.c origin.c peer_socket.c request.c resolve.c rest.c
 	scope.c show.c spread.c table.c table_make.c thread_job.c translated.c
 	upload.c upstream.c websocket.c worker.c)

@@ -456,16 +456,30 @@ dispatch_is_lost(struct forward *forward, bool began,
 		tell_answer(forward);
 		forward->held = forward->paused;
 		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
-	} else if (ticket_hangs(dispatch->schedule, forward->ticket, now_ms)) {
-		*outcome = TICKET_HUNG;
+	} else if (ticket_is_lost(dispatch->schedule, forward->ticket,
+	    now_ms)) {
+		*outcome = TICKET_MOVED;
 		lost = true;
 	} else {
-		*outcome = TICKET_MOVED;
-		lost = ticket_is_lost(dispatch->schedule, forward->ticket,
+		*outcome = TICKET_HUNG;
+		lost = ticket_hangs(dispatch->schedule, forward->ticket,
 		    now_ms);
 	}
 	uv_mutex_unlock(&dispatch->mutex);
 	return lost;
+}
+
+bool
+dispatch_is_stalled(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	bool stalled;
+
+	uv_mutex_lock(&dispatch->mutex);
+	stalled = ticket_is_stalled(dispatch->schedule, forward->ticket,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return stalled;
 }
 
 bool

@@ -131,6 +131,8 @@ void	dispatch_began(struct forward *forward);
    began: ticket_goes_on() instead, and false. */
 bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
+/* As ticket_is_stalled(). */
+bool	dispatch_is_stalled(struct forward *forward);
 /* As schedule_hangs(), of the backend that it was sent to. */
 bool	dispatch_hangs(struct forward *forward);
 /* As ticket_progress_ms(). */

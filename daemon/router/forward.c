@@ -505,6 +505,14 @@ is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 	    forward->ticket->node);
 }
 
+static bool
+is_stalled(struct forward *forward, uint64_t stalled_ms)
+{
+	return stalled_ms >= LOST_MS && !forward->direct && !forward->paused &&
+	    (forward->request->begun || forward->tail_bytes > 0) &&
+	    dispatch_is_stalled(forward);
+}
+
 void
 forward_look(struct forward *forward)
 {
@@ -542,6 +550,10 @@ forward_look(struct forward *forward)
 	if (is_on_lost_node(forward, silent_ms) || upstream_is_dead(outgoing)) {
 		upstream_stop(outgoing);
 		forward_failed(forward, false, "its node is unreachable");
+		return;
+	}
+	if (is_stalled(forward, stalled_ms)) {
+		forward_stalled(forward);
 		return;
 	}
 	if (forward->paused)

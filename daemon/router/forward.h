@@ -36,6 +36,13 @@ struct resume;
 struct usage_filter;
 struct worker;
 
+/* How an error can be added to a response that has stalled. */
+enum forward_stall {
+	FORWARD_STALL_NONE,	/* it has not stalled, or must be cut */
+	FORWARD_STALL_LINES,	/* as a line of JSON */
+	FORWARD_STALL_EVENTS	/* as a server-sent event */
+};
+
 struct forward {
 	/* First what each token needs, and each sweep: see struct request. */
 	struct request	*request;
@@ -68,6 +75,7 @@ struct forward {
 	bool		 asks;		/* resume_question(), */
 	bool		 open;		/* and that was the answer */
 	bool		 keyless;	/* it refuses the key of drover */
+	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
 	uint32_t	 earlier;	/* tokens of other backends */
 	unsigned int	 kind;		/* of the backend: SCHEDULE_OLLAMA */
@@ -120,6 +128,11 @@ void	forward_failed(struct forward *forward, bool unreached,
 	    const char *why);
 /* Nobody goes on with it. */
 void	forward_break_off(struct forward *forward, const char *why);
+/* forward_stall.c: give up on a response whose backend is hung. */
+void	forward_stalled(struct forward *forward);
+/* End a stalled stream with an error in the format of its API.  Returns false
+   if the response has not stalled or cannot carry an error. */
+bool	forward_report_stall(struct forward *forward);
 /* Tokens of this backend alone. */
 uint32_t forward_made(const struct forward *forward);
 

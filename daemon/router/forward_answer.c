@@ -454,6 +454,8 @@ forward_break(struct forward *forward)
 		request_end(request);
 		return;
 	}
+	if (request->translation == NULL && forward_report_stall(forward))
+		return;
 	if (request->translation == NULL ||
 	    !translator_has_errors(request->translation)) {
 		client_cut(request->client);

@@ -141,6 +141,7 @@ make_backend(struct schedule_backend *made,
 	made->canary_ms = row->canary == DROVER_CANARY_GOOD ?
 	    monotonic_ms(row->canary_ended) : INT64_MIN;
 	made->doubtful = failed_canary(row);
+	made->doubt_ms = monotonic_ms(row->canary_ended);
 	made->silent = made->ill = row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
@@ -201,21 +202,44 @@ backend_of(const struct core_image *image, const struct drover_fault_row *fault)
 	return core_image_backend(image, node, name);
 }
 
-/* The backends with such a fault. */
+/* Check whether a model of the backend has that health in its route. */
+static bool
+has_route(const struct core_image *image,
+    const struct drover_backend_row *backend, enum drover_health health)
+{
+	const struct drover_route_row *route;
+	size_t i;
+
+	for (i = 0; (route = table_rows_at(&image->routes, i)) != NULL; i++)
+		if (route->health == health &&
+		    strcmp(route->backend, backend->name) == 0 &&
+		    strcmp(route->node, backend->node) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * The routes say which models are hung, and they follow a repair sooner than
+ * the fault does.  The fault applies to the whole backend only if no route is
+ * healthy, which includes nodes that are too old to report it.
+ */
 static void
 mark_ill(struct schedule_backend *backends, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
 	const struct drover_fault_row *fault;
+	bool stuck;
 	size_t i;
 
 	for (i = 0; (fault = table_rows_at(&image->faults, i)) != NULL; i++) {
 		row = is_illness(fault) ? backend_of(image, fault) : NULL;
-		if (row == NULL)
+		stuck = strcmp(fault->class, "backend.stuck") == 0;
+		if (row == NULL ||
+		    (stuck && has_route(image, row, DROVER_HEALTH_OK)))
 			continue;
 		backends[row - rows].ill = true;
-		if (strcmp(fault->class, "backend.stuck") == 0)
+		if (stuck)
 			backends[row - rows].hang = table_hang(fault, row);
 	}
 }
@@ -227,6 +251,7 @@ add_route(struct schedule_model *made, const struct drover_route_row *route)
 	made->limit = route->limit > 0 ? (unsigned int)route->limit : 0;
 	made->in_flight = route->in_flight > 0 ?
 	    (unsigned int)route->in_flight : 0;
+	made->hung = route->health == DROVER_HEALTH_HUNG;
 	made->open = route->breaker == DROVER_BREAKER_OPEN;
 	made->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;
 	if (strcmp(route->tuned_affinity, "none") == 0)

@@ -14,7 +14,9 @@ rank(const struct candidate *candidate, const struct balance *balance)
 	if (balance->policy == SCHEDULE_AUTO && !balance->spreads)
 		value = candidate->loaded ? 3 : candidate->loading ? 2 :
 		    candidate->fits;
-	return 2 * value + (balance->zone && candidate->near);
+	/* With auto, lag is no reason to load the model a second time. */
+	return 4 * value + 2 * !candidate->lags +
+	    (balance->zone && candidate->near);
 }
 
 /* Puts those of the best rank first, and says how many they are. */

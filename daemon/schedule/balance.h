@@ -1,6 +1,8 @@
 /*
  * Which of the backends that have a free slot gets a request.
  *
+ * Every policy prefers a backend that is responding to one that lags.
+ *
  * auto prefers, in this order: where the model is loaded (residency, not
  * occupancy), or is being loaded, or has memory for it; the zone, if that is
  * wanted; where the chat was, while it has a free slot.  A new prompt
@@ -36,6 +38,7 @@ struct candidate {
 	float		tpot_ms;	/* 0: not known */
 	bool		loaded;
 	bool		loading;	/* asked for there, and not loaded */
+	bool		lags;		/* silence_lags() */
 	bool		fits;		/* there is memory free for it */
 	bool		near;		/* in the zone of the router */
 	uint8_t		draws;		/* enum schedule_affinity */

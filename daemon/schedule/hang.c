@@ -54,11 +54,23 @@ engine_hangs(const struct sched_route *route, const struct ticket *ticket,
 	    is_kept_waiting(route, ticket, now_ms);
 }
 
+/* A request that arrived after the verdict may be loading a new engine. */
+static bool
+model_hangs(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	return route_is_hung(route) && (ticket->route != route ||
+	    !ticket->cold || ticket->given_ms < route->hung_ms ||
+	    route->backend->silent ||
+	    now_ms - ticket->given_ms > route_load_ms(route));
+}
+
 static bool
 hangs_for(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	return answers_nobody(route->backend, now_ms) ||
+	return model_hangs(route, ticket, now_ms) ||
+	    answers_nobody(route->backend, now_ms) ||
 	    engine_hangs(route, ticket, now_ms);
 }
 
@@ -81,16 +93,37 @@ ticket_is_in_vain(const struct sched_model *model,
 	    ticket_meets_only(model, ticket, hangs_for, now_ms);
 }
 
-/* One that another router sent here by name is its own to end. */
+/*
+ * A pinned request is normally ended by the router that sent it.  On a hung
+ * model it is ended here too, because Ollama cannot unload a model while a
+ * request for it is open.
+ */
 bool
 ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
 
-	return ticket->state == TICKET_RUNS && !ticket->began &&
-	    !ticket_is_pinned(ticket) && ticket_is_in_vain(route->model,
-	    ticket, schedule_now(schedule, now_ms));
+	if (ticket->state != TICKET_RUNS || ticket->began)
+		return false;
+	now_ms = schedule_now(schedule, now_ms);
+	if (model_hangs(route, ticket, now_ms))
+		return now_ms - ticket->asked_ms >= HUNG_MS;
+	return !ticket_is_pinned(ticket) &&
+	    ticket_is_in_vain(route->model, ticket, now_ms);
+}
+
+bool
+ticket_is_stalled(struct schedule *schedule, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct sched_route *route = ticket->route;
+
+	if (ticket->state != TICKET_RUNS)
+		return false;
+	now_ms = schedule_now(schedule, now_ms);
+	return model_hangs(route, ticket, now_ms) ||
+	    answers_nobody(route->backend, now_ms);
 }
 
 enum ticket_state

@@ -64,7 +64,7 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 	second->trial = false;
 	second->queued_ms = now_ms;
 	offer = schedule_offer(schedule, model, second, now_ms);
-	if (offer.route == NULL || !offer.route->loaded ||
+	if (offer.route == NULL || !offer.route->loaded || !offer.well ||
 	    !retry_spend(&model->retry, first->prompt_tokens, false, now_ms))
 		return false;
 	model->hedges -= 1;

@@ -12,6 +12,7 @@
 #define BUSY_MORE_MS	200
 #define TOKENS_MS	100
 #define READ_AT_ONCE	64	/* tokens of a prompt, for one that is made */
+#define OVERDUE_FACTOR	3	/* of the normal wait */
 #define SILENT_FACTOR	4	/* of the time to the first token: too long */
 
 void
@@ -193,7 +194,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 		model->caller_turn = ticket->turn;
 	ticket->trial = route->guarded && breaker_take(&route->breaker);
 	ticket->free_retry = ticket->trial || route->half_open;
-	if (ticket->free_retry || failure_is_confirmed(route))
+	if (ticket->free_retry || failure_is_confirmed(route) ||
+	    route_is_hung(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
 	ticket->here = route->here;
@@ -248,18 +250,18 @@ hear_answer(struct sched_route *route, int64_t now_ms)
 /* A route without a history of its own is compared with the slowest replica. */
 static int64_t
 overdue_ms(const struct sched_route *route,
-    const struct silence_request *request)
+    const struct silence_request *request, double factor)
 {
 	const struct sched_model *model = route->model;
 	int64_t other_ms, most_ms = silence_overdue_ms(&route->silence,
-	    request);
+	    request, factor);
 	uint32_t i;
 
 	if (most_ms > 0)
 		return most_ms;
 	for (i = 0; i < model->count; i++) {
 		other_ms = silence_overdue_ms(&model->routes[i]->silence,
-		    request);
+		    request, factor);
 		if (most_ms < other_ms)
 			most_ms = other_ms;
 	}
@@ -269,7 +271,8 @@ overdue_ms(const struct sched_route *route,
 /*
  * Check whether the request has waited much longer than normal.  The time
  * until another client last received a byte does not count, and neither does
- * a request that had to load the model.
+ * a request that had to load the model.  Waits that do not overlap add up, so
+ * each of them only has to be longer than normal.
  */
 static bool
 is_overdue(const struct sched_route *route, const struct ticket *ticket,
@@ -280,7 +283,9 @@ is_overdue(const struct sched_route *route, const struct ticket *ticket,
 
 	if (ticket->cold || waited_ms <= SILENCE_MIN_MS)
 		return false;
-	limit_ms = overdue_ms(route, request);
+	limit_ms = overdue_ms(route, request,
+	    ticket->given_ms >= route->silence.abandoned_ms ? 1 :
+	    OVERDUE_FACTOR);
 	return limit_ms > 0 && waited_ms > limit_ms;
 }
 

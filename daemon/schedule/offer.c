@@ -27,6 +27,7 @@ struct scan {
 	const struct breaker_rules *breaker;
 	int64_t			 now_ms;
 	bool			 outliers;	/* they are better than none */
+	bool			 hung;		/* even hung ones are */
 	bool			 loading;	/* it is, somewhere */
 	bool			 soon;		/* it may be, within a second */
 	bool			 abroad;	/* other clusters alone */
@@ -123,6 +124,22 @@ is_full_abroad(const struct sched_route *route)
 	    (int)backend->slots;
 }
 
+/*
+ * A request for a hung model can block the other models of an Ollama, so the
+ * router of its node keeps such requests in the queue.  An occasional trial
+ * gets through, in case nothing else would show that the model has recovered.
+ */
+static bool
+is_quarantined(const struct sched_route *route, int64_t now_ms)
+{
+	int64_t since_ms = route->tried_ms > route->hung_ms ? route->tried_ms :
+	    route->hung_ms;
+
+	return route->here && route->backend->has_unhung &&
+	    route_is_hung(route) &&
+	    (route->in_flight > 0 || now_ms - since_ms < TRIAL_MS);
+}
+
 static void
 consider(struct scan *scan, struct sched_route *route)
 {
@@ -143,11 +160,15 @@ consider(struct scan *scan, struct sched_route *route)
 		later(offer, route->failure->until_ms);
 		return;
 	}
+	if (!scan->hung && route_is_hung(route))
+		return;
 	if (route->open || breaker_holds(scan, route) || (!scan->outliers &&
 	    (route->ejected || route->ill ||
 	    route_is_silent(route, scan->now_ms))))
 		return;
 	offer->hopeful = true;
+	if (scan->hung && is_quarantined(route, scan->now_ms))
+		return;
 	scan->loading |= loading;
 	limit = route_limit(route);
 	if (route->busy_ms > scan->now_ms)
@@ -158,6 +179,8 @@ consider(struct scan *scan, struct sched_route *route)
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
 			.loaded = route->loaded,
+			.lags = route->in_flight > 0 &&
+			    silence_lags(&route->silence, scan->now_ms),
 			.loading = loading, .draws = route->draws,
 			.fits = route->fits, .near = route->near
 		};
@@ -369,7 +392,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	scan.breaker = &schedule->breaker;
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.abroad = false;
-	scan.outliers = ticket_is_pinned(ticket);
+	scan.outliers = scan.hung = ticket_is_pinned(ticket);
 	if (scan_for_trial(&scan, model)) {
 		offer.route = scan.choices[0].route;
 		offer.reason = BALANCE_TRIAL;
@@ -380,6 +403,11 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	offer.well = offer.hopeful || scan.count > 0;
 	if (!offer.well && offer.in_service && !scan.outliers) {
 		scan.outliers = true;
+		scan_all(&scan, model, balance.random);
+	}
+	if (!offer.hopeful && model->hangs && !scan.hung &&
+	    ticket->tries == 0) {
+		scan.hung = true;
 		scan_all(&scan, model, balance.random);
 	}
 	add_abroad(&offer, &abroad);

@@ -182,6 +182,13 @@ route_is_abandoned(const struct sched_route *route)
 	return route->loaded && silence_is_ejected(&route->silence);
 }
 
+/* A verdict is not withdrawn while the core of its node is not running. */
+bool
+route_is_hung(const struct sched_route *route)
+{
+	return route->hung_ms != 0 && route->answered_ms <= route->hung_ms;
+}
+
 static void
 free_place(struct sched_route *route)
 {

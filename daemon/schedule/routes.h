@@ -38,7 +38,10 @@ struct backend {
 	bool		abroad;
 	uint64_t	requests, failures;	/* of abroad: all models */
 	bool		returns;	/* was out of service until now */
-	bool		ill;		/* or doubtful */
+	bool		ill;
+	bool		doubtful;	/* a canary failed, cause unknown */
+	bool		has_unhung;	/* one of its models is not hung */
+	int64_t		verdict_ms;	/* one of its models was hung, last */
 	bool		silent;		/* as the table says */
 	enum schedule_hang hang;	/* likewise */
 	int64_t		hangs_ms;	/* as badly as now, since then */
@@ -97,7 +100,7 @@ struct sched_route {
 	bool		open;		/* the breaker of its own router */
 	bool		guarded;	/* ask the breaker and failure.h */
 	bool		ejected;		/* an outlier */
-	bool		ill;		/* the backend is */
+	bool		ill;		/* the backend is, or this is hung */
 	bool		half_open;	/* as its own router says */
 	bool		crowded;	/* others would have to leave for it */
 	bool		abroad;		/* in another cluster */
@@ -122,6 +125,7 @@ struct sched_route {
 	struct prompt_speed prompt;
 	struct silence	silence;
 	int64_t		answered_ms;	/* a byte of an answer came last */
+	int64_t		hung_ms;	/* judged hung since then; 0: not */
 	struct sense	sense;
 	struct blame	*blame;		/* NULL: it has answered none */
 	struct failure	*failure;	/* NULL: no error since a success */
@@ -204,6 +208,8 @@ int64_t	route_load_ms(const struct sched_route *route);
 bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
 /* Check whether clients gave up on it, and it has not recovered since. */
 bool	route_is_abandoned(const struct sched_route *route);
+/* Check whether it has been judged hung, and has not responded since. */
+bool	route_is_hung(const struct sched_route *route);
 
 /* NULL: there is none. */
 struct sched_model *routes_model(const struct routes *routes,

@@ -77,7 +77,12 @@ take_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->listed = true;
 	backend->in_service = given->in_service;
 	backend->leaves = given->leaves;
-	backend->ill = given->ill || given->doubtful;
+	backend->ill = given->ill;
+	/* A canary that failed on a hung model says nothing about the other
+	   models, or about that model after its repair. */
+	backend->doubtful = given->doubtful && (backend->verdict_ms == 0 ||
+	    given->doubt_ms > backend->verdict_ms);
+	backend->has_unhung = false;
 	backend->silent = given->silent;
 	if (backend->hang == SCHEDULE_HANGS_NOT)
 		backend->found_ms = now_ms;
@@ -87,7 +92,7 @@ take_backend(struct backend *backend, const struct schedule_backend *given,
 	if (given->canary_ms > backend->answered_ms)
 		backend->answered_ms = given->canary_ms;
 	backend->recovers = backend->ailing_ms != 0 && given->in_service &&
-	    !backend->ill;
+	    !backend->ill && !backend->doubtful;
 	if (given->in_service && !given->ill)
 		backend->ailing_ms = 0;
 	else if (backend->ailing_ms == 0)
@@ -143,6 +148,26 @@ route_load_ms(const struct sched_route *route)
 	return LOAD_LEAST_MS + 2 * (int64_t)route->silence.load_ms;
 }
 
+/* When a hang ends, the back-off that it caused must not delay the return. */
+static void
+update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
+{
+	if (hung) {
+		route->backend->verdict_ms = now_ms;
+		if (route->hung_ms == 0)
+			route->hung_ms = now_ms;
+		return;
+	}
+	route->backend->has_unhung = true;
+	if (route->hung_ms == 0)
+		return;
+	route->hung_ms = 0;
+	silence_heard(&route->silence, now_ms);
+	breaker_proved(&route->breaker, now_ms, now_ms);
+	outlier_proved(&route->outlier, now_ms);
+	route->ejected = false;
+}
+
 static void
 take_place(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
@@ -154,7 +179,8 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 	route->kind = (uint8_t)backend->kind;
 	route->in_service = backend->in_service;
 	route->leaves = backend->leaves;
-	route->ill = backend->ill;
+	update_verdict(route, given->hung, now_ms);
+	route->ill = backend->ill || backend->doubtful || route_is_hung(route);
 	route->here = backend->here;
 	route->abroad = backend->abroad;
 	route->near = backend->near;
@@ -258,7 +284,8 @@ arrange(struct routes *routes, struct sched_route **order)
 			continue;
 		model = route->model;
 		model->count++;
-		model->hangs |= route->backend->hang != SCHEDULE_HANGS_NOT;
+		model->hangs |= route->backend->hang != SCHEDULE_HANGS_NOT ||
+		    route->hung_ms != 0;
 		if (!route->abroad)
 			model->kinds |= route->kind;
 		if (!route->in_service)

@@ -193,7 +193,7 @@ schedule_kinds(const struct schedule *schedule, const char *name)
 static bool
 is_hung(const struct sched_route *route, int64_t now_ms)
 {
-	return route->backend->ailing_ms != 0 ||
+	return route->backend->ailing_ms != 0 || route_is_hung(route) ||
 	    (route_is_abandoned(route) && (route->ill ||
 	    route_is_silent(route, now_ms)));
 }

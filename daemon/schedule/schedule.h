@@ -113,6 +113,7 @@ struct schedule_backend {
 	double		memory_free;	/* bytes for models; NaN: not known */
 	int64_t		canary_ms;	/* when it last generated well, of this
 					   clock; INT64_MIN: not known */
+	int64_t		doubt_ms;	/* when the failed canary was sent */
 };
 
 /* A model that a backend has. */
@@ -121,6 +122,7 @@ struct schedule_model {
 	uint32_t	backend;	/* index of those given with it */
 	bool		loaded;
 	bool		leaving;	/* it is not to be loaded there again */
+	bool		hung;		/* its node has judged it hung */
 	enum schedule_affinity draws;
 	uint32_t	digest;		/* a hash of it; 0: not known */
 	double		size;		/* bytes of memory; NaN: not known */
@@ -313,7 +315,8 @@ bool	schedule_hangs(struct schedule *schedule, const char *node,
 	    const char *backend, int64_t now_ms);
 /*
  * Each backend that could answer it hangs, and it has waited for long enough:
- * it is to be ended as TICKET_HUNG, and is refused.
+ * it is to be ended as TICKET_HUNG, and is refused.  The same holds for a
+ * request on a hung model that cannot move, so call ticket_is_lost() first.
  */
 bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
@@ -324,6 +327,10 @@ bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 bool	schedule_load_error(struct schedule *schedule,
 	    const struct ticket *ticket, struct ticket_error *error,
 	    int64_t now_ms);
+/* Check whether a response that has begun will not continue, because its
+   backend or its model there is known to be hung. */
+bool	ticket_is_stalled(struct schedule *schedule,
+	    const struct ticket *ticket, int64_t now_ms);
 /* Return when its backend last sent any client a response byte for its model,
    or 0 if it never has or the ticket is not running. */
 int64_t	ticket_progress_ms(const struct ticket *ticket);
@@ -373,6 +380,7 @@ struct schedule_route {
 	bool		ejected;
 	bool		abandoned;	/* ejected because clients gave up */
 	bool		silent, ill;	/* others are preferred */
+	bool		hung;
 	bool		abroad;
 	int64_t		since_ms;
 	char		message[96];

@@ -47,6 +47,9 @@ say_state(const struct sched_route *route, struct schedule_route *row,
 	if (row->error[0] != '\0' && row->breaker == DROVER_BREAKER_CLOSED)
 		snprintf(row->message, size, "every request fails: %.74s",
 		    row->error);
+	else if (row->hung)
+		snprintf(row->message, size,
+		    "the model is hung; ejected until it is repaired");
 	else if (row->breaker == DROVER_BREAKER_OPEN)
 		snprintf(row->message, size, "it failed; next trial in %.1f s",
 		    (double)(breaker->until_ms - now_ms) / 1000);
@@ -93,6 +96,11 @@ schedule_route(const struct schedule *schedule, size_t index,
 		row->ejected = true;
 		row->since_ms = route->silence.heard_ms;
 	}
+	row->hung = route_is_hung(route);
+	if (row->hung && route->requests > 0 && !row->ejected) {
+		row->ejected = true;
+		row->since_ms = route->hung_ms;
+	}
 	row->ill = route->ill;
 	row->abroad = route->abroad;
 	row->silent = route_is_silent(route, now_ms);
@@ -126,7 +134,7 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 		return false;
 	route = schedule->routes.routes.at[index];
 	if (route->guarded || route->ejected || route_is_abandoned(route) ||
-	    (route->requests > 0 &&
+	    (route->loaded && route->hung_ms != 0) || (route->requests > 0 &&
 	    (route->ill || route_is_silent(route, now_ms))))
 		*standing = SCHEDULE_TROUBLED;
 	else if (route->in_flight > 0)

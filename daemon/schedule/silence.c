@@ -114,15 +114,16 @@ silence_answered(struct silence *silence,
  */
 int64_t
 silence_overdue_ms(const struct silence *silence,
-    const struct silence_request *request)
+    const struct silence_request *request, double factor)
 {
 	const struct silence_baseline *baseline =
 	    &silence->baseline[request->whole];
-	double by_speed, by_length = 3 * (double)baseline->took_ms;
+	double by_speed, by_length = factor * (double)baseline->took_ms;
 
 	if (baseline->took_ms == 0)
 		return 0;
-	by_speed = by_length + 2 * prompts_ms(silence, request->prompt_tokens);
+	by_speed = by_length +
+	    fmin(factor, 2) * prompts_ms(silence, request->prompt_tokens);
 	by_length *= fmax(1, request->prompt_tokens /
 	    fmax(1, (double)baseline->prompt_tokens));
 	return (int64_t)fmax(SILENCE_MIN_MS, fmin(by_speed, by_length));
@@ -145,6 +146,7 @@ silence_abandoned(struct silence *silence, int64_t given_ms, int64_t now_ms)
 		silence->failed_trials++;
 	if (silence->abandoned < SILENCE_ABANDONED_MAX)
 		silence->abandoned++;
+	silence->abandoned_ms = now_ms;
 	silence->gone |= silence->abandoned == SILENCE_ABANDONED_MAX;
 	silence->trial_ms = now_ms + trial_pause_ms(silence);
 }
@@ -174,6 +176,12 @@ silence_heard(struct silence *silence, int64_t now_ms)
 	silence->heard_ms = now_ms;
 	silence->gone = false;
 	silence->abandoned = silence->failed_trials = 0;
+}
+
+bool
+silence_lags(const struct silence *silence, int64_t now_ms)
+{
+	return now_ms - silence->heard_ms > SILENCE_LAG_MS;
 }
 
 int64_t

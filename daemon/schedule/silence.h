@@ -33,6 +33,7 @@
 #define SILENCE_TRIAL_MS	policy_time(30000)
 #define SILENCE_TRIAL_MAX_MS	policy_time(300000)
 #define SILENCE_ABANDONED_MAX	3
+#define SILENCE_LAG_MS		8000
 /* Its requests go elsewhere after twice as long, and this. */
 #define SILENCE_LOST_MS		10000
 
@@ -53,6 +54,7 @@ struct silence {
 		float	took_ms;	/* 0: no response yet */
 		float	prompt_tokens;
 	}		baseline[2];
+	int64_t		abandoned_ms;	/* when the last one gave up */
 	uint8_t		abandoned;	/* requests in a row */
 	uint8_t		failed_trials;	/* in a row */
 	bool		gone;		/* all left it while it was silent */
@@ -74,11 +76,11 @@ void	silence_answered(struct silence *silence,
 void	silence_left(struct silence *silence,
 	    const struct silence_request *request, int64_t now_ms);
 /*
- * Return how long a client must have waited for its disconnect to count against
- * the route, or 0 if the route has not yet served such a request.
+ * Return the given multiple of the normal wait for such a request, or 0 if the
+ * route has not yet served one.
  */
 int64_t	silence_overdue_ms(const struct silence *silence,
-	    const struct silence_request *request);
+	    const struct silence_request *request, double factor);
 /* Record that the client of an overdue request, sent at given_ms, gave up.
    Call this before silence_left(). */
 void	silence_abandoned(struct silence *silence, int64_t given_ms,
@@ -88,6 +90,12 @@ bool	silence_is_ejected(const struct silence *silence);
 /* A byte of any answer came, or it has shown otherwise that it works. */
 void	silence_heard(struct silence *silence, int64_t now_ms);
 
+/*
+ * Check whether a route that has requests has sent nothing for SILENCE_LAG_MS.
+ * Long healthy work looks the same, so this only decides between replicas that
+ * both have a free slot.
+ */
+bool	silence_lags(const struct silence *silence, int64_t now_ms);
 /* It is not silent before that time, unless something is told it. */
 int64_t	silence_begins_ms(const struct silence *silence);
 bool	silence_lasts(const struct silence *silence, int64_t now_ms);

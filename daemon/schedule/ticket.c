@@ -465,6 +465,11 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    ticket->tries == sizeof(ticket->tried) / sizeof(ticket->tried[0]))
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
+	if (route_is_hung(route)) {
+		other.tried[other.tries++] = route->id;
+		return schedule_offer(schedule, route->model, &other,
+		    now_ms).hopeful;
+	}
 	if (is_passed(route, ticket, now_ms) &&
 	    offers_another(schedule, ticket, now_ms))
 		return true;

@@ -21,6 +21,7 @@ struct site {
 	const struct drover_backend_row	*backend;
 	const struct drover_node_row	*node;
 	bool				 has;	/* or is to get it */
+	bool				 hung;	/* any of its models */
 };
 
 /* Of all models: fault_tolerance of drover.conf(5). */
@@ -38,8 +39,9 @@ struct aim {
 };
 
 struct sites {
-	struct site	*list;
-	size_t		 count;
+	struct site			*list;
+	size_t				 count;
+	const struct table_image	*routes;
 };
 
 static const struct drover_node_row *
@@ -56,6 +58,25 @@ node_of(const struct table_image *nodes, const char *name)
 	return NULL;
 }
 
+/* Check whether any model of the backend is hung, or the given one. */
+static bool
+is_hung(const struct table_image *routes,
+    const struct drover_backend_row *backend, const char *model)
+{
+	const struct drover_route_row *row;
+	size_t slot;
+
+	for (slot = 0; slot < routes->slots; slot++) {
+		row = (const void *)routes->rows[slot].row;
+		if (row != NULL && row->health == DROVER_HEALTH_HUNG &&
+		    strcmp(row->backend, backend->name) == 0 &&
+		    strcmp(row->node, backend->node) == 0 &&
+		    (model == NULL || strcmp(row->model, model) == 0))
+			return true;
+	}
+	return false;
+}
+
 /* Of nodes that are down nothing is expected. */
 static void
 list_sites(const struct copies_tables *tables, struct sites *sites)
@@ -65,6 +86,7 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
 	size_t slot;
 
 	sites->count = 0;
+	sites->routes = tables->routes;
 	sites->list = calloc(tables->backends->slots + 1,
 	    sizeof(*sites->list));
 	for (slot = 0; sites->list != NULL &&
@@ -73,7 +95,8 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
 		node = row == NULL ? NULL : node_of(tables->nodes, row->node);
 		if (node != NULL && node->state != DROVER_NODE_STATE_DOWN)
 			sites->list[sites->count++] = (struct site){
-				.backend = row, .node = node };
+				.backend = row, .node = node,
+				.hung = is_hung(tables->routes, row, NULL) };
 	}
 }
 
@@ -100,7 +123,8 @@ mark(const struct sites *sites, const struct table_image *models,
 			    sites->list[i].backend->node, row->node) != 0)
 				continue;
 			sites->list[i].has = true;
-			count++;
+			count += !sites->list[i].hung || !is_hung(sites->routes,
+			    sites->list[i].backend, name);
 		}
 	}
 	return count;
@@ -110,7 +134,7 @@ mark(const struct sites *sites, const struct table_image *models,
 static bool
 can_take(const struct site *site, double size)
 {
-	return !site->has &&
+	return !site->has && !site->hung &&
 	    backend_traits(site->backend->kind)->manages_models &&
 	    site->backend->state == DROVER_BACKEND_STATE_UP &&
 	    !site->backend->quarantined &&

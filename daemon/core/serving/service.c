@@ -104,12 +104,56 @@ service_backend(const struct service *service, const char *target)
 	return find_backend(service, target);
 }
 
+static const struct drover_route_row *
+route_at(const struct service *service, size_t slot)
+{
+	return (const void *)service->routes->rows[slot].row;
+}
+
+/* Count the routes of a backend with that health; a NULL model matches all. */
+static size_t
+count_routes(const struct service *service,
+    const struct service_backend *backend, const char *model,
+    enum drover_health health)
+{
+	const struct drover_route_row *route;
+	size_t slot, count = 0;
+
+	for (slot = 0; slot < service->routes->slots; slot++) {
+		route = route_at(service, slot);
+		count += route != NULL && route->health == health &&
+		    strcmp(route->backend, backend->row->name) == 0 &&
+		    strcmp(route->node, backend->row->node) == 0 &&
+		    (model == NULL || model_name_same(route->model, model));
+	}
+	return count;
+}
+
+bool
+service_replica_works(const struct service *service,
+    const struct service_backend *backend, const char *model)
+{
+	return backend->works || (backend->partly_hung &&
+	    count_routes(service, backend, model, DROVER_HEALTH_HUNG) == 0);
+}
+
 const struct drover_model_row *
 service_copy(const struct service *service,
     const struct service_backend *backend, size_t i)
 {
-	return i < backend->count ?
-	    service->copies[backend->first + i].row : NULL;
+	const struct drover_model_row *row;
+	size_t at;
+
+	if (!backend->partly_hung)
+		return i < backend->count ?
+		    service->copies[backend->first + i].row : NULL;
+	for (at = 0; at < backend->count; at++) {
+		row = service->copies[backend->first + at].row;
+		if (!service_replica_works(service, backend, row->name) &&
+		    i-- == 0)
+			return row;
+	}
+	return NULL;
 }
 
 static void
@@ -218,7 +262,35 @@ hold_back(struct service *service, const char *target)
 	struct service_backend *backend = find_backend(service, target);
 
 	if (backend != NULL)
-		backend->works = false;
+		backend->works = backend->partly_hung = false;
+}
+
+static void
+mark_hung(struct service *service, const char *target)
+{
+	struct service_backend *backend = find_backend(service, target);
+
+	if (backend == NULL || !backend->works)
+		return;
+	backend->works = false;
+	backend->partly_hung = service->routes != NULL &&
+	    count_routes(service, backend, NULL, DROVER_HEALTH_OK) > 0;
+}
+
+static void
+mark_hung_routes(struct service *service)
+{
+	const struct drover_route_row *route;
+	char target[TARGET_BYTES];
+	size_t slot;
+
+	for (slot = 0; slot < service->routes->slots; slot++) {
+		route = route_at(service, slot);
+		if (route == NULL || route->health != DROVER_HEALTH_HUNG)
+			continue;
+		target_of_backend(target, route->node, route->backend);
+		mark_hung(service, target);
+	}
 }
 
 static void
@@ -230,7 +302,11 @@ see_to_shared(struct service *service, const struct cluster_state *model)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (is_out_of_order(fault))
+		if (!is_out_of_order(fault))
+			continue;
+		if (fault->class == FAULT_BACKEND_STUCK)
+			mark_hung(service, fault->target);
+		else
 			hold_back(service, fault->target);
 	}
 	for (i = 0; i < model_count(model, ROW_TABLE_CURB); i++) {
@@ -268,11 +344,17 @@ add_copies(struct service *service, const struct serving *serving)
 	}
 }
 
+static int64_t
+slots_in_service(const struct service_backend *backend)
+{
+	return backend->node == NULL || backend->node->in_service ?
+	    backend->slots : 0;
+}
+
 int64_t
 service_ready_slots(const struct service_backend *backend)
 {
-	return backend->works && (backend->node == NULL ||
-	    backend->node->in_service) ? backend->slots : 0;
+	return backend->works ? slots_in_service(backend) : 0;
 }
 
 /* One that is down is missed; one that was drained is not. */
@@ -300,7 +382,9 @@ add_totals(struct service *service)
 			totals[count++] = (struct service_total){
 				copy->row->name,
 				is_desired(backend) ? backend->slots : 0,
-				service_ready_slots(backend) };
+				service_replica_works(service, backend,
+				    copy->row->name) ?
+				    slots_in_service(backend) : 0 };
 	}
 	sort(totals, count, sizeof(*totals), compare_totals);
 	for (i = 0; i < count; i++) {
@@ -334,6 +418,9 @@ service_make(struct service *service, const struct serving *serving)
 	}
 	add_nodes(service, serving);
 	add_backends(service, serving);
+	service->routes = serving->routes;
+	if (service->routes != NULL)
+		mark_hung_routes(service);
 	see_to_shared(service, serving->shared);
 	add_copies(service, serving);
 	add_totals(service);
@@ -361,10 +448,12 @@ has_loaded(const struct service *service,
 	const struct drover_model_row *row;
 	size_t i;
 
-	for (i = 0; (row = service_copy(service, backend, i)) != NULL; i++)
+	for (i = 0; i < backend->count; i++) {
+		row = service->copies[backend->first + i].row;
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
 		    model_name_same(row->name, model))
 			return true;
+	}
 	return false;
 }
 

@@ -22,6 +22,7 @@ struct serving {
 	const struct table_image	*backends;
 	const struct table_image	*models;
 	const struct cluster_state		*shared;
+	const struct table_image	*routes;	/* NULL: none */
 };
 
 struct service_node {
@@ -44,6 +45,8 @@ struct service_backend {
 	int64_t				 slots;
 	/* It answers, nothing holds it back, and its answers are of use. */
 	bool				 works;
+	/* It would work, except that some of its models are hung. */
+	bool				 partly_hung;
 	/* With a node that holds a part of its model. */
 	bool				 drained;
 	size_t				 first;	/* of its copies */
@@ -68,6 +71,7 @@ struct service_total {
 struct service {
 	struct model_meta	 meta;		/* of what it was made of */
 	bool			 made;
+	const struct table_image *routes;
 	struct service_node	*nodes;		/* by name */
 	size_t			 node_count;
 	struct service_backend	*backends;	/* by target */
@@ -94,10 +98,17 @@ const struct service_node *service_node(const struct service *service,
 	    const char *name);
 const struct service_backend *service_backend(const struct service *service,
 	    const char *target);
-/* Copy i of a backend; NULL past the last. */
+/*
+ * Return replica i of those that a repair of the backend concerns, or NULL past
+ * the last.  These are the models in its memory, or only the hung ones if the
+ * backend is partly hung.
+ */
 const struct drover_model_row *service_copy(const struct service *service,
 	    const struct service_backend *backend, size_t i);
 
+/* Check whether a backend can serve a model, even if another one is hung. */
+bool	service_replica_works(const struct service *service,
+	    const struct service_backend *backend, const char *model);
 /* Return the slots of a backend, or 0 if it cannot serve requests now. */
 int64_t	service_ready_slots(const struct service_backend *backend);
 /* Return the slots of all backends that have the model loaded. */

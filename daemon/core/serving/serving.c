@@ -174,6 +174,9 @@ count_elsewhere(const struct serving *serving, const struct service *service,
 		if (server == NULL ||
 		    serving_is_taken(targets, target_count, server->row))
 			continue;
+		if (server->row->state != DROVER_BACKEND_STATE_LOADING &&
+		    !service_replica_works(service, server, row->name))
+			continue;
 		model->elsewhere++;
 		model->ready += row->state == DROVER_MODEL_STATE_LOADED;
 	}

@@ -87,7 +87,7 @@ open_fault(enum fault_class class, const char *target, const char *device)
 static const char *
 finding(void)
 {
-	struct serving serving = { &nodes, &backends, &models, state };
+	struct serving serving = { &nodes, &backends, &models, state, NULL };
 	struct service service = { .made = false };
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);

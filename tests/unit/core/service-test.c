@@ -6,13 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
 #include "core/serving/service.h"
 #include "detect/fault.h"
 #include "shm/writer.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
 
-static struct table_image nodes, backends, models;
+static struct table_image nodes, backends, models, routes;
 static struct cluster_state *shared;
 static struct service service;
 
@@ -29,6 +31,7 @@ begin(void)
 	image_begin(&nodes, DROVER_TABLE_NODE);
 	image_begin(&backends, DROVER_TABLE_BACKEND);
 	image_begin(&models, DROVER_TABLE_MODEL);
+	image_begin(&routes, DROVER_TABLE_ROUTE);
 	shared = model_new();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(shared);
 }
@@ -41,6 +44,7 @@ end(void)
 	table_image_free(&nodes);
 	table_image_free(&backends);
 	table_image_free(&models);
+	table_image_free(&routes);
 }
 
 /* With a backend "b" of four slots that has the model in memory. */
@@ -57,7 +61,8 @@ add_node(const char *name, enum drover_node_state state)
 static struct service_slots
 slots_of(const char *target, const char *model)
 {
-	struct serving serving = { &nodes, &backends, &models, shared };
+	struct serving serving = { &nodes, &backends, &models, shared,
+		&routes };
 	const struct service_backend *backend;
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
@@ -186,7 +191,7 @@ a_target_counts_without_the_model_too(void)
 static void
 it_is_made_anew_for_another_state(void)
 {
-	struct serving serving = { &nodes, &backends, &models, NULL };
+	struct serving serving = { &nodes, &backends, &models, NULL, NULL };
 	struct cluster_state *tried;
 
 	begin();
@@ -208,7 +213,39 @@ it_is_made_anew_for_another_state(void)
 	end();
 }
 
+static void
+add_route(const char *model, enum drover_health health)
+{
+	struct drover_route_row row = { .node = "n1", .backend = "b",
+		.health = (uint8_t)health };
+
+	snprintf(row.model, sizeof(row.model), "%s", model);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
+}
+
+static void
+only_a_hung_model_is_lost_and_repaired(void)
+{
+	const struct service_backend *backend;
+
+	begin();
+	rows_name_model(&models, "n1", "b", "vectors",
+	    DROVER_MODEL_STATE_LOADED);
+	add_node("n1", DROVER_NODE_STATE_UP);
+	add_route("vectors", DROVER_HEALTH_OK);
+	add_route("llama", DROVER_HEALTH_HUNG);
+	check("n1/b", 0, 0, 4);
+	CU_ASSERT_EQUAL(service_total(&service, "vectors").ready, 4);
+	backend = service_backend(&service, "n1/b");
+	CU_ASSERT_STRING_EQUAL(service_copy(&service, backend, 0)->name,
+	    "llama");
+	CU_ASSERT_PTR_NULL(service_copy(&service, backend, 1));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "only a hung model is lost and repaired",
+	    only_a_hung_model_is_lost_and_repaired },
 	{ "a second node keeps the model ready",
 	    a_second_node_keeps_the_model_ready },
 	{ "a model is one by all the names that routers take",

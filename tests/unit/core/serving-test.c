@@ -31,7 +31,7 @@ begin(void)
 	image_begin(&backends, DROVER_TABLE_BACKEND);
 	image_begin(&models, DROVER_TABLE_MODEL);
 	shared = model_new();
-	serving = (struct serving){ &nodes, &backends, &models, shared };
+	serving = (struct serving){ &nodes, &backends, &models, shared, NULL };
 	found = NULL;
 }
 

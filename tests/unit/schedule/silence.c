@@ -158,10 +158,10 @@ who_reads_a_long_prompt_is_not_silent(void)
 	begin();
 	held = at("a", 60000);
 	bed.now_ms += 110000;
-	CU_ASSERT_TRUE(given("a") > 0);
+	CU_ASSERT_FALSE(is_silent("a"));
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
 	bed.now_ms += 12000;
-	CU_ASSERT_EQUAL(given("a"), 0);
+	CU_ASSERT_TRUE(is_silent("a"));
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
