@@ -17,13 +17,14 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
-set(label_nightly cluster-fifteen hang-nightly repair-real reproducible-build
-	router-campaign tuning-confined)
+set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
+	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They only end a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
 set(timeout_hang-nightly 10000)
+set(timeout_healing-soak 9000)
 set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_router-campaign 900)
