@@ -58,7 +58,7 @@ canary_is_due(const struct backend_watch *watch)
 	    state == DROVER_BACKEND_STATE_DOWN ||
 	    state == DROVER_BACKEND_STATE_LOADING ||
 	    state == DROVER_BACKEND_STATE_UNKNOWN ||
-	    (watch->in_use &&
+	    (watch->in_use && uv_now(watch->loop) >= watch->canary_needed_ms &&
 	    !backend_driver(watch->status.kind)->has_slots))
 		return false;
 	return watch->canary_wanted || canary_is_in_doubt(watch->canary) ||
@@ -288,6 +288,14 @@ backend_watch_want_canary(struct backend_watch *watch)
 }
 
 void
+backend_watch_need_canary(struct backend_watch *watch)
+{
+	watch->canary_wanted = true;
+	/* The detector repeats the request for as long as it holds. */
+	watch->canary_needed_ms = uv_now(watch->loop) + 2 * watch->interval_ms;
+}
+
+void
 backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
 	if (strcmp(watch->canary_model, model) == 0)
@@ -311,6 +319,10 @@ backend_watch_status(const struct backend_watch *watch,
 	    watch->stored.seen - watch->stored.count +
 	    watch->loaded.seen - watch->loaded.count;
 	status->canary = canary_outcome(watch->canary, &status->canary_ms);
+	status->canary_late = canary_is_late(watch->canary);
+	snprintf(status->canary_model, sizeof(status->canary_model), "%s",
+	    canary_model(watch->canary));
+	status->batches = backend_driver(status->kind)->has_slots;
 	status->canary_wall_ns = canary_wall_ns(watch->canary);
 	status->canaries = watch->canary_interval_ms != 0 &&
 	    watch->canary_question.model[0] != '\0' &&

@@ -71,6 +71,10 @@ struct backend_status {
 						   models it has */
 	enum canary_outcome	canary;		/* the last that ended */
 	bool			canaries;	/* it is sent some */
+	bool			canary_late;	/* see canary_is_late() */
+	char			canary_model[96]; /* see canary_model() */
+	/* The server accepts a new request beside those that are running. */
+	bool			batches;
 	int64_t			canary_ms;	/* see canary_outcome() */
 	int64_t			canary_wall_ns;
 	double			work_percent;	/* of a CPU; NaN until it is
@@ -109,6 +113,11 @@ void	backend_watch_key(struct backend_watch *watch, const char *key,
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
 /* Somebody doubts that it works: a canary as soon as one may be sent. */
 void	backend_watch_want_canary(struct backend_watch *watch);
+/*
+ * Request a canary even if the server is in use and has no slots.  The hang
+ * detector does so when it has decided that the canary can do no harm.
+ */
+void	backend_watch_need_canary(struct backend_watch *watch);
 /* They ask that model while it is in memory; "": any. */
 void	backend_watch_doubt(struct backend_watch *watch, const char *model);
 /*

@@ -91,6 +91,7 @@ struct backend_watch {
 	uint64_t		 canary_interval_ms;
 	uint64_t		 canary_timeout_ms;
 	uint64_t		 canary_due_ms;
+	uint64_t		 canary_needed_ms; /* until then, even in use */
 	bool			 canary_wanted;
 	enum backend_models_known models_known;
 	bool			 canary_counted; /* out since before the round,

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "collect/backend_driver.h"
@@ -25,7 +26,10 @@ struct canary {
 	uint64_t		 ended_ms;
 	enum canary_outcome	 outcome;
 	unsigned int		 wrong;		/* in a row */
+	char			 asked[96];	/* the model of the last one */
+	char			 model[96];	/* that the outcome is about */
 	bool			 out;
+	bool			 late;
 	bool			 refused;
 };
 
@@ -124,6 +128,7 @@ conclude(struct canary *canary, enum canary_outcome outcome)
 	if (canary->wrong == 1)
 		return;
 	canary->outcome = outcome;
+	memcpy(canary->model, canary->asked, sizeof(canary->model));
 	canary->outcome_ms = outcome == CANARY_OUTCOME_FAILED ?
 	    canary->begun_ms : boottime_ms();
 	canary->outcome_wall_ns = clock_ns(CLOCK_REALTIME) -
@@ -135,7 +140,7 @@ on_done(void *context, const struct http_result *result)
 {
 	struct canary *canary = context;
 
-	canary->out = false;
+	canary->out = canary->late = false;
 	canary->ended_ms = uv_now(canary->loop);
 	conclude(canary, judge_result(canary, result));
 }
@@ -143,7 +148,10 @@ on_done(void *context, const struct http_result *result)
 static void
 on_late(void *context)
 {
-	conclude(context, CANARY_OUTCOME_FAILED);
+	struct canary *canary = context;
+
+	canary->late = true;
+	conclude(canary, CANARY_OUTCOME_FAILED);
 }
 
 int
@@ -224,6 +232,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	json_decref(value);
 	if (error != 0)
 		return error;
+	memcpy(canary->asked, question->model, sizeof(canary->asked));
 	canary->out = true;
 	canary->begun_ms = boottime_ms();
 	return 0;
@@ -239,6 +248,18 @@ bool
 canary_is_out(const struct canary *canary)
 {
 	return canary->out;
+}
+
+bool
+canary_is_late(const struct canary *canary)
+{
+	return canary->late;
+}
+
+const char *
+canary_model(const struct canary *canary)
+{
+	return canary->model;
 }
 
 bool

@@ -64,6 +64,10 @@ int	canary_ask(struct canary *canary,
 void	canary_forget(struct canary *canary);
 
 bool	canary_is_out(const struct canary *canary);
+/* Check whether a canary is past its timeout and still unanswered. */
+bool	canary_is_late(const struct canary *canary);
+/* Return the model that canary_outcome() is about, or "". */
+const char *canary_model(const struct canary *canary);
 /* The server does not take them, until canary_forget(). */
 bool	canary_is_refused(const struct canary *canary);
 /* One was nonsense, and a second is to tell whether that is so. */

@@ -22,7 +22,7 @@ add_library(drover-core-parts STATIC
 	heal/effector_link.c heal/spawn.c heal/escalation.c heal/fault_rows.c heal/faults.c
 	heal/faults_damage.c heal/faults_gpu.c heal/faults_look.c heal/findings.c heal/healer.c
 	heal/availability.c heal/quorum_fault.c
-	heal/faults_failing.c heal/faults_why.c
+	heal/faults_failing.c heal/faults_hang.c heal/faults_why.c
 	heal/faults_foresight.c heal/healer_ask.c
 	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c
 	heal/healer_steps.c heal/inputs.c heal/pager.c heal/placer.c

@@ -309,6 +309,23 @@ check_failing(struct core *core)
 		faults_check_failing(core->faults, rows, (size_t)count);
 }
 
+static void
+request_canaries(struct core *core)
+{
+	struct backends *backends = &core->backends;
+	const char *name;
+	uint64_t model;
+	size_t i;
+
+	for (i = 0; i < backends->shown; i++) {
+		name = backends->statuses[i].name;
+		if (faults_need_canary(core->faults, name, &model))
+			backends_need_canary(backends, i, model);
+		else if (faults_want_canary(core->faults, name))
+			backends_want_canary(backends, i);
+	}
+}
+
 void
 healing_sample(struct core *core)
 {
@@ -317,7 +334,6 @@ healing_sample(struct core *core)
 		backends->statuses, backends->shown, scrubbed(core) };
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
-	size_t i;
 
 	if (core->faults == NULL)
 		return;
@@ -331,10 +347,7 @@ healing_sample(struct core *core)
 	faults_explain(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
 	report(core);
-	for (i = 0; i < backends->shown; i++)
-		if (faults_want_canary(core->faults,
-		    backends->statuses[i].name))
-			backends_want_canary(backends, i);
+	request_canaries(core);
 }
 
 void

@@ -1,7 +1,7 @@
 # What looks for faults: no I/O, no clock, no random.
 add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c finding.c
-	foresee.c hang.c judge.c metric.c order.c rate.c threshold.c
-	trend.c)
+	foresee.c hang.c hang_engine.c judge.c metric.c order.c rate.c
+	threshold.c trend.c)
 target_sources(drover-detect PRIVATE season.c season_fit.c)
 target_sources(drover-detect PRIVATE features.c foresight.c latch.c learner.c
 	predictor.c)

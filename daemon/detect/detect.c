@@ -574,11 +574,17 @@ detect_wants_canary(const struct detect *detect, const struct judge_row *row)
 {
 	const struct latch *latch = detect->backend->latch;
 
-	/* Once it is found, only a canary tells of one without work. */
-	return judge_wants_canary(&detect->backend->judge, row) ||
+	/* Only a canary can clear a fault of a backend that has no work. */
+	return detect->backend->judge.verdict.wants_probe ||
 	    ((latch[JUDGE_STUCK].dwell.active ||
 	    latch[JUDGE_BADOUTPUT].dwell.active) &&
 	    row->state == DROVER_BACKEND_STATE_UP);
+}
+
+const struct judge *
+detect_backend_judge(const struct detect *detect)
+{
+	return &detect->backend->judge;
 }
 
 bool

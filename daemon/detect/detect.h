@@ -23,7 +23,7 @@
 #include "detect/finding.h"
 #include "detect/judge.h"
 
-#define DETECT_BYTES_MAX	6144
+#define DETECT_BYTES_MAX	7168
 #define DETECT_FORESEE_BYTES_MAX 4608
 /* Rows further apart than this are a gap, see dwell.h. */
 #define DETECT_GAP_MS		30000
@@ -69,6 +69,8 @@ void	detect_judge(struct detect *detect, const struct judge_row *row,
 	    const struct finding_sink *sink);
 bool	detect_wants_canary(const struct detect *detect,
 	    const struct judge_row *row);
+/* Return the state of a backend's judge after its last detect_judge(). */
+const struct judge *detect_backend_judge(const struct detect *detect);
 /* Can anything be foreseen of it? */
 bool	detect_looks_ahead(const struct detect *detect);
 /*

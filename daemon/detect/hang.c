@@ -5,434 +5,583 @@
 
 _Static_assert(sizeof(struct hang) <= HANG_BYTES_MAX, "grew");
 
-#define MIB		1048576.0
-/* What shows that a model is loaded, or a batch begun. */
-#define MEMORY_BYTES	(4 * MIB)
-#define READ_BYTES	(1 * MIB)
-/* Without its processes a model that is loaded cannot be told from a hang. */
-#define UNSEEN_TIMES	4
-/* Requests of so long ago say nothing of the next ones. */
-#define FORGET_MS	600000
+/* A wait that ended this long ago says nothing about the next request. */
+#define FORGET_MS		120000
+/* A failed probe is proof for this long. */
+#define PROOF_MS		60000
+/* An idle server that has passed a probe gets the next one after this long. */
+#define PROBE_REST_MS		120000
+/* A probe gets the slot of a younger request as soon as its client gives up. */
+#define HELD_MIN_S		8.0
+/* The largest batch that common servers process without a sign of life. */
+#define BATCH_TOKENS		2048
+#define BATCH_MIN_MS		95000
+/* The prompt length that is assumed if not even the context size is known. */
+#define CONTEXT_TOKENS		32768
+#define GPU_SPEED_MIN		100.0	/* tokens/s */
 
-/* What this row has shown. */
-struct signs {
-	int64_t	passed_ms;
-	bool	loads;		/* it loads a model, or has another engine */
-	bool	came_out;
-	bool	steps;
-	size_t	idle;		/* engines that do nothing */
-	size_t	tasks;		/* models that have requests */
-	size_t	waiting;	/* of them, those of which nothing came */
-	/* Of what was suspect: */
-	bool	gone;		/* an engine is */
-	bool	wakes;		/* an engine works */
-	bool	answers;	/* more models do than had an engine */
-	bool	others;		/* models that were not have requests */
+/* A sample, and what it shows about the server as a whole. */
+struct sample_signs {
+	const struct hang_row	*row;
+	int64_t			 passed_ms;
+	struct hang_activity	 activity;
+	bool			 counted;	/* a server counter moved */
+	bool			 probed;	/* a probe has just succeeded */
+	bool			 output;	/* a client received bytes */
+	size_t			 waiting;	/* models with requests */
+	size_t			 streaming;	/* models with recent output */
 };
 
-static struct hang_watched *
-find_engine(struct hang *hang, int pid)
+uint64_t
+hang_model_id(const char *name)
 {
-	uint8_t i;
+	uint64_t hash = UINT64_C(14695981039346656037);
 
-	for (i = 0; i < hang->engines; i++)
-		if (hang->engine[i].pid == pid)
-			return &hang->engine[i];
-	return NULL;
-}
-
-static void
-keep(struct hang_watched *watched, const struct hang_engine *engine)
-{
-	watched->pid = engine->pid;
-	watched->cpu_s = engine->cpu_s;
+	for (; *name != '\0'; name++)
+		hash = (hash ^ (unsigned char)*name) * UINT64_C(1099511628211);
+	return hash | 1;
 }
 
 static bool
-is_listed(const struct hang_row *row, int pid)
+has_changed(double before, double now)
 {
-	size_t i;
+	return before < now || before > now;
+}
 
-	for (i = 0; i < row->engine_count; i++)
-		if (row->engines[i].pid == pid)
-			return true;
-	return false;
+/* The task stands for direct clients, whose model may even be a cloud model. */
+static bool
+is_unattributed(const struct hang_row *row, const struct hang_task *task)
+{
+	return row->engine_per_model && task->model == HANG_ANY_MODEL;
+}
+
+static bool
+is_probed(const struct hang_row *row, const struct hang_task *task)
+{
+	return task->model == HANG_ANY_MODEL || task->model == row->probe.model;
 }
 
 /*
- * Grows by as much as a model that is loaded makes it.  That it shrinks shows
- * nothing: the kernel takes pages from an engine that hangs, too.
+ * Put the histories in the order of the sample's tasks.  A model that has been
+ * unloaded loses its history.
  */
-static bool
-loads(struct hang_watched *watched, const struct hang_engine *engine)
-{
-	bool memory = engine->memory_bytes - watched->memory_bytes >=
-	    MEMORY_BYTES;
-	bool read = engine->read_bytes - watched->read_bytes >= READ_BYTES;
-
-	if (memory || engine->memory_bytes < watched->memory_bytes)
-		watched->memory_bytes = engine->memory_bytes;
-	if (read)
-		watched->read_bytes = engine->read_bytes;
-	return memory || read;
-}
-
-static bool
-has_requests(const struct hang_row *row)
-{
-	size_t i;
-
-	for (i = 0; i < row->task_count; i++)
-		if (row->tasks[i].requests >= 1)
-			return true;
-	return false;
-}
-
 static void
-follow_engine(struct hang_watched *watched, const struct hang_engine *engine,
-    const struct hang_row *row, struct signs *signs)
+match_histories(struct hang *hang, const struct hang_row *row)
 {
-	double seconds = (double)signs->passed_ms / 1000;
-	double percent = 100 * (engine->cpu_s - watched->cpu_s) / seconds;
-	bool loaded = loads(watched, engine);
+	struct hang_history before[HANG_TASKS_MAX];
+	size_t i, k, count = hang->task_count;
 
-	/* What it does then is not for a request that is known of. */
-	if (!has_requests(row))
-		watched->sign_ms += signs->passed_ms;
-	watched->works = percent >= HANG_IDLE_PERCENT || engine->waits ||
-	    loaded || (row->on_gpu && row->gpu_works);
-	signs->loads |= loaded;
-	/* A GPU that works does not tell for whom. */
-	if (watched->suspect && (percent >= HANG_IDLE_PERCENT ||
-	    engine->waits || loaded)) {
-		watched->suspect = false;
-		signs->wakes = true;
+	memcpy(before, hang->task, sizeof(before));
+	hang->task_count = row->task_count < HANG_TASKS_MAX ? row->task_count :
+	    HANG_TASKS_MAX;
+	for (i = 0; i < hang->task_count; i++) {
+		hang->task[i] = (struct hang_history){
+			.model = row->tasks[i].model,
+			.output = row->tasks[i].output,
+			.output_ms = row->at_ms - HANG_RECENT_MS,
+			.progress_ms = row->at_ms, .waited_ms = row->at_ms };
+		for (k = 0; k < count; k++)
+			if (before[k].model == row->tasks[i].model)
+				hang->task[i] = before[k];
 	}
-	if (loaded || signs->steps || !watched->works)
-		watched->sign_ms = row->at_ms;
-	signs->idle += !watched->works;
-	keep(watched, engine);
-}
-
-/* Nobody has looked for a while, or for the first time. */
-static void
-begin_again(struct hang_watched *watched, const struct hang_engine *engine,
-    int64_t at_ms)
-{
-	keep(watched, engine);
-	watched->memory_bytes = engine->memory_bytes;
-	watched->read_bytes = engine->read_bytes;
-	watched->sign_ms = at_ms;
-	watched->works = true;
 }
 
 static void
-add_engine(struct hang *hang, const struct hang_engine *engine, int64_t at_ms)
+read_signs(struct hang *hang, struct sample_signs *signs)
 {
-	struct hang_watched *watched;
-
-	if (hang->engines == HANG_ENGINES_MAX)
-		return;
-	watched = &hang->engine[hang->engines++];
-	memset(watched, 0, sizeof(*watched));
-	begin_again(watched, engine, at_ms);
-}
-
-static void
-follow_engines(struct hang *hang, const struct hang_row *row,
-    struct signs *signs)
-{
-	struct hang_watched *watched;
+	const struct hang_row *row = signs->row;
+	struct hang_history *history;
 	size_t i;
 
-	for (i = hang->engines; i-- > 0;)
-		if (!is_listed(row, hang->engine[i].pid)) {
-			signs->gone |= hang->engine[i].suspect;
-			hang->engine[i] = hang->engine[--hang->engines];
-			signs->loads = true;
+	signs->activity = hang_engines_step(&hang->engines, &row->processes,
+	    row->at_ms, signs->passed_ms);
+	signs->counted = !row->engine_per_model && (row->counted ||
+	    (hang->seen && has_changed(hang->steps, row->steps)));
+	signs->probed = row->probe.result == HANG_PROBE_GOOD &&
+	    row->probe.at_ms > hang->probe_ms;
+	if (signs->probed)
+		hang->probe_ms = row->probe.at_ms;
+	/* A server that stops responding still has its counters. */
+	hang->has_steps = !isnan(row->steps) ||
+	    (hang->has_steps && row->silent);
+	hang->steps = row->steps;
+	match_histories(hang, row);
+	for (i = 0; i < hang->task_count; i++) {
+		history = &hang->task[i];
+		if (has_changed(history->output, row->tasks[i].output)) {
+			history->output_ms = row->at_ms;
+			signs->output = true;
 		}
-	for (i = 0; i < row->engine_count; i++) {
-		watched = find_engine(hang, row->engines[i].pid);
-		if (watched == NULL) {
-			add_engine(hang, &row->engines[i], row->at_ms);
-			signs->loads = true;
-		} else if (signs->passed_ms > 0)
-			follow_engine(watched, &row->engines[i], row, signs);
-		else
-			begin_again(watched, &row->engines[i], row->at_ms);
-	}
-	if (hang->engines > 1)
-		hang->several_ms = row->at_ms;
-}
-
-/* Its own, or that of the one that had requests the longest ago. */
-static struct hang_waiting *
-find_task(struct hang *hang, const struct hang_task *task)
-{
-	struct hang_waiting *oldest = &hang->task[0];
-	uint8_t i;
-
-	for (i = 0; i < hang->tasks; i++) {
-		if (hang->task[i].model == task->model)
-			return &hang->task[i];
-		if (hang->task[i].seen_ms < oldest->seen_ms)
-			oldest = &hang->task[i];
-	}
-	if (hang->tasks < HANG_TASKS_MAX)
-		oldest = &hang->task[hang->tasks++];
-	*oldest = (struct hang_waiting){ .model = task->model,
-		.came_out = task->came_out };
-	return oldest;
-}
-
-static void
-follow_suspect(struct hang *hang, struct hang_waiting *waiting, bool came_out,
-    const struct hang_task *task, struct signs *signs)
-{
-	if (!waiting->suspect) {
-		signs->others |= came_out || task->requests >= 1;
-	} else if (came_out) {
-		waiting->suspect = false;
-		if (hang->manned > 0)
-			hang->manned--;
-		else
-			signs->answers = true;
+		signs->streaming += row->at_ms - history->output_ms <
+		    HANG_RECENT_MS;
+		signs->waiting += row->tasks[i].requests > 0 &&
+		    !is_unattributed(row, &row->tasks[i]);
 	}
 }
 
-static void
-follow_task(struct hang *hang, const struct hang_task *task,
-    const struct hang_row *row, struct signs *signs)
+static const struct hang_tracked *
+engine_of(const struct hang *hang, const struct hang_row *row,
+    const struct hang_task *task)
 {
-	struct hang_waiting *waiting = find_task(hang, task);
-	bool came_out = task->came_out < waiting->came_out ||
-	    task->came_out > waiting->came_out;
-
-	follow_suspect(hang, waiting, came_out, task, signs);
-	waiting->came_out = task->came_out;
-	signs->tasks += task->requests >= 1;
-	if (came_out || row->at_ms - waiting->seen_ms > FORGET_MS)
-		waiting->late_ms = 0;
-	signs->came_out |= came_out;
-	if (!(task->requests >= 1) || came_out) {
-		waiting->in_ms = 0;
-		return;
-	}
-	signs->waiting++;
-	waiting->seen_ms = row->at_ms;
-	waiting->in_ms += signs->passed_ms;
-	if ((double)waiting->in_ms > 1000 * HANG_ESTIMATES * task->prompt_s)
-		waiting->late_ms += signs->passed_ms;
+	return hang_engine_of(&hang->engines, &row->processes, task->name);
 }
 
-static void
-follow_tasks(struct hang *hang, const struct hang_row *row,
-    struct signs *signs)
-{
-	size_t i;
-
-	for (i = 0; i < row->task_count; i++)
-		follow_task(hang, &row->tasks[i], row, signs);
-	for (i = 0; i < hang->tasks && (signs->loads || row->loads); i++)
-		hang->task[i].in_ms = hang->task[i].late_ms = 0;
-}
-
-/* As many engines work as models have requests, or all of them do. */
 static bool
-is_manned(const struct hang *hang, const struct signs *signs)
+has_progress(const struct hang *hang, const struct hang_history *history,
+    const struct hang_task *task, const struct sample_signs *signs)
 {
-	if (hang->engines == 0 || signs->idle == 0)
+	const struct hang_row *row = signs->row;
+	const struct hang_tracked *engine = engine_of(hang, row, task);
+
+	if (has_changed(history->output, task->output) || signs->counted ||
+	    (signs->probed && is_probed(row, task)))
 		return true;
-	return signs->tasks > 0 && (signs->waiting == 0 ||
-	    signs->idle + signs->tasks <= hang->engines);
+	if (engine != NULL)
+		return engine->output_ms == row->at_ms;
+	return signs->activity.output &&
+	    (!row->engine_per_model || hang->engines.count == 1);
 }
 
-/* For how long it has been so; that nobody asks just now ends no wait. */
-static void
-count_times(struct hang *hang, const struct hang_row *row,
-    const struct signs *signs)
+/* Other work is going on that this task may have to wait for. */
+static bool
+may_be_queued(const struct hang *hang, const struct hang_task *task,
+    const struct sample_signs *signs)
 {
-	bool works = hang->engines > signs->idle;
+	const struct hang_row *row = signs->row;
+	const struct hang_tracked *engine = engine_of(hang, row, task);
 
-	hang->stopped_ms = row->stopped ? hang->stopped_ms +
-	    signs->passed_ms : 0;
-	hang->silent_ms = row->silent && !works ? hang->silent_ms +
-	    signs->passed_ms : 0;
-	if (signs->loads || signs->steps || row->loads ||
-	    is_manned(hang, signs))
-		hang->idle_ms = 0;
-	else if (signs->tasks > 0)
-		hang->idle_ms += signs->passed_ms;
+	if (row->swapping && (signs->streaming > 0 ||
+	    signs->activity.producing > 0) &&
+	    (engine == NULL || engine->unused))
+		return true;
+	return engine == NULL && signs->activity.producing > signs->streaming;
+}
+
+/* Return how many engines are known to be idle although they have requests. */
+static size_t
+count_blocked(const struct hang *hang, const struct sample_signs *signs)
+{
+	const struct hang_activity *activity = &signs->activity;
+	const struct hang_row *row = signs->row;
+
+	if (!row->processes.identified || hang->engines.count == 0)
+		return 0;
+	if (activity->working == 0)
+		return HANG_TASKS_MAX;
+	if (!row->engine_per_model)
+		return 0;
+	if (activity->requests_known)
+		return activity->blocked;
+	/* Ollama can hold requests back while it makes room for a model. */
+	return row->swapping || signs->waiting < activity->working ||
+	    activity->working == hang->engines.count ? 0 :
+	    signs->waiting - activity->working;
+}
+
+static bool
+has_idle_engine(const struct hang *hang, const struct hang_task *task,
+    const struct sample_signs *signs)
+{
+	const struct hang_tracked *engine = engine_of(hang, signs->row, task);
+
+	if (count_blocked(hang, signs) == 0)
+		return false;
+	return engine == NULL || signs->activity.working == 0 ||
+	    (!engine->works && !engine->unused);
 }
 
 static double
-loop_limit_ms(const struct hang_row *row)
+allowance_ms(const struct hang_row *row, double tokens)
 {
-	double batches_ms = 1000.0 * HANG_BATCHES * HANG_BATCH_TOKENS /
-	    (row->prompt_speed > 0 ? row->prompt_speed : HANG_SPEED_MIN);
+	double speed = row->prompt_speed > 0 ? row->prompt_speed :
+	    HANG_SPEED_MIN;
 
-	return batches_ms > HANG_LOOP_MS ? batches_ms : HANG_LOOP_MS;
+	return 1000.0 * HANG_ESTIMATES * tokens / speed;
 }
 
-/* The longest that an engine has worked without a step; 0: none can tell. */
-static int64_t
-looping_ms(const struct hang *hang, const struct hang_row *row)
+static double
+batch_allowance_ms(const struct hang_row *row)
 {
-	const struct hang_watched *watched;
-	int64_t longest_ms = 0;
-	uint8_t i;
-
-	for (i = 0; i < hang->engines && !isnan(row->steps); i++) {
-		watched = &hang->engine[i];
-		if (watched->works &&
-		    row->at_ms - watched->sign_ms > longest_ms)
-			longest_ms = row->at_ms - watched->sign_ms;
-	}
-	return longest_ms;
+	return fmax(allowance_ms(row, BATCH_TOKENS), BATCH_MIN_MS);
 }
 
-static int64_t
-latest_ms(const struct hang *hang)
+/* A prompt that did not pass through the router may fill the whole context. */
+static double
+prompt_allowance_ms(const struct hang *hang, const struct hang_task *task,
+    const struct hang_row *row)
 {
-	int64_t longest_ms = 0;
-	uint8_t i;
+	double tokens = row->context_tokens > 0 ? row->context_tokens :
+	    CONTEXT_TOKENS;
 
-	for (i = 0; i < hang->tasks; i++)
-		if (hang->task[i].late_ms > longest_ms)
-			longest_ms = hang->task[i].late_ms;
-	return longest_ms;
+	if (task->requests == 0)
+		return 0;
+	if (!isnan(task->prompt_s))
+		return 1000 * HANG_ESTIMATES * task->prompt_s;
+	if (hang->has_steps && row->steps_in_prompt)
+		return batch_allowance_ms(row);
+	if (row->processes.on_gpu && !(row->prompt_speed > 0))
+		tokens *= HANG_SPEED_MIN / GPU_SPEED_MIN;
+	return fmax(allowance_ms(row, tokens), HANG_HIDDEN_MS);
+}
+
+/* Generation would be visible even if the clients received nothing. */
+static bool
+is_observable(const struct hang *hang, const struct sample_signs *signs)
+{
+	return hang->has_steps || signs->activity.traffic_known;
+}
+
+/* Healthy work could be going on that neither counters nor a probe can show. */
+static bool
+may_hide_work(const struct hang *hang, const struct hang_task *task,
+    const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+
+	if ((task->cold || row->swapping) && !row->processes.identified)
+		return true;
+	return task->held_s >= HELD_MIN_S && !is_observable(hang, signs) &&
+	    !(row->probe.possible && row->probe.has_slot);
+}
+
+static void
+count_lateness(const struct hang *hang, struct hang_history *history,
+    const struct hang_task *task, const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+
+	/* A server finishes the current batch of an abandoned prompt. */
+	history->allowed_ms = fmax(prompt_allowance_ms(hang, task, row),
+	    fmin(history->allowed_ms,
+	    history->spent_ms + batch_allowance_ms(row)));
+	history->held |= task->held_s > 0;
+	/* The estimates assume that the engine gets the CPU time it wants. */
+	history->spent_ms += signs->activity.cpu_share *
+	    (double)signs->passed_ms;
+	history->excused = history->spent_ms < history->allowed_ms ||
+	    row->direct_output || (history->quiet_ms < HANG_HIDDEN_MS &&
+	    may_hide_work(hang, task, signs));
+	if (!history->excused)
+		history->late_ms += signs->passed_ms;
+}
+
+static void
+reset_lateness(struct hang_history *history, int64_t at_ms)
+{
+	history->progress_ms = at_ms;
+	history->failed_ms = history->quiet_ms = history->late_ms = 0;
+	history->allowed_ms = history->spent_ms = 0;
+	history->held = history->excused = false;
 }
 
 static bool
-exceeds(struct hang_verdict *verdict, enum hang_kind kind, int64_t ms,
-    double limit_ms)
+has_failed_probe(const struct hang_history *history, int64_t at_ms)
 {
-	if ((double)ms < limit_ms)
+	return history->failed_ms != 0 && at_ms - history->failed_ms < PROOF_MS;
+}
+
+static void
+record_probe(struct hang_history *history, const struct hang_task *task,
+    const struct sample_signs *signs)
+{
+	const struct hang_probe *probe = &signs->row->probe;
+
+	if (!is_probed(signs->row, task))
+		return;
+	if (signs->probed)
+		history->probed_ms = signs->row->at_ms;
+	if (probe->result == HANG_PROBE_LATE)
+		history->failed_ms = signs->row->at_ms;
+	else if (probe->result == HANG_PROBE_FAILED &&
+	    probe->at_ms >= history->progress_ms &&
+	    probe->at_ms > history->failed_ms)
+		history->failed_ms = probe->at_ms;
+}
+
+static void
+follow_task(const struct hang *hang, struct hang_history *history,
+    const struct hang_task *task, const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+	bool progress = has_progress(hang, history, task, signs);
+
+	history->output = task->output;
+	record_probe(history, task, signs);
+	if (progress || row->restarting)
+		history->suspect = false;
+	if (progress || row->restarting || signs->activity.loading ||
+	    row->at_ms - history->waited_ms > FORGET_MS) {
+		if (!history->suspect)
+			reset_lateness(history, row->at_ms);
+		history->idle_ms = 0;
+		history->waited_ms = row->at_ms;
+		return;
+	}
+	if (task->requests > 0)
+		history->idle_ms = has_idle_engine(hang, task, signs) ?
+		    history->idle_ms + signs->passed_ms : 0;
+	if (task->requests == 0 && !row->silent &&
+	    !has_failed_probe(history, row->at_ms))
+		return;
+	history->waited_ms = row->at_ms;
+	history->quiet_ms += signs->passed_ms;
+	count_lateness(hang, history, task, signs);
+	if (may_be_queued(hang, task, signs) && !history->suspect)
+		reset_lateness(history, row->at_ms);
+}
+
+/*
+ * One more request for a model whose runner hangs can make Ollama block its
+ * other models too.
+ */
+static bool
+can_probe(const struct hang_row *row, const struct hang_task *task)
+{
+	return row->probe.possible && !(row->engine_per_model &&
+	    row->several_loaded && task->requests > 0 &&
+	    !is_unattributed(row, task));
+}
+
+static bool
+is_idle(const struct hang_history *history, const struct hang_task *task,
+    const struct sample_signs *signs)
+{
+	if (history->idle_ms < HANG_IDLE_MS || task->requests == 0)
 		return false;
-	*verdict = (struct hang_verdict){ .kind = kind,
-		.value_s = (double)ms / 1000, .limit_s = limit_ms / 1000 };
+	return !is_unattributed(signs->row, task) ||
+	    has_failed_probe(history, signs->row->at_ms) ||
+	    (signs->activity.blocked_ms >= HANG_IDLE_MS && signs->waiting == 0);
+}
+
+static bool
+is_late(const struct hang *hang, const struct hang_history *history,
+    const struct hang_task *task, const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+
+	if (history->late_ms < HANG_LATE_MS || history->excused)
+		return false;
+	/* A failed probe also counts against the model that it was sent to. */
+	if (is_unattributed(row, task) && task->requests == 0)
+		return false;
+	if (has_failed_probe(history, row->at_ms))
+		return true;
+	return task->requests > 0 && !can_probe(row, task) &&
+	    !is_unattributed(row, task) && (!history->held ||
+	    is_observable(hang, signs) || history->quiet_ms >= HANG_HIDDEN_MS);
+}
+
+static struct hang_verdict
+make_verdict(enum hang_kind kind, int64_t value_ms, int64_t limit_ms)
+{
+	return (struct hang_verdict){ .kind = kind, .proven = true,
+		.value_s = (double)value_ms / 1000,
+		.limit_s = (double)limit_ms / 1000 };
+}
+
+/* Find a process that is stopped, or an interface that does not respond. */
+static struct hang_verdict
+judge_server(struct hang *hang, const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+	bool idle = row->processes.identified && signs->activity.working == 0;
+	bool excused = signs->output || signs->activity.output ||
+	    signs->activity.loading || signs->probed || row->direct_output;
+	int64_t limit_ms = idle ? HANG_SILENT_MS : HANG_SILENT_BUSY_MS;
+	size_t i;
+
+	for (i = 0; i < hang->task_count && !idle; i++)
+		excused |= hang->task[i].excused;
+	hang->stopped_ms = row->stopped ? hang->stopped_ms +
+	    signs->passed_ms : 0;
+	hang->silent_ms = row->silent && !excused ? hang->silent_ms +
+	    signs->passed_ms : 0;
+	if (hang->stopped_ms >= HANG_STOPPED_MS)
+		return make_verdict(HANG_STOPPED, hang->stopped_ms,
+		    HANG_STOPPED_MS);
+	if (hang->silent_ms >= limit_ms)
+		return make_verdict(HANG_SILENT, hang->silent_ms, limit_ms);
+	return (struct hang_verdict){ .kind = HANG_NONE };
+}
+
+/* Remember which engines have to recover or exit for the verdict to end. */
+static void
+mark_engines(struct hang *hang, const struct hang_task *task,
+    const struct sample_signs *signs, bool working)
+{
+	const struct hang_tracked *own = engine_of(hang, signs->row, task);
+	struct hang_tracked *engine;
+	size_t i;
+
+	for (i = 0; i < hang->engines.count; i++) {
+		engine = &hang->engines.engine[i];
+		if (own != NULL ? engine == own : (working || !engine->works) &&
+		    !engine->produces &&
+		    !(engine->unused && signs->activity.blocked > 0))
+			engine->suspect = true;
+	}
+}
+
+static void
+judge_tasks(struct hang *hang, const struct sample_signs *signs)
+{
+	const struct hang_task *task, *tasks = signs->row->tasks;
+	struct hang_history *history;
+	size_t i, candidates = 0;
+	bool idle;
+
+	/* With more candidates than idle engines, one of them is innocent. */
+	for (i = 0; i < hang->task_count; i++)
+		candidates += is_idle(&hang->task[i], &tasks[i], signs);
+	for (i = 0; i < hang->task_count; i++) {
+		history = &hang->task[i];
+		task = &tasks[i];
+		idle = is_idle(history, task, signs) &&
+		    candidates <= count_blocked(hang, signs);
+		if (!idle && !is_late(hang, history, task, signs))
+			continue;
+		if (!history->suspect)
+			mark_engines(hang, task, signs, !idle);
+		history->suspect = true;
+		hang->found = idle ?
+		    make_verdict(HANG_IDLE, history->idle_ms, HANG_IDLE_MS) :
+		    make_verdict(HANG_LATE, history->quiet_ms, HANG_LATE_MS +
+		    history->quiet_ms - history->late_ms);
+		/* Counters or traffic that stand still are a second sign. */
+		hang->found.proven = idle || is_observable(hang, signs);
+		hang->found.model = task->model;
+		hang->found.requests = task->requests;
+	}
+}
+
+static void
+clear_verdict(struct hang *hang)
+{
+	size_t i;
+
+	for (i = 0; i < hang->task_count; i++)
+		if (hang->task[i].suspect) {
+			reset_lateness(&hang->task[i], hang->at_ms);
+			hang->task[i].idle_ms = 0;
+			hang->task[i].suspect = false;
+		}
+	for (i = 0; i < hang->engines.count; i++)
+		hang->engines.engine[i].suspect = false;
+	hang->found = (struct hang_verdict){ .kind = HANG_NONE };
+}
+
+/*
+ * The router sends no requests to a hung model, so only a probe can show that
+ * it has recovered.  If there can be none, activity of the idle engine or the
+ * passing of time has to do.
+ */
+static bool
+has_recovered(const struct hang *hang, const struct sample_signs *signs)
+{
+	const struct hang_row *row = signs->row;
+	bool suspects = false;
+	size_t i;
+
+	if (signs->activity.suspect_gone)
+		return true;
+	if (hang->found.kind == HANG_IDLE && signs->activity.suspect_works &&
+	    (hang->engines.count == 1 || signs->streaming == 0))
+		return true;
+	for (i = 0; i < hang->task_count; i++)
+		suspects |= hang->task[i].suspect && (row->probe.possible ||
+		    hang->found.kind == HANG_IDLE ||
+		    hang->task[i].progress_ms + hang->task[i].quiet_ms +
+		    FORGET_MS > row->at_ms);
+	return !suspects;
+}
+
+static bool
+is_proven(const struct hang *hang)
+{
+	size_t i;
+
+	if (hang->found.proven)
+		return true;
+	for (i = 0; i < hang->task_count; i++)
+		if (hang->task[i].suspect &&
+		    !has_failed_probe(&hang->task[i], hang->at_ms))
+			return false;
 	return true;
 }
 
 static bool
-finds(const struct hang *hang, const struct hang_row *row,
-    struct hang_verdict *verdict)
+needs_probe(const struct hang_history *history, const struct hang_task *task,
+    const struct hang_row *row)
 {
-	int times = row->processes ? 1 : UNSEEN_TIMES;
-
-	return exceeds(verdict, HANG_STOPPED, hang->stopped_ms,
-	    HANG_STOPPED_MS) ||
-	    exceeds(verdict, HANG_SILENT, hang->silent_ms,
-	    HANG_SILENT_MS * times) ||
-	    exceeds(verdict, HANG_IDLE, hang->idle_ms, HANG_IDLE_MS) ||
-	    exceeds(verdict, HANG_LOOP, looping_ms(hang, row),
-	    loop_limit_ms(row)) ||
-	    exceeds(verdict, HANG_LATE, latest_ms(hang),
-	    HANG_LATE_MS * times);
-}
-
-/* Which of them hangs is not known: as many engines less work as there are
-   models that wait, and others of these are being answered. */
-static void
-suspect(struct hang *hang, const struct signs *signs)
-{
-	size_t hung = signs->idle + signs->tasks - hang->engines;
-	uint8_t i;
-
-	hang->manned = signs->waiting > hung ?
-	    (uint8_t)(signs->waiting - hung) : 0;
-	for (i = 0; i < hang->engines; i++)
-		hang->engine[i].suspect = !hang->engine[i].works;
-	for (i = 0; i < hang->tasks; i++)
-		hang->task[i].suspect = hang->task[i].seen_ms == hang->at_ms;
-}
-
-/* An engine that works while others are asked may be theirs, as long as one is
-   left that does nothing. */
-static bool
-is_awake(const struct hang *hang, const struct signs *signs)
-{
-	bool idle = false;
-	uint8_t i;
-
-	for (i = 0; i < hang->engines; i++)
-		idle |= hang->engine[i].suspect;
-	return !idle || signs->gone || signs->answers ||
-	    (signs->wakes && !signs->others);
-}
-
-/* Is what was found over, though nothing may have come out since? */
-static bool
-is_over(const struct hang *hang, const struct signs *signs)
-{
-	if (hang->found.kind == HANG_IDLE)
-		return is_awake(hang, signs);
-	if (signs->came_out || signs->loads)
-		return true;
-	switch (hang->found.kind) {
-	case HANG_STOPPED:
-	case HANG_SILENT:
-		return true;
-	case HANG_LOOP:
-		return signs->steps || signs->idle > 0;
-	default:
+	if (!can_probe(row, task))
 		return false;
-	}
+	if (history->suspect ||
+	    (history->late_ms >= HANG_PROBE_MS && !history->excused))
+		return true;
+	/* A probe costs Ollama its prompt cache, so do not repeat it often. */
+	return is_unattributed(row, task) && task->requests > 0 &&
+	    history->idle_ms >= HANG_PROBE_MS && (history->probed_ms == 0 ||
+	    row->at_ms - history->probed_ms >= PROBE_REST_MS);
+}
+
+static struct hang_verdict
+finish_verdict(const struct hang *hang, const struct sample_signs *signs,
+    bool had_verdict)
+{
+	struct hang_verdict verdict = hang->found;
+	size_t i;
+
+	verdict.works = verdict.kind == HANG_NONE && (had_verdict ||
+	    signs->output || signs->counted || signs->probed ||
+	    signs->activity.output);
+	verdict.proven = verdict.kind != HANG_NONE && is_proven(hang);
+	for (i = 0; i < hang->task_count && !verdict.wants_probe; i++)
+		if (needs_probe(&hang->task[i], &signs->row->tasks[i],
+		    signs->row)) {
+			verdict.wants_probe = true;
+			verdict.probe_model = hang->task[i].model;
+		}
+	return verdict;
 }
 
 struct hang_verdict
 hang_step(struct hang *hang, const struct hang_row *row, int64_t gap_ms)
 {
-	struct hang_verdict verdict = { .kind = HANG_NONE };
-	struct signs signs = { .passed_ms = row->at_ms - hang->at_ms };
-	bool found;
+	struct sample_signs signs = { .row = row,
+		.passed_ms = row->at_ms - hang->at_ms };
+	bool had_verdict = hang->found.kind != HANG_NONE;
+	struct hang_verdict server;
+	size_t i;
 
 	if (!hang->seen || signs.passed_ms < 0 || signs.passed_ms > gap_ms)
 		signs.passed_ms = 0;
-	signs.steps = hang->seen && (row->steps < hang->steps ||
-	    row->steps > hang->steps);
-	hang->steps = row->steps;
+	read_signs(hang, &signs);
 	hang->at_ms = row->at_ms;
 	hang->seen = true;
-	if (row->processes)
-		follow_engines(hang, row, &signs);
+	for (i = 0; i < hang->task_count; i++)
+		follow_task(hang, &hang->task[i], &row->tasks[i], &signs);
+	server = judge_server(hang, &signs);
+	if (had_verdict && (hang->found.kind < HANG_IDLE ||
+	    has_recovered(hang, &signs)))
+		clear_verdict(hang);
+	if (server.kind == HANG_NONE)
+		judge_tasks(hang, &signs);
 	else
-		hang->engines = 0;
-	follow_tasks(hang, row, &signs);
-	count_times(hang, row, &signs);
-	if (hang->found.kind == HANG_IDLE && is_awake(hang, &signs))
-		hang->idle_ms = 0;
-	found = finds(hang, row, &verdict);
-	/* Those who waited have left, and nobody is there to tell by. */
-	if (found && verdict.kind == HANG_IDLE && signs.waiting == 0 &&
-	    hang->found.kind != HANG_IDLE) {
-		hang->idle_ms = 0;
-		verdict = (struct hang_verdict){ .kind = HANG_NONE };
-		found = finds(hang, row, &verdict);
-	}
-	if (!found) {
-		if (hang->found.kind != HANG_NONE && !is_over(hang, &signs))
-			return hang->found;
-		verdict.works = hang->found.kind != HANG_NONE ||
-		    signs.came_out;
-	}
-	if (verdict.kind == HANG_IDLE && hang->found.kind != HANG_IDLE)
-		suspect(hang, &signs);
-	hang->found = verdict;
-	return verdict;
+		hang->found = server;
+	return finish_verdict(hang, &signs, had_verdict);
 }
 
-const char *
-hang_text(enum hang_kind kind)
+bool
+hang_affects(const struct hang *hang, const char *model)
 {
-	static const char *const texts[] = {
-		[HANG_NONE] = "it works",
-		[HANG_STOPPED] = "a process of it is stopped",
-		[HANG_SILENT] = "it answers nothing, and does nothing",
-		[HANG_IDLE] = "it has requests, and does nothing",
-		[HANG_LOOP] = "it works, and gets nowhere",
-		[HANG_LATE] = "it answers no request, though all are short",
-	};
+	uint64_t id = hang_model_id(model);
+	size_t i;
 
-	return texts[kind];
+	if (hang->found.kind == HANG_STOPPED || hang->found.kind == HANG_SILENT)
+		return true;
+	for (i = 0; i < hang->task_count; i++)
+		if (hang->task[i].suspect && (hang->task[i].model == id ||
+		    hang->task[i].model == HANG_ANY_MODEL))
+			return true;
+	return false;
 }

@@ -1,29 +1,15 @@
 /*
- * Whether a model server that has requests still works on them.  No status
- * endpoint tells: those of Ollama answer while its engine hangs, and those of
- * llama-server are silent while it reads a long prompt.  What tells is what
- * comes out to clients, and what its processes do.  An engine is the process
- * that computes: llama-server itself, or a runner that Ollama started.
+ * Decide whether a model server hangs.  Status endpoints cannot tell: Ollama's
+ * respond while its engine hangs, and some of llama-server's do not respond
+ * while it processes a long prompt.  The evidence is therefore progress: a
+ * response byte, a moving server counter, output from an engine to its front
+ * end, a model being loaded, or a successful probe (a canary).
  *
- *	stopped	one of its processes is stopped, for 5 s
- *	silent	its interface answers nothing and no engine works, for 15 s
- *	idle	requests are in it, and their engine does nothing, for 15 s
- *	loop	a llama-server works, and its slots never get anywhere
- *	late	no request in it is answered, though all prompts are short
- *
- * Time counts only while it is looked at, and for "idle" and "late" only while
- * requests are in the server; so callers that give up early and try again add
- * up.  That it loads a model, or ends a batch of a prompt, is progress.
- *
- * Which engine has which model is not known.  But when more of them do nothing
- * than there are models without requests, one that has some has hung.
- *
- * What was found stands until the server is seen to work again.  That an
- * engine of several does nothing is over when the model that waited has
- * answered, or its engine works or is gone: that its callers were refused, and
- * that other models answer, shows nothing.
- *
- * Does no I/O; at most HANG_BYTES_MAX each.
+ * Time without progress counts only while a request or a probe is waiting, so
+ * clients that give up and retry add up.  A busy CPU or GPU is not progress,
+ * and an idle process is evidence only if it is known to be the engine.
+ * drover-faults(7) lists the rules.  A verdict stays in place until the server
+ * makes progress or the suspect engine exits.  Does no I/O.
  */
 #ifndef DROVER_DETECT_HANG_H
 #define DROVER_DETECT_HANG_H
@@ -32,122 +18,155 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "detect/hang_engine.h"
+
 #define HANG_STOPPED_MS		5000
 #define HANG_SILENT_MS		15000
+/* The same limit for a server that is busy or whose processes are unknown. */
+#define HANG_SILENT_BUSY_MS	45000
 #define HANG_IDLE_MS		15000
-/* A loop: so long without a step, or four batches at the slowest speed. */
-#define HANG_LOOP_MS		120000
-#define HANG_BATCHES		4
-#define HANG_BATCH_TOKENS	2048
-/* As long as none was measured a prompt is read at this speed at least. */
-#define HANG_SPEED_MIN		5.0	/* tokens/s */
-/* Late: so long after four times what all its prompts should take. */
+/* The time without progress after the allowance for prompts has run out. */
 #define HANG_LATE_MS		25000
+/* A probe is requested after this much of the idle or the late time. */
+#define HANG_PROBE_MS		10000
+/* The allowance for work that drover has no means of observing. */
+#define HANG_HIDDEN_MS		900000
+/* The allowance for a prompt is this multiple of its estimated time. */
 #define HANG_ESTIMATES		4
-/* Below this an engine does nothing. */
-#define HANG_IDLE_PERCENT	5.0
+/* The prompt speed in tokens/s that is assumed until one is measured. */
+#define HANG_SPEED_MIN		5.0
 
-#define HANG_ENGINES_MAX	8
 #define HANG_PIDS_BYTES		32
 #define HANG_TASKS_MAX		8
-#define HANG_BYTES_MAX		1024
+#define HANG_BYTES_MAX		1536
+
+/* The id of a task that is not tied to one model. */
+#define HANG_ANY_MODEL		UINT64_C(0)
 
 enum hang_kind {
 	HANG_NONE,
-	HANG_STOPPED,
-	HANG_SILENT,
-	HANG_IDLE,
-	HANG_LOOP,
-	HANG_LATE
+	HANG_STOPPED,		/* a process of the server is stopped */
+	HANG_SILENT,		/* the HTTP interface does not respond */
+	HANG_IDLE,		/* an engine with requests does nothing */
+	HANG_LATE		/* no progress, whatever the engine does */
 };
 
-/* A process that computes; what it has done so far. */
-struct hang_engine {
-	int		pid;
-	double		cpu_s;
-	double		memory_bytes;
-	double		read_bytes;
-	bool		waits;		/* for a disk */
-	/* The remaining fields are zero where they cannot be measured. */
-	double		runnable_s;	/* time spent waiting for a CPU */
-	bool		traffic_known;	/* output_bytes is measured */
-	double		output_bytes;	/* of responses to its front end */
-	bool		requests_known;	/* requests is measured */
-	unsigned int	requests;	/* from its front end, unfinished */
-	char		model[96];	/* the name of the model it runs */
-};
-
-/* The requests for one model. */
+/*
+ * The requests for one loaded model.  A server with one engine has a single
+ * task, HANG_ANY_MODEL.  On a server with an engine for each model, that id
+ * stands for the clients that bypass the router.
+ */
 struct hang_task {
-	uint64_t	model;		/* any number that is its own */
-	double		requests;	/* in the server, without an answer */
-	double		came_out;	/* tokens and answers: it changes */
-	double		prompt_s;	/* for all their prompts; NaN: not
-					   known, or answers come whole */
+	uint64_t	 model;		/* hang_model_id() */
+	const char	*name;		/* NULL for HANG_ANY_MODEL */
+	unsigned int	 requests;	/* in the server and unfinished */
+	double		 output;	/* changes when clients receive bytes */
+	/* The estimated time for the longest unread prompt; NaN if unknown. */
+	double		 prompt_s;
+	/*
+	 * The age of the oldest request whose output the server may hold back,
+	 * such as a non-streaming one or a tool call; 0 if there is none.
+	 */
+	double		 held_s;
+	bool		 cold;		/* the model may still be loading */
 };
 
+enum hang_probe_result {
+	HANG_PROBE_NONE,
+	HANG_PROBE_GOOD,
+	HANG_PROBE_FAILED,	/* ended with an error */
+	HANG_PROBE_LATE		/* past its timeout and still unanswered */
+};
+
+/* The most recent probe, and what can be expected of the next one. */
+struct hang_probe {
+	enum hang_probe_result	result;
+	/* The start of a failed probe, or the end of a good one. */
+	int64_t			at_ms;
+	uint64_t		model;
+	bool			possible;
+	bool			has_slot;	/* it would not be queued */
+};
+
+/* One sample of a server. */
 struct hang_row {
 	int64_t				 at_ms;
-	bool				 processes;	/* they are seen */
-	bool				 stopped;	/* one of them is */
-	const char			*stopped_pids;	/* "12 15"; NULL */
-	bool				 silent;	/* as above */
-	bool				 loads;		/* it says so */
-	/* Engines on a GPU do not show whether they get anywhere. */
-	bool				 on_gpu;
-	bool				 gpu_works;
-	const struct hang_engine	*engines;
-	size_t				 engine_count;
+	bool				 stopped;
+	const char			*stopped_pids;	/* "12 15", or NULL */
+	bool				 silent;
+	bool				 restarting;	/* down or loading */
+	/* Each model has its own engine, as in Ollama and llama-swap. */
+	bool				 engine_per_model;
+	bool				 several_loaded;
+	/* A request is waiting for a model that is not loaded. */
+	bool				 swapping;
+	/* A client that bypasses the router is receiving bytes. */
+	bool				 direct_output;
+	struct hang_processes		 processes;
 	const struct hang_task		*tasks;
 	size_t				 task_count;
-	/* Changes when it gets somewhere, as its slots tell; NaN: they do not,
-	   as with Ollama.  Then a loop and a long prompt look alike. */
+	/* A counter that moves while the server works; NaN if there is none. */
 	double				 steps;
-	double				 prompt_speed;	/* tokens/s; NaN */
+	bool				 steps_in_prompt; /* per batch */
+	bool				 counted;	/* a counter moved */
+	double				 prompt_speed;	/* tokens/s, or NaN */
+	double				 context_tokens; /* or NaN */
+	struct hang_probe		 probe;
 };
 
 struct hang_verdict {
 	enum hang_kind	kind;
-	bool		works;		/* something showed it just now */
-	double		value_s;	/* how long, as far as it is known */
+	bool		works;		/* this sample showed progress */
+	/* There is direct proof of the hang, so a restart is justified. */
+	bool		proven;
+	bool		wants_probe;
+	uint64_t	probe_model;
+	uint64_t	model;		/* an affected model */
+	unsigned int	requests;	/* waiting when the hang was found */
+	double		value_s;	/* how long the symptom has lasted */
 	double		limit_s;
 };
 
-struct hang {
-	struct hang_watched {
-		int		pid;
-		double		cpu_s;
-		double		memory_bytes, read_bytes;
-		int64_t		sign_ms;	/* it got somewhere, or had
-						   nothing to do */
-		bool		works;
-		bool		suspect;	/* idle when that was found,
-						   and since */
-	}		engine[HANG_ENGINES_MAX];
-	struct hang_waiting {
-		uint64_t	model;
-		double		came_out;
-		int64_t		in_ms;		/* requests have been in it */
-		int64_t		late_ms;	/* beyond what they may take */
-		int64_t		seen_ms;
-		bool		suspect;	/* it waited then, and since */
-	}		task[HANG_TASKS_MAX];
-	int64_t		at_ms;
-	int64_t		several_ms;	/* it had several engines, last */
-	int64_t		stopped_ms, silent_ms, idle_ms;	/* for how long */
-	double		steps;
-	uint8_t		engines, tasks;
-	uint8_t		manned;		/* of the suspect models, those that
-					   had an engine that worked */
-	bool		seen;
-	struct hang_verdict found;
+/* The history of a task since its last progress. */
+struct hang_history {
+	uint64_t	model;
+	double		output;
+	int64_t		output_ms;	/* when clients last received bytes */
+	int64_t		progress_ms;	/* when it last made progress */
+	int64_t		waited_ms;	/* when a request was last waiting */
+	int64_t		failed_ms;	/* when a probe was last seen failing */
+	int64_t		probed_ms;	/* when a probe last succeeded */
+	int64_t		quiet_ms;	/* how long requests have waited */
+	int64_t		idle_ms;	/* how long beside an idle engine */
+	int64_t		late_ms;	/* how long beyond the allowance */
+	double		allowed_ms;	/* the allowance for prompts */
+	double		spent_ms;	/* how much of it has been used */
+	bool		held;		/* output may have been held back */
+	bool		excused;	/* an allowance covers this sample */
+	bool		suspect;	/* the verdict is about this task */
 };
 
-/* Zero it before its first use.  Time that passed between rows further apart
-   than gap_ms does not count. */
+/* The state of the detector for one server; zero it before use. */
+struct hang {
+	struct hang_engines	engines;
+	struct hang_history	task[HANG_TASKS_MAX];
+	size_t			task_count;
+	int64_t			at_ms;
+	int64_t			stopped_ms;	/* for how long */
+	int64_t			silent_ms;	/* likewise */
+	int64_t			probe_ms;	/* of the last good probe */
+	double			steps;
+	bool			has_steps;
+	bool			seen;
+	struct hang_verdict	found;
+};
+
+/* Return the id of a model name, which is never HANG_ANY_MODEL. */
+uint64_t hang_model_id(const char *name);
+/* Process a sample.  Time between samples over gap_ms apart does not count. */
 struct hang_verdict hang_step(struct hang *hang, const struct hang_row *row,
 	    int64_t gap_ms);
-/* What was found, for people: "its process is stopped". */
-const char *hang_text(enum hang_kind kind);
+/* Check whether the current verdict applies to a model. */
+bool	hang_affects(const struct hang *hang, const char *model);
 
 #endif

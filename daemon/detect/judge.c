@@ -7,17 +7,14 @@
 
 _Static_assert(sizeof(struct judge) <= JUDGE_BYTES_MAX, "grew");
 
-/* Each value for a token is one of many: learn one in so long. */
+/* Consecutive samples are correlated, so learn only one in this time. */
 #define LEARN_MS		10000
-/* Within this share of the median nothing is slow. */
+/* A deviation within this share of the median is never slow. */
 #define FLOOR_SHARE		0.05
-/* A GPU that rests explains no more than this share of its speed. */
+/* Power saving explains a slowdown to this share of full speed at most. */
 #define RESTING_SHARE_MIN	0.25
-/* Of its requests fail, as for backend.crash in thresholds.def. */
+/* The failure rate of backend.crash in thresholds.def. */
 #define JAMMED_PERCENT		60.0
-
-/* A canary that was good so lately shows that it answers again. */
-#define JUDGE_PROOF_MS		10000
 
 #define SURE_PPM		950000
 #define FIRM_PPM		900000
@@ -31,7 +28,6 @@ static const struct {
 	[JUDGE_CRASH] = { FAULT_BACKEND_CRASH, "state" },
 	[JUDGE_STUCK] = { FAULT_BACKEND_STUCK, "no progress" },
 	[JUDGE_SLOW] = { FAULT_BACKEND_SLOW, "time for a token" },
-	[JUDGE_PREFILL] = { FAULT_BACKEND_PREFILL, "no token" },
 	[JUDGE_BADOUTPUT] = { FAULT_BACKEND_BADOUTPUT, "answers" },
 	[JUDGE_KEY] = { FAULT_BACKEND_KEY, "key" },
 };
@@ -64,10 +60,10 @@ judge_tpot_ms(const double *value)
 
 	if (!(tokens_per_s > 0 && isfinite(tokens_per_s)))
 		return NAN;
-	/* One that does not tell of its slots is seen by its requests. */
+	/* Without slot counts, use the time that the router has measured. */
 	if (isnan(busy))
 		return value[DETECT_BACKEND_tpot];
-	/* Between requests that ended, a single slot may have been free. */
+	/* A single slot may have been free between two requests. */
 	if (busy >= 1 && busy < 2 && value[DETECT_BACKEND_requests] > 0 &&
 	    value[DETECT_BACKEND_tpot] > 0)
 		return fmin(1000 * busy / tokens_per_s,
@@ -75,7 +71,7 @@ judge_tpot_ms(const double *value)
 	return busy >= 1 ? 1000 * busy / tokens_per_s : NAN;
 }
 
-/* What is not known now, as of a server that is silent, was as it is. */
+/* A server that does not respond keeps the work that it last reported. */
 static bool
 has_work(const struct judge *judge, const struct judge_row *row)
 {
@@ -85,68 +81,21 @@ has_work(const struct judge *judge, const struct judge_row *row)
 	if (busy >= 1 || in_flight >= 1 ||
 	    row->value[DETECT_BACKEND_requests_deferred] >= 1)
 		return true;
-	return isnan(busy) && isnan(in_flight) && judge->works;
+	return isnan(busy) && isnan(in_flight) && judge->has_work;
 }
 
-/* What refuses the key tells nothing of its work. */
+/* A server that is down, is loading or refuses the key cannot be hung. */
 static bool
-answers_somehow(const struct judge_row *row)
+is_running(const struct judge_row *row)
 {
 	return !row->wants_key && (row->state == DROVER_BACKEND_STATE_UP ||
 	    row->state == DROVER_BACKEND_STATE_SILENT ||
 	    row->state == DROVER_BACKEND_STATE_ERROR);
 }
 
+/* A counter that has fallen was reset by a restart. */
 static bool
-canary_failed(const struct judge *judge, const struct judge_row *row)
-{
-	return row->canary == CANARY_FAILED &&
-	    row->canary_ms >= judge->moved_ms;
-}
-
-/* A canary that failed was work, where there is no other. */
-static int64_t
-quiet_since_ms(const struct judge *judge, const struct judge_row *row)
-{
-	int64_t idle_ms = judge->idle_ms;
-
-	if (canary_failed(judge, row) && row->canary_ms < idle_ms)
-		idle_ms = row->canary_ms;
-	if (judge->worked_ms > idle_ms)
-		idle_ms = judge->worked_ms;
-	return idle_ms > judge->moved_ms ? idle_ms : judge->moved_ms;
-}
-
-static int64_t
-bound_ms(const struct judge_row *row)
-{
-	double estimate = row->prefill_s * 1000 * JUDGE_ESTIMATES;
-
-	if (!(estimate > JUDGE_BOUND_MS))
-		return JUDGE_BOUND_MS;
-	return estimate < 1e12 ? (int64_t)estimate : INT64_C(1000000000000);
-}
-
-/*
- * Check whether clients have received response bytes since the previous row.
- * The caller must not have passed this row to hang_step() yet.
- */
-static bool
-has_output(const struct hang *hang, const struct hang_row *row)
-{
-	size_t i, k;
-
-	for (i = 0; row != NULL && i < row->task_count; i++)
-		for (k = 0; k < hang->tasks; k++)
-			if (hang->task[k].model == row->tasks[i].model &&
-			    hang->task[k].came_out < row->tasks[i].came_out)
-				return true;
-	return false;
-}
-
-/* A counter that fell was set back with its server. */
-static bool
-generated(struct judge *judge, const struct judge_row *row)
+tokens_moved(struct judge *judge, const struct judge_row *row)
 {
 	double total = row->value[DETECT_BACKEND_tokens_total];
 	bool grew = total > judge->tokens_total;
@@ -154,86 +103,33 @@ generated(struct judge *judge, const struct judge_row *row)
 	if (isfinite(total))
 		judge->tokens_total = total;
 	return grew || row->value[DETECT_BACKEND_tokens] > 0 ||
-	    has_output(&judge->hang, row->hang) ||
-	    ((row->canary == CANARY_GOOD || row->canary == CANARY_WRONG) &&
-	    row->canary_ms > judge->moved_ms);
+	    row->value[DETECT_BACKEND_prompt_tokens] > 0;
 }
 
-/* Requests that fail while others wait for their slots have timed out. */
-static bool
-is_jammed(const struct judge_row *row)
-{
-	return row->value[DETECT_BACKEND_failing] >= JAMMED_PERCENT &&
-	    row->value[DETECT_BACKEND_requests_deferred] >= 1;
-}
-
+/* Requests that fail while others are queued have timed out. */
 static bool
 slots_moved(struct judge *judge, const struct judge_row *row)
 {
 	double busy = row->value[DETECT_BACKEND_slots_busy];
 	bool moved = isfinite(judge->slots_busy) && isfinite(busy) &&
 	    (busy > judge->slots_busy || busy < judge->slots_busy);
+	bool jammed = row->value[DETECT_BACKEND_failing] >= JAMMED_PERCENT &&
+	    row->value[DETECT_BACKEND_requests_deferred] >= 1;
 
 	if (isfinite(busy))
 		judge->slots_busy = busy;
-	return !is_jammed(row) &&
-	    (moved || row->value[DETECT_BACKEND_requests] > 0);
+	return !jammed && (moved || row->value[DETECT_BACKEND_requests] > 0);
 }
 
 /*
- * It answers, has nothing to do, and no model in memory that could hang: there
- * is none to send a canary to, so that nothing else would show that it works.
+ * A server without a loaded model cannot be sent a canary, so responding is
+ * the only sign of health that it can give.
  */
 static bool
 is_empty(const struct judge *judge, const struct judge_row *row)
 {
-	return row->state == DROVER_BACKEND_STATE_UP && !judge->works &&
+	return row->state == DROVER_BACKEND_STATE_UP && !judge->has_work &&
 	    row->value[DETECT_BACKEND_models_loaded] < 1;
-}
-
-/*
- * What passed in a gap was not looked at: the times of the last moves are
- * pushed on by it.
- */
-static void
-pass_gap(struct judge *judge, int64_t passed_ms)
-{
-	judge->token_ms += passed_ms;
-	judge->moved_ms += passed_ms;
-	judge->steps_ms += passed_ms;
-	judge->idle_ms += passed_ms;
-	judge->worked_ms += passed_ms;
-	judge->slow_ms += passed_ms;
-}
-
-static void
-follow(struct judge *judge, const struct judge_row *row, int64_t gap_ms)
-{
-	int64_t passed_ms = row->at_ms - judge->at_ms;
-	bool token, slots, prompt, empty;
-
-	if (judge->seen && passed_ms > gap_ms)
-		pass_gap(judge, passed_ms);
-	token = generated(judge, row);
-	slots = slots_moved(judge, row);
-	prompt = row->value[DETECT_BACKEND_prompt_tokens] > 0;
-	judge->works = has_work(judge, row);
-	empty = is_empty(judge, row);
-	if (!judge->seen || token)
-		judge->token_ms = row->at_ms;
-	if (!judge->seen || prompt || slots)
-		judge->steps_ms = row->at_ms;
-	if (!judge->seen || token || prompt || slots || empty ||
-	    !answers_somehow(row))
-		judge->moved_ms = row->at_ms;
-	if (!judge->seen || (isnan(row->prefill_s) &&
-	    row->work_percent >= JUDGE_WORK_PERCENT))
-		judge->worked_ms = row->at_ms;
-	if (!judge->seen || !judge->works)
-		judge->idle_ms = row->at_ms;
-	judge->proven = token || slots || empty;
-	judge->at_ms = row->at_ms;
-	judge->seen = true;
 }
 
 static void
@@ -246,146 +142,112 @@ judge_crash(const struct judge_row *row, struct judgement *crash)
 	crash->confidence_ppm = SURE_PPM;
 }
 
-/* It has nothing to do, and did the last canary. */
-static bool
-does_canaries(const struct judge *judge, const struct judge_row *row)
+/* Recorded telemetry has no requests or processes, only their totals. */
+static struct hang_row
+row_from_metrics(struct judge *judge, const struct judge_row *row,
+    struct hang_task *task)
 {
-	return row->state == DROVER_BACKEND_STATE_UP && !judge->works &&
-	    row->canary == CANARY_GOOD;
+	*task = (struct hang_task){ .model = HANG_ANY_MODEL,
+		.requests = judge->has_work,
+		.prompt_s = row->work_percent >= JUDGE_WORK_PERCENT ? NAN : 0 };
+	return (struct hang_row){ .tasks = task, .task_count = 1,
+		.silent = row->state == DROVER_BACKEND_STATE_SILENT,
+		.counted = slots_moved(judge, row), .steps = 0,
+		.steps_in_prompt = true, .prompt_speed = NAN,
+		.context_tokens = NAN, .probe.possible = true };
 }
 
-/* Its processes are seen, and by the next row it is known what they do: what
-   is decided on half of the evidence stays so. */
-static bool
-is_measured(const struct judge_row *row)
+static struct hang_verdict
+detect_hang(struct judge *judge, const struct judge_row *row, int64_t gap_ms)
 {
-	return row->hang == NULL || !row->hang->processes ||
-	    isfinite(row->work_percent);
+	struct hang_task task;
+	struct hang_row sample = row->hang != NULL ? *row->hang :
+	    row_from_metrics(judge, row, &task);
+
+	sample.at_ms = row->at_ms;
+	sample.counted |= tokens_moved(judge, row);
+	sample.restarting = !is_running(row) || is_empty(judge, row);
+	sample.probe.at_ms = row->canary_ms;
+	if (sample.probe.result != HANG_PROBE_LATE)
+		sample.probe.result = row->canary == CANARY_NONE ?
+		    HANG_PROBE_NONE : row->canary == CANARY_FAILED ?
+		    HANG_PROBE_FAILED : HANG_PROBE_GOOD;
+	return hang_step(&judge->hang, &sample, gap_ms);
 }
 
-static void
-judge_stuck(const struct judge *judge, const struct judge_row *row,
-    struct judgement *stuck)
+static const char *
+describe_symptom(struct judge *judge, const struct hang_row *row)
 {
-	int64_t since_ms = quiet_since_ms(judge, row);
-	int64_t quiet_ms = row->at_ms - since_ms;
-	bool estimated = isfinite(row->prefill_s);
-	bool works = row->work_percent >= JUDGE_WORK_PERCENT;
-
-	stuck->value = (double)quiet_ms / 1000;
-	stuck->threshold = (double)bound_ms(row) / 1000;
-	stuck->unit = "s";
-	stuck->since_ms = since_ms;
-	if (judge->proven || does_canaries(judge, row))
-		stuck->verdict = VERDICT_GOOD;
-	else if (answers_somehow(row) && quiet_ms >= bound_ms(row) &&
-	    canary_failed(judge, row) && (estimated || !works) &&
-	    is_measured(row))
-		stuck->verdict = VERDICT_BAD;
-	if (row->work_percent < JUDGE_WORK_PERCENT)
-		stuck->confidence_ppm = SURE_PPM;
-	else
-		stuck->confidence_ppm = estimated ? LIKELY_PPM :
-		    DOUBTFUL_PPM;
-}
-
-/*
- * Nobody waits any more for an engine that did nothing, and since the last one
- * did it has answered a canary: nothing else would ever show that it works.
- * Beside another engine that may have been the one that answered.
- */
-static bool
-is_disproved(const struct judge *judge, const struct judge_row *row)
-{
-	const struct hang *hang = &judge->hang;
-	int64_t last_ms = hang->several_ms;
+	const char *model = NULL;
 	size_t i;
 
-	for (i = 0; i < row->hang->task_count; i++)
-		if (row->hang->tasks[i].requests >= 1)
-			return false;
-	for (i = 0; i < hang->tasks; i++)
-		if (hang->task[i].seen_ms > last_ms)
-			last_ms = hang->task[i].seen_ms;
-	return row->canary == CANARY_GOOD && row->canary_ms > last_ms;
+	if (judge->verdict.kind == HANG_STOPPED)
+		return "a server process has been stopped";
+	if (judge->verdict.kind == HANG_SILENT)
+		return "the server has not responded";
+	for (i = 0; row != NULL && i < row->task_count; i++)
+		if (row->tasks[i].model == judge->verdict.model)
+			model = row->tasks[i].name;
+	snprintf(judge->symptom, sizeof(judge->symptom), "%s%.40s has %s",
+	    model != NULL ? "model " : "the server", model != NULL ? model : "",
+	    judge->verdict.kind == HANG_IDLE ?
+	    "been idle with requests waiting" : "produced no output");
+	return judge->symptom;
 }
 
-/* What is stopped has lost nothing, and needs no restart. */
+/* A stopped process has lost nothing, so it needs no restart. */
 static const char *
-remedy_of(struct judge *judge, const struct hang_row *row,
-    enum hang_kind kind)
+describe_remedy(struct judge *judge, const struct hang_row *row)
 {
-	if (kind != HANG_STOPPED || row->stopped_pids == NULL ||
-	    row->stopped_pids[0] == '\0')
-		return NULL;
-	snprintf(judge->remedy, sizeof(judge->remedy),
-	    "it goes on with kill -CONT %s", row->stopped_pids);
+	unsigned int requests = judge->verdict.requests;
+
+	if (judge->verdict.kind == HANG_STOPPED && row != NULL &&
+	    row->stopped_pids != NULL && row->stopped_pids[0] != '\0')
+		snprintf(judge->remedy, sizeof(judge->remedy),
+		    "resume it with kill -CONT %s", row->stopped_pids);
+	else if (requests > 0)
+		snprintf(judge->remedy, sizeof(judge->remedy),
+		    "%u request%s affected", requests, requests > 1 ? "s" : "");
+	else
+		return judge->verdict.kind == HANG_LATE ? "a canary failed" :
+		    NULL;
 	return judge->remedy;
 }
 
-/* A server that is silent may read a long prompt, where nobody sees what its
-   processes do. */
 static int32_t
-confidence_in(enum hang_kind kind, const struct hang_row *row)
+hang_confidence(const struct hang_verdict *verdict, const struct hang_row *row)
 {
-	if (kind == HANG_LOOP || kind == HANG_LATE)
-		return row->processes ? FIRM_PPM : LIKELY_PPM;
-	return row->processes ? SURE_PPM : FIRM_PPM;
+	if (verdict->kind == HANG_LATE)
+		return verdict->proven ? FIRM_PPM : LIKELY_PPM;
+	return verdict->kind == HANG_STOPPED || (row != NULL &&
+	    row->processes.identified) ? SURE_PPM : FIRM_PPM;
 }
 
-/* Its own evidence goes first: a token of one model proves nothing for
-   another, which has an engine of its own. */
+/*
+ * The absence of a hang is not enough for a good verdict, because a fault from
+ * before the daemon's restart must stay open until the backend shows progress.
+ */
 static void
-judge_hang(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
+judge_stuck(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
     struct judgement *stuck)
 {
-	struct hang_verdict found = hang_step(&judge->hang, row->hang, gap_ms);
+	const struct hang_verdict *found = &judge->verdict;
 
-	/* Others get its requests: nothing else would ever show it. */
-	if (found.kind == HANG_LATE && (is_empty(judge, row) ||
-	    (does_canaries(judge, row) &&
-	    row->at_ms - row->canary_ms < JUDGE_PROOF_MS))) {
-		memset(&judge->hang, 0, sizeof(judge->hang));
-		return;
+	judge->verdict = detect_hang(judge, row, gap_ms);
+	if (found->kind != HANG_NONE)
+		*stuck = (struct judgement){ .verdict = VERDICT_BAD,
+			.value = found->value_s, .threshold = found->limit_s,
+			.unit = "s",
+			.metric = describe_symptom(judge, row->hang),
+			.since_ms = row->at_ms -
+			    (int64_t)(found->value_s * 1000),
+			.confidence_ppm = hang_confidence(found, row->hang),
+			.remedy = describe_remedy(judge, row->hang) };
+	else {
+		judge->recovered |= found->works || is_empty(judge, row);
+		stuck->verdict = judge->recovered ? VERDICT_GOOD :
+		    VERDICT_UNKNOWN;
 	}
-	if (found.kind == HANG_IDLE && is_disproved(judge, row)) {
-		memset(&judge->hang, 0, sizeof(judge->hang));
-		stuck->verdict = VERDICT_GOOD;
-		return;
-	}
-	if (found.kind == HANG_NONE) {
-		if (found.works)
-			stuck->verdict = VERDICT_GOOD;
-		return;
-	}
-	*stuck = (struct judgement){ .verdict = VERDICT_BAD,
-		.value = found.value_s, .threshold = found.limit_s,
-		.unit = "s", .metric = hang_text(found.kind),
-		.since_ms = row->at_ms - (int64_t)(found.value_s * 1000),
-		.confidence_ppm = confidence_in(found.kind, row->hang),
-		.remedy = remedy_of(judge, row->hang, found.kind) };
-}
-
-static void
-judge_prefill(const struct judge *judge, const struct judge_row *row,
-    bool stuck, struct judgement *prefill)
-{
-	int64_t since_ms = judge->token_ms > judge->idle_ms ?
-	    judge->token_ms : judge->idle_ms;
-	int64_t quiet_ms = row->at_ms - since_ms;
-	bool steps = row->at_ms - judge->steps_ms < JUDGE_BOUND_MS;
-	bool works = row->work_percent >= JUDGE_WORK_PERCENT;
-
-	prefill->value = (double)quiet_ms / 1000;
-	prefill->threshold = (double)JUDGE_BOUND_MS / 1000;
-	prefill->unit = "s";
-	prefill->since_ms = since_ms;
-	prefill->confidence_ppm = steps ? SURE_PPM : DOUBTFUL_PPM;
-	if (quiet_ms < JUDGE_BOUND_MS || stuck ||
-	    !answers_somehow(row))
-		prefill->verdict = VERDICT_GOOD;
-	else if (judge->works && (steps || works))
-		prefill->verdict = VERDICT_BAD;
 }
 
 static struct band *
@@ -420,7 +282,7 @@ is_slow(double score, double value, double usual)
 	    value >= JUDGE_SLOW_SHARE * usual;
 }
 
-/* Of its full speed, where the GPU saves power that nobody asks for; else 1. */
+/* Return the share of its full speed at which a power-saving GPU runs, or 1. */
 static double
 resting_share(const struct judge *judge, const struct judge_row *row)
 {
@@ -465,12 +327,12 @@ judge_slow(struct judge *judge, const struct judge_row *row,
 		slow->verdict = own >= JUDGE_SLOW_SPREADS ||
 		    peer >= JUDGE_SLOW_SPREADS ? VERDICT_BETWEEN :
 		    VERDICT_GOOD;
-	/* How much of it the clock explains is a guess: not to be learned. */
+	/* The correction for the clock is an estimate, so do not learn it. */
 	if (by_own || JUDGE_SLOW_SHARE * awake_ms > tpot_ms)
 		learn(judge, band, tpot_ms, by_own, row->at_ms);
 }
 
-/* What callers get and what a canary gets count alike: the last of them. */
+/* The most recent evidence decides, whether from clients or from a canary. */
 static void
 judge_badoutput(const struct judge_row *row, struct judgement *bad)
 {
@@ -488,7 +350,7 @@ judge_badoutput(const struct judge_row *row, struct judgement *bad)
 	bad->confidence_ppm = SURE_PPM;
 }
 
-/* It answers others, and gets no requests until somebody sees to the key. */
+/* The server works, but gets no requests until the key is corrected. */
 static void
 judge_key(const struct judge_row *row, struct judgement *key)
 {
@@ -510,28 +372,15 @@ judge_step(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 			.threshold = NAN, .unit = "", .since_ms = -1 };
 	if (judge->seen && row->at_ms < judge->at_ms)
 		return;
-	follow(judge, row, gap_ms);
+	/* Time that was not observed does not count towards relearning. */
+	if (judge->seen && row->at_ms - judge->at_ms > gap_ms)
+		judge->slow_ms += row->at_ms - judge->at_ms;
+	judge->has_work = has_work(judge, row);
+	judge->at_ms = row->at_ms;
+	judge->seen = true;
 	judge_crash(row, &result[JUDGE_CRASH]);
-	judge_stuck(judge, row, &result[JUDGE_STUCK]);
-	if (row->hang != NULL)
-		judge_hang(judge, row, gap_ms, &result[JUDGE_STUCK]);
-	judge_prefill(judge, row,
-	    result[JUDGE_STUCK].verdict == VERDICT_BAD,
-	    &result[JUDGE_PREFILL]);
+	judge_stuck(judge, row, gap_ms, &result[JUDGE_STUCK]);
 	judge_slow(judge, row, &result[JUDGE_SLOW]);
 	judge_badoutput(row, &result[JUDGE_BADOUTPUT]);
 	judge_key(row, &result[JUDGE_KEY]);
-}
-
-bool
-judge_wants_canary(const struct judge *judge, const struct judge_row *row)
-{
-	int64_t since_ms = quiet_since_ms(judge, row);
-
-	if (!judge->seen || !answers_somehow(row) ||
-	    canary_failed(judge, row))
-		return false;
-	if (row->state != DROVER_BACKEND_STATE_UP)
-		return true;
-	return judge->works && row->at_ms - since_ms >= bound_ms(row) / 2;
 }

@@ -150,8 +150,8 @@ backend_value(void *state, double value, int64_t now_ms)
 {
 	static const struct finding_sink sink = { ignore, NULL };
 	static double values[VALUES_MAX];
-	struct judge_row row = { now_ms, DROVER_BACKEND_STATE_UP, values,
-	    NAN, NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false, 0, false };
+	struct judge_row row = { .at_ms = now_ms, .value = values,
+		.state = DROVER_BACKEND_STATE_UP, .work_percent = NAN };
 	int i;
 
 	for (i = 0; i < VALUES_MAX; i++)

@@ -223,9 +223,9 @@ task_of(struct kinds_run *run, const double *value)
 	if (value[BACKEND_METRIC_tokens] > 0 &&
 	    value[BACKEND_METRIC_requests_deferred] < 1)
 		run->prompt_s = value[BACKEND_METRIC_ttft] / 1000;
-	return (struct hang_task){ .model = 1,
-		.requests = value[BACKEND_METRIC_in_flight],
-		.came_out = value[BACKEND_METRIC_tokens_total],
+	return (struct hang_task){ .model = HANG_ANY_MODEL,
+		.requests = value[BACKEND_METRIC_in_flight] >= 1,
+		.output = value[BACKEND_METRIC_tokens_total],
 		.prompt_s = value[BACKEND_METRIC_in_flight] * run->prompt_s };
 }
 
@@ -243,9 +243,10 @@ sample_node(struct kinds_run *run, const struct llmsim_row *row)
 		.device_count = sizeof(devices) / sizeof(devices[0]) };
 	const struct hang_engine engine = { .pid = 1 };
 	struct hang_task task;
-	struct hang_row hang = { .processes = true, .on_gpu = true,
-		.engines = &engine, .engine_count = 1, .tasks = &task,
-		.task_count = 1, .steps = NAN, .prompt_speed = NAN };
+	struct hang_row hang = { .processes = { .engines = &engine, .count = 1,
+		.identified = true, .on_gpu = true }, .tasks = &task,
+		.task_count = 1, .steps = NAN, .prompt_speed = NAN,
+		.context_tokens = NAN, .probe.possible = true };
 
 	if (run->faults == NULL)
 		start_node(run);

@@ -312,7 +312,7 @@ judge_backend(struct llmsim_node *node, const struct llmsim_row *row,
 {
 	const double *value = row->value[LLMSIM_BACKEND];
 	struct judge_row judged = { .at_ms = row->at_ms, .value = value,
-		.state = DROVER_BACKEND_STATE_UP, .prefill_s = NAN,
+		.state = DROVER_BACKEND_STATE_UP,
 		.work_percent = row->value[LLMSIM_GPU][DETECT_DEVICE_busy] };
 
 	if (node->wants_canary) {

@@ -91,6 +91,26 @@ void	faults_found(void *faults, const struct finding *finding);
 /* Would a canary tell more of that backend? */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);
+/*
+ * Check whether the hang detector needs a canary even if the backend is in use.
+ * If so, *model is set to the hang_model_id() of the model to probe.
+ */
+bool	faults_need_canary(const struct faults *faults, const char *backend,
+	    uint64_t *model);
+/*
+ * Check whether a local backend is judged hung and the model is affected.  All
+ * models are affected if the whole server hangs.
+ */
+bool	faults_model_is_hung(const struct faults *faults, const char *backend,
+	    const char *model);
+/*
+ * Check whether the latest sample justifies a destructive step: the backend is
+ * down, or it has made no progress for the whole detection window and there is
+ * direct proof of a hang.  model is "" for the whole backend.  Otherwise the
+ * reason is written to reason.
+ */
+bool	faults_prove_hang(const struct faults *faults, const char *backend,
+	    const char *model, char *reason, size_t size);
 
 /*
  * After each sample: what every member is to be told, for its watch_take(),

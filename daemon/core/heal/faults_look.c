@@ -316,7 +316,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 		.scope = DROVER_METRIC_SCOPE_BACKEND };
 	struct judge_row row = { .at_ms = faults->looked_ms,
 		.state = status->state, .value = status->value,
-		.prefill_s = NAN, .canary = canaries[status->canary],
+		.canary = canaries[status->canary],
 		.canary_ms = status->canary_ms,
 		.nonsense_ms = status->nonsense_ms,
 		.sense_ms = status->sense_ms,
@@ -331,11 +331,11 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 	row.peer_tpot_ms = peers_ms;
 	if (status->hang != NULL) {
 		hang = *status->hang;
-		hang.at_ms = row.at_ms;
-		/* Of some GPUs nobody tells. */
-		hang.gpu_works = !(busiest(seen) < JUDGE_WORK_PERCENT);
+		/* A GPU whose load is unknown may be working. */
+		hang.processes.gpu_works =
+		    !(busiest(seen) < JUDGE_WORK_PERCENT);
 		row.hang = &hang;
-		if (hang.on_gpu)
+		if (hang.processes.on_gpu)
 			read_clocks(seen, &row);
 	}
 	target_of_backend(object, faults->node, status->name);
@@ -343,6 +343,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 	if (looked == NULL)
 		return;
 	detect_judge(looked->detect, &row, &sink);
+	looked->down = status->state == DROVER_BACKEND_STATE_DOWN;
 	looked->wants_canary = detect_wants_canary(looked->detect, &row);
 }
 
@@ -597,18 +598,4 @@ faults_want_copies(struct faults *faults, const struct copy_wanted *copies,
 {
 	faults->copies = copies;
 	faults->copy_count = count;
-}
-
-bool
-faults_want_canary(const struct faults *faults, const char *backend)
-{
-	char object[TARGET_BYTES];
-	size_t i;
-
-	target_of_backend(object, faults->node, backend);
-	for (i = 0; i < faults->looked_count; i++)
-		if (faults->looked[i].wants_canary &&
-		    strcmp(faults->looked[i].object, object) == 0)
-			return true;
-	return false;
 }

@@ -17,6 +17,7 @@ struct looked {
 	char		 device[FINDING_NAME_MAX];
 	bool		 seen;		/* in the last sample */
 	bool		 wants_canary;
+	bool		 down;		/* a backend, in the last sample */
 	bool		 wanted;	/* a model that should be there */
 	bool		 damaged;	/* a model, in the last sample */
 	double		 gpu_share;	/* of a model's memory, the most seen */

@@ -28,6 +28,7 @@ static const struct usual_place {
 
 /* A process that is stopped for less may be looked at by its owner. */
 #define STOPPED_LOOKS		2
+#define LONG_REQUEST_S		20
 
 static struct backend_options
 pace_of(const struct config *config)
@@ -273,10 +274,13 @@ see_to_doubt(struct backends *backends, size_t which,
 	struct backend_entry *entry = shown_entry(backends, which);
 	const char *ejected = find_ejected_model(router,
 	    backends->statuses[which].name);
+	const char *suspect = waiting_model_name(&entry->waiting,
+	    entry->probe_model);
 
 	/* A canary for another model would prove nothing. */
-	backend_watch_doubt(entry->watch, ejected != NULL ? ejected :
-	    entry->traffic.nonsense_model);
+	backend_watch_doubt(entry->watch, suspect[0] != '\0' ? suspect :
+	    ejected != NULL ? ejected : entry->traffic.nonsense_model);
+	entry->probe_model = HANG_ANY_MODEL;
 	if (entry->traffic.open || ejected != NULL)
 		backend_watch_want_canary(entry->watch);
 }
@@ -296,6 +300,18 @@ void
 backends_want_canary(struct backends *backends, size_t which)
 {
 	backend_watch_want_canary(shown_entry(backends, which)->watch);
+}
+
+void
+backends_need_canary(struct backends *backends, size_t which, uint64_t model)
+{
+	struct backend_entry *entry = shown_entry(backends, which);
+
+	entry->probe_model = model;
+	if (model != HANG_ANY_MODEL)
+		backend_watch_doubt(entry->watch,
+		    waiting_model_name(&entry->waiting, model));
+	backend_watch_need_canary(entry->watch);
 }
 
 /* It should generate, or works, and as far as we know nothing comes out. */
@@ -323,7 +339,7 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
 		.port = count->listener_port, .kind = status->kind,
 		.has_runners = backend_traits(status->kind)->has_engines,
-		.in_doubt = ejected ||
+		.in_doubt = ejected || entry->waiting.silent_s > 0 ||
 		    is_in_doubt(status, entry->report.percent),
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
@@ -357,7 +373,7 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 		return;
 	status->state = DROVER_BACKEND_STATE_SILENT;
 	snprintf(status->message, sizeof(status->message),
-	    "a process of it is stopped (SIGSTOP, or a debugger)");
+	    "a server process is stopped (by SIGSTOP or a debugger)");
 }
 
 /* Of a server elsewhere only the own requests are known. */
@@ -368,6 +384,19 @@ use_of(const struct client_count *count, double routed)
 		return BACKEND_USED;
 	return isnan(count->connections) ? BACKEND_RESTS_PERHAPS :
 	    BACKEND_RESTS;
+}
+
+/* Long prompts and held-back responses are normal, so they are no fault. */
+static void
+show_long_request(const struct backend_entry *entry,
+    struct backend_status *status)
+{
+	if (status->state == DROVER_BACKEND_STATE_UP &&
+	    status->message[0] == '\0' &&
+	    entry->waiting.silent_s >= LONG_REQUEST_S)
+		snprintf(status->message, sizeof(status->message),
+		    "a request has been running for %.0f s without output",
+		    entry->waiting.silent_s);
 }
 
 static void
@@ -386,22 +415,11 @@ look_at_work(struct backends *backends, size_t which,
 	backend_watch_use(entry->watch, use_of(count,
 	    router_reader_in_flight(router, status->name) +
 	    entry->traffic.ended));
-	waiting_look(&entry->waiting, router, status,
-	    entry->report.busy ? 0 : count->waiting,
-	    count->waiting + count->answered > 0);
-	entry->hang = (struct hang_row){
-		.processes = entry->report.seen,
-		.stopped = entry->report.stopped,
-		.stopped_pids = entry->report.stopped_pids,
-		.silent = status->state == DROVER_BACKEND_STATE_SILENT,
-		.loads = status->state == DROVER_BACKEND_STATE_LOADING,
-		.on_gpu = status->value[BACKEND_METRIC_memory_gpu] > 0,
-		.engines = entry->report.engines,
-		.engine_count = entry->report.engine_count,
-		.tasks = entry->waiting.tasks,
-		.task_count = entry->waiting.task_count,
-		.steps = status->steps,
-		.prompt_speed = entry->waiting.prompt_speed };
+	waiting_sample(&entry->waiting, &(struct waiting_input){
+	    .router = router, .status = status, .processes = &entry->report,
+	    .clients = count, .now_ns = clock_ns(CLOCK_REALTIME) },
+	    &entry->hang);
+	show_long_request(entry, status);
 	status->hang = &entry->hang;
 	show_stopped(entry, status);
 }

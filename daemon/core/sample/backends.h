@@ -31,6 +31,7 @@ struct backend_entry {
 	struct traffic			 traffic;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
+	uint64_t			 probe_model;	/* a hang_model_id() */
 };
 
 struct backends {
@@ -54,6 +55,9 @@ void	backends_pace(struct backends *backends,
 void	backends_models(struct backends *backends, const char *name);
 /* Of the shown ones: somebody doubts that it works. */
 void	backends_want_canary(struct backends *backends, size_t which);
+/* Request the canary that the hang detector needs for a hang_model_id(). */
+void	backends_need_canary(struct backends *backends, size_t which,
+	    uint64_t model);
 /* What is known of requests to them. */
 struct backends_requests {
 	const struct router_reader	*router;

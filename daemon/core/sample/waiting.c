@@ -1,6 +1,7 @@
 #include "core/sample/waiting.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -8,27 +9,26 @@
 #include "config/backend_kind.h"
 #include "core/sample/router_progress.h"
 #include "schedule/model_name.h"
-#include "shm/clock.h"
 
-/* It counts as waiting from then on. */
-#define WAITING_MS	1000
+/* Many short requests, such as refused ones, must not add up to a long wait. */
+#define WAITING_MS		1000
+/* Ollama already lists a model as loaded while it is still loading it. */
+#define COLD_NS			INT64_C(600000000000)
+/* Attention roughly halves the average prompt speed at this length. */
+#define SLOWDOWN_TOKENS		16384.0
 
-/* Those that no router knows of may be for any model. */
-#define DIRECT_MODEL	UINT64_C(1)
-
-static uint64_t
-number_of(const char *model)
-{
-	uint64_t hash = UINT64_C(14695981039346656037);
-
-	for (; *model != '\0'; model++)
-		hash = (hash ^ (unsigned char)*model) *
-		    UINT64_C(1099511628211);
-	return hash;
-}
+/* The requests on one route. */
+struct requests {
+	unsigned int	count;
+	double		tokens;		/* sent to clients so far */
+	double		prompt_tokens;	/* of the longest unread prompt */
+	double		held_s;		/* see struct hang_task */
+	double		silent_s;
+	int64_t		output_ns;
+};
 
 static bool
-is_for(const struct drover_request_row *request,
+is_on_route(const struct drover_request_row *request,
     const struct drover_route_row *route)
 {
 	return strcmp(request->backend, route->backend) == 0 &&
@@ -36,55 +36,81 @@ is_for(const struct drover_request_row *request,
 	    model_name_same(request->model, route->model);
 }
 
-/* What is known of it, in the place of the one that was answered the longest
-   ago if there are too many. */
-static struct waiting_model *
-find_model(struct backend_waiting *waiting, uint64_t model)
-{
-	struct waiting_model *one = waiting->models;
-	size_t i;
-
-	for (i = 0; i < waiting->count; i++) {
-		if (waiting->models[i].model == model)
-			return &waiting->models[i];
-		if (waiting->models[i].answered_ns < one->answered_ns)
-			one = &waiting->models[i];
-	}
-	if (waiting->count < HANG_TASKS_MAX)
-		one = &waiting->models[waiting->count++];
-	*one = (struct waiting_model){ .model = model };
-	return one;
-}
-
-/* What the requests for one model come to. */
-struct requests {
-	double	count;
-	double	tokens;		/* that came out */
-	double	prompt_tokens;	/* still to be read; NaN: nobody knows how long
-				   an answer that comes as a whole takes */
-	int64_t	answered_ns;
-};
-
 static void
 add_request(const struct drover_request_row *request,
     struct requests *requests)
 {
 	int64_t ended_ns = request->started +
 	    (int64_t)(request->duration * 1e6);
+	double age_ms = request->duration - fmax(request->wait, 0);
 
 	if (request->state == DROVER_REQUEST_STATE_DONE &&
-	    request->status == 200 && ended_ns > requests->answered_ns)
-		requests->answered_ns = ended_ns;
+	    request->status == 200 && ended_ns > requests->output_ns)
+		requests->output_ns = ended_ns;
 	if (request->state != DROVER_REQUEST_STATE_RUNNING)
 		return;
-	/* Many short ones, such as are refused, are no long wait. */
-	requests->count += !(request->duration - request->wait < WAITING_MS);
 	if (request->tokens > 0)
 		requests->tokens += request->tokens;
+	if (age_ms < WAITING_MS)
+		return;
+	requests->count++;
 	if (!request->early)
-		requests->prompt_tokens = NAN;
-	else if (isnan(request->ttft))
-		requests->prompt_tokens += request->prompt_tokens;
+		requests->held_s = fmax(requests->held_s, age_ms / 1000);
+	if (!isnan(request->ttft))
+		return;
+	requests->silent_s = fmax(requests->silent_s, age_ms / 1000);
+	requests->prompt_tokens = fmax(requests->prompt_tokens,
+	    request->prompt_tokens);
+}
+
+static struct requests
+sum_requests(const struct router_reader *router,
+    const struct drover_route_row *route)
+{
+	struct requests requests = {
+		.output_ns = router_progress_ns(router, route) };
+	const struct drover_request_row *request;
+	size_t i;
+
+	for (i = 0; (request = router_reader_row(router,
+	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+		if (is_on_route(request, route))
+			add_request(request, &requests);
+	return requests;
+}
+
+static struct waiting_model *
+find_model(struct backend_waiting *waiting, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < waiting->count; i++)
+		if (strcmp(waiting->models[i].name, name) == 0)
+			return &waiting->models[i];
+	return NULL;
+}
+
+/*
+ * Replace the model that has had no requests for longest.  Returns NULL if all
+ * of them have requests now.
+ */
+static struct waiting_model *
+add_model(struct backend_waiting *waiting, const char *name, int64_t now_ns)
+{
+	struct waiting_model *model = waiting->models;
+	size_t i;
+
+	for (i = 1; i < waiting->count; i++)
+		if (waiting->models[i].asked_ns < model->asked_ns)
+			model = &waiting->models[i];
+	if (waiting->count < WAITING_MODELS_MAX)
+		model = &waiting->models[waiting->count++];
+	else if (model->asked_ns == now_ns)
+		return NULL;
+	*model = (struct waiting_model){ .asked_ns = now_ns,
+		.unloaded_ns = waiting->changed_ns };
+	snprintf(model->name, sizeof(model->name), "%s", name);
+	return model;
 }
 
 /*
@@ -92,72 +118,242 @@ add_request(const struct drover_request_row *request,
  * tokens; their sum falls when a request ends, so only an increase counts.
  */
 static void
-look_at(struct backend_waiting *waiting, const struct router_reader *router,
-    const struct drover_route_row *route)
+record_output(struct backend_waiting *waiting, struct waiting_model *model,
+    const struct requests *requests, int64_t now_ns)
 {
-	struct waiting_model *model = find_model(waiting,
-	    number_of(route->model));
-	const struct drover_request_row *request;
-	struct requests requests = {
-		.answered_ns = router_progress_ns(router, route) };
-	double speed = route->prompt_speed;
-	size_t i;
-
 	/* The clock was set back. */
-	if (model->answered_ns > clock_ns(CLOCK_REALTIME))
-		model->answered_ns = 0;
-
-	for (i = 0; (request = router_reader_row(router,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
-		if (is_for(request, route))
-			add_request(request, &requests);
-	model->came_out += requests.tokens > model->tokens ||
-	    requests.answered_ns > model->answered_ns;
-	model->tokens = requests.tokens;
-	if (requests.answered_ns > model->answered_ns)
-		model->answered_ns = requests.answered_ns;
-	waiting->tasks[waiting->task_count++] = (struct hang_task){
-		.model = model->model, .requests = requests.count,
-		.came_out = model->came_out,
-		.prompt_s = requests.prompt_tokens /
-		    (speed > 0 ? speed : HANG_SPEED_MIN) };
-	if (speed > 0 && !(speed >= waiting->prompt_speed))
-		waiting->prompt_speed = speed;
+	if (model->output_ns > now_ns)
+		model->output_ns = 0;
+	if (requests->tokens > model->tokens ||
+	    requests->output_ns > model->output_ns) {
+		model->output++;
+		waiting->output++;
+	}
+	model->tokens = requests->tokens;
+	if (requests->output_ns > model->output_ns)
+		model->output_ns = requests->output_ns;
+	if (model->output_ns > model->unloaded_ns)
+		model->unloaded_ns = 0;
 }
 
-/* Ollama begins an engine for a model that it is asked for, or hands the
-   request on to another machine: such a one waits for no engine here. */
-static bool
-has_engine(const struct backend_status *status, const char *model)
+static struct hang_task
+make_task(const struct waiting_model *model, const struct requests *requests,
+    double speed, int64_t now_ns)
 {
-	return !backend_traits(status->kind)->has_engines ||
-	    backend_status_serves(status, model);
+	double tokens = requests->prompt_tokens;
+
+	return (struct hang_task){ .model = hang_model_id(model->name),
+		.name = model->name, .requests = requests->count,
+		.output = model->output, .held_s = requests->held_s,
+		.prompt_s = tokens * (1 + tokens / SLOWDOWN_TOKENS) /
+		    (speed > 0 ? speed : HANG_SPEED_MIN),
+		.cold = model->unloaded_ns != 0 &&
+		    now_ns - model->unloaded_ns < COLD_NS };
 }
 
-void
-waiting_look(struct backend_waiting *waiting,
+static void
+sample_route(struct backend_waiting *waiting,
+    const struct router_reader *router, const struct drover_route_row *route,
+    int64_t now_ns, struct hang_row *row)
+{
+	struct waiting_model *model = find_model(waiting, route->model);
+	struct requests requests;
+
+	if (model == NULL && route->in_flight >= 1)
+		model = add_model(waiting, route->model, now_ns);
+	if (model == NULL)
+		return;
+	requests = sum_requests(router, route);
+	if (route->in_flight >= 1)
+		model->asked_ns = now_ns;
+	record_output(waiting, model, &requests, now_ns);
+	waiting->tasks[model - waiting->models] = make_task(model, &requests,
+	    route->prompt_speed, now_ns);
+	waiting->silent_s = fmax(waiting->silent_s, requests.silent_s);
+	if (route->prompt_speed > 0)
+		row->prompt_speed = fmin(row->prompt_speed,
+		    route->prompt_speed);
+}
+
+/* Fill one task for each of waiting->models, at the same index. */
+static void
+sample_routes(struct backend_waiting *waiting,
     const struct router_reader *router, const struct backend_status *status,
-    size_t direct, bool others)
+    int64_t now_ns, struct hang_row *row)
 {
+	const struct requests none = { .count = 0 };
 	const struct drover_route_row *route;
 	size_t i;
 
-	waiting->task_count = 0;
-	waiting->prompt_speed = NAN;
-	for (i = 0; router->lives && waiting->task_count <
-	    HANG_TASKS_MAX - 1 && (route = router_reader_row(router,
+	/* A failed canary counts against its model, even without requests. */
+	if (status->canary_model[0] != '\0' &&
+	    find_model(waiting, status->canary_model) == NULL &&
+	    waiting->count < WAITING_MODELS_MAX)
+		(void)add_model(waiting, status->canary_model, 0);
+	for (i = 0; i < waiting->count; i++)
+		waiting->tasks[i] = make_task(&waiting->models[i], &none, NAN,
+		    now_ns);
+	for (i = 0; router->lives && (route = router_reader_row(router,
 	    ROUTER_TABLE_ROUTE, i)) != NULL; i++)
-		if (strcmp(route->backend, status->name) == 0 &&
-		    has_engine(status, route->model))
-			look_at(waiting, router, route);
-	for (i = 0; i < waiting->task_count && others; i++)
+		if (strcmp(route->backend, status->name) == 0)
+			sample_route(waiting, router, route, now_ns, row);
+}
+
+/*
+ * A request for a model that is not loaded waits for no engine here: the model
+ * may be loading, waiting for memory, or running in the cloud.
+ */
+static size_t
+keep_loaded(struct backend_waiting *waiting,
+    const struct backend_status *status, int64_t now_ns, struct hang_row *row)
+{
+	struct waiting_model *model;
+	size_t i, count = 0;
+
+	for (i = 0; i < waiting->count; i++) {
+		model = &waiting->models[i];
+		if (!isnan(status->value[BACKEND_METRIC_models_loaded]))
+			model->loaded = backend_status_serves(status,
+			    model->name);
+		if (model->loaded)
+			waiting->tasks[count++] = waiting->tasks[i];
+		else {
+			model->unloaded_ns = now_ns;
+			row->swapping |= waiting->tasks[i].requests > 0;
+		}
+	}
+	return count;
+}
+
+/*
+ * All models of such a server share one engine.  One of unknown kind that lists
+ * several models may load each on its first request.
+ */
+static struct hang_task
+merge_tasks(const struct backend_waiting *waiting,
+    const struct backend_status *status, int64_t now_ns)
+{
+	struct hang_task all = { .model = HANG_ANY_MODEL,
+		.output = waiting->output };
+	const struct hang_task *task;
+	size_t i;
+
+	for (i = 0; i < waiting->count; i++) {
+		task = &waiting->tasks[i];
+		all.requests += task->requests;
+		all.prompt_s = fmax(all.prompt_s, task->prompt_s);
+		all.held_s = fmax(all.held_s, task->held_s);
+		all.cold |= !status->batches && status->model_count > 1 &&
+		    waiting->models[i].output_ns == 0 &&
+		    now_ns - waiting->models[i].asked_ns < COLD_NS;
+	}
+	return all;
+}
+
+/* Note when the set of loaded models changes, and find the largest context. */
+static void
+scan_loaded(struct backend_waiting *waiting,
+    const struct backend_status *status, int64_t now_ns, struct hang_row *row)
+{
+	const struct backend_model *model;
+	uint64_t loaded = 1;
+	size_t i;
+
+	if (isnan(status->value[BACKEND_METRIC_models_loaded]))
+		return;
+	for (i = 0; i < status->model_count; i++) {
+		model = &status->models[i];
+		if (model->state != DROVER_MODEL_STATE_LOADED)
+			continue;
+		loaded += hang_model_id(model->name);
+		row->context_tokens = fmax(row->context_tokens,
+		    model->context_tokens);
+	}
+	if (waiting->loaded != 0 && waiting->loaded != loaded)
+		waiting->changed_ns = now_ns;
+	waiting->loaded = loaded;
+}
+
+static struct hang_probe
+describe_probe(const struct backend_status *status, const struct hang_row *row)
+{
+	double slots = status->value[BACKEND_METRIC_slots_total], busy = 0;
+	size_t i;
+
+	for (i = 0; i < row->task_count; i++)
+		busy += row->tasks[i].requests;
+	busy = fmax(busy, status->value[BACKEND_METRIC_slots_busy]);
+	return (struct hang_probe){
+		.result = status->canary_late ? HANG_PROBE_LATE :
+		    HANG_PROBE_NONE,
+		.model = hang_model_id(status->canary_model),
+		.possible = status->canaries,
+		.has_slot = slots > 0 ? busy < slots : status->batches };
+}
+
+static void
+describe_requests(struct backend_waiting *waiting,
+    const struct waiting_input *input, struct hang_row *row)
+{
+	const struct backend_status *status = input->status;
+	/* A client that waits while Ollama pulls a model needs no engine. */
+	size_t direct = input->processes->busy ? 0 : input->clients->waiting;
+	struct hang_task any = { .model = HANG_ANY_MODEL };
+	size_t i, count = 0;
+
+	waiting->silent_s = 0;
+	scan_loaded(waiting, status, input->now_ns, row);
+	sample_routes(waiting, input->router, status, input->now_ns, row);
+	if (row->engine_per_model)
+		count = keep_loaded(waiting, status, input->now_ns, row);
+	else
+		any = merge_tasks(waiting, status, input->now_ns);
+	any.requests += (unsigned int)direct;
+	waiting->tasks[count++] = any;
+	/* Any request may be queued behind a direct one of unknown length. */
+	for (i = 0; i < count && direct > 0; i++)
 		waiting->tasks[i].prompt_s = NAN;
-	/* They may be for a model whose requests are known of. */
-	for (i = 0; i < waiting->task_count; i++)
-		if (waiting->tasks[i].requests >= 1)
-			return;
-	if (direct > 0 && !status->passes_on)
-		waiting->tasks[waiting->task_count++] = (struct hang_task){
-			.model = DIRECT_MODEL, .requests = (double)direct,
-			.prompt_s = NAN };
+	row->tasks = waiting->tasks;
+	row->task_count = count;
+}
+
+void
+waiting_sample(struct backend_waiting *waiting,
+    const struct waiting_input *input, struct hang_row *row)
+{
+	const struct backend_status *status = input->status;
+	const struct work_report *report = input->processes;
+	double gpu_bytes = status->value[BACKEND_METRIC_memory_gpu];
+
+	*row = (struct hang_row){
+		.stopped = report->stopped,
+		.stopped_pids = report->stopped_pids,
+		.silent = status->state == DROVER_BACKEND_STATE_SILENT,
+		.engine_per_model = status->proxy ||
+		    backend_traits(status->kind)->has_engines,
+		.several_loaded =
+		    status->value[BACKEND_METRIC_models_loaded] > 1,
+		.direct_output = input->clients->answered > 0,
+		.processes = { .engines = report->engines,
+			.count = report->engine_count,
+			.identified = report->identified,
+			.on_gpu = isnan(gpu_bytes) ? report->may_use_gpu :
+			    gpu_bytes > 0 },
+		.steps = status->steps,
+		.steps_in_prompt =
+		    status->kind == DROVER_BACKEND_KIND_LLAMA_SERVER,
+		.prompt_speed = NAN, .context_tokens = NAN };
+	describe_requests(waiting, input, row);
+	row->probe = describe_probe(status, row);
+}
+
+const char *
+waiting_model_name(const struct backend_waiting *waiting, uint64_t model)
+{
+	size_t i;
+
+	for (i = 0; i < waiting->count; i++)
+		if (hang_model_id(waiting->models[i].name) == model)
+			return waiting->models[i].name;
+	return "";
 }

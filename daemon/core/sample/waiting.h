@@ -1,7 +1,7 @@
 /*
- * The requests that a backend has, model by model, as detect/hang.h wants to
- * know them: those that came through the router of this node, and those of
- * clients that are connected to the backend itself.  Does no I/O.
+ * Summarize the requests that a backend has, for the hang detector: those that
+ * came through this node's router, and those of clients that are connected to
+ * the backend directly.  Does no I/O.
  */
 #ifndef DROVER_CORE_WAITING_H
 #define DROVER_CORE_WAITING_H
@@ -10,27 +10,50 @@
 #include <stdint.h>
 
 #include "collect/backend.h"
+#include "collect/work.h"
 #include "core/sample/router_reader.h"
 #include "detect/hang.h"
 
-/* Of one backend; zero it before its first use. */
+/* One task is reserved for direct clients. */
+#define WAITING_MODELS_MAX	(HANG_TASKS_MAX - 1)
+
+/* The state for one backend; zero it before use. */
 struct backend_waiting {
+	/* The models that had requests most recently. */
 	struct waiting_model {
-		uint64_t	model;
-		int64_t		answered_ns;	/* last, UNIX time */
-		double		tokens;		/* of those that run */
-		double		came_out;	/* in so many looks */
-	}			models[HANG_TASKS_MAX];
+		char		name[96];
+		int64_t		output_ns;	/* UNIX time of the last byte */
+		int64_t		asked_ns;	/* and of the last request */
+		int64_t		unloaded_ns;	/* 0 once it has responded */
+		double		tokens;		/* of the running requests */
+		double		output;		/* samples that had output */
+		bool		loaded;
+	}			models[WAITING_MODELS_MAX];
 	size_t			count;
+	double			output;		/* the same, for any model */
+	uint64_t		loaded;		/* hash of the loaded models */
+	int64_t			changed_ns;	/* when that last changed */
 	struct hang_task	tasks[HANG_TASKS_MAX];
-	size_t			task_count;
-	double			prompt_speed;	/* slowest seen; NaN */
+	/* The age of the oldest request without output, or 0. */
+	double			silent_s;
 };
 
-/* direct: clients of its own that wait for an answer.  others: it has some,
-   whose requests may go first. */
-void	waiting_look(struct backend_waiting *waiting,
-	    const struct router_reader *router,
-	    const struct backend_status *status, size_t direct, bool others);
+struct waiting_input {
+	const struct router_reader	*router;
+	const struct backend_status	*status;
+	const struct work_report	*processes;
+	const struct client_count	*clients;
+	int64_t				 now_ns;	/* UNIX time */
+};
+
+/*
+ * Make the hang detector's sample, which points into waiting and the process
+ * report.  The time, the canary's outcome and the GPU load are added later.
+ */
+void	waiting_sample(struct backend_waiting *waiting,
+	    const struct waiting_input *input, struct hang_row *row);
+/* Return the name of the model with that hang_model_id(), or "". */
+const char *waiting_model_name(const struct backend_waiting *waiting,
+	    uint64_t model);
 
 #endif

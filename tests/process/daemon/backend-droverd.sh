@@ -36,7 +36,7 @@ stop_and_go_on() {
 	await 20 "$1 to be silent" shows "$1" '.state == "silent"'
 	# A probe may be late before the process was seen stopped twice.
 	await 20 "the reason for the silence of $1" \
-	    shows "$1" '.message | startswith("a process of it is stopped")'
+	    shows "$1" '.message | startswith("a server process is stopped")'
 	await 30 "the time of its silence" shows "$1" '.silent_time > 1'
 	await 20 "the event" happened backend.silent "$1"
 	kill -CONT "$2"

@@ -55,7 +55,7 @@ refused /api/show '{"model":"tiny"}' .error
 
 await 60 "a person is called" fault backend.stuck '.state == "escalated"'
 "$ctl" -j faults | jq -r '.faults[].text' >"$work/text"
-grep -q "goes on with kill -CONT $server;" "$work/text" ||
+grep -q "resume it with kill -CONT $server;" "$work/text" ||
     fail "what to do: $(cat "$work/text")"
 grep -q 'a command or a unit for the backend in drover.conf(5)$' \
     "$work/text" || fail "what is missing: $(cat "$work/text")"

@@ -48,3 +48,5 @@ foreach(subject leader_tasks_nodes healer healer_ask healer_plans tuner)
 		LIBS drover-core-parts rules-generate)
 endforeach()
 target_link_options(test-core-tuner PRIVATE -Wl,--wrap=tuned_read)
+drover_unit_test(core-health-matrix SOURCES health_matrix_test.c virtual_server.c
+	LIBS drover-core-parts)

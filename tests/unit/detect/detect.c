@@ -275,8 +275,8 @@ a_backend_that_hangs_is_asked_and_then_found_stuck(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
-	struct judge_row judged = { 0, DROVER_BACKEND_STATE_UP, values, 0,
-	    NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0, false, 0, false };
+	struct judge_row judged = { .state = DROVER_BACKEND_STATE_UP,
+		.value = values };
 	const struct finding *finding;
 	int64_t asked_ms = 0;
 
@@ -324,10 +324,8 @@ follow_queue(const struct queue_case *one, enum outage outage, size_t metric)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
-	struct hang_row hang = { .processes = true, .steps = NAN,
-		.prompt_speed = NAN };
-	struct judge_row judged = { .value = values, .prefill_s = NAN,
-		.hang = &hang };
+	struct hang_row hang = { .steps = NAN, .prompt_speed = NAN };
+	struct judge_row judged = { .value = values, .hang = &hang };
 	int second, over = 0;
 	bool out;
 
@@ -398,11 +396,10 @@ what_is_stopped_is_found_with_how_it_goes_on(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
-	struct hang_row hang = { .processes = true, .stopped = true,
-		.stopped_pids = "12 15", .steps = NAN, .prompt_speed = NAN };
+	struct hang_row hang = { .stopped = true, .stopped_pids = "12 15",
+		.steps = NAN, .prompt_speed = NAN };
 	struct judge_row judged = { .state = DROVER_BACKEND_STATE_SILENT,
-		.value = values, .work_percent = 0, .prefill_s = NAN,
-		.hang = &hang };
+		.value = values, .work_percent = 0, .hang = &hang };
 	const struct finding *finding;
 
 	for (; judged.at_ms < 10000; judged.at_ms += 1000) {
@@ -411,8 +408,8 @@ what_is_stopped_is_found_with_how_it_goes_on(void)
 	}
 	finding = found_last(&found, FINDING_RAISED, FAULT_BACKEND_STUCK);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(finding);
-	CU_ASSERT_STRING_EQUAL(finding->text, "a process of it is stopped "
-	    "for 5 s, limit 5 s; it goes on with kill -CONT 12 15");
+	CU_ASSERT_STRING_EQUAL(finding->text, "a server process has been "
+	    "stopped for 5 s, limit 5 s; resume it with kill -CONT 12 15");
 	detect_free(detect);
 }
 

@@ -1,5 +1,9 @@
-/* Whether a server that has requests works on them, on a virtual one. */
+/*
+ * Single rules of the hang detector.  tests/unit/core/health_matrix_test.c runs
+ * it against models of whole servers.
+ */
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "detect/hang.h"
@@ -7,94 +11,137 @@
 
 #define GAP_MS	30000
 
+static const char *const names[] = { "chat", "embed", "code" };
 static struct hang hang;
+static struct hang_verdict verdict;
 static struct hang_row row;
 static struct hang_engine engines[3];
 static struct hang_task tasks[3];
+/* What happens in each second, by index of the engine or task. */
+static bool computes[3], streams[3], produces[3];
 
-/* A server with as many engines and models as are said, and nothing to do. */
+/* Start an identified server with an engine for each model, and no probes. */
 static void
 start(size_t engine_count, size_t task_count)
 {
 	size_t i;
 
 	memset(&hang, 0, sizeof(hang));
-	memset(engines, 0, sizeof(engines));
-	memset(tasks, 0, sizeof(tasks));
 	for (i = 0; i < 3; i++) {
-		engines[i].pid = 100 + (int)i;
-		tasks[i].model = i + 1;
-		tasks[i].prompt_s = NAN;
+		engines[i] = (struct hang_engine){ .pid = 100 + (int)i };
+		tasks[i] = (struct hang_task){ .name = names[i],
+			.model = hang_model_id(names[i]), .prompt_s = 0.5 };
+		computes[i] = streams[i] = produces[i] = false;
 	}
-	row = (struct hang_row){ .at_ms = 1000000, .processes = true,
-		.engines = engines, .engine_count = engine_count,
+	row = (struct hang_row){ .at_ms = 1000000, .engine_per_model = true,
+		.several_loaded = engine_count > 1,
+		.processes = { .engines = engines, .count = engine_count,
+			.identified = true },
 		.tasks = tasks, .task_count = task_count, .steps = NAN,
-		.prompt_speed = NAN };
+		.prompt_speed = NAN, .context_tokens = NAN };
 	(void)hang_step(&hang, &row, GAP_MS);
 }
 
 static enum hang_kind
 second(void)
 {
+	size_t i;
+
+	for (i = 0; i < 3; i++) {
+		engines[i].cpu_s += computes[i] ? 0.9 : 0;
+		engines[i].output_bytes += produces[i] ? 500 : 0;
+		tasks[i].output += streams[i];
+	}
 	row.at_ms += 1000;
-	return hang_step(&hang, &row, GAP_MS).kind;
+	verdict = hang_step(&hang, &row, GAP_MS);
+	return verdict.kind;
 }
 
-/* How many seconds until anything is found; most: it was not. */
+/* Return the seconds that pass without a verdict, up to a limit. */
 static int
-until_found(int most)
+until_found(int limit)
 {
 	int seconds = 0;
 
-	while (seconds < most && second() == HANG_NONE)
+	while (seconds < limit && second() == HANG_NONE)
 		seconds++;
 	return seconds;
 }
 
 static void
-compute(size_t engine)
+probe(enum hang_probe_result result, size_t task)
 {
-	engines[engine].cpu_s += 0.9;
+	row.probe.result = result;
+	row.probe.at_ms = row.at_ms;
+	row.probe.model = tasks[task].model;
 }
 
 static void
-one_at_rest_is_left_alone(void)
+a_server_without_requests_is_left_alone(void)
 {
 	start(2, 1);
 	CU_ASSERT_EQUAL(until_found(7200), 7200);
-	/* Its first request after two hours is no old one. */
 	tasks[0].requests = 1;
 	CU_ASSERT_TRUE(until_found(60) >= HANG_IDLE_MS / 1000 - 2);
 }
 
 static void
-a_stopped_process_is_found_without_any_request(void)
+a_stopped_process_is_found_without_a_request(void)
 {
 	start(0, 0);
 	row.stopped = true;
 	CU_ASSERT_EQUAL(until_found(60), 4);
 	CU_ASSERT_EQUAL(second(), HANG_STOPPED);
+	CU_ASSERT_TRUE(verdict.proven && hang_affects(&hang, "chat"));
 	row.stopped = false;
-	row.at_ms += 1000;
-	CU_ASSERT_TRUE(hang_step(&hang, &row, GAP_MS).works);
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
+	CU_ASSERT_TRUE(verdict.works);
 }
 
 static void
-an_engine_that_sleeps_over_a_request_is_found(void)
+an_idle_engine_stays_hung_until_it_works(void)
 {
 	start(1, 1);
 	tasks[0].requests = 1;
 	CU_ASSERT_EQUAL(until_found(60), 14);
-	/* It stands while nobody asks, and until it works. */
 	tasks[0].requests = 0;
 	CU_ASSERT_EQUAL(second(), HANG_IDLE);
-	compute(0);
+	CU_ASSERT_TRUE(verdict.proven);
+	computes[0] = true;
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
 static void
-memory_that_the_kernel_takes_from_an_engine_is_no_work(void)
+an_idle_process_that_only_holds_the_port_proves_nothing(void)
+{
+	start(1, 1);
+	row.processes.identified = false;
+	tasks[0].requests = 1;
+	tasks[0].prompt_s = 40;
+	CU_ASSERT_TRUE(until_found(600) > 160);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_LATE);
+	CU_ASSERT_FALSE(verdict.proven);
+}
+
+static void
+an_engine_that_waits_for_a_cpu_is_not_idle(void)
+{
+	int seconds;
+
+	start(1, 1);
+	tasks[0].requests = 1;
+	tasks[0].prompt_s = 10;
+	engines[0].runnable_s = 1;
+	/* At 3 % of a CPU, the prompt takes 333 s. */
+	for (seconds = 0; seconds < 400; seconds++) {
+		engines[0].cpu_s += 0.03;
+		engines[0].runnable_s += 0.97;
+		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
+	}
+}
+
+static void
+reclaimed_memory_is_not_work(void)
 {
 	int seconds;
 
@@ -107,9 +154,8 @@ memory_that_the_kernel_takes_from_an_engine_is_no_work(void)
 	CU_ASSERT_EQUAL(seconds, 14);
 }
 
-/* A client that waits for four seconds, and tries again after one. */
 static void
-callers_that_give_up_add_up(void)
+clients_that_give_up_add_up(void)
 {
 	int seconds;
 
@@ -122,244 +168,213 @@ callers_that_give_up_add_up(void)
 	CU_ASSERT_TRUE(seconds < 25);
 }
 
+/* The first model streams, and the engine of the second one hangs. */
 static void
-the_engine_of_one_model_is_found_beside_a_good_one(void)
+hang_second_model(size_t engine_count)
 {
-	int seconds;
-
-	start(2, 2);
-	tasks[0].requests = tasks[1].requests = 1;
-	for (seconds = 0; seconds < 60; seconds++) {
-		compute(0);
-		tasks[0].came_out++;
-		if (second() != HANG_NONE)
-			break;
-	}
-	CU_ASSERT_TRUE(seconds < 20);
-	CU_ASSERT_EQUAL(hang.found.kind, HANG_IDLE);
-	/* The second model is only loaded: its engine may sleep. */
-	start(2, 2);
-	tasks[0].requests = 1;
-	for (seconds = 0; seconds < 600; seconds++) {
-		compute(0);
-		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
-	}
-}
-
-/* The engine of the second model hangs, and that is found. */
-static void
-find_second(size_t engine_count)
-{
-	int seconds;
-
 	start(engine_count, 2);
 	tasks[0].requests = tasks[1].requests = 1;
-	for (seconds = 0; seconds < 60; seconds++) {
-		compute(0);
-		tasks[0].came_out++;
-		if (second() != HANG_NONE)
-			break;
-	}
-	CU_ASSERT_EQUAL(hang.found.kind, HANG_IDLE);
+	computes[0] = streams[0] = true;
+	CU_ASSERT_TRUE(until_found(60) < 20);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_IDLE);
+	CU_ASSERT_TRUE(hang_affects(&hang, "embed"));
+	CU_ASSERT_FALSE(hang_affects(&hang, "chat"));
 }
 
-/* Its callers are refused then, and no more of them come; others do. */
 static void
-an_engine_that_hangs_stands_while_others_answer(void)
+a_model_stays_hung_while_others_respond(void)
 {
 	int seconds;
 
-	find_second(2);
-	tasks[1].requests = 0;
+	hang_second_model(2);
 	for (seconds = 0; seconds < 600; seconds++) {
-		tasks[0].requests = seconds % 20 < 10;
+		tasks[0].requests = computes[0] = streams[0] =
+		    seconds % 20 < 10;
 		tasks[1].requests = seconds % 50 < 5;
-		if (tasks[0].requests >= 1) {
-			compute(0);
-			tasks[0].came_out++;
-		}
 		CU_ASSERT_EQUAL_FATAL(second(), HANG_IDLE);
 	}
-	/* The other engine goes, and comes back as another one. */
 	engines[0].pid = 300;
 	CU_ASSERT_EQUAL(second(), HANG_IDLE);
-	tasks[1].requests = 1;
-	compute(1);
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
-}
-
-static void
-an_engine_hangs_no_more_when_its_model_answers_or_it_is_gone(void)
-{
-	find_second(2);
-	compute(0);
-	tasks[0].came_out++;
-	tasks[1].came_out++;
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
-	find_second(2);
-	tasks[1].requests = 0;
-	engines[1].pid = 300;
-	compute(0);
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
-	/* A third, at rest until now, is not it. */
-	find_second(3);
-	tasks[1].requests = 0;
-	compute(0);
-	compute(2);
+	probe(HANG_PROBE_GOOD, 0);
 	CU_ASSERT_EQUAL(second(), HANG_IDLE);
-	tasks[1].came_out++;
+	probe(HANG_PROBE_GOOD, 1);
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
-/* An Ollama does not show whether it gets anywhere: an hour for one prompt. */
 static void
-a_long_prompt_is_left_alone(void)
+a_hang_ends_with_output_or_with_the_engine(void)
 {
-	int seconds;
-
-	start(1, 1);
-	tasks[0].requests = 1;
-	for (seconds = 0; seconds < 3600; seconds++) {
-		compute(0);
-		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
-	}
+	hang_second_model(2);
+	tasks[1].output++;
+	CU_ASSERT_EQUAL(second(), HANG_NONE);
+	hang_second_model(2);
+	engines[1].pid = 300;
+	CU_ASSERT_EQUAL(second(), HANG_NONE);
+	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
+	/* A third engine that starts to work is not the hung one. */
+	hang_second_model(3);
+	computes[2] = true;
+	CU_ASSERT_EQUAL(second(), HANG_IDLE);
 }
 
-/* The slots of a llama-server do, after each batch. */
+/* Nothing tells which of the two silent models the idle engine runs. */
 static void
-a_loop_is_found_after_a_while(void)
+an_innocent_model_is_not_blamed(void)
+{
+	start(2, 2);
+	tasks[0].requests = tasks[1].requests = 1;
+	tasks[0].held_s = tasks[1].held_s = 10;
+	engines[0].traffic_known = engines[1].traffic_known = true;
+	computes[0] = produces[0] = true;
+	CU_ASSERT_EQUAL(until_found(600), 600);
+	tasks[0].output++;
+	CU_ASSERT_EQUAL(second(), HANG_IDLE);
+	CU_ASSERT_FALSE(hang_affects(&hang, "chat"));
+}
+
+static void
+named_engines_are_judged_separately(void)
+{
+	size_t i;
+
+	start(2, 2);
+	for (i = 0; i < 2; i++) {
+		snprintf(engines[i].model, sizeof(engines[i].model), "%s",
+		    names[i]);
+		engines[i].traffic_known = computes[i] = true;
+		tasks[i].requests = 1;
+		tasks[i].held_s = 10;
+	}
+	produces[0] = true;
+	CU_ASSERT_TRUE(until_found(600) < 30);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_LATE);
+	CU_ASSERT_TRUE(verdict.proven && hang_affects(&hang, "embed"));
+	CU_ASSERT_FALSE(hang_affects(&hang, "chat"));
+}
+
+static void
+a_probe_that_could_block_other_models_is_not_sent(void)
+{
+	int seconds;
+
+	start(2, 1);
+	row.probe.possible = true;
+	tasks[0].requests = 1;
+	computes[0] = true;
+	for (seconds = 0; seconds < 60; seconds++) {
+		(void)second();
+		CU_ASSERT_FALSE_FATAL(verdict.wants_probe);
+	}
+	CU_ASSERT_EQUAL(verdict.kind, HANG_LATE);
+	CU_ASSERT_FALSE(verdict.proven);
+	tasks[0].requests = 0;
+	(void)second();
+	CU_ASSERT_TRUE(verdict.wants_probe);
+	CU_ASSERT_EQUAL(verdict.probe_model, tasks[0].model);
+	probe(HANG_PROBE_LATE, 0);
+	(void)second();
+	CU_ASSERT_TRUE(verdict.proven);
+}
+
+static void
+a_probe_that_failed_long_ago_is_no_proof(void)
 {
 	int seconds;
 
 	start(1, 1);
+	row.probe.possible = true;
 	tasks[0].requests = 1;
+	computes[0] = true;
+	CU_ASSERT_EQUAL(until_found(100), 100);
+	probe(HANG_PROBE_FAILED, 0);
+	CU_ASSERT_EQUAL(second(), HANG_LATE);
+	CU_ASSERT_TRUE(verdict.proven);
+	for (seconds = 0; seconds < 100; seconds++)
+		CU_ASSERT_EQUAL_FATAL(second(), HANG_LATE);
+	CU_ASSERT_FALSE(verdict.proven);
+}
+
+/* The router sends it no requests, so nothing else could end the verdict. */
+static void
+a_verdict_that_no_probe_can_refute_expires(void)
+{
+	int seconds = 0;
+
+	start(1, 1);
+	tasks[0].requests = 1;
+	computes[0] = true;
+	CU_ASSERT_TRUE(until_found(60) < 30);
+	tasks[0].requests = 0;
+	while (seconds < 600 && second() == HANG_LATE)
+		seconds++;
+	CU_ASSERT_TRUE(seconds > 60 && seconds < 180);
+}
+
+static void
+a_direct_prompt_gets_the_time_for_one_batch_at_a_time(void)
+{
+	int seconds;
+
+	start(1, 1);
+	row.engine_per_model = false;
+	row.steps_in_prompt = true;
 	row.prompt_speed = 240;
 	row.steps = 1;
+	tasks[0].requests = 1;
+	tasks[0].prompt_s = NAN;
+	computes[0] = true;
 	for (seconds = 0; seconds < 3600; seconds++) {
-		compute(0);
 		row.steps += seconds % 100 == 0;
 		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
 	}
-	for (seconds = 0; seconds < 300; seconds++) {
-		compute(0);
-		if (second() != HANG_NONE)
-			break;
-	}
-	CU_ASSERT_EQUAL(hang.found.kind, HANG_LOOP);
-	CU_ASSERT_TRUE(seconds <= HANG_LOOP_MS / 1000);
-	/* Four batches of 2048 tokens at ten a second take longer. */
-	start(1, 1);
-	tasks[0].requests = 1;
-	row.prompt_speed = 10;
-	row.steps = 1;
-	for (seconds = 0; seconds < 810; seconds++) {
-		compute(0);
-		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
-	}
+	CU_ASSERT_TRUE(until_found(300) <= 120);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_LATE);
 }
 
+/* ik_llama.cpp answers no request at all while it processes a prompt. */
 static void
-short_prompts_that_are_not_answered_are_late(void)
+a_silent_server_may_work_on_a_prompt_for_an_hour(void)
 {
-	int seconds;
-
 	start(1, 1);
-	tasks[0].requests = 2;
-	tasks[0].prompt_s = 0.5;
-	for (seconds = 0; seconds < 60; seconds++) {
-		compute(0);
-		if (second() != HANG_NONE)
-			break;
-	}
-	CU_ASSERT_EQUAL(hang.found.kind, HANG_LATE);
-	CU_ASSERT_TRUE(seconds < 30);
-	tasks[0].came_out++;
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
-	/* But while it loads its model they wait for that. */
-	start(1, 1);
-	tasks[0].requests = 2;
-	tasks[0].prompt_s = 0.5;
-	for (seconds = 0; seconds < 600; seconds++) {
-		engines[0].memory_bytes += 6e7;
-		engines[0].waits = true;
-		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
-	}
-}
-
-static void
-a_server_elsewhere_is_known_by_its_requests(void)
-{
-	start(0, 1);
-	row.processes = false;
-	tasks[0].requests = 1;
-	CU_ASSERT_EQUAL(until_found(900), 900);
-	tasks[0].prompt_s = 1;
-	CU_ASSERT_TRUE(until_found(900) <= 110);
-	start(0, 0);
-	row.processes = false;
+	row.engine_per_model = false;
 	row.silent = true;
-	CU_ASSERT_EQUAL(until_found(900), 59);
-}
-
-/* ik_llama.cpp#1210: nothing answers for an hour, and it works. */
-static void
-one_that_is_silent_and_works_is_left_alone(void)
-{
-	int seconds;
-
-	start(1, 0);
-	row.silent = true;
-	for (seconds = 0; seconds < 3600; seconds++) {
-		compute(0);
-		CU_ASSERT_EQUAL_FATAL(second(), HANG_NONE);
-	}
-	CU_ASSERT_EQUAL(until_found(60), 14);
-}
-
-static void
-another_engine_is_another_one(void)
-{
-	start(1, 1);
 	tasks[0].requests = 1;
+	tasks[0].prompt_s = 3600;
+	computes[0] = true;
+	CU_ASSERT_EQUAL(until_found(3600), 3600);
+	computes[0] = false;
 	CU_ASSERT_EQUAL(until_found(60), 14);
-	engines[0].pid = 200;
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
 }
 
 static void
 a_suspended_machine_did_not_hang(void)
 {
-	int seconds;
-
 	start(1, 1);
 	tasks[0].requests = 1;
-	for (seconds = 0; seconds < 30; seconds++) {
-		compute(0);
-		(void)second();
-	}
-	row.at_ms += 8 * 3600000;
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
-	compute(0);
-	CU_ASSERT_EQUAL(second(), HANG_NONE);
+	computes[0] = true;
+	CU_ASSERT_EQUAL(until_found(10), 10);
+	row.at_ms += INT64_C(8) * 3600000;
+	CU_ASSERT_EQUAL(until_found(10), 10);
 }
 
 static const struct suite_test tests[] = {
-	{ "memory that the kernel takes from an engine is no work",
-	    memory_that_the_kernel_takes_from_an_engine_is_no_work },
 #define TEST(name)	{ #name, name }
-	TEST(one_at_rest_is_left_alone),
-	TEST(a_stopped_process_is_found_without_any_request),
-	TEST(an_engine_that_sleeps_over_a_request_is_found),
-	TEST(callers_that_give_up_add_up),
-	TEST(the_engine_of_one_model_is_found_beside_a_good_one),
-	TEST(an_engine_that_hangs_stands_while_others_answer),
-	TEST(an_engine_hangs_no_more_when_its_model_answers_or_it_is_gone),
-	TEST(a_long_prompt_is_left_alone),
-	TEST(a_loop_is_found_after_a_while),
-	TEST(short_prompts_that_are_not_answered_are_late),
-	TEST(a_server_elsewhere_is_known_by_its_requests),
-	TEST(one_that_is_silent_and_works_is_left_alone),
-	TEST(another_engine_is_another_one),
+	TEST(a_server_without_requests_is_left_alone),
+	TEST(a_stopped_process_is_found_without_a_request),
+	TEST(an_idle_engine_stays_hung_until_it_works),
+	TEST(an_idle_process_that_only_holds_the_port_proves_nothing),
+	TEST(an_engine_that_waits_for_a_cpu_is_not_idle),
+	TEST(reclaimed_memory_is_not_work),
+	TEST(clients_that_give_up_add_up),
+	TEST(a_model_stays_hung_while_others_respond),
+	TEST(a_hang_ends_with_output_or_with_the_engine),
+	TEST(an_innocent_model_is_not_blamed),
+	TEST(named_engines_are_judged_separately),
+	TEST(a_probe_that_could_block_other_models_is_not_sent),
+	TEST(a_probe_that_failed_long_ago_is_no_proof),
+	TEST(a_verdict_that_no_probe_can_refute_expires),
+	TEST(a_direct_prompt_gets_the_time_for_one_batch_at_a_time),
+	TEST(a_silent_server_may_work_on_a_prompt_for_an_hour),
 	TEST(a_suspended_machine_did_not_hang),
 };
 

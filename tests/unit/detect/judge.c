@@ -19,9 +19,9 @@ start(struct server *server)
 {
 	judge_init(&server->judge);
 	values_unknown(server->value);
-	server->row = (struct judge_row){ 1000000, DROVER_BACKEND_STATE_UP,
-	    server->value, NAN, NAN, CANARY_NONE, 0, NULL, 0, NULL, 0, 0,
-	    false, 0, false };
+	server->row = (struct judge_row){ .at_ms = 1000000,
+		.state = DROVER_BACKEND_STATE_UP, .value = server->value,
+		.work_percent = NAN };
 	server->value[DETECT_BACKEND_slots_busy] = 0;
 	server->value[DETECT_BACKEND_in_flight] = 0;
 	server->value[DETECT_BACKEND_tokens_total] = 500;
@@ -71,13 +71,10 @@ a_generating_backend_is_none_of_it(void)
 		go(&server, 1);
 		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK),
 		    VERDICT_BAD);
-		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_PREFILL),
-		    VERDICT_BAD);
 		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_SLOW),
 		    VERDICT_BAD);
 		CU_ASSERT_EQUAL(verdict(&server, JUDGE_CRASH), VERDICT_GOOD);
-		CU_ASSERT_FALSE(judge_wants_canary(&server.judge,
-		    &server.row));
+		CU_ASSERT_FALSE(server.judge.verdict.wants_probe);
 	}
 }
 
@@ -89,7 +86,7 @@ an_idle_backend_is_not_stuck(void)
 	start(&server);
 	go(&server, 7200);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	CU_ASSERT_FALSE(judge_wants_canary(&server.judge, &server.row));
+	CU_ASSERT_FALSE(server.judge.verdict.wants_probe);
 	/* Nor when it gets work now. */
 	work(&server, 1, 0);
 	go(&server, 5);
@@ -108,13 +105,12 @@ stuck_needs_silence_and_a_failed_canary(void)
 	server.row.work_percent = 0;
 	go(&server, 40);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	CU_ASSERT_TRUE(judge_wants_canary(&server.judge, &server.row));
+	CU_ASSERT_TRUE(server.judge.verdict.wants_probe);
 	canary(&server, CANARY_FAILED);
-	CU_ASSERT_FALSE(judge_wants_canary(&server.judge, &server.row));
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	CU_ASSERT_DOUBLE_EQUAL(server.result[JUDGE_STUCK].value, 41, 0);
-	CU_ASSERT_TRUE(server.result[JUDGE_STUCK].confidence_ppm > 900000);
+	CU_ASSERT_TRUE(server.result[JUDGE_STUCK].confidence_ppm >= 900000);
 	/* One token is proof. */
 	server.value[DETECT_BACKEND_tokens_total] += 1;
 	go(&server, 1);
@@ -134,7 +130,7 @@ a_canary_from_before_the_silence_proves_nothing(void)
 	server.row.work_percent = 0;
 	go(&server, 600);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	CU_ASSERT_TRUE(judge_wants_canary(&server.judge, &server.row));
+	CU_ASSERT_TRUE(server.judge.verdict.wants_probe);
 }
 
 static void
@@ -145,7 +141,7 @@ an_idle_one_that_fails_a_canary_is_stuck(void)
 	start(&server);
 	go(&server, 60);
 	canary(&server, CANARY_FAILED);
-	go(&server, 19);
+	go(&server, HANG_LATE_MS / 1000 - 1);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	go(&server, 2);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
@@ -164,19 +160,17 @@ one_that_does_not_answer_at_all_is_sent_a_canary(void)
 
 	start(&server);
 	go(&server, 60);
-	CU_ASSERT_FALSE(judge_wants_canary(&server.judge, &server.row));
+	CU_ASSERT_FALSE(server.judge.verdict.wants_probe);
 	server.row.state = DROVER_BACKEND_STATE_SILENT;
-	go(&server, 1);
-	CU_ASSERT_TRUE(judge_wants_canary(&server.judge, &server.row));
+	go(&server, HANG_PROBE_MS / 1000);
+	CU_ASSERT_TRUE(server.judge.verdict.wants_probe);
 	canary(&server, CANARY_FAILED);
-	CU_ASSERT_FALSE(judge_wants_canary(&server.judge, &server.row));
 	go(&server, 21);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 }
 
-/* ik_llama.cpp#1210: nothing answers for an hour, and it works. */
 static void
-a_long_prompt_is_never_stuck(void)
+a_busy_server_gets_the_time_for_a_batch(void)
 {
 	struct server server;
 	int i;
@@ -189,24 +183,14 @@ a_long_prompt_is_never_stuck(void)
 	server.row.work_percent = 95;
 	go(&server, 15);
 	canary(&server, CANARY_FAILED);
-	for (i = 0; i < 3600; i++) {
+	for (i = 0; i < 1600; i++) {
 		go(&server, 1);
 		CU_ASSERT_NOT_EQUAL_FATAL(verdict(&server, JUDGE_STUCK),
 		    VERDICT_BAD);
 	}
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_PREFILL), VERDICT_BAD);
-	/* It is through, and its first token is on the way. */
-	server.row.state = DROVER_BACKEND_STATE_UP;
-	server.row.work_percent = NAN;
-	go(&server, 19);
-	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	/* None came. */
-	go(&server, 2);
+	/* No batch of a prompt takes this long, even at the slowest speed. */
+	go(&server, 100);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	/* Then it answers. */
-	start(&server);
-	go(&server, 1);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_PREFILL), VERDICT_GOOD);
 }
 
 static void
@@ -218,36 +202,12 @@ prompt_tokens_are_progress_whatever_the_canary_says(void)
 	start(&server);
 	work(&server, 1, 0);
 	server.value[DETECT_BACKEND_prompt_tokens] = 900;
-	server.row.prefill_s = 1;
 	for (i = 0; i < 600; i++) {
 		canary(&server, CANARY_FAILED);
 		go(&server, 1);
 		CU_ASSERT_NOT_EQUAL_FATAL(verdict(&server, JUDGE_STUCK),
 		    VERDICT_BAD);
 	}
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_PREFILL), VERDICT_BAD);
-	CU_ASSERT_TRUE(server.result[JUDGE_PREFILL].confidence_ppm > 900000);
-}
-
-static void
-the_estimate_moves_the_bound(void)
-{
-	struct server server;
-
-	start(&server);
-	work(&server, 1, 0);
-	server.row.prefill_s = 60;
-	server.row.work_percent = 100;
-	go(&server, 200);
-	canary(&server, CANARY_FAILED);
-	go(&server, 30);
-	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_PREFILL), VERDICT_BAD);
-	go(&server, 20);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_PREFILL), VERDICT_GOOD);
-	/* That a GPU is busy leaves a doubt. */
-	CU_ASSERT_TRUE(server.result[JUDGE_STUCK].confidence_ppm < 900000);
 }
 
 static void
@@ -431,8 +391,8 @@ after_a_restart_the_old_canary_proves_nothing(void)
 	go(&server, 10);
 	server.row.state = DROVER_BACKEND_STATE_UP;
 	go(&server, 60);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_UNKNOWN);
-	CU_ASSERT_TRUE(judge_wants_canary(&server.judge, &server.row));
+	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
+	CU_ASSERT_TRUE(server.judge.verdict.wants_probe);
 }
 
 static void
@@ -519,87 +479,6 @@ one_that_tells_nothing_is_slow_by_its_requests(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
 }
 
-/* Its requests went elsewhere, and nobody sends it another. */
-static void
-an_engine_that_stood_still_is_proved_by_a_canary(void)
-{
-	struct hang_engine engine = { .pid = 7 };
-	struct hang_task task = { .model = 3, .requests = 1,
-		.prompt_s = NAN };
-	struct hang_row hang = { .processes = true, .engines = &engine,
-		.engine_count = 1, .tasks = &task, .task_count = 1,
-		.steps = NAN, .prompt_speed = NAN };
-	struct server server;
-	int i;
-
-	start(&server);
-	server.row.hang = &hang;
-	for (i = 0; i < 60; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
-		task.requests = i < 30;
-		go(&server, 1);
-	}
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	canary(&server, CANARY_GOOD);
-	hang.at_ms = server.row.at_ms + 1000;
-	go(&server, 1);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
-}
-
-static void
-output_without_recognized_tokens_is_progress(void)
-{
-	struct hang_task task = { .model = 3, .requests = 1 };
-	struct hang_row hang = { .tasks = &task, .task_count = 1,
-		.steps = NAN, .prompt_speed = NAN };
-	struct server server;
-	int i;
-
-	start(&server);
-	work(&server, 1, 0);
-	server.row.hang = &hang;
-	server.row.work_percent = 100;
-	for (i = 0; i < 600; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
-		task.came_out++;
-		go(&server, 1);
-		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK),
-		    VERDICT_BAD);
-		CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_PREFILL),
-		    VERDICT_BAD);
-	}
-}
-
-/* It may have been the other that answered it. */
-static void
-a_canary_proves_no_engine_beside_another(void)
-{
-	struct hang_engine engines[2] = { { .pid = 7 }, { .pid = 8 } };
-	struct hang_task tasks[2] = { { .model = 3, .requests = 1,
-		.prompt_s = NAN }, { .model = 4, .requests = 1,
-		.prompt_s = NAN } };
-	struct hang_row hang = { .processes = true, .engines = engines,
-		.engine_count = 2, .tasks = tasks, .task_count = 2,
-		.steps = NAN, .prompt_speed = NAN };
-	struct server server;
-	int i;
-
-	start(&server);
-	server.row.hang = &hang;
-	for (i = 0; i < 60; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
-		engines[0].cpu_s += i < 30;
-		tasks[0].came_out += i < 30;
-		tasks[0].requests = tasks[1].requests = i < 30;
-		go(&server, 1);
-	}
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	canary(&server, CANARY_GOOD);
-	hang.at_ms = server.row.at_ms + 1000;
-	go(&server, 1);
-	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-}
-
 /* It may read a long prompt: only its processes would tell. */
 static void
 silence_alone_is_less_than_sure(void)
@@ -613,14 +492,12 @@ silence_alone_is_less_than_sure(void)
 	server.row.hang = &hang;
 	server.row.state = DROVER_BACKEND_STATE_SILENT;
 	for (i = 0; i < 70; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
 		go(&server, 1);
 	}
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	CU_ASSERT_EQUAL(server.result[JUDGE_STUCK].confidence_ppm, 900000);
-	hang.processes = true;
+	hang.processes.identified = true;
 	for (i = 0; i < 20; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
 		go(&server, 1);
 	}
 	CU_ASSERT_EQUAL(server.result[JUDGE_STUCK].confidence_ppm, 950000);
@@ -630,8 +507,8 @@ silence_alone_is_less_than_sure(void)
 static void
 one_without_a_model_works_when_it_answers(void)
 {
-	struct hang_row hang = { .processes = true, .stopped = true,
-		.steps = NAN, .prompt_speed = NAN };
+	struct hang_row hang = { .stopped = true, .steps = NAN,
+		.prompt_speed = NAN };
 	struct server server;
 	int i;
 
@@ -640,14 +517,12 @@ one_without_a_model_works_when_it_answers(void)
 	server.row.hang = &hang;
 	server.row.state = DROVER_BACKEND_STATE_SILENT;
 	for (i = 0; i < 40; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
 		go(&server, 1);
 	}
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	server.row.state = DROVER_BACKEND_STATE_UP;
 	hang.stopped = false;
 	for (i = 0; i < 40; i++) {
-		hang.at_ms = server.row.at_ms + 1000;
 		go(&server, 1);
 		CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
 	}
@@ -713,9 +588,8 @@ static const struct suite_test tests[] = {
 	TEST(a_canary_from_before_the_silence_proves_nothing),
 	TEST(an_idle_one_that_fails_a_canary_is_stuck),
 	TEST(one_that_does_not_answer_at_all_is_sent_a_canary),
-	TEST(a_long_prompt_is_never_stuck),
+	TEST(a_busy_server_gets_the_time_for_a_batch),
 	TEST(prompt_tokens_are_progress_whatever_the_canary_says),
-	TEST(the_estimate_moves_the_bound),
 	TEST(a_suspended_machine_was_not_silent),
 	TEST(down_and_loading_are_not_stuck),
 	TEST(refusing_the_key_is_a_fault_of_its_own),
@@ -726,9 +600,6 @@ static const struct suite_test tests[] = {
 	TEST(after_a_restart_the_old_canary_proves_nothing),
 	TEST(slow_against_its_peers_from_the_first_token),
 	TEST(one_that_tells_nothing_is_slow_by_its_requests),
-	TEST(an_engine_that_stood_still_is_proved_by_a_canary),
-	TEST(output_without_recognized_tokens_is_progress),
-	TEST(a_canary_proves_no_engine_beside_another),
 	TEST(silence_alone_is_less_than_sure),
 	TEST(one_without_a_model_works_when_it_answers),
 	TEST(a_canary_of_a_model_that_is_gone_proves_nothing),

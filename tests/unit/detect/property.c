@@ -187,7 +187,6 @@ throw_at(size_t object, uint64_t seed, struct found *into)
 		judged.at_ms = row.at_ms;
 		judged.state = random_next(&random) % 6;
 		judged.work_percent = anything(&random);
-		judged.prefill_s = anything(&random);
 		judged.canary = random_next(&random) % 4;
 		judged.canary_ms = row.at_ms - (int64_t)(random_next(&random) %
 		    60000);

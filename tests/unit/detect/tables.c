@@ -109,6 +109,8 @@ every_class_can_be_found_by_something(void)
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||
 		    kind->number == FAULT_STATE_DIVERGED;
+		/* Only nodes of earlier releases report this one. */
+		found |= kind->number == FAULT_BACKEND_PREFILL;
 		for (k = 0; (threshold = threshold_rule_at(k)) != NULL; k++)
 			found |= threshold->number == kind->number;
 		for (k = 0; (trend = trend_rule_at(k)) != NULL; k++)
