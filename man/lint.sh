@@ -43,7 +43,7 @@ done <"$directory/lint.pages"
 for page in "$directory"/man[1-8]/*.[1-8]; do
 	name=${page##*/}
 	[ "$name" = drover.7 ] ||
-	    grep -q "^\.Xr ${name%.*} ${name##*.}" \
+	    grep -qE "^\.(It )?Xr ${name%.*} ${name##*.}" \
 	    "$directory/man7/drover.7" ||
 	    complain "drover.7: does not lead to $name"
 done
