@@ -1,7 +1,7 @@
 # Manual pages: NAME.N as it is, NAME.N.in with its tables expanded, both
 # into manN/ of the build tree, which MANPATH can name, and installed.
-add_executable(man-tables acts.c fault_tables.c mdoc.c plan_tables.c
-	programs.c router_tables.c tables.c)
+add_executable(man-tables acts.c config_tables.c fault_tables.c mdoc.c
+	plan_tables.c programs.c router_tables.c tables.c)
 target_link_libraries(man-tables PRIVATE drover-number drover-verb)
 set_target_properties(man-tables PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})

@@ -25,8 +25,8 @@
 #include <drover/tables/enums.def>
 
 #include "api/limits.h"
-#include "config/idle.h"
 #include "man/acts.h"
+#include "man/config_tables.h"
 #include "man/fault_tables.h"
 #include "man/mdoc.h"
 #include "man/plan_tables.h"
@@ -272,134 +272,6 @@ events(void)
 	puts(".El");
 }
 
-/* Configuration. */
-
-static void
-allowed_words(const char *choices)
-{
-	size_t length;
-
-	puts("One of");
-	for (;; choices += length + 1) {
-		length = strcspn(choices, "|");
-		printf(".Cm %.*s%s\n", (int)length, choices,
-		    choices[length] != '\0' ? " ," : " .");
-		if (choices[length] == '\0')
-			return;
-	}
-}
-
-static void
-allowed(const char *type, const char *minimum, const char *maximum)
-{
-	static const struct { const char *type, *words; int text; } types[] = {
-		{ "DURATION_MS", "A duration", 0 },
-		{ "BYTES", "A size", 0 },
-		{ "COUNT", "A whole number", 0 },
-		{ "SHARE", "A share", 0 },
-		{ "FLAG", "True or false", 0 },
-		{ "TEXT", "Text", 1 },
-		{ "COMMAND", "A command", 1 },
-		{ "NAME", "A name", 1 },
-		{ "PATH", "An absolute path", 1 },
-		{ "URL", "An address", 1 },
-		{ "ENDPOINT", "An address", 1 },
-	};
-	size_t i = 0;
-
-	if (strcmp(type, "WORD") == 0) {
-		allowed_words(minimum);
-		return;
-	}
-	while (strcmp(types[i].type, type) != 0)
-		i++;
-	fputs(types[i].words, stdout);
-	if (types[i].text)
-		printf(" of at most %s bytes", maximum);
-	else if (minimum[0] != '\0')
-		printf(" from %s to %s", minimum, maximum);
-	puts(".");
-}
-
-static void
-parameter(const char *path, const char *name, const char *type,
-    const char *value, const char *minimum, const char *maximum,
-    const char *change, const char *help)
-{
-	mdoc_item("Cm", name);
-	if (value == NULL)
-		fputs(" Pq must be given", stdout);
-	else if (value[0] == '\0')
-		fputs(" Pq default: empty", stdout);
-	else
-		printf(" Pq default: %s", value);
-	puts(strcmp(change, "RESTART") == 0 ? " ; restart" :
-	    strcmp(change, "HERE") == 0 ? " ; of each node" :
-	    idle_parameter(path) ? " ; without effect" : "");
-	mdoc_paragraph(help);
-	puts(".br");
-	allowed(type, minimum, maximum);
-}
-
-/* A section may begin within the list of another one. */
-static void
-parameters_begin(const char *path, const char *help, int *open)
-{
-	if (*open)
-		puts(".El");
-	*open = 1;
-	printf(".Ss %s\n", path);
-	mdoc_sentence(help);
-	puts(".Bl -tag -width Ds");
-}
-
-static void
-parameters_end(int *open)
-{
-	if (*open)
-		puts(".El");
-	*open = 0;
-}
-
-static void
-config(void)
-{
-	int open = 0;
-
-#define SECTION(path, name, help)	parameters_begin(#path, help, &open);
-#define END_SECTION(path, name)		parameters_end(&open);
-#define LIST(list, item, count, maximum, help)				\
-	parameters_begin(#list, help ", a list of at most " #maximum, &open);
-#define END_LIST(list, item, count)	parameters_end(&open);
-#define PARAMETER(section, name, type, value, minimum, maximum, change,	\
-    help)								\
-	parameter(#section "." #name, #name, #type, value, minimum,	\
-	    maximum, #change, help);
-#define LIST_PARAMETER(section, name, type, value, minimum, maximum,	\
-    change, help)							\
-	parameter(#section "." #name, #name, #type, value, minimum,	\
-	    maximum, #change, help);
-#include <drover/tables/config.def>
-}
-
-static void
-config_rules(void)
-{
-	puts(".Bl -dash -compact");
-#define AT_LEAST "must be at least"
-#define AT_MOST "must be at most"
-#define RULE(left, relation, factor, right, why)			\
-	printf(".It\n.Cm %s\n%s ", #left, relation);			\
-	if ((factor) != 1)						\
-		printf("%d times ", factor);				\
-	printf("\n.Cm %s :\n", #right);					\
-	mdoc_paragraph(why ".");
-#include <drover/tables/config.def>
-#undef AT_MOST
-#undef AT_LEAST
-	puts(".El");
-}
-
 /* The management API. */
 static void
 resource(const char *method, const char *pattern, const char *role,
@@ -518,8 +390,10 @@ static const struct fragment fragments[] = {
 	{ "columns-member", columns_member },
 	{ "columns-model", columns_model },
 	{ "columns-process", columns_process },
-	{ "config", config },
-	{ "config-rules", config_rules },
+	{ "config", table_config },
+	{ "config-compatibility", table_config_compatibility },
+	{ "config-rules", table_config_rules },
+	{ "config-unused", table_config_unused },
 	{ "dictionaries", dictionaries },
 	{ "endpoints", table_endpoints },
 	{ "topics", table_topics },
