@@ -74,15 +74,6 @@ holder_find_listener(const struct sockaddr_storage *address,
 	return error == 0 && listener.fit > 0;
 }
 
-int
-holder_of_address(const struct sockaddr_storage *address)
-{
-	struct socket_seen listener;
-
-	return holder_find_listener(address, &listener) ?
-	    holder_of_socket(listener.inode) : 0;
-}
-
 void
 holder_name(int pid, char name[HOLDER_NAME_BYTES])
 {

@@ -24,8 +24,6 @@ int	holder_of_socket(uint64_t inode);
 /* Find the socket that accepts connections to a local address. */
 bool	holder_find_listener(const struct sockaddr_storage *address,
 	    struct socket_seen *seen);
-/* Return the first process that holds that listening socket, or 0. */
-int	holder_of_address(const struct sockaddr_storage *address);
 /* Get the name that ps(1) shows, or "" if the process does not exist. */
 void	holder_name(int pid, char name[HOLDER_NAME_BYTES]);
 /*

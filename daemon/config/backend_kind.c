@@ -54,18 +54,6 @@ backend_traits(enum drover_backend_kind kind)
 }
 
 enum drover_backend_kind
-backend_kind_of_program(const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < COUNT; i++)
-		if (traits[i].kind != DROVER_BACKEND_KIND_OPENAI &&
-		    strcmp(traits[i].program, name) == 0)
-			return traits[i].kind;
-	return DROVER_BACKEND_KIND_UNKNOWN;
-}
-
-enum drover_backend_kind
 backend_kind_of_owner(const char *owner)
 {
 	size_t i;

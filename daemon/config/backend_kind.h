@@ -34,8 +34,6 @@ struct backend_traits {
 
 /* Never NULL: of UNKNOWN nothing is true. */
 const struct backend_traits *backend_traits(enum drover_backend_kind kind);
-/* Which server a process of that name is; UNKNOWN: none. */
-enum drover_backend_kind backend_kind_of_program(const char *name);
 /* Whose models those are; UNKNOWN: nobody's. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
 /* Return true if that owner is a proxy that starts engines on demand. */

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,7 @@
 /* To end by itself; one that was stopped has no work that it could end. */
 #define GRACE_MS	5000
 #define GRACE_STOPPED_MS 1000
+#define FORWARDER_EXIT_MS 2000
 /* systemd waits for 90 s, of itself, before it kills. */
 #define UNIT_GRACE_MS	10000
 /* The step has its own time limit, which ends this one. */
@@ -190,21 +192,10 @@ start(const struct builtin_case *asked,
 	return code;
 }
 
-/* Somebody else started what serves there, before drover came. */
 pid_t
 builtin_holder(const struct config_backend_entry *backend)
 {
-	struct addrinfo *address = address_of(backend->url);
-	struct sockaddr_storage one = { 0 };
-
-	if (address == NULL || address->ai_addrlen > sizeof(one)) {
-		if (address != NULL)
-			freeaddrinfo(address);
-		return 0;
-	}
-	memcpy(&one, address->ai_addr, address->ai_addrlen);
-	freeaddrinfo(address);
-	return holder_of_address(&one);
+	return occupant_find_holder(backend->url);
 }
 
 /* Its runners do not always end with it, and would keep their memory. */
@@ -219,15 +210,18 @@ stop_one(const struct supervised_child *child, int *error)
 	return family_end(&family);
 }
 
-/* How many processes it would have left, or had left when it was killed. */
+/*
+ * Stop the process that drover started and the server that is still there
+ * afterwards.  Returns the number of leftover processes that were killed.
+ */
 static size_t
 stop_running(const struct builtin_case *asked,
     const struct config_backend_entry *backend, int *error)
 {
 	struct supervised_child child;
 	struct family family = { .count = 0 };
+	struct occupant occupant;
 	size_t left = 0;
-	pid_t pid;
 
 	*error = 0;
 	if (supervised_read(asked->directory, backend->name, &child) == 0) {
@@ -238,45 +232,63 @@ stop_running(const struct builtin_case *asked,
 		family_of_session(&family, &child, backend->name);
 		left += family_end(&family);
 	}
-	pid = *error == 0 ? builtin_holder(backend) : 0;
-	/* Who listens for others is not the server, nor is who took the port
-	   when that had ended. */
-	if (pid > 1 && !holder_passes_on(pid) &&
-	    occupant_is_server(asked, backend, pid) &&
-	    supervised_of_pid(&child, pid) == 0)
+	if (*error != 0)
+		return left;
+	occupant = occupant_find(backend);
+	if (occupant.server != 0 && kill(occupant.server, 0) == 0 &&
+	    supervised_of_pid(&child, occupant.server) == 0)
 		left += stop_one(&child, error);
+	/* A forwarder releases the port shortly after its container exits. */
+	if (occupant.forwards &&
+	    supervised_of_pid(&child, occupant.holder) == 0)
+		(void)supervised_ends(&child, FORWARDER_EXIT_MS);
 	return left;
 }
 
 /*
- * Of one that somebody else had started nothing was known before it died:
- * the new one tells which program it was.
+ * If drover did not start the previous server, only the new one shows which
+ * program and address its orphaned runners have.
  */
 static size_t
 end_orphans(const struct config_backend_entry *backend)
 {
 	struct family family;
 
-	family_orphans(&family, builtin_holder(backend));
+	family_orphans(&family, occupant_find(backend).server);
 	return family_end(&family);
 }
 
-/* Nothing is ended then: what drover starts could not listen. */
+/* Check that the server can be stopped, and print the reason if it cannot. */
 static bool
-is_taken(const struct builtin_case *asked,
+may_restart(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
-	pid_t pid = builtin_holder(backend);
+	struct supervised_child child;
 	char name[HOLDER_NAME_BYTES];
+	struct occupant occupant;
 
-	if (pid <= 1 || holder_passes_on(pid) ||
-	    occupant_is_server(asked, backend, pid))
+	/* It may run behind a proxy, which stop_running() leaves alone. */
+	if (supervised_read(asked->directory, backend->name, &child) == 0 &&
+	    supervised_lives(&child))
+		return true;
+	occupant = occupant_find(backend);
+	if (occupant.server != 0) {
+		if (kill(occupant.server, 0) == 0 || errno != EPERM)
+			return true;
+		holder_name(occupant.server, name);
+		(void)builtin_say(0, "cannot stop %s (pid %d): it belongs to "
+		    "another user", name, (int)occupant.server);
 		return false;
-	holder_name(pid, name);
+	}
+	/* A proxy such as nginx keeps its port while the server is down. */
+	if (occupant.holder <= 1 ||
+	    (!occupant.forwards && holder_passes_on(occupant.holder)))
+		return true;
+	holder_name(occupant.holder, name);
 	(void)builtin_say(0, "%s (pid %d) has its port, %s, and is not known "
-	    "as this backend: end it, or give the backend another port",
-	    name, (int)pid, backend->url);
-	return true;
+	    "to be the model server; no process was signalled", name,
+	    (int)occupant.holder, backend->url);
+	return false;
 }
 
 static int
@@ -287,7 +299,7 @@ restart_command(const struct builtin_case *asked,
 	int error, code;
 	size_t left;
 
-	if (is_taken(asked, backend))
+	if (!may_restart(asked, backend))
 		return STEP_CODE_REFUSED;
 	left = stop_running(asked, backend, &error);
 	if (error == -ETIMEDOUT)
@@ -507,24 +519,6 @@ look_at_runner(const struct builtin_case *asked,
 	runner_free(&runner);
 }
 
-/* After all were started: one that hangs takes seconds. */
-static void
-look_at_occupants(const struct builtin_case *asked)
-{
-	const struct config_backend_entry *backend;
-	pid_t pid;
-	size_t i;
-
-	for (i = 0; i < asked->config->backend_count; i++) {
-		backend = &asked->config->backends[i];
-		pid = backend->command[0] == '\0' ? 0 :
-		    builtin_holder(backend);
-		if (pid > 1 && !holder_passes_on(pid) &&
-		    !family_is_started(pid, backend->name))
-			occupant_seen(asked, backend, pid);
-	}
-}
-
 int
 backend_start(const struct builtin_case *asked)
 {
@@ -550,6 +544,5 @@ backend_start(const struct builtin_case *asked)
 		else
 			look_at_runner(asked, backend);
 	}
-	look_at_occupants(asked);
 	return STEP_CODE_DONE;
 }

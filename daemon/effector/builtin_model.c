@@ -5,14 +5,17 @@
  * llama-server with several models: llama.h.
  */
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "collect/holder.h"
 #include "effector/ask.h"
 #include "effector/builtin.h"
 #include "effector/family.h"
 #include "effector/llama.h"
+#include "effector/occupant.h"
 #include "effector/proof.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
@@ -276,19 +279,32 @@ find_blob(const struct config_backend_entry *backend, const char *model,
 }
 
 /*
- * A runner that hangs ends for no request; its server starts another for the
- * next one.
+ * A hung runner ignores the request to unload.  Once it is killed, the server
+ * starts another one for the next request.
  */
 static int
 end_runner(const struct config_backend_entry *backend, const char *model)
 {
+	struct occupant occupant = occupant_find(backend);
+	char blob[1024], name[HOLDER_NAME_BYTES];
 	struct supervised_child runner;
-	char blob[1024];
 
-	if (!find_blob(backend, model, blob) ||
-	    family_runner(&runner, builtin_holder(backend), blob) != 0)
+	if (occupant.server == 0 && occupant.holder != 0) {
+		holder_name(occupant.holder, name);
+		return builtin_say(STEP_CODE_UNKNOWN, "cannot kill the runner "
+		    "of %s: %s (pid %d) holds the port and is not known to be "
+		    "the model server", model, name, (int)occupant.holder);
+	}
+	/* The MLX runner is given the name of its model instead of a file. */
+	if (!find_blob(backend, model, blob))
+		snprintf(blob, sizeof(blob), "%s", model);
+	if (family_runner(&runner, occupant.server, blob) != 0)
 		return builtin_say(STEP_CODE_UNKNOWN, "%s is still in "
-		    "memory, and its runner is not seen", model);
+		    "memory, and its runner cannot be found", model);
+	if (kill(runner.pid, 0) != 0 && errno == EPERM)
+		return builtin_say(STEP_CODE_UNKNOWN, "cannot kill the runner "
+		    "of %s (pid %d): it belongs to another user", model,
+		    (int)runner.pid);
 	if (supervised_stop(&runner, 0) != 0)
 		return builtin_say(STEP_CODE_UNKNOWN, "the runner of %s, "
 		    "process %d, does not end, not even by SIGKILL", model,

@@ -10,7 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "collect/netns.h"
+#include "collect/program.h"
+#include "effector/manifests.h"
 #include "process/child.h"
+#include "schedule/model_name.h"
+
+#define BUNDLED_RUNNER	"/lib/ollama/llama-server"
 
 /* Of each process; true: it belongs to the family. */
 typedef bool	family_test(const void *context, pid_t pid);
@@ -169,6 +175,7 @@ struct program_file {
 	dev_t	device;
 	ino_t	file;
 	uid_t	user;
+	uint64_t netns;
 	char	address[256];	/* "OLLAMA_HOST=..", or "" */
 };
 
@@ -198,15 +205,9 @@ read_program(pid_t pid, struct program_file *program)
 	if (stat(path, &status) != 0)
 		return false;
 	program->user = status.st_uid;
+	program->netns = netns_of_process(pid);
 	read_address(pid, program->address);
 	return true;
-}
-
-static bool
-is_same(const struct program_file *one, const struct program_file *other)
-{
-	return one->device == other->device && one->file == other->file &&
-	    one->user == other->user;
 }
 
 /*
@@ -221,43 +222,85 @@ is_left(pid_t pid)
 
 	return parent > 0 && getsid(pid) != pid &&
 	    (parent == 1 || getsid(parent) != getsid(pid)) &&
-	    !has_verb(parent, "serve");
+	    !has_verb(parent, "serve") && !has_verb(parent, "start");
+}
+
+/*
+ * Ollama 0.30 and later run their own copy of llama-server.  Users also run
+ * llama-server on Ollama's files, so every mark of Ollama's is required.
+ */
+static bool
+is_bundled_runner(pid_t pid)
+{
+	struct program_line line;
+	const char *model;
+
+	if (program_of_process(pid).kind != DROVER_BACKEND_KIND_LLAMA_SERVER ||
+	    !program_line_read(&line, pid))
+		return false;
+	model = program_line_option(&line, "--model");
+	return model != NULL && strstr(model, "/blobs/" BLOB_PREFIX) != NULL &&
+	    memmem(line.bytes, line.length, BUNDLED_RUNNER,
+	    sizeof(BUNDLED_RUNNER)) != NULL &&
+	    has_word(pid, "cmdline", "--no-webui") &&
+	    has_word(pid, "cmdline", "--offline");
 }
 
 static bool
 is_orphan(const void *context, pid_t pid)
 {
 	const struct program_file *server = context;
+	bool bundled = is_bundled_runner(pid);
 	struct program_file program;
 
-	return has_verb(pid, "runner") && read_program(pid, &program) &&
-	    is_same(&program, server) &&
-	    strcmp(program.address, server->address) == 0 &&
-	    is_left(pid);
+	return (bundled || has_verb(pid, "runner")) &&
+	    read_program(pid, &program) && (bundled ||
+	    (program.device == server->device &&
+	    program.file == server->file)) &&
+	    program.user == server->user && program.netns == server->netns &&
+	    strcmp(program.address, server->address) == 0 && is_left(pid);
 }
 
 void
 family_orphans(struct family *family, pid_t server)
 {
+	enum drover_backend_kind kind = program_of_process(server).kind;
 	struct program_file program;
 
 	family->count = 0;
-	if (server > 0 && read_program(server, &program))
+	/* Ollama's runners are unrelated to a server of another kind. */
+	if (server > 0 && (kind == DROVER_BACKEND_KIND_OLLAMA ||
+	    kind == DROVER_BACKEND_KIND_UNKNOWN) &&
+	    read_program(server, &program))
 		find(family, is_orphan, &program);
+}
+
+/* Another runner may have the same file as its draft model or projector. */
+static bool
+runs_model(pid_t pid, const char *model)
+{
+	struct program_line line;
+	const char *value;
+
+	if (!program_line_read(&line, pid))
+		return false;
+	value = program_line_option(&line, "--model");
+	return value != NULL && (model[0] == '/' ? strcmp(value, model) == 0 :
+	    model_name_same(value, model));
 }
 
 int
 family_runner(struct supervised_child *runner, pid_t server,
-    const char *blob)
+    const char *model)
 {
-	struct family family;
+	struct family family = { .count = 0 };
 	size_t i;
 
-	family_of(&family, server);
+	if (server > 0)
+		family_of(&family, server);
 	for (i = 0; i < family.count; i++) {
 		*runner = family.members[i];
-		if (has_verb(runner->pid, "runner") &&
-		    has_word(runner->pid, "cmdline", blob))
+		if (runs_model(runner->pid, model))
 			return 0;
 	}
 	return -ESRCH;

@@ -1,7 +1,7 @@
 /*
- * Processes that belong to a model server: an Ollama computes in children,
- * `ollama runner`, which outlive it when it is killed, and keep their memory
- * and their CPU.  Only what provably was of that server is ended.
+ * Finds the processes that belong to a model server.  Ollama runs each model in
+ * a child, "ollama runner" or (since 0.30) llama-server.  These runners survive
+ * when the server is killed, and keep using memory and CPU time.
  */
 #ifndef DROVER_EFFECTOR_FAMILY_H
 #define DROVER_EFFECTOR_FAMILY_H
@@ -37,13 +37,16 @@ void	family_of(struct family *family, pid_t server);
 void	family_of_session(struct family *family,
 	    const struct supervised_child *server, const char *name);
 /*
- * Runners whose server is gone, of the program, the user and the address
- * (OLLAMA_HOST) of the one that serves now.
+ * Find runners whose server has exited and that have the same user, network
+ * namespace and OLLAMA_HOST as the given server.
  */
 void	family_orphans(struct family *family, pid_t server);
-/* The runner of a server that has that file as its model; -ESRCH: none. */
+/*
+ * Find the descendant of a server whose --model option is the given path or
+ * model name.  Returns 0 or -ESRCH.
+ */
 int	family_runner(struct supervised_child *runner, pid_t server,
-	    const char *blob);
+	    const char *model);
 /* Those that still live, by SIGKILL; how many there were. */
 size_t	family_end(const struct family *family);
 

@@ -1,54 +1,42 @@
 #include "effector/occupant.h"
 
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "collect/forwarder.h"
 #include "collect/holder.h"
+#include "collect/http_url.h"
+#include "collect/locate.h"
 #include "config/backend_kind.h"
 #include "effector/family.h"
-#include "effector/proof.h"
 #include "process/command_line.h"
 
-/* Its user, and its command line. */
-struct occupant {
-	size_t	length;
-	char	bytes[sizeof(uid_t) + FAMILY_WORDS_BYTES];
-};
-
 static bool
-read_occupant(struct occupant *occupant, pid_t pid)
+find_listener(const char *text, struct socket_seen *listener)
 {
-	struct stat status;
-	size_t length;
-	char path[64];
+	struct addrinfo *list, *address, hints = { .ai_socktype = SOCK_STREAM };
+	struct sockaddr_storage storage = { 0 };
+	struct http_url url;
+	bool found = false;
 
-	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	if (stat(path, &status) != 0)
+	if (http_url_parse(&url, text) != 0 ||
+	    getaddrinfo(url.host, url.port, &hints, &list) != 0)
 		return false;
-	memcpy(occupant->bytes, &status.st_uid, sizeof(uid_t));
-	length = family_words(pid, "cmdline",
-	    occupant->bytes + sizeof(uid_t));
-	occupant->length = sizeof(uid_t) + length;
-	return length > 0;
-}
-
-static bool
-has_name_of_kind(const struct config_backend_entry *backend, pid_t pid)
-{
-	enum drover_backend_kind kind = backend_kind(backend->kind), named;
-	char name[HOLDER_NAME_BYTES];
-
-	holder_name(pid, name);
-	named = backend_kind_of_program(name);
-	return named != DROVER_BACKEND_KIND_UNKNOWN &&
-	    (kind == named || kind == DROVER_BACKEND_KIND_UNKNOWN);
+	/* "localhost" may resolve to ::1 first, where nothing listens. */
+	for (address = list; address != NULL && !found;
+	    address = address->ai_next) {
+		memcpy(&storage, address->ai_addr, address->ai_addrlen);
+		found = holder_find_listener(&storage, listener);
+	}
+	freeaddrinfo(list);
+	return found;
 }
 
 /*
- * All words, and not the program alone: that may be an interpreter.  Before
- * those of a script stands what runs it.
+ * Compare all arguments, because the program may be an interpreter.  If the
+ * command is a script, its interpreter precedes it on the command line.
  */
 static bool
 runs_command(const struct config_backend_entry *backend, pid_t pid)
@@ -69,58 +57,65 @@ runs_command(const struct config_backend_entry *backend, pid_t pid)
 	    words[has - length - 1] == '\0');
 }
 
-static int
-path_of(const struct builtin_case *asked,
-    const struct config_backend_entry *backend, char path[4096])
+static bool
+is_in_unit(const char *unit, pid_t pid)
 {
-	return snprintf(path, 4096, "%s/seen/%s", asked->directory,
-	    backend->name);
+	char text[4096], name[300];
+	const char *at;
+
+	if (unit[0] == '\0' ||
+	    process_read_file(pid, "cgroup", text, sizeof(text)) == 0)
+		return false;
+	snprintf(name, sizeof(name), "/%s%s", unit,
+	    strstr(unit, ".service") == NULL ? ".service" : "");
+	at = strstr(text, name);
+	return at != NULL && strchr("/\n", at[strlen(name)]) != NULL;
 }
 
 static bool
-was_seen(const struct builtin_case *asked,
-    const struct config_backend_entry *backend, pid_t pid)
-{
-	struct occupant now, seen;
-	char path[4096];
-	FILE *stream;
-
-	(void)path_of(asked, backend, path);
-	stream = fopen(path, "re");
-	if (stream == NULL)
-		return false;
-	seen.length = fread(seen.bytes, 1, sizeof(seen.bytes), stream);
-	fclose(stream);
-	return read_occupant(&now, pid) && now.length == seen.length &&
-	    memcmp(now.bytes, seen.bytes, now.length) == 0;
-}
-
-bool
-occupant_is_server(const struct builtin_case *asked,
-    const struct config_backend_entry *backend, pid_t pid)
+is_configured(const struct config_backend_entry *backend, pid_t pid)
 {
 	return family_is_started(pid, backend->name) ||
-	    has_name_of_kind(backend, pid) || runs_command(backend, pid) ||
-	    was_seen(asked, backend, pid) || proof_is_server(backend);
+	    runs_command(backend, pid) || is_in_unit(backend->unit, pid);
 }
 
-void
-occupant_seen(const struct builtin_case *asked,
-    const struct config_backend_entry *backend, pid_t pid)
+struct occupant
+occupant_find(const struct config_backend_entry *backend)
 {
-	struct occupant occupant;
-	char path[4096];
-	FILE *stream;
+	enum drover_backend_kind kind = backend_kind(backend->kind);
+	struct process_table table = { 0 };
+	struct occupant occupant = { 0 };
+	struct program_info program;
+	struct socket_seen listener;
+	struct forwarder forwarder;
+	pid_t located;
 
-	if (was_seen(asked, backend, pid) || !proof_is_server(backend) ||
-	    !read_occupant(&occupant, pid))
-		return;
-	snprintf(path, sizeof(path), "%s/seen", asked->directory);
-	(void)mkdir(path, 0700);
-	(void)path_of(asked, backend, path);
-	stream = fopen(path, "we");
-	if (stream == NULL)
-		return;
-	(void)fwrite(occupant.bytes, 1, occupant.length, stream);
-	fclose(stream);
+	if (!find_listener(backend->url, &listener))
+		return occupant;
+	occupant.holder = holder_of_socket(listener.inode);
+	occupant.forwards = forwarder_read(&forwarder, occupant.holder,
+	    listener.local.port);
+	process_table_fill(&table);
+	located = locate_server(&table, &(struct locate_query){
+	    .inode = listener.inode, .uid = listener.uid,
+	    .port = listener.local.port, .holder = occupant.holder,
+	    .kind = kind });
+	process_table_clear(&table);
+	program = program_of_process(located);
+	if (located > 1 && program_serves(&program, kind))
+		occupant.server = located;
+	else if (occupant.holder > 1 && !occupant.forwards &&
+	    !holder_passes_on(occupant.holder) &&
+	    is_configured(backend, occupant.holder))
+		occupant.server = occupant.holder;
+	return occupant;
+}
+
+pid_t
+occupant_find_holder(const char *url)
+{
+	struct socket_seen listener;
+
+	return find_listener(url, &listener) ?
+	    holder_of_socket(listener.inode) : 0;
 }

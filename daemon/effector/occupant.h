@@ -1,6 +1,7 @@
 /*
- * Who listens at the address of a backend.  When a model server has ended,
- * any program can take its port; that one is not drover's to end.
+ * Determines which process the effector may signal as the server of a backend.
+ * Holding the backend's port or answering there is not enough: a proxy does
+ * both, and any program can take the port after the server has exited.
  */
 #ifndef DROVER_EFFECTOR_OCCUPANT_H
 #define DROVER_EFFECTOR_OCCUPANT_H
@@ -8,20 +9,23 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "effector/builtin.h"
+#include "config/config.h"
+
+/* A pid is 0 if there is no such process, or if it is not visible. */
+struct occupant {
+	pid_t	holder;		/* holds the port */
+	pid_t	server;		/* is known to be the server */
+	bool	forwards;	/* the holder publishes a container's port */
+};
 
 /*
- * Is the process known as the model server of the backend?  It is where
- * drover started it, where its name is that of the kind of server, where it
- * runs the command of the backend, and where it, or one of the same user and
- * command line, answers as a model server or did so when occupant_seen()
- * looked.  May block for seconds.
+ * Find the processes behind the URL of a backend.  The server is recognized by
+ * its executable and command line (see collect/locate.h).  The holder also
+ * counts as the server if drover started it, if it runs the backend's command,
+ * or if it belongs to the backend's unit.
  */
-bool	occupant_is_server(const struct builtin_case *asked,
-	    const struct config_backend_entry *backend, pid_t pid);
-/* Keeps what serves there, if it answers as a model server, for the day on
-   which it hangs. */
-void	occupant_seen(const struct builtin_case *asked,
-	    const struct config_backend_entry *backend, pid_t pid);
+struct occupant occupant_find(const struct config_backend_entry *backend);
+/* Return the process that holds the port of a URL, or 0. */
+pid_t	occupant_find_holder(const char *url);
 
 #endif

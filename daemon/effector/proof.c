@@ -5,7 +5,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "config/backend_kind.h"
 #include "effector/ask.h"
 #include "rules/plan.h"
 #include "shm/clock.h"
@@ -66,36 +65,6 @@ look(const struct config_backend_entry *backend)
 	if (server == SERVER_NONE && backend->kind != CONFIG_BACKEND_OLLAMA)
 		server = look_other(backend);
 	return server;
-}
-
-/* Without a key, and while it reads its model, it says this much. */
-static bool
-owns_models(const struct config_backend_entry *backend)
-{
-	enum drover_backend_kind kind = backend_kind(backend->kind), named;
-	json_t *object, *data;
-	const char *owner;
-	bool is = ask(backend, "/v1/models", NULL, ANSWER_MS, &object) == 200;
-
-	data = json_object_get(object, "data");
-	owner = json_string_value(json_object_get(json_array_get(data, 0),
-	    "owned_by"));
-	named = owner == NULL ? DROVER_BACKEND_KIND_UNKNOWN :
-	    backend_kind_of_owner(owner);
-	is = is && (kind == DROVER_BACKEND_KIND_OPENAI ?
-	    json_is_array(data) : named != DROVER_BACKEND_KIND_UNKNOWN &&
-	    (kind == named || kind == DROVER_BACKEND_KIND_UNKNOWN));
-	json_decref(object);
-	return is;
-}
-
-bool
-proof_is_server(const struct config_backend_entry *backend)
-{
-	return (may_be_ollama(backend) &&
-	    look_ollama(backend) == SERVER_OLLAMA) ||
-	    (backend->kind != CONFIG_BACKEND_OLLAMA &&
-	    owns_models(backend));
 }
 
 /* SERVER_NONE: it ended, or nobody knows of one that would come. */

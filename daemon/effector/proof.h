@@ -24,11 +24,6 @@
 int	proof_of_backend(const struct config_backend_entry *backend,
 	    const struct supervised_child *child, const char *models);
 /*
- * Does it answer now as a model server of its kind?  That /health is fine is
- * not enough: many servers say so.
- */
-bool	proof_is_server(const struct config_backend_entry *backend);
-/*
  * Has an Ollama load a model and generate with it; the status of its answer,
  * 0: none came.  An embedding model makes an embedding.  One that is to be
  * kept, or that the configuration wants in memory, stays there; others stay as

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A program that took the port of a model server is not ended by a restart of
-# that; a model server is, whoever had started it.
+# A restart does not stop a program that took the port of a model server.  It
+# stops an identified server, even one that drover did not start.
 . "$(dirname "$0")/../lib/library.sh"
 command -v ss >/dev/null || skip "ss is not here"
 
@@ -70,31 +70,20 @@ effect 20 "(pid $stranger) has its port" backend.restart
 ! gone "$stranger" || fail "the stranger was ended"
 end
 
-# by_hand WORD...: a person starts it; a restart ends that one.
+# by_hand WORD...: start a process on the port without drover.
 by_hand() {
 	start by-hand "$@"
 	await 10 "it listens" listens
 	by_hand=$(server)
 }
-by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
-effect 0 "it answers" backend.restart
-gone_from "$by_hand" || fail "it was not ended"
-end
-
-# One that hangs answers nothing: it is known by what was seen there.
+# Answering like a model server proves nothing, because a proxy does that too.
 by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
 effect 0 '' backend.start
-kill -STOP "$by_hand"
-effect 0 "it answers" backend.restart
-gone_from "$by_hand" || fail "it was not ended"
-end
-by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "3@$port"
-kill -STOP "$by_hand"
 effect 20 "(pid $by_hand) has its port" backend.restart
-kill -CONT "$by_hand"
+! gone "$by_hand" || fail "an unidentified process was stopped"
 end
 
-# Or by its name, or its command line.
+# A server is identified by its program or by the configured command.
 printf '%s\n' 'use IO::Socket::INET;' 'my $s = IO::Socket::INET->new(' \
     "Listen => 5, LocalAddr => '127.0.0.1:$port', ReuseAddr => 1) or die;" \
     'sleep' >"$work/hangs"

@@ -1,5 +1,4 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
-drover_unit_test(effector-proof SOURCES proof.c LIBS drover-effector-room)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
 # A real process with the test as its core.
 drover_unit_test(effector-process SOURCES process.c
