@@ -21,6 +21,7 @@ target_sources(drover-collect PRIVATE
 	processor.c
 	program.c
 	protocol.c
+	runner_model.c
 	runner_traffic.c
 	sensor.c
 	socket_diag.c

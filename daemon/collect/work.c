@@ -12,6 +12,7 @@
 #include "collect/holder.h"
 #include "collect/locate.h"
 #include "collect/netns.h"
+#include "collect/runner_model.h"
 
 /* Status requests cost a server less than this, in CPUs and bytes/s. */
 #define OWN_CPU		0.02
@@ -240,9 +241,29 @@ update_runnable(struct work_member *member)
 	return member->runnable_s;
 }
 
+/* The result changes when a model is created from the same file. */
+static void
+name_runner(struct work_runner *runner, const struct work_question *question)
+{
+	struct program_line line;
+	const char *text;
+
+	if (runner->named_ns != 0 &&
+	    question->now_ns - runner->named_ns < WORK_LIST_NS)
+		return;
+	if (runner->named_ns == 0 && program_line_read(&line, runner->pid) &&
+	    (text = program_line_option(&line, "--model")) != NULL)
+		snprintf(runner->blob, sizeof(runner->blob), "%s", text);
+	runner->named_ns = question->now_ns;
+	text = runner_model_find(runner->pid, runner->blob, question->models,
+	    question->model_count);
+	snprintf(runner->model, sizeof(runner->model), "%s",
+	    text != NULL ? text : "");
+}
+
 static void
 sample_runner(struct work *work, const struct work_member *member,
-    struct hang_engine *engine)
+    const struct work_question *question, struct hang_engine *engine)
 {
 	struct work_runner *runner = NULL;
 	size_t i;
@@ -255,6 +276,9 @@ sample_runner(struct work *work, const struct work_member *member,
 		return;
 	runner->pid = member->pid;
 	runner_traffic_sample(&runner->traffic, &member->program, engine);
+	if (question->in_doubt)
+		name_runner(runner, question);
+	snprintf(engine->model, sizeof(engine->model), "%s", runner->model);
 }
 
 static double
@@ -265,9 +289,10 @@ cpu_seconds(const struct process_stat *process)
 
 static void
 add_engine(struct work *work, struct work_member *member,
-    const struct process_stat *process, bool in_doubt,
+    const struct process_stat *process, const struct work_question *question,
     struct work_report *report)
 {
+	bool in_doubt = question->in_doubt;
 	struct hang_engine *engine;
 
 	if (report->engine_count == HANG_ENGINES_MAX)
@@ -292,7 +317,7 @@ add_engine(struct work *work, struct work_member *member,
 	if (member->program.role == PROGRAM_RUNNER && work->server != 0 &&
 	    (in_doubt || (member->ticks != process->ticks &&
 	    netns_of_process(member->pid) == netns_of_process(getpid()))))
-		sample_runner(work, member, engine);
+		sample_runner(work, member, question, engine);
 	member->ticks = process->ticks;
 }
 
@@ -355,8 +380,7 @@ sample_members(struct work *work, const struct work_question *question,
 			add_stopped(report, &process);
 		*cpu_s += cpu_seconds(&process);
 		if (member->pid != work->root || !question->has_runners)
-			add_engine(work, member, &process, question->in_doubt,
-			    report);
+			add_engine(work, member, &process, question, report);
 		else if (question->in_doubt)
 			sample_front_end(work, &process, question, report);
 	}

@@ -20,6 +20,8 @@
 /* At rest, the process table is read this often. */
 #define WORK_LIST_NS		INT64_C(10000000000)
 
+struct backend_model;
+
 struct work_member {
 	int		pid;
 	uint64_t	start_ticks;
@@ -44,6 +46,9 @@ struct work {
 	struct work_runner {
 		int			pid;	/* 0: the slot is free */
 		struct runner_traffic	traffic;
+		char			blob[512];	/* from --model */
+		char			model[96];
+		int64_t			named_ns;	/* 0: not yet */
 	}		runners[HANG_ENGINES_MAX];
 	bool		may_use_gpu;
 	uint64_t	children;	/* the sum of the root's child pids */
@@ -64,6 +69,8 @@ struct work_question {
 	uint32_t	uid;		/* the owner of that socket */
 	uint16_t	port;
 	enum drover_backend_kind kind;
+	const struct backend_model *models;	/* loaded or not */
+	size_t		model_count;
 	bool		has_runners;	/* its children compute, not itself */
 	bool		in_doubt;	/* take the costlier measurements too */
 	int64_t		now_ns;		/* monotonic */

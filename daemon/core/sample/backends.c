@@ -338,6 +338,7 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
 		.port = count->listener_port, .kind = status->kind,
+		.models = status->models, .model_count = status->model_count,
 		.has_runners = backend_traits(status->kind)->has_engines,
 		.in_doubt = ejected || entry->waiting.silent_s > 0 ||
 		    is_in_doubt(status, entry->report.percent),
