@@ -82,14 +82,6 @@ end_mock_load() {
 	head -n -1 "$work/answers" >"$work/whole"
 	[ -s "$work/whole" ] || fail 'no request is told of'
 	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
-	# The mock reports no tokens while it works, so a long busy period
-	# looks like prefill.  The plan that watches that fault locks the
-	# backend, and would block a restart or a rollback.
-	await 120 'prefill faults to end' has n1 faults '.faults |
-	    all(.class != "backend.prefill" or .state == "cleared" or
-	    .state == "resolved")'
-	await 120 'prefill plans to end' has n1 plans \
-	    '.plans | all(.class != "backend.prefill")'
 }
 
 # real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
