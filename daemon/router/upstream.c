@@ -304,6 +304,26 @@ try_again(struct upstream_request *outgoing,
 	return true;
 }
 
+/* Check whether it leads to the router of another node of this cluster. */
+static bool
+is_to_peer(const struct connection *connection)
+{
+	return connection->secure && connection->cluster == 0;
+}
+
+/*
+ * A router closes the connection of a node that it does not know yet, without
+ * handling the request.  With TLS 1.3 the request has been sent by then.
+ */
+static bool
+is_rejected(const struct upstream_request *outgoing,
+    const struct connection *connection)
+{
+	return is_to_peer(connection) && !connection->used &&
+	    outgoing->errand != NULL && uv_now(&outgoing->worker->loop) <
+	    outgoing->heard_ms + UPSTREAM_REJECTED_MS;
+}
+
 static void
 on_failed(struct stream *stream, const char *why)
 {
@@ -314,8 +334,8 @@ on_failed(struct stream *stream, const char *why)
 		connection_forget(connection);
 		connection_close(connection);
 	} else if (!try_again(outgoing, connection))
-		fail(outgoing, !connection->connected && !outgoing->resent,
-		    why);
+		fail(outgoing, !outgoing->resent && (!connection->connected ||
+		    is_rejected(outgoing, connection)), why);
 }
 
 static void
@@ -400,13 +420,6 @@ make_session(const struct connection *connection)
 	tls = context == NULL ? NULL : tls_new_client(context);
 	SSL_CTX_free(context);
 	return tls;
-}
-
-/* Check whether it leads to the router of another node of this cluster. */
-static bool
-is_to_peer(const struct connection *connection)
-{
-	return connection->secure && connection->cluster == 0;
 }
 
 static void

@@ -27,6 +27,8 @@
 #define UPSTREAM_KEPT_MAX	256	/* of a worker */
 /* A kept connection that closes so soon did so before it had the request. */
 #define UPSTREAM_CROSSED_MS	500
+/* A router that closes a new connection this soon has rejected it. */
+#define UPSTREAM_REJECTED_MS	500
 
 struct upstream_request;
 struct connection;

@@ -68,8 +68,7 @@ reaches_tuned() {
 mock_load() {
 	local router
 	router=$(router_of n1)
-	# The router of n1 is replaced shortly after the cluster is founded.
-	# Until then its requests to n2 can fail.
+	# n2 rejects other routers for a moment after it has joined.
 	await 120 'n1 to reach the backend on n2' reaches_tuned
 	start load "$DROVER_BUILD/tests/open-load" -c "$1" -t 600 -T 60 -k 4 \
 	    -g "${2:-25}" -p /v1/completions -o "$work/answers" "${router#*:}"
