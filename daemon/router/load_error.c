@@ -26,6 +26,8 @@ static const struct {
 	/* Ollama */
 	{ "unable to load model*", true },
 	{ "invalid file magic*", true },
+	{ "tensor \"*\" offset+size * exceeds file size*", true },
+	{ "open /*/blobs/sha256-*", true },
 	{ "error starting runner*", true },
 	{ "llama runner process has terminated*unknown model arch*", true },
 	{ "llama-server process has terminated*unknown model arch*", true },

@@ -37,6 +37,8 @@ test_kinds(void)
 		{ "{\"error\":{\"message\":\"unspecific error: upstream "
 		    "command exited prematurely\"}}",
 		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "{\"error\":\"tensor \\\"a\\\" offset+size (9) exceeds file "
+		    "size (8)\"}", TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
 		{ "unable to start process: exit status 1\n",
 		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
 		{ "{\"error\":\"unknown role: unable to load model\"}",
