@@ -21,7 +21,7 @@ add_library(drover-core-parts STATIC
 
 	heal/effector_link.c heal/spawn.c heal/escalation.c heal/fault_rows.c heal/faults.c
 	heal/faults_damage.c heal/faults_gpu.c heal/faults_look.c heal/findings.c heal/healer.c
-	heal/availability.c heal/quorum_fault.c
+	heal/availability.c
 	heal/faults_failing.c heal/faults_hang.c heal/faults_why.c
 	heal/faults_foresight.c heal/healer_ask.c
 	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c
@@ -40,7 +40,7 @@ add_library(drover-core-parts STATIC
 	cluster/members.c cluster/mended.c cluster/outer.c cluster/parts.c
 	cluster/pass.c cluster/rosters.c cluster/seats.c cluster/steps.c
 	cluster/tasks.c cluster/tell.c cluster/usual.c cluster/verdicts.c
-	cluster/view.c
+	cluster/quorum_fault.c cluster/view.c
 
 	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_notify.c provider_plans.c

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "cluster/membership.h"
+#include "core/cluster/quorum_fault.h"
 #include "core/core.h"
-#include "core/heal/quorum_fault.h"
 #include "core/provider.h"
 #include "core/state/shared_own.h"
 #include "rules/kind.h"

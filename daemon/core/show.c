@@ -7,10 +7,10 @@
 
 #include <drover/rows.h>
 
+#include "core/cluster/quorum_fault.h"
 #include "core/core.h"
 #include "core/heal/fault_rows.h"
 #include "core/heal/plan_rows.h"
-#include "core/heal/quorum_fault.h"
 #include "core/state/shared_rows.h"
 #include "process/log.h"
 #include "shm/clock.h"

@@ -113,7 +113,7 @@ failure_review(struct sched_route *route, int64_t now_ms)
 
 	if (failure == NULL)
 		return;
-	/* Ollama lists a model as loaded while it is still trying to load it. */
+	/* Ollama already lists a model while it is trying to load it. */
 	if (!route->loaded || route->in_flight + route->others > 0)
 		failure->loaded_ms = 0;
 	else if (failure->loaded_ms == 0)

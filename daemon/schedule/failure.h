@@ -30,7 +30,7 @@ struct failure {
 	unsigned int	loads, errors;
 	uint64_t	caller;		/* of the first counted error */
 	bool		several;	/* a second caller got an error */
-	bool		breaker;	/* the breaker counts these errors too */
+	bool		breaker;	/* the breaker counts them too */
 	bool		cold;		/* the model was not in memory */
 	bool		confirmed;
 	uint32_t	digest;

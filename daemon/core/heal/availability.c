@@ -61,7 +61,7 @@ struct lost_model {
 	struct outage	 outage;
 };
 
-struct search {
+struct replica_search {
 	const struct service		*service;
 	const struct table_image	*replicas;
 	const struct cluster_state	*state;
@@ -148,7 +148,7 @@ worsen(struct outage *outage, const struct service_backend *backend,
 
 /* Return whether any replica may be unusable. */
 static bool
-check_backends(struct search *search)
+check_backends(struct replica_search *search)
 {
 	const struct service *service = search->service;
 	const struct service_backend *backend;
@@ -180,7 +180,7 @@ check_backends(struct search *search)
 
 /* Returns false if the row is not a replica on a known backend. */
 static bool
-check_replica(const struct search *search,
+check_replica(const struct replica_search *search,
     const struct drover_model_row *replica, struct outage *outage)
 {
 	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
@@ -241,7 +241,7 @@ compare_targets(const void *left, const void *right)
 
 /* List each model that has an unusable replica once, sorted by name. */
 static void
-list_affected(struct search *search)
+list_affected(struct replica_search *search)
 {
 	const struct drover_model_row *replica;
 	struct lost_model *lost = search->lost;
@@ -264,7 +264,7 @@ list_affected(struct search *search)
 }
 
 static void
-remove_served(struct search *search)
+remove_served(struct replica_search *search)
 {
 	const struct drover_model_row *replica;
 	struct lost_model key, *lost;
@@ -333,7 +333,7 @@ report_models(struct availability *availability, const struct lost_model *lost,
 }
 
 static void
-report_lost(struct availability *availability, struct search *search,
+report_lost(struct availability *availability, struct replica_search *search,
     int64_t now_ms)
 {
 	struct lost_model *lost = search->lost;
@@ -355,7 +355,7 @@ report_lost(struct availability *availability, struct search *search,
  */
 static void
 keep_unverifiable(struct availability *availability,
-    const struct search *search, int64_t now_ms)
+    const struct replica_search *search, int64_t now_ms)
 {
 	const struct service_node *node;
 	const struct row_fault *fault;
@@ -384,8 +384,8 @@ availability_find(struct availability *availability,
     const struct service *service, const struct table_image *replicas,
     const struct cluster_state *state, int64_t now_ms)
 {
-	struct search search = { .service = service, .replicas = replicas,
-		.state = state };
+	struct replica_search search = { .service = service,
+		.replicas = replicas, .state = state };
 
 	availability->count = 0;
 	availability->valid = false;

@@ -64,9 +64,10 @@ grep -q 'no leader is heard, and what came since' "$work/faults.err" ||
     fail "no doubt in: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||
     fail "no report: $(cat "$work/report.out")"
-[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 1 ] &&
-    grep -q quorum.lost "$work/report.out" ||
-    fail "unexpected report: $(cat "$work/report.out")"
+[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 1 ] ||
+    fail "the report is sure of the plans: $(cat "$work/report.out")"
+grep -q quorum.lost "$work/report.out" ||
+    fail "the report lacks the fault: $(cat "$work/report.out")"
 got=0
 ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
 [ "$got" -eq 5 ] && grep -q '^droverctl: 5002 NO_LEADER' "$work/hold.log" ||

@@ -26,6 +26,12 @@ active() {
 	    .state != \"suspected\" and .end_ms == 0)] | $2"
 }
 
+expect_error() {
+	local response
+	response=$(post "$@")
+	[[ $response == *"$error"*' 500' ]] || fail "$1: $response"
+}
+
 attempts() {
 	wc -l <"$work/ports.unloadable"
 }
@@ -36,13 +42,10 @@ await 30 "the model to work" output_has ' 200$' post /api/generate m1-2
 error='unable to load model: /blobs/sha256-0'
 began=$SECONDS
 for _ in 1 2 3 4 5; do
-	for request in '/api/generate m1-1' '/api/embeddings m1-1' \
-	    '/api/generate m1-1 "stream":false' '/v1/completions m1-1'; do
-		# shellcheck disable=SC2086
-		response=$(post $request)
-		[[ $response == *"$error"*' 500' ]] ||
-		    fail "$request: $response"
-	done
+	expect_error /api/generate m1-1
+	expect_error /api/generate m1-1 '"stream": false'
+	expect_error /api/embeddings m1-1
+	expect_error /v1/completions m1-1
 done
 [ "$(attempts)" -le $((4 + (SECONDS - began) / 2)) ] ||
     fail "20 requests caused $(attempts) attempts to load the model"

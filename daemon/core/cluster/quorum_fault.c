@@ -1,4 +1,4 @@
-#include "core/heal/quorum_fault.h"
+#include "core/cluster/quorum_fault.h"
 
 #include <stdio.h>
 
