@@ -51,7 +51,8 @@ struct outage {
 /* The state of a backend, by its index in the service. */
 struct backend_outage {
 	struct outage	whole;
-	bool		partial;	/* single models have faults */
+	bool		some_failing;	/* only some of its models fail */
+	bool		some_hung;
 };
 
 struct lost_model {
@@ -169,8 +170,11 @@ check_backends(struct replica_search *search)
 		if (backend == NULL)
 			continue;
 		one = &search->backends[backend - service->backends];
-		if (fault->device[0] != '\0')
-			one->partial = true;
+		if (fault->class == FAULT_MODEL_FAILING)
+			one->some_failing = true;
+		else if (fault->class == FAULT_BACKEND_STUCK &&
+		    backend->partly_hung)
+			one->some_hung = true;
 		else
 			worsen(&one->whole, backend, reason_of_fault(fault));
 		any = true;
@@ -183,13 +187,10 @@ static bool
 check_replica(const struct replica_search *search,
     const struct drover_model_row *replica, struct outage *outage)
 {
-	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
-		FAULT_MODEL_FAILING };
 	const struct service_backend *backend;
 	const struct backend_outage *one;
 	struct finding_place place;
 	char target[TARGET_BYTES];
-	size_t i;
 
 	if (replica == NULL)
 		return false;
@@ -199,12 +200,14 @@ check_replica(const struct replica_search *search,
 		return false;
 	one = &search->backends[backend - search->service->backends];
 	*outage = one->whole;
-	if (!one->partial)
+	if (one->some_hung && replica->state != DROVER_MODEL_STATE_STORED &&
+	    !service_replica_works(search->service, backend, replica->name))
+		worsen(outage, backend, REASON_HUNG);
+	if (!one->some_failing)
 		return true;
 	finding_place_of(&place, target, replica->name);
-	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++)
-		worsen(outage, backend, reason_of_fault(model_fault_of(
-		    search->state, classes[i], target, place.device)));
+	worsen(outage, backend, reason_of_fault(model_fault_of(search->state,
+	    FAULT_MODEL_FAILING, target, place.device)));
 	return true;
 }
 

@@ -10,7 +10,7 @@
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
 
-static struct table_image nodes, backends, models;
+static struct table_image nodes, backends, models, routes;
 static struct cluster_state *state;
 static struct availability availability;
 
@@ -27,6 +27,7 @@ begin(void)
 	init_image(&nodes, DROVER_TABLE_NODE);
 	init_image(&backends, DROVER_TABLE_BACKEND);
 	init_image(&models, DROVER_TABLE_MODEL);
+	init_image(&routes, DROVER_TABLE_ROUTE);
 	state = model_new();
 	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
 }
@@ -38,6 +39,7 @@ end(void)
 	table_image_free(&nodes);
 	table_image_free(&backends);
 	table_image_free(&models);
+	table_image_free(&routes);
 }
 
 /* Add or change a node whose backend "b" has the model on disk. */
@@ -54,6 +56,17 @@ static void
 set_healthy(const char *name, const char *model)
 {
 	set_node(name, DROVER_NODE_STATE_UP, DROVER_BACKEND_STATE_UP, model);
+}
+
+static void
+load_on_n1(const char *model, uint8_t health)
+{
+	struct drover_route_row row = { .node = "n1", .backend = "b",
+		.health = health };
+
+	rows_name_model(&models, "n1", "b", model, DROVER_MODEL_STATE_LOADED);
+	snprintf(row.model, sizeof(row.model), "%s", model);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
 }
 
 static void
@@ -87,7 +100,7 @@ open_fault(enum fault_class class, const char *target, const char *device)
 static const char *
 finding(void)
 {
-	struct serving serving = { &nodes, &backends, &models, state, NULL };
+	struct serving serving = { &nodes, &backends, &models, state, &routes };
 	struct service service = { .made = false };
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
@@ -154,11 +167,11 @@ test_single_models(void)
 {
 	begin();
 	set_healthy("n1", "a");
-	set_healthy("n1", "b");
-	set_healthy("n1", "c");
+	load_on_n1("b", DROVER_HEALTH_HUNG);
+	load_on_n1("c", DROVER_HEALTH_OK);
 	open_fault(FAULT_MODEL_FAILING, "n1/b", "a");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
-	open_fault(FAULT_BACKEND_STUCK, "n1/b", "b");
+	open_fault(FAULT_BACKEND_STUCK, "n1/b", "");
 	CU_ASSERT_STRING_EQUAL(finding(),
 	    "no usable replica of b: backend n1/b is hung");
 	end();
