@@ -70,6 +70,43 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 		    verdict == PLAN_VERDICT_HELPED);
 }
 
+/*
+ * A quarantine, a drain or a failover stays in force until it is rolled back.
+ * Once the fault is over, that is its normal end and not a complaint.
+ */
+static bool
+has_served_its_purpose(const struct plan_work *work)
+{
+	return (strategy_isolates(work->plan.strategy) ||
+	    strategy_relieves(work->plan.strategy)) &&
+	    (work->fault_before == NULL || work->fault.end_ms != 0);
+}
+
+void
+plan_learn_rollback(struct plan_work *work)
+{
+	struct row_plan *plan = &work->plan;
+	const struct row_arm *before = model_arm(work->applying->model,
+	    plan->class, plan->strategy);
+	struct row_arm arm;
+
+	if (plan->verdict == PLAN_VERDICT_NONE && plan_work_has_begun(work)) {
+		plan_learn(work, PLAN_VERDICT_NO_EFFECT);
+		return;
+	}
+	if (plan->verdict != PLAN_VERDICT_HELPED ||
+	    (!plan_is_asked(plan) && has_served_its_purpose(work)))
+		return;
+	plan->verdict = PLAN_VERDICT_NO_EFFECT;
+	/* A plan with skipped steps gave its strategy no credit. */
+	if (before == NULL || plan_work_has_skipped(work))
+		return;
+	arm = *before;
+	strategy_stats_retract(&arm);
+	applying_put(work->applying, ROW_TABLE_ARM, &arm);
+	plan_rate_ended(work->applying, plan, false);
+}
+
 void
 plan_learn_watched(struct applying *applying, const struct row_plan *plan)
 {

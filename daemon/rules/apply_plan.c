@@ -5,6 +5,7 @@
 
 #include "detect/fault.h"
 #include "rules/guard.h"
+#include "rules/plan_audit.h"
 #include "rules/plan_text.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
@@ -404,7 +405,7 @@ check_take_back(struct plan_work *work)
 		return refuse(applying, REPLY_PLANNED, "", other->id, 0);
 	if (!plan_work_can_undo(work))
 		return refuse(applying, REPLY_PLAN_STATE,
-		    "it did nothing that can be undone", 0, 0);
+		    plan_message(applying, PLAN_MESSAGE_NOTHING_TO_UNDO), 0, 0);
 	holder = plan_lock_held(applying->model, &work->plan);
 	if (holder != 0)
 		return refuse(applying, REPLY_GUARDED, "G2 budget", holder,
@@ -430,6 +431,10 @@ apply_plan_rollback(struct applying *applying)
 	reply = check_take_back(&work);
 	if (reply != REPLY_OK)
 		return reply;
+	/* drover itself uses this entry to withdraw a plan. */
+	if (plan_has_availability(applying->model) &&
+	    applying_role(applying) != ROLE_SYSTEM)
+		plan_learn_rollback(&work);
 	work.plan.end_reason[0] = '\0';
 	plan_work_reason(&work, entry_text(applying->entry,
 	    ARGUMENT_REASON));
@@ -513,11 +518,13 @@ apply_plan_due(struct applying *applying)
 		approve_by_policy(&work);
 	} else if (work.plan.state == PLAN_STATE_PROPOSED &&
 	    now_ms >= work.plan.decide_by_ms) {
-		plan_work_reason(&work, "nobody decided in time");
+		plan_work_reason(&work, plan_message(applying,
+		    PLAN_MESSAGE_UNDECIDED));
 		(void)plan_work_go(&work, PLAN_EVENT_EXPIRE);
 	} else if (work.plan.state == PLAN_STATE_APPROVED &&
 	    now_ms >= start_by_ms) {
-		plan_work_reason(&work, "a guard stood against it");
+		plan_work_reason(&work, plan_message(applying,
+		    PLAN_MESSAGE_BLOCKED));
 		(void)plan_work_go(&work, PLAN_EVENT_EXPIRE);
 	} else {
 		return refuse(applying, REPLY_NOT_DUE, "", now_ms,

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "rules/guard.h"
+#include "rules/plan_audit.h"
 #include "rules/plan_work.h"
 #include "rules/step_effect.h"
 #include "rules/strategy.h"
@@ -67,10 +68,19 @@ static int
 check_guards(struct plan_work *work, const struct row_step *step)
 {
 	struct applying *applying = work->applying;
+	int64_t measured = applying->entry->measured_index;
+	int64_t serving = model_meta(applying->model)->serving_index;
 	struct guard_answer answer;
 
 	if (gives_back(step))
 		return REPLY_OK;
+	/*
+	 * The facts may count on a node that has left service since they were
+	 * measured.  The leader measures again and retries.
+	 */
+	if (plan_has_availability(applying->model) && measured < serving)
+		return refuse(applying, REPLY_STALE_FACTS, "index", measured,
+		    serving);
 	answer = guard_ask(&(struct guard_case){ .model = applying->model,
 		.entry = applying->entry, .plan = &work->plan,
 		.steps = work->steps, .count = work->count,
@@ -136,8 +146,8 @@ static void
 skip(struct plan_work *work, struct row_step *step)
 {
 	step->code = STEP_CODE_SKIPPED;
-	snprintf(step->result, sizeof(step->result),
-	    "left out: the fault is gone");
+	snprintf(step->result, sizeof(step->result), "%s",
+	    plan_message(work->applying, PLAN_MESSAGE_SKIPPED));
 	(void)plan_step_go(work, step, STEP_EVENT_CANCEL);
 }
 
@@ -278,7 +288,8 @@ apply_step_result(struct applying *applying)
 		return reply;
 	/* Not in the middle of a character. */
 	snprintf(result, sizeof(result), "%s", strlen(text) <
-	    sizeof(result) ? text : "(its text is too long)");
+	    sizeof(result) ? text :
+	    plan_message(applying, PLAN_MESSAGE_TOO_LONG));
 	if (!step_is_open(step->state) ||
 	    probed != (step->state == STEP_STATE_UNKNOWN))
 		return refuse_step(applying, step);
@@ -309,7 +320,7 @@ lapse(struct plan_work *work, struct row_step *step)
 
 	if (late)
 		plan_work_reason(work, lost ? PLAN_LOST :
-		    "the effector did not answer");
+		    plan_message(work->applying, PLAN_MESSAGE_NO_EFFECTOR));
 	(void)plan_step_go(work, step, late ? STEP_EVENT_GIVE_UP :
 	    STEP_EVENT_LAPSE);
 	step->deadline_ms = 0;
@@ -333,7 +344,7 @@ apply_step_due(struct applying *applying)
 		lapse(&work, step);
 	else if (step->state == STEP_STATE_RUNNING)
 		end_step(&work, step, STEP_CODE_UNKNOWN,
-		    "it did not come back in time");
+		    plan_message(applying, PLAN_MESSAGE_TIMED_OUT));
 	else
 		end_unknown(&work, step);
 	plan_work_settle(&work);

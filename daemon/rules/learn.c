@@ -57,6 +57,17 @@ strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
 	}
 }
 
+void
+strategy_stats_retract(struct row_arm *arm)
+{
+	if (arm->helped > 0)
+		arm->helped--;
+	/* Part of the credit may have decayed already. */
+	arm->a_milli = arm->a_milli - ONE > arm->a0_milli ?
+	    arm->a_milli - ONE : arm->a0_milli;
+	arm->b_milli += ONE;
+}
+
 int64_t
 strategy_stats_mean_ppm(const struct row_arm *arm)
 {

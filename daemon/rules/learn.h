@@ -21,6 +21,8 @@ void	strategy_stats_decay(struct row_arm *arm);
 /* This one was tried.  Decay it first. */
 void	strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
 	    int64_t duration_ms, int64_t cost_slot_s, int64_t now_ms);
+/* Count an earlier success as a trial that did not help. */
+void	strategy_stats_retract(struct row_arm *arm);
 /* Its mean, in parts of a million. */
 int64_t	strategy_stats_mean_ppm(const struct row_arm *arm);
 

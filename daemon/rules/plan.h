@@ -24,6 +24,9 @@
 /* Why a plan that is asked for is refused, or ends. */
 #define PLAN_LOST	"its node is down"
 
+/* The start of the end reason of a withdrawn plan. */
+#define PLAN_WITHDRAWN	"withdrawn: "
+
 /* Exit codes of a step, see drover-hooks(5). */
 enum step_code {
 	STEP_CODE_DONE = 0,

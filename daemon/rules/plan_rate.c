@@ -2,6 +2,7 @@
 #include "rules/rate_limit.h"
 #include "rules/plan.h"
 #include "rules/plan_rate.h"
+#include "rules/plan_work.h"
 
 static const char *
 class_name(int64_t class)
@@ -32,7 +33,8 @@ acting_of_class(const struct cluster_state *model, const struct row_plan *plan)
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
 		other = model_at(model, ROW_TABLE_PLAN, i);
 		if (other->id != plan->id && other->class == plan->class &&
-		    plan_is_acting(other->state))
+		    plan_is_acting(other->state) &&
+		    !plan_is_passive(model, other))
 			count++;
 	}
 	return count;

@@ -1,7 +1,7 @@
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "detect/fault.h"
+#include "rules/plan_audit.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 
@@ -9,6 +9,43 @@ bool
 plan_is_asked(const struct row_plan *plan)
 {
 	return plan->class == 0;
+}
+
+bool
+plan_has_availability(const struct cluster_state *model)
+{
+	return model_meta(model)->feature_level >= MODEL_FEATURE_AVAILABILITY;
+}
+
+bool
+plan_is_passive(const struct cluster_state *model, const struct row_plan *plan)
+{
+	return plan->strategy == STRATEGY_WATCH && plan_has_availability(model);
+}
+
+bool
+plan_is_withdrawn(const struct row_plan *plan)
+{
+	return plan->verdict == PLAN_VERDICT_NONE && strncmp(plan->end_reason,
+	    PLAN_WITHDRAWN, strlen(PLAN_WITHDRAWN)) == 0;
+}
+
+bool
+plan_has_disrupted(const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct operation *operation;
+	const struct row_step *step;
+	int64_t n;
+
+	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++) {
+		operation = operation_find(step->operation);
+		if (step->begin_ms != 0 && step->undo_of == 0 &&
+		    operation != NULL && operation->disruptive &&
+		    operation->by == BY_EFFECTOR)
+			return true;
+	}
+	return false;
 }
 
 bool
@@ -45,6 +82,9 @@ plan_is_attempt_for(const struct cluster_state *model,
 		return false;
 	if (model_meta(model)->feature_level < MODEL_FEATURE_ATTEMPTS)
 		return true;
+	if (plan_has_availability(model) && plan_is_withdrawn(plan) &&
+	    !plan_has_disrupted(model, plan))
+		return false;
 	if (plan->class != class && !is_remedy_of(class, plan->strategy))
 		return false;
 	/* A plan that disrupted the whole target counts for every device. */
@@ -56,7 +96,7 @@ bool
 plan_bars_settings(const struct cluster_state *model,
     const struct row_plan *plan)
 {
-	return plan_is_acting(plan->state) &&
+	return plan_is_acting(plan->state) && !plan_is_passive(model, plan) &&
 	    (model_meta(model)->feature_level < MODEL_FEATURE_PLACEMENT ||
 	    (plan->strategy != STRATEGY_MODEL_PULL &&
 	    plan->strategy != STRATEGY_MODEL_REPAIR &&
@@ -409,8 +449,8 @@ settle_restoring(struct plan_work *work)
 	if (work->plan.verdict != PLAN_VERDICT_HELPED)
 		return;
 	if (is_failed_among(work, false)) {
-		plan_work_reason(work,
-		    "it helped, but what it held back is not restored");
+		plan_work_reason(work, plan_message(work->applying,
+		    PLAN_MESSAGE_NOT_RESTORED));
 		work->plan.kept = 1;
 		(void)plan_work_go(work, PLAN_EVENT_FAIL);
 	} else if (enable(work, STEP_PHASE_RESTORE, STEP_PHASE_RESTORE)) {
@@ -447,7 +487,8 @@ settle_back(struct plan_work *work)
 	if (is_open_among(work, false))
 		return;
 	if (is_failed_among(work, true)) {
-		plan_work_reason(work, "what it did could not be undone");
+		plan_work_reason(work, plan_message(work->applying,
+		    PLAN_MESSAGE_NOT_UNDONE));
 		(void)plan_work_go(work, PLAN_EVENT_STUCK);
 		return;
 	}
@@ -467,75 +508,6 @@ plan_work_settle(struct plan_work *work)
 		settle_restoring(work);
 	if (work->plan.state == PLAN_STATE_ROLLING_BACK)
 		settle_back(work);
-}
-
-/* "backend.restart of n1/llama" */
-static void
-describe(const struct row_step *step, char text[513])
-{
-	const struct operation *operation = operation_find(step->operation);
-
-	snprintf(text, 513, "%s of %s%s%s",
-	    operation == NULL ? "?" : operation->name, step->target,
-	    step->argument[0] != '\0' ? " " : "", step->argument);
-}
-
-static void
-audit_step(struct plan_work *work, const struct row_step *step,
-    const struct row_step *before)
-{
-	char object[129], new[1025], what[513];
-
-	if (work->before != NULL && before->state == step->state)
-		return;
-	/* That it waits is said by the plan. */
-	if (step->state == STEP_STATE_WAITING ||
-	    step->state == STEP_STATE_READY)
-		return;
-	describe(step, what);
-	snprintf(object, sizeof(object), "plan/%" PRId64 ".%" PRId64,
-	    work->plan.id, step->n);
-	snprintf(new, sizeof(new), "%s: %s%s%s",
-	    step_state_word(step->state), what,
-	    step->result[0] != '\0' ? ": " : "", step->result);
-	applying_audit(work->applying, object,
-	    step_state_word(before->state), new);
-}
-
-static void
-audit_plan(struct plan_work *work)
-{
-	const struct row_plan *plan = &work->plan;
-	const struct strategy *strategy = strategy_find(
-	    (unsigned int)plan->strategy);
-	const struct guard_kind *guard = guard_find(plan->blocked_by);
-	char object[129], new[1025];
-
-	snprintf(object, sizeof(object), "plan/%" PRId64, plan->id);
-	if (guard != NULL)
-		snprintf(new, sizeof(new), "%s: %s %s stands against it: "
-		    "have %" PRId64 ", need %" PRId64,
-		    plan_state_word(plan->state), guard->id, guard->name,
-		    plan->blocked_have, plan->blocked_need);
-	else
-		snprintf(new, sizeof(new), "%s: %s of %s%s%s",
-		    plan_state_word(plan->state),
-		    strategy == NULL ? "?" : strategy->name, plan->target,
-		    plan->end_reason[0] != '\0' ? ": " : "",
-		    plan->end_reason);
-	applying_audit(work->applying, object, work->before == NULL ? "" :
-	    plan_state_word(work->before->state), new);
-}
-
-static void
-audit_fault(struct plan_work *work)
-{
-	char object[129];
-
-	snprintf(object, sizeof(object), "fault/%" PRId64, work->fault.id);
-	applying_audit(work->applying, object,
-	    fault_state_word(work->fault_before->state),
-	    fault_state_word(work->fault.state));
 }
 
 /* "node/n1" where it takes from the node, else what it acts on. */
@@ -572,6 +544,8 @@ take_locks(struct plan_work *work)
 		.since_ms = work->applying->now_ms };
 	size_t i;
 
+	if (plan_is_passive(work->applying->model, &work->plan))
+		return;
 	for (i = 0; i < work->count; i++) {
 		lock_of(&work->steps[i], lock.resource);
 		if (!is_lock_of_earlier(work, i, lock.resource))
@@ -624,7 +598,7 @@ plan_work_store(struct plan_work *work)
 	if (work->before == NULL ||
 	    work->before->state != work->plan.state ||
 	    work->before->blocked_by != work->plan.blocked_by)
-		audit_plan(work);
+		plan_audit(work);
 	for (i = 0; i < work->count; i++) {
 		step = &work->steps[i];
 		before = &work->steps_before[i];
@@ -632,12 +606,12 @@ plan_work_store(struct plan_work *work)
 		    row_equal(ROW_TABLE_STEP, before, step))
 			continue;
 		applying_put(applying, ROW_TABLE_STEP, step);
-		audit_step(work, step, before);
+		plan_audit_step(work, step, before);
 	}
 	if (work->fault_before != NULL && !row_equal(ROW_TABLE_FAULT,
 	    work->fault_before, &work->fault)) {
 		applying_put(applying, ROW_TABLE_FAULT, &work->fault);
-		audit_fault(work);
+		plan_audit_fault(work);
 	}
 	/* What starts and ends in one entry never held any. */
 	if (work->locks && !work->unlocks)
@@ -657,7 +631,8 @@ plan_work_fault_gone(struct applying *applying,
 	if (plan == NULL || plan_work_load(&work, applying, plan->id) !=
 	    REPLY_OK)
 		return false;
-	plan_work_reason(&work, "the fault is gone by itself");
+	plan_work_reason(&work, plan_message(applying,
+	    PLAN_MESSAGE_FAULT_GONE));
 	if (!plan_work_go(&work, PLAN_EVENT_SUPERSEDE))
 		return false;
 	plan_learn_watched(applying, plan);

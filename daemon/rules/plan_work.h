@@ -33,6 +33,19 @@ struct plan_work {
 /* Did a person ask for it, and no fault?  Then its own number stands for one,
    since no two plans that are live may have the same. */
 bool	plan_is_asked(const struct row_plan *plan);
+/* Return whether the rules of feature level 16 are in force. */
+bool	plan_has_availability(const struct cluster_state *model);
+/* Return whether the plan only watches, and so must hold up nothing else. */
+bool	plan_is_passive(const struct cluster_state *model,
+	    const struct row_plan *plan);
+/*
+ * Return whether the leader stopped the plan because a precondition no longer
+ * held.  Such a plan says nothing about its strategy.
+ */
+bool	plan_is_withdrawn(const struct row_plan *plan);
+/* Return whether an effector has begun a disruptive step of the plan. */
+bool	plan_has_disrupted(const struct cluster_state *model,
+	    const struct row_plan *plan);
 /* Is it one of the few tries that drover has to mend its target (G4)?  To
    place a model is none: demand may change many times in an hour. */
 bool	plan_is_attempt(const struct row_plan *plan);
@@ -95,6 +108,8 @@ int64_t	plan_lock_held(const struct cluster_state *model,
 
 /* apply_learn.c: what an ended plan teaches. */
 void	plan_learn(struct plan_work *work, enum plan_verdict verdict);
+/* Record that an operator has rolled the plan back. */
+void	plan_learn_rollback(struct plan_work *work);
 /* A fault that was gone before its plan began healed by itself. */
 void	plan_learn_watched(struct applying *applying,
 	    const struct row_plan *plan);
