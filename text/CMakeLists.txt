@@ -1,6 +1,6 @@
 # Values as people read them, and as other programs do.
-add_library(drover-text STATIC aligned.c fault_order.c figure.c severity.c
-	text.c usage.c utc.c when.c who_may.c)
+add_library(drover-text STATIC aligned.c fault_order.c figure.c
+	guard_text.c severity.c text.c usage.c utc.c when.c who_may.c)
 target_include_directories(drover-text PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-text PUBLIC m)
 

@@ -2,19 +2,19 @@
 
 #include <string.h>
 
+#include "guard_text.h"
 #include "list_rows.h"
 #include "text.h"
 
 static void
 print_guard(FILE *stream, const json_t *plan)
 {
-	char guard[LIST_WORD_BYTES];
+	char guard[LIST_WORD_BYTES], reason[GUARD_TEXT_BYTES];
 
 	if (list_word(plan, "blocked_by", guard)[0] != '\0')
-		fprintf(stream, "blocked by guard %s: have %"
-		    JSON_INTEGER_FORMAT ", need %" JSON_INTEGER_FORMAT "\n",
-		    guard, list_number(plan, "blocked_have"),
-		    list_number(plan, "blocked_need"));
+		fprintf(stream, "blocked by guard %s: %s\n", guard,
+		    guard_text(guard, list_number(plan, "blocked_have"),
+		    list_number(plan, "blocked_need"), reason));
 }
 
 /* "risk 16 = 10 x 1.00 scope x 1.00 state ..." */
@@ -45,6 +45,9 @@ list_impact(FILE *stream, const json_t *object)
 	if (list_word(json_object_get(object, "impact"), "text", text)[0] !=
 	    '\0')
 		fprintf(stream, "impact: %s\n", text);
+	if (list_word(json_object_get(object, "impact"), "requests_text",
+	    text)[0] != '\0')
+		fprintf(stream, "%s\n", text);
 }
 
 static void
@@ -180,7 +183,7 @@ list_simulation(FILE *stream, const json_t *answer)
 	static const struct list_column guards[] = {
 		{ "GUARD", "guard", "" }, { "name", "name", "" },
 		{ "lets it", "lets", "" }, { "have", "have", "" },
-		{ "need", "need", "" },
+		{ "need", "need", "" }, { "reason", "reason", "" },
 	};
 	char end[LIST_WORD_BYTES];
 	const json_t *act, *plan;

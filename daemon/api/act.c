@@ -11,6 +11,7 @@
 #include "api/rights.h"
 #include "api/server.h"
 #include "rules/kind.h"
+#include "text/guard_text.h"
 
 static void
 act_free(struct act *act)
@@ -32,7 +33,13 @@ refuse(struct act *act, enum reply reply, const char *detail)
 static void
 describe(const struct rules_result *result, char *text, size_t size)
 {
-	if (result->have == 0 && result->need == 0)
+	char reason[GUARD_TEXT_BYTES];
+
+	if (result->reply == REPLY_GUARDED)
+		snprintf(text, size, "%s: %s", result->subject,
+		    guard_text(result->subject, result->have, result->need,
+		    reason));
+	else if (result->have == 0 && result->need == 0)
 		snprintf(text, size, "%s", result->subject);
 	else
 		snprintf(text, size, "%s%shave %lld, need %lld",

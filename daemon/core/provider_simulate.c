@@ -8,6 +8,7 @@
 #include "core/heal/impact.h"
 #include "core/provider.h"
 #include "plan/simulate.h"
+#include "text/guard_text.h"
 
 struct collecting {
 	struct core	*core;
@@ -32,12 +33,15 @@ take_guard(void *context, const struct row_plan *plan,
     const struct guard_kind *guard, const struct guard_answer *answer)
 {
 	struct collecting *collecting = context;
+	char reason[GUARD_TEXT_BYTES] = "";
 
+	if (answer->guard != GUARD_NONE)
+		(void)guard_text(guard->id, answer->have, answer->need, reason);
 	json_array_append_new(collecting->guards, json_pack("{s:I, s:s, "
-	    "s:s, s:b, s:I, s:I}", "plan", (json_int_t)plan->id, "guard",
+	    "s:s, s:b, s:I, s:I, s:s}", "plan", (json_int_t)plan->id, "guard",
 	    guard->id, "name", guard->name, "lets",
 	    answer->guard == GUARD_NONE, "have", (json_int_t)answer->have,
-	    "need", (json_int_t)answer->need));
+	    "need", (json_int_t)answer->need, "reason", reason));
 }
 
 static void

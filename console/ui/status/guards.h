@@ -10,13 +10,12 @@
 
 #define GUARD_PHRASE_BYTES	128
 
-/* "24s to wait (G3 pace)", of a guard as rows name it. */
+/* Format a denial, for example "hold 7 is in force (G10 hold)". */
 void	guard_phrase(const char *guard, int64_t have, int64_t need,
 	    char text[GUARD_PHRASE_BYTES]);
 /*
- * The first of what the column guards of a plan has, "G1 min-ready: have 1,
- * need 2; ..."; returns where the next one begins, NULL after the last.
- * What it does not understand stays as it is.
+ * Format the first item of a plan's "guards" column.  Older daemons publish raw
+ * numbers there, which are put into words.  Returns the next item, or NULL.
  */
 const char *guard_next(const char *guards, char text[GUARD_PHRASE_BYTES]);
 

@@ -184,8 +184,9 @@ plan_cuts(const struct model *model,
 	int i;
 
 	for (i = 0; i < count; i++) {
-		/* A node that is drained first has nothing left to cut off. */
-		if (strcmp(steps[i]->operation, "drain") == 0)
+		/* These steps wait until nothing is left to cut off. */
+		if (strcmp(steps[i]->operation, "drain") == 0 ||
+		    strcmp(steps[i]->operation, "backend.settle") == 0)
 			break;
 		if (!stops_servers(steps[i]))
 			continue;

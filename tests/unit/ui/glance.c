@@ -541,14 +541,20 @@ what_blocks_a_plan_is_said_in_words(void)
 		int64_t		 have, need;
 		const char	*says;
 	} guards[] = {
-		{"G3 pace", 0, 24339, "24s to wait (G3 pace)"},
-		{"G3 pace", 2, 2, "plans that act: 2, allowed: 2 (G3 pace)"},
-		{"G2 budget", 7, 0, "P7 acts there (G2 budget)"},
-		{"G5 quorum", 1, 2, "voters left: 1, needed: 2 (G5 quorum)"},
-		{"G6 leader", 1, 0, "the node leads the cluster (G6 leader)"},
-		{"G11 fresh", 31000, 30000, "what was measured is 31s old "
-		    "(G11 fresh)"},
-		{"G99 newer", 1, 2, "have 1, need 2 (G99 newer)"},
+		{"G3 pace", 0, 24339,
+		    "waiting 25 s after a failed repair (G3 pace)"},
+		{"G3 pace", 2, 2,
+		    "2 similar plans already running (limit 2) (G3 pace)"},
+		{"G2 budget", 7, 0,
+		    "plan 7 has locked the node or backend (G2 budget)"},
+		{"G5 quorum", 1, 2,
+		    "1 voter would remain, but a quorum needs 2 (G5 quorum)"},
+		{"G6 leader", 1, 0,
+		    "the node is the cluster leader (G6 leader)"},
+		{"G11 fresh", 31000, 30000,
+		    "the evidence is 31 s old (limit 30 s) (G11 fresh)"},
+		{"G99 newer", 1, 2,
+		    "the guard measured 1 against a limit of 2 (G99 newer)"},
 	};
 	char text[GUARD_PHRASE_BYTES];
 	const char *next;
@@ -559,9 +565,9 @@ what_blocks_a_plan_is_said_in_words(void)
 		    text);
 		CU_ASSERT_STRING_EQUAL(text, guards[i].says);
 	}
-	next = guard_next("G10 hold: have 3, need 0; G6 leader: have 1, "
-	    "need 0", text);
-	CU_ASSERT_STRING_EQUAL(text, "hold 3 is on it (G10 hold)");
+	next = guard_next("G10 hold: hold 3 is in force; "
+	    "G6 leader: have 1, need 0", text);
+	CU_ASSERT_STRING_EQUAL(text, "hold 3 is in force (G10 hold)");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(next);
 	CU_ASSERT_PTR_NULL(guard_next(next, text));
 	CU_ASSERT_STRING_EQUAL(text, guards[4].says);

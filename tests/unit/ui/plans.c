@@ -261,7 +261,7 @@ what_a_plan_waits_for_is_as_of_now(void)
 
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text,
-	    "does not start yet: 9s to wait (G3 pace)");
+	    "does not start yet: waiting 9 s after a failed repair (G3 pace)");
 	/* The one that a person can do something about is named. */
 	strcpy(plan.blocked_by, "G10 hold");
 	strcpy(plan.guards, "G3 pace: have 0, need 9000; G10 hold: have 7, "

@@ -1,0 +1,114 @@
+#include "guard_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define MS_PER_S	1000
+
+enum guard_number {
+	GUARD_NONE,
+#define GUARD(NAME, number, id, name, help)	GUARD_##NAME = (number),
+#include <drover/tables/guards.def>
+#undef GUARD
+};
+
+static const struct {
+	enum guard_number	 number;
+	const char		*id;
+	const char		*name;
+} guards[] = {
+#define GUARD(NAME, number, id, name, help)	{ GUARD_##NAME, id, name },
+#include <drover/tables/guards.def>
+#undef GUARD
+};
+
+static enum guard_number
+find_guard(const char *guard)
+{
+	size_t length = strcspn(guard, " "), i;
+
+	for (i = 0; i < sizeof(guards) / sizeof(guards[0]); i++)
+		if (strcmp(guards[i].name, guard) == 0 ||
+		    (strlen(guards[i].id) == length &&
+		    strncmp(guards[i].id, guard, length) == 0))
+			return guards[i].number;
+	return GUARD_NONE;
+}
+
+/* In a template, H stands for have, N for need, and S for a plural "s". */
+static const char *
+choose_template(enum guard_number guard, int64_t have, int64_t need)
+{
+	switch (guard) {
+	case GUARD_MIN_READY:
+		return have == 0 ? "a model would lose its last ready replica" :
+		    "a model would keep H ready slotS but needs N";
+	case GUARD_BUDGET:
+		return need == 0 ? "plan H has locked the node or backend" :
+		    "H disruptive planS already running (limit N)";
+	case GUARD_PACE:
+		return have == 0 ? "waiting N s after a failed repair" :
+		    "H similar planS already running (limit N)";
+	case GUARD_ATTEMPTS:
+		return "H repairS tried in the last hour (limit N)";
+	case GUARD_QUORUM:
+		return "H voterS would remain, but a quorum needs N";
+	case GUARD_LEADER:
+		return "the node is the cluster leader";
+	case GUARD_DRAINS:
+		return "H drainS started in the last hour (limit N)";
+	case GUARD_FLAP:
+		return "the fault is flapping (H penalty points, limit N)";
+	case GUARD_STORM:
+		return "H nodeS reported the same fault at once";
+	case GUARD_HOLD:
+		return "hold H is in force";
+	case GUARD_FRESH:
+		return have == INT64_MAX ? "the node has sent no evidence" :
+		    "the evidence is H s old (limit N s)";
+	case GUARD_EXTENT:
+		return "a plan for H nodeS needs two approvals";
+	case GUARD_ONE_CHANGE:
+		return "plan H must finish first";
+	case GUARD_LOAD:
+		return "the other backends would run at H% load (limit N%)";
+	case GUARD_DISK:
+		return "the state directory has H MiB free but needs N MiB";
+	case GUARD_VANISHED:
+		return "H nodeS went down within a minute (limit N)";
+	default:
+		return "the guard measured H against a limit of N";
+	}
+}
+
+/* Convert milliseconds to seconds, and thousandths to percent. */
+static int64_t
+scale(enum guard_number guard, int64_t have, int64_t value)
+{
+	if (guard == GUARD_FRESH || (guard == GUARD_PACE && have == 0))
+		return value / MS_PER_S + (value % MS_PER_S > 0);
+	return guard == GUARD_LOAD ? value / 10 : value;
+}
+
+const char *
+guard_text(const char *guard, int64_t have, int64_t need,
+    char text[GUARD_TEXT_BYTES])
+{
+	enum guard_number number = find_guard(guard);
+	const char *at = choose_template(number, have, need);
+	size_t length = 0;
+
+	for (; *at != '\0' && length < GUARD_TEXT_BYTES - 1; at++) {
+		if (*at == 'H' || *at == 'N')
+			length += (size_t)snprintf(text + length,
+			    GUARD_TEXT_BYTES - length, "%" PRId64,
+			    scale(number, have, *at == 'H' ? have : need));
+		else if (*at != 'S')
+			text[length++] = *at;
+		else if (have != 1)
+			text[length++] = 's';
+	}
+	text[length < GUARD_TEXT_BYTES ? length : GUARD_TEXT_BYTES - 1] = '\0';
+	return text;
+}
