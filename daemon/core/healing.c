@@ -196,6 +196,7 @@ start_healer(struct core *core)
 		    DROVER_TABLE_BACKEND),
 		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
 		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE) };
+	healer->queues = publisher_table(publisher, DROVER_TABLE_QUEUE);
 	healer->config = core->config;
 	healer->node = core->name;
 	healer->calls = (struct healer_calls){ .look_soon = core_look_soon,

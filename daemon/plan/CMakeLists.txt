@@ -1,4 +1,6 @@
 # What to do about a fault: pure, but for doubles not for the rules.
-add_library(drover-plan STATIC cover.c draw.c placement.c planner.c planner_steps.c
-	planner_text.c simulate.c snapshot.c trial.c tuning.c)
-target_link_libraries(drover-plan PUBLIC drover-backend-kind drover-rules PkgConfig::JANSSON m)
+add_library(drover-plan STATIC cover.c draw.c obstacle.c placement.c planner.c
+	planner_steps.c planner_text.c precondition.c
+	simulate.c snapshot.c trial.c tuning.c)
+target_link_libraries(drover-plan PUBLIC drover-backend-kind drover-rules
+	drover-text PkgConfig::JANSSON m)

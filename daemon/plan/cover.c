@@ -82,6 +82,28 @@ cover_find(const struct cluster_state *model, const struct row_fault *fault)
 	return NULL;
 }
 
+const struct row_plan *
+cover_find_shown(const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	const struct row_plan *plan = cover_find(model, fault);
+	size_t i;
+
+	if (plan != NULL)
+		return plan;
+	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(model, ROW_TABLE_PLAN, i);
+		if (plan_is_live(plan->state) &&
+		    plan->strategy != STRATEGY_WATCH &&
+		    strcmp(plan->target, fault->target) == 0 &&
+		    has_remedy(fault, (enum strategy_number)plan->strategy) &&
+		    (!acts_on_device(plan->strategy) ||
+		    strcmp(plan->device, fault->device) == 0))
+			return plan;
+	}
+	return NULL;
+}
+
 /* Watching takes no action, and its verdict says nothing of another class. */
 static bool
 is_same_action(const struct row_plan *plan, const struct row_plan *other)

@@ -23,6 +23,12 @@ bool	cover_is_shared(const struct row_plan *plan,
 const struct row_plan *cover_find(const struct cluster_state *model,
 	    const struct row_fault *fault);
 /*
+ * Return the plan to show for a fault that has none of its own, or NULL.  This
+ * includes a plan for another class that applies one of the fault's remedies.
+ */
+const struct row_plan *cover_find_shown(const struct cluster_state *model,
+	    const struct row_fault *fault);
+/*
  * Return a live plan that takes the same action as the given one and will
  * start no later, or NULL.  A plan that is not proposed yet has the id 0.
  */

@@ -35,7 +35,50 @@ static bool
 is_failure(const struct row_plan *plan)
 {
 	return plan->state == PLAN_STATE_FAILED ||
-	    plan->state == PLAN_STATE_ROLLED_BACK;
+	    (plan->state == PLAN_STATE_ROLLED_BACK && !plan_is_withdrawn(plan));
+}
+
+/*
+ * Return whether a strategy must wait because a plan was withdrawn.  At first
+ * all strategies wait, so that the fault of a recovered backend can clear.
+ */
+static bool
+is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
+{
+	int64_t backoff_ms = PLANNER_WITHDRAWN_MS, wait_ms;
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
+		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+		if (!is_of_fault(asked, plan) || !plan_is_withdrawn(plan))
+			continue;
+		wait_ms = PLANNER_WITHDRAWN_MS;
+		if (plan->strategy == (int64_t)strategy) {
+			wait_ms = backoff_ms;
+			backoff_ms = 2 * backoff_ms < PLANNER_REJECTED_MS ?
+			    2 * backoff_ms : PLANNER_REJECTED_MS;
+		}
+		if (asked->now_ms - plan->end_ms < wait_ms)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_informational(int64_t class)
+{
+	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
+
+	return kind != NULL && kind->severity == DROVER_SEVERITY_INFO;
+}
+
+/* An idle replica and a tuning trial are opportunities, so they get plans. */
+bool
+planner_ignores(int64_t class)
+{
+	return is_informational(class) && class != FAULT_PLACEMENT_IDLE &&
+	    class != FAULT_TUNE_TRIAL;
 }
 
 /*
@@ -204,7 +247,7 @@ seed(const struct planner_case *asked, struct draw *draw)
 }
 
 bool
-planner_cuts_off(const struct planner_case *asked,
+planner_interrupts(const struct planner_case *asked,
     enum strategy_number strategy)
 {
 	return (asked->fault->class == FAULT_BACKEND_SLOW ||
@@ -220,7 +263,7 @@ may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 	return arm->barred == NULL && mode_of(&asked->policy,
 	    arm->risk.points, asked->fault->confidence_ppm) ==
 	    PLAN_MODE_AUTO && arm->risk.points <= DRAW_RISK_MAX &&
-	    !planner_cuts_off(asked, arm->strategy->number);
+	    !planner_interrupts(asked, arm->strategy->number);
 }
 
 static void
@@ -262,6 +305,11 @@ look_at_arms(const struct planner_case *asked, struct planner_plan *plan)
 		weigh(asked, arm);
 		score(arm, &draw, asked->steady);
 		arm->barred = barred(asked, strategy, i, floor);
+		if (arm->barred == NULL &&
+		    is_backing_off(asked, strategy->number)) {
+			arm->barred = "a plan was withdrawn recently";
+			plan->waits = true;
+		}
 	}
 	if (error == 0)
 		explore(asked, plan, &draw);
@@ -347,7 +395,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 	plan->risk = arm->risk.points;
 	plan->mode = mode_of(&asked->policy, plan->risk,
 	    asked->fault->confidence_ppm);
-	if (planner_cuts_off(asked, arm->strategy->number) &&
+	if (planner_interrupts(asked, arm->strategy->number) &&
 	    plan->mode < PLAN_MODE_MANUAL)
 		plan->mode = PLAN_MODE_MANUAL;
 	plan->cost_slot_s = arm->arm.cost_slot_s;
@@ -442,6 +490,7 @@ planner_make(const struct planner_case *asked, struct planner_plan *plan)
 	int error;
 
 	memset(plan, 0, sizeof(*plan));
+	plan->waits = is_informational(asked->fault->class);
 	error = look_at_arms(asked, plan);
 	if (error != 0)
 		return error;
@@ -449,6 +498,7 @@ planner_make(const struct planner_case *asked, struct planner_plan *plan)
 		snprintf(plan->reason, sizeof(plan->reason),
 		    "after %lld plans within an hour it is here again",
 		    (long long)tried);
+		plan->waits = false;
 		return -ENOENT;
 	}
 	error = choose(asked, plan);
@@ -492,7 +542,8 @@ planner_entry(const struct planner_case *asked,
 static bool
 is_free(const struct cluster_state *model, const struct row_fault *fault)
 {
-	return model_hold_on(model, HOLD_VETO, fault->node) == NULL &&
+	return !planner_ignores(fault->class) &&
+	    model_hold_on(model, HOLD_VETO, fault->node) == NULL &&
 	    model_hold_on(model, HOLD_VETO, fault->target) == NULL &&
 	    model_plan_of(model, fault->id) == NULL &&
 	    model_plan_on(model, fault->target) == NULL &&

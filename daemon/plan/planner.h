@@ -19,6 +19,7 @@
 
 #include <drover/enums.h>
 
+#include "lib/time_scale.h"
 #include "rules/entry.h"
 #include "rules/model.h"
 #include "rules/plan_text.h"
@@ -31,6 +32,8 @@
 #define PLANNER_WHY_MAX		4096
 /* A strategy that somebody said no to is not proposed again for so long. */
 #define PLANNER_REJECTED_MS	600000
+/* The wait after a withdrawn plan; it doubles up to PLANNER_REJECTED_MS. */
+#define PLANNER_WITHDRAWN_MS	policy_time(10000)
 /* In so many of 100 cases that it may treat by itself it learns: it takes
    any that may, drawn evenly, so that what is learned is not biased. */
 #define PLANNER_HOLDOUT_PERCENT	5
@@ -120,6 +123,8 @@ struct planner_plan {
 	int64_t			 gain_slot_s;
 	int64_t			 priority_milli;
 	bool			 explores;	/* of the holdout */
+	/* Without a plan, the fault stays open and is not escalated. */
+	bool			 waits;
 	char			 text[PLAN_TEXT_MAX + 1];
 	char			 reason[513];
 	char			 why[PLANNER_WHY_MAX + 1];
@@ -136,6 +141,8 @@ int	planner_entry(const struct planner_case *asked,
 	    const struct planner_plan *plan, struct entry *entry);
 /* What the fault is worth just now, thousandths of a point. */
 int64_t	planner_priority(const struct planner_case *asked);
+/* Return whether a class describes normal operation, which needs no plan. */
+bool	planner_ignores(int64_t class);
 /*
  * Return whether a fault is open, not held, and not covered by any plan.  The
  * caller checks whether it must wait for its cause.

@@ -17,7 +17,7 @@ const char *planner_lacks_setting(const struct planner_case *asked,
  * It serves, if slowly, and this would cut off who is being answered: that is
  * for a person to weigh.
  */
-bool	planner_cuts_off(const struct planner_case *asked,
+bool	planner_interrupts(const struct planner_case *asked,
 	    enum strategy_number strategy);
 /* The steps of the strategy, in their order, with their undoing. */
 void	planner_steps(const struct planner_case *asked,

@@ -9,6 +9,8 @@
 #include "config/knob.h"
 #include "detect/fault.h"
 #include "plan/planner_parts.h"
+#include "plan/precondition.h"
+#include "rules/plan_work.h"
 
 #define SETTING_MS	INT64_C(86400000)
 #define TRIES		2
@@ -131,7 +133,8 @@ has_failed_repair(const struct planner_case *asked)
 		    strategy_effect(plan->strategy)->takes !=
 		    STRATEGY_TAKES_NOTHING &&
 		    plan->state != PLAN_STATE_SUCCEEDED &&
-		    plan->state != PLAN_STATE_SUPERSEDED)
+		    plan->state != PLAN_STATE_SUPERSEDED &&
+		    !plan_is_withdrawn(plan))
 			return true;
 	}
 	return false;
@@ -303,6 +306,19 @@ steps_unload(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
+ * A backend that still makes progress finishes its requests before a restart.
+ * An operator who requests a restart has seen how many it would cut.
+ */
+static bool
+must_settle(const struct planner_case *asked)
+{
+	return asked->fault->class != 0 &&
+	    !precondition_needs_proof(asked->fault->class) &&
+	    strchr(asked->fault->target, '/') != NULL &&
+	    model_meta(asked->model)->feature_level >= MODEL_FEATURE_LEARNING;
+}
+
+/*
  * Held back while it is repaired.  The effector sees that it generates, and
  * it is let go at once: whether it helped is seen while it serves.
  */
@@ -314,6 +330,9 @@ steps_restart(const struct planner_case *asked, struct planner_plan *plan,
 	size_t held = add(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
 	    fault->node, fault->target), n;
 
+	if (must_settle(asked))
+		(void)add(plan, STEP_PHASE_ISOLATE, OPERATION_BACKEND_SETTLE,
+		    fault->node, fault->target);
 	if (unload)
 		steps_unload(asked, plan);
 	n = add(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART, fault->node,

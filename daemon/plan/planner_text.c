@@ -87,9 +87,9 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	    (double)(arm->arm.a_milli + arm->arm.b_milli),
 	    (long long)arm->arm.cost_slot_s, plan->explores ?
 	    "; drawn to learn how well it does" : "",
-	    planner_cuts_off(asked, arm->strategy->number) ?
-	    "; it cuts off requests that are being answered, so a person "
-	    "decides" : "");
+	    planner_interrupts(asked, arm->strategy->number) ?
+	    "; the backend still serves requests, so the plan needs approval "
+	    "and waits for them to finish" : "");
 	if (arm->strategy->number == STRATEGY_TUNE)
 		snprintf(plan->reason, sizeof(plan->reason), "%s of %s %s: %s; "
 		    "%s, and keeps it only if it does better", kind == NULL ?

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "plan/obstacle.h"
 #include "rules/apply.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
@@ -62,6 +63,7 @@ apply(struct simulation *simulation, struct entry *entry, const char *who,
 	entry->request = request;
 	entry->cluster_ms = simulation->now_ms;
 	entry->wall_ms = meta->wall_ms;
+	entry->measured_index = meta->applied_index;
 	entry->caller = (struct entry_caller){ .name = who, .origin = "",
 		.role = (uint8_t)role, .via = role == ROLE_SYSTEM ?
 		    VIA_SYSTEM : VIA_LOCAL };
@@ -133,7 +135,10 @@ ask_guards(struct simulation *simulation)
 	simulation->asked_guards = true;
 }
 
-/* -ENOENT: there is nothing (more) to try, and a person is called. */
+/*
+ * Propose the next plan.  Returns -ENOENT if the fault is escalated instead,
+ * and -EBUSY if it stays open without a plan.
+ */
 static int
 make_plan(struct simulation *simulation)
 {
@@ -149,6 +154,8 @@ make_plan(struct simulation *simulation)
 	asked.model = simulation->model;
 	asked.now_ms = simulation->now_ms;
 	error = planner_make(&asked, simulation->made);
+	if (error == -ENOENT && simulation->made->waits)
+		return -EBUSY;
 	if (error == -ENOENT) {
 		snprintf(text, sizeof(text), "%.250s",
 		    simulation->made->reason);
@@ -278,6 +285,7 @@ static int
 go_on_with_approved(struct simulation *simulation,
     const struct row_plan *plan)
 {
+	char text[OBSTACLE_BYTES];
 	struct entry entry;
 
 	if (!simulation->asked_guards)
@@ -285,6 +293,7 @@ go_on_with_approved(struct simulation *simulation,
 	if (simulation->now_ms >= plan->decided_ms + PLAN_DECIDE_MS)
 		return SIMULATE_DENIED;
 	entry = entry_of_plan(simulation, ENTRY_PLAN_START, true);
+	obstacle_add(simulation->model, plan, &entry, simulation->now_ms, text);
 	(void)act(simulation, &entry);
 	if (plan_of(simulation)->state == PLAN_STATE_APPROVED)
 		simulation->now_ms += GUARD_MS;
@@ -308,7 +317,10 @@ go_on_with_fault(struct simulation *simulation)
 	if (fault->state != FAULT_STATE_OPEN ||
 	    simulation->plans == SIMULATE_PLANS_MAX)
 		return SIMULATE_DONE;
-	error = make_plan(simulation);
+	error = planner_ignores(fault->class) ? -EBUSY : make_plan(simulation);
+	if (error == -EBUSY)
+		return simulation->plans == 0 ? SIMULATE_NOTHING :
+		    SIMULATE_DONE;
 	return error == 0 ? -EAGAIN : error == -ENOENT ?
 	    SIMULATE_ESCALATED : error;
 }
@@ -373,8 +385,9 @@ first_open(const struct cluster_state *model)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (fault->state == FAULT_STATE_OPEN ||
-		    fault->state == FAULT_STATE_PLANNED)
+		if (!planner_ignores(fault->class) &&
+		    (fault->state == FAULT_STATE_OPEN ||
+		    fault->state == FAULT_STATE_PLANNED))
 			return fault->id;
 	}
 	return 0;

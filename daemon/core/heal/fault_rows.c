@@ -25,7 +25,7 @@ relate(struct drover_fault_row *row, const struct cluster_state *model,
 	const struct row_plan *plan = model_plan_of(model, fault->id);
 
 	if (plan == NULL && fault->state == FAULT_STATE_OPEN)
-		plan = cover_find(model, fault);
+		plan = cover_find_shown(model, fault);
 	row->cause = cause == NULL ? 0 : cause->id;
 	row->plan = plan == NULL ? 0 : plan->id;
 }

@@ -15,6 +15,7 @@
 #include "core/state/shared_own.h"
 #include "lib/time_scale.h"
 #include "plan/cover.h"
+#include "plan/obstacle.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
@@ -119,11 +120,15 @@ static void
 propose_of_plan(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan)
 {
+	const struct cluster_state *model = shared_model(healer->shared, NULL,
+	    NULL);
 	struct entry entry = { .kind = (uint16_t)kind };
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
-	healer_facts(healer, shared_model(healer->shared, NULL, NULL), plan,
-	    &entry);
+	healer_facts(healer, model, plan, &entry);
+	if (kind == ENTRY_PLAN_START)
+		obstacle_add(model, plan, &entry,
+		    shared_time_ms(healer->shared), healer->text);
 	healer_propose(healer, &entry);
 }
 
@@ -262,6 +267,25 @@ is_untreated(const struct healer *healer, const struct row_fault *fault)
 	    policies_find(healer->config, kind->name).stage == POLICY_OBSERVE;
 }
 
+/*
+ * Return whether a backend has been out of service for too long while the plan
+ * for the cause has not started.  If that plan is for the same backend, it is
+ * the repair, and its approval must not be bypassed.
+ */
+static bool
+has_waited_enough(const struct healer *healer, const struct row_fault *fault,
+    const struct row_fault *cause)
+{
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	return healer_stops_service(fault->class) &&
+	    strcmp(cause->target, fault->target) != 0 &&
+	    policies_find(healer->config, kind->name).stage >= POLICY_VETO &&
+	    shared_time_ms(healer->shared) - fault->open_ms >=
+	    CORRELATE_WINDOW_MS;
+}
+
 /* Return the cause that keeps a fault from getting a plan, or NULL. */
 static const struct row_fault *
 awaited_cause(const struct healer *healer, const struct cluster_state *model,
@@ -278,6 +302,8 @@ awaited_cause(const struct healer *healer, const struct cluster_state *model,
 		return cause;
 	if (fault->class == FAULT_BACKEND_CRASH &&
 	    is_overtaken(healer, model, cause->class, cause->target))
+		return NULL;
+	if (has_waited_enough(healer, fault, cause))
 		return NULL;
 	/* Such a cause is never repaired, and never escalated either. */
 	if (is_untreated(healer, cause) &&
@@ -300,14 +326,14 @@ why_unneeded(struct healer *healer, const struct cluster_state *model,
 	const struct row_plan *other = cover_find_duplicate(model, plan);
 
 	if (is_overtaken(healer, model, plan->class, plan->target))
-		return "the backend has ended since, and is treated for that";
+		return "the backend has exited, so its crash is repaired";
 	if (other != NULL)
 		snprintf(healer->text, sizeof(healer->text),
 		    "plan %" PRId64 " takes the same action", other->id);
 	/* The plan is still right when an absent node returns. */
 	else if (cause != NULL && !absence_is_class(cause->class))
 		snprintf(healer->text, sizeof(healer->text),
-		    "its fault is caused by fault %" PRId64, cause->id);
+		    "the fault is caused by fault %" PRId64, cause->id);
 	else
 		return NULL;
 	return healer->text;
@@ -523,8 +549,7 @@ see_to_faults(struct healer *healer, const struct cluster_state *model)
 	error = planner_make(&asked, &healer->planned);
 	if (error != 0 && error != -ENOENT)
 		return;
-	/* Nobody is called for a trial that cannot be made. */
-	if (error == -ENOENT && (fault->class == FAULT_TUNE_TRIAL ||
+	if (error == -ENOENT && (healer->planned.waits ||
 	    shared_time_ms(healer->shared) - fault->open_ms < ESCALATE_MS)) {
 		(void)healer_is_time(healer->put_off, fault->id,
 		    healer->now_ms, 0);

@@ -77,6 +77,7 @@ struct healer {
 	struct shared		*shared;
 	const struct watch	*watch;		/* NULL: none */
 	struct serving		 rows;		/* that are shown */
+	const struct table_image *queues;	/* of all routers; NULL: none */
 	const struct config	*config;
 	const char		*node;
 	struct healer_calls	 calls;
@@ -150,6 +151,8 @@ int64_t	healer_room_milli(const struct healer *healer, int64_t class,
 /* Return whether the published state of a backend proves the fault over. */
 bool	healer_disproves(const struct healer *healer,
 	    const struct row_fault *fault);
+/* Return whether a fault of this class leaves a backend unable to serve. */
+bool	healer_stops_service(int64_t class);
 void	healer_facts(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_plan *plan, struct entry *entry);

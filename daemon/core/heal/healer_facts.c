@@ -5,6 +5,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/client_view.h"
 #include "core/heal/healer.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
@@ -48,9 +49,8 @@ needed(const struct service_slots *slots)
 	return impact_slots_needed(slots->desired);
 }
 
-/* Of such a class: what it is of serves nobody. */
-static bool
-takes_out(int64_t class)
+bool
+healer_stops_service(int64_t class)
 {
 	return class == FAULT_BACKEND_CRASH || class == FAULT_BACKEND_STUCK ||
 	    class == FAULT_BACKEND_BADOUTPUT;
@@ -111,6 +111,7 @@ healer_weigh(const struct healer *healer, const struct cluster_state *model,
 	    service_node(service, target) : NULL;
 	const struct service_backend *backend = node != NULL ?
 	    node->backends : service_backend(service, target);
+	bool out = healer_stops_service(class);
 	int64_t count = 0;
 
 	*weight = (struct healer_weight){ .room_milli = -1 };
@@ -119,11 +120,9 @@ healer_weigh(const struct healer *healer, const struct cluster_state *model,
 	    (backend->node != NULL && backend->node->drained))
 		return;
 	if (node == NULL) {
-		count = weigh_backend(service, backend, takes_out(class),
-		    weight);
+		count = weigh_backend(service, backend, out, weight);
 		if (count == 0)
-			weigh_model(service, backend, "", takes_out(class),
-			    weight);
+			weigh_model(service, backend, "", out, weight);
 	}
 	for (; node != NULL && backend != NULL; backend = backend->next)
 		count += weigh_backend(service, backend, true, weight);
@@ -486,10 +485,18 @@ is_proven(const struct service_backend *backend,
 	return false;
 }
 
+/* Embeddings and unknown response formats yield no tokens to count. */
+static bool
+makes_progress(const struct drover_backend_row *row)
+{
+	return row->tokens > 0 || row->prompt_tokens > 0 ||
+	    (row->requests > 0 && !(row->failing > 0));
+}
+
 /*
- * A token since the plan acted, of a canary or of anybody's request; where
- * no canary is sent that it answers must do.  Its node alone knows how long
- * ago it was.
+ * Return whether the backend has done work since the plan acted, for a client
+ * or for a probe.  If probes are off, it is enough that the backend responds.
+ * The probe's age is taken from its own node's clock.
  */
 static bool
 generates(const struct service_backend *backend, int64_t acted_ago_ms)
@@ -498,7 +505,7 @@ generates(const struct service_backend *backend, int64_t acted_ago_ms)
 	int64_t ago_ms = backend->node == NULL ? 0 :
 	    (backend->node->row->sampled - row->canary_ended) / 1000000;
 
-	return row->canary == DROVER_CANARY_OFF || row->tokens > 0 ||
+	return row->canary == DROVER_CANARY_OFF || makes_progress(row) ||
 	    (row->canary == DROVER_CANARY_GOOD && ago_ms <= acted_ago_ms);
 }
 
@@ -522,6 +529,7 @@ healer_verify_facts(const struct healer *healer,
 	    (backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_UP) ||
 	    plan->class == FAULT_DISK_FULL;
+	facts->clients = client_view_count(healer, model, plan);
 	if (backend == NULL)
 		return;
 	facts->gone = backend->row->state == DROVER_BACKEND_STATE_DOWN;

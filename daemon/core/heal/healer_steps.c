@@ -1,9 +1,13 @@
 /* Steps of plans: sent, begun, and what became of them. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/heal/healer_parts.h"
+#include "plan/obstacle.h"
+#include "plan/precondition.h"
 #include "rules/kind.h"
+#include "rules/plan_work.h"
 
 #define STRANGE_MS	2000
 
@@ -68,7 +72,11 @@ healer_heard(struct healer *healer, const char *node,
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
 	snprintf(said->node, sizeof(said->node), "%s", node);
-	healer_look(healer, healer->now_ms);
+	/* The leader's own node declines a step from within healer_look(). */
+	if (message->code == PRECONDITION_FAILED)
+		healer->calls.look_soon(healer->calls.context);
+	else
+		healer_look(healer, healer->now_ms);
 }
 
 /* The others keep their order: each is answered in its turn. */
@@ -96,6 +104,60 @@ healer_say(const struct healer *healer, const struct effector_message *message)
 	healer->calls.send(healer->calls.context, message->node, message);
 }
 
+/* The node that carries out the step evaluates the precondition. */
+static void
+add_precondition(const struct healer *healer, const struct row_plan *plan,
+    const struct row_step *step, struct effector_message *message)
+{
+	message->code = precondition_of(shared_model(healer->shared, NULL,
+	    NULL), plan, step);
+	if (message->code == PRECONDITION_NONE ||
+	    !precondition_needs_proof(plan->class))
+		return;
+	if (step->operation == OPERATION_MODEL_UNLOAD)
+		snprintf(message->text, sizeof(message->text), "%.*s",
+		    (int)strcspn(step->argument, " "), step->argument);
+	else
+		snprintf(message->text, sizeof(message->text), "%s",
+		    plan->device);
+}
+
+/*
+ * Stop a running plan and undo its steps, without a verdict on its strategy.
+ * Always returns true, because an entry has been proposed.
+ */
+static bool
+withdraw(struct healer *healer, const struct row_plan *plan, const char *why)
+{
+	struct entry entry = { .kind = ENTRY_PLAN_ROLLBACK };
+	char reason[sizeof(PLAN_WITHDRAWN) + sizeof(healer->text)];
+
+	snprintf(reason, sizeof(reason), PLAN_WITHDRAWN "%s", why);
+	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, reason);
+	healer_propose(healer, &entry);
+	return true;
+}
+
+/*
+ * Handle a step that its node has declined.  A dispatch is repeated until the
+ * step begins, so the node may have declined a copy of one that is running.
+ */
+static bool
+handle_declined(struct healer *healer, const struct cluster_state *model)
+{
+	const struct effector_message message = healer->heard[0];
+	const struct row_plan *plan = model_plan(model, message.plan);
+	const struct row_step *step = model_step(model, message.plan,
+	    message.step);
+
+	forget_heard(healer, &message);
+	return step != NULL && plan->state == PLAN_STATE_RUNNING &&
+	    step->state == STEP_STATE_DISPATCHED &&
+	    step->token == message.token &&
+	    withdraw(healer, plan, message.text);
+}
+
 void
 healer_answer(struct healer *healer, const struct rules_result *result)
 {
@@ -115,17 +177,43 @@ healer_answer(struct healer *healer, const struct rules_result *result)
 	healer_say(healer, &message);
 }
 
+/* Return why a step must not be dispatched any more, or NULL. */
+static const char *
+why_obsolete(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan, const struct row_step *step,
+    const struct entry *entry)
+{
+	if (plan->state != PLAN_STATE_RUNNING)
+		return NULL;
+	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
+	    precondition_of(model, plan, step) == PRECONDITION_HUNG)
+		return "the backend has recovered";
+	/* Waiting here would keep the plan's locks for an unlimited time. */
+	if (step->operation == OPERATION_DRAIN && obstacle_find(model, plan,
+	    entry, shared_time_ms(healer->shared), healer->text) ==
+	    GUARD_MIN_READY)
+		return healer->text;
+	return NULL;
+}
+
 static void
 propose_of_step(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan, const struct row_step *step)
 {
+	const struct cluster_state *model = shared_model(healer->shared, NULL,
+	    NULL);
 	struct entry entry = { .kind = (uint16_t)kind };
+	const char *why;
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_number(&entry, ARGUMENT_STEP, step->n);
-	healer_facts(healer, shared_model(healer->shared, NULL, NULL), plan,
-	    &entry);
-	healer_propose(healer, &entry);
+	healer_facts(healer, model, plan, &entry);
+	why = kind != ENTRY_STEP_DISPATCH ? NULL :
+	    why_obsolete(healer, model, plan, step, &entry);
+	if (why != NULL)
+		(void)withdraw(healer, plan, why);
+	else
+		healer_propose(healer, &entry);
 }
 
 bool
@@ -135,6 +223,11 @@ healer_pass_on(struct healer *healer, const struct cluster_state *model)
 	const struct row_plan *plan;
 	struct entry entry = { .kind = ENTRY_STEP_RESULT };
 
+	while (healer->heard_count > 0 &&
+	    healer->heard[0].type == EFFECTOR_RESULT &&
+	    healer->heard[0].code == PRECONDITION_FAILED)
+		if (handle_declined(healer, model))
+			return true;
 	if (healer->heard_count == 0)
 		return false;
 	healer->asking = healer->heard[0];
@@ -177,6 +270,8 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
 	memcpy(message.argument, step->argument, sizeof(message.argument));
+	if (type == EFFECTOR_DISPATCH)
+		add_precondition(healer, plan, step, &message);
 	healer_say(healer, &message);
 }
 
@@ -198,22 +293,37 @@ tell_end(struct healer *healer, const struct row_step *step, int64_t code,
 	healer_propose(healer, &entry);
 }
 
-/* A drain that a step began has ended. */
 static bool
-tell_drained(struct healer *healer, const struct cluster_state *model,
+withdraw_late(struct healer *healer, const struct row_plan *plan,
     const struct row_step *step)
+{
+	snprintf(healer->text, sizeof(healer->text), "%s still has requests "
+	    "in flight after %" PRId64 " s", step->target,
+	    step->timeout_ms / 1000);
+	return withdraw(healer, plan, healer->text);
+}
+
+/* Act on the end of a step's drain.  Returns true if an entry was proposed. */
+static bool
+follow_drain(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan, const struct row_step *step)
 {
 	const struct row_node *node = model_node(model, step->target);
 	bool ours = node != NULL && node->drain_index == step->token;
 
 	if (step->operation != OPERATION_DRAIN ||
-	    step->state != STEP_STATE_RUNNING ||
-	    (ours && node->drain == DRAIN_RUNNING))
+	    step->state != STEP_STATE_RUNNING)
 		return false;
-	tell_end(healer, step, ours && node->drain == DRAIN_DONE ?
-	    STEP_CODE_DONE : STEP_CODE_REFUSED, !ours ?
-	    "an operator took over" : node->drain == DRAIN_DONE ?
-	    "nothing is in flight" : "requests are still in flight");
+	/* Only a step that is done is undone, which ends the drain. */
+	if (plan->state == PLAN_STATE_ROLLING_BACK)
+		tell_end(healer, step, STEP_CODE_DONE, "stopped waiting");
+	else if (!ours)
+		(void)withdraw(healer, plan, "an operator changed the drain");
+	else if (node->drain == DRAIN_DONE)
+		tell_end(healer, step, STEP_CODE_DONE, "nothing is in flight");
+	else
+		return node->drain != DRAIN_RUNNING &&
+		    withdraw_late(healer, plan, step);
 	return true;
 }
 
@@ -247,12 +357,21 @@ carry_out(struct healer *healer, const struct cluster_state *model,
 		begin_here(healer, model, plan, step);
 		return true;
 	}
-	snprintf(healer->text, sizeof(healer->text), "nobody can do it here");
+	if (step->operation == OPERATION_BACKEND_SETTLE && step->undo_of == 0 &&
+	    plan->state == PLAN_STATE_ROLLING_BACK) {
+		tell_end(healer, step, STEP_CODE_REFUSED, "stopped waiting");
+		return true;
+	}
+	snprintf(healer->text, sizeof(healer->text),
+	    "the leader cannot carry out this step");
 	code = healer->calls.carry_out == NULL ? STEP_CODE_REFUSED :
 	    healer->calls.carry_out(healer->calls.context, step,
 	    healer->text);
 	if (code < 0)
 		return false;
+	if (step->operation == OPERATION_BACKEND_SETTLE &&
+	    code != STEP_CODE_DONE && plan->state == PLAN_STATE_RUNNING)
+		return withdraw_late(healer, plan, step);
 	tell_end(healer, step, code, healer->text);
 	return true;
 }
@@ -308,7 +427,7 @@ see_to_step(struct healer *healer, const struct cluster_state *model,
 		propose_of_step(healer, ENTRY_STEP_DISPATCH, plan, step);
 		return true;
 	}
-	if (tell_drained(healer, model, step) ||
+	if (follow_drain(healer, model, plan, step) ||
 	    carry_out(healer, model, plan, step))
 		return true;
 	if (step_is_open(step->state) && now_ms > step->deadline_ms) {

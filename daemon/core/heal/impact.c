@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -139,6 +140,11 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 	models[i] = (struct impact_model){ .name = name, .ready = total.ready,
 		.needed = impact_slots_needed(total.desired),
 		.unavailable = scope->model == NULL };
+	/* Taking a node out follows the same rule as an operator's drain. */
+	if (scope->node != NULL) {
+		models[i].needed = 1;
+		models[i].any_replica = true;
+	}
 	return &models[i];
 }
 
@@ -274,6 +280,7 @@ impact_add_facts(const struct impact *impact, struct entry *entry)
 		model = &impact->models[i];
 		name = valid_name(model);
 		(void)entry_add_fact(entry, FACT_SLOTS_NEEDED, name,
+		    model->any_replica && !model->unavailable ? 0 :
 		    model->needed);
 		(void)entry_add_fact(entry, FACT_READY_AFTER, name,
 		    slots_after(model));
@@ -324,6 +331,28 @@ impact_format(const struct impact *impact, char *text, size_t size)
 	}
 }
 
+/* Only a restart that an operator requests may cut running requests. */
+static json_t *
+add_requests(json_t *preview, const struct service *service,
+    const struct row_plan *plan)
+{
+	const struct service_backend *backend = service_backend(service,
+	    plan->target);
+	double count;
+
+	if (!plan_is_asked(plan) || backend == NULL ||
+	    plan->strategy != STRATEGY_BACKEND_RESTART)
+		return preview;
+	count = backend->row->in_flight;
+	(void)json_object_set_new(preview, "requests", isnan(count) ?
+	    json_null() : json_integer((json_int_t)count));
+	(void)json_object_set_new(preview, "requests_text", isnan(count) ?
+	    json_string("the restart would cut an unknown number of requests") :
+	    json_sprintf("the restart would cut %.0f request%s in flight",
+	    count, count == 1 ? "" : "s"));
+	return preview;
+}
+
 json_t *
 impact_preview(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
@@ -349,5 +378,6 @@ impact_preview(const struct healer *healer, const struct cluster_state *model,
 	}
 	impact_format(&impact, text, sizeof(text));
 	impact_free(&impact);
-	return json_pack("{s:s, s:o}", "text", text, "models", models);
+	return add_requests(json_pack("{s:s, s:o}", "text", text, "models",
+	    models), healer_service(healer, model), plan);
 }

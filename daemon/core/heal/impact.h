@@ -19,6 +19,7 @@ struct impact_model {
 	int64_t		 ready;		/* ready slots in the cluster now */
 	int64_t		 lost;		/* those that the plan takes away */
 	int64_t		 needed;	/* slots that G1 requires */
+	bool		 any_replica;	/* G1 accepts a stored one too */
 	bool		 unavailable;	/* no usable replica remains */
 };
 

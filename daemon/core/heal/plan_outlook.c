@@ -9,7 +9,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
-#include "rules/guard.h"
+#include "plan/obstacle.h"
 #include "rules/kind.h"
 
 static int64_t
@@ -62,6 +62,7 @@ tell_guards(struct drover_plan_row *row, const struct healer *healer,
 		.now_ms = shared_time_ms(healer->shared) };
 	const struct guard_kind *guard;
 	struct guard_answer answer;
+	char text[OBSTACLE_BYTES];
 	size_t length = 0, i;
 
 	healer_facts(healer, model, plan, &entry);
@@ -71,10 +72,10 @@ tell_guards(struct drover_plan_row *row, const struct healer *healer,
 		if (answer.guard == GUARD_NONE ||
 		    length >= sizeof(row->guards))
 			continue;
+		obstacle_format(&answer, text);
 		length += (size_t)snprintf(row->guards + length,
-		    sizeof(row->guards) - length, "%s%s %s: have %" PRId64
-		    ", need %" PRId64, length > 0 ? "; " : "", guard->id,
-		    guard->name, answer.have, answer.need);
+		    sizeof(row->guards) - length, "%s%s",
+		    length > 0 ? "; " : "", text);
 	}
 	if (length == 0)
 		snprintf(row->guards, sizeof(row->guards), "all pass");

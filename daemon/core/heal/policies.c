@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "plan/planner.h"
 #include "rules/plan_work.h"
 
 #define SETTING(name)							\
@@ -102,8 +103,7 @@ is_only_foreseen(unsigned int class)
 bool
 policies_ignore(const struct config *config, const struct row_fault *fault)
 {
-	return fault->class == FAULT_UNUSUAL ||
-	    fault->class == FAULT_BACKEND_UNUSUAL ||
+	return planner_ignores(fault->class) ||
 	    is_only_foreseen((unsigned int)fault->class) ||
 	    !config->fault_tolerance.enabled ||
 	    !config->fault_tolerance.self_healing.enabled ||
@@ -143,6 +143,7 @@ policies_is_early(const struct config *config,
 	    i < model_count(model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
 		if (plan_is_attempt(plan) && plan->start_ms != 0 &&
+		    !plan_is_withdrawn(plan) &&
 		    now_ms - plan->start_ms < interval_ms &&
 		    strcmp(plan->target, fault->target) == 0)
 			return true;

@@ -266,7 +266,9 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	const struct row_node *node = model_node(shared, step->node);
 	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
 	bool gone = node == NULL || node->state == NODE_DOWN ||
-	    (backend != NULL && is_broken(shared, backend));
+	    (backend != NULL && (step->undo_of > 0 ?
+	    is_broken(shared, backend) :
+	    backend->row->state == DROVER_BACKEND_STATE_DOWN));
 
 	snprintf(text, 257, "%s", gone ? "it does not work" :
 	    "nothing is in flight");

@@ -1,5 +1,6 @@
 #include "core/heal/verify.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -52,12 +53,33 @@ since_ms(struct verify *verify, const struct row_plan *plan,
 	    plan->acted_ms;
 }
 
+static bool
+is_overdue(struct verify *verify, const struct row_plan *plan,
+    const struct verify_facts *facts)
+{
+	return facts->cluster_ms - since_ms(verify, plan, facts) >
+	    limit_of(plan);
+}
+
+static enum plan_verdict
+blame_failures(const struct verify *verify, enum plan_verdict verdict,
+    char why[257])
+{
+	const struct verify_clients *total = &verify->total;
+
+	/* A request that arrived earlier may have failed since. */
+	snprintf(why, 257, "%" PRId64 " of %" PRId64 " client requests failed "
+	    "after the plan acted", total->failed,
+	    total->requests > total->failed ? total->requests : total->failed);
+	return verdict;
+}
+
 static enum plan_verdict
 no_effect(const struct verify_facts *facts, char why[257])
 {
-	snprintf(why, 257, "%s", facts->stands ? "it is as it was" :
-	    !facts->answers ? "it does not answer" :
-	    "it answers, and generates nothing");
+	snprintf(why, 257, "%s", facts->stands ? "the fault persists" :
+	    !facts->answers ? "the backend does not respond" :
+	    "the backend responds but produces no output");
 	return PLAN_VERDICT_NO_EFFECT;
 }
 
@@ -65,10 +87,44 @@ static const char *
 reason_of(int64_t strategy)
 {
 	if (strategy_relieves(strategy))
-		return "another node serves what only this one did";
+		return "another node now serves the models";
 	return strategy_isolates(strategy) ?
-	    "it does no harm now; a person has to mend it" :
-	    "the target answers, and nothing is wrong with it, for 5 s";
+	    "the target is out of service until an operator repairs it" :
+	    "the fault has cleared and the target is healthy";
+}
+
+/* Add the requests since the previous check. */
+static void
+count_clients(struct verify *verify, const struct verify_clients *now)
+{
+	int64_t requests = now->requests - verify->counters.requests;
+	int64_t failed = now->failed - verify->counters.failed;
+
+	/* The sums jump when a router restarts or a model appears. */
+	if (now->sources == verify->counters.sources && requests >= 0 &&
+	    failed >= 0) {
+		verify->window.requests += requests;
+		verify->window.failed += failed;
+		verify->total.requests += requests;
+		verify->total.failed += failed;
+	}
+	verify->counters = *now;
+}
+
+/*
+ * Close a window in which the target looked healthy, and return whether clients
+ * agree.  After failures, a window without requests proves no recovery.
+ */
+static bool
+clients_are_served(struct verify *verify)
+{
+	const struct verify_clients *window = &verify->window;
+
+	if (100 * window->failed > VERIFY_FAILED_PERCENT * window->requests)
+		verify->failing = true;
+	else if (window->requests > 0)
+		verify->failing = false;
+	return !verify->failing;
 }
 
 /*
@@ -102,12 +158,15 @@ verify_look(struct verify *verify, const struct cluster_state *model,
 	if (verify->plan != plan->id ||
 	    facts->now_ms - verify->looked_ms > facts->gap_ms)
 		*verify = (struct verify){ .plan = plan->id, .good_ms = -1,
-			.gone_ms = -1 };
+			.gone_ms = -1, .counters = facts->clients };
 	verify->looked_ms = facts->now_ms;
+	if (verify->good_ms < 0)
+		verify->window = (struct verify_clients){ .requests = 0 };
+	count_clients(verify, &facts->clients);
 	if (worse != NULL) {
 		kind = fault_kind_find((unsigned int)worse->class);
-		snprintf(why, 257, "since then %s has %s", worse->target,
-		    kind == NULL ? "another fault" : kind->name);
+		snprintf(why, 257, "%s developed %s after the plan started",
+		    worse->target, kind == NULL ? "another fault" : kind->name);
 		return PLAN_VERDICT_WORSE;
 	}
 	if (!strategy_isolates(plan->strategy) &&
@@ -121,15 +180,24 @@ verify_look(struct verify *verify, const struct cluster_state *model,
 		return PLAN_VERDICT_NONE;
 	if (verify->good_ms >= 0 &&
 	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS) {
-		snprintf(why, 257, "%s", reason_of(plan->strategy));
-		return PLAN_VERDICT_HELPED;
+		if (clients_are_served(verify)) {
+			snprintf(why, 257, "%s", reason_of(plan->strategy));
+			return PLAN_VERDICT_HELPED;
+		}
+		if (strategy_isolates(plan->strategy) &&
+		    verify->total.failed >= VERIFY_FAILED_WORSE)
+			return blame_failures(verify, PLAN_VERDICT_WORSE, why);
+		if (is_overdue(verify, plan, facts))
+			return blame_failures(verify, PLAN_VERDICT_NO_EFFECT,
+			    why);
+		verify->good_ms = facts->now_ms;
+		verify->window = (struct verify_clients){ .requests = 0 };
 	}
 	if (has_ended(verify, plan, facts)) {
-		snprintf(why, 257, "it answered, and has ended since");
+		snprintf(why, 257, "the backend responded and then exited");
 		return PLAN_VERDICT_NO_EFFECT;
 	}
-	if (facts->cluster_ms - since_ms(verify, plan, facts) >
-	    limit_of(plan) && verify->good_ms < 0)
+	if (is_overdue(verify, plan, facts) && verify->good_ms < 0)
 		return no_effect(facts, why);
 	return PLAN_VERDICT_NONE;
 }

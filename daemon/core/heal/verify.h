@@ -6,6 +6,8 @@
  * What only sets apart, or has another node serve, is not expected to mend:
  * that it does no harm for a while is enough.
  *
+ * No plan has helped while the requests of clients keep failing.
+ *
  * A backend that answered after the plan had acted, and has ended since, will
  * not come back by it: that is no help, before its time is over.
  *
@@ -31,7 +33,23 @@
 /* While a server says that it reads its model it is let do so. */
 #define VERIFY_LOAD_MS		1800000
 
+/* Clients suffer if more than this share of their requests fails. */
+#define VERIFY_FAILED_PERCENT	5
+/* This many failures after an isolation show that it did harm. */
+#define VERIFY_FAILED_WORSE	3
+
+/* Requests of clients for the models that a plan affects. */
+struct verify_clients {
+	int64_t	sources;	/* counters in the sums */
+	int64_t	requests;
+	int64_t	failed;
+};
+
 struct verify {
+	struct verify_clients counters;	/* at the previous check */
+	struct verify_clients window;	/* since good_ms */
+	struct verify_clients total;	/* since the plan acted */
+	bool	failing;	/* and no window has shown a recovery since */
 	int64_t	plan;		/* that is watched; 0: none */
 	int64_t	good_ms;	/* since when it holds; -1: it does not */
 	int64_t	gone_ms;	/* since when it has ended; -1: it has not */
@@ -42,6 +60,7 @@ struct verify {
 
 /* What is seen just now. */
 struct verify_facts {
+	struct verify_clients clients;
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;
 	int64_t	gap_ms;		/* further apart nothing lasts */

@@ -61,7 +61,7 @@ await 10 "what is to be expected of it shows" output_has \
     "$bin/droverstat" -t plan -c risk_parts,slots_before,slots_needed,guards
 "$ctl" hold n1/llama --for 1h -r "not now" >/dev/null || fail hold
 await 10 "a guard shows" eval '"$bin/droverstat" -t plan -c guards |
-    finds "^G10 hold: have [0-9]*, need 0$"'
+    finds "^G10 hold: hold [0-9]* is in force$"'
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
     fail release
 

@@ -43,8 +43,13 @@ drover_unit_test(core-availability SOURCES availability-test.c rows.c
 drover_unit_test(core-service SOURCES service-test.c rows.c
 	LIBS drover-core-parts)
 # In virtual time: door.c stands in the place of shared.c.
-foreach(subject leader_tasks_nodes healer healer_ask healer_plans tuner)
+foreach(subject leader_tasks_nodes healer healer_ask tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
+		LIBS drover-core-parts rules-generate)
+endforeach()
+foreach(subject healer_plans healer_outcome)
+	drover_unit_test(core-${subject}
+		SOURCES ${subject}-test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
 target_link_options(test-core-tuner PRIVATE -Wl,--wrap=tuned_read)

@@ -128,9 +128,9 @@ say_again(void)
 	for (i = 0; i < job_count; i++) {
 		if (jobs[i].state == STARTED && door.now_ms >= jobs[i].end_ms) {
 			jobs[i].state = FINISHED;
-			if (effects <= failures)
-				jobs[i].message.code = STEP_CODE_NOT_NOW;
-			else
+			jobs[i].message.code = effects <= failures ?
+			    STEP_CODE_NOT_NOW : STEP_CODE_DONE;
+			if (effects > failures)
 				up_ms = door.now_ms;
 		}
 		said = jobs[i].message;
@@ -689,7 +689,7 @@ a_crash_does_not_wait_behind_a_hang(void)
 	first = model_at(door.model, ROW_TABLE_PLAN, 0);
 	second = model_at(door.model, ROW_TABLE_PLAN, 1);
 	CU_ASSERT_EQUAL(first->state, PLAN_STATE_SUPERSEDED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(first->end_reason, "has ended since"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(first->end_reason, "has exited"));
 	CU_ASSERT_EQUAL(second->class, FAULT_BACKEND_CRASH);
 	CU_ASSERT_EQUAL(second->state, PLAN_STATE_SUCCEEDED);
 	CU_ASSERT_EQUAL(effects, 1);

@@ -701,16 +701,17 @@ no_help_and_harm_are_told_apart(void)
 	facts.cluster_ms += VERIFY_LIMIT_MS + 20001;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
-	CU_ASSERT_STRING_EQUAL(why, "it is as it was");
+	CU_ASSERT_STRING_EQUAL(why, "the fault persists");
 	facts.stands = false;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
-	CU_ASSERT_STRING_EQUAL(why, "it does not answer");
+	CU_ASSERT_STRING_EQUAL(why, "the backend does not respond");
 	facts.answers = true;
 	facts.canaries = false;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
-	CU_ASSERT_STRING_EQUAL(why, "it answers, and generates nothing");
+	CU_ASSERT_STRING_EQUAL(why,
+	    "the backend responds but produces no output");
 	put(ROW_TABLE_FAULT, &other);
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_WORSE);
@@ -735,7 +736,7 @@ nobody_is_cut_off_by_itself(void)
 	asked.policy.auto_below = 50;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.mode, PLAN_MODE_AUTO);
-	CU_ASSERT_PTR_NULL(strstr(made.reason, "so a person decides"));
+	CU_ASSERT_PTR_NULL(strstr(made.reason, "plan needs approval"));
 	for (i = 0; i < 2; i++) {
 		asked = begin(serve[i]);
 		asked.wanted = STRATEGY_BACKEND_RESTART;
@@ -743,7 +744,7 @@ nobody_is_cut_off_by_itself(void)
 		CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 		CU_ASSERT_EQUAL(made.mode, PLAN_MODE_MANUAL);
 		CU_ASSERT_PTR_NOT_NULL(strstr(made.reason,
-		    "so a person decides"));
+		    "plan needs approval"));
 	}
 }
 

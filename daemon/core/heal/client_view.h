@@ -1,0 +1,17 @@
+/*
+ * What clients experience after a plan has acted, as counted by the routers of
+ * all nodes.  A request that succeeds on a retry has not failed.
+ */
+#ifndef DROVER_CORE_CLIENT_VIEW_H
+#define DROVER_CORE_CLIENT_VIEW_H
+
+#include "core/heal/healer.h"
+
+/*
+ * Sum the routers' counters for the models that a plan affects.  The sums are
+ * zero if clients cannot tell how the plan did.  Call from the core's loop.
+ */
+struct verify_clients client_view_count(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+
+#endif

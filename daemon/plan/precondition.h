@@ -1,0 +1,45 @@
+/*
+ * Preconditions of steps that kill running work.  The leader names the
+ * precondition when it dispatches a step, and the backend's own node evaluates
+ * it before the effector sees the step.  These functions do no I/O.
+ */
+#ifndef DROVER_PLAN_PRECONDITION_H
+#define DROVER_PLAN_PRECONDITION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "rules/model.h"
+
+/*
+ * The code of the result with which a node declines a step.  It is never
+ * written to the log: the leader withdraws the plan instead.
+ */
+#define PRECONDITION_FAILED	40
+
+/* These numbers are sent between nodes. */
+enum precondition {
+	PRECONDITION_NONE = 0,
+	PRECONDITION_HUNG = 1,	/* proven to be dead or hung */
+	PRECONDITION_IDLE = 2	/* that, or no request is in flight */
+};
+
+/* What the backend's node observes just before the step. */
+struct precondition_evidence {
+	bool		 backend_hung;
+	bool		 model_hung;	/* the model that the fault names */
+	const char	*doubt;		/* why there is no proof */
+	double		 in_flight;	/* NaN if unknown */
+};
+
+/* Return whether a fault of this class claims that the backend is stalled. */
+bool	precondition_needs_proof(int64_t class);
+enum precondition precondition_of(const struct cluster_state *model,
+	    const struct row_plan *plan, const struct row_step *step);
+/* Return whether the operation may run; otherwise write the reason. */
+bool	precondition_holds(enum precondition precondition,
+	    const char *operation, const struct precondition_evidence *evidence,
+	    char *reason, size_t size);
+
+#endif

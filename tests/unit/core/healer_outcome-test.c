@@ -1,0 +1,379 @@
+/* How plans are judged, and how they interact, in virtual time. */
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "plan/cover.h"
+#include "plan/obstacle.h"
+#include "rules/fault.h"
+#include "rules/plan_work.h"
+#include "tests/unit/core/door.h"
+#include "tests/unit/core/plan_fixture.h"
+#include "tests/unit/rules/generate.h"
+#include "tests/unit/suite.h"
+
+static const struct row_arm *
+arm_of(const struct row_plan *plan)
+{
+	const struct row_arm *arm = model_arm(door.model, plan->class,
+	    plan->strategy);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(arm);
+	return arm;
+}
+
+/* The model "big" is loaded on n2 and n3. */
+static void
+approve_drain(int64_t level)
+{
+	begin(level);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	run(5000);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+}
+
+static void
+a_rollback_takes_the_credit_back(void)
+{
+	approve_drain(MODEL_FEATURE_LEVEL);
+	run(20000);
+	CU_ASSERT_EQUAL(arm_of(plan_at(0))->helped, 1);
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_NO_EFFECT);
+	CU_ASSERT_EQUAL(arm_of(plan_at(0))->tried, 1);
+	CU_ASSERT_EQUAL(arm_of(plan_at(0))->helped, 0);
+	CU_ASSERT_TRUE(arm_of(plan_at(0))->a_milli <
+	    arm_of(plan_at(0))->b_milli);
+	end();
+}
+
+static void
+a_rollback_before_the_verdict_counts_too(void)
+{
+	approve_drain(MODEL_FEATURE_LEVEL);
+	drain_end = DRAIN_RUNNING;
+	run(3000);
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	run(3000);
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_NO_EFFECT);
+	CU_ASSERT_EQUAL(arm_of(plan_at(0))->tried, 1);
+	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_NONE);
+	end();
+}
+
+static void
+a_drain_that_is_ended_after_the_repair_has_helped(void)
+{
+	approve_drain(MODEL_FEATURE_LEVEL);
+	run(20000);
+	findings[1].standing_count = 0;
+	run(10000);
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_HELPED);
+	end();
+}
+
+static void
+an_older_voter_keeps_the_old_verdict(void)
+{
+	approve_drain(MODEL_FEATURE_ATTEMPTS);
+	run(20000);
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_HELPED);
+	end();
+}
+
+/* Send one request for a model in each step of time; every nth one fails. */
+static void
+send_requests(const char *model, int nth, bool refused, int64_t span_ms)
+{
+	struct drover_queue_row row = { .node = "n3", .requests = 900,
+		.failures = 500 };
+	struct table_image queues;
+	int i;
+
+	snprintf(row.model, sizeof(row.model), "%s", model);
+	begin_image(&queues, DROVER_TABLE_QUEUE);
+	healer.queues = &queues;
+	for (i = 1; i <= span_ms / STEP_MS; i++) {
+		row.requests++;
+		if (nth > 0 && i % nth == 0)
+			*(refused ? &row.refused : &row.failures) += 1;
+		table_image_begin(&queues);
+		CU_ASSERT_EQUAL(table_image_name(&queues, "q", &row, NULL), 0);
+		table_image_end(&queues, NULL, NULL);
+		run(STEP_MS);
+	}
+	healer.queues = NULL;
+	table_image_free(&queues);
+}
+
+static void
+a_drain_is_judged_by_the_requests_of_clients(void)
+{
+	static const struct {
+		const char		*model;
+		int			 nth;
+		bool			 refused;
+		enum plan_verdict	 verdict;
+	} cases[] = {
+		{ "big", 0, false, PLAN_VERDICT_HELPED },
+		{ "other", 1, false, PLAN_VERDICT_HELPED },
+		{ "big:latest", 2, false, PLAN_VERDICT_WORSE },
+		{ "big", 5, true, PLAN_VERDICT_WORSE },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		approve_drain(MODEL_FEATURE_LEVEL);
+		send_requests(cases[i].model, cases[i].nth, cases[i].refused,
+		    30000);
+		CU_ASSERT_EQUAL(plan_at(0)->verdict, cases[i].verdict);
+		CU_ASSERT_EQUAL(arm_of(plan_at(0))->worse,
+		    cases[i].verdict == PLAN_VERDICT_WORSE);
+		CU_ASSERT_EQUAL(strstr(plan_at(0)->end_reason,
+		    "client requests failed") != NULL,
+		    cases[i].verdict == PLAN_VERDICT_WORSE);
+		end();
+	}
+}
+
+/* The fault of n2/a clears as soon as the plan has lowered its limit. */
+static void
+lower_limit(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	config->fault_tolerance.self_healing.resource_reallocation = false;
+	find(FAULT_CAP_KVPRESSURE, "n2/a", "");
+	run(5000);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(1000);
+	findings[1].standing_count = 0;
+}
+
+static void
+a_repair_has_not_helped_while_requests_fail(void)
+{
+	lower_limit();
+	send_requests("big", 1, false, 4000);
+	run(120000);
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_NO_EFFECT);
+	CU_ASSERT_EQUAL(arm_of(plan_at(0))->helped, 0);
+	end();
+	lower_limit();
+	send_requests("big", 1, false, 4000);
+	send_requests("big", 0, false, 15000);
+	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_HELPED);
+	end();
+}
+
+static void
+a_response_without_tokens_is_progress(void)
+{
+	struct drover_backend_row row = { .node = "n2", .name = "a",
+		.state = DROVER_BACKEND_STATE_UP,
+		.canary = DROVER_CANARY_FAILED, .requests = 2 };
+	struct verify_facts facts;
+
+	begin(MODEL_FEATURE_LEVEL);
+	for (row.failing = 0; row.failing <= 100; row.failing += 100) {
+		healer_forget_rows(&healer);
+		table_image_begin(&backends);
+		(void)table_image_name(&backends, "n2/a", &row, NULL);
+		table_image_end(&backends, NULL, NULL);
+		healer_verify_facts(&healer, door.model, &(struct row_plan){
+		    .target = "n2/a", .node = "n2",
+		    .strategy = STRATEGY_WATCH }, &facts);
+		CU_ASSERT_EQUAL(facts.told, row.failing == 0);
+	}
+	end();
+}
+
+static void
+an_informational_fault_is_never_escalated(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_BACKEND_PREFILL, "n2/a", "");
+	config->fault_tolerance.self_healing.resource_reallocation = false;
+	find(FAULT_PLACEMENT_IDLE, "n3/a", "big");
+	run(120000);
+	CU_ASSERT_EQUAL(count_plans(), 0);
+	CU_ASSERT_EQUAL(model_fault_of(door.model, FAULT_BACKEND_PREFILL,
+	    "n2/a", "")->state, FAULT_STATE_OPEN);
+	end();
+}
+
+static void
+a_plan_that_watches_does_not_block_a_rollback(void)
+{
+	approve_drain(MODEL_FEATURE_LEVEL);
+	run(20000);
+	find(FAULT_NET_FLAP, "n2", "net/eth0");
+	run(3000);
+	CU_ASSERT_EQUAL(plan_at(1)->strategy, STRATEGY_WATCH);
+	if (plan_at(1)->state == PLAN_STATE_PROPOSED)
+		decide(ENTRY_PLAN_APPROVE, plan_at(1));
+	run(2000);
+	CU_ASSERT_TRUE(plan_is_acting(plan_at(1)->state));
+	CU_ASSERT_FALSE(plan_bars_settings(door.model, plan_at(1)));
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	run(2000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_ROLLED_BACK);
+	end();
+}
+
+static void
+a_crash_is_repaired_while_its_cause_awaits_approval(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_GPU_ECC, "n2", "gpu/0");
+	find(FAULT_BACKEND_CRASH, "n2/a", "");
+	run(20000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	CU_ASSERT_EQUAL(plan_at(1)->class, FAULT_BACKEND_CRASH);
+	CU_ASSERT_EQUAL(plan_at(1)->state, PLAN_STATE_RUNNING);
+	end();
+}
+
+static void
+a_drain_plan_may_halve_the_slots_of_a_model(void)
+{
+	struct drover_backend_row row = { .node = "n2", .name = "a",
+		.state = DROVER_BACKEND_STATE_UP, .slots_total = 8 };
+
+	approve_drain(MODEL_FEATURE_LEVEL);
+	healer_forget_rows(&healer);
+	table_image_begin(&backends);
+	(void)table_image_name(&backends, "n2/a", &row, NULL);
+	strcpy(row.node, "n3");
+	(void)table_image_name(&backends, "n3/a", &row, NULL);
+	table_image_end(&backends, NULL, NULL);
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	end();
+}
+
+static void
+expect_ok(void *context, const struct rules_result *result)
+{
+	(void)context;
+	CU_ASSERT_EQUAL(result->reply, REPLY_OK);
+}
+
+/* Both entries are measured before either is applied. */
+static void
+a_drain_step_yields_to_a_concurrent_drain(void)
+{
+	struct entry entry;
+
+	approve_drain(MODEL_FEATURE_LEVEL);
+	run(STEP_MS);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_RUNNING);
+	begin_entry(&entry, ENTRY_NODE_DRAIN, "drain");
+	entry.measured_index = model_meta(door.model)->applied_index;
+	entry.measured_ms = door.now_ms;
+	(void)entry_add_target(&entry, "n3");
+	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
+	(void)entry_add_fact(&entry, FACT_COPIES_ELSEWHERE, "big", 1);
+	shared_propose(&door.members[0], &entry, expect_ok, NULL);
+	healer_look(&healer, door.now_ms);
+	door_commit();
+	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_NONE);
+	run(3000);
+	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_NONE);
+	CU_ASSERT_STRING_EQUAL(plan_at(0)->end_reason, "withdrawn: G1 "
+	    "min-ready: a model would lose its last ready replica");
+	end();
+}
+
+static void
+a_fault_shows_the_plan_of_another_class(void)
+{
+	size_t i;
+
+	begin(MODEL_FEATURE_LEVEL);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	find(FAULT_NODE_OVERHEAT, "n2", "");
+	find(FAULT_DISK_FULL, "n2", "/");
+	run(5000);
+	for (i = 0; i < 2; i++)
+		CU_ASSERT_PTR_EQUAL(cover_find_shown(door.model, model_fault_of(
+		    door.model, standing[1][i].class, "n2",
+		    standing[1][i].place.device)), plan_at(0));
+	CU_ASSERT_PTR_NULL(cover_find_shown(door.model,
+	    model_fault_of(door.model, FAULT_DISK_FULL, "n2", "/")));
+	end();
+}
+
+static void
+a_guard_explains_itself_with_units(void)
+{
+	static const struct {
+		struct guard_answer	 answer;
+		const char		*text;
+	} cases[] = {
+		{ { GUARD_BUDGET, 64, 0 },
+		    "G2 budget: plan 64 has locked the node or backend" },
+		{ { GUARD_BUDGET, 1, 1 },
+		    "G2 budget: 1 disruptive plan already running (limit 1)" },
+		{ { GUARD_PACE, 0, 24339 },
+		    "G3 pace: waiting 25 s after a failed repair" },
+		{ { GUARD_FRESH, INT64_MAX, 30000 },
+		    "G11 fresh: the node has sent no evidence" },
+		{ { GUARD_LOAD, 1250, 1000 }, "G14 load: the other backends "
+		    "would run at 125% load (limit 100%)" },
+	};
+	const struct guard_kind *guard;
+	char text[OBSTACLE_BYTES];
+	size_t i;
+
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		obstacle_format(&cases[i].answer, text);
+		CU_ASSERT_STRING_EQUAL(text, cases[i].text);
+	}
+	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
+		obstacle_format(&(struct guard_answer){ guard->number, 2, 3 },
+		    text);
+		CU_ASSERT_PTR_NULL(strstr(text, "the guard measured"));
+	}
+}
+
+static const struct suite_test tests[] = {
+	{ "a rollback takes the credit back",
+	    a_rollback_takes_the_credit_back },
+	{ "a rollback before the verdict counts too",
+	    a_rollback_before_the_verdict_counts_too },
+	{ "a drain that is ended after the repair has helped",
+	    a_drain_that_is_ended_after_the_repair_has_helped },
+	{ "an older voter keeps the old verdict",
+	    an_older_voter_keeps_the_old_verdict },
+	{ "a drain is judged by the requests of clients",
+	    a_drain_is_judged_by_the_requests_of_clients },
+	{ "a repair has not helped while requests fail",
+	    a_repair_has_not_helped_while_requests_fail },
+	{ "a response without tokens is progress",
+	    a_response_without_tokens_is_progress },
+	{ "an informational fault is never escalated",
+	    an_informational_fault_is_never_escalated },
+	{ "a plan that watches does not block a rollback",
+	    a_plan_that_watches_does_not_block_a_rollback },
+	{ "a crash is repaired while its cause awaits approval",
+	    a_crash_is_repaired_while_its_cause_awaits_approval },
+	{ "a drain plan may halve the slots of a model",
+	    a_drain_plan_may_halve_the_slots_of_a_model },
+	{ "a drain step yields to a concurrent drain",
+	    a_drain_step_yields_to_a_concurrent_drain },
+	{ "a fault shows the plan of another class",
+	    a_fault_shows_the_plan_of_another_class },
+	{ "a guard explains itself with units",
+	    a_guard_explains_itself_with_units },
+};
+
+SUITE_MAIN("core-healer_outcome", tests)
