@@ -26,7 +26,7 @@ add_library(drover-core-parts STATIC
 	heal/faults_foresight.c heal/healer_ask.c
 	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c
 	heal/healer_steps.c heal/inputs.c heal/pager.c heal/placer.c
-	heal/client_view.c heal/impact.c heal/plan_outlook.c
+	heal/client_view.c heal/evidence.c heal/impact.c heal/plan_outlook.c
 	heal/plan_rows.c heal/policies.c heal/predictions.c heal/repair.c
 	heal/tuner.c heal/tuner_offer.c heal/tuner_pool.c heal/tuner_shown.c
 	heal/step_route.c heal/variables.c heal/verify.c heal/watch.c

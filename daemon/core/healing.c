@@ -9,6 +9,7 @@
 
 #include "config/backend_kind.h"
 #include "core/core.h"
+#include "core/heal/evidence.h"
 #include "core/notify/notify.h"
 #include "core/sample/router_progress.h"
 #include "core/sample/scrubber.h"
@@ -88,6 +89,18 @@ want_canary(void *context, const char *wanted)
 		backends_models(&core->backends,
 		    core->backends.statuses[i].name);
 	}
+}
+
+static void
+observe(void *context, const char *target, const char *model,
+    struct precondition_evidence *evidence)
+{
+	const struct core *core = context;
+	const struct evidence_source source = { core->faults,
+		core->backends.statuses, core->backends.shown,
+		core->healer.rows.routes, core->name };
+
+	evidence_collect(evidence, &source, target, model);
 }
 
 /*
@@ -221,7 +234,7 @@ healing_start(struct core *core)
 {
 	const struct step_route_calls calls = { .leads = leads,
 		.heard = heard, .canary = want_canary,
-		.changed = on_models_changed,
+		.changed = on_models_changed, .observe = observe,
 		.pass = pass_step, .context = core };
 
 	start_faults(core);

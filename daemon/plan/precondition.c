@@ -49,10 +49,9 @@ precondition_holds(enum precondition precondition, const char *operation,
 	bool unloads = strcmp(operation,
 	    operation_find(OPERATION_MODEL_UNLOAD)->name) == 0;
 
-	if (precondition == PRECONDITION_NONE || evidence->backend_hung ||
-	    (evidence->model_hung && unloads))
+	if (precondition == PRECONDITION_NONE || (evidence->proven && unloads))
 		return true;
-	if (precondition != PRECONDITION_IDLE && !evidence->model_hung) {
+	if (precondition != PRECONDITION_IDLE && !evidence->proven) {
 		snprintf(reason, size, "%s", evidence->doubt);
 		return false;
 	}

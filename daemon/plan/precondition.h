@@ -18,19 +18,21 @@
  */
 #define PRECONDITION_FAILED	40
 
-/* These numbers are sent between nodes. */
+/*
+ * Both preconditions also require that the step cuts no request that could
+ * still finish.  The numbers are sent between nodes.
+ */
 enum precondition {
 	PRECONDITION_NONE = 0,
 	PRECONDITION_HUNG = 1,	/* proven to be dead or hung */
-	PRECONDITION_IDLE = 2	/* that, or no request is in flight */
+	PRECONDITION_IDLE = 2	/* no proof is needed */
 };
 
 /* What the backend's node observes just before the step. */
 struct precondition_evidence {
-	bool		 backend_hung;
-	bool		 model_hung;	/* the model that the fault names */
-	const char	*doubt;		/* why there is no proof */
-	double		 in_flight;	/* NaN if unknown */
+	bool	proven;		/* the backend or the model is dead or hung */
+	char	doubt[192];	/* otherwise, why there is no proof */
+	double	in_flight;	/* requests that could finish; NaN if unknown */
 };
 
 /* Return whether a fault of this class claims that the backend is stalled. */

@@ -66,11 +66,38 @@ step_route_stop(struct step_route *route)
 	effector_link_stop(&route->link);
 }
 
+/*
+ * Hand a step to the effector if its precondition holds.  The leader sends the
+ * precondition in the code of a dispatch, and the hung model in its text.
+ */
+static void
+dispatch(struct step_route *route, const struct effector_message *message)
+{
+	struct effector_message copy = *message;
+	struct precondition_evidence evidence = { .doubt = "" };
+
+	copy.code = 0;
+	copy.text[0] = '\0';
+	if (message->code != PRECONDITION_NONE)
+		route->calls.observe(route->calls.context, message->target,
+		    message->text, &evidence);
+	if (precondition_holds((enum precondition)message->code, message->op,
+	    &evidence, copy.text, sizeof(copy.text))) {
+		effector_link_send(&route->link, &copy);
+		return;
+	}
+	copy.type = EFFECTOR_RESULT;
+	copy.code = PRECONDITION_FAILED;
+	heard(route, &copy);
+}
+
 static void
 take_here(struct step_route *route, const struct effector_message *message)
 {
 	if (message->type == EFFECTOR_CANARY)
 		route->calls.canary(route->calls.context, message->target);
+	else if (message->type == EFFECTOR_DISPATCH)
+		dispatch(route, message);
 	else
 		effector_link_send(&route->link, message);
 }

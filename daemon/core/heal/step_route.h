@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "core/heal/effector_link.h"
+#include "plan/precondition.h"
 
 struct step_route_calls {
 	/* Does this node lead? */
@@ -22,6 +23,9 @@ struct step_route_calls {
 	void	(*canary)(void *context, const char *target);
 	/* The models of one have changed. */
 	void	(*changed)(void *context, const char *target);
+	/* Observe a backend of this node; model may be "". */
+	void	(*observe)(void *context, const char *target, const char *model,
+		    struct precondition_evidence *evidence);
 	/* To another node, NULL: to who leads, for its step_route_take().
 	   NULL: there is no other. */
 	void	(*pass)(void *context, const char *node, const void *bytes,

@@ -47,11 +47,14 @@ foreach(subject leader_tasks_nodes healer healer_ask tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
-foreach(subject healer_plans healer_outcome)
+foreach(subject healer_plans healer_outcome healer_withdraw)
 	drover_unit_test(core-${subject}
 		SOURCES ${subject}-test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
+target_link_options(test-core-healer_withdraw PRIVATE
+	-Wl,--wrap=effector_link_send,--wrap=faults_prove_hang
+	-Wl,--wrap=faults_model_is_hung)
 target_link_options(test-core-tuner PRIVATE -Wl,--wrap=tuned_read)
 drover_unit_test(core-health-matrix SOURCES health_matrix_test.c virtual_server.c
 	LIBS drover-core-parts)

@@ -1,0 +1,53 @@
+#include "core/heal/evidence.h"
+
+#include <math.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+/* Count the routed requests for those models of a backend that do not hang. */
+static double
+count_healthy_requests(const struct evidence_source *source,
+    const char *backend)
+{
+	const struct drover_route_row *route;
+	double count = 0;
+	size_t slot;
+
+	for (slot = 0; slot < source->routes->slots; slot++) {
+		route = (const void *)source->routes->rows[slot].row;
+		if (route != NULL && strcmp(route->node, source->node) == 0 &&
+		    strcmp(route->backend, backend) == 0 &&
+		    !faults_model_is_hung(source->faults, backend,
+		    route->model))
+			count += fmax(route->in_flight, 0);
+	}
+	return count;
+}
+
+void
+evidence_collect(struct precondition_evidence *evidence,
+    const struct evidence_source *source, const char *target, const char *model)
+{
+	const struct backend_status *status = source->backends;
+	const char *slash = strchr(target, '/');
+	bool down = false;
+	size_t i;
+
+	*evidence = (struct precondition_evidence){
+	    .doubt = "there is no proof that the backend hangs" };
+	for (i = 0; i < source->backend_count; i++, status++) {
+		if (slash != NULL && strcmp(status->name, slash + 1) != 0)
+			continue;
+		evidence->in_flight += status->value[BACKEND_METRIC_in_flight];
+		down = status->state == DROVER_BACKEND_STATE_DOWN;
+	}
+	if (slash == NULL || source->faults == NULL ||
+	    !faults_prove_hang(source->faults, slash + 1, model,
+	    evidence->doubt, sizeof(evidence->doubt)))
+		return;
+	evidence->proven = true;
+	/* The proof may concern only one engine of several. */
+	evidence->in_flight = down ? 0 :
+	    count_healthy_requests(source, slash + 1);
+}

@@ -1,0 +1,24 @@
+/* What a node knows about its own backend just before a destructive step. */
+#ifndef DROVER_CORE_EVIDENCE_H
+#define DROVER_CORE_EVIDENCE_H
+
+#include "core/heal/faults.h"
+#include "plan/precondition.h"
+
+struct evidence_source {
+	const struct faults		*faults;	/* may be NULL */
+	const struct backend_status	*backends;
+	size_t				 backend_count;
+	const struct table_image	*routes;
+	const char			*node;
+};
+
+/*
+ * Collect the evidence for a target from the latest sample.  A node as target
+ * stands for all its backends.  model may be "".  Call from the core's loop.
+ */
+void	evidence_collect(struct precondition_evidence *evidence,
+	    const struct evidence_source *source, const char *target,
+	    const char *model);
+
+#endif

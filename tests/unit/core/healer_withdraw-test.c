@@ -1,0 +1,430 @@
+/*
+ * Steps that kill running work, from the leader through the step route of the
+ * backend's node to an effector that does as it is told.  Time is virtual.
+ */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/evidence.h"
+#include "core/heal/impact.h"
+#include "core/heal/step_route.h"
+#include "rules/fault.h"
+#include "rules/plan_work.h"
+#include "tests/unit/core/door.h"
+#include "tests/unit/core/plan_fixture.h"
+#include "tests/unit/core/rows.h"
+#include "tests/unit/suite.h"
+
+#define DOUBT	"a is running and is not hung"
+
+static struct step_route route;
+static struct table_image routes;
+static struct faults *detectors;
+static struct backend_status status = { .name = "a" };
+static bool hung;	/* the model "big", with proof */
+static struct effector_message reply, dispatched;
+static bool has_reply;
+static int effects;
+
+void	__wrap_effector_link_send(struct effector_link *link,
+	    const struct effector_message *message);
+bool	__wrap_faults_prove_hang(const struct faults *faults,
+	    const char *backend, const char *model, char *reason, size_t size);
+bool	__wrap_faults_model_is_hung(const struct faults *faults,
+	    const char *backend, const char *model);
+
+void
+__wrap_effector_link_send(struct effector_link *link,
+    const struct effector_message *message)
+{
+	(void)link;
+	if (message->type != EFFECTOR_DISPATCH &&
+	    message->type != EFFECTOR_BEGUN)
+		return;
+	reply = *message;
+	reply.type = message->type == EFFECTOR_BEGUN ? EFFECTOR_RESULT :
+	    EFFECTOR_BEGIN;
+	has_reply = true;
+	effects += message->type == EFFECTOR_BEGUN;
+}
+
+static void
+send_to_node(void *context, const char *node,
+    const struct effector_message *message)
+{
+	(void)context;
+	if (message->type == EFFECTOR_DISPATCH)
+		dispatched = *message;
+	if (message->type != EFFECTOR_CANARY)
+		step_route_send(&route, node, message);
+}
+
+static bool
+leads(void *context)
+{
+	(void)context;
+	return true;
+}
+
+static void
+heard(void *context, const char *node, const struct effector_message *message)
+{
+	(void)context;
+	healer_heard(&healer, node, message);
+}
+
+bool
+__wrap_faults_prove_hang(const struct faults *faults, const char *backend,
+    const char *model, char *reason, size_t size)
+{
+	(void)faults;
+	(void)model;
+	CU_ASSERT_STRING_EQUAL(backend, "a");
+	snprintf(reason, size, DOUBT);
+	return hung;
+}
+
+bool
+__wrap_faults_model_is_hung(const struct faults *faults, const char *backend,
+    const char *model)
+{
+	(void)faults;
+	(void)backend;
+	return hung && strcmp(model, "big") == 0;
+}
+
+static void
+observe(void *context, const char *target, const char *model,
+    struct precondition_evidence *evidence)
+{
+	const struct evidence_source source = { detectors, &status, 1, &routes,
+		"n2" };
+
+	(void)context;
+	evidence_collect(evidence, &source, target, model);
+}
+
+/* Have the router of n2 report one request in flight for a model. */
+static void
+route_request(const char *model)
+{
+	struct drover_route_row row = { .node = "n2", .backend = "a",
+		.in_flight = 1 };
+
+	snprintf(row.model, sizeof(row.model), "%s", model);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
+}
+
+static int
+carry_out(void *context, const struct row_step *step, char text[257])
+{
+	(void)context;
+	return tuner_settle(healer.tuner, step, text);
+}
+
+static void
+publish_in_flight(double count)
+{
+	healer_forget_rows(&healer);
+	table_image_begin(&backends);
+	rows_name_backend(&backends, "n2", "a", DROVER_BACKEND_STATE_UP, 4,
+	    count, count);
+	table_image_end(&backends, NULL, NULL);
+	status.value[BACKEND_METRIC_in_flight] = count;
+}
+
+static void
+set_up(int64_t level)
+{
+	begin(level);
+	begin_image(&routes, DROVER_TABLE_ROUTE);
+	healer.tuner = tuner_new(&healer, &(struct tuner_tables){
+	    .routes = &routes }, NULL);
+	healer.calls.send = send_to_node;
+	healer.calls.carry_out = carry_out;
+	route = (struct step_route){ .node = "n2", .calls = { .leads = leads,
+		.heard = heard, .observe = observe } };
+	detectors = faults_new("n2");
+	hung = false;
+	status.value[BACKEND_METRIC_in_flight] = 0;
+	has_reply = false;
+	effects = 0;
+}
+
+static void
+tear_down(void)
+{
+	faults_free(detectors);
+	tuner_free(healer.tuner);
+	table_image_free(&routes);
+	end();
+}
+
+static void
+advance(int64_t span_ms)
+{
+	for (; span_ms > 0; span_ms -= STEP_MS) {
+		run(STEP_MS);
+		if (!has_reply)
+			continue;
+		has_reply = false;
+		healer_heard(&healer, "n2", &reply);
+		door_commit();
+	}
+}
+
+static void
+approve_restart(enum fault_class class)
+{
+	find(class, "n2/a", "");
+	advance(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_BACKEND_RESTART);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+}
+
+static void
+check_withdrawn(const char *reason)
+{
+	const struct row_plan *plan = plan_at(0);
+	const struct row_arm *arm = model_arm(door.model, plan->class,
+	    plan->strategy);
+
+	CU_ASSERT_EQUAL(effects, 0);
+	CU_ASSERT_FALSE(plan_is_live(plan->state));
+	CU_ASSERT_TRUE(plan_is_withdrawn(plan));
+	CU_ASSERT_PTR_NOT_NULL(strstr(plan->end_reason, reason));
+	CU_ASSERT_TRUE(arm == NULL || arm->tried == 0);
+	CU_ASSERT_PTR_NULL(model_curb(door.model, "n2/a"));
+	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_NONE);
+	CU_ASSERT_NOT_EQUAL(model_fault(door.model, plan->fault)->state,
+	    FAULT_STATE_ESCALATED);
+}
+
+static void
+an_approved_restart_needs_proof(void)
+{
+	int64_t level;
+
+	for (level = MODEL_FEATURE_ATTEMPTS; level <= MODEL_FEATURE_LEVEL;
+	    level++) {
+		set_up(level);
+		approve_restart(FAULT_BACKEND_STUCK);
+		advance(8000);
+		check_withdrawn(DOUBT);
+		tear_down();
+	}
+}
+
+static void
+a_proven_hang_is_restarted_despite_requests(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(3);
+	route_request("big");
+	hung = true;
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(8000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+a_hung_model_does_not_cut_other_requests(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(2);
+	hung = true;
+	route_request("big");
+	route_request("small");
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(8000);
+	check_withdrawn("would cut 1 request in flight");
+	tear_down();
+}
+
+static void
+a_fault_that_clears_during_the_plan_withdraws_it(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(1000);
+	findings[1].standing_count = 0;
+	findings[1].revision++;
+	advance(20000);
+	check_withdrawn("the backend has recovered");
+	tear_down();
+}
+
+static void
+a_withdrawn_restart_is_retried_with_backoff(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	find(FAULT_BACKEND_CRASH, "n2/a", "");
+	advance(300000);
+	check_withdrawn(DOUBT);
+	/* That is more than the repair budget, and far fewer than without. */
+	CU_ASSERT_EQUAL(count_plans(), 5);
+	hung = true;
+	advance(60000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+a_late_copy_of_a_dispatch_withdraws_nothing(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	hung = true;
+	approve_restart(FAULT_BACKEND_STUCK);
+	while (effects == 0 && plan_is_live(plan_at(0)->state))
+		advance(STEP_MS);
+	hung = false;
+	step_route_send(&route, "n2", &dispatched);
+	advance(4000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_VERIFYING);
+	tear_down();
+}
+
+static void
+a_working_backend_finishes_its_requests_first(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(2);
+	approve_restart(FAULT_BACKEND_SLOW);
+	advance(120000);
+	CU_ASSERT_EQUAL(effects, 0);
+	publish_in_flight(0);
+	advance(8000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+requests_that_never_finish_withdraw_the_restart(void)
+{
+	static const enum fault_class classes[] = { FAULT_BACKEND_SLOW,
+		FAULT_BACKEND_BADOUTPUT };
+	size_t i;
+
+	for (i = 0; i < 2; i++) {
+		set_up(MODEL_FEATURE_LEVEL);
+		publish_in_flight(2);
+		approve_restart(classes[i]);
+		advance(630000);
+		check_withdrawn("still has requests in flight after 600 s");
+		tear_down();
+	}
+}
+
+static void
+the_node_checks_for_requests_once_more(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	status.value[BACKEND_METRIC_in_flight] = 2;
+	approve_restart(FAULT_BACKEND_SLOW);
+	advance(15000);
+	check_withdrawn("backend.restart would cut 2 requests in flight");
+	tear_down();
+	set_up(MODEL_FEATURE_LEVEL);
+	status.value[BACKEND_METRIC_in_flight] = NAN;
+	approve_restart(FAULT_BACKEND_SLOW);
+	advance(15000);
+	check_withdrawn("cannot tell whether requests are in flight");
+	tear_down();
+}
+
+static void
+a_drain_that_times_out_returns_the_node(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	drain_end = DRAIN_LATE;
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	advance(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_DRAIN);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	advance(8000);
+	check_withdrawn("n2 still has requests in flight after 300 s");
+	tear_down();
+}
+
+static void
+only_steps_that_kill_work_have_a_precondition(void)
+{
+	static const struct {
+		int64_t			 class, operation, undo_of;
+		const char		*argument;
+		enum precondition	 expected;
+	} cases[] = {
+		{ 0, OPERATION_BACKEND_RESTART, 0, "", PRECONDITION_NONE },
+		{ FAULT_BACKEND_STUCK, OPERATION_MODEL_UNLOAD, 0,
+		    "big" PLAN_BY_FORCE, PRECONDITION_HUNG },
+		{ FAULT_NODE_MEM, OPERATION_MODEL_UNLOAD, 0, "big",
+		    PRECONDITION_NONE },
+		{ FAULT_GPU_VRAMLEAK, OPERATION_BACKEND_RESTART, 0, "",
+		    PRECONDITION_IDLE },
+		{ FAULT_TUNE_TRIAL, OPERATION_TUNE_TRY, 0, "parallel=2",
+		    PRECONDITION_IDLE },
+		{ FAULT_TUNE_TRIAL, OPERATION_TUNE_UNDO, 1, "parallel=2",
+		    PRECONDITION_NONE },
+	};
+	struct row_step step = { .n = 0 };
+	size_t i;
+
+	set_up(MODEL_FEATURE_LEVEL);
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		step.operation = cases[i].operation;
+		step.undo_of = cases[i].undo_of;
+		snprintf(step.argument, sizeof(step.argument), "%s",
+		    cases[i].argument);
+		CU_ASSERT_EQUAL(precondition_of(door.model, &(struct row_plan){
+		    .class = cases[i].class }, &step), cases[i].expected);
+	}
+	tear_down();
+}
+
+static void
+the_preview_of_a_requested_restart_counts_requests(void)
+{
+	json_t *preview;
+
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(3);
+	preview = impact_preview(&healer, door.model, &(struct row_plan){
+	    .target = "n2/a", .strategy = STRATEGY_BACKEND_RESTART });
+	CU_ASSERT_EQUAL(json_integer_value(json_object_get(preview,
+	    "requests")), 3);
+	json_decref(preview);
+	tear_down();
+}
+
+static const struct suite_test tests[] = {
+	{ "an approved restart needs proof",
+	    an_approved_restart_needs_proof },
+	{ "a proven hang is restarted despite requests",
+	    a_proven_hang_is_restarted_despite_requests },
+	{ "a hung model does not cut other requests",
+	    a_hung_model_does_not_cut_other_requests },
+	{ "a fault that clears during the plan withdraws it",
+	    a_fault_that_clears_during_the_plan_withdraws_it },
+	{ "a withdrawn restart is retried with backoff",
+	    a_withdrawn_restart_is_retried_with_backoff },
+	{ "a late copy of a dispatch withdraws nothing",
+	    a_late_copy_of_a_dispatch_withdraws_nothing },
+	{ "a working backend finishes its requests first",
+	    a_working_backend_finishes_its_requests_first },
+	{ "requests that never finish withdraw the restart",
+	    requests_that_never_finish_withdraw_the_restart },
+	{ "the node checks for requests once more",
+	    the_node_checks_for_requests_once_more },
+	{ "a drain that times out returns the node",
+	    a_drain_that_times_out_returns_the_node },
+	{ "only steps that kill work have a precondition",
+	    only_steps_that_kill_work_have_a_precondition },
+	{ "the preview of a requested restart counts requests",
+	    the_preview_of_a_requested_restart_counts_requests },
+};
+
+SUITE_MAIN("core-healer_withdraw", tests)
