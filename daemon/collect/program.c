@@ -151,6 +151,18 @@ find_known(const char *path, const char *verb)
 	return NULL;
 }
 
+static bool
+is_distributed(const struct program_line *line)
+{
+	const char *executor = program_line_option(line,
+	    "--distributed-executor-backend");
+	const char *nodes = program_line_option(line, "--nnodes");
+
+	return program_line_option(line, "--rpc") != NULL ||
+	    (executor != NULL && strcmp(executor, "ray") == 0) ||
+	    (nodes != NULL && strcmp(nodes, "1") != 0);
+}
+
 struct program_info
 program_classify(const struct program_line *line, const char *executable)
 {
@@ -170,6 +182,7 @@ program_classify(const struct program_line *line, const char *executable)
 	program.role = known->role;
 	program.kind = known->kind;
 	program.default_port = known->default_port;
+	program.distributed = is_distributed(line);
 	program.port = program_parse_port(program_line_option(line, "--port"));
 	return program;
 }

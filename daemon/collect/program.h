@@ -26,6 +26,8 @@ struct program_info {
 	enum drover_backend_kind kind;
 	uint16_t		 port;		/* from --port, or 0 */
 	uint16_t		 default_port;
+	/* Part of its work is done by processes that it did not start. */
+	bool			 distributed;
 };
 
 /* A command line.  Each argument is followed by a NUL. */

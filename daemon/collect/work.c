@@ -362,7 +362,7 @@ sample_members(struct work *work, const struct work_question *question,
 {
 	struct process_stat process;
 	struct work_member *member;
-	bool all = true;
+	bool all = true, distributed = false;
 	size_t i;
 
 	memset(report, 0, sizeof(*report));
@@ -376,6 +376,7 @@ sample_members(struct work *work, const struct work_question *question,
 			continue;
 		}
 		report->seen = true;
+		distributed |= member->program.distributed;
 		if (process.state == 'T' || process.state == 't')
 			add_stopped(report, &process);
 		*cpu_s += cpu_seconds(&process);
@@ -384,7 +385,8 @@ sample_members(struct work *work, const struct work_question *question,
 		else if (question->in_doubt)
 			sample_front_end(work, &process, question, report);
 	}
-	report->identified = report->seen && work->server != 0;
+	/* Such a server is idle while it waits for its workers. */
+	report->identified = report->seen && work->server != 0 && !distributed;
 	report->may_use_gpu = !report->identified || work->may_use_gpu;
 	return all;
 }

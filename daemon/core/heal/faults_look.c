@@ -337,6 +337,9 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 		row.hang = &hang;
 		if (hang.processes.on_gpu)
 			read_clocks(seen, &row);
+		/* Workers that drover cannot see may be using the GPU. */
+		hang.processes.on_gpu |= seen->gpu_count > 0 &&
+		    isnan(status->value[BACKEND_METRIC_memory_gpu]);
 	}
 	target_of_backend(object, faults->node, status->name);
 	looked = step(faults, &subject, status->value, NAN);

@@ -249,6 +249,11 @@ command_lines_are_classified(void)
 	}
 	line = make_line("link --port 1 --port=81");
 	CU_ASSERT_EQUAL(program_classify(&line, "/llama-server").port, 81);
+	CU_ASSERT_FALSE(program_classify(&line, "/llama-server").distributed);
+	line = make_line("llama-server --rpc 192.0.2.1:50052");
+	CU_ASSERT_TRUE(program_classify(&line, "").distributed);
+	line = make_line("vllm serve m --distributed-executor-backend=ray");
+	CU_ASSERT_TRUE(program_classify(&line, "").distributed);
 }
 
 static struct forwarder
