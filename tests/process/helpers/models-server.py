@@ -4,8 +4,8 @@
 models-server.py PORTS COUNT...: the server with the number I, from 1 on, has
 the models mI-1 to mI-COUNT; their ports go to the file PORTS, one a line.
 COUNT@PORT is one at that port.
-Each answers in two lines, with its own number; asked for "trouble", it ends the
-connection.  While the file PORTS.unloadable exists, m1-1 cannot be loaded,
+Each answers in two lines, with its own number; asked for "trouble", it ends
+the connection.  While the file PORTS.unloadable exists, m1-1 cannot be loaded,
 and each attempt adds a line to that file.
 """
 import http.server
