@@ -22,7 +22,10 @@ llama_parse_health(const char *body, size_t length)
 	return error;
 }
 
-/* {"error":{"message":TEXT}} of llama-server, {"error":TEXT} of Ollama. */
+/*
+ * llama-server and vLLM send {"error":{"message":TEXT}}, Ollama sends
+ * {"error":TEXT} and SGLang sends {"object":"error","message":TEXT}.
+ */
 void
 llama_parse_error(const char *body, size_t length, char *message,
     size_t size)
@@ -33,6 +36,8 @@ llama_parse_error(const char *body, size_t length, char *message,
 	    size);
 	if (message[0] == '\0')
 		backend_json_text(root, "error", message, size);
+	if (message[0] == '\0')
+		backend_json_text(root, "message", message, size);
 	json_decref(root);
 }
 
@@ -148,15 +153,22 @@ llama_model_state(const json_t *entry)
 	    DROVER_MODEL_STATE_STORED;
 }
 
-/* A model without an alias is named by its path. */
+/*
+ * A llama-server names a model without an alias by its path, and accepts any
+ * name.  The router passes the lists of other servers through here as well.
+ * Those need the whole id, even if it is a path.
+ */
 static void
 take_name(struct backend_model *model, const json_t *entry)
 {
-	char id[1024];
+	char id[1024], owner[16];
 	const char *name = id;
 
 	backend_json_text(entry, "id", id, sizeof(id));
-	if (id[0] == '/' && strrchr(id, '/')[1] != '\0')
+	backend_json_text(entry, "owned_by", owner, sizeof(owner));
+	if (id[0] == '/' && strrchr(id, '/')[1] != '\0' &&
+	    (strcmp(owner, "llamacpp") == 0 ||
+	    (owner[0] == '\0' && json_object_get(entry, "meta") != NULL)))
 		name = strrchr(id, '/') + 1;
 	backend_text_clean(model->name, sizeof(model->name), name,
 	    strlen(name));
@@ -173,7 +185,9 @@ take_model(struct backend_model *model, const json_t *entry)
 	format_parameters(model->parameters, sizeof(model->parameters),
 	    backend_json_amount(meta, "n_params"));
 	if (model->state == DROVER_MODEL_STATE_LOADED)
-		model->context_tokens = backend_json_amount(meta, "n_ctx");
+		model->context_tokens = meta != NULL ?
+		    backend_json_amount(meta, "n_ctx") :
+		    backend_json_amount(entry, "max_model_len");
 }
 
 int

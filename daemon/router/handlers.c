@@ -14,6 +14,7 @@
 #include "router/digests.h"
 #include "router/places.h"
 #include "router/transfers.h"
+#include "schedule/model_name.h"
 #include "schedule/name.h"
 #include "shm/clock.h"
 
@@ -194,6 +195,30 @@ handlers_only_model(struct handlers *handlers, unsigned int kinds,
 		memcpy(model, only, SCHEDULE_MODEL_BYTES);
 	uv_mutex_unlock(&handlers->mutex);
 	return only != NULL;
+}
+
+bool
+handlers_served_name(struct handlers *handlers, const char *model,
+    char name[SCHEDULE_MODEL_BYTES])
+{
+	const struct catalog *catalog = &handlers->catalog;
+	const struct catalog_model *one;
+	bool found = false;
+	size_t i;
+
+	uv_mutex_lock(&handlers->mutex);
+	for (i = 0; i < catalog->model_count; i++) {
+		one = &catalog->models[i];
+		if (catalog->backends[one->backend].kind == SCHEDULE_OLLAMA ||
+		    !model_name_same(one->name, model))
+			continue;
+		/* Of several spellings, prefer the one that the client used. */
+		if (!found || strcmp(one->name, model) == 0)
+			memcpy(name, one->name, SCHEDULE_MODEL_BYTES);
+		found = true;
+	}
+	uv_mutex_unlock(&handlers->mutex);
+	return found;
 }
 
 bool

@@ -47,6 +47,12 @@ enum drover_backend_kind handlers_server(struct handlers *handlers,
 	    const struct ask_target *target);
 /* Does any backend answer? */
 bool	handlers_serve(struct handlers *handlers);
+/*
+ * Copy the exact name under which a server other than Ollama lists the model.
+ * Returns false if there is no such server.
+ */
+bool	handlers_served_name(struct handlers *handlers, const char *model,
+	    char name[SCHEDULE_MODEL_BYTES]);
 /* As catalog_only(); false: model stays as it is. */
 bool	handlers_only_model(struct handlers *handlers, unsigned int kinds,
 	    char model[SCHEDULE_MODEL_BYTES]);

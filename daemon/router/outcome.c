@@ -13,10 +13,20 @@
 static bool
 find_error(const char *body, size_t length, struct json_part *error)
 {
-	static const char *const names[] = { "error" };
+	static const char *const names[] = { "error", "object" };
+	const struct json_part whole = { body, length };
+	struct json_part values[2];
+	char object[8];
 
-	return json_members((struct json_part){ body, length }, names, error,
-	    1, NULL) == 0 && !json_part_none(*error);
+	if (json_members(whole, names, values, 2, NULL) != 0)
+		return false;
+	*error = values[0];
+	/* In a response of SGLang the whole object is the error. */
+	if (json_part_none(*error) && !json_part_none(values[1]) &&
+	    json_part_text(values[1], object, sizeof(object)) > 0 &&
+	    strcmp(object, "error") == 0)
+		*error = whole;
+	return !json_part_none(*error);
 }
 
 bool

@@ -301,6 +301,8 @@ take_choice(struct translation *translation, const json_t *choice)
 	take_words(translation, delta != NULL ?
 	    json_object_get(delta, "content") :
 	    json_object_get(choice, "text"),
+	    json_is_string(json_object_get(delta, "reasoning")) ?
+	    json_object_get(delta, "reasoning") :
 	    json_object_get(delta, "reasoning_content"));
 	json_array_foreach(json_object_get(delta, "tool_calls"), i, call)
 		translate_call_part(translation->calls, call);

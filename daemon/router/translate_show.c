@@ -25,11 +25,15 @@ number_of(const json_t *object, const char *name)
 
 /* Of one request: what it was trained with does not help who gets less. */
 static json_int_t
-context_of(const json_t *meta, const json_t *props)
+context_of(const json_t *entry, const json_t *props)
 {
+	const json_t *meta = json_object_get(entry, "meta");
 	json_int_t trained = number_of(meta, "n_ctx_train");
 	json_int_t given = number_of(meta, "n_ctx");
 
+	/* vLLM and SGLang */
+	if (given == 0)
+		given = number_of(entry, "max_model_len");
 	if (given == 0)
 		given = number_of(json_object_get(props,
 		    "default_generation_settings"), "n_ctx");
@@ -45,14 +49,15 @@ add_number(json_t *to, const char *name, json_int_t number)
 }
 
 static json_t *
-info_of(const json_t *meta, const json_t *props)
+info_of(const json_t *entry, const json_t *props)
 {
+	const json_t *meta = json_object_get(entry, "meta");
 	json_t *info = json_pack("{s:s}", "general.architecture",
 	    ARCHITECTURE);
 
 	add_number(info, "general.parameter_count", number_of(meta,
 	    "n_params"));
-	add_number(info, ARCHITECTURE ".context_length", context_of(meta,
+	add_number(info, ARCHITECTURE ".context_length", context_of(entry,
 	    props));
 	add_number(info, ARCHITECTURE ".embedding_length", number_of(meta,
 	    "n_embd"));
@@ -132,15 +137,14 @@ translate_show(const char *model, const struct show_told *told)
 	json_t *entries = merge_read(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    told->models, told->models_bytes);
 	const json_t *entry = merge_find(MERGE_MODELS, entries, model);
-	const json_t *meta = json_object_get(entry, "meta");
 	const char *template = json_string_value(json_object_get(props,
 	    "chat_template"));
 	const char *name = json_string_value(json_object_get(entry, "id"));
 	json_t *answer = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
-	    parameters_of(context_of(meta, props)), "template",
+	    parameters_of(context_of(entry, props)), "template",
 	    template != NULL ? template : "", "details",
 	    details_of(name != NULL ? name : "", told), "model_info",
-	    info_of(meta, props), "capabilities", abilities_of(props,
+	    info_of(entry, props), "capabilities", abilities_of(props,
 	    template, told->embeds));
 	char *text = answer == NULL ? NULL : json_dumps(answer, JSON_COMPACT);
 

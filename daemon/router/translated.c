@@ -4,8 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <jansson.h>
 #include <uv.h>
 
+#include "router/handlers.h"
+#include "router/json_scan.h"
 #include "router/translator.h"
 #include "router/request.h"
 #include "router/worker.h"
@@ -37,6 +40,36 @@ kinds_of(const struct exchange *exchange)
 	    SCHEDULE_ANY;
 }
 
+/*
+ * Ollama clients add ":latest" to a name and ignore its case.  vLLM compares
+ * names exactly, and SGLang takes a tag for a LoRA adapter.  Return the request
+ * with the name that the server lists, in place of text.
+ */
+static char *
+use_served_name(const struct exchange *exchange, char *text)
+{
+	static const char *const names[] = { "model" };
+	const struct json_part body = { text, strlen(text) };
+	char name[SCHEDULE_MODEL_BYTES], *quoted, *renamed;
+	struct json_part old;
+	json_t *string;
+
+	if (!handlers_served_name(worker_handlers(exchange->worker),
+	    exchange->model, name) || strcmp(name, exchange->model) == 0 ||
+	    json_members(body, names, &old, 1, NULL) != 0 || old.at == NULL)
+		return text;
+	string = json_string(name);
+	quoted = json_dumps(string, JSON_ENCODE_ANY);
+	if (quoted != NULL && asprintf(&renamed, "%.*s%s%s",
+	    (int)(old.at - text), text, quoted, old.at + old.length) >= 0) {
+		free(text);
+		text = renamed;
+	}
+	free(quoted);
+	json_decref(string);
+	return text;
+}
+
 /* text is taken; NULL: why says what is wrong. */
 static void
 forward(struct exchange *exchange, char *text, const char *why)
@@ -45,6 +78,7 @@ forward(struct exchange *exchange, char *text, const char *why)
 		exchange_refuse(exchange, 400, why);
 		return;
 	}
+	text = use_served_name(exchange, text);
 	exchange->ticket.kinds = kinds_of(exchange);
 	exchange_forward(exchange, text, strlen(text));
 }

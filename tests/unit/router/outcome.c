@@ -31,6 +31,10 @@ a_server_that_says_what_is_wrong_works(void)
 	CU_ASSERT_EQUAL(of_error(501, "{\"error\":{\"code\":501,\"message\":"
 	    "\"This server does not support embeddings.\"}}\n"),
 	    TICKET_UNABLE);
+	CU_ASSERT_EQUAL(of_error(503, "{\"object\":\"error\",\"message\":"
+	    "\"the queue is full\",\"code\":503}"), TICKET_BUSY);
+	CU_ASSERT_EQUAL(of_error(503, "{\"message\":\"no upstream\"}"),
+	    TICKET_FAILED);
 	CU_ASSERT_EQUAL(of_error(503, "{\"error\":{\"code\":503,\"message\":"
 	    "\"Loading model\"}}"), TICKET_BUSY);
 	CU_ASSERT_EQUAL(of_error(502, "<html>Bad Gateway</html>"),
