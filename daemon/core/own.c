@@ -37,16 +37,27 @@ worst_severity(struct core *core)
 	    core->backends.shown, core->name, holds));
 }
 
-/* What disk.clean would remove; what a hook would, only it knows. */
-static double
-garbage(const struct core *core, const struct drover_node_row *row)
+/* Publish what disk.clean would remove. */
+static void
+describe_cleanup(const struct core *core, struct drover_node_row *row)
 {
 	const struct waste_disk disk = { row->store_free_share,
 		condition_is_seen(&core->conditions.store_full) };
+	const struct waste_report report = waste_look(
+	    core->config->collect.model_store, core->options.state_directory,
+	    &disk, core->sample.boottime_ns / 1000000);
 
-	return repair_has_hook(core->config, "disk.clean") ? NAN :
-	    waste_look(core->config->collect.model_store, &disk,
-	    core->sample.boottime_ns / 1000000);
+	row->garbage = NAN;
+	row->store_shared = report.shared;
+	if (repair_has_hook(core->config, "disk.clean"))
+		snprintf(row->cleanup, sizeof(row->cleanup), "runs the hook "
+		    "disk.clean: drover cannot tell which files it removes");
+	else if (report.known) {
+		row->garbage = (double)report.garbage.bytes;
+		if (report.garbage.files > 0)
+			garbage_format(&report.garbage, "removes", row->cleanup,
+			    sizeof(row->cleanup));
+	}
 }
 
 static int
@@ -71,7 +82,7 @@ name_node(struct core *core)
 	if (strlen(core->config->collect.model_store) <
 	    sizeof(row.model_store))
 		strcpy(row.model_store, core->config->collect.model_store);
-	row.garbage = garbage(core, &row);
+	describe_cleanup(core, &row);
 	if (cluster_is_joined(&core->cluster))
 		router_rows_address(core->cluster.about.address,
 		    core->config->router.peers, row.router,

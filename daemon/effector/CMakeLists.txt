@@ -3,7 +3,7 @@
 add_library(drover-effector-message STATIC blob_check.c garbage.c hook.c
 	manifests.c message.c spread_status.c tuned.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend-kind
-	drover-flight drover-rules PkgConfig::JANSSON)
+	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
 	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c
 	builtin_tune.c effect.c

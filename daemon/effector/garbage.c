@@ -14,8 +14,13 @@
 #include <jansson.h>
 
 #include "effector/manifests.h"
+#include "text/figure.h"
 
 #define PARTIAL_S	86400
+/* Ollama abbreviates digests to as many digits. */
+#define SHORT_DIGITS	12
+/* Space for " and N more". */
+#define MORE_BYTES	20
 
 struct clean {
 	json_t		*referred;	/* an object: digest -> true */
@@ -75,6 +80,30 @@ remove_file(int directory, const char *name, const struct stat *known)
 	return false;
 }
 
+static void
+add_file(struct garbage *found, const char *name, long long bytes)
+{
+	size_t prefix = strlen(BLOB_PREFIX), i;
+	struct garbage_file file = { .bytes = bytes }, smaller;
+	char *at;
+
+	snprintf(file.name, sizeof(file.name), "%.*s*%.20s",
+	    (int)(prefix + SHORT_DIGITS), name, name + prefix + BLOB_DIGITS);
+	/* The name ends up in JSON and on terminals. */
+	for (at = file.name; *at != '\0'; at++)
+		if (*at <= ' ' || *at > '~')
+			*at = '?';
+	for (i = 0; i < GARBAGE_NAMED; i++)
+		if (found->largest[i].name[0] == '\0' ||
+		    found->largest[i].bytes < file.bytes) {
+			smaller = found->largest[i];
+			found->largest[i] = file;
+			file = smaller;
+		}
+	found->bytes += bytes;
+	found->files++;
+}
+
 static int
 look_at_blobs(struct clean *clean, int store)
 {
@@ -93,8 +122,8 @@ look_at_blobs(struct clean *clean, int store)
 		    (clean->take_away &&
 		    !remove_file(fd, found->d_name, &status)))
 			continue;
-		clean->found->bytes += (long long)status.st_blocks * 512;
-		clean->found->files++;
+		add_file(clean->found, found->d_name,
+		    (long long)status.st_blocks * 512);
 	}
 	manifests_give_rights_back();
 	closedir(stream);
@@ -109,7 +138,7 @@ garbage_find(const char *store, bool take_away, struct garbage *found)
 	int fd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int error = fd == -1 ? -errno : clean.referred == NULL ? -ENOMEM : 0;
 
-	*found = (struct garbage){ 0, 0 };
+	*found = (struct garbage){ .files = 0 };
 	if (error == 0)
 		error = manifests_walk(fd, refer, &clean);
 	if (error == 0)
@@ -118,4 +147,31 @@ garbage_find(const char *store, bool take_away, struct garbage *found)
 		close(fd);
 	json_decref(clean.referred);
 	return error;
+}
+
+void
+garbage_format(const struct garbage *found, const char *verb, char *text,
+    size_t size)
+{
+	const struct garbage_file *file = found->largest;
+	char figure[FIGURE_BYTES], item[96];
+	size_t length;
+	long long i;
+
+	figure_short(figure, "bytes", false, (double)found->bytes);
+	length = (size_t)snprintf(text, size,
+	    "%s %lld file%s, %lld bytes (%.12s)", verb, found->files,
+	    found->files == 1 ? "" : "s", found->bytes, figure);
+	for (i = 0; i < found->files && i < GARBAGE_NAMED; i++, file++) {
+		figure_short(figure, "bytes", false, (double)file->bytes);
+		snprintf(item, sizeof(item), "%s %.47s (%.12s)",
+		    i == 0 ? ":" : ",", file->name, figure);
+		if (length + strlen(item) + MORE_BYTES > size)
+			break;
+		length += (size_t)snprintf(text + length, size - length, "%s",
+		    item);
+	}
+	if (i > 0 && i < found->files)
+		snprintf(text + length, size - length, " and %lld more",
+		    found->files - i);
 }

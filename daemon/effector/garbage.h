@@ -1,20 +1,38 @@
 /*
- * Files on a disk of models that nobody needs: blobs of an Ollama store that
- * no manifest refers to, downloads that nobody went on with for a day.  When
- * a manifest cannot be read there is none: it may refer to anything.
+ * Unused files in an Ollama model store: blobs that no manifest refers to, and
+ * partial downloads.  Files that were modified within a day are never garbage.
  */
 #ifndef DROVER_EFFECTOR_GARBAGE_H
 #define DROVER_EFFECTOR_GARBAGE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
-struct garbage {
-	long long	files;
+#define GARBAGE_NAMED	4
+
+struct garbage_file {
+	char		name[48];	/* the digest is abbreviated with "*" */
 	long long	bytes;
 };
 
-/* take_away false: only counts.  A negative errno. */
+struct garbage {
+	long long		files;
+	long long		bytes;		/* allocated on the disk */
+	struct garbage_file	largest[GARBAGE_NAMED];	/* largest first */
+};
+
+/*
+ * Find the garbage of a store, and remove it if take_away is true.  Returns 0
+ * or a negative errno.  If a manifest cannot be read, nothing is removed,
+ * because it may refer to any blob.
+ */
 int	garbage_find(const char *store, bool take_away,
 	    struct garbage *found);
+/*
+ * Write one line that starts with the verb, gives the totals and names as many
+ * of the largest files as fit.  size must be at least 96.
+ */
+void	garbage_format(const struct garbage *found, const char *verb,
+	    char *text, size_t size);
 
 #endif

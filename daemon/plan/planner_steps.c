@@ -209,7 +209,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 		if (asked->store[0] == '\0')
 			return "no directory of models is known";
 		return asked->store_clean ?
-		    "nothing there is to be removed" : NULL;
+		    "that file system has no unused model files" : NULL;
 	case STRATEGY_CONF_ROLLBACK:
 		return newest_setting(asked) == NULL ?
 		    "nothing was set within a day" : NULL;

@@ -136,6 +136,9 @@ void	healer_case(const struct healer *healer,
 /* healer_offers.c: and where its models could be served instead. */
 void	healer_offers(const struct healer *healer,
 	    struct planner_case *asked);
+/* Return true if disk.clean on the node, which may be NULL, could help. */
+bool	healer_can_clean(const struct service_node *node,
+	    const struct row_fault *fault);
 /* What a fault of that class takes from service, and what is left. */
 struct healer_weight {
 	int64_t	room_milli;	/* of the slots needed; -1: not known */

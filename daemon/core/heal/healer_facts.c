@@ -16,9 +16,6 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* A disk with so much room left is not the one that is full. */
-#define ROOM_PERCENT	25
-
 /* With the shared state that is asked about, which may be tried out only. */
 const struct service *
 healer_service(const struct healer *healer, const struct cluster_state *model)
@@ -281,15 +278,6 @@ case_of_placement(const struct table_image *models,
 	asked->backend.bytes = bytes;
 }
 
-/* Nothing to be removed, or there is room and another disk is full. */
-static bool
-is_clean(const struct drover_node_row *row, int64_t class)
-{
-	return row->sampled != 0 && (row->garbage == 0 ||
-	    (class == FAULT_DISK_FULL && !isnan(row->garbage) &&
-	    row->store_free_share >= ROOM_PERCENT));
-}
-
 static void
 add_bars(const struct healer *healer, struct planner_case *asked)
 {
@@ -341,8 +329,7 @@ healer_case(const struct healer *healer, const struct cluster_state *model,
 		.now_ms = shared_time_ms(healer->shared),
 		.seed = healer->node,
 		.store = store_of(healer, node),
-		.store_clean = node != NULL && is_clean(node->row,
-		    fault->class),
+		.store_clean = !healer_can_clean(node, fault),
 		.policy = policies_find(healer->config, kind == NULL ? "" :
 		    kind->name), .voter = quorum.votes,
 		.leads = quorum.leads && quorum.majority > 1,

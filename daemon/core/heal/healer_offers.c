@@ -1,9 +1,13 @@
-/* Which other backend could serve what a fault takes from service. */
+/*
+ * What the cluster can offer against a fault: other backends that could serve
+ * its models, and files that could be removed.
+ */
 #include <string.h>
 
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
+#include "rules/fault.h"
 
 /* Better is what has it in memory; then, what has more slots free. */
 static bool
@@ -68,4 +72,19 @@ healer_offers(const struct healer *healer, struct planner_case *asked)
 		if (offer.node != NULL)
 			asked->offers[asked->offer_count++] = offer;
 	}
+}
+
+bool
+healer_can_clean(const struct service_node *node, const struct row_fault *fault)
+{
+	/* Older nodes report only the number of bytes. */
+	if (node == NULL ||
+	    (node->row->cleanup[0] == '\0' && !(node->row->garbage > 0)))
+		return false;
+	if (fault->class != FAULT_DISK_FULL &&
+	    fault->class != FAULT_PREDICTED_DISK_FULL)
+		return true;
+	return strcmp(fault->device, "filesystem/models") == 0 ||
+	    (strcmp(fault->device, "filesystem/state") == 0 &&
+	    node->row->store_shared);
 }

@@ -10,6 +10,7 @@
 #include <drover/rows.h>
 
 #include "config/knob.h"
+#include "core/heal/plan_outlook.h"
 #include "core/serving/serving.h"
 #include "detect/fault.h"
 #include "rules/line.h"
@@ -114,6 +115,7 @@ is_affected(const struct impact_scope *scope,
 	    (scope->model != NULL && strcmp(replica->name, scope->model) != 0))
 		return false;
 	return replica->state == DROVER_MODEL_STATE_LOADED ||
+	    replica->state == DROVER_MODEL_STATE_LOADING ||
 	    (replica->state == DROVER_MODEL_STATE_STORED &&
 	    scope->node != NULL);
 }
@@ -377,6 +379,7 @@ impact_preview(const struct healer *healer, const struct cluster_state *model,
 		    "unavailable", one->unavailable));
 	}
 	impact_format(&impact, text, sizeof(text));
+	plan_outlook_cleanup(healer, model, plan, text, sizeof(text));
 	impact_free(&impact);
 	return add_requests(json_pack("{s:s, s:o}", "text", text, "models",
 	    models), healer_service(healer, model), plan);

@@ -81,6 +81,28 @@ tell_guards(struct drover_plan_row *row, const struct healer *healer,
 		snprintf(row->guards, sizeof(row->guards), "all pass");
 }
 
+void
+plan_outlook_cleanup(const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan, char *text,
+    size_t size)
+{
+	const struct service_node *node;
+
+	if (plan->strategy != STRATEGY_DISK_CLEAN)
+		return;
+	node = service_node(healer_service(healer, model), plan->node);
+	if (node != NULL && node->row->cleanup[0] != '\0')
+		snprintf(text, size, "%s", node->row->cleanup);
+	else if (node != NULL && node->row->garbage > 0)
+		snprintf(text, size, "removes %.0f bytes: this node's version "
+		    "does not list the files", node->row->garbage);
+	else if (node != NULL && node->row->garbage == 0)
+		snprintf(text, size, "removes no files");
+	else
+		snprintf(text, size, "removes unused files: they cannot be "
+		    "listed now");
+}
+
 static void
 describe_impact(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
@@ -89,6 +111,8 @@ describe_impact(struct drover_plan_row *row, const struct healer *healer,
 
 	if (impact_measure(&impact, healer, model, plan) == 0)
 		impact_format(&impact, row->impact, sizeof(row->impact));
+	plan_outlook_cleanup(healer, model, plan, row->impact,
+	    sizeof(row->impact));
 	if (row->slots_before < 0 && impact.count > 0) {
 		row->slots_before = impact.models[0].ready;
 		row->slots_while = row->slots_before - impact.models[0].lost;

@@ -14,5 +14,12 @@ struct drover_plan_row;
 void	plan_outlook(struct drover_plan_row *row,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *plan);
+/*
+ * Describe the files that a disk.clean plan would remove, as its node last
+ * reported them.  For any other plan, text is left unchanged.
+ */
+void	plan_outlook_cleanup(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan,
+	    char *text, size_t size);
 
 #endif

@@ -1,58 +1,59 @@
 #include "core/sample/waste.h"
 
-#include <math.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
-
-#include "effector/garbage.h"
+#include <sys/stat.h>
 
 /*
- * Of the process: a look that hangs may outlive whoever asked for it.
- * bytes is -1 while it is not known.
+ * This is static because a hung scan may outlive its caller.  While busy is
+ * set, the paths and "next" belong to the scanning thread.
  */
 static struct {
 	char			store[1024];
-	atomic_llong		bytes;
+	char			state[1024];
+	struct waste_report	next;
+	struct waste_report	last;
 	atomic_bool		busy;
 	int64_t			began_ms;
-	int64_t			full_ms;	/* since then the disk is */
+	int64_t			full_ms;	/* when the disk became full */
 	bool			began;
 	bool			full;
 } waste;
 
 static void *
-look(void *unused)
+scan_store(void *unused)
 {
-	struct garbage found;
+	struct stat store, state;
 
-	atomic_store(&waste.bytes, garbage_find(waste.store, false,
-	    &found) == 0 ? found.bytes : -1);
+	waste.next.known = garbage_find(waste.store, false,
+	    &waste.next.garbage) == 0;
+	waste.next.shared = stat(waste.store, &store) == 0 &&
+	    stat(waste.state, &state) == 0 && store.st_dev == state.st_dev;
 	atomic_store(&waste.busy, false);
 	return unused;
 }
 
 static void
-begin(const char *store, int64_t now_ms)
+start_scan(const char *store, const char *state, int64_t now_ms)
 {
 	pthread_t thread;
 
-	if (!waste.began)
-		atomic_store(&waste.bytes, -1);
 	waste.began = true;
 	waste.began_ms = now_ms;
 	snprintf(waste.store, sizeof(waste.store), "%s", store);
+	snprintf(waste.state, sizeof(waste.state), "%s",
+	    state != NULL ? state : "");
 	atomic_store(&waste.busy, true);
-	if (pthread_create(&thread, NULL, look, NULL) == 0)
+	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
 		(void)pthread_detach(thread);
 	else
 		atomic_store(&waste.busy, false);
 }
 
-/* An answer holds for so long. */
 static int64_t
-lasts_ms(const struct waste_disk *disk, int64_t now_ms)
+scan_interval_ms(const struct waste_disk *disk, int64_t now_ms)
 {
 	if (disk->full && !waste.full)
 		waste.full_ms = now_ms;
@@ -63,17 +64,18 @@ lasts_ms(const struct waste_disk *disk, int64_t now_ms)
 	    WASTE_LOOK_MS;
 }
 
-double
-waste_look(const char *store, const struct waste_disk *disk, int64_t now_ms)
+struct waste_report
+waste_look(const char *store, const char *state, const struct waste_disk *disk,
+    int64_t now_ms)
 {
-	int64_t every_ms = lasts_ms(disk, now_ms);
-	long long bytes;
+	int64_t every_ms = scan_interval_ms(disk, now_ms);
 
 	if (store[0] == '\0')
-		return NAN;
-	if (!atomic_load(&waste.busy) && (!waste.began ||
-	    now_ms - waste.began_ms >= every_ms))
-		begin(store, now_ms);
-	bytes = atomic_load(&waste.bytes);
-	return bytes < 0 ? NAN : (double)bytes;
+		return (struct waste_report){ .known = false };
+	if (atomic_load(&waste.busy))
+		return waste.last;
+	waste.last = waste.next;
+	if (!waste.began || now_ms - waste.began_ms >= every_ms)
+		start_scan(store, state, now_ms);
+	return waste.last;
 }

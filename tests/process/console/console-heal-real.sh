@@ -73,6 +73,7 @@ approve() {
 	keys a
 	see '^ would be  *done'
 	see "^ plan  *$2 of n1"
+	[ "$2" != disk.clean ] || see '^ impact  *removes 1 file, .*: sha256-'
 	see '^Enter give the reason  Esc leave'
 	keys Enter
 	see '^reason:'

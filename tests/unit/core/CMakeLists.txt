@@ -1,5 +1,5 @@
 foreach(subject about authority backends conditions copies feed findings names notices pager
-		policies processes
+		healer_clean policies processes
 		reload replicas roster router scrub share silence summary table_image
 		traffic unusual waste)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c

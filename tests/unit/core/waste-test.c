@@ -3,7 +3,6 @@
  * time, on real files.
  */
 #include <fcntl.h>
-#include <math.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -53,12 +52,12 @@ add_old(void)
 static bool
 finds(const struct waste_disk *disk, int64_t now_ms, bool something)
 {
-	double bytes;
+	struct waste_report report;
 	int i;
 
 	for (i = 0; i < LOOKS; i++) {
-		bytes = waste_look(store, disk, now_ms);
-		if (!isnan(bytes) && (bytes > 0) == something)
+		report = waste_look(store, store, disk, now_ms);
+		if (report.known && (report.garbage.bytes > 0) == something)
 			return true;
 		(void)poll(NULL, 0, LOOK_MS);
 	}
@@ -77,8 +76,9 @@ a_disk_that_is_found_full_is_looked_at_again(void)
 	add_old();
 	/* An answer holds for a while. */
 	now_ms += WASTE_FULL_MS;
-	CU_ASSERT_EQUAL(waste_look(store, &half_full, now_ms), 0);
+	CU_ASSERT_TRUE(finds(&half_full, now_ms, false));
 	CU_ASSERT_TRUE(finds(&full, now_ms, true));
+	CU_ASSERT_TRUE(waste_look(store, store, &full, now_ms).shared);
 	scratch_remove(store);
 }
 

@@ -330,6 +330,40 @@ only_what_nothing_refers_to_is_removed(void)
 }
 
 static void
+the_largest_unused_files_are_named(void)
+{
+	static char content[100000];
+	const struct timespec old[2] = { { .tv_sec = 1 }, { .tv_sec = 1 } };
+	char name[128], text[192], totals[64];
+	struct garbage found;
+	int i;
+
+	begin();
+	make_store();
+	for (i = 1; i <= 5; i++) {
+		snprintf(name, sizeof(name), "blobs/" C "-partial-%d", i);
+		memset(content, 'x', (size_t)i * 16384);
+		write_file(name, content, 0644);
+		CU_ASSERT_EQUAL(utimensat(AT_FDCWD, path_of(name), old, 0), 0);
+	}
+	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
+	CU_ASSERT_STRING_EQUAL(found.largest[0].name,
+	    "sha256-cccccccccccc*-partial-5");
+	CU_ASSERT_STRING_EQUAL(found.largest[3].name,
+	    "sha256-cccccccccccc*-partial-2");
+	garbage_format(&found, "removes", text, sizeof(text));
+	snprintf(totals, sizeof(totals), "removes 7 files, %lld bytes (",
+	    found.bytes);
+	CU_ASSERT_PTR_EQUAL(strstr(text, totals), text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, found.largest[2].name));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, ") and 4 more"));
+	/* A name is never cut. */
+	garbage_format(&found, "removed", text, 128);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, ") and 6 more"));
+	end();
+}
+
+static void
 a_manifest_that_cannot_be_read_keeps_everything(void)
 {
 	begin();
@@ -358,6 +392,8 @@ static const struct suite_test tests[] = {
 	    a_hook_that_others_could_have_written_is_not_run },
 	{ "only what nothing refers to is removed",
 	    only_what_nothing_refers_to_is_removed },
+	{ "the largest unused files are named",
+	    the_largest_unused_files_are_named },
 	{ "a manifest that cannot be read keeps everything",
 	    a_manifest_that_cannot_be_read_keeps_everything },
 };

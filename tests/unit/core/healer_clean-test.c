@@ -1,0 +1,64 @@
+/* When disk.clean is offered. */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/healer.h"
+#include "rules/fault.h"
+#include "tests/unit/suite.h"
+
+#define MODELS	"filesystem/models"
+#define STATE	"filesystem/state"
+
+static bool
+is_offered(const struct drover_node_row *row, enum fault_class class,
+    const char *device)
+{
+	const struct service_node node = { .row = row };
+	struct row_fault fault = { .class = class };
+
+	snprintf(fault.device, sizeof(fault.device), "%s", device);
+	return healer_can_clean(&node, &fault);
+}
+
+static void
+it_is_offered_only_for_the_file_system_of_the_store(void)
+{
+	struct drover_node_row row = { .garbage = 4096, .cleanup = "removes" };
+
+	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, MODELS));
+	CU_ASSERT_TRUE(is_offered(&row, FAULT_PREDICTED_DISK_FULL, MODELS));
+	CU_ASSERT_FALSE(is_offered(&row, FAULT_DISK_FULL, STATE));
+	CU_ASSERT_FALSE(is_offered(&row, FAULT_PREDICTED_DISK_FULL, STATE));
+	row.store_shared = true;
+	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, STATE));
+}
+
+static void
+it_is_offered_only_if_there_is_something_to_remove(void)
+{
+	struct drover_node_row row = { .garbage = 0 };
+
+	CU_ASSERT_FALSE(is_offered(&row, FAULT_DISK_FULL, MODELS));
+	/* The store cannot be read, or it is not an Ollama store. */
+	row.garbage = NAN;
+	CU_ASSERT_FALSE(is_offered(&row, FAULT_DISK_FULL, MODELS));
+	/* An older node reports only the bytes. */
+	row.garbage = 4096;
+	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, MODELS));
+	/* Empty files still use inodes. */
+	row.garbage = 0;
+	strcpy(row.cleanup, "removes 9 files, 0 bytes");
+	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, MODELS));
+}
+
+static const struct suite_test tests[] = {
+	{ "it is offered only for the file system of the store",
+	    it_is_offered_only_for_the_file_system_of_the_store },
+	{ "it is offered only if there is something to remove",
+	    it_is_offered_only_if_there_is_something_to_remove },
+};
+
+SUITE_MAIN("disk.clean", tests)
