@@ -282,6 +282,22 @@ name_processes(struct core *core)
 	return error;
 }
 
+static void
+fill_route_health(struct core *core)
+{
+	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
+	struct drover_route_row *row;
+	size_t slot;
+
+	for (slot = 0; core->faults != NULL && slot < routes->slots; slot++) {
+		row = (void *)routes->rows[slot].row;
+		if (row != NULL)
+			row->health = faults_model_is_hung(core->faults,
+			    row->backend, row->model) ? DROVER_HEALTH_HUNG :
+			    DROVER_HEALTH_OK;
+	}
+}
+
 int
 own_name(struct core *core)
 {
@@ -297,6 +313,7 @@ own_name(struct core *core)
 		error = router_rows_name(core->own, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);
 	tuner_routing(core->healer.tuner, &core->own[DROVER_TABLE_ROUTE]);
+	fill_route_health(core);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)
 		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],
