@@ -345,6 +345,10 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
 	work_look(&entry->work, &question, &entry->report);
+	/* One stopped runner of several is found as an idle engine. */
+	if (question.has_runners && status->state == DROVER_BACKEND_STATE_UP &&
+	    status->value[BACKEND_METRIC_models_loaded] > 1)
+		entry->report.stopped = false;
 	entry->stopped = entry->report.stopped ? entry->stopped + 1 : 0;
 	if (question.in_doubt)
 		status->work_percent = entry->report.percent;
