@@ -1,4 +1,6 @@
-/* drovergraph(1): history in the terminal, as a picture, as values. */
+/*
+ * drovergraph(1) shows metric history as a text graph, an image, CSV or JSON.
+ */
 #include <errno.h>
 #include <locale.h>
 #include <signal.h>
@@ -14,8 +16,8 @@
 #include "values.h"
 
 #define NS_PER_S	INT64_C(1000000000)
-#define VALUES		600	/* of a curve, unless --step says how many */
-#define PICTURE_COLUMNS	400	/* that a forecast is made of */
+#define VALUES		600	/* values per curve, unless --step is given */
+#define PICTURE_COLUMNS	400	/* data points used to forecast in an image */
 #define FLUSH_MS	2000
 
 static int
@@ -50,7 +52,7 @@ columns_of(const struct graph_options *options, int64_t span_s)
 	    (int)columns;
 }
 
-/* Something of at least one curve, or one line of what is wrong. */
+/* Report each curve that failed to load. Fail only if all of them did. */
 static int
 check_loaded(const struct graph *graph)
 {
@@ -94,7 +96,10 @@ draw(const struct graph_options *options, const struct graph_place *place,
 		    page_columns(options, &graph) : columns_of(options,
 		    end_s - start_s), start_s, end_s,
 		    clock_ns(CLOCK_REALTIME) / NS_PER_S);
-		/* A picture is drawn from the series, however short. */
+		/*
+		 * librrd reads the RRD files directly, so flush recent samples
+		 * to them first.
+		 */
 		if (options->output == OUTPUT_PICTURE)
 			(void)recorder_flush(place->directory, FLUSH_MS);
 		graph_load(&graph, place->directory);

@@ -1,5 +1,5 @@
 /*
- * What the command line of drovergraph asks for; made from
+ * Command-line parsing for drovergraph. The options are defined in
  * tables/options_drovergraph.def.
  */
 #ifndef DROVER_GRAPH_OPTIONS_H
@@ -23,7 +23,7 @@ enum graph_output { OUTPUT_TERMINAL, OUTPUT_PICTURE, OUTPUT_CSV,
 
 struct graph_options {
 	enum graph_output	 output;
-	const char		*directory;	/* as given, or NULL */
+	const char		*directory;	/* from -d, or NULL */
 	const char		*node;
 	const char		*start;
 	const char		*end;
@@ -31,20 +31,22 @@ struct graph_options {
 	const char		*title;
 	const char		*glyphs;
 	bool			 svg;
-	int			 width;		/* 0: not given */
+	int			 width;		/* 0 if not given */
 	int			 height;
 	int64_t			 step_s;
-	int			 count;		/* of metrics */
+	/* number of entries in metrics */
+	int			 count;
 	char			**metrics;
 };
 
-/* 0, or -EINVAL after one line to stderr. */
+/* Parse the command line. Returns 0, or prints an error and returns -EINVAL. */
 int	options_parse(struct graph_options *options, int argc, char **argv);
 void	options_usage(FILE *stream);
 
 /*
- * The words of rrdtool(1), "AT-STYLE TIME SPECIFICATION", in UTC.  -EINVAL
- * after one line to stderr.
+ * Convert --start and --end to Unix times. They use the "AT-STYLE TIME
+ * SPECIFICATION" of rrdtool(1) and are interpreted in UTC. Returns 0, or prints
+ * an error and returns -EINVAL.
  */
 int	options_span(const struct graph_options *options, int64_t *start_s,
 	    int64_t *end_s);

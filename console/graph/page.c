@@ -22,7 +22,7 @@
 #define HEIGHT		20
 #define REPORT_HEIGHT	11
 
-/* What a report draws, where there is something to draw. */
+/* Each entry is one graph of the report. Graphs without data are skipped. */
 static const char *const report_metrics[][2] = {
 	{ "requests", "tokens" }, { "ttft", NULL }, { "kv_used", NULL },
 	{ "in_flight", "requests_deferred" }, { "gpu_busy",
@@ -58,7 +58,7 @@ glyphs_of(const struct graph_options *options)
 	    GLYPH_MODE_BRAILLE : GLYPH_MODE_ASCII;
 }
 
-/* Colour only adds: the legend has letters too. */
+/* Colour is optional, because the legend also identifies curves by letter. */
 static int
 colour_of(enum role role)
 {
@@ -184,7 +184,10 @@ print_date(int64_t time_ns)
 		printf("%s", text);
 }
 
-/* Whether something that began then, and ended then or not, was there. */
+/*
+ * Return true if the period overlaps the time range. ended_ns is 0 if the
+ * period has not ended.
+ */
 static bool
 within(int64_t began_ns, int64_t ended_ns, int64_t start_s, int64_t end_s)
 {

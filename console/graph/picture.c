@@ -19,11 +19,11 @@
 #define WIDTH		800
 #define HEIGHT		240
 
-/* Six that are told apart with any kind of colour vision (Okabe, Ito). */
+/* These Okabe-Ito colours remain distinct for colour-blind readers. */
 static const char *const colours[GRAPH_CURVES] = { "0072b2", "d55e00",
 	"009e73", "cc79a7", "e69f00", "56b4e9" };
 
-/* What rrdtool graph(1) would be given. */
+/* An argument vector in the syntax of rrdgraph(1). */
 struct rrd_arguments {
 	char	*text[ARGUMENTS_MAX];
 	int	 count;
@@ -60,7 +60,7 @@ release(struct rrd_arguments *arguments)
 		free(arguments->text[i]);
 }
 
-/* A colon ends a field, so one within it is escaped. */
+/* Escape backslashes and colons, since librrd separates fields with colons. */
 static void
 escape(char *to, size_t size, const char *from)
 {
@@ -92,7 +92,9 @@ add_sources(struct rrd_arguments *arguments, const struct graph_place *place,
 		    escaped, curve->metric, kinds[i]);
 }
 
-/* What was so much earlier is fetched from there, and moved here. */
+/*
+ * Fetch data from before_s seconds earlier and shift it into the graph's range.
+ */
 static void
 add_shifted(struct rrd_arguments *arguments, const struct graph_place *place,
     const struct graph_curve *curve, int number, int64_t start_s,
@@ -112,7 +114,7 @@ add_shifted(struct rrd_arguments *arguments, const struct graph_place *place,
 	    (long long)curve->before_s);
 }
 
-/* The power of ten, or of 1024, that an axis is numbered in, and its sign. */
+/* The divisor of an axis (a power of 1000 or 1024) and its prefixed unit. */
 struct axis {
 	double	power;
 	char	unit[GRAPH_UNIT_BYTES + 4];
@@ -149,9 +151,9 @@ axis_of(const struct graph *graph, int curve)
 }
 
 /*
- * Where a curve is drawn: factor * height + shift is its value, the height
- * being in what the left axis is numbered in.  One of another unit than the
- * first is as high as its own scale has it.
+ * Maps a curve onto the left axis: value = factor * height + shift, where
+ * height is in the units of that axis. This lets a curve with a different unit
+ * keep its own scale.
  */
 struct fit {
 	double	factor;
@@ -183,7 +185,7 @@ add_fitted(struct rrd_arguments *arguments, const struct graph *graph,
 		    fit.shift, fit.factor);
 }
 
-/* Each in the unit of its curve, whatever the axes have. */
+/* Add the legend statistics in the curve's own unit, regardless of the axes. */
 static void
 add_figures(struct rrd_arguments *arguments, const struct graph *graph,
     int number)
@@ -227,7 +229,9 @@ add_curve(struct rrd_arguments *arguments, const struct graph_place *place,
 	add_figures(arguments, graph, number);
 }
 
-/* "level + slope times the time since then", where that is ahead. */
+/*
+ * Define the line level + slope * (time - now_s) for times from now_s onwards.
+ */
 static void
 add_line(struct rrd_arguments *arguments, const char *name, int number,
     const struct forecast *forecast, double now_s, double level,
@@ -307,7 +311,7 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 		    graph->start_s + graph->now * graph->column_s);
 }
 
-/* As the terminal has them. */
+/* Use the same scales as the text graph. */
 static void
 add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 {
@@ -319,7 +323,10 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 	add(arguments, "--lower-limit=%.12g", scale.low / left.power);
 	add(arguments, "--upper-limit=%.12g", scale.high / left.power);
 	add(arguments, "--rigid");
-	/* Else it would have powers of its own, and not name them. */
+	/*
+	 * Otherwise librrd would rescale the values without changing the unit
+	 * label.
+	 */
 	add(arguments, "--units-exponent=0");
 	add(arguments, "--left-axis-format=%%.4lg");
 	add(arguments, "--vertical-label=%s", left.unit);

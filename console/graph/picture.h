@@ -1,4 +1,4 @@
-/* A graph as a PNG or SVG file, drawn by librrd from the series. */
+/* Render a graph as a PNG or SVG image with librrd. */
 #ifndef DROVER_GRAPH_PICTURE_H
 #define DROVER_GRAPH_PICTURE_H
 
@@ -6,9 +6,9 @@
 #include "place.h"
 
 /*
- * The curves of the graph from start_s to end_s, with their range, the
- * forecast and the faults and plans of that time.  0, or an exit status
- * after one line to stderr.
+ * Write an image of the graph from start_s to end_s. It shows each curve with
+ * its min/max band and forecast, and marks the faults and plans in that range.
+ * Returns 0, or prints an error and returns an exit status.
  */
 int	picture_make(const struct graph_options *options,
 	    const struct graph_place *place, const struct graph *graph,

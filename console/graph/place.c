@@ -23,7 +23,7 @@ no_dots(const struct dirent *entry)
 	return entry->d_name[0] != '.';
 }
 
-/* Without a droverd there is nothing live, and history all the same. */
+/* Errors are ignored, because history can be read while droverd is stopped. */
 static void
 read_model(struct graph_place *place, const char *wanted)
 {
@@ -34,7 +34,10 @@ read_model(struct graph_place *place, const char *wanted)
 	source_close(&source);
 }
 
-/* The own node has the most in its directory: of one there is no doubt. */
+/*
+ * If no node was given, use the first one in the node table, or else the first
+ * one that has recorded history.
+ */
 static void
 find_node(struct graph_place *place)
 {

@@ -1,4 +1,4 @@
-/* Where the history is, and what there is of it. */
+/* Locate the recorded history and list its contents. */
 #ifndef DROVER_GRAPH_PLACE_H
 #define DROVER_GRAPH_PLACE_H
 
@@ -8,19 +8,21 @@
 #include "data/model.h"
 
 struct graph_place {
-	char		directory[PATH_MAX];	/* of segments and history */
-	char		node[64];		/* "": none was found */
-	struct model	model;			/* what is now, for marks */
+	/* holds the segments and the history */
+	char		directory[PATH_MAX];
+	char		node[64];		/* empty if no node was found */
+	/* current state, for fault and plan marks */
+	struct model	model;
 };
 
 /*
- * wanted: the directory of -d, or NULL; node that of -n, or NULL.  0, or
- * an exit status after one line to stderr.
+ * Locate the history of a node. wanted and node are the arguments of -d and -n;
+ * either may be NULL. Returns 0, or prints an error and returns an exit status.
  */
 int	place_open(struct graph_place *place, const char *wanted,
 	    const char *node);
 void	place_close(struct graph_place *place);
-/* "NODE OBJECT METRICS" a line, of every file of the series. */
+/* Print a line "NODE OBJECT METRIC..." for each RRD file. */
 int	place_list(const struct graph_place *place, FILE *stream);
 
 #endif

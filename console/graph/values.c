@@ -9,7 +9,7 @@
 
 #include "utc.h"
 
-/* The words of tables/enums.def have no name for a unit of a rate. */
+/* Unit names for JSON output, indexed by enum unit. */
 static const char *const units[] = { "", "percent", "bytes", "bytes_per_s",
 	"per_s", "count", "ms", "us", "ns", "seconds", "celsius", "tasks",
 	"watts", "mhz", "flag", "bits", "bits_per_s", "code", "tokens" };
@@ -23,7 +23,7 @@ print_time(const struct graph *graph, int column, FILE *stream)
 	    stream);
 }
 
-/* A spec may have a comma or a quote in the name of a device. */
+/* Quote the heading, because a device name may contain a comma or a quote. */
 static void
 print_quoted(const char *text, const char *what, FILE *stream)
 {

@@ -1,4 +1,4 @@
-/* The values of curves as CSV and JSON. */
+/* Export the values of a graph as CSV or JSON. */
 #ifndef DROVER_GRAPH_VALUES_H
 #define DROVER_GRAPH_VALUES_H
 
@@ -6,9 +6,9 @@
 
 #include "draw/graph.h"
 
-/* Columns: time (ISO 8601), then of each curve mean, min and max. */
+/* Print the time (ISO 8601), then the mean, min and max of each curve. */
 void	values_csv(const struct graph *graph, FILE *stream);
-/* -ENOMEM. */
+/* Print the graph as JSON. Returns 0, -ENOMEM or -EIO. */
 int	values_json(const struct graph *graph, FILE *stream);
 
 #endif
