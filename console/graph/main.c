@@ -40,7 +40,7 @@ add_curves(struct graph *graph, const struct graph_options *options,
 }
 
 static int
-columns_of(const struct graph_options *options, int64_t span_s)
+count_columns(const struct graph_options *options, int64_t span_s)
 {
 	int64_t columns = options->step_s != 0 ?
 	    (span_s + options->step_s - 1) / options->step_s :
@@ -85,7 +85,8 @@ print_values(const struct graph_options *options, const struct graph *graph)
 }
 
 static int
-draw(const struct graph_options *options, const struct graph_place *place,
+output_graph(const struct graph_options *options,
+    const struct graph_place *place,
     int64_t start_s, int64_t end_s)
 {
 	struct graph graph = { .count = 0 };
@@ -93,7 +94,7 @@ draw(const struct graph_options *options, const struct graph_place *place,
 
 	if (status == 0) {
 		graph_span(&graph, options->output == OUTPUT_TERMINAL ?
-		    page_columns(options, &graph) : columns_of(options,
+		    page_columns(options, &graph) : count_columns(options,
 		    end_s - start_s), start_s, end_s,
 		    clock_ns(CLOCK_REALTIME) / NS_PER_S);
 		/*
@@ -117,7 +118,7 @@ draw(const struct graph_options *options, const struct graph_place *place,
 }
 
 static int
-serve(const struct graph_options *options)
+run_command(const struct graph_options *options)
 {
 	int64_t start_s, end_s;
 	struct graph_place place;
@@ -131,7 +132,7 @@ serve(const struct graph_options *options)
 	else if (status == 0 && options->output == OUTPUT_REPORT)
 		status = page_report(options, &place, start_s, end_s);
 	else if (status == 0)
-		status = draw(options, &place, start_s, end_s);
+		status = output_graph(options, &place, start_s, end_s);
 	place_close(&place);
 	return status;
 }
@@ -151,7 +152,7 @@ main(int argc, char **argv)
 	else if (options.output == OUTPUT_VERSION)
 		puts("drovergraph " DROVER_VERSION);
 	else
-		status = serve(&options);
+		status = run_command(&options);
 	if (fflush(stdout) != 0 && errno != EPIPE) {
 		fprintf(stderr, "drovergraph: standard output: %s\n",
 		    strerror(errno));

@@ -34,7 +34,7 @@ options_usage(FILE *stream)
 }
 
 static int
-output_set(struct graph_options *options, enum graph_output output)
+set_output(struct graph_options *options, enum graph_output output)
 {
 	if (options->output == OUTPUT_HELP)
 		return 0;
@@ -49,7 +49,7 @@ output_set(struct graph_options *options, enum graph_output output)
 }
 
 static int
-number_set(const char *name, const char *value, long most, long *number)
+parse_number(const char *name, const char *value, long most, long *number)
 {
 	char *end;
 
@@ -62,50 +62,50 @@ number_set(const char *name, const char *value, long most, long *number)
 }
 
 static int
-number_apply(struct graph_options *options, int code, const char *value)
+apply_number(struct graph_options *options, int code, const char *value)
 {
 	long number;
 	int error;
 
 	if (code == 'w') {
-		error = number_set("width", value, 8192, &number);
+		error = parse_number("width", value, 8192, &number);
 		options->width = (int)number;
 	} else if (code == 'H') {
-		error = number_set("height", value, 8192, &number);
+		error = parse_number("height", value, 8192, &number);
 		options->height = (int)number;
 	} else {
-		error = number_set("step", value, 366 * 86400, &number);
+		error = parse_number("step", value, 366 * 86400, &number);
 		options->step_s = number;
 	}
 	return error;
 }
 
 static int
-option_apply(struct graph_options *options, int code, const char *value)
+apply_option(struct graph_options *options, int code, const char *value)
 {
 	switch (code) {
-	case LONG_ONLY | 's': return output_set(options, OUTPUT_CSV);
+	case LONG_ONLY | 's': return set_output(options, OUTPUT_CSV);
 	case 'd': options->directory = value; return 0;
 	case 'e': options->end = value; return 0;
 	case 'g': options->glyphs = value; return 0;
-	case 'h': return output_set(options, OUTPUT_HELP);
-	case 'j': return output_set(options, OUTPUT_JSON);
-	case 'l': return output_set(options, OUTPUT_LIST);
+	case 'h': return set_output(options, OUTPUT_HELP);
+	case 'j': return set_output(options, OUTPUT_JSON);
+	case 'l': return set_output(options, OUTPUT_LIST);
 	case 'n': options->node = value; return 0;
 	case 'o':
 		options->file = value;
-		return output_set(options, OUTPUT_PICTURE);
-	case 'r': return output_set(options, OUTPUT_REPORT);
+		return set_output(options, OUTPUT_PICTURE);
+	case 'r': return set_output(options, OUTPUT_REPORT);
 	case 's': options->start = value; return 0;
 	case LONG_ONLY | 'v': options->svg = true; return 0;
 	case 't': options->title = value; return 0;
-	case 'V': return output_set(options, OUTPUT_VERSION);
-	default: return number_apply(options, code, value);
+	case 'V': return set_output(options, OUTPUT_VERSION);
+	default: return apply_number(options, code, value);
 	}
 }
 
 static int
-options_check(struct graph_options *options)
+check_options(struct graph_options *options)
 {
 	const char *ending = options->file == NULL ? NULL :
 	    strrchr(options->file, '.');
@@ -146,16 +146,16 @@ options_parse(struct graph_options *options, int argc, char **argv)
 			usage_refuse("drovergraph", code, argv[optind - 1]);
 			return -EINVAL;
 		}
-		if (option_apply(options, code, optarg) != 0)
+		if (apply_option(options, code, optarg) != 0)
 			return -EINVAL;
 	}
 	options->count = argc - optind;
 	options->metrics = argv + optind;
-	return options_check(options);
+	return check_options(options);
 }
 
 static int
-parse(const char *name, const char *text, rrd_time_value_t *value)
+parse_time(const char *name, const char *text, rrd_time_value_t *value)
 {
 	const char *why = rrd_parsetime(text, value);
 
@@ -174,8 +174,8 @@ options_span(const struct graph_options *options, int64_t *start_s,
 
 	setenv("TZ", "UTC0", 1);
 	tzset();
-	if (parse("start", options->start == NULL ? "end-1h" :
-	    options->start, &from) != 0 || parse("end",
+	if (parse_time("start", options->start == NULL ? "end-1h" :
+	    options->start, &from) != 0 || parse_time("end",
 	    options->end == NULL ? "now" : options->end, &to) != 0)
 		return -EINVAL;
 	if (rrd_proc_start_end(&from, &to, &start, &end) != 0) {

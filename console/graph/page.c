@@ -47,7 +47,7 @@ terminal_width(void)
 }
 
 static enum glyph_mode
-glyphs_of(const struct graph_options *options)
+choose_glyphs(const struct graph_options *options)
 {
 	int i;
 
@@ -60,7 +60,7 @@ glyphs_of(const struct graph_options *options)
 
 /* Colour is optional, because the legend also identifies curves by letter. */
 static int
-colour_of(enum role role)
+get_colour(enum role role)
 {
 	static const int curves[GRAPH_CURVES] = { 36, 33, 35, 32, 31, 37 };
 
@@ -80,7 +80,7 @@ print_row(const struct grid *grid, int y, bool coloured)
 		end--;
 	for (x = 0; x < end; x++) {
 		wanted = coloured && cells[x].code != ' ' ?
-		    colour_of((enum role)cells[x].role) : colour;
+		    get_colour((enum role)cells[x].role) : colour;
 		if (wanted != colour)
 			printf("\033[%dm", wanted);
 		colour = wanted;
@@ -92,7 +92,8 @@ print_row(const struct grid *grid, int y, bool coloured)
 }
 
 static int
-draw(const struct graph_options *options, const struct graph_place *place,
+print_graph(const struct graph_options *options,
+    const struct graph_place *place,
     const struct graph *graph, int lines)
 {
 	const char *no_color = getenv("NO_COLOR");
@@ -110,7 +111,7 @@ draw(const struct graph_options *options, const struct graph_place *place,
 	if (grid_resize(&grid, ui->width, ui->height) != 0) {
 		status = GRAPH_EXIT_OUTPUT;
 	} else {
-		grid.mode = glyphs_of(options);
+		grid.mode = choose_glyphs(options);
 		grid_clear(&grid);
 		view_GRAPH.draw(&place->model, ui, &grid);
 		for (y = frame_top(ui); y < ui->height - 1; y++)
@@ -125,14 +126,14 @@ int
 page_columns(const struct graph_options *options, const struct graph *graph)
 {
 	return graph_columns(graph, options->width != 0 ? options->width :
-	    terminal_width(), glyphs_of(options));
+	    terminal_width(), choose_glyphs(options));
 }
 
 int
 page_graph(const struct graph_options *options, const struct graph_place *place,
     const struct graph *graph)
 {
-	return draw(options, place, graph, options->height != 0 ?
+	return print_graph(options, place, graph, options->height != 0 ?
 	    options->height : HEIGHT + graph->count);
 }
 
@@ -166,7 +167,7 @@ report_graph(const struct graph_options *options,
 	if (has_data(&graph.curves[0]) || (graph.count > 1 &&
 	    has_data(&graph.curves[1]))) {
 		puts("");
-		status = draw(options, place, &graph, REPORT_HEIGHT);
+		status = print_graph(options, place, &graph, REPORT_HEIGHT);
 	}
 	graph_release(&graph);
 	return status;
@@ -189,7 +190,8 @@ print_date(int64_t time_ns)
  * period has not ended.
  */
 static bool
-within(int64_t began_ns, int64_t ended_ns, int64_t start_s, int64_t end_s)
+overlaps_range(int64_t began_ns, int64_t ended_ns, int64_t start_s,
+    int64_t end_s)
 {
 	return began_ns < end_s * NS_PER_S &&
 	    (ended_ns == 0 || ended_ns >= start_s * NS_PER_S);
@@ -212,7 +214,7 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	for (i = 0; i < place->model.table[DROVER_TABLE_FAULT].slots; i++) {
 		fault = model_row(&place->model, DROVER_TABLE_FAULT, i);
 		if (fault == NULL || strcmp(fault->node, place->node) != 0 ||
-		    !within(fault->since, fault->ended, start_s, end_s))
+		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
 		printf("  f%-5lld ", (long long)fault->id);
 		print_date(fault->since);
@@ -238,7 +240,8 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	for (i = 0; i < place->model.table[DROVER_TABLE_PLAN].slots; i++) {
 		plan = model_row(&place->model, DROVER_TABLE_PLAN, i);
 		if (plan == NULL || strcmp(plan->node, place->node) != 0 ||
-		    !within(plan->proposed, plan->ended, start_s, end_s))
+		    !overlaps_range(plan->proposed, plan->ended, start_s,
+		    end_s))
 			continue;
 		printf("  p%-5lld ", (long long)plan->id);
 		print_date(plan->proposed);

@@ -30,11 +30,12 @@ struct rrd_arguments {
 	bool	 failed;
 };
 
-static void add(struct rrd_arguments *arguments, const char *format, ...)
+static void add_argument(struct rrd_arguments *arguments, const char *format,
+    ...)
     __attribute__((format(printf, 2, 3)));
 
 static void
-add(struct rrd_arguments *arguments, const char *format, ...)
+add_argument(struct rrd_arguments *arguments, const char *format, ...)
 {
 	va_list list;
 
@@ -52,7 +53,7 @@ add(struct rrd_arguments *arguments, const char *format, ...)
 }
 
 static void
-release(struct rrd_arguments *arguments)
+free_arguments(struct rrd_arguments *arguments)
 {
 	int i;
 
@@ -62,7 +63,7 @@ release(struct rrd_arguments *arguments)
 
 /* Escape backslashes and colons, since librrd separates fields with colons. */
 static void
-escape(char *to, size_t size, const char *from)
+escape_field(char *to, size_t size, const char *from)
 {
 	size_t used = 0;
 
@@ -86,9 +87,9 @@ add_sources(struct rrd_arguments *arguments, const struct graph_place *place,
 	if (series_path(directory, curve->node, curve->object, path,
 	    sizeof(path)) != 0)
 		return;
-	escape(escaped, sizeof(escaped), path);
+	escape_field(escaped, sizeof(escaped), path);
 	for (i = 0; i < 3; i++)
-		add(arguments, "DEF:%c%d=%s:%s:%s", "alh"[i], number,
+		add_argument(arguments, "DEF:%c%d=%s:%s:%s", "alh"[i], number,
 		    escaped, curve->metric, kinds[i]);
 }
 
@@ -106,11 +107,12 @@ add_shifted(struct rrd_arguments *arguments, const struct graph_place *place,
 	if (series_path(directory, curve->node, curve->object, path,
 	    sizeof(path)) != 0)
 		return;
-	escape(escaped, sizeof(escaped), path);
-	add(arguments, "DEF:a%d=%s:%s:AVERAGE:start=%lld:end=%lld", number,
+	escape_field(escaped, sizeof(escaped), path);
+	add_argument(arguments, "DEF:a%d=%s:%s:AVERAGE:start=%lld:end=%lld",
+	    number,
 	    escaped, curve->metric, (long long)(start_s - curve->before_s),
 	    (long long)(end_s - curve->before_s));
-	add(arguments, "SHIFT:a%d:%lld", number,
+	add_argument(arguments, "SHIFT:a%d:%lld", number,
 	    (long long)curve->before_s);
 }
 
@@ -129,7 +131,7 @@ in_bytes(const struct graph *graph, int curve)
 }
 
 static struct axis
-axis_of(const struct graph *graph, int curve)
+compute_axis(const struct graph *graph, int curve)
 {
 	static const char *const signs[] = { "", "k", "M", "G", "T" };
 	enum unit unit = graph_unit(&graph->curves[curve]);
@@ -161,11 +163,11 @@ struct fit {
 };
 
 static struct fit
-fit_of(const struct graph *graph, int number)
+compute_fit(const struct graph *graph, int number)
 {
 	struct scale left = graph_scale(graph, 0);
 	struct scale own = graph_scale(graph, number);
-	double power = axis_of(graph, 0).power;
+	double power = compute_axis(graph, 0).power;
 	struct fit fit = { (own.high - own.low) / (left.high - left.low) *
 		power, 0 };
 
@@ -177,10 +179,10 @@ static void
 add_fitted(struct rrd_arguments *arguments, const struct graph *graph,
     int number, const char *names)
 {
-	struct fit fit = fit_of(graph, number);
+	struct fit fit = compute_fit(graph, number);
 
 	for (; *names != '\0'; names++)
-		add(arguments, "CDEF:%c%d=%c%d,%.12g,-,%.12g,/",
+		add_argument(arguments, "CDEF:%c%d=%c%d,%.12g,-,%.12g,/",
 		    toupper((unsigned char)*names), number, *names, number,
 		    fit.shift, fit.factor);
 }
@@ -192,14 +194,15 @@ add_figures(struct rrd_arguments *arguments, const struct graph *graph,
 {
 	static const char *const figures[][2] = { { "LAST", "last" },
 		{ "MIN", "min" }, { "AVERAGE", "mean" }, { "MAX", "max" } };
-	struct axis axis = axis_of(graph, number);
+	struct axis axis = compute_axis(graph, number);
 	size_t i;
 
-	add(arguments, "CDEF:u%d=a%d,%.12g,/", number, number, axis.power);
+	add_argument(arguments, "CDEF:u%d=a%d,%.12g,/", number, number,
+	    axis.power);
 	for (i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
-		add(arguments, "GPRINT:u%d:%s:%s %%8.2lf", number,
+		add_argument(arguments, "GPRINT:u%d:%s:%s %%8.2lf", number,
 		    figures[i][0], figures[i][1]);
-	add(arguments, "COMMENT:%s\\l", axis.unit);
+	add_argument(arguments, "COMMENT:%s\\l", axis.unit);
 }
 
 static void
@@ -210,7 +213,7 @@ add_curve(struct rrd_arguments *arguments, const struct graph_place *place,
 	char spec[GRAPH_SPEC_BYTES], legend[2 * GRAPH_SPEC_BYTES + 16];
 
 	graph_spec(curve, spec);
-	escape(legend, 2 * GRAPH_SPEC_BYTES, spec);
+	escape_field(legend, 2 * GRAPH_SPEC_BYTES, spec);
 	if (!graph_has_axis(graph, number))
 		strcat(legend, " (own scale)");
 	if (curve->before_s != 0) {
@@ -219,12 +222,14 @@ add_curve(struct rrd_arguments *arguments, const struct graph_place *place,
 	} else {
 		add_sources(arguments, place, curve, number);
 		add_fitted(arguments, graph, number, "alh");
-		add(arguments, "CDEF:r%d=H%d,L%d,-", number, number, number);
-		add(arguments, "AREA:L%d", number);
-		add(arguments, "AREA:r%d#%s30::STACK", number,
+		add_argument(arguments, "CDEF:r%d=H%d,L%d,-", number, number,
+		    number);
+		add_argument(arguments, "AREA:L%d", number);
+		add_argument(arguments, "AREA:r%d#%s30::STACK", number,
 		    colours[number]);
 	}
-	add(arguments, "LINE%s:A%d#%s:%-34s", curve->before_s != 0 ? "1" :
+	add_argument(arguments, "LINE%s:A%d#%s:%-34s",
+	    curve->before_s != 0 ? "1" :
 	    "1.5", number, colours[number], legend);
 	add_figures(arguments, graph, number);
 }
@@ -237,7 +242,8 @@ add_line(struct rrd_arguments *arguments, const char *name, int number,
     const struct forecast *forecast, double now_s, double level,
     double slope)
 {
-	add(arguments, "CDEF:%s%d=a%d,POP,TIME,%.0f,LT,UNKN,TIME,%.0f,-,"
+	add_argument(arguments,
+	    "CDEF:%s%d=a%d,POP,TIME,%.0f,LT,UNKN,TIME,%.0f,-,"
 	    "%.12g,*,%.12g,+,%s,MAX,%s,MIN,IF", name, number, number, now_s,
 	    now_s, slope, level, isinf(forecast->floor) ? "NEGINF" : "0",
 	    isinf(forecast->ceiling) ? "INF" : "100");
@@ -265,10 +271,12 @@ add_forecast(struct rrd_arguments *arguments, const struct graph *graph,
 	add_line(arguments, "i", number, &forecast, now_s, at.most,
 	    forecast.slope_high / width);
 	add_fitted(arguments, graph, number, "fgi");
-	add(arguments, "CDEF:j%d=I%d,G%d,-", number, number, number);
-	add(arguments, "AREA:G%d", number);
-	add(arguments, "AREA:j%d#%s20::STACK", number, colours[number]);
-	add(arguments, "LINE1:F%d#%s::dashes=4,4", number, colours[number]);
+	add_argument(arguments, "CDEF:j%d=I%d,G%d,-", number, number, number);
+	add_argument(arguments, "AREA:G%d", number);
+	add_argument(arguments, "AREA:j%d#%s20::STACK", number,
+	    colours[number]);
+	add_argument(arguments, "LINE1:F%d#%s::dashes=4,4", number,
+	    colours[number]);
 }
 
 static void
@@ -278,7 +286,8 @@ add_rule(struct rrd_arguments *arguments, int64_t time_ns, int64_t start_s,
 	int64_t second = time_ns / NS_PER_S;
 
 	if (second > start_s && second < end_s)
-		add(arguments, "VRULE:%lld#%s", (long long)second, colour);
+		add_argument(arguments, "VRULE:%lld#%s", (long long)second,
+		    colour);
 }
 
 static void
@@ -307,7 +316,7 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 			    "8040c0");
 	}
 	if (graph->now < graph->columns)
-		add(arguments, "VRULE:%" PRId64 "#808080::dashes=2,3",
+		add_argument(arguments, "VRULE:%" PRId64 "#808080::dashes=2,3",
 		    graph->start_s + graph->now * graph->column_s);
 }
 
@@ -316,27 +325,28 @@ static void
 add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 {
 	struct scale scale = graph_scale(graph, 0);
-	struct axis left = axis_of(graph, 0), right;
+	struct axis left = compute_axis(graph, 0), right;
 	int other = graph_right(graph);
-	struct fit fit = fit_of(graph, other);
+	struct fit fit = compute_fit(graph, other);
 
-	add(arguments, "--lower-limit=%.12g", scale.low / left.power);
-	add(arguments, "--upper-limit=%.12g", scale.high / left.power);
-	add(arguments, "--rigid");
+	add_argument(arguments, "--lower-limit=%.12g", scale.low / left.power);
+	add_argument(arguments, "--upper-limit=%.12g", scale.high / left.power);
+	add_argument(arguments, "--rigid");
 	/*
 	 * Otherwise librrd would rescale the values without changing the unit
 	 * label.
 	 */
-	add(arguments, "--units-exponent=0");
-	add(arguments, "--left-axis-format=%%.4lg");
-	add(arguments, "--vertical-label=%s", left.unit);
+	add_argument(arguments, "--units-exponent=0");
+	add_argument(arguments, "--left-axis-format=%%.4lg");
+	add_argument(arguments, "--vertical-label=%s", left.unit);
 	if (other == 0)
 		return;
-	right = axis_of(graph, other);
-	add(arguments, "--right-axis=%.12g:%.12g", fit.factor / right.power,
+	right = compute_axis(graph, other);
+	add_argument(arguments, "--right-axis=%.12g:%.12g",
+	    fit.factor / right.power,
 	    fit.shift / right.power);
-	add(arguments, "--right-axis-format=%%.4lg");
-	add(arguments, "--right-axis-label=%s", right.unit);
+	add_argument(arguments, "--right-axis-format=%%.4lg");
+	add_argument(arguments, "--right-axis-label=%s", right.unit);
 }
 
 static void
@@ -346,23 +356,24 @@ add_frame(struct rrd_arguments *arguments, const struct graph_options *options,
 	const struct graph_metric *metric = graph_metric_find(
 	    graph->curves[0].object, graph->curves[0].metric);
 
-	add(arguments, "graph");
-	add(arguments, "-");
-	add(arguments, "--imgformat");
-	add(arguments, options->svg ? "SVG" : "PNG");
-	add(arguments, "--start");
-	add(arguments, "%lld", (long long)start_s);
-	add(arguments, "--end");
-	add(arguments, "%lld", (long long)end_s);
-	add(arguments, "--width");
-	add(arguments, "%d", options->width != 0 ? options->width : WIDTH);
-	add(arguments, "--height");
-	add(arguments, "%d", options->height != 0 ? options->height :
+	add_argument(arguments, "graph");
+	add_argument(arguments, "-");
+	add_argument(arguments, "--imgformat");
+	add_argument(arguments, options->svg ? "SVG" : "PNG");
+	add_argument(arguments, "--start");
+	add_argument(arguments, "%lld", (long long)start_s);
+	add_argument(arguments, "--end");
+	add_argument(arguments, "%lld", (long long)end_s);
+	add_argument(arguments, "--width");
+	add_argument(arguments, "%d",
+	    options->width != 0 ? options->width : WIDTH);
+	add_argument(arguments, "--height");
+	add_argument(arguments, "%d", options->height != 0 ? options->height :
 	    HEIGHT);
-	add(arguments, "--title");
-	add(arguments, "%s", options->title != NULL ? options->title :
+	add_argument(arguments, "--title");
+	add_argument(arguments, "%s", options->title != NULL ? options->title :
 	    metric != NULL ? metric->help : "");
-	add(arguments, "--slope-mode");
+	add_argument(arguments, "--slope-mode");
 	add_axes(arguments, graph);
 }
 
@@ -419,6 +430,6 @@ picture_make(const struct graph_options *options,
 		status = write_image(options, info);
 		rrd_info_free(info);
 	}
-	release(&arguments);
+	free_arguments(&arguments);
 	return status;
 }

@@ -12,13 +12,13 @@
 #include "store/series_header.h"
 
 static int
-by_name(const struct dirent **left, const struct dirent **right)
+compare_names(const struct dirent **left, const struct dirent **right)
 {
 	return strcmp((*left)->d_name, (*right)->d_name);
 }
 
 static int
-no_dots(const struct dirent *entry)
+is_visible(const struct dirent *entry)
 {
 	return entry->d_name[0] != '.';
 }
@@ -55,7 +55,7 @@ find_node(struct graph_place *place)
 			    node->name);
 	}
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, no_dots, by_name);
+	count = scandir(path, &entries, is_visible, compare_names);
 	for (i = 0; i < count; i++) {
 		if (place->node[0] == '\0')
 			snprintf(place->node, sizeof(place->node), "%.63s",
@@ -149,7 +149,7 @@ list_node(const char *directory, const char *node, FILE *stream)
 	struct dirent **entries;
 	int count, i;
 
-	count = scandir(directory, &entries, no_dots, by_name);
+	count = scandir(directory, &entries, is_visible, compare_names);
 	for (i = 0; i < count; i++) {
 		snprintf(path, sizeof(path), "%s/%s", directory,
 		    entries[i]->d_name);
@@ -168,7 +168,7 @@ place_list(const struct graph_place *place, FILE *stream)
 	int count, i;
 
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, no_dots, by_name);
+	count = scandir(path, &entries, is_visible, compare_names);
 	if (count < 0) {
 		fprintf(stderr, "drovergraph: %s: %s\n", path,
 		    strerror(errno));
