@@ -67,8 +67,8 @@ check_loaded(const struct graph *graph)
 		graph_spec(&graph->curves[i], spec);
 		fprintf(stderr, "drovergraph: %s: %s\n", spec,
 		    graph->curves[i].error == -ENOENT ?
-		    "nothing is recorded" : graph->curves[i].error ==
-		    -EINVAL ? "not recorded of it" :
+		    "no history has been recorded" : graph->curves[i].error ==
+		    -EINVAL ? "this metric is not recorded for this object" :
 		    strerror(-graph->curves[i].error));
 	}
 	return good > 0 ? 0 : GRAPH_EXIT_NONE;
@@ -154,7 +154,8 @@ main(int argc, char **argv)
 	else
 		status = run_command(&options);
 	if (fflush(stdout) != 0 && errno != EPIPE) {
-		fprintf(stderr, "drovergraph: standard output: %s\n",
+		fprintf(stderr,
+		    "drovergraph: cannot write to standard output: %s\n",
 		    strerror(errno));
 		return GRAPH_EXIT_OUTPUT;
 	}

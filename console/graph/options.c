@@ -56,8 +56,8 @@ parse_number(const char *name, const char *value, long most, long *number)
 	*number = strtol(value, &end, 10);
 	if (end != value && *end == '\0' && *number >= 1 && *number <= most)
 		return 0;
-	fprintf(stderr, "drovergraph: --%s %s: not a whole number from 1 to "
-	    "%ld\n", name, value, most);
+	fprintf(stderr, "drovergraph: invalid --%s \"%s\": expected an integer "
+	    "from 1 to %ld\n", name, value, most);
 	return -EINVAL;
 }
 
@@ -115,15 +115,15 @@ check_options(struct graph_options *options)
 		ending = options->svg ? ".svg" : ".png";
 	if (options->file != NULL && (ending == NULL ||
 	    (strcmp(ending, ".png") != 0 && strcmp(ending, ".svg") != 0)))
-		wrong = "-o wants a name that ends in .png or .svg";
+		wrong = "the file name for -o must end in .png or .svg";
 	else if (options->file == NULL && options->svg)
-		wrong = "--svg goes with -o";
+		wrong = "--svg requires -o";
 	else if (options->step_s != 0 && options->output != OUTPUT_CSV &&
 	    options->output != OUTPUT_JSON)
-		wrong = "--step goes with --csv and -j";
+		wrong = "--step requires --csv or -j";
 	else if (options->count > 0 && (options->output == OUTPUT_LIST ||
 	    options->output == OUTPUT_REPORT))
-		wrong = "-l and -r take no metrics";
+		wrong = "metrics cannot be given with -l or -r";
 	options->svg = ending != NULL && strcmp(ending, ".svg") == 0;
 	if (wrong == NULL)
 		return 0;
@@ -161,7 +161,8 @@ parse_time(const char *name, const char *text, rrd_time_value_t *value)
 
 	if (why == NULL)
 		return 0;
-	fprintf(stderr, "drovergraph: --%s %s: %s\n", name, text, why);
+	fprintf(stderr, "drovergraph: invalid --%s \"%s\": %s\n",
+	    name, text, why);
 	return -EINVAL;
 }
 
@@ -183,8 +184,8 @@ options_span(const struct graph_options *options, int64_t *start_s,
 		return -EINVAL;
 	}
 	if (start >= end) {
-		fputs("drovergraph: the start is not before the end\n",
-		    stderr);
+		fputs("drovergraph: the start time must be before the end "
+		    "time\n", stderr);
 		return -EINVAL;
 	}
 	*start_s = start;

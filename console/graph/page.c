@@ -274,7 +274,7 @@ report_head(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		printf("%s, droverd %s, now %s\n", node->system,
 		    node->version, sign_node_state(node->state).word);
 	else
-		puts("no droverd is running there now");
+		puts("droverd is not running on this node");
 }
 
 int

@@ -389,7 +389,8 @@ write_file(const char *path, const unsigned char *bytes, size_t length)
 		written = false;
 	if (written)
 		return 0;
-	fprintf(stderr, "drovergraph: %s: %s\n", path, strerror(errno));
+	fprintf(stderr, "drovergraph: cannot write \"%s\": %s\n",
+	    path, strerror(errno));
 	return GRAPH_EXIT_OUTPUT;
 }
 
@@ -400,7 +401,7 @@ write_image(const struct graph_options *options, const rrd_info_t *info)
 		if (strcmp(info->key, "image") == 0)
 			return write_file(options->file,
 			    info->value.u_blo.ptr, info->value.u_blo.size);
-	fputs("drovergraph: librrd made no image\n", stderr);
+	fputs("drovergraph: librrd did not return an image\n", stderr);
 	return GRAPH_EXIT_OUTPUT;
 }
 

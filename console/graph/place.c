@@ -92,7 +92,8 @@ place_open(struct graph_place *place, const char *wanted, const char *node)
 	error = segment_place(wanted, "core", path, sizeof(path));
 	slash = strrchr(path, '/');
 	if ((error != 0 && error != -ENOENT) || slash == NULL) {
-		fprintf(stderr, "drovergraph: no directory of droverd: %s\n",
+		fprintf(stderr,
+		    "drovergraph: cannot find the droverd directory: %s\n",
 		    strerror(-error));
 		return GRAPH_EXIT_NONE;
 	}
@@ -105,12 +106,13 @@ place_open(struct graph_place *place, const char *wanted, const char *node)
 	if (place->node[0] != '\0' && (node == NULL || is_known(place)))
 		return 0;
 	if (node != NULL) {
-		fprintf(stderr, "drovergraph: %s: nothing of such a node is "
-		    "recorded; -l lists what there is\n", place->node);
+		fprintf(stderr, "drovergraph: no history for node \"%s\"; use "
+		    "-l to list the recorded nodes\n", place->node);
 		return GRAPH_EXIT_NONE;
 	}
-	fprintf(stderr, "drovergraph: %s: no droverd runs there, and "
-	    "nothing is recorded\n", place->directory);
+	fprintf(stderr,
+	    "drovergraph: no running droverd and no history found in \"%s\"\n",
+	    place->directory);
 	return GRAPH_EXIT_NONE;
 }
 
@@ -170,7 +172,8 @@ place_list(const struct graph_place *place, FILE *stream)
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
 	count = scandir(path, &entries, is_visible, compare_names);
 	if (count < 0) {
-		fprintf(stderr, "drovergraph: %s: %s\n", path,
+		fprintf(stderr,
+		    "drovergraph: cannot read directory \"%s\": %s\n", path,
 		    strerror(errno));
 		return GRAPH_EXIT_NONE;
 	}
