@@ -1,4 +1,4 @@
-# droverstat(1), and completion for bash of all programs.
+# droverstat(1) and the bash completion scripts of all programs.
 add_library(drover-stat STATIC follow.c json.c options.c save.c scrape.c
 	selection.c source.c table.c)
 target_include_directories(drover-stat PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -9,7 +9,7 @@ add_executable(droverstat main.c)
 target_link_libraries(droverstat PRIVATE drover-stat)
 install(TARGETS droverstat DESTINATION ${CMAKE_INSTALL_BINDIR})
 
-# One generator, a host program, for the completion of every program.
+# A build-time tool generates the completion script of each program.
 add_executable(completion completion.c completion_verbs.c)
 set_target_properties(completion PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,8 +1,8 @@
 /*
- * Prints the completion for bash of one program, made from its table of
- * options and from those of the segment:
+ * Generate the bash completion script for a program from its option table and
+ * the segment schema.
  *
- *	completion drover|droverctl|droverd|drovergraph|droverstat > PROGRAM
+ *	completion PROGRAM > FILE
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -52,8 +52,8 @@ static const struct option options_droverstat[] = {
 static const struct program {
 	const char		*name;
 	const struct option	*options;
-	bool			 verbs;		/* it has some */
-	bool			 files;		/* it takes some */
+	bool			 verbs;		/* has subcommands */
+	bool			 files;		/* accepts file operands */
 } programs[] = {
 	{ "drover", options_drover, false, false },
 	{ "drover-detect", options_drover_detect, false, true },
@@ -196,7 +196,7 @@ columns_print(void)
 #undef TABLE
 }
 
-/* The last name of a list "a,b,c" is completed, the others are kept. */
+/* Complete the last item of a comma-separated list and keep the others. */
 static const char list_function[] =
     "_%s_list()\n"
     "{\n"

@@ -1,22 +1,27 @@
 /*
- * What completion.c and completion_verbs.c print of a script for bash: the
- * latter what a program with verbs has more than others.
+ * Interface between completion.c and completion_verbs.c, which prints the extra
+ * parts of the bash script for a program that has subcommands (verbs).
  */
 #ifndef DROVER_STAT_COMPLETION_H
 #define DROVER_STAT_COMPLETION_H
 
 struct option {
-	char		 letter;	/* 0: none */
-	const char	*name;		/* NULL after the last */
-	const char	*argument;	/* "": it takes none */
+	char		 letter;	/* 0 if there is no short form */
+	const char	*name;		/* NULL terminates the array */
+	const char	*argument;	/* empty if there is no argument */
 	const char	*complete;
 };
 
-/* Functions that the one of the program calls. */
+/* Print the helper functions that the main completion function calls. */
 void	verbs_functions(const char *program);
-/* Sets verb and arguments from the words before the cursor. */
+/*
+ * Print code that sets $verb and $arguments from the words before the cursor.
+ */
 void	verbs_find(const struct option *options);
-/* Completes an argument, or sets words and options to those that can come. */
+/*
+ * Print code that completes an argument, or sets $words and $options to the
+ * candidates.
+ */
 void	verbs_offer(const char *program);
 
 #endif

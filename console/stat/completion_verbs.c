@@ -1,6 +1,6 @@
 /*
- * The completion of verbs: their second words, the options that go with
- * them, and names of what is there, for which droverd is asked.
+ * Generate bash completion for subcommands (verbs), their options and their
+ * arguments. The script queries droverd for the names of objects.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -58,7 +58,7 @@ static const struct {
 };
 #define PARAMETERS	(sizeof(parameters) / sizeof(parameters[0]))
 
-/* Those that say which droverd is meant. */
+/* These options select the droverd to connect to. */
 static const char place_options[] = " connect ca directory token-file ";
 
 static size_t
@@ -75,7 +75,7 @@ begins_alike(const struct completed_verb *one,
 	    strncmp(one->name, other->name, first_length(one)) == 0;
 }
 
-/* Is this the first verb with its first word? */
+/* Return true if no earlier verb has the same first word. */
 static bool
 is_new(const struct completed_verb *verb)
 {
@@ -98,7 +98,7 @@ first_words(void)
 			    (int)first_length(&verbs[i]), verbs[i].name);
 }
 
-/* "config) words=..." where more than one word makes the verb. */
+/* Print a case branch with the second words of verbs such as "config get". */
 static void
 second_words(const struct completed_verb *first)
 {
@@ -118,7 +118,10 @@ second_words(const struct completed_verb *first)
 		puts("\" ;;");
 }
 
-/* What answers is text of a table: its first column, without the heading. */
+/*
+ * The _names function runs a listing verb and uses the first column of its
+ * output, without the heading.
+ */
 void
 verbs_functions(const char *program)
 {
@@ -137,7 +140,10 @@ verbs_functions(const char *program)
 	puts("\tesac\n}\n");
 }
 
-/* "-c|--connect|..."): those with an argument that say, or not, a place. */
+/*
+ * Print a case pattern such as "-c|--connect)" for options that take an
+ * argument: those in place_options if place is true, otherwise the rest.
+ */
 static void
 with_argument(const struct option *option, bool place)
 {
@@ -189,7 +195,7 @@ verbs_find(const struct option *options)
 	    "\t\t*)\targuments+=(\"$word\") ;;\n\t\tesac\n\tdone");
 }
 
-/* Are name and nothing else among the words of list? */
+/* Return true if name is a whole word in the space-separated list. */
 static bool
 has_word(const char *list, const char *name)
 {
@@ -225,7 +231,7 @@ options_of(const struct completed_verb *verb)
 	puts("\"");
 }
 
-/* The verb that lists what the first argument names; NULL: none does. */
+/* Return the verb that lists candidates for the first argument, or NULL. */
 static const char *
 lister_of(const struct completed_verb *verb)
 {
@@ -239,7 +245,7 @@ lister_of(const struct completed_verb *verb)
 	if (end == NULL)
 		return NULL;
 	length = (size_t)(end - verb->pattern);
-	/* Only those that are set can be unset. */
+	/* Only parameters that are currently set can be unset. */
 	if (strncmp(verb->pattern, "/api/v1/config", length) == 0)
 		return strcmp(verb->method, "DELETE") == 0 ? "settings" :
 		    NULL;
@@ -251,7 +257,7 @@ lister_of(const struct completed_verb *verb)
 	return NULL;
 }
 
-/* Those that an account can have. */
+/* Offer the roles that can be assigned to an account. */
 static void
 roles(void)
 {
@@ -264,7 +270,10 @@ roles(void)
 	puts("\"");
 }
 
-/* The names of parameters; live: of those that can be set for all nodes. */
+/*
+ * Offer parameter names. If live is true, offer only those that can be set
+ * cluster-wide.
+ */
 static void
 names_of_parameters(bool live)
 {

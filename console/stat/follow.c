@@ -12,7 +12,8 @@
 #include "selection.h"
 #include "shm/clock.h"
 
-#define HEADING_LINES	20	/* between two headings, off a terminal */
+/* heading interval if stdout is not a terminal */
+#define HEADING_LINES	20
 
 int
 follow_flush(void)
@@ -32,7 +33,7 @@ monotonic_ms(void)
 	return (uint64_t)clock_ms(CLOCK_MONOTONIC);
 }
 
-/* Waits until due_ms; false when the reader of the output went away. */
+/* Wait until due_ms. Returns false if standard output is closed first. */
 static bool
 wait_until(uint64_t due_ms)
 {
@@ -61,11 +62,14 @@ lines_between_headings(void)
 
 struct follow {
 	struct stat_selection	 selection;
-	enum drover_liveness	 liveness;	/* last told */
-	unsigned int		 lines;		/* since the heading */
+	enum drover_liveness	 liveness;	/* last state reported */
+	/* printed since the last heading */
+	unsigned int		 lines;
 };
 
-/* The table form: a heading now and then, and when the state changes. */
+/*
+ * Repeat the heading once per screen, and whenever the writer's state changes.
+ */
 static void
 print_lines(struct follow *follow, const struct stat_source *source)
 {
@@ -84,7 +88,7 @@ print_lines(struct follow *follow, const struct stat_source *source)
 		follow->lines = 0;
 }
 
-/* Another segment can have another schema. */
+/* Rebuild the selection, because a new segment may have a different schema. */
 static int
 change(struct follow *follow, struct stat_source *source,
     const struct stat_options *options)
@@ -131,7 +135,7 @@ follow_values(struct stat_source *source, const struct stat_options *options)
 		if (status != 0 || error != 0 ||
 		    (options->count != 0 && ++printed >= options->count))
 			break;
-		/* After a stop, go on from now; make nothing up. */
+		/* After a stall, skip the missed intervals. */
 		due_ms += options->interval_ms;
 		if (due_ms < monotonic_ms())
 			due_ms = monotonic_ms() + options->interval_ms;
@@ -154,7 +158,7 @@ print_lost(const struct stat_options *options, uint64_t lost)
 		    "they could be read\n", (unsigned long long)lost);
 }
 
-/* Every event there is now. */
+/* Print all events that are currently available. */
 static int
 print_events(const struct drover_segment *segment,
     struct drover_event_cursor *cursor, const struct stat_options *options,
@@ -165,7 +169,10 @@ print_events(const struct drover_segment *segment,
 	int result;
 
 	while ((result = drover_event_next(segment, cursor, &event)) == 1) {
-		/* What went before we came was not lost by us. */
+		/*
+		 * Do not report events that were overwritten before the first
+		 * read.
+		 */
 		if (cursor->lost != lost && !*first)
 			print_lost(options, cursor->lost - lost);
 		lost = cursor->lost;

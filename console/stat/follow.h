@@ -1,19 +1,22 @@
-/* droverstat -f and -e: printing at each interval, or each event. */
+/* Periodic output (droverstat -f) and event output (droverstat -e). */
 #ifndef DROVER_STAT_FOLLOW_H
 #define DROVER_STAT_FOLLOW_H
 
 #include "options.h"
 #include "source.h"
 
-/* Both return the exit status. */
+/*
+ * Print values or events as the options request. Both return the exit status.
+ */
 int	follow_values(struct stat_source *source,
 	    const struct stat_options *options);
 int	follow_events(struct stat_source *source,
 	    const struct stat_options *options);
 
 /*
- * Flushes standard output.  0; or -EPIPE when its reader is gone, which is
- * no error; or another error after one line about it.
+ * Flush standard output. Returns 0 on success, or -EPIPE if the reader has
+ * closed the pipe, which is not an error. Other failures print a message and
+ * return -EIO.
  */
 int	follow_flush(void);
 

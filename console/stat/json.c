@@ -1,4 +1,4 @@
-/* JSON: the shape is that of droverstat(1), JSON OUTPUT. */
+/* JSON output. The format is described under JSON OUTPUT in droverstat(1). */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "text.h"
 #include "value.h"
 
-/* Escapes leave nothing that could act on a terminal. */
+/* Escape non-ASCII characters so that they cannot control a terminal. */
 #define JSON_FLAGS	(JSON_ENSURE_ASCII | JSON_REAL_PRECISION(15))
 
 static int
@@ -20,7 +20,7 @@ dump(FILE *stream, json_t *document, size_t flags)
 	int error = -ENOMEM;
 
 	if (document != NULL) {
-		/* A write that fails shows on the stream. */
+		/* The caller detects write errors on the stream. */
 		json_dumpf(document, stream, flags | JSON_FLAGS);
 		fputc('\n', stream);
 		error = 0;
@@ -39,7 +39,7 @@ value(const struct drover_segment *segment,
 
 	switch (column->type) {
 	case DROVER_TYPE_F64:
-		/* JSON has no NaN. */
+		/* JSON cannot represent NaN or infinity. */
 		number = drover_get_f64(column, row);
 		return isfinite(number) ? json_real(number) : json_null();
 	case DROVER_TYPE_I64:
@@ -174,7 +174,7 @@ table_schema(const struct selection_table *table)
 	    "required", required);
 }
 
-/* What stands around the tables. */
+/* The fixed part of the JSON schema. output_schema() adds the tables. */
 static const char frame_schema[] =
     "{\"$schema\": \"https://json-schema.org/draft/2020-12/schema\","
     " \"title\": \"droverstat -j\", \"type\": \"object\","

@@ -1,6 +1,6 @@
 /*
- * droverstat(1): the segment as text, JSON or OpenMetrics, through the
- * public reader library alone.
+ * droverstat(1) prints a segment as text, JSON or OpenMetrics. It reads the
+ * segment only through the public reader library.
  */
 #include <errno.h>
 #include <locale.h>
@@ -48,7 +48,9 @@ no_memory(void)
 	return STAT_EXIT_ERROR;
 }
 
-/* Who reads it may be of another group than droverd. */
+/*
+ * The file is world-readable, since the scraper may not be in droverd's group.
+ */
 static int
 save_metrics(const struct stat_source *source,
     const struct stat_selection *selection, const char *path)
@@ -93,7 +95,9 @@ once(struct stat_source *source, const struct stat_options *options)
 	error = follow_flush();
 	if (error != 0 && error != -EPIPE)
 		return STAT_EXIT_ERROR;
-	/* What a list or a schema says holds whoever wrote it. */
+	/*
+	 * A column list or a schema is valid whatever the state of the writer.
+	 */
 	if (options->output == OUTPUT_LIST ||
 	    options->output == OUTPUT_SCHEMA)
 		return STAT_EXIT_ALIVE;
@@ -108,7 +112,7 @@ main(int argc, char **argv)
 	int status;
 
 	setlocale(LC_CTYPE, "");
-	/* A reader that has seen enough is told by EPIPE, quietly. */
+	/* Handle a closed pipe through EPIPE instead of being killed. */
 	signal(SIGPIPE, SIG_IGN);
 	if (options_parse(&options, argc, argv) != 0)
 		return STAT_EXIT_USAGE;

@@ -11,7 +11,7 @@
 #define INTERVAL_SECONDS_MIN	0.1
 #define INTERVAL_SECONDS_MAX	3600
 
-/* What getopt_long() returns for an option that has no letter. */
+/* This bit is set in the getopt_long() code of options without a short form. */
 #define LONG_ONLY		0x100
 #define OPTION_CODE(letter, name)					\
 	((letter) != 0 ? (letter) : (LONG_ONLY | (name)[0]))
@@ -133,7 +133,7 @@ operands_parse(struct stat_options *options, int argc, char **argv)
 	return 0;
 }
 
-/* Combinations that make no sense are refused, not ignored. */
+/* Reject conflicting options instead of silently ignoring one of them. */
 static int
 options_check(const struct stat_options *options)
 {

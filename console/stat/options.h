@@ -1,6 +1,6 @@
 /*
- * What the command line of droverstat asks for, and how it ends; made from
- * tables/options_droverstat.def and exits_droverstat.def.
+ * Command-line options and exit statuses of droverstat. They are defined in
+ * tables/options_droverstat.def and tables/exits_droverstat.def.
  */
 #ifndef DROVER_STAT_OPTIONS_H
 #define DROVER_STAT_OPTIONS_H
@@ -32,21 +32,24 @@ struct stat_options {
 	enum stat_output	 output;
 	bool			 events;
 	bool			 follow;
-	const char		*columns;	/* NULL: not given */
+	const char		*columns;	/* NULL if not given */
 	const char		*tables;
 	const char		*sort;
 	const char		*directory;
-	const char		*segment;	/* name, or path with a '/' */
-	const char		*at;		/* of the past, or NULL */
+	/* a name, or a path if it contains '/' */
+	const char		*segment;
+	/* time given with --at, or NULL */
+	const char		*at;
 	const char		*image;
-	const char		*save;		/* the file to write */
+	const char		*save;		/* output file for -w or -p */
 	uint64_t		 interval_ms;
-	uint64_t		 count;		/* prints; 0: no end */
+	/* number of updates; 0 is unlimited */
+	uint64_t		 count;
 };
 
 /*
- * Returns 0, or -EINVAL after one line about what is wrong, and what is
- * allowed, to stderr.  Strings are those of argv.
+ * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
+ * The strings in options point into argv.
  */
 int	options_parse(struct stat_options *options, int argc, char **argv);
 void	options_usage(FILE *stream);

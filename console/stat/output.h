@@ -1,6 +1,6 @@
 /*
- * What droverstat prints of a captured source, on a stream.  The stream
- * keeps its own errors; the caller looks at them after flushing.
+ * Output formats of droverstat. These functions do not report write errors; the
+ * caller must flush the stream and check it.
  */
 #ifndef DROVER_STAT_OUTPUT_H
 #define DROVER_STAT_OUTPUT_H
@@ -12,25 +12,25 @@
 #include "selection.h"
 #include "source.h"
 
-/* Version of the JSON shape; one more when a field goes or changes. */
+/* Increment the JSON format version when a field is removed or changed. */
 #define OUTPUT_JSON_FORMAT	1
 
-/* One line when the writer is not alive: its state, and since when. */
+/* If the writer is not alive, print its state and when it was last seen. */
 void	output_state(FILE *stream, const struct stat_source *source);
 
-/* A block for each table: heading, then a line for each row. */
+/* Print each selected table as a heading followed by one line per row. */
 void	output_table(FILE *stream, const struct stat_source *source,
 	    struct stat_selection *selection);
-/* With a time in front of each line, and a heading when it is asked for. */
+/* Print rows prefixed with the time, optionally preceded by a heading. */
 void	output_follow(FILE *stream, const struct stat_source *source,
 	    struct stat_selection *selection, bool heading);
-/* A line for each value. */
+/* Print one line per value. */
 void	output_all(FILE *stream, const struct stat_source *source,
 	    const struct stat_selection *selection);
-/* A line for each column of each table. */
+/* Print a description of each column of the selected tables. */
 void	output_list(FILE *stream, const struct stat_selection *selection);
 
-/* 0, or -ENOMEM. */
+/* The three JSON functions return 0 or a negative errno. */
 int	output_json(FILE *stream, const struct stat_source *source,
 	    const struct stat_selection *selection, bool one_line);
 int	output_schema(FILE *stream, const struct stat_selection *selection);

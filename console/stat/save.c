@@ -27,7 +27,7 @@ write_all(int descriptor, const char *bytes, size_t length)
 	return 0;
 }
 
-/* Whole or not at all: written beside path, then renamed. */
+/* Write a temporary file in the same directory, then rename it to path. */
 static int
 save_beside(const char *path, const void *bytes, size_t length, mode_t mode)
 {

@@ -1,4 +1,4 @@
-/* Files that droverstat writes for others to read. */
+/* Write the output files of droverstat. */
 #ifndef DROVER_STAT_SAVE_H
 #define DROVER_STAT_SAVE_H
 
@@ -7,9 +7,10 @@
 #include <stddef.h>
 
 /*
- * Puts the bytes in place of the file at once, so that nobody reads a part
- * of them; "-" is the standard output.  mode: of a new file, less the umask.
- * Returns 0, or the exit status after one line to stderr.
+ * Replace a file atomically, so that readers never see partial contents. A path
+ * of "-" means standard output. The file is created with the given mode,
+ * modified by the umask. Returns 0, or prints an error and returns an exit
+ * status.
  */
 int	save_whole(const char *path, const void *bytes, size_t length,
 	    mode_t mode);

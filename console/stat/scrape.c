@@ -1,4 +1,4 @@
-/* droverstat -o and -p: what was selected, for a program that scrapes it. */
+/* OpenMetrics and Prometheus output (droverstat -o and -p). */
 #include <stdlib.h>
 
 #include "openmetrics.h"

@@ -58,7 +58,7 @@ columns_all(struct selection_table *to, const struct drover_segment *segment)
 	return status;
 }
 
-/* The columns of shown.def; of a table that it does not know, all. */
+/* Add the columns listed in shown.def, or all columns if it lists none. */
 static int
 columns_shown(struct selection_table *to,
     const struct drover_segment *segment)
@@ -112,7 +112,7 @@ table_add(struct stat_selection *selection,
 	return 0;
 }
 
-/* Calls take() for each name of a list "a,b,c". */
+/* Call take() for each name in a comma-separated list. */
 static int
 list_each(const char *list, const char *what,
     int (*take)(void *context, const char *name), void *context)
@@ -141,7 +141,8 @@ struct choice {
 	struct stat_selection		*selection;
 	const struct drover_segment	*segment;
 	const struct stat_options		*options;
-	char				 table[64]; /* of a bare column */
+	/* table for unqualified columns */
+	char				 table[64];
 };
 
 static int
@@ -152,7 +153,9 @@ choose_table(void *context, const char *name)
 	return table_add(choice->selection, choice->segment, name);
 }
 
-/* Splits table.column, or takes the table of the one before. */
+/*
+ * Add "table.column". An unqualified column uses the previous column's table.
+ */
 static int
 choose_column(void *context, const char *name)
 {
@@ -214,8 +217,9 @@ choose_sort(struct choice *choice, const char *sort)
 }
 
 /*
- * The metrics never change, and of requests there are thousands, which come
- * and go: each would be a series of its own where metrics are kept.
+ * Return true if the table is printed by default. The metric table never
+ * changes. The request table has thousands of short-lived rows, each of which
+ * would become a separate series in a metrics database.
  */
 static bool
 is_usual(const struct choice *choice, const char *table)
@@ -230,7 +234,7 @@ is_usual(const struct choice *choice, const char *table)
 	return true;
 }
 
-/* Its rows are shown with those of another. */
+/* Return true if the table is a continuation of an earlier table. */
 static bool
 goes_on(const struct drover_segment *segment, uint32_t table)
 {
@@ -242,7 +246,10 @@ goes_on(const struct drover_segment *segment, uint32_t table)
 	return false;
 }
 
-/* Every usual table, or what a line an interval has room for. */
+/*
+ * Select the default tables. With -f and table output, select only the node
+ * table, so that each update stays short.
+ */
 static int
 choose_default(struct choice *choice)
 {
@@ -265,7 +272,7 @@ choose_default(struct choice *choice)
 	return status;
 }
 
-/* What has a number is listed by it: the newest last. */
+/* Find the ID columns, which sort the rows from oldest to newest. */
 static void
 find_numbers(struct selection_table *to, const struct drover_segment *segment)
 {
@@ -353,7 +360,7 @@ is_number(const struct drover_column *column)
 	    column->type == DROVER_TYPE_I64;
 }
 
-/* Larger numbers first; what is not there comes last either way. */
+/* Sort in descending order unless reversed. NaN always sorts last. */
 static int
 compare_numbers(double a, double b, bool reversed)
 {
@@ -399,11 +406,14 @@ compare(const void *left, const void *right, void *context)
 	for (i = 0; result == 0 && i < table->number_count; i++)
 		result = compare_numbers(drover_get_f64(&table->numbers[i],
 		    a), drover_get_f64(&table->numbers[i], b), true);
-	/* Equal ones stay in the order of the segment. */
+	/* Keep equal rows in segment order. */
 	return result != 0 ? result : (a > b) - (a < b);
 }
 
-/* Those of one table of the segment; rows: NULL, or room for so many. */
+/*
+ * Store up to room rows of one table and return their number. If rows is NULL,
+ * return the number of slots instead.
+ */
 static uint32_t
 add_rows(const struct drover_snapshot *snapshot, uint32_t table,
     const void **rows, uint32_t room)
@@ -421,7 +431,7 @@ add_rows(const struct drover_snapshot *snapshot, uint32_t table,
 	return count;
 }
 
-/* A table may go on in others. */
+/* Like add_rows(), but include the table's continuation tables. */
 static uint32_t
 add_all(const struct drover_snapshot *snapshot, uint32_t table,
     const void **rows, uint32_t room)

@@ -1,7 +1,7 @@
 /*
- * Which tables and columns are printed, and in which order their rows
- * come: -t, -c and -s against the schema of the segment at hand, or the
- * columns of shown.def.
+ * Select the tables, columns and row order to print. The options -t, -c and -s
+ * are resolved against the schema of the segment; the default columns come from
+ * shown.def.
  */
 #ifndef DROVER_STAT_SELECTION_H
 #define DROVER_STAT_SELECTION_H
@@ -18,13 +18,15 @@
 struct selection_table {
 	struct drover_table	 table;
 	struct drover_column	*columns;
-	int			*widths;	/* as wide as ever printed */
+	/* maximum width printed so far */
+	int			*widths;
 	uint32_t		 count;
-	bool			 chosen;	/* by name, with -c */
+	bool			 chosen;	/* columns were named with -c */
 	bool			 sorted;
 	bool			 reversed;
 	struct drover_column	 sort;
-	struct drover_column	 numbers[2];	/* id and n, if any */
+	/* columns "id" and "n", if any */
+	struct drover_column	 numbers[2];
 	uint32_t		 number_count;
 };
 
@@ -34,9 +36,9 @@ struct stat_selection {
 };
 
 /*
- * 0, or the exit status after one line to stderr.  Without -t and -c the
- * tables are all but metric, which never changes; with -f and the table
- * output, node alone.
+ * Build the selection from the options. Without -t and -c, the default tables
+ * depend on the output format; -f with table output shows only the node table.
+ * Returns 0, or prints an error and returns an exit status.
  */
 int	selection_make(struct stat_selection *selection,
 	    const struct drover_segment *segment,
@@ -44,9 +46,10 @@ int	selection_make(struct stat_selection *selection,
 void	selection_free(struct stat_selection *selection);
 
 /*
- * The filled rows of a table, sorted as asked, and by their numbers where it
- * has such: slots of the segment are used again.  NULL when there are none or
- * no memory is left; the array is the caller's, *count its length.
+ * Return the used rows of a table and store their number in *count. Rows are
+ * sorted as requested and then by ID, because the segment reuses slots. The
+ * caller frees the array. Returns NULL if the table has no slots or memory runs
+ * out.
  */
 const void **selection_rows(const struct selection_table *table,
 	    const struct drover_snapshot *snapshot, uint32_t *count);

@@ -72,7 +72,9 @@ room_make(struct stat_source *source, size_t bytes)
 	return 0;
 }
 
-/* The whole file, which may be a pipe. */
+/*
+ * Read until end of file. The size is unknown, since the input may be a pipe.
+ */
 static int
 read_all(struct stat_source *source, int descriptor)
 {
@@ -121,7 +123,10 @@ read_image(struct stat_source *source, const char *path)
 	return error == 0 ? 0 : complain(source->path, error);
 }
 
-/* An image of a segment that is being written would be torn. */
+/*
+ * A segment with an active writer must be attached, because reading it as a
+ * plain file could return inconsistent data.
+ */
 static bool
 is_live(const char *path)
 {
@@ -166,7 +171,7 @@ complain_past(const char *directory, const char *at, int error,
 	return error == -EINVAL ? STAT_EXIT_USAGE : STAT_EXIT_NONE;
 }
 
-/* source->path names the segment that the flight log belongs to. */
+/* Replay the flight log that belongs to the segment at source->path. */
 static int
 open_past(struct stat_source *source, const char *at)
 {
@@ -229,7 +234,10 @@ copy_live(struct stat_source *source)
 	int64_t length;
 	int error = 0, attempt;
 
-	/* It can grow between the measuring and the copying. */
+	/*
+	 * Retry, because the segment can grow between the size query and the
+	 * copy.
+	 */
 	for (attempt = 0; attempt < 8; attempt++) {
 		length = drover_segment_image(source->live, NULL, 0);
 		if (length < 0)

@@ -1,7 +1,7 @@
 /*
- * Where droverstat reads from: a live segment, which it copies as one
- * consistent image for each print, or an image file.  Whatever is printed
- * comes out of an image, so a file reads exactly as the segment did.
+ * The input of droverstat: a live segment, an image file or the flight log. A
+ * live segment is copied to a consistent image before each update, so all
+ * output is produced from an image.
  */
 #ifndef DROVER_STAT_SOURCE_H
 #define DROVER_STAT_SOURCE_H
@@ -15,31 +15,37 @@
 
 struct stat_source {
 	char			 path[4096];
-	struct drover_segment	*live;		/* NULL for an image file */
-	struct drover_segment	*image;		/* what is printed */
-	void			*bytes;		/* of the image */
+	/* NULL unless the segment is live */
+	struct drover_segment	*live;
+	struct drover_segment	*image;		/* the image to print */
+	/* buffer that holds the image */
+	void			*bytes;
 	size_t			 length;
 	size_t			 room;
 	struct drover_segment_info info;
 	enum drover_liveness	 liveness;
-	int64_t			 time_ns;	/* of the copy, wall, UNIX */
-	int64_t			 moment_ns;	/* of the past, or 0 */
-	double			 silent_seconds; /* since the last heartbeat,
-						    NaN when not known */
+	int64_t			 time_ns;	/* Unix time of the capture */
+	/* time replayed for --at, or 0 */
+	int64_t			 moment_ns;
+	/* since the last heartbeat; NaN if unknown */
+	double			 silent_seconds;
 };
 
 /*
- * 0, or the exit status after one line to stderr.  source_capture() must
- * follow before anything is printed.
+ * Open the source that the options select. Call source_capture() before
+ * printing anything. Both return 0, or print an error and return an exit
+ * status.
  */
 int	source_open(struct stat_source *source,
 	    const struct stat_options *options);
 int	source_capture(struct stat_source *source);
-/* Has another segment taken the place of this one?  Then change to it. */
+/*
+ * If a new segment has replaced the current one, switch to it and return true.
+ */
 bool	source_renew(struct stat_source *source);
 void	source_close(struct stat_source *source);
 
-/* The exit status that tells the state of the writer. */
+/* Return the exit status that corresponds to the writer's state. */
 int	source_status(const struct stat_source *source);
 
 #endif

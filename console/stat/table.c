@@ -1,4 +1,4 @@
-/* The outputs for people: tables, lists, the state of the writer. */
+/* Human-readable output: tables, lists, events and the writer's state. */
 #include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
@@ -136,7 +136,7 @@ absent(const struct selection_table *table, uint32_t column,
 	return true;
 }
 
-/* Columns nobody asked for by name go when they say nothing. */
+/* Drop columns that have no values, unless they were requested with -c. */
 static void
 drop_absent(struct selection_table *table,
     const struct drover_segment *segment, const void **rows, uint32_t count)
@@ -151,7 +151,7 @@ drop_absent(struct selection_table *table,
 	table->count = kept;
 }
 
-/* A heading stands over nothing only when the table was the only one. */
+/* An empty table is omitted unless it is the only one selected. */
 void
 output_table(FILE *stream, const struct stat_source *source,
     struct stat_selection *selection)
@@ -209,7 +209,7 @@ output_follow(FILE *stream, const struct stat_source *source,
 	}
 }
 
-/* The identity of a row: its columns of the semantics id. */
+/* Print the table name and the values of the row's identifying columns. */
 static void
 row_title(FILE *stream, const struct drover_segment *segment,
     const struct drover_table *table, const void *row)
