@@ -173,7 +173,7 @@ static const char *const columns_peer[] = {
 #undef COLUMN
 
 static void
-tables_print(void)
+print_tables(void)
 {
 	size_t i;
 
@@ -182,16 +182,16 @@ tables_print(void)
 }
 
 static void
-columns_of(const char *table, const char *const *columns)
+print_names(const char *table, const char *const *columns)
 {
 	for (; *columns != NULL; columns++)
 		printf("%s.%s ", table, *columns);
 }
 
 static void
-columns_print(void)
+print_columns(void)
 {
-#define TABLE(name, NAME, rows_max, help) columns_of(#name, columns_##name);
+#define TABLE(name, NAME, rows_max, help) print_names(#name, columns_##name);
 #include <drover/tables/tables.def>
 #undef TABLE
 }
@@ -210,7 +210,7 @@ static const char list_function[] =
     "}\n\n";
 
 static void
-option_patterns(const struct option *option)
+print_option_patterns(const struct option *option)
 {
 	if (option->letter != 0)
 		printf("\t-%c|--%s)\n", option->letter, option->name);
@@ -219,13 +219,13 @@ option_patterns(const struct option *option)
 }
 
 static void
-option_argument(const char *program, const struct option *option)
+print_option_argument(const char *program, const struct option *option)
 {
 	const char *complete = option->complete;
 
 	if (option->argument[0] == '\0')
 		return;
-	option_patterns(option);
+	print_option_patterns(option);
 	if (strcmp(complete, "file") == 0) {
 		puts("\t\tcompopt -o filenames 2>/dev/null\n"
 		    "\t\tCOMPREPLY=($(compgen -f -- \"$cur\"))");
@@ -234,13 +234,13 @@ option_argument(const char *program, const struct option *option)
 		    "\t\tCOMPREPLY=($(compgen -d -- \"$cur\"))");
 	} else if (strcmp(complete, "tables") == 0) {
 		printf("\t\t_%s_list \"", program);
-		tables_print();
+		print_tables();
 		puts("\"");
 	} else if (strcmp(complete, "nodes") == 0) {
 		printf("\t\t_%s_names nodes\n", program);
 	} else if (strcmp(complete, "columns") == 0) {
 		printf("\t\t_%s_list \"", program);
-		columns_print();
+		print_columns();
 		puts("\"");
 	} else if (complete[0] == '=') {
 		printf("\t\tCOMPREPLY=($(compgen -W \"%s\" -- \"$cur\"))\n",
@@ -250,7 +250,7 @@ option_argument(const char *program, const struct option *option)
 }
 
 static void
-option_words(const struct option *option)
+print_option_words(const struct option *option)
 {
 	for (; option->name != NULL; option++) {
 		if (option->letter != 0)
@@ -260,7 +260,7 @@ option_words(const struct option *option)
 }
 
 static void
-program_print(const struct program *program)
+print_script(const struct program *program)
 {
 	const struct option *option;
 
@@ -273,13 +273,13 @@ program_print(const struct program *program)
 	    "\tlocal cur=${COMP_WORDS[COMP_CWORD]}\n"
 	    "\tlocal prev=${COMP_WORDS[COMP_CWORD - 1]}\n"
 	    "\tlocal words= options=\"", program->name);
-	option_words(program->options);
+	print_option_words(program->options);
 	puts("\"\n\n\tCOMPREPLY=()");
 	if (program->verbs)
 		verbs_find(program->options);
 	puts("\tcase $prev in");
 	for (option = program->options; option->name != NULL; option++)
-		option_argument(program->name, option);
+		print_option_argument(program->name, option);
 	puts("\tesac");
 	if (program->verbs)
 		verbs_offer(program->name);
@@ -299,7 +299,7 @@ main(int argc, char **argv)
 	for (i = 0; argc == 2 &&
 	    i < sizeof(programs) / sizeof(programs[0]); i++) {
 		if (strcmp(programs[i].name, argv[1]) == 0) {
-			program_print(&programs[i]);
+			print_script(&programs[i]);
 			return ferror(stdout) || fflush(stdout) != 0;
 		}
 	}

@@ -68,7 +68,7 @@ first_length(const struct completed_verb *verb)
 }
 
 static bool
-begins_alike(const struct completed_verb *one,
+same_first_word(const struct completed_verb *one,
     const struct completed_verb *other)
 {
 	return first_length(one) == first_length(other) &&
@@ -77,36 +77,36 @@ begins_alike(const struct completed_verb *one,
 
 /* Return true if no earlier verb has the same first word. */
 static bool
-is_new(const struct completed_verb *verb)
+has_new_first_word(const struct completed_verb *verb)
 {
 	const struct completed_verb *before;
 
 	for (before = verbs; before != verb; before++)
-		if (begins_alike(before, verb))
+		if (same_first_word(before, verb))
 			return false;
 	return true;
 }
 
 static void
-first_words(void)
+print_first_words(void)
 {
 	size_t i;
 
 	for (i = 0; i < VERBS; i++)
-		if (is_new(&verbs[i]))
+		if (has_new_first_word(&verbs[i]))
 			printf("%s%.*s", i > 0 ? " " : "",
 			    (int)first_length(&verbs[i]), verbs[i].name);
 }
 
 /* Print a case branch with the second words of verbs such as "config get". */
 static void
-second_words(const struct completed_verb *first)
+print_second_words(const struct completed_verb *first)
 {
 	size_t i, length = first_length(first);
 	bool found = false;
 
 	for (i = 0; i < VERBS; i++) {
-		if (!begins_alike(&verbs[i], first) ||
+		if (!same_first_word(&verbs[i], first) ||
 		    verbs[i].name[length] == '\0')
 			continue;
 		if (!found)
@@ -135,8 +135,8 @@ verbs_functions(const char *program)
 	    "-- \"$cur\"))\n}\n\n"
 	    "_%s_second()\n{\n\tcase $1 in\n", program, program);
 	for (i = 0; i < VERBS; i++)
-		if (is_new(&verbs[i]))
-			second_words(&verbs[i]);
+		if (has_new_first_word(&verbs[i]))
+			print_second_words(&verbs[i]);
 	puts("\tesac\n}\n");
 }
 
@@ -145,7 +145,7 @@ verbs_functions(const char *program)
  * argument: those in place_options if place is true, otherwise the rest.
  */
 static void
-with_argument(const struct option *option, bool place)
+print_option_pattern(const struct option *option, bool place)
 {
 	char name[64];
 	bool more = false;
@@ -175,10 +175,10 @@ verbs_find(const struct option *options)
 	puts("\tlocal i word verb=\n\tlocal -a arguments=() place=()\n\n"
 	    "\tfor ((i = 1; i < COMP_CWORD; i++)); do\n"
 	    "\t\tword=${COMP_WORDS[i]}\n\t\tcase $word in");
-	with_argument(options, true);
+	print_option_pattern(options, true);
 	puts("\t\t\tplace+=(\"$word\" \"${COMP_WORDS[i + 1]}\")\n"
 	    "\t\t\t((i += 1))\n\t\t\tcontinue ;;");
-	with_argument(options, false);
+	print_option_pattern(options, false);
 	fputs("\t\t\t((i += 1))\n\t\t\tcontinue ;;\n"
 	    "\t\t-*)\tcontinue ;;\n\t\tesac\n"
 	    "\t\tcase ${#arguments[@]},$verb,$word in\n"
@@ -211,7 +211,7 @@ has_word(const char *list, const char *name)
 }
 
 static void
-option_word(char letter, const char *name)
+print_option(char letter, const char *name)
 {
 	if (letter != 0)
 		printf("-%c ", letter);
@@ -219,21 +219,21 @@ option_word(char letter, const char *name)
 }
 
 static void
-options_of(const struct completed_verb *verb)
+print_verb_options(const struct completed_verb *verb)
 {
 	size_t i;
 
 	fputs("\t\toptions=\"$own ", stdout);
 	for (i = 0; i < VERB_OPTIONS; i++)
 		if (has_word(verb->options, verb_options[i].name))
-			option_word(verb_options[i].letter,
+			print_option(verb_options[i].letter,
 			    verb_options[i].name);
 	puts("\"");
 }
 
 /* Return the verb that lists candidates for the first argument, or NULL. */
 static const char *
-lister_of(const struct completed_verb *verb)
+find_listing_verb(const struct completed_verb *verb)
 {
 	const char *end = strstr(verb->pattern, "/:name");
 	size_t i, length;
@@ -259,7 +259,7 @@ lister_of(const struct completed_verb *verb)
 
 /* Offer the roles that can be assigned to an account. */
 static void
-roles(void)
+print_roles(void)
 {
 	fputs("\t\t[ ${#arguments[@]} -ne 1 ] || words=\"", stdout);
 #define ROLE(NAME, number, name, help)					\
@@ -275,7 +275,7 @@ roles(void)
  * cluster-wide.
  */
 static void
-names_of_parameters(bool live)
+print_parameter_names(bool live)
 {
 	size_t i;
 
@@ -287,9 +287,9 @@ names_of_parameters(bool live)
 }
 
 static void
-arguments_of(const char *program, const struct completed_verb *verb)
+print_verb_arguments(const char *program, const struct completed_verb *verb)
 {
-	const char *lister = lister_of(verb);
+	const char *lister = find_listing_verb(verb);
 
 	if (strcmp(verb->arguments, "file") == 0)
 		puts("\t\tif [ ${#arguments[@]} -eq 0 ] &&\n"
@@ -307,13 +307,13 @@ arguments_of(const char *program, const struct completed_verb *verb)
 		    strchr(verb->arguments, '[') != NULL ? "" :
 		    " && [ ${#arguments[@]} -eq 0 ]", program, lister);
 	if (strcmp(verb->arguments, "name role") == 0)
-		roles();
+		print_roles();
 	if (strcmp(verb->arguments, "name seat") == 0)
 		puts("\t\t[ ${#arguments[@]} -ne 1 ] || "
 		    "words=\"auto member plain\"");
 	if (strcmp(verb->name, "config get") == 0 ||
 	    strcmp(verb->name, "config set") == 0)
-		names_of_parameters(strcmp(verb->method, "PUT") == 0);
+		print_parameter_names(strcmp(verb->method, "PUT") == 0);
 }
 
 void
@@ -322,15 +322,15 @@ verbs_offer(const char *program)
 	size_t i;
 
 	fputs("\tlocal verbs=\"", stdout);
-	first_words();
+	print_first_words();
 	fputs("\"\n\tlocal own=\"", stdout);
 	for (i = 0; i < OWN_OPTIONS; i++)
-		option_word(own_options[i].letter, own_options[i].name);
+		print_option(own_options[i].letter, own_options[i].name);
 	puts("\"\n\n\tcase $verb in\n\t\"\")\twords=$verbs ;;");
 	for (i = 0; i < VERBS; i++) {
 		printf("\t\"%s\")\n", verbs[i].name);
-		options_of(&verbs[i]);
-		arguments_of(program, &verbs[i]);
+		print_verb_options(&verbs[i]);
+		print_verb_arguments(program, &verbs[i]);
 		puts("\t\t;;");
 	}
 	printf("\tesac\n"

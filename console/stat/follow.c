@@ -90,7 +90,7 @@ print_lines(struct follow *follow, const struct stat_source *source)
 
 /* Rebuild the selection, because a new segment may have a different schema. */
 static int
-change(struct follow *follow, struct stat_source *source,
+rebuild_selection(struct follow *follow, struct stat_source *source,
     const struct stat_options *options)
 {
 	int status = source_capture(source);
@@ -109,7 +109,7 @@ print_once(struct follow *follow, struct stat_source *source,
 	int status;
 
 	if (source_renew(source))
-		status = change(follow, source, options);
+		status = rebuild_selection(follow, source, options);
 	else
 		status = source_capture(source);
 	if (status != 0)
@@ -128,7 +128,7 @@ follow_values(struct stat_source *source, const struct stat_options *options)
 	uint64_t due_ms = monotonic_ms(), printed = 0;
 	int status, error = 0;
 
-	status = change(&follow, source, options);
+	status = rebuild_selection(&follow, source, options);
 	while (status == 0) {
 		status = print_once(&follow, source, options);
 		error = follow_flush();

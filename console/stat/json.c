@@ -15,7 +15,7 @@
 #define JSON_FLAGS	(JSON_ENSURE_ASCII | JSON_REAL_PRECISION(15))
 
 static int
-dump(FILE *stream, json_t *document, size_t flags)
+print_document(FILE *stream, json_t *document, size_t flags)
 {
 	int error = -ENOMEM;
 
@@ -30,7 +30,7 @@ dump(FILE *stream, json_t *document, size_t flags)
 }
 
 static json_t *
-value(const struct drover_segment *segment,
+encode_value(const struct drover_segment *segment,
     const struct drover_column *column, const void *row)
 {
 	char text[VALUE_BYTES];
@@ -61,7 +61,7 @@ row_object(const struct drover_segment *segment,
 	for (i = 0; object != NULL && i < table->count; i++) {
 		text_valid(name, sizeof(name), table->columns[i].name);
 		json_object_set_new(object, name,
-		    value(segment, &table->columns[i], row));
+		    encode_value(segment, &table->columns[i], row));
 	}
 	return object;
 }
@@ -111,14 +111,14 @@ output_json(FILE *stream, const struct stat_source *source,
 		.silent_seconds = source->silent_seconds,
 		.time_ns = source->time_ns }, document);
 	(void)json_object_set_new(document, "tables", tables);
-	return dump(stream, document, one_line ? JSON_COMPACT :
+	return print_document(stream, document, one_line ? JSON_COMPACT :
 	    JSON_INDENT(2));
 }
 
 int
 output_event_json(FILE *stream, const struct drover_event *event)
 {
-	return dump(stream, segment_json_event(event), JSON_COMPACT);
+	return print_document(stream, segment_json_event(event), JSON_COMPACT);
 }
 
 static const char *
@@ -221,5 +221,5 @@ output_schema(FILE *stream, const struct stat_selection *selection)
 		json_object_set_new(tables, name,
 		    table_schema(&selection->tables[i]));
 	}
-	return dump(stream, document, JSON_INDENT(2));
+	return print_document(stream, document, JSON_INDENT(2));
 }

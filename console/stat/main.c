@@ -42,7 +42,7 @@ print_selection(const struct stat_source *source,
 }
 
 static int
-no_memory(void)
+report_no_memory(void)
 {
 	fputs("droverstat: out of memory\n", stderr);
 	return STAT_EXIT_ERROR;
@@ -63,14 +63,14 @@ save_metrics(const struct stat_source *source,
 	if (stream != NULL)
 		output_metrics(stream, OPENMETRICS_PROMETHEUS, source,
 		    selection);
-	status = stream == NULL || fclose(stream) != 0 ? no_memory() :
+	status = stream == NULL || fclose(stream) != 0 ? report_no_memory() :
 	    save_whole(path, text, length, 0644);
 	free(text);
 	return status;
 }
 
 static int
-once(struct stat_source *source, const struct stat_options *options)
+print_once(struct stat_source *source, const struct stat_options *options)
 {
 	struct stat_selection selection;
 	int status = source_capture(source), error;
@@ -88,7 +88,7 @@ once(struct stat_source *source, const struct stat_options *options)
 	if (options->output == OUTPUT_PROMETHEUS)
 		status = save_metrics(source, &selection, options->save);
 	else if (print_selection(source, &selection, options) != 0)
-		status = no_memory();
+		status = report_no_memory();
 	selection_free(&selection);
 	if (status != 0)
 		return status;
@@ -130,7 +130,7 @@ main(int argc, char **argv)
 	else if (status == 0 && options.follow)
 		status = follow_values(&source, &options);
 	else if (status == 0)
-		status = once(&source, &options);
+		status = print_once(&source, &options);
 	source_close(&source);
 	return status;
 }

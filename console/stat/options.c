@@ -35,7 +35,7 @@ options_usage(FILE *stream)
 }
 
 static int
-output_set(struct stat_options *options, enum stat_output output)
+set_output(struct stat_options *options, enum stat_output output)
 {
 	if (options->output == OUTPUT_HELP ||
 	    options->output == OUTPUT_VERSION)
@@ -54,38 +54,38 @@ output_set(struct stat_options *options, enum stat_output output)
 }
 
 static int
-option_apply(struct stat_options *options, int code, const char *value)
+apply_option(struct stat_options *options, int code, const char *value)
 {
 	switch (code) {
 	case '1': options->follow = false; return 0;
 	case 'A': options->at = value; return 0;
-	case 'a': return output_set(options, OUTPUT_ALL);
+	case 'a': return set_output(options, OUTPUT_ALL);
 	case 'c': options->columns = value; return 0;
 	case 'd': options->directory = value; return 0;
 	case 'e': options->events = true; return 0;
 	case 'f': options->follow = true; return 0;
-	case 'h': return output_set(options, OUTPUT_HELP);
+	case 'h': return set_output(options, OUTPUT_HELP);
 	case 'i': options->image = value; return 0;
-	case 'j': return output_set(options, OUTPUT_JSON);
-	case 'l': return output_set(options, OUTPUT_LIST);
-	case 'o': return output_set(options, OUTPUT_OPENMETRICS);
+	case 'j': return set_output(options, OUTPUT_JSON);
+	case 'l': return set_output(options, OUTPUT_LIST);
+	case 'o': return set_output(options, OUTPUT_OPENMETRICS);
 	case 'p':
 		options->save = value;
-		return output_set(options, OUTPUT_PROMETHEUS);
+		return set_output(options, OUTPUT_PROMETHEUS);
 	case 'S': options->segment = value; return 0;
 	case 's': options->sort = value; return 0;
 	case 't': options->tables = value; return 0;
-	case 'V': return output_set(options, OUTPUT_VERSION);
+	case 'V': return set_output(options, OUTPUT_VERSION);
 	case 'w':
 		options->save = value;
-		return output_set(options, OUTPUT_SAVE);
-	case LONG_ONLY | 's': return output_set(options, OUTPUT_SCHEMA);
+		return set_output(options, OUTPUT_SAVE);
+	case LONG_ONLY | 's': return set_output(options, OUTPUT_SCHEMA);
 	}
 	return -EINVAL;
 }
 
 static int
-interval_parse(struct stat_options *options, const char *text)
+parse_interval(struct stat_options *options, const char *text)
 {
 	char *end;
 	double seconds = strtod(text, &end);
@@ -103,7 +103,7 @@ interval_parse(struct stat_options *options, const char *text)
 }
 
 static int
-count_parse(struct stat_options *options, const char *text)
+parse_count(struct stat_options *options, const char *text)
 {
 	char *end;
 	long count = strtol(text, &end, 10);
@@ -119,23 +119,23 @@ count_parse(struct stat_options *options, const char *text)
 }
 
 static int
-operands_parse(struct stat_options *options, int argc, char **argv)
+parse_operands(struct stat_options *options, int argc, char **argv)
 {
 	if (argc > 2) {
 		fprintf(stderr, "droverstat: %s: nothing is allowed after "
 		    "interval and count\n", argv[2]);
 		return -EINVAL;
 	}
-	if (argc > 0 && interval_parse(options, argv[0]) != 0)
+	if (argc > 0 && parse_interval(options, argv[0]) != 0)
 		return -EINVAL;
-	if (argc > 1 && count_parse(options, argv[1]) != 0)
+	if (argc > 1 && parse_count(options, argv[1]) != 0)
 		return -EINVAL;
 	return 0;
 }
 
 /* Reject conflicting options instead of silently ignoring one of them. */
 static int
-options_check(const struct stat_options *options)
+check_options(const struct stat_options *options)
 {
 	const char *wrong = NULL;
 
@@ -184,10 +184,10 @@ options_parse(struct stat_options *options, int argc, char **argv)
 			usage_refuse("droverstat", code, argv[optind - 1]);
 			return -EINVAL;
 		}
-		if (option_apply(options, code, optarg) != 0)
+		if (apply_option(options, code, optarg) != 0)
 			return -EINVAL;
 	}
-	if (operands_parse(options, argc - optind, argv + optind) != 0)
+	if (parse_operands(options, argc - optind, argv + optind) != 0)
 		return -EINVAL;
-	return options_check(options);
+	return check_options(options);
 }

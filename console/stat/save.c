@@ -29,7 +29,7 @@ write_all(int descriptor, const char *bytes, size_t length)
 
 /* Write a temporary file in the same directory, then rename it to path. */
 static int
-save_beside(const char *path, const void *bytes, size_t length, mode_t mode)
+replace_file(const char *path, const void *bytes, size_t length, mode_t mode)
 {
 	char temporary[4096];
 	int descriptor, error;
@@ -62,7 +62,7 @@ save_whole(const char *path, const void *bytes, size_t length, mode_t mode)
 	else if (stat(path, &status) == 0 && !S_ISREG(status.st_mode))
 		error = -EEXIST;
 	else
-		error = save_beside(path, bytes, length, mode);
+		error = replace_file(path, bytes, length, mode);
 	if (error == 0 || error == -EPIPE)
 		return 0;
 	fprintf(stderr, "droverstat: %s: %s\n", path,

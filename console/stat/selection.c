@@ -19,25 +19,25 @@ static const struct shown {
 #define SHOWN_COUNT	(sizeof(shown) / sizeof(shown[0]))
 
 static int
-no_memory(void)
+report_no_memory(void)
 {
 	fputs("droverstat: out of memory\n", stderr);
 	return STAT_EXIT_ERROR;
 }
 
 static int
-column_add(struct selection_table *to, const struct drover_column *column)
+add_column(struct selection_table *to, const struct drover_column *column)
 {
 	struct drover_column *more;
 	int *widths;
 
 	more = realloc(to->columns, (to->count + 1) * sizeof(*more));
 	if (more == NULL)
-		return no_memory();
+		return report_no_memory();
 	to->columns = more;
 	widths = realloc(to->widths, (to->count + 1) * sizeof(*widths));
 	if (widths == NULL)
-		return no_memory();
+		return report_no_memory();
 	to->widths = widths;
 	widths[to->count] = 0;
 	more[to->count++] = *column;
@@ -45,7 +45,8 @@ column_add(struct selection_table *to, const struct drover_column *column)
 }
 
 static int
-columns_all(struct selection_table *to, const struct drover_segment *segment)
+add_all_columns(struct selection_table *to,
+    const struct drover_segment *segment)
 {
 	struct drover_column column;
 	uint32_t i;
@@ -54,13 +55,13 @@ columns_all(struct selection_table *to, const struct drover_segment *segment)
 	for (i = 0; status == 0 && i < to->table.columns; i++)
 		if (drover_column_describe(segment, to->table.index, i,
 		    &column) == 0)
-			status = column_add(to, &column);
+			status = add_column(to, &column);
 	return status;
 }
 
 /* Add the columns listed in shown.def, or all columns if it lists none. */
 static int
-columns_shown(struct selection_table *to,
+add_default_columns(struct selection_table *to,
     const struct drover_segment *segment)
 {
 	struct drover_column column;
@@ -71,14 +72,14 @@ columns_shown(struct selection_table *to,
 		if (strcmp(shown[i].table, to->table.name) == 0 &&
 		    drover_column_find(segment, to->table.index,
 		    shown[i].column, &column) == 0)
-			status = column_add(to, &column);
+			status = add_column(to, &column);
 	if (status == 0 && to->count == 0)
-		status = columns_all(to, segment);
+		status = add_all_columns(to, segment);
 	return status;
 }
 
 static struct selection_table *
-table_selected(struct stat_selection *selection, const char *name)
+find_selected(struct stat_selection *selection, const char *name)
 {
 	uint32_t i;
 
@@ -89,13 +90,13 @@ table_selected(struct stat_selection *selection, const char *name)
 }
 
 static int
-table_add(struct stat_selection *selection,
+add_table(struct stat_selection *selection,
     const struct drover_segment *segment, const char *name)
 {
 	struct selection_table *to;
 	int index;
 
-	if (table_selected(selection, name) != NULL)
+	if (find_selected(selection, name) != NULL)
 		return 0;
 	index = drover_table_find(segment, name);
 	if (index < 0) {
@@ -104,7 +105,7 @@ table_add(struct stat_selection *selection,
 		return STAT_EXIT_USAGE;
 	}
 	if (selection->count == SELECTION_TABLES_MAX)
-		return no_memory();
+		return report_no_memory();
 	to = &selection->tables[selection->count++];
 	memset(to, 0, sizeof(*to));
 	if (drover_table_describe(segment, (uint32_t)index, &to->table) != 0)
@@ -114,7 +115,7 @@ table_add(struct stat_selection *selection,
 
 /* Call take() for each name in a comma-separated list. */
 static int
-list_each(const char *list, const char *what,
+for_each_name(const char *list, const char *what,
     int (*take)(void *context, const char *name), void *context)
 {
 	char name[128];
@@ -150,7 +151,7 @@ choose_table(void *context, const char *name)
 {
 	struct choice *choice = context;
 
-	return table_add(choice->selection, choice->segment, name);
+	return add_table(choice->selection, choice->segment, name);
 }
 
 /*
@@ -170,11 +171,11 @@ choose_column(void *context, const char *name)
 		    (int)(dot - name), name);
 		name = dot + 1;
 	}
-	status = table_add(choice->selection, choice->segment,
+	status = add_table(choice->selection, choice->segment,
 	    choice->table);
 	if (status != 0)
 		return status;
-	to = table_selected(choice->selection, choice->table);
+	to = find_selected(choice->selection, choice->table);
 	if (drover_column_find(choice->segment, to->table.index, name,
 	    &column) != 0) {
 		fprintf(stderr, "droverstat: column %s.%s: there is none of "
@@ -183,7 +184,7 @@ choose_column(void *context, const char *name)
 		return STAT_EXIT_USAGE;
 	}
 	to->chosen = true;
-	return column_add(to, &column);
+	return add_column(to, &column);
 }
 
 static int
@@ -222,7 +223,7 @@ choose_sort(struct choice *choice, const char *sort)
  * would become a separate series in a metrics database.
  */
 static bool
-is_usual(const struct choice *choice, const char *table)
+is_default_table(const struct choice *choice, const char *table)
 {
 	if (choice->options->output == OUTPUT_PROMETHEUS)
 		return openmetrics_lasts(table);
@@ -236,7 +237,7 @@ is_usual(const struct choice *choice, const char *table)
 
 /* Return true if the table is a continuation of an earlier table. */
 static bool
-goes_on(const struct drover_segment *segment, uint32_t table)
+is_continuation(const struct drover_segment *segment, uint32_t table)
 {
 	uint32_t i;
 
@@ -261,13 +262,13 @@ choose_default(struct choice *choice)
 	if (choice->options->follow &&
 	    choice->options->output == OUTPUT_TABLE &&
 	    drover_table_find(choice->segment, "node") >= 0)
-		return table_add(choice->selection, choice->segment, "node");
+		return add_table(choice->selection, choice->segment, "node");
 	drover_segment_info(choice->segment, &info);
 	for (i = 0; status == 0 && i < info.tables; i++)
 		if (drover_table_describe(choice->segment, i, &table) == 0 &&
-		    is_usual(choice, table.name) &&
-		    !goes_on(choice->segment, i))
-			status = table_add(choice->selection,
+		    is_default_table(choice, table.name) &&
+		    !is_continuation(choice->segment, i))
+			status = add_table(choice->selection,
 			    choice->segment, table.name);
 	return status;
 }
@@ -301,8 +302,8 @@ fill_columns(struct choice *choice)
 		to = &choice->selection->tables[i];
 		find_numbers(to, choice->segment);
 		if (to->count == 0)
-			status = every ? columns_all(to, choice->segment) :
-			    columns_shown(to, choice->segment);
+			status = every ? add_all_columns(to, choice->segment) :
+			    add_default_columns(to, choice->segment);
 	}
 	return status;
 }
@@ -316,14 +317,14 @@ selection_make(struct stat_selection *selection,
 
 	selection->count = 0;
 	if (options->tables != NULL) {
-		status = list_each(options->tables, "-t", choose_table,
+		status = for_each_name(options->tables, "-t", choose_table,
 		    &choice);
 		if (status == 0)
 			snprintf(choice.table, sizeof(choice.table), "%s",
 			    selection->tables[0].table.name);
 	}
 	if (status == 0 && options->columns != NULL)
-		status = list_each(options->columns, "-c", choose_column,
+		status = for_each_name(options->columns, "-c", choose_column,
 		    &choice);
 	if (status == 0 && selection->count == 0)
 		status = choose_default(&choice);
@@ -394,7 +395,7 @@ compare_values(const struct row_order *order, const void *a, const void *b)
 }
 
 static int
-compare(const void *left, const void *right, void *context)
+compare_rows(const void *left, const void *right, void *context)
 {
 	const struct row_order *order = context;
 	const struct selection_table *table = order->table;
@@ -433,7 +434,7 @@ add_rows(const struct drover_snapshot *snapshot, uint32_t table,
 
 /* Like add_rows(), but include the table's continuation tables. */
 static uint32_t
-add_all(const struct drover_snapshot *snapshot, uint32_t table,
+add_all_rows(const struct drover_snapshot *snapshot, uint32_t table,
     const void **rows, uint32_t room)
 {
 	uint32_t count = 0;
@@ -451,14 +452,14 @@ selection_rows(const struct selection_table *table,
     const struct drover_snapshot *snapshot, uint32_t *count)
 {
 	struct row_order order = { table, snapshot->segment };
-	uint32_t slots = add_all(snapshot, table->table.index, NULL, 0);
+	uint32_t slots = add_all_rows(snapshot, table->table.index, NULL, 0);
 	const void **rows = slots == 0 ? NULL : calloc(slots, sizeof(*rows));
 
 	*count = 0;
 	if (rows == NULL)
 		return NULL;
-	*count = add_all(snapshot, table->table.index, rows, slots);
+	*count = add_all_rows(snapshot, table->table.index, rows, slots);
 	if (table->sorted || table->number_count > 0)
-		qsort_r(rows, *count, sizeof(*rows), compare, &order);
+		qsort_r(rows, *count, sizeof(*rows), compare_rows, &order);
 	return rows;
 }

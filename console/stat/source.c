@@ -22,7 +22,7 @@
 #define READ_BYTES		((size_t)1 << 20)
 
 static int
-complain(const char *path, int error)
+report_error(const char *path, int error)
 {
 	char who[WHO_MAY_BYTES];
 
@@ -58,7 +58,7 @@ complain(const char *path, int error)
 }
 
 static int
-room_make(struct stat_source *source, size_t bytes)
+grow_buffer(struct stat_source *source, size_t bytes)
 {
 	void *more;
 
@@ -86,7 +86,7 @@ read_all(struct stat_source *source, int descriptor)
 		if (source->length > IMAGE_BYTES_MAX)
 			return -EFBIG;
 		error = source->room - source->length >= READ_BYTES ? 0 :
-		    room_make(source, source->room * 2 + READ_BYTES);
+		    grow_buffer(source, source->room * 2 + READ_BYTES);
 		if (error != 0)
 			return error;
 		got = read(descriptor, (char *)source->bytes +
@@ -109,7 +109,7 @@ read_image(struct stat_source *source, const char *path)
 		snprintf(source->path, sizeof(source->path),
 		    "standard input");
 		error = read_all(source, STDIN_FILENO);
-		return error == 0 ? 0 : complain(source->path, error);
+		return error == 0 ? 0 : report_error(source->path, error);
 	}
 	snprintf(source->path, sizeof(source->path), "%s", path);
 	descriptor = open(path, O_RDONLY | O_CLOEXEC);
@@ -120,7 +120,7 @@ read_image(struct stat_source *source, const char *path)
 	}
 	error = read_all(source, descriptor);
 	close(descriptor);
-	return error == 0 ? 0 : complain(source->path, error);
+	return error == 0 ? 0 : report_error(source->path, error);
 }
 
 /*
@@ -148,11 +148,11 @@ open_live(struct stat_source *source, const char *path)
 {
 	int error = drover_segment_attach(&source->live, path);
 
-	return error == 0 ? 0 : complain(path, error);
+	return error == 0 ? 0 : report_error(path, error);
 }
 
 static int
-complain_past(const char *directory, const char *at, int error,
+report_replay_error(const char *directory, const char *at, int error,
     const struct replay_found *found)
 {
 	char first[UTC_BYTES];
@@ -173,7 +173,7 @@ complain_past(const char *directory, const char *at, int error,
 
 /* Replay the flight log that belongs to the segment at source->path. */
 static int
-open_past(struct stat_source *source, const char *at)
+open_replay(struct stat_source *source, const char *at)
 {
 	struct replay_found found = { 0 };
 	char directory[4096] = "";
@@ -188,7 +188,7 @@ open_past(struct stat_source *source, const char *at)
 		    &source->length, &found);
 	source->room = source->length;
 	if (error != 0)
-		return complain_past(directory, at, error, &found);
+		return report_replay_error(directory, at, error, &found);
 	source->moment_ns = found.wall_ns;
 	return 0;
 }
@@ -201,9 +201,9 @@ open_by_name(struct stat_source *source, const struct stat_options *options,
 	    source->path, sizeof(source->path));
 
 	if (options->at != NULL)
-		return open_past(source, options->at);
+		return open_replay(source, options->at);
 	return error == 0 ? open_live(source, source->path) :
-	    complain(source->path, error);
+	    report_error(source->path, error);
 }
 
 int
@@ -219,10 +219,10 @@ source_open(struct stat_source *source, const struct stat_options *options)
 		name = options->image;
 	if (options->image != NULL || strchr(name, '/') != NULL) {
 		if (strlen(name) >= sizeof(source->path))
-			return complain(name, -ENAMETOOLONG);
+			return report_error(name, -ENAMETOOLONG);
 		strcpy(source->path, name);
 		if (options->at != NULL)
-			return open_past(source, options->at);
+			return open_replay(source, options->at);
 		return open_live(source, source->path);
 	}
 	return open_by_name(source, options, name);
@@ -242,7 +242,7 @@ copy_live(struct stat_source *source)
 		length = drover_segment_image(source->live, NULL, 0);
 		if (length < 0)
 			return (int)length;
-		error = room_make(source, (size_t)length);
+		error = grow_buffer(source, (size_t)length);
 		if (error != 0)
 			return error;
 		length = drover_segment_image(source->live, source->bytes,
@@ -275,7 +275,7 @@ source_capture(struct stat_source *source)
 		error = drover_segment_attach_image(&source->image,
 		    source->bytes, source->length);
 	if (error != 0)
-		return complain(source->path, error);
+		return report_error(source->path, error);
 	drover_segment_info(source->image, &source->info);
 	if (source->live != NULL) {
 		drover_segment_info(source->live, &live);

@@ -11,7 +11,7 @@
 #include "value.h"
 
 static void
-upper(char *text)
+to_upper_case(char *text)
 {
 	for (; *text != '\0'; text++)
 		*text = (char)toupper((unsigned char)*text);
@@ -27,7 +27,7 @@ output_state(FILE *stream, const struct stat_source *source)
 		return;
 	snprintf(state, sizeof(state), "%s",
 	    drover_liveness_name(source->liveness));
-	upper(state);
+	to_upper_case(state);
 	if (source->liveness == DROVER_WRITER_IMAGE) {
 		fprintf(stream, "%s %s\n", state, source->path);
 		return;
@@ -52,13 +52,13 @@ heading_text(char text[VALUE_BYTES], const struct selection_table *table,
 {
 	if (strcmp(table->columns[column].name, "name") == 0) {
 		text_clean(text, VALUE_BYTES, table->table.name);
-		upper(text);
+		to_upper_case(text);
 	} else
 		text_clean(text, VALUE_BYTES, table->columns[column].name);
 }
 
 static void
-cell(FILE *stream, const struct selection_table *table, uint32_t column,
+print_cell(FILE *stream, const struct selection_table *table, uint32_t column,
     const char *text)
 {
 	struct aligned_cell cell = {
@@ -71,44 +71,44 @@ cell(FILE *stream, const struct selection_table *table, uint32_t column,
 }
 
 static void
-widen(struct selection_table *table, uint32_t column, const char *text)
+widen_column(struct selection_table *table, uint32_t column, const char *text)
 {
 	table->widths[column] = aligned_width(table->widths[column], text);
 }
 
 static void
-measure(struct selection_table *table, const struct drover_segment *segment,
-    const void **rows, uint32_t count)
+measure_columns(struct selection_table *table,
+    const struct drover_segment *segment, const void **rows, uint32_t count)
 {
 	char text[VALUE_BYTES];
 	uint32_t i, column;
 
 	for (column = 0; column < table->count; column++) {
 		heading_text(text, table, column);
-		widen(table, column, text);
+		widen_column(table, column, text);
 		for (i = 0; i < count; i++) {
 			value_short(text, segment, &table->columns[column],
 			    rows[i]);
-			widen(table, column, text);
+			widen_column(table, column, text);
 		}
 	}
 }
 
 static void
-heading(FILE *stream, const struct selection_table *table)
+print_heading(FILE *stream, const struct selection_table *table)
 {
 	char text[VALUE_BYTES];
 	uint32_t column;
 
 	for (column = 0; column < table->count; column++) {
 		heading_text(text, table, column);
-		cell(stream, table, column, text);
+		print_cell(stream, table, column, text);
 	}
 	fputc('\n', stream);
 }
 
 static void
-line(FILE *stream, const struct selection_table *table,
+print_row(FILE *stream, const struct selection_table *table,
     const struct drover_segment *segment, const void *row)
 {
 	char text[VALUE_BYTES];
@@ -116,13 +116,13 @@ line(FILE *stream, const struct selection_table *table,
 
 	for (column = 0; column < table->count; column++) {
 		value_short(text, segment, &table->columns[column], row);
-		cell(stream, table, column, text);
+		print_cell(stream, table, column, text);
 	}
 	fputc('\n', stream);
 }
 
 static bool
-absent(const struct selection_table *table, uint32_t column,
+is_column_empty(const struct selection_table *table, uint32_t column,
     const struct drover_segment *segment, const void **rows, uint32_t count)
 {
 	char text[VALUE_BYTES];
@@ -138,7 +138,7 @@ absent(const struct selection_table *table, uint32_t column,
 
 /* Drop columns that have no values, unless they were requested with -c. */
 static void
-drop_absent(struct selection_table *table,
+drop_empty_columns(struct selection_table *table,
     const struct drover_segment *segment, const void **rows, uint32_t count)
 {
 	uint32_t column, kept = 0;
@@ -146,7 +146,7 @@ drop_absent(struct selection_table *table,
 	if (table->chosen || count == 0)
 		return;
 	for (column = 0; column < table->count; column++)
-		if (!absent(table, column, segment, rows, count))
+		if (!is_column_empty(table, column, segment, rows, count))
 			table->columns[kept++] = table->columns[column];
 	table->count = kept;
 }
@@ -169,12 +169,12 @@ output_table(FILE *stream, const struct stat_source *source,
 		if (count > 0 || selection->count == 1) {
 			if (blocks++ > 0)
 				fputc('\n', stream);
-			drop_absent(table, source->image, rows, count);
-			measure(table, source->image, rows, count);
-			heading(stream, table);
+			drop_empty_columns(table, source->image, rows, count);
+			measure_columns(table, source->image, rows, count);
+			print_heading(stream, table);
 		}
 		for (row = 0; row < count; row++)
-			line(stream, table, source->image, rows[row]);
+			print_row(stream, table, source->image, rows[row]);
 		free(rows);
 	}
 }
@@ -195,15 +195,15 @@ output_follow(FILE *stream, const struct stat_source *source,
 	for (i = 0; i < selection->count; i++) {
 		table = &selection->tables[i];
 		rows = selection_rows(table, &snapshot, &count);
-		measure(table, source->image, rows, count);
+		measure_columns(table, source->image, rows, count);
 		if (with_heading || selection->count > 1) {
 			fputs("TIME      ", stream);
-			heading(stream, table);
+			print_heading(stream, table);
 		}
 		for (row = 0; row < count; row++) {
 			fprintf(stream, "%.8s  ", strlen(now) > 11 ?
 			    now + 11 : now);
-			line(stream, table, source->image, rows[row]);
+			print_row(stream, table, source->image, rows[row]);
 		}
 		free(rows);
 	}
@@ -211,7 +211,7 @@ output_follow(FILE *stream, const struct stat_source *source,
 
 /* Print the table name and the values of the row's identifying columns. */
 static void
-row_title(FILE *stream, const struct drover_segment *segment,
+print_row_title(FILE *stream, const struct drover_segment *segment,
     const struct drover_table *table, const void *row)
 {
 	struct drover_column column;
@@ -232,13 +232,13 @@ row_title(FILE *stream, const struct drover_segment *segment,
 }
 
 static void
-row_all(FILE *stream, const struct drover_segment *segment,
+print_row_values(FILE *stream, const struct drover_segment *segment,
     const struct selection_table *table, const void *row)
 {
 	char name[VALUE_BYTES], text[VALUE_BYTES];
 	uint32_t column;
 
-	row_title(stream, segment, &table->table, row);
+	print_row_title(stream, segment, &table->table, row);
 	for (column = 0; column < table->count; column++) {
 		text_clean(name, sizeof(name), table->columns[column].name);
 		value_exact(text, segment, &table->columns[column], row);
@@ -262,8 +262,8 @@ output_all(FILE *stream, const struct stat_source *source,
 		for (row = 0; row < count; row++) {
 			if (blocks++ > 0)
 				fputc('\n', stream);
-			row_all(stream, source->image, &selection->tables[i],
-			    rows[row]);
+			print_row_values(stream, source->image,
+			    &selection->tables[i], rows[row]);
 		}
 		free(rows);
 	}
