@@ -22,7 +22,7 @@ follow_flush(void)
 		return 0;
 	if (errno == EPIPE)
 		return -EPIPE;
-	fprintf(stderr, "droverstat: standard output: %s\n",
+	fprintf(stderr, "droverstat: cannot write to standard output: %s\n",
 	    strerror(errno));
 	return -EIO;
 }
@@ -154,8 +154,8 @@ print_lost(const struct stat_options *options, uint64_t lost)
 	if (options->output == OUTPUT_JSON)
 		printf("{\"lost\": %llu}\n", (unsigned long long)lost);
 	else
-		printf("%llu events were lost: they were overwritten before "
-		    "they could be read\n", (unsigned long long)lost);
+		printf("%llu events were lost because they were overwritten "
+		    "before they could be read\n", (unsigned long long)lost);
 }
 
 /* Print all events that are currently available. */
@@ -205,8 +205,9 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 			output_state(stdout, source);
 		told = source->liveness;
 		if (error < 0 && error != -EAGAIN) {
-			fprintf(stderr, "droverstat: %s: its events cannot "
-			    "be read: %s\n", source->path, strerror(-error));
+			fprintf(stderr,
+			    "droverstat: cannot read events from \"%s\": %s\n",
+			    source->path, strerror(-error));
 			return STAT_EXIT_DAMAGED;
 		}
 		error = follow_flush();

@@ -93,8 +93,8 @@ parse_interval(struct stat_options *options, const char *text)
 	if (end == text || *end != '\0' ||
 	    !(seconds >= INTERVAL_SECONDS_MIN &&
 	    seconds <= INTERVAL_SECONDS_MAX)) {
-		fprintf(stderr, "droverstat: interval %s: not a number of "
-		    "seconds from 0.1 to 3600\n", text);
+		fprintf(stderr, "droverstat: invalid interval \"%s\": expected "
+		    "0.1 to 3600 seconds\n", text);
 		return -EINVAL;
 	}
 	options->interval_ms = (uint64_t)llround(seconds * 1000);
@@ -110,8 +110,8 @@ parse_count(struct stat_options *options, const char *text)
 
 	if (end == text || *end != '\0' || count < 1 ||
 	    count > 1000000000) {
-		fprintf(stderr, "droverstat: count %s: not a whole number "
-		    "from 1 to 1000000000\n", text);
+		fprintf(stderr, "droverstat: invalid count \"%s\": expected an "
+		    "integer from 1 to 1000000000\n", text);
 		return -EINVAL;
 	}
 	options->count = (uint64_t)count;
@@ -122,7 +122,7 @@ static int
 parse_operands(struct stat_options *options, int argc, char **argv)
 {
 	if (argc > 2) {
-		fprintf(stderr, "droverstat: %s: nothing is allowed after "
+		fprintf(stderr, "droverstat: unexpected argument \"%s\" after "
 		    "interval and count\n", argv[2]);
 		return -EINVAL;
 	}
@@ -141,27 +141,26 @@ check_options(const struct stat_options *options)
 
 	if (options->image != NULL &&
 	    (options->directory != NULL || options->segment != NULL))
-		wrong = "-i names a file; -d and -S say where to look for "
-		    "a live segment";
+		wrong = "-i cannot be combined with -d or -S";
 	else if (options->at != NULL && (options->image != NULL ||
 	    options->follow || options->events))
-		wrong = "--at shows one moment: not with -e, -f or -i";
+		wrong = "--at cannot be combined with -e, -f or -i";
 	else if (options->image != NULL && options->follow)
-		wrong = "an image does not change: -i and -f exclude each "
-		    "other";
+		wrong = "-i cannot be combined with -f, because an image does "
+		    "not change";
 	else if (options->follow && options->output != OUTPUT_TABLE &&
 	    options->output != OUTPUT_JSON)
-		wrong = "-f goes with the table, -j and -e only";
+		wrong = "-f can only be used with table output, -j or -e";
 	else if (options->events && options->output != OUTPUT_TABLE &&
 	    options->output != OUTPUT_JSON &&
 	    options->output != OUTPUT_HELP)
-		wrong = "-e goes with -f and -j only";
+		wrong = "-e can only be used with text output or -j";
 	else if (options->events && (options->columns != NULL ||
 	    options->tables != NULL || options->sort != NULL))
-		wrong = "-e prints events; -c, -s and -t choose from tables";
+		wrong = "-e cannot be combined with -c, -s or -t";
 	else if (options->directory != NULL && options->segment != NULL &&
 	    strchr(options->segment, '/') != NULL)
-		wrong = "-S names a path, so -d says nothing";
+		wrong = "-d cannot be used when -S is a path";
 	if (wrong == NULL)
 		return 0;
 	fprintf(stderr, "droverstat: %s\n", wrong);

@@ -65,7 +65,7 @@ save_whole(const char *path, const void *bytes, size_t length, mode_t mode)
 		error = replace_file(path, bytes, length, mode);
 	if (error == 0 || error == -EPIPE)
 		return 0;
-	fprintf(stderr, "droverstat: %s: %s\n", path,
+	fprintf(stderr, "droverstat: cannot write \"%s\": %s\n", path,
 	    error == -EEXIST ? "not a regular file" : strerror(-error));
 	return STAT_EXIT_ERROR;
 }

@@ -100,8 +100,8 @@ add_table(struct stat_selection *selection,
 		return 0;
 	index = drover_table_find(segment, name);
 	if (index < 0) {
-		fprintf(stderr, "droverstat: table %s: there is none of that "
-		    "name; droverstat -l lists them\n", name);
+		fprintf(stderr, "droverstat: unknown table \"%s\"; use "
+		    "droverstat -l to list the tables\n", name);
 		return STAT_EXIT_USAGE;
 	}
 	if (selection->count == SELECTION_TABLES_MAX)
@@ -126,8 +126,8 @@ for_each_name(const char *list, const char *what,
 		length = strcspn(list, ",");
 		if (length == 0 || length >= sizeof(name)) {
 			fprintf(stderr, "droverstat: %s: %s\n", what,
-			    length == 0 ? "an empty name" :
-			    "a name of more than 127 bytes");
+			    length == 0 ? "the list contains an empty name" :
+			    "a name is longer than 127 bytes");
 			return STAT_EXIT_USAGE;
 		}
 		memcpy(name, list, length);
@@ -178,9 +178,8 @@ choose_column(void *context, const char *name)
 	to = find_selected(choice->selection, choice->table);
 	if (drover_column_find(choice->segment, to->table.index, name,
 	    &column) != 0) {
-		fprintf(stderr, "droverstat: column %s.%s: there is none of "
-		    "that name; droverstat -l lists them\n", choice->table,
-		    name);
+		fprintf(stderr, "droverstat: unknown column \"%s.%s\"; use "
+		    "droverstat -l to list the columns\n", choice->table, name);
 		return STAT_EXIT_USAGE;
 	}
 	to->chosen = true;
@@ -212,8 +211,9 @@ choose_sort(struct choice *choice, const char *sort)
 	}
 	if (found)
 		return 0;
-	fprintf(stderr, "droverstat: sort column %s: no table shown has it; "
-	    "droverstat -l lists them\n", sort + (*sort == '-'));
+	fprintf(stderr, "droverstat: sort column \"%s\" is not in any selected "
+	    "table; use droverstat -l to list the columns\n",
+	    sort + (*sort == '-'));
 	return STAT_EXIT_USAGE;
 }
 

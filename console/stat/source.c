@@ -32,17 +32,17 @@ report_error(const char *path, int error)
 		    "running?\n", path);
 		return STAT_EXIT_NONE;
 	case -EBADMSG:
-		fprintf(stderr, "droverstat: %s: not a sound segment\n",
+		fprintf(stderr, "droverstat: %s: not a valid segment\n",
 		    path);
 		return STAT_EXIT_DAMAGED;
 	case -EPROTONOSUPPORT:
-		fprintf(stderr, "droverstat: %s: a segment of another "
-		    "version or byte order; this droverstat reads version "
-		    "%d\n", path, DROVER_SEGMENT_ABI_MAJOR);
+		fprintf(stderr, "droverstat: %s: unsupported segment version "
+		    "or byte order; expected version %d\n",
+		    path, DROVER_SEGMENT_ABI_MAJOR);
 		return STAT_EXIT_DAMAGED;
 	case -EAGAIN:
-		fprintf(stderr, "droverstat: %s: the writer is too fast to "
-		    "be read\n", path);
+		fprintf(stderr, "droverstat: %s: the segment is changing too "
+		    "fast to read a consistent copy\n", path);
 		return STAT_EXIT_ERROR;
 	case -EACCES:
 	case -EPERM:
@@ -114,7 +114,7 @@ read_image(struct stat_source *source, const char *path)
 	snprintf(source->path, sizeof(source->path), "%s", path);
 	descriptor = open(path, O_RDONLY | O_CLOEXEC);
 	if (descriptor == -1) {
-		fprintf(stderr, "droverstat: %s: %s\n", path,
+		fprintf(stderr, "droverstat: cannot open \"%s\": %s\n", path,
 		    strerror(errno));
 		return STAT_EXIT_NONE;
 	}
@@ -158,16 +158,17 @@ report_replay_error(const char *directory, const char *at, int error,
 	char first[UTC_BYTES];
 
 	if (error == -EINVAL)
-		fprintf(stderr, "droverstat: --at %s: no time; allowed are "
+		fprintf(stderr, "droverstat: invalid --at \"%s\": expected "
 		    WHEN_ALLOWED "\n", at);
 	else if (error == -ENOENT && found->first_ns != 0)
-		fprintf(stderr, "droverstat: --at %s: the flight log begins "
-		    "with %s\n", at,
+		fprintf(stderr, "droverstat: no data for --at %s: the flight "
+		    "log starts at %s\n", at,
 		    utc_text(first, found->first_ns / 1000000000));
 	else
 		fprintf(stderr, "droverstat: %s: %s\n", directory,
-		    error == -ENOENT ? "no flight log; does the recorder "
-		    "run?" : strerror(-error));
+		    error == -ENOENT ?
+		    "no flight log found; is the recorder running?" :
+		    strerror(-error));
 	return error == -EINVAL ? STAT_EXIT_USAGE : STAT_EXIT_NONE;
 }
 

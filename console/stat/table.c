@@ -21,7 +21,7 @@ void
 output_state(FILE *stream, const struct stat_source *source)
 {
 	char state[32], since[VALUE_BYTES];
-	const char *what = "these are its last values";
+	const char *what = "showing the last known values";
 
 	if (source->liveness == DROVER_WRITER_ALIVE)
 		return;
@@ -34,15 +34,15 @@ output_state(FILE *stream, const struct stat_source *source)
 	}
 	figure_time(since, source->time_ns);
 	if (isnan(source->silent_seconds))
-		strcpy(since, "before this machine was started");
+		strcpy(since, "before the last reboot");
 	else
 		figure_time(since, source->time_ns -
 		    (int64_t)(source->silent_seconds * 1e9));
 	fprintf(stream, "%s since %s: the writer of %s (pid %lld) %s; %s\n",
 	    state, since, source->path, (long long)source->info.writer_pid,
-	    source->liveness == DROVER_WRITER_HUNG ? "gives no sign of life" :
-	    source->liveness == DROVER_WRITER_DEAD ? "is gone" :
-	    source->liveness == DROVER_WRITER_CLOSED ? "ended in order" :
+	    source->liveness == DROVER_WRITER_HUNG ? "is not responding" :
+	    source->liveness == DROVER_WRITER_DEAD ? "exited unexpectedly" :
+	    source->liveness == DROVER_WRITER_CLOSED ? "shut down cleanly" :
 	    "was replaced", what);
 }
 

@@ -28,7 +28,7 @@ jq -S .tables "$work/out" | cmp - "$work/live"
 # Saved over a former one, whole; a place that cannot be written is told.
 ends 0 "$stat" -w "$work/image"
 ends 1 "$stat" -w "$work/none/image"
-complains "$work/none/image: No such file"
+complains "$work/none/image\": No such file"
 [ -z "$(find "$work" -name '*.tmp')" ] || fail "a temporary file stays"
 
 # Absent is null, never zero; text is escaped, bytes that are not UTF-8 go.

@@ -24,7 +24,7 @@ await 15 "alive again" "$stat"
 kill -KILL "$writer"
 wait "$writer" 2>/dev/null || true
 ends 4 "$stat"
-has "^DEAD since 20.*(pid $writer) is gone"
+has "^DEAD since 20.*(pid $writer) exited unexpectedly"
 has '^n01 .*12\.5'
 ends 4 "$stat" -j
 [ "$(jq -r .writer.state "$work/out")" = dead ] || fail "JSON: not dead"
@@ -44,10 +44,10 @@ has '^CLOSED since'
 # Not a segment; a truncated one; one of no permission.
 echo nonsense >"$work/core.seg.odd"
 ends 7 "$stat" -S "$work/core.seg.odd"
-complains "not a sound segment"
+complains "not a valid segment"
 head -c 9000 "$segment" >"$work/short.seg"
 ends 7 "$stat" -S "$work/short.seg"
-complains "not a sound segment"
+complains "not a valid segment"
 if [ "$(id -u)" -ne 0 ]; then
 	chmod 000 "$segment"
 	ends 6 "$stat"

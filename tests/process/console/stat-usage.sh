@@ -10,22 +10,22 @@ refuses() {
 	ends 64 "$stat" "$@"
 	complains "$pattern"
 }
-refuses 'table nodes: there is none' -t nodes
-refuses 'column node.cpu: there is none' -c cpu
-refuses 'column device.load1: there is none' -t device -c load1
-refuses '-c: an empty name' -c name,,load1
-refuses 'sort column nothing: no table' -s nothing
-refuses 'interval 0: not a number of seconds from 0.1' 0
-refuses 'interval nan: not' nan
-refuses 'count 0: not a whole number' 1 0
-refuses 'nothing is allowed after' 1 2 3
+refuses 'unknown table "nodes"' -t nodes
+refuses 'unknown column "node.cpu"' -c cpu
+refuses 'unknown column "device.load1"' -t device -c load1
+refuses '-c: the list contains an empty name' -c name,,load1
+refuses 'sort column "nothing" is not in any' -s nothing
+refuses 'invalid interval "0": expected 0.1' 0
+refuses 'invalid interval "nan"' nan
+refuses 'invalid count "0"' 1 0
+refuses 'unexpected argument "3"' 1 2 3
 refuses '-Q: no such option' -Q
 refuses '--colums: no such option' --colums
 refuses 'its argument is missing' -t
 refuses 'only one of' -j -o
-refuses 'exclude each other' -i x -f
-refuses '-f goes with' -o -f
-refuses 'choose from tables' -e -t node
+refuses '-i cannot be combined with -f' -i x -f
+refuses '-f can only be used with' -o -f
+refuses '-e cannot be combined with' -e -t node
 ends 0 "$stat" -h
 has '^usage: droverstat'
 ends 0 "$stat" -V

@@ -76,7 +76,7 @@ same_moment() {
 	return 1
 }
 await 30 "a version that is in both" same_moment
-output_has 'the flight log begins with' \
+output_has 'the flight log starts at' \
     "$bin/droverstat" -d "$run" --at 3d ||
     fail "it is not said how far the flight log goes back"
 
