@@ -1,4 +1,4 @@
-# drover-detect(1); a library has that name already.
+# drover-detect(1). The target name drover-detect is taken by a library.
 add_executable(drover-detect-program cell.c csv.c layout.c main.c options.c
 	readings.c report.c)
 set_target_properties(drover-detect-program PROPERTIES

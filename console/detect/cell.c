@@ -11,7 +11,7 @@
 #define MINUS		"\xe2\x88\x92"
 #define NARROW_SPACE	"\xe2\x80\xaf"
 #define NUMBER_BYTES	64
-/* 2200; what is later is a number of another kind. */
+/* Values after the year 2200 are not treated as timestamps. */
 #define EPOCH_MAX	7.26e9
 
 char
@@ -33,7 +33,7 @@ cell_mark(const char *text)
 	return *last;
 }
 
-/* The bytes of what parts the thousands there; 0 if nothing does. */
+/* Return the length in bytes of a thousands separator here, or 0 if none. */
 static size_t
 group_mark(const char *at, char mark)
 {
@@ -100,7 +100,7 @@ cell_epoch(const char *text, int64_t *time_ms)
 	return true;
 }
 
-/* Past the first of the formats that fits; NULL if none does. */
+/* Parse with the first matching format. Returns the remaining text, or NULL. */
 static const char *
 read_any(const char *text, const char *const *formats, struct tm *tm)
 {
@@ -108,7 +108,10 @@ read_any(const char *text, const char *const *formats, struct tm *tm)
 		struct tm tried = *tm;
 		const char *rest = strptime(text, *formats, &tried);
 
-		/* %Y takes two digits too, and %y leaves two of four. */
+		/*
+		 * Reject false matches: %Y accepts a two-digit year, and %y
+		 * accepts half of a four-digit one.
+		 */
 		if (rest != NULL && tried.tm_year >= 70 &&
 		    !isdigit((unsigned char)*rest)) {
 			*tm = tried;
@@ -143,7 +146,7 @@ day_read(const char **text, enum date_order order, struct tm *tm)
 	    -EDOM : 0;
 }
 
-/* What follows the date, as seconds into that day of UTC. */
+/* Parse the time of day and zone into seconds since midnight UTC. */
 static bool
 clock_read(const char *text, double *seconds)
 {
@@ -188,6 +191,6 @@ cell_date(const char *text, enum date_order order, int64_t *time_ms)
 	if (error == -EINVAL || !clock_read(text, &seconds))
 		return -EINVAL;
 	*time_ms = (int64_t)timegm(&tm) * 1000 + llround(seconds * 1000);
-	/* timegm() has turned a 30 February into a day of March. */
+	/* Reject dates such as 30 February, which timegm() normalizes. */
 	return tm.tm_mday == day && *time_ms >= 0 ? error : -EINVAL;
 }

@@ -1,4 +1,4 @@
-/* Numbers and times as people and spreadsheets write them. */
+/* Parse numbers and times in the formats that people and spreadsheets use. */
 #ifndef DROVER_CONSOLE_DETECT_CELL_H
 #define DROVER_CONSOLE_DETECT_CELL_H
 
@@ -11,22 +11,26 @@ enum date_order {
 	DATES_MONTH_FIRST
 };
 
-/* The decimal mark that a number shows, '.' or ','; 0 for 12 and 1,234. */
+/*
+ * Return the decimal mark of a number, '.' or ','. Returns 0 if there is none
+ * or it is ambiguous, as in "12" and "1,234".
+ */
 char	cell_mark(const char *text);
 /*
- * With groups of thousands, an exponent or a per cent sign.  mark is the
- * decimal mark where the text leaves that open.
+ * Parse a number, which may have thousands separators, an exponent or a percent
+ * sign. mark is the decimal mark to assume if the text is ambiguous.
  */
 bool	cell_number(const char *text, char mark, double *value);
-/* Is it empty, or a word for that, as NaN and n/a are? */
+/* Return true if the cell is empty or a placeholder such as "NaN" or "n/a". */
 bool	cell_unknown(const char *text);
 
 /*
- * A date, with or without a time of day and a zone; UTC without one.  Returns
- * 0, -EINVAL, or -EDOM if it needs an order and has none.
+ * Parse a date with an optional time of day and time zone (UTC by default).
+ * Returns 0, -EINVAL if the text is not a date, or -EDOM if order is
+ * DATES_UNKNOWN and the day and month are ambiguous.
  */
 int	cell_date(const char *text, enum date_order order, int64_t *time_ms);
-/* UNIX time, in seconds, ms, us or ns by its size. */
+/* Parse a Unix time. Its magnitude determines the unit: s, ms, us or ns. */
 bool	cell_epoch(const char *text, int64_t *time_ms);
 
 #endif

@@ -16,7 +16,7 @@ is_utf16(const char *bytes, size_t length)
 	    memcmp(bytes, "\xfe\xff", 2) == 0);
 }
 
-/* Frees bytes. */
+/* Convert UTF-16 to a newly allocated UTF-8 string. Always frees the input. */
 static char *
 from_utf16(char *bytes, size_t length)
 {
@@ -72,7 +72,9 @@ failed:
 	return NULL;
 }
 
-/* The bytes of the blank at the start of a text, a no-break space too. */
+/*
+ * Return the length in bytes of a leading space, tab or no-break space, or 0.
+ */
 static size_t
 blank(const char *at, char separator)
 {
@@ -81,7 +83,10 @@ blank(const char *at, char separator)
 	return (*at == ' ' || *at == '\t') && *at != separator;
 }
 
-/* Stops at the separator or the end of the line; false if in a quote. */
+/*
+ * Read one cell, up to the separator or the end of the line. Returns false if a
+ * quote is not closed.
+ */
 static bool
 cell_read(struct csv_place *place, char *cell)
 {

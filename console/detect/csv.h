@@ -1,4 +1,4 @@
-/* The records of a text of comma-separated values, or separated otherwise. */
+/* A CSV parser with a configurable separator. */
 #ifndef DROVER_CONSOLE_DETECT_CSV_H
 #define DROVER_CONSOLE_DETECT_CSV_H
 
@@ -6,37 +6,38 @@
 #include <stdio.h>
 
 #define CSV_CELLS_MAX	2048
-/* A longer cell is cut. */
+/* Longer cells are truncated. */
 #define CSV_CELL_BYTES	240
 
-/* A place in a text; copy it to come back there. */
+/* A position in the text. Copy it to return to that position later. */
 struct csv_place {
 	const char	*at;
-	size_t		 lines;		/* before it */
+	size_t		 lines;		/* number of lines consumed */
 	char		 separator;
 };
 
 struct csv_record {
 	size_t	line;
-	size_t	count;		/* to the last cell that is not empty */
-	size_t	filled;		/* cells that are not empty */
-	bool	unclosed;	/* a quote runs to the end of the text */
+	size_t	count;		/* cells up to the last non-empty one */
+	size_t	filled;		/* number of non-empty cells */
+	bool	unclosed;	/* the text ended inside quotes */
 	char	cells[CSV_CELLS_MAX + 1][CSV_CELL_BYTES];
 };
 
 /*
- * All of a stream as a string for free(3), without a byte order mark, and
- * in UTF-8 if that said UTF-16.  NULL with errno; EILSEQ if it is no text.
+ * Read a whole stream into a string, which the caller frees. A byte order mark
+ * is removed, and UTF-16 is converted to UTF-8. On failure, returns NULL and
+ * sets errno; EILSEQ means that the input is not text.
  */
 char	*csv_read(FILE *stream);
 
 /*
- * The next record that has anything in it, its cells without quotes and
- * blanks around them; false at the end.  Lines end in LF, CRLF or CR.  Of a
- * record that is too wide, count is CSV_CELLS_MAX + 1.
+ * Read the next non-empty record, stripping quotes and surrounding blanks from
+ * its cells. Lines may end in LF, CRLF or CR. If the record has too many cells,
+ * count is CSV_CELLS_MAX + 1. Returns false at the end of the text.
  */
 bool	csv_next(struct csv_place *place, struct csv_record *record);
-/* "" beyond the last. */
+/* Return the text of a cell, or "" if the column is out of range. */
 const char *csv_cell(const struct csv_record *record, size_t column);
 
 #endif

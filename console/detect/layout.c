@@ -4,12 +4,14 @@
 #include <math.h>
 #include <string.h>
 
-/* Titles and comments above the table may take so many records. */
+/* The first data row must be within this many records of the start. */
 #define LOOK_RECORDS	200
 #define NONE		SIZE_MAX
-/* 1973: a column of smaller numbers is no time unless its name says so. */
+/* Numbers below this (1973) are times only if the column name says so. */
 #define EPOCH_MIN_MS	INT64_C(100000000000)
-/* Spreadsheets count days since 1900; these are 1970 and 2119. */
+/*
+ * Spreadsheets count days from 1900. These limits are the years 1970 and 2119.
+ */
 #define SERIAL_1970	25569
 #define SERIAL_MAX	80000
 
@@ -29,7 +31,7 @@ is_number(const char *text)
 	return cell_number(text, '.', &value);
 }
 
-/* The one with which the most cells make sense. */
+/* Choose the separator that yields the most valid numbers and dates. */
 static char
 separator_of(const char *text, struct csv_record *record)
 {
@@ -66,7 +68,7 @@ names_time(const char *name)
 	return false;
 }
 
-/* How much a cell looks like the time of its row; 0: it is none. */
+/* Score how likely a cell is to be the row's timestamp; 0 means it is not. */
 static int
 likeness(const char *cell, const char *name, const char *wanted)
 {
@@ -93,7 +95,10 @@ time_column(const struct csv_record *row, const struct csv_record *header,
 	for (size_t i = 0; i < row->count; i++) {
 		int like = likeness(row->cells[i], csv_cell(header, i), wanted);
 
-		/* Bytes of memory look like a time too, but come later. */
+		/*
+		 * Byte counts also look like Unix times, so accept a weak match
+		 * only in the first two columns.
+		 */
 		if (like > most && (like > 1 || i < 2)) {
 			most = like;
 			column = i;
@@ -102,7 +107,10 @@ time_column(const struct csv_record *row, const struct csv_record *header,
 	return column;
 }
 
-/* Titles and comments stand above the names, and units may stand below. */
+/*
+ * Return true if record is a more likely header than the current candidate.
+ * Titles and comments may precede the column names, and units may follow them.
+ */
 static bool
 heads_better(const struct csv_record *record, const struct csv_record *header)
 {
@@ -115,7 +123,10 @@ heads_better(const struct csv_record *record, const struct csv_record *header)
 	return names_time(record->cells[0]) && !names_time(header->cells[0]);
 }
 
-/* The rows begin with the first record that has a time and is no title. */
+/*
+ * Find the header and the first data row, which is the first record that has a
+ * time and is not a title or a comment.
+ */
 static bool
 rows_find(struct table_layout *layout, const char *wanted,
     struct csv_record *record)
@@ -143,7 +154,10 @@ serial_day(const char *text, double *day)
 	    *day < SERIAL_MAX;
 }
 
-/* Seconds of that size are seldom less than one apart. */
+/*
+ * Detect spreadsheet day numbers. Seconds in the same range would rarely differ
+ * by less than 1 between rows.
+ */
 static bool
 is_serial(const struct table_layout *layout, struct csv_record *record)
 {
@@ -181,7 +195,7 @@ layout_time(const struct table_layout *layout, const struct csv_record *record,
 	return cell_date(cell, layout->order, time_ms);
 }
 
-/* By the first date that can be read in one way only. */
+/* Infer the day/month order from the first unambiguous date. */
 static enum date_order
 order_of(const struct table_layout *layout, struct csv_record *record)
 {
@@ -196,7 +210,10 @@ order_of(const struct table_layout *layout, struct csv_record *record)
 	return DATES_UNKNOWN;
 }
 
-/* By the first number that shows it; else 1,234 goes by the separator. */
+/*
+ * Infer the decimal mark from the first unambiguous number. If there is none,
+ * the comma in "1,234" is a decimal mark only when the separator is ';'.
+ */
 static char
 mark_of(const struct table_layout *layout, struct csv_record *record)
 {
@@ -237,7 +254,7 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	layout->columns = layout->header.count > 0 ? layout->header.count :
 	    record->count;
 	layout->dated = is_date(record->cells[layout->time]);
-	/* Try the two cells as one. */
+	/* Check whether the next cell holds the time of day. */
 	layout->split = true;
 	layout->split = layout->dated &&
 	    strchr(csv_cell(record, layout->time + 1), ':') != NULL &&

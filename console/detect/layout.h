@@ -1,4 +1,4 @@
-/* How a table is laid out, found by looking at it. */
+/* Detect the layout of a CSV table from its contents. */
 #ifndef DROVER_CONSOLE_DETECT_LAYOUT_H
 #define DROVER_CONSOLE_DETECT_LAYOUT_H
 
@@ -6,25 +6,29 @@
 #include "options.h"
 
 struct table_layout {
-	struct csv_place	rows;		/* where they begin */
-	struct csv_record	header;		/* count 0: there is none */
+	struct csv_place	rows;		/* start of the data rows */
+	/* count is 0 if there is no header */
+	struct csv_record	header;
 	size_t			columns;
-	size_t			time;		/* its column */
-	bool			dated;		/* else in UNIX time */
-	bool			serial;		/* or in a sheet's days */
-	bool			split;		/* time of day in the next */
+	size_t			time;		/* index of the time column */
+	/* times are dates, not numbers */
+	bool			dated;
+	/* times are spreadsheet day numbers */
+	bool			serial;
+	/* the next column has the time of day */
+	bool			split;
 	enum date_order		order;
-	char			mark;		/* decimal */
+	char			mark;		/* decimal mark */
 };
 
 /*
- * False after a complaint about the file of that name.  record is room to
- * work in.
+ * Detect the layout of text. name is the file name for error messages, and
+ * record is scratch space. On failure, prints an error and returns false.
  */
 bool	layout_find(struct table_layout *layout, const char *name,
 	    const char *text, const struct detect_options *options,
 	    struct csv_record *record);
-/* The time of a row; returns as cell_date() does. */
+/* Parse the time of a row. The return values are those of cell_date(). */
 int	layout_time(const struct table_layout *layout,
 	    const struct csv_record *record, int64_t *time_ms);
 

@@ -1,4 +1,4 @@
-/* drover-detect(1): what is unusual in a table, by the code of droverd. */
+/* drover-detect(1) runs droverd's anomaly detector on CSV files. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -30,7 +30,7 @@ judge(const char *path, const struct detect_options *options)
 	return status;
 }
 
-/* The status of the first file that failed; the others are read still. */
+/* Process all files, even after a failure. Returns the first failure status. */
 static int
 judge_all(const struct detect_options *options, int argc, char **argv)
 {

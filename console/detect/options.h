@@ -1,6 +1,6 @@
 /*
- * What the command line of drover-detect asks for, and how it ends; made
- * from tables/options_drover_detect.def and exits_drover_detect.def.
+ * Command-line options and exit statuses of drover-detect. They are defined in
+ * tables/options_drover_detect.def and tables/exits_drover_detect.def.
  */
 #ifndef DROVER_CONSOLE_DETECT_OPTIONS_H
 #define DROVER_CONSOLE_DETECT_OPTIONS_H
@@ -27,19 +27,23 @@ struct detect_options {
 	bool			 help, version, scores;
 	double			 bar;
 	enum date_order		 dates;
-	const char		*time;		/* NULL: not given */
+	const char		*time;		/* NULL if not given */
 	struct column_patterns	 counters, excluded;
-	int			 first;		/* file, in argv */
+	/* index in argv of the first file */
+	int			 first;
 };
 
 /*
- * Returns 0, or -EINVAL after one line about what is wrong, and what is
- * allowed, to stderr.  Strings are those of argv.
+ * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
+ * The strings in options point into argv.
  */
 int	options_parse(struct detect_options *options, int argc, char **argv);
 void	options_usage(FILE *stream);
 
-/* One line to stderr, fit for a terminal; line 0: of the whole file. */
+/*
+ * Print a message to stderr with control characters removed. Pass 0 as line if
+ * the message applies to the whole file.
+ */
 void	complain(const char *file, size_t line, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
 

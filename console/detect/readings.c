@@ -8,7 +8,10 @@
 
 #include "layout.h"
 
-/* If more steps than one in so many go back, it is not the clock. */
+/*
+ * Sort the rows if time goes backwards in more than one of this many rows.
+ * Rarer jumps are treated as clock adjustments.
+ */
 #define DISORDER	20
 
 struct table_reader {
@@ -16,7 +19,8 @@ struct table_reader {
 	struct table_layout	 layout;
 	struct csv_record	 record;
 	size_t			 columns[USUAL_METRICS_MAX];
-	size_t			 texts, text_line;	/* the first's */
+	/* The number of non-numeric cells, and the line of the first. */
+	size_t			 texts, text_line;
 	char			 text[CSV_CELL_BYTES];
 };
 
@@ -67,7 +71,7 @@ has_numbers(struct table_reader *reader, size_t column)
 	return false;
 }
 
-/* A name that is there twice gets the number of its column. */
+/* Append the column number to a name that is empty or a duplicate. */
 static void
 column_name(const struct table_layout *layout, size_t column,
     char name[USUAL_NAME_MAX + 1])
@@ -96,7 +100,9 @@ metrics_choose(struct table_reader *reader,
 		size_t n = readings->metric_count;
 
 		column_name(layout, column, name);
-		/* A column without a name among others numbers the rows. */
+		/*
+		 * An unnamed column in a header is assumed to hold row numbers.
+		 */
 		if (column == layout->time ||
 		    (layout->split && column == layout->time + 1) ||
 		    (layout->header.count > 0 &&
@@ -169,7 +175,10 @@ row_add(struct table_reader *reader, int64_t time_ms)
 	}
 }
 
-/* Sums and notes below a table, or a line that is still being written. */
+/*
+ * Return true if a later row has a time. If none does, the rest of the file is
+ * a footer or an incomplete last line.
+ */
 static bool
 rows_follow(struct table_reader *reader, struct csv_place place)
 {
@@ -219,7 +228,7 @@ rows_read(struct table_reader *reader)
 			complain(name, record->line, "a quote is not closed");
 			return DETECT_EXIT_DATA;
 		}
-		/* Files that were joined have the header again. */
+		/* Skip comments, and headers repeated in concatenated files. */
 		if (record->cells[0][0] == '#' || (layout->header.count > 0 &&
 		    reader->readings->row_count > 0 &&
 		    strcmp(csv_cell(record, layout->time),

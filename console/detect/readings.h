@@ -1,4 +1,4 @@
-/* A file as rows of numbers, in the order of their times. */
+/* Load a CSV file as rows of numbers in chronological order. */
 #ifndef DROVER_CONSOLE_DETECT_READINGS_H
 #define DROVER_CONSOLE_DETECT_READINGS_H
 
@@ -7,22 +7,23 @@
 
 struct readings_row {
 	int64_t	time_ms;
-	size_t	first;		/* of its values */
+	size_t	first;		/* index of the row's first value */
 };
 
 struct readings {
-	const char		*name;		/* of the file */
+	const char		*name;		/* file name */
 	size_t			 metric_count;
 	struct usual_metric	 metrics[USUAL_METRICS_MAX];
 	char			 names[USUAL_METRICS_MAX][USUAL_NAME_MAX + 1];
 	size_t			 row_count, row_room;
 	struct readings_row	*rows;
-	double			*values;	/* NaN: unknown */
+	double			*values;	/* NaN marks a missing value */
 };
 
 /*
- * "-" is the standard input.  Returns DETECT_EXIT_DONE, with a metric and a
- * row at least, or another status after a complaint.  Free it either way.
+ * Load a file; "-" means standard input. Returns DETECT_EXIT_DONE if there is
+ * at least one metric and one row. Otherwise prints an error and returns
+ * another exit status. Call readings_free() in either case.
  */
 int	readings_read(struct readings *readings, const char *path,
 	    const struct detect_options *options);

@@ -8,7 +8,7 @@
 #include "text.h"
 #include "utc.h"
 
-/* A metric with less is not worth a line. */
+/* Metrics that contribute less than this share of the score are not listed. */
 #define SHARE_MIN	0.05
 #define NUMBER_BYTES	24
 
@@ -23,7 +23,10 @@ plural(uint64_t count)
 	return count == 1 ? "" : "s";
 }
 
-/* "77.25", "48211", "8.032G": the unit is not known, so powers of 1000. */
+/*
+ * Format a number as "77.25", "48211" or "8.032G". The unit is unknown, so the
+ * prefixes are powers of 1000.
+ */
 static const char *
 number_text(char text[NUMBER_BYTES], double value)
 {

@@ -1,4 +1,4 @@
-/* Feeds the rows of a file to a usual and prints its verdicts. */
+/* Feed the rows of a file to the anomaly detector and print the results. */
 #ifndef DROVER_CONSOLE_DETECT_REPORT_H
 #define DROVER_CONSOLE_DETECT_REPORT_H
 
@@ -6,9 +6,12 @@
 
 #define REPORT_SCORES_HEADER	"file,timestamp,score,alarm"
 
-/* For people: when what was unusual. */
+/* Print each alarm with its time range and the metrics that caused it. */
 void	report_alarms(const struct readings *readings, struct usual *usual);
-/* A line for each row; one that ends no period repeats the last score. */
+/*
+ * Print one CSV line per row. A row that does not complete a detector period
+ * repeats the previous score.
+ */
 void	report_scores(const struct readings *readings, struct usual *usual);
 
 #endif
