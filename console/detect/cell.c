@@ -35,7 +35,7 @@ cell_mark(const char *text)
 
 /* Return the length in bytes of a thousands separator here, or 0 if none. */
 static size_t
-group_mark(const char *at, char mark)
+separator_length(const char *at, char mark)
 {
 	size_t bytes = strncmp(at, NARROW_SPACE, 3) == 0 ? 3 :
 	    *at != mark && strchr(".,' ", *at) != NULL;
@@ -58,7 +58,8 @@ cell_number(const char *text, char mark, double *value)
 	for (; *text != '\0' && length < sizeof(plain) - 1; text++) {
 		if (*text >= '0' && *text <= '9')
 			plain[length++] = *text;
-		else if (length > 0 && (skip = group_mark(text, mark)) > 0)
+		else if (length > 0 &&
+		    (skip = separator_length(text, mark)) > 0)
 			text += skip - 1;
 		else if (*text == mark)
 			plain[length++] = '.';
@@ -102,7 +103,7 @@ cell_epoch(const char *text, int64_t *time_ms)
 
 /* Parse with the first matching format. Returns the remaining text, or NULL. */
 static const char *
-read_any(const char *text, const char *const *formats, struct tm *tm)
+parse_any_format(const char *text, const char *const *formats, struct tm *tm)
 {
 	for (; *formats != NULL; formats++) {
 		struct tm tried = *tm;
@@ -122,7 +123,7 @@ read_any(const char *text, const char *const *formats, struct tm *tm)
 }
 
 static int
-day_read(const char **text, enum date_order order, struct tm *tm)
+parse_day(const char **text, enum date_order order, struct tm *tm)
 {
 	static const char *const plain[] = { "%Y-%m-%d", "%Y/%m/%d",
 	    "%Y.%m.%d", "%d.%m.%Y", "%d.%m.%y", "%d-%b-%Y", "%d-%b-%y",
@@ -131,13 +132,13 @@ day_read(const char **text, enum date_order order, struct tm *tm)
 	    "%d-%m-%Y", NULL };
 	static const char *const months[] = { "%m/%d/%Y", "%m/%d/%y",
 	    "%m-%d-%Y", NULL };
-	const char *rest = read_any(*text, plain, tm), *other = NULL;
+	const char *rest = parse_any_format(*text, plain, tm), *other = NULL;
 
 	if (rest == NULL) {
 		if (order != DATES_MONTH_FIRST)
-			rest = read_any(*text, days, tm);
+			rest = parse_any_format(*text, days, tm);
 		if (order != DATES_DAY_FIRST)
-			other = read_any(*text, months, tm);
+			other = parse_any_format(*text, months, tm);
 	}
 	*text = rest != NULL ? rest : other;
 	if (*text == NULL)
@@ -148,7 +149,7 @@ day_read(const char **text, enum date_order order, struct tm *tm)
 
 /* Parse the time of day and zone into seconds since midnight UTC. */
 static bool
-clock_read(const char *text, double *seconds)
+parse_time_of_day(const char *text, double *seconds)
 {
 	static const char *const clocks[] = { "%H:%M:%S", "%H:%M", NULL };
 	struct tm tm = { .tm_year = 70 };
@@ -157,7 +158,8 @@ clock_read(const char *text, double *seconds)
 	*seconds = 0;
 	if (*text == '\0')
 		return true;
-	if ((text = read_any(text + strspn(text, "T ,"), clocks, &tm)) == NULL)
+	if ((text = parse_any_format(text + strspn(text, "T ,"), clocks,
+	    &tm)) == NULL)
 		return false;
 	if (*text == '.' || *text == ',')
 		while (isdigit((unsigned char)*++text)) {
@@ -185,10 +187,10 @@ int
 cell_date(const char *text, enum date_order order, int64_t *time_ms)
 {
 	struct tm tm = { 0 };
-	int error = day_read(&text, order, &tm), day = tm.tm_mday;
+	int error = parse_day(&text, order, &tm), day = tm.tm_mday;
 	double seconds;
 
-	if (error == -EINVAL || !clock_read(text, &seconds))
+	if (error == -EINVAL || !parse_time_of_day(text, &seconds))
 		return -EINVAL;
 	*time_ms = (int64_t)timegm(&tm) * 1000 + llround(seconds * 1000);
 	/* Reject dates such as 30 February, which timegm() normalizes. */

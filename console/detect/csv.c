@@ -18,7 +18,7 @@ is_utf16(const char *bytes, size_t length)
 
 /* Convert UTF-16 to a newly allocated UTF-8 string. Always frees the input. */
 static char *
-from_utf16(char *bytes, size_t length)
+convert_utf16(char *bytes, size_t length)
 {
 	iconv_t converter = iconv_open("UTF-8", "UTF-16");
 	size_t room = 2 * length;
@@ -62,7 +62,7 @@ csv_read(FILE *stream)
 		length += got;
 	} while (got == CHUNK_BYTES);
 	if (is_utf16(text, length))
-		return from_utf16(text, length);
+		return convert_utf16(text, length);
 	text[length] = '\0';
 	if (strncmp(text, MARK, strlen(MARK)) == 0)
 		memmove(text, text + strlen(MARK), length + 1 - strlen(MARK));
@@ -76,7 +76,7 @@ failed:
  * Return the length in bytes of a leading space, tab or no-break space, or 0.
  */
 static size_t
-blank(const char *at, char separator)
+blank_length(const char *at, char separator)
 {
 	if (at[0] == '\xc2' && at[1] == '\xa0')
 		return 2;
@@ -88,7 +88,7 @@ blank(const char *at, char separator)
  * quote is not closed.
  */
 static bool
-cell_read(struct csv_place *place, char *cell)
+read_cell(struct csv_place *place, char *cell)
 {
 	const char *at = place->at;
 	size_t length = 0, kept = 0, skip;
@@ -106,7 +106,7 @@ cell_read(struct csv_place *place, char *cell)
 			}
 			at++;
 		}
-		if ((skip = blank(at, place->separator)) > 0) {
+		if ((skip = blank_length(at, place->separator)) > 0) {
 			at += skip - 1;
 			if (length > 0 && length < CSV_CELL_BYTES - 1)
 				cell[length++] = ' ';
@@ -121,12 +121,12 @@ cell_read(struct csv_place *place, char *cell)
 }
 
 static void
-record_read(struct csv_place *place, struct csv_record *record)
+read_record(struct csv_place *place, struct csv_record *record)
 {
 	record->line = place->lines + 1;
 	record->count = record->filled = 0;
 	for (size_t column = 0;; column += column < CSV_CELLS_MAX) {
-		record->unclosed = !cell_read(place, record->cells[column]);
+		record->unclosed = !read_cell(place, record->cells[column]);
 		if (record->cells[column][0] != '\0') {
 			record->count = column + 1;
 			record->filled++;
@@ -144,7 +144,7 @@ bool
 csv_next(struct csv_place *place, struct csv_record *record)
 {
 	while (*place->at != '\0') {
-		record_read(place, record);
+		read_record(place, record);
 		if (record->filled > 0)
 			return true;
 	}

@@ -33,7 +33,7 @@ is_number(const char *text)
 
 /* Choose the separator that yields the most valid numbers and dates. */
 static char
-separator_of(const char *text, struct csv_record *record)
+detect_separator(const char *text, struct csv_record *record)
 {
 	size_t most = 0;
 	char best = ',';
@@ -57,7 +57,7 @@ separator_of(const char *text, struct csv_record *record)
 }
 
 static bool
-names_time(const char *name)
+is_time_name(const char *name)
 {
 	static const char *const names[] = { "time", "timestamp", "time stamp",
 	    "_time", "ts", "t", "epoch", "date", "datetime", "seconds" };
@@ -70,30 +70,31 @@ names_time(const char *name)
 
 /* Score how likely a cell is to be the row's timestamp; 0 means it is not. */
 static int
-likeness(const char *cell, const char *name, const char *wanted)
+score_time_cell(const char *cell, const char *name, const char *wanted)
 {
 	int64_t time_ms;
 
 	if (wanted != NULL && strcasecmp(name, wanted) != 0)
 		return 0;
 	if (is_date(cell))
-		return names_time(name) ? 5 : 3;
+		return is_time_name(name) ? 5 : 3;
 	if (!cell_epoch(cell, &time_ms))
 		return 0;
-	if (wanted != NULL || names_time(name))
+	if (wanted != NULL || is_time_name(name))
 		return time_ms >= EPOCH_MIN_MS ? 4 : 2;
 	return time_ms >= EPOCH_MIN_MS;
 }
 
 static size_t
-time_column(const struct csv_record *row, const struct csv_record *header,
+find_time_column(const struct csv_record *row, const struct csv_record *header,
     const char *wanted)
 {
 	size_t column = NONE;
 	int most = 0;
 
 	for (size_t i = 0; i < row->count; i++) {
-		int like = likeness(row->cells[i], csv_cell(header, i), wanted);
+		int like = score_time_cell(row->cells[i], csv_cell(header, i),
+		    wanted);
 
 		/*
 		 * Byte counts also look like Unix times, so accept a weak match
@@ -112,7 +113,8 @@ time_column(const struct csv_record *row, const struct csv_record *header,
  * Titles and comments may precede the column names, and units may follow them.
  */
 static bool
-heads_better(const struct csv_record *record, const struct csv_record *header)
+is_better_header(const struct csv_record *record,
+    const struct csv_record *header)
 {
 	bool comment = record->cells[0][0] == '#';
 
@@ -120,7 +122,8 @@ heads_better(const struct csv_record *record, const struct csv_record *header)
 		return !comment;
 	if (record->filled != header->filled)
 		return record->filled > header->filled;
-	return names_time(record->cells[0]) && !names_time(header->cells[0]);
+	return is_time_name(record->cells[0]) &&
+	    !is_time_name(header->cells[0]);
 }
 
 /*
@@ -128,19 +131,19 @@ heads_better(const struct csv_record *record, const struct csv_record *header)
  * time and is not a title or a comment.
  */
 static bool
-rows_find(struct table_layout *layout, const char *wanted,
+find_first_row(struct table_layout *layout, const char *wanted,
     struct csv_record *record)
 {
 	struct csv_record *header = &layout->header;
 	struct csv_place place = layout->rows;
 
 	for (int n = 0; n < LOOK_RECORDS && csv_next(&place, record); n++) {
-		layout->time = time_column(record, header, wanted);
+		layout->time = find_time_column(record, header, wanted);
 		if (layout->time != NONE && record->cells[0][0] != '#' &&
 		    (header->filled > 1 || is_number(csv_cell(record,
 		    record->count - 1))))
 			return true;
-		if (layout->time == NONE && heads_better(record, header))
+		if (layout->time == NONE && is_better_header(record, header))
 			*header = *record;
 		layout->rows = place;
 	}
@@ -148,7 +151,7 @@ rows_find(struct table_layout *layout, const char *wanted,
 }
 
 static bool
-serial_day(const char *text, double *day)
+parse_serial_day(const char *text, double *day)
 {
 	return cell_number(text, '.', day) && *day >= SERIAL_1970 &&
 	    *day < SERIAL_MAX;
@@ -166,7 +169,7 @@ is_serial(const struct table_layout *layout, struct csv_record *record)
 
 	for (size_t i = 0; i < 2; i++)
 		if (!csv_next(&place, record) ||
-		    !serial_day(csv_cell(record, layout->time), &days[i]))
+		    !parse_serial_day(csv_cell(record, layout->time), &days[i]))
 			return false;
 	return fabs(days[1] - days[0]) < 1;
 }
@@ -180,7 +183,7 @@ layout_time(const struct table_layout *layout, const struct csv_record *record,
 	double day;
 
 	if (layout->serial) {
-		if (!serial_day(cell, &day))
+		if (!parse_serial_day(cell, &day))
 			return -EINVAL;
 		*time_ms = llround((day - SERIAL_1970) * 86400) * 1000;
 		return 0;
@@ -197,7 +200,7 @@ layout_time(const struct table_layout *layout, const struct csv_record *record,
 
 /* Infer the day/month order from the first unambiguous date. */
 static enum date_order
-order_of(const struct table_layout *layout, struct csv_record *record)
+detect_date_order(const struct table_layout *layout, struct csv_record *record)
 {
 	struct csv_place place = layout->rows;
 	int64_t time_ms;
@@ -215,7 +218,8 @@ order_of(const struct table_layout *layout, struct csv_record *record)
  * the comma in "1,234" is a decimal mark only when the separator is ';'.
  */
 static char
-mark_of(const struct table_layout *layout, struct csv_record *record)
+detect_decimal_mark(const struct table_layout *layout,
+    struct csv_record *record)
 {
 	struct csv_place place = layout->rows;
 	bool comma = false;
@@ -240,8 +244,8 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	int64_t time_ms;
 
 	layout->rows = (struct csv_place){ text, 0,
-	    separator_of(text, record) };
-	if (!rows_find(layout, options->time, record)) {
+	    detect_separator(text, record) };
+	if (!find_first_row(layout, options->time, record)) {
 		if (options->time != NULL)
 			complain(name, 0, "no column \"%s\" with times in it",
 			    options->time);
@@ -261,7 +265,7 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	    layout_time(layout, record, &time_ms) != -EINVAL;
 	layout->serial = is_serial(layout, record);
 	layout->order = options->dates != DATES_UNKNOWN ? options->dates :
-	    order_of(layout, record);
-	layout->mark = mark_of(layout, record);
+	    detect_date_order(layout, record);
+	layout->mark = detect_decimal_mark(layout, record);
 	return true;
 }

@@ -6,7 +6,7 @@
 #include "report.h"
 
 static int
-judge(const char *path, const struct detect_options *options)
+analyze_file(const char *path, const struct detect_options *options)
 {
 	static struct readings readings;
 	int status = readings_read(&readings, path, options);
@@ -32,7 +32,7 @@ judge(const char *path, const struct detect_options *options)
 
 /* Process all files, even after a failure. Returns the first failure status. */
 static int
-judge_all(const struct detect_options *options, int argc, char **argv)
+analyze_files(const struct detect_options *options, int argc, char **argv)
 {
 	int status = DETECT_EXIT_DONE;
 
@@ -43,9 +43,9 @@ judge_all(const struct detect_options *options, int argc, char **argv)
 	if (options->scores)
 		puts(REPORT_SCORES_HEADER);
 	if (options->first == argc)
-		return judge("-", options);
+		return analyze_file("-", options);
 	for (int i = options->first; i < argc; i++) {
-		int one = judge(argv[i], options);
+		int one = analyze_file(argv[i], options);
 
 		if (status == DETECT_EXIT_DONE)
 			status = one;
@@ -66,7 +66,7 @@ main(int argc, char **argv)
 	else if (options.version)
 		puts("drover-detect " DROVER_VERSION);
 	else
-		status = judge_all(&options, argc, argv);
+		status = analyze_files(&options, argc, argv);
 	if (fflush(stdout) != 0 || ferror(stdout)) {
 		complain("standard output", 0, "%s", strerror(errno));
 		return DETECT_EXIT_ERROR;

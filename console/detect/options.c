@@ -49,7 +49,7 @@ complain(const char *file, size_t line, const char *format, ...)
 }
 
 static int
-pattern_add(struct column_patterns *list, const char *pattern)
+add_pattern(struct column_patterns *list, const char *pattern)
 {
 	if (list->count == PATTERNS_MAX) {
 		complain(pattern, 0, "no more than %d patterns are allowed",
@@ -61,7 +61,7 @@ pattern_add(struct column_patterns *list, const char *pattern)
 }
 
 static int
-bar_parse(struct detect_options *options, const char *text)
+parse_threshold(struct detect_options *options, const char *text)
 {
 	if (cell_number(text, '.', &options->bar) && options->bar >= 1 &&
 	    options->bar <= BAR_MAX)
@@ -72,7 +72,7 @@ bar_parse(struct detect_options *options, const char *text)
 }
 
 static int
-dates_parse(struct detect_options *options, const char *text)
+parse_date_order(struct detect_options *options, const char *text)
 {
 	options->dates = strcasecmp(text, "dmy") == 0 ? DATES_DAY_FIRST :
 	    strcasecmp(text, "mdy") == 0 ? DATES_MONTH_FIRST : DATES_UNKNOWN;
@@ -83,17 +83,17 @@ dates_parse(struct detect_options *options, const char *text)
 }
 
 static int
-option_apply(struct detect_options *options, int code, const char *value)
+apply_option(struct detect_options *options, int code, const char *value)
 {
 	switch (code) {
-	case 'b': return bar_parse(options, value);
-	case 'c': return pattern_add(&options->counters, value);
-	case 'd': return dates_parse(options, value);
+	case 'b': return parse_threshold(options, value);
+	case 'c': return add_pattern(&options->counters, value);
+	case 'd': return parse_date_order(options, value);
 	case 'h': options->help = true; return 0;
 	case 's': options->scores = true; return 0;
 	case 't': options->time = value; return 0;
 	case 'V': options->version = true; return 0;
-	case 'x': return pattern_add(&options->excluded, value);
+	case 'x': return add_pattern(&options->excluded, value);
 	}
 	return -EINVAL;
 }
@@ -113,7 +113,7 @@ options_parse(struct detect_options *options, int argc, char **argv)
 			usage_refuse("drover-detect", code, argv[optind - 1]);
 			return -EINVAL;
 		}
-		if (option_apply(options, code, optarg) != 0)
+		if (apply_option(options, code, optarg) != 0)
 			return -EINVAL;
 	}
 	options->first = optind;

@@ -25,23 +25,23 @@ struct table_reader {
 };
 
 static bool
-fits(const char *pattern, const char *name)
+matches_pattern(const char *pattern, const char *name)
 {
 	return strcmp(pattern, name) == 0 ||
 	    fnmatch(pattern, name, FNM_CASEFOLD) == 0;
 }
 
 static bool
-listed(const struct column_patterns *list, const char *name)
+matches_any(const struct column_patterns *list, const char *name)
 {
 	for (size_t i = 0; i < list->count; i++)
-		if (fits(list->patterns[i], name))
+		if (matches_pattern(list->patterns[i], name))
 			return true;
 	return false;
 }
 
 static void
-patterns_check(const struct table_reader *reader,
+check_patterns(const struct table_reader *reader,
     const struct column_patterns *list)
 {
 	const struct csv_record *header = &reader->layout.header;
@@ -50,7 +50,7 @@ patterns_check(const struct table_reader *reader,
 		size_t column = 0;
 
 		while (column < header->count &&
-		    !fits(list->patterns[i], header->cells[column]))
+		    !matches_pattern(list->patterns[i], header->cells[column]))
 			column++;
 		if (column == header->count)
 			complain(reader->readings->name, header->line,
@@ -89,7 +89,7 @@ column_name(const struct table_layout *layout, size_t column,
 }
 
 static bool
-metrics_choose(struct table_reader *reader,
+choose_metrics(struct table_reader *reader,
     const struct detect_options *options)
 {
 	const struct table_layout *layout = &reader->layout;
@@ -107,7 +107,7 @@ metrics_choose(struct table_reader *reader,
 		    (layout->split && column == layout->time + 1) ||
 		    (layout->header.count > 0 &&
 		    *csv_cell(&layout->header, column) == '\0') ||
-		    listed(&options->excluded, name))
+		    matches_any(&options->excluded, name))
 			continue;
 		if (!has_numbers(reader, column)) {
 			complain(readings->name, 0, "column \"%s\" is left "
@@ -121,8 +121,8 @@ metrics_choose(struct table_reader *reader,
 		}
 		memcpy(readings->names[n], name, sizeof(name));
 		readings->metrics[n] = (struct usual_metric){
-		    readings->names[n], fits("*_total", name) ||
-		    listed(&options->counters, name) };
+		    readings->names[n], matches_pattern("*_total", name) ||
+		    matches_any(&options->counters, name) };
 		reader->columns[readings->metric_count++] = column;
 	}
 	if (readings->metric_count == 0)
@@ -132,7 +132,7 @@ metrics_choose(struct table_reader *reader,
 }
 
 static bool
-room_make(struct readings *readings)
+grow_rows(struct readings *readings)
 {
 	size_t room = 2 * readings->row_room + 256;
 	void *grown;
@@ -152,7 +152,7 @@ room_make(struct readings *readings)
 }
 
 static void
-row_add(struct table_reader *reader, int64_t time_ms)
+add_row(struct table_reader *reader, int64_t time_ms)
 {
 	struct readings *readings = reader->readings;
 	size_t first = readings->row_count * readings->metric_count;
@@ -180,7 +180,7 @@ row_add(struct table_reader *reader, int64_t time_ms)
  * a footer or an incomplete last line.
  */
 static bool
-rows_follow(struct table_reader *reader, struct csv_place place)
+has_more_rows(struct table_reader *reader, struct csv_place place)
 {
 	int64_t time_ms;
 
@@ -192,7 +192,7 @@ rows_follow(struct table_reader *reader, struct csv_place place)
 }
 
 static int
-no_time(struct table_reader *reader, struct csv_place place, int error)
+report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 {
 	const char *name = reader->readings->name;
 	size_t line = reader->record.line;
@@ -203,7 +203,8 @@ no_time(struct table_reader *reader, struct csv_place place, int error)
 	if (error == -EDOM)
 		complain(name, line, "\"%s\" may have the day or the month "
 		    "first; say --dates dmy or --dates mdy", cell);
-	else if (reader->readings->row_count == 0 || rows_follow(reader, place))
+	else if (reader->readings->row_count == 0 ||
+	    has_more_rows(reader, place))
 		complain(name, line, "\"%s\" is no time, as 2026-11-21 "
 		    "00:12:07 or 1790000000 in all rows would be", cell);
 	else {
@@ -214,7 +215,7 @@ no_time(struct table_reader *reader, struct csv_place place, int error)
 }
 
 static int
-rows_read(struct table_reader *reader)
+read_rows(struct table_reader *reader)
 {
 	const struct table_layout *layout = &reader->layout;
 	struct csv_record *record = &reader->record;
@@ -235,24 +236,24 @@ rows_read(struct table_reader *reader)
 		    csv_cell(&layout->header, layout->time)) == 0))
 			continue;
 		if ((error = layout_time(layout, record, &time_ms)) != 0)
-			return no_time(reader, place, error);
+			return report_bad_time(reader, place, error);
 		if (record->count > layout->columns) {
 			complain(name, record->line, "%zu cells, but %zu "
 			    "columns; a cell with \"%c\" in it needs quotes",
 			    record->count, layout->columns, place.separator);
 			return DETECT_EXIT_DATA;
 		}
-		if (!room_make(reader->readings)) {
+		if (!grow_rows(reader->readings)) {
 			complain(name, record->line, "%s", strerror(ENOMEM));
 			return DETECT_EXIT_ERROR;
 		}
-		row_add(reader, time_ms);
+		add_row(reader, time_ms);
 	}
 	return DETECT_EXIT_DONE;
 }
 
 static int
-earlier(const void *left, const void *right)
+compare_times(const void *left, const void *right)
 {
 	const struct readings_row *a = left, *b = right;
 
@@ -262,7 +263,7 @@ earlier(const void *left, const void *right)
 }
 
 static void
-rows_order(struct readings *readings)
+order_rows(struct readings *readings)
 {
 	struct readings_row *rows = readings->rows;
 	size_t back = 0, same = 0;
@@ -270,7 +271,8 @@ rows_order(struct readings *readings)
 	for (size_t i = 1; i < readings->row_count; i++)
 		back += rows[i].time_ms < rows[i - 1].time_ms;
 	if (back * DISORDER > readings->row_count)
-		qsort(rows, readings->row_count, sizeof(rows[0]), earlier);
+		qsort(rows, readings->row_count, sizeof(rows[0]),
+		    compare_times);
 	for (size_t i = 1; i < readings->row_count; i++)
 		same += rows[i].time_ms == rows[i - 1].time_ms;
 	if (same * 3 > readings->row_count)
@@ -279,7 +281,7 @@ rows_order(struct readings *readings)
 }
 
 static int
-text_read(struct table_reader *reader, const char *text,
+parse_table(struct table_reader *reader, const char *text,
     const struct detect_options *options)
 {
 	const char *name = reader->readings->name;
@@ -287,17 +289,17 @@ text_read(struct table_reader *reader, const char *text,
 
 	if (!layout_find(&reader->layout, name, text, options, &reader->record))
 		return DETECT_EXIT_DATA;
-	patterns_check(reader, &options->counters);
-	patterns_check(reader, &options->excluded);
-	if (!metrics_choose(reader, options))
+	check_patterns(reader, &options->counters);
+	check_patterns(reader, &options->excluded);
+	if (!choose_metrics(reader, options))
 		return DETECT_EXIT_DATA;
-	if ((status = rows_read(reader)) != DETECT_EXIT_DONE)
+	if ((status = read_rows(reader)) != DETECT_EXIT_DONE)
 		return status;
 	if (reader->texts > 0)
 		complain(name, reader->text_line, "\"%s\" is no number; such "
 		    "cells count as unknown, %zu in all", reader->text,
 		    reader->texts);
-	rows_order(reader->readings);
+	order_rows(reader->readings);
 	return DETECT_EXIT_DONE;
 }
 
@@ -316,7 +318,7 @@ readings_read(struct readings *readings, const char *path,
 		fclose(stream);
 	if (reader != NULL) {
 		reader->readings = readings;
-		status = text_read(reader, text, options);
+		status = parse_table(reader, text, options);
 	} else if (error == EILSEQ) {
 		complain(path, 0, "not a text; unpack it, or save it as CSV");
 		status = DETECT_EXIT_DATA;

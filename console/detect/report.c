@@ -47,7 +47,7 @@ number_text(char text[NUMBER_BYTES], double value)
 }
 
 static void
-span_print(const struct readings *readings, const struct alarm_span *span)
+print_alarm(const struct readings *readings, const struct alarm_span *span)
 {
 	char from[UTC_BYTES], to[UTC_BYTES], name[3 * USUAL_NAME_MAX + 1];
 	char value[NUMBER_BYTES], level[NUMBER_BYTES];
@@ -70,7 +70,7 @@ span_print(const struct readings *readings, const struct alarm_span *span)
 }
 
 static void
-head_print(const struct readings *readings)
+print_summary(const struct readings *readings)
 {
 	char from[UTC_BYTES], to[UTC_BYTES], name[PATH_MAX];
 
@@ -89,7 +89,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 	struct usual_verdict verdict;
 	size_t alarms = 0, judged = 0;
 
-	head_print(readings);
+	print_summary(readings);
 	for (size_t i = 0; i < readings->row_count; i++) {
 		if (!usual_step(usual, readings->rows[i].time_ms,
 		    &readings->values[readings->rows[i].first], &verdict))
@@ -97,7 +97,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 		judged += !verdict.learning;
 		if (verdict.alarm == USUAL_RAISED) {
 			if (alarms++ > 0)
-				span_print(readings, &span);
+				print_alarm(readings, &span);
 			span = (struct alarm_span){ verdict.time_ms,
 			    verdict.time_ms, verdict };
 		} else if (verdict.alarm == USUAL_STANDS &&
@@ -108,7 +108,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 		}
 	}
 	if (alarms > 0)
-		span_print(readings, &span);
+		print_alarm(readings, &span);
 	if (judged == 0)
 		printf("too short to judge: it takes %d hours, and %d rows a "
 		    "minute or more apart, to learn what is usual\n",
@@ -119,7 +119,7 @@ report_alarms(const struct readings *readings, struct usual *usual)
 }
 
 static void
-cell_print(const char *text)
+print_cell(const char *text)
 {
 	if (strpbrk(text, ",\"") == NULL) {
 		fputs(text, stdout);
@@ -147,7 +147,7 @@ report_scores(const struct readings *readings, struct usual *usual)
 		    &readings->values[readings->rows[i].first], &verdict) &&
 		    verdict.alarm == USUAL_RAISED;
 
-		cell_print(name);
+		print_cell(name);
 		printf(",%" PRId64, time_ms / 1000);
 		if (time_ms % 1000 != 0)
 			printf(".%03d", (int)(time_ms % 1000));
