@@ -52,7 +52,7 @@ static int
 add_pattern(struct column_patterns *list, const char *pattern)
 {
 	if (list->count == PATTERNS_MAX) {
-		complain(pattern, 0, "no more than %d patterns are allowed",
+		complain(pattern, 0, "too many patterns (the limit is %d)",
 		    PATTERNS_MAX);
 		return -EINVAL;
 	}
@@ -66,7 +66,8 @@ parse_threshold(struct detect_options *options, const char *text)
 	if (cell_number(text, '.', &options->bar) && options->bar >= 1 &&
 	    options->bar <= BAR_MAX)
 		return 0;
-	complain("--bar", 0, "\"%s\" is not a number from 1 to %d", text,
+	complain("--bar", 0,
+	    "invalid threshold \"%s\": expected a number from 1 to %d", text,
 	    BAR_MAX);
 	return -EINVAL;
 }
@@ -78,7 +79,8 @@ parse_date_order(struct detect_options *options, const char *text)
 	    strcasecmp(text, "mdy") == 0 ? DATES_MONTH_FIRST : DATES_UNKNOWN;
 	if (options->dates != DATES_UNKNOWN)
 		return 0;
-	complain("--dates", 0, "\"%s\" is neither dmy nor mdy", text);
+	complain("--dates", 0, "invalid date order \"%s\": expected dmy or mdy",
+	    text);
 	return -EINVAL;
 }
 

@@ -110,13 +110,14 @@ choose_metrics(struct table_reader *reader,
 		    matches_any(&options->excluded, name))
 			continue;
 		if (!has_numbers(reader, column)) {
-			complain(readings->name, 0, "column \"%s\" is left "
-			    "out: no plain number in it", name);
+			complain(readings->name, 0, "ignoring column \"%s\" "
+			    "because it contains no plain numbers", name);
 			continue;
 		}
 		if (n == USUAL_METRICS_MAX) {
-			complain(readings->name, 0, "more than %d columns of "
-			    "numbers; --exclude some", USUAL_METRICS_MAX);
+			complain(readings->name, 0, "more than %d numeric "
+			    "columns; use --exclude to remove some",
+			    USUAL_METRICS_MAX);
 			return false;
 		}
 		memcpy(readings->names[n], name, sizeof(name));
@@ -126,8 +127,8 @@ choose_metrics(struct table_reader *reader,
 		reader->columns[readings->metric_count++] = column;
 	}
 	if (readings->metric_count == 0)
-		complain(readings->name, 0, "no column of numbers beside the "
-		    "times");
+		complain(readings->name, 0,
+		    "no numeric columns other than the timestamp");
 	return readings->metric_count > 0;
 }
 
@@ -201,14 +202,17 @@ report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 	snprintf(cell, sizeof(cell), "%s",
 	    csv_cell(&reader->record, reader->layout.time));
 	if (error == -EDOM)
-		complain(name, line, "\"%s\" may have the day or the month "
-		    "first; say --dates dmy or --dates mdy", cell);
+		complain(name, line,
+		    "ambiguous date \"%s\"; use --dates dmy or --dates mdy",
+		    cell);
 	else if (reader->readings->row_count == 0 ||
 	    has_more_rows(reader, place))
-		complain(name, line, "\"%s\" is no time, as 2026-11-21 "
-		    "00:12:07 or 1790000000 in all rows would be", cell);
+		complain(name, line, "invalid timestamp \"%s\": expected the "
+		    "same format in every row, such as 2026-11-21 00:12:07 or "
+		    "1790000000", cell);
 	else {
-		complain(name, line, "left out from here on: no times");
+		complain(name, line, "ignoring the rest of the file because it "
+		    "has no timestamps");
 		return DETECT_EXIT_DONE;
 	}
 	return DETECT_EXIT_DATA;
@@ -226,7 +230,8 @@ read_rows(struct table_reader *reader)
 
 	while (csv_next(&place, record)) {
 		if (record->unclosed) {
-			complain(name, record->line, "a quote is not closed");
+			complain(name, record->line,
+			    "unterminated quoted cell");
 			return DETECT_EXIT_DATA;
 		}
 		/* Skip comments, and headers repeated in concatenated files. */
@@ -238,8 +243,9 @@ read_rows(struct table_reader *reader)
 		if ((error = layout_time(layout, record, &time_ms)) != 0)
 			return report_bad_time(reader, place, error);
 		if (record->count > layout->columns) {
-			complain(name, record->line, "%zu cells, but %zu "
-			    "columns; a cell with \"%c\" in it needs quotes",
+			complain(name, record->line, "row has %zu cells but "
+			    "the table has %zu columns; quote cells that "
+			    "contain \"%c\"",
 			    record->count, layout->columns, place.separator);
 			return DETECT_EXIT_DATA;
 		}
@@ -276,8 +282,9 @@ order_rows(struct readings *readings)
 	for (size_t i = 1; i < readings->row_count; i++)
 		same += rows[i].time_ms == rows[i - 1].time_ms;
 	if (same * 3 > readings->row_count)
-		complain(readings->name, 0, "%zu rows repeat a time and are "
-		    "averaged; each series needs a column of its own", same);
+		complain(readings->name, 0, "%zu rows repeat a timestamp and "
+		    "will be averaged; put each series in its own column",
+		    same);
 }
 
 static int
@@ -296,9 +303,9 @@ parse_table(struct table_reader *reader, const char *text,
 	if ((status = read_rows(reader)) != DETECT_EXIT_DONE)
 		return status;
 	if (reader->texts > 0)
-		complain(name, reader->text_line, "\"%s\" is no number; such "
-		    "cells count as unknown, %zu in all", reader->text,
-		    reader->texts);
+		complain(name, reader->text_line, "\"%s\" is not a number; "
+		    "non-numeric cells are treated as missing (%zu in total)",
+		    reader->text, reader->texts);
 	order_rows(reader->readings);
 	return DETECT_EXIT_DONE;
 }
@@ -320,7 +327,8 @@ readings_read(struct readings *readings, const char *path,
 		reader->readings = readings;
 		status = parse_table(reader, text, options);
 	} else if (error == EILSEQ) {
-		complain(path, 0, "not a text; unpack it, or save it as CSV");
+		complain(path, 0,
+		    "not a text file; decompress it or save it as CSV");
 		status = DETECT_EXIT_DATA;
 	} else {
 		complain(path, 0, "%s", strerror(error));

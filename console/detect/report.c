@@ -110,8 +110,8 @@ report_alarms(const struct readings *readings, struct usual *usual)
 	if (alarms > 0)
 		print_alarm(readings, &span);
 	if (judged == 0)
-		printf("too short to judge: it takes %d hours, and %d rows a "
-		    "minute or more apart, to learn what is usual\n",
+		printf("not enough data: learning a baseline requires %d hours "
+		    "and %d rows at least a minute apart\n",
 		    USUAL_LEARN_MS / 3600000, USUAL_LEARN_PERIODS);
 	else
 		printf("%zu alarm%s in %.1f days\n", alarms, plural(alarms),

@@ -34,7 +34,7 @@ detect -s <plain.csv >scores
 finds -E '^-,1768356000,[0-9.]+,1$' <scores || fail "no alarm in the scores"
 output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv || fail "--bar"
 output_has ': 2 metrics' detect -x 'LO*' plain.csv || fail "--exclude"
-output_has '^too short' detect <(head -n 100 plain.csv) || fail "short"
+output_has '^not enough data' detect <(head -n 100 plain.csv) || fail "short"
 
 # same WHAT [OPTION ...]: the table on the standard input gives those scores.
 same() {
@@ -73,7 +73,7 @@ awk -F, -v OFS=, 'NR > 1 { $1 = sprintf("%.7f", $1 / 86400 + 25569) } 1' \
 
 sed '5s/,[^,]*,/,,/' plain.csv | detect -s >scores
 sed '5s/,[^,]*,/,oops,/' plain.csv | same "text for a number"
-finds -F -e '-:5: "oops" is no number' <said || fail "text: $(cat said)"
+finds -F -e '-:5: "oops" is not a number' <said || fail "text: $(cat said)"
 
 # refused STATUS MESSAGE [ARGUMENT ...]
 refused() {
@@ -84,19 +84,19 @@ refused() {
 	    finds -F -e "$2" <said || fail "$2: $status, $(cat said)"
 }
 
-refused 64 'not a number from 1 to 100' -b 0.5 plain.csv
+refused 64 'expected a number from 1 to 100' -b 0.5 plain.csv
 refused 64 'no such option' --nothing
 refused 66 'missing.csv: No such file' missing.csv plain.csv
-refused 65 'no rows' </dev/null
-refused 65 'no column "when"' -t when plain.csv
+refused 65 'cannot find rows' </dev/null
+refused 65 'no column named "when"' -t when plain.csv
 gzip <plain.csv | refused 65 'not a text'
-sed '9s/^[0-9]*/noon/' plain.csv | refused 65 '-:9: "noon" is no time'
-sed '9s/\./,/' plain.csv | refused 65 '-:9: 5 cells, but 4 columns'
-sed '9s/,/,"/' plain.csv | refused 65 '-:9: a quote is not closed'
+sed '9s/^[0-9]*/noon/' plain.csv | refused 65 '-:9: invalid timestamp "noon"'
+sed '9s/\./,/' plain.csv | refused 65 '-:9: row has 5 cells but the table has 4'
+sed '9s/,/,"/' plain.csv | refused 65 '-:9: unterminated quoted cell'
 printf 't,x\n2026-02-28,1\n2026-02-30,1\n2026-03-01,1\n' |
-    refused 65 '"2026-02-30" is no time'
+    refused 65 'invalid timestamp "2026-02-30"'
 printf 't,x\n01/02/2026,1\n' >either.csv
-refused 65 'say --dates dmy or --dates mdy' either.csv
+refused 65 'use --dates dmy or --dates mdy' either.csv
 output_has 'from 2026-02-01T' detect -d dmy either.csv || fail "--dates"
 
 sed '1s/load/lo\x1b[2Jad/' plain.csv | detect >shown
