@@ -1,4 +1,4 @@
-# droverctl(8), the management API from the command line.
+# droverctl(8), the command-line client of the management API.
 add_library(drover-ctl STATIC act.c api.c audit.c backup.c begin.c copy.c events.c
 	follow.c history.c image.c left.c logs.c offline.c options.c perform.c
 	person.c preview.c recover.c refusal.c reload.c report.c

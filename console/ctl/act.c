@@ -90,7 +90,7 @@ act_receive(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* Whoever answers hears from a leader several times a second. */
+/* A healthy node hears from the leader several times per second. */
 void
 act_tell_age(const json_t *document)
 {
@@ -124,7 +124,7 @@ print_body(const struct answer *answer)
 	return act_flush();
 }
 
-/* What can be written into a file and read again. */
+/* Print the configuration in a form that can be saved and loaded again. */
 static void
 print_config(const json_t *answer)
 {
@@ -164,7 +164,7 @@ print_version(json_t *answer)
 	json_decref(all);
 }
 
-/* For people, by the verb. */
+/* Print the response in the human-readable format of the verb. */
 static int
 print_answer(const struct ctl_options *options, json_t *answer)
 {

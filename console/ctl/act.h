@@ -1,7 +1,7 @@
 /*
- * What each verb does: ask, and print the answer to the standard output.
- * Every call returns the exit status, after one line to stderr when that
- * is not 0.
+ * Run the verb on the command line and print the result to standard output.
+ * Unless noted otherwise, the functions in this file return an exit status and
+ * print an error message if it is not 0.
  */
 #ifndef DROVER_CTL_ACT_H
 #define DROVER_CTL_ACT_H
@@ -14,41 +14,42 @@
 int	act(const struct ctl_options *options);
 
 /*
- * What an answer comes to: the exit status of its numbered reply, or of
- * its HTTP status where it has none.  A refusal is told in one line.
- * *document, released by the caller, is NULL when the body is no JSON
- * object.
+ * Map a response to an exit status, using its reply code or, if it has none,
+ * its HTTP status. *document receives the parsed body, or NULL if the body is
+ * not JSON; the caller releases it.
  */
 int	act_status(const struct ctl_options *options,
 	    const struct answer *answer, json_t **document);
-/* Asks for target by the method of the verb; what comes goes into sink. */
+/* Request target with the verb's method and write the response body to sink. */
 int	act_receive(struct session *session, const struct ctl_options *options,
 	    const char *target, FILE *sink);
-/* Says how old an answer is, where that is worth a word. */
+/* Print a warning if the response may be out of date. */
 void	act_tell_age(const json_t *document);
-/* Did nobody answer who may do so again soon? */
+/*
+ * Return true if status means that droverd may be only temporarily unavailable.
+ */
 bool	act_is_gone(int status);
-/* 0, or the status when the standard output could not be written. */
+/* Flush standard output. Returns 0 or CTL_EXIT_OUTPUT. */
 int	act_flush(void);
 
-/* api.c: one request as it was given. */
+/* Send a raw API request (api.c). */
 int	act_api(struct session *session, const struct ctl_options *options);
-/* events.c: those that are kept, and with -f those that follow. */
+/* Print the stored events, and with -f wait for new ones (events.c). */
 int	act_events(struct session *session, const struct ctl_options *options);
-/* logs.c: the last lines, and with -f those that follow. */
+/* Print the end of a log, and with -f wait for new lines (logs.c). */
 int	act_logs(struct session *session, const struct ctl_options *options);
-/* audit.c: the newest first, page by page. */
+/* Print the audit log, newest entry first (audit.c). */
 int	act_audit(struct session *session, const struct ctl_options *options);
-/* backup.c: checked, and saved whole under its name, or not at all. */
+/* Download a backup, verify it and save it atomically (backup.c). */
 int	act_backup(struct session *session, const struct ctl_options *options);
-/* restore.c: a backup in the place of the state of a droverd that rests. */
+/* Replace the state of a stopped droverd with a backup (restore.c). */
 int	act_restore(const struct ctl_options *options);
-/* recover.c: the log of a droverd that rests, with most voters lost. */
+/* Recover a stopped node's Raft log after a loss of quorum (recover.c). */
 int	act_recover(const struct ctl_options *options);
-/* history.c: what the recorder of this machine has. */
+/* Print a node report, or flush the local recorder (history.c). */
 int	act_report(const struct ctl_options *options);
 int	act_store_flush(const struct ctl_options *options);
-/* image.c: saved whole under its name, or not at all. */
+/* Download a segment image and save it atomically (image.c). */
 int	act_image(struct session *session, const struct ctl_options *options,
 	    const char *target);
 

@@ -1,4 +1,4 @@
-/* One request of the management API, and the answer as it is. */
+/* droverctl api: send one management API request and print the raw response. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "request.h"
 
 #define METHOD_BYTES	16
-/* droverd takes less. */
+/* The request size limit of droverd is lower than this. */
 #define BODY_BYTES_MAX	((size_t)4 << 20)
 
 static int
@@ -32,7 +32,7 @@ read_method(const char *word, char method[METHOD_BYTES])
 	return 0;
 }
 
-/* One that would not stay on its line is refused. */
+/* Reject characters that would corrupt the HTTP request line. */
 static int
 read_path(const char *path, char target[VERB_TARGET_BYTES])
 {
@@ -49,7 +49,7 @@ read_path(const char *path, char target[VERB_TARGET_BYTES])
 	return 0;
 }
 
-/* *body is to be freed. */
+/* The caller frees *body. */
 static int
 read_standard_input(char **body)
 {

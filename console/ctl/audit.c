@@ -1,4 +1,4 @@
-/* The acts of the audit, the newest first, page by page. */
+/* droverctl audit: print the audit log page by page, newest entry first. */
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -25,7 +25,9 @@ print(const struct ctl_options *options, json_t *row)
 	free(text);
 }
 
-/* *before is the id to go on with; *left how many are still wanted. */
+/*
+ * Print up to *left rows and update *left. Set *before to the next page's ID.
+ */
 static int
 print_page(const struct ctl_options *options, const json_t *document,
     long long *before, unsigned long long *left)
@@ -42,7 +44,7 @@ print_page(const struct ctl_options *options, const json_t *document,
 	}
 	*before = json_integer_value(json_object_get(document,
 	    "next_before"));
-	/* 0: these were the oldest. */
+	/* next_before is 0 on the last page. */
 	if (*before <= 0 || ferror(stdout))
 		*left = 0;
 	return act_flush();
@@ -79,7 +81,7 @@ ask_page(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* 0: no limit. */
+/* A limit of 0 means unlimited. */
 static unsigned long long
 all_of(const char *limit)
 {
@@ -88,7 +90,7 @@ all_of(const char *limit)
 	return count == 0 ? ULLONG_MAX : count;
 }
 
-/* The limit was ours, and a person looks. */
+/* Tell an interactive user that the default limit has cut the list short. */
 static void
 tell_older(long long before)
 {

@@ -1,4 +1,7 @@
-/* A copy of the shared state: checked before it gets its name. */
+/*
+ * droverctl backup: download the shared state, verify it, and only then give
+ * the file its final name.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -26,8 +29,9 @@ may_overwrite(const struct ctl_options *options)
 }
 
 /*
- * Opened as droverd would: pages, keys, rows and the chain of the audit.
- * One that is damaged was renamed, and is removed.
+ * Open the backup as droverd would, which verifies its pages, keys and rows,
+ * then verify the audit hash chain. state_open() renames a damaged file, so
+ * delete the renamed copy.
  */
 static int
 check(const char *path, int64_t *index, int64_t *rows)
@@ -51,7 +55,7 @@ check(const char *path, int64_t *index, int64_t *rows)
 	return CTL_EXIT_PROTOCOL;
 }
 
-/* What SQLite and the lock leave beside a file. */
+/* Remove the SQLite and lock files that the verification leaves behind. */
 static void
 remove_beside(const char *path)
 {
@@ -65,7 +69,7 @@ remove_beside(const char *path)
 			unlink(name);
 }
 
-/* link(2) goes over no file, also not over one that came meanwhile. */
+/* Unlike rename(2), link(2) fails if the file was created in the meantime. */
 static int
 give_name(const char *temporary, const char *path, bool overwrite)
 {

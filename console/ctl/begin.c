@@ -1,4 +1,4 @@
-/* A cluster that begins: who is told so finds it there. */
+/* Wait until a newly created cluster is ready for the next command. */
 #include <time.h>
 
 #include "act.h"
@@ -8,7 +8,7 @@
 
 #define LOOK_MS		50
 
-/* The certificate is that of a core that others can reach. */
+/* A member has a certificate once its core is reachable by other nodes. */
 static bool
 is_there(const json_t *document)
 {

@@ -1,6 +1,6 @@
 /*
- * Waiting until nodes have a model, with how far it is.  Who waits outlives
- * droverd, whose plans go on.
+ * Wait for "model copy" to finish and report its progress. The wait survives a
+ * restart of droverd, as the plans do.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -16,18 +16,21 @@
 
 #define LOOK_MS		1000
 #define SEEN_BYTES	256
-/* Looks without a plan or the model. */
+/* Give up after this many polls that find neither a plan nor the model. */
 #define MISSING_MAX	10
 
 struct copy_receiver {
 	const char	*name;		/* "n2", or "n2/ollama" */
-	char		 seen[SEEN_BYTES];	/* as last told */
-	unsigned int	 missing;	/* looks, one after another */
+	char		 seen[SEEN_BYTES];	/* last progress line printed */
+	unsigned int	 missing;	/* consecutive polls without a plan */
 	int		 status;
 	bool		 ended;
 };
 
-/* The name of a node may be too long for an id; what is no name stays none. */
+/*
+ * Append a hash, because the node name may be too long for a request ID. An
+ * invalid base ID stays invalid.
+ */
 void
 perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 {
@@ -35,7 +38,7 @@ perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 	    whole, text_hash(text_hash(TEXT_HASH_START, whole), node));
 }
 
-/* NULL: there is no good answer. */
+/* Fetch target and return its member "list", or NULL on failure. */
 static json_t *
 rows_of(struct session *session, const char *target, const char *list)
 {
@@ -61,7 +64,10 @@ text_of(const json_t *row, const char *column)
 	return text == NULL ? "" : text;
 }
 
-/* The last row of the model for that receiver; device: what it is called. */
+/*
+ * Return the receiver's last row for the model. device names the column that
+ * holds the model name.
+ */
 static const json_t *
 find_row(const json_t *rows, const char *device, const char *model,
     const struct copy_receiver *receiver)
@@ -77,7 +83,10 @@ find_row(const json_t *rows, const char *device, const char *model,
 	return found;
 }
 
-/* A llama-server of the node may have a model of that name all along. */
+/*
+ * Ignore models on backends other than Ollama, since a llama-server on the same
+ * node may already have a model with the same name.
+ */
 static void
 keep_ollamas(json_t *models, const json_t *backends)
 {
@@ -102,7 +111,7 @@ keep_ollamas(json_t *models, const json_t *backends)
 	json_decref(others);
 }
 
-/* Of a plan: its target is "n2/ollama". */
+/* The target of a plan has the form "n2/ollama". */
 static bool
 has_plan(const json_t *plans, const char *model,
     const struct copy_receiver *receiver)
@@ -121,7 +130,7 @@ has_plan(const json_t *plans, const char *model,
 	return false;
 }
 
-/* "n2: 41% of 4.1 GB, pulling 5c0cde6acd59", where it is new. */
+/* Print a line such as "n2: 41% of 4.1 GB, pulling 5c0c" if it has changed. */
 static void
 tell(struct copy_receiver *receiver, const json_t *transfer)
 {
@@ -142,7 +151,9 @@ tell(struct copy_receiver *receiver, const json_t *transfer)
 	fprintf(stderr, "%s\n", text);
 }
 
-/* What is over may be seen a moment before the model is. */
+/*
+ * A plan may disappear shortly before the model appears, so allow a few polls.
+ */
 static void
 look_at(struct copy_receiver *receiver, const char *model, const json_t *models,
     const json_t *transfers, const json_t *plans)
@@ -163,7 +174,7 @@ look_at(struct copy_receiver *receiver, const char *model, const json_t *models,
 	}
 }
 
-/* All nodes with one look; true: all have ended. */
+/* Poll once for all receivers. Returns true if all of them have finished. */
 static bool
 look_once(struct session *session, const char *model,
     struct copy_receiver *receivers, size_t count)
@@ -178,7 +189,7 @@ look_once(struct session *session, const char *model,
 
 	keep_ollamas(models, backends);
 	for (i = 0; i < count; i++) {
-		/* While nobody answers the plans go on. */
+		/* The plans continue while droverd is unreachable. */
 		if (models != NULL && plans != NULL && backends != NULL &&
 		    !receivers[i].ended)
 			look_at(&receivers[i], model, models, transfers,

@@ -1,4 +1,4 @@
-/* The events that are kept, page by page, and those that follow. */
+/* droverctl events: print the stored events and optionally follow new ones. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,12 +7,12 @@
 #include "request.h"
 #include "show.h"
 
-#define PAGE_EVENTS	1000	/* the most that one answer holds */
-#define WAIT_SECONDS	30	/* for the first that follows */
+#define PAGE_EVENTS	1000	/* maximum events per response */
+#define WAIT_SECONDS	30	/* long-poll timeout */
 
 struct place {
 	json_int_t	since;
-	char		instance[32];	/* of the segment the events are in */
+	char		instance[32];	/* ID of the segment being read */
 };
 
 static void
@@ -32,7 +32,7 @@ print_lost(const struct ctl_options *options, json_int_t lost)
 	json_decref(object);
 }
 
-/* Sequences begin again with a new segment. */
+/* Detect a new segment, in which the sequence numbers start again. */
 static bool
 changed(struct place *place, const json_t *answer)
 {
@@ -114,7 +114,7 @@ act_events(struct session *session, const struct ctl_options *options)
 	size_t count = 0;
 	int status;
 
-	/* What is kept, without waiting for more. */
+	/* Print the stored events first, without waiting for new ones. */
 	do {
 		status = ask_page(session, options, &place, false, &count);
 	} while (status == 0 && count == PAGE_EVENTS);

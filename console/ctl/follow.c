@@ -13,7 +13,7 @@ follow_print(const json_t *object)
 	fputc('\n', stdout);
 }
 
-/* Asks again every second until somebody answers; says so once. */
+/* Retry every second until droverd responds. The outage is reported once. */
 static int
 await_answer(struct session *session, const struct ctl_options *options,
     follow_page *page, void *place)
@@ -34,8 +34,7 @@ await_answer(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* An answer with nothing in it that came at once must not be asked for again
-   and again. */
+/* Avoid a busy loop when empty responses return immediately. */
 static void
 pace(size_t count, time_t begun)
 {

@@ -1,6 +1,6 @@
 /*
- * Printing what comes, until interrupted.  Who follows outlives the core:
- * that is when events and logs matter.
+ * Follow events or logs until interrupted. Following continues across restarts
+ * of the core, because that is when the output matters most.
  */
 #ifndef DROVER_CTL_FOLLOW_H
 #define DROVER_CTL_FOLLOW_H
@@ -14,8 +14,9 @@
 #include "session.h"
 
 /*
- * Asks for what follows place, prints it and moves place past it; waiting:
- * the answer may take its time.  *count is how much came.  An exit status.
+ * Fetch and print the items after place, then advance place. If waiting is
+ * true, the call may block until items arrive. Stores the number of items in
+ * *count and returns an exit status.
  */
 typedef int	follow_page(struct session *session,
 		    const struct ctl_options *options, void *place,
@@ -23,7 +24,7 @@ typedef int	follow_page(struct session *session,
 
 int	follow(struct session *session, const struct ctl_options *options,
 	    follow_page *page, void *place);
-/* One object a line. */
+/* Print an object as one line of JSON. */
 void	follow_print(const json_t *object);
 
 #endif

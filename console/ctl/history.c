@@ -1,6 +1,6 @@
 /*
- * What is read from, and asked of, the store of this machine: the page of
- * a node, which drovergraph(1) draws, and a flush of the series.
+ * Verbs that use the local history store: "report", which runs drovergraph(1),
+ * and "store flush".
  */
 #include <errno.h>
 #include <limits.h>
@@ -17,7 +17,7 @@
 #define DAY_MS		INT64_C(86400000)
 #define FLUSH_MS	30000
 
-/* The one that was installed, or built, with this program. */
+/* Use the drovergraph in the same directory as this executable. */
 static void
 program_beside(char path[PATH_MAX])
 {
@@ -43,7 +43,7 @@ act_report(const struct ctl_options *options)
 		    "as text: no -c and no -j\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
-	/* It was checked with the other options. */
+	/* The value was validated during option parsing. */
 	if (last != NULL)
 		(void)verb_span(last, &span_ms);
 	snprintf(start, sizeof(start), "-%llds",
@@ -75,7 +75,7 @@ act_store_flush(const struct ctl_options *options)
 		    "machine itself: no -c\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
-	/* Without a segment it is still where one would be. */
+	/* The path is filled in even if the segment does not exist. */
 	(void)segment_place(options->place.directory, "core", path,
 	    sizeof(path));
 	if (strrchr(path, '/') != NULL)

@@ -1,4 +1,4 @@
-/* An image is saved whole under its name, or not at all. */
+/* droverctl image: download a segment image and save it atomically. */
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -16,7 +16,7 @@ complain(const char *path)
 	return CTL_EXIT_OUTPUT;
 }
 
-/* A temporary file beside path, with the mode that a new file has. */
+/* Create a temporary file next to path, with the default mode of a new file. */
 static FILE *
 open_beside(const char *path, char *temporary, size_t size)
 {

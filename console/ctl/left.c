@@ -9,7 +9,9 @@
 
 #define WORD_BYTES	80
 
-/* Where they stand, by what they are called there, and what ends them. */
+/*
+ * For each kind: the API path, the JSON members, and the verb that revokes it.
+ */
 static const struct {
 	const char	*target;
 	const char	*list;
@@ -23,7 +25,7 @@ static const struct {
 	    "cluster revoke" }
 };
 
-/* "root@n4" is of n4. */
+/* Return true if a user such as "root@n4" belongs to one of the named nodes. */
 static bool
 is_of(const char *user, const struct verb_call *call)
 {

@@ -1,6 +1,6 @@
 /*
- * What is still good of what users of a node have made: told when the node is
- * removed, with the commands that end it.
+ * When a node is removed, list the accounts, tokens, keys and invitations that
+ * its users created, with the commands that revoke them.
  */
 #ifndef DROVER_CTL_LEFT_H
 #define DROVER_CTL_LEFT_H
@@ -8,7 +8,7 @@
 #include "options.h"
 #include "session.h"
 
-/* Of the nodes that the call names; to the standard error. */
+/* Print the list for the nodes named on the command line to standard error. */
 void	left_report(struct session *session, const struct ctl_options *options);
 
 #endif

@@ -1,4 +1,4 @@
-/* The last lines of a log, and those that follow. */
+/* droverctl logs: print the end of a log and optionally follow it. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -10,21 +10,24 @@
 #include "show.h"
 #include "text.h"
 
-/* What one answer holds at most, but for long lines. */
+/* Maximum number of lines per response. */
 #define PAGE_LINES	1000
 #define PAGE_LINES_TEXT	"1000"
-/* Of long ones there may be more after so many bytes. */
+/* A response of this size may have been cut short before PAGE_LINES. */
 #define PAGE_BYTES	65536
-/* A core that has just begun does not know all nodes for a moment. */
+/* A core that has just started may briefly not know all nodes. */
 #define TRIES_UNKNOWN	10
 
-/* How to go on, as the last answer had it. */
+/* The position in the log, taken from the last response. */
 struct log_place {
 	char		cursor[VERB_TARGET_BYTES];
-	bool		begun;		/* there was an answer */
-	bool		full;		/* more may be there already */
-	bool		missing;	/* there is none now, and we said so */
-	unsigned int	unknown;	/* tries, in which its node was that */
+	bool		begun;		/* a response has been received */
+	/* more lines may already be available */
+	bool		full;
+	/* the log is missing; already reported */
+	bool		missing;
+	/* consecutive polls with the node unknown */
+	unsigned int	unknown;
 };
 
 static void
@@ -66,7 +69,7 @@ take_answer(const struct ctl_options *options, const json_t *answer,
 		return CTL_EXIT_PROTOCOL;
 	}
 	*count = json_array_size(json_object_get(answer, "lines"));
-	/* Whoever follows has seen where it is from. */
+	/* When following, skip empty responses after the first. */
 	if (*count > 0 || !place->begun)
 		print_lines(options, answer);
 	snprintf(place->cursor, sizeof(place->cursor), "%s", cursor);
@@ -77,7 +80,7 @@ take_answer(const struct ctl_options *options, const json_t *answer,
 	return act_flush();
 }
 
-/* A node that cannot be reached comes back, unless it was removed. */
+/* Distinguish a removed node from one that is temporarily unreachable. */
 static bool
 is_removed(struct session *session, const struct ctl_options *options,
     struct log_place *place)
@@ -104,7 +107,9 @@ is_removed(struct session *session, const struct ctl_options *options,
 	return true;
 }
 
-/* Of a log that was there: it comes again with its server, or its node. */
+/*
+ * Handle an error while following. The log may return with its server or node.
+ */
 static int
 take_refusal(struct session *session, const struct ctl_options *options,
     const struct answer *answer, struct log_place *place)
@@ -131,7 +136,7 @@ take_refusal(struct session *session, const struct ctl_options *options,
 	return 0;
 }
 
-/* The lines that follow: nobody waits for them there, so this does. */
+/* The log API does not long-poll, so the client sleeps between requests. */
 static void
 prepare_next(struct verb_call *call, const struct log_place *place,
     bool waiting)

@@ -1,4 +1,4 @@
-/* droverctl(8): the management API of droverd from the command line. */
+/* droverctl(8) is the command-line client of droverd's management API. */
 #include <locale.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@ main(int argc, char **argv)
 	struct ctl_options options;
 
 	setlocale(LC_CTYPE, "");
-	/* A reader that has seen enough is told by EPIPE, quietly. */
+	/* Handle a closed pipe through EPIPE instead of being killed. */
 	signal(SIGPIPE, SIG_IGN);
 	if (options_parse(&options, argc, argv) != 0)
 		return CTL_EXIT_USAGE;

@@ -18,7 +18,10 @@ offline_complain(const char *what, int error)
 	return CTL_EXIT_OUTPUT;
 }
 
-/* That of the option; of the service for root; else that of the user. */
+/*
+ * Use --state-directory if given, the system service's directory for root, and
+ * otherwise the user's XDG state directory.
+ */
 static int
 find_directory(struct offline *offline, const struct ctl_options *options)
 {
@@ -65,8 +68,8 @@ offline_complain_runs(const struct offline *offline, pid_t pid)
 }
 
 /*
- * The lock of a droverd on its directory.  That of the state is not enough:
- * a droverd that cannot open the state does not hold it, and tries again
+ * Take droverd's lock on the directory. The state database lock is not enough:
+ * a droverd that cannot open the database does not hold that lock, and retries
  * every few seconds.
  */
 static int

@@ -1,4 +1,7 @@
-/* The state directory of a droverd that does not run, to be acted on. */
+/*
+ * Access the state directory of a stopped droverd. Functions that return int
+ * return 0, or print an error and return an exit status.
+ */
 #ifndef DROVER_CTL_OFFLINE_H
 #define DROVER_CTL_OFFLINE_H
 
@@ -11,31 +14,33 @@ struct offline {
 	char	directory[PATH_MAX - 64];
 	uid_t	owner;
 	gid_t	group;
-	int	lock;		/* -1: none */
+	int	lock;		/* descriptor, or -1 */
 };
 
 /*
- * Finds it and keeps a droverd from starting there until it is closed, in
- * any case.  0, or an exit status after a line to stderr.
+ * Find and lock the directory, so that droverd cannot start there. Call
+ * offline_close() even if this fails.
  */
 int	offline_open(struct offline *offline,
 	    const struct ctl_options *options);
 void	offline_close(struct offline *offline);
 
-/* From now on this process makes files as the owner does; likewise. */
+/* Switch the effective user and group IDs to those of the directory's owner. */
 int	offline_become_owner(const struct offline *offline);
-/* Gives a file to the owner of the directory: droverd may be another user. */
+/*
+ * Change a file's owner to the directory's, since droverd may run as that user.
+ */
 int	offline_give(const struct offline *offline, const char *path);
 
-/* The first line of a file there; "": it has none. */
+/* Read the first line of a file in the directory, or "" if there is none. */
 void	offline_read(const struct offline *offline, const char *name,
 	    char *line, size_t size);
-/* A file of one line there, on disk when this returns; likewise. */
+/* Durably write a one-line file in the directory. */
 int	offline_write(const struct offline *offline, const char *name,
 	    const char *line);
 
 int	offline_complain(const char *what, int error);
-/* pid 0: not known. */
+/* Report that droverd is still running. pid is 0 if it is unknown. */
 int	offline_complain_runs(const struct offline *offline, pid_t pid);
 
 #endif

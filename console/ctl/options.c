@@ -13,7 +13,7 @@
 #define TIMEOUT_SECONDS_MAX	3600
 #define TIMEOUT_MS_USUAL	10000
 
-#define FIRST_CODE		256	/* of those without a letter */
+#define FIRST_CODE		256	/* first code for long-only options */
 
 struct own {
 	char		 letter;
@@ -80,7 +80,7 @@ role_word(const char *role, char word[16])
 	return word;
 }
 
-/* With what it cannot do without. */
+/* Print the synopsis of a verb, including its required options. */
 static void
 verb_line(FILE *stream, const struct verb *verb)
 {
@@ -179,7 +179,7 @@ own_describe(struct option described[OWN + 1])
 		    FIRST_CODE + (int)i };
 }
 
-/* One line: what is wrong, and where it says what is allowed. */
+/* Print a usage error with a pointer to the relevant help. */
 static int
 refuse(const struct verb_call *call, const char *complaint)
 {
@@ -192,7 +192,6 @@ refuse(const struct verb_call *call, const char *complaint)
 	return -EINVAL;
 }
 
-/* Where to ask is said once. */
 static int
 check_own(const struct ctl_options *options,
     char complaint[VERB_COMPLAINT_BYTES])

@@ -1,5 +1,5 @@
 /*
- * What the command line of droverctl asks for, and how it ends; made from
+ * Command-line options and exit statuses of droverctl. They are defined in
  * tables/options_droverctl.def, verb_options.def, verbs.def and
  * exits_droverctl.def.
  */
@@ -25,17 +25,17 @@ struct ctl_options {
 	bool			 json;
 	bool			 help;
 	bool			 version;
-	bool			 timeout;	/* was given */
+	bool			 timeout;	/* -t was given */
 	uint32_t		 timeout_ms;
 };
 
 /*
- * Returns 0, or -EINVAL after one line about what is wrong, and what is
- * allowed, to stderr.  Strings are those of argv.
+ * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
+ * The strings in options point into argv.
  */
 int	options_parse(struct ctl_options *options, int argc, char **argv);
 void	options_usage(FILE *stream);
-/* All about one verb: its options, its request and the role it needs. */
+/* Print the help for one verb: its options, API request and required role. */
 void	options_usage_verb(FILE *stream, const struct verb *verb);
 
 #endif

@@ -16,25 +16,26 @@
 #include "shm/clock.h"
 
 /*
- * An answer that got lost is asked for again so often, as long as one may
- * wait for an answer, and once at least.
+ * Retry interval after a lost response. There is at least one retry, and
+ * retries continue until the timeout expires.
  */
 #define TRY_MS		500
 
 #define LINE_BYTES	512
 
-/* What was asked for, with what a person adds to it. */
+/* An action in progress, including the input collected from prompts. */
 struct verb_act {
 	struct session		*session;
-	struct ctl_options options; /* as they were, or added to */
+	struct ctl_options options; /* copy, extended by prompts */
 	struct verb_request	 request;
 	char			 reason[LINE_BYTES];
 	char			 typed[LINE_BYTES];
 	char			 id[VERB_ID_BYTES];
-	const char		*whole;	/* the id of all, where each node has
-					   its own; or NULL */
-	char			 hash[80];	/* of the plan that was shown */
-	bool			 asks;		/* somebody can be asked */
+	/* base ID of per-node requests, or NULL */
+	const char		*whole;
+	/* hash of the plan to approve */
+	char			 hash[80];
+	bool			 asks;		/* prompting is possible */
 };
 
 static int
@@ -56,7 +57,7 @@ is_preview(const struct verb_act *performing)
 	return has(performing, VERB_OPTION_PREVIEW);
 }
 
-/* A reason that is missing is asked for; all else is a wrong call. */
+/* Prompt for a missing reason. Any other missing option is a usage error. */
 static int
 complete(struct verb_act *performing)
 {
@@ -103,7 +104,7 @@ pause_ms(long ms)
 	nanosleep(&span, NULL);
 }
 
-/* Once; the document is NULL where there is none. */
+/* Send the request once. *document is NULL if there is no JSON response. */
 static int
 send_once(struct verb_act *performing, struct answer *answer,
     json_t **document)
@@ -132,8 +133,9 @@ send_once(struct verb_act *performing, struct answer *answer,
 }
 
 /*
- * It may have been done, and nobody has said so: it was sent now, or
- * before, and this answer does not know of that.
+ * Return true if the outcome is unknown: this attempt or an earlier one may
+ * have reached droverd, and the response does not settle whether it was
+ * applied.
  */
 static bool
 is_lost(const struct verb_act *performing, int status,
@@ -161,8 +163,8 @@ tell_lost(const struct verb_act *performing, int status)
 }
 
 /*
- * Asks again under the same id while the answer got lost: droverd was
- * started again, say.  Of these tries only the last one complains.
+ * Send the request, retrying with the same ID while its outcome is unknown, for
+ * example because droverd restarted. Only the last error is printed.
  */
 static int
 send_act(struct verb_act *performing, struct answer *answer,
@@ -173,14 +175,14 @@ send_act(struct verb_act *performing, struct answer *answer,
 	bool lost = false, again = false;
 	int status;
 
-	/* What has no id might be done twice. */
+	/* A request without an ID cannot be retried safely. */
 	if (!verb_is_act(performing->options.call.verb))
 		return send_once(performing, answer, document);
 	for (;; again = true) {
 		performing->session->quiet = true;
 		status = send_once(performing, answer, document);
 		lost = is_lost(performing, status, *document, lost);
-		/* Nobody got it, or it will be no better. */
+		/* Stop if the outcome is known or a retry cannot help. */
 		if (!lost || status == CTL_EXIT_UNTRUSTED ||
 		    status == CTL_EXIT_PERMISSION ||
 		    (again && clock_ms(CLOCK_MONOTONIC) >= end_ms))
@@ -272,9 +274,10 @@ finish(const struct verb_act *performing, const struct answer *answer,
 }
 
 /*
- * What makes the secret worthless whose answer got lost, of which only a hash
- * is left; VERBS: there is no such secret.  Who gave the id himself may have
- * seen it.
+ * droverd stores only the hash of a new secret, so a secret whose response was
+ * lost cannot be recovered. Return the verb that revokes it, or VERBS if there
+ * is nothing to revoke. A user who supplied the request ID may already have the
+ * secret, so it is kept in that case.
  */
 static enum verb_id
 revoked_by(const struct verb_act *performing, const json_t *document)
@@ -314,7 +317,7 @@ revoke(const struct verb_act *performing, enum verb_id verb,
 	return status;
 }
 
-/* A secret that nobody was told is replaced by another one. */
+/* Send the request. If a new secret was lost, revoke it and create another. */
 static int
 send_told(struct verb_act *performing, struct answer *answer,
     json_t **document)
@@ -356,14 +359,14 @@ may_be_several(const struct verb *verb)
 	return verb->id == VERB_DRAIN || verb->id == VERB_CLUSTER_REMOVE;
 }
 
-/* Is it shown before it is done?  All of these can go on without asking. */
+/* Return true if the verb is previewed and confirmed unless --yes is given. */
 static bool
 is_asked(const struct verb *verb)
 {
 	return verb_takes(verb, VERB_OPTION_YES) && verb->id != VERB_APPROVE;
 }
 
-/* Somebody still relies on it: only with the name, typed out. */
+/* The target is still in use, so require the user to type its name. */
 static int
 ask_typed(struct verb_act *performing)
 {
@@ -386,7 +389,7 @@ ask_typed(struct verb_act *performing)
 	return build(performing);
 }
 
-/* What it would do was shown: go on with it? */
+/* Show the preview and ask for confirmation. */
 static int
 decide(struct verb_act *performing, const json_t *document)
 {
@@ -407,7 +410,7 @@ decide(struct verb_act *performing, const json_t *document)
 	    VERB_CLUSTER_REMOVE ? "Out of the cluster for good? [y/N]" :
 	    "Do it? [y/N]"))
 		status = say(CTL_EXIT_REFUSED, "nothing was done");
-	/* The world that was seen is the one that is acted on. */
+	/* Apply the action only to the state version that was previewed. */
 	if (status == 0 && json_object_set(performing->request.body,
 	    "version", json_object_get(document, "version")) != 0)
 		status = say(CTL_EXIT_FAILED, "no memory");
@@ -421,7 +424,7 @@ show_first(struct verb_act *performing)
 	json_t *document = NULL, *body = performing->request.body;
 	int status;
 
-	/* Another id: a preview is no request that could be repeated. */
+	/* A preview must not use up the request ID of the real action. */
 	performing->request.body = json_copy(body);
 	json_object_set_new(performing->request.body, "preview",
 	    json_true());
@@ -445,7 +448,7 @@ shows_first(const struct verb_act *performing)
 	    !is_preview(performing) && !has(performing, VERB_OPTION_YES);
 }
 
-/* What is approved is what was seen: its hash goes with the approval. */
+/* Send the plan's hash, so that the approval applies to the plan as shown. */
 static int
 take_hash(struct verb_act *performing, json_t *document)
 {
@@ -507,8 +510,8 @@ perform_once(struct verb_act *performing)
 }
 
 /*
- * A plan for each node; who has said yes to one is not asked again.  begun gets
- * the count nodes where that went well.
+ * Request one plan per node, asking for confirmation only until the first is
+ * accepted. Append the accepted nodes to begun and update *count.
  */
 static int
 perform_each(struct verb_act *performing, char **begun, int *count)
@@ -548,7 +551,7 @@ waits(const struct verb_act *performing)
 	return has(performing, VERB_OPTION_WAIT) && !is_preview(performing);
 }
 
-/* A node that is refused does not keep one from waiting for the others. */
+/* Wait for the accepted nodes even if others were refused. */
 static int
 perform_copies(struct verb_act *performing)
 {

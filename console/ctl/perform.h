@@ -1,7 +1,7 @@
 /*
- * An act: what it lacks is asked for on a terminal, a drain is shown
- * before it is done, and an answer that got lost is asked for again under
- * the same id, so that nothing is done twice.
+ * Run a verb that changes state. On a terminal, prompt for a missing reason and
+ * confirm a preview first. If a response is lost, retry with the same request
+ * ID, so that the action is not applied twice.
  */
 #ifndef DROVER_CTL_PERFORM_H
 #define DROVER_CTL_PERFORM_H
@@ -12,34 +12,36 @@
 #include "request.h"
 #include "session.h"
 
-/* With a stroke and 16 digits behind it. */
+/* A request ID followed by a slash and 16 hexadecimal digits. */
 #define PERFORM_ID_BYTES	(VERB_ID_BYTES + 17)
 
-/* The exit status, after one line to stderr when it is not 0. */
+/* Run the verb. Returns an exit status and prints an error if it is not 0. */
 int	perform(struct session *session, const struct ctl_options *options);
 
-/* wait.c: until the drain of these nodes has ended, or time is up. */
+/* Wait until the named nodes are drained or the timeout expires (wait.c). */
 int	perform_wait(struct session *session,
 	    const struct ctl_options *options);
 
-/* Does droverd take that for this node, or for this backend of it?  backend may
-   be NULL. */
+/*
+ * Return true if droverd would resolve the given name to this node or to this
+ * backend on it. backend may be NULL.
+ */
 bool	perform_names(const char *given, const char *node,
 	    const char *backend);
 
 /*
- * copy.c: the id for one of several nodes, made of that of all: the same each
- * time, whichever others there are.
+ * Derive the request ID for one node from the ID of the whole command. The
+ * result does not depend on which other nodes are named (copy.c).
  */
 void	perform_copy_id(const char *whole, const char *node,
 	    char id[PERFORM_ID_BYTES]);
-/* copy.c: until these nodes have the model, or one will not get it. */
+/* Wait until each named node has the model or its copy has failed (copy.c). */
 int	perform_wait_copies(struct session *session,
 	    const struct ctl_options *options);
 
 /*
- * begin.c: a cluster has begun, for which the core begins again: until it is
- * there, so that the next command finds it, or until time is up.
+ * The core restarts after "cluster init". Wait until it is back or the timeout
+ * expires, so that the next command can reach it (begin.c).
  */
 void	perform_begin(struct session *session,
 	    const struct ctl_options *options);

@@ -14,7 +14,9 @@ person_is_there(void)
 	return isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
-/* What does not fit belongs to no answer. */
+/*
+ * Discard the rest of a long line, so that it does not answer the next prompt.
+ */
 static void
 skip_rest(const char *line)
 {

@@ -1,19 +1,21 @@
-/* Questions to the person at the terminal: asked on the standard error. */
+/* Interactive prompts. They are printed to standard error. */
 #ifndef DROVER_CTL_PERSON_H
 #define DROVER_CTL_PERSON_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Can somebody be asked? */
+/* Return true if standard input and standard error are terminals. */
 bool	person_is_there(void);
 
-/* The line without its end and blanks around; false: there was none. */
+/* Prompt for a line and trim its white space. Returns false at end of input. */
 bool	person_line(const char *question, char *line, size_t size);
-/* No is what Enter alone, and the end of the input, say. */
+/* Ask a yes/no question. An empty line or end of input means no. */
 bool	person_agrees(const char *question);
 
-/* Who that is, behind sudo too; valid until the next call. */
+/*
+ * Return the user's name, or SUDO_USER if set. It is valid until the next call.
+ */
 const char *person_name(void);
 
 #endif

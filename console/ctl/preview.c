@@ -1,6 +1,6 @@
 /*
- * The preview of a drain: what moves, what is left, what breaks; and of a plan
- * that is asked for: its steps.
+ * Print the preview of an action: the affected models, remaining capacity and
+ * violated limits of a drain, or the steps of a requested plan.
  */
 #include <string.h>
 
@@ -29,7 +29,7 @@ number_of(const json_t *object, const char *member)
 	return json_number_value(json_object_get(object, member));
 }
 
-/* "0", "at most 3", "not known" */
+/* Format the in-flight request count as "0", "at most 3" or "unknown". */
 static json_t *
 flight_of(const json_t *target)
 {
@@ -56,7 +56,7 @@ ready_of(const json_t *model)
 	return json_string(text);
 }
 
-/* Each row with what a person reads of it, as member. */
+/* Copy the rows, adding to each a member with the text that words() returns. */
 static json_t *
 with_words(const json_t *rows, const char *member,
     json_t *(*words)(const json_t *row))

@@ -1,7 +1,7 @@
 /*
- * The log of a node that is left when most voters are lost for good.  What
- * it has is printed first: of several that are left the one with the most
- * is to go on.
+ * droverctl cluster recover: make this node the only voter after a majority of
+ * the voters is permanently lost. The state of its log is printed first, so
+ * that the operator can pick the most up-to-date survivor.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -20,22 +20,26 @@
 #include "tls/authority.h"
 
 #define NAME_BYTES	128
-/* As daemon/core/state/shared_marks.c has it. */
+/* These file names must match daemon/core/state/shared_marks.c. */
 #define MENDED		"state.mended"
 #define EPOCH		"cluster/epoch"
-/* Behind it the numbers of those that recovered; about.h has as much room. */
+/*
+ * The epoch is followed by the numbers of the nodes that have performed a
+ * recovery. This limit matches the one in about.h.
+ */
 #define RECOVERIES_BYTES 95
 #define NUMBER_BYTES	22
 #define EPOCH_BYTES	(RECOVERIES_BYTES + 24)
 
 struct recovering {
 	struct offline		 offline;
-	char			 directory[PATH_MAX];	/* of the log */
-	uint64_t		 id;	/* of this server in it */
-	/* Of the node. */
+	char			 directory[PATH_MAX];	/* holds the Raft log */
+	uint64_t		 id;	/* Raft server ID of this node */
+	/* The name of this node. */
 	char			 name[CONSENSUS_ADDRESS_BYTES];
 	struct consensus_report	 report;
-	int64_t			 base;	/* -1: not known */
+	/* index offset of the log; -1 if unknown */
+	int64_t			 base;
 };
 
 static int
@@ -62,7 +66,7 @@ read_id(struct recovering *recovering)
 	return recovering->id != 0 ? 0 : offline_complain(path, EILSEQ);
 }
 
-/* The log counts from where it began, and that may have been a backup. */
+/* Read the offset of the Raft indexes, which is not 0 after a restore. */
 static void
 read_base(struct recovering *recovering)
 {
@@ -74,7 +78,7 @@ read_base(struct recovering *recovering)
 		recovering->base = -1;
 }
 
-/* As the audit and the table of members count. */
+/* Return the last index as numbered in the audit log and the member table. */
 static int64_t
 last_index(const struct recovering *recovering)
 {
@@ -82,7 +86,7 @@ last_index(const struct recovering *recovering)
 	    (recovering->base > 0 ? recovering->base : 0);
 }
 
-/* The log has this server under the name of its node. */
+/* Read the log and take this node's name from its entry in the membership. */
 static int
 inspect(struct recovering *recovering)
 {
@@ -115,7 +119,7 @@ log_seat_word(enum consensus_seat seat)
 	return words[seat];
 }
 
-/* Another that is left may have it, and be the better one to go on. */
+/* A survivor that has the CA key may be a better choice for recovery. */
 static bool
 lacks_key(const struct recovering *recovering)
 {
@@ -174,7 +178,7 @@ show_json(const struct recovering *recovering, bool recovered)
 	json_decref(all);
 }
 
-/* Nobody does this by a habit of the fingers. */
+/* Require the node's name, so that this cannot be confirmed out of habit. */
 static bool
 is_agreed(const struct recovering *recovering,
     const struct ctl_options *options)
@@ -197,8 +201,8 @@ is_agreed(const struct recovering *recovering,
 }
 
 /*
- * droverd has it in the audit when it starts, behind what else it could not
- * tell yet.
+ * Leave a note that droverd adds to the audit log at its next start. Append it
+ * to any note that is still pending.
  */
 static int
 leave_word(const struct recovering *recovering)
@@ -213,8 +217,9 @@ leave_word(const struct recovering *recovering)
 }
 
 /*
- * So that others know this history from that of before; of two that are
- * recovered the last one wins.  Milliseconds, and a draw in the last 20 bits.
+ * Start a new epoch, so that other nodes can distinguish the recovered history
+ * from the old one. If two nodes are recovered, the later one wins. The epoch
+ * is the time in milliseconds followed by 20 random bits.
  */
 static int
 begin_epoch(const struct recovering *recovering)
@@ -231,10 +236,13 @@ begin_epoch(const struct recovering *recovering)
 	before = strtoull(text, &more, 16);
 	snprintf(recoveries, sizeof(recoveries), "%s", more);
 	epoch = (uint64_t)clock_ms(CLOCK_REALTIME) << 20 | (draw & 0xfffff);
-	/* The clock may be late. */
+	/* The epoch must increase even if the clock is behind. */
 	if (epoch <= before)
 		epoch = before + 1;
-	/* Without a number nobody asks who it was. */
+	/*
+	 * Omit the list if our number is unknown or does not fit; it is
+	 * optional.
+	 */
 	if (authority_node(recovering->directory, &node, detail) != 0 ||
 	    strlen(recoveries) + NUMBER_BYTES > RECOVERIES_BYTES)
 		recoveries[0] = '\0';
@@ -254,7 +262,7 @@ recover(struct recovering *recovering, const struct ctl_options *options)
 
 	if (!is_agreed(recovering, options))
 		return CTL_EXIT_REFUSED;
-	/* First: without a recovery it says nothing against anybody. */
+	/* Write the epoch first, since it is harmless if the recovery fails. */
 	status = begin_epoch(recovering);
 	if (status != 0)
 		return status;
@@ -264,7 +272,7 @@ recover(struct recovering *recovering, const struct ctl_options *options)
 	    leave_word(recovering);
 }
 
-/* Who gives a name may want more than to look. */
+/* A user who gives a node name probably meant to recover, not only inspect. */
 static void
 tell_unsure(const struct recovering *recovering)
 {

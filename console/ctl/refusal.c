@@ -8,7 +8,7 @@
 
 #define PART_BYTES	256
 
-/* What to do about a refusal, where that is more than to read it. */
+/* Advice for reply codes whose remedy is not obvious from their text. */
 static const struct {
 	int		 number;
 	const char	*advice;
@@ -75,7 +75,7 @@ first_argument(const struct ctl_options *options)
 	return options->call.count > 0 ? options->call.arguments[0] : "";
 }
 
-/* Who asks is in doubt: where that came from is what matters. */
+/* After an authentication failure, say where the token came from. */
 static void
 advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 {
@@ -126,7 +126,9 @@ advise(const struct ctl_options *options, int number, const json_t *leader,
 		advise_token(options, advice);
 }
 
-/* What is in the way: of "plan 7: have 7, need 0" the first part counts. */
+/*
+ * Reduce the detail to the ID of the conflicting plan, and say how to stop it.
+ */
 static void
 advise_plan(char detail[PART_BYTES], char advice[PART_BYTES])
 {
@@ -151,7 +153,9 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	member(reply, "name", name);
 	member(reply, "text", text);
 	member(reply, "detail", detail);
-	/* These numbers of things are not measured against anything. */
+	/*
+	 * Show the ID that was given; the detail of these replies adds nothing.
+	 */
 	if (number == NUMBER_NO_HOLD || number == NUMBER_NO_NOTE ||
 	    number == NUMBER_NO_FAULT)
 		text_clean(detail, sizeof(detail), first_argument(options));

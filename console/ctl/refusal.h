@@ -1,4 +1,4 @@
-/* A numbered reply that refuses, in one line that says what to do. */
+/* Format an error reply as one line, with advice on what to do. */
 #ifndef DROVER_CTL_REFUSAL_H
 #define DROVER_CTL_REFUSAL_H
 
@@ -16,15 +16,15 @@ enum refusal_number {
 #undef REPLY
 };
 
-/* That of the reply in an answer; 0: it has none. */
+/* Return the reply code of a response, or 0 if it has none. */
 json_int_t	refusal_number(const json_t *document);
-/* The exit status of a numbered reply: its first digit, mostly. */
+/* Map a reply code to an exit status by its first digit. */
 int	refusal_status(json_int_t number);
 
 /*
- * "3001 LAST_COPY: the last ready copy of a model would go: llama3: have
- * 0, need 1; --force n1 overrules it".  reply is the object with number,
- * name, text and detail; leader the member of an answer, or NULL.
+ * Format a reply as "NUMBER NAME: text: detail; advice" and return line. reply
+ * is the "reply" member of a response, and leader is its "leader" member or
+ * NULL.
  */
 const char *refusal_line(const struct ctl_options *options, const json_t *reply,
 	    const json_t *leader, char line[REFUSAL_BYTES]);

@@ -1,4 +1,4 @@
-/* What a reload of the configuration changes, or why it cannot. */
+/* Print the changes made by a configuration reload, or its errors. */
 #include <string.h>
 #include <time.h>
 

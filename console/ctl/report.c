@@ -18,7 +18,7 @@ argument(const struct ctl_options *options, int i, char text[WORD_BYTES])
 	return text;
 }
 
-/* "n1, n2" */
+/* Join the arguments with commas, as in "n1, n2". */
 static const char *
 names(const struct ctl_options *options, char text[NAMES_BYTES])
 {
@@ -69,7 +69,10 @@ print_hold(FILE *stream, const struct ctl_options *options,
 		fprintf(stream, " for %s", span);
 }
 
-/* Of a backend or its model: done at once, or by the plan of that number. */
+/*
+ * Describe an action on a backend or a model. plan is the ID of the plan that
+ * will perform it, or 0 if no plan was needed.
+ */
 static void
 print_service(FILE *stream, const struct ctl_options *options, json_int_t plan,
     const char *backend, const char *model)
@@ -88,7 +91,7 @@ print_service(FILE *stream, const struct ctl_options *options, json_int_t plan,
 		    plan, verb, model, backend);
 }
 
-/* What is said of a single thing. */
+/* Describe an action that has a single object. */
 static void
 print_one(FILE *stream, const struct verb *verb, const char *name)
 {
@@ -123,7 +126,7 @@ print_one(FILE *stream, const struct verb *verb, const char *name)
 	fprintf(stream, "%s: done", verb->name);
 }
 
-/* The words for what was done. */
+/* Describe the action that was performed. */
 static void
 print_act(FILE *stream, const struct ctl_options *options, json_int_t index)
 {
@@ -212,7 +215,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	print_reason(stream, body);
 	if (json_integer_value(json_object_get(reply, "number")) == 1001)
 		fputs(", as it was already", stream);
-	/* What is known of a backend is what it answered last. */
+	/* The backend's state is only as recent as its last probe. */
 	if (index == 0 && options->call.verb->id == VERB_START)
 		fputs("; if it has just ended, start it once droverctl "
 		    "backends shows it down", stream);

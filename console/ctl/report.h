@@ -1,4 +1,4 @@
-/* What an act came to, for people. */
+/* Print the result of an action in human-readable form. */
 #ifndef DROVER_CTL_REPORT_H
 #define DROVER_CTL_REPORT_H
 
@@ -9,40 +9,41 @@
 
 #include "options.h"
 
-/* One line: "node n1 drains: 'disk swap' (entry 41)". */
+/* Print one line, such as "node n1 is draining: 'disk swap' (entry 41)". */
 void	report_done(FILE *stream, const struct ctl_options *options,
 	    const json_t *body, const json_t *answer);
 
 /*
- * A token goes to the standard output alone, so that it can be put into a
- * file; what to do with it goes to the standard error.
+ * Print a new token. Only the token goes to standard output, so that it can be
+ * redirected to a file; the instructions go to standard error.
  */
 void	report_token(const struct ctl_options *options, const json_t *answer);
 
-/* The same of a key; false: the answer has none, and nothing is printed. */
+/*
+ * Print a new API key in the same way. Returns false if the response has none.
+ */
 bool	report_key(const struct ctl_options *options, const json_t *answer);
 
 /*
- * report_cluster.c.  The command that makes a node join goes to the
- * standard output alone; all about it goes to the standard error.
+ * Print the join command to standard output and the instructions to standard
+ * error (report_cluster.c).
  */
 void	report_invitation(const json_t *answer);
-/* Where a new cluster is reached, and what to do next. */
+/* Print the address of a new cluster and the next step. */
 void	report_cluster(const json_t *answer);
 void	report_leader(FILE *stream, const json_t *answer);
 
 /*
- * preview.c: what moves with a drain, what is left and which limits break; the
- * steps of a plan that is asked for; nothing for other acts.  Then whether the
- * act would be done or refused.
+ * Print a preview (preview.c). report_moves() prints the effects of the action,
+ * and report_would() says whether it would succeed or be refused.
  */
 void	report_moves(FILE *stream, const json_t *answer);
 void	report_would(FILE *stream, const struct ctl_options *options,
 	    const json_t *answer);
 
-/* reload.c: the differences, and what becomes of them. */
+/* Print the changed parameters and whether they were applied (reload.c). */
 void	report_reload(FILE *stream, const json_t *answer);
-/* The errors of a file that was refused, one a line. */
+/* Print the errors in a rejected configuration file, one per line. */
 void	report_errors(FILE *stream, const json_t *answer);
 
 #endif

@@ -1,4 +1,4 @@
-/* A cluster that begins, and nodes that are to join it. */
+/* Print the results of the cluster verbs init, token and transfer. */
 #include <string.h>
 
 #include "list_rows.h"

@@ -1,7 +1,7 @@
 /*
- * A backup in the place of the state of a droverd that does not run.  The
- * log that led beyond it is set aside too: droverd begins another behind
- * what is restored, and has it in the audit.
+ * droverctl restore: replace the state of a stopped droverd with a backup. The
+ * Raft log is moved aside too, because it contains later entries. droverd then
+ * starts a new log and records the restore in the audit log.
  */
 #include <errno.h>
 #include <string.h>
@@ -17,8 +17,9 @@
 struct restoring {
 	struct offline	 offline;
 	const char	*from;
-	char		 path[PATH_MAX];	/* of the state */
-	char		 aside[PATH_MAX];	/* of the log; "": none */
+	char		 path[PATH_MAX];	/* path of the state database */
+	/* new path of the old log, or "" */
+	char		 aside[PATH_MAX];
 };
 
 static bool
@@ -39,8 +40,8 @@ is_agreed(const struct restoring *restoring, const struct ctl_options *options)
 }
 
 /*
- * It leads beyond what is restored.  Before the state is in place: a start
- * in between would lead the state of the backup on to where the log ends.
+ * Move the log aside before the restored state is installed. Otherwise a
+ * droverd that started in between would replay the old log onto the backup.
  */
 static int
 set_log_aside(void *context)
@@ -92,8 +93,8 @@ put_state(struct restoring *restoring, struct state_report *report)
 }
 
 /*
- * droverd has it in the audit when it starts, and takes it for a sign that
- * what is there is a state again: never before it is.
+ * Leave a note that droverd adds to the audit log at its next start. droverd
+ * also takes it to mean that the state is valid again, so write it last.
  */
 static int
 leave_word(const struct restoring *restoring)

@@ -1,6 +1,6 @@
 /*
- * The droverd that is asked, and what its faults come to.  Every call
- * returns 0, or the exit status after one line to stderr.
+ * A connection to droverd that maps client errors to exit statuses. Functions
+ * that return int return 0, or print an error and return an exit status.
  */
 #ifndef DROVER_CTL_SESSION_H
 #define DROVER_CTL_SESSION_H
@@ -12,18 +12,18 @@
 
 struct session {
 	struct api_client	client;
-	bool		quiet;		/* say nothing of what is wrong */
+	bool		quiet;		/* suppress error messages */
 };
 
-/* To be closed, whatever was returned. */
+/* Open a session. Call session_close() even if this fails. */
 int	session_open(struct session *session,
 	    const struct ctl_options *options);
 void	session_close(struct session *session);
 
-/* The answer is released by the caller, whatever was returned. */
+/* Send a request. The caller releases the response even if this fails. */
 int	session_ask(struct session *session,
 	    const struct client_request *request, struct answer *answer);
-/* What a GET of target brings; NULL: no JSON. */
+/* GET target and return the parsed body, or NULL. The caller releases it. */
 json_t	*session_read(struct session *session, const char *target);
 
 #endif

@@ -4,10 +4,10 @@
 
 #include "show.h"
 
-/* Four blanks a level, as droverd prints it; two before the items of a list. */
+/* droverd indents each level by four spaces, and list items by two. */
 #define INDENT		4
 
-/* Of lines that lie deeper, one more than of that of a section. */
+/* Return the nesting level of a line. */
 static size_t
 depth_of(const char *line)
 {
@@ -21,7 +21,9 @@ next_line(const char *line)
 	return line + (*line == '\n');
 }
 
-/* Is this the line of the part of a name?  Its value, or NULL. */
+/*
+ * If the line defines the given key at this depth, return its value, else NULL.
+ */
 static const char *
 value_at(const char *line, const char *part, size_t length, size_t depth)
 {
@@ -33,14 +35,16 @@ value_at(const char *line, const char *part, size_t length, size_t depth)
 	return key + length + 1;
 }
 
-/* The line after which the part stands, and its value; NULL: nowhere. */
+/*
+ * Find the line that defines a key and set *value. Returns NULL if not found.
+ */
 static const char *
 find(const char *line, const char *part, size_t depth, const char **value)
 {
 	size_t length = strcspn(part, ".");
 
 	for (; *line != '\0'; line = next_line(line)) {
-		/* Beyond the section that it must lie in. */
+		/* Stop at the end of the enclosing section. */
 		if (*line != '\n' && depth_of(line) < depth)
 			break;
 		*value = value_at(line, part, length, depth);
@@ -59,7 +63,7 @@ print_line(FILE *stream, const char *from, size_t length)
 	show_text(stream, line);
 }
 
-/* What lies deeper than its name does, at depth. */
+/* Print the body of a section whose key is at the given depth. */
 static void
 print_section(FILE *stream, const char *line, size_t depth)
 {

@@ -1,4 +1,4 @@
-/* One parameter out of the text of a configuration, in normal form. */
+/* Extract one parameter from a configuration in normalized form. */
 #ifndef DROVER_CTL_SETTING_H
 #define DROVER_CTL_SETTING_H
 
@@ -6,9 +6,9 @@
 #include <stdio.h>
 
 /*
- * Prints what stands under name, "collect.interval": its value, with the
- * comment that says where it is from, or the lines of a section.  False:
- * there is none of that name, and nothing is printed.
+ * Print the parameter or section with a dotted name such as "collect.interval".
+ * A value is printed with the comment that gives its origin. Returns false,
+ * without printing, if the name is not found.
  */
 bool	setting_print(FILE *stream, const char *text, const char *name);
 

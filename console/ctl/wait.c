@@ -1,6 +1,6 @@
 /*
- * Waiting for the end of a drain, with what is seen on the way.  Who waits
- * outlives droverd: the drain does too.
+ * Wait for a drain to finish and report its progress. The wait survives a
+ * restart of droverd, as the drain does.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,17 +13,17 @@
 #include "shm/clock.h"
 #include "text.h"
 
-/* droverd counts what is in flight about that often. */
+/* droverd updates its in-flight counts at about this interval. */
 #define LOOK_MS		1000
 #define NAME_BYTES	128
 #define SEEN_BYTES	256
 
 struct watched {
 	const char	*name;
-	bool		 back;	/* in service, by a state that is known */
+	bool		 back;	/* seen in service with the state loaded */
 	bool		 ended;
-	int		 status;	/* that it ended with */
-	char		 seen[SEEN_BYTES];	/* as last told */
+	int		 status;	/* exit status, once ended */
+	char		 seen[SEEN_BYTES];	/* last progress line printed */
 };
 
 struct waiting {
@@ -31,7 +31,7 @@ struct waiting {
 	const struct ctl_options	*options;
 	struct watched		*watched;
 	int			 count;
-	bool			 gone;	/* nobody answered the last time */
+	bool			 gone;	/* the last poll got no response */
 };
 
 static void
@@ -47,7 +47,7 @@ end_with(struct watched *watched, int status, const char *why)
 	fprintf(stderr, "droverctl: %s: %s\n", clean, why);
 }
 
-/* NULL: there is no good answer. */
+/* Fetch the response of a GET verb. Returns NULL on failure. */
 static json_t *
 document_of(const struct waiting *waiting, unsigned int verb)
 {
@@ -63,7 +63,7 @@ document_of(const struct waiting *waiting, unsigned int verb)
 	return document;
 }
 
-/* Before droverd has its state, every node is in service. */
+/* Until droverd has loaded its state, it reports every node as in service. */
 static bool
 state_is_known(const struct waiting *waiting)
 {
@@ -82,7 +82,9 @@ is(const json_t *row, const char *column, const char *word)
 	return value != NULL && strcmp(value, word) == 0;
 }
 
-/* ": big 2, small 1": the backends of the node that it waits for. */
+/*
+ * Append the node's busy backends and their requests, as in ": big 2, small 1".
+ */
 static void
 add_backends(const struct waiting *waiting, const char *node, char *text,
     size_t size)
@@ -109,7 +111,7 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 	json_decref(document);
 }
 
-/* "n1: draining, at most 3 in flight: big 2, small 1", where it is new. */
+/* Print a line such as "n1: draining, 3 in flight: big 3" if it has changed. */
 static void
 tell(const struct waiting *waiting, struct watched *watched,
     const char *drain, const json_t *node)
@@ -145,7 +147,9 @@ print_column(const json_t *row, const char *column, const char *before)
 	fprintf(stderr, "%s%s", before, clean);
 }
 
-/* The requests that go on there, wherever they came. */
+/*
+ * List the requests still running on the node, whichever router received them.
+ */
 static void
 tell_left(const struct waiting *waiting, const char *node)
 {
@@ -171,7 +175,7 @@ look_at(const struct waiting *waiting, struct watched *watched,
 	const char *drain = json_string_value(json_object_get(node,
 	    "drain"));
 
-	/* A droverd that was started just now has not read it yet. */
+	/* A droverd that has just started may not know the node yet. */
 	if (node == NULL || drain == NULL)
 		return;
 	if (strcmp(drain, "in service") == 0 && !watched->back) {
@@ -190,7 +194,7 @@ look_at(const struct waiting *waiting, struct watched *watched,
 		    "service meanwhile");
 }
 
-/* Without what events and the audit put before it. */
+/* Strip a prefix such as "node/", which events and the audit log use. */
 static const char *
 skip(const char *given, const char *prefix)
 {
@@ -231,7 +235,7 @@ node_named(const json_t *nodes, const char *name)
 	return like;
 }
 
-/* All nodes with one request. */
+/* Fetch all nodes with one request. */
 static int
 look(struct waiting *waiting, json_t **document)
 {
@@ -248,7 +252,7 @@ look(struct waiting *waiting, json_t **document)
 	return status;
 }
 
-/* Says once that it waits for droverd, and that it need not any more. */
+/* Report when the connection to droverd is lost and when it is restored. */
 static void
 tell_gone(struct waiting *waiting, bool gone)
 {
@@ -260,7 +264,7 @@ tell_gone(struct waiting *waiting, bool gone)
 	waiting->session->quiet = gone;
 }
 
-/* Returns 0 also while nobody answers. */
+/* Poll once. An unreachable droverd is not an error. */
 static int
 look_once(struct waiting *waiting)
 {
@@ -290,7 +294,7 @@ all_ended(const struct waiting *waiting)
 	return true;
 }
 
-/* That of the first that did not end well. */
+/* Return the exit status of the first node that failed, or 0. */
 static int
 status_of_all(const struct waiting *waiting)
 {
