@@ -25,7 +25,7 @@ act_flush(void)
 }
 
 static int
-status_of_http(long status)
+map_http_status(long status)
 {
 	if (status >= 200 && status < 300)
 		return CTL_EXIT_DONE;
@@ -36,7 +36,7 @@ status_of_http(long status)
 }
 
 static void
-tell_refusal(const struct ctl_options *options, const json_t *document)
+report_refusal(const struct ctl_options *options, const json_t *document)
 {
 	char line[REFUSAL_BYTES];
 
@@ -61,10 +61,10 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 	if (json_is_integer(number)) {
 		status = refusal_status(json_integer_value(number));
 		if (status != CTL_EXIT_DONE)
-			tell_refusal(options, *document);
+			report_refusal(options, *document);
 		return status;
 	}
-	status = status_of_http(answer->status);
+	status = map_http_status(answer->status);
 	if (status != CTL_EXIT_DONE)
 		fprintf(stderr, "droverctl: HTTP status %ld without a "
 		    "numbered reply\n", answer->status);
@@ -184,7 +184,7 @@ print_answer(const struct ctl_options *options, json_t *answer)
 }
 
 static int
-finish(const struct ctl_options *options, const struct answer *answer)
+handle_response(const struct ctl_options *options, const struct answer *answer)
 {
 	json_t *document;
 	int status = act_status(options, answer, &document), written = 0;
@@ -204,7 +204,7 @@ finish(const struct ctl_options *options, const struct answer *answer)
 }
 
 static int
-act_ask(struct session *session, const struct ctl_options *options,
+run_query(struct session *session, const struct ctl_options *options,
     const struct verb_request *asked)
 {
 	char *body = asked->body == NULL ? NULL :
@@ -216,7 +216,7 @@ act_ask(struct session *session, const struct ctl_options *options,
 
 	status = session_ask(session, &request, &answer);
 	if (status == 0)
-		status = finish(options, &answer);
+		status = handle_response(options, &answer);
 	answer_release(&answer);
 	free(body);
 	return status;
@@ -244,7 +244,7 @@ act_help(const struct ctl_options *options)
 }
 
 static int
-ask(struct session *session, const struct ctl_options *options)
+dispatch_verb(struct session *session, const struct ctl_options *options)
 {
 	char complaint[VERB_COMPLAINT_BYTES];
 	struct verb_request request;
@@ -273,7 +273,7 @@ ask(struct session *session, const struct ctl_options *options)
 	if (options->call.verb->id == VERB_IMAGE)
 		status = act_image(session, options, request.target);
 	else
-		status = act_ask(session, options, &request);
+		status = run_query(session, options, &request);
 	verb_request_release(&request);
 	return status;
 }
@@ -296,7 +296,7 @@ act(const struct ctl_options *options)
 		return act_store_flush(options);
 	status = session_open(&session, options);
 	if (status == 0)
-		status = ask(&session, options);
+		status = dispatch_verb(&session, options);
 	session_close(&session);
 	return status;
 }

@@ -12,7 +12,7 @@
 #define BODY_BYTES_MAX	((size_t)4 << 20)
 
 static int
-complain(const char *text)
+report_usage_error(const char *text)
 {
 	fprintf(stderr, "droverctl: api: %s\n", text);
 	return CTL_EXIT_USAGE;
@@ -27,7 +27,7 @@ read_method(const char *word, char method[METHOD_BYTES])
 	    isalpha((unsigned char)word[i]); i++)
 		method[i] = (char)toupper((unsigned char)word[i]);
 	if (i < length || length == 0)
-		return complain("a method is a word such as GET");
+		return report_usage_error("a method is a word such as GET");
 	method[i] = '\0';
 	return 0;
 }
@@ -41,11 +41,11 @@ read_path(const char *path, char target[VERB_TARGET_BYTES])
 	for (c = path; *c > ' ' && *c < 0x7f; c++)
 		;
 	if (*c != '\0' || c == path)
-		return complain("a path holds no blanks; write other "
+		return report_usage_error("a path holds no blanks; write other "
 		    "characters as %XX");
 	if (snprintf(target, VERB_TARGET_BYTES, "%s%s", path[0] == '/' ? "" :
 	    "/api/v1/", path) >= VERB_TARGET_BYTES)
-		return complain("the path is too long");
+		return report_usage_error("the path is too long");
 	return 0;
 }
 
@@ -59,15 +59,15 @@ read_standard_input(char **body)
 
 	copy = open_memstream(body, &length);
 	if (copy == NULL)
-		return complain(strerror(errno));
+		return report_usage_error(strerror(errno));
 	while (taken++ < BODY_BYTES_MAX && (byte = getchar()) != EOF)
 		putc(byte, copy);
 	if (fclose(copy) != 0)
-		return complain(strerror(errno));
+		return report_usage_error(strerror(errno));
 	if (ferror(stdin))
-		return complain("the standard input cannot be read");
+		return report_usage_error("the standard input cannot be read");
 	if (length >= BODY_BYTES_MAX || strlen(*body) != length)
-		return complain("the standard input is no body: too long, "
+		return report_usage_error("the standard input is no body: too long, "
 		    "or not text");
 	return 0;
 }

@@ -11,7 +11,7 @@
 #define USUAL	100
 
 static void
-print(const struct ctl_options *options, json_t *row)
+print_entry(const struct ctl_options *options, json_t *row)
 {
 	char *text;
 
@@ -39,7 +39,7 @@ print_page(const struct ctl_options *options, const json_t *document,
 	json_array_foreach(rows, i, row) {
 		if (*left == 0)
 			break;
-		print(options, row);
+		print_entry(options, row);
 		(*left)--;
 	}
 	*before = json_integer_value(json_object_get(document,
@@ -51,7 +51,7 @@ print_page(const struct ctl_options *options, const json_t *document,
 }
 
 static int
-ask_page(struct session *session, const struct ctl_options *options,
+fetch_page(struct session *session, const struct ctl_options *options,
     long long before, unsigned long long limit, json_t **document)
 {
 	struct ctl_options page = *options;
@@ -83,7 +83,7 @@ ask_page(struct session *session, const struct ctl_options *options,
 
 /* A limit of 0 means unlimited. */
 static unsigned long long
-all_of(const char *limit)
+parse_limit(const char *limit)
 {
 	unsigned long long count = strtoull(limit, NULL, 10);
 
@@ -92,7 +92,7 @@ all_of(const char *limit)
 
 /* Tell an interactive user that the default limit has cut the list short. */
 static void
-tell_older(long long before)
+print_paging_hint(long long before)
 {
 	if (before > 0 && isatty(STDOUT_FILENO))
 		fprintf(stderr, "There are older ones: --before %lld goes "
@@ -103,14 +103,14 @@ int
 act_audit(struct session *session, const struct ctl_options *options)
 {
 	const char *limit = options->call.options[VERB_OPTION_LIMIT];
-	unsigned long long left = limit == NULL ? USUAL : all_of(limit);
+	unsigned long long left = limit == NULL ? USUAL : parse_limit(limit);
 	long long before = 0;
 	json_t *document;
 	int status = 0;
 
 	while (status == 0 && left > 0) {
 		document = NULL;
-		status = ask_page(session, options, before,
+		status = fetch_page(session, options, before,
 		    left < PAGE ? left : PAGE, &document);
 		if (status == 0)
 			status = print_page(options, document, &before,
@@ -118,6 +118,6 @@ act_audit(struct session *session, const struct ctl_options *options)
 		json_decref(document);
 	}
 	if (status == 0 && limit == NULL && !options->json)
-		tell_older(before);
+		print_paging_hint(before);
 	return status;
 }

@@ -16,7 +16,7 @@
 #include "text.h"
 
 static int
-complain(const char *path, int error)
+report_file_error(const char *path, int error)
 {
 	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(error));
 	return CTL_EXIT_OUTPUT;
@@ -34,7 +34,7 @@ may_overwrite(const struct ctl_options *options)
  * delete the renamed copy.
  */
 static int
-check(const char *path, int64_t *index, int64_t *rows)
+verify_backup(const char *path, int64_t *index, int64_t *rows)
 {
 	struct state_report report;
 	struct state *state = NULL;
@@ -57,7 +57,7 @@ check(const char *path, int64_t *index, int64_t *rows)
 
 /* Remove the SQLite and lock files that the verification leaves behind. */
 static void
-remove_beside(const char *path)
+remove_side_files(const char *path)
 {
 	static const char *const ends[] = { "-wal", "-shm", "-lock" };
 	char name[PATH_MAX];
@@ -71,19 +71,19 @@ remove_beside(const char *path)
 
 /* Unlike rename(2), link(2) fails if the file was created in the meantime. */
 static int
-give_name(const char *temporary, const char *path, bool overwrite)
+install_file(const char *temporary, const char *path, bool overwrite)
 {
 	int error;
 
 	if ((overwrite ? rename(temporary, path) :
 	    link(temporary, path)) != 0)
-		return complain(path, errno);
+		return report_file_error(path, errno);
 	error = durable_sync_name(path);
-	return error == 0 ? 0 : complain(path, -error);
+	return error == 0 ? 0 : report_file_error(path, -error);
 }
 
 static void
-tell_saved(const struct ctl_options *options, const char *path, int64_t index,
+report_saved(const struct ctl_options *options, const char *path, int64_t index,
     int64_t rows)
 {
 	char clean[PATH_MAX];
@@ -103,7 +103,7 @@ tell_saved(const struct ctl_options *options, const char *path, int64_t index,
 }
 
 static int
-save(struct session *session, const struct ctl_options *options,
+download_backup(struct session *session, const struct ctl_options *options,
     const char *temporary, int descriptor)
 {
 	const char *path = options->call.arguments[0];
@@ -114,21 +114,21 @@ save(struct session *session, const struct ctl_options *options,
 
 	if (file == NULL) {
 		close(descriptor);
-		return complain(temporary, errno);
+		return report_file_error(temporary, errno);
 	}
 	status = act_receive(session, options, options->call.verb->pattern,
 	    file);
 	if (status == 0 && (fflush(file) != 0 || fsync(descriptor) != 0))
-		status = complain(temporary, errno);
+		status = report_file_error(temporary, errno);
 	if (fclose(file) != 0 && status == 0)
-		status = complain(temporary, errno);
+		status = report_file_error(temporary, errno);
 	if (status == 0)
-		status = check(temporary, &index, &rows);
-	remove_beside(temporary);
+		status = verify_backup(temporary, &index, &rows);
+	remove_side_files(temporary);
 	if (status == 0)
-		status = give_name(temporary, path, overwrite);
+		status = install_file(temporary, path, overwrite);
 	if (status == 0)
-		tell_saved(options, path, index, rows);
+		report_saved(options, path, index, rows);
 	return status != 0 ? status : act_flush();
 }
 
@@ -146,11 +146,11 @@ act_backup(struct session *session, const struct ctl_options *options)
 	}
 	if (snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path) >=
 	    (int)sizeof(temporary))
-		return complain(path, ENAMETOOLONG);
+		return report_file_error(path, ENAMETOOLONG);
 	descriptor = mkostemp(temporary, O_CLOEXEC);
 	if (descriptor == -1)
-		return complain(path, errno);
-	status = save(session, options, temporary, descriptor);
+		return report_file_error(path, errno);
+	status = download_backup(session, options, temporary, descriptor);
 	unlink(temporary);
 	return status;
 }

@@ -10,7 +10,7 @@
 
 /* A member has a certificate once its core is reachable by other nodes. */
 static bool
-is_there(const json_t *document)
+is_cluster_ready(const json_t *document)
 {
 	const json_t *member;
 	size_t i;
@@ -25,7 +25,7 @@ is_there(const json_t *document)
 }
 
 static bool
-look(struct session *session)
+poll_cluster(struct session *session)
 {
 	struct client_request request = { .method = "GET",
 		.target = verbs[VERB_CLUSTER].pattern };
@@ -37,7 +37,7 @@ look(struct session *session)
 	    answer.status == 200)
 		document = json_loadb(answer.body, answer.length, 0, NULL);
 	answer_release(&answer);
-	found = is_there(document);
+	found = is_cluster_ready(document);
 	json_decref(document);
 	return found;
 }
@@ -49,7 +49,7 @@ perform_begin(struct session *session, const struct ctl_options *options)
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + options->timeout_ms;
 
 	session->quiet = true;
-	while (!look(session) && clock_ms(CLOCK_MONOTONIC) < end_ms)
+	while (!poll_cluster(session) && clock_ms(CLOCK_MONOTONIC) < end_ms)
 		nanosleep(&pause, NULL);
 	session->quiet = false;
 }

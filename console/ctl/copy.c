@@ -40,7 +40,7 @@ perform_copy_id(const char *whole, const char *node, char id[PERFORM_ID_BYTES])
 
 /* Fetch target and return its member "list", or NULL on failure. */
 static json_t *
-rows_of(struct session *session, const char *target, const char *list)
+fetch_rows(struct session *session, const char *target, const char *list)
 {
 	struct client_request request = { .method = "GET",
 		.target = target };
@@ -57,7 +57,7 @@ rows_of(struct session *session, const char *target, const char *list)
 }
 
 static const char *
-text_of(const json_t *row, const char *column)
+get_text(const json_t *row, const char *column)
 {
 	const char *text = json_string_value(json_object_get(row, column));
 
@@ -76,9 +76,9 @@ find_row(const json_t *rows, const char *device, const char *model,
 	size_t i;
 
 	json_array_foreach(rows, i, row)
-		if (model_name_same(text_of(row, device), model) &&
-		    perform_names(receiver->name, text_of(row, "node"),
-		    text_of(row, "backend")))
+		if (model_name_same(get_text(row, device), model) &&
+		    perform_names(receiver->name, get_text(row, "node"),
+		    get_text(row, "backend")))
 			found = row;
 	return found;
 }
@@ -88,7 +88,7 @@ find_row(const json_t *rows, const char *device, const char *model,
  * node may already have a model with the same name.
  */
 static void
-keep_ollamas(json_t *models, const json_t *backends)
+keep_ollama_models(json_t *models, const json_t *backends)
 {
 	json_t *others = json_object();
 	const json_t *row;
@@ -96,15 +96,15 @@ keep_ollamas(json_t *models, const json_t *backends)
 	size_t i;
 
 	json_array_foreach(backends, i, row) {
-		snprintf(name, sizeof(name), "%s/%s", text_of(row, "node"),
-		    text_of(row, "name"));
-		if (strcmp(text_of(row, "kind"), "ollama") != 0)
+		snprintf(name, sizeof(name), "%s/%s", get_text(row, "node"),
+		    get_text(row, "name"));
+		if (strcmp(get_text(row, "kind"), "ollama") != 0)
 			(void)json_object_set_new(others, name, json_true());
 	}
 	for (i = json_array_size(models); i-- > 0;) {
 		row = json_array_get(models, i);
-		snprintf(name, sizeof(name), "%s/%s", text_of(row, "node"),
-		    text_of(row, "backend"));
+		snprintf(name, sizeof(name), "%s/%s", get_text(row, "node"),
+		    get_text(row, "backend"));
 		if (json_object_get(others, name) != NULL)
 			(void)json_array_set_new(models, i, json_null());
 	}
@@ -121,9 +121,9 @@ has_plan(const json_t *plans, const char *model,
 	size_t i;
 
 	json_array_foreach(plans, i, plan) {
-		slash = strchr(text_of(plan, "target"), '/');
-		if (model_name_same(text_of(plan, "device"), model) &&
-		    perform_names(receiver->name, text_of(plan, "node"),
+		slash = strchr(get_text(plan, "target"), '/');
+		if (model_name_same(get_text(plan, "device"), model) &&
+		    perform_names(receiver->name, get_text(plan, "node"),
 		    slash == NULL ? NULL : slash + 1))
 			return true;
 	}
@@ -132,14 +132,14 @@ has_plan(const json_t *plans, const char *model,
 
 /* Print a line such as "n2: 41% of 4.1 GB, pulling 5c0c" if it has changed. */
 static void
-tell(struct copy_receiver *receiver, const json_t *transfer)
+report_progress(struct copy_receiver *receiver, const json_t *transfer)
 {
 	double size = json_number_value(json_object_get(transfer, "size"));
 	double done = json_number_value(json_object_get(transfer, "done"));
 	char text[SEEN_BYTES], name[96], message[96];
 
 	text_clean(name, sizeof(name), receiver->name);
-	text_clean(message, sizeof(message), text_of(transfer, "message"));
+	text_clean(message, sizeof(message), get_text(transfer, "message"));
 	if (size > 0)
 		snprintf(text, sizeof(text), "%s: %.0f%% of %.1f GB, %s", name,
 		    100 * done / size, size / 1e9, message);
@@ -155,13 +155,13 @@ tell(struct copy_receiver *receiver, const json_t *transfer)
  * A plan may disappear shortly before the model appears, so allow a few polls.
  */
 static void
-look_at(struct copy_receiver *receiver, const char *model, const json_t *models,
-    const json_t *transfers, const json_t *plans)
+update_receiver(struct copy_receiver *receiver, const char *model,
+    const json_t *models, const json_t *transfers, const json_t *plans)
 {
 	const json_t *transfer = find_row(transfers, "model", model, receiver);
 
 	if (transfer != NULL)
-		tell(receiver, transfer);
+		report_progress(receiver, transfer);
 	if (find_row(models, "name", model, receiver) != NULL)
 		receiver->ended = true;
 	else if (has_plan(plans, model, receiver))
@@ -176,23 +176,23 @@ look_at(struct copy_receiver *receiver, const char *model, const json_t *models,
 
 /* Poll once for all receivers. Returns true if all of them have finished. */
 static bool
-look_once(struct session *session, const char *model,
+poll_receivers(struct session *session, const char *model,
     struct copy_receiver *receivers, size_t count)
 {
-	json_t *models = rows_of(session, "/api/v1/models", "models");
-	json_t *plans = rows_of(session, "/api/v1/plans", "plans");
-	json_t *transfers = rows_of(session, "/api/v1/transfers",
+	json_t *models = fetch_rows(session, "/api/v1/models", "models");
+	json_t *plans = fetch_rows(session, "/api/v1/plans", "plans");
+	json_t *transfers = fetch_rows(session, "/api/v1/transfers",
 	    "transfers");
-	json_t *backends = rows_of(session, "/api/v1/backends", "backends");
+	json_t *backends = fetch_rows(session, "/api/v1/backends", "backends");
 	bool ended = true;
 	size_t i;
 
-	keep_ollamas(models, backends);
+	keep_ollama_models(models, backends);
 	for (i = 0; i < count; i++) {
 		/* The plans continue while droverd is unreachable. */
 		if (models != NULL && plans != NULL && backends != NULL &&
 		    !receivers[i].ended)
-			look_at(&receivers[i], model, models, transfers,
+			update_receiver(&receivers[i], model, models, transfers,
 			    plans);
 		ended = ended && receivers[i].ended;
 	}
@@ -219,7 +219,8 @@ perform_wait_copies(struct session *session, const struct ctl_options *options)
 	for (i = 0; i < count; i++)
 		receivers[i].name = options->call.arguments[i + 1];
 	session->quiet = true;
-	while (status == 0 && !look_once(session, options->call.arguments[0],
+	while (status == 0 &&
+	    !poll_receivers(session, options->call.arguments[0],
 	    receivers, count)) {
 		if (clock_ms(CLOCK_MONOTONIC) >= end_ms)
 			status = CTL_EXIT_TIMEOUT;

@@ -34,7 +34,7 @@ print_lost(const struct ctl_options *options, json_int_t lost)
 
 /* Detect a new segment, in which the sequence numbers start again. */
 static bool
-changed(struct place *place, const json_t *answer)
+segment_changed(struct place *place, const json_t *answer)
 {
 	const char *instance = json_string_value(json_object_get(
 	    json_object_get(answer, "segment"), "instance"));
@@ -56,7 +56,7 @@ print_page(const struct ctl_options *options, const json_t *answer,
 	size_t i;
 
 	*count = 0;
-	if (changed(place, answer)) {
+	if (segment_changed(place, answer)) {
 		place->since = 0;
 		return 0;
 	}
@@ -78,7 +78,7 @@ print_page(const struct ctl_options *options, const json_t *answer,
 }
 
 static int
-ask_page(struct session *session, const struct ctl_options *options,
+fetch_page(struct session *session, const struct ctl_options *options,
     void *context, bool waiting, size_t *count)
 {
 	struct place *place = context;
@@ -116,9 +116,9 @@ act_events(struct session *session, const struct ctl_options *options)
 
 	/* Print the stored events first, without waiting for new ones. */
 	do {
-		status = ask_page(session, options, &place, false, &count);
+		status = fetch_page(session, options, &place, false, &count);
 	} while (status == 0 && count == PAGE_EVENTS);
 	if (status == 0 && options->call.options[VERB_OPTION_FOLLOW] != NULL)
-		status = follow(session, options, ask_page, &place);
+		status = follow(session, options, fetch_page, &place);
 	return status;
 }

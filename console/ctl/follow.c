@@ -15,7 +15,7 @@ follow_print(const json_t *object)
 
 /* Retry every second until droverd responds. The outage is reported once. */
 static int
-await_answer(struct session *session, const struct ctl_options *options,
+await_droverd(struct session *session, const struct ctl_options *options,
     follow_page *page, void *place)
 {
 	struct timespec second = { .tv_sec = 1 };
@@ -36,7 +36,7 @@ await_answer(struct session *session, const struct ctl_options *options,
 
 /* Avoid a busy loop when empty responses return immediately. */
 static void
-pace(size_t count, time_t begun)
+throttle_polling(size_t count, time_t begun)
 {
 	struct timespec second = { .tv_sec = 1 }, now;
 
@@ -57,9 +57,9 @@ follow(struct session *session, const struct ctl_options *options,
 		clock_gettime(CLOCK_MONOTONIC, &now);
 		status = page(session, options, place, true, &count);
 		if (act_is_gone(status))
-			status = await_answer(session, options, page, place);
+			status = await_droverd(session, options, page, place);
 		else if (status == 0)
-			pace(count, now.tv_sec);
+			throttle_polling(count, now.tv_sec);
 	}
 	return status;
 }

@@ -19,7 +19,7 @@
 
 /* Use the drovergraph in the same directory as this executable. */
 static void
-program_beside(char path[PATH_MAX])
+find_drovergraph(char path[PATH_MAX])
 {
 	ssize_t length = readlink("/proc/self/exe", path, PATH_MAX - 16);
 	char *slash;
@@ -58,7 +58,7 @@ act_report(const struct ctl_options *options)
 		arguments[count++] = "-n";
 		arguments[count++] = options->call.arguments[0];
 	}
-	program_beside(path);
+	find_drovergraph(path);
 	execv(path, (char *const *)arguments);
 	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(errno));
 	return CTL_EXIT_FAILED;

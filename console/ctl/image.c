@@ -10,7 +10,7 @@
 #include "act.h"
 
 static int
-complain(const char *path)
+report_write_error(const char *path)
 {
 	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(errno));
 	return CTL_EXIT_OUTPUT;
@@ -18,7 +18,7 @@ complain(const char *path)
 
 /* Create a temporary file next to path, with the default mode of a new file. */
 static FILE *
-open_beside(const char *path, char *temporary, size_t size)
+open_temporary(const char *path, char *temporary, size_t size)
 {
 	mode_t mask = umask(0);
 	FILE *file;
@@ -42,22 +42,22 @@ open_beside(const char *path, char *temporary, size_t size)
 }
 
 static int
-save(struct session *session, const struct ctl_options *options,
+download_image(struct session *session, const struct ctl_options *options,
     const char *target, const char *path)
 {
 	char temporary[4096];
-	FILE *file = open_beside(path, temporary, sizeof(temporary));
+	FILE *file = open_temporary(path, temporary, sizeof(temporary));
 	int status;
 
 	if (file == NULL)
-		return complain(path);
+		return report_write_error(path);
 	status = act_receive(session, options, target, file);
 	if (status == 0 && (fflush(file) != 0 || fsync(fileno(file)) != 0))
-		status = complain(path);
+		status = report_write_error(path);
 	if (fclose(file) != 0 && status == 0)
-		status = complain(path);
+		status = report_write_error(path);
 	if (status == 0 && rename(temporary, path) != 0)
-		status = complain(path);
+		status = report_write_error(path);
 	if (status != 0)
 		unlink(temporary);
 	return status;
@@ -71,7 +71,7 @@ act_image(struct session *session, const struct ctl_options *options,
 	int status;
 
 	if (strcmp(path, "-") != 0)
-		return save(session, options, target, path);
+		return download_image(session, options, target, path);
 	if (isatty(STDOUT_FILENO)) {
 		fputs("droverctl: image: the standard output is a terminal; "
 		    "name a file\n", stderr);

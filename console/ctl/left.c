@@ -27,7 +27,7 @@ static const struct {
 
 /* Return true if a user such as "root@n4" belongs to one of the named nodes. */
 static bool
-is_of(const char *user, const struct verb_call *call)
+is_from(const char *user, const struct verb_call *call)
 {
 	const char *node = user == NULL ? NULL : strrchr(user, '@');
 	int i;
@@ -54,10 +54,10 @@ left_report(struct session *session, const struct ctl_options *options)
 		    j, row) {
 			name = json_string_value(json_object_get(row,
 			    kinds[i].name));
-			if (name == NULL || (!is_of(name, call) &&
-			    !is_of(json_string_value(json_object_get(row,
+			if (name == NULL || (!is_from(name, call) &&
+			    !is_from(json_string_value(json_object_get(row,
 			    "account")), call) &&
-			    !is_of(json_string_value(json_object_get(row,
+			    !is_from(json_string_value(json_object_get(row,
 			    "who")), call)))
 				continue;
 			if (!told)

@@ -57,7 +57,7 @@ is_full(const json_t *lines)
 }
 
 static int
-take_answer(const struct ctl_options *options, const json_t *answer,
+handle_page(const struct ctl_options *options, const json_t *answer,
     struct log_place *place, size_t *count)
 {
 	const char *cursor = json_string_value(json_object_get(answer,
@@ -111,7 +111,7 @@ is_removed(struct session *session, const struct ctl_options *options,
  * Handle an error while following. The log may return with its server or node.
  */
 static int
-take_refusal(struct session *session, const struct ctl_options *options,
+handle_error(struct session *session, const struct ctl_options *options,
     const struct answer *answer, struct log_place *place)
 {
 	json_t *document = json_loadb(answer->body, answer->length, 0, NULL);
@@ -150,7 +150,7 @@ prepare_next(struct verb_call *call, const struct log_place *place,
 }
 
 static int
-ask_page(struct session *session, const struct ctl_options *options,
+fetch_page(struct session *session, const struct ctl_options *options,
     void *context, bool waiting, size_t *count)
 {
 	struct client_request request = { .method = "GET" };
@@ -173,11 +173,11 @@ ask_page(struct session *session, const struct ctl_options *options,
 	request.target = asked.target;
 	status = session_ask(session, &request, &answer);
 	if (status == 0 && place->begun && answer.status != 200)
-		status = take_refusal(session, options, &answer, place);
+		status = handle_error(session, options, &answer, place);
 	else if (status == 0) {
 		status = act_status(options, &answer, &document);
 		if (status == 0)
-			status = take_answer(options, document, place, count);
+			status = handle_page(options, document, place, count);
 	}
 	json_decref(document);
 	answer_release(&answer);
@@ -189,9 +189,9 @@ act_logs(struct session *session, const struct ctl_options *options)
 {
 	struct log_place place = { .cursor = "" };
 	size_t count;
-	int status = ask_page(session, options, &place, false, &count);
+	int status = fetch_page(session, options, &place, false, &count);
 
 	if (status == 0 && options->call.options[VERB_OPTION_FOLLOW] != NULL)
-		status = follow(session, options, ask_page, &place);
+		status = follow(session, options, fetch_page, &place);
 	return status;
 }

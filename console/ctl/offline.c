@@ -73,7 +73,7 @@ offline_complain_runs(const struct offline *offline, pid_t pid)
  * every few seconds.
  */
 static int
-keep_droverd_out(struct offline *offline)
+lock_directory(struct offline *offline)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	char path[PATH_MAX];
@@ -99,7 +99,7 @@ offline_open(struct offline *offline, const struct ctl_options *options)
 
 	offline->lock = -1;
 	status = find_directory(offline, options);
-	return status != 0 ? status : keep_droverd_out(offline);
+	return status != 0 ? status : lock_directory(offline);
 }
 
 void

@@ -31,7 +31,7 @@ static const struct own own_options[] = {
 #define OWN	(sizeof(own_options) / sizeof(own_options[0]))
 
 static void
-verb_usage(FILE *stream, const struct verb *verb)
+print_verb(FILE *stream, const struct verb *verb)
 {
 	char head[64];
 
@@ -41,7 +41,7 @@ verb_usage(FILE *stream, const struct verb *verb)
 }
 
 static void
-verb_option_usage(FILE *stream, enum verb_option option)
+print_verb_option(FILE *stream, enum verb_option option)
 {
 	const struct verb_option_row *row = &verb_options[option];
 
@@ -57,7 +57,7 @@ options_usage(FILE *stream)
 	fputs("usage: droverctl [options] verb [argument ...]\n\nverbs, of "
 	    "which the first letters are enough:\n", stream);
 	for (i = 0; i < VERBS; i++)
-		verb_usage(stream, &verbs[i]);
+		print_verb(stream, &verbs[i]);
 	fputs("\noptions:\n", stream);
 	for (i = 0; i < OWN; i++)
 		usage_option(stream, own_options[i].letter,
@@ -66,11 +66,11 @@ options_usage(FILE *stream)
 	fputs("\noptions of verbs; droverctl help VERB has those that go "
 	    "with it:\n", stream);
 	for (i = 0; i < VERB_OPTIONS; i++)
-		verb_option_usage(stream, (enum verb_option)i);
+		print_verb_option(stream, (enum verb_option)i);
 }
 
 static const char *
-role_word(const char *role, char word[16])
+format_role(const char *role, char word[16])
 {
 	size_t i;
 
@@ -82,7 +82,7 @@ role_word(const char *role, char word[16])
 
 /* Print the synopsis of a verb, including its required options. */
 static void
-verb_line(FILE *stream, const struct verb *verb)
+print_synopsis(FILE *stream, const struct verb *verb)
 {
 	enum verb_option option;
 	char text[32];
@@ -102,21 +102,21 @@ options_usage_verb(FILE *stream, const struct verb *verb)
 	enum verb_option option;
 	char role[16];
 
-	verb_line(stream, verb);
-	verb_usage(stream, verb);
+	print_synopsis(stream, verb);
+	print_verb(stream, verb);
 	for (option = 0; option < VERB_OPTIONS; option++)
 		if (verb_takes(verb, option))
-			verb_option_usage(stream, option);
+			print_verb_option(stream, option);
 	if (verb->pattern[0] != '\0')
 		fprintf(stream, "It sends %s %s.\n", verb->method,
 		    verb->pattern);
 	if (strcmp(verb->role, "NONE") != 0)
 		fprintf(stream, "It needs the role %s, or a higher one.\n",
-		    role_word(verb->role, role));
+		    format_role(verb->role, role));
 }
 
 static int
-timeout_parse(struct ctl_options *options, const char *text,
+parse_timeout(struct ctl_options *options, const char *text,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	char *end;
@@ -135,7 +135,8 @@ timeout_parse(struct ctl_options *options, const char *text,
 }
 
 static int
-take_long(struct ctl_options *options, const char *name, const char *value)
+apply_long_option(struct ctl_options *options, const char *name,
+    const char *value)
 {
 	if (strcmp(name, "ca") == 0)
 		options->place.ca = value;
@@ -147,27 +148,27 @@ take_long(struct ctl_options *options, const char *name, const char *value)
 }
 
 static int
-take(void *context, int code, const char *value,
+apply_option(void *context, int code, const char *value,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	struct ctl_options *options = context;
 
 	if (code >= FIRST_CODE)
-		return take_long(options, own_options[code - FIRST_CODE].name,
-		    value);
+		return apply_long_option(options,
+		    own_options[code - FIRST_CODE].name, value);
 	switch (code) {
 	case 'c': options->place.connect = value; return 0;
 	case 'd': options->place.directory = value; return 0;
 	case 'h': options->help = true; return 0;
 	case 'j': options->json = true; return 0;
-	case 't': return timeout_parse(options, value, complaint);
+	case 't': return parse_timeout(options, value, complaint);
 	case 'V': options->version = true; return 0;
 	}
 	return -EINVAL;
 }
 
 static void
-own_describe(struct option described[OWN + 1])
+build_option_table(struct option described[OWN + 1])
 {
 	size_t i;
 
@@ -181,7 +182,7 @@ own_describe(struct option described[OWN + 1])
 
 /* Print a usage error with a pointer to the relevant help. */
 static int
-refuse(const struct verb_call *call, const char *complaint)
+report_usage_error(const struct verb_call *call, const char *complaint)
 {
 	if (call->verb != NULL)
 		fprintf(stderr, "droverctl: %s; see droverctl help %s\n",
@@ -193,7 +194,7 @@ refuse(const struct verb_call *call, const char *complaint)
 }
 
 static int
-check_own(const struct ctl_options *options,
+check_options(const struct ctl_options *options,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	if (options->place.directory == NULL ||
@@ -209,19 +210,19 @@ options_parse(struct ctl_options *options, int argc, char **argv)
 {
 	char complaint[VERB_COMPLAINT_BYTES] = "";
 	struct option described[OWN + 1];
-	struct verb_own own = { described, take, options };
+	struct verb_own own = { described, apply_option, options };
 	int words;
 
 	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
-	own_describe(described);
+	build_option_table(described);
 	words = verb_read_options(&options->call, argc, argv, &own,
 	    complaint);
 	if (words < 0)
-		return refuse(&options->call, complaint);
+		return report_usage_error(&options->call, complaint);
 	if (options->help || options->version)
 		return 0;
 	if (verb_read_words(&options->call, argc - words, argv + words,
-	    complaint) != 0 || check_own(options, complaint) != 0)
-		return refuse(&options->call, complaint);
+	    complaint) != 0 || check_options(options, complaint) != 0)
+		return report_usage_error(&options->call, complaint);
 	return 0;
 }

@@ -39,14 +39,14 @@ struct verb_act {
 };
 
 static int
-say(int status, const char *text)
+report_error(int status, const char *text)
 {
 	fprintf(stderr, "droverctl: %s\n", text);
 	return status;
 }
 
 static bool
-has(const struct verb_act *performing, enum verb_option option)
+has_option(const struct verb_act *performing, enum verb_option option)
 {
 	return performing->options.call.options[option] != NULL;
 }
@@ -54,12 +54,12 @@ has(const struct verb_act *performing, enum verb_option option)
 static bool
 is_preview(const struct verb_act *performing)
 {
-	return has(performing, VERB_OPTION_PREVIEW);
+	return has_option(performing, VERB_OPTION_PREVIEW);
 }
 
 /* Prompt for a missing reason. Any other missing option is a usage error. */
 static int
-complete(struct verb_act *performing)
+prompt_reason(struct verb_act *performing)
 {
 	struct verb_call *call = &performing->options.call;
 
@@ -67,14 +67,15 @@ complete(struct verb_act *performing)
 		return 0;
 	if (!person_line("Why? (it stays in the audit)", performing->reason,
 	    sizeof(performing->reason)) || performing->reason[0] == '\0')
-		return say(CTL_EXIT_USAGE, "without a reason nothing was "
+		return report_error(CTL_EXIT_USAGE,
+		    "without a reason nothing was "
 		    "done");
 	call->options[VERB_OPTION_REASON] = performing->reason;
 	return 0;
 }
 
 static int
-build(struct verb_act *performing)
+build_request(struct verb_act *performing)
 {
 	char complaint[VERB_COMPLAINT_BYTES];
 	const char *id = performing->options.call.options[
@@ -83,15 +84,16 @@ build(struct verb_act *performing)
 	verb_request_release(&performing->request);
 	if (verb_request(&performing->request, &performing->options.call,
 	    complaint) != 0)
-		return say(CTL_EXIT_USAGE, complaint);
+		return report_error(CTL_EXIT_USAGE, complaint);
 	if (!verb_is_act(performing->options.call.verb))
 		return 0;
 	if (id == NULL && performing->id[0] == '\0' &&
 	    verb_new_id(performing->id) != 0)
-		return say(CTL_EXIT_FAILED, "no random bytes for an id");
+		return report_error(CTL_EXIT_FAILED,
+		    "no random bytes for an id");
 	if (id == NULL && json_object_set_new(performing->request.body,
 	    "request", json_string(performing->id)) != 0)
-		return say(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "no memory");
 	return 0;
 }
 
@@ -118,7 +120,7 @@ send_once(struct verb_act *performing, struct answer *answer,
 	request.body = body;
 	*document = NULL;
 	if (body == NULL)
-		return say(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "no memory");
 	status = session_ask(performing->session, &request, answer);
 	if (status == 0 && strcmp(answer->type, "application/json") == 0)
 		*document = json_loadb(answer->body, answer->length, 0,
@@ -126,7 +128,7 @@ send_once(struct verb_act *performing, struct answer *answer,
 	if (status == 0 && *document == NULL) {
 		status = CTL_EXIT_PROTOCOL;
 		if (!performing->session->quiet)
-			say(status, "the answer is no JSON");
+			report_error(status, "the answer is no JSON");
 	}
 	free(body);
 	return status;
@@ -150,7 +152,7 @@ is_lost(const struct verb_act *performing, int status,
 }
 
 static int
-tell_lost(const struct verb_act *performing, int status)
+report_unknown(const struct verb_act *performing, int status)
 {
 	const char *id = performing->whole != NULL ? performing->whole :
 	    json_string_value(json_object_get(performing->request.body,
@@ -167,7 +169,7 @@ tell_lost(const struct verb_act *performing, int status)
  * example because droverd restarted. Only the last error is printed.
  */
 static int
-send_act(struct verb_act *performing, struct answer *answer,
+send_with_retry(struct verb_act *performing, struct answer *answer,
     json_t **document)
 {
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) +
@@ -193,17 +195,18 @@ send_act(struct verb_act *performing, struct answer *answer,
 	}
 	performing->session->quiet = false;
 	if (status != 0)
-		say(status, performing->session->client.complaint[0] != '\0' ?
+		report_error(status,
+		    performing->session->client.complaint[0] != '\0' ?
 		    performing->session->client.complaint :
 		    "the answer is no JSON");
 	if (lost)
-		return tell_lost(performing, status != 0 ? status :
+		return report_unknown(performing, status != 0 ? status :
 		    CTL_EXIT_UNABLE);
 	return status;
 }
 
 static int
-refused(const struct verb_act *performing, const json_t *document)
+report_refusal(const struct verb_act *performing, const json_t *document)
 {
 	json_int_t number = refusal_number(document);
 	char line[REFUSAL_BYTES];
@@ -217,7 +220,7 @@ refused(const struct verb_act *performing, const json_t *document)
 }
 
 static void
-report(const struct verb_act *performing, const json_t *document)
+print_result(const struct verb_act *performing, const json_t *document)
 {
 	switch (performing->options.call.verb->id) {
 	case VERB_CONFIG_RELOAD:
@@ -258,17 +261,17 @@ report(const struct verb_act *performing, const json_t *document)
 }
 
 static int
-finish(const struct verb_act *performing, const struct answer *answer,
+handle_response(const struct verb_act *performing, const struct answer *answer,
     const json_t *document)
 {
 	int status = refusal_status(refusal_number(document)), written;
 
 	if (status != CTL_EXIT_DONE)
-		status = refused(performing, document);
+		status = report_refusal(performing, document);
 	if (performing->options.json)
 		fwrite(answer->body, 1, answer->length, stdout);
 	else if (status == CTL_EXIT_DONE)
-		report(performing, document);
+		print_result(performing, document);
 	written = act_flush();
 	return status != 0 ? status : written;
 }
@@ -280,7 +283,7 @@ finish(const struct verb_act *performing, const struct answer *answer,
  * secret, so it is kept in that case.
  */
 static enum verb_id
-revoked_by(const struct verb_act *performing, const json_t *document)
+find_revoke_verb(const struct verb_act *performing, const json_t *document)
 {
 	enum verb_id verb = performing->options.call.verb->id;
 
@@ -293,7 +296,7 @@ revoked_by(const struct verb_act *performing, const json_t *document)
 }
 
 static int
-revoke(const struct verb_act *performing, enum verb_id verb,
+revoke_secret(const struct verb_act *performing, enum verb_id verb,
     const json_t *document)
 {
 	char *id = (char *)json_string_value(json_object_get(document, "id"));
@@ -306,9 +309,9 @@ revoke(const struct verb_act *performing, enum verb_id verb,
 	revoking.options.call = (struct verb_call){ .verb = &verbs[verb],
 		.arguments = &id, .count = 1, .options[VERB_OPTION_REASON] =
 		"the answer with its secret was lost" };
-	status = build(&revoking);
+	status = build_request(&revoking);
 	if (status == 0)
-		status = send_act(&revoking, &answer, &answered);
+		status = send_with_retry(&revoking, &answer, &answered);
 	if (status == 0)
 		status = refusal_status(refusal_number(answered));
 	json_decref(answered);
@@ -319,35 +322,36 @@ revoke(const struct verb_act *performing, enum verb_id verb,
 
 /* Send the request. If a new secret was lost, revoke it and create another. */
 static int
-send_told(struct verb_act *performing, struct answer *answer,
+send_action(struct verb_act *performing, struct answer *answer,
     json_t **document)
 {
-	int status = send_act(performing, answer, document);
+	int status = send_with_retry(performing, answer, document);
 	enum verb_id verb = status != 0 ? VERBS :
-	    revoked_by(performing, *document);
+	    find_revoke_verb(performing, *document);
 
-	if (verb == VERBS || revoke(performing, verb, *document) != 0)
+	if (verb == VERBS || revoke_secret(performing, verb, *document) != 0)
 		return status;
 	json_decref(*document);
 	answer_release(answer);
 	*document = NULL;
 	performing->id[0] = '\0';
-	status = build(performing);
-	return status != 0 ? status : send_act(performing, answer, document);
+	status = build_request(performing);
+	return status != 0 ? status : send_with_retry(performing, answer,
+	    document);
 }
 
 static int
-do_it(struct verb_act *performing)
+run_action(struct verb_act *performing)
 {
 	struct answer answer = { 0 };
 	json_t *document = NULL;
-	int status = send_told(performing, &answer, &document);
+	int status = send_action(performing, &answer, &document);
 
 	if (status == 0 && performing->options.call.verb->id ==
 	    VERB_CLUSTER_INIT && json_object_get(document, "address") != NULL)
 		perform_begin(performing->session, &performing->options);
 	if (status == 0)
-		status = finish(performing, &answer, document);
+		status = handle_response(performing, &answer, document);
 	json_decref(document);
 	answer_release(&answer);
 	return status;
@@ -361,20 +365,21 @@ may_be_several(const struct verb *verb)
 
 /* Return true if the verb is previewed and confirmed unless --yes is given. */
 static bool
-is_asked(const struct verb *verb)
+needs_confirmation(const struct verb *verb)
 {
 	return verb_takes(verb, VERB_OPTION_YES) && verb->id != VERB_APPROVE;
 }
 
 /* The target is still in use, so require the user to type its name. */
 static int
-ask_typed(struct verb_act *performing)
+confirm_by_name(struct verb_act *performing)
 {
 	struct verb_call *call = &performing->options.call;
 	char question[LINE_BYTES];
 
 	if (call->count != 1 && may_be_several(call->verb))
-		return say(CTL_EXIT_REFUSED, "take one node at a time to "
+		return report_error(CTL_EXIT_REFUSED,
+		    "take one node at a time to "
 		    "overrule that");
 	snprintf(question, sizeof(question), "To %s it all the same, "
 	    "type its name (%.64s):", call->verb->id == VERB_CLUSTER_REMOVE ?
@@ -383,15 +388,16 @@ ask_typed(struct verb_act *performing)
 	if (!person_line(question, performing->typed,
 	    sizeof(performing->typed)) ||
 	    strcmp(performing->typed, call->arguments[0]) != 0)
-		return say(CTL_EXIT_REFUSED, "that is not its name; nothing "
+		return report_error(CTL_EXIT_REFUSED,
+		    "that is not its name; nothing "
 		    "was done");
 	call->options[VERB_OPTION_FORCE] = performing->typed;
-	return build(performing);
+	return build_request(performing);
 }
 
 /* Show the preview and ask for confirmation. */
 static int
-decide(struct verb_act *performing, const json_t *document)
+confirm_preview(struct verb_act *performing, const json_t *document)
 {
 	const json_t *would = json_object_get(document, "would");
 	json_int_t number = json_integer_value(json_object_get(would,
@@ -403,22 +409,22 @@ decide(struct verb_act *performing, const json_t *document)
 	    number == NUMBER_UNCHANGED)
 		report_would(stderr, &performing->options, document);
 	if (number == NUMBER_LAST_COPY || number == NUMBER_IN_SERVICE)
-		status = ask_typed(performing);
+		status = confirm_by_name(performing);
 	else if (refusal_status(number) != CTL_EXIT_DONE)
 		status = refusal_status(number);
 	else if (!person_agrees(performing->options.call.verb->id ==
 	    VERB_CLUSTER_REMOVE ? "Out of the cluster for good? [y/N]" :
 	    "Do it? [y/N]"))
-		status = say(CTL_EXIT_REFUSED, "nothing was done");
+		status = report_error(CTL_EXIT_REFUSED, "nothing was done");
 	/* Apply the action only to the state version that was previewed. */
 	if (status == 0 && json_object_set(performing->request.body,
 	    "version", json_object_get(document, "version")) != 0)
-		status = say(CTL_EXIT_FAILED, "no memory");
+		status = report_error(CTL_EXIT_FAILED, "no memory");
 	return status;
 }
 
 static int
-show_first(struct verb_act *performing)
+run_preview(struct verb_act *performing)
 {
 	struct answer answer = { 0 };
 	json_t *document = NULL, *body = performing->request.body;
@@ -433,33 +439,34 @@ show_first(struct verb_act *performing)
 	json_decref(performing->request.body);
 	performing->request.body = body;
 	if (status == 0 && refusal_number(document) != NUMBER_PREVIEW)
-		status = refused(performing, document);
+		status = report_refusal(performing, document);
 	if (status == 0)
-		status = decide(performing, document);
+		status = confirm_preview(performing, document);
 	json_decref(document);
 	answer_release(&answer);
 	return status;
 }
 
 static bool
-shows_first(const struct verb_act *performing)
+should_preview(const struct verb_act *performing)
 {
-	return is_asked(performing->options.call.verb) && performing->asks &&
-	    !is_preview(performing) && !has(performing, VERB_OPTION_YES);
+	return needs_confirmation(performing->options.call.verb) &&
+	    performing->asks &&
+	    !is_preview(performing) && !has_option(performing, VERB_OPTION_YES);
 }
 
 /* Send the plan's hash, so that the approval applies to the plan as shown. */
 static int
-take_hash(struct verb_act *performing, json_t *document)
+confirm_plan(struct verb_act *performing, json_t *document)
 {
 	const json_t *plan = json_array_get(json_object_get(document,
 	    "plans"), 0);
 	const char *hash = json_string_value(json_object_get(plan, "hash"));
 	bool shows = performing->asks && !is_preview(performing) &&
-	    !has(performing, VERB_OPTION_YES);
+	    !has_option(performing, VERB_OPTION_YES);
 
 	if (hash == NULL)
-		return refused(performing, document);
+		return report_refusal(performing, document);
 	snprintf(performing->hash, sizeof(performing->hash), "%s", hash);
 	performing->options.call.options[VERB_OPTION_HASH] =
 	    performing->hash;
@@ -467,11 +474,11 @@ take_hash(struct verb_act *performing, json_t *document)
 		return 0;
 	list_plan(stderr, document);
 	return person_agrees("Approve it? [y/N]") ? 0 :
-	    say(CTL_EXIT_REFUSED, "nothing was done");
+	    report_error(CTL_EXIT_REFUSED, "nothing was done");
 }
 
 static int
-look_at_plan(struct verb_act *performing)
+fetch_plan(struct verb_act *performing)
 {
 	struct verb_call call = { .verb = &verbs[VERB_PLAN],
 		.arguments = performing->options.call.arguments,
@@ -484,15 +491,15 @@ look_at_plan(struct verb_act *performing)
 	int status;
 
 	if (verb_request(&asked, &call, complaint) != 0)
-		return say(CTL_EXIT_USAGE, complaint);
+		return report_error(CTL_EXIT_USAGE, complaint);
 	request.target = asked.target;
 	status = session_ask(performing->session, &request, &answer);
 	document = status != 0 ? NULL : json_loadb(answer.body,
 	    answer.length, 0, NULL);
 	if (status == 0)
-		status = document == NULL ? say(CTL_EXIT_PROTOCOL,
+		status = document == NULL ? report_error(CTL_EXIT_PROTOCOL,
 		    "the answer is no JSON") :
-		    take_hash(performing, document);
+		    confirm_plan(performing, document);
 	json_decref(document);
 	answer_release(&answer);
 	verb_request_release(&asked);
@@ -502,11 +509,11 @@ look_at_plan(struct verb_act *performing)
 static int
 perform_once(struct verb_act *performing)
 {
-	int status = build(performing);
+	int status = build_request(performing);
 
-	if (status == 0 && shows_first(performing))
-		status = show_first(performing);
-	return status == 0 ? do_it(performing) : status;
+	if (status == 0 && should_preview(performing))
+		status = run_preview(performing);
+	return status == 0 ? run_action(performing) : status;
 }
 
 /*
@@ -523,7 +530,8 @@ perform_each(struct verb_act *performing, char **begun, int *count)
 
 	performing->whole = all.options[VERB_OPTION_REQUEST];
 	if (performing->whole == NULL && verb_new_id(performing->id) != 0)
-		return say(CTL_EXIT_FAILED, "no random bytes for an id");
+		return report_error(CTL_EXIT_FAILED,
+		    "no random bytes for an id");
 	if (performing->whole == NULL)
 		performing->whole = performing->id;
 	for (i = 1; i < all.count; i++) {
@@ -546,9 +554,10 @@ perform_each(struct verb_act *performing, char **begun, int *count)
 }
 
 static bool
-waits(const struct verb_act *performing)
+should_wait(const struct verb_act *performing)
 {
-	return has(performing, VERB_OPTION_WAIT) && !is_preview(performing);
+	return has_option(performing, VERB_OPTION_WAIT) &&
+	    !is_preview(performing);
 }
 
 /* Wait for the accepted nodes even if others were refused. */
@@ -560,12 +569,12 @@ perform_copies(struct verb_act *performing)
 	int status, waited = 0, count = 1;
 
 	if (begun == NULL)
-		return say(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "no memory");
 	begun[0] = call->arguments[0];
 	status = perform_each(performing, begun, &count);
 	call->arguments = begun;
 	call->count = count;
-	if (count > 1 && waits(performing))
+	if (count > 1 && should_wait(performing))
 		waited = perform_wait_copies(performing->session,
 		    &performing->options);
 	free(begun);
@@ -580,15 +589,15 @@ perform(struct session *session, const struct ctl_options *options)
 	int status;
 
 	performing.asks = !options->json && person_is_there();
-	status = complete(&performing);
+	status = prompt_reason(&performing);
 	if (status == 0 && options->call.verb->id == VERB_APPROVE &&
-	    !has(&performing, VERB_OPTION_HASH))
-		status = look_at_plan(&performing);
+	    !has_option(&performing, VERB_OPTION_HASH))
+		status = fetch_plan(&performing);
 	if (status == 0 && options->call.verb->id == VERB_MODEL_COPY) {
 		status = perform_copies(&performing);
 	} else if (status == 0) {
 		status = perform_once(&performing);
-		if (status == 0 && waits(&performing))
+		if (status == 0 && should_wait(&performing))
 			status = perform_wait(session, &performing.options);
 	}
 	verb_request_release(&performing.request);

@@ -14,7 +14,7 @@
 #define NAME_BYTES	128
 
 static const char *
-name_of(const json_t *object, const char *member, char text[NAME_BYTES])
+get_text(const json_t *object, const char *member, char text[NAME_BYTES])
 {
 	const char *value = json_string_value(json_object_get(object,
 	    member));
@@ -24,14 +24,14 @@ name_of(const json_t *object, const char *member, char text[NAME_BYTES])
 }
 
 static double
-number_of(const json_t *object, const char *member)
+get_number(const json_t *object, const char *member)
 {
 	return json_number_value(json_object_get(object, member));
 }
 
 /* Format the in-flight request count as "0", "at most 3" or "unknown". */
 static json_t *
-flight_of(const json_t *target)
+format_in_flight(const json_t *target)
 {
 	const json_t *flight = json_object_get(target, "in_flight");
 	char text[48] = "not known";
@@ -44,21 +44,21 @@ flight_of(const json_t *target)
 }
 
 static json_t *
-ready_of(const json_t *model)
+format_ready(const json_t *model)
 {
 	char text[32] = "none: the last copy goes";
 
 	if (json_is_true(json_object_get(model, "moves")))
 		snprintf(text, sizeof(text), "none: it is moved first");
 	else if (!json_is_true(json_object_get(model, "last")))
-		snprintf(text, sizeof(text), "%g", number_of(model,
+		snprintf(text, sizeof(text), "%g", get_number(model,
 		    "elsewhere"));
 	return json_string(text);
 }
 
 /* Copy the rows, adding to each a member with the text that words() returns. */
 static json_t *
-with_words(const json_t *rows, const char *member,
+add_text_column(const json_t *rows, const char *member,
     json_t *(*words)(const json_t *row))
 {
 	json_t *all = json_array(), *row, *copy;
@@ -75,13 +75,13 @@ with_words(const json_t *rows, const char *member,
 static void
 print_targets(FILE *stream, const json_t *preview)
 {
-	json_t *rows = with_words(json_object_get(preview, "targets"),
-	    "flight", flight_of);
+	json_t *rows = add_text_column(json_object_get(preview, "targets"),
+	    "flight", format_in_flight);
 
 	list_targets(stream, rows);
 	json_decref(rows);
-	rows = with_words(json_object_get(preview, "models"), "ready",
-	    ready_of);
+	rows = add_text_column(json_object_get(preview, "models"), "ready",
+	    format_ready);
 	fputc('\n', stream);
 	list_moved(stream, rows);
 	fputc('\n', stream);
@@ -89,7 +89,7 @@ print_targets(FILE *stream, const json_t *preview)
 }
 
 static void
-print_room(FILE *stream, const json_t *preview)
+print_capacity(FILE *stream, const json_t *preview)
 {
 	const json_t *nodes = json_object_get(preview, "nodes");
 	const json_t *slots = json_object_get(preview, "slots");
@@ -97,16 +97,16 @@ print_room(FILE *stream, const json_t *preview)
 	const json_t *after = json_object_get(slots, "after");
 
 	fprintf(stream, "nodes in service: %g now, %g then\n",
-	    number_of(nodes, "before"), number_of(nodes, "after"));
+	    get_number(nodes, "before"), get_number(nodes, "after"));
 	if (!json_is_object(before)) {
 		fputs("slots: no backend tells\n", stream);
 		return;
 	}
-	fprintf(stream, "slots: %g of %g free now", number_of(before,
-	    "free"), number_of(before, "total"));
+	fprintf(stream, "slots: %g of %g free now", get_number(before,
+	    "free"), get_number(before, "total"));
 	if (json_is_object(after))
 		fprintf(stream, ", %g of %g then, less what moves\n",
-		    number_of(after, "free"), number_of(after, "total"));
+		    get_number(after, "free"), get_number(after, "total"));
 	else
 		fputs(", none then\n", stream);
 }
@@ -122,10 +122,10 @@ print_limits(FILE *stream, const json_t *limits)
 		fputs("limits: none is broken\n", stream);
 	json_array_foreach(limits, i, limit)
 		fprintf(stream, "limit broken: %s%s%s: have %g, need %g\n",
-		    name_of(limit, "limit", name), json_string_length(
+		    get_text(limit, "limit", name), json_string_length(
 		    json_object_get(limit, "subject")) > 0 ? " of " : "",
-		    name_of(limit, "subject", subject),
-		    number_of(limit, "have"), number_of(limit, "need"));
+		    get_text(limit, "subject", subject),
+		    get_number(limit, "have"), get_number(limit, "need"));
 }
 
 static void
@@ -137,9 +137,9 @@ print_plan(FILE *stream, const json_t *plan)
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
 	if (json_is_object(slots))
 		fprintf(stream, "\nslots: %g ready now, %g while it acts; %g "
-		    "are needed\n", number_of(slots, "ready"),
-		    number_of(slots, "ready") - number_of(slots, "target"),
-		    number_of(slots, "needed"));
+		    "are needed\n", get_number(slots, "ready"),
+		    get_number(slots, "ready") - get_number(slots, "target"),
+		    get_number(slots, "needed"));
 }
 
 static void
@@ -165,7 +165,7 @@ report_moves(FILE *stream, const json_t *answer)
 	print_effects(stream, json_object_get(answer, "effects"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);
-		print_room(stream, preview);
+		print_capacity(stream, preview);
 		print_limits(stream, json_object_get(preview, "limits"));
 	}
 }

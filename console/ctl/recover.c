@@ -43,7 +43,7 @@ struct recovering {
 };
 
 static int
-complain(int error, const struct consensus_text *complaint)
+report_error(int error, const struct consensus_text *complaint)
 {
 	fprintf(stderr, "droverctl: %s\n", complaint->text[0] != '\0' ?
 	    complaint->text : strerror(-error));
@@ -88,7 +88,7 @@ last_index(const struct recovering *recovering)
 
 /* Read the log and take this node's name from its entry in the membership. */
 static int
-inspect(struct recovering *recovering)
+inspect_log(struct recovering *recovering)
 {
 	struct consensus_report *report = &recovering->report;
 	struct consensus_text complaint = { "" };
@@ -97,7 +97,7 @@ inspect(struct recovering *recovering)
 	size_t i;
 
 	if (error != 0)
-		return complain(error, &complaint);
+		return report_error(error, &complaint);
 	for (i = 0; i < report->count; i++)
 		if (report->servers[i].id == recovering->id)
 			strcpy(recovering->name, report->servers[i].address);
@@ -132,7 +132,7 @@ lacks_key(const struct recovering *recovering)
 }
 
 static void
-show(const struct recovering *recovering)
+print_log(const struct recovering *recovering)
 {
 	const struct consensus_report *report = &recovering->report;
 	char name[NAME_BYTES];
@@ -155,7 +155,7 @@ show(const struct recovering *recovering)
 }
 
 static void
-show_json(const struct recovering *recovering, bool recovered)
+print_log_json(const struct recovering *recovering, bool recovered)
 {
 	const struct consensus_report *report = &recovering->report;
 	json_t *servers = json_array(), *all, *base;
@@ -180,7 +180,7 @@ show_json(const struct recovering *recovering, bool recovered)
 
 /* Require the node's name, so that this cannot be confirmed out of habit. */
 static bool
-is_agreed(const struct recovering *recovering,
+confirm_recovery(const struct recovering *recovering,
     const struct ctl_options *options)
 {
 	const char *typed = options->call.count > 0 ?
@@ -205,7 +205,7 @@ is_agreed(const struct recovering *recovering,
  * to any note that is still pending.
  */
 static int
-leave_word(const struct recovering *recovering)
+write_audit_note(const struct recovering *recovering)
 {
 	char before[256], text[512];
 
@@ -255,12 +255,12 @@ begin_epoch(const struct recovering *recovering)
 }
 
 static int
-recover(struct recovering *recovering, const struct ctl_options *options)
+recover_log(struct recovering *recovering, const struct ctl_options *options)
 {
 	struct consensus_text complaint = { "" };
 	int error, status;
 
-	if (!is_agreed(recovering, options))
+	if (!confirm_recovery(recovering, options))
 		return CTL_EXIT_REFUSED;
 	/* Write the epoch first, since it is harmless if the recovery fails. */
 	status = begin_epoch(recovering);
@@ -268,13 +268,13 @@ recover(struct recovering *recovering, const struct ctl_options *options)
 		return status;
 	error = consensus_recover(recovering->directory, recovering->id,
 	    recovering->name, &recovering->report, &complaint);
-	return error != 0 ? complain(error, &complaint) :
-	    leave_word(recovering);
+	return error != 0 ? report_error(error, &complaint) :
+	    write_audit_note(recovering);
 }
 
 /* A user who gives a node name probably meant to recover, not only inspect. */
 static void
-tell_unsure(const struct recovering *recovering)
+report_missing_yes(const struct recovering *recovering)
 {
 	char name[NAME_BYTES];
 
@@ -284,7 +284,7 @@ tell_unsure(const struct recovering *recovering)
 }
 
 static int
-work(struct recovering *recovering, const struct ctl_options *options)
+run_recovery(struct recovering *recovering, const struct ctl_options *options)
 {
 	bool recovers = options->call.options[VERB_OPTION_YES] != NULL;
 	int status = offline_become_owner(&recovering->offline);
@@ -294,18 +294,18 @@ work(struct recovering *recovering, const struct ctl_options *options)
 	if (status == 0)
 		status = read_id(recovering);
 	if (status == 0)
-		status = inspect(recovering);
+		status = inspect_log(recovering);
 	if (status != 0)
 		return status;
 	read_base(recovering);
 	if (!options->json)
-		show(recovering);
+		print_log(recovering);
 	if (recovers)
-		status = recover(recovering, options);
+		status = recover_log(recovering, options);
 	else if (options->call.count > 0)
-		tell_unsure(recovering);
+		report_missing_yes(recovering);
 	if (options->json)
-		show_json(recovering, recovers && status == 0);
+		print_log_json(recovering, recovers && status == 0);
 	else if (recovers && status == 0)
 		printf("%s is the only voter now; start its droverd\n",
 		    recovering->name);
@@ -319,7 +319,7 @@ act_recover(const struct ctl_options *options)
 	int status = offline_open(&recovering.offline, options);
 
 	if (status == 0)
-		status = work(&recovering, options);
+		status = run_recovery(&recovering, options);
 	offline_close(&recovering.offline);
 	return status != 0 ? status : act_flush();
 }

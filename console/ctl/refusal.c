@@ -61,7 +61,7 @@ refusal_status(json_int_t number)
 }
 
 static const char *
-member(const json_t *object, const char *name, char text[PART_BYTES])
+get_text(const json_t *object, const char *name, char text[PART_BYTES])
 {
 	const char *value = json_string_value(json_object_get(object, name));
 
@@ -91,8 +91,8 @@ advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 }
 
 static void
-advise(const struct ctl_options *options, int number, const json_t *leader,
-    char advice[PART_BYTES])
+choose_advice(const struct ctl_options *options, int number,
+    const json_t *leader, char advice[PART_BYTES])
 {
 	const struct verb *verb = options->call.verb;
 	const char *name = json_string_value(leader);
@@ -150,16 +150,16 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
 	char advice[PART_BYTES];
 
-	member(reply, "name", name);
-	member(reply, "text", text);
-	member(reply, "detail", detail);
+	get_text(reply, "name", name);
+	get_text(reply, "text", text);
+	get_text(reply, "detail", detail);
 	/*
 	 * Show the ID that was given; the detail of these replies adds nothing.
 	 */
 	if (number == NUMBER_NO_HOLD || number == NUMBER_NO_NOTE ||
 	    number == NUMBER_NO_FAULT)
 		text_clean(detail, sizeof(detail), first_argument(options));
-	advise(options, (int)number, leader, advice);
+	choose_advice(options, (int)number, leader, advice);
 	if (number == NUMBER_PLANNED)
 		advise_plan(detail, advice);
 	snprintf(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"

@@ -9,7 +9,7 @@
 #define TEXT_BYTES	512
 
 static const char *
-member(const json_t *object, const char *name, char text[TEXT_BYTES])
+get_text(const json_t *object, const char *name, char text[TEXT_BYTES])
 {
 	const char *value = json_string_value(json_object_get(object, name));
 
@@ -44,9 +44,9 @@ report_reload(FILE *stream, const json_t *answer)
 	size_t i;
 
 	json_array_foreach(changes, i, change) {
-		member(change, "path", path);
+		get_text(change, "path", path);
 		fprintf(stream, "%s: %s -> %s%s\n", path,
-		    member(change, "old", old), member(change, "new", new),
+		    get_text(change, "old", old), get_text(change, "new", new),
 		    idle_parameter(path) ? "  (" IDLE_WORDS ")" :
 		    json_is_true(json_object_get(change, "live")) ? "" :
 		    "  (when droverd is started again)");
@@ -69,5 +69,5 @@ report_errors(FILE *stream, const json_t *answer)
 	size_t i;
 
 	json_array_foreach(errors, i, error)
-		fprintf(stream, "%s\n", member(error, "text", text));
+		fprintf(stream, "%s\n", get_text(error, "text", text));
 }

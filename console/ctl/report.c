@@ -11,7 +11,7 @@
 #define WORD_BYTES	160
 
 static const char *
-argument(const struct ctl_options *options, int i, char text[WORD_BYTES])
+get_argument(const struct ctl_options *options, int i, char text[WORD_BYTES])
 {
 	text_clean(text, WORD_BYTES, i < options->call.count ?
 	    options->call.arguments[i] : "");
@@ -20,7 +20,7 @@ argument(const struct ctl_options *options, int i, char text[WORD_BYTES])
 
 /* Join the arguments with commas, as in "n1, n2". */
 static const char *
-names(const struct ctl_options *options, char text[NAMES_BYTES])
+join_arguments(const struct ctl_options *options, char text[NAMES_BYTES])
 {
 	char word[WORD_BYTES];
 	size_t length = 0;
@@ -30,7 +30,7 @@ names(const struct ctl_options *options, char text[NAMES_BYTES])
 	for (i = 0; i < options->call.count && length < NAMES_BYTES; i++)
 		length += (size_t)snprintf(text + length,
 		    NAMES_BYTES - length, "%s%s", i > 0 ? ", " : "",
-		    argument(options, i, word));
+		    get_argument(options, i, word));
 	return text;
 }
 
@@ -52,8 +52,8 @@ print_account(FILE *stream, const struct ctl_options *options)
 {
 	char name[WORD_BYTES], role[WORD_BYTES];
 
-	fprintf(stream, "account %s: %s", argument(options, 0, name),
-	    argument(options, 1, role));
+	fprintf(stream, "account %s: %s", get_argument(options, 0, name),
+	    get_argument(options, 1, role));
 }
 
 static void
@@ -64,7 +64,7 @@ print_hold(FILE *stream, const struct ctl_options *options,
 	char name[WORD_BYTES];
 
 	fprintf(stream, "hold %" JSON_INTEGER_FORMAT " on %s", index,
-	    argument(options, 0, name));
+	    get_argument(options, 0, name));
 	if (span != NULL)
 		fprintf(stream, " for %s", span);
 }
@@ -93,7 +93,7 @@ print_service(FILE *stream, const struct ctl_options *options, json_int_t plan,
 
 /* Describe an action that has a single object. */
 static void
-print_one(FILE *stream, const struct verb *verb, const char *name)
+print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 {
 	static const struct {
 		enum verb_id	 verb;
@@ -128,14 +128,14 @@ print_one(FILE *stream, const struct verb *verb, const char *name)
 
 /* Describe the action that was performed. */
 static void
-print_act(FILE *stream, const struct ctl_options *options, json_int_t index)
+print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 {
 	bool several = options->call.count > 1;
 	char all[NAMES_BYTES], first[WORD_BYTES], second[WORD_BYTES];
 
-	argument(options, 0, first);
-	argument(options, 1, second);
-	names(options, all);
+	get_argument(options, 0, first);
+	get_argument(options, 1, second);
+	join_arguments(options, all);
 	switch (options->call.verb->id) {
 	case VERB_DRAIN:
 		fprintf(stream, several ? "nodes %s drain, zone by zone" :
@@ -194,7 +194,7 @@ print_act(FILE *stream, const struct ctl_options *options, json_int_t index)
 		    "may have a part in the log");
 		break;
 	default:
-		print_one(stream, options->call.verb, first);
+		print_simple_action(stream, options->call.verb, first);
 		break;
 	}
 }
@@ -208,7 +208,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 	    "index"));
 	char model[LIST_WORD_BYTES];
 
-	print_act(stream, options, index);
+	print_action(stream, options, index);
 	if (options->call.verb->id == VERB_DRAIN &&
 	    list_word(answer, "subject", model)[0] != '\0')
 		fprintf(stream, " once %s is ready on another node", model);
@@ -234,7 +234,7 @@ report_token(const struct ctl_options *options, const json_t *answer)
 	const char *id = json_string_value(json_object_get(answer, "id"));
 	char name[WORD_BYTES], clean[WORD_BYTES], secret[512];
 
-	argument(options, 0, name);
+	get_argument(options, 0, name);
 	text_clean(clean, sizeof(clean), id == NULL ? "" : id);
 	if (token == NULL) {
 		fprintf(stderr, "droverctl: token %s of account %s was made "
@@ -259,7 +259,7 @@ report_key(const struct ctl_options *options, const json_t *answer)
 	    "token"));
 	char name[WORD_BYTES], secret[512];
 
-	argument(options, 0, name);
+	get_argument(options, 0, name);
 	if (token == NULL && json_is_true(json_object_get(answer,
 	    "repeated")))
 		fprintf(stderr, "droverctl: a key that the first request of "

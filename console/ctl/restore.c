@@ -23,7 +23,8 @@ struct restoring {
 };
 
 static bool
-is_agreed(const struct restoring *restoring, const struct ctl_options *options)
+confirm_restore(const struct restoring *restoring,
+    const struct ctl_options *options)
 {
 	if (options->call.options[VERB_OPTION_YES] != NULL)
 		return true;
@@ -67,7 +68,7 @@ set_log_aside(void *context)
 }
 
 static int
-put_state(struct restoring *restoring, struct state_report *report)
+install_state(struct restoring *restoring, struct state_report *report)
 {
 	char lock[PATH_MAX + 8];
 	int error = state_restore(restoring->path, restoring->from,
@@ -97,7 +98,7 @@ put_state(struct restoring *restoring, struct state_report *report)
  * also takes it to mean that the state is valid again, so write it last.
  */
 static int
-leave_word(const struct restoring *restoring)
+write_audit_note(const struct restoring *restoring)
 {
 	const char *name = strrchr(restoring->from, '/');
 	char text[320];
@@ -108,7 +109,7 @@ leave_word(const struct restoring *restoring)
 }
 
 static void
-tell_restored_json(const struct restoring *restoring,
+print_result_json(const struct restoring *restoring,
     const struct state_report *report)
 {
 	json_t *told = json_pack("{s:s, s:s, s:s, s:s}", "restored",
@@ -121,7 +122,7 @@ tell_restored_json(const struct restoring *restoring,
 }
 
 static void
-tell_restored(const struct restoring *restoring,
+print_result(const struct restoring *restoring,
     const struct state_report *report)
 {
 	printf("%s is restored from %s\n", restoring->path,
@@ -143,16 +144,16 @@ act_restore(const struct ctl_options *options)
 
 	snprintf(restoring.path, sizeof(restoring.path), "%s/state.db",
 	    restoring.offline.directory);
-	if (status == 0 && !is_agreed(&restoring, options))
+	if (status == 0 && !confirm_restore(&restoring, options))
 		status = CTL_EXIT_REFUSED;
 	if (status == 0)
-		status = put_state(&restoring, &report);
+		status = install_state(&restoring, &report);
 	if (status == 0)
-		status = leave_word(&restoring);
+		status = write_audit_note(&restoring);
 	if (status == 0 && options->json)
-		tell_restored_json(&restoring, &report);
+		print_result_json(&restoring, &report);
 	else if (status == 0)
-		tell_restored(&restoring, &report);
+		print_result(&restoring, &report);
 	offline_close(&restoring.offline);
 	return status != 0 ? status : act_flush();
 }

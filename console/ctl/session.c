@@ -1,7 +1,7 @@
 #include "session.h"
 
 static int
-status_of(enum client_fault fault)
+map_fault(enum client_fault fault)
 {
 	switch (fault) {
 	case CLIENT_OK: return CTL_EXIT_DONE;
@@ -18,20 +18,20 @@ status_of(enum client_fault fault)
 }
 
 static int
-tell(const struct session *session, enum client_fault fault)
+report_fault(const struct session *session, enum client_fault fault)
 {
 	if (fault != CLIENT_OK &&
 	    (!session->quiet || fault == CLIENT_OUTPUT))
 		fprintf(stderr, "droverctl: %s\n", session->client.complaint);
-	return status_of(fault);
+	return map_fault(fault);
 }
 
 int
 session_open(struct session *session, const struct ctl_options *options)
 {
 	session->quiet = false;
-	return tell(session, client_open(&session->client, &options->place,
-	    options->timeout_ms));
+	return report_fault(session, client_open(&session->client,
+	    &options->place, options->timeout_ms));
 }
 
 void
@@ -44,7 +44,8 @@ int
 session_ask(struct session *session, const struct client_request *request,
     struct answer *answer)
 {
-	return tell(session, client_ask(&session->client, request, answer));
+	return report_fault(session, client_ask(&session->client, request,
+	    answer));
 }
 
 json_t *

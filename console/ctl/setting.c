@@ -9,7 +9,7 @@
 
 /* Return the nesting level of a line. */
 static size_t
-depth_of(const char *line)
+get_depth(const char *line)
 {
 	return strspn(line, " ") / INDENT;
 }
@@ -25,11 +25,11 @@ next_line(const char *line)
  * If the line defines the given key at this depth, return its value, else NULL.
  */
 static const char *
-value_at(const char *line, const char *part, size_t length, size_t depth)
+match_key(const char *line, const char *part, size_t length, size_t depth)
 {
 	const char *key = line + depth * INDENT;
 
-	if (depth_of(line) != depth || strncmp(key, part, length) != 0 ||
+	if (get_depth(line) != depth || strncmp(key, part, length) != 0 ||
 	    key[length] != ':')
 		return NULL;
 	return key + length + 1;
@@ -39,15 +39,15 @@ value_at(const char *line, const char *part, size_t length, size_t depth)
  * Find the line that defines a key and set *value. Returns NULL if not found.
  */
 static const char *
-find(const char *line, const char *part, size_t depth, const char **value)
+find_key(const char *line, const char *part, size_t depth, const char **value)
 {
 	size_t length = strcspn(part, ".");
 
 	for (; *line != '\0'; line = next_line(line)) {
 		/* Stop at the end of the enclosing section. */
-		if (*line != '\n' && depth_of(line) < depth)
+		if (*line != '\n' && get_depth(line) < depth)
 			break;
-		*value = value_at(line, part, length, depth);
+		*value = match_key(line, part, length, depth);
 		if (*value != NULL)
 			return line;
 	}
@@ -82,7 +82,7 @@ setting_print(FILE *stream, const char *text, const char *name)
 	size_t depth = 0;
 
 	for (;;) {
-		line = find(line, name, depth, &value);
+		line = find_key(line, name, depth, &value);
 		if (line == NULL)
 			return false;
 		name += strcspn(name, ".");

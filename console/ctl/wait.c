@@ -35,7 +35,7 @@ struct waiting {
 };
 
 static void
-end_with(struct watched *watched, int status, const char *why)
+finish_node(struct watched *watched, int status, const char *why)
 {
 	char clean[NAME_BYTES];
 
@@ -49,7 +49,7 @@ end_with(struct watched *watched, int status, const char *why)
 
 /* Fetch the response of a GET verb. Returns NULL on failure. */
 static json_t *
-document_of(const struct waiting *waiting, unsigned int verb)
+fetch_document(const struct waiting *waiting, unsigned int verb)
 {
 	struct client_request request = { .method = "GET",
 		.target = verbs[verb].pattern };
@@ -67,7 +67,7 @@ document_of(const struct waiting *waiting, unsigned int verb)
 static bool
 state_is_known(const struct waiting *waiting)
 {
-	json_t *document = document_of(waiting, VERB_CLUSTER);
+	json_t *document = fetch_document(waiting, VERB_CLUSTER);
 	bool known = json_is_object(json_object_get(document, "state"));
 
 	json_decref(document);
@@ -75,7 +75,7 @@ state_is_known(const struct waiting *waiting)
 }
 
 static bool
-is(const json_t *row, const char *column, const char *word)
+column_equals(const json_t *row, const char *column, const char *word)
 {
 	const char *value = json_string_value(json_object_get(row, column));
 
@@ -89,7 +89,7 @@ static void
 add_backends(const struct waiting *waiting, const char *node, char *text,
     size_t size)
 {
-	json_t *document = document_of(waiting, VERB_BACKENDS);
+	json_t *document = fetch_document(waiting, VERB_BACKENDS);
 	const char *before = ": ";
 	const json_t *backend;
 	char name[NAME_BYTES];
@@ -100,7 +100,7 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 		flight = json_number_value(json_object_get(backend,
 		    "in_flight"));
 		length = strlen(text);
-		if (!is(backend, "node", node) || !(flight > 0))
+		if (!column_equals(backend, "node", node) || !(flight > 0))
 			continue;
 		text_clean(name, sizeof(name), json_string_value(
 		    json_object_get(backend, "name")));
@@ -113,7 +113,7 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 
 /* Print a line such as "n1: draining, 3 in flight: big 3" if it has changed. */
 static void
-tell(const struct waiting *waiting, struct watched *watched,
+report_progress(const struct waiting *waiting, struct watched *watched,
     const char *drain, const json_t *node)
 {
 	const json_t *flight = json_object_get(node, "in_flight");
@@ -151,15 +151,15 @@ print_column(const json_t *row, const char *column, const char *before)
  * List the requests still running on the node, whichever router received them.
  */
 static void
-tell_left(const struct waiting *waiting, const char *node)
+list_running_requests(const struct waiting *waiting, const char *node)
 {
-	json_t *document = document_of(waiting, VERB_REQUESTS);
+	json_t *document = fetch_document(waiting, VERB_REQUESTS);
 	const json_t *request;
 	size_t i;
 
 	json_array_foreach(json_object_get(document, "requests"), i, request)
-		if (is(request, "backend_node", node) &&
-		    is(request, "state", "running")) {
+		if (column_equals(request, "backend_node", node) &&
+		    column_equals(request, "state", "running")) {
 			print_column(request, "id", "  ");
 			print_column(request, "model", ": ");
 			print_column(request, "key", " for ");
@@ -169,7 +169,7 @@ tell_left(const struct waiting *waiting, const char *node)
 }
 
 static void
-look_at(const struct waiting *waiting, struct watched *watched,
+update_node(const struct waiting *waiting, struct watched *watched,
     const json_t *node)
 {
 	const char *drain = json_string_value(json_object_get(node,
@@ -182,21 +182,21 @@ look_at(const struct waiting *waiting, struct watched *watched,
 		watched->back = state_is_known(waiting);
 		return;
 	}
-	tell(waiting, watched, drain, node);
+	report_progress(waiting, watched, drain, node);
 	if (strcmp(drain, "drained") == 0)
-		end_with(watched, CTL_EXIT_DONE, NULL);
+		finish_node(watched, CTL_EXIT_DONE, NULL);
 	else if (strcmp(drain, "late") == 0) {
-		end_with(watched, CTL_EXIT_REFUSED, "requests were in "
+		finish_node(watched, CTL_EXIT_REFUSED, "requests were in "
 		    "flight at the deadline; they go on");
-		tell_left(waiting, watched->name);
+		list_running_requests(waiting, watched->name);
 	} else if (strcmp(drain, "in service") == 0)
-		end_with(watched, CTL_EXIT_REFUSED, "it was put back into "
+		finish_node(watched, CTL_EXIT_REFUSED, "it was put back into "
 		    "service meanwhile");
 }
 
 /* Strip a prefix such as "node/", which events and the audit log use. */
 static const char *
-skip(const char *given, const char *prefix)
+strip_prefix(const char *given, const char *prefix)
 {
 	size_t length = strlen(prefix);
 
@@ -208,18 +208,18 @@ perform_names(const char *given, const char *node, const char *backend)
 {
 	char target[2 * NAME_BYTES];
 
-	if (strcasecmp(skip(given, "node/"), node) == 0)
+	if (strcasecmp(strip_prefix(given, "node/"), node) == 0)
 		return true;
 	if (backend == NULL)
 		return false;
 	snprintf(target, sizeof(target), "%s/%s", node, backend);
-	given = skip(given, "backend/");
+	given = strip_prefix(given, "backend/");
 	return strcasecmp(given, target) == 0 ||
 	    strcasecmp(given, backend) == 0;
 }
 
 static const json_t *
-node_named(const json_t *nodes, const char *name)
+find_node(const json_t *nodes, const char *name)
 {
 	const json_t *node, *like = NULL;
 	const char *other;
@@ -237,7 +237,7 @@ node_named(const json_t *nodes, const char *name)
 
 /* Fetch all nodes with one request. */
 static int
-look(struct waiting *waiting, json_t **document)
+fetch_nodes(struct waiting *waiting, json_t **document)
 {
 	struct client_request request = { .method = "GET",
 		.target = verbs[VERB_NODES].pattern };
@@ -254,7 +254,7 @@ look(struct waiting *waiting, json_t **document)
 
 /* Report when the connection to droverd is lost and when it is restored. */
 static void
-tell_gone(struct waiting *waiting, bool gone)
+report_connection(struct waiting *waiting, bool gone)
 {
 	if (gone != waiting->gone)
 		fputs(gone ? "droverctl: the drain goes on; waiting for "
@@ -266,19 +266,19 @@ tell_gone(struct waiting *waiting, bool gone)
 
 /* Poll once. An unreachable droverd is not an error. */
 static int
-look_once(struct waiting *waiting)
+poll_nodes(struct waiting *waiting)
 {
 	json_t *document = NULL;
 	const json_t *nodes;
-	int i, status = look(waiting, &document);
+	int i, status = fetch_nodes(waiting, &document);
 	bool gone = act_is_gone(status);
 
-	tell_gone(waiting, gone);
+	report_connection(waiting, gone);
 	nodes = json_object_get(document, "nodes");
 	for (i = 0; status == 0 && i < waiting->count; i++)
 		if (!waiting->watched[i].ended)
-			look_at(waiting, &waiting->watched[i],
-			    node_named(nodes, waiting->watched[i].name));
+			update_node(waiting, &waiting->watched[i],
+			    find_node(nodes, waiting->watched[i].name));
 	json_decref(document);
 	return gone ? 0 : status;
 }
@@ -296,7 +296,7 @@ all_ended(const struct waiting *waiting)
 
 /* Return the exit status of the first node that failed, or 0. */
 static int
-status_of_all(const struct waiting *waiting)
+first_failure(const struct waiting *waiting)
 {
 	int i;
 
@@ -307,18 +307,18 @@ status_of_all(const struct waiting *waiting)
 }
 
 static int
-wait_for(struct waiting *waiting, int64_t end_ms)
+wait_for_drains(struct waiting *waiting, int64_t end_ms)
 {
 	struct timespec pause = { .tv_sec = LOOK_MS / 1000,
 		.tv_nsec = LOOK_MS % 1000 * 1000000 };
 	int status;
 
 	for (;;) {
-		status = look_once(waiting);
+		status = poll_nodes(waiting);
 		if (status != 0)
 			return status;
 		if (all_ended(waiting))
-			return status_of_all(waiting);
+			return first_failure(waiting);
 		if (clock_ms(CLOCK_MONOTONIC) >= end_ms)
 			break;
 		nanosleep(&pause, NULL);
@@ -346,7 +346,7 @@ perform_wait(struct session *session, const struct ctl_options *options)
 	}
 	for (i = 0; i < waiting.count; i++)
 		waiting.watched[i].name = options->call.arguments[i];
-	status = wait_for(&waiting, end_ms);
+	status = wait_for_drains(&waiting, end_ms);
 	session->quiet = false;
 	free(waiting.watched);
 	return status;
