@@ -19,7 +19,8 @@ act_flush(void)
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return 0;
 	if (errno != EPIPE)
-		fprintf(stderr, "droverctl: standard output: %s\n",
+		fprintf(stderr,
+		    "droverctl: cannot write to standard output: %s\n",
 		    strerror(errno));
 	return CTL_EXIT_OUTPUT;
 }
@@ -66,8 +67,9 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 	}
 	status = map_http_status(answer->status);
 	if (status != CTL_EXIT_DONE)
-		fprintf(stderr, "droverctl: HTTP status %ld without a "
-		    "numbered reply\n", answer->status);
+		fprintf(stderr,
+		    "droverctl: HTTP status %ld without a reply code\n",
+		    answer->status);
 	return status;
 }
 
@@ -99,11 +101,11 @@ act_tell_age(const json_t *document)
 	if (!list_is_behind(document))
 		return;
 	if (json_is_null(age))
-		fputs("how old this is, is not known", stderr);
+		fputs("data is of unknown age", stderr);
 	else
-		fprintf(stderr, "as of %.1f s ago",
+		fprintf(stderr, "data is %.1f s old",
 		    (double)json_integer_value(age) / 1000);
-	fputs(": no leader is heard, and what came since is missing\n",
+	fputs(": no contact with a leader, so recent changes may be missing\n",
 	    stderr);
 }
 
@@ -132,7 +134,8 @@ print_config(const json_t *answer)
 	const char *path = json_string_value(json_object_get(answer, "path"));
 
 	fputs("# ", stdout);
-	show_text(stdout, path != NULL ? path : "defaults; there is no file");
+	show_text(stdout, path != NULL ? path :
+	    "defaults; no configuration file");
 	show_text(stdout, text != NULL ? text : "");
 }
 
@@ -146,8 +149,8 @@ print_setting(const struct ctl_options *options, const json_t *answer)
 	if (setting_print(stdout, text == NULL ? "" : text, name))
 		return act_flush();
 	text_clean(clean, sizeof(clean), name);
-	fprintf(stderr, "droverctl: %s: there is no such parameter; "
-	    "droverctl config prints them\n", clean);
+	fprintf(stderr, "droverctl: unknown parameter \"%s\"; use droverctl "
+	    "config to list the parameters\n", clean);
 	return CTL_EXIT_WRONG;
 }
 
@@ -196,7 +199,7 @@ handle_response(const struct ctl_options *options, const struct answer *answer)
 		written = print_answer(options, document);
 	}
 	if (status == 0 && document == NULL) {
-		fputs("droverctl: the answer is no JSON\n", stderr);
+		fputs("droverctl: the response is not valid JSON\n", stderr);
 		status = CTL_EXIT_PROTOCOL;
 	}
 	json_decref(document);

@@ -27,7 +27,8 @@ read_method(const char *word, char method[METHOD_BYTES])
 	    isalpha((unsigned char)word[i]); i++)
 		method[i] = (char)toupper((unsigned char)word[i]);
 	if (i < length || length == 0)
-		return report_usage_error("a method is a word such as GET");
+		return report_usage_error("invalid method: expected a word "
+		    "such as GET");
 	method[i] = '\0';
 	return 0;
 }
@@ -41,8 +42,8 @@ read_path(const char *path, char target[VERB_TARGET_BYTES])
 	for (c = path; *c > ' ' && *c < 0x7f; c++)
 		;
 	if (*c != '\0' || c == path)
-		return report_usage_error("a path holds no blanks; write other "
-		    "characters as %XX");
+		return report_usage_error("invalid path: spaces and special "
+		    "characters must be encoded as %XX");
 	if (snprintf(target, VERB_TARGET_BYTES, "%s%s", path[0] == '/' ? "" :
 	    "/api/v1/", path) >= VERB_TARGET_BYTES)
 		return report_usage_error("the path is too long");
@@ -65,10 +66,10 @@ read_standard_input(char **body)
 	if (fclose(copy) != 0)
 		return report_usage_error(strerror(errno));
 	if (ferror(stdin))
-		return report_usage_error("the standard input cannot be read");
+		return report_usage_error("cannot read standard input");
 	if (length >= BODY_BYTES_MAX || strlen(*body) != length)
-		return report_usage_error("the standard input is no body: too long, "
-		    "or not text");
+		return report_usage_error("the request body on standard input "
+		    "is too long or is not text");
 	return 0;
 }
 

@@ -95,8 +95,8 @@ static void
 print_paging_hint(long long before)
 {
 	if (before > 0 && isatty(STDOUT_FILENO))
-		fprintf(stderr, "There are older ones: --before %lld goes "
-		    "on, -l 0 prints all.\n", before);
+		fprintf(stderr, "Use --before %lld to see older entries, or -l "
+		    "0 to see all.\n", before);
 }
 
 int

@@ -50,7 +50,7 @@ verify_backup(const char *path, int64_t *index, int64_t *rows)
 		return 0;
 	if (report.aside[0] != '\0')
 		unlink(report.aside);
-	fprintf(stderr, "droverctl: what came is no sound state: %s\n",
+	fprintf(stderr, "droverctl: the downloaded backup is invalid: %s\n",
 	    report.why[0] != '\0' ? report.why : strerror(-error));
 	return CTL_EXIT_PROTOCOL;
 }
@@ -91,8 +91,8 @@ report_saved(const struct ctl_options *options, const char *path, int64_t index,
 
 	text_clean(clean, sizeof(clean), path);
 	if (!options->json) {
-		printf("%s: the state at entry %" PRId64 ", %" PRId64
-		    " acts of the audit, checked\n", clean, index, rows);
+		printf("%s: verified backup at entry %" PRId64 ", %" PRId64
+		    " audit records\n", clean, index, rows);
 		return;
 	}
 	told = json_pack("{s:s, s:I, s:I}", "file", clean, "index",
@@ -140,8 +140,8 @@ act_backup(struct session *session, const struct ctl_options *options)
 	int descriptor, status;
 
 	if (access(path, F_OK) == 0 && !may_overwrite(options)) {
-		fprintf(stderr, "droverctl: %s is there already; "
-		    "--overwrite takes its place\n", path);
+		fprintf(stderr, "droverctl: \"%s\" already exists; use "
+		    "--overwrite to replace it\n", path);
 		return CTL_EXIT_OUTPUT;
 	}
 	if (snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path) >=

@@ -169,7 +169,7 @@ update_receiver(struct copy_receiver *receiver, const char *model,
 	else if (++receiver->missing > MISSING_MAX) {
 		receiver->ended = true;
 		receiver->status = CTL_EXIT_REFUSED;
-		fprintf(stderr, "droverctl: %s: it did not come; see "
+		fprintf(stderr, "droverctl: cannot copy the model to %s; see "
 		    "droverctl plans --ended\n", receiver->name);
 	}
 }

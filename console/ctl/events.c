@@ -61,7 +61,8 @@ print_page(const struct ctl_options *options, const json_t *answer,
 		return 0;
 	}
 	if (!json_is_array(events) || !json_is_integer(next)) {
-		fputs("droverctl: the answer holds no events\n", stderr);
+		fputs("droverctl: the response does not contain an event "
+		    "list\n", stderr);
 		return CTL_EXIT_PROTOCOL;
 	}
 	*count = json_array_size(events);

@@ -30,7 +30,7 @@ await_droverd(struct session *session, const struct ctl_options *options,
 	} while (act_is_gone(status));
 	session->quiet = false;
 	if (status == 0)
-		fputs("droverctl: droverd answers again\n", stderr);
+		fputs("droverctl: reconnected to droverd\n", stderr);
 	return status;
 }
 

@@ -39,8 +39,8 @@ act_report(const struct ctl_options *options)
 	int count = 2;
 
 	if (options->place.connect != NULL || options->json) {
-		fputs("droverctl: report: it is drawn on the machine itself, "
-		    "as text: no -c and no -j\n", stderr);
+		fputs("droverctl: report runs locally and prints text, so -c "
+		    "and -j cannot be used\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
 	/* The value was validated during option parsing. */
@@ -60,7 +60,8 @@ act_report(const struct ctl_options *options)
 	}
 	find_drovergraph(path);
 	execv(path, (char *const *)arguments);
-	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(errno));
+	fprintf(stderr, "droverctl: cannot execute \"%s\": %s\n",
+	    path, strerror(errno));
 	return CTL_EXIT_FAILED;
 }
 
@@ -71,8 +72,8 @@ act_store_flush(const struct ctl_options *options)
 	int error;
 
 	if (options->place.connect != NULL) {
-		fputs("droverctl: store flush: the recorder is asked on the "
-		    "machine itself: no -c\n", stderr);
+		fputs("droverctl: store flush runs locally, so -c cannot be "
+		    "used\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
 	/* The path is filled in even if the segment does not exist. */
@@ -85,7 +86,7 @@ act_store_flush(const struct ctl_options *options)
 		return CTL_EXIT_DONE;
 	fprintf(stderr, "droverctl: store flush: %s: %s\n", path,
 	    error == -ENOENT || error == -ECONNREFUSED ?
-	    "no recorder runs there" : strerror(-error));
+	    "the recorder is not running" : strerror(-error));
 	return error == -ENOENT || error == -ECONNREFUSED ?
 	    CTL_EXIT_UNAVAILABLE : error == -ETIMEDOUT ? CTL_EXIT_TIMEOUT :
 	    error == -EACCES ? CTL_EXIT_PERMISSION : CTL_EXIT_FAILED;

@@ -12,7 +12,8 @@
 static int
 report_write_error(const char *path)
 {
-	fprintf(stderr, "droverctl: %s: %s\n", path, strerror(errno));
+	fprintf(stderr, "droverctl: cannot write \"%s\": %s\n",
+	    path, strerror(errno));
 	return CTL_EXIT_OUTPUT;
 }
 
@@ -73,8 +74,8 @@ act_image(struct session *session, const struct ctl_options *options,
 	if (strcmp(path, "-") != 0)
 		return download_image(session, options, target, path);
 	if (isatty(STDOUT_FILENO)) {
-		fputs("droverctl: image: the standard output is a terminal; "
-		    "name a file\n", stderr);
+		fputs("droverctl: cannot write an image to a terminal; give a "
+		    "file name\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
 	status = act_receive(session, options, target, stdout);

@@ -61,8 +61,9 @@ left_report(struct session *session, const struct ctl_options *options)
 			    "who")), call)))
 				continue;
 			if (!told)
-				fputs("What its users have made is still "
-				    "there.  To end it:\n", stderr);
+				fputs("Credentials created by users of the "
+				    "removed nodes remain valid. To revoke "
+				    "them:\n", stderr);
 			told = true;
 			text_clean(word, sizeof(word), name);
 			fprintf(stderr, "    droverctl %s %s\n",

@@ -65,7 +65,8 @@ handle_page(const struct ctl_options *options, const json_t *answer,
 
 	if (cursor == NULL || !json_is_array(json_object_get(answer,
 	    "lines"))) {
-		fputs("droverctl: the answer holds no log\n", stderr);
+		fputs("droverctl: the response does not contain a log\n",
+		    stderr);
 		return CTL_EXIT_PROTOCOL;
 	}
 	*count = json_array_size(json_object_get(answer, "lines"));
@@ -102,8 +103,8 @@ is_removed(struct session *session, const struct ctl_options *options,
 	if (place->unknown < TRIES_UNKNOWN)
 		return false;
 	text_clean(clean, sizeof(clean), asked);
-	fprintf(stderr, "droverctl: %.*s is no node of the cluster any "
-	    "longer\n", (int)strcspn(clean, "/"), clean);
+	fprintf(stderr, "droverctl: node %.*s is no longer in the cluster\n",
+	    (int)strcspn(clean, "/"), clean);
 	return true;
 }
 

@@ -45,8 +45,9 @@ find_directory(struct offline *offline, const struct ctl_options *options)
 	if ((size_t)length >= size)
 		return offline_complain("the state directory", ENAMETOOLONG);
 	if (stat(directory, &status) != 0) {
-		fprintf(stderr, "droverctl: %s: %s; --state-directory names "
-		    "another\n", directory, strerror(errno));
+		fprintf(stderr, "droverctl: cannot access \"%s\": %s; use "
+		    "--state-directory to select another directory\n",
+		    directory, strerror(errno));
 		return CTL_EXIT_USAGE;
 	}
 	offline->owner = status.st_uid;
@@ -60,9 +61,10 @@ offline_complain_runs(const struct offline *offline, pid_t pid)
 	char process[48] = "";
 
 	if (pid > 0)
-		snprintf(process, sizeof(process), ", process %ld,",
+		snprintf(process, sizeof(process), " (pid %ld)",
 		    (long)pid);
-	fprintf(stderr, "droverctl: a droverd%s runs on %s; end it first\n",
+	fprintf(stderr,
+	    "droverctl: droverd%s is running in \"%s\"; stop it first\n",
 	    process, offline->directory);
 	return CTL_EXIT_UNAVAILABLE;
 }

@@ -54,8 +54,8 @@ options_usage(FILE *stream)
 {
 	size_t i;
 
-	fputs("usage: droverctl [options] verb [argument ...]\n\nverbs, of "
-	    "which the first letters are enough:\n", stream);
+	fputs("usage: droverctl [options] verb [argument ...]\n\n"
+	    "verbs (any unique prefix is accepted):\n", stream);
 	for (i = 0; i < VERBS; i++)
 		print_verb(stream, &verbs[i]);
 	fputs("\noptions:\n", stream);
@@ -63,8 +63,8 @@ options_usage(FILE *stream)
 		usage_option(stream, own_options[i].letter,
 		    own_options[i].name, own_options[i].argument,
 		    own_options[i].help);
-	fputs("\noptions of verbs; droverctl help VERB has those that go "
-	    "with it:\n", stream);
+	fputs("\nverb options (droverctl help VERB shows which ones apply):\n",
+	    stream);
 	for (i = 0; i < VERB_OPTIONS; i++)
 		print_verb_option(stream, (enum verb_option)i);
 }
@@ -108,10 +108,10 @@ options_usage_verb(FILE *stream, const struct verb *verb)
 		if (verb_takes(verb, option))
 			print_verb_option(stream, option);
 	if (verb->pattern[0] != '\0')
-		fprintf(stream, "It sends %s %s.\n", verb->method,
+		fprintf(stream, "API request: %s %s\n", verb->method,
 		    verb->pattern);
 	if (strcmp(verb->role, "NONE") != 0)
-		fprintf(stream, "It needs the role %s, or a higher one.\n",
+		fprintf(stream, "Required role: %s or higher\n",
 		    format_role(verb->role, role));
 }
 
@@ -125,8 +125,9 @@ parse_timeout(struct ctl_options *options, const char *text,
 	if (end == text || *end != '\0' ||
 	    !(seconds >= TIMEOUT_SECONDS_MIN &&
 	    seconds <= TIMEOUT_SECONDS_MAX)) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES, "timeout %.64s: "
-		    "not a number of seconds from 0.1 to 3600", text);
+		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		    "invalid timeout \"%.64s\": expected 0.1 to 3600 seconds",
+		    text);
 		return -EINVAL;
 	}
 	options->timeout = true;
@@ -201,7 +202,7 @@ check_options(const struct ctl_options *options,
 	    options->place.connect == NULL)
 		return 0;
 	snprintf(complaint, VERB_COMPLAINT_BYTES,
-	    "-d asks on this machine, -c on another: give one of them");
+	    "-d (local) and -c (remote) cannot be combined");
 	return -EINVAL;
 }
 

@@ -65,11 +65,11 @@ prompt_reason(struct verb_act *performing)
 
 	if (verb_missing(call) != VERB_OPTION_REASON || !performing->asks)
 		return 0;
-	if (!person_line("Why? (it stays in the audit)", performing->reason,
+	if (!person_line("Reason (recorded in the audit log):",
+	    performing->reason,
 	    sizeof(performing->reason)) || performing->reason[0] == '\0')
 		return report_error(CTL_EXIT_USAGE,
-		    "without a reason nothing was "
-		    "done");
+		    "a reason is required; nothing was done");
 	call->options[VERB_OPTION_REASON] = performing->reason;
 	return 0;
 }
@@ -90,10 +90,10 @@ build_request(struct verb_act *performing)
 	if (id == NULL && performing->id[0] == '\0' &&
 	    verb_new_id(performing->id) != 0)
 		return report_error(CTL_EXIT_FAILED,
-		    "no random bytes for an id");
+		    "cannot generate a random request ID");
 	if (id == NULL && json_object_set_new(performing->request.body,
 	    "request", json_string(performing->id)) != 0)
-		return report_error(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "out of memory");
 	return 0;
 }
 
@@ -120,7 +120,7 @@ send_once(struct verb_act *performing, struct answer *answer,
 	request.body = body;
 	*document = NULL;
 	if (body == NULL)
-		return report_error(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "out of memory");
 	status = session_ask(performing->session, &request, answer);
 	if (status == 0 && strcmp(answer->type, "application/json") == 0)
 		*document = json_loadb(answer->body, answer->length, 0,
@@ -128,7 +128,7 @@ send_once(struct verb_act *performing, struct answer *answer,
 	if (status == 0 && *document == NULL) {
 		status = CTL_EXIT_PROTOCOL;
 		if (!performing->session->quiet)
-			report_error(status, "the answer is no JSON");
+			report_error(status, "the response is not valid JSON");
 	}
 	free(body);
 	return status;
@@ -158,8 +158,8 @@ report_unknown(const struct verb_act *performing, int status)
 	    json_string_value(json_object_get(performing->request.body,
 	    "request"));
 
-	fprintf(stderr, "droverctl: whether it was done is not known; the "
-	    "same again with --request %s does nothing twice\n",
+	fprintf(stderr, "droverctl: the outcome is unknown; to retry safely, "
+	    "repeat the command with --request %s\n",
 	    id == NULL ? "" : id);
 	return status;
 }
@@ -198,7 +198,7 @@ send_with_retry(struct verb_act *performing, struct answer *answer,
 		report_error(status,
 		    performing->session->client.complaint[0] != '\0' ?
 		    performing->session->client.complaint :
-		    "the answer is no JSON");
+		    "the response is not valid JSON");
 	if (lost)
 		return report_unknown(performing, status != 0 ? status :
 		    CTL_EXIT_UNABLE);
@@ -308,7 +308,7 @@ revoke_secret(const struct verb_act *performing, enum verb_id verb,
 
 	revoking.options.call = (struct verb_call){ .verb = &verbs[verb],
 		.arguments = &id, .count = 1, .options[VERB_OPTION_REASON] =
-		"the answer with its secret was lost" };
+		"the response containing the secret was lost" };
 	status = build_request(&revoking);
 	if (status == 0)
 		status = send_with_retry(&revoking, &answer, &answered);
@@ -379,18 +379,17 @@ confirm_by_name(struct verb_act *performing)
 
 	if (call->count != 1 && may_be_several(call->verb))
 		return report_error(CTL_EXIT_REFUSED,
-		    "take one node at a time to "
-		    "overrule that");
-	snprintf(question, sizeof(question), "To %s it all the same, "
-	    "type its name (%.64s):", call->verb->id == VERB_CLUSTER_REMOVE ?
+		    "to override this check, name one node at a time");
+	snprintf(question, sizeof(question),
+	    "To %s it anyway, type its name (%.64s):",
+	    call->verb->id == VERB_CLUSTER_REMOVE ?
 	    "remove" : call->verb->id == VERB_UNLOAD ? "do" :
 	    call->verb->name, call->arguments[0]);
 	if (!person_line(question, performing->typed,
 	    sizeof(performing->typed)) ||
 	    strcmp(performing->typed, call->arguments[0]) != 0)
 		return report_error(CTL_EXIT_REFUSED,
-		    "that is not its name; nothing "
-		    "was done");
+		    "the name does not match; nothing was done");
 	call->options[VERB_OPTION_FORCE] = performing->typed;
 	return build_request(performing);
 }
@@ -413,13 +412,13 @@ confirm_preview(struct verb_act *performing, const json_t *document)
 	else if (refusal_status(number) != CTL_EXIT_DONE)
 		status = refusal_status(number);
 	else if (!person_agrees(performing->options.call.verb->id ==
-	    VERB_CLUSTER_REMOVE ? "Out of the cluster for good? [y/N]" :
-	    "Do it? [y/N]"))
+	    VERB_CLUSTER_REMOVE ? "Remove permanently from the cluster? [y/N]" :
+	    "Proceed? [y/N]"))
 		status = report_error(CTL_EXIT_REFUSED, "nothing was done");
 	/* Apply the action only to the state version that was previewed. */
 	if (status == 0 && json_object_set(performing->request.body,
 	    "version", json_object_get(document, "version")) != 0)
-		status = report_error(CTL_EXIT_FAILED, "no memory");
+		status = report_error(CTL_EXIT_FAILED, "out of memory");
 	return status;
 }
 
@@ -473,7 +472,7 @@ confirm_plan(struct verb_act *performing, json_t *document)
 	if (!shows)
 		return 0;
 	list_plan(stderr, document);
-	return person_agrees("Approve it? [y/N]") ? 0 :
+	return person_agrees("Approve this plan? [y/N]") ? 0 :
 	    report_error(CTL_EXIT_REFUSED, "nothing was done");
 }
 
@@ -498,7 +497,7 @@ fetch_plan(struct verb_act *performing)
 	    answer.length, 0, NULL);
 	if (status == 0)
 		status = document == NULL ? report_error(CTL_EXIT_PROTOCOL,
-		    "the answer is no JSON") :
+		    "the response is not valid JSON") :
 		    confirm_plan(performing, document);
 	json_decref(document);
 	answer_release(&answer);
@@ -531,7 +530,7 @@ perform_each(struct verb_act *performing, char **begun, int *count)
 	performing->whole = all.options[VERB_OPTION_REQUEST];
 	if (performing->whole == NULL && verb_new_id(performing->id) != 0)
 		return report_error(CTL_EXIT_FAILED,
-		    "no random bytes for an id");
+		    "cannot generate a random request ID");
 	if (performing->whole == NULL)
 		performing->whole = performing->id;
 	for (i = 1; i < all.count; i++) {
@@ -569,7 +568,7 @@ perform_copies(struct verb_act *performing)
 	int status, waited = 0, count = 1;
 
 	if (begun == NULL)
-		return report_error(CTL_EXIT_FAILED, "no memory");
+		return report_error(CTL_EXIT_FAILED, "out of memory");
 	begun[0] = call->arguments[0];
 	status = perform_each(performing, begun, &count);
 	call->arguments = begun;

@@ -68,5 +68,5 @@ person_name(void)
 	if (name != NULL && name[0] != '\0')
 		return name;
 	entry = getpwuid(getuid());
-	return entry == NULL ? "nobody known" : entry->pw_name;
+	return entry == NULL ? "an unknown user" : entry->pw_name;
 }

@@ -34,7 +34,7 @@ static json_t *
 format_in_flight(const json_t *target)
 {
 	const json_t *flight = json_object_get(target, "in_flight");
-	char text[48] = "not known";
+	char text[48] = "unknown";
 
 	if (json_is_number(flight))
 		snprintf(text, sizeof(text), "%s%g", json_is_true(
@@ -46,10 +46,10 @@ format_in_flight(const json_t *target)
 static json_t *
 format_ready(const json_t *model)
 {
-	char text[32] = "none: the last copy goes";
+	char text[32] = "none (last replica)";
 
 	if (json_is_true(json_object_get(model, "moves")))
-		snprintf(text, sizeof(text), "none: it is moved first");
+		snprintf(text, sizeof(text), "none (will be moved first)");
 	else if (!json_is_true(json_object_get(model, "last")))
 		snprintf(text, sizeof(text), "%g", get_number(model,
 		    "elsewhere"));
@@ -96,19 +96,20 @@ print_capacity(FILE *stream, const json_t *preview)
 	const json_t *before = json_object_get(slots, "before");
 	const json_t *after = json_object_get(slots, "after");
 
-	fprintf(stream, "nodes in service: %g now, %g then\n",
+	fprintf(stream, "nodes in service: %g now, %g afterwards\n",
 	    get_number(nodes, "before"), get_number(nodes, "after"));
 	if (!json_is_object(before)) {
-		fputs("slots: no backend tells\n", stream);
+		fputs("slots: not reported by any backend\n", stream);
 		return;
 	}
 	fprintf(stream, "slots: %g of %g free now", get_number(before,
 	    "free"), get_number(before, "total"));
 	if (json_is_object(after))
-		fprintf(stream, ", %g of %g then, less what moves\n",
+		fprintf(stream,
+		    ", %g of %g afterwards, before counting moved load\n",
 		    get_number(after, "free"), get_number(after, "total"));
 	else
-		fputs(", none then\n", stream);
+		fputs(", none afterwards\n", stream);
 }
 
 static void
@@ -119,9 +120,10 @@ print_limits(FILE *stream, const json_t *limits)
 	size_t i;
 
 	if (json_array_size(limits) == 0)
-		fputs("limits: none is broken\n", stream);
+		fputs("limits: none violated\n", stream);
 	json_array_foreach(limits, i, limit)
-		fprintf(stream, "limit broken: %s%s%s: have %g, need %g\n",
+		fprintf(stream,
+		    "limit violated: %s%s%s: %g available, %g required\n",
 		    get_text(limit, "limit", name), json_string_length(
 		    json_object_get(limit, "subject")) > 0 ? " of " : "",
 		    get_text(limit, "subject", subject),
@@ -136,8 +138,8 @@ print_plan(FILE *stream, const json_t *plan)
 
 	list_steps_to_be(stream, json_object_get(plan, "steps"));
 	if (json_is_object(slots))
-		fprintf(stream, "\nslots: %g ready now, %g while it acts; %g "
-		    "are needed\n", get_number(slots, "ready"),
+		fprintf(stream, "\nslots: %g ready now, %g while the plan "
+		    "runs; %g required\n", get_number(slots, "ready"),
 		    get_number(slots, "ready") - get_number(slots, "target"),
 		    get_number(slots, "needed"));
 }
@@ -180,9 +182,9 @@ report_would(FILE *stream, const struct ctl_options *options,
 	char line[REFUSAL_BYTES];
 
 	if (refusal_status(number) == CTL_EXIT_DONE)
-		fprintf(stream, "%s would be %s; nothing was done\n",
+		fprintf(stream, "%s would %s; nothing was done\n",
 		    options->call.verb->name, number == 1001 ?
-		    "nothing new" : "done");
+		    "change nothing" : "succeed");
 	else
 		fprintf(stream, "%s would be refused: %s\n",
 		    options->call.verb->name, refusal_line(options, would,

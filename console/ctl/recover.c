@@ -103,7 +103,7 @@ inspect_log(struct recovering *recovering)
 			strcpy(recovering->name, report->servers[i].address);
 	if (recovering->name[0] != '\0')
 		return 0;
-	fprintf(stderr, "droverctl: %s: this node has no part in the log\n",
+	fprintf(stderr, "droverctl: %s: this node is not a Raft member\n",
 	    recovering->directory);
 	return CTL_EXIT_REFUSED;
 }
@@ -142,16 +142,16 @@ print_log(const struct recovering *recovering)
 	printf("%s has the log up to entry %" PRId64 " of term %" PRIu64
 	    "\n", name, last_index(recovering), report->last_term);
 	if (recovering->base < 0)
-		puts("there is no state to count by: other nodes may count "
-		    "entries from a higher number");
+		puts("the state database cannot be read, so other nodes may "
+		    "number the same entries higher");
 	for (i = 0; i < report->count; i++) {
 		text_clean(name, sizeof(name), report->servers[i].address);
 		printf("  %-8s %s\n", log_seat_word(report->servers[i].seat),
 		    name);
 	}
 	if (lacks_key(recovering))
-		puts("it does not have the key of the cluster: no node could "
-		    "join it");
+		puts("this node does not have the cluster's CA key, so no node "
+		    "could join it");
 }
 
 static void
@@ -187,16 +187,17 @@ confirm_recovery(const struct recovering *recovering,
 	    options->call.arguments[0] : NULL;
 	char line[NAME_BYTES];
 
-	fputs("What other voters took and this node never got is lost: of "
-	    "those that are left,\ntake the one with the highest term, then "
-	    "the highest entry.  The others give\nup the log that they have "
-	    "when they meet this one.\n", stderr);
+	fputs("Entries that never reached this node will be lost.  Recover the "
+	    "surviving node\n"
+	    "with the highest term, then the highest entry.  The other nodes "
+	    "will discard\n"
+	    "their logs when they connect to it.\n", stderr);
 	if (typed == NULL && person_is_there() && person_line("To make this "
 	    "node the only voter, type its name:", line, sizeof(line)))
 		typed = line;
 	if (typed != NULL && strcmp(typed, recovering->name) == 0)
 		return true;
-	fputs("droverctl: that is not its name; nothing was done\n", stderr);
+	fputs("droverctl: the name does not match; nothing was done\n", stderr);
 	return false;
 }
 
@@ -232,7 +233,8 @@ begin_epoch(const struct recovering *recovering)
 
 	offline_read(&recovering->offline, EPOCH, text, sizeof(text));
 	if (getrandom(&draw, sizeof(draw), 0) != sizeof(draw))
-		return offline_complain("a number by chance", errno);
+		return offline_complain("cannot generate a random number",
+		    errno);
 	before = strtoull(text, &more, 16);
 	snprintf(recoveries, sizeof(recoveries), "%s", more);
 	epoch = (uint64_t)clock_ms(CLOCK_REALTIME) << 20 | (draw & 0xfffff);
@@ -279,8 +281,8 @@ report_missing_yes(const struct recovering *recovering)
 	char name[NAME_BYTES];
 
 	text_clean(name, sizeof(name), recovering->name);
-	fprintf(stderr, "droverctl: nothing was done; with --yes too %s "
-	    "becomes the only voter\n", name);
+	fprintf(stderr, "droverctl: nothing was done; add --yes to make %s the "
+	    "only voter\n", name);
 }
 
 static int
@@ -307,7 +309,7 @@ run_recovery(struct recovering *recovering, const struct ctl_options *options)
 	if (options->json)
 		print_log_json(recovering, recovers && status == 0);
 	else if (recovers && status == 0)
-		printf("%s is the only voter now; start its droverd\n",
+		printf("%s is now the only voter; start droverd on it\n",
 		    recovering->name);
 	return status;
 }

@@ -13,22 +13,23 @@ static const struct {
 	int		 number;
 	const char	*advice;
 } advices[] = {
-	{ NUMBER_NOT_TYPED, "--force takes the name of one node, typed out" },
-	{ NUMBER_DRAINED_BY_ANOTHER, "--replace takes it over" },
-	{ NUMBER_STALE_FACTS, "look at it again with -p" },
-	{ NUMBER_NOT_DRAINING, "droverctl nodes shows what is drained" },
-	{ NUMBER_REQUEST_ID_TAKEN, "leave --request out, or give another" },
+	{ NUMBER_NOT_TYPED, "--force requires the exact name of one node" },
+	{ NUMBER_DRAINED_BY_ANOTHER, "use --replace to take over the drain" },
+	{ NUMBER_STALE_FACTS, "preview it again with -p" },
+	{ NUMBER_NOT_DRAINING,
+	    "droverctl nodes shows which nodes are drained" },
+	{ NUMBER_REQUEST_ID_TAKEN, "omit --request or use a different ID" },
 	{ NUMBER_NOT_PENDING,
-	    "only config reload --confirm-within waits for one" },
-	{ NUMBER_PENDING, "droverctl config confirm keeps it, config "
-	    "rollback undoes it" },
-	{ NUMBER_NO_CLUSTER, "droverctl cluster init NAME does that" },
-	{ NUMBER_IN_SERVICE, "--force takes its name, typed out" },
+	    "only config reload --confirm-within needs confirmation" },
+	{ NUMBER_PENDING, "use droverctl config confirm to keep it, or config "
+	    "rollback to undo it" },
+	{ NUMBER_NO_CLUSTER, "create one with droverctl cluster init NAME" },
+	{ NUMBER_IN_SERVICE, "use --force with its name to override" },
 	{ NUMBER_NO_INVITATION, "droverctl cluster tokens lists them" },
-	{ NUMBER_NO_REASON, "-r gives it" },
+	{ NUMBER_NO_REASON, "give a reason with -r" },
 	{ NUMBER_NO_NODE, "droverctl nodes lists them" },
-	{ NUMBER_NO_BACKEND, "droverctl backends lists them; its node stands "
-	    "before it: n1/ollama" },
+	{ NUMBER_NO_BACKEND, "droverctl backends lists them; include the node, "
+	    "as in n1/ollama" },
 	{ NUMBER_NO_HOLD, "droverctl holds lists them" },
 	{ NUMBER_NO_NOTE, "droverctl notes lists them" },
 	{ NUMBER_NO_FAULT, "droverctl faults lists them" },
@@ -36,7 +37,8 @@ static const struct {
 	{ NUMBER_NO_TOKEN, "droverctl accounts lists them" },
 	{ NUMBER_NO_KEY, "droverctl keys lists them" },
 	{ NUMBER_NO_SETTING, "droverctl settings lists them" },
-	{ NUMBER_UNCONFIRMED, "droverctl audit shows whether it came" },
+	{ NUMBER_UNCONFIRMED,
+	    "check droverctl audit to see whether it was applied" },
 	{ NUMBER_STATE_DAMAGED, "see drover-backup(7)" },
 	{ NUMBER_NO_ROOM, "see drover-disk-full(7)" },
 };
@@ -82,12 +84,12 @@ advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 	if (options->place.connect == NULL)
 		return;
 	if (options->place.token_file != NULL)
-		snprintf(advice, PART_BYTES, "it came from %.100s; an admin "
-		    "makes another with droverctl account token",
-		    options->place.token_file);
+		snprintf(advice, PART_BYTES, "the token was read from %.100s; "
+		    "an admin can create a new one with droverctl account "
+		    "token", options->place.token_file);
 	else
 		snprintf(advice, PART_BYTES,
-		    "give the file of a token with --token-file");
+		    "give a token file with --token-file");
 }
 
 static void
@@ -111,16 +113,16 @@ choose_advice(const struct ctl_options *options, int number,
 	    first_argument(options));
 	if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
 	    verb->id == VERB_UNLOAD))
-		snprintf(advice, PART_BYTES, "--force %s overrules it",
+		snprintf(advice, PART_BYTES, "use --force %s to override",
 		    clean);
 	else if (number == NUMBER_LAST_COPY)
-		snprintf(advice, PART_BYTES, "drain one at a time; --force "
-		    "with its name overrules it");
+		snprintf(advice, PART_BYTES,
+		    "to override, drain one node at a time with --force NAME");
 	else if (number == NUMBER_ROLE && strcmp(role, "none") != 0)
-		snprintf(advice, PART_BYTES, "%s needs %s", verb->name,
-		    role);
+		snprintf(advice, PART_BYTES, "%s requires the role %s",
+		    verb->name, role);
 	else if (number == NUMBER_NOT_LEADER && name != NULL)
-		snprintf(advice, PART_BYTES, "%s leads", clean);
+		snprintf(advice, PART_BYTES, "the leader is %s", clean);
 	else if (number == NUMBER_NO_CREDENTIALS ||
 	    number == NUMBER_BAD_CREDENTIALS || number == NUMBER_EXPIRED)
 		advise_token(options, advice);
@@ -137,8 +139,8 @@ advise_plan(char detail[PART_BYTES], char advice[PART_BYTES])
 	if (sscanf(detail, "plan %lld", &id) != 1)
 		return;
 	snprintf(detail, PART_BYTES, "plan %lld", id);
-	snprintf(advice, PART_BYTES, "droverctl rollback %lld ends it, "
-	    "reject %lld where it has not begun", id, id);
+	snprintf(advice, PART_BYTES, "stop it with droverctl rollback %lld, or "
+	    "reject %lld if it has not started", id, id);
 }
 
 const char *

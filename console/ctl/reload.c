@@ -28,8 +28,8 @@ print_confirm_by(FILE *stream, json_int_t confirm_by_ns)
 
 	localtime_r(&at, &when);
 	strftime(text, sizeof(text), "%H:%M:%S", &when);
-	fprintf(stream, "in force until %s, and then taken back, unless it "
-	    "is confirmed: droverctl config confirm\n", text);
+	fprintf(stream, "the change will be rolled back at %s unless you run "
+	    "droverctl config confirm\n", text);
 }
 
 void
@@ -49,14 +49,14 @@ report_reload(FILE *stream, const json_t *answer)
 		    get_text(change, "old", old), get_text(change, "new", new),
 		    idle_parameter(path) ? "  (" IDLE_WORDS ")" :
 		    json_is_true(json_object_get(change, "live")) ? "" :
-		    "  (when droverd is started again)");
+		    "  (requires a restart of droverd)");
 	}
 	if (json_array_size(changes) == 0)
-		fputs("the file says what is in force\n", stream);
+		fputs("the file matches the active configuration\n", stream);
 	else if (number == 1003)
-		fputs("nothing was changed yet\n", stream);
+		fputs("no changes have been applied yet\n", stream);
 	else
-		fputs("in force\n", stream);
+		fputs("changes applied\n", stream);
 	if (json_is_integer(confirm_by) && number == 1002)
 		print_confirm_by(stream, json_integer_value(confirm_by));
 }

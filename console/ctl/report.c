@@ -99,21 +99,24 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 		enum verb_id	 verb;
 		const char	*before, *after;
 	} words[] = {
-		{ VERB_RELEASE, "hold ", " has ended" },
-		{ VERB_ACKNOWLEDGE, "fault ", " is acknowledged" },
+		{ VERB_RELEASE, "hold ", " released" },
+		{ VERB_ACKNOWLEDGE, "fault ", " acknowledged" },
 		{ VERB_FAULT_WRONG, "fault ",
-		    " has raised a bar; see droverctl fault bars" },
-		{ VERB_FAULT_RIGHT, "the bar of fault ", " is gone" },
-		{ VERB_UNNOTE, "note ", " is gone" },
+		    " has raised a detection threshold; see droverctl fault "
+		    "bars" },
+		{ VERB_FAULT_RIGHT, "the threshold raised for fault ",
+		    " was removed" },
+		{ VERB_UNNOTE, "note ", " removed" },
 		{ VERB_CONFIG_UNSET, "",
-		    " is what the file of each node says" },
-		{ VERB_ACCOUNT_REMOVE, "account ", " and its tokens are gone" },
-		{ VERB_CLUSTER_INIT, "cluster ", " has begun" },
-		{ VERB_CLUSTER_REVOKE, "invitation ", " is worth nothing now" },
-		{ VERB_KEY_PUT, "key ", " is changed" },
-		{ VERB_MODEL_UNWANT, "the copies of ", " stay as they are" },
-		{ VERB_KEY_REVOKE, "key ", " is worth nothing now" },
-		{ VERB_ACCOUNT_REVOKE, "token ", " is worth nothing now" },
+		    " now comes from each node's configuration file" },
+		{ VERB_ACCOUNT_REMOVE, "account ", " and its tokens removed" },
+		{ VERB_CLUSTER_INIT, "cluster ", " created" },
+		{ VERB_CLUSTER_REVOKE, "invitation ", " revoked" },
+		{ VERB_KEY_PUT, "key ", " updated" },
+		{ VERB_MODEL_UNWANT, "the replicas of ",
+		    " are no longer managed and stay in place" },
+		{ VERB_KEY_REVOKE, "key ", " revoked" },
+		{ VERB_ACCOUNT_REVOKE, "token ", " revoked" },
 	};
 	size_t i;
 
@@ -138,8 +141,9 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 	join_arguments(options, all);
 	switch (options->call.verb->id) {
 	case VERB_DRAIN:
-		fprintf(stream, several ? "nodes %s drain, zone by zone" :
-		    "node %s drains", all);
+		fprintf(stream, several ?
+		    "nodes %s are draining, one zone at a time" :
+		    "node %s is draining", all);
 		break;
 	case VERB_UNDRAIN:
 		fprintf(stream, several ? "nodes %s are back in service" :
@@ -164,7 +168,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 			    " copies %s to %s", index, first, second);
 		break;
 	case VERB_MODEL_WANT:
-		fprintf(stream, "copies of %s that are wanted: %s", first,
+		fprintf(stream, "desired replicas of %s: %s", first,
 		    second);
 		break;
 	case VERB_NOTE:
@@ -179,19 +183,19 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		print_account(stream, options);
 		break;
 	case VERB_CLUSTER_REKEY:
-		fputs("another authority signs for the nodes", stream);
+		fputs("node certificates are now signed by a new authority",
+		    stream);
 		break;
 	case VERB_CLUSTER_REMOVE:
-		fprintf(stream, several ? "nodes %s are no part of the "
-		    "cluster any more" : "node %s is no part of the cluster "
-		    "any more", all);
+		fprintf(stream, several ? "nodes %s removed from the cluster" :
+		    "node %s removed from the cluster", all);
 		break;
 	case VERB_CLUSTER_SEAT:
 		fprintf(stream, "node %s %s", first,
-		    strcmp(second, "plain") == 0 ? "has no part in the log" :
-		    strcmp(second, "member") == 0 ? "may have a part in the "
-		    "log, and no node that was not named for it gets one" :
-		    "may have a part in the log");
+		    strcmp(second, "plain") == 0 ? "will not be a Raft member" :
+		    strcmp(second, "member") == 0 ? "may be a Raft member; "
+		    "only nodes marked as members are now eligible" :
+		    "may be a Raft member");
 		break;
 	default:
 		print_simple_action(stream, options->call.verb, first);
@@ -214,15 +218,15 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		fprintf(stream, " once %s is ready on another node", model);
 	print_reason(stream, body);
 	if (json_integer_value(json_object_get(reply, "number")) == 1001)
-		fputs(", as it was already", stream);
+		fputs(", unchanged", stream);
 	/* The backend's state is only as recent as its last probe. */
 	if (index == 0 && options->call.verb->id == VERB_START)
-		fputs("; if it has just ended, start it once droverctl "
-		    "backends shows it down", stream);
+		fputs("; if it has just exited, retry when droverctl backends "
+		    "shows it as down", stream);
 	if (index > 0)
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
 		    json_is_true(json_object_get(answer, "repeated")) ?
-		    ", repeated: it was done then" : "");
+		    ", already applied by an earlier request" : "");
 	fputc('\n', stream);
 }
 
@@ -237,19 +241,21 @@ report_token(const struct ctl_options *options, const json_t *answer)
 	get_argument(options, 0, name);
 	text_clean(clean, sizeof(clean), id == NULL ? "" : id);
 	if (token == NULL) {
-		fprintf(stderr, "droverctl: token %s of account %s was made "
-		    "by the first request of this id, and shown then; when "
-		    "it is lost, droverctl account revoke %s and make "
-		    "another\n", clean, name, clean);
+		fprintf(stderr, "droverctl: token %s of account %s was created "
+		    "by an earlier request with this ID and cannot be shown "
+		    "again; if it is lost, run droverctl account revoke %s and "
+		    "create another\n", clean, name, clean);
 		return;
 	}
 	text_clean(secret, sizeof(secret), token);
 	printf("%s\n", secret);
 	fflush(stdout);
-	fprintf(stderr, "This is token %s of account %s; it is not shown "
-	    "again.  Keep it in a file\nof mode 0600 and use it with "
-	    "droverctl -c HOST --token-file FILE;\ndroverctl account revoke "
-	    "%s makes it worthless.\n", clean, name, clean);
+	fprintf(stderr, "This is token %s of account %s.  It will not be shown "
+	    "again.\n"
+	    "Store it in a file with mode 0600 and use droverctl -c HOST "
+	    "--token-file FILE.\n"
+	    "To revoke it, run droverctl account revoke %s\n",
+	    clean, name, clean);
 }
 
 bool
@@ -262,16 +268,18 @@ report_key(const struct ctl_options *options, const json_t *answer)
 	get_argument(options, 0, name);
 	if (token == NULL && json_is_true(json_object_get(answer,
 	    "repeated")))
-		fprintf(stderr, "droverctl: a key that the first request of "
-		    "this id made was shown then; when it is lost, droverctl "
-		    "key revoke %s and make another\n", name);
+		fprintf(stderr, "droverctl: a key created by an earlier "
+		    "request with this ID cannot be shown again; if it is "
+		    "lost, run droverctl key revoke %s and create another\n",
+		    name);
 	if (token == NULL)
 		return false;
 	text_clean(secret, sizeof(secret), token);
 	printf("%s\n", secret);
 	fflush(stdout);
-	fprintf(stderr, "This is key %s; it is not shown again.  Clients send "
-	    "it as their API key,\ncurl as -H 'Authorization: Bearer KEY'; "
-	    "droverctl key revoke %s makes it\nworthless.\n", name, name);
+	fprintf(stderr, "This is key %s.  It will not be shown again.\n"
+	    "Clients send it as their API key: curl -H 'Authorization: Bearer "
+	    "KEY'\n"
+	    "To revoke it, run droverctl key revoke %s\n", name, name);
 	return true;
 }

@@ -16,18 +16,18 @@ report_invitation(const json_t *answer)
 
 	list_word(answer, "id", id);
 	if (token == NULL) {
-		fprintf(stderr, "droverctl: invitation %s was made by the "
-		    "first request of this id, and shown then; when it is "
-		    "lost, droverctl cluster revoke %s and make another\n",
-		    id, id);
+		fprintf(stderr, "droverctl: invitation %s was created by an "
+		    "earlier request with this ID and cannot be shown again; "
+		    "if it is lost, run droverctl cluster revoke %s and create "
+		    "another\n", id, id);
 		return;
 	}
 	text_clean(clean, sizeof(clean), token);
 	printf("droverd join %s\n", clean);
 	fflush(stdout);
-	fprintf(stderr, "Run this on the node that is to join; it is not "
-	    "shown again.\ndroverctl cluster revoke %s makes it "
-	    "worthless.\n", id);
+	fprintf(stderr, "Run this command on the new node.  It will not be "
+	    "shown again.\n"
+	    "To revoke the invitation, run droverctl cluster revoke %s\n", id);
 }
 
 void
@@ -36,10 +36,11 @@ report_cluster(const json_t *answer)
 	char text[LIST_WORD_BYTES];
 
 	if (list_word(answer, "address", text)[0] != '\0')
-		fprintf(stderr, "It is reached at %s.  To add a node: "
-		    "droverctl cluster token\n", text);
+		fprintf(stderr, "The cluster address is %s.  To add a node, "
+		    "run droverctl cluster token\n", text);
 	else
-		fprintf(stderr, "droverctl: nobody can reach it yet: %s\n",
+		fprintf(stderr,
+		    "droverctl: the cluster is not reachable yet: %s\n",
 		    list_word(answer, "problem", text));
 }
 
@@ -48,5 +49,6 @@ report_leader(FILE *stream, const json_t *answer)
 {
 	char text[LIST_WORD_BYTES];
 
-	fprintf(stream, "%s leads\n", list_word(answer, "leader", text));
+	fprintf(stream, "%s is the leader\n",
+	    list_word(answer, "leader", text));
 }

@@ -29,15 +29,16 @@ confirm_restore(const struct restoring *restoring,
 	if (options->call.options[VERB_OPTION_YES] != NULL)
 		return true;
 	if (!person_is_there()) {
-		fputs("droverctl: restore: without a terminal it needs "
-		    "--yes\n", stderr);
+		fputs("droverctl: restore requires --yes when not run on a "
+		    "terminal\n", stderr);
 		return false;
 	}
-	fprintf(stderr, "%s takes the place of the state in %s.\nWhat was "
-	    "done since that backup is no longer so; the state and the log\n"
-	    "that are there now are kept under other names.\n",
+	fprintf(stderr, "%s will replace the state in %s.\n"
+	    "All changes made since that backup will be undone.  The current "
+	    "state and\n"
+	    "log will be kept under different names.\n",
 	    restoring->from, restoring->offline.directory);
-	return person_agrees("Do it? [y/N]");
+	return person_agrees("Proceed? [y/N]");
 }
 
 /*
@@ -83,13 +84,13 @@ install_state(struct restoring *restoring, struct state_report *report)
 	if (error == -EBUSY)
 		return offline_complain_runs(&restoring->offline, 0);
 	if (error == -EUCLEAN) {
-		fprintf(stderr, "droverctl: %s is no sound backup: %s\n",
+		fprintf(stderr, "droverctl: %s is not a valid backup: %s\n",
 		    restoring->from, report->why[0] != '\0' ? report->why :
-		    "not a state of drover");
+		    "not a drover state database");
 		return CTL_EXIT_WRONG;
 	}
-	fprintf(stderr, "droverctl: %s into %s: %s\n", restoring->from,
-	    restoring->offline.directory, strerror(-error));
+	fprintf(stderr, "droverctl: cannot restore %s into %s: %s\n",
+	    restoring->from, restoring->offline.directory, strerror(-error));
 	return CTL_EXIT_OUTPUT;
 }
 
@@ -125,13 +126,13 @@ static void
 print_result(const struct restoring *restoring,
     const struct state_report *report)
 {
-	printf("%s is restored from %s\n", restoring->path,
+	printf("restored %s from %s\n", restoring->path,
 	    restoring->from);
 	if (report->aside[0] != '\0')
-		printf("the state that was there is kept as %s\n",
+		printf("the previous state is kept as %s\n",
 		    report->aside);
 	if (restoring->aside[0] != '\0')
-		printf("the log that was there is kept as %s\n",
+		printf("the previous log is kept as %s\n",
 		    restoring->aside);
 }
 

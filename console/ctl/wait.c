@@ -186,12 +186,12 @@ update_node(const struct waiting *waiting, struct watched *watched,
 	if (strcmp(drain, "drained") == 0)
 		finish_node(watched, CTL_EXIT_DONE, NULL);
 	else if (strcmp(drain, "late") == 0) {
-		finish_node(watched, CTL_EXIT_REFUSED, "requests were in "
-		    "flight at the deadline; they go on");
+		finish_node(watched, CTL_EXIT_REFUSED, "requests were still in "
+		    "flight at the deadline and continue to run");
 		list_running_requests(waiting, watched->name);
 	} else if (strcmp(drain, "in service") == 0)
-		finish_node(watched, CTL_EXIT_REFUSED, "it was put back into "
-		    "service meanwhile");
+		finish_node(watched, CTL_EXIT_REFUSED,
+		    "the node was returned to service while waiting");
 }
 
 /* Strip a prefix such as "node/", which events and the audit log use. */
@@ -257,9 +257,9 @@ static void
 report_connection(struct waiting *waiting, bool gone)
 {
 	if (gone != waiting->gone)
-		fputs(gone ? "droverctl: the drain goes on; waiting for "
-		    "droverd\n" : "droverctl: droverd answers again\n",
-		    stderr);
+		fputs(gone ?
+		    "droverctl: the drain continues; waiting for droverd\n" :
+		    "droverctl: reconnected to droverd\n", stderr);
 	waiting->gone = gone;
 	waiting->session->quiet = gone;
 }
@@ -323,7 +323,7 @@ wait_for_drains(struct waiting *waiting, int64_t end_ms)
 			break;
 		nanosleep(&pause, NULL);
 	}
-	fputs("droverctl: it drains on; nobody waits for it any more\n",
+	fputs("droverctl: timed out waiting; the drain continues\n",
 	    stderr);
 	return CTL_EXIT_TIMEOUT;
 }
@@ -341,7 +341,7 @@ perform_wait(struct session *session, const struct ctl_options *options)
 	waiting.watched = calloc((size_t)waiting.count,
 	    sizeof(*waiting.watched));
 	if (waiting.watched == NULL) {
-		fputs("droverctl: no memory\n", stderr);
+		fputs("droverctl: out of memory\n", stderr);
 		return CTL_EXIT_FAILED;
 	}
 	for (i = 0; i < waiting.count; i++)

@@ -60,7 +60,7 @@ ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
     fail "no faults: $(cat "$work/faults.err")"
 ! grep -q 'nothing is wrong' "$work/faults.out" ||
     fail "nothing is wrong, it says, while nobody leads"
-grep -q 'no leader is heard, and what came since' "$work/faults.err" ||
+grep -q 'no contact with a leader, so recent changes' "$work/faults.err" ||
     fail "no doubt in: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||
     fail "no report: $(cat "$work/report.out")"

@@ -59,8 +59,8 @@ done
 # Another leader, by choice and by force: no request fails.
 # A transfer is abandoned if n2 stalls for one election timeout.  With a longer
 # timeout, cluster-audit.sh checks that the first attempt succeeds.
-await 30 "n2 leads" output_has '^n2 leads$' ctl n3 cluster transfer n2
-ctl n3 cluster transfer n2 | finds -x 'n2 leads' || fail "n2 leads already"
+await 30 "n2 leads" output_has '^n2 is the leader$' ctl n3 cluster transfer n2
+ctl n3 cluster transfer n2 | finds -x 'n2 is the leader' || fail "n2 leads already"
 await 10 "n3 knows" has n3 cluster/status \
     'any(.members[]; .name == "n2" and .role == "leader")'
 kill_node n2

@@ -43,15 +43,15 @@ complains 'no such node: n2'
 ends 0 "$ctl" drain -p n1
 has '^n1 *up *in service *0$'
 has '^no model moves$'
-has '^nodes in service: 1 now, 0 then$'
-has 'drain would be done; nothing was done'
+has '^nodes in service: 1 now, 0 afterwards$'
+has 'drain would succeed; nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
     fail "a preview drained it"
 
 # Drained, and who, when and why stands everywhere, over a crash too.
 ends 0 "$ctl" drain n1 -r "new fans" -w
-has "^node n1 drains: 'new fans' (entry [0-9]*)$"
+has "^node n1 is draining: 'new fans' (entry [0-9]*)$"
 grep -q 'n1: drained, 0 in flight' "$work/err" ||
     fail "the wait tells nothing: $(cat "$work/err")"
 me=$(id -un)
@@ -79,11 +79,11 @@ waits() {
 }
 waits
 crash
-await 10 "it says so" grep -q 'the drain goes on; waiting' "$work/waits.log"
+await 10 "it says so" grep -q 'drain continues; waiting' "$work/waits.log"
 sample_each 200ms
 launch
 wait "$waits" || fail "it waited in vain: $(cat "$work/waits.log")"
-grep -q 'answers again' "$work/waits.log" || fail "it does not say so"
+grep -q 'reconnected' "$work/waits.log" || fail "it does not say so"
 grep -q '^n1: drained, 0 in flight' "$work/waits.log" || fail "not drained"
 sample_each 1m
 ends 0 "$ctl" config reload
@@ -93,11 +93,11 @@ ends 0 "$ctl" undrain n1
 status=0
 wait "$waits" || status=$?
 [ "$status" = 3 ] || fail "put back into service: status $status"
-grep -q 'put back into service meanwhile' "$work/waits.log" ||
+grep -q 'returned to service while waiting' "$work/waits.log" ||
     fail "it does not say so: $(cat "$work/waits.log")"
 ends 0 "$ctl" drain n1 -r "new fans"
 ends 75 "$ctl" -t 3 drain n1 -r "new fans" -w
-grep -q 'it drains on' "$work/err" || fail "nobody says that it drains on"
+grep -q 'timed out waiting' "$work/err" || fail "nobody says that it drains on"
 sample_each 200ms
 ends 0 "$ctl" config reload
 
@@ -105,7 +105,7 @@ ends 0 "$ctl" config reload
 ends 0 "$ctl" undrain n1 -r "fans are in" --request twice
 has 'back in service'
 ends 0 "$ctl" undrain n1 -r "fans are in" --request twice
-has 'repeated: it was done then'
+has 'already applied by an earlier request'
 [ "$("$ctl" audit --object node/n1 | grep -c "fans are in")" = 1 ] ||
     fail "it stands in the audit twice"
 
@@ -139,7 +139,7 @@ pid=$(core)
 kill -STOP "$pid"
 ends 75 "$ctl" -t 1 note n1 "nobody answered"
 grep -q 'no whole answer within 1 s' "$work/err" || fail "$(cat "$work/err")"
-id=$(sed -n 's/.*--request \([0-9a-f]*\) does nothing twice.*/\1/p' \
+id=$(sed -n 's/.*--request \([0-9a-f]*\)$/\1/p' \
     "$work/err")
 [ -n "$id" ] || fail "lost without an id: $(cat "$work/err")"
 kill -CONT "$pid"
@@ -179,7 +179,7 @@ has '^interval: 300ms  #'
 has '^gpu_timeout: '
 ! grep -q probe "$work/out" || fail "more than the section"
 ends 4 "$ctl" config get collect.nothing
-complains 'no such parameter'
+complains 'unknown parameter'
 ends 0 "$ctl" api post notes '{"object":"n1","text":"as it is"}'
 jq -e '.reply.number == 1000' "$work/out" >/dev/null || fail "no answer"
 ends 4 bash -c 'echo "{" | "$0" api POST notes -' "$ctl"
@@ -225,7 +225,7 @@ jq -es 'map(.id) | . == (sort | reverse)' "$work/out" >/dev/null ||
 
 # A backup, checked; never over a file.
 ends 0 "$ctl" backup "$work/backup"
-has 'checked'
+has 'verified backup'
 [ "$(stat -c %a "$work/backup")" = 600 ] || fail "others can read a backup"
 ends 74 "$ctl" backup "$work/backup"
 complains '--overwrite'
@@ -254,11 +254,11 @@ runs_without() {
 	droverd=$last
 	await 15 "it cannot act" refuses_acts "$1"
 	ends 69 put_back
-	complains "process $droverd, runs on $work/state; end it first"
+	complains "(pid $droverd) is running in \"$work/state\"; stop it"
 	stop
 }
 ends 69 put_back
-complains 'end it first'
+complains 'stop it first'
 # The core first: droverd would kill one that is slow to end, and then the WAL
 # of the database covers what is poked into it.
 pid=$(core)
@@ -282,10 +282,10 @@ runs_without '5007 STATE_DAMAGED'
 # Not from what is none, and then it is.
 ends 64 "$ctl" restore "$work/backup" --state-directory "$work/nothing" -y
 ends 3 "$ctl" restore "$work/backup" --state-directory "$work/state"
-complains 'needs --yes'
+complains 'requires --yes'
 head -c 8000 "$work/backup" >"$work/torn"
 ends 4 "$ctl" restore "$work/torn" --state-directory "$work/state" -y
-complains 'no sound backup'
+complains 'not a valid backup'
 if have_root; then
 	# For the user that droverd runs as.
 	mkdir -m 0700 "$work/other"
@@ -296,7 +296,7 @@ if have_root; then
 	    fail "not the owner's: $(ls -l "$work/other")"
 fi
 ends 0 "$ctl" restore "$work/backup" --state-directory "$work/state" -y
-has 'state.db is restored'
+has '^restored .*state.db from'
 [ "$(stat -c %a "$work/state/state.restored")" = 600 ] || fail "not private"
 launch
 ends 0 "$ctl" notes
@@ -326,19 +326,19 @@ screen() {
 tmux -f /dev/null new-session -d -x 100 -y 30 \
     "env DROVER_RUNTIME_DIRECTORY=$run PS1='% ' bash --norc"
 tmux send-keys "$ctl drain n1" Enter
-await 10 "why" screen 'Why?'
+await 10 "why" screen 'Reason (recorded'
 tmux send-keys "new memory" Enter
-await 10 "a preview" screen 'nodes in service: 1 now, 0 then'
-await 10 "a question" screen 'Do it?'
+await 10 "a preview" screen 'nodes in service: 1 now, 0 afterwards'
+await 10 "a question" screen 'Proceed?'
 tmux send-keys n Enter
 await 10 "a no" screen 'nothing was done'
 ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
     fail "it drained after a no"
 tmux send-keys "$ctl drain n1 -r 'new memory'" Enter
-await 10 "a question" screen 'Do it? .y/N. *$'
+await 10 "a question" screen 'Proceed? .y/N. *$'
 tmux send-keys y Enter
-await 10 "it drains" screen "node n1 drains: 'new memory'"
+await 10 "it drains" screen "node n1 is draining: 'new memory'"
 
 kill -TERM "$droverd"
 await 10 "it ends" gone "$droverd"

@@ -56,7 +56,7 @@ pid() {
 }
 
 said 0 start n1/one -r "is it there"
-shows 'as it was already'
+shows ', unchanged'
 said 0 restart n1/one -p
 shows 'backend.restart'
 before=$(pid)
@@ -78,12 +78,12 @@ loaded() {
 await 10 "it is in memory" loaded loaded
 # Nobody else serves it.
 said 3 unload n1/one tiny:latest -r "make room"
-shows '3001.*--force n1/one overrules it'
+shows '3001.*--force n1/one to override'
 said 0 unload n1/one tiny -r "make room" --force n1/one
 await 60 "it is unloaded" ended model.unload
 await 10 "it is on disk alone" loaded stored
 said 0 unload n1/one tiny:latest -r "make room"
-shows 'as it was already'
+shows ', unchanged'
 
 said 4 load n1/one nothing:latest -r "a demo"
 shows '4033.*nothing:latest'

@@ -70,7 +70,7 @@ complains 'no whole answer within 0.2 s'
 kill -KILL "$core"
 await 20 "a word about it" grep -q 'waiting for droverd' "$work/follow.log"
 await 20 "the next core" output_has '^n1 ' "$ctl" nodes
-await 20 "the next core's events" grep -q 'answers again' "$work/follow.log"
+await 20 "the next core's events" grep -q 'reconnected' "$work/follow.log"
 started_twice() {
 	[ "$(grep -c core.start "$work/follow.log")" -ge 2 ]
 }

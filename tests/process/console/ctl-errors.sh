@@ -17,7 +17,7 @@ complains 'nodes takes no argument'
 ends 64 "$ctl" -f nodes
 complains '-f does not go with nodes'
 ends 64 "$ctl" -t 0 nodes
-complains 'timeout 0: not a number of seconds from 0.1'
+complains 'invalid timeout "0": expected 0.1'
 ends 64 "$ctl" -s x events
 complains '-s "x" is not a whole number'
 ends 64 "$ctl" --jason nodes
@@ -103,10 +103,10 @@ ends 76 "$ctl" nodes
 complains 'cut off'
 answer api/v1/nodes 200 '{"nodes":'
 ends 76 "$ctl" nodes
-complains 'no JSON'
+complains 'not valid JSON'
 answer api/v1/nodes 404 ''
 ends 4 "$ctl" nodes
-complains 'HTTP status 404 without a numbered reply'
+complains 'HTTP status 404 without a reply code'
 printf 'HTTP/1.1 302 Found\r\nLocation: http://localhost/x\r\n%s\r\n\r\n' \
     'Content-Length: 0' | raw api/v1/nodes
 ends 76 "$ctl" nodes
@@ -133,9 +133,9 @@ ends 76 "$ctl" node '../a b%'
 grep -qx 'GET /api/v1/nodes/..%2Fa%20b%25' "$work/server.log" ||
     fail "not encoded: $(cat "$work/server.log")"
 ends 64 "$ctl" api GET 'a HTTP/1.1'
-complains 'path holds no blanks'
+complains 'invalid path'
 ends 64 "$ctl" api 'GET /' a
-complains 'a method is a word'
+complains 'invalid method'
 
 # An image comes whole or not at all.
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab' | raw api/v1/image

@@ -41,7 +41,7 @@ page b 4 4
 page b 0 2 1
 page b 2 2
 start_server
-await 10 "what is new" grep -q 'answers again' "$work/follow.log"
+await 10 "what is new" grep -q 'reconnected' "$work/follow.log"
 await 10 "the new segment from its start" grep -q 'since=2' "$work/server.log"
 kill "$following"
 wait "$following" 2>/dev/null || true

@@ -143,5 +143,5 @@ following=$last
 await 10 "the log of n2" grep -q ' core\[' "$work/removed.log"
 ctl n1 cluster remove n2 --force n2 >/dev/null || fail "n2 stays"
 await 60 "an end" gone "$following"
-tail -n 1 "$work/removed.log" | grep -q 'n2 is no node of the cluster any' ||
+tail -n 1 "$work/removed.log" | grep -q 'n2 is no longer in the cluster' ||
     fail "no word about the end"

@@ -24,7 +24,7 @@ printf 'node:\n  name: n1\nbackend:\n  discover: false\n' >"$work/drover.conf"
 launch
 ends 0 "$ctl" note n1 "before"
 ends 69 recover
-complains 'end it first'
+complains 'stop it first'
 kill -TERM "$droverd"
 await 10 "it ends" gone "$droverd"
 
@@ -40,16 +40,16 @@ jq -e '.node == "n1" and .recovered == false and
 # Only with the name, typed out, and --yes.
 ends 0 "$ctl" cluster recover n1 --state-directory "$work/state"
 has '^n1 has the log up to entry'
-complains 'nothing was done; with --yes too n1 becomes the only voter'
+complains 'nothing was done; add --yes to make n1 the only voter'
 ends 0 "$ctl" -j cluster recover n1 --state-directory "$work/state"
 jq -e '.recovered == false' "$work/out" >/dev/null || fail "no JSON of it"
 ends 3 "$ctl" cluster recover --yes --state-directory "$work/state"
-grep -q 'not its name; nothing was done' "$work/err" || fail "no complaint"
+grep -q 'does not match; nothing was done' "$work/err" || fail "no complaint"
 ends 3 "$ctl" cluster recover n2 --yes --state-directory "$work/state"
 [ -z "$(find "$work/state/cluster" -name '*forsaken*')" ] ||
     fail "it was done"
 ends 0 "$ctl" cluster recover n1 --yes --state-directory "$work/state"
-has '^n1 is the only voter now'
+has '^n1 is now the only voter'
 [ -n "$(find "$work/state/cluster" -name '*forsaken*')" ] ||
     fail "the log as it was is not kept"
 [ -z "$(find "$work/state" ! -user "$(id -u)")" ] || fail "another's files"
@@ -109,7 +109,7 @@ has "^n1 has the log up to entry $last of term"
 mv "$work/state/state.db" "$work/state.db"
 ends 0 recover
 has "^n1 has the log up to entry $((last - base)) of term"
-has '^there is no state to count by: '
+has '^the state database cannot be read, '
 [ ! -e "$work/state/state.db" ] || fail "it made a state.db"
 mv "$work/state.db" "$work/state/state.db"
 ends 0 "$ctl" cluster recover n1 --yes --state-directory "$work/state"

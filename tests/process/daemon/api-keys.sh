@@ -23,7 +23,7 @@ await 15 "the feature level of keys" knows_keys
 secret=$(ctl key put shop --requests 60 --models 'llama* qwen*' \
     2>"$work/advice") || fail "no key: $(cat "$work/advice")"
 [[ $secret =~ ^drover-key-[0-9a-f]+-[0-9a-f]{64}$ ]] || fail "key: $secret"
-grep -q 'not shown again' "$work/advice" || fail "nothing is said about it"
+grep -q 'not be shown again' "$work/advice" || fail "nothing is said about it"
 digest=$(printf %s "$secret" | sha256sum | cut -d ' ' -f 1)
 await 30 "the key in core.seg" published ".[0].digest == \"$digest\" and
     .[0].requests_limit == 60 and .[0].class == \"normal\""

@@ -49,7 +49,7 @@ launch
 
 # Nobody can reach it there: it comes back by itself.
 configure "$wrong"
-ends 0 'in force until' config reload --confirm-within 1s
+ends 0 'rolled back at' config reload --confirm-within 1s
 await 10 "it has moved" grep -q "the API listens at 127.0.0.1:$wrong" \
     "$work/droverd.log"
 await 10 "the former address answers again" answers "$right"
@@ -57,7 +57,7 @@ silent "$wrong" || fail "the new address answers still"
 await 10 "that is told" told config.unconfirmed 'taken back'
 
 # Nor does it stay when the node is lost meanwhile.
-ends 0 'in force until' config reload --confirm-within 10m
+ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '^# in force until .* unless it is confirmed' config
 silent "$right" || fail "the former address answers too"
 answers "$wrong" >/dev/null || fail "the new address does not answer"
@@ -87,7 +87,7 @@ ends 3 'of one node' config set api.listen 127.0.0.1:1
 
 # Confirmed, it stays.
 configure "$wrong"
-ends 0 'in force until' config reload --confirm-within 10m
+ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '' config confirm
 kill -KILL "$droverd"
 await 10 "it is gone" gone "$droverd"

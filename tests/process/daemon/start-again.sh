@@ -36,7 +36,7 @@ await 30 "the plan has acted" output_has "^$id .*verifying" ctl plans
 end
 rc=0
 ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
-[ "$rc" -eq 3 ] && grep -q "3027.*plan $id; droverctl rollback $id ends it" \
+[ "$rc" -eq 3 ] && grep -q "3027.*plan $id; stop it with droverctl rollback $id" \
     "$work/second" || fail "$rc, $(cat "$work/second")"
 ctl why "$id" >"$work/why" || fail "no reason: $(cat "$work/why")"
 grep -q " asked for it, and no fault: 'it died'" "$work/why" ||

@@ -109,14 +109,14 @@ if have script; then
 	status=0
 	drain_at_terminal n2 || status=$?
 	[ "$status" -eq 3 ] || fail "another name: status $status"
-	for words in 'none: the last copy goes' '3001 LAST_COPY' \
-	    'type its name (n1):' 'not its name; nothing was done'; do
+	for words in 'none (last replica)' '3001 LAST_COPY' \
+	    'type its name (n1):' 'does not match; nothing was done'; do
 		grep -q -- "$words" "$work/terminal.log" ||
 		    fail "no '$words': $(cat "$work/terminal.log")"
 	done
 	shows node n1 '.drain == "in service"' || fail "drained as n2"
 	drain_at_terminal n1 || fail "its name is not taken"
-	grep -q "node n1 drains: 'new memory'" "$work/terminal.log" ||
+	grep -q "node n1 is draining: 'new memory'" "$work/terminal.log" ||
 	    fail "no word of it: $(cat "$work/terminal.log")"
 	await 20 "the drain to be shown" shows node n1 '.drain != "in service"'
 	"$bin/droverctl" undrain n1 >"$work/undrain.log" 2>&1 ||

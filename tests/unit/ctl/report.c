@@ -75,22 +75,22 @@ what_moves_is_shown_in_columns(void)
 	    "\"have\":0,\"need\":1}]}}"),
 	    "TARGET  state  drain       in flight\n"
 	    "n1      up     in service  at most 3\n"
-	    "node2   lost   draining    not known\n"
-	    "\n"
+	    "node2   lost   draining    unknown\n\n"
 	    "MODEL      here  loaded  ready elsewhere\n"
-	    "llama3:8b  1     1       none: the last copy goes\n"
-	    "q          2     0       4\n"
-	    "\n"
-	    "nodes in service: 3 now, 1 then\n"
-	    "slots: 5 of 8 free now, 3 of 4 then, less what moves\n"
-	    "limit broken: last copy of llama3:8b: have 0, need 1\n");
+	    "llama3:8b  1     1       none (last replica)\n"
+	    "q          2     0       4\n\n"
+	    "nodes in service: 3 now, 1 afterwards\n"
+	    "slots: 5 of 8 free now, 3 of 4 afterwards, before counting moved "
+	    "load\n"
+	    "limit violated: last copy of llama3:8b: 0 available, 1 "
+	    "required\n");
 	/* Other acts have nothing of that kind. */
 	CU_ASSERT_STRING_EQUAL(printed(&options, "{\"would\":{}}"), "");
 	/* Of another shape it does no harm. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"preview\":{"
 	    "\"targets\":[1,[],{\"name\":\"\\u001b[2J\"}],"
 	    "\"models\":{},\"slots\":4,\"limits\":\"all\"}}"),
-	    "limits: none is broken"));
+	    "limits: none violated"));
 	CU_ASSERT_PTR_NULL(strchr(output, '\033'));
 }
 
@@ -102,15 +102,15 @@ what_would_become_of_it_is_one_line(void)
 	shown = report_would;
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"would\":{\"number\":1000}}"),
-	    "drain would be done; nothing was done\n");
+	    "drain would succeed; nothing was done\n");
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"would\":{\"number\":1001}}"),
-	    "drain would be nothing new; nothing was done\n");
+	    "drain would change nothing; nothing was done\n");
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"would\":{\"number\":3001,\"name\":\"LAST_COPY\","
 	    "\"text\":\"it would go\",\"detail\":\"q: have 0, need 1\"}}"),
 	    "drain would be refused: 3001 LAST_COPY: it would go: q: have 0, "
-	    "need 1; --force n1 overrules it\n");
+	    "need 1; use --force n1 to override\n");
 }
 
 static void
@@ -134,23 +134,23 @@ what_was_done_is_one_line(void)
 	CU_ASSERT_STRING_EQUAL(printed(&one,
 	    "{\"body\":{\"reason\":\"new fans\"},"
 	    "\"reply\":{\"number\":1000},\"index\":7}"),
-	    "node n1 drains: 'new fans' (entry 7)\n");
+	    "node n1 is draining: 'new fans' (entry 7)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&two,
 	    "{\"body\":{},\"reply\":{\"number\":1000},\"index\":7,"
 	    "\"repeated\":true}"),
-	    "nodes n1, n2 drain, zone by zone (entry 7, repeated: it was "
-	    "done then)\n");
+	    "nodes n1, n2 are draining, one zone at a time (entry 7, already "
+	    "applied by an earlier request)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&set,
 	    "{\"body\":{},\"reply\":{\"number\":1001},\"index\":8}"),
-	    "collect.interval is 2s on all nodes, as it was already "
+	    "collect.interval is 2s on all nodes, unchanged "
 	    "(entry 8)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&start,
 	    "{\"body\":{},\"reply\":{\"number\":1001}}"),
-	    "n1 is up, as it was already; if it has just ended, start it "
-	    "once droverctl backends shows it down\n");
+	    "n1 is up, unchanged; if it has just exited, retry when droverctl "
+	    "backends shows it as down\n");
 	CU_ASSERT_STRING_EQUAL(printed(&unload,
 	    "{\"body\":{},\"reply\":{\"number\":1001}}"),
-	    "2s is unloaded on collect.interval, as it was already\n");
+	    "2s is unloaded on collect.interval, unchanged\n");
 	CU_ASSERT_STRING_EQUAL(printed(&idle,
 	    "{\"body\":{},\"reply\":{\"number\":1000},\"index\":9}"),
 	    "fault_tolerance.retry_delay is 20s on all nodes, and nothing "
@@ -179,7 +179,7 @@ a_reload_says_what_acts_on_nothing(void)
 	    "\"new\":\"2s\",\"live\":true}]}"),
 	    "fault_tolerance.retry_delay: 1s -> 20s  (nothing acts on it "
 	    "yet)\n"
-	    "collect.interval: 1s -> 2s\nin force\n");
+	    "collect.interval: 1s -> 2s\nchanges applied\n");
 }
 
 static void
