@@ -23,14 +23,14 @@ struct asker {
 	struct client_place	 place;
 	uint32_t		 timeout_ms;
 	pthread_t		 thread;
-	int			 wake;	/* for the thread */
-	int			 ready;	/* for whoever asked */
-	/* The thread's alone. */
+	int			 wake;	/* eventfd that wakes the worker */
+	int			 ready;	/* eventfd that wakes the caller */
+	/* Only the worker thread uses these two fields. */
 	struct api_client		 client;
 	bool			 connected;
 
-	pthread_mutex_t		 mutex;	/* of all below */
-	struct asker_job		*waiting;	/* the oldest first */
+	pthread_mutex_t		 mutex;	/* protects the fields below */
+	struct asker_job		*waiting;	/* oldest first */
 	struct asker_job		*current;
 	struct asker_job		*done;
 	bool			 stop;
@@ -43,7 +43,7 @@ job_free(struct asker_job *job)
 		return;
 	free(job->method);
 	free(job->target);
-	/* A reason, or what may be a secret. */
+	/* The body may contain a secret. */
 	if (job->body != NULL)
 		explicit_bzero(job->body, strlen(job->body));
 	free(job->body);
@@ -75,7 +75,7 @@ signal_event(int descriptor)
 {
 	static const uint64_t one = 1;
 
-	/* It fails only when it is readable for ages already. */
+	/* This fails only on overflow, when the eventfd is already readable. */
 	(void)!write(descriptor, &one, sizeof(one));
 }
 
@@ -87,7 +87,7 @@ clear_event(int descriptor)
 	(void)!read(descriptor, &count, sizeof(count));
 }
 
-/* Is nobody there any more who wants the answer? */
+/* Return true if the current request was dropped or the asker is closing. */
 static bool
 is_unwanted(struct asker *asker)
 {
@@ -99,7 +99,7 @@ is_unwanted(struct asker *asker)
 	return unwanted;
 }
 
-/* Until something goes on, of the request or of those who asked. */
+/* Wait for network activity or a wakeup from the caller. */
 static void
 wait_for(struct asker *asker)
 {
@@ -134,7 +134,7 @@ disconnect(struct asker *asker)
 	asker->connected = false;
 }
 
-/* -ECANCELED: the answer is not wanted any more. */
+/* Returns an enum client_fault, or -ECANCELED if the request was dropped. */
 static int
 carry_out(struct asker *asker, struct asker_job *job)
 {
@@ -187,7 +187,7 @@ serve(struct asker *asker, struct asker_job *job)
 	signal_event(asker->ready);
 }
 
-/* The next one, which is under way from here on; NULL: it is over. */
+/* Wait for the next job and make it current. Returns NULL on shutdown. */
 static struct asker_job *
 next_job(struct asker *asker)
 {
@@ -223,7 +223,7 @@ work(void *argument)
 	return NULL;
 }
 
-/* Signals are for the thread that waits for them. */
+/* Block all signals in the worker, so that the calling thread receives them. */
 static int
 start(struct asker *asker)
 {
@@ -253,7 +253,7 @@ asker_open(struct asker **opened, const struct client_place *place,
 	asker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	asker->ready = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	error = asker->wake < 0 || asker->ready < 0 ? -errno : 0;
-	/* Not safe in several threads everywhere. */
+	/* curl_global_init() is not thread-safe in all builds of libcurl. */
 	if (error == 0 && curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		error = -ENOMEM;
 	if (error == 0)
@@ -339,7 +339,7 @@ asker_ask(struct asker *asker, const struct asker_request *request)
 	return error;
 }
 
-/* Out of the list, if it is there. */
+/* Remove and free all jobs with this number. */
 static void
 take_out(struct asker_job **list, uint32_t number)
 {
@@ -378,7 +378,7 @@ asker_take(struct asker *asker, struct asker_answer *answer)
 	job = asker->done;
 	if (job != NULL)
 		asker->done = job->next;
-	/* Another one is still to be told of. */
+	/* Keep the descriptor readable while responses remain. */
 	if (asker->done != NULL)
 		signal_event(asker->ready);
 	pthread_mutex_unlock(&asker->mutex);

@@ -1,54 +1,60 @@
 /*
- * Requests that nobody waits for: a thread of its own sends them, one
- * after the other, and tells by a descriptor when an answer is there.
- * Whatever the network does, no call here but asker_close() waits, and
- * that one only for the thread to notice.
+ * An asynchronous API client. A worker thread sends the requests in order and
+ * signals a descriptor when a response is ready. No function blocks on the
+ * network; asker_close() waits only for the thread to exit.
  *
- * The connection is opened with the first request, and again after one that
- * failed; the token is then read again.  All calls belong to one thread.
+ * The connection is opened for the first request and reopened after a failure,
+ * which also rereads the token file. All functions must be called from the same
+ * thread.
  */
 #ifndef DROVER_VERB_ASKER_H
 #define DROVER_VERB_ASKER_H
 
 #include "client.h"
 
-#define ASKER_REQUESTS_MAX	8	/* under way and waiting */
+#define ASKER_REQUESTS_MAX	8	/* active plus queued */
 
 struct asker;
 
 struct asker_request {
-	uint32_t	 number;	/* the caller's, to know it by */
+	/* chosen by the caller to match responses */
+	uint32_t	 number;
 	const char	*method;
 	const char	*target;
-	const char	*body;		/* NULL: there is none */
+	const char	*body;		/* NULL if there is no body */
 };
 
 struct asker_answer {
 	uint32_t		number;
 	enum client_fault	fault;
-	bool			sent;	/* as client->sent */
+	bool			sent;	/* see sent in struct api_client */
 	char			problem[CLIENT_COMPLAINT_BYTES];
 	struct answer		answer;
 };
 
 /*
- * The strings of place are used until the end.  Returns 0 or a negative
- * error; *asker is then NULL.
+ * Start the worker. The strings in place must stay valid until asker_close().
+ * Returns 0, or a negative errno with *asker set to NULL.
  */
 int	asker_open(struct asker **asker, const struct client_place *place,
 	    uint32_t timeout_ms);
-/* A request under way is given up; what was sent is done all the same. */
+/*
+ * Stop the worker. droverd may still execute a request that was already sent.
+ */
 void	asker_close(struct asker *asker);
 
-/* Becomes readable when there is an answer. */
+/* Return a descriptor that becomes readable when a response is ready. */
 int	asker_descriptor(const struct asker *asker);
-/* The request is copied.  -EBUSY: too many wait already, or -ENOMEM. */
+/*
+ * Queue a copy of a request. Returns 0, -ENOMEM, or -EBUSY if the queue is
+ * full.
+ */
 int	asker_ask(struct asker *asker, const struct asker_request *request);
-/* Its answer is not wanted any more. */
+/* Cancel a request and discard its response. */
 void	asker_drop(struct asker *asker, uint32_t number);
 /*
- * False: there is none yet.  answer->answer is the caller's, to be
- * released in any case.
+ * Take the next response, or return false if none is ready. The caller must
+ * release answer->answer, even if the request failed.
  */
 bool	asker_take(struct asker *asker, struct asker_answer *answer);
 

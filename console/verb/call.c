@@ -7,7 +7,7 @@
 #include "id.h"
 #include "text.h"
 
-#define FIRST_CODE	512	/* of the options of verbs */
+#define FIRST_CODE	512	/* getopt code of the first verb option */
 #define OPTIONS_MAX	64
 
 struct getting {
@@ -50,7 +50,7 @@ gather(struct getting *getting, const struct verb_own *own)
 		    .val = FIRST_CODE + (int)i }, verb_options[i].letter);
 }
 
-/* VERB_OPTIONS: it is none of theirs. */
+/* Map a getopt code to a verb option. Returns VERB_OPTIONS if it is not one. */
 static size_t
 option_of(int code)
 {
@@ -95,7 +95,7 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 	memset(call, 0, sizeof(*call));
 	gather(&getting, own);
 	opterr = 0;
-	optind = 0;	/* from the start, once more */
+	optind = 0;	/* reset the state of getopt */
 	while ((code = getopt_long(argc, argv, getting.letters,
 	    getting.options, NULL)) != -1)
 		if (take(call, code, argv[optind - 1], own, complaint) != 0)

@@ -1,6 +1,5 @@
 /*
- * A verb as it was called: with its arguments and options, read from the
- * words of a command line.
+ * Parse a command line into a verb, its arguments and its options.
  */
 #ifndef DROVER_VERB_CALL_H
 #define DROVER_VERB_CALL_H
@@ -9,24 +8,26 @@
 
 #include "option.h"
 
-/* Strings are those of the words that were read. */
+/* The strings point into the parsed command line. */
 struct verb_call {
-	const struct verb	*verb;		/* NULL: not known yet */
+	/* NULL until the verb is parsed */
+	const struct verb	*verb;
 	char *const		*arguments;
-	int			 count;		/* of arguments */
-	const char		*options[VERB_OPTIONS];	/* NULL: not given,
-							   "": a flag that
-							   was */
+	int			 count;		/* number of arguments */
+	/* NULL if not given; "" for a flag that was given */
+	const char		*options[VERB_OPTIONS];
 };
 
-/* Options of a program that stand among those of verbs. */
+/* A program's own options, which may be mixed with the verb options. */
 struct verb_own {
 	/*
-	 * As for getopt_long(3); val is the letter, or from 256 to 511
-	 * where there is none.  Ends with a name NULL.
+	 * An array for getopt_long(3), terminated by a NULL name. val is the
+	 * option's letter, or a code from 256 to 511 if it has none.
 	 */
 	const struct option	*options;
-	/* -EINVAL with a complaint. */
+	/*
+	 * Apply an option. Returns 0, or -EINVAL with a message in complaint.
+	 */
 	int			(*take)(void *context, int code,
 				    const char *value,
 				    char complaint[VERB_COMPLAINT_BYTES]);
@@ -34,19 +35,17 @@ struct verb_own {
 };
 
 /*
- * The options of argv, of which argv[0] is skipped as in main(): options
- * stand anywhere before a "--".  argv is put in another order; returns the
- * index of the first word that is no option, or -EINVAL with a complaint.
- * own may be NULL.
+ * Parse the options in argv, skipping argv[0]. Options may appear anywhere
+ * before "--", and argv is permuted. own may be NULL. Returns the index of the
+ * first non-option word, or -EINVAL with a message in complaint.
  */
 int	verb_read_options(struct verb_call *call, int argc, char **argv,
 	    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
- * The verb and its arguments, after the options: those that do not go with
- * it, and values that cannot be, are refused.  Returns 0, or -EINVAL with
- * a complaint; call->verb is NULL when there is no such verb.  Numbers lose
- * their letters, see id.h.
+ * Parse the verb and its arguments, and validate the options against the verb.
+ * Letter prefixes are removed from IDs (see id.h). Returns 0, or -EINVAL with a
+ * message in complaint; call->verb is NULL if the verb is unknown.
  */
 int	verb_read_words(struct verb_call *call, int count, char **words,
 	    char complaint[VERB_COMPLAINT_BYTES]);

@@ -10,7 +10,7 @@
 #include "request.h"
 #include "who_may.h"
 
-#define WAIT_MS_MAX	1000	/* between two looks at what goes on */
+#define WAIT_MS_MAX	1000	/* maximum time between progress checks */
 
 static enum client_fault
 complain(struct api_client *client, enum client_fault fault, const char *what)
@@ -18,7 +18,7 @@ complain(struct api_client *client, enum client_fault fault, const char *what)
 	return place_complain(client, fault, client->name, what);
 }
 
-/* Without a token the user id says who asks. */
+/* Without a token, droverd identifies the caller by user ID. */
 static enum client_fault
 open_socket(struct api_client *client, const struct client_place *place)
 {
@@ -130,7 +130,7 @@ receive(char *bytes, size_t size, size_t count, void *context)
 	return size * count;
 }
 
-/* What connect(2) said of the socket. */
+/* Describe an error from connect(2) on the Unix socket. */
 static enum client_fault
 complain_socket(struct api_client *client, long error)
 {
@@ -172,7 +172,7 @@ complain_connect(struct api_client *client)
 	return complain(client, CLIENT_NOBODY, text);
 }
 
-/* The name that was asked for, without its port. */
+/* Return the host name without the port. */
 static const char *
 host_of(const struct api_client *client, char host[256])
 {
@@ -190,7 +190,10 @@ complain_certificate(struct api_client *client)
 	long why = X509_V_OK;
 
 	curl_easy_getinfo(client->handle, CURLINFO_SSL_VERIFYRESULT, &why);
-	/* The chain is judged in the handshake, the name after it. */
+	/*
+	 * The chain is verified before the host name, so no chain error means
+	 * that the name did not match.
+	 */
 	if (why == X509_V_OK || why == X509_V_ERR_UNSPECIFIED)
 		snprintf(text, sizeof(text), "its certificate is not for the "
 		    "name %s; ask it by a name that the certificate has",
@@ -218,7 +221,7 @@ complain_tls(struct api_client *client, CURLcode code)
 	case CURLE_PEER_FAILED_VERIFICATION:
 		return complain_certificate(client);
 	case CURLE_SSL_CACERT_BADFILE:
-		/* A bare system trusts nobody. */
+		/* A minimal system may have no CA bundle. */
 		if (client->ca[0] == '\0')
 			return complain(client, CLIENT_UNTRUSTED, "its "
 			    "certificate is not trusted: this machine has "
@@ -311,7 +314,7 @@ set_trust(struct api_client *client)
 	curl_easy_setopt(handle, CURLOPT_CAPATH, NULL);
 }
 
-/* Nothing of the environment or of a user's settings changes a request. */
+/* Ignore proxy variables and .netrc, so that they cannot affect a request. */
 static void
 set_usual(struct api_client *client)
 {
@@ -364,7 +367,7 @@ set_headers(struct api_client *client, const struct client_request *request)
 	if (request->body != NULL)
 		error = add_header(client, "Content-Type",
 		    "application/json");
-	/* People type them. */
+	/* Have droverd reject unknown names, since users may mistype them. */
 	if (error == 0 && request->body != NULL)
 		error = add_header(client, "Drover-Names", "known");
 	if (error == 0 && client->token[0] != '\0') {
@@ -410,7 +413,10 @@ client_begin(struct api_client *client, const struct client_request *request,
 	client->sink = request->sink;
 	client->error = 0;
 	client->sent = false;
-	/* Who waits for what is to come wants to know that a core has ended. */
+	/*
+	 * Do not retry a long poll, whose caller must learn that the core has
+	 * exited.
+	 */
 	client->again = request->wait_ms > 0;
 	client->detail[0] = client->complaint[0] = '\0';
 	set_usual(client);
@@ -424,7 +430,7 @@ client_begin(struct api_client *client, const struct client_request *request,
 	return CLIENT_OK;
 }
 
-/* After the connection is made, with its handshake, bytes are sent. */
+/* The request may have been sent once the connection and handshake are done. */
 static void
 note_sent(struct api_client *client)
 {
@@ -441,7 +447,9 @@ finish(struct api_client *client, CURLcode code)
 	const char *type = NULL;
 
 	note_sent(client);
-	/* Of a connection that ends at once curl has no such time. */
+	/*
+	 * libcurl reports no pretransfer time if the connection closes at once.
+	 */
 	client->sent = client->sent || code == CURLE_GOT_NOTHING ||
 	    code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
 	if (code != CURLE_OK)
@@ -458,7 +466,7 @@ finish(struct api_client *client, CURLcode code)
 	    complain(client, CLIENT_FAILED, "out of memory");
 }
 
-/* The core may have ended since client_open(), to begin again. */
+/* Retry once on the Unix socket, since the core may be restarting. */
 static bool
 asks_again(struct api_client *client, CURLcode code)
 {
@@ -518,7 +526,9 @@ client_descriptors(struct api_client *client,
 			descriptors[count++] = (struct pollfd){ i, events,
 			    0 };
 	}
-	/* Nothing to wait for but a name to be resolved. */
+	/*
+	 * libcurl has no descriptor during name resolution, so poll frequently.
+	 */
 	if (count == 0 && *timeout_ms > 50)
 		*timeout_ms = 50;
 	return count;

@@ -1,14 +1,13 @@
 /*
- * Requests to the management API of a droverd: over its UNIX socket, or
- * over TLS with a token.  One request at a time; a client belongs to one
- * thread.
+ * A client for droverd's management API, over its Unix socket or over TLS with
+ * a token. A client handles one request at a time and belongs to one thread.
  *
- * Who may wait calls client_ask().  Who may not calls client_begin(), then
- * client_step() whenever a descriptor of client_descriptors() is ready or
- * its time is up, until that returns something else than -EINPROGRESS.
+ * client_ask() blocks. For non-blocking use, call client_begin(), then call
+ * client_step() whenever a descriptor from client_descriptors() is ready or the
+ * timeout expires, until the result is not -EINPROGRESS.
  *
- * A fault is told by its kind and one line in client->complaint, which
- * says what is wrong and what to do.
+ * On failure, the functions return an enum client_fault and store a one-line
+ * message in client->complaint.
  */
 #ifndef DROVER_VERB_CLIENT_H
 #define DROVER_VERB_CLIENT_H
@@ -30,27 +29,31 @@
 
 enum client_fault {
 	CLIENT_OK,
-	CLIENT_FAILED,		/* memory, mostly */
-	CLIENT_MISUSED,		/* an address or a file is of no use */
-	CLIENT_NOBODY,		/* nobody is there to ask */
-	CLIENT_FORBIDDEN,	/* the socket or the token, to this user */
-	CLIENT_UNTRUSTED,	/* the certificate */
-	CLIENT_LATE,		/* no answer in time */
-	CLIENT_GARBLED,		/* not that of a droverd, or cut off */
-	CLIENT_OUTPUT		/* the sink took no more */
+	CLIENT_FAILED,		/* local error, usually out of memory */
+	CLIENT_MISUSED,		/* invalid address or file */
+	CLIENT_NOBODY,		/* cannot connect */
+	CLIENT_FORBIDDEN,	/* no access to the socket or token file */
+	CLIENT_UNTRUSTED,	/* certificate verification failed */
+	CLIENT_LATE,		/* timed out */
+	CLIENT_GARBLED,		/* invalid or truncated response */
+	CLIENT_OUTPUT		/* cannot write to the sink */
 };
 
-/* Where to ask, and as whom; see place.h for reading it. */
+/*
+ * The server address and credentials. The functions in place.h validate them.
+ */
 struct client_place {
-	const char	*directory;	/* of the socket; NULL: looked for */
-	const char	*connect;	/* HOST[:PORT]; NULL: the socket */
-	const char	*ca;		/* file; NULL: those of the system */
-	const char	*token_file;	/* NULL: $DROVER_TOKEN_FILE, or none */
+	const char	*directory;	/* socket directory; NULL to search */
+	/* HOST[:PORT]; NULL to use the socket */
+	const char	*connect;
+	const char	*ca;		/* CA file; NULL for the system's CAs */
+	/* if NULL, TLS uses $DROVER_TOKEN_FILE */
+	const char	*token_file;
 };
 
 struct answer {
-	long	 status;	/* of HTTP */
-	char	 type[64];	/* "application/json" */
+	long	 status;	/* HTTP status */
+	char	 type[64];	/* media type, without parameters */
 	char	*body;		/* NUL-terminated */
 	size_t	 length;
 };
@@ -58,30 +61,30 @@ struct answer {
 struct client_request {
 	const char	*method;
 	const char	*target;
-	const char	*body;		/* JSON; NULL: there is none */
-	uint32_t	 wait_ms;	/* beyond the timeout of the client */
-	FILE		*sink;		/* takes the body of a status 200; NULL:
-					   the answer has it */
+	const char	*body;		/* JSON, or NULL */
+	uint32_t	 wait_ms;	/* added to the client's timeout */
+	/* if set, receives the body of a 200 response */
+	FILE		*sink;
 };
 
 struct api_client {
 	CURL			*handle;
 	CURLM			*multi;
 	struct curl_slist	*headers;
-	struct answer		*answer;	/* of the request under way */
+	/* response to the current request */
+	struct answer		*answer;
 	FILE			*sink;
-	int			 error;	/* of our own, 0 or negative */
+	int			 error;	/* local negative errno, or 0 */
 	uint32_t		 timeout_ms;
-	/*
-	 * Whoever is asked may have got the last request, whatever became
-	 * of its answer.
-	 */
+	/* The last request may have reached the server, even if it failed. */
 	bool			 sent;
-	bool			 busy;		/* a request is under way */
-	bool			 again;		/* its second try */
-	char			 name[CLIENT_PATH_BYTES];	/* of the
-						   socket, or host:port */
-	char			 base[512];	/* of URLs; "": the socket */
+	bool			 busy;		/* a request is in progress */
+	/* do not retry the connection */
+	bool			 again;
+	/* socket path or host:port */
+	char			 name[CLIENT_PATH_BYTES];
+	/* URL prefix; empty for the socket */
+	char			 base[512];
 	char			 ca[CLIENT_PATH_BYTES];
 	char			 token[CLIENT_TOKEN_BYTES];
 	char			 token_file[CLIENT_PATH_BYTES];
@@ -89,35 +92,37 @@ struct api_client {
 	char			 complaint[CLIENT_COMPLAINT_BYTES];
 };
 
-/* Nobody is asked yet.  To be closed, whatever was returned. */
+/* Initialize a client. Call client_close() even if this fails. */
 enum client_fault client_open(struct api_client *client,
 	    const struct client_place *place, uint32_t timeout_ms);
 void	client_close(struct api_client *client);
 
 /*
- * Asks and waits.  The answer is released by the caller, whatever was
- * returned.
+ * Send a request and wait for the response. The caller releases the response
+ * even if this fails.
  */
 enum client_fault client_ask(struct api_client *client,
 	    const struct client_request *request, struct answer *answer);
 void	answer_release(struct answer *answer);
 
 /*
- * answer must stay until the end, the strings of request until this
- * returns.
+ * Start a request. answer must stay valid until the request completes; the
+ * strings in request are copied.
  */
 enum client_fault client_begin(struct api_client *client,
 	    const struct client_request *request, struct answer *answer);
-/* -EINPROGRESS, or an enum client_fault: it is over. */
+/*
+ * Advance the request. Returns -EINPROGRESS, or an enum client_fault when done.
+ */
 int	client_step(struct api_client *client);
 /*
- * What to wait for: the number of descriptors, with their events for
- * poll(2), and at most how long, -1 for ever.
+ * Fill in the descriptors to poll(2) and return their number. *timeout_ms
+ * receives the maximum time to wait, or -1 for no limit.
  */
 size_t	client_descriptors(struct api_client *client,
 	    struct pollfd descriptors[CLIENT_DESCRIPTORS_MAX],
 	    int *timeout_ms);
-/* Forget it; what was sent is done all the same. */
+/* Abandon the request. droverd may still execute it if it was already sent. */
 void	client_cancel(struct api_client *client);
 
 #endif

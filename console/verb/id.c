@@ -8,7 +8,7 @@
 enum id_kind { ID_FAULT, ID_PLAN, ID_PREDICTION, ID_HOLD, ID_NOTE, ID_NONE };
 
 static const struct {
-	char		 letter;	/* 0: it has none */
+	char		 letter;	/* 0 if there is no prefix */
 	const char	*name;
 } kinds[] = {
 	[ID_FAULT] = { 'F', "fault" },
@@ -18,7 +18,7 @@ static const struct {
 	[ID_NOTE] = { 0, "note" },
 };
 
-/* ID_NONE: it is not a letter and a number. */
+/* Returns ID_NONE unless the word is a known letter followed by digits. */
 static enum id_kind
 kind_of_word(const char *word)
 {
@@ -33,7 +33,7 @@ kind_of_word(const char *word)
 	return kind;
 }
 
-/* ID_NONE: its first argument is a text, which may begin with any letter. */
+/* Returns ID_NONE if the verb's first argument is a name rather than an ID. */
 static enum id_kind
 kind_of_verb(const struct verb *verb)
 {
@@ -80,7 +80,7 @@ verb_take_ids(struct verb_call *call, char **first,
 		++*plan;
 	if (wanted == ID_NONE || call->count == 0)
 		return 0;
-	/* It is asked of both, and its route tells them apart so. */
+	/* "why" also accepts faults, which its route recognizes by the "f". */
 	if (call->verb->id == VERB_WHY && kind_of_word(*first) == ID_FAULT) {
 		**first = 'f';
 		return 0;

@@ -1,4 +1,4 @@
-/* The options that go with some verbs alone: tables/verb_options.def. */
+/* Options that apply only to some verbs, defined in tables/verb_options.def. */
 #ifndef DROVER_VERB_OPTION_H
 #define DROVER_VERB_OPTION_H
 
@@ -22,12 +22,14 @@ enum verb_option_type { VERB_TYPE_FLAG, VERB_TYPE_DENIAL, VERB_TYPE_TEXT,
 	VERB_TYPE_COUNT, VERB_TYPE_SPAN, VERB_TYPE_MOMENT };
 
 struct verb_option_row {
-	char			 letter;	/* 0: it has a long form only */
+	/* 0 if there is no short form */
+	char			 letter;
 	const char		*name;
 	const char		*argument;	/* "" for a flag */
 	enum verb_option_place	 place;
 	enum verb_option_type	 type;
-	const char		*member;	/* of query or body */
+	/* query parameter or body member */
+	const char		*member;
 	const char		*help;
 };
 
@@ -35,17 +37,20 @@ extern const struct verb_option_row verb_options[VERB_OPTIONS];
 
 bool	verb_takes(const struct verb *verb, enum verb_option option);
 
-/* "-r" or "--for", as it is typed. */
+/* Return the option as a user would type it, such as "-r" or "--for". */
 const char *verb_option_text(enum verb_option option, char text[32]);
 
 /*
- * Is value one for this option?  -EINVAL with a complaint, which says what
- * is allowed.
+ * Validate the value of an option. Returns 0, or -EINVAL with a message in
+ * complaint.
  */
 int	verb_option_check(enum verb_option option, const char *value,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 
-/* "1h30m" in milliseconds; NULL, or why it is none: "has no unit". */
+/*
+ * Parse a duration such as "1h30m" into milliseconds. Returns NULL on success,
+ * or a phrase that describes the error, such as "has no unit".
+ */
 const char *verb_span(const char *text, int64_t *span_ms);
 
 #endif

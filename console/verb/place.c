@@ -41,7 +41,7 @@ complain_closed(struct api_client *client, const char *path)
 	return place_complain(client, CLIENT_FORBIDDEN, path, text);
 }
 
-/* Is there a droverd of that directory?  It holds the lock of its file. */
+/* A running droverd holds a lock on the PID file next to its socket. */
 static bool
 droverd_runs(const char *socket)
 {
@@ -68,7 +68,7 @@ place_core_gone(const struct api_client *client)
 	    "nobody listens there: that droverd is gone; start it again";
 }
 
-/* No socket is there; client->name is where it would be. */
+/* Explain a missing socket. client->name holds the expected path. */
 static enum client_fault
 complain_absent(struct api_client *client, const char *directory)
 {
@@ -93,7 +93,7 @@ complain_absent(struct api_client *client, const char *directory)
 	    "with -d, or another host with -c");
 }
 
-/* The path, whether the socket is there or not. */
+/* Build the socket path. It is filled in even if the socket does not exist. */
 static int
 socket_path(char path[CLIENT_PATH_BYTES], const char *directory)
 {
@@ -133,8 +133,8 @@ nobody_listens(const char *path)
 }
 
 /*
- * While its core begins again a droverd has no socket for a moment.  Waits
- * a little; false: that is to no purpose, or was for long enough.
+ * The socket is briefly absent while the core restarts. Sleep and return true,
+ * unless droverd is not running or CORE_ABSENT_MS has elapsed.
  */
 static bool
 pause_for_core(const char *path, int *waited_ms)
@@ -205,7 +205,7 @@ is_port(const char *text)
 	return port >= 1 && port <= 65535;
 }
 
-/* *host without brackets; *port NULL: it is not said. */
+/* Split text in place, removing brackets. *port is NULL if there is no port. */
 static bool
 split(char *text, char **host, char **port)
 {
@@ -223,7 +223,7 @@ split(char *text, char **host, char **port)
 		return true;
 	}
 	end = strchr(text, ':');
-	/* With more of them it is an IPv6 address alone. */
+	/* More than one colon means an IPv6 address without a port. */
 	if (end == NULL || strchr(end + 1, ':') != NULL)
 		return true;
 	*end = '\0';
@@ -272,7 +272,7 @@ place_host(struct api_client *client, const char *text)
 	return CLIENT_OK;
 }
 
-/* A token that others can read is no secret any more. */
+/* Reject a token file that other users can access. */
 static enum client_fault
 check_file(struct api_client *client, int file, const char *path)
 {

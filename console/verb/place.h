@@ -1,29 +1,29 @@
-/* Where to ask, and as whom: the place of a client, read and checked. */
+/*
+ * Resolve and validate the address and credentials of an API client. On
+ * failure, the functions store a message in client->complaint.
+ */
 #ifndef DROVER_VERB_PLACE_H
 #define DROVER_VERB_PLACE_H
 
 #include "client.h"
 
-/*
- * Each sets what client needs of place; a fault comes with a complaint.
- * Of the socket: it lies beside the segment.
- */
+/* Find the Unix socket, which is in the same directory as the segment. */
 enum client_fault place_socket(struct api_client *client,
 	    const char *directory);
 /*
- * HOST[:PORT], with "https://" before it or not; an IPv6 address stands in
- * brackets where a port follows.
+ * Parse HOST[:PORT], with an optional "https://" prefix. An IPv6 address must
+ * be in brackets if a port follows.
  */
 enum client_fault place_host(struct api_client *client, const char *text);
-/* One line; nobody else may be able to read the file. */
+/* Read a token from a one-line file that only its owner can access. */
 enum client_fault place_token(struct api_client *client, const char *path);
 
 /*
- * Nobody listened at the socket of client.  Waits while its droverd starts
- * its core again; false: there is no core to ask.
+ * After a refused connection, wait briefly for droverd to restart its core.
+ * Returns true if the socket accepts connections again.
  */
 bool	place_came_back(const struct api_client *client);
-/* What is wrong then. */
+/* Return a message that explains why nothing is listening on the socket. */
 const char *place_core_gone(const struct api_client *client);
 
 enum client_fault place_complain(struct api_client *client,

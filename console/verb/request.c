@@ -16,7 +16,7 @@
 
 #define JOINED_BYTES	4096
 
-/* The acts, and what the body of each must have. */
+/* The actions and the members of their request bodies. */
 static const struct {
 	const char	*method;
 	const char	*pattern;
@@ -77,7 +77,7 @@ is_of_body(const struct verb *verb, enum verb_option option)
 	    is_needed(entry_of(verb), verb_options[option].member);
 }
 
-/* The hash of a plan is looked up where it is not given. */
+/* --hash is optional, because the client can look up the plan's hash. */
 bool
 verb_needs(const struct verb *verb, enum verb_option option)
 {
@@ -98,7 +98,7 @@ verb_missing(const struct verb_call *call)
 	return option;
 }
 
-/* Appends text with everything but unreserved characters as %XX. */
+/* Append text, percent-encoding everything except unreserved characters. */
 static int
 encode(char *target, const char *text)
 {
@@ -134,7 +134,7 @@ verb_target(const struct verb *verb, const char *argument,
 	target[plain] = '\0';
 	if (*after == '\0')
 		return 0;
-	/* Without a name, of all of them. */
+	/* Without an argument, address the whole collection. */
 	if (argument == NULL) {
 		target[plain - 1] = '\0';
 		return 0;
@@ -176,7 +176,7 @@ verb_new_id(char id[VERB_ID_BYTES])
 	return 0;
 }
 
-/* jansson makes no string of what is not UTF-8. */
+/* json_string() fails if the text is not valid UTF-8. */
 static int
 set_text(json_t *body, const char *member, const char *text,
     char complaint[VERB_COMPLAINT_BYTES])
@@ -191,7 +191,7 @@ set_text(json_t *body, const char *member, const char *text,
 	return json_object_set_new(body, member, value) == 0 ? 0 : -ENOMEM;
 }
 
-/* Several words are one text, as they are read. */
+/* Join the remaining arguments with spaces into one string. */
 static int
 set_joined(json_t *body, const char *member, const struct verb_call *call,
     int first, char complaint[VERB_COMPLAINT_BYTES])
@@ -244,7 +244,9 @@ set_arguments(json_t *body, const struct verb_call *call,
 		verb_argument(call->verb, i, name);
 		if (i > 0 && strcmp(name, first) == 0)
 			return set_also(body, call, complaint);
-		/* The last of those that are shown takes all the rest. */
+		/*
+		 * The last argument in the synopsis takes all remaining words.
+		 */
 		if (strcmp(name, verb_argument(call->verb, i + 1, next)) == 0)
 			return set_joined(body, name, call, i, complaint);
 		error = set_text(body, name, call->arguments[i], complaint);
@@ -289,7 +291,9 @@ set_option(json_t *body, const struct verb_option_row *row,
 	    -ENOMEM;
 }
 
-/* number has room for one; the value was checked. */
+/*
+ * Format an already validated value for the query string. number is a buffer.
+ */
 static const char *
 query_value(const struct verb_option_row *row, const char *value,
     char number[24])
@@ -332,7 +336,10 @@ set_options(struct verb_request *request, const struct verb_call *call,
 			    verb_object(call, object) :
 			    query_value(row, call->options[i], number));
 	}
-	/* It is done by nobody, and asked of everybody. */
+	/*
+	 * The API requires a reason even for a preview, so supply a
+	 * placeholder.
+	 */
 	if (error == 0 && call->options[VERB_OPTION_PREVIEW] != NULL &&
 	    call->options[VERB_OPTION_REASON] == NULL &&
 	    is_needed(entry_of(call->verb), "reason"))

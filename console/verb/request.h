@@ -1,4 +1,4 @@
-/* The request of the management API that a call of a verb makes. */
+/* Build the management API request for a parsed verb. */
 #ifndef DROVER_VERB_REQUEST_H
 #define DROVER_VERB_REQUEST_H
 
@@ -7,51 +7,54 @@
 #include "call.h"
 
 #define VERB_TARGET_BYTES	2048
-#define VERB_ID_BYTES		33	/* of a request that was named here */
+#define VERB_ID_BYTES		33	/* size of a generated request ID */
 
 struct verb_request {
 	const char	*method;
 	char		 target[VERB_TARGET_BYTES];
-	json_t		*body;		/* NULL: there is none */
+	json_t		*body;		/* NULL if there is no body */
 };
 
-/* Is it a request of acts.def, which has an id? */
+/*
+ * Return true if the verb is an action from acts.def, which has a request ID.
+ */
 bool	verb_is_act(const struct verb *verb);
 
 /*
- * Must it be given with the verb?  A reason is asked for on a terminal, and a
- * preview needs none.
+ * Return true if the verb requires the option. A required reason may instead be
+ * entered at a prompt, and is not needed for a preview.
  */
 bool	verb_needs(const struct verb *verb, enum verb_option option);
 
 /*
- * The option that call lacks and its act must have, VERB_OPTIONS when it
- * lacks none.  A preview needs no reason.
+ * Return the first required option that the call lacks, or VERB_OPTIONS if
+ * there is none. A preview does not require a reason.
  */
 enum verb_option verb_missing(const struct verb_call *call);
 
 /*
- * The request of any call but of those whose method is ANY or NONE.  The
- * id of an act is that of the option; where that is not given, the body
- * has none.
- * Returns 0, or with a complaint -EINVAL or -ENOMEM; then there is nothing
- * to release.
+ * Build the request for a call whose verb's method is not ANY or NONE. The body
+ * contains a request ID only if --request was given. Returns 0, or -EINVAL or
+ * -ENOMEM with a message in complaint; after a failure there is nothing to
+ * release.
  */
 int	verb_request(struct verb_request *request,
 	    const struct verb_call *call,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 void	verb_request_release(struct verb_request *request);
 
-/* A new id that nobody else has. */
+/* Generate a random request ID. Returns 0 or a negative errno. */
 int	verb_new_id(char id[VERB_ID_BYTES]);
 
 /*
- * The path that verb asks for, with argument, percent-encoded, in the
- * place of its ":name".  -ENAMETOOLONG: it does not fit.
+ * Build the verb's URL path, replacing ":name" with the percent-encoded
+ * argument. Returns 0 or -ENAMETOOLONG.
  */
 int	verb_target(const struct verb *verb, const char *argument,
 	    char target[VERB_TARGET_BYTES]);
-/* Appends name=value to the query of target. */
+/*
+ * Append name=value to the query string of target. Returns 0 or -ENAMETOOLONG.
+ */
 int	verb_query(char target[VERB_TARGET_BYTES], const char *name,
 	    const char *value);
 

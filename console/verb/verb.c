@@ -15,7 +15,7 @@ const struct verb verbs[VERBS] = {
 #undef VERB
 };
 
-/* What was short for one verb before others came that begin alike. */
+/* Abbreviations that became ambiguous but are kept for compatibility. */
 static const struct {
 	const char	*word;
 	enum verb_id	 verb;
@@ -26,7 +26,7 @@ static const struct {
 	{ "rest", VERB_RESTORE }
 };
 
-/* How well a word gives a part of a name. */
+/* How well a word matches one word of a verb's name. */
 enum fit { FIT_NONE, FIT_SHORT, FIT_WHOLE };
 
 static int
@@ -46,7 +46,7 @@ fit_of(const char *word, const char *part)
 	return strlen(word) == length ? FIT_WHOLE : FIT_SHORT;
 }
 
-/* The worst fit of its words, of which the first counts more. */
+/* Score the match of all words; the first counts double. 0 means no match. */
 static int
 fit_of_all(const struct verb *verb, char *const *words)
 {
@@ -58,7 +58,10 @@ fit_of_all(const struct verb *verb, char *const *words)
 	return second == FIT_NONE ? 0 : 2 * first + second;
 }
 
-/* Those of so many words that fit best; names them: "node, nodes". */
+/*
+ * Find the best-matching verbs that have count words. List them in names, as in
+ * "node, nodes", and return their number.
+ */
 static int
 candidates(int count, char *const *words, const struct verb **found,
     char *names, size_t size)
@@ -94,7 +97,7 @@ kept_for(const char *word)
 	return NULL;
 }
 
-/* Does a name of two words begin with what this word shortens? */
+/* Return true if word abbreviates the first word of a two-word verb. */
 static bool
 begins_longer(const char *word)
 {
@@ -154,7 +157,7 @@ verb_find(int count, char *const *words, int *used,
 		return complain(complaint, count > 0 &&
 		    begins_longer(words[0]) ? count : count > 0, words,
 		    NULL);
-	/* "config sett": not the argument of one that takes none. */
+	/* Report "config sett" as an unknown verb, not as an extra argument. */
 	if (*used == 1 && count > 1 && found->arguments[0] == '\0' &&
 	    begins_longer(words[0]))
 		return complain(complaint, count, words, NULL);

@@ -1,6 +1,6 @@
 /*
- * The verbs of droverctl and of the ":" line of drover, from
- * tables/verbs.def, and finding one by a part of its name.
+ * The verbs shared by droverctl and the ":" command line of drover. They are
+ * defined in tables/verbs.def and can be abbreviated.
  */
 #ifndef DROVER_VERB_VERB_H
 #define DROVER_VERB_VERB_H
@@ -8,9 +8,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Complaints are one line without the name of the program. */
+/* Error messages are one line and do not include the program name. */
 #define VERB_COMPLAINT_BYTES	512
-#define VERB_WORDS_MAX		2	/* of a name */
+#define VERB_WORDS_MAX		2	/* words in the name of a verb */
 
 enum verb_id {
 #define VERB(NAME, name, arguments, options, METHOD, pattern, ROLE, help) \
@@ -22,32 +22,35 @@ enum verb_id {
 
 struct verb {
 	enum verb_id	 id;
-	const char	*name;		/* "config set" */
-	const char	*arguments;	/* as shown */
-	const char	*options;	/* names, with blanks between */
-	const char	*method;	/* "ANY", "NONE" or of the request */
+	const char	*name;		/* for example "config set" */
+	const char	*arguments;	/* synopsis, as shown in the help */
+	const char	*options;	/* space-separated option names */
+	const char	*method;	/* HTTP method, "ANY" or "NONE" */
 	const char	*pattern;
-	const char	*role;		/* "OPERATOR" */
+	const char	*role;		/* minimum role, such as "OPERATOR" */
 	const char	*help;
 };
 
 extern const struct verb verbs[VERBS];
 
 /*
- * The verb whose name the first words give, whole or shortened, as long as
- * no other one begins alike; *used is the number of words that name it.
- * NULL after one line in complaint, which names those it could be.
+ * Find the verb that the first words name, in full or by a unique prefix, and
+ * store the number of words consumed in *used. Returns NULL, with a message in
+ * complaint, if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 
-/* Is count right for the arguments of verb?  -EINVAL with a complaint. */
+/*
+ * Check the argument count. Returns 0, or -EINVAL with a message in complaint.
+ */
 int	verb_check(const struct verb *verb, int count,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
- * The name of argument i as it is shown, "name" of "name [name ...]"; the
- * last one where that may be repeated, "" past the last.
+ * Return the name of argument i in the synopsis, such as "name" in "name [name
+ * ...]". Past the end, return the last name if it may be repeated, and
+ * otherwise "".
  */
 const char *verb_argument(const struct verb *verb, int i, char name[32]);
 
