@@ -37,7 +37,7 @@ struct asker {
 };
 
 static void
-job_free(struct asker_job *job)
+free_job(struct asker_job *job)
 {
 	if (job == NULL)
 		return;
@@ -52,18 +52,18 @@ job_free(struct asker_job *job)
 }
 
 static void
-jobs_free(struct asker_job *job)
+free_jobs(struct asker_job *job)
 {
 	struct asker_job *next;
 
 	for (; job != NULL; job = next) {
 		next = job->next;
-		job_free(job);
+		free_job(job);
 	}
 }
 
 static void
-append(struct asker_job **list, struct asker_job *job)
+append_job(struct asker_job **list, struct asker_job *job)
 {
 	while (*list != NULL)
 		list = &(*list)->next;
@@ -101,7 +101,7 @@ is_unwanted(struct asker *asker)
 
 /* Wait for network activity or a wakeup from the caller. */
 static void
-wait_for(struct asker *asker)
+wait_for_activity(struct asker *asker)
 {
 	struct pollfd wait[CLIENT_DESCRIPTORS_MAX + 1];
 	int timeout_ms;
@@ -136,7 +136,7 @@ disconnect(struct asker *asker)
 
 /* Returns an enum client_fault, or -ECANCELED if the request was dropped. */
 static int
-carry_out(struct asker *asker, struct asker_job *job)
+perform_request(struct asker *asker, struct asker_job *job)
 {
 	struct client_request request = { .method = job->method,
 		.target = job->target, .body = job->body };
@@ -149,7 +149,7 @@ carry_out(struct asker *asker, struct asker_job *job)
 			fault = client_step(&asker->client);
 	}
 	while (fault == -EINPROGRESS) {
-		wait_for(asker);
+		wait_for_activity(asker);
 		if (is_unwanted(asker)) {
 			client_cancel(&asker->client);
 			return -ECANCELED;
@@ -160,9 +160,9 @@ carry_out(struct asker *asker, struct asker_job *job)
 }
 
 static void
-serve(struct asker *asker, struct asker_job *job)
+run_job(struct asker *asker, struct asker_job *job)
 {
-	int fault = carry_out(asker, job);
+	int fault = perform_request(asker, job);
 
 	if (fault == CLIENT_LATE)
 		snprintf(job->answer.problem, sizeof(job->answer.problem),
@@ -180,9 +180,9 @@ serve(struct asker *asker, struct asker_job *job)
 	pthread_mutex_lock(&asker->mutex);
 	asker->current = NULL;
 	if (fault == -ECANCELED || job->dropped)
-		job_free(job);
+		free_job(job);
 	else
-		append(&asker->done, job);
+		append_job(&asker->done, job);
 	pthread_mutex_unlock(&asker->mutex);
 	signal_event(asker->ready);
 }
@@ -212,27 +212,27 @@ next_job(struct asker *asker)
 }
 
 static void *
-work(void *argument)
+run_worker(void *argument)
 {
 	struct asker *asker = argument;
 	struct asker_job *job;
 
 	while ((job = next_job(asker)) != NULL)
-		serve(asker, job);
+		run_job(asker, job);
 	disconnect(asker);
 	return NULL;
 }
 
 /* Block all signals in the worker, so that the calling thread receives them. */
 static int
-start(struct asker *asker)
+start_worker(struct asker *asker)
 {
 	sigset_t all, former;
 	int error;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &former);
-	error = pthread_create(&asker->thread, NULL, work, asker);
+	error = pthread_create(&asker->thread, NULL, run_worker, asker);
 	pthread_sigmask(SIG_SETMASK, &former, NULL);
 	return -error;
 }
@@ -257,7 +257,7 @@ asker_open(struct asker **opened, const struct client_place *place,
 	if (error == 0 && curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		error = -ENOMEM;
 	if (error == 0)
-		error = start(asker);
+		error = start_worker(asker);
 	if (error == 0) {
 		*opened = asker;
 		return 0;
@@ -281,8 +281,8 @@ asker_close(struct asker *asker)
 	pthread_mutex_unlock(&asker->mutex);
 	signal_event(asker->wake);
 	pthread_join(asker->thread, NULL);
-	jobs_free(asker->waiting);
-	jobs_free(asker->done);
+	free_jobs(asker->waiting);
+	free_jobs(asker->done);
 	close(asker->wake);
 	close(asker->ready);
 	pthread_mutex_destroy(&asker->mutex);
@@ -296,7 +296,7 @@ asker_descriptor(const struct asker *asker)
 }
 
 static struct asker_job *
-job_make(const struct asker_request *request)
+create_job(const struct asker_request *request)
 {
 	struct asker_job *job = calloc(1, sizeof(*job));
 
@@ -310,14 +310,14 @@ job_make(const struct asker_request *request)
 	if (job->method != NULL && job->target != NULL &&
 	    (request->body == NULL || job->body != NULL))
 		return job;
-	job_free(job);
+	free_job(job);
 	return NULL;
 }
 
 int
 asker_ask(struct asker *asker, const struct asker_request *request)
 {
-	struct asker_job *job = job_make(request);
+	struct asker_job *job = create_job(request);
 	const struct asker_job *each;
 	int error = 0, count;
 
@@ -328,12 +328,12 @@ asker_ask(struct asker *asker, const struct asker_request *request)
 	for (each = asker->waiting; each != NULL; each = each->next)
 		count++;
 	if (count < ASKER_REQUESTS_MAX)
-		append(&asker->waiting, job);
+		append_job(&asker->waiting, job);
 	else
 		error = -EBUSY;
 	pthread_mutex_unlock(&asker->mutex);
 	if (error != 0)
-		job_free(job);
+		free_job(job);
 	else
 		signal_event(asker->wake);
 	return error;
@@ -341,7 +341,7 @@ asker_ask(struct asker *asker, const struct asker_request *request)
 
 /* Remove and free all jobs with this number. */
 static void
-take_out(struct asker_job **list, uint32_t number)
+remove_jobs(struct asker_job **list, uint32_t number)
 {
 	struct asker_job *job;
 
@@ -351,7 +351,7 @@ take_out(struct asker_job **list, uint32_t number)
 			continue;
 		}
 		*list = job->next;
-		job_free(job);
+		free_job(job);
 	}
 }
 
@@ -359,8 +359,8 @@ void
 asker_drop(struct asker *asker, uint32_t number)
 {
 	pthread_mutex_lock(&asker->mutex);
-	take_out(&asker->waiting, number);
-	take_out(&asker->done, number);
+	remove_jobs(&asker->waiting, number);
+	remove_jobs(&asker->done, number);
 	if (asker->current != NULL &&
 	    asker->current->answer.number == number)
 		asker->current->dropped = true;
@@ -386,6 +386,6 @@ asker_take(struct asker *asker, struct asker_answer *answer)
 		return false;
 	*answer = job->answer;
 	memset(&job->answer.answer, 0, sizeof(job->answer.answer));
-	job_free(job);
+	free_job(job);
 	return true;
 }

@@ -17,7 +17,7 @@ struct getting {
 };
 
 static void
-add(struct getting *getting, const struct option *option, char letter)
+add_option(struct getting *getting, const struct option *option, char letter)
 {
 	char *end = getting->letters + strlen(getting->letters);
 
@@ -33,7 +33,7 @@ add(struct getting *getting, const struct option *option, char letter)
 }
 
 static void
-gather(struct getting *getting, const struct verb_own *own)
+collect_options(struct getting *getting, const struct verb_own *own)
 {
 	const struct option *each;
 	size_t i;
@@ -42,9 +42,11 @@ gather(struct getting *getting, const struct verb_own *own)
 	strcpy(getting->letters, ":");
 	for (each = own == NULL ? NULL : own->options;
 	    each != NULL && each->name != NULL; each++)
-		add(getting, each, each->val < 256 ? (char)each->val : 0);
+		add_option(getting, each,
+		    each->val < 256 ? (char)each->val : 0);
 	for (i = 0; i < VERB_OPTIONS; i++)
-		add(getting, &(struct option){ .name = verb_options[i].name,
+		add_option(getting,
+		    &(struct option){ .name = verb_options[i].name,
 		    .has_arg = verb_options[i].argument[0] != '\0' ?
 		    required_argument : no_argument,
 		    .val = FIRST_CODE + (int)i }, verb_options[i].letter);
@@ -52,7 +54,7 @@ gather(struct getting *getting, const struct verb_own *own)
 
 /* Map a getopt code to a verb option. Returns VERB_OPTIONS if it is not one. */
 static size_t
-option_of(int code)
+find_verb_option(int code)
 {
 	size_t i;
 
@@ -66,10 +68,10 @@ option_of(int code)
 }
 
 static int
-take(struct verb_call *call, int code, const char *word,
+apply_option(struct verb_call *call, int code, const char *word,
     const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES])
 {
-	size_t option = option_of(code);
+	size_t option = find_verb_option(code);
 	char clean[64];
 
 	if (code == '?' || code == ':') {
@@ -93,12 +95,13 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 	int code;
 
 	memset(call, 0, sizeof(*call));
-	gather(&getting, own);
+	collect_options(&getting, own);
 	opterr = 0;
 	optind = 0;	/* reset the state of getopt */
 	while ((code = getopt_long(argc, argv, getting.letters,
 	    getting.options, NULL)) != -1)
-		if (take(call, code, argv[optind - 1], own, complaint) != 0)
+		if (apply_option(call, code, argv[optind - 1], own,
+		    complaint) != 0)
 			return -EINVAL;
 	return optind;
 }

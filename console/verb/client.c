@@ -13,7 +13,7 @@
 #define WAIT_MS_MAX	1000	/* maximum time between progress checks */
 
 static enum client_fault
-complain(struct api_client *client, enum client_fault fault, const char *what)
+set_error(struct api_client *client, enum client_fault fault, const char *what)
 {
 	return place_complain(client, fault, client->name, what);
 }
@@ -68,7 +68,7 @@ client_open(struct api_client *client, const struct client_place *place,
 	client->handle = curl_easy_init();
 	client->multi = curl_multi_init();
 	if (client->handle == NULL || client->multi == NULL)
-		return complain(client, CLIENT_FAILED, "out of memory");
+		return set_error(client, CLIENT_FAILED, "out of memory");
 	return CLIENT_OK;
 }
 
@@ -93,7 +93,7 @@ answer_release(struct answer *answer)
 }
 
 static size_t
-keep(struct api_client *client, const char *bytes, size_t length)
+append_body(struct api_client *client, const char *bytes, size_t length)
 {
 	struct answer *answer = client->answer;
 	char *more;
@@ -115,14 +115,14 @@ keep(struct api_client *client, const char *bytes, size_t length)
 }
 
 static size_t
-receive(char *bytes, size_t size, size_t count, void *context)
+receive_body(char *bytes, size_t size, size_t count, void *context)
 {
 	struct api_client *client = context;
 	long status = 0;
 
 	curl_easy_getinfo(client->handle, CURLINFO_RESPONSE_CODE, &status);
 	if (client->sink == NULL || status != 200)
-		return keep(client, bytes, size * count);
+		return append_body(client, bytes, size * count);
 	if (fwrite(bytes, size, count, client->sink) != count) {
 		client->error = errno != 0 ? -errno : -EIO;
 		return 0;
@@ -132,7 +132,7 @@ receive(char *bytes, size_t size, size_t count, void *context)
 
 /* Describe an error from connect(2) on the Unix socket. */
 static enum client_fault
-complain_socket(struct api_client *client, long error)
+set_socket_error(struct api_client *client, long error)
 {
 	char text[WHO_MAY_BYTES + 32], who[WHO_MAY_BYTES];
 
@@ -141,40 +141,40 @@ complain_socket(struct api_client *client, long error)
 	case EPERM:
 		snprintf(text, sizeof(text), "permission denied; %s",
 		    who_may(client->name, who));
-		return complain(client, CLIENT_FORBIDDEN, text);
+		return set_error(client, CLIENT_FORBIDDEN, text);
 	case ECONNREFUSED:
 	case ENOENT:
-		return complain(client, CLIENT_NOBODY,
+		return set_error(client, CLIENT_NOBODY,
 		    place_core_gone(client));
 	case EPROTOTYPE:
 	case ENOTSOCK:
-		return complain(client, CLIENT_GARBLED,
+		return set_error(client, CLIENT_GARBLED,
 		    "not the socket of a droverd");
 	}
-	return complain(client, CLIENT_NOBODY,
+	return set_error(client, CLIENT_NOBODY,
 	    error != 0 ? strerror((int)error) : "cannot connect");
 }
 
 static enum client_fault
-complain_connect(struct api_client *client)
+set_connect_error(struct api_client *client)
 {
 	char text[256];
 	long error = 0;
 
 	curl_easy_getinfo(client->handle, CURLINFO_OS_ERRNO, &error);
 	if (client->base[0] == '\0')
-		return complain_socket(client, error);
+		return set_socket_error(client, error);
 	if (error == ECONNREFUSED)
-		return complain(client, CLIENT_NOBODY, "nobody listens "
+		return set_error(client, CLIENT_NOBODY, "nobody listens "
 		    "there; is api.listen set, and does droverd run?");
 	snprintf(text, sizeof(text), "cannot connect: %.200s", error != 0 ?
 	    strerror((int)error) : client->detail);
-	return complain(client, CLIENT_NOBODY, text);
+	return set_error(client, CLIENT_NOBODY, text);
 }
 
 /* Return the host name without the port. */
 static const char *
-host_of(const struct api_client *client, char host[256])
+get_host(const struct api_client *client, char host[256])
 {
 	const char *port = strrchr(client->name, ':');
 
@@ -184,7 +184,7 @@ host_of(const struct api_client *client, char host[256])
 }
 
 static enum client_fault
-complain_certificate(struct api_client *client)
+set_certificate_error(struct api_client *client)
 {
 	char text[480], host[256];
 	long why = X509_V_OK;
@@ -197,7 +197,7 @@ complain_certificate(struct api_client *client)
 	if (why == X509_V_OK || why == X509_V_ERR_UNSPECIFIED)
 		snprintf(text, sizeof(text), "its certificate is not for the "
 		    "name %s; ask it by a name that the certificate has",
-		    host_of(client, host));
+		    get_host(client, host));
 	else if (why == X509_V_ERR_CERT_HAS_EXPIRED ||
 	    why == X509_V_ERR_CERT_NOT_YET_VALID)
 		snprintf(text, sizeof(text), "its certificate: %s; renew it, "
@@ -209,21 +209,21 @@ complain_certificate(struct api_client *client)
 		    client->ca[0] != '\0' ? "the file of --ca does not "
 		    "vouch for it" : "give a file that vouches for it with "
 		    "--ca");
-	return complain(client, CLIENT_UNTRUSTED, text);
+	return set_error(client, CLIENT_UNTRUSTED, text);
 }
 
 static enum client_fault
-complain_tls(struct api_client *client, CURLcode code)
+set_tls_error(struct api_client *client, CURLcode code)
 {
 	char text[CURL_ERROR_SIZE + 64];
 
 	switch (code) {
 	case CURLE_PEER_FAILED_VERIFICATION:
-		return complain_certificate(client);
+		return set_certificate_error(client);
 	case CURLE_SSL_CACERT_BADFILE:
 		/* A minimal system may have no CA bundle. */
 		if (client->ca[0] == '\0')
-			return complain(client, CLIENT_UNTRUSTED, "its "
+			return set_error(client, CLIENT_UNTRUSTED, "its "
 			    "certificate is not trusted: this machine has "
 			    "no certificates of its own; give a file that "
 			    "vouches for it with --ca");
@@ -233,12 +233,12 @@ complain_tls(struct api_client *client, CURLcode code)
 		snprintf(text, sizeof(text), "no TLS of version 1.2 or newer "
 		    "is spoken there (%s)", client->detail[0] != '\0' ?
 		    client->detail : curl_easy_strerror(code));
-		return complain(client, CLIENT_GARBLED, text);
+		return set_error(client, CLIENT_GARBLED, text);
 	}
 }
 
 static enum client_fault
-complain_late(struct api_client *client)
+set_timeout_error(struct api_client *client)
 {
 	char text[160];
 
@@ -246,56 +246,56 @@ complain_late(struct api_client *client)
 	    "longer%s", client->timeout_ms / 1000.0,
 	    client->base[0] != '\0' ? "" :
 	    ", droverstat -t process shows whether droverd is alive");
-	return complain(client, CLIENT_LATE, text);
+	return set_error(client, CLIENT_LATE, text);
 }
 
 static enum client_fault
-complain_own(struct api_client *client)
+set_local_error(struct api_client *client)
 {
 	switch (client->error) {
 	case -EMSGSIZE:
-		return complain(client, CLIENT_GARBLED,
+		return set_error(client, CLIENT_GARBLED,
 		    "an answer of more than 64 MiB");
 	case -ENOMEM:
-		return complain(client, CLIENT_FAILED, "out of memory");
+		return set_error(client, CLIENT_FAILED, "out of memory");
 	}
 	return place_complain(client, CLIENT_OUTPUT, "output",
 	    strerror(-client->error));
 }
 
 static enum client_fault
-complain_transfer(struct api_client *client, CURLcode code)
+set_transfer_error(struct api_client *client, CURLcode code)
 {
 	char text[256];
 
 	if (client->error != 0)
-		return complain_own(client);
+		return set_local_error(client);
 	switch (code) {
 	case CURLE_COULDNT_RESOLVE_HOST:
-		return complain(client, CLIENT_NOBODY,
+		return set_error(client, CLIENT_NOBODY,
 		    "no host of that name is known");
 	case CURLE_COULDNT_CONNECT:
-		return complain_connect(client);
+		return set_connect_error(client);
 	case CURLE_OPERATION_TIMEDOUT:
-		return complain_late(client);
+		return set_timeout_error(client);
 	case CURLE_PEER_FAILED_VERIFICATION:
 	case CURLE_SSL_CACERT_BADFILE:
 	case CURLE_SSL_CONNECT_ERROR:
-		return complain_tls(client, code);
+		return set_tls_error(client, code);
 	case CURLE_GOT_NOTHING:
 	case CURLE_RECV_ERROR:
 	case CURLE_SEND_ERROR:
-		return complain(client, CLIENT_GARBLED,
+		return set_error(client, CLIENT_GARBLED,
 		    "closed without an answer; see the log of droverd");
 	case CURLE_PARTIAL_FILE:
-		return complain(client, CLIENT_GARBLED,
+		return set_error(client, CLIENT_GARBLED,
 		    "the answer was cut off; see the log of droverd");
 	case CURLE_OUT_OF_MEMORY:
-		return complain(client, CLIENT_FAILED, "out of memory");
+		return set_error(client, CLIENT_FAILED, "out of memory");
 	default:
 		snprintf(text, sizeof(text), "not the answer of a droverd "
 		    "(%s)", curl_easy_strerror(code));
-		return complain(client, CLIENT_GARBLED, text);
+		return set_error(client, CLIENT_GARBLED, text);
 	}
 }
 
@@ -316,7 +316,7 @@ set_trust(struct api_client *client)
 
 /* Ignore proxy variables and .netrc, so that they cannot affect a request. */
 static void
-set_usual(struct api_client *client)
+set_common_options(struct api_client *client)
 {
 	CURL *handle = client->handle;
 
@@ -339,7 +339,7 @@ set_usual(struct api_client *client)
 	curl_easy_setopt(handle, CURLOPT_USERAGENT,
 	    "droverctl/" DROVER_VERSION);
 	curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, client->detail);
-	curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, receive);
+	curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, receive_body);
 	curl_easy_setopt(handle, CURLOPT_WRITEDATA, client);
 }
 
@@ -419,12 +419,12 @@ client_begin(struct api_client *client, const struct client_request *request,
 	 */
 	client->again = request->wait_ms > 0;
 	client->detail[0] = client->complaint[0] = '\0';
-	set_usual(client);
+	set_common_options(client);
 	if (set_request(client, request) != 0 ||
 	    curl_multi_add_handle(client->multi, client->handle) !=
 	    CURLM_OK) {
 		client_cancel(client);
-		return complain(client, CLIENT_FAILED, "out of memory");
+		return set_error(client, CLIENT_FAILED, "out of memory");
 	}
 	client->busy = true;
 	return CLIENT_OK;
@@ -441,7 +441,7 @@ note_sent(struct api_client *client)
 }
 
 static enum client_fault
-finish(struct api_client *client, CURLcode code)
+finish_request(struct api_client *client, CURLcode code)
 {
 	struct answer *answer = client->answer;
 	const char *type = NULL;
@@ -453,7 +453,7 @@ finish(struct api_client *client, CURLcode code)
 	client->sent = client->sent || code == CURLE_GOT_NOTHING ||
 	    code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
 	if (code != CURLE_OK)
-		return complain_transfer(client, code);
+		return set_transfer_error(client, code);
 	curl_easy_getinfo(client->handle, CURLINFO_RESPONSE_CODE,
 	    &answer->status);
 	curl_easy_getinfo(client->handle, CURLINFO_CONTENT_TYPE, &type);
@@ -463,12 +463,12 @@ finish(struct api_client *client, CURLcode code)
 	if (answer->body == NULL)
 		answer->body = calloc(1, 1);
 	return answer->body != NULL ? CLIENT_OK :
-	    complain(client, CLIENT_FAILED, "out of memory");
+	    set_error(client, CLIENT_FAILED, "out of memory");
 }
 
 /* Retry once on the Unix socket, since the core may be restarting. */
 static bool
-asks_again(struct api_client *client, CURLcode code)
+retry_connect(struct api_client *client, CURLcode code)
 {
 	if (code != CURLE_COULDNT_CONNECT || client->base[0] != '\0' ||
 	    client->again || !place_came_back(client))
@@ -488,12 +488,12 @@ client_step(struct api_client *client)
 
 	if (curl_multi_perform(client->multi, &running) != CURLM_OK) {
 		client_cancel(client);
-		return (int)complain(client, CLIENT_FAILED, "out of memory");
+		return (int)set_error(client, CLIENT_FAILED, "out of memory");
 	}
 	message = curl_multi_info_read(client->multi, &left);
-	if (message == NULL || asks_again(client, message->data.result))
+	if (message == NULL || retry_connect(client, message->data.result))
 		return -EINPROGRESS;
-	fault = finish(client, message->data.result);
+	fault = finish_request(client, message->data.result);
 	client_cancel(client);
 	return (int)fault;
 }

@@ -54,7 +54,7 @@ kind_of_verb(const struct verb *verb)
 }
 
 static int
-check(const char *taker, enum id_kind wanted, const char *word,
+check_id_kind(const char *taker, enum id_kind wanted, const char *word,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	enum id_kind kind = kind_of_word(word);
@@ -74,7 +74,8 @@ verb_take_ids(struct verb_call *call, char **first,
 	const char **plan = &call->options[VERB_OPTION_PLAN];
 	enum id_kind wanted = kind_of_verb(call->verb);
 
-	if (*plan != NULL && check("--plan", ID_PLAN, *plan, complaint) != 0)
+	if (*plan != NULL &&
+	    check_id_kind("--plan", ID_PLAN, *plan, complaint) != 0)
 		return -EINVAL;
 	if (*plan != NULL && kind_of_word(*plan) == ID_PLAN)
 		++*plan;
@@ -85,7 +86,7 @@ verb_take_ids(struct verb_call *call, char **first,
 		**first = 'f';
 		return 0;
 	}
-	if (check(call->verb->name, wanted, *first, complaint) != 0)
+	if (check_id_kind(call->verb->name, wanted, *first, complaint) != 0)
 		return -EINVAL;
 	if (kind_of_word(*first) == wanted)
 		++*first;

@@ -32,7 +32,7 @@ place_complain(struct api_client *client, enum client_fault fault,
 }
 
 static enum client_fault
-complain_closed(struct api_client *client, const char *path)
+set_permission_error(struct api_client *client, const char *path)
 {
 	char text[WHO_MAY_BYTES + 32], who[WHO_MAY_BYTES];
 
@@ -70,12 +70,13 @@ place_core_gone(const struct api_client *client)
 
 /* Explain a missing socket. client->name holds the expected path. */
 static enum client_fault
-complain_absent(struct api_client *client, const char *directory)
+set_no_socket_error(struct api_client *client, const char *directory)
 {
 	struct stat status;
 
 	if (directory != NULL && stat(directory, &status) != 0)
-		return errno == EACCES ? complain_closed(client, directory) :
+		return errno == EACCES ? set_permission_error(client,
+		    directory) :
 		    place_complain(client, CLIENT_NOBODY, directory,
 		    strerror(errno));
 	if (directory != NULL && !S_ISDIR(status.st_mode))
@@ -178,9 +179,9 @@ place_socket(struct api_client *client, const char *directory)
 	int error = await_socket(client->name, directory);
 
 	if (error == -ENOENT || error == -ENOTDIR)
-		return complain_absent(client, directory);
+		return set_no_socket_error(client, directory);
 	if (error == -EACCES)
-		return complain_closed(client, client->name);
+		return set_permission_error(client, client->name);
 	if (error != 0)
 		return place_complain(client, CLIENT_MISUSED,
 		    directory != NULL ? directory : client->name,
@@ -207,7 +208,7 @@ is_port(const char *text)
 
 /* Split text in place, removing brackets. *port is NULL if there is no port. */
 static bool
-split(char *text, char **host, char **port)
+split_host_port(char *text, char **host, char **port)
 {
 	char *end;
 
@@ -258,7 +259,7 @@ place_host(struct api_client *client, const char *text)
 	if (length > 0 && copy[length - 1] == '/')
 		copy[length - 1] = '\0';
 	wide = strchr(copy, ':') != strrchr(copy, ':');
-	if (!split(copy, &host, &port) || !is_host(host, wide) ||
+	if (!split_host_port(copy, &host, &port) || !is_host(host, wide) ||
 	    (port != NULL && !is_port(port)))
 		return place_complain(client, CLIENT_MISUSED, text,
 		    "no such place can be; give HOST, HOST:PORT or "

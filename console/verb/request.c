@@ -46,7 +46,7 @@ verb_is_act(const struct verb *verb)
 }
 
 static const char *
-entry_of(const struct verb *verb)
+find_entry(const struct verb *verb)
 {
 	size_t i;
 
@@ -70,18 +70,18 @@ is_needed(const char *entry, const char *member)
 }
 
 static bool
-is_of_body(const struct verb *verb, enum verb_option option)
+is_required_member(const struct verb *verb, enum verb_option option)
 {
 	return verb_options[option].place == VERB_PLACE_BODY &&
 	    verb_takes(verb, option) &&
-	    is_needed(entry_of(verb), verb_options[option].member);
+	    is_needed(find_entry(verb), verb_options[option].member);
 }
 
 /* --hash is optional, because the client can look up the plan's hash. */
 bool
 verb_needs(const struct verb *verb, enum verb_option option)
 {
-	return option != VERB_OPTION_HASH && is_of_body(verb, option);
+	return option != VERB_OPTION_HASH && is_required_member(verb, option);
 }
 
 enum verb_option
@@ -91,7 +91,7 @@ verb_missing(const struct verb_call *call)
 
 	for (option = 0; option < VERB_OPTIONS; option++)
 		if (call->options[option] == NULL &&
-		    is_of_body(call->verb, option) &&
+		    is_required_member(call->verb, option) &&
 		    (option != VERB_OPTION_REASON ||
 		    call->options[VERB_OPTION_PREVIEW] == NULL))
 			break;
@@ -100,7 +100,7 @@ verb_missing(const struct verb_call *call)
 
 /* Append text, percent-encoding everything except unreserved characters. */
 static int
-encode(char *target, const char *text)
+append_encoded(char *target, const char *text)
 {
 	static const char digits[] = "0123456789ABCDEF";
 	size_t length = strlen(target);
@@ -139,7 +139,7 @@ verb_target(const struct verb *verb, const char *argument,
 		target[plain - 1] = '\0';
 		return 0;
 	}
-	error = encode(target, argument);
+	error = append_encoded(target, argument);
 	after += strcspn(after, "/");
 	if (error == 0 && strlen(target) + strlen(after) >=
 	    VERB_TARGET_BYTES)
@@ -160,7 +160,7 @@ verb_query(char target[VERB_TARGET_BYTES], const char *name,
 	    "%c%s=", strchr(target, '?') == NULL ? '?' : '&', name);
 	if ((size_t)written >= VERB_TARGET_BYTES - length)
 		return -ENAMETOOLONG;
-	return encode(target, value);
+	return append_encoded(target, value);
 }
 
 int
@@ -214,7 +214,7 @@ set_joined(json_t *body, const char *member, const struct verb_call *call,
 }
 
 static int
-set_also(json_t *body, const struct verb_call *call,
+set_other_names(json_t *body, const struct verb_call *call,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	json_t *list = json_array();
@@ -243,7 +243,7 @@ set_arguments(json_t *body, const struct verb_call *call,
 	for (; error == 0 && i < call->count; i++) {
 		verb_argument(call->verb, i, name);
 		if (i > 0 && strcmp(name, first) == 0)
-			return set_also(body, call, complaint);
+			return set_other_names(body, call, complaint);
 		/*
 		 * The last argument in the synopsis takes all remaining words.
 		 */
@@ -342,14 +342,14 @@ set_options(struct verb_request *request, const struct verb_call *call,
 	 */
 	if (error == 0 && call->options[VERB_OPTION_PREVIEW] != NULL &&
 	    call->options[VERB_OPTION_REASON] == NULL &&
-	    is_needed(entry_of(call->verb), "reason"))
+	    is_needed(find_entry(call->verb), "reason"))
 		error = set_text(request->body, "reason", "preview",
 		    complaint);
 	return error;
 }
 
 static int
-fill(struct verb_request *request, const struct verb_call *call,
+fill_request(struct verb_request *request, const struct verb_call *call,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	int error = verb_target(call->verb, call->count > 0 ?
@@ -381,7 +381,7 @@ verb_request(struct verb_request *request, const struct verb_call *call,
 		    verb_options[missing].help);
 		return -EINVAL;
 	}
-	error = fill(request, call, complaint);
+	error = fill_request(request, call, complaint);
 	if (error == 0)
 		return 0;
 	if (error == -ENAMETOOLONG)

@@ -30,13 +30,13 @@ static const struct {
 enum fit { FIT_NONE, FIT_SHORT, FIT_WHOLE };
 
 static int
-words_of(const struct verb *verb)
+count_words(const struct verb *verb)
 {
 	return strchr(verb->name, ' ') != NULL ? 2 : 1;
 }
 
 static enum fit
-fit_of(const char *word, const char *part)
+match_word(const char *word, const char *part)
 {
 	size_t length = strcspn(part, " ");
 
@@ -48,13 +48,13 @@ fit_of(const char *word, const char *part)
 
 /* Score the match of all words; the first counts double. 0 means no match. */
 static int
-fit_of_all(const struct verb *verb, char *const *words)
+match_verb(const struct verb *verb, char *const *words)
 {
-	int first = (int)fit_of(words[0], verb->name), second;
+	int first = (int)match_word(words[0], verb->name), second;
 
-	if (first == FIT_NONE || words_of(verb) == 1)
+	if (first == FIT_NONE || count_words(verb) == 1)
 		return 2 * first;
-	second = (int)fit_of(words[1], strchr(verb->name, ' ') + 1);
+	second = (int)match_word(words[1], strchr(verb->name, ' ') + 1);
 	return second == FIT_NONE ? 0 : 2 * first + second;
 }
 
@@ -63,15 +63,15 @@ fit_of_all(const struct verb *verb, char *const *words)
  * "node, nodes", and return their number.
  */
 static int
-candidates(int count, char *const *words, const struct verb **found,
+find_candidates(int count, char *const *words, const struct verb **found,
     char *names, size_t size)
 {
 	int best = 0, several = 0, fit;
 	size_t i, length = 0;
 
 	for (i = 0; i < VERBS; i++) {
-		fit = words_of(&verbs[i]) == count ?
-		    fit_of_all(&verbs[i], words) : 0;
+		fit = count_words(&verbs[i]) == count ?
+		    match_verb(&verbs[i], words) : 0;
 		if (fit == 0 || fit < best)
 			continue;
 		if (fit > best) {
@@ -87,7 +87,7 @@ candidates(int count, char *const *words, const struct verb **found,
 }
 
 static const struct verb *
-kept_for(const char *word)
+find_legacy_prefix(const char *word)
 {
 	size_t i;
 
@@ -99,19 +99,19 @@ kept_for(const char *word)
 
 /* Return true if word abbreviates the first word of a two-word verb. */
 static bool
-begins_longer(const char *word)
+starts_two_word_verb(const char *word)
 {
 	size_t i;
 
 	for (i = 0; i < VERBS; i++)
-		if (words_of(&verbs[i]) > 1 &&
-		    fit_of(word, verbs[i].name) != FIT_NONE)
+		if (count_words(&verbs[i]) > 1 &&
+		    match_word(word, verbs[i].name) != FIT_NONE)
 			return true;
 	return false;
 }
 
 static const struct verb *
-complain(char complaint[VERB_COMPLAINT_BYTES], int count,
+set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
     char *const *words, const char *names)
 {
 	char clean[2][64] = { "", "" };
@@ -142,25 +142,26 @@ verb_find(int count, char *const *words, int *used,
 	for (*used = VERB_WORDS_MAX; *used > 0; --*used) {
 		if (count < *used)
 			continue;
-		several = candidates(*used, words, &found, names,
+		several = find_candidates(*used, words, &found, names,
 		    sizeof(names));
-		if (several > 1 && *used == 1 && kept_for(words[0]) != NULL) {
-			found = kept_for(words[0]);
+		if (several > 1 && *used == 1 &&
+		    find_legacy_prefix(words[0]) != NULL) {
+			found = find_legacy_prefix(words[0]);
 			break;
 		}
 		if (several > 1)
-			return complain(complaint, *used, words, names);
+			return set_lookup_error(complaint, *used, words, names);
 		if (several == 1)
 			break;
 	}
 	if (*used == 0)
-		return complain(complaint, count > 0 &&
-		    begins_longer(words[0]) ? count : count > 0, words,
+		return set_lookup_error(complaint, count > 0 &&
+		    starts_two_word_verb(words[0]) ? count : count > 0, words,
 		    NULL);
 	/* Report "config sett" as an unknown verb, not as an extra argument. */
 	if (*used == 1 && count > 1 && found->arguments[0] == '\0' &&
-	    begins_longer(words[0]))
-		return complain(complaint, count, words, NULL);
+	    starts_two_word_verb(words[0]))
+		return set_lookup_error(complaint, count, words, NULL);
 	return found;
 }
 
