@@ -166,7 +166,7 @@ run_job(struct asker *asker, struct asker_job *job)
 
 	if (fault == CLIENT_LATE)
 		snprintf(job->answer.problem, sizeof(job->answer.problem),
-		    "%s: no whole answer within %g s", asker->client.name,
+		    "%s: no complete response within %g s", asker->client.name,
 		    asker->timeout_ms / 1000.0);
 	else if (fault > CLIENT_OK)
 		snprintf(job->answer.problem, sizeof(job->answer.problem),

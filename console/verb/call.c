@@ -78,7 +78,7 @@ apply_option(struct verb_call *call, int code, const char *word,
 		text_clean(clean, sizeof(clean), word);
 		snprintf(complaint, VERB_COMPLAINT_BYTES, "%s: %s", clean,
 		    code == '?' ? "no such option" :
-		    "its argument is missing");
+		    "option requires an argument");
 		return -EINVAL;
 	}
 	if (option == VERB_OPTIONS)
@@ -122,7 +122,7 @@ check_options(const struct verb_call *call,
 		if (error != 0 || verb_takes(call->verb, option))
 			continue;
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s does not go with %s", verb_option_text(option, text),
+		    "%s cannot be used with %s", verb_option_text(option, text),
 		    call->verb->name);
 		error = -EINVAL;
 	}

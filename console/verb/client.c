@@ -26,8 +26,7 @@ open_socket(struct api_client *client, const struct client_place *place)
 
 	if (place->ca != NULL)
 		return place_complain(client, CLIENT_MISUSED, "--ca",
-		    "it goes with -c; over the socket of this machine there "
-		    "is no certificate");
+		    "requires -c, because the local socket does not use TLS");
 	fault = place_socket(client, place->directory);
 	if (fault == CLIENT_OK && place->token_file != NULL)
 		fault = place_token(client, place->token_file);
@@ -149,7 +148,7 @@ set_socket_error(struct api_client *client, long error)
 	case EPROTOTYPE:
 	case ENOTSOCK:
 		return set_error(client, CLIENT_GARBLED,
-		    "not the socket of a droverd");
+		    "not a droverd socket");
 	}
 	return set_error(client, CLIENT_NOBODY,
 	    error != 0 ? strerror((int)error) : "cannot connect");
@@ -165,8 +164,8 @@ set_connect_error(struct api_client *client)
 	if (client->base[0] == '\0')
 		return set_socket_error(client, error);
 	if (error == ECONNREFUSED)
-		return set_error(client, CLIENT_NOBODY, "nobody listens "
-		    "there; is api.listen set, and does droverd run?");
+		return set_error(client, CLIENT_NOBODY, "connection refused; "
+		    "check that droverd is running and api.listen is set");
 	snprintf(text, sizeof(text), "cannot connect: %.200s", error != 0 ?
 	    strerror((int)error) : client->detail);
 	return set_error(client, CLIENT_NOBODY, text);
@@ -195,20 +194,20 @@ set_certificate_error(struct api_client *client)
 	 * that the name did not match.
 	 */
 	if (why == X509_V_OK || why == X509_V_ERR_UNSPECIFIED)
-		snprintf(text, sizeof(text), "its certificate is not for the "
-		    "name %s; ask it by a name that the certificate has",
-		    get_host(client, host));
+		snprintf(text, sizeof(text), "the server certificate is not "
+		    "valid for %s; connect with a name that the certificate "
+		    "lists", get_host(client, host));
 	else if (why == X509_V_ERR_CERT_HAS_EXPIRED ||
 	    why == X509_V_ERR_CERT_NOT_YET_VALID)
-		snprintf(text, sizeof(text), "its certificate: %s; renew it, "
-		    "or set the clock right",
+		snprintf(text, sizeof(text), "invalid server certificate: %s; "
+		    "renew it or correct the clock",
 		    X509_verify_cert_error_string(why));
 	else
-		snprintf(text, sizeof(text), "its certificate is not trusted "
-		    "(%s); %s", X509_verify_cert_error_string(why),
-		    client->ca[0] != '\0' ? "the file of --ca does not "
-		    "vouch for it" : "give a file that vouches for it with "
-		    "--ca");
+		snprintf(text, sizeof(text),
+		    "the server certificate is not trusted (%s); %s",
+		    X509_verify_cert_error_string(why), client->ca[0] != '\0' ?
+		    "it is not signed by a CA in the --ca file" :
+		    "give its CA certificate with --ca");
 	return set_error(client, CLIENT_UNTRUSTED, text);
 }
 
@@ -223,15 +222,16 @@ set_tls_error(struct api_client *client, CURLcode code)
 	case CURLE_SSL_CACERT_BADFILE:
 		/* A minimal system may have no CA bundle. */
 		if (client->ca[0] == '\0')
-			return set_error(client, CLIENT_UNTRUSTED, "its "
-			    "certificate is not trusted: this machine has "
-			    "no certificates of its own; give a file that "
-			    "vouches for it with --ca");
+			return set_error(client, CLIENT_UNTRUSTED,
+			    "the server certificate is not trusted because "
+			    "this system has no CA certificates; give its CA "
+			    "certificate with --ca");
 		return place_complain(client, CLIENT_MISUSED, client->ca,
-		    "no file of certificates (PEM) that can be read");
+		    "cannot read PEM certificates from this file");
 	default:
-		snprintf(text, sizeof(text), "no TLS of version 1.2 or newer "
-		    "is spoken there (%s)", client->detail[0] != '\0' ?
+		snprintf(text, sizeof(text),
+		    "cannot negotiate TLS 1.2 or later (%s)",
+		    client->detail[0] != '\0' ?
 		    client->detail : curl_easy_strerror(code));
 		return set_error(client, CLIENT_GARBLED, text);
 	}
@@ -242,10 +242,10 @@ set_timeout_error(struct api_client *client)
 {
 	char text[160];
 
-	snprintf(text, sizeof(text), "no whole answer within %g s; -t waits "
-	    "longer%s", client->timeout_ms / 1000.0,
-	    client->base[0] != '\0' ? "" :
-	    ", droverstat -t process shows whether droverd is alive");
+	snprintf(text, sizeof(text),
+	    "no complete response within %g s; use -t to wait longer%s",
+	    client->timeout_ms / 1000.0, client->base[0] != '\0' ? "" :
+	    ", or droverstat -t process to check whether droverd is alive");
 	return set_error(client, CLIENT_LATE, text);
 }
 
@@ -255,7 +255,7 @@ set_local_error(struct api_client *client)
 	switch (client->error) {
 	case -EMSGSIZE:
 		return set_error(client, CLIENT_GARBLED,
-		    "an answer of more than 64 MiB");
+		    "the response is larger than 64 MiB");
 	case -ENOMEM:
 		return set_error(client, CLIENT_FAILED, "out of memory");
 	}
@@ -273,7 +273,7 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	switch (code) {
 	case CURLE_COULDNT_RESOLVE_HOST:
 		return set_error(client, CLIENT_NOBODY,
-		    "no host of that name is known");
+		    "cannot resolve host name");
 	case CURLE_COULDNT_CONNECT:
 		return set_connect_error(client);
 	case CURLE_OPERATION_TIMEDOUT:
@@ -286,15 +286,17 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	case CURLE_RECV_ERROR:
 	case CURLE_SEND_ERROR:
 		return set_error(client, CLIENT_GARBLED,
-		    "closed without an answer; see the log of droverd");
+		    "connection closed without a response; see the droverd "
+		    "log");
 	case CURLE_PARTIAL_FILE:
 		return set_error(client, CLIENT_GARBLED,
-		    "the answer was cut off; see the log of droverd");
+		    "the response was truncated; see the droverd log");
 	case CURLE_OUT_OF_MEMORY:
 		return set_error(client, CLIENT_FAILED, "out of memory");
 	default:
-		snprintf(text, sizeof(text), "not the answer of a droverd "
-		    "(%s)", curl_easy_strerror(code));
+		snprintf(text, sizeof(text),
+		    "invalid response; the server may not be droverd (%s)",
+		    curl_easy_strerror(code));
 		return set_error(client, CLIENT_GARBLED, text);
 	}
 }

@@ -62,7 +62,7 @@ check_id_kind(const char *taker, enum id_kind wanted, const char *word,
 	if (kind == ID_NONE || kind == wanted)
 		return 0;
 	snprintf(complaint, VERB_COMPLAINT_BYTES,
-	    "%s is not for the %s %.32s: give the number of a %s", taker,
+	    "%s does not accept the %s %.32s: expected a %s ID", taker,
 	    kinds[kind].name, word, kinds[wanted].name);
 	return -EINVAL;
 }

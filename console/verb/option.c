@@ -55,7 +55,7 @@ verb_span(const char *text, int64_t *span_ms)
 	    strlen(text), &number);
 
 	if (why == NULL && number == 0)
-		why = "is no time at all";
+		why = "must be greater than zero";
 	if (why == NULL && number > INT64_MAX)
 		why = "is too large";
 	*span_ms = (int64_t)number;
@@ -83,7 +83,7 @@ verb_option_check(enum verb_option option, const char *value,
 	case VERB_TYPE_MOMENT:
 		if (when_parse(value, clock_ns(CLOCK_REALTIME),
 		    &span_ms) != 0)
-			why = "is no time; give " WHEN_ALLOWED;
+			why = "is not a valid time; expected " WHEN_ALLOWED;
 		break;
 	default:
 		break;
@@ -94,6 +94,6 @@ verb_option_check(enum verb_option option, const char *value,
 	snprintf(complaint, VERB_COMPLAINT_BYTES, "%s \"%s\" %s%s",
 	    verb_option_text(option, text), clean, why,
 	    verb_options[option].type == VERB_TYPE_SPAN ?
-	    "; a time is 90s, 10m, 2h or 7d" : "");
+	    "; expected a duration such as 90s, 10m, 2h or 7d" : "");
 	return -EINVAL;
 }

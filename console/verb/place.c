@@ -64,8 +64,9 @@ const char *
 place_core_gone(const struct api_client *client)
 {
 	return droverd_runs(client->name) ?
-	    "droverd runs, but its core does not; see its log" :
-	    "nobody listens there: that droverd is gone; start it again";
+	    "droverd is running, but its core process is not; see the droverd "
+	    "log" :
+	    "droverd is no longer running; start it again";
 }
 
 /* Explain a missing socket. client->name holds the expected path. */
@@ -81,15 +82,14 @@ set_no_socket_error(struct api_client *client, const char *directory)
 		    strerror(errno));
 	if (directory != NULL && !S_ISDIR(status.st_mode))
 		return place_complain(client, CLIENT_NOBODY, directory,
-		    "not a directory; -d takes the runtime directory of a "
-		    "droverd");
+		    "not a directory; -d requires droverd's runtime directory");
 	if (droverd_runs(client->name))
 		return place_complain(client, CLIENT_NOBODY, client->name,
 		    place_core_gone(client));
 	return place_complain(client, CLIENT_NOBODY, client->name,
 	    directory != NULL ?
-	    "no such socket; is that the runtime directory of a droverd "
-	    "that runs?" :
+	    "no such socket; is this the runtime directory of a running "
+	    "droverd?" :
 	    "no such socket; start droverd, give its runtime directory "
 	    "with -d, or another host with -c");
 }
@@ -188,8 +188,8 @@ place_socket(struct api_client *client, const char *directory)
 		    strerror(-error));
 	if (strlen(client->name) >= sizeof(address.sun_path))
 		return place_complain(client, CLIENT_MISUSED, client->name,
-		    "the path of a socket has at most 107 bytes; give a "
-		    "shorter one with -d");
+		    "the socket path is longer than 107 bytes; give a shorter "
+		    "one with -d");
 	return CLIENT_OK;
 }
 
@@ -262,7 +262,7 @@ place_host(struct api_client *client, const char *text)
 	if (!split_host_port(copy, &host, &port) || !is_host(host, wide) ||
 	    (port != NULL && !is_port(port)))
 		return place_complain(client, CLIENT_MISUSED, text,
-		    "no such place can be; give HOST, HOST:PORT or "
+		    "invalid address: expected HOST, HOST:PORT or "
 		    "[ADDRESS]:PORT");
 	if (port == NULL)
 		port = CLIENT_PORT_USUAL;
@@ -285,12 +285,12 @@ check_file(struct api_client *client, int file, const char *path)
 		    strerror(errno));
 	if (!S_ISREG(status.st_mode))
 		return place_complain(client, CLIENT_MISUSED, path,
-		    "not a file with a token in it");
+		    "the token file is not a regular file");
 	if ((status.st_mode & 077) == 0)
 		return CLIENT_OK;
-	snprintf(text, sizeof(text), "others than its owner may use this "
-	    "token (mode %04o); chmod 600 it, and make a new token if they "
-	    "did", (unsigned int)status.st_mode & 07777);
+	snprintf(text, sizeof(text), "the token file is accessible to other "
+	    "users (mode %04o); run chmod 600 on it, and replace the token if "
+	    "it may have been read", (unsigned int)status.st_mode & 07777);
 	return place_complain(client, CLIENT_MISUSED, path, text);
 }
 
@@ -315,8 +315,8 @@ read_token(struct api_client *client, int file, const char *path)
 		return CLIENT_OK;
 	token[0] = '\0';
 	return place_complain(client, CLIENT_MISUSED, path, count == 0 ?
-	    "it is empty; it should hold one token on one line" :
-	    "it does not hold one token on one line");
+	    "the token file is empty" :
+	    "the token file must contain one token on one line");
 }
 
 enum client_fault

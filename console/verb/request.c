@@ -185,7 +185,7 @@ set_text(json_t *body, const char *member, const char *text,
 
 	if (value == NULL) {
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s: not text in UTF-8", member);
+		    "%s is not valid UTF-8", member);
 		return -EINVAL;
 	}
 	return json_object_set_new(body, member, value) == 0 ? 0 : -ENOMEM;
@@ -206,7 +206,7 @@ set_joined(json_t *body, const char *member, const struct verb_call *call,
 		    call->arguments[i]);
 		if (length >= sizeof(joined)) {
 			snprintf(complaint, VERB_COMPLAINT_BYTES,
-			    "%s: it is too long", member);
+			    "%s is too long", member);
 			return -EINVAL;
 		}
 	}
@@ -226,7 +226,7 @@ set_other_names(json_t *body, const struct verb_call *call,
 			continue;
 		json_decref(list);
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "a name: not text in UTF-8");
+		    "a name is not valid UTF-8");
 		return -EINVAL;
 	}
 	return json_object_set_new(body, "also", list) == 0 ? 0 : -ENOMEM;

@@ -125,7 +125,7 @@ set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
 		    count > 1 ? " " : "", clean[1]);
 	else
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s%s%s: could be %.300s", clean[0],
+		    "%s%s%s: ambiguous verb; could be %.300s", clean[0],
 		    count > 1 ? " " : "", clean[1], names);
 	return NULL;
 }
@@ -195,9 +195,8 @@ verb_check(const struct verb *verb, int count,
 		    "%s takes no argument", verb->name);
 	else
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s: give %s %s", verb->name,
-		    count < least ? "it" : "it no more than",
-		    verb->arguments);
+		    "%s: too %s arguments; expected %s", verb->name,
+		    count < least ? "few" : "many", verb->arguments);
 	return -EINVAL;
 }
 

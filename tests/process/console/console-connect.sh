@@ -128,10 +128,10 @@ see 'LIVE [0-9-]* [0-9:]*Z$'
 kill -TERM "$droverd"
 await 10 "the end of droverd" gone "$droverd"
 see 'LOST seen [0-9]*s ago$'
-see '^! nobody listens there'
+see '^! connection refused'
 see '^▸ far '
 keys u
-see '^ no answer  *! localhost:.*nobody listens there'
+see '^ no answer  *! localhost:.*connection refused'
 see 'Nothing was done'
 start_droverd again
 see 'LIVE [0-9-]* [0-9:]*Z$'

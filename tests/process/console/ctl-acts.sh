@@ -138,7 +138,7 @@ await 10 "the other core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 ends 75 "$ctl" -t 1 note n1 "nobody answered"
-grep -q 'no whole answer within 1 s' "$work/err" || fail "$(cat "$work/err")"
+grep -q 'no complete response within 1 s' "$work/err" || fail "$(cat "$work/err")"
 id=$(sed -n 's/.*--request \([0-9a-f]*\)$/\1/p' \
     "$work/err")
 [ -n "$id" ] || fail "lost without an id: $(cat "$work/err")"

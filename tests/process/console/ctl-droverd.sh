@@ -66,7 +66,7 @@ following=$last
 await 10 "the events kept" grep -q core.start "$work/follow.log"
 kill -STOP "$core"
 ends 75 "$ctl" -t 0.2 nodes
-complains 'no whole answer within 0.2 s'
+complains 'no complete response within 0.2 s'
 kill -KILL "$core"
 await 20 "a word about it" grep -q 'waiting for droverd' "$work/follow.log"
 await 20 "the next core" output_has '^n1 ' "$ctl" nodes

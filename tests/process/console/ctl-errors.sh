@@ -9,13 +9,13 @@ complains 'no verb was given'
 ends 64 "$ctl" dance
 complains 'dance: no such verb'
 ends 64 "$ctl" nod
-complains 'nod: could be nodes, node'
+complains 'nod: ambiguous verb; could be nodes, node'
 ends 64 "$ctl" node
-complains 'node: give it name'
+complains 'node: too few arguments; expected name'
 ends 64 "$ctl" nodes n1
 complains 'nodes takes no argument'
 ends 64 "$ctl" -f nodes
-complains '-f does not go with nodes'
+complains '-f cannot be used with nodes'
 ends 64 "$ctl" -t 0 nodes
 complains 'invalid timeout "0": expected 0.1'
 ends 64 "$ctl" -s x events
@@ -38,16 +38,16 @@ touch "$work/file"
 ends 69 "$ctl" -d "$work/file" nodes
 complains 'file: not a directory'
 ends 69 "$ctl" -d "$run" nodes
-complains 'is that the runtime directory'
+complains 'is this the runtime directory'
 touch "$run/core.sock"
 ends 69 "$ctl" nodes
-complains 'nobody listens there'
+complains 'droverd is no longer running'
 rm "$run/core.sock"
 long=$work/$(printf '%0110d' 0)
 mkdir "$long"
 touch "$long/core.sock"
 ends 64 "$ctl" -d "$long" nodes
-complains 'at most 107 bytes'
+complains 'longer than 107 bytes'
 
 start_server
 
@@ -94,13 +94,13 @@ fi
 
 # Answers that are none.
 ends 76 "$ctl" nodes
-complains 'closed without an answer'
+complains 'closed without a response'
 printf 'SSH-2.0-mole\r\n' | raw api/v1/nodes
 ends 76 "$ctl" nodes
-complains 'not the answer of a droverd'
+complains 'invalid response'
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{' | raw api/v1/nodes
 ends 76 "$ctl" nodes
-complains 'cut off'
+complains 'truncated'
 answer api/v1/nodes 200 '{"nodes":'
 ends 76 "$ctl" nodes
 complains 'not valid JSON'
@@ -113,7 +113,7 @@ ends 76 "$ctl" nodes
 complains 'HTTP status 302'
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{' | raw api/v1/hang
 ends 75 "$ctl" -t 0.2 api get hang
-complains 'no whole answer within 0.2 s'
+complains 'no complete response within 0.2 s'
 
 # Refusals: the first digit of the reply is the status.
 rm "$work/answers/api/v1/nodes"

@@ -357,7 +357,7 @@ a_retry_has_the_same_request_id(void)
 	open_stage(80, 24);
 	send();
 	snprintf(id, sizeof(id), "%s", text_of("request"));
-	no_answer("n1:8443: no whole answer within 10 s", true);
+	no_answer("n1:8443: no complete response within 10 s", true);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_RESULT);
 	CU_ASSERT_TRUE(stage_shows(&stage, "Whether it was done is not "
 	    "known"));
@@ -462,9 +462,9 @@ a_verb_is_a_command(void)
 	stage_key(&stage, 27);
 	stage_type(&stage, ":drain\r");
 	CU_ASSERT_FALSE(take());
-	CU_ASSERT_TRUE(stage_shows(&stage, "drain: give it name"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "drain: too few arguments"));
 	stage_type(&stage, ":drain n02 --for 1h\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "--for does not go with drain"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "--for cannot be used with drain"));
 	stage_type(&stage, ":drain \"n02\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "a quote is not closed"));
 	stage_type(&stage, ":image x\r");

@@ -181,7 +181,7 @@ a_plan_is_typed_as_it_is_shown(void)
 	stage_type(&stage, ":approve P501\r");
 	CU_ASSERT_EQUAL(stage.ui.plan, 501);
 	stage_type(&stage, ":approve n1\r");
-	CU_ASSERT(stage_shows(&stage, "the number of a plan"));
+	CU_ASSERT(stage_shows(&stage, "expected a plan ID"));
 	stage_type(&stage, ":approve 500 --reason seen\r");
 	CU_ASSERT(stage_shows(&stage, "asks for the reason"));
 	CU_ASSERT_EQUAL(stage.ui.plan, 501);
@@ -201,7 +201,7 @@ a_number_is_of_what_the_verb_is_about(void)
 		snprintf(line, sizeof(line), ":%s\r", wrong[i]);
 		stage_type(&stage, line);
 		CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-		CU_ASSERT(stage_shows(&stage, " is not for "));
+		CU_ASSERT(stage_shows(&stage, " does not accept "));
 	}
 	stage_type(&stage, ":acknowledge F401\r");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "401");

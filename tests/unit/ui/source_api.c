@@ -98,7 +98,7 @@ why_nobody_answers_is_told_without_the_name(void)
 	open_source(port, NULL);
 	ask();
 	CU_ASSERT_TRUE(model.lost);
-	CU_ASSERT_EQUAL(strncmp(model.problem, "nobody listens there", 20),
+	CU_ASSERT_EQUAL(strncmp(model.problem, "connection refused", 18),
 	    0);
 	close_source();
 }

@@ -174,7 +174,7 @@ silence_is_told_in_time(void)
 	CU_ASSERT_EQUAL(answer.fault, CLIENT_LATE);
 	CU_ASSERT_FALSE(answer.sent);
 	CU_ASSERT_PTR_NOT_NULL(strstr(answer.problem,
-	    "no whole answer within 0.2 s"));
+	    "no complete response within 0.2 s"));
 	/* There is no such option where this is shown. */
 	CU_ASSERT_PTR_NULL(strstr(answer.problem, "-t"));
 	answer_release(&answer.answer);

@@ -118,7 +118,7 @@ who_is_not_trusted_gets_no_request(void)
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, other.ca,
 	    NULL), CLIENT_UNTRUSTED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
-	    "does not vouch for it"));
+	    "not signed by a CA"));
 	CU_ASSERT_STRING_EQUAL(server.head, "");
 	tls_server_stop(&other);
 	tls_server_stop(&server);
@@ -131,9 +131,9 @@ a_certificate_of_another_name_is_refused(void)
 
 	other.name = "n9.example";
 	expect(&other, "localhost", CLIENT_UNTRUSTED,
-	    "its certificate is not for the name localhost");
+	    "certificate is not valid for localhost");
 	expect(&usual, "127.0.0.1", CLIENT_UNTRUSTED,
-	    "its certificate is not for the name 127.0.0.1");
+	    "certificate is not valid for 127.0.0.1");
 }
 
 static void
@@ -157,9 +157,9 @@ what_speaks_no_tls_is_told(void)
 	struct tls_server_settings plain = usual, old = usual;
 
 	plain.plain = true;
-	expect(&plain, "localhost", CLIENT_GARBLED, "no TLS of version 1.2");
+	expect(&plain, "localhost", CLIENT_GARBLED, "cannot negotiate TLS 1.2");
 	old.old = true;
-	expect(&old, "localhost", CLIENT_GARBLED, "no TLS of version 1.2");
+	expect(&old, "localhost", CLIENT_GARBLED, "cannot negotiate TLS 1.2");
 }
 
 static void
@@ -179,7 +179,7 @@ an_answer_that_is_lost_may_have_been_acted_on(void)
 	    CLIENT_NOBODY);
 	CU_ASSERT_FALSE(client.sent);
 	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
-	    "nobody listens there"));
+	    "connection refused"));
 }
 
 static void
@@ -283,9 +283,9 @@ a_token_is_one_line_that_nobody_else_can_read(void)
 
 	expect_token("drover-1-abc", 0600, "");
 	expect_token("drover-1-abc\r\n", 0400, "");
-	expect_token("drover-1-abc\n", 0640, "(mode 0640); chmod 600");
-	expect_token("drover-1-abc\n", 0604, "(mode 0604); chmod 600");
-	expect_token("", 0600, "it is empty");
+	expect_token("drover-1-abc\n", 0640, "(mode 0640); run chmod 600");
+	expect_token("drover-1-abc\n", 0604, "(mode 0604); run chmod 600");
+	expect_token("", 0600, "file is empty");
 	expect_token("\n", 0600, "one token on one line");
 	expect_token("a\nb\n", 0600, "one token on one line");
 	expect_token("a b", 0600, "one token on one line");
@@ -293,7 +293,7 @@ a_token_is_one_line_that_nobody_else_can_read(void)
 	long_text[sizeof(long_text) - 1] = '\0';
 	expect_token(long_text, 0600, "one token on one line");
 	CU_ASSERT_EQUAL(place_token(&client, "/tmp"), CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "not a file"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "not a regular"));
 	CU_ASSERT_EQUAL(place_token(&client, "/tmp/no/such"),
 	    CLIENT_MISUSED);
 }
@@ -306,7 +306,7 @@ what_goes_with_a_host_goes_not_with_the_socket(void)
 
 	CU_ASSERT_EQUAL(client_open(&client, &place, TIMEOUT_MS),
 	    CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "it goes with -c"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "requires -c"));
 	client_close(&client);
 }
 
@@ -396,7 +396,7 @@ a_core_that_begins_again_is_awaited(void)
 	/* It does not come back, and its droverd neither. */
 	close(pid_file);
 	CU_ASSERT_EQUAL(client_ask(&client, &hello, &answer), CLIENT_NOBODY);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "droverd is gone"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "no longer running"));
 	answer_release(&answer);
 	client_close(&client);
 	close(restarted.watch);
@@ -415,7 +415,7 @@ trust_that_cannot_be_read_is_told(void)
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, "/tmp/no/ca",
 	    NULL), CLIENT_MISUSED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
-	    "/tmp/no/ca: no file of certificates"));
+	    "/tmp/no/ca: cannot read PEM certificates"));
 	tls_server_stop(&server);
 }
 

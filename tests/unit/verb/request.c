@@ -185,33 +185,36 @@ what_is_wrong_is_said_in_one_line(void)
 	static const struct { const char *line, *complaint; } some[] = {
 		{ "", "no verb was given" },
 		{ "dance", "dance: no such verb" },
-		{ "node", "node: give it name" },
-		{ "drain", "drain: give it name [name ...]" },
-		{ "note n1", "note: give it object text ..." },
-		{ "config set a", "config set: give it name value" },
+		{ "node", "node: too few arguments; expected name" },
+		{ "drain",
+		    "drain: too few arguments; expected name [name ...]" },
+		{ "note n1",
+		    "note: too few arguments; expected object text ..." },
+		{ "config set a",
+		    "config set: too few arguments; expected name value" },
 		{ "nodes n1", "nodes takes no argument" },
 		{ "--jason nodes", "--jason: no such option" },
-		{ "hold n1 --for", "--for: its argument is missing" },
-		{ "-f nodes", "-f does not go with nodes" },
-		{ "nodes -r why", "-r does not go with nodes" },
+		{ "hold n1 --for", "--for: option requires an argument" },
+		{ "-f nodes", "-f cannot be used with nodes" },
+		{ "nodes -r why", "-r cannot be used with nodes" },
 		{ "undrain n1 --force n1",
-		    "--force does not go with undrain" },
+		    "--force cannot be used with undrain" },
 		{ "hold n1 --for 10", "--for \"10\" has no unit; "
-		    "a time is 90s, 10m, 2h or 7d" },
+		    "expected a duration such as 90s, 10m, 2h or 7d" },
 		{ "hold n1 --for -5s", "--for \"-5s\" is not a number; "
-		    "a time is 90s, 10m, 2h or 7d" },
-		{ "hold n1 --for 0s", "--for \"0s\" is no time at all; "
-		    "a time is 90s, 10m, 2h or 7d" },
+		    "expected a duration such as 90s, 10m, 2h or 7d" },
+		{ "hold n1 --for 0s", "--for \"0s\" must be greater than zero; "
+		    "expected a duration such as 90s, 10m, 2h or 7d" },
 		{ "hold n1 --for 5w", "--for \"5w\" has an unknown unit; "
-		    "a time is 90s, 10m, 2h or 7d" },
-		{ "approve F20", "approve is not for the fault F20: give the "
-		    "number of a plan" },
-		{ "fault wrong p49", "fault wrong is not for the plan p49: "
-		    "give the number of a fault" },
-		{ "release P49", "release is not for the plan P49: give the "
-		    "number of a hold" },
-		{ "simulate --plan F20", "--plan is not for the fault F20: "
-		    "give the number of a plan" },
+		    "expected a duration such as 90s, 10m, 2h or 7d" },
+		{ "approve F20", "approve does not accept the fault F20: "
+		    "expected a plan ID" },
+		{ "fault wrong p49", "fault wrong does not accept the plan "
+		    "p49: expected a fault ID" },
+		{ "release P49", "release does not accept the plan P49: "
+		    "expected a hold ID" },
+		{ "simulate --plan F20", "--plan does not accept the fault "
+		    "F20: expected a plan ID" },
 		{ "audit -l x", "-l \"x\" is not a whole number" },
 		{ "events -s -1", "-s \"-1\" is not a whole number" },
 	};
@@ -347,7 +350,7 @@ text_that_is_not_utf_8_is_refused(void)
 	CU_ASSERT_EQUAL(read_line(&line, "undrain n1 -r \xff\xfe", NULL), 0);
 	CU_ASSERT_EQUAL(verb_request(&request, &line.call, complaint),
 	    -EINVAL);
-	CU_ASSERT_STRING_EQUAL(complaint, "reason: not text in UTF-8");
+	CU_ASSERT_STRING_EQUAL(complaint, "reason is not valid UTF-8");
 	CU_ASSERT_EQUAL(read_line(&line, "undrain n1 \xff", NULL), 0);
 	CU_ASSERT_EQUAL(verb_request(&request, &line.call, complaint),
 	    -EINVAL);

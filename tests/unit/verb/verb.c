@@ -222,9 +222,10 @@ static void
 what_could_be_several_verbs_is_none(void)
 {
 	static const struct { const char *line, *complaint; } some[] = {
-		{ "nod", "nod: could be nodes, node" },
+		{ "nod", "nod: ambiguous verb; could be nodes, node" },
 		{ "config r",
-		    "config r: could be config reload, config rollback" },
+		    "config r: ambiguous verb; could be config reload, config "
+		    "rollback" },
 		{ "nodesx", "nodesx: no such verb" },
 		{ "Nodes", "Nodes: no such verb" },
 		{ "config sett a", "config sett: no such verb" },
