@@ -30,7 +30,7 @@ print_fault(FILE *stream, const json_t *answer)
 	    "faults"), 0));
 }
 
-/* What looks at the whole answer. */
+/* Verbs that have their own print function. */
 static const struct {
 	enum verb_id	  verb;
 	void		(*print)(FILE *stream, const json_t *answer);

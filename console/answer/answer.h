@@ -1,4 +1,4 @@
-/* The answer to each verb that asks for something, for people. */
+/* Print the responses of query verbs in human-readable form. */
 #ifndef DROVER_ANSWER_H
 #define DROVER_ANSWER_H
 
@@ -9,7 +9,7 @@
 
 #include "verb.h"
 
-/* False: nothing is printed, since the verb has no form of its own. */
+/* Print a response. Returns false if the verb has no specific format. */
 bool	answer_print(enum verb_id verb, FILE *stream, const json_t *answer);
 
 #endif

@@ -65,7 +65,10 @@ resource_of(const json_t *row, char text[CAPACITY_CELL_BYTES])
 	return word_of(row, "resource", "", text);
 }
 
-/* Three digits.  All numbers of a row have the unit that suits like. */
+/*
+ * Format an amount with about three digits. The unit is chosen to suit "like",
+ * so that all amounts in a row share one unit.
+ */
 static const char *
 amount(const json_t *row, double value, double like, bool with_unit,
     char text[AMOUNT_BYTES])
@@ -92,7 +95,9 @@ amount(const json_t *row, double value, double like, bool with_unit,
 	return text;
 }
 
-/* "now", "in 3 d 4 h"; NULL: the row has no such time. */
+/*
+ * Format a time as "now" or "in 3 d 4 h". Returns NULL if the member is absent.
+ */
 static const char *
 when_of(const json_t *answer, const json_t *row, const char *member,
     char text[CAPACITY_CELL_BYTES])
@@ -196,7 +201,7 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	return true;
 }
 
-/* The most that any row has of a member. */
+/* Return the maximum value of a member over all resources. */
 static double
 most_of(const json_t *answer, const char *member)
 {
@@ -241,8 +246,8 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 }
 
 /*
- * The nodes that a member counts: "n1", "n1, n2, n3 and 7 more"; "2 nodes"
- * where droverd tells no names.  Returns how many they are.
+ * Describe the nodes that a member counts, as "n1", "n1, n2, n3 and 7 more", or
+ * "2 nodes" if droverd sent no names. Returns their number.
  */
 static long long
 nodes_of(const json_t *answer, const char *member, char text[NAMES_BYTES])
@@ -270,7 +275,7 @@ nodes_of(const json_t *answer, const char *member, char text[NAMES_BYTES])
 	return count;
 }
 
-/* False: there is enough of it. */
+/* Describe a lack of history. Returns false if there is enough. */
 static bool
 note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 {
@@ -306,7 +311,7 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 	return true;
 }
 
-/* Of nodes that reach a limit, those that are in no row. */
+/* Count the nodes that reach a limit but have no row of their own. */
 static long long
 left_out(const json_t *answer)
 {

@@ -1,6 +1,6 @@
 /*
- * The answer to the verb capacity in words, which droverctl prints and the
- * Capacity screen draws.  Nothing of the answer is trusted.
+ * Format the response of the capacity verb for droverctl and the Capacity
+ * screen. The response is treated as untrusted input.
  */
 #ifndef DROVER_ANSWER_CAPACITY_H
 #define DROVER_ANSWER_CAPACITY_H
@@ -19,24 +19,26 @@ enum capacity_cell { CAPACITY_RESOURCE, CAPACITY_WHERE, CAPACITY_NOW,
 	CAPACITY_CELLS };
 extern const char *const capacity_headings[CAPACITY_CELLS];
 
-/* NaN where the member is no number. */
+/* Return a numeric member, or NaN if it is missing or not a number. */
 double	capacity_number(const json_t *object, const char *member);
-/* "5 h", "3 d 4 h"; returns text. */
+/* Format a duration as "5 h" or "3 d 4 h". Returns text. */
 const char *capacity_span(char text[CAPACITY_CELL_BYTES], double seconds);
 
 /*
- * Is that one of "resources" worth a line?  Of the nodes, the fullest is, and
- * those that may reach their limit.
+ * Return true if an entry of "resources" should be shown. Among per-node
+ * entries, show the fullest node and any node that may reach its limit.
  */
 bool	capacity_is_listed(const json_t *answer, size_t index);
-/* Of one of them. */
+/* Format the table cells for one entry of "resources". */
 void	capacity_cells(const json_t *answer, const json_t *row,
 	    char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES]);
-/* What would help there; false: nothing is needed. */
+/* Describe the additional capacity needed. Returns false if none is needed. */
 bool	capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES]);
-/* Which limit is reached first and when, or why none is. */
+/*
+ * Describe which limit is reached first and when, or why there is no forecast.
+ */
 void	capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES]);
-/* What the forecast lacks; returns how many lines that takes. */
+/* Describe the limitations of the forecast. Returns the number of notes. */
 int	capacity_notes(const json_t *answer,
 	    char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES]);
 

@@ -1,4 +1,4 @@
-/* What a preview says that an act would change, in words. */
+/* Format the changes listed in the preview of an action. */
 #ifndef DROVER_ANSWER_EFFECT_H
 #define DROVER_ANSWER_EFFECT_H
 
@@ -6,7 +6,9 @@
 
 #define EFFECT_BYTES	1024
 
-/* One of "effects" as a line, "config/a.b: 1s -> 2s"; returns line. */
+/*
+ * Format an entry of "effects", such as "config/a.b: 1s -> 2s". Returns line.
+ */
 const char *effect_line(const json_t *effect, char line[EFFECT_BYTES]);
 
 #endif

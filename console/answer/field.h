@@ -1,7 +1,6 @@
 /*
- * One member of an answer as a person reads it.  The members of a row are
- * the columns of the tables of drover; their units are those of the
- * column tables.
+ * Format one member of an API response for display. The members of a row
+ * correspond to table columns, whose definitions supply the units.
  */
 #ifndef DROVER_ANSWER_FIELD_H
 #define DROVER_ANSWER_FIELD_H
@@ -17,21 +16,21 @@ struct ctl_field {
 	const char	*name;
 	const char	*unit;
 	bool		 counter;
-	bool		 figure;	/* a number, and no time */
+	bool		 figure;	/* the column is numeric */
 };
 
-/* NULL: this version of droverctl does not know the column. */
+/* Look up a column. Returns NULL if this version does not know it. */
 const struct ctl_field *field_find(const char *table, const char *name);
-/* The columns that a table shows usually, in order; NULL past the last. */
+/* Return a table's default column at this index, or NULL past the last one. */
 const struct ctl_field *field_shown(const char *table, unsigned int index);
 
 /*
- * field may be NULL.  Text comes out clean; "-" for what is absent, null
- * or empty.
+ * Format a value for a table cell. Text is sanitized, and a missing, null or
+ * empty value becomes "-". field may be NULL.
  */
 void	field_short(char text[FIGURE_BYTES], const struct ctl_field *field,
 	    const json_t *value);
-/* Every digit, with its unit. */
+/* Format a value with full precision and its unit. */
 void	field_exact(char text[FIGURE_BYTES], const struct ctl_field *field,
 	    const json_t *value);
 

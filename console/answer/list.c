@@ -10,7 +10,7 @@
 #include "text.h"
 
 #define TEXT_BYTES	FIGURE_BYTES
-/* Below that it is as new as the answer of the leader seems. */
+/* A response no older than this is considered current. */
 #define BEHIND_MS	2000
 
 static void
@@ -343,7 +343,7 @@ word(const json_t *row, const char *member, char text[TEXT_BYTES])
 	return text;
 }
 
-/* "12 -> 15", where it became something. */
+/* Print "old -> new" if the record has either value. */
 static void
 print_change(FILE *stream, const json_t *row)
 {
@@ -356,7 +356,7 @@ print_change(FILE *stream, const json_t *row)
 		    "-> ", new[0] != '\0' ? new : "none");
 }
 
-/* "draining by ann: new fans" says why already. */
+/* Used to avoid repeating a reason that already ends the new value. */
 static bool
 ends_with(const char *text, const char *end)
 {

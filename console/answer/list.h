@@ -1,6 +1,6 @@
 /*
- * Rows of shared state for people: holds, notes, settings, accounts, and
- * the acts of the audit.
+ * Print lists of shared state, such as holds, notes, settings, accounts and
+ * audit records.
  */
 #ifndef DROVER_ANSWER_LIST_H
 #define DROVER_ANSWER_LIST_H
@@ -10,7 +10,9 @@
 
 #include <jansson.h>
 
-/* Was it answered without a leader?  Then more may have come since. */
+/*
+ * Return true if the response may be stale for lack of contact with a leader.
+ */
 bool	list_is_behind(const json_t *answer);
 
 void	list_holds(FILE *stream, const json_t *answer);
@@ -27,10 +29,13 @@ void	list_plans(FILE *stream, const json_t *answer);
 void	list_arms(FILE *stream, const json_t *answer);
 void	list_cluster(FILE *stream, const json_t *answer);
 void	list_invitations(FILE *stream, const json_t *answer);
-/* Of a preview; "flight" and "ready" of the rows are words for a person. */
+/*
+ * Print the tables of a preview. The caller adds the display texts "flight" and
+ * "ready" to the rows.
+ */
 void	list_targets(FILE *stream, const json_t *rows);
 void	list_moved(FILE *stream, const json_t *rows);
-/* One act: who did what to what, how it ended, and why. */
+/* Print one audit record: the actor, action, object, outcome and reason. */
 void	list_act(FILE *stream, const json_t *row);
 
 #endif

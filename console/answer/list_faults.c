@@ -1,4 +1,4 @@
-/* Faults: the worst first, and each cause before what comes from it. */
+/* List faults by severity, with each cause before the faults that it caused. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,17 +10,17 @@
 #define WORD(dictionary, NAME, value, text)	{ text, value },
 
 struct word {
-	const char	*text;		/* NULL: the end */
+	const char	*text;		/* NULL terminates the array */
 	uint8_t		 value;
 };
 
-/* What the order asks of each fault, in the places of the answer. */
+/* The sort keys of the faults, in the order of the response. */
 struct answered {
 	struct drover_fault_row	*rows;
 	size_t			 count;
 };
 
-/* 0: it is none of the words. */
+/* Map a member's text to its dictionary value, or to 0 if it is unknown. */
 static uint8_t
 value_of(const json_t *fault, const char *member, const struct word *word)
 {
@@ -72,7 +72,7 @@ compare(const void *one, const void *other, void *context)
 	    &answered->rows[*(const size_t *)other]);
 }
 
-/* Copies of the faults in order, with "from" where there is a cause. */
+/* Return sorted copies of the faults, adding "from" to those with a cause. */
 static json_t *
 sorted(const json_t *faults, bool *related)
 {

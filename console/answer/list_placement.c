@@ -1,10 +1,10 @@
-/* The models of which copies are wanted, for people. */
+/* Print the desired and actual replicas of each model. */
 #include <string.h>
 
 #include "list.h"
 #include "list_rows.h"
 
-/* Backends that are named in a line; the rest is in the JSON. */
+/* List at most this many backends per line; the JSON output has all of them. */
 #define NAMED_MAX	4
 
 static json_t *
@@ -17,7 +17,7 @@ wanted_of(const json_t *row)
 	    (long long)least, (long long)most);
 }
 
-/* "2: n1/ollama n2/ollama" */
+/* Format the ready replicas as "2: n1/ollama n2/ollama". */
 static json_t *
 ready_of(const json_t *row)
 {

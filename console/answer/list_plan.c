@@ -17,7 +17,7 @@ print_guard(FILE *stream, const json_t *plan)
 		    list_number(plan, "blocked_need"), reason));
 }
 
-/* "risk 16 = 10 x 1.00 scope x 1.00 state ..." */
+/* Print the risk and its factors: "risk 16 of 100 = 10 x 1.00 scope ...". */
 static void
 print_risk(FILE *stream, const json_t *plan, const json_t *why)
 {
@@ -62,7 +62,7 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 	    list_word(plan, "target", b), list_word(plan, "state", c));
 	if (list_word(plan, "end_reason", a)[0] != '\0')
 		fprintf(stream, ": %s", a);
-	/* What a person asks for is for no fault. */
+	/* A plan requested by an operator has its own ID as its fault ID. */
 	if (list_number(plan, "fault") == list_number(plan, "id"))
 		fputs("\nfor no fault; asked for by ", stream);
 	else
@@ -94,7 +94,7 @@ list_plan_arms(FILE *stream, const json_t *list)
 	LIST(stream, arms, list, "");
 }
 
-/* Which step each undoes, as it is numbered. */
+/* Add "undo", the number of the step that each step undoes (undo_of - 1). */
 static void
 name_undone(const json_t *steps)
 {

@@ -1,4 +1,4 @@
-/* One plan for a person: the sentence first, then all it stands on. */
+/* Print a plan: a summary sentence followed by the supporting details. */
 #ifndef DROVER_ANSWER_LIST_PLAN_H
 #define DROVER_ANSWER_LIST_PLAN_H
 
@@ -6,14 +6,14 @@
 
 #include <jansson.h>
 
-/* An answer of /plans/:name. */
+/* Print the response of /plans/:name. */
 void	list_plan(FILE *stream, const json_t *answer);
-/* The strategies that were looked at, of why a plan was made. */
+/* Print the strategies that were considered for a plan. */
 void	list_plan_arms(FILE *stream, const json_t *list);
-/* Of /simulate. */
+/* Print the response of /simulate. */
 void	list_simulation(FILE *stream, const json_t *answer);
 
-/* Those of a plan that is not made yet. */
+/* Print the steps of a previewed plan. */
 void	list_steps_to_be(FILE *stream, const json_t *steps);
 /* Print the member "impact" of an object on one line, if it has one. */
 void	list_impact(FILE *stream, const json_t *object);

@@ -1,4 +1,4 @@
-/* Rows of JSON objects as lines of aligned columns. */
+/* Print an array of JSON objects as a table with aligned columns. */
 #ifndef DROVER_ANSWER_LIST_ROWS_H
 #define DROVER_ANSWER_LIST_ROWS_H
 
@@ -10,8 +10,8 @@
 #define LIST_COLUMNS_MAX	9
 
 /*
- * unit "ms": wall time, which is shown as a time; "ns": the same; "ppm": in
- * percent.
+ * unit selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a
+ * percentage, and "flag" as yes or no.
  */
 struct list_column {
 	const char	*heading;
@@ -19,20 +19,20 @@ struct list_column {
 	const char	*unit;
 };
 
-/* none: what to say where there is no row. */
+/* Print a table, or the text "none" if there are no rows. */
 void	list_rows(FILE *stream, const struct list_column *columns,
 	    size_t count, const json_t *rows, const char *none);
 #define LIST(stream, columns, rows, none)				\
 	list_rows(stream, columns, sizeof(columns) / sizeof((columns)[0]), \
 	    rows, none)
-/* What a list says that has no row: that there is none may be a guess. */
+/* Return the text for an empty list, or a warning if the response is stale. */
 const char *list_none(const json_t *answer, const char *none);
 
-/* A text of an object, clean; "" where there is none. */
+/* Return a sanitized string member, or "" if it is missing. */
 #define LIST_WORD_BYTES		1024
 const char *list_word(const json_t *object, const char *member,
 	    char text[LIST_WORD_BYTES]);
-/* 0 where there is none. */
+/* Return an integer member, or 0 if it is missing. */
 json_int_t list_number(const json_t *object, const char *member);
 
 #endif

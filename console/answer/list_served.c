@@ -7,9 +7,9 @@
 #include "list_rows.h"
 #include "show.h"
 
-#define LAST	5	/* requests */
+#define LAST	5	/* number of recent requests shown */
 
-/* A member as the table request shows it; "-" for what is not known. */
+/* Format a member as a column of the request table, or as "-" if unknown. */
 static const char *
 value(const json_t *row, const char *member, char text[FIGURE_BYTES])
 {
@@ -18,7 +18,7 @@ value(const json_t *row, const char *member, char text[FIGURE_BYTES])
 	return text;
 }
 
-/* "412 ms", "3.21 s". */
+/* Format a duration as "412 ms" or "3.21 s". */
 static const char *
 span(const json_t *row, const char *member, char text[FIGURE_BYTES])
 {
@@ -43,7 +43,9 @@ knows(const json_t *row, const char *member)
 	    json_is_number(what) && json_number_value(what) != 0;
 }
 
-/* The newest that was given to a backend before a time. */
+/*
+ * Return the newest request that started before a time and reached a backend.
+ */
 static const json_t *
 newest_before(const json_t *requests, json_int_t before)
 {

@@ -1,4 +1,4 @@
-/* Where requests for models go, and what became of one, for people. */
+/* Print routes, queues and requests. */
 #ifndef DROVER_ANSWER_LIST_SERVED_H
 #define DROVER_ANSWER_LIST_SERVED_H
 
@@ -6,13 +6,13 @@
 
 #include <jansson.h>
 
-/* All models, or one with its queues and where the last requests went. */
+/* Print the routes of all models, or one model with its queues and requests. */
 void	list_route(FILE *stream, const json_t *answer);
-/* What became of requests, and who waits. */
+/* Print the queue statistics and the waiting requests. */
 void	list_queues(FILE *stream, const json_t *answer);
-/* Those that run and have ended, as they came. */
+/* Print running and finished requests in order of arrival. */
 void	list_requests(FILE *stream, const json_t *answer);
-/* One request, from when it came to its end. */
+/* Print the trace of one request. */
 void	list_request(FILE *stream, const json_t *answer);
 
 #endif

@@ -109,8 +109,10 @@ list_policies(FILE *stream, const json_t *answer)
 	}
 }
 
-/* "arrived", "on its way", or why not; "-": nothing was sent since the node
-   began to lead. */
+/*
+ * The state column shows the result of the last delivery, or "-" if nothing has
+ * been sent since this node became the leader.
+ */
 void
 list_notify(FILE *stream, const json_t *answer)
 {

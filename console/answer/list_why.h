@@ -1,4 +1,6 @@
-/* What was decided on, and by which policy. */
+/*
+ * Print the reasoning behind a plan, the policies, and notification receivers.
+ */
 #ifndef DROVER_ANSWER_LIST_WHY_H
 #define DROVER_ANSWER_LIST_WHY_H
 
@@ -6,11 +8,11 @@
 
 #include <jansson.h>
 
-/* Of /plans/:name/why. */
+/* Print the response of /plans/:name/why. */
 void	list_why(FILE *stream, const json_t *answer);
-/* Of /notify. */
+/* Print the response of /notify. */
 void	list_notify(FILE *stream, const json_t *answer);
-/* Of /policies. */
+/* Print the response of /policies. */
 void	list_policies(FILE *stream, const json_t *answer);
 
 #endif

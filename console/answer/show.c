@@ -17,7 +17,7 @@ struct shown_column {
 	char			 heading[64];
 };
 
-/* The name of a table stands over its names, as droverstat has it. */
+/* As in droverstat, the name column is headed by the name of the table. */
 static void
 heading_of(char heading[64], const struct ctl_field *field)
 {
@@ -33,8 +33,8 @@ heading_of(char heading[64], const struct ctl_field *field)
 }
 
 /*
- * The width that the column needs; 0 when it is absent in every row.  With
- * no rows the heading alone is shown.
+ * Return the width of a column, or 0 if it is empty in every row. With no rows,
+ * return the width of the heading.
  */
 static int
 measure(const struct ctl_field *field, const char *heading, const json_t *rows)
@@ -101,7 +101,7 @@ show_table(FILE *stream, const char *table, const json_t *rows)
 	}
 }
 
-/* A name and what it is, aligned by what is seen. */
+/* Print a name and a value, padding the name by its display width. */
 static void
 show_member(FILE *stream, int width, const char *name, const char *text)
 {
@@ -168,7 +168,7 @@ show_text(FILE *stream, const char *text)
 
 	while (*text != '\0') {
 		length = strcspn(text, "\n");
-		/* What is cut at a line this long goes on in the next. */
+		/* Wrap a line that does not fit in the buffer. */
 		if (length >= sizeof(line))
 			length = sizeof(line) - 1;
 		snprintf(line, sizeof(line), "%.*s", (int)length, text);

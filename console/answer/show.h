@@ -1,6 +1,6 @@
 /*
- * Answers of the management API for people, on a stream.  What an answer
- * lacks is left out; nothing of it is trusted.
+ * Print management API responses in human-readable form. Responses are treated
+ * as untrusted input, and missing members are skipped.
  */
 #ifndef DROVER_ANSWER_SHOW_H
 #define DROVER_ANSWER_SHOW_H
@@ -10,21 +10,20 @@
 #include <jansson.h>
 
 /*
- * rows, an array of objects, as aligned columns under a heading: the usual
- * columns of table, less those that are absent in every row; the heading
- * alone when there are no rows.
+ * Print an array of objects with the default columns of a table, omitting
+ * columns that are empty in every row. With no rows, print only the heading.
  */
 void	show_table(FILE *stream, const char *table, const json_t *rows);
-/* Every member of one row, one a line, with its unit. */
+/* Print each scalar member of a row on its own line, with its unit. */
 void	show_row(FILE *stream, const char *table, const json_t *row);
-/* Any object, one member a line; members of members as "a.b". */
+/* Print any object, one member per line. Nested members are named "a.b". */
 void	show_object(FILE *stream, const json_t *object);
 void	show_event(FILE *stream, const json_t *event);
 
-/* Text of several lines, each of them clean. */
+/* Print multi-line text, sanitizing each line. */
 void	show_text(FILE *stream, const char *text);
 
-/* What the answer of one verb comes to. */
+/* Print the responses of the status and node verbs. */
 void	show_status(FILE *stream, const json_t *answer);
 void	show_node(FILE *stream, const json_t *answer);
 
