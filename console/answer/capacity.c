@@ -40,7 +40,7 @@ capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
 }
 
 static bool
-is(const json_t *row, const char *member, const char *word)
+member_equals(const json_t *row, const char *member, const char *word)
 {
 	const char *text = json_string_value(json_object_get(row, member));
 
@@ -48,7 +48,7 @@ is(const json_t *row, const char *member, const char *word)
 }
 
 static const char *
-word_of(const json_t *row, const char *member, const char *none,
+get_text(const json_t *row, const char *member, const char *none,
     char text[CAPACITY_CELL_BYTES])
 {
 	const char *word = json_string_value(json_object_get(row, member));
@@ -58,11 +58,11 @@ word_of(const json_t *row, const char *member, const char *none,
 }
 
 static const char *
-resource_of(const json_t *row, char text[CAPACITY_CELL_BYTES])
+format_resource(const json_t *row, char text[CAPACITY_CELL_BYTES])
 {
-	if (is(row, "resource", "gpu_memory"))
-		return word_of(NULL, "", "GPU memory", text);
-	return word_of(row, "resource", "", text);
+	if (member_equals(row, "resource", "gpu_memory"))
+		return get_text(NULL, "", "GPU memory", text);
+	return get_text(row, "resource", "", text);
 }
 
 /*
@@ -70,16 +70,16 @@ resource_of(const json_t *row, char text[CAPACITY_CELL_BYTES])
  * so that all amounts in a row share one unit.
  */
 static const char *
-amount(const json_t *row, double value, double like, bool with_unit,
+format_amount(const json_t *row, double value, double like, bool with_unit,
     char text[AMOUNT_BYTES])
 {
 	static const char *const bytes[] = { " MiB", " GiB", " TiB", " PiB" };
-	const char *unit = is(row, "unit", "per_s") ? "/s" :
-	    is(row, "unit", "percent") ? "%" : "";
+	const char *unit = member_equals(row, "unit", "per_s") ? "/s" :
+	    member_equals(row, "unit", "percent") ? "%" : "";
 	double by = 1;
 	size_t i = 0;
 
-	if (is(row, "unit", "bytes")) {
+	if (member_equals(row, "unit", "bytes")) {
 		by = 1 << 20;
 		for (; i < 3 && like / by >= (i == 0 ? 1024 : 10000); i++)
 			by *= 1024;
@@ -99,7 +99,7 @@ amount(const json_t *row, double value, double like, bool with_unit,
  * Format a time as "now" or "in 3 d 4 h". Returns NULL if the member is absent.
  */
 static const char *
-when_of(const json_t *answer, const json_t *row, const char *member,
+format_when(const json_t *answer, const json_t *row, const char *member,
     char text[CAPACITY_CELL_BYTES])
 {
 	double ahead_s = (capacity_number(row, member) -
@@ -117,15 +117,15 @@ when_of(const json_t *answer, const json_t *row, const char *member,
 }
 
 static void
-reached_of(const json_t *answer, const json_t *row,
+format_reached(const json_t *answer, const json_t *row,
     char text[CAPACITY_CELL_BYTES])
 {
 	double ahead_s = capacity_number(row, "ahead_seconds");
 	char when[CAPACITY_CELL_BYTES];
 
-	if (when_of(answer, row, "reached", text) != NULL)
+	if (format_when(answer, row, "reached", text) != NULL)
 		return;
-	if (when_of(answer, row, "earliest", when) != NULL)
+	if (format_when(answer, row, "earliest", when) != NULL)
 		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
 	else if (!(ahead_s > 0) || isnan(capacity_number(row, "limit")))
 		snprintf(text, CAPACITY_CELL_BYTES, "not known");
@@ -157,22 +157,23 @@ capacity_cells(const json_t *answer, const json_t *row,
 	double size = capacity_number(row, "size");
 	char low[AMOUNT_BYTES], high[AMOUNT_BYTES];
 
-	resource_of(row, cells[CAPACITY_RESOURCE]);
-	word_of(row, "node", "all", cells[CAPACITY_WHERE]);
-	amount(row, capacity_number(row, "now"), size, true,
+	format_resource(row, cells[CAPACITY_RESOURCE]);
+	get_text(row, "node", "all", cells[CAPACITY_WHERE]);
+	format_amount(row, capacity_number(row, "now"), size, true,
 	    cells[CAPACITY_NOW]);
-	amount(row, capacity_number(row, "peak"), size, true,
+	format_amount(row, capacity_number(row, "peak"), size, true,
 	    cells[CAPACITY_PEAK]);
-	amount(row, capacity_number(row, "limit"), size, true,
+	format_amount(row, capacity_number(row, "limit"), size, true,
 	    cells[CAPACITY_LIMIT]);
-	amount(row, capacity_number(row, "peak_low"), size, false, low);
-	amount(row, capacity_number(row, "peak_high"), size, false, high);
+	format_amount(row, capacity_number(row, "peak_low"), size, false, low);
+	format_amount(row, capacity_number(row, "peak_high"), size, false,
+	    high);
 	if (isnan(capacity_number(row, "peak")))
 		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "-");
 	else
 		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
 		    low, high);
-	reached_of(answer, row, cells[CAPACITY_REACHED]);
+	format_reached(answer, row, cells[CAPACITY_REACHED]);
 }
 
 bool
@@ -183,27 +184,27 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	char resource[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
 	char some[AMOUNT_BYTES], most[AMOUNT_BYTES], more[80] = "";
 	bool one = (need > 0 ? need : high) == 1 &&
-	    is(row, "resource", "slots");
+	    member_equals(row, "resource", "slots");
 
 	if (!(high > 0))
 		return false;
-	amount(row, high, high, true, most);
-	amount(row, need > 0 ? need : high, high, true, some);
+	format_amount(row, high, high, true, most);
+	format_amount(row, need > 0 ? need : high, high, true, some);
 	if (!(need > 0))
 		snprintf(more, sizeof(more), ", for the top of the band only");
 	else if (strcmp(some, most) != 0)
 		snprintf(more, sizeof(more), "; %s for the top of the band",
 		    most);
-	word_of(row, "node", "", node);
+	get_text(row, "node", "", node);
 	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
-	    one ? "slot" : resource_of(row, resource),
+	    one ? "slot" : format_resource(row, resource),
 	    node[0] != '\0' ? " on " : "", node, more);
 	return true;
 }
 
 /* Return the maximum value of a member over all resources. */
 static double
-most_of(const json_t *answer, const char *member)
+find_maximum(const json_t *answer, const char *member)
 {
 	const json_t *row;
 	double most = 0;
@@ -220,10 +221,10 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 	const json_t *first = json_object_get(answer, "first");
 	char what[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
 	char when[CAPACITY_CELL_BYTES], early[CAPACITY_CELL_BYTES];
-	double ahead_s = most_of(answer, "ahead_seconds");
+	double ahead_s = find_maximum(answer, "ahead_seconds");
 	int length;
 
-	if (when_of(answer, first, "earliest", early) == NULL) {
+	if (format_when(answer, first, "earliest", early) == NULL) {
 		if (ahead_s > 0)
 			snprintf(text, CAPACITY_LINE_BYTES, "no known limit is "
 			    "reached within %s", capacity_span(when, ahead_s));
@@ -232,11 +233,11 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 			    "little history");
 		return;
 	}
-	word_of(first, "node", "", node);
+	get_text(first, "node", "", node);
 	length = snprintf(text, CAPACITY_LINE_BYTES, "first limit: %s%s%s, ",
-	    resource_of(first, what), node[0] != '\0' ? " of " : "", node);
+	    format_resource(first, what), node[0] != '\0' ? " of " : "", node);
 	text += length;
-	if (when_of(answer, first, "reached", when) == NULL)
+	if (format_when(answer, first, "reached", when) == NULL)
 		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
 		    "not expected, but possible %s", early);
 	else
@@ -250,7 +251,7 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
  * "2 nodes" if droverd sent no names. Returns their number.
  */
 static long long
-nodes_of(const json_t *answer, const char *member, char text[NAMES_BYTES])
+format_nodes(const json_t *answer, const char *member, char text[NAMES_BYTES])
 {
 	const json_t *names = json_object_get(json_object_get(answer, "names"),
 	    member);
@@ -281,10 +282,10 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 {
 	double in_s = capacity_number(answer, "in_seconds");
 	double least_s = capacity_number(answer, "least_history_seconds");
-	double ahead_s = most_of(answer, "ahead_seconds");
-	double history_s = most_of(answer, "history_seconds");
+	double ahead_s = find_maximum(answer, "ahead_seconds");
+	double history_s = find_maximum(answer, "history_seconds");
 	char spans[4][CAPACITY_CELL_BYTES], nodes[NAMES_BYTES];
-	long long young = nodes_of(answer, "nodes_short_history", nodes);
+	long long young = format_nodes(answer, "nodes_short_history", nodes);
 
 	capacity_span(spans[0], history_s);
 	capacity_span(spans[1], in_s);
@@ -313,7 +314,7 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 
 /* Count the nodes that reach a limit but have no row of their own. */
 static long long
-left_out(const json_t *answer)
+count_unlisted(const json_t *answer)
 {
 	const json_t *row;
 	long long count = 0;
@@ -333,19 +334,20 @@ capacity_notes(const json_t *answer,
     char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES])
 {
 	char nodes[NAMES_BYTES];
-	long long unrecorded = nodes_of(answer, "nodes_unrecorded", nodes);
+	long long unrecorded = format_nodes(answer, "nodes_unrecorded", nodes);
 	int count = note_history(answer, notes[0]);
 
 	if (unrecorded > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%s %s no series "
 		    "here yet; see store.series in drover.conf(5)", nodes,
 		    unrecorded == 1 ? "has" : "have");
-	if (nodes_of(answer, "nodes_without_slots", nodes) > 0)
+	if (format_nodes(answer, "nodes_without_slots", nodes) > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES, "the slots of %s "
 		    "are not known; set backends[].slots", nodes);
-	if (left_out(answer) > 0)
+	if (count_unlisted(answer) > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES, "limits that are "
-		    "reached later and not listed: %lld", left_out(answer));
+		    "reached later and not listed: %lld",
+		    count_unlisted(answer));
 	return count;
 }
 

@@ -120,7 +120,7 @@ is_time(const struct ctl_field *field)
 }
 
 static void
-text_of(char text[FIGURE_BYTES], const json_t *value)
+format_plain(char text[FIGURE_BYTES], const json_t *value)
 {
 	if (json_is_boolean(value))
 		strcpy(text, json_is_true(value) ? "yes" : "no");
@@ -148,7 +148,7 @@ field_short(char text[FIGURE_BYTES], const struct ctl_field *field,
 		figure_short(text, field->unit, field->counter,
 		    json_number_value(value));
 	else
-		text_of(text, value);
+		format_plain(text, value);
 }
 
 void

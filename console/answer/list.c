@@ -14,7 +14,7 @@
 #define BEHIND_MS	2000
 
 static void
-cell_text(char text[TEXT_BYTES], const struct list_column *column,
+format_cell(char text[TEXT_BYTES], const struct list_column *column,
     const json_t *row)
 {
 	const struct ctl_field time = { .unit = "ns" };
@@ -86,7 +86,7 @@ list_rows(FILE *stream, const struct list_column *columns, size_t count,
 		cells[i].width = aligned_width(0, columns[i].heading);
 		cells[i].last = i + 1 == count;
 		for (j = 0; j < json_array_size(rows); j++) {
-			cell_text(texts[i], &columns[i],
+			format_cell(texts[i], &columns[i],
 			    json_array_get(rows, j));
 			cells[i].width = aligned_width(cells[i].width,
 			    texts[i]);
@@ -97,7 +97,7 @@ list_rows(FILE *stream, const struct list_column *columns, size_t count,
 	print_line(stream, cells, texts, count);
 	for (j = 0; j < json_array_size(rows); j++) {
 		for (i = 0; i < count; i++)
-			cell_text(texts[i], &columns[i],
+			format_cell(texts[i], &columns[i],
 			    json_array_get(rows, j));
 		print_line(stream, cells, texts, count);
 	}
@@ -335,7 +335,7 @@ list_moved(FILE *stream, const json_t *rows)
 }
 
 static const char *
-word(const json_t *row, const char *member, char text[TEXT_BYTES])
+get_text(const json_t *row, const char *member, char text[TEXT_BYTES])
 {
 	text_clean(text, TEXT_BYTES, json_string_value(json_object_get(row,
 	    member)) == NULL ? "" : json_string_value(json_object_get(row,
@@ -349,8 +349,8 @@ print_change(FILE *stream, const json_t *row)
 {
 	char old[TEXT_BYTES], new[TEXT_BYTES];
 
-	word(row, "old", old);
-	word(row, "new", new);
+	get_text(row, "old", old);
+	get_text(row, "new", new);
 	if (new[0] != '\0' || old[0] != '\0')
 		fprintf(stream, "  %s%s%s", old, old[0] != '\0' ? " -> " :
 		    "-> ", new[0] != '\0' ? new : "none");
@@ -375,18 +375,18 @@ list_act(FILE *stream, const json_t *row)
 	char object[TEXT_BYTES], note[TEXT_BYTES], origin[TEXT_BYTES];
 	char new[TEXT_BYTES];
 
-	cell_text(time, &when, row);
-	word(row, "note", note);
-	word(row, "origin", origin);
+	format_cell(time, &when, row);
+	get_text(row, "note", note);
+	get_text(row, "origin", origin);
 	fprintf(stream, "%" JSON_INTEGER_FORMAT " %s  %s%s%s%s %s %s",
 	    json_integer_value(json_object_get(row, "id")), time,
-	    word(row, "actor", actor), origin[0] != '\0' ? " (" : "",
-	    origin, origin[0] != '\0' ? ")" : "", word(row, "verb", verb),
-	    word(row, "object", object));
+	    get_text(row, "actor", actor), origin[0] != '\0' ? " (" : "",
+	    origin, origin[0] != '\0' ? ")" : "", get_text(row, "verb", verb),
+	    get_text(row, "object", object));
 	print_change(stream, row);
 	if (reply >= 2000)
 		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT, reply);
-	if (note[0] != '\0' && !ends_with(word(row, "new", new), note))
+	if (note[0] != '\0' && !ends_with(get_text(row, "new", new), note))
 		fprintf(stream, "  '%s'", note);
 	fputc('\n', stream);
 }

@@ -22,7 +22,7 @@ struct answered {
 
 /* Map a member's text to its dictionary value, or to 0 if it is unknown. */
 static uint8_t
-value_of(const json_t *fault, const char *member, const struct word *word)
+parse_word(const json_t *fault, const char *member, const struct word *word)
 {
 	const char *text = json_string_value(json_object_get(fault, member));
 
@@ -44,14 +44,14 @@ read_row(struct drover_fault_row *row, const json_t *fault)
 
 	row->id = list_number(fault, "id");
 	row->cause = list_number(fault, "cause");
-	row->state = value_of(fault, "state", states);
-	row->severity = value_of(fault, "severity", severities);
+	row->state = parse_word(fault, "state", states);
+	row->severity = parse_word(fault, "severity", severities);
 	row->priority = json_is_number(priority) ?
 	    json_number_value(priority) : NAN;
 }
 
 static const struct drover_fault_row *
-find(const void *context, int64_t id)
+find_fault(const void *context, int64_t id)
 {
 	const struct answered *answered = context;
 	size_t i;
@@ -63,7 +63,7 @@ find(const void *context, int64_t id)
 }
 
 static int
-compare(const void *one, const void *other, void *context)
+compare_faults(const void *one, const void *other, void *context)
 {
 	const struct fault_set *set = context;
 	const struct answered *answered = set->context;
@@ -74,12 +74,13 @@ compare(const void *one, const void *other, void *context)
 
 /* Return sorted copies of the faults, adding "from" to those with a cause. */
 static json_t *
-sorted(const json_t *faults, bool *related)
+sort_faults(const json_t *faults, bool *related)
 {
 	size_t count = json_array_size(faults), i;
 	struct drover_fault_row *rows = calloc(count + 1, sizeof(*rows));
 	size_t *places = calloc(count + 1, sizeof(*places));
-	struct fault_set set = { find, &(struct answered){ rows, count } };
+	struct fault_set set = { find_fault, &(struct answered){ rows,
+	    count } };
 	json_t *all = NULL, *copy;
 
 	if (rows == NULL || places == NULL)
@@ -88,7 +89,7 @@ sorted(const json_t *faults, bool *related)
 		read_row(&rows[i], json_array_get(faults, i));
 		places[i] = i;
 	}
-	qsort_r(places, count, sizeof(*places), compare, &set);
+	qsort_r(places, count, sizeof(*places), compare_faults, &set);
 	all = json_array();
 	for (i = 0; i < count; i++) {
 		copy = json_copy(json_array_get(faults, places[i]));
@@ -117,7 +118,7 @@ list_faults(FILE *stream, const json_t *answer)
 	const json_t *rows = json_object_get(answer, "faults");
 	struct list_column columns[LIST_COLUMNS_MAX];
 	bool related = false;
-	json_t *ordered = sorted(rows, &related);
+	json_t *ordered = sort_faults(rows, &related);
 	size_t count = 0, i;
 
 	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)

@@ -8,7 +8,7 @@
 #define NAMED_MAX	4
 
 static json_t *
-wanted_of(const json_t *row)
+format_wanted(const json_t *row)
 {
 	json_int_t least = list_number(row, "least");
 	json_int_t most = list_number(row, "most");
@@ -19,7 +19,7 @@ wanted_of(const json_t *row)
 
 /* Format the ready replicas as "2: n1/ollama n2/ollama". */
 static json_t *
-ready_of(const json_t *row)
+format_ready(const json_t *row)
 {
 	const json_t *ready = json_object_get(row, "ready");
 	size_t count = json_array_size(ready), length, i;
@@ -78,8 +78,8 @@ list_placements(FILE *stream, const json_t *answer)
 	size_t i, j;
 
 	json_array_foreach(rows, i, row) {
-		(void)json_object_set_new(row, "wanted", wanted_of(row));
-		(void)json_object_set_new(row, "ready", ready_of(row));
+		(void)json_object_set_new(row, "wanted", format_wanted(row));
+		(void)json_object_set_new(row, "ready", format_ready(row));
 		(void)json_object_set_new(row, "idle", json_integer(
 		    list_number(row, "idle_ms") / 1000));
 	}

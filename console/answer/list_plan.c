@@ -96,7 +96,7 @@ list_plan_arms(FILE *stream, const json_t *list)
 
 /* Add "undo", the number of the step that each step undoes (undo_of - 1). */
 static void
-name_undone(const json_t *steps)
+add_undo_numbers(const json_t *steps)
 {
 	json_t *step;
 	size_t i;
@@ -116,7 +116,7 @@ list_steps_to_be(FILE *stream, const json_t *list)
 		{ "undoes", "undo", "" },
 	};
 
-	name_undone(list);
+	add_undo_numbers(list);
 	LIST(stream, steps, list, "no steps");
 }
 
@@ -130,7 +130,7 @@ list_steps(FILE *stream, const json_t *list)
 		{ "result", "result", "" },
 	};
 
-	name_undone(list);
+	add_undo_numbers(list);
 	LIST(stream, steps, list, "no steps");
 }
 

@@ -11,7 +11,7 @@
 
 /* Format a member as a column of the request table, or as "-" if unknown. */
 static const char *
-value(const json_t *row, const char *member, char text[FIGURE_BYTES])
+format_value(const json_t *row, const char *member, char text[FIGURE_BYTES])
 {
 	field_short(text, field_find("request", member),
 	    json_object_get(row, member));
@@ -20,7 +20,7 @@ value(const json_t *row, const char *member, char text[FIGURE_BYTES])
 
 /* Format a duration as "412 ms" or "3.21 s". */
 static const char *
-span(const json_t *row, const char *member, char text[FIGURE_BYTES])
+format_span(const json_t *row, const char *member, char text[FIGURE_BYTES])
 {
 	const json_t *what = json_object_get(row, member);
 	double ms = json_number_value(what);
@@ -35,7 +35,7 @@ span(const json_t *row, const char *member, char text[FIGURE_BYTES])
 }
 
 static bool
-knows(const json_t *row, const char *member)
+has_value(const json_t *row, const char *member)
 {
 	const json_t *what = json_object_get(row, member);
 
@@ -47,7 +47,7 @@ knows(const json_t *row, const char *member)
  * Return the newest request that started before a time and reached a backend.
  */
 static const json_t *
-newest_before(const json_t *requests, json_int_t before)
+find_newest_before(const json_t *requests, json_int_t before)
 {
 	const json_t *row, *newest = NULL;
 	json_int_t started, last = 0;
@@ -55,7 +55,7 @@ newest_before(const json_t *requests, json_int_t before)
 
 	json_array_foreach(requests, i, row) {
 		started = list_number(row, "started");
-		if (!knows(row, "backend") || started >= before ||
+		if (!has_value(row, "backend") || started >= before ||
 		    started <= last)
 			continue;
 		newest = row;
@@ -65,11 +65,11 @@ newest_before(const json_t *requests, json_int_t before)
 }
 
 static void
-print_last(FILE *stream, const json_t *requests)
+print_recent(FILE *stream, const json_t *requests)
 {
 	char when[FIGURE_BYTES], node[FIGURE_BYTES], backend[FIGURE_BYTES];
 	char why[FIGURE_BYTES], state[FIGURE_BYTES];
-	const json_t *row = newest_before(requests, INT64_MAX);
+	const json_t *row = find_newest_before(requests, INT64_MAX);
 	int i;
 
 	if (row == NULL)
@@ -77,11 +77,12 @@ print_last(FILE *stream, const json_t *requests)
 	fputs("\nthe last requests went to\n", stream);
 	for (i = 0; i < LAST && row != NULL; i++) {
 		fprintf(stream, "  %s  %s/%s, %s: %s\n",
-		    value(row, "started", when),
-		    value(row, "backend_node", node),
-		    value(row, "backend", backend),
-		    value(row, "state", state), value(row, "why", why));
-		row = newest_before(requests, list_number(row, "started"));
+		    format_value(row, "started", when),
+		    format_value(row, "backend_node", node),
+		    format_value(row, "backend", backend),
+		    format_value(row, "state", state), format_value(row, "why",
+		    why));
+		row = find_newest_before(requests, list_number(row, "started"));
 	}
 }
 
@@ -107,11 +108,11 @@ list_route(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 		show_table(stream, "queue", queues);
 	}
-	print_last(stream, json_object_get(answer, "requests"));
+	print_recent(stream, json_object_get(answer, "requests"));
 }
 
 static int
-by_time(const void *one, const void *other)
+compare_start_times(const void *one, const void *other)
 {
 	json_int_t a = list_number(*(json_t *const *)one, "started");
 	json_int_t b = list_number(*(json_t *const *)other, "started");
@@ -142,7 +143,7 @@ list_requests(FILE *stream, const json_t *answer)
 	for (i = 0; order != NULL && i < count; i++)
 		order[i] = json_array_get(rows, i);
 	if (order != NULL)
-		qsort(order, count, sizeof(*order), by_time);
+		qsort(order, count, sizeof(*order), compare_start_times);
 	for (i = 0; order != NULL && i < count; i++)
 		json_array_append(sorted, order[i]);
 	show_table(stream, "request", order != NULL ? sorted : rows);
@@ -157,9 +158,9 @@ print_caller(FILE *stream, const json_t *row)
 	char address[FIGURE_BYTES];
 
 	fprintf(stream, "  came      %s to %s, from %s",
-	    value(row, "started", when), value(row, "node", node),
-	    value(row, "key", key));
-	if (strcmp(value(row, "address", address), "-") != 0 &&
+	    format_value(row, "started", when), format_value(row, "node", node),
+	    format_value(row, "key", key));
+	if (strcmp(format_value(row, "address", address), "-") != 0 &&
 	    strcmp(address, key) != 0)
 		fprintf(stream, " at %s", address);
 	fputc('\n', stream);
@@ -171,13 +172,14 @@ print_backend(FILE *stream, const json_t *row)
 	char node[FIGURE_BYTES], backend[FIGURE_BYTES], tried[FIGURE_BYTES];
 	char why[FIGURE_BYTES];
 
-	if (knows(row, "backend"))
+	if (has_value(row, "backend"))
 		fprintf(stream, "  backend   %s/%s, %s tried\n",
-		    value(row, "backend_node", node),
-		    value(row, "backend", backend),
-		    value(row, "attempts", tried));
-	if (knows(row, "why"))
-		fprintf(stream, "  why       %s\n", value(row, "why", why));
+		    format_value(row, "backend_node", node),
+		    format_value(row, "backend", backend),
+		    format_value(row, "attempts", tried));
+	if (has_value(row, "why"))
+		fprintf(stream, "  why       %s\n", format_value(row, "why",
+		    why));
 }
 
 static void
@@ -188,12 +190,12 @@ print_answer(FILE *stream, const json_t *row)
 
 	if (json_is_number(json_object_get(row, "ttft")))
 		fprintf(stream, "  began     after %s\n",
-		    span(row, "ttft", first));
-	if (knows(row, "tokens") || knows(row, "prompt_tokens"))
+		    format_span(row, "ttft", first));
+	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
 		fprintf(stream, "  tokens    %s, after a prompt of %s\n",
-		    value(row, "tokens", tokens),
-		    value(row, "prompt_tokens", prompt));
-	fprintf(stream, "  took      %s\n", span(row, "duration", took));
+		    format_value(row, "tokens", tokens),
+		    format_value(row, "prompt_tokens", prompt));
+	fprintf(stream, "  took      %s\n", format_span(row, "duration", took));
 }
 
 void
@@ -205,22 +207,24 @@ list_request(FILE *stream, const json_t *answer)
 	char endpoint[FIGURE_BYTES], model[FIGURE_BYTES];
 	char wait[FIGURE_BYTES], trace[FIGURE_BYTES];
 
-	fprintf(stream, "%s  %s", value(row, "id", id),
-	    value(row, "state", state));
-	if (knows(row, "status"))
-		fprintf(stream, ", HTTP %s", value(row, "status", status));
+	fprintf(stream, "%s  %s", format_value(row, "id", id),
+	    format_value(row, "state", state));
+	if (has_value(row, "status"))
+		fprintf(stream, ", HTTP %s", format_value(row, "status",
+		    status));
 	fprintf(stream, "\n  asked     %s of %s\n",
-	    value(row, "endpoint", endpoint), value(row, "model", model));
+	    format_value(row, "endpoint", endpoint), format_value(row, "model",
+	    model));
 	print_caller(stream, row);
 	if (json_is_number(json_object_get(row, "ahead")))
 		fprintf(stream, "  waits     for a slot, behind %s others\n",
-		    value(row, "ahead", wait));
+		    format_value(row, "ahead", wait));
 	else
 		fprintf(stream, "  waited    %s for a slot\n",
-		    span(row, "wait", wait));
+		    format_span(row, "wait", wait));
 	print_backend(stream, row);
 	print_answer(stream, row);
-	if (knows(row, "trace"))
+	if (has_value(row, "trace"))
 		fprintf(stream, "  trace     %s\n",
-		    value(row, "trace", trace));
+		    format_value(row, "trace", trace));
 }

@@ -7,7 +7,7 @@
 #include "text.h"
 
 static void
-print_case(FILE *stream, const json_t *input)
+print_input(FILE *stream, const json_t *input)
 {
 	const json_t *slots = json_object_get(input, "slots");
 	const json_t *policy = json_object_get(input, "policy");
@@ -51,7 +51,7 @@ list_why(FILE *stream, const json_t *answer)
 		return;
 	}
 	fprintf(stream, "%s\n\n", list_word(answer, "reason", text));
-	print_case(stream, json_object_get(answer, "input"));
+	print_input(stream, json_object_get(answer, "input"));
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);
 		list_plan_arms(stream, list);
@@ -65,7 +65,7 @@ list_why(FILE *stream, const json_t *answer)
 }
 
 static void
-print_decides(FILE *stream, const json_t *policy)
+print_policy_classes(FILE *stream, const json_t *policy)
 {
 	const json_t *class;
 	char text[LIST_WORD_BYTES];
@@ -101,7 +101,7 @@ list_policies(FILE *stream, const json_t *answer)
 	LIST(stream, policies, list, "");
 	fputc('\n', stream);
 	json_array_foreach(list, i, policy)
-		print_decides(stream, policy);
+		print_policy_classes(stream, policy);
 	list = json_object_get(answer, "suggestions");
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);

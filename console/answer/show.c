@@ -19,7 +19,7 @@ struct shown_column {
 
 /* As in droverstat, the name column is headed by the name of the table. */
 static void
-heading_of(char heading[64], const struct ctl_field *field)
+format_heading(char heading[64], const struct ctl_field *field)
 {
 	size_t i;
 
@@ -37,7 +37,8 @@ heading_of(char heading[64], const struct ctl_field *field)
  * return the width of the heading.
  */
 static int
-measure(const struct ctl_field *field, const char *heading, const json_t *rows)
+measure_column(const struct ctl_field *field, const char *heading,
+    const json_t *rows)
 {
 	int width = aligned_width(0, heading);
 	char text[FIGURE_BYTES];
@@ -54,7 +55,7 @@ measure(const struct ctl_field *field, const char *heading, const json_t *rows)
 }
 
 static size_t
-choose(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
+choose_columns(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
     const json_t *rows)
 {
 	const struct ctl_field *field;
@@ -66,10 +67,11 @@ choose(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
 	    (field = field_shown(table, i)) != NULL; i++) {
 		column = &columns[count];
 		*column = (struct shown_column){ .field = field };
-		heading_of(column->heading, field);
+		format_heading(column->heading, field);
 		column->cell.figure = field->figure &&
 		    strcmp(field->unit, "ns") != 0;
-		column->cell.width = measure(field, column->heading, rows);
+		column->cell.width = measure_column(field, column->heading,
+		    rows);
 		if (column->cell.width > 0)
 			count++;
 	}
@@ -82,7 +84,7 @@ void
 show_table(FILE *stream, const char *table, const json_t *rows)
 {
 	struct shown_column columns[SHOW_COLUMNS_MAX];
-	size_t i, row, count = choose(columns, table, rows);
+	size_t i, row, count = choose_columns(columns, table, rows);
 	char text[FIGURE_BYTES];
 
 	for (i = 0; i < count; i++)
@@ -197,7 +199,7 @@ show_event(FILE *stream, const json_t *event)
 }
 
 static const char *
-word(const json_t *object, const char *name, char text[FIGURE_BYTES])
+get_text(const json_t *object, const char *name, char text[FIGURE_BYTES])
 {
 	field_short(text, NULL, json_object_get(object, name));
 	return text;
@@ -214,8 +216,8 @@ show_status(FILE *stream, const json_t *answer)
 
 	if (json_is_object(writer))
 		fprintf(stream, "droverd core is %s, pid %s since %s\n",
-		    word(writer, "state", state), word(writer, "pid", pid),
-		    word(writer, "started", started));
+		    get_text(writer, "state", state), get_text(writer, "pid",
+		    pid), get_text(writer, "started", started));
 	for (i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
 		rows = json_object_get(json_object_get(answer, "tables"),
 		    tables[i]);
