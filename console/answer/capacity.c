@@ -128,7 +128,7 @@ format_reached(const json_t *answer, const json_t *row,
 	if (format_when(answer, row, "earliest", when) != NULL)
 		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
 	else if (!(ahead_s > 0) || isnan(capacity_number(row, "limit")))
-		snprintf(text, CAPACITY_CELL_BYTES, "not known");
+		snprintf(text, CAPACITY_CELL_BYTES, "unknown");
 	else if (ahead_s < capacity_number(answer, "in_seconds"))
 		snprintf(text, CAPACITY_CELL_BYTES, "not in %.40s",
 		    capacity_span(when, ahead_s));
@@ -191,9 +191,9 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	format_amount(row, high, high, true, most);
 	format_amount(row, need > 0 ? need : high, high, true, some);
 	if (!(need > 0))
-		snprintf(more, sizeof(more), ", for the top of the band only");
+		snprintf(more, sizeof(more), ", only in the worst case");
 	else if (strcmp(some, most) != 0)
-		snprintf(more, sizeof(more), "; %s for the top of the band",
+		snprintf(more, sizeof(more), "; %s in the worst case",
 		    most);
 	get_text(row, "node", "", node);
 	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
@@ -229,8 +229,8 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 			snprintf(text, CAPACITY_LINE_BYTES, "no known limit is "
 			    "reached within %s", capacity_span(when, ahead_s));
 		else
-			snprintf(text, CAPACITY_LINE_BYTES, "no forecast: too "
-			    "little history");
+			snprintf(text, CAPACITY_LINE_BYTES,
+			    "no forecast: not enough history");
 		return;
 	}
 	get_text(first, "node", "", node);
@@ -291,16 +291,17 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 	capacity_span(spans[1], in_s);
 	capacity_span(spans[2], fmax(least_s, ceil(2 * in_s / DAY_S) * DAY_S));
 	if (ahead_s == 0 && history_s >= least_s)
-		snprintf(text, CAPACITY_LINE_BYTES, "what is recorded is too "
-		    "old, or has too many gaps");
+		snprintf(text, CAPACITY_LINE_BYTES,
+		    "the history is too old or has too many gaps");
 	else if (ahead_s == 0)
-		snprintf(text, CAPACITY_LINE_BYTES, "%.20s recorded: a "
-		    "forecast needs %.20s, and one of %.20s needs %.20s",
+		snprintf(text, CAPACITY_LINE_BYTES, "%.20s of history; a "
+		    "forecast needs at least %.20s, and a %.20s forecast needs "
+		    "%.20s",
 		    spans[0], capacity_span(spans[3], least_s), spans[1],
 		    spans[2]);
 	else if (ahead_s < in_s)
-		snprintf(text, CAPACITY_LINE_BYTES, "%.20s recorded: the "
-		    "forecast ends after %.20s; one of %.20s needs %.20s",
+		snprintf(text, CAPACITY_LINE_BYTES, "%.20s of history: the "
+		    "forecast covers %.20s; a %.20s forecast needs %.20s",
 		    spans[0], capacity_span(spans[3], ahead_s), spans[1],
 		    spans[2]);
 	else if (young > 0)
@@ -342,11 +343,12 @@ capacity_notes(const json_t *answer,
 		    "here yet; see store.series in drover.conf(5)", nodes,
 		    unrecorded == 1 ? "has" : "have");
 	if (format_nodes(answer, "nodes_without_slots", nodes) > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES, "the slots of %s "
-		    "are not known; set backends[].slots", nodes);
+		snprintf(notes[count++], CAPACITY_LINE_BYTES,
+		    "the slot count of %s is unknown; set backends[].slots",
+		    nodes);
 	if (count_unlisted(answer) > 0)
-		snprintf(notes[count++], CAPACITY_LINE_BYTES, "limits that are "
-		    "reached later and not listed: %lld",
+		snprintf(notes[count++], CAPACITY_LINE_BYTES,
+		    "limits reached later and not listed: %lld",
 		    count_unlisted(answer));
 	return count;
 }
@@ -372,7 +374,7 @@ print_table(FILE *stream, const json_t *answer)
 			    json_string(cells[j]));
 		(void)json_array_append_new(rows, line);
 	}
-	LIST(stream, columns, rows, "nothing is measured");
+	LIST(stream, columns, rows, "no measurements");
 	json_decref(rows);
 }
 
@@ -391,7 +393,7 @@ capacity_print(FILE *stream, const json_t *answer)
 	json_array_foreach(json_object_get(answer, "resources"), i, row)
 		if (!json_is_integer(json_object_get(row, "nodes_reaching")) &&
 		    capacity_help(row, line))
-			fprintf(stream, "would help: %s\n", line);
+			fprintf(stream, "recommended: %s\n", line);
 	for (note = 0; note < count; note++)
 		fprintf(stream, "%s\n", notes[note]);
 }

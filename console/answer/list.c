@@ -114,7 +114,8 @@ list_is_behind(const json_t *answer)
 const char *
 list_none(const json_t *answer, const char *none)
 {
-	return list_is_behind(answer) ? "not known: no leader is heard" : none;
+	return list_is_behind(answer) ? "unknown: no contact with a leader" :
+	    none;
 }
 
 void
@@ -127,7 +128,7 @@ list_holds(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "holds"),
-	    list_none(answer, "nothing is held"));
+	    list_none(answer, "no holds"));
 }
 
 void
@@ -142,7 +143,7 @@ list_predictions(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "predictions"),
-	    list_none(answer, "nothing is foreseen"));
+	    list_none(answer, "no predictions"));
 }
 
 void
@@ -158,7 +159,7 @@ list_accuracy(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "accuracy"),
-	    list_none(answer, "no prediction has been settled yet"));
+	    list_none(answer, "no prediction has an outcome yet"));
 }
 
 void
@@ -173,7 +174,7 @@ list_plans(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "plans"),
-	    list_none(answer, "nothing is planned"));
+	    list_none(answer, "no plans"));
 }
 
 void
@@ -186,7 +187,7 @@ list_arms(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "arms"),
-	    list_none(answer, "nothing was learned yet"));
+	    list_none(answer, "no strategy statistics yet"));
 }
 
 void
@@ -199,7 +200,7 @@ list_notes(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "notes"),
-	    list_none(answer, "there are no notes"));
+	    list_none(answer, "no notes"));
 }
 
 void
@@ -212,7 +213,7 @@ list_settings(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "settings"),
-	    list_none(answer, "nothing is set for all nodes"));
+	    list_none(answer, "no cluster-wide settings"));
 }
 
 void
@@ -225,7 +226,7 @@ list_bars(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "bars"),
-	    list_none(answer, "no fault was called wrong"));
+	    list_none(answer, "no faults have been marked as wrong"));
 }
 
 void
@@ -243,10 +244,10 @@ list_accounts(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, accounts, json_object_get(answer, "accounts"),
-	    list_none(answer, "there are no accounts"));
+	    list_none(answer, "no accounts"));
 	fputc('\n', stream);
 	LIST(stream, tokens, json_object_get(answer, "tokens"),
-	    list_none(answer, "there are no tokens"));
+	    list_none(answer, "no tokens"));
 }
 
 void
@@ -270,7 +271,7 @@ list_keys(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, keys, json_object_get(answer, "keys"),
-	    list_none(answer, "there are no keys"));
+	    list_none(answer, "no keys"));
 	if (json_array_size(json_object_get(answer, "usage")) == 0)
 		return;
 	fputc('\n', stream);
@@ -290,7 +291,7 @@ list_cluster(FILE *stream, const json_t *answer)
 	json_t *state = json_object_get(answer, "state");
 
 	LIST(stream, members, json_object_get(answer, "members"),
-	    "the log has no members yet");
+	    "no Raft members yet");
 	if (json_is_object(state)) {
 		fputc('\n', stream);
 		show_object(stream, state);
@@ -308,7 +309,7 @@ list_invitations(FILE *stream, const json_t *answer)
 	};
 
 	LIST(stream, columns, json_object_get(answer, "invitations"),
-	    list_none(answer, "nobody is invited"));
+	    list_none(answer, "no invitations"));
 }
 
 void
@@ -319,7 +320,7 @@ list_targets(FILE *stream, const json_t *rows)
 		{ "drain", "drain", "" }, { "in flight", "flight", "" },
 	};
 
-	LIST(stream, columns, rows, "it acts on nothing");
+	LIST(stream, columns, rows, "no targets");
 }
 
 void
@@ -331,7 +332,7 @@ list_moved(FILE *stream, const json_t *rows)
 		{ "ready elsewhere", "ready", "" },
 	};
 
-	LIST(stream, columns, rows, "no model moves");
+	LIST(stream, columns, rows, "no models are affected");
 }
 
 static const char *

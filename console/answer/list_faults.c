@@ -125,6 +125,6 @@ list_faults(FILE *stream, const json_t *answer)
 		if (related || strcmp(all[i].member, "from") != 0)
 			columns[count++] = all[i];
 	list_rows(stream, columns, count, ordered != NULL ? ordered : rows,
-	    list_none(answer, "nothing is wrong"));
+	    list_none(answer, "no faults"));
 	json_decref(ordered);
 }

@@ -52,11 +52,11 @@ print_move(FILE *stream, const char *model, const json_t *move)
 	list_word(move, "class", class);
 	list_word(move, "target", target);
 	if (strcmp(class, "placement.short") == 0)
-		fprintf(stream, "%s is to come to %s", model, target);
+		fprintf(stream, "%s will be added to %s", model, target);
 	else if (strcmp(class, "placement.idle") == 0)
-		fprintf(stream, "%s is to leave %s", model, target);
+		fprintf(stream, "%s will be removed from %s", model, target);
 	else
-		fprintf(stream, "%s finds no place", model);
+		fprintf(stream, "%s cannot be placed", model);
 	if (list_number(move, "plan") != 0)
 		fprintf(stream, ", by plan %" JSON_INTEGER_FORMAT,
 		    list_number(move, "plan"));
@@ -84,7 +84,7 @@ list_placements(FILE *stream, const json_t *answer)
 		    list_number(row, "idle_ms") / 1000));
 	}
 	LIST(stream, columns, rows,
-	    "no model is wanted; see drover-placement(7)");
+	    "no placement rules; see drover-placement(7)");
 	json_array_foreach(all, i, row) {
 		moves = json_object_get(row, "moves");
 		if (json_array_size(moves) == 0 && !has_too_few(row))
@@ -92,8 +92,9 @@ list_placements(FILE *stream, const json_t *answer)
 		fputs(before, stream);
 		before = "";
 		if (json_array_size(moves) == 0)
-			fprintf(stream, "%s has too few copies, and waits for "
-			    "its turn\n", list_word(row, "model", model));
+			fprintf(stream, "%s has too few replicas and is "
+			    "waiting to be scheduled\n",
+			    list_word(row, "model", model));
 		json_array_foreach(moves, j, move)
 			print_move(stream, list_word(row, "model", model),
 			    move);

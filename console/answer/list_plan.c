@@ -64,7 +64,7 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 		fprintf(stream, ": %s", a);
 	/* A plan requested by an operator has its own ID as its fault ID. */
 	if (list_number(plan, "fault") == list_number(plan, "id"))
-		fputs("\nfor no fault; asked for by ", stream);
+		fputs("\nno associated fault; requested by ", stream);
 	else
 		fprintf(stream, "\nfor fault %" JSON_INTEGER_FORMAT ", %s; "
 		    "mode %s, policy %s; proposed by ",
@@ -72,8 +72,8 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 		    list_word(plan, "mode", b), list_word(plan, "policy", c));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
 	print_risk(stream, plan, why);
-	fprintf(stream, "takes %" JSON_INTEGER_FORMAT " slot-seconds, may "
-	    "give %" JSON_INTEGER_FORMAT " back\n",
+	fprintf(stream, "costs %" JSON_INTEGER_FORMAT
+	    " slot-seconds, may recover %" JSON_INTEGER_FORMAT "\n",
 	    list_number(plan, "cost_slot_s"), list_number(plan, "gain_slot_s"));
 	list_impact(stream, answer);
 	print_guard(stream, plan);
@@ -153,7 +153,7 @@ list_plan(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 	}
 	LIST(stream, approvals, json_object_get(answer, "approvals"),
-	    "nobody has approved it yet");
+	    "no approvals yet");
 	json_decref(why);
 }
 
@@ -205,6 +205,6 @@ list_simulation(FILE *stream, const json_t *answer)
 	}
 	json_array_foreach(json_object_get(answer, "acts"), i, act)
 		print_act(stream, act);
-	fprintf(stream, "%send: %s; nothing was changed\n", i > 0 ? "\n" :
+	fprintf(stream, "%soutcome: %s; nothing was changed\n", i > 0 ? "\n" :
 	    "", list_word(answer, "end", end));
 }

@@ -74,7 +74,7 @@ print_recent(FILE *stream, const json_t *requests)
 
 	if (row == NULL)
 		return;
-	fputs("\nthe last requests went to\n", stream);
+	fputs("\nrecent requests:\n", stream);
 	for (i = 0; i < LAST && row != NULL; i++) {
 		fprintf(stream, "  %s  %s/%s, %s: %s\n",
 		    format_value(row, "started", when),
@@ -157,7 +157,7 @@ print_caller(FILE *stream, const json_t *row)
 	char when[FIGURE_BYTES], node[FIGURE_BYTES], key[FIGURE_BYTES];
 	char address[FIGURE_BYTES];
 
-	fprintf(stream, "  came      %s to %s, from %s",
+	fprintf(stream, "  received  %s on %s, from %s",
 	    format_value(row, "started", when), format_value(row, "node", node),
 	    format_value(row, "key", key));
 	if (strcmp(format_value(row, "address", address), "-") != 0 &&
@@ -189,13 +189,13 @@ print_answer(FILE *stream, const json_t *row)
 	char prompt[FIGURE_BYTES];
 
 	if (json_is_number(json_object_get(row, "ttft")))
-		fprintf(stream, "  began     after %s\n",
+		fprintf(stream, "  TTFT      %s\n",
 		    format_span(row, "ttft", first));
 	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
-		fprintf(stream, "  tokens    %s, after a prompt of %s\n",
+		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",
 		    format_value(row, "tokens", tokens),
 		    format_value(row, "prompt_tokens", prompt));
-	fprintf(stream, "  took      %s\n", format_span(row, "duration", took));
+	fprintf(stream, "  duration  %s\n", format_span(row, "duration", took));
 }
 
 void
@@ -212,12 +212,12 @@ list_request(FILE *stream, const json_t *answer)
 	if (has_value(row, "status"))
 		fprintf(stream, ", HTTP %s", format_value(row, "status",
 		    status));
-	fprintf(stream, "\n  asked     %s of %s\n",
+	fprintf(stream, "\n  request   %s for %s\n",
 	    format_value(row, "endpoint", endpoint), format_value(row, "model",
 	    model));
 	print_caller(stream, row);
 	if (json_is_number(json_object_get(row, "ahead")))
-		fprintf(stream, "  waits     for a slot, behind %s others\n",
+		fprintf(stream, "  waiting   for a slot, behind %s others\n",
 		    format_value(row, "ahead", wait));
 	else
 		fprintf(stream, "  waited    %s for a slot\n",

@@ -22,17 +22,17 @@ print_input(FILE *stream, const json_t *input)
 	if (list_word(fault, "device", text)[0] != '\0')
 		fprintf(stream, " %s", text);
 	fprintf(stream, ": %s\n", list_word(fault, "text", text));
-	fprintf(stream, "severity %" JSON_INTEGER_FORMAT ", %.0f %% sure, "
-	    "came back %" JSON_INTEGER_FORMAT " time%s\n",
+	fprintf(stream, "severity %" JSON_INTEGER_FORMAT
+	    ", confidence %.0f %%, recurred %" JSON_INTEGER_FORMAT " time%s\n",
 	    list_number(fault, "severity"),
 	    (double)list_number(fault, "confidence_ppm") / 10000,
 	    list_number(fault, "flaps"),
 	    list_number(fault, "flaps") == 1 ? "" : "s");
-	fprintf(stream, "slots: %" JSON_INTEGER_FORMAT " of the target, %"
+	fprintf(stream, "slots: %" JSON_INTEGER_FORMAT " on the target, %"
 	    JSON_INTEGER_FORMAT " ready, %" JSON_INTEGER_FORMAT " needed\n",
 	    list_number(slots, "target"), list_number(slots, "ready"),
 	    list_number(slots, "needed"));
-	fprintf(stream, "policy %s; plans before: %zu\n",
+	fprintf(stream, "policy %s; earlier plans: %zu\n",
 	    list_word(policy, "name", text),
 	    json_array_size(json_object_get(rows, "plan")));
 }
@@ -46,7 +46,8 @@ list_why(FILE *stream, const json_t *answer)
 	char text[LIST_WORD_BYTES];
 
 	if (list_word(answer, "asked_by", text)[0] != '\0') {
-		fprintf(stream, "%s asked for it, and no fault: ", text);
+		fprintf(stream, "requested by %s, not caused by a fault: ",
+		    text);
 		fprintf(stream, "'%s'\n", list_word(answer, "reason", text));
 		return;
 	}
@@ -57,11 +58,11 @@ list_why(FILE *stream, const json_t *answer)
 		list_plan_arms(stream, list);
 	}
 	if (json_is_true(json_object_get(now, "same")))
-		fputs("\nasked the same again, drover decides the same\n",
-		    stream);
+		fputs("\nwith the same input, drover would now make the same "
+		    "decision\n", stream);
 	else
-		fprintf(stream, "\nasked the same again, drover decides "
-		    "otherwise: %s\n", list_word(now, "reason", text));
+		fprintf(stream, "\nwith the same input, drover would now "
+		    "decide differently: %s\n", list_word(now, "reason", text));
 }
 
 static void
@@ -71,7 +72,7 @@ print_policy_classes(FILE *stream, const json_t *policy)
 	char text[LIST_WORD_BYTES];
 	size_t i;
 
-	fprintf(stream, "%s decides:", list_word(policy, "name", text));
+	fprintf(stream, "%s applies to:", list_word(policy, "name", text));
 	json_array_foreach(json_object_get(policy, "decides"), i, class) {
 		text_clean(text, sizeof(text), json_string_value(class));
 		fprintf(stream, " %s", text);
@@ -127,8 +128,8 @@ list_notify(FILE *stream, const json_t *answer)
 	size_t i;
 
 	if (json_array_size(list) == 0)
-		fputs("Nobody is told of faults: see drover-notify(7)\n",
-		    stream);
+		fputs("No notification receivers are configured; see "
+		    "drover-notify(7)\n", stream);
 	json_array_foreach(list, i, row) {
 		problem = json_string_value(json_object_get(row, "problem"));
 		json_object_set_new(row, "state", json_string(

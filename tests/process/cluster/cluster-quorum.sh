@@ -58,8 +58,8 @@ has "$1" faults/1 '[.faults[].class] == ["quorum.lost"]' ||
     fail "the fault cannot be read by its ID"
 ctl "$1" faults >"$work/faults.out" 2>"$work/faults.err" ||
     fail "no faults: $(cat "$work/faults.err")"
-! grep -q 'nothing is wrong' "$work/faults.out" ||
-    fail "nothing is wrong, it says, while nobody leads"
+! grep -q 'no faults' "$work/faults.out" ||
+    fail "no faults, it says, while nobody leads"
 grep -q 'no contact with a leader, so recent changes' "$work/faults.err" ||
     fail "no doubt in: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||

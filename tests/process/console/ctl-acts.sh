@@ -42,7 +42,7 @@ complains 'no such node: n2'
 # A look at it does nothing.
 ends 0 "$ctl" drain -p n1
 has '^n1 *up *in service *0$'
-has '^no model moves$'
+has '^no models are affected$'
 has '^nodes in service: 1 now, 0 afterwards$'
 has 'drain would succeed; nothing was done'
 ends 0 "$ctl" -j node n1

@@ -66,7 +66,7 @@ await 60 "it helped" ended backend.restart
 [ "$(pid)" != "$before" ] || fail "it is the same process"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
 said 0 plan "$id"
-shows '^for no fault; asked for by '
+shows '^no associated fault; requested by '
 said 0 simulate --plan "$id" --outcome worse
 
 said 0 load n1/one tiny:latest -r "a demo at noon"

@@ -39,7 +39,7 @@ ctl start n1/one -r 'it died again' >"$work/second" 2>&1 || rc=$?
 [ "$rc" -eq 3 ] && grep -q "3027.*plan $id; stop it with droverctl rollback $id" \
     "$work/second" || fail "$rc, $(cat "$work/second")"
 ctl why "$id" >"$work/why" || fail "no reason: $(cat "$work/why")"
-grep -q " asked for it, and no fault: 'it died'" "$work/why" ||
+grep -q ", not caused by a fault: 'it died'" "$work/why" ||
     fail "$(cat "$work/why")"
 await 30 "the plan is given up" output_has "^$id .*\(failed\|rolled-back\)" \
     ctl plans --ended

@@ -36,6 +36,6 @@ await 30 'the fault to end' stands 0
 output_has "^fault/$fault: backend.crash .* -> none$" \
     ctl n1 fault right "$fault" --preview || fail 'the preview keeps the bar'
 ctl n1 fault right "$fault" >/dev/null
-output_has 'no fault was called wrong' ctl n1 fault bars ||
+output_has 'no faults have been marked' ctl n1 fault bars ||
     fail 'the bar stays'
 await 60 'the fault to be back' stands 1

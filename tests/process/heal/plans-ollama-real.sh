@@ -40,7 +40,7 @@ await 30 "the state is ready" eval '"$ctl" -j cluster |
     jq -e ".state.feature_level >= 5"'
 "$ctl" simulate --inject backend.crash@n1/ollama --approve \
     --outcome no-effect >"$work/simulated" || true
-grep -q '^end: escalated' "$work/simulated" || fail "$(cat "$work/simulated")"
+grep -q '^outcome: escalated' "$work/simulated" || fail "$(cat "$work/simulated")"
 ! grep -q 'backend.restart of' "$work/simulated" ||
     fail "it would restart it: $(cat "$work/simulated")"
 kill -KILL "$(server)"

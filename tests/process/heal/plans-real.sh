@@ -73,12 +73,12 @@ grep -q 3022 "$work/hash.log" || fail "$(cat "$work/hash.log")"
     fail "it acted: $(cat "$work/ledger")"
 
 # What would come of it, and nothing of that is so.
-"$ctl" simulate --plan "$id" --approve | finds '^end: done; nothing' ||
+"$ctl" simulate --plan "$id" --approve | finds '^outcome: done; nothing' ||
     fail "$("$ctl" simulate --plan "$id" --approve)"
 "$ctl" simulate --plan "$id" --approve --outcome worse | finds \
     'verifying -> rolling-back' ||
     fail "$("$ctl" simulate --plan "$id" --approve --outcome worse)"
-"$ctl" simulate --plan "$id" | finds '^end: waits' ||
+"$ctl" simulate --plan "$id" | finds '^outcome: waits' ||
     fail "$("$ctl" simulate --plan "$id")"
 crash_plan '.state == "proposed"' || fail "$("$ctl" plans)"
 
@@ -96,13 +96,13 @@ await 10 "the backend is up" backend_is up
 await 20 "it is in the segment" output_has succeeded "$bin/droverstat" -t plan
 
 # What it was decided on can be asked again; and by which policy.
-"$ctl" why "$id" | finds 'drover decides the same' ||
+"$ctl" why "$id" | finds 'make the same decision' ||
     fail "$("$ctl" why "$id")"
 "$ctl" -j why "$id" | jq -e '.now.same and
     .input.rows.fault[0].target == "n1/llama"' >/dev/null ||
     fail "$("$ctl" -j why "$id")"
 fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
-"$ctl" why "F$fault" | finds 'drover decides the same' ||
+"$ctl" why "F$fault" | finds 'make the same decision' ||
     fail "$("$ctl" why "F$fault" 2>&1)"
 "$ctl" why 1 2>/dev/null && fail "why of no plan"
 "$ctl" why ../state.db 2>/dev/null && fail "why of another file"
@@ -113,7 +113,7 @@ for name in "$id" "F$fault"; do
 	[[ $output = *'only the node that led then'* ]] || fail "$output"
 done
 mv "$work/inputs" "$work/state/inputs"
-"$ctl" policy | finds '^crashes decides: backend.crash$' ||
+"$ctl" policy | finds '^crashes applies to: backend.crash$' ||
     fail "$("$ctl" policy)"
 
 # One that does not help undoes itself, and a person is called.

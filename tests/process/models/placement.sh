@@ -29,7 +29,7 @@ ctl n2 model want own:latest 1 --labels fast,huge --idle 2s >/dev/null
 await 90 'a fault that says why' has n1 faults '.faults | any(.class ==
     "placement.unmet" and .state != "suspected" and (.text | test("labels")))'
 # A new leader has the fault at once, and its own findings a tick later.
-await 30 'the list to say so' output_has 'own finds no place' ctl n3 placements
+await 30 'the list to say so' output_has 'own cannot be placed' ctl n3 placements
 
 # approve CLASS NODE OPERATION...: the plan that waits has these steps.
 waits() {

@@ -77,10 +77,10 @@ free=$(ctl -j node here | jq .node.store_free_share)
 
 # With too little history it says so, and forecasts no more than it can.
 holds 'all(.resources[]; .peak == null) and .nodes_unrecorded == 1'
-says '^0 h recorded: a forecast needs 3 d, and one of 7 d needs 14 d$'
+says '^0 h of history; .* at least 3 d, and a 7 d forecast needs 14 d$'
 series here 6 0
 holds 'row("requests") | .ahead_seconds <= 3 * 86400 and (.peak | near(30))'
-says '^6 d recorded: the forecast ends after .*; one of 7 d needs 14 d$'
+says '^6 d of history: the forecast covers .*; a 7 d forecast needs 14 d$'
 
 # Whatever it holds, the disk is full within eight days.
 series here 28 0
@@ -92,7 +92,7 @@ holds '([0, (.first | (.limit - .now) / .size * 200)] | max) -
     (.first.reached - .time_ns) / 3600e9 | fabs < 2' --in 10d
 holds '.in_seconds == 43200' --in 12h
 says '^first limit: disk of here, ' --in 10d
-says '^would help: [0-9.]* [MGT]iB more disk on here' --in 10d
+says '^recommended: [0-9.]* [MGT]iB more disk on here' --in 10d
 says '^requests  *all .* 30\(\.0\)\?/s '
 
 # Requests of a node that has left count for their time; a damaged file does

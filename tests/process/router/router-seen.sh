@@ -34,7 +34,7 @@ behave $((port_base + 2)) fail
 # The load continues, so that the breaker opens again after each trial.
 start_load fails -c 4 -k 20 -g 2 "$router_port"
 await 60 'the breaker' told 'b002 .*open' route "$model"
-grep -q 'the last requests went to' "$work/told" || fail 'not why they went'
+grep -q 'recent requests:' "$work/told" || fail 'not why they went'
 await 30 'the breaker on the models screen' screen models '1 open'
 await 30 'the breaker on the requests screen' screen requests \
     'b002: breaker .*open for'

@@ -222,15 +222,15 @@ without_a_leader_no_list_says_that_there_is_nothing(void)
 {
 	shown = faults;
 	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":[]}"),
-	    "nothing is wrong\n");
+	    "no faults\n");
 	CU_ASSERT_STRING_EQUAL(printed(NULL,
-	    "{\"faults\":[],\"age_ms\":400}"), "nothing is wrong\n");
+	    "{\"faults\":[],\"age_ms\":400}"), "no faults\n");
 	CU_ASSERT_STRING_EQUAL(printed(NULL,
 	    "{\"faults\":[],\"age_ms\":4000}"),
-	    "not known: no leader is heard\n");
+	    "unknown: no contact with a leader\n");
 	CU_ASSERT_STRING_EQUAL(printed(NULL,
 	    "{\"faults\":[],\"age_ms\":null}"),
-	    "not known: no leader is heard\n");
+	    "unknown: no contact with a leader\n");
 }
 
 #define FAULT(id, state, severity, cause)				\

@@ -33,14 +33,14 @@ a_request_is_told_from_its_beginning_to_its_end(void)
 	    "\"why\":\"the first was not reached\",\"ttft\":412,"
 	    "\"tokens\":311,\"prompt_tokens\":1840,\"duration\":3210}]}"),
 	    "n2-7  done, HTTP 200\n"
-	    "  asked     /api/chat of tiny\n"
-	    "  came      2026-11-21T00:12:01Z to n2, from shop at 10.0.0.7\n"
+	    "  request   /api/chat for tiny\n"
+	    "  received  2026-11-21T00:12:01Z on n2, from shop at 10.0.0.7\n"
 	    "  waited    12 ms for a slot\n"
 	    "  backend   n3/ollama, 2 tried\n"
 	    "  why       the first was not reached\n"
-	    "  began     after 412 ms\n"
-	    "  tokens    311, after a prompt of 1840\n"
-	    "  took      3.21 s\n");
+	    "  TTFT      412 ms\n"
+	    "  tokens    311 generated, 1840 in the prompt\n"
+	    "  duration  3.21 s\n");
 }
 
 static void
@@ -53,7 +53,7 @@ one_that_waits_has_no_answer_yet(void)
 
 	CU_ASSERT_PTR_NULL(strstr(text, "HTTP"));
 	CU_ASSERT_PTR_NULL(strstr(text, "backend"));
-	CU_ASSERT_PTR_NULL(strstr(text, "began"));
+	CU_ASSERT_PTR_NULL(strstr(text, "TTFT"));
 }
 
 static void

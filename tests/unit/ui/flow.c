@@ -505,7 +505,7 @@ a_verb_that_reads_shows_what_it_got(void)
 	snprintf(answered, sizeof(answered), "{\"reply\":{\"number\":1000},"
 	    "\"policies\":[{\"name\":\"all\",\"decides\":[%s]}]}", classes);
 	answer(answered);
-	CU_ASSERT_TRUE(stage_shows(&stage, "all decides: class0 class1 "));
+	CU_ASSERT_TRUE(stage_shows(&stage, "all applies to: class0 class1 "));
 	CU_ASSERT_TRUE(stage_shows(&stage, " class38 class39"));
 	close_stage();
 }

@@ -66,7 +66,7 @@ rows_lead_to_their_node_and_a_filter_finds_the_rest(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "first limit: disk of n03, in 3 d "
 	    "4 h; at the earliest in 2 d 11 h"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "147 GiB more disk on n03; 225 GiB "
-	    "for the top of the band"));
+	    "in the worst case"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "n04"));
 	stage_type(&stage, "\\n04\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "12%"));
@@ -89,7 +89,7 @@ without_a_forecast_it_says_why(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "the answer holds no forecast"));
 	answer("{\"resources\":[1,{\"now\":1e300,\"curve\":{\"past\":[[]]}}]}");
 	stage_type(&stage, "j");
-	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: too little history"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: not enough history"));
 	answer(OUTLOOK_ANSWER);
 	stage.ui.past = true;
 	stage_draw(&stage);
