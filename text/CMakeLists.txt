@@ -1,10 +1,10 @@
-# Values as people read them, and as other programs do.
+# Formatting and parsing of text, numbers and times.
 add_library(drover-text STATIC aligned.c fault_order.c figure.c
 	guard_text.c severity.c text.c usage.c utc.c when.c who_may.c)
 target_include_directories(drover-text PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-text PUBLIC m)
 
-# The same of the rows of a segment.
+# OpenMetrics and JSON output for the rows of a segment.
 add_library(drover-openmetrics STATIC openmetrics.c value.c)
 target_link_libraries(drover-openmetrics PUBLIC drover-static
 	PRIVATE drover-text m)

@@ -4,7 +4,7 @@
 
 #include "text.h"
 
-/* In a locale of single bytes every character takes one column. */
+/* In a single-byte locale, every character is one column wide. */
 static int
 columns_of(const char *text)
 {

@@ -1,6 +1,6 @@
 /*
- * Lines of cells, aligned in columns: every text is measured first, then
- * the lines are printed cell by cell.  Texts are clean (text.h).
+ * Print text in aligned columns. Measure every cell first, then print the lines
+ * cell by cell. The text must already be sanitized (see text.h).
  */
 #ifndef DROVER_TEXT_ALIGNED_H
 #define DROVER_TEXT_ALIGNED_H
@@ -9,14 +9,14 @@
 #include <stdio.h>
 
 struct aligned_cell {
-	int	 width;		/* columns of the terminal; 0 at first */
-	bool	 figure;	/* set to the right of its column */
-	bool	 last;		/* of its line: no blanks after text */
+	int	 width;		/* in terminal columns; initially 0 */
+	bool	 figure;	/* align to the right */
+	bool	 last;		/* last cell of the line; not padded */
 };
 
-/* The width that text needs, in the current locale, or more. */
+/* Return the larger of width and the display width of text in this locale. */
 int	aligned_width(int width, const char *text);
-/* Two blanks go before every cell but the first. */
+/* Print a cell, preceded by two spaces unless it is the first of its line. */
 void	aligned_print(FILE *stream, const struct aligned_cell *cell,
 	    bool first, const char *text);
 

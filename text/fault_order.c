@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stddef.h>
 
-/* A damaged image, or an answer, may hold a circle of causes. */
+/* Limit the depth, because a damaged image or response may contain a cycle. */
 #define CAUSES_MAX	8
 
 bool
@@ -14,7 +14,7 @@ fault_is_over(const struct drover_fault_row *row)
 	    row->state == DROVER_FAULT_STATE_RESOLVED;
 }
 
-/* What nobody has weighed yet comes after what somebody has. */
+/* Faults that have no priority yet sort last. */
 static double
 priority_of(const struct drover_fault_row *row)
 {
@@ -27,7 +27,7 @@ fault_compare(const struct drover_fault_row *a,
 {
 	if (fault_is_over(a) != fault_is_over(b))
 		return fault_is_over(a) ? 1 : -1;
-	/* Priority grows with the time that a fault waits. */
+	/* Compare severity first, because priority grows as a fault waits. */
 	if (a->severity != b->severity)
 		return a->severity < b->severity ? 1 : -1;
 	if (priority_of(a) < priority_of(b) ||
@@ -43,7 +43,7 @@ fault_set_cause(const struct fault_set *set, const struct drover_fault_row *row)
 	    set->find(set->context, row->cause);
 }
 
-/* The fault that it all comes from, and over how many steps. */
+/* Return the root cause of a fault and store its distance in *steps. */
 static const struct drover_fault_row *
 head_of(const struct fault_set *set, const struct drover_fault_row *row,
     int *steps)

@@ -1,4 +1,4 @@
-/* The order in which faults are shown, on the screens and by droverctl. */
+/* The display order of faults, shared by the console and droverctl. */
 #ifndef DROVER_TEXT_FAULT_ORDER_H
 #define DROVER_TEXT_FAULT_ORDER_H
 
@@ -7,25 +7,30 @@
 
 #include <drover/rows.h>
 
-/* Those among which causes are looked for. */
+/* A set of faults in which causes can be looked up. */
 struct fault_set {
-	/* NULL: none has that number. */
+	/* Return the fault with this ID, or NULL. */
 	const struct drover_fault_row *(*find)(const void *context, int64_t id);
 	const void	*context;
 };
 
-/* Is it gone, though it may come back? */
+/*
+ * Return true if the fault is cleared, closed or resolved. It may still recur.
+ */
 bool	fault_is_over(const struct drover_fault_row *row);
-/* The one that it follows; NULL: none of the set, or it is over. */
+/* Return a fault's cause, or NULL if it has none in the set or is over. */
 const struct drover_fault_row *fault_set_cause(const struct fault_set *set,
 	    const struct drover_fault_row *row);
 /*
- * What is over comes last; else the worst first, of those what is urgent, of
- * those the newest.
+ * Compare two faults. Active faults come first; ties are broken by higher
+ * severity, then higher priority, then newer ID.
  */
 int	fault_compare(const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);
-/* The same among causes; what comes from a fault follows it. */
+/*
+ * Order faults by root cause with fault_compare(), placing each fault after its
+ * cause.
+ */
 int	fault_set_order(const struct fault_set *set,
 	    const struct drover_fault_row *a, const struct drover_fault_row *b);
 

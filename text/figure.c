@@ -22,7 +22,7 @@ figure_digits(char text[FIGURE_BYTES], double value)
 		snprintf(text, FIGURE_BYTES, "%.17g", value);
 }
 
-/* 999, 1.5K, 62.8G: at most six columns. */
+/* Format a value in at most six columns, as in "999", "1.5K" or "62.8G". */
 static void
 scaled(char text[FIGURE_BYTES], double value, double step)
 {

@@ -1,4 +1,6 @@
-/* A number or a time as a person reads it, by the unit of its column. */
+/*
+ * Format numbers and times for display, according to the unit of their column.
+ */
 #ifndef DROVER_TEXT_FIGURE_H
 #define DROVER_TEXT_FIGURE_H
 
@@ -8,16 +10,17 @@
 #define FIGURE_BYTES	512
 
 /*
- * Short, for a table: rounded as the unit asks, bytes scaled by 1024, bits
- * by 1000; "-" for what is not finite.  A counter keeps every digit.
+ * Format a value for a table cell, rounded to suit its unit. Bytes are scaled
+ * by 1024 and bit rates by 1000; other counters keep all integer digits. A
+ * value that is not finite becomes "-".
  */
 void	figure_short(char text[FIGURE_BYTES], const char *unit, bool counter,
 	    double value);
-/* The shortest digits that read back as the same number. */
+/* Format a value with enough digits to be parsed back exactly. */
 void	figure_digits(char text[FIGURE_BYTES], double value);
-/* Every digit, with its unit; "-" for what is not finite. */
+/* Format a value with full precision and its unit, or as "-" if not finite. */
 void	figure_exact(char text[FIGURE_BYTES], const char *unit, double value);
-/* "2026-11-21T00:12:07Z"; "-" for 0. */
+/* Format a Unix time as "2026-11-21T00:12:07Z", or as "-" if it is 0. */
 void	figure_time(char text[FIGURE_BYTES], int64_t time_ns);
 
 #endif

@@ -9,12 +9,12 @@
 #include "value.h"
 
 /*
- * What either format calls a type.  The suffix is that of its samples, which
- * the family has too in the text of Prometheus.
+ * The name of each metric type in both formats, and the suffix of its samples.
+ * In the Prometheus format, the family name includes that suffix.
  */
 enum family_type { COUNTER, GAUGE, HISTOGRAM, INFO, STATES };
 static const struct type_words {
-	const char	*words[2];	/* by enum openmetrics_format */
+	const char	*words[2];	/* indexed by enum openmetrics_format */
 	const char	*suffix;
 } types[] = {
 	[COUNTER] = { { "counter", "counter" }, "_total" },
@@ -24,7 +24,9 @@ static const struct type_words {
 	[STATES] = { { "stateset", "gauge" }, "" },
 };
 
-/* Units of the segment in base units; one that is not here is none. */
+/*
+ * Conversions to base units. A unit that is not listed is exported as unitless.
+ */
 static const struct base_unit {
 	const char	*unit;
 	const char	*base;
@@ -44,7 +46,7 @@ static const struct base_unit {
 	{ "mhz", "hertz", 1e6 },
 };
 
-/* The name of a family may not end like a sample of some type. */
+/* A family name must not end in a suffix that is reserved for samples. */
 static void
 strip_reserved(char *name)
 {
@@ -60,7 +62,7 @@ strip_reserved(char *name)
 	}
 }
 
-/* Names of a segment from elsewhere may hold anything. */
+/* Replace invalid characters, since a foreign segment may contain any name. */
 static void
 name_clean(char *name)
 {
@@ -103,7 +105,7 @@ openmetrics_escape(char *to, size_t size, const char *text)
 	const char *from = clean;
 
 	text_clean(clean, sizeof(clean), text);
-	/* Clean text has no line feed. */
+	/* Sanitized text contains no line feeds to escape. */
 	while (*from != '\0' && size > 2) {
 		if (*from == '\\' || *from == '"') {
 			*to++ = '\\';
@@ -115,7 +117,7 @@ openmetrics_escape(char *to, size_t size, const char *text)
 	*to = '\0';
 }
 
-/* Prometheus takes no escaped quote in a help text. */
+/* The Prometheus format does not allow escaped quotes in a help text. */
 static void
 help_line(FILE *stream, enum openmetrics_format format, const char *name,
     const char *suffix, const char *help)
@@ -163,7 +165,9 @@ label(FILE *stream, const char **separator, const char *name,
 	*separator = ",";
 }
 
-/* Columns of identity; "name" is called after its table. */
+/*
+ * Print the identifying columns as labels. "name" is renamed after the table.
+ */
 static void
 row_labels(FILE *stream, const char **separator,
     const struct drover_segment *segment, const struct drover_table *table,
@@ -191,7 +195,7 @@ struct table_samples {
 	const struct openmetrics_table	*table;
 };
 
-/* Absent: not measured here, or a time that has not come. */
+/* Get a value. Returns false if it was not measured or is an unset time. */
 static bool
 sample_value(const struct drover_column *column, const void *row,
     double *value)
@@ -204,7 +208,9 @@ sample_value(const struct drover_column *column, const void *row,
 	return isfinite(*value);
 }
 
-/* A value that was asked for but nowhere is present has no family. */
+/*
+ * Return true if any row has a value. A column without values is not exported.
+ */
 static bool
 any_value(const struct table_samples *samples,
     const struct drover_column *column)
@@ -218,7 +224,7 @@ any_value(const struct table_samples *samples,
 	return false;
 }
 
-/* Numbers of buckets are written in one way alone: 1.0, not 1. */
+/* Bucket bounds must be in canonical form: "1.0", not "1". */
 static void
 bucket_label(FILE *stream, const char **separator, double bound)
 {
@@ -230,7 +236,7 @@ bucket_label(FILE *stream, const char **separator, double bound)
 	label(stream, separator, "le", isinf(bound) ? "+Inf" : text);
 }
 
-/* bound: of a bucket, or NULL. */
+/* bound points to the upper bound of a bucket, or is NULL for other samples. */
 static void
 number_sample(const struct table_samples *samples, const char *name,
     const char *suffix, const double *bound, const void *row, double value)
@@ -272,7 +278,7 @@ number_family(const struct table_samples *samples,
 	}
 }
 
-/* One sample a word of the dictionary, 1 for the word that holds. */
+/* Print one sample per possible state, with the value 1 for the current one. */
 static void
 state_family(const struct table_samples *samples,
     const struct drover_column *column)
@@ -306,7 +312,9 @@ state_family(const struct table_samples *samples,
 	}
 }
 
-/* Kinds do not change while the object lives; states do. */
+/*
+ * "kind" never changes, so it is exported as an info label instead of a state.
+ */
 static bool
 is_state(const struct drover_column *column)
 {
@@ -315,8 +323,10 @@ is_state(const struct drover_column *column)
 	    strcmp(column->name, "kind") != 0;
 }
 
-/* A message would make a new series each time it is worded again; what a key
-   is known by is for routers alone. */
+/*
+ * Exclude "message", since each new text would create a series, and "digest",
+ * the hash of an API key, which only routers need.
+ */
 static bool
 is_info(const struct drover_column *column)
 {
@@ -370,7 +380,9 @@ info_family(const struct table_samples *samples)
 	}
 }
 
-/* A bucket is called after its bound, in the unit of its column: le_500. */
+/*
+ * A bucket column is named after its bound in the column's unit, as in le_500.
+ */
 static double
 bucket_bound(const struct drover_column *column)
 {
@@ -418,7 +430,7 @@ histogram_row(const struct table_samples *samples,
 	    drover_get_f64(sum, row) * family->scale);
 }
 
-/* Each row of a table with buckets is one; false: it has none. */
+/* Print each row as a histogram. Returns false if the table has no buckets. */
 static bool
 histogram_family(const struct table_samples *samples)
 {

@@ -1,7 +1,7 @@
 /*
- * The rows of a segment in the text of OpenMetrics 1.0, or in the older one
- * of Prometheus: each column of numbers is a family, in base units, with the
- * unit at the end of the name.  The samples are the same in both.
+ * Export the rows of a segment in the OpenMetrics 1.0 or Prometheus text
+ * format. Each numeric column becomes a metric family in base units, with the
+ * unit as a suffix of its name. Both formats contain the same samples.
  */
 #ifndef DROVER_TEXT_OPENMETRICS_H
 #define DROVER_TEXT_OPENMETRICS_H
@@ -15,18 +15,21 @@
 
 enum openmetrics_format {
 	OPENMETRICS_1,
-	/* Version 0.0.4, the only one that node_exporter reads of files:
-	   states and infos are gauges there, and units are not told. */
+	/*
+	 * Prometheus format 0.0.4, the only one that node_exporter's textfile
+	 * collector reads. It has no units, and represents state sets and info
+	 * metrics as gauges.
+	 */
 	OPENMETRICS_PROMETHEUS
 };
 
 struct openmetrics_family {
 	char		name[160];	/* without _total */
-	const char	*unit;		/* "" where it has none */
-	double		scale;		/* value times scale is in the unit */
+	const char	*unit;		/* empty if there is no unit */
+	double		scale;		/* converts a value to the base unit */
 };
 
-/* Some columns of a table, and some of its rows. */
+/* A selection of columns and rows from one table. */
 struct openmetrics_table {
 	const struct drover_table	*table;
 	const struct drover_column	*columns;
@@ -39,25 +42,26 @@ void	openmetrics_rows(FILE *stream, enum openmetrics_format format,
 	    const struct drover_segment *segment,
 	    const struct openmetrics_table *table);
 /*
- * The segment itself: without it old values would pass for fresh ones.
- * silent_seconds: since the last sign of life; NaN: not known.
+ * Print the state of the segment's writer, so that stale values can be
+ * detected. silent_seconds is the time since the last heartbeat, or NaN if
+ * unknown.
  */
 void	openmetrics_writer(FILE *stream, enum openmetrics_format format,
 	    enum drover_liveness state, uint64_t version,
 	    double silent_seconds);
-/* After all of them. */
+/* Print the end marker, if the format has one. */
 void	openmetrics_end(FILE *stream, enum openmetrics_format format);
 
 /*
- * false: the rows of the table come and go all the time, or never change;
- * each would be a new series, or one for nothing.
+ * Return false for tables that should not be exported: those that never change,
+ * and those whose short-lived rows would each create a new series.
  */
 bool	openmetrics_lasts(const char *table);
 
-/* Of a column of numbers of the table of that name. */
+/* Determine the family name, unit and scale of a numeric column. */
 void	openmetrics_family(struct openmetrics_family *family,
 	    const char *table, const struct drover_column *column);
-/* Escapes text for a label value or a help text; shortened to fit. */
+/* Escape text for a label value or a help text, truncating it to fit. */
 void	openmetrics_escape(char *to, size_t size, const char *text);
 
 #endif

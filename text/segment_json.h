@@ -1,6 +1,6 @@
 /*
- * What a segment and an event are as JSON, for droverstat and for the API:
- * the shape is that of droverstat(1), JSON OUTPUT.
+ * Encode segments and events as JSON, for droverstat and the management API.
+ * The format is described under JSON OUTPUT in droverstat(1).
  */
 #ifndef DROVER_TEXT_SEGMENT_JSON_H
 #define DROVER_TEXT_SEGMENT_JSON_H
@@ -13,15 +13,15 @@ struct segment_json {
 	const char	*path;
 	struct drover_segment_info info;
 	enum drover_liveness liveness;
-	double		 silent_seconds;	/* NaN: not known */
-	int64_t		 time_ns;		/* UNIX, of the look */
+	double		 silent_seconds;	/* NaN if unknown */
+	int64_t		 time_ns;		/* Unix time of the snapshot */
 };
 
-/* Adds "time", "time_ns", "segment" and "writer"; -ENOMEM. */
+/* Add "time", "time_ns", "segment" and "writer". Returns 0 or -ENOMEM. */
 int	segment_json_frame(const struct segment_json *segment,
 	    json_t *object);
 json_t	*segment_json_event(const struct drover_event *event);
-/* jansson takes UTF-8 only; what is not becomes U+FFFD. */
+/* Create a JSON string, replacing invalid UTF-8 with U+FFFD. */
 json_t	*segment_json_string(const char *text);
 
 #endif

@@ -1,10 +1,10 @@
-/* How bad a fault or an event is, in the word that people read. */
+/* Names of the severities of faults and events. */
 #ifndef DROVER_TEXT_SEVERITY_H
 #define DROVER_TEXT_SEVERITY_H
 
 #include <stdint.h>
 
-/* "major" for DROVER_SEVERITY_MAJOR; "?" for what is none. */
+/* Return the name of a severity, such as "major", or "?" if it is invalid. */
 const char *severity_word(int64_t severity);
 
 #endif

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <wchar.h>
 
-/* Could it act on a terminal, or show a text as another one? */
+/* Return true if the character could control a terminal or disguise text. */
 static bool
 acts(uint32_t code)
 {
@@ -14,7 +14,9 @@ acts(uint32_t code)
 	    code == 0xfeff;
 }
 
-/* Length of the sequence a byte begins, 0 when it begins none. */
+/*
+ * Return the length of the UTF-8 sequence that a byte starts, or 0 if invalid.
+ */
 static int
 sequence_length(unsigned char byte)
 {
@@ -38,7 +40,9 @@ is_scalar(uint32_t code, int length)
 	    (code < 0xd800 || code > 0xdfff);
 }
 
-/* Moves past one character, or past one byte that is none. */
+/*
+ * Decode one character and advance past it, or past one byte if it is invalid.
+ */
 static uint32_t
 decode(const char **text)
 {
@@ -112,7 +116,7 @@ text_columns_of(uint32_t code, bool ascii)
 
 	if (code < 0x7f || ascii)
 		return 1;
-	if (code == 0xad)	/* soft hyphen: terminals disagree */
+	if (code == 0xad)	/* terminals disagree on the soft hyphen */
 		return 0;
 	columns = wcwidth((wchar_t)code);
 	return columns < 0 ? 0 : columns;

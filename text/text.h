@@ -1,9 +1,8 @@
 /*
- * Text fit for a terminal: UTF-8 decoded one code point at a time, with
- * everything that could act on a terminal, or show a text as another one,
- * taken out.  Names come from other machines and are hostile until they
- * have passed here.  What is taken out leaves U+FFFD, so that two names
- * that differ never look the same.
+ * Sanitize UTF-8 text for a terminal. Names come from other machines and are
+ * untrusted, so characters that could control the terminal or disguise the text
+ * are replaced with U+FFFD. They are not simply dropped, because the result
+ * could then be mistaken for another name.
  */
 #ifndef DROVER_TEXT_TEXT_H
 #define DROVER_TEXT_TEXT_H
@@ -18,32 +17,32 @@
 #define TEXT_REPLACEMENT	0xFFFDU
 
 /*
- * The next code point of *text, which moves past it; 0 at the end.  A byte
- * that is not part of a UTF-8 character is TEXT_REPLACEMENT; so are control
- * characters, line separators and marks that turn the direction.
+ * Return the next code point and advance *text, or return 0 at the end. Invalid
+ * bytes, control characters, line separators and bidirectional formatting
+ * characters are returned as TEXT_REPLACEMENT.
  */
 uint32_t text_next(const char **text);
 
 /*
- * Copies from to text as text_next() reads it, NUL-terminated and cut
- * between two characters where it does not fit.
+ * Copy a string, sanitizing it as text_next() does. The result is
+ * NUL-terminated and, if necessary, truncated at a character boundary.
  */
 void	text_clean(char *text, size_t size, const char *from);
-/* Copies, keeping control characters but not bytes that are not UTF-8. */
+/* Like text_clean(), but replace only invalid UTF-8. */
 void	text_valid(char *text, size_t size, const char *from);
 
 /*
- * Columns of a code point: 0 (it is not drawn: combining marks), 1 or 2.
- * Needs a UTF-8 locale for more than ASCII; with ascii every code point is
- * one column, drawn as '?' when it is not ASCII.
+ * Return the display width of a code point: 0 (for example, a combining mark),
+ * 1 or 2. Non-ASCII characters require a UTF-8 locale. If ascii is true, the
+ * width is always 1, because non-ASCII characters are drawn as '?'.
  */
 int	text_columns_of(uint32_t code, bool ascii);
 int	text_columns(const char *text, bool ascii);
 
-/* Case is ignored; an empty needle is in every text. */
+/* Search for needle, ignoring case. An empty needle always matches. */
 bool	text_contains(const char *text, const char *needle);
 
-/* A 64-bit FNV-1a hash, to recognise an object by its name. */
+/* Add text to a 64-bit FNV-1a hash, used to identify an object by name. */
 uint64_t text_hash(uint64_t hash, const char *text);
 #define TEXT_HASH_START		HASH_START
 

@@ -1,4 +1,4 @@
-/* A moment as every program reads it, in UTC. */
+/* Format and parse ISO 8601 times in UTC. */
 #ifndef DROVER_TEXT_UTC_H
 #define DROVER_TEXT_UTC_H
 
@@ -6,11 +6,15 @@
 
 #define UTC_BYTES	32
 
-/* "2026-11-21T00:12:07Z" for that second of UNIX time; "" for what has no
-   date.  Returns text. */
+/*
+ * Format a Unix time as "2026-11-21T00:12:07Z", or as "" if it is out of range.
+ * Returns text.
+ */
 const char *utc_text(char text[UTC_BYTES], int64_t second);
-/* "2026-11-21T00:12:01.102Z" as nanoseconds of UNIX time; 0 for another text,
-   and for NULL. */
+/*
+ * Parse a time such as "2026-11-21T00:12:01.102Z" into Unix nanoseconds.
+ * Returns 0 if text is NULL or invalid.
+ */
 int64_t	utc_read(const char *text);
 
 #endif

@@ -1,4 +1,4 @@
-/* One value of a row as a person reads it. */
+/* Format one value of a segment row for display. */
 #ifndef DROVER_TEXT_VALUE_H
 #define DROVER_TEXT_VALUE_H
 
@@ -13,18 +13,18 @@
 #define VALUE_BYTES	FIGURE_BYTES
 
 /*
- * Short, for a table: rounded, bytes scaled; "-" for what is absent.
- * Text comes out clean (text.h).
+ * Format a value for a table cell: numbers are rounded and scaled, text is
+ * sanitized (see text.h), and a missing value becomes "-".
  */
 void	value_short(char text[VALUE_BYTES],
 	    const struct drover_segment *segment,
 	    const struct drover_column *column, const void *row);
-/* Every digit, with its unit. */
+/* Format a value with full precision and its unit. */
 void	value_exact(char text[VALUE_BYTES],
 	    const struct drover_segment *segment,
 	    const struct drover_column *column, const void *row);
 
-/* A wall time; a time is an integer column of the unit ns. */
+/* Return true if the column holds Unix times: integers with the unit ns. */
 bool	column_is_time(const struct drover_column *column);
 bool	column_is_text(const struct drover_column *column);
 

@@ -30,7 +30,7 @@ unit_s(char unit)
 	}
 }
 
-/* "2h30m", whole. */
+/* Parse the entire text as a duration such as "2h30m". */
 static bool
 parse_ago(const char *text, int64_t *seconds)
 {
@@ -66,7 +66,7 @@ parse_number(const char *text, int64_t *seconds)
 	return *end == '\0' && *seconds < SECONDS_MAX;
 }
 
-/* The whole text, by one of the forms; a date that is none is refused. */
+/* Parse the entire text with one format, rejecting dates that do not exist. */
 static bool
 parse_form(const char *text, const char *form, struct tm *time)
 {

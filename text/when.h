@@ -1,23 +1,23 @@
 /*
- * A moment as an operator types it, in UTC as everything is shown:
+ * Parse a point in time entered by a user. All times are in UTC.
  *
- *	now
- *	10m, 2h30m, -1d		so long ago; units s m h d w
- *	00:12, 00:12:07		the last time that it was that late
- *	11-21 00:12:07		of this year, or of the last where that is ahead
- *	2026-11-21T00:12:07Z	and without the seconds, the T or the Z
- *	@1790000000		seconds of UNIX time
+ *	now			the current time
+ *	10m, 2h30m, -1d		that long ago; the units are s, m, h, d and w
+ *	00:12, 00:12:07		the most recent such time of day
+ *	11-21 00:12:07		the most recent such date
+ *	2026-11-21T00:12:07Z	the seconds, T and Z are optional
+ *	@1790000000		Unix time in seconds
  */
 #ifndef DROVER_TEXT_WHEN_H
 #define DROVER_TEXT_WHEN_H
 
 #include <stdint.h>
 
-/* For messages: what is allowed. */
+/* A summary of the accepted formats, for error messages. */
 #define WHEN_ALLOWED	"now, 10m (ago), 00:12, 11-21 00:12:07, " \
 	"2026-11-21 00:12 or @SECONDS"
 
-/* Nanoseconds of UNIX time; -EINVAL. */
+/* Parse text into Unix nanoseconds. Returns 0 or -EINVAL. */
 int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 
 #endif

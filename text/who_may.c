@@ -10,7 +10,7 @@
 
 #define PATH_BYTES	4096
 
-/* What lies in a directory that is closed cannot be looked at. */
+/* Stat the path or, if its directory is inaccessible, the nearest ancestor. */
 static int
 find_closed(const char *path, struct stat *status)
 {

@@ -1,12 +1,12 @@
-/* Whom a file or a directory is closed to, and what opens it. */
+/* Explain who has access to a file or directory. */
 #ifndef DROVER_TEXT_WHO_MAY_H
 #define DROVER_TEXT_WHO_MAY_H
 
 #define WHO_MAY_BYTES	256
 
 /*
- * One line about what keeps this user out of path, which access(2) refuses:
- * "only the group drover may use it: usermod -aG drover ann, then log in anew".
+ * Describe who may access a path that this user cannot, and how to gain access
+ * if a group grants it. Returns text.
  */
 const char *who_may(const char *path, char text[WHO_MAY_BYTES]);
 
