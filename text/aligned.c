@@ -6,7 +6,7 @@
 
 /* In a single-byte locale, every character is one column wide. */
 static int
-columns_of(const char *text)
+display_width(const char *text)
 {
 	return text_columns(text, MB_CUR_MAX == 1);
 }
@@ -14,7 +14,7 @@ columns_of(const char *text)
 int
 aligned_width(int width, const char *text)
 {
-	int columns = columns_of(text);
+	int columns = display_width(text);
 
 	return columns > width ? columns : width;
 }
@@ -23,7 +23,7 @@ void
 aligned_print(FILE *stream, const struct aligned_cell *cell, bool first,
     const char *text)
 {
-	int blanks = cell->width - columns_of(text);
+	int blanks = cell->width - display_width(text);
 
 	if (!first)
 		fputs("  ", stream);

@@ -16,7 +16,7 @@ fault_is_over(const struct drover_fault_row *row)
 
 /* Faults that have no priority yet sort last. */
 static double
-priority_of(const struct drover_fault_row *row)
+get_priority(const struct drover_fault_row *row)
 {
 	return isnan(row->priority) ? -1 : row->priority;
 }
@@ -30,9 +30,9 @@ fault_compare(const struct drover_fault_row *a,
 	/* Compare severity first, because priority grows as a fault waits. */
 	if (a->severity != b->severity)
 		return a->severity < b->severity ? 1 : -1;
-	if (priority_of(a) < priority_of(b) ||
-	    priority_of(a) > priority_of(b))
-		return priority_of(a) < priority_of(b) ? 1 : -1;
+	if (get_priority(a) < get_priority(b) ||
+	    get_priority(a) > get_priority(b))
+		return get_priority(a) < get_priority(b) ? 1 : -1;
 	return (a->id < b->id) - (a->id > b->id);
 }
 
@@ -45,7 +45,7 @@ fault_set_cause(const struct fault_set *set, const struct drover_fault_row *row)
 
 /* Return the root cause of a fault and store its distance in *steps. */
 static const struct drover_fault_row *
-head_of(const struct fault_set *set, const struct drover_fault_row *row,
+find_root_cause(const struct fault_set *set, const struct drover_fault_row *row,
     int *steps)
 {
 	const struct drover_fault_row *cause;
@@ -61,8 +61,8 @@ fault_set_order(const struct fault_set *set, const struct drover_fault_row *a,
     const struct drover_fault_row *b)
 {
 	int steps_a, steps_b;
-	int order = fault_compare(head_of(set, a, &steps_a),
-	    head_of(set, b, &steps_b));
+	int order = fault_compare(find_root_cause(set, a, &steps_a),
+	    find_root_cause(set, b, &steps_b));
 
 	if (order != 0)
 		return order;

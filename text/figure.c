@@ -24,7 +24,7 @@ figure_digits(char text[FIGURE_BYTES], double value)
 
 /* Format a value in at most six columns, as in "999", "1.5K" or "62.8G". */
 static void
-scaled(char text[FIGURE_BYTES], double value, double step)
+format_scaled(char text[FIGURE_BYTES], double value, double step)
 {
 	static const char letters[] = " KMGTPE";
 	size_t power = 0;
@@ -60,9 +60,9 @@ figure_short(char text[FIGURE_BYTES], const char *unit, bool counter,
 	if (!isfinite(value))
 		strcpy(text, "-");
 	else if (strncmp(unit, "bytes", 5) == 0)
-		scaled(text, value, 1024);
+		format_scaled(text, value, 1024);
 	else if (strcmp(unit, "bits_per_s") == 0)
-		scaled(text, value, 1000);
+		format_scaled(text, value, 1000);
 	else if (strcmp(unit, "tasks") == 0)
 		snprintf(text, FIGURE_BYTES, "%.2f", value);
 	else if (counter || fabs(value) >= 999.95 || is_whole(unit))

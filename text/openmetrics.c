@@ -64,7 +64,7 @@ strip_reserved(char *name)
 
 /* Replace invalid characters, since a foreign segment may contain any name. */
 static void
-name_clean(char *name)
+sanitize_name(char *name)
 {
 	for (; *name != '\0'; name++)
 		if (!isascii((unsigned char)*name) ||
@@ -88,7 +88,7 @@ openmetrics_family(struct openmetrics_family *family, const char *table,
 	}
 	snprintf(family->name, sizeof(family->name), "drover_%s_%s%s", table,
 	    column->name, column_is_time(column) ? "_timestamp" : "");
-	name_clean(family->name);
+	sanitize_name(family->name);
 	if (family->unit[0] == '\0' ||
 	    column->semantics == DROVER_SEMANTICS_COUNTER)
 		strip_reserved(family->name);
@@ -119,7 +119,7 @@ openmetrics_escape(char *to, size_t size, const char *text)
 
 /* The Prometheus format does not allow escaped quotes in a help text. */
 static void
-help_line(FILE *stream, enum openmetrics_format format, const char *name,
+print_help(FILE *stream, enum openmetrics_format format, const char *name,
     const char *suffix, const char *help)
 {
 	char escaped[VALUE_BYTES * 2];
@@ -139,7 +139,7 @@ help_line(FILE *stream, enum openmetrics_format format, const char *name,
 }
 
 static void
-head(FILE *stream, enum openmetrics_format format, const char *name,
+print_metadata(FILE *stream, enum openmetrics_format format, const char *name,
     enum family_type type, const char *unit, const char *help)
 {
 	const char *suffix = format == OPENMETRICS_1 ? "" :
@@ -149,17 +149,17 @@ head(FILE *stream, enum openmetrics_format format, const char *name,
 	    types[type].words[format]);
 	if (unit[0] != '\0' && format == OPENMETRICS_1)
 		fprintf(stream, "# UNIT %s %s\n", name, unit);
-	help_line(stream, format, name, suffix, help);
+	print_help(stream, format, name, suffix, help);
 }
 
 static void
-label(FILE *stream, const char **separator, const char *name,
+print_label(FILE *stream, const char **separator, const char *name,
     const char *text)
 {
 	char escaped[VALUE_BYTES * 2], clean[VALUE_BYTES];
 
 	snprintf(clean, sizeof(clean), "%s", name);
-	name_clean(clean);
+	sanitize_name(clean);
 	openmetrics_escape(escaped, sizeof(escaped), text);
 	fprintf(stream, "%s%s=\"%s\"", *separator, clean, escaped);
 	*separator = ",";
@@ -169,7 +169,7 @@ label(FILE *stream, const char **separator, const char *name,
  * Print the identifying columns as labels. "name" is renamed after the table.
  */
 static void
-row_labels(FILE *stream, const char **separator,
+print_row_labels(FILE *stream, const char **separator,
     const struct drover_segment *segment, const struct drover_table *table,
     const void *row)
 {
@@ -183,7 +183,8 @@ row_labels(FILE *stream, const char **separator,
 		    column.semantics != DROVER_SEMANTICS_ID)
 			continue;
 		drover_get_str(segment, &column, row, text, sizeof(text));
-		label(stream, separator, strcmp(column.name, "name") == 0 ?
+		print_label(stream, separator, strcmp(column.name,
+		    "name") == 0 ?
 		    table->name : column.name, text);
 	}
 }
@@ -197,7 +198,7 @@ struct table_samples {
 
 /* Get a value. Returns false if it was not measured or is an unset time. */
 static bool
-sample_value(const struct drover_column *column, const void *row,
+get_sample_value(const struct drover_column *column, const void *row,
     double *value)
 {
 	if (column->type == DROVER_TYPE_I64) {
@@ -219,43 +220,43 @@ any_value(const struct table_samples *samples,
 	uint32_t i;
 
 	for (i = 0; i < samples->table->row_count; i++)
-		if (sample_value(column, samples->table->rows[i], &value))
+		if (get_sample_value(column, samples->table->rows[i], &value))
 			return true;
 	return false;
 }
 
 /* Bucket bounds must be in canonical form: "1.0", not "1". */
 static void
-bucket_label(FILE *stream, const char **separator, double bound)
+print_bucket_label(FILE *stream, const char **separator, double bound)
 {
 	char text[VALUE_BYTES];
 
 	figure_digits(text, bound);
 	if (strpbrk(text, ".e") == NULL)
 		strcat(text, ".0");
-	label(stream, separator, "le", isinf(bound) ? "+Inf" : text);
+	print_label(stream, separator, "le", isinf(bound) ? "+Inf" : text);
 }
 
 /* bound points to the upper bound of a bucket, or is NULL for other samples. */
 static void
-number_sample(const struct table_samples *samples, const char *name,
+print_sample(const struct table_samples *samples, const char *name,
     const char *suffix, const double *bound, const void *row, double value)
 {
 	const char *separator = "{";
 	char digits[VALUE_BYTES];
 
 	fprintf(samples->stream, "%s%s", name, suffix);
-	row_labels(samples->stream, &separator, samples->segment,
+	print_row_labels(samples->stream, &separator, samples->segment,
 	    samples->table->table, row);
 	if (bound != NULL)
-		bucket_label(samples->stream, &separator, *bound);
+		print_bucket_label(samples->stream, &separator, *bound);
 	figure_digits(digits, value);
 	fprintf(samples->stream, "%s %s\n", *separator == ',' ? "}" : "",
 	    digits);
 }
 
 static void
-number_family(const struct table_samples *samples,
+print_number_family(const struct table_samples *samples,
     const struct drover_column *column)
 {
 	enum family_type type = column->semantics ==
@@ -267,20 +268,21 @@ number_family(const struct table_samples *samples,
 	if (!any_value(samples, column))
 		return;
 	openmetrics_family(&family, samples->table->table->name, column);
-	head(samples->stream, samples->format, family.name, type,
+	print_metadata(samples->stream, samples->format, family.name, type,
 	    family.unit, column->help);
 	for (i = 0; i < samples->table->row_count; i++) {
-		if (!sample_value(column, samples->table->rows[i], &value) ||
+		if (!get_sample_value(column, samples->table->rows[i],
+		    &value) ||
 		    (type == COUNTER && value < 0))
 			continue;
-		number_sample(samples, family.name, types[type].suffix, NULL,
+		print_sample(samples, family.name, types[type].suffix, NULL,
 		    samples->table->rows[i], value * family.scale);
 	}
 }
 
 /* Print one sample per possible state, with the value 1 for the current one. */
 static void
-state_family(const struct table_samples *samples,
+print_state_family(const struct table_samples *samples,
     const struct drover_column *column)
 {
 	const char *separator, *word;
@@ -290,8 +292,8 @@ state_family(const struct table_samples *samples,
 
 	snprintf(name, sizeof(name), "drover_%s_%s",
 	    samples->table->table->name, column->name);
-	name_clean(name);
-	head(samples->stream, samples->format, name, STATES, "",
+	sanitize_name(name);
+	print_metadata(samples->stream, samples->format, name, STATES, "",
 	    column->help);
 	for (i = 0; i < samples->table->row_count; i++) {
 		for (value = 0; value < 256; value++) {
@@ -301,10 +303,10 @@ state_family(const struct table_samples *samples,
 				break;
 			fputs(name, samples->stream);
 			separator = "{";
-			row_labels(samples->stream, &separator,
+			print_row_labels(samples->stream, &separator,
 			    samples->segment, samples->table->table,
 			    samples->table->rows[i]);
-			label(samples->stream, &separator, name, word);
+			print_label(samples->stream, &separator, name, word);
 			fprintf(samples->stream, "} %d\n",
 			    drover_get_i64(column, samples->table->rows[i]) ==
 			    (int64_t)value);
@@ -348,7 +350,7 @@ any_info(const struct openmetrics_table *table)
 }
 
 static void
-info_family(const struct table_samples *samples)
+print_info_family(const struct table_samples *samples)
 {
 	const struct openmetrics_table *table = samples->table;
 	const char *separator;
@@ -358,13 +360,13 @@ info_family(const struct table_samples *samples)
 	if (!any_info(table))
 		return;
 	snprintf(name, sizeof(name), "drover_%s", table->table->name);
-	name_clean(name);
-	head(samples->stream, samples->format, name, INFO, "",
+	sanitize_name(name);
+	print_metadata(samples->stream, samples->format, name, INFO, "",
 	    table->table->help);
 	for (i = 0; i < samples->table->row_count; i++) {
 		fprintf(samples->stream, "%s%s", name, types[INFO].suffix);
 		separator = "{";
-		row_labels(samples->stream, &separator, samples->segment,
+		print_row_labels(samples->stream, &separator, samples->segment,
 		    table->table, table->rows[i]);
 		for (column = 0; column < table->count; column++) {
 			if (!is_info(&table->columns[column]))
@@ -372,7 +374,7 @@ info_family(const struct table_samples *samples)
 			drover_get_str(samples->segment,
 			    &table->columns[column], table->rows[i], text,
 			    sizeof(text));
-			label(samples->stream, &separator,
+			print_label(samples->stream, &separator,
 			    table->columns[column].name, text);
 		}
 		fprintf(samples->stream, "%s 1\n",
@@ -402,7 +404,7 @@ find_column(const struct openmetrics_table *table, const char *name)
 }
 
 static void
-histogram_row(const struct table_samples *samples,
+print_histogram(const struct table_samples *samples,
     const struct openmetrics_family *family, const void *row)
 {
 	const struct openmetrics_table *table = samples->table;
@@ -416,23 +418,23 @@ histogram_row(const struct table_samples *samples,
 		if (column->semantics != DROVER_SEMANTICS_BUCKET)
 			continue;
 		bound = bucket_bound(column) * family->scale;
-		number_sample(samples, family->name, "_bucket", &bound,
+		print_sample(samples, family->name, "_bucket", &bound,
 		    row, drover_get_f64(column, row));
 	}
 	if (count == NULL || sum == NULL)
 		return;
 	bound = INFINITY;
-	number_sample(samples, family->name, "_bucket", &bound, row,
+	print_sample(samples, family->name, "_bucket", &bound, row,
 	    drover_get_f64(count, row));
-	number_sample(samples, family->name, "_count", NULL, row,
+	print_sample(samples, family->name, "_count", NULL, row,
 	    drover_get_f64(count, row));
-	number_sample(samples, family->name, "_sum", NULL, row,
+	print_sample(samples, family->name, "_sum", NULL, row,
 	    drover_get_f64(sum, row) * family->scale);
 }
 
 /* Print each row as a histogram. Returns false if the table has no buckets. */
 static bool
-histogram_family(const struct table_samples *samples)
+print_histogram_family(const struct table_samples *samples)
 {
 	const struct openmetrics_table *table = samples->table;
 	struct openmetrics_family family;
@@ -446,11 +448,11 @@ histogram_family(const struct table_samples *samples)
 	openmetrics_family(&family, table->table->name, &table->columns[i]);
 	snprintf(family.name, sizeof(family.name), "drover_%s_%s",
 	    table->table->name, family.unit);
-	name_clean(family.name);
-	head(samples->stream, samples->format, family.name, HISTOGRAM,
+	sanitize_name(family.name);
+	print_metadata(samples->stream, samples->format, family.name, HISTOGRAM,
 	    family.unit, table->table->help);
 	for (i = 0; i < table->row_count; i++)
-		histogram_row(samples, &family, table->rows[i]);
+		print_histogram(samples, &family, table->rows[i]);
 	return true;
 }
 
@@ -463,14 +465,14 @@ openmetrics_rows(FILE *stream, enum openmetrics_format format,
 		table };
 	uint32_t i;
 
-	if (table->row_count == 0 || histogram_family(&samples))
+	if (table->row_count == 0 || print_histogram_family(&samples))
 		return;
-	info_family(&samples);
+	print_info_family(&samples);
 	for (i = 0; i < table->count; i++) {
 		if (is_state(&table->columns[i]))
-			state_family(&samples, &table->columns[i]);
+			print_state_family(&samples, &table->columns[i]);
 		else if (!column_is_text(&table->columns[i]))
-			number_family(&samples, &table->columns[i]);
+			print_number_family(&samples, &table->columns[i]);
 	}
 }
 
@@ -482,19 +484,21 @@ openmetrics_writer(FILE *stream, enum openmetrics_format format,
 	char digits[VALUE_BYTES];
 	int liveness;
 
-	head(stream, format, writer, STATES, "", "state of the writer");
+	print_metadata(stream, format, writer, STATES, "",
+	    "state of the writer");
 	for (liveness = DROVER_WRITER_ALIVE;
 	    liveness <= DROVER_WRITER_IMAGE; liveness++)
 		fprintf(stream, "%s{%s=\"%s\"} %d\n", writer, writer,
 		    drover_liveness_name((enum drover_liveness)liveness),
 		    liveness == (int)state);
-	head(stream, format, "drover_segment_transactions", COUNTER, "",
+	print_metadata(stream, format, "drover_segment_transactions", COUNTER,
+	    "",
 	    "transactions published since the segment was made");
 	fprintf(stream, "drover_segment_transactions_total %llu\n",
 	    (unsigned long long)version);
 	if (isnan(silent_seconds))
 		return;
-	head(stream, format, "drover_segment_silent_seconds", GAUGE,
+	print_metadata(stream, format, "drover_segment_silent_seconds", GAUGE,
 	    "seconds", "time since the writer last gave a sign of life");
 	figure_digits(digits, silent_seconds);
 	fprintf(stream, "drover_segment_silent_seconds %s\n", digits);

@@ -26,7 +26,7 @@ segment_json_string(const char *text)
 }
 
 static json_t *
-hexadecimal(uint64_t value)
+encode_hex(uint64_t value)
 {
 	char text[32];
 
@@ -35,7 +35,7 @@ hexadecimal(uint64_t value)
 }
 
 static json_t *
-when(int64_t time_ns)
+encode_time(int64_t time_ns)
 {
 	char text[FIGURE_BYTES];
 
@@ -49,17 +49,17 @@ segment_json_frame(const struct segment_json *segment, json_t *object)
 	const struct drover_segment_info *info = &segment->info;
 	json_t *frame = json_pack("{s:o, s:I, s:{s:o, s:I, s:o, s:o, s:I}, "
 	    "s:{s:s, s:I, s:I, s:o, s:o}}",
-	    "time", when(segment->time_ns),
+	    "time", encode_time(segment->time_ns),
 	    "time_ns", (json_int_t)segment->time_ns, "segment",
 	    "path", segment_json_string(segment->path),
 	    "version", (json_int_t)info->version,
-	    "instance", hexadecimal(info->instance),
-	    "schema", hexadecimal(info->schema_hash),
+	    "instance", encode_hex(info->instance),
+	    "schema", encode_hex(info->schema_hash),
 	    "size_bytes", (json_int_t)info->size_bytes, "writer",
 	    "state", drover_liveness_name(segment->liveness),
 	    "pid", (json_int_t)info->writer_pid,
 	    "started_ns", (json_int_t)info->writer_started_ns,
-	    "started", when(info->writer_started_ns),
+	    "started", encode_time(info->writer_started_ns),
 	    "silent_seconds", isfinite(segment->silent_seconds) ?
 	    json_real(segment->silent_seconds) : json_null());
 	int failed = frame == NULL ? -1 : json_object_update(object, frame);
@@ -73,7 +73,7 @@ segment_json_event(const struct drover_event *event)
 {
 	return json_pack("{s:I, s:o, s:I, s:s, s:o, s:o, s:o, s:o}",
 	    "sequence", (json_int_t)event->sequence,
-	    "time", when(event->time_ns),
+	    "time", encode_time(event->time_ns),
 	    "time_ns", (json_int_t)event->time_ns,
 	    "severity", severity_word(event->severity),
 	    "node", segment_json_string(event->node),

@@ -5,7 +5,7 @@
 
 /* Return true if the character could control a terminal or disguise text. */
 static bool
-acts(uint32_t code)
+is_unsafe(uint32_t code)
 {
 	return code < 0x20 || (code >= 0x7f && code < 0xa0) ||
 	    (code >= 0x2028 && code <= 0x202e) ||
@@ -44,7 +44,7 @@ is_scalar(uint32_t code, int length)
  * Decode one character and advance past it, or past one byte if it is invalid.
  */
 static uint32_t
-decode(const char **text)
+decode_utf8(const char **text)
 {
 	const unsigned char *bytes = (const unsigned char *)*text;
 	int i, length = sequence_length(*bytes);
@@ -72,12 +72,12 @@ text_next(const char **text)
 
 	if (**text == '\0')
 		return 0;
-	code = decode(text);
-	return acts(code) ? TEXT_REPLACEMENT : code;
+	code = decode_utf8(text);
+	return is_unsafe(code) ? TEXT_REPLACEMENT : code;
 }
 
 static void
-copy(char *text, size_t size, const char *from, bool clean)
+copy_text(char *text, size_t size, const char *from, bool clean)
 {
 	char bytes[4];
 	size_t length;
@@ -86,7 +86,7 @@ copy(char *text, size_t size, const char *from, bool clean)
 	if (size == 0)
 		return;
 	while (*from != '\0') {
-		code = clean ? text_next(&from) : decode(&from);
+		code = clean ? text_next(&from) : decode_utf8(&from);
 		length = utf8_encode(code, bytes);
 		if (length >= size)
 			break;
@@ -100,13 +100,13 @@ copy(char *text, size_t size, const char *from, bool clean)
 void
 text_clean(char *text, size_t size, const char *from)
 {
-	copy(text, size, from, true);
+	copy_text(text, size, from, true);
 }
 
 void
 text_valid(char *text, size_t size, const char *from)
 {
-	copy(text, size, from, false);
+	copy_text(text, size, from, false);
 }
 
 int

@@ -12,7 +12,7 @@
 
 /* Stat the path or, if its directory is inaccessible, the nearest ancestor. */
 static int
-find_closed(const char *path, struct stat *status)
+stat_nearest(const char *path, struct stat *status)
 {
 	char place[PATH_BYTES], *slash;
 
@@ -34,7 +34,7 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	struct stat status;
 
 	snprintf(text, WHO_MAY_BYTES, "only root may use it");
-	if (find_closed(path, &status) != 0)
+	if (stat_nearest(path, &status) != 0)
 		return text;
 	group = (status.st_mode & S_IRWXG) == 0 || status.st_gid == 0 ? NULL :
 	    getgrgid(status.st_gid);
