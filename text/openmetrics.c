@@ -493,13 +493,13 @@ openmetrics_writer(FILE *stream, enum openmetrics_format format,
 		    liveness == (int)state);
 	print_metadata(stream, format, "drover_segment_transactions", COUNTER,
 	    "",
-	    "transactions published since the segment was made");
+	    "transactions published since the segment was created");
 	fprintf(stream, "drover_segment_transactions_total %llu\n",
 	    (unsigned long long)version);
 	if (isnan(silent_seconds))
 		return;
 	print_metadata(stream, format, "drover_segment_silent_seconds", GAUGE,
-	    "seconds", "time since the writer last gave a sign of life");
+	    "seconds", "time since the writer's last heartbeat");
 	figure_digits(digits, silent_seconds);
 	fprintf(stream, "drover_segment_silent_seconds %s\n", digits);
 }

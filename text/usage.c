@@ -61,6 +61,6 @@ void
 usage_refuse(const char *program, int code, const char *word)
 {
 	fprintf(stderr, "%s: %s: %s; %s -h lists the options\n", program,
-	    word, code == '?' ? "no such option" : "its argument is missing",
-	    program);
+	    word, code == '?' ? "no such option" :
+	    "option requires an argument", program);
 }

@@ -33,19 +33,19 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	const struct group *group;
 	struct stat status;
 
-	snprintf(text, WHO_MAY_BYTES, "only root may use it");
+	snprintf(text, WHO_MAY_BYTES, "only root has access");
 	if (stat_nearest(path, &status) != 0)
 		return text;
 	group = (status.st_mode & S_IRWXG) == 0 || status.st_gid == 0 ? NULL :
 	    getgrgid(status.st_gid);
 	if (group != NULL) {
 		user = getpwuid(getuid());
-		snprintf(text, WHO_MAY_BYTES, "only the group %.32s may use "
-		    "it: usermod -aG %.32s %.32s, then log in anew",
+		snprintf(text, WHO_MAY_BYTES, "only group %.32s has access; "
+		    "run usermod -aG %.32s %.32s, then log in again",
 		    group->gr_name, group->gr_name,
 		    user == NULL ? "USER" : user->pw_name);
 	} else if ((user = getpwuid(status.st_uid)) != NULL) {
-		snprintf(text, WHO_MAY_BYTES, "only the user %.32s may use it",
+		snprintf(text, WHO_MAY_BYTES, "only user %.32s has access",
 		    user->pw_name);
 	}
 	return text;

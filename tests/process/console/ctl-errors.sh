@@ -85,7 +85,7 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
 
 	for program in "droverctl nodes" droverstat; do
 		outside "$bin"/$program
-		complains 'only the group daemon may use it: usermod -aG daemon'
+		complains 'only group daemon has access; run usermod -aG daemon'
 	done
 	# Programs of others wait for a segment as long as there is none.
 	outside "$DROVER_BUILD/tests/example-nodes"

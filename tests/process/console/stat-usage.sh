@@ -21,7 +21,7 @@ refuses 'invalid count "0"' 1 0
 refuses 'unexpected argument "3"' 1 2 3
 refuses '-Q: no such option' -Q
 refuses '--colums: no such option' --colums
-refuses 'its argument is missing' -t
+refuses 'option requires an argument' -t
 refuses 'only one of' -j -o
 refuses '-i cannot be combined with -f' -i x -f
 refuses '-f can only be used with' -o -f
