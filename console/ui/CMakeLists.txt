@@ -1,5 +1,5 @@
-# drover, the full-screen console: everything but the terminal does no I/O
-# and is tested as text.
+# drover, the full-screen console. The views do no I/O, so they can be tested
+# as plain text.
 add_library(drover-ui STATIC
 	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/plain.c
 	draw/scale.c draw/sign.c draw/term.c draw/theme.c

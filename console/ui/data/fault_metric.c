@@ -16,7 +16,7 @@ fault_class_is_unusual(const char *class)
 	    strcmp(class, "backend.unusual") == 0;
 }
 
-/* The first word of a text that is the name of a metric, or NULL. */
+/* Return the first word of text that names a metric, or NULL. */
 static const char *
 metric_in(const char *text, bool backend)
 {
@@ -33,7 +33,7 @@ metric_in(const char *text, bool backend)
 	return metric == NULL ? NULL : metric->name;
 }
 
-/* NULL: none makes a fault of the class by itself. */
+/* Returns NULL if no single metric triggers this kind of fault. */
 static const char *
 metric_name(const struct fault_kind *kind)
 {

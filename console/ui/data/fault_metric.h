@@ -1,4 +1,4 @@
-/* Which curve shows what a fault, or a prediction of one, is about. */
+/* Map a fault or a prediction to the metric that illustrates it. */
 #ifndef DROVER_UI_FAULT_METRIC_H
 #define DROVER_UI_FAULT_METRIC_H
 
@@ -8,10 +8,10 @@
 bool	fault_class_is_unusual(const char *class);
 
 /*
- * The metric that makes a fault of that class, as a graph takes it:
- * "filesystem/models:used_share".  Of a backend that has none it is how long
- * its probes take, else "".  Of what is unusual it is the first metric that
- * the text names.  target, device and text are those of the row.
+ * Write a graph spec, such as "filesystem/models:used_share", for the metric
+ * that triggers a fault class. For an anomaly, use the first metric named in
+ * the text. If there is no such metric, use probe_time for a backend and ""
+ * otherwise. target, device and text come from the fault's row.
  */
 void	fault_metric(const char *class, const char *target, const char *device,
 	    const char *text, char *spec, size_t size);

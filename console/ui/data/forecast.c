@@ -5,9 +5,9 @@
 
 #include "detect/trend.h"
 
-#define SHARE		3	/* of the columns: the last third */
+#define SHARE		3	/* fit the last third of the columns */
 #define LEAST_COLUMNS	12
-#define QUANTILE	1.2816	/* of a normal distribution, 80 % */
+#define QUANTILE	1.2816	/* normal quantile for an 80% interval */
 
 void
 forecast_make(const struct history_curve *curve, int now, double ceiling,

@@ -1,7 +1,7 @@
 /*
- * Where a curve is going, beyond now: the line of the predictors of
- * droverd (detect/trend.h), through the later third of what is seen, with
- * the interval of its slope and the spread of the points about it.
+ * Extrapolate a curve into the future. The trend estimator of droverd
+ * (detect/trend.h) fits a line to the last third of the visible data; the band
+ * comes from the slope's confidence interval and the residual spread.
  */
 #ifndef DROVER_UI_FORECAST_H
 #define DROVER_UI_FORECAST_H
@@ -12,24 +12,24 @@
 
 struct forecast {
 	bool	known;
-	int	now;		/* column that is now */
-	double	level;		/* there */
-	double	slope;		/* a column; and its interval */
+	int	now;		/* column of the current time */
+	double	level;		/* fitted value at that column */
+	double	slope;		/* change per column */
 	double	slope_low;
 	double	slope_high;
 	double	spread;
-	double	floor;		/* what it cannot leave */
+	double	floor;		/* bounds of the forecast */
 	double	ceiling;
 };
 
 /*
- * now: the first column that lies ahead; ceiling: what there can be at
- * most, INFINITY where there is no such thing.  What was never below zero
- * will not be.
+ * Fit a forecast. now is the first future column, and ceiling is the largest
+ * possible value or INFINITY. A curve that has never been negative is assumed
+ * to stay non-negative.
  */
 void	forecast_make(const struct history_curve *curve, int now,
 	    double ceiling, struct forecast *forecast);
-/* Of a column ahead: in four of five cases between least and most. */
+/* Return the forecast for a future column, with an 80% prediction interval. */
 struct history_column forecast_at(const struct forecast *forecast,
 	    int column);
 

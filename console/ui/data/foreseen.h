@@ -1,4 +1,4 @@
-/* Curves that a prediction is about. */
+/* Scale graphs whose curves are the subject of a prediction. */
 #ifndef DROVER_UI_FORESEEN_H
 #define DROVER_UI_FORESEEN_H
 
@@ -6,8 +6,8 @@
 #include "draw/graph.h"
 
 /*
- * As graph_scale(), but where a prediction is open for a curve, with room
- * for its forecast and band: else it would leave the graph at the top.
+ * Like graph_scale(), but if a curve has an open prediction, extend the scale
+ * so that its forecast and band stay inside the graph.
  */
 struct scale foreseen_scale(const struct model *model,
 	    const struct graph *graph, int curve);

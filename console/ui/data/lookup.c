@@ -33,7 +33,7 @@ lookup_release(struct lookup *lookup)
 	lookup->places = 0;
 }
 
-/* Where it is, or would be. */
+/* Return the key's slot, or the free slot where it would be inserted. */
 static struct lookup_place *
 place_of(const struct lookup *lookup, uint64_t key)
 {

@@ -1,6 +1,6 @@
 /*
- * Numbers by the hashes of names, for joining tables of thousands of rows:
- * the next free place takes what collides.
+ * An open-addressing hash table from name hashes to indexes, used to join
+ * tables with thousands of rows.
  */
 #ifndef DROVER_UI_LOOKUP_H
 #define DROVER_UI_LOOKUP_H
@@ -10,22 +10,26 @@
 #define LOOKUP_NONE	UINT32_MAX
 
 struct lookup_place {
-	uint64_t	key;		/* 0: free */
+	uint64_t	key;		/* 0 marks a free slot */
 	uint32_t	value;
 };
 
-/* All zero is an empty one. */
+/* A zeroed struct is an empty table. */
 struct lookup {
 	struct lookup_place	*place;
-	uint32_t		 places;	/* a power of two, half free */
+	/* a power of two; at most half used */
+	uint32_t		 places;
 };
 
-/* Empties it, with room for so many.  -ENOMEM: then it finds nothing. */
+/*
+ * Clear the table and size it for "most" entries. Returns 0, or -ENOMEM, in
+ * which case all lookups fail.
+ */
 int	lookup_begin(struct lookup *lookup, uint32_t most);
 void	lookup_release(struct lookup *lookup);
-/* The value there is, or, where there was none, this one from now on. */
+/* Insert the value unless the key exists. Returns the key's value. */
 uint32_t lookup_put(struct lookup *lookup, uint64_t key, uint32_t value);
-/* LOOKUP_NONE: there is none. */
+/* Return the key's value, or LOOKUP_NONE. */
 uint32_t lookup_find(const struct lookup *lookup, uint64_t key);
 
 #endif

@@ -56,7 +56,7 @@ remaining_ms(const struct timespec *start)
 	return gone < FORMAT_MS_MAX ? (int)(FORMAT_MS_MAX - gone) : 0;
 }
 
-/* All that comes from fd, for a while; NULL on failure. */
+/* Read fd until end of file, the size limit or the timeout. May return NULL. */
 static char *
 read_all(int fd, int *length)
 {
@@ -120,7 +120,7 @@ start(char *const *arguments, char *const *environment, int *fd, pid_t *pid)
 	return -error;
 }
 
-/* What a command prints; NULL when it cannot be run or fails. */
+/* Run a command and return its output, or NULL if there is none. */
 static char *
 output_of(char *const *arguments, char *const *environment, int *length)
 {
@@ -132,7 +132,7 @@ output_of(char *const *arguments, char *const *environment, int *length)
 		return NULL;
 	text = read_all(fd, length);
 	close(fd);
-	/* It has closed its output or overstayed its time. */
+	/* The child has closed its output or timed out, so terminate it. */
 	if (waitpid(pid, &status, WNOHANG) == 0) {
 		kill(pid, SIGTERM);
 		while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
@@ -174,8 +174,8 @@ run_man(char *path, int width, bool ascii, int *length)
 }
 
 /*
- * One line of a formatted page: a letter struck twice is bold, an
- * underscore under a letter underlines it.
+ * Parse one line. A character that is overstruck with itself is bold, and one
+ * that overstrikes an underscore is underlined.
  */
 static int
 add_line(struct manual *manual, const char *from, const char *end)
@@ -249,14 +249,14 @@ add_link(struct manual *manual, int line, int from, int to)
 	return 0;
 }
 
-/* name(section), where such a page can be found, is a link. */
+/* Turn each "name(section)" into a link if the page exists. */
 static int
 find_links(struct manual *manual, int line)
 {
 	const char *text = manual->lines[line].text, *open = text;
 	int error = 0;
 
-	/* The first and last lines are the title and the foot. */
+	/* Skip the header, the footer and headings, which are not indented. */
 	if (line == 0 || text[0] == '\0' || text[0] != ' ')
 		return 0;
 	while (error == 0 && (open = strchr(open, '(')) != NULL) {

@@ -1,6 +1,6 @@
 /*
- * A man page as lines with styles and links, made by mandoc(1), or man(1)
- * where there is none.
+ * Format a manual page with mandoc(1), or man(1) as a fallback, and parse it
+ * into styled lines and links.
  */
 #ifndef DROVER_UI_MANUAL_H
 #define DROVER_UI_MANUAL_H
@@ -10,7 +10,7 @@
 
 #define MANUAL_NAME_BYTES	80
 
-/* bold and underlined: one bit a byte of the text */
+/* Each byte of text has a style, made of MANUAL_BOLD and MANUAL_UNDERLINE. */
 struct manual_line {
 	char		*text;		/* UTF-8 */
 	unsigned char	*style;		/* one for each byte of text */
@@ -21,14 +21,14 @@ struct manual_line {
 
 struct manual_link {
 	int	line;
-	int	column;			/* cells, from 0 */
+	int	column;			/* screen column, counted from 0 */
 	int	columns;
-	char	name[MANUAL_NAME_BYTES];	/* page(section) */
+	char	name[MANUAL_NAME_BYTES];	/* "page(section)" */
 };
 
 struct manual {
 	char			 name[MANUAL_NAME_BYTES];
-	int			 width;		/* it was made for */
+	int			 width;		/* width used for formatting */
 	struct manual_line	*lines;
 	int			 line_count;
 	struct manual_link	*links;
@@ -36,21 +36,21 @@ struct manual {
 };
 
 /*
- * Where pages are looked for: directories separated by colons, before
- * $DROVER_MAN_PATH, the man directories beside the running program, and
- * those of the system.
+ * Set a colon-separated list of directories to search first. They are followed
+ * by $DROVER_MAN_PATH, the directories next to the executable, $MANPATH and the
+ * system directories.
  */
 void	manual_set_path(const char *path);
 
 /*
- * Load name, "page(section)" or "page".  Returns 0 or a negative error, and
- * then leaves *manual as it was; -ENOENT: there is no such page.
+ * Load a page named "page(section)" or "page". Returns 0, or a negative errno
+ * with *manual unchanged; -ENOENT means that the page does not exist.
  */
 int	manual_load(struct manual *manual, const char *name, int width,
 	    bool ascii);
 void	manual_release(struct manual *manual);
 
-/* Lines and links of a formatted page of length bytes; for tests too. */
+/* Parse formatted output into lines and links. This is exported for tests. */
 int	manual_parse(struct manual *manual, const char *text, int length);
 
 #endif

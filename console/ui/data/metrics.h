@@ -1,4 +1,4 @@
-/* The metrics of tables/metrics_*.def as tables to walk over. */
+/* The node metrics from tables/metrics_*.def as an array. */
 #ifndef DROVER_UI_METRICS_H
 #define DROVER_UI_METRICS_H
 
@@ -20,7 +20,8 @@ struct metric {
 	const char		*name;
 	const char		*title;
 	const char		*help;
-	size_t			 offset;	/* in its row, a double */
+	/* offset of the double in its row */
+	size_t			 offset;
 	enum unit		 unit;
 	enum drover_semantics	 semantics;
 };
@@ -28,7 +29,7 @@ struct metric {
 extern const struct metric node_metrics[NODE_METRICS];
 
 double	metric_value(const struct metric *metric, const void *row);
-/* The sum, where what is not known adds nothing; NaN: neither is. */
+/* Add two values, ignoring NaN. The result is NaN only if both are. */
 double	metric_plus(double a, double b);
 
 #endif

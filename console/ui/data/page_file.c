@@ -80,7 +80,7 @@ find_along(const char *list, const char *name, char section, char *path,
 	return -ENOENT;
 }
 
-/* PREFIX/bin/drover: PREFIX/share/man; a build tree has PREFIX/man. */
+/* Search PREFIX/man (build tree) and PREFIX/share/man for PREFIX/bin/drover. */
 static int
 find_beside(const char *name, char section, char *path, size_t size)
 {

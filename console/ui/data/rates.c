@@ -48,7 +48,7 @@ rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
 		return NULL;
 	elapsed_ns = now_ns - rate->since_ns;
 	anew = rate->key != key || elapsed_ns < 0;
-	/* One that went back began again: no rate, not a wrong one. */
+	/* A counter that decreased was reset, so its rate is unknown. */
 	for (i = 0; i < RATES; i++)
 		anew = anew || count[i] < rate->count[i];
 	if (anew) {
@@ -58,7 +58,9 @@ rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
 		begin(rate, now_ns, count);
 		return rate;
 	}
-	/* Until the first step is whole, what there is of it. */
+	/*
+	 * Produce the first rate after one second instead of a full interval.
+	 */
 	if (elapsed_ns < (isnan(rate->per_s[0]) ? NS_PER_S : STEP_NS))
 		return rate;
 	for (i = 0; i < RATES; i++)

@@ -11,7 +11,7 @@
 
 #define MINUTE_S	60.0
 
-/* The array with room for one more; NULL for want of memory: it is as was. */
+/* Grow an array to hold one more item. On failure, return NULL and keep it. */
 static void *
 with_room(void *array, uint32_t *capacity, uint32_t count, size_t bytes)
 {
@@ -125,7 +125,7 @@ note_copies(struct ui_serving *serving, const struct model *model)
 	}
 }
 
-/* The mean of medians, each weighing as much as it had requests. */
+/* Add a value to a mean of medians that is weighted by request count. */
 static double
 mean_with(double mean, double weight, double value, double more)
 {

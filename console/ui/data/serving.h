@@ -1,7 +1,7 @@
 /*
- * What the cluster serves: each model once, over its backends and all
- * routers, and what each key uses.  Made again of every snapshot, so that
- * screens need not walk thousands of rows for each row of theirs.
+ * Per-model and per-key totals across all backends and routers. They are
+ * rebuilt for each snapshot, so that views do not have to scan thousands of
+ * rows for each line that they draw.
  */
 #ifndef DROVER_UI_SERVING_H
 #define DROVER_UI_SERVING_H
@@ -16,38 +16,39 @@
 
 struct model;
 
-/* Values that nobody knows are NaN. */
+/* Unknown values are NaN. */
 struct served {
 	char		name[96];
-	uint64_t	key;		/* of all names that mean it */
-	int		copies;		/* on nodes that are up */
-	int		loaded;		/* of them */
-	int		mute;		/* of them, on backends that do not
-					   answer */
-	uint32_t	copy;		/* slot of one of them */
-	int		routes;		/* backends that a router knows */
-	int		open;		/* of them, those that get nothing */
+	uint64_t	key;		/* hash of the normalized name */
+	/* replicas on nodes that are not down */
+	int		copies;
+	int		loaded;		/* replicas that are loaded */
+	int		mute;		/* replicas on unresponsive backends */
+	uint32_t	copy;		/* slot of one replica */
+	int		routes;		/* backends known to a router */
+	int		open;		/* routes whose breaker is not closed */
 	int		ejected;
-	double		in_flight;	/* at the backends */
+	double		in_flight;	/* requests at the backends */
 	double		limit;
 	double		waiting;
-	double		longest;	/* ms */
-	double		requests;	/* a second, as the next three */
+	double		longest;	/* longest wait in ms */
+	double		requests;	/* per second, like the next three */
 	double		tokens;
 	double		failing;
 	double		refusing;
-	double		failed;		/* since the routers began */
+	double		failed;		/* total since the routers started */
 	double		refused;
-	double		ttft_p50;	/* ms; mean of its backends ... */
+	/* ms; weighted mean over the backends */
+	double		ttft_p50;
 	double		tpot_p50;
-	double		ttft_p90;	/* ... and the slowest of them */
+	double		ttft_p90;	/* ms; maximum over the backends */
 	double		tpot_p90;
-	double		weight;		/* requests behind these means */
+	double		weight;		/* total weight of the means */
 };
 
-/* A key and what all routers together gave it; a minute where so named. */
+/* The usage of an API key across all routers. The rates are per minute. */
 struct key_use {
-	uint32_t	slot;		/* of table key */
+	uint32_t	slot;		/* slot in the key table */
 	double		in_flight;
 	double		requests_minute;
 	double		refused_minute;
@@ -61,11 +62,12 @@ struct ui_serving {
 	struct key_use	*keys;
 	uint32_t	 key_count;
 	uint32_t	 key_capacity;
-	double		 waiting;	/* in all queues; NaN: no router */
-	struct lookup	 by_name;	/* models */
-	struct lookup	 by_key;	/* keys */
-	struct lookup	 away;		/* nodes whose values are old */
-	struct lookup	 mute;		/* backends that do not answer */
+	/* total queued; NaN if there is no router */
+	double		 waiting;
+	struct lookup	 by_name;	/* index into models */
+	struct lookup	 by_key;	/* index into keys */
+	struct lookup	 away;		/* nodes that are down */
+	struct lookup	 mute;		/* unresponsive backends */
 	struct rates	 routes;	/* requests, failures, tokens */
 	struct rates	 queues;	/* requests, failures, refused */
 	struct rates	 usage;		/* requests, refused, tokens */
@@ -73,19 +75,21 @@ struct ui_serving {
 
 void	serving_note(struct ui_serving *serving, const struct model *model);
 void	serving_release(struct ui_serving *serving);
-/* Under any name that means it.  NULL: nobody has or wants it. */
+/* Find a model by any form of its name. Returns NULL if it is unknown. */
 const struct served *serving_find(const struct ui_serving *serving,
 	    const char *name);
-/* Any of its copies on nodes that are up; NULL: there is none. */
+/* Return one replica on a node that is not down, or NULL. */
 const struct drover_model_row *served_copy(const struct served *served,
 	    const struct model *model);
-/* It was asked for, but no backend has it. */
+/* Return true if the model was requested but no backend has it. */
 bool	served_is_missing(const struct served *served);
-/* None of the backends that have it answers. */
+/* Return true if all backends that have the model are unresponsive. */
 bool	served_is_mute(const struct served *served);
-/* Are the values of this node old? */
+/* Return true if the node is down, so that its values are stale. */
 bool	serving_is_away(const struct ui_serving *serving, const char *node);
-/* What it uses of the limit that is nearest, in percent; 0: there is none. */
+/*
+ * Return a key's highest usage as a percentage of a limit, or 0 if it has none.
+ */
 double	key_use_share(const struct key_use *use,
 	    const struct drover_key_row *key);
 

@@ -181,7 +181,7 @@ attach(struct ui_source *source, struct model *model)
 	return 0;
 }
 
-/* Does another file stand under the name by now? */
+/* Return true if the path now refers to a different file. */
 static bool
 replaced(const struct ui_source *source)
 {
@@ -192,7 +192,7 @@ replaced(const struct ui_source *source)
 	    status.st_dev != source->device);
 }
 
-/* Returns whether the model now comes from another file. */
+/* Attach a new segment if necessary. Returns true if one was attached. */
 static bool
 follow_writer(struct ui_source *source, struct model *model)
 {
@@ -206,7 +206,7 @@ follow_writer(struct ui_source *source, struct model *model)
 		return false;
 	source->segment = NULL;
 	if (attach(source, model) != 0) {
-		/* What was last seen stays readable. */
+		/* Keep showing the old segment. */
 		source->segment = former.segment;
 		return false;
 	}
@@ -214,7 +214,7 @@ follow_writer(struct ui_source *source, struct model *model)
 	return true;
 }
 
-/* Those of one table of the segment, behind what is there. */
+/* Append the rows of one table of the segment. */
 static int
 add_rows(struct model_table *rows, const struct drover_binding *binding,
     const struct drover_snapshot *snapshot, uint32_t table)
@@ -258,7 +258,7 @@ read_table(struct ui_source *source, struct drover_snapshot *snapshot,
 	return error;
 }
 
-/* The model changes only once the whole snapshot is known to be sound. */
+/* Swap in the staged tables, once the whole snapshot has been validated. */
 static void
 take_staging(struct ui_source *source, struct model *model)
 {
@@ -300,14 +300,14 @@ source_read_events(struct ui_source *source, struct model *model)
 
 	int i;
 
-	/* What a ring holds has an end, even when its writer never rests. */
+	/* Bound the loop, because the writer may keep adding events. */
 	for (i = 0; i < EVENTS_AT_ONCE && drover_event_next(source->segment,
 	    &source->cursor, &event) == 1; i++)
 		model_add_event(model, &event);
 	return model->event_count != before;
 }
 
-/* Returns whether the writer is in another state than before. */
+/* Returns true if the writer's state has changed. */
 static bool
 read_liveness(struct ui_source *source, struct model *model)
 {

@@ -1,7 +1,7 @@
 /*
- * Where the model comes from: the live segment of this machine, attached
- * again whenever its writer was replaced or came back, an image in a file,
- * or the images that a droverd gives over its API, one after the other.
+ * The data source of the model: the local live segment, an image file, or a
+ * series of images fetched from droverd's API. A live segment is reattached
+ * whenever its writer is replaced or restarted.
  */
 #ifndef DROVER_UI_SOURCE_H
 #define DROVER_UI_SOURCE_H
@@ -17,7 +17,8 @@
 #include "data/model.h"
 
 struct ui_source {
-	const char			*directory;	/* NULL: find it */
+	/* NULL to search for it */
+	const char			*directory;
 	char				 path[256];
 	struct drover_segment		*segment;
 	struct drover_binding		 binding[DROVER_TABLES];
@@ -27,27 +28,34 @@ struct ui_source {
 	ino_t				 inode;
 	dev_t				 device;
 	bool				 image;
-	void				*bytes;		/* of the image */
-	/* Over the API alone. */
+	/* buffer that holds the image */
+	void				*bytes;
+	/* These fields are used only with the API. */
 	struct asker			*asker;
 	uint32_t			 asked;
 	bool				 asking;
-	int64_t				 asked_ns;	/* wall time */
-	uint64_t			 instance;	/* of the segment */
-	uint64_t			 beat;		/* of its writer, */
-	int64_t				 beat_ns;	/* and since when */
+	/* Unix time of the last request */
+	int64_t				 asked_ns;
+	uint64_t			 instance;	/* ID of the segment */
+	/* last heartbeat value */
+	uint64_t			 beat;
+	/* when that value was first seen */
+	int64_t				 beat_ns;
 };
 
-/* directory may be NULL; nothing is attached before the first refresh. */
+/*
+ * Use the live segment; the first refresh attaches it. directory may be NULL.
+ */
 void	source_open(struct ui_source *source, const char *directory);
-/* Returns 0 or a negative error. */
+/* Open an image file. Returns 0 or a negative errno. */
 int	source_open_image(struct ui_source *source, const char *path);
-/* The bytes of an image, which it takes over, whatever comes of it. */
+/* Open an image in memory. This takes ownership of bytes, even on failure. */
 int	source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 	    const char *path);
 /*
- * The strings of place are used until the end.  Nobody is asked yet, but
- * place is checked: a fault comes with a complaint.
+ * Use the API as the source. This validates place without connecting, and
+ * stores a message in complaint on failure. The strings in place must stay
+ * valid until source_close().
  */
 enum client_fault source_open_api(struct ui_source *source,
 	    const struct client_place *place,
@@ -55,17 +63,16 @@ enum client_fault source_open_api(struct ui_source *source,
 void	source_close(struct ui_source *source);
 
 /*
- * Over the API: ask for another image, unless one is under way.  The
- * descriptor becomes readable when it has come, for source_refresh(); -1
- * where there is nothing to wait for.
+ * Request a new image from the API, unless a request is in progress. When
+ * source_descriptor() becomes readable, call source_refresh(). The descriptor
+ * is -1 for other sources.
  */
 void	source_ask(struct ui_source *source);
 int	source_descriptor(const struct ui_source *source);
 
 /*
- * Bring the model up to date.  Returns whether anything in it changed
- * besides the time.  A writer that is not there is no error: the model
- * says so.
+ * Update the model. Returns true if anything other than the time changed. A
+ * missing writer is recorded in the model rather than treated as an error.
  */
 bool	source_refresh(struct ui_source *source, struct model *model);
 

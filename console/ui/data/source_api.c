@@ -1,4 +1,4 @@
-/* A droverd over its API: the images that it gives, one after the other. */
+/* A source that polls droverd's API for segment images. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "text.h"
 
 #define TIMEOUT_MS	10000
-#define HUNG_NS		5000000000LL	/* without a sign of life */
+#define HUNG_NS		5000000000LL	/* without a heartbeat */
 #define LATE_NS		5000000000LL
 #define HTTP_OK		200
 
@@ -79,7 +79,7 @@ source_explain_reply(const struct answer *answer, char *problem,
 	json_decref(object);
 }
 
-/* What a sound image has takes the place of what was there. */
+/* Validate the image in a response and make it the current one. */
 static int
 take_image(struct ui_source *source, struct answer *answer)
 {
@@ -98,14 +98,16 @@ take_image(struct ui_source *source, struct answer *answer)
 	answer->body = NULL;
 	source_bind(source);
 	drover_segment_info(segment, &info);
-	/* Events that were seen are not read again, but for another core. */
+	/*
+	 * Keep the event cursor, unless the image comes from a different core.
+	 */
 	if (info.instance != source->instance)
 		memset(&source->cursor, 0, sizeof(source->cursor));
 	source->instance = info.instance;
 	return 0;
 }
 
-/* Its heart beats by a clock that is not ours: does it beat at all? */
+/* The heartbeat uses the remote clock, so check only whether it changes. */
 static void
 judge(struct ui_source *source, struct model *model)
 {
@@ -142,7 +144,7 @@ show_image(struct ui_source *source, struct model *model,
 	return 0;
 }
 
-/* "host:8443: nobody listens there" without the host, which is shown. */
+/* Strip the leading "host:port: " from a message, since the host is shown. */
 static const char *
 without_path(const char *problem, const char *path)
 {

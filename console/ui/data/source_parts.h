@@ -1,21 +1,24 @@
-/* What the kinds of sources share. */
+/* Internal functions shared by the source implementations. */
 #ifndef DROVER_UI_SOURCE_PARTS_H
 #define DROVER_UI_SOURCE_PARTS_H
 
 #include "data/source.h"
 
 void	source_prepare(struct ui_source *source);
-/* Of source->segment, whenever it is another one. */
+/* Bind the table schemas. Call this whenever source->segment changes. */
 void	source_bind(struct ui_source *source);
-/* 0, -EAGAIN when it was lapped all along, or another negative error. */
+/*
+ * Read a snapshot into the model. Returns 0, -EAGAIN if the writer overtook
+ * every attempt, or another negative errno.
+ */
 int	source_read_snapshot(struct ui_source *source, struct model *model);
-/* Returns whether there were any. */
+/* Read new events. Returns true if there were any. */
 bool	source_read_events(struct ui_source *source, struct model *model);
 
-/* source_api.c: "4041 the token is not valid", of what was no image. */
+/* Format an error response as "NUMBER text: detail" (source_api.c). */
 void	source_explain_reply(const struct answer *answer, char *problem,
 	    size_t size);
-/* source_refresh() of a source over the API. */
+/* Implement source_refresh() for an API source. */
 bool	source_api_refresh(struct ui_source *source, struct model *model);
 
 #endif

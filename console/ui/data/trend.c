@@ -5,10 +5,10 @@
 #include <string.h>
 
 #define NS_PER_S	1000000000
-/* Two steps stand in one cell: side by side, or as their mean. */
+/* A cell shows two steps, either side by side or as their mean. */
 #define STEPS_PER_CELL	2
 
-/* Where it is, or would be. */
+/* Return the node's slot, or the free slot where it would be inserted. */
 static struct ui_trend **
 place_of(const struct trends *trends, uint64_t node)
 {
@@ -68,7 +68,7 @@ trend_new(struct trends *trends, uint64_t node)
 	return *place_of(trends, node) = trend;
 }
 
-/* Begin a step; what lies between it and the last one is a gap. */
+/* Start a new step, and mark any skipped steps as gaps. */
 static void
 next_step(struct ui_trend *trend, int64_t step)
 {
@@ -88,7 +88,7 @@ next_step(struct ui_trend *trend, int64_t step)
 	trend->step = step;
 }
 
-/* A counter that went backwards began again: no rate, not a wrong one. */
+/* A counter that decreased was reset, so its rate is unknown. */
 static double
 rate_of(const struct ui_trend *trend, int metric, double value, double elapsed)
 {
@@ -172,8 +172,8 @@ step_value(const struct ui_trend *trend, int metric, int64_t step)
 }
 
 /*
- * A share is drawn against 100 %, anything else against its own peak; what
- * never changed is a quiet line at half height.
+ * Return the top of the scale: 100 for percentages, otherwise the peak. A
+ * constant value is drawn at half height.
  */
 static double
 top_of(const struct ui_trend *trend, int metric, int64_t first)
@@ -191,7 +191,7 @@ top_of(const struct ui_trend *trend, int metric, int64_t first)
 	return least == top ? 2.1 * top : top;
 }
 
-/* 0 for a gap, otherwise 1 to levels. */
+/* Return 0 for a gap, or a level from 1 to levels. */
 static int
 level_of(double value, double top, int levels)
 {
@@ -247,7 +247,10 @@ trend_draw(const struct ui_trend *trend, enum node_metric metric,
 
 	if (trend == NULL || columns <= 0)
 		return;
-	/* Pairs begin at even steps, so that they stay pairs as time goes. */
+	/*
+	 * Align pairs to even steps, so that they stay together as time
+	 * advances.
+	 */
 	first = (trend->step / STEPS_PER_CELL - columns + 1) *
 	    STEPS_PER_CELL;
 	top = top_of(trend, metric, first);

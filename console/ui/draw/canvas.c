@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Dots of a cell across and down. */
+/* The dots per cell in each mode. */
 static const struct {
 	int	across;
 	int	down;
@@ -42,7 +42,7 @@ canvas_release(struct canvas *canvas)
 	memset(canvas, 0, sizeof(*canvas));
 }
 
-/* The cell of a dot and its bit; NULL: outside. */
+/* Return the cell that holds a dot and set *bit, or return NULL if outside. */
 static struct canvas_cell *
 cell_of(struct canvas *canvas, int x, int y, uint8_t *bit)
 {
@@ -68,7 +68,7 @@ canvas_dot(struct canvas *canvas, int x, int y, enum role role, char letter)
 	cell->letter = letter;
 }
 
-/* Every other one: a band is seen through. */
+/* Set only every other dot, so that a band looks translucent. */
 void
 canvas_band(struct canvas *canvas, int x, int y)
 {
@@ -94,7 +94,9 @@ canvas_column(struct canvas *canvas, int x, int from, int to,
 static uint32_t
 braille(uint8_t dots)
 {
-	/* Dot numbers 1 to 6 go down the columns, 7 and 8 came later. */
+	/*
+	 * Braille dots 1 to 6 run down the columns; 7 and 8 are the last row.
+	 */
 	static const uint8_t order[8] = { 0x01, 0x08, 0x02, 0x10, 0x04, 0x20,
 		0x40, 0x80 };
 	uint32_t code = 0x2800;
@@ -106,7 +108,7 @@ braille(uint8_t dots)
 	return code;
 }
 
-/* U+1FB00 on, in the order of the dots, without those that are older. */
+/* Sextants start at U+1FB00 and omit patterns that exist as block elements. */
 static uint32_t
 sextant(uint8_t dots)
 {

@@ -1,8 +1,7 @@
 /*
- * Dots, several of them in a cell: braille has two by four of them, a
- * sextant two by three, a block two by two, ASCII one.  A canvas is a part
- * of a grid; dots of curves win over dots of bands, and a later curve gives
- * a cell its role.
+ * A dot canvas that is drawn into part of a grid. A cell holds 2x4 dots in
+ * braille mode, 2x3 in sextant mode, 2x2 in block mode and one in ASCII. Curves
+ * hide bands, and the last curve drawn determines the role of a cell.
  */
 #ifndef DROVER_UI_CANVAS_H
 #define DROVER_UI_CANVAS_H
@@ -13,33 +12,35 @@
 #include "draw/grid.h"
 
 struct canvas_cell {
-	uint8_t	line;		/* dots, by row and then column */
+	uint8_t	line;		/* dot bits in row-major order */
 	uint8_t	band;
 	uint8_t	role;
-	char	letter;		/* of a curve, in ASCII */
+	char	letter;		/* the curve's letter in ASCII mode */
 };
 
 struct canvas {
 	struct canvas_cell	*cells;
-	int			 width;		/* cells */
+	int			 width;		/* in cells */
 	int			 height;
-	int			 across;	/* dots in a cell */
+	int			 across;	/* dots per cell */
 	int			 down;
 	enum glyph_mode		 mode;
 };
 
-/* -ENOMEM. */
+/* Allocate a canvas. Returns 0 or -ENOMEM. */
 int	canvas_init(struct canvas *canvas, enum glyph_mode mode, int width,
 	    int height);
 void	canvas_release(struct canvas *canvas);
-/* Dots of that many cells. */
+/* Return the number of dots across one cell. */
 int	canvas_across(enum glyph_mode mode);
 
-/* Dots count from the top left; outside they are left out. */
+/*
+ * Set a dot. The origin is the top left; dots outside the canvas are ignored.
+ */
 void	canvas_dot(struct canvas *canvas, int x, int y, enum role role,
 	    char letter);
 void	canvas_band(struct canvas *canvas, int x, int y);
-/* Every dot from one height to the other. */
+/* Draw a vertical line, including both ends. */
 void	canvas_column(struct canvas *canvas, int x, int from, int to,
 	    enum role role, char letter);
 void	canvas_draw(const struct canvas *canvas, struct grid *grid, int y,

@@ -8,11 +8,13 @@
 
 #define NS_PER_S	1000000000
 
-/* A number and its unit; the format is a literal at each call. */
+/* This is a macro so that the compiler can check each format string. */
 #define print(text, format, value)					\
 	snprintf(text, FORMAT_BYTES, format, value)
 
-/* Three significant digits and a letter for the power of base. */
+/*
+ * Format about three significant digits, with a prefix for the power of base.
+ */
 static void
 scaled(char text[FORMAT_BYTES], double value, double base,
     const char *letters, const char *suffix)

@@ -1,6 +1,6 @@
 /*
- * Values as an operator reads them, rounded to what is shown, so that a
- * screen changes only when something one can see has changed.
+ * Format values for the screen. They are rounded, so that the screen is redrawn
+ * only when something visible has changed.
  */
 #ifndef DROVER_UI_FORMAT_H
 #define DROVER_UI_FORMAT_H
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Every unit of tables/metrics_*.def. */
+/* The units used in tables/metrics_*.def. */
 enum unit {
 	UNIT_none, UNIT_percent, UNIT_bytes, UNIT_bytes_per_s, UNIT_per_s,
 	UNIT_count, UNIT_ms, UNIT_us, UNIT_ns, UNIT_seconds, UNIT_celsius,
@@ -19,24 +19,24 @@ enum unit {
 
 #define FORMAT_BYTES	24
 
-/* At most 6 columns; "-" for NaN. */
+/* Format a value in at most 6 columns, or as "-" if it is not finite. */
 void	format_short(char text[FORMAT_BYTES], double value, enum unit unit);
-/* The same with its unit spelled out: "62.8 GiB", "1.2 MB/s". */
+/* Format a value with its full unit, as in "62.8 GiB" or "1.2 MiB/s". */
 void	format_long(char text[FORMAT_BYTES], double value, enum unit unit);
 
-/* Times are in UTC, or as the zone of TZ has them; not among threads. */
+/* Show times in the local time zone instead of UTC. This is not thread-safe. */
 void	format_set_local(bool local);
 bool	format_is_local(void);
-/* What the zone that is shown adds to UTC then, in seconds. */
+/* Return the displayed zone's offset from UTC at a given time, in seconds. */
 int64_t	format_offset_s(int64_t second);
 
 /*
- * "11-21 00:12:07Z", without the Z where times are local; "00:12:07"; and an
- * age as "12s", "3m05s", "2d04h".
+ * Format a date as "11-21 00:12:07Z" (without the Z for local time), or a time
+ * of day as "00:12:07". format_age() gives "12s", "3m05s" or "2d04h".
  */
 void	format_date(char text[FORMAT_BYTES], int64_t time_ns);
 void	format_clock(char text[FORMAT_BYTES], int64_t time_ns);
-/* "00:12"; "11-20 00:12" where it is not the day of now_ns. */
+/* Format a time as "00:12", or as "11-20 00:12" if now_ns is on another day. */
 void	format_moment(char text[FORMAT_BYTES], int64_t time_ns,
 	    int64_t now_ns);
 void	format_age(char text[FORMAT_BYTES], double seconds);

@@ -13,10 +13,10 @@
 #include "recorder/client.h"
 #include "when.h"
 
-#define FLUSH_MS	500	/* the screen stands still meanwhile */
-#define RECENT_S	7200	/* more than any batch holds back */
+#define FLUSH_MS	500	/* the screen is blocked while flushing */
+#define RECENT_S	7200	/* longer than any write batch is delayed */
 #define DAY_S		INT64_C(86400)
-/* Share of the columns that lies ahead where the end is now. */
+/* When the graph ends now, one in this many columns shows the future. */
 #define AHEAD		8
 
 const struct graph_window graph_windows[] = {
@@ -68,7 +68,7 @@ graph_metric_find(const char *object, const char *metric)
 	return NULL;
 }
 
-/* The one that many further in its table, round the end. */
+/* Return the metric that is step entries further on, wrapping around. */
 static const struct graph_metric *
 metric_next(const char *object, const char *metric, int step)
 {
@@ -128,7 +128,7 @@ parse_before(const char *text, int64_t *before_s)
 	return 0;
 }
 
-/* Cuts a spec apart; what is missing in it stays as it was. */
+/* Split a spec in place. Parts that are absent keep their defaults. */
 static void
 split(char *text, const char **node, const char **object,
     const char **metric)
@@ -140,7 +140,7 @@ split(char *text, const char **node, const char **object,
 		return;
 	*first = *last = '\0';
 	*metric = last + 1;
-	/* A name of a node has no slash, that of anything on it has. */
+	/* Object names contain a slash; node names do not. */
 	if (strchr(text, '/') != NULL)
 		*object = text;
 	else
@@ -297,7 +297,7 @@ graph_columns(const struct graph *graph, int width, enum glyph_mode mode)
 	    HISTORY_COLUMNS_MAX : cells * across;
 }
 
-/* Widths that a clock divides by, so that columns stay what they are. */
+/* Round up to a regular interval, so that column boundaries stay fixed. */
 static int64_t
 round_width(int64_t seconds)
 {
@@ -379,7 +379,9 @@ graph_load(struct graph *graph, const char *directory)
 	struct graph_curve *curve;
 	int i;
 
-	/* What the series lack is written first; who can't ask sees less. */
+	/*
+	 * Flush recent samples first. If that fails, they are just not shown.
+	 */
 	if (graph->columns * graph->column_s > HISTORY_FLIGHT_S &&
 	    graph->start_s + graph->columns * graph->column_s + RECENT_S >
 	    graph->now_s)
@@ -396,7 +398,9 @@ graph_load(struct graph *graph, const char *directory)
 	graph->stale = false;
 }
 
-/* Seconds up to now of which there is anything; 0: none. */
+/*
+ * Return how far back the loaded data reaches, in seconds, or 0 if it is empty.
+ */
 static int64_t
 known_s(const struct graph *graph)
 {
@@ -421,7 +425,9 @@ graph_fit(struct graph *graph)
 
 	if (graph->chosen || graph->end_s != 0 || known == 0 || window < 0)
 		return false;
-	/* A quarter and less of it: so it does not go back at once. */
+	/*
+	 * Shrink only below a quarter, so that the window does not oscillate.
+	 */
 	if (known * 4 < graph_windows[window].seconds)
 		while (window > 0 && graph_windows[window - 1].seconds >=
 		    known)
@@ -481,7 +487,7 @@ graph_compare(struct graph *graph)
 	int i, count = 0;
 
 	graph->compare = !graph->compare;
-	/* The curves of before go, whichever they were. */
+	/* Remove all time-shifted curves. */
 	for (i = 0; i < graph->count; i++)
 		if (graph->curves[i].before_s == 0)
 			graph->curves[count++] = graph->curves[i];
@@ -499,7 +505,7 @@ graph_compare(struct graph *graph)
 	graph->stale = true;
 }
 
-/* Of the first curve, and of what it is compared with. */
+/* Change the metric of the first curve and of its time-shifted copies. */
 void
 graph_step_metric(struct graph *graph, int step)
 {

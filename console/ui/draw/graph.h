@@ -1,6 +1,6 @@
 /*
- * What a graph shows: which curves, of which stretch of time.  Keys and
- * commands change it; graph_load() reads what is missing; the view draws.
+ * The state of a graph: its curves and time range. Keys and commands change it,
+ * graph_load() reads the data, and the view draws it.
  */
 #ifndef DROVER_UI_GRAPH_H
 #define DROVER_UI_GRAPH_H
@@ -15,34 +15,39 @@
 
 #define GRAPH_CURVES	6
 #define GRAPH_SPEC_BYTES	192
-#define GRAPH_AXIS	8	/* columns of an axis, beside the curves */
+#define GRAPH_AXIS	8	/* width of an axis in columns */
 
 struct graph_curve {
 	char			 node[64];
-	char			 object[72];	/* "node", "disk/sda" ... */
+	/* "node", "disk/sda" and so on */
+	char			 object[72];
 	char			 metric[32];
-	int64_t			 before_s;	/* shown as of so much later */
+	/* show data from this long ago */
+	int64_t			 before_s;
 	struct history_curve	 data;
-	int			 error;		/* of reading it */
+	int			 error;		/* result of the last read */
 };
 
 struct graph {
 	struct graph_curve	 curves[GRAPH_CURVES];
 	int			 count;
-	int			 window;	/* of graph_windows; or -1 */
-	bool			 chosen;	/* by a key: it stays */
-	int64_t			 end_s;		/* 0: now */
+	/* index in graph_windows, or -1 */
+	int			 window;
+	bool			 chosen;	/* the user chose the window */
+	int64_t			 end_s;		/* 0 means now */
 	bool			 cursor;
 	int			 at;		/* column of the cursor */
-	bool			 compare;	/* with what was before */
-	/* What was loaded; columns 0: nothing. */
+	/* also show an earlier period */
+	bool			 compare;
+	/* The loaded range. columns is 0 if nothing is loaded. */
 	int64_t			 start_s;
 	int64_t			 span_s;
 	int64_t			 column_s;
 	int			 columns;
-	int			 now;		/* column where the future is */
+	int			 now;		/* first future column */
 	int64_t			 now_s;
-	bool			 stale;		/* curves changed */
+	/* the curves must be reloaded */
+	bool			 stale;
 };
 
 struct graph_window {
@@ -52,7 +57,7 @@ struct graph_window {
 extern const struct graph_window graph_windows[];
 extern const int graph_window_count;
 
-/* What a metric of an object is called and counted in. */
+/* The name, description and unit of a metric. */
 struct graph_metric {
 	const char	*name;
 	const char	*title;
@@ -60,67 +65,71 @@ struct graph_metric {
 	enum unit	 unit;
 	bool		 counter;	/* shown as a rate */
 };
-/* By "node", a device or "backend/...": NULL when it has none of that name. */
+/*
+ * Look up a metric of "node", a device or "backend/...". Returns NULL if none.
+ */
 const struct graph_metric *graph_metric_find(const char *object,
 	    const char *metric);
-/* Unit of what is drawn: of a counter it is its rate. */
+/* Return the unit of the plotted values. Counters are plotted as rates. */
 enum unit graph_unit(const struct graph_curve *curve);
-/* As a person writes it: "%", "B/s"; "" where it has none. */
+/* Write the unit's symbol, such as "%" or "B/s", or "" if there is none. */
 #define GRAPH_UNIT_BYTES	16
 void	graph_unit_text(const struct graph_curve *curve,
 	    char text[GRAPH_UNIT_BYTES]);
-/* What there can be of it at most; INFINITY. */
+/* Return the largest possible value of a curve, or INFINITY. */
 double	graph_ceiling(const struct graph_curve *curve);
 
 /*
- * "METRIC", "OBJECT:METRIC", "NODE:METRIC" or "NODE:OBJECT:METRIC", and
- * @SPAN (1d, 2h30m) for what was so much earlier.  node is that of a spec
- * without one.
- * -EINVAL with a complaint, -E2BIG: there are as many as can be.
+ * Add a curve. spec is "METRIC", "OBJECT:METRIC", "NODE:METRIC" or
+ * "NODE:OBJECT:METRIC", optionally followed by "@SPAN" (such as 1d or 2h30m) to
+ * show earlier data. node is the default node. Returns 0, or -EINVAL or -E2BIG
+ * (too many curves) with a message in complaint.
  */
 int	graph_add(struct graph *graph, const char *spec, const char *node,
 	    char *complaint, size_t size);
-/* For the curves that were named without one. */
+/* Set the node of all curves that have none. */
 void	graph_default_node(struct graph *graph, const char *node);
 void	graph_clear(struct graph *graph);
 void	graph_release(struct graph *graph);
-/* The spec of a curve. */
+/* Format a curve as a spec for graph_add(). */
 void	graph_spec(const struct graph_curve *curve,
 	    char text[GRAPH_SPEC_BYTES]);
 
 /*
- * The first curve with another unit than the first has the axis at the
- * right; 0: there is none.
+ * Return the curve that gets the right axis: the first whose unit differs from
+ * that of curve 0. Returns 0 if there is none.
  */
 int	graph_right(const struct graph *graph);
-/* Is the unit of a curve that of an axis?  Else its scale is its own. */
+/*
+ * Return true if an axis shows the curve's unit. If not, it has its own scale.
+ */
 bool	graph_has_axis(const struct graph *graph, int curve);
-/* The range of a curve and of all others with its unit. */
+/* Return the scale shared by all curves with the same unit as this one. */
 struct scale graph_scale(const struct graph *graph, int curve);
-/* How many columns a screen of that width has. */
+/* Return the number of data columns that fit on a screen of this width. */
 int	graph_columns(const struct graph *graph, int width,
 	    enum glyph_mode mode);
 /*
- * Settles start, column width and where now is, for a window of so many
- * columns; true where that, or the curves, are not what was loaded.
+ * Compute the time range for the current window and the given number of
+ * columns. Returns true if the data must be reloaded.
  */
 bool	graph_settle(struct graph *graph, int columns, int64_t now_s);
-/* The same from one time to another, whichever. */
+/* Set an explicit time range instead of a window. */
 void	graph_span(struct graph *graph, int columns, int64_t start_s,
 	    int64_t end_s, int64_t now_s);
-/* The column of a second; it may lie outside. */
+/* Return the column of a Unix time. It may be outside the graph. */
 int	graph_column(const struct graph *graph, int64_t second);
-/* Reads all curves.  directory: that of the segments. */
+/* Read all curves. directory is the one that holds the segments. */
 void	graph_load(struct graph *graph, const char *directory);
 
 /*
- * A window that nobody chose has what there is, GRAPH_WINDOW at most; true
- * where it is another one now, to be settled and loaded.
+ * Unless the user chose the window, fit it to the available history, up to
+ * GRAPH_WINDOW. If this returns true, call graph_settle() and graph_load().
  */
 #define GRAPH_WINDOW	2
 bool	graph_fit(struct graph *graph);
 
-/* Keys. */
+/* Key actions. */
 void	graph_zoom(struct graph *graph, int wider);
 void	graph_pan(struct graph *graph, int windows_by_quarters);
 void	graph_move_cursor(struct graph *graph, int columns);

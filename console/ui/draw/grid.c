@@ -63,7 +63,7 @@ cell_at(const struct grid *grid, int y, int x)
 	return &grid->cells[y * grid->width + x];
 }
 
-/* A half of a wide character must not be left behind alone. */
+/* When one half of a wide character is overwritten, blank the other. */
 static void
 break_wide(struct grid *grid, int y, int x)
 {
@@ -190,7 +190,7 @@ grid_select(struct grid *grid, int y)
 		cell_at(grid, y, x)->selected = true;
 }
 
-/* Does text stand at column x?  Returns its length in cells, or 0. */
+/* If text appears at column x, return its length in cells; otherwise 0. */
 static int
 stands_at(const struct grid *grid, int y, int x, const char *text)
 {
@@ -273,7 +273,10 @@ grid_wrapped(struct grid *grid, int y, int rows, enum role role,
 		bytes = grid_fit(text, grid->width, ascii);
 		if (bytes == 0)
 			break;
-		/* What has no room ends with a mark of that. */
+		/*
+		 * The last row gets all remaining text, so that it ends in an
+		 * ellipsis.
+		 */
 		snprintf(line, sizeof(line), "%.*s", row + 1 < rows ? bytes :
 		    (int)sizeof(line) - 1, text);
 		grid_text(grid, y + row, 0, grid->width, role, line);

@@ -1,7 +1,7 @@
 /*
- * A screen as cells: what the views make and what the terminal, the plain
- * output and the tests take.  A cell is a code point and a role; nothing
- * here knows a terminal.  Drawing outside the grid is clipped.
+ * A screen as a grid of cells, each with a code point and a role. Views draw
+ * into it, and the terminal, the plain output and the tests read it. Drawing
+ * outside the grid is clipped.
  */
 #ifndef DROVER_UI_GRID_H
 #define DROVER_UI_GRID_H
@@ -24,7 +24,7 @@ enum glyph {
 	GLYPHS
 };
 
-/* How curves and signs are drawn: NAME, name. */
+/* MODE(NAME, name): the character sets for curves and symbols. */
 #define GLYPH_MODES(MODE)						\
 	MODE(BRAILLE, "braille")					\
 	MODE(SEXTANT, "sextant")					\
@@ -39,9 +39,10 @@ enum glyph_mode {
 };
 
 struct cell {
-	uint32_t	code;		/* 0: right half of a wide one */
+	/* 0 for the right half of a wide character */
+	uint32_t	code;
 	uint8_t		role;
-	bool		selected;	/* the row under the cursor */
+	bool		selected;	/* in the row under the cursor */
 };
 
 struct grid {
@@ -51,20 +52,22 @@ struct grid {
 	struct cell	*cells;
 };
 
-/* Returns 0 or -ENOMEM; an all-zero grid may be resized or released. */
+/* Returns 0 or -ENOMEM. A zeroed grid may be resized or released. */
 int	grid_resize(struct grid *grid, int width, int height);
 void	grid_release(struct grid *grid);
 void	grid_clear(struct grid *grid);
 
 /*
- * Text from column x on, at most columns wide; text that is longer ends in
- * an ellipsis.  Returns the columns used.
+ * Draw text at column x, at most "columns" wide. Longer text ends in an
+ * ellipsis. Returns the number of columns used.
  */
 int	grid_text(struct grid *grid, int y, int x, int columns,
 	    enum role role, const char *text);
-/* Bytes of text that fit into so many columns, whole words if there are. */
+/*
+ * Return how many bytes of text fit in a width, breaking at a word if possible.
+ */
 int	grid_fit(const char *text, int columns, bool ascii);
-/* The same over several rows, by whole words.  Returns the rows used. */
+/* Draw word-wrapped text on up to "rows" rows. Returns the number used. */
 int	grid_wrapped(struct grid *grid, int y, int rows, enum role role,
 	    const char *text);
 int	grid_right(struct grid *grid, int y, int x, int columns,
@@ -75,16 +78,16 @@ void	grid_put(struct grid *grid, int y, int x, enum role role,
 	    uint32_t code);
 int	grid_glyph(struct grid *grid, int y, int x, enum role role,
 	    enum glyph glyph);
-/* A rule across the row with a title in it. */
+/* Draw a horizontal rule with a title. */
 void	grid_rule(struct grid *grid, int y, const char *title);
 void	grid_select(struct grid *grid, int y);
-/* Give every place where text stands in the row another role. */
+/* Apply a role to every occurrence of text in a row, ignoring ASCII case. */
 void	grid_find(struct grid *grid, int y, const char *text,
 	    enum role role);
 
-/* Row y as UTF-8 without trailing blanks; returns its length in bytes. */
+/* Write row y as UTF-8 without trailing blanks. Returns its length in bytes. */
 size_t	grid_line(const struct grid *grid, int y, char *text, size_t size);
-/* Bytes that hold any line of a grid of this width. */
+/* The buffer size that grid_line() needs for a grid of this width. */
 #define GRID_LINE_BYTES(width)	((size_t)(width) * 4 + 1)
 
 #endif

@@ -1,4 +1,4 @@
-/* Keys that are no characters, beyond the last code point. */
+/* Codes for special keys, numbered after the last Unicode code point. */
 #ifndef DROVER_UI_KEY_CODE_H
 #define DROVER_UI_KEY_CODE_H
 
@@ -14,7 +14,7 @@ enum key_code {
 	KEY_CODE_BACKSPACE,
 	KEY_CODE_DELETE,
 	KEY_CODE_F1,
-	KEY_CODE_CLICK,		/* with a place */
+	KEY_CODE_CLICK,		/* comes with a position */
 	KEY_CODE_WHEEL_UP,
 	KEY_CODE_WHEEL_DOWN
 };

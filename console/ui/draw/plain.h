@@ -1,4 +1,4 @@
-/* Screens as plain text: one, only what changed in it, or into a file. */
+/* Write screens as plain text, either whole or as changed lines only. */
 #ifndef DROVER_UI_PLAIN_H
 #define DROVER_UI_PLAIN_H
 
@@ -6,19 +6,19 @@
 
 #include "draw/grid.h"
 
-/* Lines already said, known by their hashes. */
+/* The hashes of the lines in the previous screen. */
 struct plain {
 	uint64_t	*said;
 	int		 count;
 };
 
-/* All rows, without the blank ones at the end. */
+/* Write all rows except trailing blank ones. */
 int	plain_write(const struct grid *grid, FILE *file);
-/* Only the lines that did not stand in the grid before. */
+/* Write only the lines that were not in the previous screen. */
 int	plain_write_changes(struct plain *plain, const struct grid *grid,
 	    FILE *file);
 void	plain_release(struct plain *plain);
-/* Returns 0 or a negative error. */
+/* Save a screen to a file. Returns 0 or a negative errno. */
 int	plain_dump(const struct grid *grid, const char *path);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* The next of 1, 2, 2.5, 5 times a power of ten. */
+/* Round up to 1, 2, 2.5 or 5 times a power of ten. */
 static double
 round_up(double value)
 {
@@ -30,7 +30,7 @@ scale_make(double least, double most, enum unit unit)
 		least -= fabs(least) / 10;
 		most += most == 0 ? 1 : fabs(most) / 10;
 	}
-	/* What varies little about a large value is seen from near. */
+	/* Include zero, unless that would flatten a small variation. */
 	if (least >= 0 && least < most / 2)
 		least = 0;
 	step = round_up((most - least) / 4);

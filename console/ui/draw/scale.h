@@ -1,4 +1,4 @@
-/* The range of values that a graph spans, and the marks on its axis. */
+/* The value range of a graph's vertical axis. */
 #ifndef DROVER_UI_SCALE_H
 #define DROVER_UI_SCALE_H
 
@@ -10,11 +10,11 @@ struct scale {
 };
 
 /*
- * A range with round ends that has all of it: from zero where the values
- * come near it, and to 100 where a share does.
+ * Return a range with round limits that includes least and most. It starts at
+ * zero if the values come close to zero, and ends at 100 for large percentages.
  */
 struct scale scale_make(double least, double most, enum unit unit);
-/* The row of a value, 0 the top one, of so many; it may lie outside. */
+/* Return the row of a value, where 0 is the top. It may be out of range. */
 int	scale_row(const struct scale *scale, double value, int rows);
 
 #endif

@@ -1,4 +1,4 @@
-/* A state as a symbol and a word; the role adds colour. */
+/* A state shown as a symbol and a word, with a role for its colour. */
 #ifndef DROVER_UI_SIGN_H
 #define DROVER_UI_SIGN_H
 
@@ -25,11 +25,11 @@ struct sign sign_fault_state(unsigned int state);
 struct sign sign_breaker(unsigned int breaker);
 struct sign sign_request_state(unsigned int state);
 struct sign sign_transfer_state(unsigned int state);
-/* Of a numbered reply: done, or refused. */
+/* Return the sign for a reply code: "done" or "refused". */
 struct sign sign_reply(int64_t number);
 struct sign sign_severity(unsigned int severity);
 
-/* "x down"; returns the columns used. */
+/* Draw the symbol and the word. Returns the number of columns used. */
 int	sign_draw(struct sign sign, struct grid *grid, int y, int x,
 	    int columns);
 

@@ -17,13 +17,13 @@
 #include "draw/key_code.h"
 
 #define ESCAPE_MS	25
-#define FAREWELL_MS	200	/* for the last bytes on a slow link */
+#define FAREWELL_MS	200	/* wait for a slow terminal on exit */
 
 #define SELECTED_GREY	238
 
 struct term {
 	int		 fd;
-	int		 frame;		/* file in memory */
+	int		 frame;		/* memory file that curses writes to */
 	bool		 own_fd;
 	bool		 tty;
 	bool		 mouse;
@@ -31,19 +31,20 @@ struct term {
 	SCREEN		*screen;
 	FILE		*output;
 	FILE		*input;
-	WINDOW		*keys;		/* a pad: reading draws nothing */
-	char		*pending;	/* taken from the frame, not sent */
+	WINDOW		*keys;		/* a pad, so reading does not refresh */
+	char		*pending;	/* output not yet sent */
 	size_t		 pending_bytes;
 	size_t		 pending_sent;
 	enum theme	 theme;
 	attr_t		 attributes[ROLES];
 	short		 pairs[ROLES];
-	short		 selected[ROLES];	/* of rows that are, or 0 */
+	/* pairs for the selected row, or 0 */
+	short		 selected[ROLES];
 };
 
 /*
- * A description of the terminal of our own: O_NONBLOCK on the inherited one
- * would be set for the shell too.
+ * Reopen the terminal to get a separate open file description. Setting
+ * O_NONBLOCK on the inherited one would affect the shell too.
  */
 static int
 own_description(int fd)
@@ -78,7 +79,7 @@ give_back(struct term *term)
 		tcsetattr(term->fd, TCSADRAIN, &term->before);
 }
 
-/* Send what is left of the last frame; 0 when nothing is left. */
+/* Send the rest of the last frame. Returns 0 once all of it is sent. */
 static int
 send_pending(struct term *term)
 {
@@ -97,7 +98,7 @@ send_pending(struct term *term)
 	return 0;
 }
 
-/* What curses wrote, in one piece; returns its bytes or an error. */
+/* Send the output of curses. Returns its size in bytes or a negative errno. */
 static long
 forward(struct term *term)
 {
@@ -122,7 +123,7 @@ forward(struct term *term)
 	return error == 0 || error == -EAGAIN ? (long)length : error;
 }
 
-/* At the end, wait a little for a terminal that is slow, not for long. */
+/* Flush the remaining output, waiting only briefly for a slow terminal. */
 static void
 forward_all(struct term *term)
 {
@@ -151,8 +152,8 @@ open_files(struct term *term)
 }
 
 /*
- * Curses asks its output for the size, and a file in memory has none: told
- * nothing it would confine the terminal to a scroll region of 24 lines.
+ * Curses queries its output file for the size, but a memory file has none.
+ * Without COLUMNS and LINES it would set a scroll region of 24 lines.
  */
 static SCREEN *
 new_screen(struct term *term, const char *type)
@@ -268,7 +269,7 @@ term_resume(struct term *term)
 {
 	if (term->tty)
 		tcgetattr(term->fd, &term->before);
-	/* Before anything that moves the cursor of the shell's screen. */
+	/* Switch screens first, so that the shell's cursor is not moved. */
 	set_term(term->screen);
 	doupdate();
 	take_over(term);
@@ -293,7 +294,7 @@ attributes_of(unsigned int look)
 	return attributes;
 }
 
-/* The nearest of the colours there are; grey becomes dim. */
+/* Map a colour to one that the terminal supports. */
 static short
 colour(short wanted)
 {
@@ -306,8 +307,8 @@ colour(short wanted)
 }
 
 /*
- * One even background under the row that is selected, on which each text
- * keeps its colour, made bright; 0: there are not so many colours.
+ * Create the colour pair of a role in the selected row: a uniform background
+ * with a brighter foreground. Returns 0 if the terminal has too few colours.
  */
 static short
 selected_pair(const struct look *look, int role)
@@ -379,8 +380,8 @@ term_size(const struct term *term, int *width, int *height)
 }
 
 /*
- * Some terminals keep their scroll region when they grow, and then leave
- * lines outside it alone when they should shift them.
+ * Some terminals keep their old scroll region when they grow, and then fail to
+ * scroll the lines outside it.
  */
 static void
 set_region(struct term *term, int height)

@@ -1,7 +1,7 @@
 /*
- * The terminal: the only module that knows curses.  Curses writes into a
- * file in memory; a frame then goes to the terminal in one write.  When the
- * terminal takes no more, frames are left out until it does.
+ * The terminal driver, and the only code that uses curses. Curses writes to a
+ * memory file, and each frame is then sent to the terminal in one write. Frames
+ * are dropped while the terminal cannot accept more output.
  */
 #ifndef DROVER_UI_TERM_H
 #define DROVER_UI_TERM_H
@@ -22,31 +22,31 @@ struct term_key {
 };
 
 /*
- * Take over the terminal on fd, a tty or, in tests, a socket; type may be
- * NULL for $TERM.  Returns 0 or a negative error; -ENOTTY: curses does not
- * know the type.
+ * Take over the terminal on fd, which is a tty or, in tests, a socket. If type
+ * is NULL, $TERM is used. Returns 0 or a negative errno; -ENOTTY means that
+ * curses does not know the type.
  */
 int	term_open(struct term **term, int fd, const char *type);
-/* Leave it as it was. */
+/* Restore the terminal and free the driver. */
 void	term_close(struct term *term);
-/* Leave it for a while and come back; the next frame is drawn whole. */
+/* Release the terminal temporarily. Resuming forces a full redraw. */
 void	term_suspend(struct term *term);
 void	term_resume(struct term *term);
 
 void	term_set_theme(struct term *term, enum theme theme);
 void	term_set_mouse(struct term *term, bool on);
-/* The terminal's own size, and what curses is to believe. */
+/* Query the terminal's size, and set the size that curses uses. */
 void	term_size(const struct term *term, int *width, int *height);
 void	term_resize(struct term *term, int width, int height);
 void	term_redraw(struct term *term);
 
 /*
- * Show the grid; the cursor is shown in column of the last row unless it
- * is negative.  Returns the bytes sent, -EAGAIN when the frame was left
- * out, or the error of the terminal.
+ * Display the grid. Unless column is negative, show the cursor in that column
+ * of the last row. Returns the number of bytes written, -EAGAIN if the frame
+ * was dropped, or another negative errno.
  */
 long	term_draw(struct term *term, const struct grid *grid, int column);
-/* The next key, if there is one: 1, 0, or a negative error (gone). */
+/* Read a key. Returns 1, 0 if none is pending, or -EIO after a hangup. */
 int	term_key(struct term *term, struct term_key *key);
 
 #endif

@@ -52,7 +52,7 @@ theme_own_reset(void)
 	memcpy(own, looks[THEME_DEFAULT], sizeof(own));
 }
 
-/* By name or number; COLOUR_NONE: it is none. */
+/* Parse a colour name or number. Returns COLOUR_NONE if it is invalid. */
 static short
 colour_of(const char *word)
 {

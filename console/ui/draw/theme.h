@@ -1,4 +1,4 @@
-/* How each role looks, as tables; the terminal turns them into attributes. */
+/* Themes map each role to colours and attributes. */
 #ifndef DROVER_UI_THEME_H
 #define DROVER_UI_THEME_H
 
@@ -30,9 +30,9 @@ extern const char *const glyph_mode_names[GLYPH_MODE_COUNT];
 const struct look *theme_look(enum theme theme, enum role role);
 
 /*
- * The theme "own": that of the terminal, but for what lines of a file say,
- * "trend green" or "critical white on red bold".  A complaint names the word
- * that is none, and what is allowed.
+ * The theme "own" is the default theme, modified by lines from the user's theme
+ * file, such as "trend green" or "critical white on red bold". theme_own_line()
+ * returns 0, or -EINVAL with a message in complaint.
  */
 void	theme_own_reset(void);
 int	theme_own_line(const char *line, char *complaint, size_t size);

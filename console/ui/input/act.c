@@ -42,7 +42,7 @@ act_find(struct ui *ui, const struct model *model, bool from_here)
 		if (at + i >= list->count)
 			ui_say(ui, false, "from the beginning again");
 		list_go(list, line, scrolls(ui));
-		/* What follows the place is worth seeing too. */
+		/* Scroll so that the lines after the match are visible too. */
 		if (line < list->top || line >= list->top + list->page)
 			list->top = line - list->page / 3;
 		return;
@@ -50,7 +50,7 @@ act_find(struct ui *ui, const struct model *model, bool from_here)
 	ui_say(ui, true, "not found: %s", ui->search);
 }
 
-/* Does it stand above rows of its own, which can be folded away? */
+/* Return true if the item is a heading whose rows can be folded. */
 static bool
 is_head(const struct ui *ui, const struct item *item)
 {
@@ -58,7 +58,7 @@ is_head(const struct ui *ui, const struct item *item)
 	    item->index == ITEM_TITLE : item->kind == 0;
 }
 
-/* Folds or unfolds what is under the cursor, or what that belongs to. */
+/* Fold or unfold the group that contains the cursor. */
 static void
 turn(struct ui *ui)
 {
@@ -73,7 +73,7 @@ turn(struct ui *ui)
 	list_go(list, line, false);
 }
 
-/* l unfolds and h folds; false: it is so already, or there is nothing. */
+/* Fold or unfold the current group. Returns false if nothing changed. */
 static bool
 fold(struct ui *ui, bool open)
 {
@@ -82,7 +82,7 @@ fold(struct ui *ui, bool open)
 
 	if (here == NULL)
 		return false;
-	/* Sections are open at first, and nodes are not. */
+	/* Sections are unfolded by default; nodes are folded. */
 	is_open = ui_has(ui->turned, ui->turned_count, here->key) !=
 	    (views[ui->screen]->sections != NULL);
 	if (is_head(ui, here) ? is_open == open : open)
@@ -105,7 +105,7 @@ enter(struct ui *ui, const struct model *model)
 		view->enter(ui, model, here);
 }
 
-/* What narrows the screen goes first, then the screen. */
+/* Clear the search and the filter, or leave the screen if both are empty. */
 static void
 back(struct ui *ui)
 {
@@ -117,7 +117,7 @@ back(struct ui *ui)
 	*filter = '\0';
 }
 
-/* The procedure of what is under the cursor, or where to begin. */
+/* Open the runbook for the selected item, or drover(7) if it has none. */
 static void
 manual(struct ui *ui, const struct model *model)
 {
@@ -166,7 +166,7 @@ click(struct ui *ui, const struct model *model, int y, int x)
 	if (view->click != NULL) {
 		view->click(ui, line);
 	} else if (!view->scrolls) {
-		/* A click on the row that is selected already opens it. */
+		/* Clicking the selected row opens it. */
 		if (line == list->cursor)
 			enter(ui, model);
 		else
@@ -202,7 +202,7 @@ chooser_open(struct ui *ui, enum chooser_mode mode)
 	    ui->order[ui->screen].column : 0;
 }
 
-/* The next one that has a tab of its own. */
+/* Return the next screen that has a tab. */
 static enum screen
 next_screen(enum screen screen)
 {
@@ -304,13 +304,13 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 	}
 }
 
-/* The keys that go through time; whether it was one. */
+/* Handle the replay keys. Returns true if key was one of them. */
 static bool
 past_key(struct ui *ui, const struct model *model, enum key key)
 {
 	switch (key) {
 	case KEY_FREEZE:
-		/* In the present the screen stands still. */
+		/* In live mode, this key freezes the screen instead. */
 		if (!ui->past)
 			return false;
 		ui->playing = !ui->playing;

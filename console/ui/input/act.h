@@ -1,4 +1,4 @@
-/* From a key to what it does. */
+/* Dispatch key presses and mouse events. */
 #ifndef DROVER_UI_ACT_H
 #define DROVER_UI_ACT_H
 
@@ -6,19 +6,16 @@
 #include "state/ui.h"
 
 /*
- * A key was pressed; y and x are the place of a click or a turn of the
- * wheel.  The lists must have been settled.
+ * Handle a key. y and x give the position of a click or wheel event. The lists
+ * must be up to date (see view_settle()).
  */
 void	act_key(struct ui *ui, const struct model *model, uint32_t code,
 	    int y, int x);
 
-/* Go to the next place that contains what is searched for. */
+/* Move to the next line that contains the search text. */
 void	act_find(struct ui *ui, const struct model *model, bool from_here);
 
-/*
- * Parts of act_key(): while something is typed at the foot, and while there
- * are columns to choose from.
- */
+/* Handlers that act_key() uses while a prompt or the column chooser is open. */
 void	prompt_key(struct ui *ui, const struct model *model, uint32_t code);
 void	chooser_key(struct ui *ui, const struct model *model, uint32_t code);
 

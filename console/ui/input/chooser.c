@@ -1,6 +1,5 @@
 /*
- * Choosing the column that rows are sorted by, and which there are on the
- * Nodes screen.
+ * The chooser for the sort column, and for the columns of the Nodes screen.
  */
 #include "input/act.h"
 
@@ -24,7 +23,7 @@ choose_column(struct ui *ui, const struct model *model, int column)
 		memmove(chosen + i, chosen + i + 1,
 		    (size_t)(--count - i) * sizeof(*chosen));
 	} else if (count < UI_COLUMNS) {
-		/* The curve stays at the right, where it has room. */
+		/* Keep the sparkline last, where it can use the spare width. */
 		i = count > 0 && chosen[count - 1] == NODE_COLUMN_TREND ?
 		    count - 1 : count;
 		memmove(chosen + i + 1, chosen + i,

@@ -217,7 +217,7 @@ show_capacity(struct ui *ui, int count, char **words)
 	return 0;
 }
 
-/* Other commands are the names of screens. */
+/* The remaining commands are screen names. */
 static int
 show_screen(struct ui *ui, const char *name)
 {
@@ -286,14 +286,14 @@ carry_out(struct ui *ui, enum command command, int count, char **words,
 	}
 }
 
-/* COMMANDS when none begins so, -1 when several do. */
+/* Returns COMMANDS if no command matches, or -1 if several do. */
 static int
 find_command(const char *word)
 {
 	size_t length = strlen(word);
 	int found = COMMANDS, i;
 
-	/* q alone has always meant this. */
+	/* "q" always means quit, even though other names start with it. */
 	if (strcmp(word, "q") == 0)
 		return COMMAND_QUIT;
 	for (i = 0; i < COMMANDS; i++) {
@@ -314,8 +314,10 @@ is_whole(int command, const char *word)
 	    strcmp(commands[command].name, word) == 0);
 }
 
-/* What is both a command and a verb is the verb where it has options, or a
-   second word and arguments: "model copy tiny n2". */
+/*
+ * A name that is both a command and a verb is treated as the verb if it has
+ * options, or a second word and arguments, as in "model copy tiny n2".
+ */
 static bool
 is_verb(int count, char **words)
 {
@@ -348,7 +350,7 @@ command_find(int count, char **words)
 	return verb || command < 0 ? -EINVAL : command;
 }
 
-/* What takes the rest of the line as it was typed, quotes and all. */
+/* These commands take the rest of the line verbatim, including quotes. */
 static bool
 takes_rest(int command)
 {

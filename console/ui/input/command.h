@@ -1,4 +1,4 @@
-/* The ':' line: finds and carries out commands, and completes them. */
+/* Parse, run and complete commands on the ':' line. */
 #ifndef DROVER_UI_COMMAND_H
 #define DROVER_UI_COMMAND_H
 
@@ -7,25 +7,25 @@
 #include "state/ui.h"
 
 /*
- * The command that words[0] gives, whole or shortened; COMMANDS: a verb of
- * verb_line.h does.  -ENOENT: nothing begins so, -EINVAL: several do.
+ * Find the command that words[0] names or abbreviates. Returns its index,
+ * COMMANDS if it is a verb (see verb_line.h), -ENOENT if nothing matches, or
+ * -EINVAL if it is ambiguous.
  */
 int	command_find(int count, char **words);
 
 /*
- * Carry out a line, without its colon; verbs may be shortened as long as
- * one alone begins so.  Returns 0, or -EINVAL with a message for the
- * operator in ui.
+ * Run a command line. Commands and verbs may be abbreviated to a unique prefix.
+ * Returns 0, or -EINVAL after setting the status message.
  */
 int	command_run(struct ui *ui, const char *line);
 
 /*
- * Complete the word that ends the line as far as it is certain; several
- * ways to go on are listed as a message.
+ * Complete the last word as far as it is unambiguous. If there are several
+ * candidates, list them in the status message.
  */
 void	command_complete(struct ui *ui, const struct model *model,
 	    char *line, int size);
-/* The same as a message alone, or what the one command does. */
+/* Show the candidates, or the help for a single match, without completing. */
 void	command_suggest(struct ui *ui, const struct model *model,
 	    const char *line);
 

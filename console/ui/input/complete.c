@@ -1,4 +1,4 @@
-/* What the word at the end of the ':' line may go on with. */
+/* Tab completion for the ':' line. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,13 +12,13 @@
 
 #define COMPLETE_WORDS	64
 
-/* What a word may go on with, gathered. */
+/* The candidates collected for a prefix. */
 struct completion {
 	const char	*prefix;
 	char		 common[UI_LINE_BYTES];
 	char		 list[UI_LINE_BYTES];
 	int		 count;
-	const struct table_view *sheet;	/* on the screen, or NULL */
+	const struct table_view *sheet;	/* the screen's table, or NULL */
 };
 
 static void
@@ -119,7 +119,7 @@ offer_words(struct completion *completion, const struct model *model,
 	}
 }
 
-/* How the argument of an option is completed. */
+/* The completion type of each option's argument. */
 static const char *const option_words[VERB_OPTIONS] = {
 #define VERB_OPTION(NAME, letter, name, argument, complete, PLACE, TYPE, \
     member, help)							\
@@ -128,7 +128,7 @@ static const char *const option_words[VERB_OPTIONS] = {
 #undef VERB_OPTION
 };
 
-/* "=a b c": these words. */
+/* Offer the words of a list in the form "=a b c". */
 static void
 offer_list(struct completion *completion, const char *list)
 {
@@ -143,7 +143,7 @@ offer_list(struct completion *completion, const char *list)
 	}
 }
 
-/* Word i of the names of verbs that begin with the words before it. */
+/* Offer word i of each verb. For i == 1, the first word must equal "first". */
 static void
 offer_verbs(struct completion *completion, int i, const char *first)
 {
@@ -164,7 +164,7 @@ offer_verbs(struct completion *completion, int i, const char *first)
 			length = strlen(name);
 		}
 		snprintf(word, sizeof(word), "%.*s", (int)length, name);
-		/* "config" is the first word of several. */
+		/* Skip duplicates, since several verbs start with "config". */
 		if (strcmp(word, last) != 0 && (i == 1 ||
 		    !command_exists(word)))
 			offer(completion, word);
@@ -187,7 +187,7 @@ offer_options(struct completion *completion, const struct verb *verb)
 	}
 }
 
-/* The option whose argument follows this word; VERB_OPTIONS: none. */
+/* If word is an option that takes an argument, return it; else VERB_OPTIONS. */
 static enum verb_option
 option_before(const struct verb *verb, const char *word)
 {
@@ -204,7 +204,7 @@ option_before(const struct verb *verb, const char *word)
 	return option;
 }
 
-/* Does the verb act on nodes, or on what may be one? */
+/* Return true if the verb's argument can be a node name. */
 static bool
 names_nodes(const struct verb *verb)
 {
@@ -259,7 +259,9 @@ gather(struct completion *completion, const struct model *model,
 		offer_words(completion, model, commands[command].words);
 }
 
-/* Ways to go on with the last word; returns how many words stand before it. */
+/*
+ * Collect candidates for the last word. Returns the number of words before it.
+ */
 static int
 find_ways(const struct ui *ui, const struct model *model, const char *line,
     struct completion *completion)
@@ -274,13 +276,13 @@ find_ways(const struct ui *ui, const struct model *model, const char *line,
 	snprintf(before, sizeof(before), "%.*s",
 	    (int)(completion->prefix - line), line);
 	count = words_split(before, words, COMPLETE_WORDS);
-	/* Within a quote nothing is known. */
+	/* There is no completion inside an open quote. */
 	if (count >= 0)
 		gather(completion, model, count, words);
 	return count;
 }
 
-/* What the command of that name does, or the verb. */
+/* Show the help text of a command or verb. */
 static void
 explain(struct ui *ui, const char *name)
 {

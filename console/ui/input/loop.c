@@ -21,7 +21,7 @@
 #include "view/view.h"
 
 #define EXIT_GONE	1
-#define ASK_TIMEOUT_MS	10000	/* for the answer to an act */
+#define ASK_TIMEOUT_MS	10000	/* timeout for the response to an action */
 
 static int
 open_signals(void)
@@ -70,7 +70,7 @@ loop_open(struct loop *loop, struct ui *ui, struct ui_source *source,
 	return model_init(&loop->model);
 }
 
-/* A screen on which one can act. */
+/* Start the API client for actions, or record why they are unavailable. */
 static void
 open_acts(struct loop *loop, const struct loop_options *options)
 {
@@ -99,7 +99,7 @@ loop_close(struct loop *loop)
 	model_release(&loop->model);
 }
 
-/* The curves that the screen is about to show. */
+/* Load the curves if the Graphs screen is shown. */
 static void
 load_graph(struct loop *loop)
 {
@@ -118,7 +118,7 @@ load_graph(struct loop *loop)
 	}
 	if (graph->count == 0)
 		view_graph_selection(ui, shown(loop));
-	/* What was named without a node is of the one that is shown. */
+	/* Curves without a node default to the current one. */
 	node = ui_node(ui, shown(loop));
 	if (node != NULL)
 		graph_default_node(graph, node->name);
@@ -178,7 +178,7 @@ dump(struct loop *loop)
 		ui_say(ui, false, "saved to %s", ui->want_path);
 }
 
-/* A request that is refused here has its answer at once. */
+/* If the request cannot be queued, report the failure to the flow at once. */
 static void
 send_request(struct loop *loop)
 {
@@ -219,7 +219,7 @@ take_answers(struct loop *loop)
 
 static void	resize(struct loop *loop);
 
-/* What dispatch asked for and cannot do itself. */
+/* Perform the I/O that the key handlers requested through ui->want. */
 static void
 serve_wants(struct loop *loop)
 {
@@ -263,7 +263,7 @@ resize(struct loop *loop)
 	term_size(loop->term, &ui->width, &ui->height);
 	term_resize(loop->term, ui->width, ui->height);
 	loop->stale = true;
-	/* A page is made for a width. */
+	/* Reformat the manual page for the new width. */
 	if (ui->width != width && ui->manual.name[0] != '\0' &&
 	    ui->screen == SCREEN_MANUAL)
 		manual_load(&ui->manual, ui->manual.name, ui->width,
@@ -271,8 +271,9 @@ resize(struct loop *loop)
 }
 
 /*
- * Under a script the shell has the terminal back before it is restored here,
- * and who restores it then is stopped for that: once more is once too often.
+ * When run from a script, the shell may reclaim the terminal before we restore
+ * it. Restoring it then stops this process, so if SIGCONT is already pending,
+ * do not stop a second time.
  */
 static bool
 was_continued(void)
@@ -332,7 +333,7 @@ tick(struct loop *loop)
 	if (read(loop->timer, &times, sizeof(times)) < 0)
 		return;
 	ui_tick(loop->ui);
-	/* It says for how long. */
+	/* The dialog shows the elapsed time. */
 	if (flow_is_waiting(&loop->ui->flow))
 		loop->stale = true;
 	if (loop->ui->frozen)
@@ -364,7 +365,10 @@ take_keys(struct loop *loop)
 	while ((got = term_key(loop->term, &key)) > 0) {
 		act_key(loop->ui, shown(loop), key.code, key.y, key.x);
 		serve_wants(loop);
-		/* What comes to the cursor from here on, nobody chose. */
+		/*
+		 * Settle now, so that later cursor changes are not put down to
+		 * this key.
+		 */
 		view_settle(loop->ui, shown(loop));
 		loop->stale = true;
 	}
@@ -392,7 +396,9 @@ draw(struct loop *loop)
 		loop->status = EXIT_GONE;
 		return;
 	}
-	/* Said in the next frame that gets through. */
+	/*
+	 * The next frame that gets through shows the slow-terminal indicator.
+	 */
 	ui->slow = loop->dropped = true;
 }
 
@@ -406,7 +412,7 @@ take_image(struct loop *loop)
 static void
 wait_for_work(struct loop *loop, int tty)
 {
-	/* A descriptor of -1 is passed over. */
+	/* poll() ignores descriptors of -1. */
 	struct pollfd wait[] = {{loop->signals, POLLIN, 0},
 		{loop->timer, POLLIN, 0}, {tty, POLLIN, 0},
 		{loop->asker != NULL ? asker_descriptor(loop->asker) : -1,
@@ -491,7 +497,7 @@ loop_plain(struct ui *ui, struct ui_source *source,
 	while (!loop.stop) {
 		if (loop.stale) {
 			make_grid(&loop);
-			/* Whoever listened has gone. */
+			/* Stop when the reader closes the pipe. */
 			if (plain_write_changes(&loop.plain, &loop.grid,
 			    stdout) != 0)
 				break;

@@ -1,4 +1,4 @@
-/* The console at work: model, keys, clock and terminal in one loop. */
+/* The console's event loop, which ties together the model, input and output. */
 #ifndef DROVER_UI_LOOP_H
 #define DROVER_UI_LOOP_H
 
@@ -7,8 +7,8 @@
 
 struct loop_options {
 	int		interval_ms;
-	int		wait_s;		/* for a segment, by --once */
-	/* Whom acts are asked of; NULL: of nobody. */
+	int		wait_s;		/* how long --once waits for data */
+	/* Where to send actions, or NULL if they are not possible. */
 	const struct client_place *place;
 };
 

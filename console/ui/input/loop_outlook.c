@@ -1,11 +1,14 @@
-/* The forecast of the Capacity screen: the loop's part of it. */
+/* Fetch the forecast for the Capacity screen. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
 
 #include "input/loop_parts.h"
 
-/* Of thousands of nodes it takes a while; acts have an asker of their own. */
+/*
+ * A forecast for thousands of nodes is slow. It uses a separate asker, so that
+ * it does not delay actions.
+ */
 #define TIMEOUT_MS	60000
 
 void

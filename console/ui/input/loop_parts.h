@@ -1,4 +1,4 @@
-/* What the parts of the loop share. */
+/* State and functions shared by the parts of the event loop. */
 #ifndef DROVER_UI_LOOP_PARTS_H
 #define DROVER_UI_LOOP_PARTS_H
 
@@ -20,45 +20,45 @@ struct loop {
 	struct ui_source	*source;
 	struct model	 model;
 	struct past	 past;
-	const struct client_place *place;	/* as of the options */
-	const char	*no_acts;	/* of the present, while in the past */
+	const struct client_place *place;	/* from struct loop_options */
+	const char	*no_acts;	/* ui->no_acts, saved during replay */
 	struct grid	 grid;
 	struct term	*term;
 	struct plain	 plain;
-	struct asker	*asker;		/* for acts; NULL: there are none */
-	struct asker	*outlook_asker;	/* NULL: not needed yet */
+	struct asker	*asker;		/* for actions; NULL if unavailable */
+	struct asker	*outlook_asker;	/* NULL until first needed */
 	int		 signals;
 	int		 timer;
 	bool		 stop;
-	bool		 stale;		/* the grid has to be drawn again */
-	bool		 dropped;	/* the last frame was left out */
+	bool		 stale;		/* the grid must be redrawn */
+	bool		 dropped;	/* the last frame was dropped */
 	int		 status;
 	char		 clock[FORMAT_BYTES];
 };
 
-/* What is on the screen: what is, or what was. */
+/* Return the model being displayed: the live one or the replayed one. */
 static inline struct model *
 shown(struct loop *loop)
 {
 	return loop->ui->past ? &loop->past.model : &loop->model;
 }
 
-/* loop_past.c: to another time, as far as want says so. */
+/* Handle the replay requests in want (loop_past.c). */
 void	loop_travel(struct loop *loop, unsigned int want);
-/* The answer of another host, asked for its past. */
+/* Handle a past image received from a remote host. */
 void	loop_take_past(struct loop *loop);
-/* A step on, where the past is played. */
+/* Advance one step if playback is running. */
 void	loop_play(struct loop *loop);
 
-/* loop_outlook.c: asks for the forecast where it is shown, and old or none. */
+/* Request the forecast if it is shown and missing or stale (loop_outlook.c). */
 void	loop_ask_outlook(struct loop *loop);
-/* Becomes readable when it is there to be taken; -1: it was never asked. */
+/* Return a descriptor that is readable when the forecast arrives, or -1. */
 int	loop_outlook_descriptor(const struct loop *loop);
 void	loop_take_outlook(struct loop *loop);
-/* Asks, and waits for it. */
+/* Request the forecast and wait for it. */
 void	loop_await_outlook(struct loop *loop);
 
-/* loop_visit.c: the console of another cluster, until it ends. */
+/* Run a console for a peer cluster until it exits (loop_visit.c). */
 void	loop_visit(struct loop *loop, const char *cluster);
 
 #endif

@@ -1,4 +1,4 @@
-/* Through time: the loop's part of it. */
+/* The event loop's handling of replay. */
 #include <stdio.h>
 #include <string.h>
 
@@ -62,7 +62,9 @@ loop_take_past(struct loop *loop)
 		ui_say(loop->ui, true, "%s", complaint);
 }
 
-/* later_ns: how much later than the moment is shown what came of it. */
+/*
+ * Show the state at wall_ns + later_ns, so that a change's effect is visible.
+ */
 static void
 go_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 {
@@ -94,7 +96,9 @@ go_to_change(struct loop *loop, bool before)
 	int64_t found = past_change(&loop->model, ui->past ?
 	    &loop->past.model : NULL, from_ns, before);
 
-	/* A change is seen once it was shown, within the second. */
+	/*
+	 * A change is published within a second, so show the state after that.
+	 */
 	if (found != 0)
 		go_to(loop, found, 1000000000);
 	else

@@ -1,7 +1,6 @@
 /*
- * Another cluster has the same screens: a console of its own shows them, which
- * asks there with the account that one has there, and takes the terminal until
- * it ends.
+ * Show a peer cluster by starting a second console, which connects to it with
+ * the user's token for that cluster and has the terminal until it exits.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +21,7 @@
 
 extern char **environ;
 
-/* With the signals as a shell would leave them; its complaint goes to said. */
+/* Spawn the console with default signal handling and stderr sent to "said". */
 static int
 start(pid_t *pid, char *const *arguments, int said)
 {
@@ -49,7 +48,7 @@ start(pid_t *pid, char *const *arguments, int said)
 	return error;
 }
 
-/* Who stops it stops this one too: the shell waits for both. */
+/* If the child is stopped, stop too, so that the shell regains control. */
 static void
 wait_for(pid_t pid)
 {

@@ -1,4 +1,4 @@
-/* drover(1): the console. */
+/* drover(1), the interactive console. */
 #include <errno.h>
 #include <getopt.h>
 #include <langinfo.h>
@@ -15,7 +15,9 @@
 #include "input/settings.h"
 #include "view/view.h"
 
-/* The options, from their table; val is the letter, or a number beyond. */
+/*
+ * Long options have the getopt code FIRST_LONG plus their index in the table.
+ */
 #define FIRST_LONG	256
 
 static const struct {
@@ -41,7 +43,7 @@ struct arguments {
 	struct loop_options loop;
 };
 
-/* For this time only: what is remembered stays as it is. */
+/* Apply a setting for this run only, without changing the saved settings. */
 static int
 set(struct ui *ui, const char *command, const char *value)
 {
@@ -74,7 +76,7 @@ set_wait(struct arguments *arguments, const char *value)
 	return 0;
 }
 
-/* What each option does; DONE ends the program, which has been served. */
+/* Option handlers return DONE if the program should exit successfully. */
 #define DONE	1
 
 static int
@@ -245,7 +247,7 @@ take_option(int value, struct arguments *arguments, struct ui *ui)
 	return -EINVAL;
 }
 
-/* What getopt_long() wants to know. */
+/* Build the option array and option string for getopt_long(). */
 static void
 describe_options(struct option *options, char *letters)
 {
@@ -270,7 +272,7 @@ has_utf8(void)
 	return strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 }
 
-/* What the surroundings ask for: locale, NO_COLOR, size of the text. */
+/* Apply the locale, NO_COLOR, COLUMNS and LINES. */
 static void
 look_around(struct ui *ui)
 {
@@ -301,7 +303,7 @@ open_image(struct ui_source *source, const char *path)
 	return 1;
 }
 
-/* 0, or the exit status after one line. */
+/* Returns 0, or prints an error and returns an exit status. */
 static int
 open_source(struct ui_source *source, struct arguments *arguments)
 {
@@ -323,7 +325,7 @@ open_source(struct ui_source *source, struct arguments *arguments)
 	return fault == CLIENT_MISUSED ? EX_USAGE : 1;
 }
 
-/* Where it looks is said once. */
+/* Reject conflicting or incomplete source options. */
 static int
 check_arguments(const struct arguments *arguments, const struct ui *ui)
 {
@@ -369,7 +371,7 @@ run(struct ui *ui, struct arguments *arguments)
 	return status;
 }
 
-/* Returns 0, DONE or a negative error that has been told. */
+/* Returns 0 or DONE, or prints an error and returns a negative errno. */
 static int
 take_arguments(int argc, char **argv, struct arguments *arguments,
     struct ui *ui)

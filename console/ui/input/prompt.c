@@ -1,4 +1,4 @@
-/* The line at the foot in which one types: editing and history. */
+/* Line editing and history for the prompt at the bottom of the screen. */
 #include "input/act.h"
 
 #include <stdio.h>
@@ -108,7 +108,7 @@ leave(struct ui *ui)
 		flow_escape(ui);
 }
 
-/* Counted from what is shown: in the past, 10m is ten minutes before. */
+/* Relative times count back from the displayed time, even during replay. */
 static void
 go_to(struct ui *ui, const struct model *model, const char *text)
 {
@@ -132,7 +132,7 @@ finish(struct ui *ui, const struct model *model)
 		remember(prompt);
 		command_run(ui, prompt->text);
 	} else if (mode >= PROMPT_REASON) {
-		/* Another prompt may be opened over this one. */
+		/* Copy the text, because the flow may open another prompt. */
 		memcpy(line, prompt->text, sizeof(line));
 		flow_typed(ui, line);
 	} else if (mode == PROMPT_TIME) {
@@ -162,7 +162,10 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 		leave(ui);
 		break;
 	case KEY_CODE_BACKSPACE:
-		/* One too many gives up no act. */
+		/*
+		 * An extra backspace closes the prompt, but never cancels an
+		 * action.
+		 */
 		if (prompt->text[0] == '\0' &&
 		    prompt->mode < PROMPT_REASON)
 			leave(ui);

@@ -13,7 +13,7 @@
 #include "view/node_columns.h"
 #include "view/view.h"
 
-/* In the directory a variable names, or else in the usual one at home. */
+/* Build a path under an XDG directory, or under its default in $HOME. */
 static int
 path_of(char *path, size_t size, const char *variable, const char *usual,
     const char *name)
@@ -97,13 +97,15 @@ settings_load(struct ui *ui)
 		ui_say(ui, true, "%.100s:%d: %.140s", path, number, problem);
 	}
 	fclose(file);
-	/* Only how things look is remembered, no act. */
+	/*
+	 * The file holds only display settings, so discard any other effects.
+	 */
 	ui->want = 0;
 	ui->screen = SCREEN_NODES;
 	ui->back_count = 0;
 }
 
-/* Said on the screen that it is about. */
+/* "sort" applies to the current screen, so switch to that screen first. */
 static void
 write_order(const struct ui *ui, int screen, FILE *file)
 {
@@ -131,7 +133,7 @@ write_settings(const struct ui *ui, FILE *file)
 		fprintf(file, "\n");
 	}
 	fprintf(file, "trend %s\n", node_metrics[ui->trend].name);
-	/* Not what NO_COLOR, the locale or an option made of it today. */
+	/* Save only explicit choices, not NO_COLOR, the locale or options. */
 	if (ui->kept_theme >= 0)
 		fprintf(file, "theme %s\n", theme_names[ui->kept_theme]);
 	if (ui->kept_glyphs >= 0)

@@ -1,6 +1,6 @@
 /*
- * What the console remembers: a file of ':' commands in
- * $XDG_STATE_HOME/drover/console, ~/.local/state without it.
+ * Saved settings. They are stored as ':' commands in
+ * $XDG_STATE_HOME/drover/console, by default under ~/.local/state.
  */
 #ifndef DROVER_UI_SETTINGS_H
 #define DROVER_UI_SETTINGS_H
@@ -8,16 +8,18 @@
 #include "state/ui.h"
 
 /*
- * A file that is not there is no error; a line that is wrong is left out
- * and told to the operator.
+ * Load the settings, if the file exists. Invalid lines are skipped and reported
+ * in the status message.
  */
 void	settings_load(struct ui *ui);
-/* Colours of one's own: $XDG_CONFIG_HOME/drover/theme, ~/.config without it. */
+/* Load $XDG_CONFIG_HOME/drover/theme, by default under ~/.config. */
 int	settings_load_theme(struct ui *ui);
-/* Where the token of one's account in another cluster stands: beside that,
-   NAME.token.  Returns 0 or a negative error. */
+/*
+ * Build the path of the token file for a peer cluster: NAME.token, in the same
+ * directory as the theme. Returns 0 or a negative errno.
+ */
 int	settings_token_path(char *path, size_t size, const char *cluster);
-/* Returns 0 or a negative error. */
+/* Save the settings. Returns 0 or a negative errno. */
 int	settings_save(const struct ui *ui);
 
 #endif

@@ -17,11 +17,11 @@
 
 #define WORDS_MAX	64
 
-/* Where to find what a verb asks for. */
+/* The screen that shows the result of each query verb. */
 static const struct {
 	enum verb_id	 verb;
 	enum screen	 screen;
-	const char	*section;	/* on it, NULL: the top */
+	const char	*section;	/* NULL for the top of the screen */
 } reads[] = {
 	{VERB_STATUS, SCREEN_NODES, NULL},
 	{VERB_NODES, SCREEN_NODES, NULL},
@@ -81,7 +81,7 @@ go_to_section(struct ui *ui, enum screen screen, const char *title)
 		list->cursor = list->top = 0;
 }
 
-/* What was asked for in particular is a node, or a filter. */
+/* Select the object that the verb names, or turn its options into a filter. */
 static void
 narrow(struct ui *ui, const struct verb_call *call, enum screen screen)
 {
@@ -103,7 +103,7 @@ narrow(struct ui *ui, const struct verb_call *call, enum screen screen)
 		    "%s", text);
 }
 
-/* The screen has the last acts alone. */
+/* The Audit screen has only recent records, so these options need a query. */
 static bool
 is_beyond(const struct verb_call *call)
 {
@@ -170,14 +170,14 @@ verb_line_run(struct ui *ui, int count, char **words)
 		    "droverctl %s does that", call.verb->name);
 		return refuse(ui, complaint);
 	}
-	/* What is approved is what was looked at. */
+	/* Show a plan before it can be approved. */
 	if (call.verb->id == VERB_PLAN || (call.verb->id == VERB_APPROVE &&
 	    call.options[VERB_OPTION_HASH] == NULL))
 		return show_plan(ui, &call);
 	return show_screen(ui, &call) ? 0 : flow_begin_verb(ui, &call);
 }
 
-/* Room for every mark, and for one more. */
+/* Holds all marked nodes plus one. */
 struct names {
 	char	 text[UI_MARKS + 1][64];
 	char	*pointers[UI_MARKS + 1];
@@ -195,7 +195,7 @@ add_name(struct names *names, const char *name)
 	names->count++;
 }
 
-/* Those that the verb may do something to. */
+/* Add the marked nodes to which the verb applies. */
 static void
 add_marked(struct names *names, const struct ui *ui,
     const struct model *model, enum verb_id verb)
@@ -226,7 +226,7 @@ act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
 		ui_say(ui, true, "no node is selected");
 		return;
 	}
-	/* It goes on past this only with what was copied of it. */
+	/* The flow copies the names, so they can be on the stack. */
 	call.arguments = names.pointers;
 	call.count = names.count;
 	if (flow_begin_verb(ui, &call) == 0)
@@ -234,8 +234,8 @@ act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
 }
 
 /*
- * The node under the cursor or on the screen; or the marked ones, one after
- * another, see roll.h.
+ * Drain the selected node, or start a rolling drain of the marked nodes (see
+ * roll.h).
  */
 static void
 drain(struct ui *ui, const struct model *model)
@@ -246,7 +246,7 @@ drain(struct ui *ui, const struct model *model)
 		act_on_nodes(ui, model, VERB_DRAIN);
 }
 
-/* That node, or the marked ones; of a hold under the cursor: end that. */
+/* Undrain the selected or marked nodes, or release the selected hold. */
 static void
 undrain(struct ui *ui, const struct model *model)
 {
@@ -264,7 +264,7 @@ undrain(struct ui *ui, const struct model *model)
 	flow_begin_verb(ui, &call);
 }
 
-/* There is none where one looks: lead to where there are some. */
+/* No plan is selected, so go to the Plans screen if any plan is waiting. */
 static void
 find_plan(struct ui *ui, const struct model *model)
 {
@@ -280,7 +280,7 @@ find_plan(struct ui *ui, const struct model *model)
 	    "selected plan");
 }
 
-/* The one under the cursor, or that is shown, or that would help there. */
+/* Act on the selected plan, or on the plan waiting for the selected object. */
 static void
 act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
 {
@@ -311,13 +311,13 @@ act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
 		return;
 	}
 	snprintf(id, sizeof(id), "%lld", (long long)plan->id);
-	/* What is approved is what is seen. */
+	/* Send the hash, so that the approval applies to the plan as shown. */
 	if (verb == VERB_APPROVE)
 		call.options[VERB_OPTION_HASH] = plan->hash;
 	flow_begin_verb(ui, &call);
 }
 
-/* Enter does it, and it can be changed before. */
+/* Open the ':' line with a command filled in, for the user to edit and run. */
 static void
 open_line(struct ui *ui, const char *verb, const char *name,
     const char *options)
@@ -332,14 +332,14 @@ open_line(struct ui *ui, const char *verb, const char *name,
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
 
-/* What a hold takes, to be changed on the ':' line. */
+/* Prefill a hold command for the selected node or the whole cluster. */
 static void
 hold(struct ui *ui, const struct model *model)
 {
 	struct selection here;
 
 	view_selection(ui, model, &here);
-	/* On the row of another cluster nobody means this one. */
+	/* On a peer cluster's row, do not default to holding this cluster. */
 	if (here.node == NULL && ui->screen == SCREEN_NODES &&
 	    ui->list[SCREEN_NODES].count > 0)
 		ui_say(ui, true, "no node is selected");
@@ -348,7 +348,7 @@ hold(struct ui *ui, const struct model *model)
 		    here.node->name, " --for 1h");
 }
 
-/* Where to, or how many, is typed behind it. */
+/* Prefill a verb and the model name. The user adds the node or the count. */
 static void
 name_model(struct ui *ui, const struct model *model, const char *verb)
 {
@@ -388,7 +388,7 @@ lead(struct ui *ui, const struct model *model)
 	    here.node->name, "");
 }
 
-/* Of a backend; what is down is started, whatever the key is called. */
+/* Restart the selected backend, or start it if it is not up. */
 static void
 restart(struct ui *ui, const struct model *model)
 {
@@ -442,7 +442,7 @@ verb_line_log(struct ui *ui, const struct model *model)
 		flow_begin_verb(ui, &call);
 }
 
-/* Then it does not matter where the cursor is. */
+/* Return true if the key applies to the marked nodes instead of the cursor. */
 static bool
 acts_on_marked(const struct ui *ui, const struct model *model, enum key key)
 {
@@ -456,8 +456,8 @@ acts_on_marked(const struct ui *ui, const struct model *model, enum key key)
 }
 
 /*
- * Another row came under the cursor just now, and nobody chose it: whoever
- * presses a key may mean the one before.
+ * If another row has just moved under the cursor by itself, the user may have
+ * meant the previous one. Warn and return true, so that the key is ignored.
  */
 static bool
 is_strange(struct ui *ui, const struct model *model, enum key key)

@@ -1,7 +1,7 @@
 /*
- * The verbs of droverctl(8) on the ':' line, and the keys that stand for
- * some: what a screen shows is switched to, other answers are shown as
- * they come, and acts go through the flow of flow.h.
+ * Run droverctl(8) verbs from the ':' line or from shortcut keys. A query that
+ * has its own screen switches to it, other queries are shown in a dialog, and
+ * actions go through the dialog flow in flow.h.
  */
 #ifndef DROVER_UI_VERB_LINE_H
 #define DROVER_UI_VERB_LINE_H
@@ -13,20 +13,20 @@
 #include "view/keys.h"
 
 /*
- * Does the first word of a verb begin so that is not a command too?
- * *whole: it is the first word of any.
+ * Return true if word abbreviates the first word of a verb that is not also a
+ * command. Set *whole if word is exactly the first word of any verb.
  */
 bool	verb_line_begins(const char *word, bool *whole);
 
 /*
- * Words as of a command line, words[0] of the verb.  Returns 0, or -EINVAL
- * with a message for the operator in ui.
+ * Run a verb; words[0] is the first word of its name. Returns 0, or -EINVAL
+ * after setting the status message.
  */
 int	verb_line_run(struct ui *ui, int count, char **words);
 
-/* The log of what is selected. */
+/* Show the log of the selected node or backend. */
 void	verb_line_log(struct ui *ui, const struct model *model);
-/* The keys that act on the cluster; whether it was one. */
+/* Handle the action keys. Returns true if key was one of them. */
 bool	verb_line_key(struct ui *ui, const struct model *model, enum key key);
 
 #endif

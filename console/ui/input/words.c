@@ -5,7 +5,9 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Moves *at past one word, which it closes; -EINVAL: a quote is open. */
+/*
+ * Unquote one word and advance *at. Returns -EINVAL if a quote is not closed.
+ */
 static int
 take(char **at)
 {

@@ -1,11 +1,11 @@
-/* The words of a ':' line. */
+/* Split a ':' line into words. */
 #ifndef DROVER_UI_WORDS_H
 #define DROVER_UI_WORDS_H
 
 /*
- * Split line in place at blanks; within '...' or "..." they belong to a
- * word, and a backslash takes what follows it as it is.  Returns how many,
- * -EINVAL for a quote that is not closed, -E2BIG for more than most.
+ * Split line in place at blanks, honouring single quotes, double quotes and
+ * backslash escapes. Returns the number of words, -EINVAL for an unterminated
+ * quote, or -E2BIG if there are more than "most".
  */
 int	words_split(char *line, char **words, int most);
 

@@ -25,14 +25,14 @@ begun_look(struct ui *ui, const struct model *model)
 	const struct drover_plan_row *plan = ui->begun == 0 ? NULL :
 	    plan_find(model, ui->begun);
 
-	/* What was said before is read first. */
+	/* Do not overwrite a message that is still displayed. */
 	if (plan == NULL || plan_goes_on(plan) || ui->message[0] != '\0')
 		return;
 	ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
 	    "P%lld %s of %s %s%s%s", (long long)plan->id, plan->strategy,
 	    plan->target, sign_plan_state(plan->state).word,
 	    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
-	/* Nobody has asked for it just now, and may be about to press one. */
+	/* This message is unsolicited, so do not let it hide the key bar. */
 	ui->message_aside = true;
 	ui->begun = 0;
 }

@@ -1,4 +1,4 @@
-/* The plan that somebody has begun here last: how it ends is told. */
+/* Track the plan that the user last started, and report its outcome. */
 #ifndef DROVER_UI_BEGUN_H
 #define DROVER_UI_BEGUN_H
 
@@ -8,10 +8,10 @@ struct flow_act;
 struct model;
 struct ui;
 
-/* The act was done, if that begins a plan, or takes one back. */
+/* Remember the plan, if the completed action started one or rolled one back. */
 void	begun_keep(struct ui *ui, const struct flow_act *act,
 	    const json_t *answer);
-/* Once a second, with what is now. */
+/* Report the plan's outcome if it has ended. Call this once per second. */
 void	begun_look(struct ui *ui, const struct model *model);
 
 #endif

@@ -13,8 +13,8 @@ bool
 verb_is_offered(const struct verb *verb)
 {
 	/*
-	 * Files, requests as they are, what asks no droverd and what is
-	 * meant for a script belong to the shell.
+	 * Verbs that use files, send raw requests, run without droverd or are
+	 * meant for scripts are only available in droverctl.
 	 */
 	return verb->id != VERB_CONFIG_GET &&
 	    strncmp(verb->arguments, "file", 4) != 0 &&

@@ -1,6 +1,6 @@
 /*
- * What can be typed on the ':' line: the commands of tables/commands.def,
- * and the verbs of droverctl(8) that are for the console too.
+ * The commands of the ':' line: those in tables/commands.def, and the
+ * droverctl(8) verbs that the console supports.
  */
 #ifndef DROVER_UI_COMMAND_TABLE_H
 #define DROVER_UI_COMMAND_TABLE_H
@@ -29,9 +29,9 @@ struct command_entry {
 
 extern const struct command_entry commands[COMMANDS];
 
-/* Is the verb for the console? */
+/* Return true if the verb is available in the console. */
 bool	verb_is_offered(const struct verb *verb);
-/* Is the first word of the name a command? */
+/* Return true if the first word of name is a command. */
 bool	command_exists(const char *name);
 
 #endif

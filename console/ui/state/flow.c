@@ -11,7 +11,7 @@
 
 #define DEADLINE	"deadline_seconds"
 
-/* Refusals that the typed name of one node overrules. */
+/* These refusals can be overridden by typing the name of a single target. */
 static bool
 can_be_forced(const struct flow *flow)
 {
@@ -50,7 +50,7 @@ flow_deadline_s(const struct flow *flow)
 	return json_integer_value(json_object_get(flow->act.body, DEADLINE));
 }
 
-/* A name that stands on the ':' line already has been typed. */
+/* A name given with --force on the ':' line counts as typed. */
 static bool
 must_type(const struct flow *flow)
 {
@@ -145,7 +145,7 @@ ask_preview(struct ui *ui)
 
 	flow->looks++;
 	json_object_set_new(body, "preview", json_true());
-	/* It stays in no record. */
+	/* The API requires a reason, but does not record it for a preview. */
 	if (flow->act.reason == FLOW_MUST && !flow_has_reason(flow))
 		json_object_set_new(body, "reason", json_string("preview"));
 	ask(ui, FLOW_PREVIEW_WAIT, body);
@@ -158,7 +158,7 @@ submit(struct ui *ui)
 	json_t *body = copy_body(flow);
 	char id[FLOW_ID_BYTES + 16];
 
-	/* What was refused is over: another look is another request. */
+	/* A refused request has used up its ID, so a retry needs a new one. */
 	snprintf(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
 	    flow->act.id, flow->looks);
 	if (flow->act.id[0] != '\0' &&
@@ -170,7 +170,7 @@ submit(struct ui *ui)
 	ask(ui, FLOW_SUBMIT, body);
 }
 
-/* What the last preview said is forgotten. */
+/* Discard the previous preview and send the first request. */
 static void
 begin(struct ui *ui)
 {
@@ -209,7 +209,7 @@ prompt(struct ui *ui, enum flow_state state, enum prompt_mode mode)
 	prompt_open(ui, mode);
 }
 
-/* What was typed is wrong: it can be set right. */
+/* Reopen a prompt with the invalid input, so that the user can correct it. */
 static void
 prompt_again(struct ui *ui, enum prompt_mode mode, const char *typed)
 {
@@ -218,7 +218,7 @@ prompt_again(struct ui *ui, enum prompt_mode mode, const char *typed)
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
 
-/* The preview was read, or something typed: what is still to be asked. */
+/* Advance to the next prompt that is needed, or submit the request. */
 static void
 go_on(struct ui *ui)
 {
@@ -241,11 +241,11 @@ flow_previewed(struct ui *ui)
 	flow->state = FLOW_PREVIEW;
 	if (flow->act.unasked && !flow_is_barred(flow) && !must_type(flow))
 		go_on(ui);
-	/* From here on somebody looks at it. */
+	/* Any later preview of this action needs confirmation. */
 	flow->act.unasked = false;
 }
 
-/* It was refused: what must be typed is typed once more. */
+/* Start over after a refusal. The name must be typed again. */
 static void
 look_again(struct ui *ui)
 {
@@ -334,7 +334,7 @@ flow_key(struct ui *ui, uint32_t code)
 	}
 }
 
-/* Without the blanks around it; returns its characters. */
+/* Copy line without surrounding spaces. Returns its length in characters. */
 static int
 trim(const char *line, char text[UI_LINE_BYTES])
 {
@@ -372,7 +372,7 @@ take_reason(struct ui *ui, const char *line)
 	go_on(ui);
 }
 
-/* "30m"; an empty line takes it away. */
+/* Parse a duration such as "30m". An empty line removes the deadline. */
 static void
 take_deadline(struct ui *ui, const char *line)
 {
@@ -411,7 +411,7 @@ take_name(struct ui *ui, const char *line)
 		    "that was not %.64s", flow->act.name);
 		return;
 	}
-	/* For several the rules take none: then it is a question here. */
+	/* droverd accepts a typed name only for a single target. */
 	if (flow->act.count == 1)
 		json_object_set_new(flow->act.body, "typed",
 		    json_string(text));

@@ -1,17 +1,17 @@
 /*
- * An act, from the first look at what it would do to its result:
+ * The dialog that takes an action from its preview to its result:
  *
- *	PREVIEW_WAIT --answer--> PREVIEW --Enter--> REASON --line--> TYPED
- *	--line--> SUBMIT --answer--> RESULT, or a line at the foot
+ *	PREVIEW_WAIT --response--> PREVIEW --Enter--> REASON --line-->
+ *	TYPED --line--> SUBMIT --response--> RESULT or a status message
  *
- * What need not be asked for is passed over: a reason that was given, the
- * name where no limit breaks and one node is meant.  A deadline is asked
- * for on a key of its own, from PREVIEW and back.  Esc leaves at any
- * point; what was sent by then is done all the same, and its result told.
- * What is acted on was settled at the beginning: names, never rows.
+ * REASON is skipped if a reason was given. TYPED, the confirmation by name, is
+ * skipped if there is one target and no limit is violated. A separate key leads
+ * from PREVIEW to DEADLINE and back. Esc closes the dialog at any point; a
+ * request that was already sent still takes effect, and its result is reported.
+ * The targets are fixed at the start by name, never by row.
  *
- * Keys and answers go in, requests come out: nothing here knows a
- * terminal, a clock or a connection.
+ * This is a pure state machine: it consumes keys and responses and produces
+ * requests, without using the terminal, the clock or the network.
  */
 #ifndef DROVER_UI_FLOW_H
 #define DROVER_UI_FLOW_H
@@ -30,8 +30,9 @@
 #define FLOW_CURSOR_BYTES	512
 #define FLOW_NAME_BYTES		80
 #define FLOW_ID_BYTES		80
-#define FLOW_REASON_LEAST	3	/* characters */
-#define FLOW_ABOUT		40	/* lines: a plan with all its steps */
+#define FLOW_REASON_LEAST	3	/* in characters */
+/* lines; enough for a plan and its steps */
+#define FLOW_ABOUT		40
 
 struct model;
 struct ui;
@@ -51,36 +52,38 @@ enum flow_need { FLOW_NO, FLOW_MAY, FLOW_MUST };
 
 enum flow_thing { FLOW_NODE, FLOW_HOLD, FLOW_PLAN };
 
-/* What Enter does at the end. */
+/* What Enter does in the RESULT state. */
 enum flow_again {
-	FLOW_ONCE,		/* nothing: the box closes */
-	FLOW_SEND_AGAIN,	/* the same request, which may have been done */
-	FLOW_LOOK_AGAIN		/* it was refused: from the preview on */
+	FLOW_ONCE,		/* close the dialog */
+	FLOW_SEND_AGAIN,	/* resend a request with unknown outcome */
+	FLOW_LOOK_AGAIN		/* preview again after a refusal */
 };
 
-/* What is to be done. */
+/* The action to perform. */
 struct flow_act {
 	enum verb_id	 verb;
-	char		 title[FLOW_TITLE_BYTES];	/* "drain n1, n2" */
-	/* How it is told when it is done: "n1, n2 drain". */
+	/* for example "drain n1, n2" */
+	char		 title[FLOW_TITLE_BYTES];
+	/* The message on success, such as "n1, n2 are draining". */
 	char		 done[FLOW_TITLE_BYTES];
 	char		 method[8];
 	char		 target[FLOW_TARGET_BYTES];
-	json_t		*body;		/* NULL: none, and no preview */
-	char		 id[FLOW_ID_BYTES];	/* "": it takes none */
+	json_t		*body;		/* NULL if there is no body */
+	char		 id[FLOW_ID_BYTES];	/* request ID, or "" */
 	bool		 previews;
-	bool		 reads;		/* asks, and changes nothing */
+	bool		 reads;		/* a read-only query */
 	enum flow_need	 reason;
-	bool		 deadline;	/* it may have one */
-	bool		 guarded;	/* a typed name may overrule it */
-	char		 name[FLOW_NAME_BYTES];	/* of the first that is meant */
-	int		 count;		/* of what is meant */
-	enum flow_thing	 thing;		/* that has the name */
-	bool		 marked;	/* it was the marks that said what */
-	bool		 rolls;		/* others follow, see roll.h */
-	bool		 unasked;	/* goes on if nothing is against it */
-	bool		 follows;	/* asked for more, see flow_log.c */
-	/* Makes lines of an answer; NULL: those of any object. */
+	bool		 deadline;	/* a deadline may be set */
+	/* typing the name may override limits */
+	bool		 guarded;
+	char		 name[FLOW_NAME_BYTES];	/* name of the first target */
+	int		 count;		/* number of targets */
+	enum flow_thing	 thing;		/* kind of object that name refers to */
+	bool		 marked;	/* the targets are the marked nodes */
+	bool		 rolls;		/* part of a rolling drain (roll.h) */
+	bool		 unasked;	/* proceed if the preview is clean */
+	bool		 follows;	/* poll for more lines (flow_log.c) */
+	/* Formats the response. If NULL, a default format is used. */
 	void		(*show)(struct ui *ui, json_t *answer);
 };
 
@@ -93,123 +96,130 @@ struct flow_line {
 struct flow {
 	enum flow_state	 state;
 	struct flow_act	 act;
-	struct flow_line now;		/* of the one that is meant */
-	/* All of it, where it is a plan: below what was answered. */
+	struct flow_line now;		/* current state of the target */
+	/* The details of a target plan, shown below the response. */
 	struct flow_line about[FLOW_ABOUT];
 	int		 about_count;
 	struct flow_line *lines;
 	int		 line_count;
 	int		 line_capacity;
-	bool		 labelled;	/* any of them */
-	/* A line may take several rows of the screen. */
+	bool		 labelled;	/* some line has a label */
+	/* A line may wrap over several rows. */
 	int		 rows;
 	int		 top;		/* first row shown */
-	int		 page;		/* rows that can be seen */
-	bool		 last;		/* the last rows are to be seen */
-	int		 waited_s;	/* for an answer */
-	/* What the preview said. */
-	int64_t		 version;	/* -1: nothing */
-	int64_t		 would;		/* number of the reply */
-	char		 why[256];	/* it would be refused */
-	bool		 limited;	/* a limit breaks */
+	int		 page;		/* number of visible rows */
+	bool		 last;		/* keep scrolled to the end */
+	int		 waited_s;	/* time spent waiting for a response */
+	/* The result of the preview. */
+	int64_t		 version;	/* state version, or -1 */
+	int64_t		 would;		/* predicted reply code */
+	char		 why[256];	/* reason for a predicted refusal */
+	bool		 limited;	/* a limit would be violated */
 	enum flow_again	 again;
-	int		 looks;		/* at a preview, from the first on */
-	char		 note[160];	/* what is wrong with what was typed */
-	/* Of what follows: how to go on, "" before the first answer, and
-	   whether that is asked for just now. */
+	int		 looks;		/* number of previews requested */
+	char		 note[160];	/* error message for the last input */
+	/*
+	 * Log following: the position ("" before the first response), the next
+	 * URL, and whether a request is in progress.
+	 */
 	char		 cursor[FLOW_CURSOR_BYTES];
 	char		 next[FLOW_TARGET_BYTES];
 	bool		 following;
-	/* What to ask, for flow_take(). */
+	/* The body of the pending request, for flow_take(). */
 	json_t		*asks;
-	uint32_t	 number;	/* of the last request */
-	uint32_t	 dropped;	/* WANT_DROP: nobody waits for it */
-	/* Left while it was under way: its result is still told. */
+	uint32_t	 number;	/* number of the last request */
+	uint32_t	 dropped;	/* request to cancel on WANT_DROP */
+	/* A request whose dialog was closed. Its result is still reported. */
 	uint32_t	 left_number;
 	char		 left_title[FLOW_TITLE_BYTES];
 	char		 left_done[FLOW_TITLE_BYTES];
 };
 
-/* One request, to be sent as it is. */
+/* A request that is ready to send. */
 struct flow_request {
 	uint32_t	 number;
 	const char	*method;
 	const char	*target;
-	char		*body;		/* the caller's; NULL: none */
+	char		*body;		/* freed by the caller; may be NULL */
 };
 
 struct flow_answer {
-	uint32_t	 number;	/* of its request */
-	const char	*problem;	/* NULL, or why there is none */
-	bool		 sent;		/* it may have been done all the same */
+	uint32_t	 number;	/* number of the request */
+	const char	*problem;	/* why there is no response, or NULL */
+	bool		 sent;		/* the request may have been applied */
 	const char	*body;
 	size_t		 length;
 };
 
-/* Replies that need no number: it is done, or under way. */
+/* Success codes: the action is complete, or a plan will perform it. */
 #define FLOW_DONE	1000
 #define FLOW_ACCEPTED	1002
-/* It is so already. */
+/* The requested state was already in effect. */
 #define FLOW_UNCHANGED	1001
-/* Replies from here on did nothing; from UNABLE on they may yet. */
+/* Codes from FLOW_REFUSED had no effect; those from FLOW_UNABLE still may. */
 #define FLOW_REFUSED	3000
 #define FLOW_UNABLE	5000
 
 void	flow_release(struct ui *ui);
 
-/* act->body is the flow's from here on; a flow under way is left. */
+/* Start an action, closing any open dialog. Takes ownership of act->body. */
 void	flow_begin(struct ui *ui, const struct flow_act *act);
 void	flow_key(struct ui *ui, uint32_t code);
-/* A line that the flow asked for was typed. */
+/* Handle a line entered at one of the dialog's prompts. */
 void	flow_typed(struct ui *ui, const char *line);
-/* Nothing was typed: back to the preview, or out of it all. */
+/* Handle a cancelled prompt: return to the preview, or close the dialog. */
 void	flow_escape(struct ui *ui);
-/* The preview is there: what need not be asked is not. */
+/* Enter the PREVIEW state, and proceed at once if no confirmation is needed. */
 void	flow_previewed(struct ui *ui);
-/* flow_answer.c: one that nobody waits for is passed over. */
+/* Handle a response, ignoring it if it is obsolete (flow_answer.c). */
 void	flow_answered(struct ui *ui, const struct flow_answer *answer);
 /*
- * After WANT_ASK: the request, its strings to be used before the next
- * call here.  False: there is none.
+ * Fetch the request after WANT_ASK. Its strings are valid until the next flow
+ * call. Returns false if there is no request.
  */
 bool	flow_take(struct ui *ui, struct flow_request *request);
 
-/* A second went by. */
+/* Call this once per second. */
 void	flow_tick(struct ui *ui);
 
 bool	flow_is_waiting(const struct flow *flow);
 bool	flow_has_reason(const struct flow *flow);
-/* Seconds, 0: none. */
+/* Return the deadline in seconds, or 0 if there is none. */
 int64_t	flow_deadline_s(const struct flow *flow);
-/* Would it be refused so that a typed name does not help? */
+/* Return true if the action would be refused and cannot be forced. */
 bool	flow_is_barred(const struct flow *flow);
-/* Would it change nothing? */
+/* Return true if the action would change nothing. */
 bool	flow_is_idle(const struct flow *flow);
-/* The box closes; nothing is told. */
+/* Close the dialog without a message. */
 void	flow_end(struct ui *ui);
 
-/* flow_log.c: lines of a log, behind those that are there. */
+/* Append the log lines in a response to the dialog (flow_log.c). */
 void	flow_show_log(struct ui *ui, json_t *answer);
-/* A second went by: asks for those that came since. */
+/* Request new log lines. This is called once per second. */
 void	flow_follow(struct ui *ui);
-/* What became of that. */
+/* Handle the response to flow_follow(). */
 void	flow_followed(struct ui *ui, const struct flow_answer *answer,
 	    json_t *object);
 
-/* flow_lines.c: what an answer comes to. */
+/* The remaining functions manage the lines of the dialog (flow_lines.c). */
 void	flow_clear(struct ui *ui);
-/* The first ones go, so that there is room for so many more. */
+/* Discard the oldest lines as needed to make room for this many more. */
 void	flow_make_room(struct ui *ui, int lines);
-/* How much of a text goes into one line, up to a blank where there is one. */
+/*
+ * Return how many bytes of text fit in one line, breaking at a space if
+ * possible.
+ */
 size_t	flow_line_bytes(const char *text);
 void	flow_add(struct ui *ui, enum role role, const char *label,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));
-/* Sets version, would, why and limited too. */
+/* Show a preview, and set version, would, why and limited from it. */
 void	flow_add_preview(struct ui *ui, const json_t *answer);
-/* What a reload changes, or what is wrong with the file. */
+/* Show the changes made by a reload, or the errors in the file. */
 void	flow_add_changes(struct ui *ui, const json_t *answer);
 void	flow_add_object(struct ui *ui, const json_t *object);
-/* As droverctl prints it; false: the verb has no form of its own. */
+/*
+ * Show a response as droverctl would. Returns false if the verb has no format.
+ */
 bool	flow_add_printed(struct ui *ui, const json_t *answer);
 
 #endif

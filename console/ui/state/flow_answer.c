@@ -1,4 +1,4 @@
-/* What becomes of an act when an answer comes, or fails to. */
+/* Handle the response to an action, or the failure to get one. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ number_of(const json_t *answer)
 	    "reply"), "number"));
 }
 
-/* "3001 the last ready copy of a model would go: llama3:8b" */
+/* Format a reply as "NUMBER text: detail". */
 static void
 describe(const json_t *answer, char text[TEXT_BYTES])
 {
@@ -34,7 +34,7 @@ describe(const json_t *answer, char text[TEXT_BYTES])
 		    detail != NULL ? detail : "");
 }
 
-/* " (entry 41)" */
+/* Format the log index as " (entry 41)", or as "" if there is none. */
 static void
 entry_of(const json_t *answer, char entry[64])
 {
@@ -48,7 +48,7 @@ entry_of(const json_t *answer, char entry[64])
 		    ", of the first request" : "");
 }
 
-/* Told in one line: "n1 drains (entry 41)". */
+/* Report the result in the status line, as in "n1 is draining (entry 41)". */
 static void
 tell(struct ui *ui, const char *title, const char *done,
     const json_t *answer)
@@ -69,7 +69,7 @@ tell(struct ui *ui, const char *title, const char *done,
 		    "%.160s: %s%s", title, text, entry);
 }
 
-/* What is told only once is shown until it has been read. */
+/* Keep the dialog open for output that cannot be retrieved again. */
 static bool
 must_be_read(const json_t *answer)
 {
@@ -107,7 +107,7 @@ show_refusal(struct ui *ui, const json_t *answer)
 	flow_add_changes(ui, answer);
 }
 
-/* There is no answer, or none that says what became of it. */
+/* Show a failure that may leave the outcome of the action unknown. */
 static void
 show_doubt(struct ui *ui, const char *why, bool sent)
 {
@@ -171,7 +171,7 @@ take_result(struct ui *ui, json_t *answer)
 	}
 }
 
-/* Nobody looks at the box any more. */
+/* Report the result of a request whose dialog has been closed. */
 static void
 take_left(struct ui *ui, const struct flow_answer *answer,
     const json_t *object)

@@ -1,4 +1,4 @@
-/* What an answer says, line by line, for the box of an act. */
+/* Convert responses to the lines of an action's dialog. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "state/flow.h"
 #include "state/ui.h"
 
-#define WRONG		4000	/* replies to what cannot be at all */
+#define WRONG		4000	/* first reply code for invalid requests */
 #define LINES_MOST	4096
 #define DEPTH_MOST	6
 #define PATH_BYTES	160
@@ -18,7 +18,7 @@
 void
 flow_clear(struct ui *ui)
 {
-	/* A token may have stood there. */
+	/* The lines may contain a token. */
 	if (ui->flow.lines != NULL)
 		explicit_bzero(ui->flow.lines,
 		    (size_t)ui->flow.line_count * sizeof(*ui->flow.lines));
@@ -41,7 +41,7 @@ flow_make_room(struct ui *ui, int lines)
 	    (size_t)flow->line_count * sizeof(*flow->lines));
 }
 
-/* A line that finds no memory is left out. */
+/* Returns NULL if memory runs out or the line limit is reached. */
 static struct flow_line *
 line_new(struct flow *flow)
 {
@@ -100,7 +100,7 @@ flag(const json_t *object, const char *member)
 	return json_is_true(json_object_get(object, member));
 }
 
-/* The label stands before the first line of its kind alone. */
+/* Only the first line of a group is labelled. */
 static const char *
 label_at(const char *label, size_t i)
 {
@@ -209,7 +209,7 @@ flow_add_changes(struct ui *ui, const json_t *answer)
 		flow_add(ui, ROLE_DIM, "changes", "nothing");
 }
 
-/* What stands in the way, and what then can be done. */
+/* Explain how to override a refusal. */
 static void
 add_advice(struct ui *ui)
 {
@@ -271,7 +271,7 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 		    "nothing: it cannot be undone");
 }
 
-/* One that is asked for, and approved with that. */
+/* Show the plan for a requested action. Confirming the action approves it. */
 static void
 add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
@@ -314,11 +314,13 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	flow_clear(ui);
 	ui->flow.version = json_is_integer(version) ?
 	    json_integer_value(version) : -1;
-	/* What decides comes first: a small screen ends early. */
+	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_would(ui, would);
 	add_effects(ui, json_object_get(answer, "effects"));
-	/* Of a node that is not there, there is nothing to say. */
+	/*
+	 * Skip the details if the request is invalid, as for an unknown node.
+	 */
 	if (json_is_object(preview) && ui->flow.would < WRONG) {
 		add_limits(ui, json_object_get(preview, "limits"));
 		add_targets(ui, json_object_get(preview, "targets"));
@@ -346,7 +348,7 @@ value_text(const json_t *value, char *text, size_t size)
 		    json_is_false(value) ? "no" : "-");
 }
 
-/* "id 17  kind pause  scope n1" */
+/* Show a flat object on one line, as in "id 17  kind pause  scope n1". */
 static void
 add_row(struct ui *ui, const char *label, const json_t *row)
 {
@@ -409,7 +411,7 @@ add_member(struct ui *ui, const char *path, const json_t *value, int depth)
 	}
 }
 
-/* What is told elsewhere, and what every answer to an act has. */
+/* These members are shown elsewhere or are common to all responses. */
 static bool
 is_usual(const char *name)
 {
@@ -456,13 +458,13 @@ flow_line_bytes(const char *text)
 		;
 	if (text[length] != ' ')
 		length = room;
-	/* Not within a character. */
+	/* Do not split a UTF-8 sequence. */
 	while (((unsigned char)text[length] & 0xc0) == 0x80)
 		length--;
 	return length;
 }
 
-/* What is longer than a line can be goes on in the next, from a blank on. */
+/* Add text, continuing on further lines if it is too long for one. */
 static void
 add_text(struct ui *ui, const char *text)
 {

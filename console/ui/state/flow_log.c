@@ -1,4 +1,4 @@
-/* A log in the box of an act: its last lines, and those that follow. */
+/* Show the end of a log in the dialog, and follow new lines. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,8 +6,10 @@
 #include "state/flow.h"
 #include "state/ui.h"
 
-/* What is longer than a line of the box goes on in the next: from a blank on,
-   where one is near its end. */
+/*
+ * Add a log line, splitting it at a space if it is too long for one dialog
+ * line.
+ */
 static void
 add_line(struct ui *ui, const char *text)
 {
@@ -46,7 +48,7 @@ flow_follow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
-	/* It was refused, or has no answer yet. */
+	/* Skip this if the log was refused or a response is still pending. */
 	if (flow->cursor[0] == '\0' || flow->following)
 		return;
 	snprintf(flow->next, sizeof(flow->next), "%s", flow->act.target);
@@ -57,7 +59,7 @@ flow_follow(struct ui *ui)
 	ui->want |= WANT_ASK;
 }
 
-/* Whoever follows waits until somebody answers again. */
+/* After a failure, keep polling until droverd responds again. */
 void
 flow_followed(struct ui *ui, const struct flow_answer *answer, json_t *object)
 {

@@ -8,7 +8,7 @@
 #include "request.h"
 #include "state/flow.h"
 
-#define AUDIT_LIMIT	"200"	/* acts asked for at a time */
+#define AUDIT_LIMIT	"200"	/* records per request */
 
 static int
 refuse(struct ui *ui, const char *complaint)
@@ -17,7 +17,9 @@ refuse(struct ui *ui, const char *complaint)
 	return -EINVAL;
 }
 
-/* Several names, not several words of a text. */
+/*
+ * Return true if the arguments are separate names rather than words of a text.
+ */
 static bool
 names_several(const struct verb *verb)
 {
@@ -31,7 +33,7 @@ is_of_plan(const struct verb *verb)
 	return strstr(verb->pattern, "/plans/:name/") != NULL;
 }
 
-/* "drain n1, n2", "approve P412", "config set collect.interval 5s". */
+/* Build a title such as "drain n1, n2" or "approve P412". */
 static void
 title_of(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
 {
@@ -47,7 +49,7 @@ title_of(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
 		    call->arguments[i]);
 }
 
-/* The same as a sentence, where there is one. */
+/* Build the message that is shown on success. */
 static void
 done_of(const struct verb_call *call, const char *title,
     char done[FLOW_TITLE_BYTES])
@@ -65,7 +67,7 @@ done_of(const struct verb_call *call, const char *title,
 		snprintf(done, FLOW_TITLE_BYTES, "%.140s %s no part of the "
 		    "cluster any more", title + name, one ? "is" : "are");
 	else if (call->verb->id == VERB_APPROVE)
-		/* Another one may be needed. */
+		/* The plan may still need another approval. */
 		snprintf(done, FLOW_TITLE_BYTES, "approval of %.160s is "
 		    "given", title + name);
 	else if (call->verb->id == VERB_RESTART ||
@@ -83,7 +85,7 @@ done_of(const struct verb_call *call, const char *title,
 		snprintf(done, FLOW_TITLE_BYTES, "%.180s: done", title);
 }
 
-/* Its body: without the preview that was asked for to make it. */
+/* Adopt the body, removing the members that were added only for the preview. */
 static void
 take_body(struct flow_act *act, const struct verb_call *call, json_t *body)
 {
@@ -94,14 +96,16 @@ take_body(struct flow_act *act, const struct verb_call *call, json_t *body)
 	act->reason = FLOW_NO;
 	if (!verb_takes(call->verb, VERB_OPTION_REASON))
 		return;
-	/* One that it must have was made up for the preview. */
+	/*
+	 * If a reason is required, verb_request() has inserted a placeholder.
+	 */
 	act->reason = !given && json_object_get(body, "reason") != NULL ?
 	    FLOW_MUST : FLOW_MAY;
 	if (!given)
 		json_object_del(body, "reason");
 }
 
-/* The configuration as it would stand in a file. */
+/* Show the configuration in file syntax. */
 static void
 show_config(struct ui *ui, json_t *answer)
 {
@@ -126,7 +130,7 @@ word(const json_t *object, const char *member)
 	return text != NULL ? text : "";
 }
 
-/* "11-26 18:18:11Z  root  hold.put  hold/13  - -> pause of n1: fans" */
+/* Show one audit record: time, actor, action, object, change and reason. */
 static void
 show_act(struct ui *ui, const json_t *act)
 {
@@ -150,7 +154,7 @@ show_act(struct ui *ui, const json_t *act)
 	    *note != '\0' ? ": " : "", note);
 }
 
-/* Acts, one a line, and how to go on to older ones. */
+/* Show audit records, followed by the command that fetches older ones. */
 static void
 show_audit(struct ui *ui, json_t *answer)
 {
@@ -174,7 +178,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 
 	if (ui->no_acts != NULL)
 		return refuse(ui, ui->no_acts);
-	/* Each has a plan of its own. */
+	/* Each node needs its own plan, and the dialog handles only one. */
 	if (call->verb->id == VERB_MODEL_COPY && call->count > 2)
 		return refuse(ui, "one node at a time here; droverctl(8) takes "
 		    "several");

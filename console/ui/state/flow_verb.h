@@ -1,4 +1,4 @@
-/* Verbs of droverctl(8) as acts of the flow. */
+/* Run droverctl(8) verbs through the action dialog. */
 #ifndef DROVER_UI_FLOW_VERB_H
 #define DROVER_UI_FLOW_VERB_H
 
@@ -6,11 +6,11 @@
 #include "state/ui.h"
 
 /*
- * Begin an act that was put together, options and all.  0, or -EINVAL with a
- * message; what call points to may go afterwards.
+ * Start the dialog for a parsed verb. The contents of call are copied. Returns
+ * 0, or -EINVAL after setting the status message.
  */
 int	flow_begin_verb(struct ui *ui, struct verb_call *call);
-/* Asks for the acts before the entry of that number. */
+/* Show the audit records that precede the given entry. */
 void	flow_ask_audit(struct ui *ui, int64_t before);
 
 #endif

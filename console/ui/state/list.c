@@ -89,7 +89,7 @@ find_cursor(struct ui_list *list, bool stays)
 	}
 }
 
-/* Nobody chose a row that came under the cursor by itself. */
+/* Detect when a different row has moved under the cursor without user input. */
 static void
 note_shown(struct ui_list *list)
 {

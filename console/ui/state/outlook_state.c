@@ -5,7 +5,7 @@
 #include "detect/season.h"
 #include "list_rows.h"
 
-/* The series that it is made of gain one row an hour. */
+/* The underlying series gain only one row per hour. */
 #define AGAIN_TICKS	300
 #define RETRY_TICKS	10
 

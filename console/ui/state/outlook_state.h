@@ -1,4 +1,4 @@
-/* What the Capacity screen shows: an answer of droverd, which the loop asks. */
+/* The state of the Capacity screen: the forecast that the loop has fetched. */
 #ifndef DROVER_UI_OUTLOOK_STATE_H
 #define DROVER_UI_OUTLOOK_STATE_H
 
@@ -12,21 +12,23 @@
 #define OUTLOOK_TARGET_BYTES	80
 
 struct outlook_state {
-	int64_t	 in_s;		/* how far ahead */
-	int64_t	 asked_s;	/* the same of the last request; 0: none */
-	int	 ticks;		/* until that is asked again */
-	bool	 waiting;	/* for its answer */
-	json_t	*answer;	/* NULL: there is none */
-	char	 problem[256];	/* why not, or "" */
+	int64_t	 in_s;		/* forecast horizon */
+	int64_t	 asked_s;	/* horizon of the last request, or 0 */
+	int	 ticks;		/* ticks until the next refresh */
+	bool	 waiting;	/* a request is in progress */
+	json_t	*answer;	/* the response, or NULL */
+	char	 problem[256];	/* error message, or "" */
 };
 
 void	outlook_release(struct outlook_state *outlook);
-/* To the next shorter (-1) or longer (1) of the usual times. */
+/* Switch to the next shorter (-1) or longer (1) standard horizon. */
 void	outlook_step(struct outlook_state *outlook, int longer);
-/* Whether to ask now, and for what; then an answer is awaited. */
+/* If a request is due, fill in target, mark it as pending and return true. */
 bool	outlook_ask(struct outlook_state *outlook,
 	    char target[OUTLOOK_TARGET_BYTES]);
-/* problem: why no answer came, or NULL. */
+/*
+ * Store a response. problem describes a failed request, and is otherwise NULL.
+ */
 void	outlook_answered(struct outlook_state *outlook, const char *problem,
 	    const char *body, size_t length);
 

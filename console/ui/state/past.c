@@ -65,8 +65,8 @@ explain(const struct past *past, int error, char *complaint, size_t size)
 }
 
 /*
- * The rows of the node table as this console knows them, where they were
- * written by such a one; others have no curve.
+ * Add the image's node rows to the trends. Rows written with a different layout
+ * are skipped.
  */
 static void
 note_trends(const struct flight_image *image, struct trends *trends)
@@ -88,13 +88,13 @@ note_trends(const struct flight_image *image, struct trends *trends)
 	}
 }
 
-/* From a little before, record by record, up to the moment. */
+/* Replay the records that lead up to wall_ns, to rebuild the trends. */
 static int
 run_up_to(struct past *past, int64_t wall_ns, struct trends *trends)
 {
 	int error = flight_reader_seek(past->reader, wall_ns - TREND_NS);
 
-	/* A younger log has them from its first record, known to the ms. */
+	/* If the log is shorter, start at its first record (rounded to ms). */
 	if (error == -ENOENT)
 		error = flight_reader_seek(past->reader,
 		    flight_reader_first(past->reader) + NS_PER_MS);
@@ -136,7 +136,7 @@ drop(struct past *past)
 	past->shown = false;
 }
 
-/* bytes are taken over. */
+/* Takes ownership of bytes. */
 static int
 show_bytes(struct past *past, const struct ui_source *source, void *bytes,
     size_t length, int64_t wall_ns)
@@ -206,7 +206,7 @@ past_ask(struct past *past, const struct client_place *place,
 		if (error != 0)
 			return error;
 	}
-	/* Only the newest question counts. */
+	/* Only the latest request matters. */
 	asker_drop(past->asker, past->asked);
 	snprintf(target, sizeof(target), "/api/v1/image?at=%lld",
 	    (long long)(wall_ns + later_ns));
@@ -272,8 +272,8 @@ past_release(struct past *past)
 }
 
 /*
- * Within a second all is one change: an image has the times of the cluster
- * as wall time, which is a little different in each.
+ * Treat changes within the same second as one, because each image converts
+ * cluster time to wall time with a slightly different offset.
  */
 static void
 consider(int64_t time_ns, int64_t wall_ns, bool before, int64_t *found)
@@ -331,7 +331,7 @@ past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 	if (error != 0)
 		return error;
 	*wall_ns -= offset_ns;
-	/* Of an hour of another season. */
+	/* Correct for a daylight saving change between then and now. */
 	if (!universal && strchr(text, ':') != NULL)
 		*wall_ns += offset_ns - format_offset_s(*wall_ns / NS_PER_S) *
 		    NS_PER_S;

@@ -1,6 +1,6 @@
 /*
- * The past on the screens: an image of the flight log in the place of the
- * live segment, with the curves that led to it.
+ * Replay: show an image from the flight log instead of the live segment,
+ * together with the trends that led up to it.
  */
 #ifndef DROVER_UI_PAST_H
 #define DROVER_UI_PAST_H
@@ -16,28 +16,29 @@
 struct flight_reader;
 
 struct past {
-	struct flight_reader	*reader;	/* NULL: not opened yet */
+	struct flight_reader	*reader;	/* NULL until opened */
 	char			 directory[PATH_MAX];
 	struct ui_source		 source;
 	struct model		 model;
-	bool			 shown;		/* source and model are there */
-	/* Of another host: who asks it, and what it was asked for. */
+	bool			 shown;		/* source and model are valid */
+	/* Remote replay: the API client and its latest request. */
 	struct asker		*asker;
 	uint32_t		 asked;
 	int64_t			 asked_ns;
 };
 
 /*
- * The moment wall_ns of what source shows.  0, or a negative error with one
- * line for the operator; then the past is as it was.
+ * Load the state of source at wall_ns from the flight log. Returns 0, or a
+ * negative errno with a message in complaint.
  */
 int	past_go(struct past *past, const struct ui_source *source,
 	    int64_t wall_ns, char *complaint, size_t size);
 /*
- * The same of a droverd over its API, in two parts, so that nobody waits:
- * ask, and when the descriptor (-1: nothing was asked) becomes readable,
- * take.  past_take() returns 1 when the moment *wall_ns is there, 0 when it
- * is not, or a negative error with a complaint.
+ * The asynchronous equivalent for an API source. Call past_ask(), then call
+ * past_take() when past_descriptor() becomes readable; the descriptor is -1
+ * before the first request. past_take() returns 1 if the state at *wall_ns was
+ * loaded, 0 if it has not arrived, or a negative errno with a message in
+ * complaint.
  */
 int	past_ask(struct past *past, const struct client_place *place,
 	    int64_t wall_ns, int64_t later_ns);
@@ -45,32 +46,32 @@ int	past_descriptor(const struct past *past);
 int	past_take(struct past *past, const struct ui_source *source,
 	    int64_t *wall_ns, char *complaint, size_t size);
 
-/* The curves that led to what the model shows, as far as they are kept. */
+/* Fill the model's trends from the flight log, as far as it reaches. */
 void	past_fill(struct past *past, const struct ui_source *source,
 	    struct model *model);
 void	past_release(struct past *past);
 
 /*
- * The last change of a fault or plan before wall_ns, or the first after
- * it, that the models know of; 0: there is none.
+ * Return the time of the nearest fault or plan change before or after wall_ns
+ * in either model, or 0 if there is none.
  */
 int64_t	past_change(const struct model *live, const struct model *past,
 	    int64_t wall_ns, bool before);
 
 /*
- * A time as it is typed: as times are shown, unless it says otherwise.
- * -EINVAL: it is none.
+ * Parse a time entered by the user. It is in the displayed time zone unless it
+ * is explicitly UTC. Returns 0 or -EINVAL.
  */
 int	past_parse(const char *text, int64_t now_ns, int64_t *wall_ns);
 
 /*
- * What the keys ask for: another step of so many, from what is shown; the
- * moment goes to ui->want_ns.
+ * Request a move of this many steps from the displayed time, by setting
+ * ui->want_ns.
  */
 void	past_step(struct ui *ui, const struct model *model, int steps);
-/* Shorter or longer steps: 1 s, 10 s, 1 min, 10 min, 1 h. */
+/* Select a shorter or longer step: 1 s, 10 s, 1 min, 10 min or 1 h. */
 void	past_pace(struct ui *ui, int longer);
-/* "10s" */
+/* Return the step size as text, such as "10s". */
 const char *past_pace_name(const struct ui *ui);
 
 #endif

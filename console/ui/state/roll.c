@@ -28,7 +28,7 @@ roll_marked(const struct ui *ui, const struct model *model)
 	return count;
 }
 
-/* n2 comes before n10; after NULL the first of all.  NULL: there is none. */
+/* Return the next marked node in natural order (n2 before n10), or NULL. */
 static const struct drover_node_row *
 marked_after(const struct ui *ui, const struct model *model,
     const struct drover_node_row *before)
@@ -119,7 +119,7 @@ go_on(struct ui *ui, const struct model *model)
 	    (long long)ui->roll.deadline_s);
 	if (ui->roll.deadline_s > 0)
 		call.options[VERB_OPTION_DEADLINE] = deadline;
-	/* Whoever leaves the box ends the roll. */
+	/* Closing the dialog ends the roll; roll_accepted() resumes it. */
 	ui->roll.node[0] = '\0';
 	begin(ui, model, &call, true);
 }
@@ -140,7 +140,7 @@ roll_look(struct ui *ui, const struct model *model)
 		ui->roll.drained = true;
 		return;
 	}
-	/* Nobody is interrupted. */
+	/* Do not interrupt an open dialog or prompt. */
 	if (ui->roll.drained && node->state == DROVER_NODE_STATE_UP &&
 	    ui->flow.state == FLOW_NONE && ui->prompt.mode == PROMPT_NONE)
 		go_on(ui, model);

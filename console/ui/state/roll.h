@@ -1,9 +1,8 @@
 /*
- * A rolling drain: the marked nodes one after another, so that never more
- * than one of them is out of service.  The next one is drained when the one
- * before is back, with the same reason, and by itself where nothing stands
- * against it.  What is still marked is still to come; without a mark left,
- * or when the console ends, it is over.
+ * A rolling drain takes the marked nodes out of service one at a time. When a
+ * node is back in service, the next is drained with the same reason, without
+ * confirmation if its preview is clean. The marks serve as the queue, so the
+ * roll ends when none are left or the console exits.
  */
 #ifndef DROVER_UI_ROLL_H
 #define DROVER_UI_ROLL_H
@@ -16,26 +15,28 @@ struct model;
 struct ui;
 
 struct roll {
-	char	node[64];	/* out of service now; "": there is no roll */
-	bool	drained;	/* it was seen to be */
+	char	node[64];	/* node being drained; "" if inactive */
+	bool	drained;	/* its drain has been observed */
 	char	reason[256];
-	int64_t	deadline_s;	/* 0: none */
+	int64_t	deadline_s;	/* 0 if there is none */
 };
 
-/* The marked node after that one, or after NULL; NULL: there is none.  Events
-   and backends may be marked, too. */
+/*
+ * Return the next marked node, or NULL at the end. Pass NULL to get the first.
+ * Marks on events and backends are skipped.
+ */
 const struct drover_node_row *roll_next(const struct ui *ui,
 	    const struct model *model, const struct drover_node_row *node);
-/* How many there are. */
+/* Return the number of marked nodes. */
 int	roll_marked(const struct ui *ui, const struct model *model);
-/* The one that is drained next; NULL: none is marked. */
+/* Return the node to drain next, or NULL if none is marked. */
 const struct drover_node_row *roll_first(const struct ui *ui,
 	    const struct model *model);
-/* Look at what draining the first marked node would do. */
+/* Start a rolling drain by previewing the drain of the first marked node. */
 void	roll_begin(struct ui *ui, const struct model *model);
-/* The drain that the flow is about was accepted. */
+/* Record that the drain in the current dialog was accepted. */
 void	roll_accepted(struct ui *ui);
-/* Once a second, with what is now. */
+/* Advance the roll. Call this once per second with the live model. */
 void	roll_look(struct ui *ui, const struct model *model);
 
 #endif

@@ -81,7 +81,7 @@ ui_show(struct ui *ui, enum screen screen)
 		memmove(ui->back, ui->back + 1,
 		    (size_t)--ui->back_count * sizeof(*ui->back));
 	ui->back[ui->back_count++] = ui->screen;
-	/* Whoever looked further has seen the row. */
+	/* The user has acted on the current row, so clear the warning. */
 	ui->list[ui->screen].strange = 0;
 	ui->screen = screen;
 	list_begin(&ui->list[screen]);
@@ -90,7 +90,9 @@ ui_show(struct ui *ui, enum screen screen)
 		ui_show_page(ui, "drover(7)");
 }
 
-/* A screen of one thing, named so; of another one than before, its top. */
+/*
+ * Show the screen for a named object, scrolled to the top if the object is new.
+ */
 static void
 show_thing(struct ui *ui, enum screen screen, char *shown, size_t size,
     const char *name)
@@ -166,7 +168,7 @@ ui_back(struct ui *ui)
 		return;
 	}
 	ui->screen = ui->back[--ui->back_count];
-	/* The last key there left it, and chose no row. */
+	/* The last key on that screen left it and did not choose a row. */
 	ui->list[ui->screen].chosen = false;
 }
 

@@ -1,4 +1,4 @@
-/* What can be done to a backend, as far as its node tells. */
+/* Determine which actions a backend supports, from what its node reports. */
 #ifndef DROVER_UI_BACKEND_ACTS_H
 #define DROVER_UI_BACKEND_ACTS_H
 
@@ -6,13 +6,16 @@
 
 #include <drover/rows.h>
 
-/* backend NULL: none is selected, and nothing can be done. */
+/*
+ * The predicates accept NULL, meaning that nothing is selected, and return
+ * false.
+ */
 bool	backend_is_up(const struct drover_backend_row *backend);
-/* Does drover know how to start it again? */
+/* Return true if drover knows how to restart the backend. */
 bool	backend_restarts(const struct drover_backend_row *backend);
-/* And how: "systemd restarts its unit". */
+/* Describe how the backend is restarted, as in "systemd restarts its unit". */
 const char *backend_repair(const struct drover_backend_row *backend);
-/* Does it load and unload models when it is told to? */
+/* Return true if the backend can load and unload models on request. */
 bool	backend_loads(const struct drover_backend_row *backend);
 bool	copy_is_loaded(const struct drover_model_row *copy);
 

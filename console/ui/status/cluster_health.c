@@ -3,7 +3,9 @@
 #include "status/node_health.h"
 #include "status/plans.h"
 
-/* Believed, also while a plan treats it; one that is silenced is not. */
+/*
+ * Count confirmed faults, including those under repair, but not silenced ones.
+ */
 static bool
 counts(const struct drover_fault_row *fault)
 {
@@ -18,7 +20,7 @@ process_is_ill(const struct model *model,
 {
 	const struct drover_node_row *node;
 
-	/* Most are well, and a name is looked for among all nodes. */
+	/* Check the state first, because the node lookup is a linear search. */
 	if (process->state != DROVER_PROCESS_STATE_HUNG &&
 	    process->state != DROVER_PROCESS_STATE_BACKOFF)
 		return false;

@@ -1,23 +1,27 @@
-/* How the cluster is as a whole, for the first line of every screen. */
+/*
+ * The overall health of the cluster, shown in the first line of every screen.
+ */
 #ifndef DROVER_UI_CLUSTER_HEALTH_H
 #define DROVER_UI_CLUSTER_HEALTH_H
 
 #include "data/model.h"
 
 struct cluster_health {
-	/* Of enum drover_severity: the worst of nodes, faults, processes. */
+	/* The worst enum drover_severity of all nodes, faults and processes. */
 	unsigned int			 severity;
-	int				 plans;		/* for a person */
-	/* Of drover itself, that hangs or ends again and again; or NULL. */
+	/* plans waiting for an operator */
+	int				 plans;
+	/* A drover process that is hung or keeps exiting, or NULL. */
 	const struct drover_process_row	*process;
-	bool				 hidden;	/* only that is wrong */
+	/* that process is the only problem */
+	bool				 hidden;
 };
 
 struct cluster_health cluster_health_of(const struct model *model);
-/* Is that process at fault, on a node that is heard? */
+/* Return true if the process is hung or in backoff, and its node is up. */
 bool	process_is_ill(const struct model *model,
 	    const struct drover_process_row *process);
-/* "recorder hangs", "gpu ends again and again". */
+/* Describe the problem of such a process, as in "hangs" or "keeps exiting". */
 const char *process_trouble(const struct drover_process_row *process);
 
 #endif

@@ -1,4 +1,4 @@
-/* The faults that belong to a node, a prediction, or another fault. */
+/* Find the faults related to a node, a prediction or another fault. */
 #include "status/faults.h"
 
 #include <string.h>

@@ -1,6 +1,5 @@
 /*
- * Why a plan does not start yet, as one who does not know the guards of
- * tables/guards.def reads it.
+ * Explain in plain words why a guard (see tables/guards.def) blocks a plan.
  */
 #ifndef DROVER_UI_GUARDS_H
 #define DROVER_UI_GUARDS_H

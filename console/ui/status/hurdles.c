@@ -7,7 +7,7 @@
 #include "draw/sign.h"
 
 #define NS_PER_S	1e9
-#define NEAR		80	/* percent of a limit */
+#define NEAR		80	/* percentage of a limit */
 
 struct found {
 	struct hurdle	*hurdles;
@@ -15,7 +15,7 @@ struct found {
 	int		 count;
 };
 
-/* NULL: there is no room for it, it is only counted. */
+/* Count an entry and return it, or return NULL if the array is full. */
 static struct hurdle *
 next(struct found *found, enum role role, enum glyph glyph)
 {
@@ -47,7 +47,9 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 	    row->message[0] != '\0' ? ": " : "", row->message);
 }
 
-/* Breakers that are not closed, or, closed, those left aside. */
+/*
+ * Find routes whose breaker is not closed or, if ejected is true, ejected ones.
+ */
 static void
 find_routes(const struct model *model, bool ejected, struct found *found)
 {
@@ -102,7 +104,7 @@ find_queues(const struct model *model, struct found *found)
 	}
 }
 
-/* "12 of 10 at once" ..., each where there is such a limit. */
+/* Append ", 12 of 10 concurrent" or similar, if that limit is set. */
 static int
 put_use(char *text, size_t size, double used, double limit,
     const char *what)

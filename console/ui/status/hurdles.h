@@ -1,6 +1,6 @@
 /*
- * What holds requests up just now, a line each, the worst first: breakers
- * that are open, backends left aside, queues, keys near their limit.
+ * List what is currently delaying requests, worst first: open breakers, queues,
+ * keys near their limits, and ejected backends.
  */
 #ifndef DROVER_UI_HURDLES_H
 #define DROVER_UI_HURDLES_H
@@ -17,10 +17,10 @@ struct hurdle {
 	enum glyph	glyph;
 };
 
-/* Fills the first of them; returns how many there are in all. */
+/* Fill in up to "most" entries and return the total number found. */
 int	hurdles_find(const struct model *model, int most,
 	    struct hurdle hurdles[HURDLES_MOST]);
-/* "open since 00:11, 1m05s: no connection"; else just its message. */
+/* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
 void	route_why(const struct drover_route_row *row, int64_t now_ns,
 	    char *text, size_t size);
 

@@ -8,10 +8,10 @@
 #include "status/node_health.h"
 
 #define NS_PER_S	1000000000.0
-/* Renewed long before: one that is as old as this was not. */
+/* Certificates are renewed much earlier, so this indicates a failed renewal. */
 #define CERTIFICATE_LOW_S	(7 * 86400.0)
 
-/* Is what the row says so now? */
+/* Return true if the member's row is current. */
 static bool
 is_heard(const struct model *model, const struct drover_member_row *member)
 {
@@ -33,7 +33,7 @@ member_sign(const struct model *model,
 	unsigned int kind = quorum_kind(model, member);
 	bool standby = kind != DROVER_MEMBER_KIND_VOTER;
 
-	/* What is missed with it matters as much as that it is. */
+	/* Show the role too, since a lost voter matters more than a standby. */
 	if (state == DROVER_NODE_STATE_DOWN ||
 	    state == DROVER_NODE_STATE_SUSPECT) {
 		sign.word = state == DROVER_NODE_STATE_DOWN ? down[standby] :
@@ -120,7 +120,7 @@ member_certificate(const struct model *model, const void *row,
 		    "! " : "", left_s / 86400);
 }
 
-/* "n1 leads; 2/3 voters reachable, 2 needed; term 4" */
+/* For example: "n1 is the leader; 2/3 voters reachable, 2 needed; term 4". */
 void
 member_quorum_draw(const struct model *model, struct grid *grid, int y)
 {
@@ -158,7 +158,7 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 		    ": nothing can be decided");
 }
 
-/* "name value", as often as there is something to say. */
+/* Draw a name and its value. Returns the column for the next pair. */
 static int
 draw_value(struct grid *grid, int y, int x, const char *name, double value,
     enum unit unit)
@@ -202,7 +202,7 @@ draw_disk(const struct drover_member_row *row, struct grid *grid, int y)
 		    "! the disk is full");
 }
 
-/* What is wrong with it, a row each; returns the next one. */
+/* Draw the member's problems, one per row. Returns the next free row. */
 static int
 draw_wrong(const struct model *model, const struct drover_member_row *row,
     struct grid *grid, int y)

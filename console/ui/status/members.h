@@ -1,6 +1,6 @@
 /*
- * The members of the replicated log on the Consensus screen: what a row of
- * them says beyond numbers, and all about one.
+ * Show the Raft members on the Consensus screen: the text cells of their rows,
+ * and the details of the selected member.
  */
 #ifndef DROVER_UI_MEMBERS_H
 #define DROVER_UI_MEMBERS_H
@@ -12,29 +12,31 @@
 #include "draw/grid.h"
 #include "draw/sign.h"
 
-#define MEMBER_ROWS	8	/* of member_draw() */
+#define MEMBER_ROWS	8	/* rows used by member_draw() */
 
-/* What it does in the log, or why it does nothing there. */
+/* Return the member's Raft role, or its node state if it is down or suspect. */
 struct sign member_sign(const struct model *model,
 	    const struct drover_member_row *member);
-/* Does it need a look? */
+/* Return true if the member needs attention. */
 bool	member_is_ill(const struct model *model,
 	    const struct drover_member_row *member);
 
-/* Entries that it has not applied yet; of one that is down nobody knows. */
+/*
+ * Format the number of unapplied entries, which is unknown if the node is down.
+ */
 void	member_lag(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
-/* "same" or "DIFFERS": its state, against that of the node that tells. */
+/* Show whether the member's state hash matches ours: "same" or "DIFFERS". */
 void	member_chain(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
-/* Round trip to it, or "here". */
+/* Format the round-trip time to the member, or "here" for the local node. */
 void	member_link(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
-/* How long its certificate is good for. */
+/* Format the remaining lifetime of the member's certificate. */
 void	member_certificate(const struct model *model, const void *row,
 	    char text[FORMAT_BYTES], enum role *role);
 
-/* Who leads, and whether anything can be decided: one row. */
+/* Draw one row with the leader and the state of the quorum. */
 void	member_quorum_draw(const struct model *model, struct grid *grid,
 	    int y);
 void	member_draw(const struct model *model,

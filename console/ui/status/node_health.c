@@ -29,7 +29,7 @@ node_health_severity(const struct drover_node_row *node)
 	return node->severity > least ? node->severity : least;
 }
 
-/* Out of service by what nobody wanted, on purpose, not at all. */
+/* Rank unplanned outages first, then drained nodes, then nodes in service. */
 static int
 rank(const struct drover_node_row *node)
 {

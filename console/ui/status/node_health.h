@@ -1,6 +1,5 @@
 /*
- * How a node is off: what an operator must know of it first, and what needs
- * a look before others.
+ * Summarize the health of a node, and rank nodes by their need for attention.
  */
 #ifndef DROVER_UI_NODE_HEALTH_H
 #define DROVER_UI_NODE_HEALTH_H
@@ -12,21 +11,25 @@
 
 #define STANDING_LINE_BYTES	288
 
-/* Its state; out of service on purpose, how far that is. */
+/*
+ * Return the node's state, or its drain state if it was taken out of service.
+ */
 struct sign node_health_sign(const struct drover_node_row *node);
 /*
- * Of enum drover_severity: the worst that is open on it, or what its state
- * comes to; one that is drained may be down without any harm.
+ * Return the worst enum drover_severity of the node's open faults and its
+ * state. A drained node may be down without raising the severity.
  */
 unsigned int node_health_severity(const struct drover_node_row *node);
-/* As strcmp(), less being what needs a look first. */
+/* Compare like strcmp(). The node that most needs attention sorts first. */
 int	node_health_compare(const struct drover_node_row *a,
 	    const struct drover_node_row *b);
-/* Are its values those of now?  They are, of one that is drained. */
+/*
+ * Return true if the node's values are current, as they are even when drained.
+ */
 bool	node_health_is_up(const struct drover_node_row *node);
 /*
- * "down since 00:05, 7m04s: not heard for 5.0 s, nor by n3"; empty for a
- * node that is up.
+ * Format a state such as "down since 00:05, 7m04s: REASON", or "" if the node
+ * is up.
  */
 void	node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	    char line[STANDING_LINE_BYTES]);

@@ -145,7 +145,7 @@ plan_goes_back(const struct model *model, const struct drover_plan_row *plan)
 	return false;
 }
 
-/* A backend, or a machine with all that it has. */
+/* Return true if the step stops a backend or a whole machine. */
 static bool
 stops_servers(const struct drover_step_row *step)
 {
@@ -153,7 +153,7 @@ stops_servers(const struct drover_step_row *step)
 	    strcmp(step->operation, "node.fence") == 0;
 }
 
-/* Requests that are answered there now; NaN: nobody knows. */
+/* Return the number of requests running on the target, or NaN if unknown. */
 static double
 running_on(const struct model *model, const struct drover_step_row *step)
 {
@@ -184,7 +184,7 @@ plan_cuts(const struct model *model,
 	int i;
 
 	for (i = 0; i < count; i++) {
-		/* These steps wait until nothing is left to cut off. */
+		/* These steps wait until no requests are running. */
 		if (strcmp(steps[i]->operation, "drain") == 0 ||
 		    strcmp(steps[i]->operation, "backend.settle") == 0)
 			break;
@@ -266,8 +266,10 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 		    "has acted; whether it helped is being watched",
 		[DROVER_PLAN_STATE_ROLLING_BACK] = "takes back what it did",
 	};
-	/* What was kept of the refusal grows old; the guard that it names is
-	   the one that somebody can do something about. */
+	/*
+	 * The stored numbers may be stale, so use the current entry for the
+	 * blocking guard, which is the one that an operator can address.
+	 */
 	const char *now = strstr(plan->guards, plan->blocked_by);
 	char guard[GUARD_PHRASE_BYTES];
 

@@ -1,4 +1,4 @@
-/* Plans of the model, as several screens look them up.  Does no I/O. */
+/* Plan queries shared by several screens. These functions do no I/O. */
 #ifndef DROVER_UI_PLANS_H
 #define DROVER_UI_PLANS_H
 
@@ -6,53 +6,55 @@
 
 #include "data/model.h"
 
-/* Did a person ask for it, and no fault? */
+/*
+ * Return true if the plan was requested by an operator, not caused by a fault.
+ */
 bool	plan_is_asked(const struct drover_plan_row *plan);
-/* NULL: there is none. */
+/* Return the plan with this ID, or NULL. */
 const struct drover_plan_row *plan_find(const struct model *model,
 	    int64_t id);
 /* Return the plan that covers a fault, or else its newest plan, or NULL. */
 const struct drover_plan_row *plan_of_fault(const struct model *model,
 	    int64_t fault);
-/* That of the node which waits for a yes, the one of the worst fault first. */
+/* Return the node's highest-priority plan that awaits approval, or NULL. */
 const struct drover_plan_row *plan_of_node(const struct model *model,
 	    const char *node);
-/* Of all that wait for a person. */
+/* Return the number of plans that are waiting for an operator. */
 int	plans_waiting(const struct model *model);
 const struct drover_fault_row *plan_fault(const struct model *model,
 	    const struct drover_plan_row *plan);
 /*
- * Its steps in their order, without undoing that is not needed; returns how
- * many there are.
+ * Collect a plan's steps in order, omitting cancelled undo steps. Returns their
+ * number.
  */
 #define PLAN_STEPS_MOST	32
 int	plan_steps(const struct model *model,
 	    const struct drover_plan_row *plan,
 	    const struct drover_step_row *steps[PLAN_STEPS_MOST]);
-/* "backend.restart n1/ollama: it answers again" */
+/* Format a step as "OPERATION TARGET ARGUMENT: RESULT". */
 void	step_text(const struct drover_step_row *step, char *text,
 	    size_t size);
-/* What a person can do to it: "APPROVE", "REJECT" or "BACK". */
+/* Return true if the plan's state allows "APPROVE", "REJECT" or "BACK". */
 bool	plan_takes(const struct drover_plan_row *plan, const char *event);
-/* Can it be stopped, or did it do anything that can be undone? */
+/* Return true if the plan can be stopped or has steps that can be undone. */
 bool	plan_goes_back(const struct model *model,
 	    const struct drover_plan_row *plan);
 /*
- * What the steps do to requests that run: "3 requests that run on
- * n02/ollama are cut off".  False: nothing.
+ * Describe the running requests that the steps would interrupt. Returns false
+ * if no step stops a backend, or if the node is drained first.
  */
 #define PLAN_CUTS_BYTES	192
 bool	plan_cuts(const struct model *model,
 	    const struct drover_step_row *const *steps, int count,
 	    char text[PLAN_CUTS_BYTES]);
-/* "running; alice decided on it 5s ago" */
+/* Format the state and decision, as in "running; approved by alice 5s ago". */
 void	plan_decision(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);
-/* Is it for a person to do something about it? */
+/* Return true if the plan is waiting for an operator. */
 bool	plan_waits(const struct drover_plan_row *plan);
-/* Can it still act? */
+/* Return true if the plan has not finished. */
 bool	plan_goes_on(const struct drover_plan_row *plan);
-/* "waits for 1 of 2 approvals", "starts in 37s unless rejected" ... */
+/* Describe a plan's progress, as in "starts in 37s unless rejected". */
 void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);
 /* Return whether the plan's impact column names any model. */

@@ -39,7 +39,10 @@ takes_part(const struct model *model, const struct drover_member_row *member)
 	    state != DROVER_NODE_STATE_SUSPECT;
 }
 
-/* What this node knows itself, else who is furthest; NULL: nobody. */
+/*
+ * Return the local member if it is active, else the one with the highest term,
+ * or NULL.
+ */
 static const struct drover_member_row *
 witness(const struct model *model)
 {

@@ -1,7 +1,6 @@
 /*
- * The replicated log as its members tell of it: who leads, and whether so
- * many voters can be reached that anything can be decided.  What a node
- * that is down said last counts for nothing.
+ * Derive the leader and the quorum from the member table. The last reports of
+ * nodes that are down or suspect are ignored.
  */
 #ifndef DROVER_UI_QUORUM_H
 #define DROVER_UI_QUORUM_H
@@ -11,34 +10,37 @@
 #include "data/model.h"
 
 struct quorum {
-	const char	*cluster;	/* its name; "": none was given */
-	const char	*leader;	/* "": nobody, as far as is known */
+	const char	*cluster;	/* cluster name, or "" */
+	const char	*leader;	/* "" if no leader is known */
 	int64_t		 term;
-	int		 members;	/* rows */
-	int		 voters;	/* there are; 0: not known */
-	int		 reachable;	/* of them */
-	int		 needed;	/* for a decision */
-	bool		 removed;	/* this node, from the cluster */
+	int		 members;	/* rows in the member table */
+	int		 voters;	/* total voters; 0 if unknown */
+	int		 reachable;	/* reachable voters */
+	int		 needed;	/* voters needed for a quorum */
+	bool		 removed;	/* this node has been removed */
 };
 
-/* The texts are those of the model. */
+/* Compute the quorum. The strings in the result point into the model. */
 struct quorum quorum_of(const struct model *model);
 /*
- * What a list of faults, predictions or plans says that has no row.  Only who
- * leads makes them: without a leader, that there is none would be a guess.
+ * Return the text for an empty list of faults, predictions or plans. Only the
+ * leader creates them, so without a leader return a warning instead of "none".
  */
 const char *quorum_none(const struct model *model, const char *none);
-/* Can be decided what operators and drover want? */
+/* Return true if there is a leader and a quorum, so that changes can commit. */
 bool	quorum_decides(const struct quorum *quorum);
-/* Are so many voters out of reach that nobody can lead? */
+/* Return true if too few voters are reachable to elect a leader. */
 bool	quorum_is_lost(const struct quorum *quorum);
-/* State of the node of the member, of enum drover_node_state. */
+/* Return the enum drover_node_state of the member's node. */
 unsigned int quorum_node_state(const struct model *model,
 	    const struct drover_member_row *member);
-/* Is it the node that tells all this? */
+/* Return true if the member is the node that the data comes from. */
 bool	quorum_is_here(const struct model *model,
 	    const struct drover_member_row *member);
-/* Of enum drover_member_kind, as the cluster has it, not as it may think. */
+/*
+ * Return the member's enum drover_member_kind, preferring the cluster's view to
+ * the member's own.
+ */
 unsigned int quorum_kind(const struct model *model,
 	    const struct drover_member_row *member);
 

@@ -1,11 +1,11 @@
-/* Sections as they look on the Node and Consensus screens. */
+/* Draw the sections of the Node and Consensus screens. */
 #include <string.h>
 
 #include "status/sections.h"
 
-#define NOTE_LEAST	8	/* fewer columns would say nothing */
+#define NOTE_LEAST	8	/* minimum useful width of a note */
 
-/* A symbol, a blank, the longest word and another blank. */
+/* Leave room for a symbol, a space, the longest word and another space. */
 static int
 sign_width(const struct section *section)
 {

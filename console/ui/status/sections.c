@@ -62,7 +62,7 @@ static const struct section_field note_fields[] = {
 	NOTE("age", time, seconds, 6, SINCE),
 };
 
-/* What tells most comes first: a narrow screen ends early. */
+/* The most useful fields come first, because a narrow screen drops the rest. */
 static const struct section_field member_fields[] = {
 	{"lag", 0, UNIT_none, 5, FIELD_F64, member_lag},
 	{"chain", 0, UNIT_none, 7, FIELD_F64, member_chain},
@@ -215,15 +215,15 @@ process_sign(const struct model *model, const void *row)
 	{title, DROVER_TABLE_DEVICE, DROVER_DEVICE_KIND_##KIND, 0, 0,	\
 	    NULL, fields, COUNT(fields), note,				\
 	    offsetof(struct drover_device_row, name)}
-/* The metrics from first up to, not including, end. */
+/* A section of the node metrics from first up to, but not including, end. */
 #define METRICS(title, first, end)					\
 	{title, DROVER_TABLE_NODE, 0, NODE_METRIC_##first, end, NULL,	\
 	    NULL, 0, "", 0}
 #define TO(name)	NODE_METRIC_##name
 
 /*
- * What is wrong stands first, and what operators said, then what serves models,
- * drover itself last.
+ * Problems come first, then operator actions, then model serving, and drover's
+ * own processes last.
  */
 const struct section sections[SECTIONS] = {
 	OBJECTS("faults", FAULT, fault, class, fault_sign, fault_fields,
@@ -336,7 +336,10 @@ section_row_name(const struct section *section, const struct model *model,
 		return node_metrics[i].title;
 	name = (const char *)model_row(model, section->table, i) +
 	    section->name_offset;
-	/* disk/sda stands under "disks": its kind is known. */
+	/*
+	 * Drop the prefix of "disk/sda", since the section title gives the
+	 * kind.
+	 */
 	if (section->table == DROVER_TABLE_DEVICE)
 		slash = strchr(name, '/');
 	return slash != NULL ? slash + 1 : name;
@@ -349,7 +352,7 @@ section_row_key(const struct section *section, const struct model *model,
 	uint64_t key = text_hash(base, section_row_name(section, model, i));
 	const void *row = model_row(model, section->table, i);
 
-	/* Two backends may serve the same model, two holds name one thing. */
+	/* Names are not unique, so add the backend or the ID. */
 	if (section->table == DROVER_TABLE_MODEL)
 		key = text_hash(key, ((const struct drover_model_row *)
 		    row)->backend);

@@ -1,11 +1,13 @@
-/* The sections of the Node screen: which rows, with which fields. */
+/*
+ * Define the sections of the Node and Consensus screens: their rows and fields.
+ */
 #ifndef DROVER_UI_SECTIONS_H
 #define DROVER_UI_SECTIONS_H
 
 #include "data/model.h"
 #include "draw/sign.h"
 
-/* Sets text, which is "-" before, and role where it is another. */
+/* Formats a field. text and role are preset to "-" and ROLE_TEXT. */
 typedef void	field_text(const struct model *model, const void *row,
 		    char text[FORMAT_BYTES], enum role *role);
 
@@ -15,21 +17,24 @@ struct section_field {
 	enum unit	 unit;
 	int		 width;
 	enum { FIELD_F64, FIELD_I64, FIELD_SINCE, FIELD_UNTIL } type;
-	field_text	*text;		/* NULL: as the type says */
+	field_text	*text;		/* NULL to format by type */
 };
 
 struct section {
 	const char		*title;
-	enum drover_core_table	 table;		/* of its rows */
-	int			 device;	/* kind, for devices */
-	uint32_t		 first;		/* metrics: first and end */
+	enum drover_core_table	 table;		/* source of the rows */
+	/* device kind, for device rows */
+	int			 device;
+	uint32_t		 first;		/* range of node metrics */
 	uint32_t		 end;
 	struct sign		(*sign)(const struct model *model,
 				    const void *row);
-	const struct section_field	*fields;	/* NULL: node metrics */
+	/* NULL for node metrics */
+	const struct section_field	*fields;
 	int			 field_count;
 	const char		*note_title;
-	size_t			 name_offset;	/* in its row */
+	/* offset of the name in a row */
+	size_t			 name_offset;
 };
 
 #define SECTIONS	20
@@ -38,38 +43,38 @@ struct section {
 
 extern const struct section sections[SECTIONS];
 
-/* Those of the Consensus screen: members, then what operators said. */
+/* The sections of the Consensus screen. */
 enum consensus_section { CONSENSUS_MEMBERS, CONSENSUS_DRAINS,
 	CONSENSUS_HOLDS, CONSENSUS_NOTES, CONSENSUS_SECTIONS };
 
 extern const struct section consensus_sections[CONSENSUS_SECTIONS];
 
-/* Names a section among the items of the Node or the Consensus screen. */
+/* Return the list key of a section on the Node or Consensus screen. */
 uint64_t section_key(bool consensus, const char *title);
 uint32_t section_rows(const struct section *section,
 	    const struct model *model);
-/* Is row i one for this section of the Consensus screen? */
+/* Return true if row i belongs in this section of the Consensus screen. */
 bool	section_shows(const struct section *section,
 	    const struct model *model, uint32_t i);
-/* Does row i belong to this section of the node? */
+/* Return true if row i belongs in this section for the given node. */
 bool	section_has(const struct section *section, const struct model *model,
 	    const char *node, uint32_t i);
 const char *section_row_name(const struct section *section,
 	    const struct model *model, uint32_t i);
-/* Names it among the rows of its section, base being the section's. */
+/* Return the list key of a row. base is the key of its section. */
 uint64_t section_row_key(const struct section *section,
 	    const struct model *model, uint32_t i, uint64_t base);
-/* One more text of the row, dim behind the numbers. */
+/* Format the dimmed text that follows the fields of a row. */
 void	section_row_note(const struct section *section,
 	    const struct model *model, uint32_t i,
 	    char note[SECTION_NOTE_BYTES]);
 
-/* The title with those of the fields; one row with its fields. */
+/* Draw a section's title with its column headings, or one of its rows. */
 void	section_draw_title(const struct section *section, bool folded,
 	    struct grid *grid, int y);
 void	section_draw_row(const struct section *section,
 	    const struct model *model, uint32_t i, struct grid *grid, int y);
-/* The same with another note than its own. */
+/* Like section_draw_row(), but with the given note. */
 void	section_draw_noted(const struct section *section,
 	    const struct model *model, uint32_t i, const char *note,
 	    struct grid *grid, int y);

@@ -1,4 +1,4 @@
-/* What the box of an act says of the thing that is acted on. */
+/* Add details about the target of an action to its dialog. */
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -26,7 +26,9 @@ hold_of(const struct model *model, const char *id)
 	return NULL;
 }
 
-/* NULL: the act is about no plan, or one that is not published any more. */
+/*
+ * Return the target plan, or NULL if there is none or it is no longer listed.
+ */
 static const struct drover_plan_row *
 plan_of(const struct flow *flow, const struct model *model)
 {
@@ -35,7 +37,7 @@ plan_of(const struct flow *flow, const struct model *model)
 	    plan_find(model, strtoll(flow->act.name, NULL, 10));
 }
 
-/* What is the matter with what is meant, while the box is open. */
+/* Update the "now" line with the current state of the target. */
 static void
 note_now(struct flow *flow, const struct model *model)
 {
@@ -45,7 +47,10 @@ note_now(struct flow *flow, const struct model *model)
 	char text[DRAIN_LINE_BYTES] = "";
 
 	if (plan != NULL) {
-		/* Somebody may have been faster. */
+		/*
+		 * Another operator may have decided on the plan in the
+		 * meantime.
+		 */
 		if (plan->state != DROVER_PLAN_STATE_PROPOSED)
 			plan_decision(plan, model->now_ns, text, sizeof(text));
 	} else if (flow->state != FLOW_NONE && !flow->act.reads &&
@@ -80,7 +85,7 @@ add(struct flow *flow, enum role role, const char *label, const char *format,
 	va_end(arguments);
 }
 
-/* Those that act, or those that take it back. */
+/* Add the forward steps, or the undo steps if undo is true. */
 static void
 add_steps(struct flow *flow, const char *label,
     const struct drover_step_row *const *steps, int count, bool undo)
@@ -112,7 +117,7 @@ record_of(const struct model *model, const struct drover_plan_row *plan)
 	return arm;
 }
 
-/* What comes of a yes: for who uses the models, and as far as is known. */
+/* Add the expected effect of an approval, and the strategy's track record. */
 static void
 add_outlook(struct flow *flow, const struct model *model,
     const struct drover_plan_row *plan,
@@ -143,7 +148,7 @@ add_outlook(struct flow *flow, const struct model *model,
 		    (long long)arm->worse);
 }
 
-/* Nobody says yes or no to a number. */
+/* Describe the plan, so that the user does not decide on a bare ID. */
 static void
 add_plan(struct flow *flow, const struct model *model)
 {
@@ -163,7 +168,7 @@ add_plan(struct flow *flow, const struct model *model)
 	add_steps(flow, "to undo it", steps, count, true);
 }
 
-/* What becomes of the majority without a node that is removed. */
+/* Show how removing the node changes the number of voters. */
 static void
 add_voters(struct flow *flow, const struct model *model)
 {
@@ -198,7 +203,7 @@ add_voters(struct flow *flow, const struct model *model)
 		    quorum.voters - 1);
 }
 
-/* Of a backend that is restarted, or that gives a model up. */
+/* For a start or restart, show the method and the interrupted requests. */
 static void
 add_backend(struct flow *flow, const struct model *model)
 {

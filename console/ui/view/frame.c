@@ -9,7 +9,7 @@
 #include "view/keys.h"
 #include "view/view.h"
 
-/* Events since one last looked that need looking at. */
+/* Count the unseen events of severity minor or higher. */
 static int
 unseen(const struct ui *ui, const struct model *model)
 {
@@ -24,7 +24,10 @@ unseen(const struct ui *ui, const struct model *model)
 	return count;
 }
 
-/* "[1 Nodes]", " 6 Events ", or from the tab untitled on " 6 ". */
+/*
+ * Format a tab as "[1 Nodes]" or " 6 Events ". Tabs from "untitled" onwards
+ * show only their key, unless they are current.
+ */
 static int
 tab_label(const struct ui *ui, int screen, int untitled, char *label,
     size_t size)
@@ -39,14 +42,14 @@ tab_label(const struct ui *ui, int screen, int untitled, char *label,
 	    here ? "]" : " ");
 }
 
-/* Is there a tab for it just now? */
+/* A screen without a key has a tab only while it is shown. */
 static bool
 has_tab(const struct ui *ui, int screen)
 {
 	return screen == (int)ui->screen || screen_keys[screen] != 0;
 }
 
-/* "filter \\text", at the right of the tabs; returns its columns. */
+/* Format the filter indicator that follows the tabs. Returns its width. */
 static int
 filter_text(const struct ui *ui, char *text, size_t size)
 {
@@ -59,7 +62,7 @@ filter_text(const struct ui *ui, char *text, size_t size)
 	return width < ui->width / 2 ? width : ui->width / 2;
 }
 
-/* The first tab that has to do without its title, so that all are seen. */
+/* Return the first tab that must drop its title for all tabs to fit. */
 static int
 first_untitled(const struct ui *ui, const char *fresh)
 {
@@ -79,7 +82,9 @@ first_untitled(const struct ui *ui, const char *fresh)
 	return untitled;
 }
 
-/* Walks the tabs; draws them, or finds the one at column at. */
+/*
+ * Lay out the tabs. Draw them if grid is set, and return the one at column at.
+ */
 static int
 tabs(const struct ui *ui, const struct model *model, struct grid *grid,
     int at)
@@ -120,7 +125,7 @@ frame_tab_at(const struct ui *ui, const struct model *model, int y, int x)
 	return tabs(ui, model, NULL, x);
 }
 
-/* What a person can do about a plan depends on how far it is. */
+/* Return true if the key bar should show this key for the current selection. */
 static bool
 is_offered(const struct ui *ui, const struct model *model, enum key key,
     const struct selection *here)
@@ -132,7 +137,7 @@ is_offered(const struct ui *ui, const struct model *model, enum key key,
 	switch (key) {
 	case KEY_RESTART:
 	case KEY_START:
-		/* The plan for a fault goes first. */
+		/* Prefer a waiting plan to a manual restart. */
 		return backend_restarts(here->backend) &&
 		    (here->fault == NULL || here->waits == NULL) &&
 		    backend_is_up(here->backend) == (key == KEY_RESTART);
@@ -166,7 +171,7 @@ bar_width(enum key key)
 	return (int)(strlen(keys[key].keys) + 1 + strlen(keys[key].bar));
 }
 
-/* Whatever else there is room for: the way out, and to all others. */
+/* These keys stay in the bar even when others are dropped for lack of space. */
 static bool
 is_kept(enum key key)
 {
@@ -211,7 +216,7 @@ prompt_sign(const struct ui *ui)
 	    "go to (local time, or 10m ago): " : signs[ui->prompt.mode];
 }
 
-/* The prompt scrolls sideways so that the cursor can always be seen. */
+/* Scroll the prompt horizontally to keep the cursor visible. */
 static int
 prompt_skip(const struct ui *ui)
 {
@@ -265,7 +270,7 @@ draw_prompt(const struct ui *ui, struct grid *grid, int y)
 	    ui->prompt.text + prompt_skip(ui));
 	if (ui->message[0] == '\0')
 		return;
-	/* How the word may go on. */
+	/* Show completions and errors above the prompt. */
 	clear_row(grid, y - 1);
 	draw_message(ui, grid, y - 1);
 }

@@ -1,4 +1,4 @@
-/* What stands around every screen: header, tabs, key bar or prompt. */
+/* The frame around every screen: the header, the tabs and the bottom line. */
 #ifndef DROVER_UI_FRAME_H
 #define DROVER_UI_FRAME_H
 
@@ -6,14 +6,14 @@
 #include "draw/grid.h"
 #include "state/ui.h"
 
-/* First row of the body: on a low screen there is no line of totals. */
+/* Return the first row of the body. A short screen has no totals line. */
 static inline int
 frame_top(const struct ui *ui)
 {
 	return ui->height < 12 ? 2 : 3;
 }
 
-/* Its rows. */
+/* Return the number of rows in the body. */
 static inline int
 frame_body(const struct ui *ui)
 {
@@ -22,12 +22,12 @@ frame_body(const struct ui *ui)
 
 void	frame_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
-/* head.c: the cluster and how it is, who leads it, what its nodes do. */
+/* Draw the header with the cluster's health, leader and totals (head.c). */
 void	head_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
-/* Column of the cursor in the prompt, -1 when nothing is being typed. */
+/* Return the cursor column in the prompt, or -1 if no prompt is open. */
 int	frame_prompt_column(const struct ui *ui);
-/* The screen whose tab stands at a place, or -1. */
+/* Return the screen whose tab is at a position, or -1. */
 int	frame_tab_at(const struct ui *ui, const struct model *model, int y,
 	    int x);
 

@@ -1,4 +1,4 @@
-/* What stands at the top of every screen: one row, or two. */
+/* The header of every screen, which has one or two rows. */
 #include "view/frame.h"
 
 #include <math.h>
@@ -13,9 +13,9 @@
 #include "text.h"
 
 #define NS_PER_S	1000000000
-#define NARROW		60	/* columns; below, a date takes too many */
+#define NARROW		60	/* below this width, omit the date */
 #define WIDE		100
-/* Rows of other nodes that are older are said to be so. */
+/* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
 #define STATES		6
 #define CLUSTER_WIDTH	16
@@ -55,7 +55,7 @@ totals_of(const struct model *model)
 	return sum;
 }
 
-/* Returns the column where what stands before it must end. */
+/* Draw right-aligned text. Returns the column at which other text must end. */
 static int
 put_writer(struct grid *grid, enum role role, const char *text)
 {
@@ -67,7 +67,7 @@ put_writer(struct grid *grid, enum role role, const char *text)
 	return grid->width - width - 1;
 }
 
-/* The state of the writer and the time of what is shown, at the right. */
+/* Draw the writer's state and the displayed time at the right. */
 static int
 draw_writer(const struct ui *ui, const struct model *model,
     struct grid *grid)
@@ -124,7 +124,7 @@ draw_writer(const struct ui *ui, const struct model *model,
 	return put_writer(grid, role, text);
 }
 
-/* "12 nodes: 10 up 1 down"; in less room without those that are up. */
+/* Format "12 nodes: 10 up 1 down". Unless whole is set, omit the "up" count. */
 static int
 states_text(const struct totals *sum, bool whole, char *text, size_t size)
 {
@@ -153,14 +153,14 @@ draw_states(const struct totals *sum, struct grid *grid, int x, int end)
 
 	if (states_text(sum, true, text, sizeof(text)) > end - x)
 		states_text(sum, false, text, sizeof(text));
-	/* Without room even for that, what is wrong counts alone. */
+	/* If even that does not fit, drop the total too. */
 	if ((int)strlen(text) > end - x && sum->nodes > 1)
 		memmove(text, strchr(text, ':') + 2,
 		    strlen(strchr(text, ':') + 2) + 1);
 	grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
 }
 
-/* "?2 plans: 4", and that is the key of their screen. */
+/* Draw "?2 plans: 4", where 4 is the key for the Plans screen. */
 static int
 draw_plans(const struct cluster_health *health, struct grid *grid, int x,
     int end)
@@ -176,7 +176,7 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 
-/* A part of drover that does not work, where nothing else says so. */
+/* Report a failing drover process if it is hung or is the only problem. */
 static int
 draw_process(const struct cluster_health *health, struct grid *grid, int x,
     int end)
@@ -214,7 +214,7 @@ draw_notes(const struct ui *ui, const struct model *model,
 	return x;
 }
 
-/* Of other nodes this one may have heard nothing for a while; 0: it has. */
+/* Return the age of the other nodes' data if it is stale, or else 0. */
 static int64_t
 others_age_ns(const struct ui *ui, const struct model *model)
 {
@@ -260,10 +260,10 @@ draw_first_line(const struct ui *ui, const struct model *model,
 {
 	int end = draw_writer(ui, model, grid), x = -2;
 
-	/* A narrow screen has better use for the room. */
+	/* Omit the program name on a narrow screen. */
 	if (grid->width >= NARROW || sum->nodes < 2)
 		x = grid_text(grid, 0, 0, end, ROLE_BRAND, "drover");
-	/* Whose screen it is, where it is not that of this machine. */
+	/* Name the remote host or the visited cluster. */
 	if (model->remote)
 		x += 1 + grid_text(grid, 0, x + 1, end - x - 1, ROLE_STRONG,
 		    ui->visited != NULL ? ui->visited : model->path);
@@ -274,13 +274,15 @@ draw_first_line(const struct ui *ui, const struct model *model,
 		x += 1 + grid_text(grid, 0, x + 1, CLUSTER_WIDTH,
 		    ROLE_STRONG, quorum->cluster);
 	x = draw_severity(health->severity, grid, x + 2, end);
-	/* What waited then may be done by now. */
+	/*
+	 * Plans that were waiting at a replayed time may have finished since.
+	 */
 	if (!ui->past)
 		x = draw_plans(health, grid, x, end);
 	x = draw_process(health, grid, x, end);
 	x = draw_notes(ui, model, grid, x, end);
 	x = draw_age(ui, others_age_ns(ui, model), grid, x, end);
-	/* Where there is no second line to say it. */
+	/* A short screen has no second line, so show this here. */
 	if (frame_top(ui) < 3 && (quorum->removed || (quorum->voters > 1 &&
 	    quorum->leader[0] == '\0')))
 		x += 2 + grid_text(grid, 0, x, end - x, ROLE_MAJOR,
@@ -289,8 +291,8 @@ draw_first_line(const struct ui *ui, const struct model *model,
 }
 
 /*
- * "leader n1  quorum 3/3" at the right, or "removed from the cluster"; returns
- * where it begins.
+ * Draw "leader n1  quorum 3/3" or "removed from the cluster" at the right.
+ * Returns the column at which other text must end.
  */
 static int
 draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
@@ -318,7 +320,7 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 	return x - 2;
 }
 
-/* What does not fit as a whole is left out, and what follows too. */
+/* Draw one total. If it does not fit, skip it and all following ones. */
 static int
 draw_total(struct grid *grid, int x, int end, const char *before,
     const char *value, const char *after)
@@ -375,7 +377,7 @@ draw_second_line(const struct totals *sum, const struct quorum *quorum,
 	    sum->memory, UNIT_percent, "");
 }
 
-/* In place of the totals, which are old. */
+/* Show the connection error instead of the stale totals. */
 static void
 draw_lost(const struct model *model, struct grid *grid)
 {
@@ -383,7 +385,7 @@ draw_lost(const struct model *model, struct grid *grid)
 	grid_text(grid, 1, 2, grid->width - 2, ROLE_MAJOR, model->problem);
 }
 
-/* Then the rows are the last that were heard. */
+/* Return true if droverd is not updating the data. */
 static bool
 is_silent(const struct ui *ui, const struct model *model)
 {
@@ -401,7 +403,7 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	bool old = others_age_ns(ui, model) > 0;
 	unsigned int least = DROVER_SEVERITY_INFO;
 
-	/* Where nobody leads, or is heard, things are not well. */
+	/* Raise the severity if there is no leader or the data is stale. */
 	if (quorum_is_lost(&quorum))
 		least = DROVER_SEVERITY_CRITICAL;
 	else if (quorum.removed || is_silent(ui, model) ||

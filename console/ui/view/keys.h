@@ -1,4 +1,4 @@
-/* The keys of tables/keys.def. */
+/* The key bindings, defined in tables/keys.def. */
 #ifndef DROVER_UI_KEYS_H
 #define DROVER_UI_KEYS_H
 
@@ -24,12 +24,12 @@ struct key_entry {
 
 extern const struct key_entry keys[KEYS];
 
-/* What a code means on a screen; KEYS when nothing. */
+/* Return the binding of a key code on a screen, or KEYS if there is none. */
 enum key key_find(uint32_t code, enum screen screen);
 bool	key_on_screen(enum key key, enum screen screen);
-/* Does it change what all of the cluster goes by? */
+/* Return true if the key starts an action that changes the cluster. */
 bool	key_acts(enum key key);
-/* The screen that it switches to; SCREENS when none. */
+/* Return the screen that a key code selects, or SCREENS if there is none. */
 enum screen key_screen(uint32_t code);
 
 #endif

@@ -62,7 +62,7 @@ put_band(struct mark_row *row, const struct drover_prediction_row *prediction)
 		put_at(row, column, MARK_BAND, marks[MARK_BAND].role);
 }
 
-/* NULL: there is no more that is open and of a node with a curve. */
+/* Return the next open prediction for a node in the graph, or NULL. */
 static const struct drover_prediction_row *
 next_prediction(const struct mark_row *row, const struct model *model,
     const struct drover_prediction_row *one)

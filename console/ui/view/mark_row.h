@@ -1,4 +1,4 @@
-/* What happened while the curves of a graph ran: a row of signs under them. */
+/* The row of markers below a graph, for faults, plans and predictions. */
 #ifndef DROVER_UI_MARK_ROW_H
 #define DROVER_UI_MARK_ROW_H
 
@@ -8,7 +8,9 @@
 #include "draw/graph.h"
 #include "draw/grid.h"
 
-/* A later one stands before an earlier one at the same place. */
+/*
+ * Markers are listed in the order of drawing, so later ones hide earlier ones.
+ */
 enum mark {
 	MARK_BAND,
 	MARK_FORESEEN,
@@ -20,16 +22,18 @@ enum mark {
 
 struct mark_row {
 	const struct graph	*graph;
-	struct grid		*grid;	/* NULL: they are only looked for */
+	struct grid		*grid;	/* if NULL, only fill in seen[] */
 	int			 y;
 	bool			 seen[MARKS];
 };
 
-/* Of the nodes that have a curve.  What was foreseen is there until it is
-   settled. */
+/*
+ * Place the markers for all nodes in the graph. Only open predictions are
+ * shown.
+ */
 void	mark_row_fill(struct mark_row *row, const struct model *model);
 bool	mark_row_is_empty(const struct mark_row *row);
-/* What each sign in it means, in the row y. */
+/* Draw a legend for the markers in row y. */
 void	mark_row_explain(const struct mark_row *row, struct grid *grid, int y);
 
 #endif

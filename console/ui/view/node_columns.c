@@ -92,7 +92,7 @@ node_column_falls(int column)
 	return column >= NODE_COLUMN_METRIC || column == NODE_COLUMN_FLAG;
 }
 
-/* Some are made in text, which has to outlive what is returned. */
+/* Return a property as text. The result may point to the buffer "text". */
 static const char *
 property(const struct drover_node_row *node, int column, int64_t now_ns,
     char text[FORMAT_BYTES])
@@ -157,7 +157,7 @@ property_width(const struct model *model, const struct ui *ui, int column)
 	int columns, width = properties[column].least;
 	uint32_t slot;
 
-	/* Room for the arrow behind the title. */
+	/* Leave room for the sort arrow. */
 	if (column == ui->order[SCREEN_NODES].column)
 		width = (int)strlen(properties[column].title) + 1;
 	for (slot = 0; slot < nodes->slots; slot++) {
@@ -252,7 +252,7 @@ node_column_draw(const struct ui *ui, const struct model *model,
 	}
 }
 
-/* What is unknown stands last, whichever way one sorts. */
+/* Unknown values sort last in both directions. */
 static int
 compare_metric(const struct metric *metric, const struct drover_node_row *a,
     const struct drover_node_row *b)

@@ -1,4 +1,4 @@
-/* The columns of the Nodes screen: properties, every metric, the curve. */
+/* The columns of the Nodes screen: properties, metrics and the sparkline. */
 #ifndef DROVER_UI_NODE_COLUMNS_H
 #define DROVER_UI_NODE_COLUMNS_H
 
@@ -21,30 +21,30 @@ enum node_column {
 	NODE_COLUMN_DRAIN_SINCE,
 	NODE_COLUMN_DRAIN_UNTIL,
 	NODE_COLUMN_TREND,
-	NODE_COLUMN_METRIC,	/* the first of all metrics */
+	NODE_COLUMN_METRIC,	/* first metric column */
 	NODE_COLUMN_COUNT = NODE_COLUMN_METRIC + NODE_METRICS
 };
 
 const char *node_column_name(int column);
 const char *node_column_title(int column);
 const char *node_column_help(int column);
-/* -1 when there is none of that name. */
+/* Return the column with this name, or -1. */
 int	node_column_find(const char *name);
-/* Is the value a text, and not a number? */
+/* Return true if the column holds text rather than numbers. */
 bool	node_column_is_text(int column);
-/* Is what counts most wanted first, when one sorts by it? */
+/* Return true if the column sorts in descending order by default. */
 bool	node_column_falls(int column);
-/* As wide as its longest text, so that it does not move with numbers. */
+/* Return a column's width. It does not depend on the current numbers. */
 int	node_column_width(const struct model *model, const struct ui *ui,
 	    int column);
 
 /*
- * node_place.c.  Fill chosen with what the operator chose, or, as long as
- * nothing was chosen, with the usual columns that fit; returns their number.
+ * Fill in the columns that the user chose, or else the default columns that
+ * fit. Returns their number (node_place.c).
  */
 int	node_columns_chosen(const struct ui *ui, const struct model *model,
 	    int chosen[UI_COLUMNS]);
-/* Those that fit into the width, in order; returns their number. */
+/* Lay out the columns that fit on the screen. Returns their number. */
 int	node_columns_place(const struct ui *ui, const struct model *model,
 	    struct placed placed[UI_COLUMNS]);
 

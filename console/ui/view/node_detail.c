@@ -17,7 +17,7 @@
 #define FAULTS_MOST	4
 #define LINE_BYTES	640
 
-/* Rows that are filled from the top. */
+/* A range of rows that is filled from the top. */
 struct rows {
 	struct grid	*grid;
 	int		 y;
@@ -56,7 +56,7 @@ put(struct rows *rows, enum role role, const char *line)
 		    line);
 }
 
-/* A long one has as many rows as are left, but for one. */
+/* Wrap a long line, leaving one row free if possible. */
 static void
 put_whole(struct rows *rows, enum role role, const char *line)
 {
@@ -67,7 +67,7 @@ put_whole(struct rows *rows, enum role role, const char *line)
 		    left - 1 : left, role, line);
 }
 
-/* The live faults of the node, what is seen to first before others. */
+/* Collect the node's most important active faults, in display order. */
 static int
 faults_of(const struct model *model, const char *node,
     const struct drover_fault_row *faults[FAULTS_MOST])
@@ -102,7 +102,7 @@ node_procedure(const struct model *model, const struct drover_node_row *node)
 	    event_page("node.down") : "";
 }
 
-/* Then nothing is healed, whatever else there is. */
+/* Loss of quorum stops all healing, so it is shown first. */
 static void
 put_quorum(const struct model *model, struct rows *rows)
 {
@@ -118,13 +118,13 @@ put_quorum(const struct model *model, struct rows *rows)
 	put(rows, ROLE_CRITICAL, line);
 }
 
-/* A fault, and below it what is to be done if a person is asked. */
+/* Draw a fault, followed by its plan if that is waiting for an operator. */
 static void
 put_fault(const struct model *model, const struct drover_node_row *node,
     const struct drover_fault_row *fault, struct rows *rows)
 {
 	const struct drover_plan_row *plan = plan_of_fault(model, fault->id);
-	/* Why the node is down was said before. */
+	/* Do not repeat the reason why the node is down. */
 	bool said = strcmp(fault->text, node->state_reason) == 0;
 	char line[LINE_BYTES], since[FORMAT_BYTES], phrase[192];
 	int length;
@@ -135,7 +135,7 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 	    (long long)fault->id, fault->class, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device, since,
 	    said ? "" : ": ", said ? "" : fault->text);
-	/* The key leads there also where it is not named. */
+	/* Name the runbook only if it fits; the m key works either way. */
 	if (fault->page[0] != '\0' && length + 4 +
 	    (int)strlen(fault->page) <= rows->grid->width)
 		snprintf(line + length, sizeof(line) - (size_t)length,
@@ -169,7 +169,7 @@ put_predictions(const struct model *model, const char *node,
 	}
 }
 
-/* Parts of drover there that do not work. */
+/* List the node's failing drover processes. */
 static void
 put_processes(const struct model *model, const char *node, struct rows *rows)
 {
@@ -208,7 +208,7 @@ put_said(const struct model *model, const char *node, struct rows *rows)
 	}
 }
 
-/* What somebody should know before all numbers. */
+/* Draw everything that needs attention, ahead of the statistics. */
 static void
 put_trouble(const struct model *model, const struct drover_node_row *node,
     struct rows *rows)
@@ -297,7 +297,7 @@ node_detail_draw(const struct model *model,
 	if (node == NULL || rows < 4)
 		return;
 	grid_rule(grid, y, node->name);
-	/* Where there are values, half of the room is theirs. */
+	/* If the node has metrics, reserve half of the panel for them. */
 	known = !isnan(node->cpu_busy);
 	if (known)
 		first.end = all.y + rows / 2;

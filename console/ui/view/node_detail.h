@@ -1,4 +1,4 @@
-/* What matters most of one node, in a few rows: the foot of Nodes. */
+/* The detail panel of the Nodes screen, which summarizes the selected node. */
 #ifndef DROVER_UI_NODE_DETAIL_H
 #define DROVER_UI_NODE_DETAIL_H
 
@@ -6,16 +6,16 @@
 #include "draw/grid.h"
 
 /*
- * Why it is not up, its faults with their plans, what operators said, what
- * is foreseen; then the machine and its backends.  node may be NULL.
+ * Draw the node's problems, holds, notes and predictions, followed by its
+ * resources and backends. node may be NULL.
  */
 void	node_detail_draw(const struct model *model,
 	    const struct drover_node_row *node, struct grid *grid, int y,
 	    int rows);
-/* The procedure for what is wrong with it; "": nothing is. */
+/* Return the runbook for the node's main problem, or "" if there is none. */
 const char *node_procedure(const struct model *model,
 	    const struct drover_node_row *node);
-/* One backend in a row. */
+/* Draw a one-row summary of a backend. */
 void	node_backend_draw(const struct drover_backend_row *row,
 	    struct grid *grid, int y, int x);
 

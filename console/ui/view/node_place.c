@@ -1,4 +1,4 @@
-/* Which columns the Nodes screen has, and where they stand. */
+/* Choose and lay out the columns of the Nodes screen. */
 #include <math.h>
 #include <string.h>
 
@@ -8,9 +8,9 @@
 #define TREND_MOST	32
 
 /*
- * The usual columns from left to right, each with its rank: where the
- * screen is narrow, those of the greatest rank go first.  Those of a drain
- * are shown only while some node has one.
+ * The default columns from left to right. On a narrow screen, those with the
+ * highest rank are dropped first. The drain columns appear only while some node
+ * has a drain.
  */
 static const struct {
 	int	column;
@@ -50,7 +50,7 @@ static const struct {
 _Static_assert(sizeof(usual) / sizeof(usual[0]) <= UI_COLUMNS,
     "more usual columns than can be chosen");
 
-/* The columns there would be on a screen without end. */
+/* Return the columns that would be shown if the width were unlimited. */
 static int
 columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 {
@@ -98,7 +98,7 @@ has(const struct drover_node_row *node, int column)
 	}
 }
 
-/* Does no node have it, or is it the same for all? */
+/* Return true if no node has an informative value in this column. */
 static bool
 is_missing(const struct model *model, int column)
 {
@@ -111,7 +111,7 @@ is_missing(const struct model *model, int column)
 	return slots > 0;
 }
 
-/* Index of the column to leave out first. */
+/* Return the index of the column to drop first. */
 static int
 least_wanted(const int *ranks, int count)
 {
@@ -151,7 +151,7 @@ spread(struct placed *placed, int count, int room)
 		placed[i].x = x;
 		x += placed[i].width + 1;
 	}
-	/* A curve at the right takes what is left. */
+	/* A sparkline in the last column takes the remaining width. */
 	i = count - 1;
 	if (i < 0)
 		return;

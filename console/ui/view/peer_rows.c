@@ -6,9 +6,9 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 
-/* Of all nodes that give it requests. */
+/* Totals over all nodes that send requests to a peer. */
 struct total {
-	double	models;		/* the most that one of them sees */
+	double	models;		/* maximum seen by any node */
 	double	in_flight, limit, requests, failures;
 };
 
@@ -55,7 +55,7 @@ sum(const struct model *model, const char *name)
 			continue;
 		if (row->models > total.models)
 			total.models = row->models;
-		/* Of a router that has ended nothing is known. */
+		/* These values are NaN if the router has exited. */
 		total.in_flight += row->in_flight > 0 ? row->in_flight : 0;
 		total.limit += row->limit > 0 ? row->limit : 0;
 		total.requests += row->requests;

@@ -1,6 +1,6 @@
 /*
- * Other clusters, as rows behind the nodes.  Each node may list one, so a row
- * is about all that name it.
+ * Show peer clusters as rows after the nodes. Several nodes may list the same
+ * peer, so each row combines all entries with that name.
  */
 #ifndef DROVER_UI_PEER_ROWS_H
 #define DROVER_UI_PEER_ROWS_H
@@ -8,19 +8,19 @@
 #include "data/model.h"
 #include "draw/grid.h"
 
-/* The next cluster, the first after NULL; NULL: there is no more. */
+/* Return the next distinct peer, or NULL at the end. Start with NULL. */
 const struct drover_peer_row *peer_next(const struct model *model,
 	    const struct drover_peer_row *row);
-/* The first row of that name; NULL: there is none. */
+/* Return the first entry with this name, or NULL. */
 const struct drover_peer_row *peer_find(const struct model *model,
 	    const char *name);
-/* The row of a node that cannot give it requests, else the first. */
+/* Return an entry in which the peer is not up, or else the given entry. */
 const struct drover_peer_row *peer_worst(const struct model *model,
 	    const struct drover_peer_row *peer);
 
 void	peer_draw(const struct model *model,
 	    const struct drover_peer_row *peer, struct grid *grid, int y);
-/* More of one, in a few rows. */
+/* Draw the detail panel for a peer. */
 void	peer_detail_draw(const struct model *model,
 	    const struct drover_peer_row *peer, struct grid *grid, int y,
 	    int rows);

@@ -6,7 +6,7 @@
 #include "state/list.h"
 
 #define NS_PER_MS	1e6
-#define FIRST		1e15	/* more than any age in ms */
+#define FIRST		1e15	/* larger than any age in ms */
 
 enum request_column { REQUEST_STATE, REQUEST_AGE, REQUEST_MODEL,
 	REQUEST_STATUS, REQUEST_BACKEND, REQUEST_KEY, REQUEST_WAIT,
@@ -79,7 +79,10 @@ requests_page_of(const struct model *model)
 	    "drover-router";
 }
 
-/* Waiting, running, ended; of the first two the oldest, then the newest. */
+/*
+ * Sort waiting and then running requests oldest first, followed by finished
+ * ones newest first.
+ */
 static double
 order_of(const struct drover_request_row *row, double age)
 {

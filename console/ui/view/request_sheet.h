@@ -1,4 +1,4 @@
-/* Requests of the routers, as rows of a sheet, and one of them in lines. */
+/* The table of router requests, and helpers for showing a single request. */
 #ifndef DROVER_UI_REQUEST_SHEET_H
 #define DROVER_UI_REQUEST_SHEET_H
 
@@ -7,12 +7,12 @@
 extern const struct table_view request_sheet;
 
 bool	request_is_over(const struct drover_request_row *row);
-/* ms since it came, or that it took. */
+/* Return the time since the request arrived, in ms. */
 double	request_age(const struct drover_request_row *row, int64_t now_ns);
-/* Tokens a second since the first; NaN: there are not two yet. */
+/* Return the tokens per second after the first token, or NaN if unknown. */
 double	request_speed(const struct drover_request_row *row);
 
-/* The man page that says what to do about requests that wait or fail. */
+/* Return the manual page for troubleshooting queued or failed requests. */
 const char *requests_page_of(const struct model *model);
 
 #endif

@@ -57,7 +57,7 @@ cell_share(struct table_cell *cell, double part, double whole)
 		cell->role = ROLE_NOTICE;
 }
 
-/* Each with what it counts in the order of what needs a look. */
+/* The more urgent the state, the lower its sort value. */
 void
 served_state(const struct served *served, struct table_cell *cell)
 {
@@ -102,7 +102,7 @@ served_page(const struct served *served)
 	    "drover-models";
 }
 
-/* The rate of a counter of the row, as serving.h has them. */
+/* Return the rate of one of the route's counters (see serving.h). */
 static double
 rate_of(const struct model *model, const struct drover_route_row *row,
     int counter)

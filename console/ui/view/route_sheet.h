@@ -1,4 +1,4 @@
-/* What there is of a model on each backend, as rows of a sheet. */
+/* The table of a model's routes, with one row per backend. */
 #ifndef DROVER_UI_ROUTE_SHEET_H
 #define DROVER_UI_ROUTE_SHEET_H
 
@@ -7,22 +7,22 @@
 extern const struct table_view route_sheet;
 
 /*
- * Adds the backends of a model as items of a kind: what needs a look comes
- * first, then by name.
+ * Append a model's routes as items of the given kind. Unhealthy routes come
+ * first, then the rest by name.
  */
 void	route_items(const struct model *model, const struct served *served,
 	    uint32_t kind, struct ui_list *list);
-/* Does it get no requests, or fewer? */
+/* Return true if the route is receiving no requests or fewer than normal. */
 bool	route_is_ill(const struct model *model,
 	    const struct drover_route_row *row);
-/* Since when and why, in a line below it. */
+/* Draw a line that explains why the route is unhealthy, and since when. */
 void	route_draw_why(const struct model *model,
 	    const struct drover_route_row *row, struct grid *grid, int y);
-/* What fill() of such a sheet has for the words of a model as a whole. */
+/* Fill a cell with the overall state of a model. */
 void	served_state(const struct served *served, struct table_cell *cell);
-/* The man page that says what to do about it; NULL: about models. */
+/* Return the manual page for a model's problem. served may be NULL. */
 const char *served_page(const struct served *served);
-/* "7/8". */
+/* Fill a cell with a fraction such as "7/8". */
 void	cell_share(struct table_cell *cell, double part, double whole);
 
 #endif

@@ -20,7 +20,7 @@ width_of(const struct table_view *sheet, const bool *gone)
 	return width;
 }
 
-/* The one to do without; -1: what is left are those of rank 0. */
+/* Return the next column to drop, or -1 if only columns of rank 0 remain. */
 static int
 least_wanted(const struct table_view *sheet, const bool *gone)
 {
@@ -35,7 +35,7 @@ least_wanted(const struct table_view *sheet, const bool *gone)
 	return found;
 }
 
-/* What the longest text of a column takes, of the first rows. */
+/* Return the width of the longest text in the first rows of a column. */
 static int
 longest(const struct table_view *sheet, const struct model *model,
     const struct item *rows, int row_count, int column)
@@ -102,7 +102,9 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 			grid_text(grid, y, x, width, role, column->title);
 		else
 			grid_right(grid, y, x, width, role, column->title);
-		/* The arrow stands in the gap where there is no room. */
+		/*
+		 * If the heading fills its column, the arrow goes in the gap.
+		 */
 		if (here)
 			grid_glyph(grid, y, column->text ?
 			    x + (int)strlen(column->title) :

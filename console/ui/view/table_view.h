@@ -1,7 +1,6 @@
 /*
- * Tables of rows that all have the same columns: which of them there is
- * room for, where they stand, their titles and cells, and the order of the
- * rows.  Does no I/O, like a view.
+ * Generic tables: choose the columns that fit, lay them out, draw headings and
+ * cells, and sort the rows. Like the views, this code does no I/O.
  */
 #ifndef DROVER_UI_TABLE_VIEW_H
 #define DROVER_UI_TABLE_VIEW_H
@@ -14,45 +13,47 @@
 #include "draw/sign.h"
 
 #define TABLE_VIEW_COLUMNS	24
-#define TABLE_VIEW_FIRST	2	/* after the cursor */
-#define TABLE_VIEW_CELL_BYTES	136	/* "node/backend" */
+#define TABLE_VIEW_FIRST	2	/* first column after the cursor */
+#define TABLE_VIEW_CELL_BYTES	136	/* enough for "node/backend" */
 
 struct item;
 struct ui_list;
 struct ui;
 
 struct column {
-	const char	*name;		/* for :sort */
+	const char	*name;		/* name used by :sort */
 	const char	*title;
 	const char	*help;
-	int		 width;		/* that it has where there is room */
-	int		 most;		/* that a long text may take, or 0 */
-	int		 rank;		/* the greatest goes first; 0: stays */
-	bool		 text;		/* from the left, and sorted from a */
+	int		 width;		/* normal width */
+	int		 most;		/* maximum width for long text, or 0 */
+	/* highest is dropped first; 0 never is */
+	int		 rank;
+	bool		 text;		/* left-aligned; sorts ascending */
 };
 
-/* What stands in one, and how much that is where rows are sorted by it. */
+/* The content of a cell and its sort key. */
 struct table_cell {
-	const char	*text;		/* of the row, or what is made */
+	const char	*text;		/* points into the row or to "made" */
 	char		 made[TABLE_VIEW_CELL_BYTES];
 	enum role	 role;
-	enum glyph	 glyph;		/* GLYPHS: none */
-	double		 order;		/* NaN: the text says it */
+	enum glyph	 glyph;		/* GLYPHS for none */
+	double		 order;		/* NaN to sort by text */
 };
 
 struct table_view {
-	const struct column	*columns;	/* the first one names a row */
+	/* the first one identifies a row */
+	const struct column	*columns;
 	int			 count;
-	/* Of an item; the model keeps it. */
+	/* Return the row of an item. It points into the model. */
 	const void		*(*row)(const struct model *model,
 				    const struct item *item);
 	void			(*fill)(const struct model *model,
 				    const void *row, int column,
 				    struct table_cell *cell);
-	int			 sorted;	/* column, at first */
+	int			 sorted;	/* default sort column */
 };
 
-/* A column as it was laid out. */
+/* The position and width of a column after layout. */
 struct placed {
 	int	column;
 	int	x;
@@ -60,13 +61,13 @@ struct placed {
 };
 
 /*
- * In so many cells, texts as wide as these rows need them; returns how many
- * there are.
+ * Lay out the columns in the given width, widening text columns to fit the
+ * rows. Returns the number of columns placed.
  */
 int	table_view_place(const struct table_view *sheet,
 	    const struct model *model, const struct item *rows, int row_count,
 	    int width, struct placed placed[TABLE_VIEW_COLUMNS]);
-/* sorted: the column that rows are sorted by, or -1. */
+/* Draw the headings. sorted is the sort column, or -1. */
 void	table_view_titles(const struct table_view *sheet,
 	    const struct placed *placed, int count, int sorted,
 	    bool descending, struct grid *grid, int y);
@@ -75,16 +76,16 @@ void	table_view_row(const struct table_view *sheet,
 	    const void *row, struct grid *grid, int y);
 
 /*
- * Rows in the order that the operator wants; one that was just moved in
- * keeps what order there was for a while.
+ * Sort the rows in the user's order. After a cursor move, the previous order is
+ * kept for a few seconds.
  */
 void	table_view_sort(const struct table_view *sheet,
 	    const struct model *model, const struct ui *ui,
 	    struct ui_list *list);
-/* -1: there is none of that name. */
+/* Return the column with this name, or -1. */
 int	table_view_find(const struct table_view *sheet, const char *name);
 
-/* Cells of values, "-" for what is not known, and of states. */
+/* Fill a cell with a number ("-" if it is unknown) or with a state. */
 void	cell_value(struct table_cell *cell, double value, enum unit unit);
 void	cell_sign(struct table_cell *cell, struct sign sign, double order);
 

@@ -1,4 +1,4 @@
-/* The order of the rows of a sheet. */
+/* Sort the rows of a table view. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include "state/list.h"
 #include "view/table_view.h"
 
-#define TEXT_BYTES	48	/* of what is compared */
+#define TEXT_BYTES	48	/* text prefix used for sorting */
 
-/* An item with what it is sorted by. */
+/* An item with its sort keys. */
 struct sorted {
 	struct item	item;
 	double		order;
@@ -24,7 +24,7 @@ struct way {
 	bool	descending;
 };
 
-/* What is not known stands last, whichever way one sorts. */
+/* Unknown values sort last in both directions. */
 static int
 compare(const void *one, const void *other, void *context)
 {
@@ -43,7 +43,7 @@ compare(const void *one, const void *other, void *context)
 	    (a->item.key > b->item.key) - (a->item.key < b->item.key);
 }
 
-/* Returns how much it is; text gets what it says. */
+/* Copy the text of a cell and return its sort value. */
 static double
 read_cell(const struct table_view *sheet, const struct model *model,
     const void *row, int column, char text[TEXT_BYTES])
@@ -55,7 +55,7 @@ read_cell(const struct table_view *sheet, const struct model *model,
 	return cell.order;
 }
 
-/* As they stood; what is new comes after them. */
+/* Restore the saved order, with new rows at the end. */
 static bool
 take_ranks(const struct ui_list *list, struct sorted *sorted)
 {

@@ -38,7 +38,9 @@ view_settle(struct ui *ui, const struct model *model)
 		view->items(model, ui, list);
 	list->page = view->page(model, ui);
 	list_settle(list, view->scrolls, ui->attended > 0 && !view->follows);
-	/* What the first image brings is not new. */
+	/*
+	 * Rows from the first snapshot must not trigger the moved-row warning.
+	 */
 	list->chosen = !model->attached;
 	flow_settle(ui, model);
 	if (ui->screen == SCREEN_EVENTS)
@@ -90,7 +92,7 @@ view_selection(const struct ui *ui, const struct model *model,
 	struct quorum quorum = quorum_of(model);
 
 	ask_about(ui, model, list_here(&ui->list[ui->screen]), selection);
-	/* Before a node that is down for the same reason. */
+	/* Loss of quorum takes precedence over the nodes that are down. */
 	if (quorum_is_lost(&quorum) && !views[ui->screen]->scrolls &&
 	    (selection->page[0] == '\0' || ui->screen == SCREEN_CONSENSUS ||
 	    strcmp(selection->page, event_page("node.down")) == 0))

@@ -1,8 +1,7 @@
 /*
- * The screens.  Each row of tables/screens.def has its view in a file of
- * its own, which knows all that is particular to the screen: a view does no
- * I/O, from a model and the state of the screen it makes cells, and answers
- * what a line is about.  Only enter() and key() change the state.
+ * The screens. Each entry in tables/screens.def has a view in its own file. A
+ * view does no I/O: it draws cells from the model and the UI state, and reports
+ * which object a line refers to. Only its input handlers change the UI state.
  */
 #ifndef DROVER_UI_VIEW_H
 #define DROVER_UI_VIEW_H
@@ -18,54 +17,61 @@
 
 struct section;
 
-/* What a line is about, or a screen that shows one thing. */
+/* The objects that the selected line, or the whole screen, refers to. */
 struct selection {
 	const struct drover_node_row	*node;
 	const struct drover_plan_row	*plan;
-	const struct drover_plan_row	*waits;	/* for a yes, about it */
+	const struct drover_plan_row	*waits;	/* related plan to approve */
 	const struct drover_hold_row	*hold;
 	const struct drover_fault_row	*fault;
 	const struct drover_backend_row	*backend;
-	const struct drover_model_row	*copy;	/* that it has */
-	const char	*page;		/* of the manual, "": of no one */
-	char		 graph[GRAPH_SPEC_BYTES];	/* "": of the node */
-	bool		 wrong;		/* it needs a look */
+	const struct drover_model_row	*copy;	/* model replica */
+	const char	*page;		/* manual page, or "" */
+	/* "" for the node's default */
+	char		 graph[GRAPH_SPEC_BYTES];
+	bool		 wrong;		/* needs attention */
 };
 
 typedef void	view_text(const struct model *, const struct ui *,
 		    const struct item *, char *, size_t);
 
 struct view {
-	char	letter;			/* in keys.def */
-	bool	scrolls;		/* lines to read, no cursor */
-	bool	offline;		/* needs no segment */
-	bool	follows;		/* the newest, at the top */
-	/* Titles with rows under them that fold away; NULL: there are none. */
+	char	letter;			/* identifies the screen in keys.def */
+	bool	scrolls;		/* scrolls as text, without a cursor */
+	bool	offline;		/* works without a segment */
+	bool	follows;		/* the cursor stays on the newest row */
+	/* The foldable sections of the screen, or NULL. */
 	const struct section	*sections;
-	/* Columns that rows can be sorted by; NULL: none, or the nodes'. */
+	/* The sortable table, or NULL. The Nodes screen has its own columns. */
 	const struct table_view	*sheet;
 
-	/* What the screen is made of; NULL: it has no lines. */
+	/* Build the list of items. NULL if the screen has no list. */
 	void	(*items)(const struct model *, const struct ui *,
 		    struct ui_list *);
-	/* How many lines can be seen, and the row of the first one. */
+	/* Return the number of visible lines, and the row of the first one. */
 	int	(*page)(const struct model *, const struct ui *);
 	int	(*first)(const struct model *, const struct ui *);
-	/* What a search looks at. */
+	/* Produce the text of an item for searching. */
 	view_text	*text;
-	/* The body: the rows from frame_top() on that frame_body() counts. */
+	/* Draw the body: frame_body() rows, starting at frame_top(). */
 	void	(*draw)(const struct model *, const struct ui *,
 		    struct grid *);
-	/* Of no item (NULL) only what the screen as a whole is about. */
+	/*
+	 * Fill in the selection for an item, or for the whole screen if the
+	 * item is NULL.
+	 */
 	void	(*about)(const struct model *, const struct ui *,
 		    const struct item *, struct selection *);
 
-	/* Enter on an item that has nothing to fold; NULL: it does nothing. */
+	/* Handle Enter on an item that is not a section title. May be NULL. */
 	void	(*enter)(struct ui *, const struct model *,
 		    const struct item *);
-	/* Keys that mean something else here; whether it was one.  Or NULL. */
+	/*
+	 * Handle a screen-specific key and return true if it was one. May be
+	 * NULL.
+	 */
 	bool	(*key)(struct ui *, enum key);
-	/* A click on a line where there is no cursor, or NULL. */
+	/* Handle a click on a screen that has no cursor. May be NULL. */
 	void	(*click)(struct ui *, int line);
 };
 
@@ -76,69 +82,75 @@ extern const struct view view_##NAME;
 
 extern const struct view *const views[SCREENS];
 
-/* ui_init() and the order that the rows of each screen have at first. */
+/* Call ui_init() and set the default sort order of each screen. */
 void	view_init(struct ui *ui);
-/* Fit lists and cursors to the model and the size; before each draw. */
+/* Update the lists and cursors for the model and size. Call before drawing. */
 void	view_settle(struct ui *ui, const struct model *model);
-/* The whole screen. */
+/* Draw the whole screen. */
 void	view_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
 
-/* What is under the cursor or on the screen. */
+/* Fill in the current selection. */
 void	view_selection(const struct ui *ui, const struct model *model,
 	    struct selection *selection);
 /*
- * Whose log l shows: "n1/llama" where a backend is selected, or something of
- * it, else the node, "": none.
+ * Get the name of the selection's log: "n1/llama" for a backend or its model,
+ * otherwise the node name, or "" if there is none.
  */
 void	view_log_name(const struct selection *selection, char name[160]);
-/* Is its plan, else its node or hold, that of the row, and not of the screen
-   as a whole? */
+/*
+ * Return true if the selected plan (or, if plan is false, any other selected
+ * object) comes from the current row rather than from the screen.
+ */
 bool	view_is_of_row(const struct ui *ui, const struct model *model,
 	    bool plan);
-/* Go to the next line that needs a look. */
+/* Move to the next line that needs attention. */
 void	view_next_wrong(struct ui *ui, const struct model *model);
-/* Draw the metric under the cursor, or the curve of the node there. */
+/* Graph the selected metric, or the selected node's sparkline metric. */
 void	view_graph_selection(struct ui *ui, const struct model *model);
-/* Show that node; what is not published is not the name of one. */
+/* Open the Node screen, or show a message if the node is unknown. */
 void	view_enter_node(struct ui *ui, const struct model *model,
 	    const char *name);
 
-/* Back from what is only read; false: one came from nowhere. */
+/*
+ * Leave the Help or Manual screen. Returns false if there is no previous one.
+ */
 bool	view_leave(struct ui *ui);
 
-/* view_events.c: one event in a row, in so many columns. */
+/* Draw an event on one row, starting at column x (view_events.c). */
 void	event_line(const struct model *model,
 	    const struct model_event *event, struct grid *grid, int y, int x,
 	    bool dated);
-/* The man page of the procedure for a kind of event, "" for none. */
+/* Return the runbook for a kind of event, or "" if there is none. */
 const char *event_page(const char *kind);
 
-/* view_faults.c: a fault under the cursor, and Enter there: what is done about
-   it, if anything, else where it is. */
+/*
+ * Fill in the selection for a fault, and handle Enter on it by opening its plan
+ * or else its location (view_faults.c).
+ */
 void	view_fault_about(const struct model *model,
 	    const struct drover_fault_row *fault, struct selection *selection);
 void	view_fault_enter(struct ui *ui, const struct model *model,
 	    const struct drover_fault_row *fault);
 
-/* view_manual.c: the page in want_page was loaded into ui->manual. */
+/* Call this after a page has been loaded into ui->manual (view_manual.c). */
 void	manual_loaded(struct ui *ui, const char *former, int top);
 
-/* Shown in place of a screen that needs a segment while there is none. */
+/* Draw the placeholder that is shown while no segment is attached. */
 void	view_waiting_draw(const struct model *model, const struct ui *ui,
 	    struct grid *grid);
 
-/* view_chooser.c: the columns to choose from, laid over a table. */
+/* Draw the column chooser over a table (view_chooser.c). */
 void	chooser_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
 int	chooser_count(const struct ui *ui);
 
-/* flow_about.c: what stands below what droverd answered. */
+/* Update the details shown below the response in a dialog (flow_about.c). */
 void	flow_note_about(struct flow *flow, const struct model *model);
-/* view_flow.c: the box of an act.  Fitted to the screen before each draw. */
+/* Lay out and draw the action dialog (view_flow.c). */
 void	flow_settle(struct ui *ui, const struct model *model);
 void	flow_draw(const struct ui *ui, struct grid *grid);
-/* What the keys mean just now, for the foot. */
+/* Return the key hints for the dialog's current state. */
 const char *flow_hint(const struct ui *ui);
 
 #endif

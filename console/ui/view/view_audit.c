@@ -1,4 +1,4 @@
-/* The Audit screen: who did what, and what came of it, newest first. */
+/* The Audit screen lists operator and system actions, newest first. */
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,13 +13,13 @@
 #include "view/view.h"
 #include "view/view_list.h"
 
-/* A row, or the line after the last one. */
+/* An item is an audit record or the trailing "older records" line. */
 enum kind { KIND_ROW, KIND_OLDER };
 
-/* Only so many are in the segment. */
+/* The segment holds only the most recent records. */
 static const char older[] = "older ones: Enter, or droverctl audit";
 
-/* The text of each numbered reply. */
+/* The text of each reply code. */
 static const struct {
 	int64_t		 number;
 	const char	*text;
@@ -55,7 +55,7 @@ row_text(const struct drover_audit_row *row, char *text, size_t size)
 	    (long long)row->reply, row->before, row->after, row->note);
 }
 
-/* By entry of the log, the newest first, and within it as they stand. */
+/* Sort by log entry, newest first, and keep the order within an entry. */
 static int
 compare(const void *one, const void *other, void *context)
 {
@@ -77,7 +77,7 @@ audit_items(const struct model *model, const struct ui *ui,
 	list_clear(list);
 	while ((row = model_next(model, DROVER_TABLE_AUDIT, row)) != NULL) {
 		row_text(row, text, sizeof(text));
-		/* A key is never 0: that is the top, whatever stands there. */
+		/* Avoid the key 0, which means "the first row". */
 		if (text_contains(text, ui->filter[SCREEN_AUDIT]))
 			list_add(list, KIND_ROW, model_slot(model,
 			    DROVER_TABLE_AUDIT, row), ((uint64_t)row->id <<
@@ -103,7 +103,7 @@ audit_text(const struct model *model, const struct ui *ui,
 		row_text(row, text, size);
 }
 
-/* "before -> after"; of a refusal its number and what it is about. */
+/* Draw "before -> after", or the reply code and text of a refusal. */
 static void
 draw_change(const struct drover_audit_row *row, struct grid *grid, int y,
     int x)
@@ -251,13 +251,14 @@ audit_about(const struct model *model, const struct ui *ui,
 	    sign_reply(row->reply).glyph == GLYPH_BAD;
 }
 
-/* Where rows with a number stand, "fault/5". */
+/* The screens that show numbered objects such as "fault/5". */
 static const struct {
 	const char		*kind;
 	enum screen		 screen;
 	enum drover_core_table	 table;
-	size_t			 id;	/* offset in its rows */
-	int			 section;	/* of the Consensus screen */
+	size_t			 id;	/* offset of the ID in a row */
+	/* section on the Consensus screen */
+	int			 section;
 } numbered[] = {
 	{"fault/", SCREEN_FAULTS, DROVER_TABLE_FAULT,
 	    offsetof(struct drover_fault_row, id), 0},
@@ -270,7 +271,7 @@ static const struct {
 };
 #define NUMBERED	(sizeof(numbered) / sizeof(numbered[0]))
 
-/* NULL, or what follows the kind. */
+/* Return the rest of object if it starts with kind, or else NULL. */
 static const char *
 after(const char *object, const char *kind)
 {
@@ -279,7 +280,7 @@ after(const char *object, const char *kind)
 	return strncmp(object, kind, length) == 0 ? object + length : NULL;
 }
 
-/* The row of a section, which may be folded. */
+/* Unfold a section and return the list key of one of its rows. */
 static uint64_t
 unfold(struct ui *ui, const struct model *model, int number, const void *row)
 {
@@ -323,7 +324,7 @@ audit_enter(struct ui *ui, const struct model *model,
 	const char *object, *name;
 	size_t i;
 
-	/* There are more before the entry of the last one. */
+	/* Fetch the records that precede the last one shown. */
 	if (item->kind == KIND_OLDER) {
 		flow_ask_audit(ui, audit_row(model, item - 1)->id);
 		return;

@@ -1,6 +1,7 @@
 /*
- * The Capacity screen: the first limit, a row for each resource of the
- * cluster and of its fullest nodes, and the curve of the one under the cursor.
+ * The Capacity screen shows the first limit to be reached, a row for each
+ * resource of the cluster and its fullest nodes, and a graph of the selected
+ * row.
  */
 #include <math.h>
 #include <stdio.h>
@@ -15,9 +16,9 @@
 #include "view/view.h"
 #include "view/view_list.h"
 
-#define CURVE_LEAST	14	/* rows of the body from which there is one */
+#define CURVE_LEAST	14	/* minimum body height for the graph */
 
-/* The table in 80 columns; a wider screen gives more to names. */
+/* Column widths for an 80-column screen. Extra width goes to node names. */
 static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
 
 static const json_t *
@@ -40,7 +41,7 @@ curve_rows(const struct ui *ui)
 	    frame_body(ui) * 2 / 5;
 }
 
-/* What would help at the first limit stands below it, then the notes. */
+/* Build the summary lines: the verdict, the recommendation and the notes. */
 static int
 head_lines(const struct ui *ui,
     char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES])
@@ -85,7 +86,7 @@ capacity_text(const struct model *model, const struct ui *ui,
 	    cells[CAPACITY_WHERE]);
 }
 
-/* A filter also finds the nodes that are not listed. */
+/* A filter also matches nodes that are not listed by default. */
 static void
 capacity_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
@@ -111,7 +112,7 @@ role_of(const json_t *row)
 	    !isnan(capacity_number(row, "earliest")) ? ROLE_NOTICE : ROLE_TEXT;
 }
 
-/* A narrow screen keeps what, where and when. */
+/* A narrow screen keeps only the resource, the location and the time. */
 static void
 draw_cells(const char *const cells[CAPACITY_CELLS], enum role role,
     struct grid *grid, int y)
@@ -147,7 +148,7 @@ draw_row(const struct ui *ui, const json_t *row, struct grid *grid, int y)
 	draw_cells(texts, role_of(row), grid, y);
 }
 
-/* The points of a curve, of which those from now on lie ahead. */
+/* The points of a curve. Those from index "now" onwards are in the future. */
 struct capacity_plot {
 	const json_t	*curve;
 	int		 now;
@@ -155,7 +156,7 @@ struct capacity_plot {
 	struct scale	 scale;
 };
 
-/* The highest of those from first to before end that a member has. */
+/* Return the maximum of a member's values in the range [first, end). */
 static double
 highest(const struct capacity_plot *plot, const char *member, int first,
     int end)
@@ -180,7 +181,7 @@ dot_row(const struct capacity_plot *plot, const struct canvas *canvas,
 	    fmin(plot->scale.high, value)), canvas->height * canvas->down);
 }
 
-/* From the row of the point before, -1: none.  Returns that of this one. */
+/* Draw a point joined to the previous row (-1 if none), and return its row. */
 static int
 draw_line(const struct capacity_plot *plot, struct canvas *canvas, int x,
     int before, double value, bool ahead)
@@ -193,7 +194,7 @@ draw_line(const struct capacity_plot *plot, struct canvas *canvas, int x,
 	return y;
 }
 
-/* The past, and what is expected within its band. */
+/* Draw the history, then the forecast with its band. */
 static void
 draw_points(const struct capacity_plot *plot, struct canvas *canvas)
 {
@@ -230,7 +231,7 @@ unit_of(const json_t *row)
 	    UNIT_per_s;
 }
 
-/* The limit is in it unless that would flatten the curve. */
+/* Include the limit in the scale, unless that would flatten the curve. */
 static void
 draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
     int y, int rows)

@@ -1,4 +1,4 @@
-/* A box over a table to choose columns from. */
+/* The column chooser, drawn as a box over a table. */
 #include <stdio.h>
 
 #include "view/frame.h"

@@ -1,7 +1,6 @@
 /*
- * The Consensus screen: what the nodes agreed on.  The log and its
- * members, and all holds and notes; more about what is selected at the
- * foot.
+ * The Consensus screen shows the Raft members and the shared drains, holds and
+ * notes, with details of the selected row at the bottom.
  */
 #include <stdio.h>
 #include <string.h>
@@ -17,9 +16,9 @@
 
 #define DETAIL_ROWS	MEMBER_ROWS
 
-#define HEAD_ROWS	1	/* who leads */
+#define HEAD_ROWS	1	/* the leader and quorum line */
 
-/* An item's kind is its section. */
+/* The kind of an item is the index of its section. */
 
 static uint64_t
 key_of(int section)
@@ -75,7 +74,7 @@ add_section(const struct model *model, const struct ui *ui,
 			list_add(list, (uint32_t)section, i,
 			    section_row_key(part, model, i, key));
 	}
-	/* A section with nothing in it is not shown. */
+	/* Omit empty sections. */
 	if (list->count == before + 1)
 		list->count = before;
 }
@@ -120,7 +119,7 @@ draw_detail(const struct model *model, const struct item *item,
 	char line[DRAIN_LINE_BYTES], *text;
 	uint32_t slot;
 
-	/* On a title, of the first row under it. */
+	/* On a section title, show the details of its first row. */
 	for (slot = 0; row == NULL && slot < section_rows(part, model); slot++)
 		if (section_shows(part, model, slot))
 			row = model_row(model, part->table, slot);

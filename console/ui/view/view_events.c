@@ -1,4 +1,6 @@
-/* The Events screen: what happened, newest first, and what to do about it. */
+/*
+ * The Events screen lists events, newest first, with links to their runbooks.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -44,7 +46,7 @@ event_help(const char *kind)
 	return "";
 }
 
-/* NULL: it is not about a node as a whole. */
+/* Return the node name if the event's object is a node, or else NULL. */
 static const char *
 whole_node(const struct drover_event *event)
 {
@@ -54,7 +56,7 @@ whole_node(const struct drover_event *event)
 	    event->object + strlen(node) : NULL;
 }
 
-/* The node that it is about; another may have told it. */
+/* Return the node that the event is about, which may not be its sender. */
 static const char *
 event_node(const struct drover_event *event)
 {
@@ -82,7 +84,7 @@ event_line(const struct model *model, const struct model_event *shown,
 	if (grid->width >= 60 || model_has_others(model))
 		x += 1 + grid_text(grid, y, x, 12, ROLE_NAME,
 		    event_node(event));
-	/* What happened to a node as a whole is told by its kind. */
+	/* If the object is the node itself, show the event kind instead. */
 	x += 1 + grid_text(grid, y, x, 24, ROLE_TEXT,
 	    whole_node(event) != NULL ? event->kind : event->object);
 	grid_text(grid, y, x, grid->width - x, ROLE_TEXT, event->text);

@@ -1,4 +1,4 @@
-/* The Faults screen: what is wrong, the worst first. */
+/* The Faults screen lists faults, most severe first. */
 #include <math.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -57,7 +57,7 @@ faults_items(const struct model *model, const struct ui *ui,
 	    offsetof(struct drover_fault_row, id), faults_text, compare);
 }
 
-/* What is only worth knowing is no alarm. */
+/* Do not show an informational fault as an alarm. */
 static struct sign
 state_sign(const struct drover_fault_row *row)
 {
@@ -131,7 +131,7 @@ draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 		    row->acknowledged_by);
 }
 
-/* How sure, how much of the service, what comes of it and from what. */
+/* Draw the confidence, impact, priority, cause and plan. */
 static void
 draw_weight(const struct drover_fault_row *row, struct grid *grid, int y,
     int x)
@@ -163,7 +163,9 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 	    row->target, row->device[0] != '\0' ? " " : "", row->device);
 	grid_rule(grid, y++, title);
 	y += grid_wrapped(grid, y, end - y, ROLE_STRONG, row->text);
-	/* The rest makes room for a long text: most of it stands above. */
+	/*
+	 * A long text may displace these lines, which mostly repeat the table.
+	 */
 	if (y < end) {
 		x = sign_draw(state_sign(row), grid, y, 0, grid->width) + 1;
 		x += 1 + sign_draw(sign_severity(row->severity), grid, y, x,

@@ -1,4 +1,4 @@
-/* The box of an act, over the screen that it was begun on. */
+/* Draw the action dialog over the current screen. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "view/view.h"
 
 #define LABEL_WIDTH	11
-#define NARROW		60	/* below, labels stand in the lines */
+#define NARROW		60	/* below this width, labels are inline */
 #define ROW_BYTES	1024
 
 static void
@@ -35,7 +35,7 @@ ask_for_name(const struct flow *flow, char text[256])
 		    flow->act.name);
 }
 
-/* What is asked for or waited for, below the lines. */
+/* Format the status line, which says what the dialog is waiting for. */
 static void
 status_of(const struct ui *ui, char text[256])
 {
@@ -72,8 +72,8 @@ status_of(const struct ui *ui, char text[256])
 }
 
 /*
- * The next part of *text that fits into width columns, broken at a blank
- * where there is one; *text moves past it.  False at the end.
+ * Copy the next row of *text, wrapped at a space if possible, and advance
+ * *text. Returns false at the end.
  */
 static bool
 next_row(const char **text, int width, bool ascii, char row[ROW_BYTES])
@@ -108,7 +108,7 @@ indent_of(const struct ui *ui)
 	return ui->width < NARROW ? 2 : 1 + LABEL_WIDTH;
 }
 
-/* What stands in its rows: where it is narrow, with the label. */
+/* Get the text of a line, prefixed with its label on a narrow screen. */
 static void
 text_of(const struct ui *ui, const struct flow_line *line,
     char text[ROW_BYTES])
@@ -132,7 +132,7 @@ rows_of(const struct ui *ui, const struct flow_line *line)
 	return rows > 0 ? rows : 1;
 }
 
-/* Beside its lines: a rule, what is waited for, another rule if it fits. */
+/* Count the top rule, the status line and, if it fits, the bottom rule. */
 static int
 rows_around(const struct ui *ui)
 {
@@ -147,7 +147,7 @@ box_rows(const struct ui *ui)
 	return rows < frame_body(ui) ? rows : frame_body(ui);
 }
 
-/* On the lowest screen, what is waited for takes the place of the lines. */
+/* On a very short screen, the status line replaces the content. */
 static bool
 is_shared(const struct ui *ui)
 {
@@ -179,7 +179,7 @@ flow_settle(struct ui *ui, const struct model *model)
 		flow->top = 0;
 }
 
-/* Its rows from y on that lie within the page; returns the row after it. */
+/* Draw the visible rows of a line that starts at y. Returns the next row. */
 static int
 draw_line(const struct ui *ui, const struct flow_line *line,
     struct grid *grid, int y)
@@ -235,7 +235,7 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	clear_rows(grid, y, 1);
 	if (hidden > 0 && text[0] == '\0')
 		snprintf(text, sizeof(text), "%d more lines: j", hidden);
-	/* What is wrong comes first where there is no room for both. */
+	/* Put the error first, in case both do not fit. */
 	if (flow->note[0] != '\0') {
 		x = 3 + grid_text(grid, y, 1, grid->width - 1, ROLE_MAJOR,
 		    flow->note);

@@ -1,6 +1,6 @@
 /*
- * The Graphs screen: curves with their range, the forecast beyond now, and
- * what happened meanwhile.
+ * The Graphs screen shows curves with their min/max bands, forecasts, and
+ * markers for faults, plans and predictions.
  */
 #include <errno.h>
 #include <math.h>
@@ -21,19 +21,19 @@
 
 #define NS_PER_S	INT64_C(1000000000)
 #define LETTERS		"*ox+#@"
-#define MOMENT		18	/* columns of that of the cursor */
+#define MOMENT		18	/* width of the cursor's timestamp */
 
-/* Where the parts stand in the body. */
+/* The rows of the parts of the screen. */
 struct graph_layout {
-	int	top;		/* the title */
-	int	plot;		/* first row of the curves */
-	int	rows;		/* of the curves */
-	int	width;		/* cells of the curves */
+	int	top;		/* title row */
+	int	plot;		/* first row of the plot */
+	int	rows;		/* height of the plot */
+	int	width;		/* width of the plot in cells */
 	int	marks;
 	int	axis;
 	int	legend;
 	int	legend_rows;
-	int	signs;		/* what the marks mean; 0: there are none */
+	int	signs;		/* row of the marker legend, or 0 */
 	struct scale	scales[GRAPH_CURVES];
 };
 
@@ -80,7 +80,7 @@ draw_band(struct canvas *canvas, const struct history_curve *data, int x,
 		canvas_band(canvas, x, y);
 }
 
-/* A line between neighbours; a gap stays one. */
+/* Connect a point to the previous one, unless there is a gap. */
 static void
 draw_line(struct canvas *canvas, const struct history_curve *data, int x,
     const struct scale *scale, int curve)
@@ -93,7 +93,7 @@ draw_line(struct canvas *canvas, const struct history_curve *data, int x,
 	y = scale_row(scale, data->columns[x].mean, rows);
 	before = x > 0 && !isnan(data->columns[x - 1].mean) ?
 	    scale_row(scale, data->columns[x - 1].mean, rows) : y;
-	/* The step between the two belongs to the later one. */
+	/* Draw the vertical step in the later point's column. */
 	if (before < y - 1)
 		before++;
 	else if (before > y + 1)
@@ -103,7 +103,7 @@ draw_line(struct canvas *canvas, const struct history_curve *data, int x,
 	canvas_column(canvas, x, before, y, role_of(curve), LETTERS[curve]);
 }
 
-/* Dashed, within its interval. */
+/* Draw the forecast as a dashed line inside its band. */
 static void
 draw_forecast(struct canvas *canvas, const struct graph *graph, int curve,
     const struct scale *scale)
@@ -153,8 +153,8 @@ draw_curves(const struct graph *graph, struct grid *grid,
 }
 
 /*
- * Not on top of each other, and not more than can be read.  Of two axes each
- * has the colour of its first curve, and its letter at the top.
+ * Draw the labels of a vertical axis. If there are two axes, each has the
+ * colour and the letter of its first curve.
  */
 static void
 draw_axis(const struct graph *graph, struct grid *grid,
@@ -192,7 +192,7 @@ cell_at(const struct graph *graph, const struct grid *grid, int64_t second)
 	    GRAPH_AXIS + column / canvas_across(grid->mode);
 }
 
-/* As much of the date as the window needs. */
+/* Format a time label with the precision that the window needs. */
 static void
 format_tick(const struct graph *graph, int64_t second, char text[24])
 {
@@ -289,7 +289,7 @@ format_width(int64_t seconds, char text[24])
 static void
 draw_title(const struct graph *graph, struct grid *grid, int y)
 {
-	/* At the right the cursor says where it stands. */
+	/* Leave room for the cursor's timestamp. */
 	int width = graph->cursor ? grid->width - MOMENT : grid->width;
 	const struct graph_curve *first = &graph->curves[0];
 	const struct graph_metric *metric =
@@ -366,7 +366,7 @@ why_not(int error, char *text, size_t size)
 	}
 }
 
-/* With the cursor what is there, else what was last. */
+/* Show the value at the cursor, or the latest value if there is no cursor. */
 static void
 draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 {
@@ -446,7 +446,7 @@ graph_draw(const struct model *model, const struct ui *ui,
 	draw_moment(graph, grid, layout.top);
 }
 
-/* The first curve is the one that j and k choose. */
+/* Insert the new curve first, because j and k change the first curve. */
 static void
 add_curve(struct ui *ui)
 {

@@ -1,4 +1,4 @@
-/* The Help screen: every key and every command, from their tables. */
+/* The Help screen lists all keys and commands, generated from their tables. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,12 +11,15 @@
 
 #define INDENT		22
 
-#define WIDE		60	/* columns */
+#define WIDE		60	/* width needed for the full layout */
 
 enum kind { KIND_HERE, KIND_KEYS, KIND_COMMANDS, KIND_VERBS, KIND_SIGNS,
 	KIND_KEY, KIND_COMMAND, KIND_VERB, KIND_SIGN, KIND_SPACE };
 
-/* An item's key is where its row begins in a text that takes several. */
+/*
+ * The symbol legend. In all other items, key is the offset of the row in the
+ * wrapped help text.
+ */
 
 static const char *const signs[] = {
 	"!word    an alarm and how bad it is: minor, major, critical",
@@ -57,7 +60,7 @@ right_of(const struct item *item)
 	    verbs[item->index].help;
 }
 
-/* Where its right side begins. */
+/* Return the column at which the item's help text starts. */
 static int
 column_of(int width, const struct item *item)
 {
@@ -71,7 +74,7 @@ column_of(int width, const struct item *item)
 	return end > column ? end : column;
 }
 
-/* The screen that one came from; SCREEN_HELP: from none. */
+/* Return the previous screen, or SCREEN_HELP if there is none. */
 static enum screen
 asked_on(const struct ui *ui)
 {
@@ -79,7 +82,7 @@ asked_on(const struct ui *ui)
 	    ui->back[ui->back_count - 1];
 }
 
-/* A row, or as many as its text needs. */
+/* Add one item for each row of the wrapped help text. */
 static void
 add(const struct ui *ui, struct ui_list *list, enum kind kind, uint32_t index)
 {
@@ -96,7 +99,7 @@ add(const struct ui *ui, struct ui_list *list, enum kind kind, uint32_t index)
 	} while (bytes > 0 && text[item.key] != '\0');
 }
 
-/* What only some screens have comes before what all have. */
+/* List screen-specific keys before global ones. */
 static void
 add_keys(const struct ui *ui, struct ui_list *list, bool here)
 {

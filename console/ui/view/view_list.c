@@ -161,7 +161,7 @@ view_section_about(const struct section *part, const struct model *model,
 {
 	const void *row;
 
-	/* The index of a metric is no slot. */
+	/* In a metric section, the index is not a table slot. */
 	if (item->index == ITEM_TITLE || part->fields == NULL)
 		return;
 	row = model_row(model, part->table, item->index);

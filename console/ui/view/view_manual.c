@@ -1,4 +1,4 @@
-/* The Manual screen: a man page with links to follow. */
+/* The Manual screen shows a manual page with links that can be followed. */
 #include <stdio.h>
 #include <string.h>
 
@@ -132,7 +132,10 @@ go_link(struct ui *ui, int step)
 
 	if (manual->link_count == 0)
 		return;
-	/* From a link that was scrolled away, go on with what is seen. */
+	/*
+	 * If the current link is off screen, continue from the first visible
+	 * one.
+	 */
 	line = ui->link < 0 ? -1 : manual->links[ui->link].line;
 	if (line < list->top || line >= list->top + list->page)
 		for (link = 0; link < manual->link_count - 1 &&
@@ -155,7 +158,7 @@ manual_key(struct ui *ui, enum key key)
 		go_link(ui, key == KEY_RIGHT ? 1 : -1);
 		return true;
 	case KEY_BACK:
-		/* A search is given up first. */
+		/* Let the common handler clear an active search first. */
 		if (ui->search[0] != '\0' || ui->page_back_count == 0)
 			return false;
 		ui_show_page(ui, ui->page_back[--ui->page_back_count]);

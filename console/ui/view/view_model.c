@@ -1,6 +1,6 @@
 /*
- * The Model screen: one model, its backends, where requests for it came and
- * wait, and those of them that run.
+ * The Model screen shows one model with its backends, its queue on each router,
+ * and its active requests.
  */
 #include <math.h>
 #include <stdio.h>
@@ -88,7 +88,7 @@ static const struct table_view *const sheets[KINDS] = {
 	[KIND_REQUEST] = &request_sheet,
 };
 
-/* The name that a row has for the model means it. */
+/* Return true if name is one of the names of this model. */
 static bool
 is_for(const struct model *model, const struct served *served,
     const char *name)
@@ -96,7 +96,7 @@ is_for(const struct model *model, const struct served *served,
 	return serving_find(&model->serving, name) == served;
 }
 
-/* Each with why it gets no requests, where it does not. */
+/* Add the routes, each followed by an explanation if it is unhealthy. */
 static void
 add_routes(const struct model *model, const struct served *served,
     struct ui_list *list)
@@ -115,7 +115,7 @@ add_routes(const struct model *model, const struct served *served,
 	list_release(&routes);
 }
 
-/* Backends that have it, but that no router has sent a request. */
+/* Add the replicas that no router has a route to yet. */
 static void
 add_copies(const struct model *model, const struct served *served,
     struct ui_list *list)
@@ -168,7 +168,7 @@ add_requests(const struct model *model, const struct served *served,
 			    text_hash(KIND_REQUEST, row->id));
 }
 
-/* A title that nothing followed goes. */
+/* Start a new part, removing the previous title if it has no rows. */
 static void
 begin_part(struct ui_list *list, uint32_t kind)
 {
@@ -238,7 +238,7 @@ model_text(const struct model *model, const struct ui *ui,
 	snprintf(text, size, "%s", cell.text);
 }
 
-/* The node that it names. */
+/* Return the node that an item refers to, or NULL. */
 static const char *
 node_of(const struct model *model, const struct item *item)
 {
@@ -261,7 +261,7 @@ node_of(const struct model *model, const struct item *item)
 	}
 }
 
-/* And the backend there; NULL: none. */
+/* Return the backend that an item refers to, or NULL. */
 static const char *
 backend_of(const struct model *model, const struct item *item)
 {
@@ -308,7 +308,7 @@ draw_copy(const struct model *model, const struct drover_model_row *row,
 	    away ? "its node is away" : "no request went there yet");
 }
 
-/* The columns of each kind of rows. */
+/* The column layout for each kind of row. */
 struct model_layout {
 	struct placed	placed[KINDS][TABLE_VIEW_COLUMNS];
 	int		count[KINDS];
@@ -323,7 +323,7 @@ lay_out(const struct model *model, const struct ui_list *list, int width,
 	for (i = 0; i < list->count; i = first) {
 		uint32_t kind = list->items[i].kind;
 
-		/* A title, and the rows of its kind below it. */
+		/* Find the end of the rows that belong to this title. */
 		for (first = i + 1; first < list->count &&
 		    list->items[first].index != ITEM_TITLE &&
 		    list->items[first].kind <= kind + 1; first++)
@@ -429,7 +429,7 @@ model_draw(const struct model *model, const struct ui *ui,
 	}
 }
 
-/* What that backend has of it; NULL: nothing. */
+/* Return the model's replica on a backend, or NULL. */
 static const struct drover_model_row *
 copy_on(const struct model *model, const struct served *served,
     const struct drover_backend_row *backend)

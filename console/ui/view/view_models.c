@@ -1,6 +1,6 @@
 /*
- * The Models screen: each model of the cluster once, the backends of the
- * one that is selected, and models on their way.
+ * The Models screen lists each model of the cluster, the backends of the
+ * selected model, and model transfers.
  */
 #include <math.h>
 #include <stdio.h>
@@ -17,7 +17,8 @@
 
 #define TRANSFERS_MOST	8
 #define NS_PER_S	1e9
-#define SHOWN_NS	(600 * INT64_C(1000000000))	/* after its end */
+/* after a transfer ends */
+#define SHOWN_NS	(600 * INT64_C(1000000000))
 #define BAR_MOST	30
 
 enum model_column { MODEL_NAME, MODEL_STATE, MODEL_COPIES, MODEL_SLOTS,
@@ -66,7 +67,7 @@ runs(const struct drover_transfer_row *row)
 	return row->state == DROVER_TRANSFER_STATE_RUNNING;
 }
 
-/* What runs, the oldest first; then what ended last. */
+/* Running transfers come first, oldest first, then the most recently ended. */
 static bool
 goes_before(const struct drover_transfer_row *a,
     const struct drover_transfer_row *b)
@@ -76,7 +77,7 @@ goes_before(const struct drover_transfer_row *a,
 	return runs(a) ? a->started < b->started : a->ended > b->ended;
 }
 
-/* Those worth a line, what runs first; returns how many, most at most. */
+/* Pick up to "most" running or recent transfers. Returns their number. */
 static int
 transfers_pick(const struct model *model, int most,
     const struct drover_transfer_row *picked[TRANSFERS_MOST])
@@ -99,7 +100,7 @@ transfers_pick(const struct model *model, int most,
 	return count;
 }
 
-/* Empty while nobody knows how much it is. */
+/* Draw a progress bar, which is empty while the size is unknown. */
 static int
 draw_bar(double share, int width, struct grid *grid, int y, int x)
 {
@@ -111,7 +112,7 @@ draw_bar(double share, int width, struct grid *grid, int y, int x)
 	return width + 1;
 }
 
-/* "24.8G of 39.6G, 3m06s left". */
+/* Format progress as "24.8G of 39.6G, 3m06s left". */
 static void
 progress_text(const struct model *model,
     const struct drover_transfer_row *row, char *text, size_t size)
@@ -162,7 +163,7 @@ transfer_draw(const struct model *model,
 		    row->message);
 }
 
-/* Rows of the table, of the backends of one model, and of transfers. */
+/* The heights of the model table, the backend panel and the transfer panel. */
 struct models_panels {
 	int	table;
 	int	detail;
@@ -192,7 +193,7 @@ row_of(const struct model *model, const struct item *item)
 	    &model->serving.models[item->index] : NULL;
 }
 
-/* How many there were; yellow while there are more of them. */
+/* Show an error count, highlighted while it is increasing. */
 static void
 fill_errors(struct table_cell *cell, double count, double per_s)
 {
@@ -293,7 +294,7 @@ models_text(const struct model *model, const struct ui *ui,
 	snprintf(text, size, "%s", row == NULL ? "" : row->name);
 }
 
-/* Those that fit, each that is ill with why; returns how many. */
+/* Draw the routes that fit, explaining unhealthy ones. Returns their number. */
 static int
 draw_routes(const struct model *model, const struct ui_list *routes,
     struct grid *grid, int y, int rows)

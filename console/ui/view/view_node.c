@@ -1,4 +1,4 @@
-/* The Node screen: everything known of one node, in sections. */
+/* The Node screen shows everything known about one node, in sections. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,17 +21,19 @@
 #define RATE_WIDTH	9
 #define UNUSUAL_ROWS	3
 
-/* An item's kind is its section. */
+/* The kind of an item is the index of its section. */
 
-/* Is there room for a column that says what each metric means? */
+/* Return true if there is room for a column of metric descriptions. */
 static bool
 has_help(int width)
 {
 	return width >= 110;
 }
 
-/* Otherwise it stands at the foot, for what is under the cursor; what is wrong
-   may take two rows. */
+/*
+ * Without that column, the selected row's description is shown at the bottom.
+ * Fault texts get two rows.
+ */
 static int
 hint_rows(const struct ui *ui)
 {
@@ -43,7 +45,10 @@ hint_rows(const struct ui *ui)
 	    DROVER_TABLE_FAULT ? 2 : 1;
 }
 
-/* In the section of faults there is no room for the metrics that they name. */
+/*
+ * Anomalies get rows in the header, because the faults section is too narrow
+ * for the metrics that they name.
+ */
 static int
 unusual_rows(const struct model *model, const struct ui *ui,
     const struct drover_node_row *node)
@@ -57,7 +62,7 @@ unusual_rows(const struct model *model, const struct ui *ui,
 	return rows;
 }
 
-/* The fault of that item, if it has one of those rows; else NULL. */
+/* Return the item's fault if it is also shown in the header, or else NULL. */
 static const struct drover_fault_row *
 fault_in_head(const struct model *model, const struct ui *ui,
     const struct item *item)
@@ -86,7 +91,7 @@ unusual_label(const struct drover_fault_row *fault,
 	    "" : " on ", backend == NULL ? "" : backend + 1);
 }
 
-/* Why it is not up, its drain, and what is unusual have lines of their own. */
+/* The header has extra rows for an outage, a drain and anomalies. */
 static int
 head_rows(const struct model *model, const struct ui *ui)
 {
@@ -122,7 +127,7 @@ node_text(const struct model *model, const struct ui *ui,
 	    section_row_name(part, model, item->index), note);
 }
 
-/* Of a node that is not up, metrics that nobody knows are left out. */
+/* Apply the filter. For a node that is not up, also hide unknown metrics. */
 static bool
 passes(const struct model *model, const struct ui *ui,
     const struct drover_node_row *node, int section, uint32_t index)
@@ -155,7 +160,7 @@ add_section(const struct model *model, const struct ui *ui,
 		    passes(model, ui, node, section, i))
 			list_add(list, (uint32_t)section, i,
 			    section_row_key(part, model, i, key));
-	/* A section with nothing in it is not shown. */
+	/* Omit empty sections. */
 	if (list->count == before + 1)
 		list->count = before;
 }
@@ -250,7 +255,7 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 	if (node_health_severity(node) > DROVER_SEVERITY_INFO)
 		x += 2 + sign_draw(sign_severity(node_health_severity(node)),
 		    grid, y, x, grid->width - x);
-	/* What is shown of it was so then. */
+	/* The values are stale, so show when they were sampled. */
 	if (!node_health_is_up(node) && node->sampled != 0) {
 		format_clock(sampled, node->sampled);
 		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "as of %s",
@@ -267,7 +272,7 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 	grid_text(grid, y + 1, 1, grid->width - 1, ROLE_NOTICE, line);
 }
 
-/* In the rows before end. */
+/* Draw the anomalies in the rows just above "end". */
 static void
 draw_unusual(const struct model *model, const struct ui *ui,
     const struct drover_node_row *node, struct grid *grid, int end)
@@ -337,7 +342,7 @@ node_draw(const struct model *model, const struct ui *ui,
 	view_list_nothing(ui, grid, y, "");
 }
 
-/* The metric of a device that says most. */
+/* Return the most informative metric of a device. */
 static const char *
 device_metric(const struct drover_device_row *device)
 {
@@ -355,7 +360,7 @@ device_metric(const struct drover_device_row *device)
 	return known[i].name;
 }
 
-/* What there is to draw of a metric, a device or a backend. */
+/* Build the graph spec for a metric, device or backend row. */
 static void
 name_graph(const struct section *part, const struct model *model,
     uint32_t index, char *graph, size_t size)

@@ -1,4 +1,6 @@
-/* The Nodes screen: a table of nodes, what is selected, the last events. */
+/*
+ * The Nodes screen shows the node table, details of the selection and events.
+ */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +27,7 @@ struct sorting {
 	const struct ui_list	*list;
 };
 
-/* Rows of the table, of the node selected, and of the events. */
+/* The heights of the node table, the detail panel and the event panel. */
 struct nodes_panels {
 	int	table;
 	int	detail;
@@ -33,8 +35,8 @@ struct nodes_panels {
 };
 
 /*
- * A short table leaves the rest of the screen to what happened; a long one
- * takes it all where the screen is low.
+ * A short table leaves the remaining rows to the events. On a short screen, a
+ * long table displaces them.
  */
 static struct nodes_panels
 panels_of(const struct model *model, const struct ui *ui)
@@ -96,7 +98,9 @@ row_text(const struct drover_node_row *node, char *text, size_t size)
 	    node->drain_reason);
 }
 
-/* The nodes that pass the filter, in order; kind is used as their rank. */
+/*
+ * Collect and sort the nodes that match the filter. kind holds their old rank.
+ */
 static void
 collect_nodes(const struct model *model, const struct ui *ui,
     struct ui_list *list)
@@ -161,7 +165,7 @@ peer_text(const struct drover_peer_row *peer, char *text, size_t size)
 	snprintf(text, size, "@%s %s", peer->name, peer->url);
 }
 
-/* Other clusters stand behind all nodes. */
+/* Peer clusters are listed after all nodes. */
 static void
 add_peers(const struct model *model, const struct ui *ui,
     struct ui_list *list)
@@ -430,7 +434,7 @@ nodes_enter(struct ui *ui, const struct model *model,
 	ui->want |= WANT_VISIT;
 }
 
-/* Another cluster has nothing to fold, and no log here. */
+/* A peer cluster cannot be unfolded and has no local log. */
 static bool
 nodes_key(struct ui *ui, enum key key)
 {

@@ -1,7 +1,6 @@
 /*
- * The Plan screen: one plan from its reason to its end, a line each: what
- * it waits for, its steps and how far they are, how the ways to treat such
- * a fault did so far, and who did what about it.
+ * The Plan screen shows one plan: its reason and state, the progress of its
+ * steps, the statistics of the candidate strategies, and its audit records.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,9 +26,9 @@ enum line {
 	LINE_USERS,
 	LINE_MODELS,
 	LINE_IMPACT,
-	LINE_GUARD,		/* index: where it stands in plan->guards */
+	LINE_GUARD,		/* index is an offset into plan->guards */
 	LINE_FAULT,
-	LINE_STEPS,		/* titles, from here on with rows under them */
+	LINE_STEPS,		/* from here on, pairs of title and row */
 	LINE_STEP,
 	LINE_ARMS,
 	LINE_ARM,
@@ -55,7 +54,7 @@ add_arms(const struct model *model, const struct drover_plan_row *plan,
 			    DROVER_TABLE_ARM, arm));
 }
 
-/* "plan/6" and its steps, "plan/6.1". */
+/* Match "plan/6" and its steps, such as "plan/6.1". */
 static bool
 is_about(const struct drover_audit_row *act, int64_t plan)
 {
@@ -97,7 +96,7 @@ add_acts(const struct model *model, const struct drover_plan_row *plan,
 	    sizeof(*list->items), by_time, (void *)model);
 }
 
-/* Where its first line ends, at a space. */
+/* Return the length of the reason's first line, wrapped at a space. */
 static size_t
 reason_cut(const struct drover_plan_row *plan, int columns)
 {
@@ -281,7 +280,7 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "risk %lld of 100",
 	    (long long)plan->risk);
 
-	/* What seldom was tried counts as more of a risk. */
+	/* Explain the novelty factor: rarely tried strategies are riskier. */
 	if (plan->risk_parts[0] != '\0')
 		x += grid_print(grid, y, x, ROLE_DIM, " = %.*s%s%s", known,
 		    plan->risk_parts, novelty == NULL ? "" :
@@ -291,7 +290,7 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 	    mode_help(plan->mode), plan->policy);
 }
 
-/* Ready slots before, while it acts, and how many there should be. */
+/* Draw the ready slots before and during the plan, and the number needed. */
 static void
 draw_impact(const struct drover_plan_row *plan, struct grid *grid, int y)
 {

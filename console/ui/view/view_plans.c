@@ -1,6 +1,6 @@
 /*
- * The Plans screen: what is to be done about faults, what waits for a yes
- * first, then what a person has to look at, what acts, and what ended.
+ * The Plans screen lists plans that await approval, then those that need
+ * review, then running and finished ones.
  */
 #include <stddef.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
- * The Predictions screen: what is foreseen, the next first, what became of
- * it, and how far such predictions are to be believed.
+ * The Predictions screen lists predictions, soonest first, with their outcomes
+ * and the accuracy of their class.
  */
 #include <math.h>
 #include <stddef.h>
@@ -16,11 +16,11 @@
 #include "view/view.h"
 #include "view/view_list.h"
 
-/* Rows of the details that other lists lack: more text, and the band. */
+/* Extra rows in the detail panel, for a longer text and the timeline. */
 #define MORE_ROWS	3
 #define DAY_NS		INT64_C(86400000000000)
 #define TEXT_ROWS	2
-#define TIMELINE_MAX	80	/* columns */
+#define TIMELINE_MAX	80	/* maximum width */
 
 static const struct drover_prediction_row *
 prediction_row(const struct model *model, const struct item *item)
@@ -45,7 +45,7 @@ later(int64_t a, int64_t b)
 	return (a > b) - (a < b);
 }
 
-/* What is pending comes first, by its end; what came out last follows. */
+/* Open predictions come first by due time, then the most recently settled. */
 static int
 compare(const void *one, const void *other, void *context)
 {
@@ -156,7 +156,7 @@ draw_share(struct grid *grid, int y, int x, const char *what, double percent)
 	    grid_print(grid, y, x, ROLE_STRONG, "%s %.0f%%", what, percent);
 }
 
-/* How far predictions of the class are to be believed. */
+/* Draw the precision and recall of the prediction's class. */
 static void
 draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
     int y)
@@ -182,7 +182,7 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
 		    row->lead / 60);
 }
 
-/* The cell of a time, of cells that reach from when it was made to end. */
+/* Map a time to a cell of a timeline that runs from row->made to end. */
 static int
 cell_of(const struct drover_prediction_row *row, int64_t end, int64_t time,
     int cells)
@@ -193,7 +193,7 @@ cell_of(const struct drover_prediction_row *row, int64_t end, int64_t time,
 	return (int)fmin(fmax(share, 0) * cells, cells - 1);
 }
 
-/* Its time from left to right: the band, and what has passed of it. */
+/* Draw a timeline with the band, the expected time and the current time. */
 static void
 draw_timeline(const struct drover_prediction_row *row, int64_t now_ns,
     struct grid *grid, int y)

@@ -1,4 +1,4 @@
-/* The Request screen: all that is known of one request, a line each. */
+/* The Request screen shows the details of one request. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -132,7 +132,7 @@ request_text(const struct model *model, const struct ui *ui,
 		line_text(model, row, (enum line)item->kind, text, size);
 }
 
-/* How long it waited, was read and was answered, as parts of a bar. */
+/* Draw a bar split into queueing, prompt processing and generation. */
 static void
 draw_parts(const struct model *model, const struct drover_request_row *row,
     struct grid *grid, int y, int x)

@@ -1,6 +1,6 @@
 /*
- * The Requests screen: what holds requests up, those that wait and run, the
- * last that ended.
+ * The Requests screen shows what is delaying requests, followed by the waiting,
+ * running and recently finished requests.
  */
 #include <stdio.h>
 
@@ -14,7 +14,7 @@
 
 #define DETAIL_ROWS	4
 
-/* Lines about hurdles: none on a low screen, or while there is nothing. */
+/* Return the number of rows for hurdles, which a short screen omits. */
 static int
 hurdle_rows(const struct model *model, const struct ui *ui)
 {
@@ -95,7 +95,7 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 	struct hurdle hurdles[HURDLES_MOST];
 	int i, count = hurdles_find(model, rows, hurdles);
 
-	/* The last line counts what has none of its own. */
+	/* Use the last row to count those that do not fit. */
 	if (count > rows && rows > 0) {
 		rows--;
 		grid_print(grid, y + rows, 2, ROLE_WARNING,
@@ -110,7 +110,7 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 	}
 }
 
-/* What a narrow table has no room for. */
+/* Draw the fields that a narrow table omits. */
 static void
 draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
 {

@@ -1,4 +1,4 @@
-/* What is shown while there is no segment to show. */
+/* The placeholder screen that is shown while no segment is attached. */
 #include "view/frame.h"
 #include "view/view.h"
 
