@@ -18,7 +18,7 @@ fault_class_is_unusual(const char *class)
 
 /* Return the first word of text that names a metric, or NULL. */
 static const char *
-metric_in(const char *text, bool backend)
+find_metric_in_text(const char *text, bool backend)
 {
 	const struct graph_metric *metric = NULL;
 	char word[32];
@@ -62,7 +62,7 @@ fault_metric(const char *class, const char *target, const char *device,
 	if (kind == NULL)
 		return;
 	if (fault_class_is_unusual(class))
-		name = metric_in(text, backend != NULL);
+		name = find_metric_in_text(text, backend != NULL);
 	if (kind->scope == DROVER_METRIC_SCOPE_BACKEND && backend != NULL)
 		snprintf(spec, size, "backend/%s:%s", backend + 1,
 		    name != NULL ? name : "probe_time");

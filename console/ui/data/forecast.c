@@ -45,7 +45,7 @@ forecast_make(const struct history_curve *curve, int now, double ceiling,
 }
 
 static double
-within(const struct forecast *forecast, double value)
+clamp_value(const struct forecast *forecast, double value)
 {
 	return fmax(forecast->floor, fmin(forecast->ceiling, value));
 }
@@ -57,11 +57,11 @@ forecast_at(const struct forecast *forecast, int column)
 	double spread = QUANTILE * forecast->spread;
 
 	return (struct history_column){
-	    .least = within(forecast, forecast->level +
+	    .least = clamp_value(forecast, forecast->level +
 		forecast->slope_low * ahead - spread),
-	    .mean = within(forecast, forecast->level +
+	    .mean = clamp_value(forecast, forecast->level +
 		forecast->slope * ahead),
-	    .most = within(forecast, forecast->level +
+	    .most = clamp_value(forecast, forecast->level +
 		forecast->slope_high * ahead + spread),
 	};
 }

@@ -8,7 +8,7 @@
 #include "data/forecast.h"
 
 static bool
-is_foreseen(const struct model *model, const struct graph_curve *curve)
+has_prediction(const struct model *model, const struct graph_curve *curve)
 {
 	const struct drover_prediction_row *row = NULL;
 	char own[GRAPH_SPEC_BYTES], spec[GRAPH_SPEC_BYTES];
@@ -44,7 +44,7 @@ foreseen_scale(const struct model *model, const struct graph *graph, int curve)
 	for (i = 0; i < graph->count && graph->now < graph->columns; i++) {
 		one = &graph->curves[i];
 		if (graph_unit(one) != unit || one->before_s != 0 ||
-		    !is_foreseen(model, one))
+		    !has_prediction(model, one))
 			continue;
 		forecast_make(&one->data, graph->now, graph_ceiling(one),
 		    &forecast);

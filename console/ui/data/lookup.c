@@ -35,7 +35,7 @@ lookup_release(struct lookup *lookup)
 
 /* Return the key's slot, or the free slot where it would be inserted. */
 static struct lookup_place *
-place_of(const struct lookup *lookup, uint64_t key)
+find_slot(const struct lookup *lookup, uint64_t key)
 {
 	uint32_t last = lookup->places - 1, i = (uint32_t)key & last;
 
@@ -52,7 +52,7 @@ lookup_put(struct lookup *lookup, uint64_t key, uint32_t value)
 	if (lookup->places == 0)
 		return value;
 	key += key == 0;
-	place = place_of(lookup, key);
+	place = find_slot(lookup, key);
 	if (place->key == 0)
 		*place = (struct lookup_place){key, value};
 	return place->value;
@@ -66,6 +66,6 @@ lookup_find(const struct lookup *lookup, uint64_t key)
 	if (lookup->places == 0)
 		return LOOKUP_NONE;
 	key += key == 0;
-	place = place_of(lookup, key);
+	place = find_slot(lookup, key);
 	return place->key == 0 ? LOOKUP_NONE : place->value;
 }

@@ -89,7 +89,8 @@ read_all(int fd, int *length)
 }
 
 static int
-start(char *const *arguments, char *const *environment, int *fd, pid_t *pid)
+spawn_formatter(char *const *arguments, char *const *environment, int *fd,
+    pid_t *pid)
 {
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
@@ -122,13 +123,13 @@ start(char *const *arguments, char *const *environment, int *fd, pid_t *pid)
 
 /* Run a command and return its output, or NULL if there is none. */
 static char *
-output_of(char *const *arguments, char *const *environment, int *length)
+capture_output(char *const *arguments, char *const *environment, int *length)
 {
 	int fd = -1, status = 0;
 	char *text;
 	pid_t pid;
 
-	if (start(arguments, environment, &fd, &pid) != 0 || fd < 0)
+	if (spawn_formatter(arguments, environment, &fd, &pid) != 0 || fd < 0)
 		return NULL;
 	text = read_all(fd, length);
 	close(fd);
@@ -153,7 +154,7 @@ run_mandoc(char *path, int width, bool ascii, int *length)
 		columns, path, NULL};
 
 	snprintf(columns, sizeof(columns), "width=%d", width);
-	return output_of(arguments, environ, length);
+	return capture_output(arguments, environ, length);
 }
 
 static char *
@@ -170,7 +171,7 @@ run_man(char *path, int width, bool ascii, int *length)
 	for (i = 0; environ[i] != NULL && kept < 63; i++)
 		if (strncmp(environ[i], "MAN", 3) != 0)
 			environment[kept++] = environ[i];
-	return output_of(arguments, environment, length);
+	return capture_output(arguments, environment, length);
 }
 
 /*
@@ -219,7 +220,7 @@ add_line(struct manual *manual, const char *from, const char *end)
 }
 
 static bool
-in_name(char letter)
+is_name_char(char letter)
 {
 	return isalnum((unsigned char)letter) || letter == '-' ||
 	    letter == '_' || letter == '.' || letter == ':';
@@ -262,7 +263,7 @@ find_links(struct manual *manual, int line)
 	while (error == 0 && (open = strchr(open, '(')) != NULL) {
 		const char *from = open;
 
-		while (from > text && in_name(from[-1]))
+		while (from > text && is_name_char(from[-1]))
 			from--;
 		if (from < open && isdigit((unsigned char)open[1]) &&
 		    open[2] == ')')

@@ -17,7 +17,7 @@ page_file_set_path(const char *path)
 }
 
 static int
-split(const char *page, char *name, size_t size, char *section)
+split_page_name(const char *page, char *name, size_t size, char *section)
 {
 	const char *open = strchr(page, '(');
 	size_t length = open != NULL ? (size_t)(open - page) : strlen(page);
@@ -50,8 +50,8 @@ find_section(const char *directory, int length, const char *name,
 }
 
 static int
-find_in(const char *directory, int length, const char *name, char section,
-    char *path, size_t size)
+search_directory(const char *directory, int length, const char *name,
+    char section, char *path, size_t size)
 {
 	const char *try;
 
@@ -66,13 +66,14 @@ find_in(const char *directory, int length, const char *name, char section,
 }
 
 static int
-find_along(const char *list, const char *name, char section, char *path,
+search_path(const char *list, const char *name, char section, char *path,
     size_t size)
 {
 	while (list != NULL && *list != '\0') {
 		size_t length = strcspn(list, ":");
 
-		if (length > 0 && find_in(list, (int)length, name, section,
+		if (length > 0 &&
+		    search_directory(list, (int)length, name, section,
 		    path, size) == 0)
 			return 0;
 		list += length + (list[length] == ':');
@@ -82,7 +83,7 @@ find_along(const char *list, const char *name, char section, char *path,
 
 /* Search PREFIX/man (build tree) and PREFIX/share/man for PREFIX/bin/drover. */
 static int
-find_beside(const char *name, char section, char *path, size_t size)
+search_prefix(const char *name, char section, char *path, size_t size)
 {
 	char program[PATH_MAX / 2], list[PATH_MAX];
 	const char *directory;
@@ -95,23 +96,23 @@ find_beside(const char *name, char section, char *path, size_t size)
 	directory = dirname(program);
 	snprintf(list, sizeof(list), "%s/../man:%s/../share/man", directory,
 	    directory);
-	return find_along(list, name, section, path, size);
+	return search_path(list, name, section, path, size);
 }
 
 int
 page_file_find(const char *page, char *path, size_t size)
 {
 	char name[80], section;
-	int error = split(page, name, sizeof(name), &section);
+	int error = split_page_name(page, name, sizeof(name), &section);
 
 	if (error != 0)
 		return error;
-	if (find_along(own_path, name, section, path, size) == 0 ||
-	    find_along(getenv("DROVER_MAN_PATH"), name, section, path,
+	if (search_path(own_path, name, section, path, size) == 0 ||
+	    search_path(getenv("DROVER_MAN_PATH"), name, section, path,
 	    size) == 0 ||
-	    find_beside(name, section, path, size) == 0 ||
-	    find_along(getenv("MANPATH"), name, section, path, size) == 0)
+	    search_prefix(name, section, path, size) == 0 ||
+	    search_path(getenv("MANPATH"), name, section, path, size) == 0)
 		return 0;
-	return find_along("/usr/local/share/man:/usr/local/man:"
+	return search_path("/usr/local/share/man:/usr/local/man:"
 	    "/usr/share/man", name, section, path, size);
 }

@@ -9,7 +9,7 @@
 #define STEP_NS		(5 * NS_PER_S)
 
 static struct ui_rate *
-rate_at(struct rates *rates, uint32_t slot)
+get_rate(struct rates *rates, uint32_t slot)
 {
 	uint32_t count = rates->count > 0 ? rates->count : 16;
 	struct ui_rate *rate;
@@ -29,7 +29,7 @@ rate_at(struct rates *rates, uint32_t slot)
 }
 
 static void
-begin(struct ui_rate *rate, int64_t now_ns, const double count[RATES])
+start_interval(struct ui_rate *rate, int64_t now_ns, const double count[RATES])
 {
 	rate->since_ns = now_ns;
 	memcpy(rate->count, count, sizeof(rate->count));
@@ -39,7 +39,7 @@ const struct ui_rate *
 rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
     const double count[RATES])
 {
-	struct ui_rate *rate = rate_at(rates, slot);
+	struct ui_rate *rate = get_rate(rates, slot);
 	bool anew;
 	int64_t elapsed_ns;
 	int i;
@@ -55,7 +55,7 @@ rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
 		rate->key = key;
 		for (i = 0; i < RATES; i++)
 			rate->per_s[i] = NAN;
-		begin(rate, now_ns, count);
+		start_interval(rate, now_ns, count);
 		return rate;
 	}
 	/*
@@ -66,7 +66,7 @@ rates_note(struct rates *rates, uint32_t slot, uint64_t key, int64_t now_ns,
 	for (i = 0; i < RATES; i++)
 		rate->per_s[i] = (count[i] - rate->count[i]) * 1e9 /
 		    (double)elapsed_ns;
-	begin(rate, now_ns, count);
+	start_interval(rate, now_ns, count);
 	return rate;
 }
 

@@ -13,7 +13,7 @@
 
 /* Grow an array to hold one more item. On failure, return NULL and keep it. */
 static void *
-with_room(void *array, uint32_t *capacity, uint32_t count, size_t bytes)
+grow_array(void *array, uint32_t *capacity, uint32_t count, size_t bytes)
 {
 	uint32_t wider = *capacity > 0 ? *capacity * 2 : 64;
 	void *grown;
@@ -33,7 +33,7 @@ name_key(const char *name)
 }
 
 static struct served *
-model_of(struct ui_serving *serving, const char *name)
+get_model(struct ui_serving *serving, const char *name)
 {
 	uint64_t key = name_hash_model(name);
 	uint32_t found = lookup_find(&serving->by_name, key);
@@ -41,7 +41,7 @@ model_of(struct ui_serving *serving, const char *name)
 
 	if (found != LOOKUP_NONE)
 		return &serving->models[found];
-	models = with_room(serving->models, &serving->capacity,
+	models = grow_array(serving->models, &serving->capacity,
 	    serving->count, sizeof(*model));
 	if (models == NULL)
 		return NULL;
@@ -114,7 +114,7 @@ note_copies(struct ui_serving *serving, const struct model *model)
 	struct served *served;
 
 	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL) {
-		served = model_of(serving, row->name);
+		served = get_model(serving, row->name);
 		if (served == NULL || serving_is_away(serving, row->node))
 			continue;
 		served->copies++;
@@ -127,7 +127,7 @@ note_copies(struct ui_serving *serving, const struct model *model)
 
 /* Add a value to a mean of medians that is weighted by request count. */
 static double
-mean_with(double mean, double weight, double value, double more)
+add_to_mean(double mean, double weight, double value, double more)
 {
 	if (isnan(value))
 		return mean;
@@ -151,9 +151,9 @@ add_route(struct served *served, const struct drover_route_row *row,
 		    rate->per_s[0]);
 		served->tokens = metric_plus(served->tokens, rate->per_s[2]);
 	}
-	served->ttft_p50 = mean_with(served->ttft_p50, served->weight,
+	served->ttft_p50 = add_to_mean(served->ttft_p50, served->weight,
 	    row->ttft_p50, more);
-	served->tpot_p50 = mean_with(served->tpot_p50, served->weight,
+	served->tpot_p50 = add_to_mean(served->tpot_p50, served->weight,
 	    row->tpot_p50, more);
 	served->ttft_p90 = fmax(served->ttft_p90, row->ttft_p90);
 	served->tpot_p90 = fmax(served->tpot_p90, row->tpot_p90);
@@ -169,7 +169,7 @@ note_routes(struct ui_serving *serving, const struct model *model)
 
 	while ((row = model_next(model, DROVER_TABLE_ROUTE, row)) != NULL) {
 		served = serving_is_away(serving, row->node) ? NULL :
-		    model_of(serving, row->model);
+		    get_model(serving, row->model);
 		if (served == NULL)
 			continue;
 		key = text_hash(text_hash(served->key, row->backend),
@@ -204,7 +204,7 @@ note_queues(struct ui_serving *serving, const struct model *model)
 
 	while ((row = model_next(model, DROVER_TABLE_QUEUE, row)) != NULL) {
 		served = serving_is_away(serving, row->node) ? NULL :
-		    model_of(serving, row->model);
+		    get_model(serving, row->model);
 		if (served == NULL)
 			continue;
 		serving->waiting = metric_plus(serving->waiting,
@@ -230,7 +230,7 @@ note_keys(struct ui_serving *serving, const struct model *model)
 		return;
 	for (slot = 0; slot < keys->slots; slot++) {
 		row = model_row(model, DROVER_TABLE_KEY, slot);
-		uses = row == NULL ? NULL : with_room(serving->keys,
+		uses = row == NULL ? NULL : grow_array(serving->keys,
 		    &serving->key_capacity, serving->key_count,
 		    sizeof(*uses));
 		if (uses == NULL)

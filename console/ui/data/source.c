@@ -111,7 +111,7 @@ source_open_image(struct ui_source *source, const char *path)
 }
 
 static void
-let_go(struct ui_source *source)
+detach_segment(struct ui_source *source)
 {
 	if (source->segment != NULL)
 		drover_segment_detach(source->segment);
@@ -123,7 +123,7 @@ source_close(struct ui_source *source)
 {
 	int i;
 
-	let_go(source);
+	detach_segment(source);
 	free(source->bytes);
 	asker_close(source->asker);
 	for (i = 0; i < DROVER_TABLES; i++)
@@ -132,7 +132,7 @@ source_close(struct ui_source *source)
 }
 
 static void
-explain(struct model *model, int error)
+set_problem(struct model *model, int error)
 {
 	char who[WHO_MAY_BYTES];
 	const char *why;
@@ -157,7 +157,7 @@ explain(struct model *model, int error)
 }
 
 static int
-attach(struct ui_source *source, struct model *model)
+attach_segment(struct ui_source *source, struct model *model)
 {
 	struct stat status;
 	int error;
@@ -171,7 +171,7 @@ attach(struct ui_source *source, struct model *model)
 		error = drover_segment_attach(&source->segment,
 		    source->path);
 	if (error != 0) {
-		explain(model, error);
+		set_problem(model, error);
 		return error;
 	}
 	source->inode = status.st_ino;
@@ -183,7 +183,7 @@ attach(struct ui_source *source, struct model *model)
 
 /* Return true if the path now refers to a different file. */
 static bool
-replaced(const struct ui_source *source)
+is_replaced(const struct ui_source *source)
 {
 	struct stat status;
 
@@ -202,15 +202,15 @@ follow_writer(struct ui_source *source, struct model *model)
 		return false;
 	if (source->segment != NULL && (drover_segment_liveness(
 	    source->segment, 0) == DROVER_WRITER_ALIVE ||
-	    !replaced(source)))
+	    !is_replaced(source)))
 		return false;
 	source->segment = NULL;
-	if (attach(source, model) != 0) {
+	if (attach_segment(source, model) != 0) {
 		/* Keep showing the old segment. */
 		source->segment = former.segment;
 		return false;
 	}
-	let_go(&former);
+	detach_segment(&former);
 	return true;
 }
 
@@ -260,7 +260,7 @@ read_table(struct ui_source *source, struct drover_snapshot *snapshot,
 
 /* Swap in the staged tables, once the whole snapshot has been validated. */
 static void
-take_staging(struct ui_source *source, struct model *model)
+commit_staging(struct ui_source *source, struct model *model)
 {
 	int i;
 
@@ -286,7 +286,7 @@ source_read_snapshot(struct ui_source *source, struct model *model)
 			error = -EAGAIN;
 	}
 	if (error == 0) {
-		take_staging(source, model);
+		commit_staging(source, model);
 		model->version = drover_snapshot_version(&snapshot);
 	}
 	return error;
@@ -349,7 +349,7 @@ source_refresh(struct ui_source *source, struct model *model)
 		if (error == 0)
 			model_note(model);
 		else if (error != -EAGAIN)
-			explain(model, error);
+			set_problem(model, error);
 		changed = true;
 	}
 	model->attached = true;

@@ -81,7 +81,7 @@ source_explain_reply(const struct answer *answer, char *problem,
 
 /* Validate the image in a response and make it the current one. */
 static int
-take_image(struct ui_source *source, struct answer *answer)
+attach_image(struct ui_source *source, struct answer *answer)
 {
 	struct drover_segment *segment;
 	struct drover_segment_info info;
@@ -109,7 +109,7 @@ take_image(struct ui_source *source, struct answer *answer)
 
 /* The heartbeat uses the remote clock, so check only whether it changes. */
 static void
-judge(struct ui_source *source, struct model *model)
+update_liveness(struct ui_source *source, struct model *model)
 {
 	struct drover_segment_info info;
 
@@ -127,7 +127,7 @@ static int
 show_image(struct ui_source *source, struct model *model,
     struct answer *answer)
 {
-	int error = take_image(source, answer);
+	int error = attach_image(source, answer);
 
 	if (error == 0)
 		error = source_read_snapshot(source, model);
@@ -139,14 +139,14 @@ show_image(struct ui_source *source, struct model *model,
 	}
 	model_note(model);
 	source_read_events(source, model);
-	judge(source, model);
+	update_liveness(source, model);
 	model->attached = true;
 	return 0;
 }
 
 /* Strip the leading "host:port: " from a message, since the host is shown. */
 static const char *
-without_path(const char *problem, const char *path)
+strip_path(const char *problem, const char *path)
 {
 	size_t length = strlen(path);
 
@@ -156,7 +156,7 @@ without_path(const char *problem, const char *path)
 }
 
 static void
-take(struct ui_source *source, struct model *model,
+handle_response(struct ui_source *source, struct model *model,
     struct asker_answer *answer)
 {
 	bool fine = false;
@@ -164,7 +164,7 @@ take(struct ui_source *source, struct model *model,
 	source->asking = false;
 	if (answer->fault != CLIENT_OK)
 		snprintf(model->problem, sizeof(model->problem), "%.255s",
-		    without_path(answer->problem, source->path));
+		    strip_path(answer->problem, source->path));
 	else if (answer->answer.status != HTTP_OK)
 		source_explain_reply(&answer->answer, model->problem,
 		    sizeof(model->problem));
@@ -187,7 +187,7 @@ source_api_refresh(struct ui_source *source, struct model *model)
 		snprintf(model->problem, sizeof(model->problem),
 		    "connecting ...");
 	while (asker_take(source->asker, &answer)) {
-		take(source, model, &answer);
+		handle_response(source, model, &answer);
 		answer_release(&answer.answer);
 		changed = true;
 	}

@@ -10,7 +10,7 @@
 
 /* Return the node's slot, or the free slot where it would be inserted. */
 static struct ui_trend **
-place_of(const struct trends *trends, uint64_t node)
+find_slot(const struct trends *trends, uint64_t node)
 {
 	uint32_t last = trends->places - 1, i = (uint32_t)node & last;
 
@@ -22,11 +22,11 @@ place_of(const struct trends *trends, uint64_t node)
 const struct ui_trend *
 trend_of(const struct trends *trends, uint64_t node)
 {
-	return trends->places == 0 ? NULL : *place_of(trends, node);
+	return trends->places == 0 ? NULL : *find_slot(trends, node);
 }
 
 static bool
-make_room(struct trends *trends)
+grow_table(struct trends *trends)
 {
 	struct trends wider = {.places = trends->places == 0 ? 16 :
 	    2 * trends->places, .count = trends->count};
@@ -39,7 +39,7 @@ make_room(struct trends *trends)
 		return false;
 	for (i = 0; i < trends->places; i++)
 		if (trends->place[i] != NULL)
-			*place_of(&wider, trends->place[i]->node) =
+			*find_slot(&wider, trends->place[i]->node) =
 			    trends->place[i];
 	free(trends->place);
 	*trends = wider;
@@ -52,7 +52,7 @@ trend_new(struct trends *trends, uint64_t node)
 	struct ui_trend *trend;
 	int i, step;
 
-	if (!make_room(trends))
+	if (!grow_table(trends))
 		return NULL;
 	trend = calloc(1, sizeof(*trend));
 	if (trend == NULL)
@@ -65,7 +65,7 @@ trend_new(struct trends *trends, uint64_t node)
 			trend->value[i][step] = NAN;
 	}
 	trends->count++;
-	return *place_of(trends, node) = trend;
+	return *find_slot(trends, node) = trend;
 }
 
 /* Start a new step, and mark any skipped steps as gaps. */
@@ -90,7 +90,8 @@ next_step(struct ui_trend *trend, int64_t step)
 
 /* A counter that decreased was reset, so its rate is unknown. */
 static double
-rate_of(const struct ui_trend *trend, int metric, double value, double elapsed)
+compute_rate(const struct ui_trend *trend, int metric, double value,
+    double elapsed)
 {
 	double last = trend->last[metric];
 
@@ -105,7 +106,7 @@ note_metric(struct ui_trend *trend, int i, double value, double elapsed)
 	int slot = (int)(trend->step % TREND_STEPS);
 
 	if (node_metrics[i].semantics == DROVER_SEMANTICS_COUNTER) {
-		double rate = rate_of(trend, i, value, elapsed);
+		double rate = compute_rate(trend, i, value, elapsed);
 
 		trend->last[i] = value;
 		trend->rate[i] = (float)rate;
@@ -176,7 +177,7 @@ step_value(const struct ui_trend *trend, int metric, int64_t step)
  * constant value is drawn at half height.
  */
 static double
-top_of(const struct ui_trend *trend, int metric, int64_t first)
+compute_top(const struct ui_trend *trend, int metric, int64_t first)
 {
 	double least = INFINITY, top = 0, value;
 	int64_t step;
@@ -193,7 +194,7 @@ top_of(const struct ui_trend *trend, int metric, int64_t first)
 
 /* Return 0 for a gap, or a level from 1 to levels. */
 static int
-level_of(double value, double top, int levels)
+compute_level(double value, double top, int levels)
 {
 	int level;
 
@@ -206,7 +207,7 @@ level_of(double value, double top, int levels)
 }
 
 static uint32_t
-braille(int left, int right)
+encode_braille(int left, int right)
 {
 	static const uint8_t lefts[] = {0, 0x40, 0x44, 0x46, 0x47};
 	static const uint8_t rights[] = {0, 0x80, 0xa0, 0xb0, 0xb8};
@@ -223,15 +224,15 @@ mean(double a, double b)
 }
 
 static uint32_t
-sign_of(enum glyph_mode mode, double left, double right, double top)
+choose_glyph(enum glyph_mode mode, double left, double right, double top)
 {
 	static const char ascii[] = " .:-=+*#@";
 	int level;
 
 	if (mode == GLYPH_MODE_BRAILLE)
-		return braille(level_of(left, top, 4),
-		    level_of(right, top, 4));
-	level = level_of(mean(left, right), top, 8);
+		return encode_braille(compute_level(left, top, 4),
+		    compute_level(right, top, 4));
+	level = compute_level(mean(left, right), top, 8);
 	if (mode == GLYPH_MODE_ASCII)
 		return (uint32_t)ascii[level];
 	return level == 0 ? ' ' : 0x2580U + (uint32_t)level;
@@ -253,10 +254,10 @@ trend_draw(const struct ui_trend *trend, enum node_metric metric,
 	 */
 	first = (trend->step / STEPS_PER_CELL - columns + 1) *
 	    STEPS_PER_CELL;
-	top = top_of(trend, metric, first);
+	top = compute_top(trend, metric, first);
 	for (i = 0; i < columns; i++) {
 		step = first + (int64_t)i * STEPS_PER_CELL;
-		grid_put(grid, y, x + i, ROLE_TREND, sign_of(grid->mode,
+		grid_put(grid, y, x + i, ROLE_TREND, choose_glyph(grid->mode,
 		    step_value(trend, metric, step),
 		    step_value(trend, metric, step + 1), top));
 	}

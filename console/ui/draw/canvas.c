@@ -44,7 +44,7 @@ canvas_release(struct canvas *canvas)
 
 /* Return the cell that holds a dot and set *bit, or return NULL if outside. */
 static struct canvas_cell *
-cell_of(struct canvas *canvas, int x, int y, uint8_t *bit)
+locate_dot(struct canvas *canvas, int x, int y, uint8_t *bit)
 {
 	if (x < 0 || y < 0 || x >= canvas->width * canvas->across ||
 	    y >= canvas->height * canvas->down)
@@ -59,7 +59,7 @@ void
 canvas_dot(struct canvas *canvas, int x, int y, enum role role, char letter)
 {
 	uint8_t bit;
-	struct canvas_cell *cell = cell_of(canvas, x, y, &bit);
+	struct canvas_cell *cell = locate_dot(canvas, x, y, &bit);
 
 	if (cell == NULL)
 		return;
@@ -73,7 +73,7 @@ void
 canvas_band(struct canvas *canvas, int x, int y)
 {
 	uint8_t bit;
-	struct canvas_cell *cell = cell_of(canvas, x, y, &bit);
+	struct canvas_cell *cell = locate_dot(canvas, x, y, &bit);
 
 	if (cell != NULL && (canvas->mode == GLYPH_MODE_ASCII ||
 	    (x + y) % 2 == 0))
@@ -92,7 +92,7 @@ canvas_column(struct canvas *canvas, int x, int from, int to,
 }
 
 static uint32_t
-braille(uint8_t dots)
+encode_braille(uint8_t dots)
 {
 	/*
 	 * Braille dots 1 to 6 run down the columns; 7 and 8 are the last row.
@@ -110,7 +110,7 @@ braille(uint8_t dots)
 
 /* Sextants start at U+1FB00 and omit patterns that exist as block elements. */
 static uint32_t
-sextant(uint8_t dots)
+encode_sextant(uint8_t dots)
 {
 	if (dots == 0x3f)
 		return 0x2588;
@@ -122,7 +122,7 @@ sextant(uint8_t dots)
 }
 
 static uint32_t
-quadrant(uint8_t dots)
+encode_quadrant(uint8_t dots)
 {
 	static const uint16_t codes[16] = { ' ', 0x2598, 0x259d, 0x2580,
 		0x2596, 0x258c, 0x259e, 0x259b, 0x2597, 0x259a, 0x2590,
@@ -132,15 +132,15 @@ quadrant(uint8_t dots)
 }
 
 static uint32_t
-code_of(enum glyph_mode mode, uint8_t dots, char letter)
+encode_dots(enum glyph_mode mode, uint8_t dots, char letter)
 {
 	switch (mode) {
 	case GLYPH_MODE_BRAILLE:
-		return braille(dots);
+		return encode_braille(dots);
 	case GLYPH_MODE_SEXTANT:
-		return sextant(dots);
+		return encode_sextant(dots);
 	case GLYPH_MODE_BLOCK:
-		return quadrant(dots);
+		return encode_quadrant(dots);
 	default:
 		return (uint32_t)letter;
 	}
@@ -157,11 +157,11 @@ canvas_draw(const struct canvas *canvas, struct grid *grid, int y, int x)
 			cell = &canvas->cells[row * canvas->width + column];
 			if (cell->line != 0)
 				grid_put(grid, y + row, x + column,
-				    (enum role)cell->role, code_of(
+				    (enum role)cell->role, encode_dots(
 				    canvas->mode, cell->line, cell->letter));
 			else if (cell->band != 0)
 				grid_put(grid, y + row, x + column,
-				    ROLE_BAND, code_of(canvas->mode,
+				    ROLE_BAND, encode_dots(canvas->mode,
 				    cell->band, ':'));
 		}
 }

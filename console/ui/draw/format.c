@@ -16,7 +16,7 @@
  * Format about three significant digits, with a prefix for the power of base.
  */
 static void
-scaled(char text[FORMAT_BYTES], double value, double base,
+format_scaled(char text[FORMAT_BYTES], double value, double base,
     const char *letters, const char *suffix)
 {
 	const char *sign = value < 0 ? "-" : "";
@@ -36,13 +36,13 @@ scaled(char text[FORMAT_BYTES], double value, double base,
 }
 
 static void
-percent(char text[FORMAT_BYTES], double value)
+format_percent(char text[FORMAT_BYTES], double value)
 {
 	print(text, value >= 0.05 && value < 9.95 ? "%.1f%%" : "%.0f%%", value);
 }
 
 static void
-milliseconds(char text[FORMAT_BYTES], double value)
+format_ms(char text[FORMAT_BYTES], double value)
 {
 	if (value > 0 && value < 0.95)
 		print(text, "%.0fus", value * 1000);
@@ -59,12 +59,12 @@ milliseconds(char text[FORMAT_BYTES], double value)
 }
 
 static void
-load(char text[FORMAT_BYTES], double value)
+format_load(char text[FORMAT_BYTES], double value)
 {
 	if (value < 99.995)
 		print(text, value == floor(value) ? "%.0f" : "%.2f", value);
 	else
-		scaled(text, value, 1000, "kMGTP", "");
+		format_scaled(text, value, 1000, "kMGTP", "");
 }
 
 void
@@ -76,20 +76,20 @@ format_short(char text[FORMAT_BYTES], double value, enum unit unit)
 	}
 	switch (unit) {
 	case UNIT_percent:
-		percent(text, value);
+		format_percent(text, value);
 		return;
 	case UNIT_bytes:
 	case UNIT_bytes_per_s:
-		scaled(text, value, 1024, "KMGTP", "");
+		format_scaled(text, value, 1024, "KMGTP", "");
 		return;
 	case UNIT_ms:
-		milliseconds(text, value);
+		format_ms(text, value);
 		return;
 	case UNIT_us:
-		milliseconds(text, value / 1000);
+		format_ms(text, value / 1000);
 		return;
 	case UNIT_ns:
-		milliseconds(text, value / 1000000);
+		format_ms(text, value / 1000000);
 		return;
 	case UNIT_seconds:
 		format_age(text, value);
@@ -108,11 +108,11 @@ format_short(char text[FORMAT_BYTES], double value, enum unit unit)
 		    (unsigned long long)(value < 0 ? 0 : value));
 		return;
 	case UNIT_tasks:
-		load(text, value);
+		format_load(text, value);
 		return;
 	case UNIT_tokens:
 		if (value > 99999) {
-			scaled(text, value, 1000, "kMGTP", "");
+			format_scaled(text, value, 1000, "kMGTP", "");
 			return;
 		}
 		print(text, "%.0f", value);
@@ -121,7 +121,7 @@ format_short(char text[FORMAT_BYTES], double value, enum unit unit)
 		print(text, "%.0f", value);
 		return;
 	default:
-		scaled(text, value, 1000, "kMGTP", "");
+		format_scaled(text, value, 1000, "kMGTP", "");
 	}
 }
 
@@ -134,18 +134,18 @@ format_long(char text[FORMAT_BYTES], double value, enum unit unit)
 	}
 	switch (unit) {
 	case UNIT_bytes:
-		scaled(text, value, 1024, "KMGTP",
+		format_scaled(text, value, 1024, "KMGTP",
 		    fabs(value) < 1023.5 ? "B" : "iB");
 		return;
 	case UNIT_bytes_per_s:
-		scaled(text, value, 1024, "KMGTP",
+		format_scaled(text, value, 1024, "KMGTP",
 		    fabs(value) < 1023.5 ? "B/s" : "iB/s");
 		return;
 	case UNIT_bits_per_s:
-		scaled(text, value, 1000, "kMGTP", "bit/s");
+		format_scaled(text, value, 1000, "kMGTP", "bit/s");
 		return;
 	case UNIT_per_s:
-		scaled(text, value, 1000, "kMGTP", "/s");
+		format_scaled(text, value, 1000, "kMGTP", "/s");
 		return;
 	case UNIT_mhz:
 		print(text, "%.0f MHz", value);
@@ -184,7 +184,7 @@ format_offset_s(int64_t second)
 }
 
 static bool
-moment(int64_t time_ns, struct tm *parts)
+split_time(int64_t time_ns, struct tm *parts)
 {
 	time_t seconds = (time_t)(time_ns / NS_PER_S);
 
@@ -197,7 +197,7 @@ format_date(char text[FORMAT_BYTES], int64_t time_ns)
 {
 	struct tm parts;
 
-	if (!moment(time_ns, &parts) || strftime(text, FORMAT_BYTES,
+	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    shown_local ? "%m-%d %H:%M:%S" : "%m-%d %H:%M:%SZ", &parts) == 0)
 		strcpy(text, "-");
 }
@@ -207,7 +207,7 @@ format_clock(char text[FORMAT_BYTES], int64_t time_ns)
 {
 	struct tm parts;
 
-	if (!moment(time_ns, &parts) || strftime(text, FORMAT_BYTES,
+	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    "%H:%M:%S", &parts) == 0)
 		strcpy(text, "-");
 }
@@ -218,11 +218,11 @@ format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns)
 	struct tm parts, today;
 	bool dated;
 
-	if (!moment(time_ns, &parts)) {
+	if (!split_time(time_ns, &parts)) {
 		strcpy(text, "-");
 		return;
 	}
-	dated = !moment(now_ns, &today) || parts.tm_yday != today.tm_yday ||
+	dated = !split_time(now_ns, &today) || parts.tm_yday != today.tm_yday ||
 	    parts.tm_year != today.tm_year;
 	if (strftime(text, FORMAT_BYTES, dated ? "%m-%d %H:%M" : "%H:%M",
 	    &parts) == 0)

@@ -42,7 +42,7 @@ static const struct graph_metric of_node[] = {
 };
 
 static const struct graph_metric *
-table_of(const char *object, int *count)
+get_metric_table(const char *object, int *count)
 {
 	if (strcmp(object, "node") == 0) {
 		*count = sizeof(of_node) / sizeof(of_node[0]);
@@ -60,7 +60,7 @@ const struct graph_metric *
 graph_metric_find(const char *object, const char *metric)
 {
 	int count, i;
-	const struct graph_metric *table = table_of(object, &count);
+	const struct graph_metric *table = get_metric_table(object, &count);
 
 	for (i = 0; i < count; i++)
 		if (strcmp(table[i].name, metric) == 0)
@@ -70,10 +70,10 @@ graph_metric_find(const char *object, const char *metric)
 
 /* Return the metric that is step entries further on, wrapping around. */
 static const struct graph_metric *
-metric_next(const char *object, const char *metric, int step)
+step_metric(const char *object, const char *metric, int step)
 {
 	int count;
-	const struct graph_metric *table = table_of(object, &count);
+	const struct graph_metric *table = get_metric_table(object, &count);
 	const struct graph_metric *here = graph_metric_find(object, metric);
 	int at = here == NULL ? 0 : (int)(here - table);
 
@@ -95,7 +95,8 @@ void
 graph_unit_text(const struct graph_curve *curve, char text[GRAPH_UNIT_BYTES])
 {
 	int count;
-	const struct graph_metric *table = table_of(curve->object, &count);
+	const struct graph_metric *table = get_metric_table(curve->object,
+	    &count);
 	const struct graph_metric *metric =
 	    graph_metric_find(curve->object, curve->metric);
 	enum drover_metric_scope scope = table == of_node ?
@@ -130,7 +131,7 @@ parse_before(const char *text, int64_t *before_s)
 
 /* Split a spec in place. Parts that are absent keep their defaults. */
 static void
-split(char *text, const char **node, const char **object,
+split_spec(char *text, const char **node, const char **object,
     const char **metric)
 {
 	char *first = strchr(text, ':'), *last = strrchr(text, ':');
@@ -173,7 +174,7 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 			return -EINVAL;
 		}
 	}
-	split(text, &node, &object, &metric);
+	split_spec(text, &node, &object, &metric);
 	if (graph_metric_find(object, metric) == NULL) {
 		snprintf(complaint, size, "no metric %.40s of %.40s; see "
 		    "drover-metrics(7)", metric, object);
@@ -222,7 +223,7 @@ graph_release(struct graph *graph)
 }
 
 static void
-put_span(int64_t seconds, char *text, size_t size)
+format_span(int64_t seconds, char *text, size_t size)
 {
 	if (seconds % DAY_S == 0)
 		snprintf(text, size, "@%lldd", (long long)(seconds / DAY_S));
@@ -239,7 +240,7 @@ graph_spec(const struct graph_curve *curve, char text[GRAPH_SPEC_BYTES])
 	char before[24] = "";
 
 	if (curve->before_s != 0)
-		put_span(curve->before_s, before, sizeof(before));
+		format_span(curve->before_s, before, sizeof(before));
 	snprintf(text, GRAPH_SPEC_BYTES, "%s:%s%s%s%s", curve->node,
 	    whole ? "" : curve->object, whole ? "" : ":", curve->metric,
 	    before);
@@ -402,7 +403,7 @@ graph_load(struct graph *graph, const char *directory)
  * Return how far back the loaded data reaches, in seconds, or 0 if it is empty.
  */
 static int64_t
-known_s(const struct graph *graph)
+history_length_s(const struct graph *graph)
 {
 	const struct history_curve *data;
 	int first = graph->now, i, j;
@@ -420,7 +421,7 @@ known_s(const struct graph *graph)
 bool
 graph_fit(struct graph *graph)
 {
-	int64_t known = known_s(graph);
+	int64_t known = history_length_s(graph);
 	int window = graph->window;
 
 	if (graph->chosen || graph->end_s != 0 || known == 0 || window < 0)
@@ -515,7 +516,7 @@ graph_step_metric(struct graph *graph, int step)
 
 	if (graph->count == 0)
 		return;
-	next = metric_next(graph->curves[0].object,
+	next = step_metric(graph->curves[0].object,
 	    graph->curves[0].metric, step);
 	snprintf(former, sizeof(former), "%s", graph->curves[0].metric);
 	for (i = 0; i < graph->count; i++)

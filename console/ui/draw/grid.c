@@ -192,7 +192,7 @@ grid_select(struct grid *grid, int y)
 
 /* If text appears at column x, return its length in cells; otherwise 0. */
 static int
-stands_at(const struct grid *grid, int y, int x, const char *text)
+match_text(const struct grid *grid, int y, int x, const char *text)
 {
 	uint32_t code;
 	int length = 0;
@@ -217,7 +217,7 @@ grid_find(struct grid *grid, int y, const char *text, enum role role)
 	int i, length, x;
 
 	for (x = 0; *text != '\0' && x < grid->width; x++) {
-		length = stands_at(grid, y, x, text);
+		length = match_text(grid, y, x, text);
 		for (i = 0; i < length; i++)
 			cell_at(grid, y, x + i)->role = (uint8_t)role;
 	}

@@ -30,7 +30,7 @@ plain_write(const struct grid *grid, FILE *file)
 }
 
 static bool
-was_said(const struct plain *plain, uint64_t hash)
+was_printed(const struct plain *plain, uint64_t hash)
 {
 	int i;
 
@@ -56,7 +56,7 @@ plain_write_changes(struct plain *plain, const struct grid *grid, FILE *file)
 		if (grid_line(grid, y, line,
 		    GRID_LINE_BYTES(grid->width)) > 0) {
 			now[y] = text_hash(TEXT_HASH_START, line);
-			if (!was_said(plain, now[y]))
+			if (!was_printed(plain, now[y]))
 				fprintf(file, "%s\n", line);
 		}
 	}

@@ -47,7 +47,7 @@ struct term {
  * O_NONBLOCK on the inherited one would affect the shell too.
  */
 static int
-own_description(int fd)
+reopen_terminal(int fd)
 {
 	char path[64];
 	int own;
@@ -58,7 +58,7 @@ own_description(int fd)
 }
 
 static void
-take_over(struct term *term)
+set_raw_mode(struct term *term)
 {
 	struct termios raw = term->before;
 
@@ -73,7 +73,7 @@ take_over(struct term *term)
 }
 
 static void
-give_back(struct term *term)
+restore_mode(struct term *term)
 {
 	if (term->tty)
 		tcsetattr(term->fd, TCSADRAIN, &term->before);
@@ -100,7 +100,7 @@ send_pending(struct term *term)
 
 /* Send the output of curses. Returns its size in bytes or a negative errno. */
 static long
-forward(struct term *term)
+send_frame(struct term *term)
 {
 	off_t length;
 	char *bytes;
@@ -125,10 +125,10 @@ forward(struct term *term)
 
 /* Flush the remaining output, waiting only briefly for a slow terminal. */
 static void
-forward_all(struct term *term)
+flush_output(struct term *term)
 {
 	struct pollfd wait = {term->fd, POLLOUT, 0};
-	long sent = forward(term);
+	long sent = send_frame(term);
 
 	while (sent >= 0 && term->pending_bytes > 0 &&
 	    poll(&wait, 1, FAREWELL_MS) == 1 &&
@@ -208,7 +208,7 @@ term_open(struct term **opened, int fd, const char *type)
 	*opened = NULL;
 	if (term == NULL)
 		return -ENOMEM;
-	term->fd = own_description(fd);
+	term->fd = reopen_terminal(fd);
 	term->own_fd = term->fd >= 0;
 	if (!term->own_fd)
 		term->fd = fd;
@@ -220,7 +220,7 @@ term_open(struct term **opened, int fd, const char *type)
 		term_close(term);
 		return error;
 	}
-	take_over(term);
+	set_raw_mode(term);
 	term_set_theme(term, THEME_DEFAULT);
 	term_size(term, &width, &height);
 	term_resize(term, width, height);
@@ -237,8 +237,8 @@ term_close(struct term *term)
 		mousemask(0, NULL);
 		curs_set(1);
 		endwin();
-		forward_all(term);
-		give_back(term);
+		flush_output(term);
+		restore_mode(term);
 		if (term->keys != NULL)
 			delwin(term->keys);
 		delscreen(term->screen);
@@ -260,8 +260,8 @@ term_suspend(struct term *term)
 {
 	mousemask(0, NULL);
 	endwin();
-	forward_all(term);
-	give_back(term);
+	flush_output(term);
+	restore_mode(term);
 }
 
 void
@@ -272,14 +272,14 @@ term_resume(struct term *term)
 	/* Switch screens first, so that the shell's cursor is not moved. */
 	set_term(term->screen);
 	doupdate();
-	take_over(term);
+	set_raw_mode(term);
 	term_set_mouse(term, term->mouse);
 	curs_set(0);
 	term_redraw(term);
 }
 
 static attr_t
-attributes_of(unsigned int look)
+map_attributes(unsigned int look)
 {
 	attr_t attributes = A_NORMAL;
 
@@ -296,7 +296,7 @@ attributes_of(unsigned int look)
 
 /* Map a colour to one that the terminal supports. */
 static short
-colour(short wanted)
+map_colour(short wanted)
 {
 	static const short basic[] = {0, 1, 2, 3, 4, 5, 6, 7, 0, 1, 2, 3, 4,
 		5, 6, 7};
@@ -311,7 +311,7 @@ colour(short wanted)
  * with a brighter foreground. Returns 0 if the terminal has too few colours.
  */
 static short
-selected_pair(const struct look *look, int role)
+make_selected_pair(const struct look *look, int role)
 {
 	short pair = (short)(ROLES + role + 1), fg = look->fg;
 
@@ -324,7 +324,7 @@ selected_pair(const struct look *look, int role)
 	else if (fg > 0 && fg < 8)
 		fg = (short)(fg + 8);
 	return init_pair(pair, fg, look->bg < 0 ? SELECTED_GREY :
-	    colour(look->bg)) == OK ? pair : 0;
+	    map_colour(look->bg)) == OK ? pair : 0;
 }
 
 void
@@ -339,18 +339,18 @@ term_set_theme(struct term *term, enum theme theme)
 	term->theme = theme;
 	for (role = 0; role < ROLES; role++) {
 		look = theme_look(theme, (enum role)role);
-		term->attributes[role] = attributes_of(look->attributes);
+		term->attributes[role] = map_attributes(look->attributes);
 		term->pairs[role] = 0;
 		term->selected[role] = theme == THEME_MONO ? 0 :
-		    selected_pair(look, role);
+		    make_selected_pair(look, role);
 		if (look->fg < 0 && look->bg < 0)
 			continue;
 		if (look->fg == 8 && COLORS <= 8) {
 			term->attributes[role] |= A_DIM;
 			continue;
 		}
-		if (init_pair((short)(role + 1), colour(look->fg),
-		    look->bg < 0 ? -1 : colour(look->bg)) == OK)
+		if (init_pair((short)(role + 1), map_colour(look->fg),
+		    look->bg < 0 ? -1 : map_colour(look->bg)) == OK)
 			term->pairs[role] = (short)(role + 1);
 	}
 }
@@ -459,11 +459,11 @@ term_draw(struct term *term, const struct grid *grid, int column)
 	curs_set(column >= 0 ? 1 : 0);
 	move(column >= 0 ? grid->height - 1 : 0, column >= 0 ? column : 0);
 	refresh();
-	return forward(term);
+	return send_frame(term);
 }
 
 static uint32_t
-key_code(wint_t key)
+map_key(wint_t key)
 {
 	static const struct {
 		wint_t		curses;
@@ -491,7 +491,7 @@ key_code(wint_t key)
 }
 
 static uint32_t
-mouse_code(struct term_key *key)
+read_mouse_event(struct term_key *key)
 {
 	MEVENT event;
 
@@ -507,7 +507,7 @@ mouse_code(struct term_key *key)
 }
 
 static int
-gone(const struct term *term)
+check_hangup(const struct term *term)
 {
 	struct pollfd wait = {term->fd, POLLIN, 0};
 
@@ -526,14 +526,14 @@ term_key(struct term *term, struct term_key *key)
 	for (;;) {
 		kind = wget_wch(term->keys, &code);
 		if (kind == ERR)
-			return gone(term);
+			return check_hangup(term);
 		*key = (struct term_key){0, 0, 0};
 		if (kind != KEY_CODE_YES)
 			key->code = (uint32_t)code;
 		else if (code == KEY_MOUSE)
-			key->code = mouse_code(key);
+			key->code = read_mouse_event(key);
 		else
-			key->code = key_code(code);
+			key->code = map_key(code);
 		if (key->code != 0)
 			return 1;
 	}

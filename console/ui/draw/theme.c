@@ -54,7 +54,7 @@ theme_own_reset(void)
 
 /* Parse a colour name or number. Returns COLOUR_NONE if it is invalid. */
 static short
-colour_of(const char *word)
+parse_colour(const char *word)
 {
 	static const char *const names[] = { "default", "black", "red",
 		"green", "yellow", "blue", "magenta", "cyan", "white",
@@ -74,7 +74,7 @@ colour_of(const char *word)
 }
 
 static unsigned int
-attribute_of(const char *word)
+parse_attribute(const char *word)
 {
 	return strcasecmp(word, "bold") == 0 ? LOOK_BOLD :
 	    strcasecmp(word, "dim") == 0 ? LOOK_DIM :
@@ -105,9 +105,9 @@ theme_own_line(const char *line, char *complaint, size_t size)
 	while ((word = strtok_r(NULL, SPACE, &rest)) != NULL) {
 		if (strcasecmp(word, "on") == 0) {
 			colour = &look.bg;
-		} else if (attribute_of(word) != LOOK_NONE) {
-			look.attributes |= attribute_of(word);
-		} else if ((*colour = colour_of(word)) == COLOUR_NONE) {
+		} else if (parse_attribute(word) != LOOK_NONE) {
+			look.attributes |= parse_attribute(word);
+		} else if ((*colour = parse_colour(word)) == COLOUR_NONE) {
 			snprintf(complaint, size, "%.40s is no colour; give "
 			    "its name or a number up to 255", word);
 			return -EINVAL;

@@ -13,13 +13,13 @@
 #define REDRAW_CODE	12	/* Ctrl-L */
 
 static struct ui_list *
-list_of(struct ui *ui)
+current_list(struct ui *ui)
 {
 	return &ui->list[ui->screen];
 }
 
 static bool
-scrolls(const struct ui *ui)
+is_scrolling(const struct ui *ui)
 {
 	return views[ui->screen]->scrolls;
 }
@@ -27,8 +27,8 @@ scrolls(const struct ui *ui)
 void
 act_find(struct ui *ui, const struct model *model, bool from_here)
 {
-	struct ui_list *list = list_of(ui);
-	int at = scrolls(ui) ? list->top : list->cursor, i, line;
+	struct ui_list *list = current_list(ui);
+	int at = is_scrolling(ui) ? list->top : list->cursor, i, line;
 	char text[512];
 
 	for (i = from_here ? 0 : 1; i <= list->count; i++) {
@@ -41,7 +41,7 @@ act_find(struct ui *ui, const struct model *model, bool from_here)
 			continue;
 		if (at + i >= list->count)
 			ui_say(ui, false, "from the beginning again");
-		list_go(list, line, scrolls(ui));
+		list_go(list, line, is_scrolling(ui));
 		/* Scroll so that the lines after the match are visible too. */
 		if (line < list->top || line >= list->top + list->page)
 			list->top = line - list->page / 3;
@@ -60,9 +60,9 @@ is_head(const struct ui *ui, const struct item *item)
 
 /* Fold or unfold the group that contains the cursor. */
 static void
-turn(struct ui *ui)
+toggle_fold(struct ui *ui)
 {
-	struct ui_list *list = list_of(ui);
+	struct ui_list *list = current_list(ui);
 	int line = list->cursor;
 
 	if (list_here(list) == NULL)
@@ -75,9 +75,9 @@ turn(struct ui *ui)
 
 /* Fold or unfold the current group. Returns false if nothing changed. */
 static bool
-fold(struct ui *ui, bool open)
+set_fold(struct ui *ui, bool open)
 {
-	const struct item *here = list_here(list_of(ui));
+	const struct item *here = list_here(current_list(ui));
 	bool is_open;
 
 	if (here == NULL)
@@ -87,27 +87,27 @@ fold(struct ui *ui, bool open)
 	    (views[ui->screen]->sections != NULL);
 	if (is_head(ui, here) ? is_open == open : open)
 		return false;
-	turn(ui);
+	toggle_fold(ui);
 	return true;
 }
 
 static void
-enter(struct ui *ui, const struct model *model)
+open_item(struct ui *ui, const struct model *model)
 {
 	const struct view *view = views[ui->screen];
-	const struct item *here = list_here(list_of(ui));
+	const struct item *here = list_here(current_list(ui));
 
 	if (here == NULL)
 		return;
 	if (view->sections != NULL && is_head(ui, here))
-		turn(ui);
+		toggle_fold(ui);
 	else if (view->enter != NULL)
 		view->enter(ui, model, here);
 }
 
 /* Clear the search and the filter, or leave the screen if both are empty. */
 static void
-back(struct ui *ui)
+go_back(struct ui *ui)
 {
 	char *filter = ui->filter[ui->screen];
 
@@ -119,7 +119,7 @@ back(struct ui *ui)
 
 /* Open the runbook for the selected item, or drover(7) if it has none. */
 static void
-manual(struct ui *ui, const struct model *model)
+open_manual(struct ui *ui, const struct model *model)
 {
 	char name[MANUAL_NAME_BYTES];
 	struct selection selection;
@@ -134,9 +134,9 @@ manual(struct ui *ui, const struct model *model)
 }
 
 static void
-mark(struct ui *ui)
+toggle_mark(struct ui *ui)
 {
-	const struct item *here = list_here(list_of(ui));
+	const struct item *here = list_here(current_list(ui));
 
 	if (here == NULL)
 		return;
@@ -144,15 +144,15 @@ mark(struct ui *ui)
 	    !ui_has(ui->marks, ui->mark_count, here->key))
 		ui_say(ui, true, "no more than %d can be marked", UI_MARKS);
 	ui_toggle(ui->marks, &ui->mark_count, here->key);
-	list_move(list_of(ui), 1, false);
+	list_move(current_list(ui), 1, false);
 }
 
 static void
-click(struct ui *ui, const struct model *model, int y, int x)
+handle_click(struct ui *ui, const struct model *model, int y, int x)
 {
 	const struct view *view = views[ui->screen];
 	int tab = frame_tab_at(ui, model, y, x), line;
-	struct ui_list *list = list_of(ui);
+	struct ui_list *list = current_list(ui);
 	int first = view->first(model, ui);
 
 	if (tab >= 0) {
@@ -168,30 +168,30 @@ click(struct ui *ui, const struct model *model, int y, int x)
 	} else if (!view->scrolls) {
 		/* Clicking the selected row opens it. */
 		if (line == list->cursor)
-			enter(ui, model);
+			open_item(ui, model);
 		else
 			list_go(list, line, false);
 	}
 }
 
 static void
-move(struct ui *ui, enum key key)
+move_cursor(struct ui *ui, enum key key)
 {
-	struct ui_list *list = list_of(ui);
+	struct ui_list *list = current_list(ui);
 	int page = list->page > 1 ? list->page - 1 : 1;
 
 	if (key == KEY_UP)
-		list_move(list, -1, scrolls(ui));
+		list_move(list, -1, is_scrolling(ui));
 	else if (key == KEY_DOWN)
-		list_move(list, 1, scrolls(ui));
+		list_move(list, 1, is_scrolling(ui));
 	else if (key == KEY_PAGE_UP)
-		list_move(list, -page, scrolls(ui));
+		list_move(list, -page, is_scrolling(ui));
 	else if (key == KEY_PAGE_DOWN)
-		list_move(list, page, scrolls(ui));
+		list_move(list, page, is_scrolling(ui));
 	else if (key == KEY_HOME)
-		list_go(list, 0, scrolls(ui));
+		list_go(list, 0, is_scrolling(ui));
 	else
-		list_go(list, list->count - 1, scrolls(ui));
+		list_go(list, list->count - 1, is_scrolling(ui));
 }
 
 static void
@@ -213,7 +213,7 @@ next_screen(enum screen screen)
 }
 
 static void
-do_key(struct ui *ui, const struct model *model, enum key key,
+handle_common_key(struct ui *ui, const struct model *model, enum key key,
     uint32_t code)
 {
 	switch (key) {
@@ -229,13 +229,13 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 	case KEY_PAGE_DOWN:
 	case KEY_HOME:
 	case KEY_END:
-		move(ui, key);
+		move_cursor(ui, key);
 		break;
 	case KEY_LEFT:
-		(void)fold(ui, false);
+		(void)set_fold(ui, false);
 		break;
 	case KEY_RIGHT:
-		if (!fold(ui, true) && code == 'l' &&
+		if (!set_fold(ui, true) && code == 'l' &&
 		    key_on_screen(KEY_ROW_LOG, ui->screen))
 			verb_line_log(ui, model);
 		break;
@@ -243,10 +243,10 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 		verb_line_log(ui, model);
 		break;
 	case KEY_ENTER:
-		enter(ui, model);
+		open_item(ui, model);
 		break;
 	case KEY_BACK:
-		back(ui);
+		go_back(ui);
 		break;
 	case KEY_SEARCH:
 		prompt_open(ui, PROMPT_SEARCH);
@@ -267,16 +267,16 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 		chooser_open(ui, CHOOSER_COLUMNS);
 		break;
 	case KEY_TREE:
-		turn(ui);
+		toggle_fold(ui);
 		break;
 	case KEY_MARK:
-		mark(ui);
+		toggle_mark(ui);
 		break;
 	case KEY_FREEZE:
 		ui->frozen = !ui->frozen;
 		break;
 	case KEY_MANUAL:
-		manual(ui, model);
+		open_manual(ui, model);
 		break;
 	case KEY_NEXT_ERROR:
 		view_next_wrong(ui, model);
@@ -306,7 +306,7 @@ do_key(struct ui *ui, const struct model *model, enum key key,
 
 /* Handle the replay keys. Returns true if key was one of them. */
 static bool
-past_key(struct ui *ui, const struct model *model, enum key key)
+handle_replay_key(struct ui *ui, const struct model *model, enum key key)
 {
 	switch (key) {
 	case KEY_FREEZE:
@@ -342,13 +342,15 @@ past_key(struct ui *ui, const struct model *model, enum key key)
 }
 
 static void
-press(struct ui *ui, const struct model *model, enum key key, uint32_t code)
+dispatch_key(struct ui *ui, const struct model *model, enum key key,
+    uint32_t code)
 {
 	const struct view *view = views[ui->screen];
 
 	if ((view->key == NULL || !view->key(ui, key)) &&
-	    !past_key(ui, model, key) && !verb_line_key(ui, model, key))
-		do_key(ui, model, key, code);
+	    !handle_replay_key(ui, model, key) &&
+	    !verb_line_key(ui, model, key))
+		handle_common_key(ui, model, key, code);
 }
 
 void
@@ -360,7 +362,7 @@ act_key(struct ui *ui, const struct model *model, uint32_t code, int y,
 	if (code == 0x7f || code == 8)
 		code = KEY_CODE_BACKSPACE;
 	ui->attended = UI_ATTENDED_TICKS;
-	list_of(ui)->chosen = true;
+	current_list(ui)->chosen = true;
 	if (ui->prompt.mode != PROMPT_NONE) {
 		prompt_key(ui, model, code);
 		return;
@@ -371,10 +373,10 @@ act_key(struct ui *ui, const struct model *model, uint32_t code, int y,
 	else if (ui->chooser != CHOOSER_NONE)
 		chooser_key(ui, model, code);
 	else if (code == KEY_CODE_CLICK)
-		click(ui, model, y, x);
+		handle_click(ui, model, y, x);
 	else if (code == KEY_CODE_WHEEL_UP || code == KEY_CODE_WHEEL_DOWN)
-		list_move(list_of(ui), code == KEY_CODE_WHEEL_UP ? -3 : 3,
-		    scrolls(ui));
+		list_move(current_list(ui), code == KEY_CODE_WHEEL_UP ? -3 : 3,
+		    is_scrolling(ui));
 	else
-		press(ui, model, key_find(code, ui->screen), code);
+		dispatch_key(ui, model, key_find(code, ui->screen), code);
 }

@@ -17,14 +17,14 @@
 #define WORDS_MOST	64
 
 static int
-refuse(struct ui *ui, const char *what, const char *word)
+report_error(struct ui *ui, const char *what, const char *word)
 {
 	ui_say(ui, true, "%s: %s", what, word);
 	return -EINVAL;
 }
 
 static int
-word_in(const char *word, const char *const *words, int count)
+find_word(const char *word, const char *const *words, int count)
 {
 	int i;
 
@@ -44,11 +44,11 @@ set_sort(struct ui *ui, int count, char **words)
 	    node_column_find(words[1]) : table_view_find(sheet, words[1]);
 
 	if (column < 0 || (sheet == NULL && column == NODE_COLUMN_TREND))
-		return refuse(ui, "sort: no such column",
+		return report_error(ui, "sort: no such column",
 		    count > 1 ? words[1] : "none was given");
 	if (count > 2 && strcmp(words[2], "up") != 0 &&
 	    strcmp(words[2], "down") != 0)
-		return refuse(ui, "sort: up or down, not", words[2]);
+		return report_error(ui, "sort: up or down, not", words[2]);
 	if (count > 2)
 		order->descending = strcmp(words[2], "down") == 0;
 	else
@@ -67,11 +67,11 @@ set_columns(struct ui *ui, int count, char **words)
 	int columns[UI_COLUMNS], i;
 
 	if (count - 1 > UI_COLUMNS)
-		return refuse(ui, "columns", "too many");
+		return report_error(ui, "columns", "too many");
 	for (i = 1; i < count; i++) {
 		columns[i - 1] = node_column_find(words[i]);
 		if (columns[i - 1] < 0)
-			return refuse(ui, "columns: no such column",
+			return report_error(ui, "columns: no such column",
 			    words[i]);
 	}
 	memcpy(ui->columns, columns, (size_t)(count - 1) * sizeof(int));
@@ -86,7 +86,7 @@ set_trend(struct ui *ui, int count, char **words)
 	int column = count > 1 ? node_column_find(words[1]) : -1;
 
 	if (column < NODE_COLUMN_METRIC)
-		return refuse(ui, "trend: no such metric",
+		return report_error(ui, "trend: no such metric",
 		    count > 1 ? words[1] : "none was given");
 	ui->trend = column - NODE_COLUMN_METRIC;
 	ui->want |= WANT_SAVE;
@@ -96,10 +96,11 @@ set_trend(struct ui *ui, int count, char **words)
 static int
 set_theme(struct ui *ui, int count, char **words)
 {
-	int theme = count > 1 ? word_in(words[1], theme_names, THEMES) : -1;
+	int theme = count > 1 ? find_word(words[1], theme_names, THEMES) : -1;
 
 	if (theme < 0)
-		return refuse(ui, "theme: default, safe, light, mono or own, "
+		return report_error(ui,
+		    "theme: default, safe, light, mono or own, "
 		    "not", count > 1 ? words[1] : "nothing");
 	if (theme == THEME_OWN && settings_load_theme(ui) != 0)
 		return -EINVAL;
@@ -111,11 +112,11 @@ set_theme(struct ui *ui, int count, char **words)
 static int
 set_glyphs(struct ui *ui, int count, char **words)
 {
-	int mode = count > 1 ? word_in(words[1], glyph_mode_names,
+	int mode = count > 1 ? find_word(words[1], glyph_mode_names,
 	    GLYPH_MODE_COUNT) : -1;
 
 	if (mode < 0)
-		return refuse(ui, "glyphs: braille, block or ascii, not",
+		return report_error(ui, "glyphs: braille, block or ascii, not",
 		    count > 1 ? words[1] : "nothing");
 	ui->kept_glyphs = mode;
 	ui->glyphs = (enum glyph_mode)mode;
@@ -127,10 +128,10 @@ static int
 set_mouse(struct ui *ui, int count, char **words)
 {
 	static const char *const states[] = {"off", "on"};
-	int state = count > 1 ? word_in(words[1], states, 2) : -1;
+	int state = count > 1 ? find_word(words[1], states, 2) : -1;
 
 	if (state < 0)
-		return refuse(ui, "mouse: on or off, not",
+		return report_error(ui, "mouse: on or off, not",
 		    count > 1 ? words[1] : "nothing");
 	ui->kept_mouse = state;
 	ui->mouse = state == 1;
@@ -142,10 +143,10 @@ static int
 set_times(struct ui *ui, int count, char **words)
 {
 	static const char *const zones[] = {"utc", "local"};
-	int zone = count > 1 ? word_in(words[1], zones, 2) : -1;
+	int zone = count > 1 ? find_word(words[1], zones, 2) : -1;
 
 	if (zone < 0)
-		return refuse(ui, "times: utc or local, not",
+		return report_error(ui, "times: utc or local, not",
 		    count > 1 ? words[1] : "nothing");
 	format_set_local(zone == 1);
 	ui->kept_local = zone;
@@ -159,7 +160,7 @@ show_man(struct ui *ui, int count, char **words)
 	char name[MANUAL_NAME_BYTES];
 
 	if (count < 2)
-		return refuse(ui, "man", "which page?");
+		return report_error(ui, "man", "which page?");
 	if (count > 2)
 		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1],
 		    words[2]);
@@ -170,10 +171,10 @@ show_man(struct ui *ui, int count, char **words)
 }
 
 static int
-dump(struct ui *ui, const char *path)
+request_dump(struct ui *ui, const char *path)
 {
 	if (*path == '\0')
-		return refuse(ui, "dump", "into which file?");
+		return report_error(ui, "dump", "into which file?");
 	snprintf(ui->want_path, sizeof(ui->want_path), "%s", path);
 	ui->want |= WANT_DUMP;
 	return 0;
@@ -210,8 +211,8 @@ show_capacity(struct ui *ui, int count, char **words)
 	int64_t span_ms = ui->outlook.in_s * 1000;
 
 	if (count > 1 && verb_span(words[1], &span_ms) != NULL)
-		return refuse(ui, "capacity: a time such as 12h or 7d, not",
-		    words[1]);
+		return report_error(ui,
+		    "capacity: a time such as 12h or 7d, not", words[1]);
 	ui->outlook.in_s = (span_ms - 1) / 1000 + 1;
 	ui_show(ui, SCREEN_CAPACITY);
 	return 0;
@@ -221,7 +222,7 @@ show_capacity(struct ui *ui, int count, char **words)
 static int
 show_screen(struct ui *ui, const char *name)
 {
-	int screen = word_in(name, screen_names, SCREENS);
+	int screen = find_word(name, screen_names, SCREENS);
 
 	if (screen < 0)
 		return -EINVAL;
@@ -230,7 +231,7 @@ show_screen(struct ui *ui, const char *name)
 }
 
 static int
-carry_out(struct ui *ui, enum command command, int count, char **words,
+run_command(struct ui *ui, enum command command, int count, char **words,
     const char *rest)
 {
 	switch (command) {
@@ -246,7 +247,7 @@ carry_out(struct ui *ui, enum command command, int count, char **words,
 		return show_capacity(ui, count, words);
 	case COMMAND_MODEL:
 		if (count < 2)
-			return refuse(ui, "model", "which one?");
+			return report_error(ui, "model", "which one?");
 		ui_show_model(ui, words[1]);
 		return 0;
 	case COMMAND_MAN:
@@ -273,7 +274,7 @@ carry_out(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_TIMES:
 		return set_times(ui, count, words);
 	case COMMAND_DUMP:
-		return dump(ui, rest);
+		return request_dump(ui, rest);
 	case COMMAND_AT:
 		snprintf(ui->want_path, sizeof(ui->want_path), "%s", rest);
 		ui->want |= WANT_TIME;
@@ -367,16 +368,16 @@ run_words(struct ui *ui, const char *line)
 	snprintf(copy, sizeof(copy), "%s", line);
 	count = words_split(copy, words, WORDS_MOST);
 	if (count < 0)
-		return refuse(ui, count == -E2BIG ? "too many words" :
+		return report_error(ui, count == -E2BIG ? "too many words" :
 		    "a quote is not closed", line);
 	command = command_find(count, words);
 	if (command == -ENOENT)
-		return refuse(ui, "no such command, see ?", words[0]);
+		return report_error(ui, "no such command, see ?", words[0]);
 	if (command < 0)
-		return refuse(ui, "several commands begin so", words[0]);
+		return report_error(ui, "several commands begin so", words[0]);
 	if (command == COMMANDS)
 		return verb_line_run(ui, count, words);
-	return carry_out(ui, (enum command)command, count, words, "");
+	return run_command(ui, (enum command)command, count, words, "");
 }
 
 int
@@ -394,6 +395,6 @@ command_run(struct ui *ui, const char *line)
 	command = command_find(1, words);
 	if (!takes_rest(command))
 		return run_words(ui, line);
-	return carry_out(ui, (enum command)command, 1, words,
+	return run_command(ui, (enum command)command, 1, words,
 	    rest + strspn(rest, " \t"));
 }

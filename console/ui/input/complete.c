@@ -22,7 +22,7 @@ struct completion {
 };
 
 static void
-offer(struct completion *completion, const char *word)
+offer_word(struct completion *completion, const char *word)
 {
 	size_t length = strlen(completion->prefix), used, i;
 
@@ -47,7 +47,7 @@ offer_nodes(struct completion *completion, const struct model *model)
 	const struct drover_node_row *node = NULL;
 
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
-		offer(completion, node->name);
+		offer_word(completion, node->name);
 }
 
 static void
@@ -66,7 +66,7 @@ offer_pages(struct completion *completion)
 		for (j = 0; j < i && strcmp(pages[i], pages[j]) != 0; j++)
 			;
 		if (j == i && *pages[i] != '\0')
-			offer(completion, pages[i]);
+			offer_word(completion, pages[i]);
 	}
 }
 
@@ -79,40 +79,41 @@ offer_words(struct completion *completion, const struct model *model,
 	switch (words) {
 	case WORDS_THEMES:
 		for (i = 0; i < THEMES; i++)
-			offer(completion, theme_names[i]);
+			offer_word(completion, theme_names[i]);
 		break;
 	case WORDS_GLYPHS:
 		for (i = 0; i < GLYPH_MODE_COUNT; i++)
-			offer(completion, glyph_mode_names[i]);
+			offer_word(completion, glyph_mode_names[i]);
 		break;
 	case WORDS_COLUMNS:
 		for (i = 0; i < NODE_COLUMN_COUNT; i++)
-			offer(completion, node_column_name(i));
+			offer_word(completion, node_column_name(i));
 		break;
 	case WORDS_ORDERS:
 		if (completion->sheet == NULL)
 			offer_words(completion, model, WORDS_COLUMNS);
 		for (i = 0; completion->sheet != NULL &&
 		    i < completion->sheet->count; i++)
-			offer(completion, completion->sheet->columns[i].name);
+			offer_word(completion,
+			    completion->sheet->columns[i].name);
 		break;
 	case WORDS_NODES:
 		offer_nodes(completion, model);
 		break;
 	case WORDS_MODELS:
 		for (i = 0; i < (int)model->serving.count; i++)
-			offer(completion, model->serving.models[i].name);
+			offer_word(completion, model->serving.models[i].name);
 		break;
 	case WORDS_PAGES:
 		offer_pages(completion);
 		break;
 	case WORDS_ZONES:
-		offer(completion, "utc");
-		offer(completion, "local");
+		offer_word(completion, "utc");
+		offer_word(completion, "local");
 		break;
 	case WORDS_SWITCH:
-		offer(completion, "on");
-		offer(completion, "off");
+		offer_word(completion, "on");
+		offer_word(completion, "off");
 		break;
 	default:
 		break;
@@ -139,7 +140,7 @@ offer_list(struct completion *completion, const char *list)
 		list += strspn(list, " ");
 		length = strcspn(list, " ");
 		snprintf(word, sizeof(word), "%.*s", (int)length, list);
-		offer(completion, word);
+		offer_word(completion, word);
 	}
 }
 
@@ -167,7 +168,7 @@ offer_verbs(struct completion *completion, int i, const char *first)
 		/* Skip duplicates, since several verbs start with "config". */
 		if (strcmp(word, last) != 0 && (i == 1 ||
 		    !command_exists(word)))
-			offer(completion, word);
+			offer_word(completion, word);
 		memcpy(last, word, sizeof(last));
 	}
 }
@@ -183,7 +184,7 @@ offer_options(struct completion *completion, const struct verb *verb)
 			continue;
 		snprintf(text, sizeof(text), "--%s",
 		    verb_options[option].name);
-		offer(completion, text);
+		offer_word(completion, text);
 	}
 }
 
@@ -206,7 +207,7 @@ option_before(const struct verb *verb, const char *word)
 
 /* Return true if the verb's argument can be a node name. */
 static bool
-names_nodes(const struct verb *verb)
+takes_node(const struct verb *verb)
 {
 	return strstr(verb->pattern, "/nodes/:name") != NULL ||
 	    strcmp(verb->arguments, "[node]") == 0 ||
@@ -236,19 +237,19 @@ offer_arguments(struct completion *completion, const struct model *model,
 		offer_list(completion, option_words[option]);
 	else if (option != VERB_OPTIONS && option_words[option][0] != '\0')
 		offer_nodes(completion, model);
-	else if (option == VERB_OPTIONS && names_nodes(verb))
+	else if (option == VERB_OPTIONS && takes_node(verb))
 		offer_nodes(completion, model);
 }
 
 static void
-gather(struct completion *completion, const struct model *model,
+collect_candidates(struct completion *completion, const struct model *model,
     int count, char **words)
 {
 	int command, i;
 
 	if (count == 0) {
 		for (i = 0; i < COMMANDS; i++)
-			offer(completion, commands[i].name);
+			offer_word(completion, commands[i].name);
 		offer_verbs(completion, 0, "");
 		return;
 	}
@@ -263,8 +264,8 @@ gather(struct completion *completion, const struct model *model,
  * Collect candidates for the last word. Returns the number of words before it.
  */
 static int
-find_ways(const struct ui *ui, const struct model *model, const char *line,
-    struct completion *completion)
+find_completions(const struct ui *ui, const struct model *model,
+    const char *line, struct completion *completion)
 {
 	const char *word = strrchr(line, ' ');
 	char before[UI_LINE_BYTES], *words[COMPLETE_WORDS];
@@ -278,13 +279,13 @@ find_ways(const struct ui *ui, const struct model *model, const char *line,
 	count = words_split(before, words, COMPLETE_WORDS);
 	/* There is no completion inside an open quote. */
 	if (count >= 0)
-		gather(completion, model, count, words);
+		collect_candidates(completion, model, count, words);
 	return count;
 }
 
 /* Show the help text of a command or verb. */
 static void
-explain(struct ui *ui, const char *name)
+show_help(struct ui *ui, const char *name)
 {
 	int i;
 
@@ -304,14 +305,14 @@ void
 command_suggest(struct ui *ui, const struct model *model, const char *line)
 {
 	struct completion completion;
-	int before = find_ways(ui, model, line, &completion);
+	int before = find_completions(ui, model, line, &completion);
 
 	if (*line == '\0' || completion.count == 0)
 		return;
 	if (completion.count > 1)
 		ui_say(ui, false, "%s", completion.list);
 	else if (before == 0)
-		explain(ui, completion.common);
+		show_help(ui, completion.common);
 }
 
 void
@@ -322,7 +323,7 @@ command_complete(struct ui *ui, const struct model *model, char *line,
 	struct completion completion;
 
 	word = word != NULL ? word + 1 : line;
-	(void)find_ways(ui, model, line, &completion);
+	(void)find_completions(ui, model, line, &completion);
 	if (completion.count == 0)
 		return;
 	snprintf(word, (size_t)(size - (word - line)), "%s%s",

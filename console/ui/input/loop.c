@@ -165,7 +165,7 @@ load_page(struct ui *ui)
 }
 
 static void
-dump(struct loop *loop)
+dump_screen(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 	int error;
@@ -202,7 +202,7 @@ send_request(struct loop *loop)
 }
 
 static void
-take_answers(struct loop *loop)
+handle_responses(struct loop *loop)
 {
 	struct asker_answer answer;
 
@@ -217,11 +217,11 @@ take_answers(struct loop *loop)
 	}
 }
 
-static void	resize(struct loop *loop);
+static void	handle_resize(struct loop *loop);
 
 /* Perform the I/O that the key handlers requested through ui->want. */
 static void
-serve_wants(struct loop *loop)
+handle_wants(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 	unsigned int want = ui->want;
@@ -234,7 +234,7 @@ serve_wants(struct loop *loop)
 	if (want & WANT_PAGE)
 		load_page(ui);
 	if (want & WANT_DUMP)
-		dump(loop);
+		dump_screen(loop);
 	if ((want & WANT_REDRAW) && loop->term != NULL) {
 		term_set_theme(loop->term, (enum theme)ui->theme);
 		term_set_mouse(loop->term, ui->mouse);
@@ -249,13 +249,13 @@ serve_wants(struct loop *loop)
 	if (want & WANT_VISIT) {
 		loop_visit(loop, ui->want_path);
 		if (loop->term != NULL)
-			resize(loop);
+			handle_resize(loop);
 	}
 	loop_travel(loop, want);
 }
 
 static void
-resize(struct loop *loop)
+handle_resize(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 	int width = ui->width;
@@ -285,17 +285,17 @@ was_continued(void)
 }
 
 static void
-suspend(struct loop *loop)
+suspend_console(struct loop *loop)
 {
 	term_suspend(loop->term);
 	if (!was_continued())
 		raise(SIGSTOP);
 	term_resume(loop->term);
-	resize(loop);
+	handle_resize(loop);
 }
 
 static void
-take_signals(struct loop *loop)
+handle_signals(struct loop *loop)
 {
 	struct signalfd_siginfo info;
 
@@ -303,18 +303,18 @@ take_signals(struct loop *loop)
 		switch (info.ssi_signo) {
 		case SIGWINCH:
 			if (loop->term != NULL)
-				resize(loop);
+				handle_resize(loop);
 			break;
 		case SIGTSTP:
 			if (loop->term != NULL)
-				suspend(loop);
+				suspend_console(loop);
 			else
 				raise(SIGSTOP);
 			break;
 		case SIGCONT:
 			if (loop->term != NULL) {
 				term_resume(loop->term);
-				resize(loop);
+				handle_resize(loop);
 			}
 			break;
 		default:
@@ -324,7 +324,7 @@ take_signals(struct loop *loop)
 }
 
 static void
-tick(struct loop *loop)
+handle_tick(struct loop *loop)
 {
 	struct model *model = &loop->model;
 	uint64_t times;
@@ -343,7 +343,7 @@ tick(struct loop *loop)
 		loop->stale = true;
 	roll_look(loop->ui, model);
 	begun_look(loop->ui, model);
-	serve_wants(loop);
+	handle_wants(loop);
 	if (loop->ui->past) {
 		loop_play(loop);
 		return;
@@ -356,7 +356,7 @@ tick(struct loop *loop)
 }
 
 static void
-take_keys(struct loop *loop)
+handle_keys(struct loop *loop)
 {
 	struct term_key key;
 	int got;
@@ -364,7 +364,7 @@ take_keys(struct loop *loop)
 	view_settle(loop->ui, shown(loop));
 	while ((got = term_key(loop->term, &key)) > 0) {
 		act_key(loop->ui, shown(loop), key.code, key.y, key.x);
-		serve_wants(loop);
+		handle_wants(loop);
 		/*
 		 * Settle now, so that later cursor changes are not put down to
 		 * this key.
@@ -379,7 +379,7 @@ take_keys(struct loop *loop)
 }
 
 static void
-draw(struct loop *loop)
+draw_frame(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 	long sent;
@@ -403,7 +403,7 @@ draw(struct loop *loop)
 }
 
 static void
-take_image(struct loop *loop)
+handle_image(struct loop *loop)
 {
 	if (source_refresh(loop->source, &loop->model) && !loop->ui->past)
 		loop->stale = true;
@@ -430,15 +430,15 @@ wait_for_work(struct loop *loop, int tty)
 		return;
 	}
 	if (wait[0].revents != 0)
-		take_signals(loop);
+		handle_signals(loop);
 	if (wait[1].revents != 0)
-		tick(loop);
+		handle_tick(loop);
 	if (wait[2].revents != 0 && loop->term != NULL)
-		take_keys(loop);
+		handle_keys(loop);
 	if (wait[3].revents != 0)
-		take_answers(loop);
+		handle_responses(loop);
 	if (wait[4].revents != 0)
-		take_image(loop);
+		handle_image(loop);
 	if (wait[5].revents != 0)
 		loop_take_past(loop);
 	if (wait[6].revents != 0)
@@ -470,10 +470,10 @@ loop_screen(struct ui *ui, struct ui_source *source,
 	source_ask(source);
 	source_refresh(source, &loop.model);
 	past_fill(&loop.past, source, &loop.model);
-	serve_wants(&loop);
+	handle_wants(&loop);
 	while (!loop.stop) {
 		if (loop.stale)
-			draw(&loop);
+			draw_frame(&loop);
 		if (!loop.stop)
 			wait_for_work(&loop, STDIN_FILENO);
 	}
@@ -493,7 +493,7 @@ loop_plain(struct ui *ui, struct ui_source *source,
 	ui->plain = true;
 	source_ask(source);
 	source_refresh(source, &loop.model);
-	serve_wants(&loop);
+	handle_wants(&loop);
 	while (!loop.stop) {
 		if (loop.stale) {
 			make_grid(&loop);
@@ -510,7 +510,7 @@ loop_plain(struct ui *ui, struct ui_source *source,
 }
 
 static void
-nap_ms(long ms)
+sleep_ms(long ms)
 {
 	struct timespec nap = {ms / 1000, ms % 1000 * 1000000};
 
@@ -530,12 +530,12 @@ loop_once(struct ui *ui, struct ui_source *source,
 	source_refresh(source, &loop.model);
 	while ((source->asking || tries-- > 0) && (!loop.model.attached ||
 	    loop.model.table[DROVER_TABLE_NODE].slots == 0)) {
-		nap_ms(50);
+		sleep_ms(50);
 		if (tries > 0)
 			source_ask(source);
 		source_refresh(source, &loop.model);
 	}
-	serve_wants(&loop);
+	handle_wants(&loop);
 	ui->plain = true;
 	if (!loop.model.attached && !views[ui->screen]->offline) {
 		fprintf(stderr, "drover: %s: %s\n", loop.model.path,

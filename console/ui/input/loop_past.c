@@ -34,7 +34,7 @@ enter_past(struct loop *loop, int64_t wall_ns)
 }
 
 static void
-ask_past(struct loop *loop, int64_t wall_ns, int64_t later_ns)
+request_past(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 {
 	int error = past_ask(&loop->past, loop->place, wall_ns, later_ns);
 
@@ -66,7 +66,7 @@ loop_take_past(struct loop *loop)
  * Show the state at wall_ns + later_ns, so that a change's effect is visible.
  */
 static void
-go_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
+seek_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 {
 	struct ui *ui = loop->ui;
 	char complaint[UI_LINE_BYTES];
@@ -76,7 +76,7 @@ go_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 		return;
 	}
 	if (loop->source->asker != NULL && loop->place != NULL) {
-		ask_past(loop, wall_ns, later_ns);
+		request_past(loop, wall_ns, later_ns);
 		return;
 	}
 	if (past_go(&loop->past, loop->source, wall_ns + later_ns,
@@ -89,7 +89,7 @@ go_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 }
 
 static void
-go_to_change(struct loop *loop, bool before)
+seek_change(struct loop *loop, bool before)
 {
 	struct ui *ui = loop->ui;
 	int64_t from_ns = ui->past ? ui->past_ns : loop->model.now_ns;
@@ -100,14 +100,14 @@ go_to_change(struct loop *loop, bool before)
 	 * A change is published within a second, so show the state after that.
 	 */
 	if (found != 0)
-		go_to(loop, found, 1000000000);
+		seek_to(loop, found, 1000000000);
 	else
 		ui_say(ui, false, "no fault or plan is known to have changed "
 		    "%s", before ? "before" : "after");
 }
 
 static void
-go_to_time(struct loop *loop, const char *text)
+seek_typed_time(struct loop *loop, const char *text)
 {
 	int64_t wall_ns;
 
@@ -115,20 +115,20 @@ go_to_time(struct loop *loop, const char *text)
 		ui_say(loop->ui, true, "at: no time: %.40s; give "
 		    WHEN_ALLOWED, text);
 	else
-		go_to(loop, wall_ns, 0);
+		seek_to(loop, wall_ns, 0);
 }
 
 void
 loop_travel(struct loop *loop, unsigned int want)
 {
 	if (want & WANT_PAST)
-		go_to(loop, loop->ui->want_ns, 0);
+		seek_to(loop, loop->ui->want_ns, 0);
 	if (want & WANT_TIME)
-		go_to_time(loop, loop->ui->want_path);
+		seek_typed_time(loop, loop->ui->want_path);
 	if (want & WANT_BEFORE)
-		go_to_change(loop, true);
+		seek_change(loop, true);
 	if (want & WANT_AFTER)
-		go_to_change(loop, false);
+		seek_change(loop, false);
 	if (want & WANT_NOW)
 		leave_past(loop);
 }

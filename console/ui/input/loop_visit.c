@@ -23,7 +23,7 @@ extern char **environ;
 
 /* Spawn the console with default signal handling and stderr sent to "said". */
 static int
-start(pid_t *pid, char *const *arguments, int said)
+spawn_console(pid_t *pid, char *const *arguments, int said)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
@@ -50,7 +50,7 @@ start(pid_t *pid, char *const *arguments, int said)
 
 /* If the child is stopped, stop too, so that the shell regains control. */
 static void
-wait_for(pid_t pid)
+wait_for_child(pid_t pid)
 {
 	pid_t ended;
 	int status;
@@ -64,7 +64,7 @@ wait_for(pid_t pid)
 }
 
 static void
-run(struct loop *loop, char *const *arguments)
+run_console(struct loop *loop, char *const *arguments)
 {
 	char said[UI_LINE_BYTES];
 	ssize_t length = 0;
@@ -76,9 +76,9 @@ run(struct loop *loop, char *const *arguments)
 		return;
 	}
 	term_suspend(loop->term);
-	error = start(&pid, arguments, pipes[1]);
+	error = spawn_console(&pid, arguments, pipes[1]);
 	if (error == 0) {
-		wait_for(pid);
+		wait_for_child(pid);
 		length = read(pipes[0], said, sizeof(said) - 1);
 	}
 	term_resume(loop->term);
@@ -122,5 +122,5 @@ loop_visit(struct loop *loop, const char *cluster)
 		arguments[7] = "--ca";
 		arguments[8] = ca;
 	}
-	run(loop, arguments);
+	run_console(loop, arguments);
 }

@@ -45,7 +45,7 @@ struct arguments {
 
 /* Apply a setting for this run only, without changing the saved settings. */
 static int
-set(struct ui *ui, const char *command, const char *value)
+apply_setting(struct ui *ui, const char *command, const char *value)
 {
 	int theme = ui->kept_theme, glyphs = ui->kept_glyphs;
 	char line[UI_LINE_BYTES];
@@ -80,7 +80,7 @@ set_wait(struct arguments *arguments, const char *value)
 #define DONE	1
 
 static int
-take_directory(struct arguments *arguments, struct ui *ui)
+set_directory(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->directory = optarg;
@@ -88,7 +88,7 @@ take_directory(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_image(struct arguments *arguments, struct ui *ui)
+set_image(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->image = optarg;
@@ -96,7 +96,7 @@ take_image(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_connect(struct arguments *arguments, struct ui *ui)
+set_connect(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->place.connect = optarg;
@@ -104,7 +104,7 @@ take_connect(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_ca(struct arguments *arguments, struct ui *ui)
+set_ca(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->place.ca = optarg;
@@ -112,7 +112,7 @@ take_ca(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_token_file(struct arguments *arguments, struct ui *ui)
+set_token_file(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->place.token_file = optarg;
@@ -120,7 +120,7 @@ take_token_file(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_visit(struct arguments *arguments, struct ui *ui)
+set_visit(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
 	ui->visited = optarg;
@@ -128,7 +128,7 @@ take_visit(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_screen(struct arguments *arguments, struct ui *ui)
+set_screen(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->screen = optarg;
@@ -136,7 +136,7 @@ take_screen(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_once(struct arguments *arguments, struct ui *ui)
+set_once(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->once = true;
@@ -144,14 +144,14 @@ take_once(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_wait(struct arguments *arguments, struct ui *ui)
+set_wait_option(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	return set_wait(arguments, optarg);
 }
 
 static int
-take_plain(struct arguments *arguments, struct ui *ui)
+set_plain(struct arguments *arguments, struct ui *ui)
 {
 	(void)ui;
 	arguments->plain = true;
@@ -159,21 +159,21 @@ take_plain(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_theme(struct arguments *arguments, struct ui *ui)
+set_theme(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
-	return set(ui, "theme", optarg);
+	return apply_setting(ui, "theme", optarg);
 }
 
 static int
-take_glyphs(struct arguments *arguments, struct ui *ui)
+set_glyphs(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
-	return set(ui, "glyphs", optarg);
+	return apply_setting(ui, "glyphs", optarg);
 }
 
 static int
-take_no_mouse(struct arguments *arguments, struct ui *ui)
+disable_mouse(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
 	ui->mouse = false;
@@ -181,7 +181,7 @@ take_no_mouse(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_man_path(struct arguments *arguments, struct ui *ui)
+set_man_path(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
 	(void)ui;
@@ -190,7 +190,7 @@ take_man_path(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_version(struct arguments *arguments, struct ui *ui)
+print_version(struct arguments *arguments, struct ui *ui)
 {
 	(void)arguments;
 	(void)ui;
@@ -199,7 +199,7 @@ take_version(struct arguments *arguments, struct ui *ui)
 }
 
 static int
-take_help(struct arguments *arguments, struct ui *ui)
+print_help(struct arguments *arguments, struct ui *ui)
 {
 	int i;
 
@@ -220,20 +220,20 @@ static const struct {
 	const char	*name;
 	int		(*take)(struct arguments *, struct ui *);
 } takers[] = {
-	{"connect", take_connect}, {"ca", take_ca},
-	{"token-file", take_token_file}, {"visit", take_visit},
-	{"directory", take_directory}, {"image", take_image},
-	{"screen", take_screen}, {"once", take_once}, {"wait", take_wait},
-	{"plain", take_plain}, {"theme", take_theme},
-	{"glyphs", take_glyphs}, {"no-mouse", take_no_mouse},
-	{"man-path", take_man_path}, {"version", take_version},
-	{"help", take_help},
+	{"connect", set_connect}, {"ca", set_ca},
+	{"token-file", set_token_file}, {"visit", set_visit},
+	{"directory", set_directory}, {"image", set_image},
+	{"screen", set_screen}, {"once", set_once}, {"wait", set_wait_option},
+	{"plain", set_plain}, {"theme", set_theme},
+	{"glyphs", set_glyphs}, {"no-mouse", disable_mouse},
+	{"man-path", set_man_path}, {"version", print_version},
+	{"help", print_help},
 };
 _Static_assert(sizeof(takers) / sizeof(takers[0]) ==
     sizeof(table) / sizeof(table[0]), "an option that does nothing");
 
 static int
-take_option(int value, struct arguments *arguments, struct ui *ui)
+apply_option(int value, struct arguments *arguments, struct ui *ui)
 {
 	int i, j;
 
@@ -274,7 +274,7 @@ has_utf8(void)
 
 /* Apply the locale, NO_COLOR, COLUMNS and LINES. */
 static void
-look_around(struct ui *ui)
+read_environment(struct ui *ui)
 {
 	const char *no_color = getenv("NO_COLOR");
 	const char *columns = getenv("COLUMNS"), *lines = getenv("LINES");
@@ -347,7 +347,7 @@ check_arguments(const struct arguments *arguments, const struct ui *ui)
 }
 
 static int
-run(struct ui *ui, struct arguments *arguments)
+run_console(struct ui *ui, struct arguments *arguments)
 {
 	struct ui_source source;
 	int status;
@@ -373,7 +373,7 @@ run(struct ui *ui, struct arguments *arguments)
 
 /* Returns 0 or DONE, or prints an error and returns a negative errno. */
 static int
-take_arguments(int argc, char **argv, struct arguments *arguments,
+parse_arguments(int argc, char **argv, struct arguments *arguments,
     struct ui *ui)
 {
 	struct option options[OPTIONS + 1];
@@ -383,7 +383,7 @@ take_arguments(int argc, char **argv, struct arguments *arguments,
 	describe_options(options, letters);
 	while (error == 0 && (value = getopt_long(argc, argv, letters,
 	    options, NULL)) != -1)
-		error = take_option(value, arguments, ui);
+		error = apply_option(value, arguments, ui);
 	if (error == 0 && optind == argc)
 		error = check_arguments(arguments, ui);
 	if (error != 0 || optind == argc)
@@ -405,11 +405,11 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	view_init(ui);
 	settings_load(ui);
-	look_around(ui);
-	error = take_arguments(argc, argv, &arguments, ui);
+	read_environment(ui);
+	error = parse_arguments(argc, argv, &arguments, ui);
 	ui->want = 0;
 	if (error == 0)
-		status = run(ui, &arguments);
+		status = run_console(ui, &arguments);
 	else
 		status = error == DONE ? 0 : EX_USAGE;
 	ui_release(ui);

@@ -12,7 +12,7 @@
 #define CTRL(letter)	((letter) & 0x1f)
 
 static void
-insert(struct prompt *prompt, uint32_t code)
+insert_char(struct prompt *prompt, uint32_t code)
 {
 	char bytes[4];
 	size_t length = utf8_encode(code, bytes);
@@ -49,7 +49,7 @@ step_right(const struct prompt *prompt)
 }
 
 static void
-cut(struct prompt *prompt, int from, int to)
+delete_range(struct prompt *prompt, int from, int to)
 {
 	memmove(prompt->text + from, prompt->text + to,
 	    strlen(prompt->text + to) + 1);
@@ -69,7 +69,7 @@ word_start(const struct prompt *prompt)
 }
 
 static void
-recall(struct prompt *prompt, int step)
+recall_history(struct prompt *prompt, int step)
 {
 	int at = prompt->history_at + step;
 
@@ -83,7 +83,7 @@ recall(struct prompt *prompt, int step)
 }
 
 static void
-remember(struct prompt *prompt)
+add_history(struct prompt *prompt)
 {
 	int last = prompt->history_count - 1;
 
@@ -99,7 +99,7 @@ remember(struct prompt *prompt)
 }
 
 static void
-leave(struct ui *ui)
+cancel_prompt(struct ui *ui)
 {
 	enum prompt_mode mode = ui->prompt.mode;
 
@@ -110,7 +110,7 @@ leave(struct ui *ui)
 
 /* Relative times count back from the displayed time, even during replay. */
 static void
-go_to(struct ui *ui, const struct model *model, const char *text)
+request_time(struct ui *ui, const struct model *model, const char *text)
 {
 	if (*text == '\0')
 		return;
@@ -121,7 +121,7 @@ go_to(struct ui *ui, const struct model *model, const char *text)
 }
 
 static void
-finish(struct ui *ui, const struct model *model)
+submit_prompt(struct ui *ui, const struct model *model)
 {
 	struct prompt *prompt = &ui->prompt;
 	enum prompt_mode mode = prompt->mode;
@@ -129,14 +129,14 @@ finish(struct ui *ui, const struct model *model)
 
 	prompt->mode = PROMPT_NONE;
 	if (mode == PROMPT_COMMAND) {
-		remember(prompt);
+		add_history(prompt);
 		command_run(ui, prompt->text);
 	} else if (mode >= PROMPT_REASON) {
 		/* Copy the text, because the flow may open another prompt. */
 		memcpy(line, prompt->text, sizeof(line));
 		flow_typed(ui, line);
 	} else if (mode == PROMPT_TIME) {
-		go_to(ui, model, prompt->text);
+		request_time(ui, model, prompt->text);
 	} else if (mode == PROMPT_FILTER) {
 		memcpy(ui->filter[ui->screen], prompt->text,
 		    sizeof(prompt->text));
@@ -155,11 +155,11 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 	ui->message[0] = '\0';
 	switch (code) {
 	case '\r':
-		finish(ui, model);
+		submit_prompt(ui, model);
 		break;
 	case 27:
 	case CTRL('C'):
-		leave(ui);
+		cancel_prompt(ui);
 		break;
 	case KEY_CODE_BACKSPACE:
 		/*
@@ -168,17 +168,17 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 		 */
 		if (prompt->text[0] == '\0' &&
 		    prompt->mode < PROMPT_REASON)
-			leave(ui);
-		cut(prompt, step_left(prompt), prompt->cursor);
+			cancel_prompt(ui);
+		delete_range(prompt, step_left(prompt), prompt->cursor);
 		break;
 	case KEY_CODE_DELETE:
-		cut(prompt, prompt->cursor, step_right(prompt));
+		delete_range(prompt, prompt->cursor, step_right(prompt));
 		break;
 	case CTRL('U'):
-		cut(prompt, 0, prompt->cursor);
+		delete_range(prompt, 0, prompt->cursor);
 		break;
 	case CTRL('W'):
-		cut(prompt, word_start(prompt), prompt->cursor);
+		delete_range(prompt, word_start(prompt), prompt->cursor);
 		break;
 	case KEY_CODE_LEFT:
 		prompt->cursor = step_left(prompt);
@@ -196,7 +196,7 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 		break;
 	case KEY_CODE_UP:
 	case KEY_CODE_DOWN:
-		recall(prompt, code == KEY_CODE_UP ? -1 : 1);
+		recall_history(prompt, code == KEY_CODE_UP ? -1 : 1);
 		break;
 	case '\t':
 		if (prompt->mode == PROMPT_COMMAND)
@@ -206,7 +206,7 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 		break;
 	default:
 		if (code >= ' ' && code != 0x7f && code < KEY_CODE_UP)
-			insert(prompt, code);
+			insert_char(prompt, code);
 		if (prompt->mode == PROMPT_COMMAND)
 			command_suggest(ui, model, prompt->text);
 	}

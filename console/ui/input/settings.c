@@ -15,7 +15,7 @@
 
 /* Build a path under an XDG directory, or under its default in $HOME. */
 static int
-path_of(char *path, size_t size, const char *variable, const char *usual,
+build_path(char *path, size_t size, const char *variable, const char *usual,
     const char *name)
 {
 	const char *directory = getenv(variable);
@@ -33,14 +33,14 @@ path_of(char *path, size_t size, const char *variable, const char *usual,
 static int
 settings_path(char *path, size_t size)
 {
-	return path_of(path, size, "XDG_STATE_HOME", ".local/state",
+	return build_path(path, size, "XDG_STATE_HOME", ".local/state",
 	    "console");
 }
 
 static int
 theme_path(char *path, size_t size)
 {
-	return path_of(path, size, "XDG_CONFIG_HOME", ".config", "theme");
+	return build_path(path, size, "XDG_CONFIG_HOME", ".config", "theme");
 }
 
 int
@@ -49,7 +49,7 @@ settings_token_path(char *path, size_t size, const char *cluster)
 	char name[80];
 
 	snprintf(name, sizeof(name), "%.64s.token", cluster);
-	return path_of(path, size, "XDG_CONFIG_HOME", ".config", name);
+	return build_path(path, size, "XDG_CONFIG_HOME", ".config", name);
 }
 
 int

@@ -83,7 +83,7 @@ go_to_section(struct ui *ui, enum screen screen, const char *title)
 
 /* Select the object that the verb names, or turn its options into a filter. */
 static void
-narrow(struct ui *ui, const struct verb_call *call, enum screen screen)
+apply_selection(struct ui *ui, const struct verb_call *call, enum screen screen)
 {
 	char object[VERB_OBJECT_BYTES];
 	const char *text = verb_object(call, object);
@@ -105,7 +105,7 @@ narrow(struct ui *ui, const struct verb_call *call, enum screen screen)
 
 /* The Audit screen has only recent records, so these options need a query. */
 static bool
-is_beyond(const struct verb_call *call)
+needs_query(const struct verb_call *call)
 {
 	return call->options[VERB_OPTION_BEFORE] != NULL ||
 	    call->options[VERB_OPTION_AFTER] != NULL ||
@@ -119,16 +119,16 @@ show_screen(struct ui *ui, const struct verb_call *call)
 
 	for (i = 0; i < READS && reads[i].verb != call->verb->id; i++)
 		;
-	if (i == READS || is_beyond(call))
+	if (i == READS || needs_query(call))
 		return false;
 	ui_show(ui, reads[i].screen);
-	narrow(ui, call, reads[i].screen);
+	apply_selection(ui, call, reads[i].screen);
 	go_to_section(ui, reads[i].screen, reads[i].section);
 	return true;
 }
 
 static int
-refuse(struct ui *ui, const char *complaint)
+report_error(struct ui *ui, const char *complaint)
 {
 	ui_say(ui, true, "%s", complaint);
 	return -EINVAL;
@@ -141,9 +141,10 @@ show_plan(struct ui *ui, const struct verb_call *call)
 	size_t length = strspn(name, "0123456789");
 
 	if (length == 0 || length > 18 || name[length] != '\0')
-		return refuse(ui, "it takes the number of a plan: 412");
+		return report_error(ui, "it takes the number of a plan: 412");
 	if (call->options[VERB_OPTION_REASON] != NULL)
-		return refuse(ui, "show the plan first: a approves it, and "
+		return report_error(ui,
+		    "show the plan first: a approves it, and "
 		    "asks for the reason");
 	ui_show_plan(ui, strtoll(name, NULL, 10));
 	return 0;
@@ -157,18 +158,18 @@ verb_line_run(struct ui *ui, int count, char **words)
 	int first;
 
 	if (count > WORDS_MAX)
-		return refuse(ui, "too many words");
+		return report_error(ui, "too many words");
 	argv[0] = words[0];
 	memcpy(argv + 1, words, (size_t)count * sizeof(*argv));
 	argv[count + 1] = NULL;
 	first = verb_read_options(&call, count + 1, argv, NULL, complaint);
 	if (first < 0 || verb_read_words(&call, count + 1 - first,
 	    argv + first, complaint) != 0)
-		return refuse(ui, complaint);
+		return report_error(ui, complaint);
 	if (!verb_is_offered(call.verb)) {
 		snprintf(complaint, sizeof(complaint),
 		    "droverctl %s does that", call.verb->name);
-		return refuse(ui, complaint);
+		return report_error(ui, complaint);
 	}
 	/* Show a plan before it can be approved. */
 	if (call.verb->id == VERB_PLAN || (call.verb->id == VERB_APPROVE &&
@@ -238,7 +239,7 @@ act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
  * roll.h).
  */
 static void
-drain(struct ui *ui, const struct model *model)
+drain_nodes(struct ui *ui, const struct model *model)
 {
 	if (ui->screen == SCREEN_NODES && roll_marked(ui, model) > 1)
 		roll_begin(ui, model);
@@ -248,7 +249,7 @@ drain(struct ui *ui, const struct model *model)
 
 /* Undrain the selected or marked nodes, or release the selected hold. */
 static void
-undrain(struct ui *ui, const struct model *model)
+undrain_nodes(struct ui *ui, const struct model *model)
 {
 	char id[32], *arguments[] = {id};
 	struct verb_call call = {.verb = &verbs[VERB_RELEASE],
@@ -334,7 +335,7 @@ open_line(struct ui *ui, const char *verb, const char *name,
 
 /* Prefill a hold command for the selected node or the whole cluster. */
 static void
-hold(struct ui *ui, const struct model *model)
+prefill_hold(struct ui *ui, const struct model *model)
 {
 	struct selection here;
 
@@ -350,7 +351,7 @@ hold(struct ui *ui, const struct model *model)
 
 /* Prefill a verb and the model name. The user adds the node or the count. */
 static void
-name_model(struct ui *ui, const struct model *model, const char *verb)
+prefill_model(struct ui *ui, const struct model *model, const char *verb)
 {
 	struct selection here;
 
@@ -362,7 +363,7 @@ name_model(struct ui *ui, const struct model *model, const char *verb)
 }
 
 static void
-call_wrong(struct ui *ui, const struct model *model)
+prefill_wrong(struct ui *ui, const struct model *model)
 {
 	struct selection here;
 	char id[32];
@@ -379,7 +380,7 @@ call_wrong(struct ui *ui, const struct model *model)
 }
 
 static void
-lead(struct ui *ui, const struct model *model)
+prefill_transfer(struct ui *ui, const struct model *model)
 {
 	struct selection here;
 
@@ -390,7 +391,7 @@ lead(struct ui *ui, const struct model *model)
 
 /* Restart the selected backend, or start it if it is not up. */
 static void
-restart(struct ui *ui, const struct model *model)
+restart_backend(struct ui *ui, const struct model *model)
 {
 	char name[160], *arguments[] = {name};
 	struct verb_call call = {.arguments = arguments, .count = 1};
@@ -409,7 +410,7 @@ restart(struct ui *ui, const struct model *model)
 }
 
 static void
-load(struct ui *ui, const struct model *model)
+toggle_load(struct ui *ui, const struct model *model)
 {
 	char name[160], copy[sizeof(((struct drover_model_row *)0)->name)];
 	char *arguments[] = {name, copy};
@@ -460,7 +461,7 @@ acts_on_marked(const struct ui *ui, const struct model *model, enum key key)
  * meant the previous one. Warn and return true, so that the key is ignored.
  */
 static bool
-is_strange(struct ui *ui, const struct model *model, enum key key)
+warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 {
 	bool about_plan = key == KEY_APPROVE || key == KEY_REJECT ||
 	    key == KEY_ROLLBACK;
@@ -493,35 +494,35 @@ is_strange(struct ui *ui, const struct model *model, enum key key)
 bool
 verb_line_key(struct ui *ui, const struct model *model, enum key key)
 {
-	if (key_acts(key) && is_strange(ui, model, key))
+	if (key_acts(key) && warn_if_moved(ui, model, key))
 		return true;
 	switch (key) {
 	case KEY_DRAIN:
-		drain(ui, model);
+		drain_nodes(ui, model);
 		break;
 	case KEY_UNDRAIN:
-		undrain(ui, model);
+		undrain_nodes(ui, model);
 		break;
 	case KEY_RESTART:
-		restart(ui, model);
+		restart_backend(ui, model);
 		break;
 	case KEY_LOAD:
-		load(ui, model);
+		toggle_load(ui, model);
 		break;
 	case KEY_COPY:
-		name_model(ui, model, "model copy");
+		prefill_model(ui, model, "model copy");
 		break;
 	case KEY_WANT:
-		name_model(ui, model, "model want");
+		prefill_model(ui, model, "model want");
 		break;
 	case KEY_WRONG:
-		call_wrong(ui, model);
+		prefill_wrong(ui, model);
 		break;
 	case KEY_HOLD:
-		hold(ui, model);
+		prefill_hold(ui, model);
 		break;
 	case KEY_LEAD:
-		lead(ui, model);
+		prefill_transfer(ui, model);
 		break;
 	case KEY_REMOVE:
 		act_on_nodes(ui, model, VERB_CLUSTER_REMOVE);

@@ -9,7 +9,7 @@
  * Unquote one word and advance *at. Returns -EINVAL if a quote is not closed.
  */
 static int
-take(char **at)
+parse_word(char **at)
 {
 	char *from = *at, *to = *at, quote = 0;
 
@@ -40,7 +40,7 @@ words_split(char *line, char **words, int most)
 		if (count == most)
 			return -E2BIG;
 		words[count++] = line;
-		if (take(&line) != 0)
+		if (parse_word(&line) != 0)
 			return -EINVAL;
 	}
 	return count;

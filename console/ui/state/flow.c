@@ -88,7 +88,7 @@ flow_end(struct ui *ui)
 }
 
 static void
-leave(struct ui *ui)
+abandon_flow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
@@ -114,11 +114,11 @@ flow_escape(struct ui *ui)
 	if (ui->flow.state == FLOW_DEADLINE)
 		ui->flow.state = FLOW_PREVIEW;
 	else
-		leave(ui);
+		abandon_flow(ui);
 }
 
 static void
-ask(struct ui *ui, enum flow_state state, json_t *body)
+queue_request(struct ui *ui, enum flow_state state, json_t *body)
 {
 	struct flow *flow = &ui->flow;
 
@@ -138,7 +138,7 @@ copy_body(const struct flow *flow)
 }
 
 static void
-ask_preview(struct ui *ui)
+request_preview(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 	json_t *body = copy_body(flow);
@@ -148,11 +148,11 @@ ask_preview(struct ui *ui)
 	/* The API requires a reason, but does not record it for a preview. */
 	if (flow->act.reason == FLOW_MUST && !flow_has_reason(flow))
 		json_object_set_new(body, "reason", json_string("preview"));
-	ask(ui, FLOW_PREVIEW_WAIT, body);
+	queue_request(ui, FLOW_PREVIEW_WAIT, body);
 }
 
 static void
-submit(struct ui *ui)
+submit_action(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 	json_t *body = copy_body(flow);
@@ -167,12 +167,12 @@ submit(struct ui *ui)
 	if (flow->act.id[0] != '\0' && flow->version >= 0)
 		json_object_set_new(body, "version",
 		    json_integer(flow->version));
-	ask(ui, FLOW_SUBMIT, body);
+	queue_request(ui, FLOW_SUBMIT, body);
 }
 
 /* Discard the previous preview and send the first request. */
 static void
-begin(struct ui *ui)
+start_action(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
@@ -186,24 +186,24 @@ begin(struct ui *ui)
 	flow->following = false;
 	flow->last = flow->act.follows;
 	if (flow->act.reads)
-		ask(ui, FLOW_PREVIEW_WAIT, copy_body(flow));
+		queue_request(ui, FLOW_PREVIEW_WAIT, copy_body(flow));
 	else if (flow->act.previews)
-		ask_preview(ui);
+		request_preview(ui);
 	else
-		submit(ui);
+		submit_action(ui);
 }
 
 void
 flow_begin(struct ui *ui, const struct flow_act *act)
 {
-	leave(ui);
+	abandon_flow(ui);
 	ui->flow.act = *act;
 	ui->flow.looks = 0;
-	begin(ui);
+	start_action(ui);
 }
 
 static void
-prompt(struct ui *ui, enum flow_state state, enum prompt_mode mode)
+open_prompt(struct ui *ui, enum flow_state state, enum prompt_mode mode)
 {
 	ui->flow.state = state;
 	prompt_open(ui, mode);
@@ -220,17 +220,17 @@ prompt_again(struct ui *ui, enum prompt_mode mode, const char *typed)
 
 /* Advance to the next prompt that is needed, or submit the request. */
 static void
-go_on(struct ui *ui)
+advance_flow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
 	if (flow->state == FLOW_PREVIEW && flow->act.reason != FLOW_NO &&
 	    !flow_has_reason(flow))
-		prompt(ui, FLOW_REASON, PROMPT_REASON);
+		open_prompt(ui, FLOW_REASON, PROMPT_REASON);
 	else if (flow->state != FLOW_TYPED && must_type(flow))
-		prompt(ui, FLOW_TYPED, PROMPT_TYPED);
+		open_prompt(ui, FLOW_TYPED, PROMPT_TYPED);
 	else
-		submit(ui);
+		submit_action(ui);
 }
 
 void
@@ -240,31 +240,31 @@ flow_previewed(struct ui *ui)
 
 	flow->state = FLOW_PREVIEW;
 	if (flow->act.unasked && !flow_is_barred(flow) && !must_type(flow))
-		go_on(ui);
+		advance_flow(ui);
 	/* Any later preview of this action needs confirmation. */
 	flow->act.unasked = false;
 }
 
 /* Start over after a refusal. The name must be typed again. */
 static void
-look_again(struct ui *ui)
+repeat_preview(struct ui *ui)
 {
 	json_object_del(ui->flow.act.body, "typed");
 	json_object_del(ui->flow.act.body, "request");
-	begin(ui);
+	start_action(ui);
 }
 
 static void
-enter(struct ui *ui)
+handle_enter(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
 	if (flow->state == FLOW_RESULT && flow->again == FLOW_SEND_AGAIN) {
 		flow_clear(ui);
-		submit(ui);
+		submit_action(ui);
 	} else if (flow->state == FLOW_RESULT &&
 	    flow->again == FLOW_LOOK_AGAIN) {
-		look_again(ui);
+		repeat_preview(ui);
 	} else if (flow->state == FLOW_RESULT) {
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_barred(flow)) {
@@ -274,12 +274,12 @@ enter(struct ui *ui)
 		    "done", flow->act.title);
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW) {
-		go_on(ui);
+		advance_flow(ui);
 	}
 }
 
 static void
-scroll(struct flow *flow, int rows)
+scroll_dialog(struct flow *flow, int rows)
 {
 	flow->top += rows;
 	if (flow->top > flow->rows - flow->page)
@@ -291,11 +291,11 @@ scroll(struct flow *flow, int rows)
 }
 
 static void
-ask_deadline(struct ui *ui)
+prompt_deadline(struct ui *ui)
 {
 	if (ui->flow.state == FLOW_PREVIEW && ui->flow.act.deadline &&
 	    !flow_is_barred(&ui->flow))
-		prompt(ui, FLOW_DEADLINE, PROMPT_DEADLINE);
+		open_prompt(ui, FLOW_DEADLINE, PROMPT_DEADLINE);
 }
 
 void
@@ -305,38 +305,38 @@ flow_key(struct ui *ui, uint32_t code)
 
 	switch (code) {
 	case '\r':
-		enter(ui);
+		handle_enter(ui);
 		break;
 	case 27:
 	case 'q':
 	case 3:
-		leave(ui);
+		abandon_flow(ui);
 		break;
 	case 't':
-		ask_deadline(ui);
+		prompt_deadline(ui);
 		break;
 	case 'k':
 	case KEY_CODE_UP:
 	case KEY_CODE_WHEEL_UP:
-		scroll(flow, -1);
+		scroll_dialog(flow, -1);
 		break;
 	case 'j':
 	case KEY_CODE_DOWN:
 	case KEY_CODE_WHEEL_DOWN:
-		scroll(flow, 1);
+		scroll_dialog(flow, 1);
 		break;
 	case KEY_CODE_PAGE_UP:
-		scroll(flow, -flow->page);
+		scroll_dialog(flow, -flow->page);
 		break;
 	case KEY_CODE_PAGE_DOWN:
-		scroll(flow, flow->page);
+		scroll_dialog(flow, flow->page);
 		break;
 	}
 }
 
 /* Copy line without surrounding spaces. Returns its length in characters. */
 static int
-trim(const char *line, char text[UI_LINE_BYTES])
+trim_input(const char *line, char text[UI_LINE_BYTES])
 {
 	const char *at;
 	size_t length;
@@ -353,11 +353,11 @@ trim(const char *line, char text[UI_LINE_BYTES])
 }
 
 static void
-take_reason(struct ui *ui, const char *line)
+accept_reason(struct ui *ui, const char *line)
 {
 	struct flow *flow = &ui->flow;
 	char text[UI_LINE_BYTES];
-	int count = trim(line, text);
+	int count = trim_input(line, text);
 
 	if (count < FLOW_REASON_LEAST &&
 	    (count > 0 || flow->act.reason == FLOW_MUST)) {
@@ -369,19 +369,19 @@ take_reason(struct ui *ui, const char *line)
 	if (count > 0)
 		json_object_set_new(flow->act.body, "reason",
 		    json_string(text));
-	go_on(ui);
+	advance_flow(ui);
 }
 
 /* Parse a duration such as "30m". An empty line removes the deadline. */
 static void
-take_deadline(struct ui *ui, const char *line)
+accept_deadline(struct ui *ui, const char *line)
 {
 	struct flow *flow = &ui->flow;
 	char text[UI_LINE_BYTES];
 	const char *why;
 	int64_t span_ms = 0;
 
-	if (trim(line, text) == 0) {
+	if (trim_input(line, text) == 0) {
 		flow->state = FLOW_PREVIEW;
 		json_object_del(flow->act.body, DEADLINE);
 		return;
@@ -399,12 +399,12 @@ take_deadline(struct ui *ui, const char *line)
 }
 
 static void
-take_name(struct ui *ui, const char *line)
+accept_name(struct ui *ui, const char *line)
 {
 	struct flow *flow = &ui->flow;
 	char text[UI_LINE_BYTES];
 
-	trim(line, text);
+	trim_input(line, text);
 	if (strcmp(text, flow->act.name) != 0) {
 		prompt_again(ui, PROMPT_TYPED, text);
 		snprintf(flow->note, sizeof(flow->note),
@@ -415,7 +415,7 @@ take_name(struct ui *ui, const char *line)
 	if (flow->act.count == 1)
 		json_object_set_new(flow->act.body, "typed",
 		    json_string(text));
-	go_on(ui);
+	advance_flow(ui);
 }
 
 void
@@ -423,11 +423,11 @@ flow_typed(struct ui *ui, const char *line)
 {
 	ui->flow.note[0] = '\0';
 	if (ui->flow.state == FLOW_REASON)
-		take_reason(ui, line);
+		accept_reason(ui, line);
 	else if (ui->flow.state == FLOW_DEADLINE)
-		take_deadline(ui, line);
+		accept_deadline(ui, line);
 	else if (ui->flow.state == FLOW_TYPED)
-		take_name(ui, line);
+		accept_name(ui, line);
 }
 
 void

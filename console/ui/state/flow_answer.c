@@ -10,7 +10,7 @@
 #define TEXT_BYTES	256
 
 static int64_t
-number_of(const json_t *answer)
+reply_code(const json_t *answer)
 {
 	return json_integer_value(json_object_get(json_object_get(answer,
 	    "reply"), "number"));
@@ -18,25 +18,25 @@ number_of(const json_t *answer)
 
 /* Format a reply as "NUMBER text: detail". */
 static void
-describe(const json_t *answer, char text[TEXT_BYTES])
+format_reply(const json_t *answer, char text[TEXT_BYTES])
 {
 	const json_t *reply = json_object_get(answer, "reply");
 	const char *words = json_string_value(json_object_get(reply, "text"));
 	const char *detail = json_string_value(json_object_get(reply,
 	    "detail"));
 
-	if (number_of(answer) == 0)
+	if (reply_code(answer) == 0)
 		snprintf(text, TEXT_BYTES, "not the answer of a droverd");
 	else
 		snprintf(text, TEXT_BYTES, "%lld %s%s%s",
-		    (long long)number_of(answer), words != NULL ? words : "",
+		    (long long)reply_code(answer), words != NULL ? words : "",
 		    detail != NULL && *detail != '\0' ? ": " : "",
 		    detail != NULL ? detail : "");
 }
 
 /* Format the log index as " (entry 41)", or as "" if there is none. */
 static void
-entry_of(const json_t *answer, char entry[64])
+format_entry(const json_t *answer, char entry[64])
 {
 	long long index = json_integer_value(json_object_get(answer,
 	    "index"));
@@ -50,14 +50,14 @@ entry_of(const json_t *answer, char entry[64])
 
 /* Report the result in the status line, as in "n1 is draining (entry 41)". */
 static void
-tell(struct ui *ui, const char *title, const char *done,
+report_result(struct ui *ui, const char *title, const char *done,
     const json_t *answer)
 {
-	int64_t number = number_of(answer);
+	int64_t number = reply_code(answer);
 	char text[TEXT_BYTES], entry[64];
 
-	describe(answer, text);
-	entry_of(answer, entry);
+	format_reply(answer, text);
+	format_entry(answer, entry);
 	if (number == FLOW_ACCEPTED)
 		ui_say(ui, false, "%.160s: plan P%lld does it", done,
 		    (long long)json_integer_value(json_object_get(answer,
@@ -79,7 +79,7 @@ must_be_read(const json_t *answer)
 }
 
 static void
-show(struct ui *ui, enum flow_again again)
+enter_result(struct ui *ui, enum flow_again again)
 {
 	ui->flow.state = FLOW_RESULT;
 	ui->flow.again = again;
@@ -94,8 +94,8 @@ show_refusal(struct ui *ui, const json_t *answer)
 	const json_t *need = json_object_get(answer, "need");
 	char text[TEXT_BYTES];
 
-	describe(answer, text);
-	show(ui, number_of(answer) >= FLOW_UNABLE ||
+	format_reply(answer, text);
+	enter_result(ui, reply_code(answer) >= FLOW_UNABLE ||
 	    (flow->state == FLOW_SUBMIT && flow->act.previews) ?
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
@@ -109,11 +109,11 @@ show_refusal(struct ui *ui, const json_t *answer)
 
 /* Show a failure that may leave the outcome of the action unknown. */
 static void
-show_doubt(struct ui *ui, const char *why, bool sent)
+show_unknown(struct ui *ui, const char *why, bool sent)
 {
 	bool same = ui->flow.act.id[0] != '\0';
 
-	show(ui, same ? FLOW_SEND_AGAIN : FLOW_ONCE);
+	enter_result(ui, same ? FLOW_SEND_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "no answer", "! %s", why);
 	flow_add(ui, ROLE_TEXT, "", sent ? "Whether it was done is not "
 	    "known." : "It was not sent: nothing was done.");
@@ -123,18 +123,18 @@ show_doubt(struct ui *ui, const char *why, bool sent)
 }
 
 static void
-take_preview(struct ui *ui, json_t *answer)
+handle_preview(struct ui *ui, json_t *answer)
 {
 	struct flow *flow = &ui->flow;
 
 	flow->top = 0;
-	if (number_of(answer) >= FLOW_REFUSED || number_of(answer) == 0) {
+	if (reply_code(answer) >= FLOW_REFUSED || reply_code(answer) == 0) {
 		show_refusal(ui, answer);
 	} else if (!flow->act.reads) {
 		flow_add_preview(ui, answer);
 		flow_previewed(ui);
 	} else {
-		show(ui, FLOW_ONCE);
+		enter_result(ui, FLOW_ONCE);
 		if (flow->act.show != NULL)
 			flow->act.show(ui, answer);
 		else if (!flow_add_printed(ui, answer))
@@ -145,15 +145,15 @@ take_preview(struct ui *ui, json_t *answer)
 }
 
 static void
-take_result(struct ui *ui, json_t *answer)
+handle_result(struct ui *ui, json_t *answer)
 {
 	struct flow *flow = &ui->flow;
 	char text[TEXT_BYTES];
 
-	describe(answer, text);
-	if (number_of(answer) >= FLOW_UNABLE || number_of(answer) == 0) {
-		show_doubt(ui, text, true);
-	} else if (number_of(answer) >= FLOW_REFUSED) {
+	format_reply(answer, text);
+	if (reply_code(answer) >= FLOW_UNABLE || reply_code(answer) == 0) {
+		show_unknown(ui, text, true);
+	} else if (reply_code(answer) >= FLOW_REFUSED) {
 		show_refusal(ui, answer);
 	} else {
 		if (flow->act.marked)
@@ -161,19 +161,19 @@ take_result(struct ui *ui, json_t *answer)
 		if (flow->act.rolls)
 			roll_accepted(ui);
 		begun_keep(ui, &flow->act, answer);
-		tell(ui, flow->act.title, flow->act.done, answer);
+		report_result(ui, flow->act.title, flow->act.done, answer);
 		if (!must_be_read(answer)) {
 			flow_end(ui);
 			return;
 		}
-		show(ui, FLOW_ONCE);
+		enter_result(ui, FLOW_ONCE);
 		flow_add_object(ui, answer);
 	}
 }
 
 /* Report the result of a request whose dialog has been closed. */
 static void
-take_left(struct ui *ui, const struct flow_answer *answer,
+handle_abandoned(struct ui *ui, const struct flow_answer *answer,
     const json_t *object)
 {
 	struct flow *flow = &ui->flow;
@@ -184,17 +184,17 @@ take_left(struct ui *ui, const struct flow_answer *answer,
 		    answer->sent ? "whether it was done is not known" :
 		    "not done", answer->problem);
 	else
-		tell(ui, flow->left_title, flow->left_done, object);
+		report_result(ui, flow->left_title, flow->left_done, object);
 }
 
 static void
-take_problem(struct ui *ui, const struct flow_answer *answer)
+handle_failure(struct ui *ui, const struct flow_answer *answer)
 {
 	if (ui->flow.state == FLOW_SUBMIT) {
-		show_doubt(ui, answer->problem, answer->sent);
+		show_unknown(ui, answer->problem, answer->sent);
 		return;
 	}
-	show(ui, FLOW_LOOK_AGAIN);
+	enter_result(ui, FLOW_LOOK_AGAIN);
 	flow_add(ui, ROLE_MAJOR, "no answer", "! %s", answer->problem);
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
 }
@@ -209,14 +209,14 @@ flow_answered(struct ui *ui, const struct flow_answer *answer)
 
 	if (!waited && flow->left_number != 0 &&
 	    answer->number == flow->left_number)
-		take_left(ui, answer, object);
+		handle_abandoned(ui, answer, object);
 	else if (flow->following && answer->number == flow->number)
 		flow_followed(ui, answer, object);
 	else if (waited && answer->problem != NULL)
-		take_problem(ui, answer);
+		handle_failure(ui, answer);
 	else if (waited && flow->state == FLOW_SUBMIT)
-		take_result(ui, object);
+		handle_result(ui, object);
 	else if (waited)
-		take_preview(ui, object);
+		handle_preview(ui, object);
 	json_decref(object);
 }

@@ -78,7 +78,7 @@ flow_add(struct ui *ui, enum role role, const char *label,
 }
 
 static const char *
-word(const json_t *object, const char *member)
+get_text(const json_t *object, const char *member)
 {
 	const char *text = json_string_value(json_object_get(object, member));
 
@@ -86,7 +86,7 @@ word(const json_t *object, const char *member)
 }
 
 static long long
-number(const json_t *object, const char *member)
+get_int(const json_t *object, const char *member)
 {
 	const json_t *value = json_object_get(object, member);
 
@@ -95,7 +95,7 @@ number(const json_t *object, const char *member)
 }
 
 static bool
-flag(const json_t *object, const char *member)
+get_flag(const json_t *object, const char *member)
 {
 	return json_is_true(json_object_get(object, member));
 }
@@ -118,14 +118,15 @@ add_targets(struct ui *ui, const json_t *targets)
 		in_flight = json_object_get(target, "in_flight");
 		if (json_is_number(in_flight))
 			snprintf(flight, sizeof(flight), "%s%lld in flight",
-			    flag(target, "in_flight_bound") ? "at most " : "",
-			    number(target, "in_flight"));
+			    get_flag(target,
+			    "in_flight_bound") ? "at most " : "",
+			    get_int(target, "in_flight"));
 		else
 			snprintf(flight, sizeof(flight),
 			    "in flight: not known");
 		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
-		    "%s", word(target, "name"), word(target, "state"),
-		    word(target, "drain"), flight);
+		    "%s", get_text(target, "name"), get_text(target, "state"),
+		    get_text(target, "drain"), flight);
 	}
 }
 
@@ -136,13 +137,13 @@ add_models(struct ui *ui, const json_t *models)
 	size_t i;
 
 	json_array_foreach(models, i, model) {
-		bool last = flag(model, "last");
+		bool last = get_flag(model, "last");
 
 		flow_add(ui, last ? ROLE_MAJOR : ROLE_TEXT,
 		    label_at("models", i), "%s%s  %lld here (%lld loaded), "
 		    "%lld ready elsewhere", last ? "! " : "",
-		    word(model, "name"), number(model, "here"),
-		    number(model, "loaded"), number(model, "elsewhere"));
+		    get_text(model, "name"), get_int(model, "here"),
+		    get_int(model, "loaded"), get_int(model, "elsewhere"));
 	}
 	if (json_array_size(models) == 0)
 		flow_add(ui, ROLE_DIM, "models", "none is served there");
@@ -158,17 +159,17 @@ add_capacity(struct ui *ui, const json_t *preview)
 
 	if (json_is_object(before) && json_is_object(after))
 		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> "
-		    "%lld with %lld free", number(before, "total"),
-		    number(before, "free"), number(after, "total"),
-		    number(after, "free"));
+		    "%lld with %lld free", get_int(before, "total"),
+		    get_int(before, "free"), get_int(after, "total"),
+		    get_int(after, "free"));
 	else if (json_is_object(before))
 		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> %s",
-		    number(before, "total"), number(before, "free"),
-		    number(nodes, "after") == 0 ? "none" : "not known");
+		    get_int(before, "total"), get_int(before, "free"),
+		    get_int(nodes, "after") == 0 ? "none" : "not known");
 	else
 		flow_add(ui, ROLE_DIM, "slots", "no model server tells");
 	flow_add(ui, ROLE_TEXT, "in service", "nodes: %lld -> %lld",
-	    number(nodes, "before"), number(nodes, "after"));
+	    get_int(nodes, "before"), get_int(nodes, "after"));
 }
 
 static void
@@ -180,10 +181,10 @@ add_limits(struct ui *ui, const json_t *limits)
 	json_array_foreach(limits, i, limit) {
 		ui->flow.limited = true;
 		flow_add(ui, ROLE_MAJOR, label_at("breaks", i),
-		    "! %s%s%s: has %lld, needs %lld", word(limit, "limit"),
-		    word(limit, "subject")[0] != '\0' ? " of " : "",
-		    word(limit, "subject"), number(limit, "have"),
-		    number(limit, "need"));
+		    "! %s%s%s: has %lld, needs %lld", get_text(limit, "limit"),
+		    get_text(limit, "subject")[0] != '\0' ? " of " : "",
+		    get_text(limit, "subject"), get_int(limit, "have"),
+		    get_int(limit, "need"));
 	}
 	if (json_array_size(limits) == 0)
 		flow_add(ui, ROLE_GOOD, "breaks", "no limit");
@@ -197,13 +198,13 @@ flow_add_changes(struct ui *ui, const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "changes"), i, item)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i),
-		    "%s: %s -> %s%s", word(item, "path"), word(item, "old"),
-		    word(item, "new"), flag(item, "live") ? "" :
+		    "%s: %s -> %s%s", get_text(item, "path"), get_text(item,
+		    "old"), get_text(item, "new"), get_flag(item, "live") ? "" :
 		    " (from the next start on)");
 	json_array_foreach(json_object_get(answer, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
-		    "! line %lld, column %lld: %s", number(item, "line"),
-		    number(item, "column"), word(item, "text"));
+		    "! line %lld, column %lld: %s", get_int(item, "line"),
+		    get_int(item, "column"), get_text(item, "text"));
 	if (json_is_array(json_object_get(answer, "changes")) &&
 	    json_array_size(json_object_get(answer, "changes")) == 0)
 		flow_add(ui, ROLE_DIM, "changes", "nothing");
@@ -229,16 +230,16 @@ add_advice(struct ui *ui)
 }
 
 static void
-add_would(struct ui *ui, const json_t *would)
+add_verdict(struct ui *ui, const json_t *would)
 {
 	struct flow *flow = &ui->flow;
-	const char *detail = word(would, "detail");
+	const char *detail = get_text(would, "detail");
 
-	flow->would = number(would, "number");
+	flow->would = get_int(would, "number");
 	if (flow->would < FLOW_REFUSED) {
 		flow_add(ui, ROLE_GOOD, "would be", "%s",
 		    flow->would == FLOW_ACCEPTED ? "done by a plan" :
-		    word(would, "text"));
+		    get_text(would, "text"));
 		if (flow->act.verb == VERB_MODEL_WANT)
 			flow_add(ui, ROLE_TEXT, "then", "each copy that is to "
 			    "come or go is a plan, which waits for approval "
@@ -246,7 +247,7 @@ add_would(struct ui *ui, const json_t *would)
 		return;
 	}
 	snprintf(flow->why, sizeof(flow->why), "%lld %s%s%s",
-	    (long long)flow->would, word(would, "text"),
+	    (long long)flow->would, get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
 	add_advice(ui);
@@ -259,11 +260,11 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 	size_t i;
 
 	json_array_foreach(steps, i, step) {
-		if ((number(step, "undo_of") > 0) != undo)
+		if ((get_int(step, "undo_of") > 0) != undo)
 			continue;
 		flow_add(ui, ROLE_TEXT, label, "%lld %s %s %s",
-		    number(step, "n"), word(step, "operation"),
-		    word(step, "target"), word(step, "argument"));
+		    get_int(step, "n"), get_text(step, "operation"),
+		    get_text(step, "target"), get_text(step, "argument"));
 		label = "";
 	}
 	if (undo && *label != '\0')
@@ -277,17 +278,17 @@ add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 {
 	const json_t *slots = json_object_get(json_object_get(plan, "why"),
 	    "slots");
-	long long ready = number(slots, "ready");
-	long long rest = ready - number(slots, "target");
+	long long ready = get_int(slots, "ready");
+	long long rest = ready - get_int(slots, "target");
 
 	if (json_is_object(impact))
 		flow_add(ui, json_array_size(json_object_get(impact,
 		    "models")) > 0 ? ROLE_WARNING : ROLE_TEXT, "impact", "%s",
-		    word(impact, "text"));
+		    get_text(impact, "text"));
 	if (json_is_object(slots))
-		flow_add(ui, rest < number(slots, "needed") ? ROLE_WARNING :
+		flow_add(ui, rest < get_int(slots, "needed") ? ROLE_WARNING :
 		    ROLE_TEXT, "slots", "%lld ready now, %lld while it acts; "
-		    "%lld are needed", ready, rest, number(slots, "needed"));
+		    "%lld are needed", ready, rest, get_int(slots, "needed"));
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
 	add_steps(ui, json_object_get(plan, "steps"), "to undo it", true);
 }
@@ -316,7 +317,7 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	    json_integer_value(version) : -1;
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
-		add_would(ui, would);
+		add_verdict(ui, would);
 	add_effects(ui, json_object_get(answer, "effects"));
 	/*
 	 * Skip the details if the request is invalid, as for an unknown node.
@@ -334,7 +335,7 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 }
 
 static void
-value_text(const json_t *value, char *text, size_t size)
+format_value(const json_t *value, char *text, size_t size)
 {
 	if (json_is_string(value))
 		snprintf(text, size, "%s", json_string_value(value));
@@ -358,7 +359,7 @@ add_row(struct ui *ui, const char *label, const json_t *row)
 	json_t *value;
 
 	json_object_foreach((json_t *)row, name, value) {
-		value_text(value, text, sizeof(text));
+		format_value(value, text, sizeof(text));
 		if (length < sizeof(line))
 			length += (size_t)snprintf(line + length,
 			    sizeof(line) - length, "%s%s %s",
@@ -406,14 +407,14 @@ add_member(struct ui *ui, const char *path, const json_t *value, int depth)
 				add_member(ui, below, each, depth + 1);
 		}
 	} else {
-		value_text(value, text, sizeof(text));
+		format_value(value, text, sizeof(text));
 		flow_add(ui, ROLE_TEXT, "", "%s: %s", path, text);
 	}
 }
 
 /* These members are shown elsewhere or are common to all responses. */
 static bool
-is_usual(const char *name)
+is_common_member(const char *name)
 {
 	static const char *const usual[] = {"reply", "token", "changes",
 		"errors", "request", "index", "repeated", "subject", "have",
@@ -441,7 +442,7 @@ flow_add_object(struct ui *ui, const json_t *object)
 		flow_add(ui, ROLE_WARNING, "", "It is shown this once, and "
 		    "never again.");
 	json_object_foreach((json_t *)object, name, value)
-		if (!is_usual(name))
+		if (!is_common_member(name))
 			add_member(ui, name, value, 0);
 }
 

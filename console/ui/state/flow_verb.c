@@ -11,7 +11,7 @@
 #define AUDIT_LIMIT	"200"	/* records per request */
 
 static int
-refuse(struct ui *ui, const char *complaint)
+report_error(struct ui *ui, const char *complaint)
 {
 	ui_say(ui, true, "%s", complaint);
 	return -EINVAL;
@@ -21,37 +21,37 @@ refuse(struct ui *ui, const char *complaint)
  * Return true if the arguments are separate names rather than words of a text.
  */
 static bool
-names_several(const struct verb *verb)
+takes_several_names(const struct verb *verb)
 {
 	return verb->id == VERB_DRAIN || verb->id == VERB_UNDRAIN ||
 	    verb->id == VERB_CLUSTER_REMOVE;
 }
 
 static bool
-is_of_plan(const struct verb *verb)
+is_plan_verb(const struct verb *verb)
 {
 	return strstr(verb->pattern, "/plans/:name/") != NULL;
 }
 
 /* Build a title such as "drain n1, n2" or "approve P412". */
 static void
-title_of(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
+format_title(const struct verb_call *call, char title[FLOW_TITLE_BYTES])
 {
 	size_t length = (size_t)snprintf(title, FLOW_TITLE_BYTES, "%s",
 	    call->verb->name);
-	bool names = names_several(call->verb);
+	bool names = takes_several_names(call->verb);
 	int i;
 
 	for (i = 0; i < call->count && length < FLOW_TITLE_BYTES; i++)
 		length += (size_t)snprintf(title + length,
 		    FLOW_TITLE_BYTES - length, "%s %s%s", i > 0 && names ?
-		    "," : "", is_of_plan(call->verb) ? "P" : "",
+		    "," : "", is_plan_verb(call->verb) ? "P" : "",
 		    call->arguments[i]);
 }
 
 /* Build the message that is shown on success. */
 static void
-done_of(const struct verb_call *call, const char *title,
+format_success(const struct verb_call *call, const char *title,
     char done[FLOW_TITLE_BYTES])
 {
 	size_t name = strlen(call->verb->name) + 1;
@@ -87,7 +87,7 @@ done_of(const struct verb_call *call, const char *title,
 
 /* Adopt the body, removing the members that were added only for the preview. */
 static void
-take_body(struct flow_act *act, const struct verb_call *call, json_t *body)
+adopt_body(struct flow_act *act, const struct verb_call *call, json_t *body)
 {
 	bool given = call->options[VERB_OPTION_REASON] != NULL;
 
@@ -123,7 +123,7 @@ show_config(struct ui *ui, json_t *answer)
 }
 
 static const char *
-word(const json_t *object, const char *member)
+get_text(const json_t *object, const char *member)
 {
 	const char *text = json_string_value(json_object_get(object, member));
 
@@ -132,12 +132,12 @@ word(const json_t *object, const char *member)
 
 /* Show one audit record: time, actor, action, object, change and reason. */
 static void
-show_act(struct ui *ui, const json_t *act)
+show_record(struct ui *ui, const json_t *act)
 {
 	long long reply = (long long)json_integer_value(json_object_get(act,
 	    "reply"));
-	const char *old = word(act, "old"), *new = word(act, "new");
-	const char *note = word(act, "note");
+	const char *old = get_text(act, "old"), *new = get_text(act, "new");
+	const char *note = get_text(act, "note");
 	char when[FORMAT_BYTES], what[256];
 	bool refused = reply >= FLOW_REFUSED;
 
@@ -149,8 +149,8 @@ show_act(struct ui *ui, const json_t *act)
 		snprintf(what, sizeof(what), "%.120s -> %.120s",
 		    *old != '\0' ? old : "-", *new != '\0' ? new : "-");
 	flow_add(ui, refused ? ROLE_MAJOR : ROLE_TEXT, "",
-	    "%s  %s  %s  %s  %s%s%s", when, word(act, "actor"),
-	    word(act, "verb"), word(act, "object"), what,
+	    "%s  %s  %s  %s  %s%s%s", when, get_text(act, "actor"),
+	    get_text(act, "verb"), get_text(act, "object"), what,
 	    *note != '\0' ? ": " : "", note);
 }
 
@@ -163,7 +163,7 @@ show_audit(struct ui *ui, json_t *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "audit"), i, act)
-		show_act(ui, act);
+		show_record(ui, act);
 	if (i > 0 && json_is_integer(before))
 		flow_add(ui, ROLE_DIM, "", "older ones: :audit --before %lld",
 		    (long long)json_integer_value(before));
@@ -177,20 +177,21 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	char complaint[VERB_COMPLAINT_BYTES], id[VERB_ID_BYTES];
 
 	if (ui->no_acts != NULL)
-		return refuse(ui, ui->no_acts);
+		return report_error(ui, ui->no_acts);
 	/* Each node needs its own plan, and the dialog handles only one. */
 	if (call->verb->id == VERB_MODEL_COPY && call->count > 2)
-		return refuse(ui, "one node at a time here; droverctl(8) takes "
+		return report_error(ui,
+		    "one node at a time here; droverctl(8) takes "
 		    "several");
 	act.reads = strcmp(call->verb->method, "GET") == 0;
 	act.previews = verb_takes(call->verb, VERB_OPTION_PREVIEW);
 	if (act.previews)
 		call->options[VERB_OPTION_PREVIEW] = "";
 	if (verb_request(&request, call, complaint) != 0)
-		return refuse(ui, complaint);
+		return report_error(ui, complaint);
 	act.verb = call->verb->id;
-	title_of(call, act.title);
-	done_of(call, act.title, act.done);
+	format_title(call, act.title);
+	format_success(call, act.title, act.done);
 	snprintf(act.method, sizeof(act.method), "%s", request.method);
 	snprintf(act.target, sizeof(act.target), "%s", request.target);
 	if (verb_is_act(call->verb) && verb_new_id(id) == 0)
@@ -201,8 +202,8 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 		snprintf(act.name, sizeof(act.name), "%s",
 		    call->arguments[0]);
 	act.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
-	    is_of_plan(call->verb) ? FLOW_PLAN : FLOW_NODE;
-	if (names_several(call->verb))
+	    is_plan_verb(call->verb) ? FLOW_PLAN : FLOW_NODE;
+	if (takes_several_names(call->verb))
 		act.count = call->count;
 	if (call->verb->id == VERB_CONFIG)
 		act.show = show_config;
@@ -211,7 +212,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	else if (call->verb->id == VERB_LOGS)
 		act.show = flow_show_log;
 	act.follows = call->verb->id == VERB_LOGS;
-	take_body(&act, call, request.body);
+	adopt_body(&act, call, request.body);
 	flow_begin(ui, &act);
 	return 0;
 }

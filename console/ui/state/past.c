@@ -42,7 +42,7 @@ open_reader(struct past *past, const struct ui_source *source)
 }
 
 static void
-explain(const struct past *past, int error, char *complaint, size_t size)
+format_error(const struct past *past, int error, char *complaint, size_t size)
 {
 	char date[FORMAT_BYTES];
 
@@ -90,7 +90,7 @@ note_trends(const struct flight_image *image, struct trends *trends)
 
 /* Replay the records that lead up to wall_ns, to rebuild the trends. */
 static int
-run_up_to(struct past *past, int64_t wall_ns, struct trends *trends)
+replay_trends(struct past *past, int64_t wall_ns, struct trends *trends)
 {
 	int error = flight_reader_seek(past->reader, wall_ns - TREND_NS);
 
@@ -117,7 +117,7 @@ past_fill(struct past *past, const struct ui_source *source,
 	struct trends trends = { 0 };
 
 	if (!model->attached || open_reader(past, source) != 0 ||
-	    run_up_to(past, model->now_ns, &trends) != 0) {
+	    replay_trends(past, model->now_ns, &trends) != 0) {
 		trends_release(&trends);
 		return;
 	}
@@ -127,7 +127,7 @@ past_fill(struct past *past, const struct ui_source *source,
 }
 
 static void
-drop(struct past *past)
+drop_image(struct past *past)
 {
 	if (!past->shown)
 		return;
@@ -138,12 +138,12 @@ drop(struct past *past)
 
 /* Takes ownership of bytes. */
 static int
-show_bytes(struct past *past, const struct ui_source *source, void *bytes,
+load_bytes(struct past *past, const struct ui_source *source, void *bytes,
     size_t length, int64_t wall_ns)
 {
 	int error;
 
-	drop(past);
+	drop_image(past);
 	error = source_open_bytes(&past->source, bytes, length,
 	    source->path);
 	if (error == 0)
@@ -157,7 +157,8 @@ show_bytes(struct past *past, const struct ui_source *source, void *bytes,
 }
 
 static int
-show(struct past *past, const struct ui_source *source, struct trends *trends)
+load_image(struct past *past, const struct ui_source *source,
+    struct trends *trends)
 {
 	const struct flight_image *image =
 	    flight_reader_image(past->reader);
@@ -166,7 +167,7 @@ show(struct past *past, const struct ui_source *source, struct trends *trends)
 	int error = flight_image_bytes(image, &bytes, &length);
 
 	if (error == 0)
-		error = show_bytes(past, source, bytes, length,
+		error = load_bytes(past, source, bytes, length,
 		    image->moment.wall_ns);
 	if (error != 0)
 		return error;
@@ -184,11 +185,11 @@ past_go(struct past *past, const struct ui_source *source, int64_t wall_ns,
 	int error = open_reader(past, source);
 
 	if (error == 0)
-		error = run_up_to(past, wall_ns, &trends);
+		error = replay_trends(past, wall_ns, &trends);
 	if (error == 0)
-		error = show(past, source, &trends);
+		error = load_image(past, source, &trends);
 	if (error != 0)
-		explain(past, error, complaint, size);
+		format_error(past, error, complaint, size);
 	trends_release(&trends);
 	return error;
 }
@@ -223,7 +224,7 @@ past_descriptor(const struct past *past)
 }
 
 static int
-take_answer(struct past *past, const struct ui_source *source,
+handle_response(struct past *past, const struct ui_source *source,
     struct asker_answer *answer, char *complaint, size_t size)
 {
 	int error;
@@ -236,7 +237,7 @@ take_answer(struct past *past, const struct ui_source *source,
 		source_explain_reply(&answer->answer, complaint, size);
 		return -ENOENT;
 	}
-	error = show_bytes(past, source, answer->answer.body,
+	error = load_bytes(past, source, answer->answer.body,
 	    answer->answer.length, past->asked_ns);
 	answer->answer.body = NULL;
 	if (error != 0)
@@ -253,7 +254,7 @@ past_take(struct past *past, const struct ui_source *source, int64_t *wall_ns,
 
 	while (asker_take(past->asker, &answer)) {
 		if (answer.number == past->asked)
-			result = take_answer(past, source, &answer,
+			result = handle_response(past, source, &answer,
 			    complaint, size);
 		answer_release(&answer.answer);
 	}
@@ -264,7 +265,7 @@ past_take(struct past *past, const struct ui_source *source, int64_t *wall_ns,
 void
 past_release(struct past *past)
 {
-	drop(past);
+	drop_image(past);
 	asker_close(past->asker);
 	past->asker = NULL;
 	flight_reader_close(past->reader);
@@ -276,7 +277,7 @@ past_release(struct past *past)
  * cluster time to wall time with a slightly different offset.
  */
 static void
-consider(int64_t time_ns, int64_t wall_ns, bool before, int64_t *found)
+consider_time(int64_t time_ns, int64_t wall_ns, bool before, int64_t *found)
 {
 	int64_t later = time_ns / NS_PER_S - wall_ns / NS_PER_S;
 
@@ -294,15 +295,15 @@ consider_model(const struct model *model, int64_t wall_ns, bool before,
 	const struct drover_plan_row *plan = NULL;
 
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
-		consider(fault->since, wall_ns, before, found);
-		consider(fault->ended, wall_ns, before, found);
+		consider_time(fault->since, wall_ns, before, found);
+		consider_time(fault->ended, wall_ns, before, found);
 	}
 	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL) {
-		consider(plan->proposed, wall_ns, before, found);
-		consider(plan->decided, wall_ns, before, found);
-		consider(plan->started, wall_ns, before, found);
-		consider(plan->acted, wall_ns, before, found);
-		consider(plan->ended, wall_ns, before, found);
+		consider_time(plan->proposed, wall_ns, before, found);
+		consider_time(plan->decided, wall_ns, before, found);
+		consider_time(plan->started, wall_ns, before, found);
+		consider_time(plan->acted, wall_ns, before, found);
+		consider_time(plan->ended, wall_ns, before, found);
 	}
 }
 

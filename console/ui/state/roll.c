@@ -30,7 +30,7 @@ roll_marked(const struct ui *ui, const struct model *model)
 
 /* Return the next marked node in natural order (n2 before n10), or NULL. */
 static const struct drover_node_row *
-marked_after(const struct ui *ui, const struct model *model,
+next_marked(const struct ui *ui, const struct model *model,
     const struct drover_node_row *before)
 {
 	const struct drover_node_row *first = NULL, *node = NULL;
@@ -47,11 +47,11 @@ marked_after(const struct ui *ui, const struct model *model,
 const struct drover_node_row *
 roll_first(const struct ui *ui, const struct model *model)
 {
-	return marked_after(ui, model, NULL);
+	return next_marked(ui, model, NULL);
 }
 
 static void
-begin(struct ui *ui, const struct model *model, struct verb_call *call,
+start_drain(struct ui *ui, const struct model *model, struct verb_call *call,
     bool unasked)
 {
 	const struct drover_node_row *node = roll_first(ui, model);
@@ -71,7 +71,7 @@ begin(struct ui *ui, const struct model *model, struct verb_call *call,
 	act->rolls = true;
 	act->unasked = unasked;
 	length = strlen(act->title);
-	node = marked_after(ui, model, node);
+	node = next_marked(ui, model, node);
 	if (node != NULL)
 		length += (size_t)snprintf(act->title + length,
 		    sizeof(act->title) - length, ", then %s", node->name);
@@ -86,7 +86,7 @@ roll_begin(struct ui *ui, const struct model *model)
 	struct verb_call call = {0};
 
 	ui->roll.node[0] = '\0';
-	begin(ui, model, &call, false);
+	start_drain(ui, model, &call, false);
 }
 
 void
@@ -109,7 +109,7 @@ roll_accepted(struct ui *ui)
 }
 
 static void
-go_on(struct ui *ui, const struct model *model)
+drain_next(struct ui *ui, const struct model *model)
 {
 	char deadline[32];
 	struct verb_call call = {0};
@@ -121,7 +121,7 @@ go_on(struct ui *ui, const struct model *model)
 		call.options[VERB_OPTION_DEADLINE] = deadline;
 	/* Closing the dialog ends the roll; roll_accepted() resumes it. */
 	ui->roll.node[0] = '\0';
-	begin(ui, model, &call, true);
+	start_drain(ui, model, &call, true);
 }
 
 void
@@ -143,5 +143,5 @@ roll_look(struct ui *ui, const struct model *model)
 	/* Do not interrupt an open dialog or prompt. */
 	if (ui->roll.drained && node->state == DROVER_NODE_STATE_UP &&
 	    ui->flow.state == FLOW_NONE && ui->prompt.mode == PROMPT_NONE)
-		go_on(ui, model);
+		drain_next(ui, model);
 }

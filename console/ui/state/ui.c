@@ -94,7 +94,7 @@ ui_show(struct ui *ui, enum screen screen)
  * Show the screen for a named object, scrolled to the top if the object is new.
  */
 static void
-show_thing(struct ui *ui, enum screen screen, char *shown, size_t size,
+show_object_screen(struct ui *ui, enum screen screen, char *shown, size_t size,
     const char *name)
 {
 	struct ui_list *list = &ui->list[screen];
@@ -110,19 +110,21 @@ show_thing(struct ui *ui, enum screen screen, char *shown, size_t size,
 void
 ui_show_node(struct ui *ui, const char *name)
 {
-	show_thing(ui, SCREEN_NODE, ui->node, sizeof(ui->node), name);
+	show_object_screen(ui, SCREEN_NODE, ui->node, sizeof(ui->node), name);
 }
 
 void
 ui_show_model(struct ui *ui, const char *name)
 {
-	show_thing(ui, SCREEN_MODEL, ui->served, sizeof(ui->served), name);
+	show_object_screen(ui, SCREEN_MODEL, ui->served, sizeof(ui->served),
+	    name);
 }
 
 void
 ui_show_request(struct ui *ui, const char *id)
 {
-	show_thing(ui, SCREEN_REQUEST, ui->request, sizeof(ui->request), id);
+	show_object_screen(ui, SCREEN_REQUEST, ui->request, sizeof(ui->request),
+	    id);
 }
 
 void

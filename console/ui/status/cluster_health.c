@@ -7,7 +7,7 @@
  * Count confirmed faults, including those under repair, but not silenced ones.
  */
 static bool
-counts(const struct drover_fault_row *fault)
+is_confirmed(const struct drover_fault_row *fault)
 {
 	return fault->state == DROVER_FAULT_STATE_ESCALATED ||
 	    (fault->state >= DROVER_FAULT_STATE_OPEN &&
@@ -36,7 +36,7 @@ process_trouble(const struct drover_process_row *process)
 }
 
 static void
-raise_to(unsigned int *worst, unsigned int severity)
+raise_severity(unsigned int *worst, unsigned int severity)
 {
 	if (severity > *worst)
 		*worst = severity;
@@ -52,10 +52,10 @@ cluster_health_of(const struct model *model)
 	const struct drover_node_row *node = NULL;
 
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
-		raise_to(&health.severity, node_health_severity(node));
+		raise_severity(&health.severity, node_health_severity(node));
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL)
-		if (counts(fault))
-			raise_to(&health.severity, fault->severity);
+		if (is_confirmed(fault))
+			raise_severity(&health.severity, fault->severity);
 	while ((process = model_next(model, DROVER_TABLE_PROCESS,
 	    process)) != NULL)
 		if (process_is_ill(model, process) && (health.process == NULL ||
@@ -64,6 +64,6 @@ cluster_health_of(const struct model *model)
 	health.hidden = health.process != NULL &&
 	    health.severity == DROVER_SEVERITY_INFO;
 	if (health.process != NULL)
-		raise_to(&health.severity, DROVER_SEVERITY_MINOR);
+		raise_severity(&health.severity, DROVER_SEVERITY_MINOR);
 	return health;
 }

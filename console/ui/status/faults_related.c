@@ -36,7 +36,7 @@ fault_of_prediction(const struct model *model,
 }
 
 static const struct drover_fault_row *
-find(const void *model, int64_t id)
+find_fault(const void *model, int64_t id)
 {
 	const struct drover_fault_row *row = NULL;
 
@@ -50,5 +50,5 @@ int
 fault_order(const struct model *model, const struct drover_fault_row *a,
     const struct drover_fault_row *b)
 {
-	return fault_set_order(&(struct fault_set){ find, model }, a, b);
+	return fault_set_order(&(struct fault_set){ find_fault, model }, a, b);
 }

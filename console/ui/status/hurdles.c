@@ -17,7 +17,7 @@ struct found {
 
 /* Count an entry and return it, or return NULL if the array is full. */
 static struct hurdle *
-next(struct found *found, enum role role, enum glyph glyph)
+add_hurdle(struct found *found, enum role role, enum glyph glyph)
 {
 	struct hurdle *hurdle = &found->hurdles[found->count];
 
@@ -64,7 +64,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 		    serving_is_away(&model->serving, row->node))
 			continue;
 		sign = sign_breaker(row->breaker);
-		hurdle = next(found, ejected ? ROLE_WARNING : sign.role,
+		hurdle = add_hurdle(found, ejected ? ROLE_WARNING : sign.role,
 		    ejected ? GLYPH_AWAY : sign.glyph);
 		if (hurdle == NULL)
 			continue;
@@ -90,7 +90,7 @@ find_queues(const struct model *model, struct found *found)
 		served = &model->serving.models[i];
 		if (!(served->waiting > 0))
 			continue;
-		hurdle = next(found, ROLE_WARNING, GLYPH_BUSY);
+		hurdle = add_hurdle(found, ROLE_WARNING, GLYPH_BUSY);
 		if (hurdle == NULL)
 			continue;
 		format_short(count, served->waiting, UNIT_count);
@@ -106,7 +106,7 @@ find_queues(const struct model *model, struct found *found)
 
 /* Append ", 12 of 10 concurrent" or similar, if that limit is set. */
 static int
-put_use(char *text, size_t size, double used, double limit,
+append_usage(char *text, size_t size, double used, double limit,
     const char *what)
 {
 	char value[FORMAT_BYTES], most[FORMAT_BYTES];
@@ -134,16 +134,16 @@ find_keys(const struct model *model, struct found *found)
 		if (key == NULL || (key_use_share(use, key) < NEAR &&
 		    !(use->refused_minute > 0)))
 			continue;
-		hurdle = next(found, use->refused_minute > 0 ?
+		hurdle = add_hurdle(found, use->refused_minute > 0 ?
 		    ROLE_WARNING : ROLE_NOTICE, GLYPH_SHUT);
 		if (hurdle == NULL)
 			continue;
-		length = put_use(text, sizeof(text), use->in_flight,
+		length = append_usage(text, sizeof(text), use->in_flight,
 		    key->concurrency, "at once");
-		length += put_use(text + length, sizeof(text) -
+		length += append_usage(text + length, sizeof(text) -
 		    (size_t)length, use->requests_minute,
 		    key->requests_limit, "requests a minute");
-		length += put_use(text + length, sizeof(text) -
+		length += append_usage(text + length, sizeof(text) -
 		    (size_t)length, use->tokens_minute, key->tokens_limit,
 		    "tokens a minute");
 		snprintf(hurdle->text, sizeof(hurdle->text), "key %s is %s"

@@ -13,7 +13,7 @@
 
 /* Return true if the member's row is current. */
 static bool
-is_heard(const struct model *model, const struct drover_member_row *member)
+is_current(const struct model *model, const struct drover_member_row *member)
 {
 	unsigned int state = quorum_node_state(model, member);
 
@@ -60,7 +60,7 @@ member_is_ill(const struct model *model,
 	    member->diverged || member->leader[0] == '\0' ||
 	    quorum_node_state(model, member) == DROVER_NODE_STATE_SUSPECT ||
 	    certificate_s(model, member) < CERTIFICATE_LOW_S ||
-	    !is_heard(model, member);
+	    !is_current(model, member);
 }
 
 void
@@ -70,7 +70,7 @@ member_lag(const struct model *model, const void *row,
 	const struct drover_member_row *member = row;
 
 	(void)role;
-	if (is_heard(model, member))
+	if (is_current(model, member))
 		format_short(text, member->lag, UNIT_count);
 }
 
@@ -83,7 +83,7 @@ member_chain(const struct model *model, const void *row,
 	if (member->diverged) {
 		snprintf(text, FORMAT_BYTES, "DIFFERS");
 		*role = ROLE_CRITICAL;
-	} else if (member->chain[0] != '\0' && is_heard(model, member)) {
+	} else if (member->chain[0] != '\0' && is_current(model, member)) {
 		snprintf(text, FORMAT_BYTES, "same");
 	}
 }
@@ -97,7 +97,7 @@ member_link(const struct model *model, const void *row,
 	(void)role;
 	if (quorum_is_here(model, member))
 		snprintf(text, FORMAT_BYTES, "here");
-	else if (is_heard(model, member))
+	else if (is_current(model, member))
 		format_short(text, member->latency, UNIT_ms);
 }
 
@@ -204,7 +204,7 @@ draw_disk(const struct drover_member_row *row, struct grid *grid, int y)
 
 /* Draw the member's problems, one per row. Returns the next free row. */
 static int
-draw_wrong(const struct model *model, const struct drover_member_row *row,
+draw_problems(const struct model *model, const struct drover_member_row *row,
     struct grid *grid, int y)
 {
 	const struct drover_node_row *node = model_node(model, row->name);
@@ -232,7 +232,7 @@ member_draw(const struct model *model, const struct drover_member_row *row,
 	char voters[FORMAT_BYTES], until[FORMAT_BYTES];
 
 	grid_rule(grid, y, row->name);
-	y = draw_wrong(model, row, grid, y + 1);
+	y = draw_problems(model, row, grid, y + 1);
 	format_short(voters, row->voters, UNIT_count);
 	grid_print(grid, y, 0, ROLE_TEXT, "%s, of %s in all%s%s; %s%s, "
 	    "term %lld", sign_member_kind(quorum_kind(model, row)).word,

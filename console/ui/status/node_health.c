@@ -31,7 +31,7 @@ node_health_severity(const struct drover_node_row *node)
 
 /* Rank unplanned outages first, then drained nodes, then nodes in service. */
 static int
-rank(const struct drover_node_row *node)
+rank_state(const struct drover_node_row *node)
 {
 	switch (drain_state(node)) {
 	case DROVER_NODE_STATE_UP:
@@ -56,7 +56,7 @@ node_health_compare(const struct drover_node_row *a,
 	int severity = (int)node_health_severity(b) -
 	    (int)node_health_severity(a);
 
-	return severity != 0 ? severity : rank(a) - rank(b);
+	return severity != 0 ? severity : rank_state(a) - rank_state(b);
 }
 
 bool

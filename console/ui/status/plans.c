@@ -155,7 +155,7 @@ stops_servers(const struct drover_step_row *step)
 
 /* Return the number of requests running on the target, or NaN if unknown. */
 static double
-running_on(const struct model *model, const struct drover_step_row *step)
+count_running(const struct model *model, const struct drover_step_row *step)
 {
 	const struct drover_backend_row *row = NULL;
 	char target[2 * sizeof(row->name)];
@@ -190,7 +190,7 @@ plan_cuts(const struct model *model,
 			break;
 		if (!stops_servers(steps[i]))
 			continue;
-		running = running_on(model, steps[i]);
+		running = count_running(model, steps[i]);
 		if (isnan(running))
 			snprintf(text, PLAN_CUTS_BYTES, "requests that run "
 			    "on %s are cut off", steps[i]->target);
@@ -238,7 +238,7 @@ plan_goes_on(const struct drover_plan_row *plan)
 }
 
 static void
-phrase_proposed(const struct drover_plan_row *plan, int64_t now_ns,
+format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
     char *text, size_t size)
 {
 	char left[FORMAT_BYTES];
@@ -274,7 +274,7 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 	char guard[GUARD_PHRASE_BYTES];
 
 	if (plan->state == DROVER_PLAN_STATE_PROPOSED) {
-		phrase_proposed(plan, now_ns, text, size);
+		format_proposed(plan, now_ns, text, size);
 	} else if (plan->blocked_by[0] != '\0' &&
 	    strcmp(plan->guards, "all pass") != 0) {
 		(void)guard_next(now != NULL ? now : plan->guards[0] != '\0' ?

@@ -29,7 +29,7 @@ quorum_is_here(const struct model *model,
 }
 
 static bool
-takes_part(const struct model *model, const struct drover_member_row *member)
+is_active(const struct model *model, const struct drover_member_row *member)
 {
 	unsigned int state = quorum_node_state(model, member);
 
@@ -44,13 +44,13 @@ takes_part(const struct model *model, const struct drover_member_row *member)
  * or NULL.
  */
 static const struct drover_member_row *
-witness(const struct model *model)
+find_best_member(const struct model *model)
 {
 	const struct drover_member_row *member = NULL, *best = NULL;
 
 	while ((member = model_next(model, DROVER_TABLE_MEMBER,
 	    member)) != NULL) {
-		if (!takes_part(model, member))
+		if (!is_active(model, member))
 			continue;
 		if (quorum_is_here(model, member))
 			return member;
@@ -61,7 +61,7 @@ witness(const struct model *model)
 }
 
 static void
-count(const struct model *model, struct quorum *quorum)
+count_members(const struct model *model, struct quorum *quorum)
 {
 	const struct drover_member_row *member = NULL;
 
@@ -72,7 +72,7 @@ count(const struct model *model, struct quorum *quorum)
 		    quorum_is_here(model, member))
 			quorum->removed = true;
 		if (quorum_kind(model, member) == DROVER_MEMBER_KIND_VOTER &&
-		    takes_part(model, member))
+		    is_active(model, member))
 			quorum->reachable++;
 	}
 }
@@ -80,10 +80,10 @@ count(const struct model *model, struct quorum *quorum)
 struct quorum
 quorum_of(const struct model *model)
 {
-	const struct drover_member_row *member = witness(model);
+	const struct drover_member_row *member = find_best_member(model);
 	struct quorum quorum = {.cluster = "", .leader = ""};
 
-	count(model, &quorum);
+	count_members(model, &quorum);
 	if (member == NULL)
 		return quorum;
 	quorum.cluster = member->cluster;

@@ -13,7 +13,7 @@
 #include "view/view.h"
 
 static const struct drover_hold_row *
-hold_of(const struct model *model, const char *id)
+find_hold(const struct model *model, const char *id)
 {
 	const struct drover_hold_row *hold = NULL;
 	char text[32];
@@ -30,7 +30,7 @@ hold_of(const struct model *model, const char *id)
  * Return the target plan, or NULL if there is none or it is no longer listed.
  */
 static const struct drover_plan_row *
-plan_of(const struct flow *flow, const struct model *model)
+find_plan(const struct flow *flow, const struct model *model)
 {
 	return flow->state == FLOW_NONE || flow->act.reads ||
 	    flow->act.thing != FLOW_PLAN ? NULL :
@@ -39,9 +39,9 @@ plan_of(const struct flow *flow, const struct model *model)
 
 /* Update the "now" line with the current state of the target. */
 static void
-note_now(struct flow *flow, const struct model *model)
+update_now_line(struct flow *flow, const struct model *model)
 {
-	const struct drover_plan_row *plan = plan_of(flow, model);
+	const struct drover_plan_row *plan = find_plan(flow, model);
 	const struct drover_hold_row *hold;
 	const struct drover_node_row *node;
 	char text[DRAIN_LINE_BYTES] = "";
@@ -56,7 +56,7 @@ note_now(struct flow *flow, const struct model *model)
 	} else if (flow->state != FLOW_NONE && !flow->act.reads &&
 	    flow->act.count == 1) {
 		hold = flow->act.thing == FLOW_HOLD ?
-		    hold_of(model, flow->act.name) : NULL;
+		    find_hold(model, flow->act.name) : NULL;
 		node = model_node(model, flow->act.name);
 		if (hold != NULL)
 			hold_line(hold, model->now_ns, text);
@@ -69,8 +69,8 @@ note_now(struct flow *flow, const struct model *model)
 }
 
 static void __attribute__((format(printf, 4, 5)))
-add(struct flow *flow, enum role role, const char *label, const char *format,
-    ...)
+add_line(struct flow *flow, enum role role, const char *label,
+    const char *format, ...)
 {
 	struct flow_line *line = &flow->about[flow->about_count];
 	va_list arguments;
@@ -97,16 +97,17 @@ add_steps(struct flow *flow, const char *label,
 		if ((steps[i]->undo_of > 0) != undo)
 			continue;
 		step_text(steps[i], text, sizeof(text));
-		add(flow, ROLE_TEXT, label, "%lld %s", (long long)steps[i]->n,
-		    text);
+		add_line(flow, ROLE_TEXT, label, "%lld %s",
+		    (long long)steps[i]->n, text);
 		label = "";
 	}
 	if (undo && *label != '\0')
-		add(flow, ROLE_WARNING, label, "nothing: it cannot be undone");
+		add_line(flow, ROLE_WARNING, label,
+		    "nothing: it cannot be undone");
 }
 
 static const struct drover_arm_row *
-record_of(const struct model *model, const struct drover_plan_row *plan)
+find_statistics(const struct model *model, const struct drover_plan_row *plan)
 {
 	const struct drover_arm_row *arm = NULL;
 
@@ -123,26 +124,26 @@ add_outlook(struct flow *flow, const struct model *model,
     const struct drover_plan_row *plan,
     const struct drover_step_row *const *steps, int count)
 {
-	const struct drover_arm_row *arm = record_of(model, plan);
+	const struct drover_arm_row *arm = find_statistics(model, plan);
 	char text[PLAN_CUTS_BYTES];
 
 	if (plan_cuts(model, steps, count, text))
-		add(flow, ROLE_WARNING, "users", "%s", text);
+		add_line(flow, ROLE_WARNING, "users", "%s", text);
 	if (plan->impact[0] != '\0')
-		add(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
+		add_line(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
 		    "impact", "%s", plan->impact);
 	if (plan->slots_before >= 0)
-		add(flow, plan->slots_while < plan->slots_needed ?
+		add_line(flow, plan->slots_while < plan->slots_needed ?
 		    ROLE_WARNING : ROLE_TEXT, "slots",
 		    "%lld ready now, %lld while it acts; %lld are needed",
 		    (long long)plan->slots_before,
 		    (long long)plan->slots_while,
 		    (long long)plan->slots_needed);
 	if (arm == NULL || arm->tried == 0)
-		add(flow, ROLE_TEXT, "before", "never tried for %s",
+		add_line(flow, ROLE_TEXT, "before", "never tried for %s",
 		    plan->class);
 	else
-		add(flow, ROLE_TEXT, "before", "tried %lld times for %s: "
+		add_line(flow, ROLE_TEXT, "before", "tried %lld times for %s: "
 		    "helped %lld, made it worse %lld", (long long)arm->tried,
 		    plan->class, (long long)arm->helped,
 		    (long long)arm->worse);
@@ -152,16 +153,16 @@ add_outlook(struct flow *flow, const struct model *model,
 static void
 add_plan(struct flow *flow, const struct model *model)
 {
-	const struct drover_plan_row *plan = plan_of(flow, model);
+	const struct drover_plan_row *plan = find_plan(flow, model);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	int count;
 
 	if (plan == NULL)
 		return;
 	count = plan_steps(model, plan, steps);
-	add(flow, ROLE_TEXT, "plan", "%s of %s", plan->strategy,
+	add_line(flow, ROLE_TEXT, "plan", "%s of %s", plan->strategy,
 	    plan->target);
-	add(flow, ROLE_TEXT, "why", "%s", plan->reason);
+	add_line(flow, ROLE_TEXT, "why", "%s", plan->reason);
 	if (flow->act.verb == VERB_APPROVE)
 		add_outlook(flow, model, plan, steps, count);
 	add_steps(flow, "steps", steps, count, false);
@@ -191,14 +192,15 @@ add_voters(struct flow *flow, const struct model *model)
 			next = member->name;
 	}
 	if (!votes)
-		add(flow, ROLE_TEXT, "voters", "it is none: %d stay",
+		add_line(flow, ROLE_TEXT, "voters", "it is none: %d stay",
 		    quorum.voters);
 	else if (next != NULL)
-		add(flow, ROLE_TEXT, "voters", "%d -> %d, until a standby "
+		add_line(flow, ROLE_TEXT, "voters", "%d -> %d, until a standby "
 		    "takes its place: %s", quorum.voters, quorum.voters - 1,
 		    next);
 	else
-		add(flow, ROLE_WARNING, "voters", "%d -> %d: no standby is "
+		add_line(flow, ROLE_WARNING, "voters",
+		    "%d -> %d: no standby is "
 		    "there to take its place", quorum.voters,
 		    quorum.voters - 1);
 }
@@ -220,18 +222,18 @@ add_backend(struct flow *flow, const struct model *model)
 	backend = model_backend(model, node, name + 1);
 	if (backend == NULL)
 		return;
-	add(flow, ROLE_TEXT, "by", "%s", backend_repair(backend));
+	add_line(flow, ROLE_TEXT, "by", "%s", backend_repair(backend));
 	snprintf(step.operation, sizeof(step.operation), "backend.restart");
 	snprintf(step.target, sizeof(step.target), "%.63s", flow->act.name);
 	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1,
 	    text))
-		add(flow, ROLE_WARNING, "users", "%s", text);
+		add_line(flow, ROLE_WARNING, "users", "%s", text);
 }
 
 void
 flow_note_about(struct flow *flow, const struct model *model)
 {
-	note_now(flow, model);
+	update_now_line(flow, model);
 	flow->about_count = 0;
 	add_plan(flow, model);
 	add_backend(flow, model);

@@ -11,7 +11,7 @@
 
 /* Count the unseen events of severity minor or higher. */
 static int
-unseen(const struct ui *ui, const struct model *model)
+count_unseen(const struct ui *ui, const struct model *model)
 {
 	uint64_t fresh = model->attached ? model->event_count - ui->seen : 0;
 	uint64_t i;
@@ -86,11 +86,11 @@ first_untitled(const struct ui *ui, const char *fresh)
  * Lay out the tabs. Draw them if grid is set, and return the one at column at.
  */
 static int
-tabs(const struct ui *ui, const struct model *model, struct grid *grid,
+walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
     int at)
 {
 	int i, length, untitled, y = frame_top(ui) - 1, x = 0;
-	int count = ui->plain ? 0 : unseen(ui, model);
+	int count = ui->plain ? 0 : count_unseen(ui, model);
 	char label[48], fresh[24] = "";
 
 	if (count > 0)
@@ -122,7 +122,7 @@ frame_tab_at(const struct ui *ui, const struct model *model, int y, int x)
 {
 	if (y != frame_top(ui) - 1)
 		return -1;
-	return tabs(ui, model, NULL, x);
+	return walk_tabs(ui, model, NULL, x);
 }
 
 /* Return true if the key bar should show this key for the current selection. */
@@ -313,7 +313,7 @@ frame_draw(const struct ui *ui, const struct model *model,
     struct grid *grid)
 {
 	head_draw(ui, model, grid);
-	tabs(ui, model, grid, -1);
+	walk_tabs(ui, model, grid, -1);
 	draw_filter(ui, grid);
 	draw_foot(ui, model, grid);
 }

@@ -29,7 +29,7 @@ struct totals {
 };
 
 static struct totals
-totals_of(const struct model *model)
+compute_totals(const struct model *model)
 {
 	const struct drover_node_row *node = NULL;
 	struct totals sum = {.requests = NAN, .tokens = NAN, .ttft = NAN,
@@ -399,7 +399,7 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
 	struct quorum quorum = quorum_of(model);
 	struct cluster_health health = cluster_health_of(model);
-	struct totals sum = totals_of(model);
+	struct totals sum = compute_totals(model);
 	bool old = others_age_ns(ui, model) > 0;
 	unsigned int least = DROVER_SEVERITY_INFO;
 

@@ -8,7 +8,7 @@
 #define NS_PER_S	INT64_C(1000000000)
 
 static bool
-concerns(const struct graph *graph, const char *node)
+graph_has_node(const struct graph *graph, const char *node)
 {
 	int i;
 
@@ -69,7 +69,7 @@ next_prediction(const struct mark_row *row, const struct model *model,
 {
 	while ((one = model_next(model, DROVER_TABLE_PREDICTION, one)) != NULL)
 		if (one->outcome == DROVER_OUTCOME_OPEN &&
-		    concerns(row->graph, one->node))
+		    graph_has_node(row->graph, one->node))
 			break;
 	return one;
 }
@@ -88,7 +88,7 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 		put_mark(row, prediction->expected != 0 ? prediction->expected :
 		    prediction->due, MARK_FORESEEN, marks[MARK_FORESEEN].role);
 	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
-		if (!concerns(row->graph, fault->node))
+		if (!graph_has_node(row->graph, fault->node))
 			continue;
 		put_mark(row, fault->ended, MARK_ENDED,
 		    marks[MARK_ENDED].role);
@@ -96,7 +96,7 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 		    sign_severity(fault->severity).role);
 	}
 	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
-		if (concerns(row->graph, plan->node))
+		if (graph_has_node(row->graph, plan->node))
 			put_mark(row, plan->started, MARK_PLAN,
 			    marks[MARK_PLAN].role);
 }

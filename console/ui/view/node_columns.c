@@ -94,7 +94,7 @@ node_column_falls(int column)
 
 /* Return a property as text. The result may point to the buffer "text". */
 static const char *
-property(const struct drover_node_row *node, int column, int64_t now_ns,
+get_property(const struct drover_node_row *node, int column, int64_t now_ns,
     char text[FORMAT_BYTES])
 {
 	switch (column) {
@@ -138,7 +138,7 @@ text_width(const struct drover_node_row *node, int column, int64_t now_ns,
     bool ascii)
 {
 	char text[FORMAT_BYTES];
-	int columns = text_columns(property(node, column, now_ns, text),
+	int columns = text_columns(get_property(node, column, now_ns, text),
 	    ascii);
 
 	if (column == NODE_COLUMN_STATE)
@@ -245,7 +245,7 @@ node_column_draw(const struct ui *ui, const struct model *model,
 		    model_node_hash(node->name)), ui->trend, grid, y,
 		    placed->x, placed->width);
 	} else {
-		text = property(node, placed->column, model->now_ns, made);
+		text = get_property(node, placed->column, model->now_ns, made);
 		grid_text(grid, y, placed->x, placed->width,
 		    placed->column == NODE_COLUMN_NAME ? ROLE_NAME :
 		    ROLE_TEXT, *text == '\0' ? "-" : text);
@@ -288,7 +288,7 @@ node_column_compare(int column, const struct drover_node_row *a,
 	case NODE_COLUMN_DRAIN_UNTIL:
 		return compare_time(a->drain_deadline, b->drain_deadline);
 	default:
-		return strcmp(property(a, column, 0, first),
-		    property(b, column, 0, second));
+		return strcmp(get_property(a, column, 0, first),
+		    get_property(b, column, 0, second));
 	}
 }

@@ -49,7 +49,7 @@ node_backend_draw(const struct drover_backend_row *row, struct grid *grid,
 }
 
 static void
-put(struct rows *rows, enum role role, const char *line)
+put_line(struct rows *rows, enum role role, const char *line)
 {
 	if (line[0] != '\0' && rows->y < rows->end)
 		grid_text(rows->grid, rows->y++, 0, rows->grid->width, role,
@@ -58,7 +58,7 @@ put(struct rows *rows, enum role role, const char *line)
 
 /* Wrap a long line, leaving one row free if possible. */
 static void
-put_whole(struct rows *rows, enum role role, const char *line)
+put_wrapped(struct rows *rows, enum role role, const char *line)
 {
 	int left = rows->end - rows->y;
 
@@ -69,7 +69,7 @@ put_whole(struct rows *rows, enum role role, const char *line)
 
 /* Collect the node's most important active faults, in display order. */
 static int
-faults_of(const struct model *model, const char *node,
+collect_faults(const struct model *model, const char *node,
     const struct drover_fault_row *faults[FAULTS_MOST])
 {
 	const struct drover_fault_row *row = NULL;
@@ -95,7 +95,7 @@ node_procedure(const struct model *model, const struct drover_node_row *node)
 {
 	const struct drover_fault_row *faults[FAULTS_MOST];
 
-	if (faults_of(model, node->name, faults) > 0 &&
+	if (collect_faults(model, node->name, faults) > 0 &&
 	    faults[0]->page[0] != '\0')
 		return faults[0]->page;
 	return node->state == DROVER_NODE_STATE_DOWN ?
@@ -115,7 +115,7 @@ put_quorum(const struct model *model, struct rows *rows)
 	    "needed: nothing can be decided or healed  m %s",
 	    quorum.reachable, quorum.voters, quorum.needed,
 	    event_page("leader.none"));
-	put(rows, ROLE_CRITICAL, line);
+	put_line(rows, ROLE_CRITICAL, line);
 }
 
 /* Draw a fault, followed by its plan if that is waiting for an operator. */
@@ -140,13 +140,13 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 	    (int)strlen(fault->page) <= rows->grid->width)
 		snprintf(line + length, sizeof(line) - (size_t)length,
 		    "  m %s", fault->page);
-	put_whole(rows, sign_severity(fault->severity).role, line);
+	put_wrapped(rows, sign_severity(fault->severity).role, line);
 	if (plan == NULL || !plan_waits(plan))
 		return;
 	plan_phrase(plan, model->now_ns, phrase, sizeof(phrase));
 	snprintf(line, sizeof(line), "?P%lld %s of %s: %s",
 	    (long long)plan->id, plan->strategy, plan->target, phrase);
-	put(rows, ROLE_WARNING, line);
+	put_line(rows, ROLE_WARNING, line);
 }
 
 static void
@@ -165,7 +165,7 @@ put_predictions(const struct model *model, const char *node,
 		snprintf(line, sizeof(line), "~%lld %s %s until %s, "
 		    "%.0f%% likely: %s", (long long)row->id, row->class,
 		    row->device, due, row->latest, row->text);
-		put(rows, ROLE_NOTICE, line);
+		put_line(rows, ROLE_NOTICE, line);
 	}
 }
 
@@ -183,12 +183,13 @@ put_processes(const struct model *model, const char *node, struct rows *rows)
 		snprintf(line, sizeof(line), "the process %s of droverd %s%s%s",
 		    row->name, process_trouble(row), row->message[0] != '\0' ?
 		    ": " : "", row->message);
-		put(rows, ROLE_MINOR, line);
+		put_line(rows, ROLE_MINOR, line);
 	}
 }
 
 static void
-put_said(const struct model *model, const char *node, struct rows *rows)
+put_holds_and_notes(const struct model *model, const char *node,
+    struct rows *rows)
 {
 	const struct drover_hold_row *hold = NULL;
 	const struct drover_note_row *note = NULL;
@@ -198,34 +199,34 @@ put_said(const struct model *model, const char *node, struct rows *rows)
 		if (!hold_concerns(hold, node))
 			continue;
 		hold_line(hold, model->now_ns, line);
-		put(rows, ROLE_NOTICE, line);
+		put_line(rows, ROLE_NOTICE, line);
 	}
 	while ((note = model_next(model, DROVER_TABLE_NOTE, note)) != NULL) {
 		if (strcmp(note->object, node) != 0)
 			continue;
 		note_line(note, model->now_ns, line);
-		put(rows, ROLE_TEXT, line);
+		put_line(rows, ROLE_TEXT, line);
 	}
 }
 
 /* Draw everything that needs attention, ahead of the statistics. */
 static void
-put_trouble(const struct model *model, const struct drover_node_row *node,
+put_problems(const struct model *model, const struct drover_node_row *node,
     struct rows *rows)
 {
 	const struct drover_fault_row *faults[FAULTS_MOST];
 	char line[DRAIN_LINE_BYTES];
-	int count = faults_of(model, node->name, faults), i;
+	int count = collect_faults(model, node->name, faults), i;
 
 	put_quorum(model, rows);
 	node_health_line(node, model->now_ns, line);
-	put(rows, sign_node_state(node->state).role, line);
+	put_line(rows, sign_node_state(node->state).role, line);
 	drain_line(node, model->now_ns, line);
-	put(rows, ROLE_NOTICE, line);
+	put_line(rows, ROLE_NOTICE, line);
 	for (i = 0; i < count; i++)
 		put_fault(model, node, faults[i], rows);
 	put_processes(model, node->name, rows);
-	put_said(model, node->name, rows);
+	put_holds_and_notes(model, node->name, rows);
 	put_predictions(model, node->name, rows);
 }
 
@@ -241,7 +242,7 @@ put_machine(const struct drover_node_row *node, struct rows *rows)
 	format_short(cpus, node->cpus, UNIT_count);
 	snprintf(line, sizeof(line), "%s CPUs  %s of %s available  up %s",
 	    cpus, memory, total, up);
-	put(rows, ROLE_TEXT, line);
+	put_line(rows, ROLE_TEXT, line);
 }
 
 static void
@@ -254,7 +255,7 @@ put_pressure(const struct drover_node_row *node, struct rows *rows)
 	format_short(some[2], node->psi_io_some, UNIT_percent);
 	snprintf(line, sizeof(line), "waiting for CPU %s, memory %s, I/O %s",
 	    some[0], some[1], some[2]);
-	put(rows, ROLE_TEXT, line);
+	put_line(rows, ROLE_TEXT, line);
 }
 
 static void
@@ -272,7 +273,8 @@ put_backends(const struct model *model, const struct drover_node_row *node,
 			node_backend_draw(row, rows->grid, rows->y++, 0);
 	}
 	if (rows->y == first && node_health_is_up(node))
-		put(rows, ROLE_DIM, "no model server found; see backend in "
+		put_line(rows, ROLE_DIM,
+		    "no model server found; see backend in "
 		    "drover.conf(5)");
 }
 
@@ -284,7 +286,7 @@ put_identity(const struct drover_node_row *node, struct rows *rows)
 	snprintf(line, sizeof(line), "%s  droverd %s  %s%s%s", node->system,
 	    node->version, node->address, node->zone[0] != '\0' ? "  in " :
 	    "", node->zone);
-	put(rows, ROLE_DIM, line);
+	put_line(rows, ROLE_DIM, line);
 }
 
 void
@@ -301,7 +303,7 @@ node_detail_draw(const struct model *model,
 	known = !isnan(node->cpu_busy);
 	if (known)
 		first.end = all.y + rows / 2;
-	put_trouble(model, node, &first);
+	put_problems(model, node, &first);
 	roomy = first.y == all.y || rows > 6;
 	all.y = first.y;
 	if (roomy)

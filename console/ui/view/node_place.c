@@ -66,7 +66,7 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 }
 
 static int
-rank_of(const struct ui *ui, int place)
+get_rank(const struct ui *ui, int place)
 {
 	return ui->column_count > 0 ? place : usual[place].rank;
 }
@@ -83,7 +83,7 @@ some_node_drains(const struct model *model)
 }
 
 static bool
-has(const struct drover_node_row *node, int column)
+has_value(const struct drover_node_row *node, int column)
 {
 	switch (column) {
 	case NODE_COLUMN_MODEL:
@@ -106,14 +106,14 @@ is_missing(const struct model *model, int column)
 	const struct drover_node_row *node = NULL;
 
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
-		if (has(node, column))
+		if (has_value(node, column))
 			return false;
 	return slots > 0;
 }
 
 /* Return the index of the column to drop first. */
 static int
-least_wanted(const int *ranks, int count)
+find_least_needed(const int *ranks, int count)
 {
 	int i, worst = 0;
 
@@ -124,7 +124,7 @@ least_wanted(const int *ranks, int count)
 }
 
 static int
-leave_out(struct placed *placed, int *ranks, int count, int room)
+drop_columns(struct placed *placed, int *ranks, int count, int room)
 {
 	int i, used, worst;
 
@@ -133,7 +133,7 @@ leave_out(struct placed *placed, int *ranks, int count, int room)
 			used += placed[i].width + (i > 0);
 		if (used <= room || count <= 1)
 			return count;
-		worst = least_wanted(ranks, count);
+		worst = find_least_needed(ranks, count);
 		count--;
 		memmove(placed + worst, placed + worst + 1,
 		    (size_t)(count - worst) * sizeof(*placed));
@@ -143,7 +143,7 @@ leave_out(struct placed *placed, int *ranks, int count, int room)
 }
 
 static void
-spread(struct placed *placed, int count, int room)
+assign_positions(struct placed *placed, int count, int room)
 {
 	int i, x = CURSOR_WIDTH;
 
@@ -179,10 +179,10 @@ node_columns_place(const struct ui *ui, const struct model *model,
 			continue;
 		placed[kept].column = chosen[i];
 		placed[kept].width = node_column_width(model, ui, chosen[i]);
-		ranks[kept++] = rank_of(ui, i);
+		ranks[kept++] = get_rank(ui, i);
 	}
-	kept = leave_out(placed, ranks, kept, room);
-	spread(placed, kept, room);
+	kept = drop_columns(placed, ranks, kept, room);
+	assign_positions(placed, kept, room);
 	return kept;
 }
 

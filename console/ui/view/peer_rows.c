@@ -45,7 +45,7 @@ peer_worst(const struct model *model, const struct drover_peer_row *peer)
 }
 
 static struct total
-sum(const struct model *model, const char *name)
+compute_totals(const struct model *model, const char *name)
 {
 	const struct drover_peer_row *row = NULL;
 	struct total total = { 0 };
@@ -69,7 +69,7 @@ peer_draw(const struct model *model, const struct drover_peer_row *peer,
     struct grid *grid, int y)
 {
 	const struct drover_peer_row *worst = peer_worst(model, peer);
-	struct total total = sum(model, peer->name);
+	struct total total = compute_totals(model, peer->name);
 	char text[FORMAT_BYTES];
 	int x = 2;
 

@@ -84,7 +84,7 @@ requests_page_of(const struct model *model)
  * ones newest first.
  */
 static double
-order_of(const struct drover_request_row *row, double age)
+state_sort_key(const struct drover_request_row *row, double age)
 {
 	if (request_is_over(row))
 		return age;
@@ -115,7 +115,7 @@ fill_backend(const struct drover_request_row *row, struct table_cell *cell)
 }
 
 static void
-fill(const struct model *model, const void *of, int column,
+fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct drover_request_row *row = of;
@@ -126,7 +126,7 @@ fill(const struct model *model, const void *of, int column,
 	switch ((enum request_column)column) {
 	case REQUEST_STATE:
 		cell_sign(cell, sign_request_state(row->state),
-		    order_of(row, age));
+		    state_sort_key(row, age));
 		break;
 	case REQUEST_AGE:
 		if (age < 9950)
@@ -179,10 +179,11 @@ fill(const struct model *model, const void *of, int column,
 }
 
 static const void *
-row_of(const struct model *model, const struct item *item)
+get_row(const struct model *model, const struct item *item)
 {
 	return model_row(model, DROVER_TABLE_REQUEST, item->index);
 }
 
-const struct table_view request_sheet = {columns, REQUEST_COLUMNS, row_of, fill,
+const struct table_view request_sheet = {columns, REQUEST_COLUMNS, get_row,
+    fill_cell,
 	REQUEST_STATE};

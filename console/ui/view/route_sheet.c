@@ -104,7 +104,7 @@ served_page(const struct served *served)
 
 /* Return the rate of one of the route's counters (see serving.h). */
 static double
-rate_of(const struct model *model, const struct drover_route_row *row,
+get_rate(const struct model *model, const struct drover_route_row *row,
     int counter)
 {
 	uint32_t slot = model_slot(model, DROVER_TABLE_ROUTE, row);
@@ -117,7 +117,7 @@ enum trouble { TROUBLE_NONE, TROUBLE_EJECTED, TROUBLE_BREAKER,
 	TROUBLE_AWAY };
 
 static enum trouble
-trouble_of(const struct model *model, const struct drover_route_row *row)
+get_trouble(const struct model *model, const struct drover_route_row *row)
 {
 	if (serving_is_away(&model->serving, row->node))
 		return TROUBLE_AWAY;
@@ -129,7 +129,7 @@ trouble_of(const struct model *model, const struct drover_route_row *row)
 bool
 route_is_ill(const struct model *model, const struct drover_route_row *row)
 {
-	return trouble_of(model, row) != TROUBLE_NONE;
+	return get_trouble(model, row) != TROUBLE_NONE;
 }
 
 static void
@@ -148,7 +148,7 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
 }
 
 static void
-fill(const struct model *model, const void *of, int column,
+fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct drover_route_row *row = of;
@@ -160,16 +160,16 @@ fill(const struct model *model, const void *of, int column,
 		cell->role = ROLE_NAME;
 		break;
 	case ROUTE_BREAKER:
-		fill_state(trouble_of(model, row), row, cell);
+		fill_state(get_trouble(model, row), row, cell);
 		break;
 	case ROUTE_SLOTS:
 		cell_share(cell, row->in_flight, row->limit);
 		break;
 	case ROUTE_REQUESTS:
-		cell_value(cell, rate_of(model, row, 0), UNIT_per_s);
+		cell_value(cell, get_rate(model, row, 0), UNIT_per_s);
 		break;
 	case ROUTE_TOKENS:
-		cell_value(cell, rate_of(model, row, 2), UNIT_per_s);
+		cell_value(cell, get_rate(model, row, 2), UNIT_per_s);
 		break;
 	case ROUTE_TTFT:
 		cell_value(cell, row->ttft_p50, UNIT_ms);
@@ -188,7 +188,7 @@ fill(const struct model *model, const void *of, int column,
 		break;
 	default:
 		cell_value(cell, row->failures, UNIT_count);
-		if (rate_of(model, row, 1) > 0)
+		if (get_rate(model, row, 1) > 0)
 			cell->role = ROLE_WARNING;
 	}
 }
@@ -208,20 +208,21 @@ route_draw_why(const struct model *model, const struct drover_route_row *row,
 }
 
 static const void *
-row_of(const struct model *model, const struct item *item)
+get_row(const struct model *model, const struct item *item)
 {
 	return model_row(model, DROVER_TABLE_ROUTE, item->index);
 }
 
-const struct table_view route_sheet = {columns, ROUTE_COLUMNS, row_of, fill,
+const struct table_view route_sheet = {columns, ROUTE_COLUMNS, get_row,
+    fill_cell,
 	ROUTE_BACKEND};
 
 static int
-compare(const void *one, const void *other, void *context)
+compare_routes(const void *one, const void *other, void *context)
 {
-	const struct drover_route_row *a = row_of(context, one);
-	const struct drover_route_row *b = row_of(context, other);
-	int order = (int)trouble_of(context, b) - (int)trouble_of(context, a);
+	const struct drover_route_row *a = get_row(context, one);
+	const struct drover_route_row *b = get_row(context, other);
+	int order = (int)get_trouble(context, b) - (int)get_trouble(context, a);
 
 	if (order == 0)
 		order = strcmp(a->node, b->node);
@@ -242,5 +243,5 @@ route_items(const struct model *model, const struct served *served,
 			    TEXT_HASH_START, row->node), row->backend));
 	if (list->count > first)
 		qsort_r(list->items + first, (size_t)(list->count - first),
-		    sizeof(*list->items), compare, (void *)model);
+		    sizeof(*list->items), compare_routes, (void *)model);
 }

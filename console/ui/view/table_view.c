@@ -10,7 +10,7 @@
 #define ROWS_MEASURED	200
 
 static int
-width_of(const struct table_view *sheet, const bool *gone)
+total_width(const struct table_view *sheet, const bool *gone)
 {
 	int i, width = TABLE_VIEW_FIRST - GAP;
 
@@ -22,7 +22,7 @@ width_of(const struct table_view *sheet, const bool *gone)
 
 /* Return the next column to drop, or -1 if only columns of rank 0 remain. */
 static int
-least_wanted(const struct table_view *sheet, const bool *gone)
+find_least_needed(const struct table_view *sheet, const bool *gone)
 {
 	int i, found = -1, rank = 0;
 
@@ -37,7 +37,7 @@ least_wanted(const struct table_view *sheet, const bool *gone)
 
 /* Return the width of the longest text in the first rows of a column. */
 static int
-longest(const struct table_view *sheet, const struct model *model,
+measure_column(const struct table_view *sheet, const struct model *model,
     const struct item *rows, int row_count, int column)
 {
 	struct table_cell cell;
@@ -62,15 +62,16 @@ table_view_place(const struct table_view *sheet, const struct model *model,
 	bool gone[TABLE_VIEW_COLUMNS] = {false};
 	int i, spare, more, wanted, places = 0, x = TABLE_VIEW_FIRST;
 
-	while ((spare = width - width_of(sheet, gone)) < 0 &&
-	    (i = least_wanted(sheet, gone)) >= 0)
+	while ((spare = width - total_width(sheet, gone)) < 0 &&
+	    (i = find_least_needed(sheet, gone)) >= 0)
 		gone[i] = true;
 	for (i = 0; i < sheet->count; i++) {
 		const struct column *column = &sheet->columns[i];
 
 		if (gone[i])
 			continue;
-		wanted = column->most == 0 || spare <= 0 ? 0 : longest(sheet,
+		wanted = column->most == 0 ||
+		    spare <= 0 ? 0 : measure_column(sheet,
 		    model, rows, row_count, i);
 		wanted = wanted < column->most ? wanted : column->most;
 		more = wanted - column->width;

@@ -26,7 +26,7 @@ struct way {
 
 /* Unknown values sort last in both directions. */
 static int
-compare(const void *one, const void *other, void *context)
+compare_rows(const void *one, const void *other, void *context)
 {
 	const struct sorted *a = one, *b = other;
 	const struct way *way = context;
@@ -57,7 +57,7 @@ read_cell(const struct table_view *sheet, const struct model *model,
 
 /* Restore the saved order, with new rows at the end. */
 static bool
-take_ranks(const struct ui_list *list, struct sorted *sorted)
+restore_ranks(const struct ui_list *list, struct sorted *sorted)
 {
 	struct lookup ranks = {0};
 	int i;
@@ -92,9 +92,10 @@ table_view_sort(const struct table_view *sheet, const struct model *model,
 		    sorted[i].text);
 		read_cell(sheet, model, row, 0, sorted[i].name);
 	}
-	if (list->frozen > 0 && take_ranks(list, sorted))
+	if (list->frozen > 0 && restore_ranks(list, sorted))
 		way = (struct way){false, false};
-	qsort_r(sorted, (size_t)list->count, sizeof(*sorted), compare, &way);
+	qsort_r(sorted, (size_t)list->count, sizeof(*sorted), compare_rows,
+	    &way);
 	for (i = 0; i < list->count; i++)
 		list->items[i] = sorted[i].item;
 	free(sorted);

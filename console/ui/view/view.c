@@ -66,7 +66,7 @@ view_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 }
 
 static void
-ask_about(const struct ui *ui, const struct model *model,
+get_selection(const struct ui *ui, const struct model *model,
     const struct item *item, struct selection *selection)
 {
 	const struct drover_fault_row *fault;
@@ -91,7 +91,7 @@ view_selection(const struct ui *ui, const struct model *model,
 {
 	struct quorum quorum = quorum_of(model);
 
-	ask_about(ui, model, list_here(&ui->list[ui->screen]), selection);
+	get_selection(ui, model, list_here(&ui->list[ui->screen]), selection);
 	/* Loss of quorum takes precedence over the nodes that are down. */
 	if (quorum_is_lost(&quorum) && !views[ui->screen]->scrolls &&
 	    (selection->page[0] == '\0' || ui->screen == SCREEN_CONSENSUS ||
@@ -116,7 +116,7 @@ view_is_of_row(const struct ui *ui, const struct model *model, bool plan)
 	struct selection here, whole;
 
 	view_selection(ui, model, &here);
-	ask_about(ui, model, NULL, &whole);
+	get_selection(ui, model, NULL, &whole);
 	return plan ? here.plan != whole.plan || here.waits != whole.waits :
 	    here.node != whole.node || here.hold != whole.hold ||
 	    here.backend != whole.backend || here.copy != whole.copy ||
@@ -132,7 +132,7 @@ view_next_wrong(struct ui *ui, const struct model *model)
 
 	for (i = 1; i <= list->count; i++) {
 		line = (list->cursor + i) % list->count;
-		ask_about(ui, model, &list->items[line], &selection);
+		get_selection(ui, model, &list->items[line], &selection);
 		if (!selection.wrong)
 			continue;
 		list_go(list, line, false);

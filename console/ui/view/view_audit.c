@@ -57,7 +57,7 @@ row_text(const struct drover_audit_row *row, char *text, size_t size)
 
 /* Sort by log entry, newest first, and keep the order within an entry. */
 static int
-compare(const void *one, const void *other, void *context)
+compare_records(const void *one, const void *other, void *context)
 {
 	const struct drover_audit_row *a = audit_row(context, one);
 	const struct drover_audit_row *b = audit_row(context, other);
@@ -86,7 +86,7 @@ audit_items(const struct model *model, const struct ui *ui,
 	if (list->count == 0)
 		return;
 	qsort_r(list->items, (size_t)list->count, sizeof(*list->items),
-	    compare, (void *)model);
+	    compare_records, (void *)model);
 	if (ui->filter[SCREEN_AUDIT][0] == '\0')
 		list_add(list, KIND_OLDER, UINT32_MAX, UINT64_MAX);
 }
@@ -273,7 +273,7 @@ static const struct {
 
 /* Return the rest of object if it starts with kind, or else NULL. */
 static const char *
-after(const char *object, const char *kind)
+strip_prefix(const char *object, const char *kind)
 {
 	size_t length = strlen(kind);
 
@@ -282,7 +282,8 @@ after(const char *object, const char *kind)
 
 /* Unfold a section and return the list key of one of its rows. */
 static uint64_t
-unfold(struct ui *ui, const struct model *model, int number, const void *row)
+unfold_section(struct ui *ui, const struct model *model, int number,
+    const void *row)
 {
 	const struct section *section = &consensus_sections[number];
 	uint64_t key = section_key(true, section->title);
@@ -314,7 +315,8 @@ show_numbered(struct ui *ui, const struct model *model, size_t place,
 	ui_show(ui, screen);
 	ui->filter[screen][0] = '\0';
 	ui->list[screen].cursor_key = screen != SCREEN_CONSENSUS ?
-	    (uint64_t)id : unfold(ui, model, numbered[place].section, row);
+	    (uint64_t)id : unfold_section(ui, model, numbered[place].section,
+	    row);
 }
 
 static void
@@ -331,13 +333,13 @@ audit_enter(struct ui *ui, const struct model *model,
 	}
 	object = audit_row(model, item)->object;
 	for (i = 0; i < NUMBERED; i++)
-		if (after(object, numbered[i].kind) != NULL) {
+		if (strip_prefix(object, numbered[i].kind) != NULL) {
 			show_numbered(ui, model, i, object);
 			return;
 		}
-	if ((name = after(object, "plan/")) != NULL)
+	if ((name = strip_prefix(object, "plan/")) != NULL)
 		ui_show_plan(ui, strtoll(name, NULL, 10));
-	else if ((name = after(object, "node/")) != NULL)
+	else if ((name = strip_prefix(object, "node/")) != NULL)
 		view_enter_node(ui, model, name);
 	else if (strchr(object, '/') != NULL)
 		ui_say(ui, false, "%s has no screen of its own", object);

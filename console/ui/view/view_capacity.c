@@ -22,15 +22,15 @@
 static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
 
 static const json_t *
-answer_of(const struct ui *ui)
+get_forecast(const struct ui *ui)
 {
 	return ui->past ? NULL : ui->outlook.answer;
 }
 
 static const json_t *
-row_of(const struct ui *ui, const struct item *item)
+get_row(const struct ui *ui, const struct item *item)
 {
-	return json_array_get(json_object_get(answer_of(ui), "resources"),
+	return json_array_get(json_object_get(get_forecast(ui), "resources"),
 	    item->index);
 }
 
@@ -46,7 +46,7 @@ static int
 head_lines(const struct ui *ui,
     char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES])
 {
-	const json_t *answer = answer_of(ui);
+	const json_t *answer = get_forecast(ui);
 	char help[CAPACITY_LINE_BYTES];
 	int count = 1;
 
@@ -81,7 +81,7 @@ capacity_text(const struct model *model, const struct ui *ui,
 	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
 
 	(void)model;
-	capacity_cells(answer_of(ui), row_of(ui, item), cells);
+	capacity_cells(get_forecast(ui), get_row(ui, item), cells);
 	snprintf(text, size, "%s %s", cells[CAPACITY_RESOURCE],
 	    cells[CAPACITY_WHERE]);
 }
@@ -96,17 +96,17 @@ capacity_items(const struct model *model, const struct ui *ui,
 	struct item item = { 0 };
 
 	list_clear(list);
-	for (; row_of(ui, &item) != NULL; item.index++) {
+	for (; get_row(ui, &item) != NULL; item.index++) {
 		capacity_text(model, ui, &item, text, sizeof(text));
 		if (*filter != '\0' ? text_contains(text, filter) :
-		    capacity_is_listed(answer_of(ui), item.index))
+		    capacity_is_listed(get_forecast(ui), item.index))
 			list_add(list, 0, item.index,
 			    text_hash(TEXT_HASH_START, text));
 	}
 }
 
 static enum role
-role_of(const json_t *row)
+get_role(const json_t *row)
 {
 	return !isnan(capacity_number(row, "reached")) ? ROLE_WARNING :
 	    !isnan(capacity_number(row, "earliest")) ? ROLE_NOTICE : ROLE_TEXT;
@@ -142,10 +142,10 @@ draw_row(const struct ui *ui, const json_t *row, struct grid *grid, int y)
 	const char *texts[CAPACITY_CELLS];
 	int i;
 
-	capacity_cells(answer_of(ui), row, cells);
+	capacity_cells(get_forecast(ui), row, cells);
 	for (i = 0; i < CAPACITY_CELLS; i++)
 		texts[i] = cells[i];
-	draw_cells(texts, role_of(row), grid, y);
+	draw_cells(texts, get_role(row), grid, y);
 }
 
 /* The points of a curve. Those from index "now" onwards are in the future. */
@@ -158,7 +158,7 @@ struct capacity_plot {
 
 /* Return the maximum of a member's values in the range [first, end). */
 static double
-highest(const struct capacity_plot *plot, const char *member, int first,
+find_maximum(const struct capacity_plot *plot, const char *member, int first,
     int end)
 {
 	const json_t *values = json_object_get(plot->curve, member), *value;
@@ -207,22 +207,24 @@ draw_points(const struct capacity_plot *plot, struct canvas *canvas)
 		end = end > first ? end : first + 1;
 		if (first < plot->now) {
 			before = draw_line(plot, canvas, x, before,
-			    highest(plot, "past", first, end), false);
+			    find_maximum(plot, "past", first, end), false);
 			continue;
 		}
 		first -= plot->now;
 		end -= plot->now;
 		before = draw_line(plot, canvas, x, before,
-		    highest(plot, "expected", first, end), true);
-		y = dot_row(plot, canvas, highest(plot, "high", first, end));
-		low = dot_row(plot, canvas, highest(plot, "low", first, end));
+		    find_maximum(plot, "expected", first, end), true);
+		y = dot_row(plot, canvas, find_maximum(plot, "high", first,
+		    end));
+		low = dot_row(plot, canvas, find_maximum(plot, "low", first,
+		    end));
 		for (; before >= 0 && y <= low; y++)
 			canvas_band(canvas, x, y);
 	}
 }
 
 static enum unit
-unit_of(const json_t *row)
+get_unit(const json_t *row)
 {
 	const char *unit = json_string_value(json_object_get(row, "unit"));
 
@@ -241,8 +243,8 @@ draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
 	struct canvas canvas;
 	int x, line;
 
-	most = fmax(highest(plot, "past", 0, plot->now),
-	    highest(plot, "high", 0, plot->points));
+	most = fmax(find_maximum(plot, "past", 0, plot->now),
+	    find_maximum(plot, "high", 0, plot->points));
 	if (!(most < 1e18) || canvas_init(&canvas, grid->mode,
 	    grid->width - GRAPH_AXIS - 1, rows) != 0)
 		return;
@@ -250,7 +252,7 @@ draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
 	    fmax(limit, most) : most, 1e-3) };
 	draw_points(plot, &canvas);
 	canvas_draw(&canvas, grid, y, GRAPH_AXIS);
-	format_short(text, plot->scale.high, unit_of(row));
+	format_short(text, plot->scale.high, get_unit(row));
 	grid_right(grid, y, 0, GRAPH_AXIS - 1, ROLE_DIM, text);
 	grid_right(grid, y + rows - 1, 0, GRAPH_AXIS - 1, ROLE_DIM, "0");
 	if (limit <= plot->scale.high) {
@@ -272,7 +274,7 @@ draw_curve(const struct ui *ui, const json_t *row, struct grid *grid)
 	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
 	char title[CAPACITY_LINE_BYTES], span[CAPACITY_CELL_BYTES];
 
-	capacity_cells(answer_of(ui), row, cells);
+	capacity_cells(get_forecast(ui), row, cells);
 	if (!capacity_help(row, title))
 		snprintf(title, sizeof(title), "%s of %s",
 		    cells[CAPACITY_RESOURCE], cells[CAPACITY_WHERE]);
@@ -301,7 +303,7 @@ capacity_draw(const struct model *model, const struct ui *ui,
 	int y = frame_top(ui), count = head_lines(ui, lines), i;
 
 	(void)model;
-	if (answer_of(ui) == NULL) {
+	if (get_forecast(ui) == NULL) {
 		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
 		    "a forecast is made of the present; . leaves the past" :
 		    ui->outlook.problem[0] != '\0' ? ui->outlook.problem :
@@ -313,24 +315,24 @@ capacity_draw(const struct model *model, const struct ui *ui,
 		    ROLE_TEXT, lines[i]);
 	draw_cells(capacity_headings, ROLE_HEAD, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_row(ui, row_of(ui, &list->items[list->top + i]), grid,
+		draw_row(ui, get_row(ui, &list->items[list->top + i]), grid,
 		    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "nothing is measured");
 	if (curve_rows(ui) > 0 && list_here(list) != NULL)
-		draw_curve(ui, row_of(ui, list_here(list)), grid);
+		draw_curve(ui, get_row(ui, list_here(list)), grid);
 }
 
 static void
 capacity_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	const json_t *row = item == NULL ? NULL : row_of(ui, item);
+	const json_t *row = item == NULL ? NULL : get_row(ui, item);
 	const char *node = json_string_value(json_object_get(row, "node"));
 
 	selection->page = "drover-capacity";
-	selection->wrong = role_of(row) != ROLE_TEXT;
+	selection->wrong = get_role(row) != ROLE_TEXT;
 	if (node != NULL)
 		selection->node = model_node(model, node);
 }
@@ -339,7 +341,7 @@ static void
 capacity_enter(struct ui *ui, const struct model *model,
     const struct item *item)
 {
-	const char *node = json_string_value(json_object_get(row_of(ui, item),
+	const char *node = json_string_value(json_object_get(get_row(ui, item),
 	    "node"));
 
 	if (node != NULL)

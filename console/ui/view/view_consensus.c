@@ -21,7 +21,7 @@
 /* The kind of an item is the index of its section. */
 
 static uint64_t
-key_of(int section)
+get_key(int section)
 {
 	return section_key(true, consensus_sections[section].title);
 }
@@ -29,7 +29,7 @@ key_of(int section)
 static bool
 is_folded(const struct ui *ui, int section)
 {
-	return ui_has(ui->turned, ui->turned_count, key_of(section));
+	return ui_has(ui->turned, ui->turned_count, get_key(section));
 }
 
 static void
@@ -57,7 +57,7 @@ add_section(const struct model *model, const struct ui *ui,
 {
 	const struct section *part = &consensus_sections[section];
 	uint32_t i, count = section_rows(part, model);
-	uint64_t key = key_of(section);
+	uint64_t key = get_key(section);
 	int before = list->count;
 	char text[512];
 

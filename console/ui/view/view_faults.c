@@ -30,7 +30,7 @@ fault_row(const struct model *model, const struct item *item)
 }
 
 static int
-compare(const void *one, const void *other, void *context)
+compare_faults(const void *one, const void *other, void *context)
 {
 	return fault_order(context, fault_row(context, one),
 	    fault_row(context, other));
@@ -54,7 +54,7 @@ faults_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
 	view_list_items(model, ui, list, DROVER_TABLE_FAULT,
-	    offsetof(struct drover_fault_row, id), faults_text, compare);
+	    offsetof(struct drover_fault_row, id), faults_text, compare_faults);
 }
 
 /* Do not show an informational fault as an alarm. */

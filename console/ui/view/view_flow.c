@@ -13,7 +13,7 @@
 #define ROW_BYTES	1024
 
 static void
-title_of(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
+format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 {
 	const struct flow *flow = &ui->flow;
 	const char *what = "";
@@ -24,7 +24,7 @@ title_of(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 }
 
 static void
-ask_for_name(const struct flow *flow, char text[256])
+format_name_prompt(const struct flow *flow, char text[256])
 {
 	if (flow->act.count > 1)
 		snprintf(text, 256, "%d nodes at once: to go on, type the "
@@ -37,7 +37,7 @@ ask_for_name(const struct flow *flow, char text[256])
 
 /* Format the status line, which says what the dialog is waiting for. */
 static void
-status_of(const struct ui *ui, char text[256])
+format_status(const struct ui *ui, char text[256])
 {
 	const struct flow *flow = &ui->flow;
 	char waited[32] = "";
@@ -60,7 +60,7 @@ status_of(const struct ui *ui, char text[256])
 		    "empty: until it is done");
 		break;
 	case FLOW_TYPED:
-		ask_for_name(flow, text);
+		format_name_prompt(flow, text);
 		break;
 	case FLOW_SUBMIT:
 		snprintf(text, 256, "sent; waiting for the answer%s ...",
@@ -101,7 +101,7 @@ next_row(const char **text, int width, bool ascii, char row[ROW_BYTES])
 }
 
 static int
-indent_of(const struct ui *ui)
+get_indent(const struct ui *ui)
 {
 	if (!ui->flow.labelled)
 		return 1;
@@ -110,7 +110,7 @@ indent_of(const struct ui *ui)
 
 /* Get the text of a line, prefixed with its label on a narrow screen. */
 static void
-text_of(const struct ui *ui, const struct flow_line *line,
+format_line(const struct ui *ui, const struct flow_line *line,
     char text[ROW_BYTES])
 {
 	bool label = ui->width < NARROW && line->label[0] != '\0';
@@ -120,13 +120,13 @@ text_of(const struct ui *ui, const struct flow_line *line,
 }
 
 static int
-rows_of(const struct ui *ui, const struct flow_line *line)
+count_rows(const struct ui *ui, const struct flow_line *line)
 {
-	int width = ui->width - indent_of(ui), rows = 0;
+	int width = ui->width - get_indent(ui), rows = 0;
 	char text[ROW_BYTES], row[ROW_BYTES];
 	const char *rest = text;
 
-	text_of(ui, line, text);
+	format_line(ui, line, text);
 	while (next_row(&rest, width, ui->glyphs == GLYPH_MODE_ASCII, row))
 		rows++;
 	return rows > 0 ? rows : 1;
@@ -165,11 +165,11 @@ flow_settle(struct ui *ui, const struct model *model)
 	for (i = 0; i < flow->line_count; i++)
 		flow->labelled = flow->labelled ||
 		    flow->lines[i].label[0] != '\0';
-	flow->rows = flow->now.text[0] != '\0' ? rows_of(ui, &flow->now) : 0;
+	flow->rows = flow->now.text[0] != '\0' ? count_rows(ui, &flow->now) : 0;
 	for (i = 0; i < flow->line_count; i++)
-		flow->rows += rows_of(ui, &flow->lines[i]);
+		flow->rows += count_rows(ui, &flow->lines[i]);
 	for (i = 0; i < flow->about_count; i++)
-		flow->rows += rows_of(ui, &flow->about[i]);
+		flow->rows += count_rows(ui, &flow->about[i]);
 	flow->page = box_rows(ui) - rows_around(ui);
 	if (flow->page < 1)
 		flow->page = 1;
@@ -185,12 +185,12 @@ draw_line(const struct ui *ui, const struct flow_line *line,
     struct grid *grid, int y)
 {
 	int first = frame_top(ui) + 1, end = first + ui->flow.page;
-	int indent = indent_of(ui);
+	int indent = get_indent(ui);
 	char text[ROW_BYTES], row[ROW_BYTES];
 	const char *rest = text;
 	bool any = false;
 
-	text_of(ui, line, text);
+	format_line(ui, line, text);
 	if (y >= first && y < end && ui->width >= NARROW)
 		grid_text(grid, y, 1, LABEL_WIDTH - 1, ROLE_HEAD,
 		    line->label);
@@ -224,7 +224,7 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	int hidden = flow->rows - flow->top - flow->page, x;
 	char text[256], span[FORMAT_BYTES];
 
-	status_of(ui, text);
+	format_status(ui, text);
 	if (text[0] == '\0' && flow->state == FLOW_PREVIEW &&
 	    flow_deadline_s(flow) > 0) {
 		format_age(span, (double)flow_deadline_s(flow));
@@ -254,7 +254,7 @@ flow_draw(const struct ui *ui, struct grid *grid)
 	int y = top + 1 - flow->top;
 
 	clear_rows(grid, top, rows);
-	title_of(ui, title);
+	format_title(ui, title);
 	grid_rule(grid, top, title);
 	if (flow->now.text[0] != '\0')
 		y = draw_line(ui, &flow->now, grid, y);

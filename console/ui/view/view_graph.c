@@ -38,7 +38,7 @@ struct graph_layout {
 };
 
 static struct graph_layout
-lay_out(const struct ui *ui, bool signs)
+compute_layout(const struct ui *ui, bool signs)
 {
 	struct graph_layout layout = { .top = frame_top(ui) };
 	int body = frame_body(ui), legend = ui->graph.count;
@@ -60,7 +60,7 @@ lay_out(const struct ui *ui, bool signs)
 }
 
 static enum role
-role_of(int curve)
+curve_role(int curve)
 {
 	return (enum role)(ROLE_CURVE_1 + curve);
 }
@@ -100,7 +100,7 @@ draw_line(struct canvas *canvas, const struct history_curve *data, int x,
 		before--;
 	else
 		before = y;
-	canvas_column(canvas, x, before, y, role_of(curve), LETTERS[curve]);
+	canvas_column(canvas, x, before, y, curve_role(curve), LETTERS[curve]);
 }
 
 /* Draw the forecast as a dashed line inside its band. */
@@ -122,7 +122,7 @@ draw_forecast(struct canvas *canvas, const struct graph *graph, int curve,
 			canvas_band(canvas, x, y);
 		if ((x - graph->now) % 4 < 2)
 			canvas_dot(canvas, x, scale_row(scale, at.mean,
-			    rows), role_of(curve), LETTERS[curve]);
+			    rows), curve_role(curve), LETTERS[curve]);
 	}
 }
 
@@ -164,7 +164,7 @@ draw_axis(const struct graph *graph, struct grid *grid,
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	int marks = layout->rows > 12 ? 4 : 2, i, y;
 	int x = curve == 0 ? 0 : GRAPH_AXIS + layout->width;
-	enum role role = graph_right(graph) == 0 ? ROLE_DIM : role_of(curve);
+	enum role role = graph_right(graph) == 0 ? ROLE_DIM : curve_role(curve);
 	char text[FORMAT_BYTES];
 
 	for (i = 0; i <= marks; i++) {
@@ -315,7 +315,7 @@ struct figures {
 };
 
 static struct figures
-figures_of(const struct history_curve *data, int at)
+compute_figures(const struct history_curve *data, int at)
 {
 	struct figures figures = { NAN, NAN, NAN, NAN };
 	double sum = 0;
@@ -351,7 +351,7 @@ draw_figure(struct grid *grid, int y, int x, const char *title,
 }
 
 static const char *
-why_not(int error, char *text, size_t size)
+describe_error(int error, char *text, size_t size)
 {
 	switch (error) {
 	case -ENOENT:
@@ -371,19 +371,19 @@ static void
 draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 {
 	const struct graph_curve *shown = &graph->curves[curve];
-	struct figures figures = figures_of(&shown->data, graph->cursor ?
+	struct figures figures = compute_figures(&shown->data, graph->cursor ?
 	    graph->at : -1);
 	enum unit unit = graph_unit(shown);
 	char spec[GRAPH_SPEC_BYTES], why[64];
 	int name = grid->width < 90 ? 24 : 30, x;
 
-	grid_put(grid, y, 0, role_of(curve), (uint32_t)LETTERS[curve]);
+	grid_put(grid, y, 0, curve_role(curve), (uint32_t)LETTERS[curve]);
 	graph_spec(shown, spec);
-	grid_text(grid, y, 2, name, role_of(curve), spec);
+	grid_text(grid, y, 2, name, curve_role(curve), spec);
 	if (shown->error != 0) {
 		grid_text(grid, y, name + 3, grid->width - name - 3,
 		    ROLE_WARNING,
-		    why_not(shown->error, why, sizeof(why)));
+		    describe_error(shown->error, why, sizeof(why)));
 		return;
 	}
 	x = draw_figure(grid, y, name + 3, graph->cursor ? "here" : "last",
@@ -419,7 +419,7 @@ graph_draw(const struct model *model, const struct ui *ui,
 
 	if (graph->columns > 0)
 		mark_row_fill(&marks, model);
-	layout = lay_out(ui, !mark_row_is_empty(&marks));
+	layout = compute_layout(ui, !mark_row_is_empty(&marks));
 	if (graph->count == 0 || graph->columns == 0 || layout.rows < 3) {
 		grid_text(grid, layout.top + 1, 0, grid->width, ROLE_DIM,
 		    layout.rows < 3 ? "too small for a graph" :

@@ -33,7 +33,7 @@ static const char *const signs[] = {
 #define SIGNS	(sizeof(signs) / sizeof(signs[0]))
 
 static void
-left_of(const struct item *item, char *text, size_t size)
+format_term(const struct item *item, char *text, size_t size)
 {
 	const char *name = "", *arguments = "";
 
@@ -52,7 +52,7 @@ left_of(const struct item *item, char *text, size_t size)
 }
 
 static const char *
-right_of(const struct item *item)
+get_help(const struct item *item)
 {
 	if (item->kind == KIND_KEY)
 		return keys[item->index].help;
@@ -62,21 +62,21 @@ right_of(const struct item *item)
 
 /* Return the column at which the item's help text starts. */
 static int
-column_of(int width, const struct item *item)
+help_column(int width, const struct item *item)
 {
 	int column = width < WIDE ? 12 : INDENT, end;
 	char left[64];
 
 	if (item->kind != KIND_KEY && width >= WIDE)
 		column += 4;
-	left_of(item, left, sizeof(left));
+	format_term(item, left, sizeof(left));
 	end = 4 + (int)strlen(left);
 	return end > column ? end : column;
 }
 
 /* Return the previous screen, or SCREEN_HELP if there is none. */
 static enum screen
-asked_on(const struct ui *ui)
+previous_screen(const struct ui *ui)
 {
 	return ui->back_count == 0 ? SCREEN_HELP :
 	    ui->back[ui->back_count - 1];
@@ -84,11 +84,12 @@ asked_on(const struct ui *ui)
 
 /* Add one item for each row of the wrapped help text. */
 static void
-add(const struct ui *ui, struct ui_list *list, enum kind kind, uint32_t index)
+add_entry(const struct ui *ui, struct ui_list *list, enum kind kind,
+    uint32_t index)
 {
 	struct item item = {kind, index, 0};
-	const char *text = right_of(&item);
-	int columns = ui->width - column_of(ui->width, &item), bytes;
+	const char *text = get_help(&item);
+	int columns = ui->width - help_column(ui->width, &item), bytes;
 
 	do {
 		list_add(list, kind, index, item.key);
@@ -109,8 +110,9 @@ add_keys(const struct ui *ui, struct ui_list *list, bool here)
 	for (general = 0; general < 2; general++)
 		for (i = 0; i < KEYS; i++)
 			if ((*keys[i].screens == '-') == (general == 1) &&
-			    key_on_screen((enum key)i, asked_on(ui)) == here)
-				add(ui, list, KIND_KEY, i);
+			    key_on_screen((enum key)i,
+			    previous_screen(ui)) == here)
+				add_entry(ui, list, KIND_KEY, i);
 }
 
 static void
@@ -129,13 +131,13 @@ help_items(const struct model *model, const struct ui *ui,
 	list_add(list, KIND_SPACE, 0, 0);
 	list_add(list, KIND_COMMANDS, 0, 0);
 	for (i = 0; i < COMMANDS; i++)
-		add(ui, list, KIND_COMMAND, i);
+		add_entry(ui, list, KIND_COMMAND, i);
 	list_add(list, KIND_SPACE, 0, 0);
 	list_add(list, KIND_VERBS, 0, 0);
 	for (i = 0; i < VERBS; i++)
 		if (verb_is_offered(&verbs[i]) &&
 		    !command_exists(verbs[i].name))
-			add(ui, list, KIND_VERB, i);
+			add_entry(ui, list, KIND_VERB, i);
 	list_add(list, KIND_SPACE, 0, 0);
 	list_add(list, KIND_SIGNS, 0, 0);
 	for (i = 0; i < SIGNS; i++)
@@ -143,7 +145,7 @@ help_items(const struct model *model, const struct ui *ui,
 }
 
 static bool
-has_sides(const struct item *item)
+has_help_text(const struct item *item)
 {
 	return item->kind == KIND_KEY || item->kind == KIND_COMMAND ||
 	    item->kind == KIND_VERB;
@@ -160,11 +162,11 @@ help_text(const struct model *model, const struct ui *ui,
 	*text = '\0';
 	if (item->kind == KIND_SIGN)
 		snprintf(text, size, "%s", signs[item->index]);
-	if (!has_sides(item))
+	if (!has_help_text(item))
 		return;
-	left_of(item, left, sizeof(left));
+	format_term(item, left, sizeof(left));
 	snprintf(text, size, "%s %s", item->key == 0 ? left : "",
-	    right_of(item) + item->key);
+	    get_help(item) + item->key);
 }
 
 static void
@@ -172,7 +174,7 @@ draw_title(const struct ui *ui, enum kind kind, struct grid *grid, int y)
 {
 	static const char *const titles[] = {"KEYS", "KEYS of other screens",
 		"COMMANDS", "VERBS, as in droverctl(8)", "SIGNS"};
-	enum screen screen = asked_on(ui);
+	enum screen screen = previous_screen(ui);
 
 	if (kind == KIND_HERE && screen != SCREEN_HELP)
 		grid_print(grid, y, 0, ROLE_HEAD, "KEYS of the screen %s",
@@ -200,11 +202,11 @@ draw_item(const struct ui *ui, const struct item *item, struct grid *grid,
 		    signs[item->index]);
 		return;
 	}
-	x = column_of(grid->width, item);
-	left_of(item, left, sizeof(left));
+	x = help_column(grid->width, item);
+	format_term(item, left, sizeof(left));
 	if (item->key == 0)
 		grid_text(grid, y, 2, grid->width - 2, ROLE_KEY, left);
-	text = right_of(item) + item->key;
+	text = get_help(item) + item->key;
 	snprintf(row, sizeof(row), "%.*s", grid_fit(text, grid->width - x,
 	    grid->mode == GLYPH_MODE_ASCII), text);
 	grid_text(grid, y, x, grid->width - x, ROLE_TEXT, row);

@@ -29,7 +29,7 @@ manual_text(const struct model *model, const struct ui *ui,
 }
 
 static enum role
-role_of(unsigned char style)
+style_role(unsigned char style)
 {
 	if (style & MANUAL_BOLD)
 		return ROLE_STRONG;
@@ -44,7 +44,7 @@ draw_line(const struct manual_line *line, struct grid *grid, int y, int left)
 	uint32_t code;
 
 	while (*text != '\0') {
-		enum role role = role_of(line->style[text - line->text]);
+		enum role role = style_role(line->style[text - line->text]);
 		char one[5] = {0};
 
 		code = text_next(&text);
@@ -124,7 +124,7 @@ manual_loaded(struct ui *ui, const char *former, int top)
 }
 
 static void
-go_link(struct ui *ui, int step)
+move_link(struct ui *ui, int step)
 {
 	struct ui_list *list = &ui->list[SCREEN_MANUAL];
 	const struct manual *manual = &ui->manual;
@@ -155,7 +155,7 @@ manual_key(struct ui *ui, enum key key)
 	switch (key) {
 	case KEY_LEFT:
 	case KEY_RIGHT:
-		go_link(ui, key == KEY_RIGHT ? 1 : -1);
+		move_link(ui, key == KEY_RIGHT ? 1 : -1);
 		return true;
 	case KEY_BACK:
 		/* Let the common handler clear an active search first. */

@@ -73,13 +73,13 @@ fill_queue(const struct model *model, const void *of, int column,
 }
 
 static const void *
-queue_of(const struct model *model, const struct item *item)
+get_queue(const struct model *model, const struct item *item)
 {
 	return model_row(model, DROVER_TABLE_QUEUE, item->index);
 }
 
 static const struct table_view queue_sheet = {queue_columns, QUEUE_COLUMNS,
-	queue_of, fill_queue, QUEUE_NODE};
+	get_queue, fill_queue, QUEUE_NODE};
 
 static const struct table_view *const sheets[KINDS] = {
 	[KIND_ROUTE] = &route_sheet,
@@ -90,7 +90,7 @@ static const struct table_view *const sheets[KINDS] = {
 
 /* Return true if name is one of the names of this model. */
 static bool
-is_for(const struct model *model, const struct served *served,
+names_model(const struct model *model, const struct served *served,
     const char *name)
 {
 	return serving_find(&model->serving, name) == served;
@@ -130,7 +130,7 @@ add_copies(const struct model *model, const struct served *served,
 	for (i = 0; i < list->count; i++)
 		lookup_put(&known, list->items[i].key, 0);
 	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL) {
-		if (!is_for(model, served, row->name))
+		if (!names_model(model, served, row->name))
 			continue;
 		key = text_hash(text_hash(TEXT_HASH_START, row->node),
 		    row->backend);
@@ -148,7 +148,7 @@ add_queues(const struct model *model, const struct served *served,
 	const struct drover_queue_row *row = NULL;
 
 	while ((row = model_next(model, DROVER_TABLE_QUEUE, row)) != NULL)
-		if (is_for(model, served, row->model))
+		if (names_model(model, served, row->model))
 			list_add(list, KIND_QUEUE, model_slot(model,
 			    DROVER_TABLE_QUEUE, row),
 			    text_hash(KIND_QUEUE, row->node));
@@ -161,7 +161,7 @@ add_requests(const struct model *model, const struct served *served,
 	const struct drover_request_row *row = NULL;
 
 	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL)
-		if (!request_is_over(row) && is_for(model, served,
+		if (!request_is_over(row) && names_model(model, served,
 		    row->model))
 			list_add(list, KIND_REQUEST, model_slot(model,
 			    DROVER_TABLE_REQUEST, row),
@@ -240,7 +240,7 @@ model_text(const struct model *model, const struct ui *ui,
 
 /* Return the node that an item refers to, or NULL. */
 static const char *
-node_of(const struct model *model, const struct item *item)
+item_node(const struct model *model, const struct item *item)
 {
 	const void *row = item->index == ITEM_TITLE ? NULL : item->kind ==
 	    KIND_COPY ? model_row(model, DROVER_TABLE_MODEL, item->index) :
@@ -263,7 +263,7 @@ node_of(const struct model *model, const struct item *item)
 
 /* Return the backend that an item refers to, or NULL. */
 static const char *
-backend_of(const struct model *model, const struct item *item)
+item_backend(const struct model *model, const struct item *item)
 {
 	const void *row = item->kind == KIND_COPY ? model_row(model,
 	    DROVER_TABLE_MODEL, item->index) :
@@ -283,7 +283,7 @@ backend_of(const struct model *model, const struct item *item)
 }
 
 static const char *
-request_of(const struct model *model, const struct item *item)
+item_request(const struct model *model, const struct item *item)
 {
 	const struct drover_request_row *row = item->index == ITEM_TITLE ||
 	    item->kind != KIND_REQUEST ? NULL :
@@ -315,7 +315,7 @@ struct model_layout {
 };
 
 static void
-lay_out(const struct model *model, const struct ui_list *list, int width,
+compute_layout(const struct model *model, const struct ui_list *list, int width,
     struct model_layout *layout)
 {
 	int i, first;
@@ -357,7 +357,7 @@ draw_item(const struct model *model, const struct item *item,
 }
 
 static int
-put(struct grid *grid, int y, int x, const char *before, double value,
+put_value(struct grid *grid, int y, int x, const char *before, double value,
     enum unit unit, const char *after)
 {
 	char text[FORMAT_BYTES];
@@ -395,13 +395,15 @@ draw_head(const struct served *served, struct grid *grid, int y)
 	    " copies loaded");
 	x = put_share(grid, y + 1, x, served->in_flight, served->limit,
 	    " slots busy");
-	put(grid, y + 1, x, "", served->waiting, UNIT_count, " wait");
-	x = put(grid, y + 2, 0, "", served->requests, UNIT_per_s, " req/s");
-	x = put(grid, y + 2, x, "", served->tokens, UNIT_per_s, " tok/s");
-	x = put(grid, y + 2, x, "TTFT ", served->ttft_p50, UNIT_ms, "");
-	x = put(grid, y + 2, x, "TPOT ", served->tpot_p50, UNIT_ms, "");
-	x = put(grid, y + 2, x, "refused ", served->refused, UNIT_count, "");
-	put(grid, y + 2, x, "failed ", served->failed, UNIT_count, "");
+	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " wait");
+	x = put_value(grid, y + 2, 0, "", served->requests, UNIT_per_s,
+	    " req/s");
+	x = put_value(grid, y + 2, x, "", served->tokens, UNIT_per_s, " tok/s");
+	x = put_value(grid, y + 2, x, "TTFT ", served->ttft_p50, UNIT_ms, "");
+	x = put_value(grid, y + 2, x, "TPOT ", served->tpot_p50, UNIT_ms, "");
+	x = put_value(grid, y + 2, x, "refused ", served->refused, UNIT_count,
+	    "");
+	put_value(grid, y + 2, x, "failed ", served->failed, UNIT_count, "");
 }
 
 static void
@@ -421,7 +423,7 @@ model_draw(const struct model *model, const struct ui *ui,
 	}
 	draw_head(served, grid, y);
 	y += HEAD_ROWS;
-	lay_out(model, list, grid->width, &layout);
+	compute_layout(model, list, grid->width, &layout);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_item(model, &list->items[list->top + i], &layout, grid,
 		    y + i);
@@ -431,7 +433,7 @@ model_draw(const struct model *model, const struct ui *ui,
 
 /* Return the model's replica on a backend, or NULL. */
 static const struct drover_model_row *
-copy_on(const struct model *model, const struct served *served,
+find_replica(const struct model *model, const struct served *served,
     const struct drover_backend_row *backend)
 {
 	const struct drover_model_row *row = NULL;
@@ -439,7 +441,7 @@ copy_on(const struct model *model, const struct served *served,
 	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL)
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0 &&
-		    is_for(model, served, row->name))
+		    names_model(model, served, row->name))
 			break;
 	return row;
 }
@@ -450,8 +452,8 @@ model_about(const struct model *model, const struct ui *ui,
 {
 	const struct served *served = serving_find(&model->serving,
 	    ui->served);
-	const char *node = item == NULL ? NULL : node_of(model, item);
-	const char *backend = node == NULL ? NULL : backend_of(model, item);
+	const char *node = item == NULL ? NULL : item_node(model, item);
+	const char *backend = node == NULL ? NULL : item_backend(model, item);
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
@@ -461,7 +463,8 @@ model_about(const struct model *model, const struct ui *ui,
 	if (backend != NULL)
 		selection->backend = model_backend(model, node, backend);
 	if (selection->backend != NULL)
-		selection->copy = copy_on(model, served, selection->backend);
+		selection->copy = find_replica(model, served,
+		    selection->backend);
 	selection->wrong = item->kind == KIND_ROUTE &&
 	    route_is_ill(model, route_sheet.row(model, item));
 }
@@ -470,11 +473,11 @@ static void
 model_enter(struct ui *ui, const struct model *model,
     const struct item *item)
 {
-	const char *name = request_of(model, item);
+	const char *name = item_request(model, item);
 
 	if (name != NULL)
 		ui_show_request(ui, name);
-	else if ((name = node_of(model, item)) != NULL)
+	else if ((name = item_node(model, item)) != NULL)
 		view_enter_node(ui, model, name);
 }
 

@@ -62,24 +62,24 @@ static const struct column columns[MODEL_COLUMNS] = {
 };
 
 static bool
-runs(const struct drover_transfer_row *row)
+is_running(const struct drover_transfer_row *row)
 {
 	return row->state == DROVER_TRANSFER_STATE_RUNNING;
 }
 
 /* Running transfers come first, oldest first, then the most recently ended. */
 static bool
-goes_before(const struct drover_transfer_row *a,
+sorts_before(const struct drover_transfer_row *a,
     const struct drover_transfer_row *b)
 {
-	if (runs(a) != runs(b))
-		return runs(a);
-	return runs(a) ? a->started < b->started : a->ended > b->ended;
+	if (is_running(a) != is_running(b))
+		return is_running(a);
+	return is_running(a) ? a->started < b->started : a->ended > b->ended;
 }
 
 /* Pick up to "most" running or recent transfers. Returns their number. */
 static int
-transfers_pick(const struct model *model, int most,
+pick_transfers(const struct model *model, int most,
     const struct drover_transfer_row *picked[TRANSFERS_MOST])
 {
 	const struct drover_transfer_row *row = NULL;
@@ -87,9 +87,9 @@ transfers_pick(const struct model *model, int most,
 
 	most = most < TRANSFERS_MOST ? most : TRANSFERS_MOST;
 	while ((row = model_next(model, DROVER_TABLE_TRANSFER, row)) != NULL) {
-		if (!runs(row) && model->now_ns - row->ended > SHOWN_NS)
+		if (!is_running(row) && model->now_ns - row->ended > SHOWN_NS)
 			continue;
-		for (i = count; i > 0 && goes_before(row, picked[i - 1]); i--)
+		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)
 			if (i < most)
 				picked[i] = picked[i - 1];
 		if (i < most)
@@ -141,13 +141,13 @@ transfer_draw(const struct model *model,
 
 	wide = wide < BAR_MOST ? wide : BAR_MOST;
 	grid_glyph(grid, y, 0, sign.role, sign.glyph);
-	if (runs(row) && !plain)
+	if (is_running(row) && !plain)
 		draw_bar(share, wide, grid, y, x);
 	else
 		grid_text(grid, y, x, wide, sign.role, sign.word);
 	x += wide + 1;
 	format_short(percent, 100 * share, UNIT_percent);
-	grid_right(grid, y, x, 4, ROLE_STRONG, runs(row) ? percent : "");
+	grid_right(grid, y, x, 4, ROLE_STRONG, is_running(row) ? percent : "");
 	x += 5;
 	x += 1 + grid_text(grid, y, x, grid->width / 4, ROLE_NAME,
 	    row->model);
@@ -155,7 +155,7 @@ transfer_draw(const struct model *model,
 	x += 4 + grid_print(grid, y, x + 2, ROLE_TEXT, "%s/%s", row->node,
 	    row->backend);
 	progress_text(model, row, text, sizeof(text));
-	if (runs(row) && *text != '\0')
+	if (is_running(row) && *text != '\0')
 		x += 2 + grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
 		    text);
 	if (x < grid->width)
@@ -171,7 +171,7 @@ struct models_panels {
 };
 
 static struct models_panels
-panels_of(const struct model *model, const struct ui *ui)
+size_panels(const struct model *model, const struct ui *ui)
 {
 	const struct drover_transfer_row *picked[TRANSFERS_MOST];
 	int body = frame_body(ui), most = body / 5;
@@ -179,7 +179,7 @@ panels_of(const struct model *model, const struct ui *ui)
 
 	if (body < 14)
 		return panels;
-	panels.transfers = transfers_pick(model, most, picked);
+	panels.transfers = pick_transfers(model, most, picked);
 	panels.transfers += panels.transfers > 0;
 	panels.detail = body >= 30 ? 10 : 6;
 	panels.table = body - panels.detail - panels.transfers;
@@ -187,7 +187,7 @@ panels_of(const struct model *model, const struct ui *ui)
 }
 
 static const void *
-row_of(const struct model *model, const struct item *item)
+get_row(const struct model *model, const struct item *item)
 {
 	return item->index < model->serving.count ?
 	    &model->serving.models[item->index] : NULL;
@@ -203,7 +203,7 @@ fill_errors(struct table_cell *cell, double count, double per_s)
 }
 
 static void
-fill(const struct model *model, const void *of, int column,
+fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct served *row = of;
@@ -259,8 +259,8 @@ fill(const struct model *model, const void *of, int column,
 	}
 }
 
-static const struct table_view models_sheet = {columns, MODEL_COLUMNS, row_of,
-	fill, MODEL_STATE};
+static const struct table_view models_sheet = {columns, MODEL_COLUMNS, get_row,
+	fill_cell, MODEL_STATE};
 
 static void
 models_items(const struct model *model, const struct ui *ui,
@@ -281,14 +281,14 @@ models_items(const struct model *model, const struct ui *ui,
 static int
 models_page(const struct model *model, const struct ui *ui)
 {
-	return panels_of(model, ui).table - 1;
+	return size_panels(model, ui).table - 1;
 }
 
 static void
 models_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct served *row = row_of(model, item);
+	const struct served *row = get_row(model, item);
 
 	(void)ui;
 	snprintf(text, size, "%s", row == NULL ? "" : row->name);
@@ -346,7 +346,7 @@ draw_transfers(const struct model *model, const struct ui *ui,
     struct grid *grid, int y, int rows)
 {
 	const struct drover_transfer_row *picked[TRANSFERS_MOST];
-	int i, count = transfers_pick(model, rows - 1, picked);
+	int i, count = pick_transfers(model, rows - 1, picked);
 
 	if (rows < 2)
 		return;
@@ -361,8 +361,8 @@ models_draw(const struct model *model, const struct ui *ui,
 {
 	const struct item *here = list_here(&ui->list[SCREEN_MODELS]);
 	const struct served *served = here == NULL ? NULL :
-	    row_of(model, here);
-	struct models_panels panels = panels_of(model, ui);
+	    get_row(model, here);
+	struct models_panels panels = size_panels(model, ui);
 	int y = frame_top(ui);
 
 	view_sheet_draw(model, ui, &models_sheet, grid, y,
@@ -379,7 +379,7 @@ models_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	const struct served *served = item == NULL ? NULL :
-	    row_of(model, item);
+	    get_row(model, item);
 
 	(void)ui;
 	selection->page = served_page(served);

@@ -105,7 +105,7 @@ head_rows(const struct model *model, const struct ui *ui)
 }
 
 static uint64_t
-key_of(int section)
+get_key(int section)
 {
 	return section_key(false, sections[section].title);
 }
@@ -129,7 +129,7 @@ node_text(const struct model *model, const struct ui *ui,
 
 /* Apply the filter. For a node that is not up, also hide unknown metrics. */
 static bool
-passes(const struct model *model, const struct ui *ui,
+passes_filter(const struct model *model, const struct ui *ui,
     const struct drover_node_row *node, int section, uint32_t index)
 {
 	struct item item = {(uint32_t)section, index, 0};
@@ -148,7 +148,7 @@ add_section(const struct model *model, const struct ui *ui,
     struct ui_list *list, const struct drover_node_row *node, int section)
 {
 	const struct section *part = &sections[section];
-	uint64_t key = key_of(section);
+	uint64_t key = get_key(section);
 	uint32_t i, count = section_rows(part, model);
 	int before = list->count;
 
@@ -157,7 +157,7 @@ add_section(const struct model *model, const struct ui *ui,
 		return;
 	for (i = part->first; i < count; i++)
 		if (section_has(part, model, node->name, i) &&
-		    passes(model, ui, node, section, i))
+		    passes_filter(model, ui, node, section, i))
 			list_add(list, (uint32_t)section, i,
 			    section_row_key(part, model, i, key));
 	/* Omit empty sections. */
@@ -233,7 +233,7 @@ draw_item(const struct model *model, const struct ui *ui,
 
 	if (item->index == ITEM_TITLE)
 		section_draw_title(part, ui_has(ui->turned, ui->turned_count,
-		    key_of((int)item->kind)), grid, y);
+		    get_key((int)item->kind)), grid, y);
 	else if (part->fields == NULL)
 		draw_metric(model, ui, node, item->index, grid, y);
 	else if ((fault = fault_in_head(model, ui, item)) != NULL)

@@ -39,7 +39,7 @@ struct nodes_panels {
  * long table displaces them.
  */
 static struct nodes_panels
-panels_of(const struct model *model, const struct ui *ui)
+size_panels(const struct model *model, const struct ui *ui)
 {
 	int body = frame_body(ui), most;
 	int rows = ui->list[SCREEN_NODES].count;
@@ -60,11 +60,11 @@ panels_of(const struct model *model, const struct ui *ui)
 static int
 nodes_page(const struct model *model, const struct ui *ui)
 {
-	return panels_of(model, ui).table - 1;
+	return size_panels(model, ui).table - 1;
 }
 
 static int
-compare(const void *one, const void *other, void *context)
+compare_nodes(const void *one, const void *other, void *context)
 {
 	const struct sorting *sorting = context;
 	const struct item *first = one, *second = other;
@@ -122,7 +122,7 @@ collect_nodes(const struct model *model, const struct ui *ui,
 	}
 	if (list->count > 0)
 		qsort_r(list->items, (size_t)list->count,
-		    sizeof(*list->items), compare, &sorting);
+		    sizeof(*list->items), compare_nodes, &sorting);
 	if (list->frozen == 0)
 		list_keep_order(list);
 }
@@ -317,7 +317,7 @@ draw_item(const struct model *model, const struct ui *ui,
 
 /* A backend or model belongs to the node above it. */
 static const struct drover_node_row *
-node_of(const struct model *model, const struct item *item)
+item_node(const struct model *model, const struct item *item)
 {
 	if (item == NULL || item->kind == KIND_PEER)
 		return NULL;
@@ -328,7 +328,7 @@ node_of(const struct model *model, const struct item *item)
 
 /* A model belongs to the backend above it. */
 static const struct drover_backend_row *
-backend_of(const struct model *model, const struct item *item)
+item_backend(const struct model *model, const struct item *item)
 {
 	while (item->kind == KIND_MODEL)
 		item--;
@@ -361,7 +361,7 @@ draw_detail(const struct model *model, const struct item *item,
 		peer_detail_draw(model, model_row(model, DROVER_TABLE_PEER,
 		    item->index), grid, y, rows);
 	else
-		node_detail_draw(model, node_of(model, item), grid, y, rows);
+		node_detail_draw(model, item_node(model, item), grid, y, rows);
 }
 
 static void
@@ -369,7 +369,7 @@ nodes_draw(const struct model *model, const struct ui *ui,
     struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_NODES];
-	struct nodes_panels panels = panels_of(model, ui);
+	struct nodes_panels panels = size_panels(model, ui);
 	struct placed placed[UI_COLUMNS];
 	int count = node_columns_place(ui, model, placed);
 	int i, y = frame_top(ui);
@@ -404,10 +404,10 @@ nodes_about(const struct model *model, const struct ui *ui,
 		    DROVER_BACKEND_STATE_UP;
 		selection->page = "drover-router";
 	}
-	node = node_of(model, item);
+	node = item_node(model, item);
 	if (node == NULL)
 		return;
-	selection->backend = backend_of(model, item);
+	selection->backend = item_backend(model, item);
 	if (item->kind == KIND_MODEL)
 		selection->copy = model_row(model, DROVER_TABLE_MODEL,
 		    item->index);
@@ -426,7 +426,7 @@ nodes_enter(struct ui *ui, const struct model *model,
 	const struct drover_peer_row *peer;
 
 	if (item->kind != KIND_PEER) {
-		ui_show_node(ui, node_of(model, item)->name);
+		ui_show_node(ui, item_node(model, item)->name);
 		return;
 	}
 	peer = model_row(model, DROVER_TABLE_PEER, item->index);

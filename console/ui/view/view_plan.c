@@ -37,7 +37,7 @@ enum line {
 };
 
 static void
-add(struct ui_list *list, enum line line, uint32_t index)
+add_line(struct ui_list *list, enum line line, uint32_t index)
 {
 	list_add(list, line, index, (uint64_t)line << 32 | index);
 }
@@ -50,7 +50,7 @@ add_arms(const struct model *model, const struct drover_plan_row *plan,
 
 	while ((arm = model_next(model, DROVER_TABLE_ARM, arm)) != NULL)
 		if (strcmp(arm->class, plan->class) == 0)
-			add(list, LINE_ARM, model_slot(model,
+			add_line(list, LINE_ARM, model_slot(model,
 			    DROVER_TABLE_ARM, arm));
 }
 
@@ -68,7 +68,7 @@ is_about(const struct drover_audit_row *act, int64_t plan)
 }
 
 static int
-by_time(const void *one, const void *other, void *context)
+compare_records(const void *one, const void *other, void *context)
 {
 	const struct item *a = one, *b = other;
 	const struct drover_audit_row *left = model_row(context,
@@ -90,10 +90,10 @@ add_acts(const struct model *model, const struct drover_plan_row *plan,
 
 	while ((act = model_next(model, DROVER_TABLE_AUDIT, act)) != NULL)
 		if (is_about(act, plan->id))
-			add(list, LINE_ACT, model_slot(model,
+			add_line(list, LINE_ACT, model_slot(model,
 			    DROVER_TABLE_AUDIT, act));
 	qsort_r(list->items + first, (size_t)(list->count - first),
-	    sizeof(*list->items), by_time, (void *)model);
+	    sizeof(*list->items), compare_records, (void *)model);
 }
 
 /* Return the length of the reason's first line, wrapped at a space. */
@@ -123,31 +123,31 @@ plan_items(const struct model *model, const struct ui *ui,
 	list_clear(list);
 	if (plan == NULL)
 		return;
-	add(list, LINE_REASON, 0);
+	add_line(list, LINE_REASON, 0);
 	if (reason_cut(plan, ui->width - 2) < strlen(plan->reason))
-		add(list, LINE_REASON_MORE, 0);
-	add(list, LINE_STATE, 0);
-	add(list, LINE_RISK, 0);
-	add(list, LINE_SERVICE, 0);
+		add_line(list, LINE_REASON_MORE, 0);
+	add_line(list, LINE_STATE, 0);
+	add_line(list, LINE_RISK, 0);
+	add_line(list, LINE_SERVICE, 0);
 	count = plan_steps(model, plan, steps);
 	if (plan_goes_on(plan) && plan_cuts(model, steps, count, text))
-		add(list, LINE_USERS, 0);
+		add_line(list, LINE_USERS, 0);
 	if (plan->impact[0] != '\0')
-		add(list, LINE_MODELS, 0);
+		add_line(list, LINE_MODELS, 0);
 	if (plan->slots_before >= 0)
-		add(list, LINE_IMPACT, 0);
+		add_line(list, LINE_IMPACT, 0);
 	for (guard = plan->guards; guard != NULL && *guard != '\0'; ) {
-		add(list, LINE_GUARD, (uint32_t)(guard - plan->guards));
+		add_line(list, LINE_GUARD, (uint32_t)(guard - plan->guards));
 		guard = guard_next(guard, text);
 	}
-	add(list, LINE_FAULT, 0);
-	add(list, LINE_STEPS, 0);
+	add_line(list, LINE_FAULT, 0);
+	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
-		add(list, LINE_STEP, model_slot(model, DROVER_TABLE_STEP,
+		add_line(list, LINE_STEP, model_slot(model, DROVER_TABLE_STEP,
 		    steps[i]));
-	add(list, LINE_ARMS, 0);
+	add_line(list, LINE_ARMS, 0);
 	add_arms(model, plan, list);
-	add(list, LINE_AUDIT, 0);
+	add_line(list, LINE_AUDIT, 0);
 	add_acts(model, plan, list);
 }
 

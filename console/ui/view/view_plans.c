@@ -22,7 +22,7 @@ plan_row(const struct model *model, const struct item *item)
 }
 
 static int
-rank(const struct drover_plan_row *row)
+rank_plan(const struct drover_plan_row *row)
 {
 	if (row->state == DROVER_PLAN_STATE_PROPOSED)
 		return 0;
@@ -30,13 +30,13 @@ rank(const struct drover_plan_row *row)
 }
 
 static int
-compare(const void *one, const void *other, void *context)
+compare_plans(const void *one, const void *other, void *context)
 {
 	const struct drover_plan_row *a = plan_row(context, one);
 	const struct drover_plan_row *b = plan_row(context, other);
 
-	if (rank(a) != rank(b))
-		return rank(a) - rank(b);
+	if (rank_plan(a) != rank_plan(b))
+		return rank_plan(a) - rank_plan(b);
 	return (a->id < b->id) - (a->id > b->id);
 }
 
@@ -57,7 +57,7 @@ plans_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
 	view_list_items(model, ui, list, DROVER_TABLE_PLAN,
-	    offsetof(struct drover_plan_row, id), plans_text, compare);
+	    offsetof(struct drover_plan_row, id), plans_text, compare_plans);
 }
 
 static void
@@ -66,7 +66,7 @@ draw_row(const struct model *model, const struct item *item,
 {
 	const struct drover_plan_row *row = plan_row(model, item);
 	struct sign state = sign_plan_state(row->state);
-	enum role role = rank(row) < 3 ? ROLE_TEXT : ROLE_DIM;
+	enum role role = rank_plan(row) < 3 ? ROLE_TEXT : ROLE_DIM;
 	char phrase[192];
 	int x = 2;
 

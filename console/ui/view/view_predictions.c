@@ -40,14 +40,14 @@ accuracy_row(const struct model *model, const char *class)
 }
 
 static int
-later(int64_t a, int64_t b)
+compare_numbers(int64_t a, int64_t b)
 {
 	return (a > b) - (a < b);
 }
 
 /* Open predictions come first by due time, then the most recently settled. */
 static int
-compare(const void *one, const void *other, void *context)
+compare_predictions(const void *one, const void *other, void *context)
 {
 	const struct drover_prediction_row *a = prediction_row(context, one);
 	const struct drover_prediction_row *b = prediction_row(context,
@@ -58,10 +58,10 @@ compare(const void *one, const void *other, void *context)
 	if (a_open != b_open)
 		return a_open ? -1 : 1;
 	if (a_open && a->due != b->due)
-		return later(a->due, b->due);
+		return compare_numbers(a->due, b->due);
 	if (!a_open && a->settled != b->settled)
-		return later(b->settled, a->settled);
-	return later(b->id, a->id);
+		return compare_numbers(b->settled, a->settled);
+	return compare_numbers(b->id, a->id);
 }
 
 static void
@@ -82,7 +82,7 @@ predictions_items(const struct model *model, const struct ui *ui,
 {
 	view_list_items(model, ui, list, DROVER_TABLE_PREDICTION,
 	    offsetof(struct drover_prediction_row, id), predictions_text,
-	    compare);
+	    compare_predictions);
 }
 
 static void
@@ -184,7 +184,7 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
 
 /* Map a time to a cell of a timeline that runs from row->made to end. */
 static int
-cell_of(const struct drover_prediction_row *row, int64_t end, int64_t time,
+time_to_cell(const struct drover_prediction_row *row, int64_t end, int64_t time,
     int cells)
 {
 	double share = ((double)time - (double)row->made) /
@@ -200,8 +200,8 @@ draw_timeline(const struct drover_prediction_row *row, int64_t now_ns,
 {
 	int64_t end = row->band_end > row->due ? row->band_end : row->due;
 	int cells = grid->width < TIMELINE_MAX ? grid->width : TIMELINE_MAX;
-	int first = cell_of(row, end, row->band_begin, cells);
-	int last = cell_of(row, end, row->band_end, cells), x;
+	int first = time_to_cell(row, end, row->band_begin, cells);
+	int last = time_to_cell(row, end, row->band_end, cells), x;
 
 	for (x = 0; x < cells; x++)
 		if (x >= first && x <= last)
@@ -209,9 +209,9 @@ draw_timeline(const struct drover_prediction_row *row, int64_t now_ns,
 			    GLYPH_PART_UNDER_WAY);
 		else
 			grid_glyph(grid, y, x, ROLE_DIM, GLYPH_RULE);
-	grid_put(grid, y, cell_of(row, end, row->expected, cells), ROLE_STRONG,
-	    '~');
-	grid_put(grid, y, cell_of(row, end, row->outcome ==
+	grid_put(grid, y, time_to_cell(row, end, row->expected, cells),
+	    ROLE_STRONG, '~');
+	grid_put(grid, y, time_to_cell(row, end, row->outcome ==
 	    DROVER_OUTCOME_OPEN ? now_ns : row->settled, cells), ROLE_KEY, '|');
 }
 

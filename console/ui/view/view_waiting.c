@@ -3,7 +3,7 @@
 #include "view/view.h"
 
 static void
-advise_here(struct grid *grid, int y)
+draw_start_advice(struct grid *grid, int y)
 {
 	grid_print(grid, y, 2, ROLE_TEXT,
 	    "Start it with: droverd        as you, or");
@@ -27,5 +27,5 @@ view_waiting_draw(const struct model *model, const struct ui *ui,
 		grid_print(grid, y + 4, 2, ROLE_DIM,
 		    "This screen goes on by itself as soon as it answers.");
 	else
-		advise_here(grid, y + 4);
+		draw_start_advice(grid, y + 4);
 }
