@@ -139,13 +139,13 @@ set_problem(struct model *model, int error)
 
 	switch (error) {
 	case -ENOENT:
-		why = "no segment there yet: droverd is not running";
+		why = "no segment found; droverd is not running";
 		break;
 	case -EPROTONOSUPPORT:
-		why = "its segment has another version: update drover";
+		why = "unsupported segment version; upgrade drover";
 		break;
 	case -EBADMSG:
-		why = "its segment is damaged";
+		why = "the segment is damaged";
 		break;
 	case -EACCES:
 		why = who_may(model->path, who);

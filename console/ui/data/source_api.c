@@ -31,7 +31,7 @@ source_open_api(struct ui_source *source, const struct client_place *place,
 		return fault;
 	if (asker_open(&source->asker, place, TIMEOUT_MS) == 0)
 		return CLIENT_OK;
-	snprintf(complaint, CLIENT_COMPLAINT_BYTES, "no thread can be made");
+	snprintf(complaint, CLIENT_COMPLAINT_BYTES, "cannot create a thread");
 	return CLIENT_FAILED;
 }
 
@@ -69,7 +69,7 @@ source_explain_reply(const struct answer *answer, char *problem,
 	char clean[200], more[100] = "";
 
 	text_clean(clean, sizeof(clean), text != NULL ? text :
-	    "not the answer of a droverd");
+	    "invalid response from droverd");
 	if (detail != NULL && *detail != '\0')
 		text_clean(more, sizeof(more), detail);
 	snprintf(problem, size, "%lld %s%s%s", text != NULL ?
@@ -133,8 +133,9 @@ show_image(struct ui_source *source, struct model *model,
 		error = source_read_snapshot(source, model);
 	if (error != 0) {
 		snprintf(model->problem, sizeof(model->problem),
-		    error == -EPROTONOSUPPORT ? "its segment has another "
-		    "version: update drover" : "not a sound segment image");
+		    error == -EPROTONOSUPPORT ?
+		    "unsupported segment version; upgrade drover" :
+		    "not a valid segment image");
 		return error;
 	}
 	model_note(model);
@@ -195,7 +196,7 @@ source_api_refresh(struct ui_source *source, struct model *model)
 	    model->now_ns - source->asked_ns > LATE_NS) {
 		model->lost = changed = true;
 		snprintf(model->problem, sizeof(model->problem),
-		    "no answer yet");
+		    "no response yet");
 	}
 	return changed;
 }

@@ -169,15 +169,16 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	if (at != NULL) {
 		*at++ = '\0';
 		if (parse_before(at, &before_s) != 0) {
-			snprintf(complaint, size, "%.40s: @ wants a span: "
-			    "90s, 10m, 2h, 1d or 1w", spec);
+			snprintf(complaint, size, "%.40s: expected a duration "
+			    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
 			return -EINVAL;
 		}
 	}
 	split_spec(text, &node, &object, &metric);
 	if (graph_metric_find(object, metric) == NULL) {
-		snprintf(complaint, size, "no metric %.40s of %.40s; see "
-		    "drover-metrics(7)", metric, object);
+		snprintf(complaint, size,
+		    "unknown metric %.40s for %.40s; see drover-metrics(7)",
+		    metric, object);
 		return -EINVAL;
 	}
 	curve = &graph->curves[graph->count++];

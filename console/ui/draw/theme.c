@@ -98,8 +98,8 @@ theme_own_line(const char *line, char *complaint, size_t size)
 		if (strcasecmp(role_names[role], word) == 0)
 			break;
 	if (role == ROLES) {
-		snprintf(complaint, size, "%.40s is nothing that has a "
-		    "colour; drover(1) lists what has", word);
+		snprintf(complaint, size,
+		    "unknown theme element \"%.40s\"; see drover(1)", word);
 		return -EINVAL;
 	}
 	while ((word = strtok_r(NULL, SPACE, &rest)) != NULL) {
@@ -108,8 +108,8 @@ theme_own_line(const char *line, char *complaint, size_t size)
 		} else if (parse_attribute(word) != LOOK_NONE) {
 			look.attributes |= parse_attribute(word);
 		} else if ((*colour = parse_colour(word)) == COLOUR_NONE) {
-			snprintf(complaint, size, "%.40s is no colour; give "
-			    "its name or a number up to 255", word);
+			snprintf(complaint, size, "invalid colour \"%.40s\": "
+			    "expected a name or a number up to 255", word);
 			return -EINVAL;
 		}
 	}

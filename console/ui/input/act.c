@@ -40,7 +40,7 @@ act_find(struct ui *ui, const struct model *model, bool from_here)
 		if (strcasestr(text, ui->search) == NULL)
 			continue;
 		if (at + i >= list->count)
-			ui_say(ui, false, "from the beginning again");
+			ui_say(ui, false, "search wrapped to the top");
 		list_go(list, line, is_scrolling(ui));
 		/* Scroll so that the lines after the match are visible too. */
 		if (line < list->top || line >= list->top + list->page)
@@ -142,7 +142,7 @@ toggle_mark(struct ui *ui)
 		return;
 	if (ui->mark_count == UI_MARKS &&
 	    !ui_has(ui->marks, ui->mark_count, here->key))
-		ui_say(ui, true, "no more than %d can be marked", UI_MARKS);
+		ui_say(ui, true, "cannot mark more than %d rows", UI_MARKS);
 	ui_toggle(ui->marks, &ui->mark_count, here->key);
 	list_move(current_list(ui), 1, false);
 }
@@ -256,7 +256,8 @@ handle_common_key(struct ui *ui, const struct model *model, enum key key,
 		break;
 	case KEY_NEXT:
 		if (ui->search[0] == '\0')
-			ui_say(ui, true, "nothing is searched for; / does");
+			ui_say(ui, true,
+			    "no search is active; press / to search");
 		else
 			act_find(ui, model, false);
 		break;

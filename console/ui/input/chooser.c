@@ -30,7 +30,8 @@ choose_column(struct ui *ui, const struct model *model, int column)
 		    (size_t)(count++ - i) * sizeof(*chosen));
 		chosen[i] = column;
 	} else {
-		ui_say(ui, true, "no more than %d columns", UI_COLUMNS);
+		ui_say(ui, true, "cannot show more than %d columns",
+		    UI_COLUMNS);
 	}
 	memcpy(ui->columns, chosen, sizeof(chosen));
 	ui->column_count = count;

@@ -45,10 +45,11 @@ set_sort(struct ui *ui, int count, char **words)
 
 	if (column < 0 || (sheet == NULL && column == NODE_COLUMN_TREND))
 		return report_error(ui, "sort: no such column",
-		    count > 1 ? words[1] : "none was given");
+		    count > 1 ? words[1] : "(none)");
 	if (count > 2 && strcmp(words[2], "up") != 0 &&
 	    strcmp(words[2], "down") != 0)
-		return report_error(ui, "sort: up or down, not", words[2]);
+		return report_error(ui, "sort: expected up or down, got",
+		    words[2]);
 	if (count > 2)
 		order->descending = strcmp(words[2], "down") == 0;
 	else
@@ -87,7 +88,7 @@ set_trend(struct ui *ui, int count, char **words)
 
 	if (column < NODE_COLUMN_METRIC)
 		return report_error(ui, "trend: no such metric",
-		    count > 1 ? words[1] : "none was given");
+		    count > 1 ? words[1] : "(none)");
 	ui->trend = column - NODE_COLUMN_METRIC;
 	ui->want |= WANT_SAVE;
 	return 0;
@@ -100,8 +101,8 @@ set_theme(struct ui *ui, int count, char **words)
 
 	if (theme < 0)
 		return report_error(ui,
-		    "theme: default, safe, light, mono or own, "
-		    "not", count > 1 ? words[1] : "nothing");
+		    "theme: expected default, safe, light, mono or own, got",
+		    count > 1 ? words[1] : "(none)");
 	if (theme == THEME_OWN && settings_load_theme(ui) != 0)
 		return -EINVAL;
 	ui->theme = ui->kept_theme = theme;
@@ -116,8 +117,9 @@ set_glyphs(struct ui *ui, int count, char **words)
 	    GLYPH_MODE_COUNT) : -1;
 
 	if (mode < 0)
-		return report_error(ui, "glyphs: braille, block or ascii, not",
-		    count > 1 ? words[1] : "nothing");
+		return report_error(ui,
+		    "glyphs: expected braille, sextant, block or ascii, got",
+		    count > 1 ? words[1] : "(none)");
 	ui->kept_glyphs = mode;
 	ui->glyphs = (enum glyph_mode)mode;
 	ui->want |= WANT_SAVE;
@@ -131,8 +133,8 @@ set_mouse(struct ui *ui, int count, char **words)
 	int state = count > 1 ? find_word(words[1], states, 2) : -1;
 
 	if (state < 0)
-		return report_error(ui, "mouse: on or off, not",
-		    count > 1 ? words[1] : "nothing");
+		return report_error(ui, "mouse: expected on or off, got",
+		    count > 1 ? words[1] : "(none)");
 	ui->kept_mouse = state;
 	ui->mouse = state == 1;
 	ui->want |= WANT_SAVE | WANT_REDRAW;
@@ -146,8 +148,8 @@ set_times(struct ui *ui, int count, char **words)
 	int zone = count > 1 ? find_word(words[1], zones, 2) : -1;
 
 	if (zone < 0)
-		return report_error(ui, "times: utc or local, not",
-		    count > 1 ? words[1] : "nothing");
+		return report_error(ui, "times: expected utc or local, got",
+		    count > 1 ? words[1] : "(none)");
 	format_set_local(zone == 1);
 	ui->kept_local = zone;
 	ui->want |= WANT_SAVE;
@@ -160,7 +162,7 @@ show_man(struct ui *ui, int count, char **words)
 	char name[MANUAL_NAME_BYTES];
 
 	if (count < 2)
-		return report_error(ui, "man", "which page?");
+		return report_error(ui, "man", "a page name is required");
 	if (count > 2)
 		snprintf(name, sizeof(name), "%.70s(%.4s)", words[1],
 		    words[2]);
@@ -174,7 +176,7 @@ static int
 request_dump(struct ui *ui, const char *path)
 {
 	if (*path == '\0')
-		return report_error(ui, "dump", "into which file?");
+		return report_error(ui, "dump", "a file name is required");
 	snprintf(ui->want_path, sizeof(ui->want_path), "%s", path);
 	ui->want |= WANT_DUMP;
 	return 0;
@@ -212,7 +214,8 @@ show_capacity(struct ui *ui, int count, char **words)
 
 	if (count > 1 && verb_span(words[1], &span_ms) != NULL)
 		return report_error(ui,
-		    "capacity: a time such as 12h or 7d, not", words[1]);
+		    "capacity: expected a duration such as 12h or 7d, got",
+		    words[1]);
 	ui->outlook.in_s = (span_ms - 1) / 1000 + 1;
 	ui_show(ui, SCREEN_CAPACITY);
 	return 0;
@@ -247,7 +250,8 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 		return show_capacity(ui, count, words);
 	case COMMAND_MODEL:
 		if (count < 2)
-			return report_error(ui, "model", "which one?");
+			return report_error(ui, "model",
+			    "a model name is required");
 		ui_show_model(ui, words[1]);
 		return 0;
 	case COMMAND_MAN:
@@ -369,12 +373,13 @@ run_words(struct ui *ui, const char *line)
 	count = words_split(copy, words, WORDS_MOST);
 	if (count < 0)
 		return report_error(ui, count == -E2BIG ? "too many words" :
-		    "a quote is not closed", line);
+		    "unterminated quote", line);
 	command = command_find(count, words);
 	if (command == -ENOENT)
-		return report_error(ui, "no such command, see ?", words[0]);
+		return report_error(ui, "no such command (? for help)",
+		    words[0]);
 	if (command < 0)
-		return report_error(ui, "several commands begin so", words[0]);
+		return report_error(ui, "ambiguous command", words[0]);
 	if (command == COMMANDS)
 		return verb_line_run(ui, count, words);
 	return run_command(ui, (enum command)command, count, words, "");

@@ -77,11 +77,11 @@ open_acts(struct loop *loop, const struct loop_options *options)
 	struct ui *ui = loop->ui;
 
 	if (options->place == NULL)
-		ui->no_acts = "an image is past: nothing in it can be acted "
-		    "on";
+		ui->no_acts = "actions are not available when viewing an image";
 	else if (asker_open(&loop->asker, options->place,
 	    ASK_TIMEOUT_MS) != 0)
-		ui->no_acts = "nothing can be acted on: no thread can be made";
+		ui->no_acts =
+		    "actions are not available: cannot create a thread";
 	else
 		ui->no_acts = NULL;
 }
@@ -112,8 +112,8 @@ load_graph(struct loop *loop)
 	if (ui->screen != SCREEN_GRAPH)
 		return;
 	if (source->image || source->asker != NULL) {
-		ui_say(ui, true, "graphs are drawn on the machine itself, "
-		    "from its live segment");
+		ui_say(ui, true,
+		    "graphs are only available locally, from the live segment");
 		return;
 	}
 	if (graph->count == 0)
@@ -159,7 +159,7 @@ load_page(struct ui *ui)
 	if (error == 0)
 		manual_loaded(ui, former, top);
 	else if (error == -ENOEXEC)
-		ui_say(ui, true, "neither mandoc nor man can be run");
+		ui_say(ui, true, "cannot run mandoc or man");
 	else
 		ui_say(ui, true, "no manual page %s", ui->want_page);
 }
@@ -197,7 +197,7 @@ send_request(struct loop *loop)
 	if (error != 0)
 		flow_answered(loop->ui, &(struct flow_answer){
 		    .number = request.number, .problem = error == -EBUSY ?
-		    "too many requests wait for their answers" :
+		    "too many requests are pending" :
 		    strerror(-error) });
 }
 
@@ -458,8 +458,9 @@ loop_screen(struct ui *ui, struct ui_source *source,
 		const char *type = getenv("TERM");
 
 		fprintf(stderr, "drover: terminal %s: %s\n", type != NULL ?
-		    type : "without TERM", error == -ENOTTY ?
-		    "not known; try --once or --plain" : strerror(-error));
+		    type : "(TERM is not set)", error == -ENOTTY ?
+		    "unknown terminal type; try --once or --plain" :
+		    strerror(-error));
 		loop_close(&loop);
 		return 1;
 	}

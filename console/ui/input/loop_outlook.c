@@ -22,8 +22,8 @@ loop_ask_outlook(struct loop *loop)
 	    !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {
-		outlook_answered(outlook, "an image holds no series to "
-		    "forecast from", NULL, 0);
+		outlook_answered(outlook,
+		    "an image has no history to forecast from", NULL, 0);
 		return;
 	}
 	if (loop->outlook_asker == NULL)

@@ -25,8 +25,8 @@ enter_past(struct loop *loop, int64_t wall_ns)
 
 	if (!ui->past) {
 		loop->no_acts = ui->no_acts;
-		ui->no_acts = "this is the past: nothing in it can be acted "
-		    "on; . shows what is";
+		ui->no_acts = "actions are not available during replay; press "
+		    ". to return to live view";
 	}
 	ui->past = true;
 	ui->past_ns = wall_ns;
@@ -41,7 +41,7 @@ request_past(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 	if (error != 0)
 		ui_say(loop->ui, true, "%s", strerror(-error));
 	else
-		ui_say(loop->ui, false, "asking for that time ...");
+		ui_say(loop->ui, false, "loading ...");
 }
 
 void
@@ -102,8 +102,8 @@ seek_change(struct loop *loop, bool before)
 	if (found != 0)
 		seek_to(loop, found, 1000000000);
 	else
-		ui_say(ui, false, "no fault or plan is known to have changed "
-		    "%s", before ? "before" : "after");
+		ui_say(ui, false, "no known fault or plan changes %s this time",
+		    before ? "before" : "after");
 }
 
 static void
@@ -112,7 +112,7 @@ seek_typed_time(struct loop *loop, const char *text)
 	int64_t wall_ns;
 
 	if (past_parse(text, shown(loop)->now_ns, &wall_ns) != 0)
-		ui_say(loop->ui, true, "at: no time: %.40s; give "
+		ui_say(loop->ui, true, "at: invalid time \"%.40s\": expected "
 		    WHEN_ALLOWED, text);
 	else
 		seek_to(loop, wall_ns, 0);

@@ -105,13 +105,14 @@ loop_visit(struct loop *loop, const char *cluster)
 	if (peer == NULL || loop->term == NULL)
 		return;
 	if (peer->api[0] == '\0') {
-		ui_say(loop->ui, true, "%s: api of peers in drover.conf(5) "
-		    "says where its management API is", cluster);
+		ui_say(loop->ui, true,
+		    "%s: no API address; set peers[].api in drover.conf(5)",
+		    cluster);
 		return;
 	}
 	if (settings_token_path(token, sizeof(token), cluster) != 0 ||
 	    access(token, R_OK) != 0) {
-		ui_say(loop->ui, true, "%s: your token belongs in %.160s",
+		ui_say(loop->ui, true, "%s: no token; store it in %.160s",
 		    cluster, token);
 		return;
 	}

@@ -68,8 +68,8 @@ set_wait(struct arguments *arguments, const char *value)
 	long seconds = strtol(value, &end, 10);
 
 	if (*value == '\0' || *end != '\0' || seconds < 0 || seconds > 3600) {
-		fprintf(stderr, "drover: --wait: seconds from 0 to 3600, "
-		    "not %s\n", value);
+		fprintf(stderr, "drover: invalid --wait \"%s\": expected 0 to "
+		    "3600 seconds\n", value);
 		return -EINVAL;
 	}
 	arguments->loop.wait_s = (int)seconds;
@@ -230,7 +230,7 @@ static const struct {
 	{"help", print_help},
 };
 _Static_assert(sizeof(takers) / sizeof(takers[0]) ==
-    sizeof(table) / sizeof(table[0]), "an option that does nothing");
+    sizeof(table) / sizeof(table[0]), "every option needs a handler");
 
 static int
 apply_option(int value, struct arguments *arguments, struct ui *ui)
@@ -297,8 +297,8 @@ open_image(struct ui_source *source, const char *path)
 	if (error == 0)
 		return 0;
 	fprintf(stderr, "drover: %s: %s\n", path,
-	    error == -EBADMSG ? "not a sound segment image" :
-	    error == -EPROTONOSUPPORT ? "an image of another version" :
+	    error == -EBADMSG ? "not a valid segment image" :
+	    error == -EPROTONOSUPPORT ? "unsupported image version" :
 	    strerror(-error));
 	return 1;
 }
@@ -334,12 +334,11 @@ check_arguments(const struct arguments *arguments, const struct ui *ui)
 
 	if ((arguments->image != NULL) + (arguments->directory != NULL) +
 	    (place->connect != NULL) > 1)
-		wrong = "-d looks on this machine, -c on another, --image in "
-		    "a file: give one of them";
+		wrong = "only one of -d, -c and --image can be given";
 	else if (place->connect == NULL && place->ca != NULL)
-		wrong = "--ca goes with -c";
+		wrong = "--ca requires -c";
 	else if (place->connect == NULL && ui->visited != NULL)
-		wrong = "--visit goes with -c";
+		wrong = "--visit requires -c";
 	if (wrong == NULL)
 		return 0;
 	fprintf(stderr, "drover: %s\n", wrong);

@@ -115,7 +115,8 @@ request_time(struct ui *ui, const struct model *model, const char *text)
 	if (*text == '\0')
 		return;
 	if (past_parse(text, model->now_ns, &ui->want_ns) != 0)
-		ui_say(ui, true, "no time: %.40s; give " WHEN_ALLOWED, text);
+		ui_say(ui, true,
+		    "invalid time \"%.40s\": expected " WHEN_ALLOWED, text);
 	else
 		ui->want |= WANT_PAST;
 }

@@ -141,11 +141,11 @@ show_plan(struct ui *ui, const struct verb_call *call)
 	size_t length = strspn(name, "0123456789");
 
 	if (length == 0 || length > 18 || name[length] != '\0')
-		return report_error(ui, "it takes the number of a plan: 412");
+		return report_error(ui, "expected a plan ID, such as 412");
 	if (call->options[VERB_OPTION_REASON] != NULL)
 		return report_error(ui,
-		    "show the plan first: a approves it, and "
-		    "asks for the reason");
+		    "review the plan first, then press a to approve it and "
+		    "enter a reason");
 	ui_show_plan(ui, strtoll(name, NULL, 10));
 	return 0;
 }
@@ -168,7 +168,7 @@ verb_line_run(struct ui *ui, int count, char **words)
 		return report_error(ui, complaint);
 	if (!verb_is_offered(call.verb)) {
 		snprintf(complaint, sizeof(complaint),
-		    "droverctl %s does that", call.verb->name);
+		    "use droverctl %s for this", call.verb->name);
 		return report_error(ui, complaint);
 	}
 	/* Show a plan before it can be approved. */
@@ -273,12 +273,12 @@ find_plan(struct ui *ui, const struct model *model)
 
 	if (ui->screen == SCREEN_PLANS || count == 0) {
 		ui_say(ui, true, "%s", count == 0 ? quorum_none(model,
-		    "no plan waits for approval") : "no plan is selected");
+		    "no plan is waiting for approval") : "no plan is selected");
 		return;
 	}
 	ui_show(ui, SCREEN_PLANS);
-	ui_say(ui, false, "what waits for you stands first; a approves the "
-	    "selected plan");
+	ui_say(ui, false, "waiting plans are listed first; press a to approve "
+	    "the selected plan");
 }
 
 /* Act on the selected plan, or on the plan waiting for the selected object. */
@@ -302,12 +302,12 @@ act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
 	}
 	if (!plan_takes(plan, event)) {
 		plan_decision(plan, model->now_ns, state, sizeof(state));
-		ui_say(ui, true, "nothing to %s: P%lld is %s",
+		ui_say(ui, true, "cannot %s P%lld: it is %s",
 		    verbs[verb].name, (long long)plan->id, state);
 		return;
 	}
 	if (verb == VERB_ROLLBACK && !plan_goes_back(model, plan)) {
-		ui_say(ui, true, "P%lld did nothing that can be undone",
+		ui_say(ui, true, "P%lld has no steps that can be undone",
 		    (long long)plan->id);
 		return;
 	}
@@ -357,7 +357,7 @@ prefill_model(struct ui *ui, const struct model *model, const char *verb)
 
 	view_selection(ui, model, &here);
 	if (here.copy == NULL)
-		ui_say(ui, true, "no model of a backend is selected");
+		ui_say(ui, true, "no model replica is selected");
 	else
 		open_line(ui, verb, here.copy->name, " ");
 }
@@ -399,8 +399,8 @@ restart_backend(struct ui *ui, const struct model *model)
 
 	view_selection(ui, model, &here);
 	if (here.backend == NULL) {
-		ui_say(ui, true, "no backend is selected; t shows those of a "
-		    "node");
+		ui_say(ui, true, "no backend is selected; press t to show a "
+		    "node's backends");
 		return;
 	}
 	view_log_name(&here, name);
@@ -419,7 +419,7 @@ toggle_load(struct ui *ui, const struct model *model)
 
 	view_selection(ui, model, &here);
 	if (here.copy == NULL || here.backend == NULL) {
-		ui_say(ui, true, "no model of a backend is selected");
+		ui_say(ui, true, "no model replica is selected");
 		return;
 	}
 	view_log_name(&here, name);
@@ -485,8 +485,9 @@ warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 		view_log_name(&here, name);
 	else if (here.node != NULL)
 		snprintf(name, sizeof(name), "%s", here.node->name);
-	ui_say(ui, true, "%s is selected since just now: look at it, then "
-	    "press the key again", name);
+	ui_say(ui, true,
+	    "the selection just moved to %s; check it and press the key again",
+	    name);
 	list->strange = 0;
 	return true;
 }

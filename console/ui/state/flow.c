@@ -98,8 +98,8 @@ abandon_flow(struct ui *ui)
 		    sizeof(flow->left_title));
 		memcpy(flow->left_done, flow->act.done,
 		    sizeof(flow->left_done));
-		ui_say(ui, false, "%.100s: sent, and not taken back; the "
-		    "answer will stand here", flow->act.title);
+		ui_say(ui, false, "%.100s: already sent and not cancelled; the "
+		    "result will appear here", flow->act.title);
 	} else if (flow->state == FLOW_PREVIEW_WAIT) {
 		flow->dropped = flow->number;
 		ui->want |= WANT_DROP;
@@ -268,10 +268,10 @@ handle_enter(struct ui *ui)
 	} else if (flow->state == FLOW_RESULT) {
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_barred(flow)) {
-		ui_say(ui, true, "it would be refused: %s", flow->why);
+		ui_say(ui, true, "this would be refused: %s", flow->why);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_idle(flow)) {
-		ui_say(ui, false, "%.100s: it is so already; nothing was "
-		    "done", flow->act.title);
+		ui_say(ui, false, "%.100s: no change needed; nothing was done",
+		    flow->act.title);
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW) {
 		advance_flow(ui);
@@ -362,8 +362,9 @@ accept_reason(struct ui *ui, const char *line)
 	if (count < FLOW_REASON_LEAST &&
 	    (count > 0 || flow->act.reason == FLOW_MUST)) {
 		prompt_again(ui, PROMPT_REASON, text);
-		snprintf(flow->note, sizeof(flow->note), "a reason has at "
-		    "least %d characters", FLOW_REASON_LEAST);
+		snprintf(flow->note, sizeof(flow->note),
+		    "the reason must have at least %d characters",
+		    FLOW_REASON_LEAST);
 		return;
 	}
 	if (count > 0)
@@ -394,8 +395,9 @@ accept_deadline(struct ui *ui, const char *line)
 		return;
 	}
 	prompt_again(ui, PROMPT_DEADLINE, text);
-	snprintf(flow->note, sizeof(flow->note), "\"%.32s\" %s; a time is "
-	    "90s, 10m, 2h or 7d", text, why);
+	snprintf(flow->note, sizeof(flow->note),
+	    "\"%.32s\" %s; expected a duration such as 90s, 10m or 2h",
+	    text, why);
 }
 
 static void
@@ -408,7 +410,7 @@ accept_name(struct ui *ui, const char *line)
 	if (strcmp(text, flow->act.name) != 0) {
 		prompt_again(ui, PROMPT_TYPED, text);
 		snprintf(flow->note, sizeof(flow->note),
-		    "that was not %.64s", flow->act.name);
+		    "the name does not match %.64s", flow->act.name);
 		return;
 	}
 	/* droverd accepts a typed name only for a single target. */

@@ -26,7 +26,7 @@ format_reply(const json_t *answer, char text[TEXT_BYTES])
 	    "detail"));
 
 	if (reply_code(answer) == 0)
-		snprintf(text, TEXT_BYTES, "not the answer of a droverd");
+		snprintf(text, TEXT_BYTES, "invalid response from droverd");
 	else
 		snprintf(text, TEXT_BYTES, "%lld %s%s%s",
 		    (long long)reply_code(answer), words != NULL ? words : "",
@@ -45,7 +45,7 @@ format_entry(const json_t *answer, char entry[64])
 	if (index > 0)
 		snprintf(entry, 64, " (entry %lld%s)", index,
 		    json_is_true(json_object_get(answer, "repeated")) ?
-		    ", of the first request" : "");
+		    ", from an earlier request" : "");
 }
 
 /* Report the result in the status line, as in "n1 is draining (entry 41)". */
@@ -59,7 +59,7 @@ report_result(struct ui *ui, const char *title, const char *done,
 	format_reply(answer, text);
 	format_entry(answer, entry);
 	if (number == FLOW_ACCEPTED)
-		ui_say(ui, false, "%.160s: plan P%lld does it", done,
+		ui_say(ui, false, "%.160s: created plan P%lld", done,
 		    (long long)json_integer_value(json_object_get(answer,
 		    "index")));
 	else if (number == FLOW_DONE)
@@ -100,7 +100,7 @@ show_refusal(struct ui *ui, const json_t *answer)
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
 	if (json_is_integer(have) && json_is_integer(need))
-		flow_add(ui, ROLE_TEXT, "", "it has %lld, and needs %lld",
+		flow_add(ui, ROLE_TEXT, "", "%lld available, %lld required",
 		    (long long)json_integer_value(have),
 		    (long long)json_integer_value(need));
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
@@ -114,12 +114,12 @@ show_unknown(struct ui *ui, const char *why, bool sent)
 	bool same = ui->flow.act.id[0] != '\0';
 
 	enter_result(ui, same ? FLOW_SEND_AGAIN : FLOW_ONCE);
-	flow_add(ui, ROLE_MAJOR, "no answer", "! %s", why);
-	flow_add(ui, ROLE_TEXT, "", sent ? "Whether it was done is not "
-	    "known." : "It was not sent: nothing was done.");
+	flow_add(ui, ROLE_MAJOR, "error", "! %s", why);
+	flow_add(ui, ROLE_TEXT, "", sent ? "The outcome is unknown." :
+	    "The request was not sent; nothing was done.");
 	if (same)
-		flow_add(ui, ROLE_TEXT, "", "Enter asks again with the same "
-		    "request id: nothing is done twice.");
+		flow_add(ui, ROLE_TEXT, "",
+		    "Press Enter to retry safely with the same request ID.");
 }
 
 static void
@@ -140,7 +140,7 @@ handle_preview(struct ui *ui, json_t *answer)
 		else if (!flow_add_printed(ui, answer))
 			flow_add_object(ui, answer);
 		if (flow->line_count == 0)
-			flow_add(ui, ROLE_DIM, "", "There is none.");
+			flow_add(ui, ROLE_DIM, "", "No results.");
 	}
 }
 
@@ -181,7 +181,7 @@ handle_abandoned(struct ui *ui, const struct flow_answer *answer,
 	flow->left_number = 0;
 	if (answer->problem != NULL)
 		ui_say(ui, true, "%.80s: %s: %.120s", flow->left_title,
-		    answer->sent ? "whether it was done is not known" :
+		    answer->sent ? "outcome unknown" :
 		    "not done", answer->problem);
 	else
 		report_result(ui, flow->left_title, flow->left_done, object);
@@ -195,7 +195,7 @@ handle_failure(struct ui *ui, const struct flow_answer *answer)
 		return;
 	}
 	enter_result(ui, FLOW_LOOK_AGAIN);
-	flow_add(ui, ROLE_MAJOR, "no answer", "! %s", answer->problem);
+	flow_add(ui, ROLE_MAJOR, "error", "! %s", answer->problem);
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
 }
 

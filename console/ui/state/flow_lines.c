@@ -123,7 +123,7 @@ add_targets(struct ui *ui, const json_t *targets)
 			    get_int(target, "in_flight"));
 		else
 			snprintf(flight, sizeof(flight),
-			    "in flight: not known");
+			    "in flight: unknown");
 		flow_add(ui, ROLE_TEXT, label_at("nodes", i), "%s  %s, %s, "
 		    "%s", get_text(target, "name"), get_text(target, "state"),
 		    get_text(target, "drain"), flight);
@@ -146,7 +146,7 @@ add_models(struct ui *ui, const json_t *models)
 		    get_int(model, "loaded"), get_int(model, "elsewhere"));
 	}
 	if (json_array_size(models) == 0)
-		flow_add(ui, ROLE_DIM, "models", "none is served there");
+		flow_add(ui, ROLE_DIM, "models", "none served");
 }
 
 static void
@@ -165,9 +165,9 @@ add_capacity(struct ui *ui, const json_t *preview)
 	else if (json_is_object(before))
 		flow_add(ui, ROLE_TEXT, "slots", "%lld with %lld free -> %s",
 		    get_int(before, "total"), get_int(before, "free"),
-		    get_int(nodes, "after") == 0 ? "none" : "not known");
+		    get_int(nodes, "after") == 0 ? "none" : "unknown");
 	else
-		flow_add(ui, ROLE_DIM, "slots", "no model server tells");
+		flow_add(ui, ROLE_DIM, "slots", "not reported by any backend");
 	flow_add(ui, ROLE_TEXT, "in service", "nodes: %lld -> %lld",
 	    get_int(nodes, "before"), get_int(nodes, "after"));
 }
@@ -180,14 +180,15 @@ add_limits(struct ui *ui, const json_t *limits)
 
 	json_array_foreach(limits, i, limit) {
 		ui->flow.limited = true;
-		flow_add(ui, ROLE_MAJOR, label_at("breaks", i),
-		    "! %s%s%s: has %lld, needs %lld", get_text(limit, "limit"),
+		flow_add(ui, ROLE_MAJOR, label_at("violates", i),
+		    "! %s%s%s: %lld available, %lld required",
+		    get_text(limit, "limit"),
 		    get_text(limit, "subject")[0] != '\0' ? " of " : "",
 		    get_text(limit, "subject"), get_int(limit, "have"),
 		    get_int(limit, "need"));
 	}
 	if (json_array_size(limits) == 0)
-		flow_add(ui, ROLE_GOOD, "breaks", "no limit");
+		flow_add(ui, ROLE_GOOD, "violates", "no limits");
 }
 
 void
@@ -200,14 +201,14 @@ flow_add_changes(struct ui *ui, const json_t *answer)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i),
 		    "%s: %s -> %s%s", get_text(item, "path"), get_text(item,
 		    "old"), get_text(item, "new"), get_flag(item, "live") ? "" :
-		    " (from the next start on)");
+		    " (requires a restart)");
 	json_array_foreach(json_object_get(answer, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
 		    "! line %lld, column %lld: %s", get_int(item, "line"),
 		    get_int(item, "column"), get_text(item, "text"));
 	if (json_is_array(json_object_get(answer, "changes")) &&
 	    json_array_size(json_object_get(answer, "changes")) == 0)
-		flow_add(ui, ROLE_DIM, "changes", "nothing");
+		flow_add(ui, ROLE_DIM, "changes", "none");
 }
 
 /* Explain how to override a refusal. */
@@ -217,16 +218,17 @@ add_advice(struct ui *ui)
 	struct flow *flow = &ui->flow;
 
 	if (flow->would == 3003)
-		flow_add(ui, ROLE_TEXT, "", "To take it over: :drain %s "
-		    "--replace", flow->act.name);
+		flow_add(ui, ROLE_TEXT, "",
+		    "To take over the drain: :drain %s --replace",
+		    flow->act.name);
 	else if ((flow->would == 3001 || flow->would == 3030) &&
 	    flow->act.count > 1)
-		flow_add(ui, ROLE_TEXT, "", "Several at once cannot be "
-		    "forced: take them one by one.");
+		flow_add(ui, ROLE_TEXT, "",
+		    "To force this, select one node at a time.");
 	else if ((flow->would == 3001 || flow->would == 3030) &&
 	    flow->act.guarded)
-		flow_add(ui, ROLE_TEXT, "", "It can be forced: then its name "
-		    "is to be typed.");
+		flow_add(ui, ROLE_TEXT, "",
+		    "You can force this by typing the name.");
 }
 
 static void
@@ -241,9 +243,9 @@ add_verdict(struct ui *ui, const json_t *would)
 		    flow->would == FLOW_ACCEPTED ? "done by a plan" :
 		    get_text(would, "text"));
 		if (flow->act.verb == VERB_MODEL_WANT)
-			flow_add(ui, ROLE_TEXT, "then", "each copy that is to "
-			    "come or go is a plan, which waits for approval "
-			    "unless a policy says otherwise; see :placements");
+			flow_add(ui, ROLE_TEXT, "then", "each replica is added "
+			    "or removed by a plan, which needs approval unless "
+			    "a policy allows it; see :placements");
 		return;
 	}
 	snprintf(flow->why, sizeof(flow->why), "%lld %s%s%s",
@@ -269,7 +271,7 @@ add_steps(struct ui *ui, const json_t *steps, const char *label, bool undo)
 	}
 	if (undo && *label != '\0')
 		flow_add(ui, ROLE_WARNING, label,
-		    "nothing: it cannot be undone");
+		    "cannot be undone");
 }
 
 /* Show the plan for a requested action. Confirming the action approves it. */
@@ -287,10 +289,11 @@ add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 		    get_text(impact, "text"));
 	if (json_is_object(slots))
 		flow_add(ui, rest < get_int(slots, "needed") ? ROLE_WARNING :
-		    ROLE_TEXT, "slots", "%lld ready now, %lld while it acts; "
-		    "%lld are needed", ready, rest, get_int(slots, "needed"));
+		    ROLE_TEXT, "slots",
+		    "%lld ready now, %lld during the plan; %lld required",
+		    ready, rest, get_int(slots, "needed"));
 	add_steps(ui, json_object_get(plan, "steps"), "steps", false);
-	add_steps(ui, json_object_get(plan, "steps"), "to undo it", true);
+	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }
 
 static void
@@ -439,8 +442,7 @@ flow_add_object(struct ui *ui, const json_t *object)
 	if (token != NULL)
 		flow_add(ui, ROLE_STRONG, "token", "%s", token);
 	if (token != NULL)
-		flow_add(ui, ROLE_WARNING, "", "It is shown this once, and "
-		    "never again.");
+		flow_add(ui, ROLE_WARNING, "", "It will not be shown again.");
 	json_object_foreach((json_t *)object, name, value)
 		if (!is_common_member(name))
 			add_member(ui, name, value, 0);

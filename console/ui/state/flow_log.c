@@ -70,7 +70,7 @@ flow_followed(struct ui *ui, const struct flow_answer *answer, json_t *object)
 	if (json_is_string(json_object_get(object, "cursor")))
 		flow_show_log(ui, object);
 	else
-		snprintf(flow->note, sizeof(flow->note), "it does not go on: "
-		    "%.120s", answer->problem != NULL ? answer->problem :
-		    "droverd cannot read it just now");
+		snprintf(flow->note, sizeof(flow->note), "log paused: %.120s",
+		    answer->problem != NULL ? answer->problem :
+		    "droverd cannot read the log at the moment");
 }

@@ -59,27 +59,28 @@ format_success(const struct verb_call *call, const char *title,
 
 	if (call->verb->id == VERB_DRAIN)
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s", title + name,
-		    one ? "drains" : "drain");
+		    one ? "is draining" : "are draining");
 	else if (call->verb->id == VERB_UNDRAIN)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s in service again",
+		snprintf(done, FLOW_TITLE_BYTES, "%.160s %s back in service",
 		    title + name, one ? "is" : "are");
 	else if (call->verb->id == VERB_CLUSTER_REMOVE)
-		snprintf(done, FLOW_TITLE_BYTES, "%.140s %s no part of the "
-		    "cluster any more", title + name, one ? "is" : "are");
+		snprintf(done, FLOW_TITLE_BYTES,
+		    "%.140s %s no longer in the cluster",
+		    title + name, one ? "is" : "are");
 	else if (call->verb->id == VERB_APPROVE)
 		/* The plan may still need another approval. */
-		snprintf(done, FLOW_TITLE_BYTES, "approval of %.160s is "
-		    "given", title + name);
+		snprintf(done, FLOW_TITLE_BYTES, "approval of %.160s recorded",
+		    title + name);
 	else if (call->verb->id == VERB_RESTART ||
 	    call->verb->id == VERB_START || call->verb->id == VERB_LOAD ||
 	    call->verb->id == VERB_UNLOAD ||
 	    call->verb->id == VERB_MODEL_COPY)
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s", title);
 	else if (call->verb->id == VERB_REJECT)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s is rejected",
+		snprintf(done, FLOW_TITLE_BYTES, "%.160s rejected",
 		    title + name);
 	else if (call->verb->id == VERB_ROLLBACK)
-		snprintf(done, FLOW_TITLE_BYTES, "%.160s is being undone",
+		snprintf(done, FLOW_TITLE_BYTES, "%.160s is being rolled back",
 		    title + name);
 	else
 		snprintf(done, FLOW_TITLE_BYTES, "%.180s: done", title);
@@ -114,7 +115,7 @@ show_config(struct ui *ui, json_t *answer)
 	size_t length;
 
 	flow_add(ui, ROLE_DIM, "", "# %s", path != NULL ? path :
-	    "defaults; there is no file");
+	    "defaults; no configuration file");
 	for (; text != NULL && *text != '\0'; text += length) {
 		length = strcspn(text, "\n");
 		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)length, text);
@@ -165,7 +166,8 @@ show_audit(struct ui *ui, json_t *answer)
 	json_array_foreach(json_object_get(answer, "audit"), i, act)
 		show_record(ui, act);
 	if (i > 0 && json_is_integer(before))
-		flow_add(ui, ROLE_DIM, "", "older ones: :audit --before %lld",
+		flow_add(ui, ROLE_DIM, "",
+		    "older records: :audit --before %lld",
 		    (long long)json_integer_value(before));
 }
 
@@ -181,8 +183,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	/* Each node needs its own plan, and the dialog handles only one. */
 	if (call->verb->id == VERB_MODEL_COPY && call->count > 2)
 		return report_error(ui,
-		    "one node at a time here; droverctl(8) takes "
-		    "several");
+		    "give one node at a time, or use droverctl(8) for several");
 	act.reads = strcmp(call->verb->method, "GET") == 0;
 	act.previews = verb_takes(call->verb, VERB_OPTION_PREVIEW);
 	if (act.previews)

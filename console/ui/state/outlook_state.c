@@ -63,7 +63,7 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 	outlook->ticks = RETRY_TICKS;
 	list_word(reply, "detail", detail);
 	if (problem == NULL)
-		problem = reply == NULL ? "the answer holds no forecast" :
+		problem = reply == NULL ? "the response contains no forecast" :
 		    list_word(reply, "text", text);
 	snprintf(outlook->problem, sizeof(outlook->problem), "%.160s%s%.90s",
 	    problem, detail[0] != '\0' ? ": " : "", detail);

@@ -47,16 +47,17 @@ format_error(const struct past *past, int error, char *complaint, size_t size)
 	char date[FORMAT_BYTES];
 
 	if (error == -ENOTSUP)
-		snprintf(complaint, size, "an image has no other time than "
-		    "its own");
+		snprintf(complaint, size,
+		    "replay is not available when viewing an image");
 	else if (past->reader == NULL)
 		snprintf(complaint, size, "%.200s: %s", past->directory,
-		    error == -ENOENT ? "no flight log; does the recorder "
-		    "run?" : strerror(-error));
+		    error == -ENOENT ?
+		    "no flight log found; is the recorder running?" :
+		    strerror(-error));
 	else if (error == -ENOENT &&
 	    flight_reader_first(past->reader) != 0) {
 		format_date(date, flight_reader_first(past->reader));
-		snprintf(complaint, size, "the flight log begins with %s",
+		snprintf(complaint, size, "the flight log starts at %s",
 		    date);
 	} else {
 		snprintf(complaint, size, "flight log: %s",
@@ -241,7 +242,7 @@ handle_response(struct past *past, const struct ui_source *source,
 	    answer->answer.length, past->asked_ns);
 	answer->answer.body = NULL;
 	if (error != 0)
-		snprintf(complaint, size, "not a sound segment image");
+		snprintf(complaint, size, "not a valid segment image");
 	return error != 0 ? error : 1;
 }
 
@@ -357,7 +358,7 @@ past_pace(struct ui *ui, int longer)
 		ui->pace = 0;
 	if (ui->pace >= PACES)
 		ui->pace = PACES - 1;
-	ui_say(ui, false, "[ and ] go %s at a time", paces[ui->pace].name);
+	ui_say(ui, false, "[ and ] now step by %s", paces[ui->pace].name);
 }
 
 const char *

@@ -43,7 +43,7 @@ ui_init(struct ui *ui)
 	ui->trend = NODE_METRIC_cpu_busy;
 	for (i = 0; i < SCREENS; i++)
 		ui->list[i].chosen = true;
-	ui->no_acts = "nothing can be acted on before the screen is there";
+	ui->no_acts = "actions are not available until the screen has started";
 }
 
 void

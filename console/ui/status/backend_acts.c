@@ -20,13 +20,13 @@ backend_repair(const struct drover_backend_row *backend)
 {
 	switch (backend->repair) {
 	case DROVER_REPAIR_COMMAND:
-		return "its process is ended, and its command run";
+		return "its process is stopped and its command is run";
 	case DROVER_REPAIR_UNIT:
 		return "systemd restarts its unit";
 	case DROVER_REPAIR_HOOK:
-		return "the hook backend.restart of its node";
+		return "the node's backend.restart hook is run";
 	default:
-		return "what its node has for it";
+		return "the method configured on its node";
 	}
 }
 

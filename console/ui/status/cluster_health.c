@@ -32,7 +32,7 @@ const char *
 process_trouble(const struct drover_process_row *process)
 {
 	return process->state == DROVER_PROCESS_STATE_HUNG ? "hangs" :
-	    "ends again and again";
+	    "keeps exiting";
 }
 
 static void

@@ -42,7 +42,7 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 	}
 	format_moment(since, row->since, now_ns);
 	format_age(age, (double)(now_ns - row->since) / NS_PER_S);
-	snprintf(text, size, "%s since %s, %s%s%s", closed ? "left aside" :
+	snprintf(text, size, "%s since %s, %s%s%s", closed ? "ejected" :
 	    sign_breaker(row->breaker).word, since, age,
 	    row->message[0] != '\0' ? ": " : "", row->message);
 }
@@ -72,7 +72,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 		    NS_PER_S);
 		snprintf(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
 		    "%s%s for %s: %s", row->model, row->node, row->backend,
-		    ejected ? "" : "breaker ", ejected ? "left aside" :
+		    ejected ? "" : "breaker ", ejected ? "ejected" :
 		    sign.word, age, row->message);
 	}
 }
@@ -98,8 +98,8 @@ find_queues(const struct model *model, struct found *found)
 		format_short(busy, served->in_flight, UNIT_count);
 		format_short(limit, served->limit, UNIT_count);
 		snprintf(hurdle->text, sizeof(hurdle->text), served->routes >
-		    0 ? "%s: %s wait, the first for %s; %s of %s slots busy" :
-		    "%s: %s wait, the first for %s; no backend has it",
+		    0 ? "%s: %s queued, oldest for %s; %s of %s slots busy" :
+		    "%s: %s queued, oldest for %s; no backend has it",
 		    served->name, count, longest, busy, limit);
 	}
 }
@@ -139,16 +139,16 @@ find_keys(const struct model *model, struct found *found)
 		if (hurdle == NULL)
 			continue;
 		length = append_usage(text, sizeof(text), use->in_flight,
-		    key->concurrency, "at once");
+		    key->concurrency, "concurrent");
 		length += append_usage(text + length, sizeof(text) -
 		    (size_t)length, use->requests_minute,
-		    key->requests_limit, "requests a minute");
+		    key->requests_limit, "requests/min");
 		length += append_usage(text + length, sizeof(text) -
 		    (size_t)length, use->tokens_minute, key->tokens_limit,
-		    "tokens a minute");
+		    "tokens/min");
 		snprintf(hurdle->text, sizeof(hurdle->text), "key %s is %s"
 		    "%s", key->name, use->refused_minute > 0 ?
-		    "refused requests" : "near its limit",
+		    "being throttled" : "near its limit",
 		    length > 0 ? text : "");
 	}
 }

@@ -112,7 +112,7 @@ member_certificate(const struct model *model, const void *row,
 	if (left_s < CERTIFICATE_LOW_S)
 		*role = ROLE_MAJOR;
 	if (left_s <= 0)
-		snprintf(text, FORMAT_BYTES, "! over");
+		snprintf(text, FORMAT_BYTES, "! exp.");
 	else if (left_s < 86400)
 		snprintf(text, FORMAT_BYTES, "! %.0fh", left_s / 3600);
 	else
@@ -139,11 +139,11 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 	if (!decides)
 		x = 1 + grid_glyph(grid, y, 0, ROLE_MAJOR, GLYPH_ALARM);
 	if (quorum.leader[0] != '\0')
-		x += grid_print(grid, y, x, ROLE_STRONG, "%s leads",
+		x += grid_print(grid, y, x, ROLE_STRONG, "%s is the leader",
 		    quorum.leader);
 	else
 		x += grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
-		    "nobody leads");
+		    "no leader");
 	if (quorum.voters > 0)
 		x += grid_print(grid, y, x, quorum.reachable < quorum.needed ?
 		    ROLE_MAJOR : quorum.reachable < quorum.voters ?
@@ -155,7 +155,7 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 		    (long long)quorum.term);
 	else
 		grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
-		    ": nothing can be decided");
+		    ": changes are blocked");
 }
 
 /* Draw a name and its value. Returns the column for the next pair. */
@@ -175,13 +175,14 @@ draw_log(const struct drover_member_row *row, struct grid *grid, int y)
 {
 	int x = grid_print(grid, y, 0, ROLE_TEXT, "entries: ");
 
-	x += grid_print(grid, y, x, ROLE_TEXT, "last %lld, committed %lld, "
-	    "applied %lld, in a snapshot %lld", (long long)row->last_index,
+	x += grid_print(grid, y, x, ROLE_TEXT,
+	    "last %lld, committed %lld, applied %lld, snapshot %lld",
+	    (long long)row->last_index,
 	    (long long)row->commit_index, (long long)row->applied_index,
 	    (long long)row->snapshot_index);
 	if (row->log_base != 0)
-		grid_print(grid, y, x, ROLE_TEXT, "; the log begins behind "
-		    "%lld", (long long)row->log_base);
+		grid_print(grid, y, x, ROLE_TEXT, "; log starts after %lld",
+		    (long long)row->log_base);
 }
 
 static void
@@ -195,7 +196,7 @@ draw_disk(const struct drover_member_row *row, struct grid *grid, int y)
 	draw_value(grid, y, x, "of", row->appends, UNIT_count);
 	x = draw_value(grid, y + 1, 0, "log", row->log_size, UNIT_bytes);
 	x = draw_value(grid, y + 1, x, "state", row->state_size, UNIT_bytes);
-	x = draw_value(grid, y + 1, x, "not answered", row->outstanding,
+	x = draw_value(grid, y + 1, x, "pending", row->outstanding,
 	    UNIT_count);
 	if (row->disk_full)
 		grid_text(grid, y + 1, x, grid->width - x, ROLE_MAJOR,
@@ -217,8 +218,8 @@ draw_problems(const struct model *model, const struct drover_member_row *row,
 		    sign_node_state(node->state).role, line);
 	if (row->diverged)
 		grid_text(grid, y++, 0, grid->width, ROLE_CRITICAL,
-		    "! its state is another than here, after the same "
-		    "entries: remove it, and let it join again");
+		    "! its state has diverged from this node's; remove it and "
+		    "join it again");
 	else if (row->problem[0] != '\0' && (node == NULL ||
 	    strcmp(row->problem, node->state_reason) != 0))
 		grid_print(grid, y++, 0, ROLE_MAJOR, "! %s", row->problem);

@@ -76,8 +76,7 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 
 	line[0] = '\0';
 	if (node->state == DROVER_NODE_STATE_UNKNOWN) {
-		snprintf(line, STANDING_LINE_BYTES, "nothing was heard of "
-		    "it yet");
+		snprintf(line, STANDING_LINE_BYTES, "no contact yet");
 		return;
 	}
 	if (node_health_is_up(node))

@@ -192,15 +192,17 @@ plan_cuts(const struct model *model,
 			continue;
 		running = count_running(model, steps[i]);
 		if (isnan(running))
-			snprintf(text, PLAN_CUTS_BYTES, "requests that run "
-			    "on %s are cut off", steps[i]->target);
+			snprintf(text, PLAN_CUTS_BYTES,
+			    "requests running on %s will be interrupted",
+			    steps[i]->target);
 		else if (!(running > 0))
-			snprintf(text, PLAN_CUTS_BYTES, "nothing is cut off: "
-			    "no request runs on %s now", steps[i]->target);
+			snprintf(text, PLAN_CUTS_BYTES,
+			    "none interrupted: no requests are running on %s",
+			    steps[i]->target);
 		else
-			snprintf(text, PLAN_CUTS_BYTES, "requests that run "
-			    "on %s are cut off: %.0f now", steps[i]->target,
-			    running);
+			snprintf(text, PLAN_CUTS_BYTES, "requests running on "
+			    "%s will be interrupted: %.0f now",
+			    steps[i]->target, running);
 		return true;
 	}
 	return false;
@@ -250,8 +252,8 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 		return;
 	}
 	format_age(left, (double)(plan->decide_by - now_ns) / NS_PER_S);
-	snprintf(text, size, "waits for approval, %lld of %lld given, "
-	    "%s left", (long long)plan->approvals,
+	snprintf(text, size, "awaits approval, %lld of %lld given, %s left",
+	    (long long)plan->approvals,
 	    (long long)plan->approvals_needed, left);
 }
 
@@ -261,10 +263,10 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 {
 	static const char *const progress[] = {
 		[DROVER_PLAN_STATE_APPROVED] = "about to start",
-		[DROVER_PLAN_STATE_RUNNING] = "acts, step by step",
+		[DROVER_PLAN_STATE_RUNNING] = "running its steps",
 		[DROVER_PLAN_STATE_VERIFYING] =
-		    "has acted; whether it helped is being watched",
-		[DROVER_PLAN_STATE_ROLLING_BACK] = "takes back what it did",
+		    "steps finished; verifying the result",
+		[DROVER_PLAN_STATE_ROLLING_BACK] = "undoing its steps",
 	};
 	/*
 	 * The stored numbers may be stale, so use the current entry for the
@@ -279,10 +281,10 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 	    strcmp(plan->guards, "all pass") != 0) {
 		(void)guard_next(now != NULL ? now : plan->guards[0] != '\0' ?
 		    plan->guards : plan->blocked_by, guard);
-		snprintf(text, size, "does not start yet: %s", guard);
+		snprintf(text, size, "blocked: %s", guard);
 	} else if (plan->kept) {
-		snprintf(text, size, "%s; look at it, then :plan release "
-		    "%lld", plan->end_reason, (long long)plan->id);
+		snprintf(text, size, "%s; review it, then :plan release %lld",
+		    plan->end_reason, (long long)plan->id);
 	} else {
 		snprintf(text, size, "%s", plan->state <
 		    sizeof(progress) / sizeof(progress[0]) &&

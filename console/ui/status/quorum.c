@@ -100,7 +100,7 @@ const char *
 quorum_none(const struct model *model, const char *none)
 {
 	return quorum_of(model).leader[0] != '\0' ? none :
-	    "not known: no leader is heard";
+	    "unknown: no contact with a leader";
 }
 
 bool

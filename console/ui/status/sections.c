@@ -256,7 +256,7 @@ const struct section sections[SECTIONS] = {
 
 const struct section consensus_sections[CONSENSUS_SECTIONS] = {
 	OBJECTS("members", MEMBER, member, name, sign_of_member, member_fields,
-	    "what is wrong"),
+	    "problem"),
 	OBJECTS("drains", NODE, node, name, drain_sign, drain_fields, "why"),
 	OBJECTS("holds", HOLD, hold, scope, hold_sign, hold_fields, "why"),
 	OBJECTS("notes", NOTE, note, object, NULL, note_fields, ""),

@@ -103,7 +103,7 @@ add_steps(struct flow *flow, const char *label,
 	}
 	if (undo && *label != '\0')
 		add_line(flow, ROLE_WARNING, label,
-		    "nothing: it cannot be undone");
+		    "cannot be undone");
 }
 
 static const struct drover_arm_row *
@@ -128,22 +128,22 @@ add_outlook(struct flow *flow, const struct model *model,
 	char text[PLAN_CUTS_BYTES];
 
 	if (plan_cuts(model, steps, count, text))
-		add_line(flow, ROLE_WARNING, "users", "%s", text);
+		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 	if (plan->impact[0] != '\0')
 		add_line(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
 		    "impact", "%s", plan->impact);
 	if (plan->slots_before >= 0)
 		add_line(flow, plan->slots_while < plan->slots_needed ?
 		    ROLE_WARNING : ROLE_TEXT, "slots",
-		    "%lld ready now, %lld while it acts; %lld are needed",
+		    "%lld ready now, %lld during the plan; %lld required",
 		    (long long)plan->slots_before,
 		    (long long)plan->slots_while,
 		    (long long)plan->slots_needed);
 	if (arm == NULL || arm->tried == 0)
-		add_line(flow, ROLE_TEXT, "before", "never tried for %s",
+		add_line(flow, ROLE_TEXT, "history", "never tried for %s",
 		    plan->class);
 	else
-		add_line(flow, ROLE_TEXT, "before", "tried %lld times for %s: "
+		add_line(flow, ROLE_TEXT, "history", "tried %lld times for %s: "
 		    "helped %lld, made it worse %lld", (long long)arm->tried,
 		    plan->class, (long long)arm->helped,
 		    (long long)arm->worse);
@@ -166,7 +166,7 @@ add_plan(struct flow *flow, const struct model *model)
 	if (flow->act.verb == VERB_APPROVE)
 		add_outlook(flow, model, plan, steps, count);
 	add_steps(flow, "steps", steps, count, false);
-	add_steps(flow, "to undo it", steps, count, true);
+	add_steps(flow, "rollback", steps, count, true);
 }
 
 /* Show how removing the node changes the number of voters. */
@@ -192,17 +192,16 @@ add_voters(struct flow *flow, const struct model *model)
 			next = member->name;
 	}
 	if (!votes)
-		add_line(flow, ROLE_TEXT, "voters", "it is none: %d stay",
+		add_line(flow, ROLE_TEXT, "voters", "not a voter; %d remain",
 		    quorum.voters);
 	else if (next != NULL)
-		add_line(flow, ROLE_TEXT, "voters", "%d -> %d, until a standby "
-		    "takes its place: %s", quorum.voters, quorum.voters - 1,
-		    next);
+		add_line(flow, ROLE_TEXT, "voters",
+		    "%d -> %d, until a standby is promoted: %s",
+		    quorum.voters, quorum.voters - 1, next);
 	else
 		add_line(flow, ROLE_WARNING, "voters",
-		    "%d -> %d: no standby is "
-		    "there to take its place", quorum.voters,
-		    quorum.voters - 1);
+		    "%d -> %d: no standby is available to replace it",
+		    quorum.voters, quorum.voters - 1);
 }
 
 /* For a start or restart, show the method and the interrupted requests. */
@@ -222,12 +221,12 @@ add_backend(struct flow *flow, const struct model *model)
 	backend = model_backend(model, node, name + 1);
 	if (backend == NULL)
 		return;
-	add_line(flow, ROLE_TEXT, "by", "%s", backend_repair(backend));
+	add_line(flow, ROLE_TEXT, "method", "%s", backend_repair(backend));
 	snprintf(step.operation, sizeof(step.operation), "backend.restart");
 	snprintf(step.target, sizeof(step.target), "%.63s", flow->act.name);
 	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1,
 	    text))
-		add_line(flow, ROLE_WARNING, "users", "%s", text);
+		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }
 
 void

@@ -172,7 +172,7 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 	snprintf(text, sizeof(text), "?%d%s%s%s: %c", health->plans,
 	    grid->width < NARROW ? "" : " plan", grid->width < NARROW ||
 	    health->plans == 1 ? "" : "s", grid->width < WIDE ? "" :
-	    " to decide on", screen_keys[SCREEN_PLANS]);
+	    " waiting", screen_keys[SCREEN_PLANS]);
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 
@@ -187,7 +187,7 @@ draw_process(const struct cluster_health *health, struct grid *grid, int x,
 	if (process == NULL || (!health->hidden &&
 	    process->state != DROVER_PROCESS_STATE_HUNG))
 		return x;
-	snprintf(text, sizeof(text), "%s of %s %s", process->name,
+	snprintf(text, sizeof(text), "%s on %s %s", process->name,
 	    process->node, process_trouble(process));
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_MINOR, text);
 }
@@ -371,9 +371,9 @@ draw_second_line(const struct totals *sum, const struct quorum *quorum,
 	if (sum->nodes == 0)
 		return;
 	x = draw_serving(sum, grid, end);
-	x = draw_value(grid, x, end, one ? "CPU " : "CPU at most ", sum->cpu,
+	x = draw_value(grid, x, end, one ? "CPU " : "CPU max ", sum->cpu,
 	    UNIT_percent, "");
-	draw_value(grid, x, end, one ? "memory " : "memory at most ",
+	draw_value(grid, x, end, one ? "memory " : "memory max ",
 	    sum->memory, UNIT_percent, "");
 }
 

@@ -23,11 +23,11 @@ static const struct {
 	enum role	 role;
 	const char	*means;
 } marks[MARKS] = {
-	[MARK_BAND] = { '=', ROLE_NOTICE, "its band" },
-	[MARK_FORESEEN] = { '~', ROLE_NOTICE, "foreseen for then" },
-	[MARK_ENDED] = { '.', ROLE_GOOD, "a fault ended" },
-	[MARK_BEGAN] = { '!', ROLE_CRITICAL, "a fault began" },
-	[MARK_PLAN] = { 'P', ROLE_KEY, "a plan started" },
+	[MARK_BAND] = { '=', ROLE_NOTICE, "likely range" },
+	[MARK_FORESEEN] = { '~', ROLE_NOTICE, "predicted" },
+	[MARK_ENDED] = { '.', ROLE_GOOD, "fault ended" },
+	[MARK_BEGAN] = { '!', ROLE_CRITICAL, "fault began" },
+	[MARK_PLAN] = { 'P', ROLE_KEY, "plan started" },
 };
 
 static void

@@ -41,7 +41,7 @@ node_backend_draw(const struct drover_backend_row *row, struct grid *grid,
 	format_short(text, row->models_loaded, UNIT_count);
 	x += grid_print(grid, y, x, ROLE_TEXT, "%s loaded", text);
 	format_short(text, row->probe_time, UNIT_ms);
-	x += grid_print(grid, y, x, ROLE_TEXT, "  answers in %s", text);
+	x += grid_print(grid, y, x, ROLE_TEXT, "  responds in %s", text);
 	format_short(text, row->tokens, UNIT_per_s);
 	if (isfinite(row->tokens))
 		x += grid_print(grid, y, x, ROLE_TEXT, "  %s tok/s", text);
@@ -111,8 +111,8 @@ put_quorum(const struct model *model, struct rows *rows)
 
 	if (!quorum_is_lost(&quorum))
 		return;
-	snprintf(line, sizeof(line), "%d of %d voters are heard, %d are "
-	    "needed: nothing can be decided or healed  m %s",
+	snprintf(line, sizeof(line),
+	    "no quorum (%d of %d voters, %d needed): healing is stopped  m %s",
 	    quorum.reachable, quorum.voters, quorum.needed,
 	    event_page("leader.none"));
 	put_line(rows, ROLE_CRITICAL, line);
@@ -180,7 +180,7 @@ put_processes(const struct model *model, const char *node, struct rows *rows)
 		if (strcmp(row->node, node) != 0 ||
 		    !process_is_ill(model, row))
 			continue;
-		snprintf(line, sizeof(line), "the process %s of droverd %s%s%s",
+		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
 		    row->name, process_trouble(row), row->message[0] != '\0' ?
 		    ": " : "", row->message);
 		put_line(rows, ROLE_MINOR, line);
@@ -253,7 +253,7 @@ put_pressure(const struct drover_node_row *node, struct rows *rows)
 	format_short(some[0], node->psi_cpu_some, UNIT_percent);
 	format_short(some[1], node->psi_memory_some, UNIT_percent);
 	format_short(some[2], node->psi_io_some, UNIT_percent);
-	snprintf(line, sizeof(line), "waiting for CPU %s, memory %s, I/O %s",
+	snprintf(line, sizeof(line), "pressure: CPU %s, memory %s, I/O %s",
 	    some[0], some[1], some[2]);
 	put_line(rows, ROLE_TEXT, line);
 }

@@ -48,7 +48,7 @@ static const struct {
 };
 #define USUAL	(int)(sizeof(usual) / sizeof(usual[0]))
 _Static_assert(sizeof(usual) / sizeof(usual[0]) <= UI_COLUMNS,
-    "more usual columns than can be chosen");
+    "too many default columns");
 
 /* Return the columns that would be shown if the width were unlimited. */
 static int

@@ -79,10 +79,10 @@ peer_draw(const struct model *model, const struct drover_peer_row *peer,
 	format_short(text, total.models, UNIT_count);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s model%s", text,
 	    total.models == 1 ? "" : "s");
-	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "has %.0f of %.0f",
+	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "busy %.0f of %.0f",
 	    total.in_flight, total.limit);
 	format_short(text, total.requests, UNIT_count);
-	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "given %s", text);
+	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "sent %s", text);
 	if (total.failures > 0) {
 		format_short(text, total.failures, UNIT_count);
 		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "failed %s", text);
@@ -102,12 +102,12 @@ peer_detail_draw(const struct model *model,
 	if (rows < 2)
 		return;
 	grid_rule(grid, y++, peer->name);
-	grid_print(grid, y++, 0, ROLE_DIM, "another cluster, at %s",
+	grid_print(grid, y++, 0, ROLE_DIM, "peer cluster at %s",
 	    peer->url);
 	while (y < end && (row = model_next(model, DROVER_TABLE_PEER,
 	    row)) != NULL)
 		if (strcmp(row->name, peer->name) == 0)
 			grid_print(grid, y++, 0, ROLE_TEXT, "%s: %s", row->node,
 			    row->state == DROVER_BACKEND_STATE_UP ?
-			    "its router answers" : row->message);
+			    "its router is responding" : row->message);
 }

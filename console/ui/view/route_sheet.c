@@ -17,27 +17,27 @@ static const struct column columns[ROUTE_COLUMNS] = {
 	[ROUTE_BACKEND] = {"backend", "BACKEND", "node and backend", 14, 32,
 	    0, true},
 	[ROUTE_BREAKER] = {"breaker", "BREAKER",
-	    "whether requests are let through", 11, 0, 1, true},
+	    "circuit breaker state", 11, 0, 1, true},
 	[ROUTE_SLOTS] = {"slots", "SLOTS",
-	    "requests that it has, of those that it is given at once", 5, 0,
+	    "requests in flight / limit", 5, 0,
 	    2, false},
-	[ROUTE_REQUESTS] = {"requests", "REQ/S", "requests a second", 5, 0,
+	[ROUTE_REQUESTS] = {"requests", "REQ/S", "requests per second", 5, 0,
 	    7, false},
-	[ROUTE_TOKENS] = {"tokens", "TOK/S", "tokens a second", 5, 0, 5,
+	[ROUTE_TOKENS] = {"tokens", "TOK/S", "tokens per second", 5, 0, 5,
 	    false},
-	[ROUTE_TTFT] = {"ttft", "TTFT", "time to the first token, median", 6,
+	[ROUTE_TTFT] = {"ttft", "TTFT", "time to first token, median", 6,
 	    0, 6, false},
-	[ROUTE_TTFT_90] = {"ttft90", "90%", "the same, of 90 %", 6, 0, 8,
+	[ROUTE_TTFT_90] = {"ttft90", "90%", "time to first token, p90", 6, 0, 8,
 	    false},
 	[ROUTE_TPOT] = {"tpot", "TPOT",
-	    "time for each next token, median", 6, 0, 9, false},
-	[ROUTE_TPOT_90] = {"tpot90", "90%", "the same, of 90 %", 6, 0, 10,
-	    false},
+	    "time per output token, median", 6, 0, 9, false},
+	[ROUTE_TPOT_90] = {"tpot90", "90%", "time per output token, p90",
+	    6, 0, 10, false},
 	[ROUTE_GIVEN] = {"given", "GIVEN",
-	    "requests that it was given since its router began", 6, 0, 11,
+	    "requests since the router started", 6, 0, 11,
 	    false},
 	[ROUTE_FAILED] = {"failed", "FAILED",
-	    "of them, those that it failed", 6, 0, 4, false},
+	    "failed requests", 6, 0, 4, false},
 };
 
 void
@@ -137,7 +137,7 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
     struct table_cell *cell)
 {
 	if (trouble == TROUBLE_AWAY)
-		cell_sign(cell, (struct sign){"node away", GLYPH_BAD,
+		cell_sign(cell, (struct sign){"node down", GLYPH_BAD,
 		    ROLE_MAJOR}, -(double)trouble);
 	else if (trouble == TROUBLE_EJECTED)
 		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,

@@ -138,7 +138,7 @@ view_next_wrong(struct ui *ui, const struct model *model)
 		list_go(list, line, false);
 		return;
 	}
-	ui_say(ui, false, "no error here");
+	ui_say(ui, false, "no problems on this screen");
 }
 
 void
@@ -151,7 +151,7 @@ view_graph_selection(struct ui *ui, const struct model *model)
 	view_selection(ui, model, &selection);
 	node = selection.node != NULL ? selection.node : ui_node(ui, model);
 	if (node == NULL) {
-		ui_say(ui, true, "there is no node to draw a graph of");
+		ui_say(ui, true, "no node to graph");
 		return;
 	}
 	snprintf(spec, sizeof(spec), "%.63s:%.120s", node->name,
@@ -180,5 +180,5 @@ view_enter_node(struct ui *ui, const struct model *model, const char *name)
 	if (model_node(model, name) != NULL)
 		ui_show_node(ui, name);
 	else
-		ui_say(ui, false, "%s is no node that is published", name);
+		ui_say(ui, false, "unknown node %s", name);
 }

@@ -17,7 +17,8 @@
 enum kind { KIND_ROW, KIND_OLDER };
 
 /* The segment holds only the most recent records. */
-static const char older[] = "older ones: Enter, or droverctl audit";
+static const char older[] =
+    "older records: press Enter, or use droverctl audit";
 
 /* The text of each reply code. */
 static const struct {
@@ -185,7 +186,8 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 	x += grid_print(grid, y, x, sign.role, "%lld %s",
 	    (long long)row->reply, reply_text(row->reply));
 	if (row->have != 0 || row->need != 0)
-		grid_print(grid, y, x, ROLE_TEXT, ": have %lld, need %lld",
+		grid_print(grid, y, x, ROLE_TEXT,
+		    ": %lld available, %lld required",
 		    (long long)row->have, (long long)row->need);
 }
 
@@ -234,7 +236,7 @@ audit_draw(const struct model *model, const struct ui *ui,
 
 	draw_titles(ui, grid, frame_top(ui));
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_item,
-	    "nobody has done anything yet");
+	    "no audit records yet");
 	if (detail >= 0 && here->kind == KIND_ROW)
 		draw_detail(audit_row(model, here), grid, detail);
 }
@@ -309,7 +311,7 @@ show_numbered(struct ui *ui, const struct model *model, size_t place,
 			break;
 	}
 	if (row == NULL) {
-		ui_say(ui, false, "%s is not shown any more", object);
+		ui_say(ui, false, "%s is no longer listed", object);
 		return;
 	}
 	ui_show(ui, screen);
@@ -342,7 +344,7 @@ audit_enter(struct ui *ui, const struct model *model,
 	else if ((name = strip_prefix(object, "node/")) != NULL)
 		view_enter_node(ui, model, name);
 	else if (strchr(object, '/') != NULL)
-		ui_say(ui, false, "%s has no screen of its own", object);
+		ui_say(ui, false, "there is no screen for %s", object);
 	else if (*object != '\0')
 		view_enter_node(ui, model, object);
 }

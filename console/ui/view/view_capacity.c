@@ -53,7 +53,7 @@ head_lines(const struct ui *ui,
 	capacity_verdict(answer, lines[0]);
 	if (capacity_help(json_object_get(answer, "first"), help))
 		snprintf(lines[count++], CAPACITY_LINE_BYTES,
-		    "would help: %.300s", help);
+		    "recommended: %.300s", help);
 	count += capacity_notes(answer, &lines[count]);
 	return count < frame_body(ui) / 3 ? count : frame_body(ui) / 3;
 }
@@ -305,9 +305,10 @@ capacity_draw(const struct model *model, const struct ui *ui,
 	(void)model;
 	if (get_forecast(ui) == NULL) {
 		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
-		    "a forecast is made of the present; . leaves the past" :
+		    "no forecast is available during replay; press . to return "
+		    "to live view" :
 		    ui->outlook.problem[0] != '\0' ? ui->outlook.problem :
-		    "asking droverd ...");
+		    "waiting for droverd ...");
 		return;
 	}
 	for (i = 0; i < count; i++)
@@ -319,7 +320,7 @@ capacity_draw(const struct model *model, const struct ui *ui,
 		    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
-	view_list_nothing(ui, grid, y, "nothing is measured");
+	view_list_nothing(ui, grid, y, "no measurements");
 	if (curve_rows(ui) > 0 && list_here(list) != NULL)
 		draw_curve(ui, get_row(ui, list_here(list)), grid);
 }

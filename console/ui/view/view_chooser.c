@@ -69,8 +69,8 @@ chooser_draw(const struct ui *ui, const struct model *model,
 	grid_put(grid, y, x + width, ROLE_TEXT, ' ');
 	grid_text(grid, y, x + 2, width - 2, ROLE_STRONG,
 	    ui->chooser == CHOOSER_SORT ?
-	    " sort by: Enter chooses, Esc leaves " :
-	    " columns: Space shows or hides, Esc leaves ");
+	    " sort by: Enter selects, Esc closes " :
+	    " columns: Space toggles, Esc closes ");
 	for (i = 0; i < rows; i++)
 		draw_row(ui, model, grid, y + 1 + i, x, width, top + i);
 }

@@ -174,7 +174,7 @@ consensus_draw(const struct model *model, const struct ui *ui,
 		    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
-	view_list_nothing(ui, grid, y, "no member of a log is published");
+	view_list_nothing(ui, grid, y, "no Raft members");
 	if (here != NULL && detail_rows(ui) > 0)
 		draw_detail(model, here, grid,
 		    frame_top(ui) + frame_body(ui) - DETAIL_ROWS);

@@ -155,11 +155,11 @@ draw_detail(const struct drover_event *event, struct grid *grid, int y)
 	    event_help(event->kind));
 	if (*page == '\0') {
 		grid_text(grid, y + 3, 0, grid->width, ROLE_DIM,
-		    "nothing need be done");
+		    "no action needed");
 		return;
 	}
 	x = grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT,
-	    "what to do: ");
+	    "runbook: ");
 	grid_print(grid, y + 3, x, ROLE_LINK, "%s(7)", page);
 }
 
@@ -201,7 +201,7 @@ events_draw(const struct model *model, const struct ui *ui,
 			grid_glyph(grid, y + i, 1, ROLE_KEY, GLYPH_MARK);
 		view_list_mark(ui, line, grid, y + i);
 	}
-	view_list_nothing(ui, grid, y, "nothing has happened yet");
+	view_list_nothing(ui, grid, y, "no events yet");
 	if (here != NULL && detail_rows(ui) > 0)
 		draw_detail(&model_event(model, here->index)->event, grid,
 		    frame_top(ui) + frame_body(ui) - DETAIL_ROWS);

@@ -119,12 +119,12 @@ draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 	x = grid_print(grid, y, 0, ROLE_TEXT, "since %s", since);
 	if (row->ended != 0) {
 		format_date(ended, row->ended);
-		x += grid_print(grid, y, x, ROLE_TEXT, ", gone at %s",
+		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s",
 		    ended);
 	}
 	if (row->flaps > 0)
 		x += grid_print(grid, y, x, ROLE_NOTICE,
-		    ", came back %lld time%s", (long long)row->flaps,
+		    ", recurred %lld time%s", (long long)row->flaps,
 		    row->flaps == 1 ? "" : "s");
 	if (row->acknowledged_by[0] != '\0')
 		grid_print(grid, y, x, ROLE_TEXT, ", acknowledged by %s",
@@ -136,16 +136,16 @@ static void
 draw_weight(const struct drover_fault_row *row, struct grid *grid, int y,
     int x)
 {
-	x += grid_print(grid, y, x, ROLE_TEXT, "%.0f%% sure",
+	x += grid_print(grid, y, x, ROLE_TEXT, "%.0f%% confidence",
 	    row->confidence);
 	if (!isnan(row->impact))
 		x += grid_print(grid, y, x, ROLE_TEXT,
-		    ", takes %.0f%% of its models", row->impact);
+		    ", impact %.0f%%", row->impact);
 	if (!isnan(row->priority))
 		x += grid_print(grid, y, x, ROLE_TEXT, ", priority %.0f",
 		    row->priority);
 	if (row->cause != 0)
-		x += grid_print(grid, y, x, ROLE_NOTICE, ", comes from F%lld",
+		x += grid_print(grid, y, x, ROLE_NOTICE, ", caused by F%lld",
 		    (long long)row->cause);
 	if (row->plan != 0)
 		grid_print(grid, y, x, ROLE_TEXT, ", plan P%lld",
@@ -179,7 +179,7 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 		    class_help(row->class));
 	if (!page)
 		return;
-	x = grid_text(grid, y, 0, grid->width, ROLE_TEXT, "what to do: ");
+	x = grid_text(grid, y, 0, grid->width, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y, x, ROLE_LINK, "%s(7)", row->page);
 }
 
@@ -192,7 +192,7 @@ faults_draw(const struct model *model, const struct ui *ui,
 
 	draw_titles(ui, grid, frame_top(ui));
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
-	    quorum_none(model, "nothing is wrong"));
+	    quorum_none(model, "no faults"));
 	if (detail >= 0)
 		draw_detail(fault_row(model, here), grid, detail);
 }

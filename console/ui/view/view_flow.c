@@ -19,7 +19,7 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	const char *what = "";
 
 	if (!flow->act.reads && flow->state != FLOW_RESULT)
-		what = flow->act.previews ? ": what it would do" : "";
+		what = flow->act.previews ? ": preview" : "";
 	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->act.title, what);
 }
 
@@ -27,11 +27,10 @@ static void
 format_name_prompt(const struct flow *flow, char text[256])
 {
 	if (flow->act.count > 1)
-		snprintf(text, 256, "%d nodes at once: to go on, type the "
-		    "name of the first, %s", flow->act.count,
-		    flow->act.name);
+		snprintf(text, 256, "%d nodes selected: to continue, type the "
+		    "name of the first, %s", flow->act.count, flow->act.name);
 	else
-		snprintf(text, 256, "To do it all the same, type %s",
+		snprintf(text, 256, "To proceed anyway, type %s",
 		    flow->act.name);
 }
 
@@ -48,22 +47,23 @@ format_status(const struct ui *ui, char text[256])
 	switch (flow->state) {
 	case FLOW_PREVIEW_WAIT:
 		snprintf(text, 256, "%s%s ...", flow->act.reads ?
-		    "asking" : "asking what it would do", waited);
+		    "loading" : "requesting a preview", waited);
 		break;
 	case FLOW_REASON:
-		snprintf(text, 256, "Why?  It stays in the audit; at least %d "
-		    "characters%s", FLOW_REASON_LEAST,
+		snprintf(text, 256,
+		    "Reason for the audit log (at least %d characters%s)",
+		    FLOW_REASON_LEAST,
 		    flow->act.reason == FLOW_MUST ? "" : ", or none");
 		break;
 	case FLOW_DEADLINE:
-		snprintf(text, 256, "Wait no longer than?  90s, 10m, 2h; "
-		    "empty: until it is done");
+		snprintf(text, 256,
+		    "Deadline, such as 90s, 10m or 2h; leave empty for none");
 		break;
 	case FLOW_TYPED:
 		format_name_prompt(flow, text);
 		break;
 	case FLOW_SUBMIT:
-		snprintf(text, 256, "sent; waiting for the answer%s ...",
+		snprintf(text, 256, "sent; waiting for the response%s ...",
 		    waited);
 		break;
 	default:
@@ -271,14 +271,14 @@ static const char *
 preview_hint(const struct flow *flow)
 {
 	if (flow_is_barred(flow) || flow_is_idle(flow))
-		return "Esc leave";
+		return "Esc close";
 	if (flow->act.reason == FLOW_NO || flow_has_reason(flow))
 		return flow->act.deadline ?
-		    "Enter do it  t deadline  Esc leave" :
-		    "Enter do it  Esc leave";
+		    "Enter confirm  t deadline  Esc cancel" :
+		    "Enter confirm  Esc cancel";
 	return flow->act.deadline ?
-	    "Enter give the reason  t deadline  Esc leave" :
-	    "Enter give the reason  Esc leave";
+	    "Enter give a reason  t deadline  Esc cancel" :
+	    "Enter give a reason  Esc cancel";
 }
 
 const char *
@@ -290,14 +290,13 @@ flow_hint(const struct ui *ui)
 	case FLOW_PREVIEW:
 		return preview_hint(flow);
 	case FLOW_SUBMIT:
-		return "Esc wait no longer; what was sent is done all the "
-		    "same";
+		return "Esc stop waiting (the request is not cancelled)";
 	case FLOW_RESULT:
 		return flow->again == FLOW_SEND_AGAIN ?
-		    "Enter ask again  Esc leave" :
+		    "Enter retry  Esc close" :
 		    flow->again == FLOW_LOOK_AGAIN ?
-		    "Enter look again  Esc leave" : "Esc leave";
+		    "Enter try again  Esc close" : "Esc close";
 	default:
-		return "Esc leave";
+		return "Esc close";
 	}
 }

@@ -303,8 +303,9 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 	format_width(first->data.step_s, step);
 	format_width(graph->column_s, column);
 	if (first->error == 0)
-		x += 2 + grid_print(grid, y, x, ROLE_DIM, "%s, %s a row; %s "
-		    "a column", first->data.flight ? "flight log" :
+		x += 2 + grid_print(grid, y, x, ROLE_DIM,
+		    "%s, step %s; %s per column",
+		    first->data.flight ? "flight log" :
 		    "archive", step, column);
 	if (metric != NULL)
 		grid_text(grid, y, x, width - x, ROLE_TEXT, metric->help);
@@ -355,9 +356,9 @@ describe_error(int error, char *text, size_t size)
 {
 	switch (error) {
 	case -ENOENT:
-		return "nothing is recorded";
+		return "no history recorded";
 	case -EINVAL:
-		return "not in this file yet";
+		return "not recorded in this file yet";
 	case -ELIBACC:
 		return "librrd8 is not installed";
 	default:
@@ -393,7 +394,7 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	x = draw_figure(grid, y, x, "max", figures.most, unit);
 	if (!graph_has_axis(graph, curve))
 		grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-		    "on a scale of its own");
+		    "(own scale)");
 }
 
 static void
@@ -423,7 +424,7 @@ graph_draw(const struct model *model, const struct ui *ui,
 	if (graph->count == 0 || graph->columns == 0 || layout.rows < 3) {
 		grid_text(grid, layout.top + 1, 0, grid->width, ROLE_DIM,
 		    layout.rows < 3 ? "too small for a graph" :
-		    ":graph [node:][object:]metric ... says what to draw");
+		    "choose curves with :graph [node:][object:]metric ...");
 		return;
 	}
 	for (i = 0; i < graph->count; i++)
@@ -453,7 +454,7 @@ add_curve(struct ui *ui)
 	struct graph *graph = &ui->graph;
 
 	if (graph->count == 0 || graph->count == GRAPH_CURVES) {
-		ui_say(ui, true, "a graph has from 1 to %d curves",
+		ui_say(ui, true, "a graph must have 1 to %d curves",
 		    GRAPH_CURVES);
 		return;
 	}

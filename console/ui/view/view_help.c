@@ -22,13 +22,13 @@ enum kind { KIND_HERE, KIND_KEYS, KIND_COMMANDS, KIND_VERBS, KIND_SIGNS,
  */
 
 static const char *const signs[] = {
-	"!word    an alarm and how bad it is: minor, major, critical",
-	"LIVE     droverd publishes; the time is the one of this machine",
-	"HUNG     droverd is there but gives no sign of life",
-	"DEAD     droverd ended without a farewell; these are its last values",
-	"CLOSED   droverd was stopped; these are its last values",
-	"LOST     that droverd does not answer, and was seen so long ago",
-	"-        not known, or not there on this machine; never zero",
+	"!word    an alarm and its severity: minor, major or critical",
+	"LIVE     droverd is publishing; the time is this machine's",
+	"HUNG     droverd is running but not responding",
+	"DEAD     droverd exited unexpectedly; showing its last values",
+	"CLOSED   droverd was stopped; showing its last values",
+	"LOST     no response from the remote droverd for the time shown",
+	"-        unknown or not applicable; never means zero",
 };
 #define SIGNS	(sizeof(signs) / sizeof(signs[0]))
 
@@ -173,11 +173,11 @@ static void
 draw_title(const struct ui *ui, enum kind kind, struct grid *grid, int y)
 {
 	static const char *const titles[] = {"KEYS", "KEYS of other screens",
-		"COMMANDS", "VERBS, as in droverctl(8)", "SIGNS"};
+		"COMMANDS", "VERBS, as in droverctl(8)", "SYMBOLS"};
 	enum screen screen = previous_screen(ui);
 
 	if (kind == KIND_HERE && screen != SCREEN_HELP)
-		grid_print(grid, y, 0, ROLE_HEAD, "KEYS of the screen %s",
+		grid_print(grid, y, 0, ROLE_HEAD, "KEYS of the %s screen",
 		    screen_titles[screen]);
 	else
 		grid_text(grid, y, 0, grid->width, ROLE_HEAD, titles[kind]);

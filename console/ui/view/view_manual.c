@@ -89,7 +89,7 @@ manual_draw(const struct model *model, const struct ui *ui,
 	(void)model;
 	if (manual->line_count == 0) {
 		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
-		    "no page; :man PAGE reads one");
+		    "no page loaded; use :man PAGE");
 		return;
 	}
 	left = grid->width > manual->width ?

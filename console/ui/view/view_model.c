@@ -24,24 +24,24 @@ enum queue_column { QUEUE_NODE, QUEUE_WAITING, QUEUE_LONGEST,
 	QUEUE_FAILED, QUEUE_RETRIES, QUEUE_COLUMNS };
 
 static const struct column queue_columns[QUEUE_COLUMNS] = {
-	[QUEUE_NODE] = {"node", "CAME TO", "node whose router it is", 14, 32,
+	[QUEUE_NODE] = {"node", "CAME TO", "node of the router", 14, 32,
 	    0, true},
-	[QUEUE_WAITING] = {"waiting", "WAIT", "requests that wait", 5, 0, 1,
+	[QUEUE_WAITING] = {"waiting", "WAIT", "queued requests", 5, 0, 1,
 	    false},
 	[QUEUE_LONGEST] = {"longest", "LONGEST",
-	    "how long the first of them waits", 7, 0, 2, false},
-	[QUEUE_IN_FLIGHT] = {"running", "RUN", "requests that run", 5, 0, 3,
+	    "wait of the oldest queued request", 7, 0, 2, false},
+	[QUEUE_IN_FLIGHT] = {"running", "RUN", "running requests", 5, 0, 3,
 	    false},
-	[QUEUE_WAIT_90] = {"wait90", "WAIT 90%", "wait of 90 %", 8, 0, 7,
+	[QUEUE_WAIT_90] = {"wait90", "WAIT 90%", "wait time, p90", 8, 0, 7,
 	    false},
-	[QUEUE_REQUESTS] = {"requests", "REQUESTS", "requests that came", 8,
+	[QUEUE_REQUESTS] = {"requests", "REQUESTS", "requests received", 8,
 	    0, 4, false},
-	[QUEUE_REFUSED] = {"refused", "REFUSED", "those turned away", 7, 0,
+	[QUEUE_REFUSED] = {"refused", "REFUSED", "requests refused", 7, 0,
 	    5, false},
-	[QUEUE_FAILED] = {"failed", "FAILED", "those that failed", 6, 0, 6,
+	[QUEUE_FAILED] = {"failed", "FAILED", "requests failed", 6, 0, 6,
 	    false},
 	[QUEUE_RETRIES] = {"retries", "RETRIES",
-	    "times another backend was tried", 7, 0, 8, false},
+	    "retries on another backend", 7, 0, 8, false},
 };
 
 static void
@@ -305,7 +305,7 @@ draw_copy(const struct model *model, const struct drover_model_row *row,
 	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
 	    grid->width - x);
 	grid_text(grid, y, x, grid->width - x, away ? ROLE_MAJOR : ROLE_DIM,
-	    away ? "its node is away" : "no request went there yet");
+	    away ? "its node is down" : "no requests yet");
 }
 
 /* The column layout for each kind of row. */
@@ -392,10 +392,10 @@ draw_head(const struct served *served, struct grid *grid, int y)
 	x = 2 + sign_draw((struct sign){state.text, state.glyph, state.role},
 	    grid, y + 1, 0, grid->width);
 	x = put_share(grid, y + 1, x, served->loaded, served->copies,
-	    " copies loaded");
+	    " replicas loaded");
 	x = put_share(grid, y + 1, x, served->in_flight, served->limit,
 	    " slots busy");
-	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " wait");
+	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " queued");
 	x = put_value(grid, y + 2, 0, "", served->requests, UNIT_per_s,
 	    " req/s");
 	x = put_value(grid, y + 2, x, "", served->tokens, UNIT_per_s, " tok/s");
@@ -418,7 +418,7 @@ model_draw(const struct model *model, const struct ui *ui,
 
 	if (served == NULL) {
 		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
-		    "nobody has that model any more");
+		    "this model is no longer available");
 		return;
 	}
 	draw_head(served, grid, y);

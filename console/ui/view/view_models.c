@@ -30,34 +30,34 @@ static const struct column columns[MODEL_COLUMNS] = {
 	[MODEL_NAME] = {"name", "MODEL", "name of the model", 17, 48, 0,
 	    true},
 	[MODEL_STATE] = {"state", "STATE",
-	    "what is wrong with it; by it what needs a look stands first", 9,
+	    "state; problems sort first", 9,
 	    0, 1, true},
 	[MODEL_COPIES] = {"copies", "COPIES",
-	    "backends that have it loaded, of those that have it", 6, 0, 6,
+	    "loaded replicas / all replicas", 6, 0, 6,
 	    false},
 	[MODEL_SLOTS] = {"slots", "SLOTS",
-	    "requests at its backends, of those that they are given at once",
+	    "requests in flight / limit",
 	    7, 0, 3, false},
-	[MODEL_WAITING] = {"waiting", "WAIT", "requests that wait for a slot",
+	[MODEL_WAITING] = {"waiting", "WAIT", "requests waiting for a slot",
 	    5, 0, 2, false},
 	[MODEL_LONGEST] = {"longest", "LONGEST",
-	    "how long the first of them waits", 7, 0, 8, false},
-	[MODEL_REQUESTS] = {"requests", "REQ/S", "requests a second", 5, 0,
+	    "wait of the oldest queued request", 7, 0, 8, false},
+	[MODEL_REQUESTS] = {"requests", "REQ/S", "requests per second", 5, 0,
 	    5, false},
-	[MODEL_TOKENS] = {"tokens", "TOK/S", "tokens a second", 5, 0, 4,
+	[MODEL_TOKENS] = {"tokens", "TOK/S", "tokens per second", 5, 0, 4,
 	    false},
 	[MODEL_TTFT] = {"ttft", "TTFT",
-	    "time to the first token, median", 6, 0, 7, false},
+	    "time to first token, median", 6, 0, 7, false},
 	[MODEL_TTFT_90] = {"ttft90", "90%",
-	    "the same, of 90 %, slowest backend", 6, 0, 11, false},
+	    "TTFT p90 of the slowest backend", 6, 0, 11, false},
 	[MODEL_TPOT] = {"tpot", "TPOT",
-	    "time for each next token, median", 6, 0, 10, false},
+	    "time per output token, median", 6, 0, 10, false},
 	[MODEL_TPOT_90] = {"tpot90", "90%",
-	    "the same, of 90 %, slowest backend", 6, 0, 12, false},
+	    "TPOT p90 of the slowest backend", 6, 0, 12, false},
 	[MODEL_REFUSED] = {"refused", "REFUSED",
-	    "requests turned away since the routers began", 7, 0, 13, false},
+	    "refused since the routers started", 7, 0, 13, false},
 	[MODEL_FAILED] = {"failed", "FAILED",
-	    "requests that ended with an error of a backend", 6, 0, 9,
+	    "requests failed by a backend", 6, 0, 9,
 	    false},
 };
 
@@ -350,7 +350,7 @@ draw_transfers(const struct model *model, const struct ui *ui,
 
 	if (rows < 2)
 		return;
-	grid_rule(grid, y, "on their way");
+	grid_rule(grid, y, "transfers");
 	for (i = 0; i < count; i++)
 		transfer_draw(model, picked[i], ui->plain, grid, y + 1 + i);
 }

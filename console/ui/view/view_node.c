@@ -326,8 +326,8 @@ node_draw(const struct model *model, const struct ui *ui,
 
 	if (node == NULL) {
 		grid_print(grid, y + 1, 2, ROLE_DIM, "%s %s",
-		    ui->node[0] == '\0' ? "no node" : ui->node,
-		    "is not published");
+		    ui->node[0] == '\0' ? "the node" : ui->node,
+		    "is not known");
 		return;
 	}
 	draw_head(node, model->now_ns, grid, y);

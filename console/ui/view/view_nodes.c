@@ -380,7 +380,7 @@ nodes_draw(const struct model *model, const struct ui *ui,
 		    count, grid, y + 1 + i);
 		view_list_mark(ui, list->top + i, grid, y + 1 + i);
 	}
-	view_list_nothing(ui, grid, y + 1, "no node is published yet");
+	view_list_nothing(ui, grid, y + 1, "no nodes yet");
 	draw_detail(model, list_here(list), grid, y + panels.table,
 	    panels.detail);
 	draw_events(model, grid, y + panels.table + panels.detail,

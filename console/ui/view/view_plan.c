@@ -176,13 +176,13 @@ mode_help(unsigned int mode)
 {
 	switch (mode) {
 	case DROVER_PLAN_MODE_AUTO:
-		return "auto: the policy needs nobody";
+		return "auto: no approval needed";
 	case DROVER_PLAN_MODE_VETO:
-		return "veto: it starts unless somebody says no";
+		return "veto: starts unless rejected";
 	case DROVER_PLAN_MODE_TWO:
-		return "two: two people approve it";
+		return "two: needs two approvals";
 	default:
-		return "manual: a person approves it";
+		return "manual: needs one approval";
 	}
 }
 
@@ -223,7 +223,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
 {
 	const struct drover_fault_row *fault = plan_fault(model, plan);
 	int x = 2 + (plan_is_asked(plan) ? grid_print(grid, y, 2, ROLE_TEXT,
-	    "asked for by %s: ", plan->decided_by) : grid_print(grid, y, 2,
+	    "requested by %s: ", plan->decided_by) : grid_print(grid, y, 2,
 	    ROLE_TEXT, "fault %lld %s of ", (long long)plan->fault,
 	    plan->class));
 
@@ -284,7 +284,7 @@ draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 	if (plan->risk_parts[0] != '\0')
 		x += grid_print(grid, y, x, ROLE_DIM, " = %.*s%s%s", known,
 		    plan->risk_parts, novelty == NULL ? "" :
-		    " as seldom tried", novelty == NULL ? "" :
+		    " rarely tried", novelty == NULL ? "" :
 		    novelty + strlen(" novelty"));
 	grid_print(grid, y, x, ROLE_TEXT, "  %s  policy %s",
 	    mode_help(plan->mode), plan->policy);
@@ -297,7 +297,7 @@ draw_impact(const struct drover_plan_row *plan, struct grid *grid, int y)
 	bool short_of = plan->slots_while < plan->slots_needed;
 
 	grid_print(grid, y, 2, short_of ? ROLE_NOTICE : ROLE_TEXT,
-	    "slots ready: %lld before, %lld while it acts; %lld needed",
+	    "slots ready: %lld before, %lld during the plan; %lld needed",
 	    (long long)plan->slots_before, (long long)plan->slots_while,
 	    (long long)plan->slots_needed);
 }
@@ -386,14 +386,14 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 		    grid, y);
 		break;
 	case LINE_ARMS:
-		grid_rule(grid, y, "how such plans did");
+		grid_rule(grid, y, "strategy statistics");
 		break;
 	case LINE_ARM:
 		draw_arm(plan, model_row(model, DROVER_TABLE_ARM,
 		    item->index), grid, y);
 		break;
 	case LINE_AUDIT:
-		grid_rule(grid, y, "who did what, the newest first");
+		grid_rule(grid, y, "audit log, newest first");
 		break;
 	case LINE_ACT:
 		draw_act(model_row(model, DROVER_TABLE_AUDIT, item->index),
@@ -413,7 +413,7 @@ plan_draw(const struct model *model, const struct ui *ui,
 
 	if (plan == NULL) {
 		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
-		    "that plan is not shown any more; droverctl plan has it");
+		    "this plan is no longer listed; use droverctl plan");
 		return;
 	}
 	snprintf(title, sizeof(title), "P%lld  %s of %s",

@@ -113,7 +113,7 @@ draw_detail(const struct model *model, const struct drover_plan_row *row,
 		snprintf(fault, sizeof(fault), " for fault %lld, %s",
 		    (long long)row->fault, row->class);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s at %s%s, risk %lld, mode %s",
-	    plan_is_asked(row) ? "asked for" : "proposed", when, fault,
+	    plan_is_asked(row) ? "requested" : "proposed", when, fault,
 	    (long long)row->risk, row->mode ==
 	    DROVER_PLAN_MODE_AUTO ? "auto" : row->mode ==
 	    DROVER_PLAN_MODE_VETO ? "veto" : row->mode ==
@@ -134,7 +134,7 @@ plans_draw(const struct model *model, const struct ui *ui,
 
 	draw_titles(ui, grid, frame_top(ui));
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
-	    quorum_none(model, "nothing is planned"));
+	    quorum_none(model, "no plans"));
 	if (detail >= 0)
 		draw_detail(model, plan_row(model, here), grid, detail);
 }

@@ -152,7 +152,7 @@ static int
 draw_share(struct grid *grid, int y, int x, const char *what, double percent)
 {
 	return isnan(percent) ?
-	    grid_print(grid, y, x, ROLE_DIM, "%s not known yet", what) :
+	    grid_print(grid, y, x, ROLE_DIM, "%s unknown", what) :
 	    grid_print(grid, y, x, ROLE_STRONG, "%s %.0f%%", what, percent);
 }
 
@@ -165,7 +165,7 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
 
 	if (row == NULL) {
 		grid_text(grid, y, 0, grid->width, ROLE_DIM,
-		    "none of this class has been settled yet");
+		    "no prediction of this class has an outcome yet");
 		return;
 	}
 	x = draw_share(grid, y, 0, "precision", row->precision);
@@ -178,7 +178,7 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid,
 	    (long long)row->unforeseen);
 	if (row->hits > 0)
 		grid_print(grid, y + 1, 0, ROLE_TEXT,
-		    "hits came %.0f min ahead in the mean",
+		    "mean lead time of hits: %.0f min",
 		    row->lead / 60);
 }
 
@@ -223,7 +223,7 @@ draw_band(const struct drover_prediction_row *row, int64_t now_ns,
 
 	if (row->expected == 0) {
 		grid_text(grid, y, 0, grid->width, ROLE_DIM,
-		    "no band is known");
+		    "no time estimate");
 		return;
 	}
 	draw_timeline(row, now_ns, grid, y);
@@ -256,7 +256,7 @@ draw_detail(const struct model *model,
 	if (row->page[0] == '\0')
 		return;
 	x = grid_text(grid, y + 8, 0, grid->width, ROLE_TEXT,
-	    "what to do: ");
+	    "runbook: ");
 	grid_print(grid, y + 8, x, ROLE_LINK, "%s(7)", row->page);
 }
 
@@ -269,7 +269,7 @@ predictions_draw(const struct model *model, const struct ui *ui,
 
 	draw_titles(ui, grid, frame_top(ui));
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
-	    quorum_none(model, "nothing is foreseen"));
+	    quorum_none(model, "no predictions"));
 	if (detail >= 0)
 		draw_detail(model, prediction_row(model, here), grid,
 		    detail - MORE_ROWS);

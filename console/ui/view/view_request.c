@@ -19,10 +19,10 @@ enum line { LINE_STATE, LINE_PARTS, LINE_MODEL, LINE_CALLER, LINE_CAME,
 
 static const char *const labels[LINES] = {
 	[LINE_STATE] = "state", [LINE_PARTS] = "", [LINE_MODEL] = "model",
-	[LINE_CALLER] = "caller", [LINE_CAME] = "came", [LINE_WAIT] =
+	[LINE_CALLER] = "caller", [LINE_CAME] = "received", [LINE_WAIT] =
 	"waited", [LINE_BACKEND] = "backend", [LINE_WHY] = "why",
 	[LINE_FIRST] = "first byte", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
-	"took", [LINE_ID] = "id",
+	"duration", [LINE_ID] = "id",
 };
 
 static const struct drover_request_row *
@@ -57,8 +57,8 @@ tokens_text(const struct drover_request_row *row, char *text, size_t size)
 	format_short(prompt, row->prompt_tokens, UNIT_tokens);
 	format_short(tokens, row->tokens, UNIT_tokens);
 	format_short(speed, request_speed(row), UNIT_per_s);
-	snprintf(text, size, "%s, after a prompt of %s; %s a second", tokens,
-	    prompt, speed);
+	snprintf(text, size, "%s generated, %s in the prompt; %s per second",
+	    tokens, prompt, speed);
 }
 
 static void
@@ -75,14 +75,14 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		    (long long)row->status);
 		break;
 	case LINE_MODEL:
-		snprintf(text, size, "%s by %s", row->model, row->endpoint);
+		snprintf(text, size, "%s via %s", row->model, row->endpoint);
 		break;
 	case LINE_CALLER:
 		snprintf(text, size, "%s", row->key);
 		break;
 	case LINE_CAME:
 		format_date(value, row->started);
-		snprintf(text, size, "%s to %s", value, row->node);
+		snprintf(text, size, "%s on %s", value, row->node);
 		break;
 	case LINE_WAIT:
 		format_short(value, row->wait, UNIT_ms);
@@ -189,8 +189,9 @@ request_draw(const struct model *model, const struct ui *ui,
 	int i, y = frame_top(ui);
 
 	if (row == NULL) {
-		grid_print(grid, y + 1, 2, ROLE_DIM, "that request is not "
-		    "shown any more; droverctl trace %s", ui->request);
+		grid_print(grid, y + 1, 2, ROLE_DIM,
+		    "this request is no longer listed; use droverctl trace %s",
+		    ui->request);
 		return;
 	}
 	grid_rule(grid, y++, "request");

@@ -121,9 +121,9 @@ draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
 	format_clock(came, row->started);
 	x = grid_print(grid, y + 1, 0, ROLE_TEXT, "%s at %s, ",
 	    row->endpoint, came);
-	x += grid_print(grid, y + 1, x, ROLE_TEXT, "by ");
+	x += grid_print(grid, y + 1, x, ROLE_TEXT, "from ");
 	x += grid_print(grid, y + 1, x, ROLE_NAME, "%s", row->key);
-	grid_print(grid, y + 1, x, ROLE_TEXT, " to %s", row->node);
+	grid_print(grid, y + 1, x, ROLE_TEXT, " via %s", row->node);
 	grid_text(grid, y + 2, 0, grid->width, ROLE_STRONG, row->model);
 	grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT, row->why);
 }
@@ -137,7 +137,7 @@ requests_draw(const struct model *model, const struct ui *ui,
 
 	draw_hurdles(model, rows, grid, y);
 	view_sheet_draw(model, ui, &request_sheet, grid, y + rows,
-	    "no router has had a request yet; see drover-router(7)");
+	    "no requests yet; see drover-router(7)");
 	if (here != NULL && detail_rows(ui) > 0)
 		draw_detail(model_row(model, DROVER_TABLE_REQUEST,
 		    here->index), grid, y + frame_body(ui) - DETAIL_ROWS);

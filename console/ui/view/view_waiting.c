@@ -6,11 +6,11 @@ static void
 draw_start_advice(struct grid *grid, int y)
 {
 	grid_print(grid, y, 2, ROLE_TEXT,
-	    "Start it with: droverd        as you, or");
+	    "Start it with: droverd        as your own user, or");
 	grid_print(grid, y + 1, 2, ROLE_TEXT,
 	    "          systemctl start droverd");
 	grid_print(grid, y + 2, 2, ROLE_DIM,
-	    "This screen goes on by itself as soon as it publishes.");
+	    "This screen will update as soon as droverd starts.");
 }
 
 void
@@ -25,7 +25,7 @@ view_waiting_draw(const struct model *model, const struct ui *ui,
 	    model->problem);
 	if (model->remote)
 		grid_print(grid, y + 4, 2, ROLE_DIM,
-		    "This screen goes on by itself as soon as it answers.");
+		    "This screen will update as soon as droverd responds.");
 	else
 		draw_start_advice(grid, y + 4);
 }

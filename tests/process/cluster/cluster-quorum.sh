@@ -64,7 +64,7 @@ grep -q 'no contact with a leader, so recent changes' "$work/faults.err" ||
     fail "no doubt in: $(cat "$work/faults.err")"
 ctl "$1" report >"$work/report.out" 2>&1 ||
     fail "no report: $(cat "$work/report.out")"
-[ "$(grep -c '^  not known: no leader is heard' "$work/report.out")" -eq 1 ] ||
+[ "$(grep -c '^  unknown: no contact with a leader' "$work/report.out")" -eq 1 ] ||
     fail "the report is sure of the plans: $(cat "$work/report.out")"
 grep -q quorum.lost "$work/report.out" ||
     fail "the report lacks the fault: $(cat "$work/report.out")"

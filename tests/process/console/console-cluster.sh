@@ -23,24 +23,24 @@ see '^drover test  ● ok  3 nodes: 3 up '
 see 'leader n1  quorum 3/3$'
 see '^. n1 .*● up'
 keys 8
-see '^n1 leads; 3/3 voters reachable, 2 needed'
+see '^n1 is the leader; 3/3 voters reachable, 2 needed'
 see 'n3 .*○ voter .*same .*here'
 
 # What an act did may be shown before its answer, and keys do nothing till then.
 is_answered() {
-	! output_has '^Esc wait no longer' screen
+	! output_has '^Esc stop waiting' screen
 }
 
 # Another leads, by a key; what is asked here is passed on.
 keys '/n2' Enter L
 see '^:cluster transfer n2'
 keys Enter
-see '^n2 leads; 3/3 voters'
+see '^n2 is the leader; 3/3 voters'
 await 20 "the answer to the transfer" is_answered
 keys 1 Home
 keys '/n1' Enter d
-see '^── drain n1: what it would do'
-see 'Enter give the reason'
+see '^── drain n1: preview'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys "new fans" Enter
@@ -48,7 +48,7 @@ see '^▸ n1 .*▽ drained'
 await 20 "the answer to the drain" is_answered
 keys u
 see '^── undrain n1'
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter Enter
 see '^▸ n1 .*● up'
 

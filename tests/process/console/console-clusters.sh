@@ -35,16 +35,16 @@ export XDG_CONFIG_HOME=$work/config
 place="-d $work/near/run"
 open_console 80 24
 see '^▸ near .*● up'
-see '^  @europe .*● up .*0 models .*has 0 of 4 .*given 0'
+see '^  @europe .*● up .*0 models .*busy 0 of 4 .*sent 0'
 keys /@europe Enter
 see '^── europe ──'
-see 'near: its router answers'
+see 'near: its router is responding'
 keys d
 see 'no node is selected'
 
 # Without an account there: where its token belongs.
 keys Enter
-see "^! europe: your token belongs in $work/config"
+see "^! europe: no token; store it in $work/config"
 mkdir -p "$work/config/drover"
 echo none >"$work/config/drover/europe.token"
 chmod 644 "$work/config/drover/europe.token"
@@ -60,7 +60,7 @@ see '^drover europe .*1 node: 1 up .*LIVE'
 see 'q back'
 see '^▸ far .*● up'
 keys d
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'from near' Enter

@@ -82,13 +82,13 @@ open_console 80 24
 see "^drover localhost:$port .*1 node: 1 up .*LIVE"
 see '^▸ far .*● up'
 keys d
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'from afar' Enter
 see 'type far'
 keys far Enter
-see '^far drains (entry'
+see '^far is draining (entry'
 await 10 "drained" is drained
 see '^drained by alice since .*: from afar'
 keys Escape 7
@@ -106,7 +106,7 @@ keys b 1s Enter
 see 'REPLAY .*by 10s'
 see 'alice .*node.drain .*node/far'
 keys 1 d
-see 'this is the past'
+see 'not available during replay'
 keys b 3d Enter
 see '^! 4069 .*the flight log begins'
 keys .
@@ -117,7 +117,7 @@ keys 7
 core=$(ctl -j processes | jq -e '.processes[] | select(.name == "core").pid')
 kill -STOP "$core"
 # That stands there for five seconds.
-see '^! no answer yet'
+see '^! no response yet'
 see 'LOST seen [0-9]*s ago$'
 keys 1
 see '^\[1 Nodes\]'
@@ -131,7 +131,7 @@ see 'LOST seen [0-9]*s ago$'
 see '^! connection refused'
 see '^▸ far '
 keys u
-see '^ no answer  *! localhost:.*connection refused'
+see '^ error  *! localhost:.*connection refused'
 see 'Nothing was done'
 start_droverd again
 see 'LIVE [0-9-]* [0-9:]*Z$'

@@ -56,17 +56,17 @@ await 60 "a busy slot" shows '.slots_busy == 1 and .in_flight == 1'
 
 keys d
 see '^ would be  *! refused: 3001 the last ready copy of a model would go'
-see '^ breaks  *! last copy of .*: has 0, needs 1'
+see '^ violates  *! last copy of .*: 0 available, 1 required'
 see '^ nodes  *n1  up, in service, at most 1 in flight\|n1  up, in service, 1 in flight'
 see '^ models  *! .* 1 here (1 loaded), 0 ready elsewhere'
 see '^ slots  *2 with 1 free -> none'
 keys Enter
 see '^reason:'
 keys 'more memory' Enter
-see 'To do it all the same, type n1'
+see 'To proceed anyway, type n1'
 drain_is "in service" || fail "drained without its name"
 keys n1 Enter
-see '^n1 drains (entry'
+see '^n1 is draining (entry'
 see '^draining, forced, by .*: more memory - in flight 1'
 before=$(wc -c <"$work/generated")
 answer_grows() {

@@ -49,35 +49,35 @@ see '^▸ n1 .*● up'
 
 # A preview; what it would break is said; leaving it does nothing.
 keys d
-see '^── drain n1: what it would do'
+see '^── drain n1: preview'
 see '^ nodes  *n1  up, in service, 0 in flight'
 see '^ in service nodes: 1 -> 0'
-see '^ breaks  *! last node in service: has 0, needs 1'
-see 'Enter give the reason'
+see '^ violates  *! last node in service: 0 available, 1 required'
+see 'Enter give a reason'
 keys Escape
 see '^── events'
 is "in service" >/dev/null || fail "drained by a look"
 
 # The reason must be one; then the name, since a limit breaks.
 keys d
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys Enter
-see 'a reason has at least 3 characters'
+see 'the reason must have at least 3 characters'
 mux resize-window -x 100 -y 30
-see '^── drain n1: what it would do'
-see 'a reason has at least 3 characters'
+see '^── drain n1: preview'
+see 'the reason must have at least 3 characters'
 keys 'new kernel' Enter
-see 'To do it all the same, type n1'
+see 'To proceed anyway, type n1'
 keys n2 Enter
-see 'that was not n1'
+see 'the name does not match n1'
 is "in service" >/dev/null || fail "drained without the name"
 keys BSpace 1
 mux resize-window -x 80 -y 24
 see '^name: n1'
 keys Enter
-see '^n1 drains (entry [0-9]*)'
+see '^n1 is draining (entry [0-9]*)'
 await 10 "n1 drained" is drained
 see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
@@ -92,29 +92,29 @@ see 'would be  *done'
 keys Enter
 see 'characters, or none'
 keys Enter
-see '^n1 is in service again (entry'
+see '^n1 is back in service (entry'
 await 10 "n1 in service" is "in service"
 keys Escape
 
 # By command, with a deadline, all on one line.
 keys ':drain n1 --deadline 30m -r "two words"' Enter
 see '^ deadline 30m'
-see 'Enter do it'
+see 'Enter confirm'
 keys Enter
 see 'type n1'
 keys n1 Enter
-see '^n1 drains (entry'
+see '^n1 is draining (entry'
 see '^drain.*until.*: two words'
 keys ':undrain n1 -r "back again"' Enter
-see 'Enter do it'
+see 'Enter confirm'
 keys Enter
-see '^n1 is in service again'
+see '^n1 is back in service'
 
 # A hold, from its key.
 keys H
 see '^:hold n1 --for 1h'
 keys Enter
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'change of the fans' Enter
@@ -129,14 +129,14 @@ keys 1
 keys ':drain n9' Enter
 see '^ would be  *! refused: 4021 there is no such node: n9'
 keys Enter
-see '^! it would be refused: 4021'
+see '^! this would be refused: 4021'
 keys Escape
 
 # A core that is stuck: the wait is counted, the console goes on, and what
 # was looked at is given up at once.
 kill -STOP "$core"
 keys d
-see 'asking what it would do, [1-9]'
+see 'requesting a preview, [1-9]'
 keys Escape
 see '^── events'
 keys 6
@@ -144,7 +144,7 @@ see '\[6 Events\]'
 keys 1
 kill -CONT "$core"
 keys d
-see '^ breaks  *! last node in service'
+see '^ violates  *! last node in service'
 
 # What was sent is not taken back: its answer comes after all.
 keys Enter
@@ -153,23 +153,23 @@ keys 'a slow answer' Enter
 see 'type n1'
 kill -STOP "$core"
 keys n1 Enter
-see 'sent; waiting for the answer, [1-9]'
-see 'what was sent is done all the same'
+see 'sent; waiting for the response, [1-9]'
+see 'the request is not cancelled'
 keys Escape
-see '^drain n1: sent, and not taken back'
+see '^drain n1: already sent and not cancelled'
 kill -CONT "$core"
-see '^n1 drains (entry'
+see '^n1 is draining (entry'
 await 10 "n1 drained" is drained
 keys u
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys Enter
-see '^n1 is in service again'
+see '^n1 is back in service'
 
 # Without droverd nothing can be asked, and nothing was done.
 keys d
-see 'Enter give the reason'
+see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'too late now' Enter
@@ -182,14 +182,14 @@ kill -TERM "$droverd"
 kill -CONT "$droverd"
 await 10 "the end of droverd" gone "$droverd"
 keys n1 Enter
-see '^ no answer  *!'
+see '^ error  *!'
 see 'nothing was done'
-see 'Enter ask again'
+see 'Enter retry'
 start_droverd again
 await 20 "the state is there again" is "in service"
 see 'LIVE'
 keys Enter
-see 'drains (entry\|refused'
+see 'is draining (entry\|refused'
 keys Escape
 keys q
 see '^ended: 0'

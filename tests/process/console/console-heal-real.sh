@@ -65,20 +65,20 @@ await 60 "all is well" output_has '^drover  ● ok  1 node: 1 up' screen
 
 # approve CLASS STRATEGY: with what the screen says.
 approve() {
-	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*waits for" \
+	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*awaits approval" \
 	    screen
 	see "^!F.* $1 of n1"
-	see '^drover  !.*  ?1 plan to decide on: 4  '
+	see '^drover  !.*  ?1 plan waiting: 4  '
 	see '  a approve  '
 	keys a
 	see '^ would be  *done'
 	see "^ plan  *$2 of n1"
 	[ "$2" != disk.clean ] || see '^ impact  *removes 1 file, .*: sha256-'
-	see '^Enter give the reason  Esc leave'
+	see '^Enter give a reason  Esc cancel'
 	keys Enter
 	see '^reason:'
 	keys 'seen it' Enter
-	see '^approval of P[0-9]* is given (entry'
+	see '^approval of P[0-9]* recorded (entry'
 	await 90 "it helped" plan '.state == "succeeded"' "$1"
 }
 

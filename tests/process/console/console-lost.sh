@@ -31,13 +31,13 @@ see '^\[1 Nodes\]'
 # Before it is removed, what becomes of the voters.
 keys X
 see '^── cluster remove n2'
-see '^ voters  *3 -> 2: no standby is there'
+see '^ voters  *3 -> 2: no standby is available'
 keys Escape
 
 kill_node n1
 await 30 "nobody leads" output_has '!no leader  quorum 1/3$' screen
 see '^drover test  !critical  '
-see '^1 of 3 voters are heard, 2 are needed: nothing can be decided'
+see '^no quorum (1 of 3 voters, 2 needed): healing is stopped'
 keys m
 see '^ DROVER-QUORUM-LOST(7)'
 keys q q

@@ -13,7 +13,7 @@ ends() {
 }
 
 ends 1 "$drover" -d "$segments" --once
-grep -q "core.seg: no segment there yet" "$work/err" || fail "no reason"
+grep -q "core.seg: no segment found" "$work/err" || fail "no reason"
 [ "$(wc -l <"$work/err")" -eq 1 ] || fail "more than one line"
 
 start_writer
@@ -64,7 +64,7 @@ ends 1 "$drover" --image "$work/none" --once
 grep -q 'none: No such file' "$work/err" || fail "no reason"
 ends 1 "$drover" --image /dev/zero --once
 ends 64 "$drover" --theme pink
-grep -q 'light, mono or own, not: pink' "$work/err" || fail "no choice"
+grep -q 'light, mono or own, got: pink' "$work/err" || fail "no choice"
 ends 64 "$drover" --screen nowhere
 ends 64 "$drover" --wait soon
 ends 64 "$drover" extra

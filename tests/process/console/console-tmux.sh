@@ -37,7 +37,7 @@ see '^▸ n03'
 
 # Columns.
 keys C
-see 'columns: Space shows or hides'
+see 'columns: Space toggles'
 keys Down Down Down Space Escape
 see '^\[1 Nodes\]'
 
@@ -46,7 +46,7 @@ keys 6
 see '\[6 Events\]'
 keys /refused Enter
 see '^▸ .*connection refused'
-see 'what to do: drover-backend-down(7)'
+see 'runbook: drover-backend-down(7)'
 keys m
 see 'DROVER-BACKEND-DOWN(7)'
 keys /droverd\(8 Enter
@@ -78,7 +78,7 @@ keys Escape
 keys '?'
 see '^KEYS'
 keys End
-see '^SIGNS'
+see '^SYMBOLS'
 
 # A new event is pointed out, wherever one is, and a screen is kept.
 pointed_out() {

@@ -6,7 +6,7 @@
 
 open_console 80 24
 see 'Waiting for droverd'
-see 'no segment there yet'
+see 'no segment found'
 see 'WAITING$'
 
 start_writer

@@ -128,7 +128,7 @@ await 60 "an account" ctl account put alice viewer
 far=(-c "localhost:$port_base" --ca "$state/api.crt" --token-file "$work/token")
 output_has '^first limit: disk of here' "$bin/droverctl" "${far[@]}" capacity \
     --in 10d || fail "not told to another host"
-output_has '^would help: .* more disk on here' "$drover" --once "${far[@]}" \
+output_has '^recommended: .* more disk on here' "$drover" --once "${far[@]}" \
     -s 'capacity 10d' || fail "not on one screen"
 # shellcheck disable=SC2034 # open_console reads it
 place=${far[*]}

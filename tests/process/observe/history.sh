@@ -144,7 +144,7 @@ keys '['
 see 'REPLAY .*by 10s'
 see 'here .*● up'
 keys d
-see 'this is the past'
+see 'not available during replay'
 keys g
 see '\[5 Graphs\]'
 see 'here:cpu_busy'

@@ -234,7 +234,7 @@ a_search_moves_on_and_begins_again(void)
 	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_NODES].cursor, 2);
 	stage_type(&stage, "n");
 	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_NODES].cursor, 1);
-	CU_ASSERT(stage_shows(&stage, "from the beginning again"));
+	CU_ASSERT(stage_shows(&stage, "search wrapped to the top"));
 	stage_type(&stage, "/no such thing\r");
 	CU_ASSERT(stage_shows(&stage, "not found: no such thing"));
 	stage_close(&stage);
@@ -339,7 +339,7 @@ commands_may_be_shortened(void)
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_EVENTS);
 	CU_ASSERT(command_run(&stage.ui, "ma x") != 0);
 	CU_ASSERT_STRING_EQUAL(stage.ui.message,
-	    "several commands begin so: ma");
+	    "ambiguous command: ma");
 	CU_ASSERT(command_run(&stage.ui, "frobnicate") != 0);
 	CU_ASSERT(stage.ui.message_bad);
 	CU_ASSERT_EQUAL(command_run(&stage.ui, "q"), 0);
@@ -357,7 +357,7 @@ a_command_that_is_wrong_says_why_and_changes_nothing(void)
 	CU_ASSERT_EQUAL(stage.ui.column_count, 0);
 	stage_type(&stage, ":theme pink\r");
 	CU_ASSERT_EQUAL(stage.ui.theme, 0);
-	CU_ASSERT(stage_shows(&stage, "light, mono or own, not: pink"));
+	CU_ASSERT(stage_shows(&stage, "light, mono or own, got: pink"));
 	stage_close(&stage);
 }
 
@@ -502,7 +502,7 @@ an_empty_model_is_drawn(void)
 	stage_draw(&empty);
 	stage_type(&empty, keys_to_try);
 	stage_type(&empty, "1");
-	CU_ASSERT(stage_shows(&empty, "no node is published yet"));
+	CU_ASSERT(stage_shows(&empty, "no nodes yet"));
 	stage_close(&empty);
 	stage_close(&stage);
 }
@@ -534,9 +534,9 @@ enter_on_an_act_leads_to_what_it_was_about(void)
 		{"fault/401", SCREEN_FAULTS, 401, "F401"},
 		{"prediction/411", SCREEN_PREDICTIONS, 411, "~411"},
 		{"hold/17", SCREEN_CONSENSUS, 0, "maintenance of cluster"},
-		{"fault/9", SCREEN_AUDIT, 0, "fault/9 is not shown any more"},
+		{"fault/9", SCREEN_AUDIT, 0, "fault/9 is no longer listed"},
 		{"config/pace.max", SCREEN_AUDIT, 0,
-		    "config/pace.max has no screen"},
+		    "no screen for config/pace.max"},
 	};
 	struct drover_audit_row act = {.id = 90, .reply = 1000};
 	const struct item *here;

@@ -22,7 +22,7 @@ a_drain_goes_from_preview_to_answer(void)
 	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/nodes/n03/drain");
 	CU_ASSERT_TRUE(json_is_true(json_object_get(body, "preview")));
 	CU_ASSERT_FALSE(has("request"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "asking what it would do"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "requesting a preview"));
 	answer(ANSWER_FREE);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
 	CU_ASSERT_TRUE(stage_shows(&stage, "n03  up, in service, at most 3 "
@@ -45,7 +45,7 @@ a_drain_goes_from_preview_to_answer(void)
 	    "\"index\":41}");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "n03 drains (entry 41)"));
+	    "n03 is draining (entry 41)"));
 	CU_ASSERT_FALSE(take());
 	close_stage();
 }
@@ -91,15 +91,15 @@ a_broken_limit_needs_the_name(void)
 	stage_type(&stage, "jjd");
 	take();
 	answer(ANSWER_LAST_COPY);
-	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: has "
-	    "0, needs 1"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "! last copy of llama3:70b: 0 "
+	    "available, 1 required"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "! refused: 3001 the last ready "
 	    "copy"));
 	stage_type(&stage, "\rit burns\r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_TYPED);
 	CU_ASSERT_FALSE(take());
 	stage_type(&stage, "n02\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "that was not n03"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "the name does not match n03"));
 	CU_ASSERT_FALSE(take());
 	stage_key(&stage, KEY_CODE_BACKSPACE);
 	stage_type(&stage, "3\r");
@@ -117,10 +117,10 @@ what_no_name_helps_is_not_sent(void)
 	take();
 	answer(ANSWER_OF_ANOTHER);
 	CU_ASSERT_TRUE(stage_shows(&stage, "--replace"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "Esc leave"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "Esc close"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
-	CU_ASSERT_TRUE(stage_shows(&stage, "it would be refused: 3003"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "this would be refused: 3003"));
 	CU_ASSERT_FALSE(take());
 	stage_key(&stage, 27);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
@@ -137,12 +137,12 @@ several_nodes_go_together(void)
 	CU_ASSERT_EQUAL(json_array_size(json_object_get(body, "also")), 1);
 	answer(ANSWER_FREE);
 	stage_type(&stage, "\rmove the rack\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "2 nodes at once"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "2 nodes selected"));
 	stage_type(&stage, "n02\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_FALSE(has("typed"));
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"}}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "n02, n03 drain"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "n02, n03 are draining"));
 	close_stage();
 }
 
@@ -256,7 +256,7 @@ a_node_leaves_the_cluster_by_its_name(void)
 	CU_ASSERT_STRING_EQUAL(text_of("typed"), "n03");
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"}}");
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "n03 is no part of the cluster any more"));
+	    "n03 is no longer in the cluster"));
 	close_stage();
 }
 
@@ -330,11 +330,11 @@ what_was_sent_is_not_taken_back(void)
 	open_stage(80, 24);
 	send();
 	sent = request.number;
-	CU_ASSERT_TRUE(stage_shows(&stage, "what was sent is done all the "
-	    "same"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "the request is not "
+	    "cancelled"));
 	stage_key(&stage, 27);
-	CU_ASSERT_TRUE(stage_shows(&stage, "drain n02: sent, and not taken "
-	    "back"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "drain n02: already sent and not "
+	    "cancelled"));
 	CU_ASSERT_FALSE((stage.ui.want & WANT_DROP) != 0);
 	/* Another one is looked at when the answer comes. */
 	stage_type(&stage, "jjd");
@@ -342,7 +342,7 @@ what_was_sent_is_not_taken_back(void)
 	answer_to(sent, "{\"reply\":{\"number\":1000,\"text\":\"done\"},"
 	    "\"index\":7}");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW_WAIT);
-	CU_ASSERT_TRUE(stage_shows(&stage, "n02 drains (entry "
+	CU_ASSERT_TRUE(stage_shows(&stage, "n02 is draining (entry "
 	    "7)"));
 	answer(ANSWER_FREE);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW);
@@ -359,8 +359,7 @@ a_retry_has_the_same_request_id(void)
 	snprintf(id, sizeof(id), "%s", text_of("request"));
 	no_answer("n1:8443: no complete response within 10 s", true);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_RESULT);
-	CU_ASSERT_TRUE(stage_shows(&stage, "Whether it was done is not "
-	    "known"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "The outcome is unknown"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(text_of("request"), id);
@@ -372,7 +371,7 @@ a_retry_has_the_same_request_id(void)
 	CU_ASSERT_STRING_EQUAL(text_of("request"), id);
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"},"
 	    "\"index\":9,\"repeated\":true}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "(entry 9, of the first "
+	CU_ASSERT_TRUE(stage_shows(&stage, "(entry 9, from an earlier "
 	    "request)"));
 	close_stage();
 }
@@ -384,7 +383,7 @@ what_was_not_sent_was_not_done(void)
 	send();
 	no_answer("n1:8443: nobody listens there", false);
 	CU_ASSERT_TRUE(stage_shows(&stage, "nothing was done"));
-	CU_ASSERT_FALSE(stage_shows(&stage, "not known"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "unknown"));
 	close_stage();
 }
 
@@ -401,8 +400,8 @@ a_refusal_stays_and_is_looked_at_again(void)
 	    "\"have\":1,\"need\":2}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "! 3005 what was measured is too "
 	    "old to act on: n05"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "it has 1, and needs 2"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "Enter look again"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "1 available, 2 required"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "Enter try again"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_TRUE(json_is_true(json_object_get(body, "preview")));
@@ -466,9 +465,9 @@ a_verb_is_a_command(void)
 	stage_type(&stage, ":drain n02 --for 1h\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "--for cannot be used with drain"));
 	stage_type(&stage, ":drain \"n02\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "a quote is not closed"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "unterminated quote"));
 	stage_type(&stage, ":image x\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "droverctl image does that"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "use droverctl image for this"));
 	CU_ASSERT_FALSE(take());
 	close_stage();
 }
@@ -533,7 +532,7 @@ older_acts_are_asked_for(void)
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/audit?limit=5");
 	answer("{\"reply\":{\"number\":1000},\"audit\":[]}");
-	CU_ASSERT_TRUE(stage_shows(&stage, "There is none"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "No results"));
 	close_stage();
 }
 
@@ -546,7 +545,7 @@ a_token_is_shown_until_it_was_read(void)
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"},\"id\":\"12\","
 	    "\"token\":\"drover-12-secret\"}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "drover-12-secret"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "this once"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "not be shown again"));
 	stage_key(&stage, 27);
 	CU_ASSERT_FALSE(stage_shows(&stage, "drover-12-secret"));
 	close_stage();
@@ -653,7 +652,7 @@ the_wait_is_counted(void)
 	ui_tick(&stage.ui);
 	ui_tick(&stage.ui);
 	stage_draw(&stage);
-	CU_ASSERT_TRUE(stage_shows(&stage, "what it would do, 2 s"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "a preview, 2 s"));
 	close_stage();
 }
 
@@ -676,7 +675,7 @@ a_small_screen_scrolls_the_box(void)
 	stage.ui.height = 50;
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "n03  up, in service"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "forced"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "force this"));
 	stage.ui.width = 20;
 	stage.ui.height = 5;
 	stage_draw(&stage);

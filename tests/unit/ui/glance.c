@@ -73,7 +73,7 @@ nobody_approves_what_came_in_just_then(void)
 		CU_ASSERT(stage_shows(&stage, "\342\226\270 P600"));
 		stage_type(&stage, keys_to_act[i]);
 		CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-		CU_ASSERT(stage_shows(&stage, "P600 is selected since"));
+		CU_ASSERT(stage_shows(&stage, "just moved to P600"));
 		stage_type(&stage, keys_to_act[i]);
 		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "600");
 		/* Its screen was read, and left again. */
@@ -98,7 +98,7 @@ nobody_drains_what_moved_up(void)
 	stage_draw(&stage);
 	stage_type(&stage, "d");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "n05 is selected since just now"));
+	CU_ASSERT(stage_shows(&stage, "just moved to n05"));
 	stage_type(&stage, "kd");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "n02");
 	stage_close(&stage);
@@ -115,11 +115,11 @@ a_mark_elsewhere_makes_no_row_known(void)
 	propose(600);
 	stage_type(&stage, "a");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "P600 is selected since"));
+	CU_ASSERT(stage_shows(&stage, "just moved to P600"));
 	stage_type(&stage, "1");
 	stage.ui.list[SCREEN_NODES].strange = 1;
 	stage_type(&stage, "H");
-	CU_ASSERT(stage_shows(&stage, "is selected since just now"));
+	CU_ASSERT(stage_shows(&stage, "selection just moved"));
 	stage.ui.list[SCREEN_NODES].strange = 1;
 	stage_type(&stage, "d");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "n02");
@@ -141,7 +141,7 @@ what_moved_up_meanwhile_is_not_chosen(void)
 			plan->header.generation = 0;
 	stage_type(&stage, "\033a");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "P500 is selected since"));
+	CU_ASSERT(stage_shows(&stage, "just moved to P500"));
 	stage_close(&stage);
 }
 
@@ -189,7 +189,7 @@ who_moved_nowhere_sees_what_stands_first(void)
 	CU_ASSERT_EQUAL(list->cursor, 0);
 	CU_ASSERT_EQUAL(list->top, 0);
 	stage_type(&stage, "a");
-	CU_ASSERT(stage_shows(&stage, "is selected since just now"));
+	CU_ASSERT(stage_shows(&stage, "selection just moved"));
 	stage_close(&stage);
 }
 
@@ -212,7 +212,7 @@ a_plan_is_approved_where_its_fault_is_seen(void)
 	CU_ASSERT_FALSE(stage_shows(&stage, "a approve"));
 	stage_type(&stage, "a");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PLANS);
-	CU_ASSERT(stage_shows(&stage, "a approves the selected plan"));
+	CU_ASSERT(stage_shows(&stage, "press a to approve the selected plan"));
 	stage_close(&stage);
 }
 
@@ -259,7 +259,7 @@ who_comes_second_is_told_who_was_first(void)
 	CU_ASSERT(stage_shows(&stage,
 	    "now        running; approved by alice 5s ago"));
 	stage_type(&stage, "\033a");
-	CU_ASSERT(stage_shows(&stage, "nothing to approve: P500 is running; "
+	CU_ASSERT(stage_shows(&stage, "cannot approve P500: it is running; "
 	    "approved by alice 5s ago"));
 	stage_close(&stage);
 }
@@ -298,7 +298,7 @@ what_cannot_be_undone_is_not_offered(void)
 	CU_ASSERT_FALSE(stage_shows(&stage, "R undo"));
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT(stage_shows(&stage, "P500 did nothing that can be undone"));
+	CU_ASSERT(stage_shows(&stage, "P500 has no steps that can be undone"));
 	/* But it can be stopped. */
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
@@ -348,7 +348,7 @@ the_first_line_has_the_worst_of_all(void)
 	set_plan(0, DROVER_PLAN_STATE_SUCCEEDED);
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
-	    "!minor  gpu of n02 ends again and again"));
+	    "!minor  gpu on n02 keeps exiting"));
 	while ((process = (struct drover_process_row *)model_next(&stage.model,
 	    DROVER_TABLE_PROCESS, process)) != NULL)
 		process->state = DROVER_PROCESS_STATE_UP;
@@ -369,7 +369,7 @@ the_first_line_has_the_worst_of_all(void)
 	set_plan(500, DROVER_PLAN_STATE_PROPOSED);
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage,
-	    "!critical  ?1 plan to decide on: 4"), 0);
+	    "!critical  ?1 plan waiting: 4"), 0);
 	stage_close(&stage);
 }
 
@@ -389,9 +389,9 @@ without_a_leader_nothing_is_well(void)
 {
 	static const struct {
 		const char	*key, *none;
-	} lists[] = {{"2", "nothing is wrong"}, {"3", "nothing is foreseen"},
-		{"4", "nothing is planned"},
-		{"1a", "no plan waits for approval"}};
+	} lists[] = {{"2", "no faults"}, {"3", "no predictions"},
+		{"4", "no plans"},
+		{"1a", "no plan is waiting for approval"}};
 	size_t i;
 
 	begin(120, 24);
@@ -408,7 +408,7 @@ without_a_leader_nothing_is_well(void)
 		stage_type(&stage, lists[i].key);
 		CU_ASSERT_FALSE(stage_shows(&stage, lists[i].none));
 		CU_ASSERT(stage_shows(&stage,
-		    "not known: no leader is heard"));
+		    "unknown: no contact with a leader"));
 	}
 	stage_close(&stage);
 }
@@ -447,7 +447,7 @@ a_box_fits_on_the_lowest_screen(void)
 		begin(80, height);
 		stage_type(&stage, "jjd");
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "drain n03"), 2);
-		CU_ASSERT_EQUAL(stage_row_of(&stage, "asking what it would"),
+		CU_ASSERT_EQUAL(stage_row_of(&stage, "requesting a"),
 		    3);
 		flow_answered(&stage.ui, &(struct flow_answer){
 		    .number = stage.ui.flow.number, .body = ANSWER_LAST_COPY,
@@ -456,7 +456,7 @@ a_box_fits_on_the_lowest_screen(void)
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "drain n03"), 2);
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "refused: 3001"), 3);
 		stage_type(&stage, "\r");
-		CU_ASSERT_EQUAL(stage_row_of(&stage, "Why?"), height - 2);
+		CU_ASSERT_EQUAL(stage_row_of(&stage, "Reason for"), height - 2);
 		stage_close(&stage);
 	}
 }
@@ -504,7 +504,7 @@ q_leaves_a_page_before_the_console(void)
 {
 	begin(80, 24);
 	stage_type(&stage, "2?");
-	CU_ASSERT(stage_shows(&stage, "KEYS of the screen Faults"));
+	CU_ASSERT(stage_shows(&stage, "KEYS of the Faults screen"));
 	stage_type(&stage, "q");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_FAULTS);
 	CU_ASSERT_EQUAL(stage.ui.want & WANT_QUIT, 0U);
@@ -581,12 +581,12 @@ the_voters_are_counted_before_one_is_removed(void)
 	stage.ui.no_acts = NULL;
 	stage_type(&stage, ":cluster remove n2\r");
 	CU_ASSERT(stage_shows(&stage,
-	    "voters     3 -> 2: no standby is there"));
+	    "voters     3 -> 2: no standby is available"));
 	cluster_node(&stage, "n4")->state = DROVER_NODE_STATE_UP;
 	stage_draw(&stage);
-	CU_ASSERT(stage_shows(&stage, "takes its place: n4"));
+	CU_ASSERT(stage_shows(&stage, "is promoted: n4"));
 	stage_type(&stage, "\033:cluster remove n4\r");
-	CU_ASSERT(stage_shows(&stage, "voters     it is none: 3 stay"));
+	CU_ASSERT(stage_shows(&stage, "voters     not a voter; 3 remain"));
 	stage_close(&stage);
 }
 

@@ -386,7 +386,7 @@ to_waiting(struct stage *stage)
 	snprintf(stage->model.path, sizeof(stage->model.path),
 	    "/run/user/1000/drover/core.seg");
 	snprintf(stage->model.problem, sizeof(stage->model.problem),
-	    "no segment there yet: droverd is not running");
+	    "no segment found; droverd is not running");
 }
 
 static void

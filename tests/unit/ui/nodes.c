@@ -222,7 +222,7 @@ e_finds_the_member_whose_state_differs(void)
 	cluster_member(&stage, "n3")->diverged = true;
 	stage_type(&stage, "e");
 	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_CONSENSUS].cursor, 3);
-	CU_ASSERT(stage_shows(&stage, "its state is another than here"));
+	CU_ASSERT(stage_shows(&stage, "its state has diverged"));
 	stage_close(&stage);
 }
 
@@ -242,7 +242,7 @@ the_whole_of_what_is_wrong_is_shown(void)
 	stage_type(&stage, "g");
 	stage_type(&stage, "2");
 	CU_ASSERT(stage_shows(&stage, "by a restart"));
-	CU_ASSERT(stage_shows(&stage, "what to do: "));
+	CU_ASSERT(stage_shows(&stage, "runbook: "));
 	stage_close(&stage);
 }
 

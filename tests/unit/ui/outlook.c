@@ -36,7 +36,7 @@ the_forecast_is_asked_once_and_for_another_time_again(void)
 
 	open_stage();
 	stage_type(&stage, "F");
-	CU_ASSERT_TRUE(stage_shows(&stage, "asking droverd"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "waiting for droverd ..."));
 	CU_ASSERT_TRUE(outlook_ask(outlook, target));
 	CU_ASSERT_STRING_EQUAL(target, "/api/v1/capacity?in=604800&curves=yes");
 	stage_type(&stage, "-");
@@ -53,7 +53,7 @@ the_forecast_is_asked_once_and_for_another_time_again(void)
 	stage_type(&stage, "+++");
 	CU_ASSERT_EQUAL(outlook->in_s, 86400);
 	stage_type(&stage, ":capacity soon\r");
-	CU_ASSERT_TRUE(stage_shows(&stage, "such as 12h or 7d, not: soon"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "such as 12h or 7d, got: soon"));
 	stage_close(&stage);
 }
 
@@ -86,7 +86,8 @@ without_a_forecast_it_says_why(void)
 	answer("{\"reply\":{\"text\":\"not found\",\"detail\":\"there\"}}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "not found: there"));
 	answer("[");
-	CU_ASSERT_TRUE(stage_shows(&stage, "the answer holds no forecast"));
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "the response contains no forecast"));
 	answer("{\"resources\":[1,{\"now\":1e300,\"curve\":{\"past\":[[]]}}]}");
 	stage_type(&stage, "j");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: not enough history"));
@@ -134,7 +135,7 @@ what_is_unusual_is_named_and_is_no_alarm(void)
 	    "psi_io_some, disk_write, cpu_iowait, load1"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "unusual on ollama: tpot, kv_used"));
 	stage_type(&stage, "2e");
-	CU_ASSERT_TRUE(stage_shows(&stage, "no error here"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no problems on this screen"));
 	CU_ASSERT_TRUE(stage_shows(&stage, ". open"));
 	view_selection(&stage.ui, &stage.model, &here);
 	CU_ASSERT_STRING_EQUAL(here.graph, "psi_io_some");
@@ -224,7 +225,7 @@ the_reasons_of_a_prediction_fit_80_columns(void)
 	    "hotter than its power explains");
 	stage_type(&stage, "3");
 	CU_ASSERT_TRUE(stage_shows(&stage, "hotter than its power explains"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "what to do: "));
+	CU_ASSERT_TRUE(stage_shows(&stage, "runbook: "));
 	stage_close(&stage);
 }
 
@@ -248,13 +249,13 @@ the_band_of_a_prediction_is_drawn(void)
 	(void)graph_settle(&stage.ui.graph, 71, now_s);
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "=~="));
-	CU_ASSERT_TRUE(stage_shows(&stage, "= its band"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "= likely range"));
 	/* As a node tells it that lacks these columns. */
 	row->expected = row->band_begin = row->band_end = 0;
 	stage_draw(&stage);
-	CU_ASSERT_FALSE(stage_shows(&stage, "= its band"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "= likely range"));
 	stage_type(&stage, "3");
-	CU_ASSERT_TRUE(stage_shows(&stage, "no band is known"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no time estimate"));
 	stage_close(&stage);
 }
 

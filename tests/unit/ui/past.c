@@ -128,7 +128,7 @@ what_is_not_recorded_is_said_and_changes_nothing(void)
 	CU_ASSERT_EQUAL(past_go(&past, &source, MOMENTS_START_NS,
 	    complaint, sizeof(complaint)), -ENOENT);
 	CU_ASSERT_STRING_EQUAL(complaint,
-	    "the flight log begins with 09-21 14:14:01Z");
+	    "the flight log starts at 09-21 14:14:01Z");
 	CU_ASSERT_EQUAL(past.model.now_ns, MOMENTS_START_NS +
 	    100 * SECOND_NS);
 	past_release(&past);

@@ -89,7 +89,7 @@ one_sees_what_one_approves(void)
 		CU_ASSERT(stage_shows(&stage,
 		    "           1 backend.restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
-		    "to undo it 3 release n02/ollama"));
+		    "rollback   3 release n02/ollama"));
 		flow_answered(&stage.ui, &(struct flow_answer){
 		    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 		    .length = strlen(WOULD_BE_DONE) });
@@ -120,7 +120,7 @@ the_end_of_what_one_approved_is_told(void)
 	answer(WOULD_BE_DONE);
 	stage_type(&stage, "\rit hangs\r");
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"}}");
-	CU_ASSERT(stage_shows(&stage, "approval of P500 is given"));
+	CU_ASSERT(stage_shows(&stage, "approval of P500 recorded"));
 	stage.ui.message[0] = '\0';
 	plan->state = DROVER_PLAN_STATE_RUNNING;
 	begun_look(&stage.ui, &stage.model);
@@ -183,7 +183,7 @@ a_plan_is_typed_as_it_is_shown(void)
 	stage_type(&stage, ":approve n1\r");
 	CU_ASSERT(stage_shows(&stage, "expected a plan ID"));
 	stage_type(&stage, ":approve 500 --reason seen\r");
-	CU_ASSERT(stage_shows(&stage, "asks for the reason"));
+	CU_ASSERT(stage_shows(&stage, "enter a reason"));
 	CU_ASSERT_EQUAL(stage.ui.plan, 501);
 	stage_close(&stage);
 }
@@ -219,12 +219,12 @@ what_was_asked_for_is_not_told_as_done(void)
 	ui_show_plan(&stage.ui, 500);
 	stage_type(&stage, "a");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.done,
-	    "approval of P500 is given");
+	    "approval of P500 recorded");
 	((struct drover_plan_row *)plan_find(&stage.model, 500))->state =
 	    DROVER_PLAN_STATE_RUNNING;
 	stage_type(&stage, "\033R");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.done,
-	    "P500 is being undone");
+	    "P500 is being rolled back");
 	stage_close(&stage);
 }
 
@@ -245,7 +245,7 @@ who_turns_a_machine_off_sees_what_is_cut_off(void)
 	ui_show_plan(&stage.ui, 501);
 	stage_type(&stage, "a");
 	CU_ASSERT(stage_shows(&stage,
-	    "users      requests that run on n02 are cut off: 5 now"));
+	    "requests   requests running on n02 will be interrupted: 5 now"));
 	stage_close(&stage);
 }
 
@@ -261,7 +261,7 @@ what_a_plan_waits_for_is_as_of_now(void)
 
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text,
-	    "does not start yet: waiting 9 s after a failed repair (G3 pace)");
+	    "blocked: waiting 9 s after a failed repair (G3 pace)");
 	/* The one that a person can do something about is named. */
 	strcpy(plan.blocked_by, "G10 hold");
 	strcpy(plan.guards, "G3 pace: have 0, need 9000; G10 hold: have 7, "
@@ -275,7 +275,7 @@ what_a_plan_waits_for_is_as_of_now(void)
 	strcpy(plan.blocked_by, "G3 pace");
 	plan.guards[0] = '\0';
 	plan_phrase(&plan, 0, text, sizeof(text));
-	CU_ASSERT_STRING_EQUAL(text, "does not start yet: G3 pace");
+	CU_ASSERT_STRING_EQUAL(text, "blocked: G3 pace");
 }
 
 static const struct suite_test tests[] = {

@@ -130,13 +130,13 @@ a_restart_is_a_plan_that_is_seen_first(void)
 	CU_ASSERT_TRUE(stage_shows(&stage,
 	    "1 backend.restart n02/ollama llama3:70b"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "2 release n02/ollama"));
-	CU_ASSERT_TRUE(stage_row_of(&stage, "to undo it") ==
+	CU_ASSERT_TRUE(stage_row_of(&stage, "rollback") ==
 	    stage_row_of(&stage, "2 release n02/ollama"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "8 ready now, 4 while it acts; 5 "
-	    "are needed"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "8 ready now, 4 during the plan; 5 "
+	    "required"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "unavailable: big"));
-	CU_ASSERT_TRUE(stage_shows(&stage, "requests that run on n02/ollama "
-	    "are cut off: 3 now"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "requests running on n02/ollama "
+	    "will be interrupted: 3 now"));
 	/* There must be a reason, and it says how long. */
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "at least 3 characters"));
@@ -148,7 +148,7 @@ a_restart_is_a_plan_that_is_seen_first(void)
 	answer("{\"reply\":{\"number\":1002,\"text\":\"accepted\"},"
 	    "\"index\":41}");
 	CU_ASSERT_TRUE(stage_shows(&stage,
-	    "restart n02/ollama: plan P41 does it"));
+	    "restart n02/ollama: created plan P41"));
 	close_stage();
 }
 
@@ -223,7 +223,7 @@ a_model_is_copied_to_a_node_that_is_named(void)
 {
 	open_stage(120, 40);
 	stage_type(&stage, "c");
-	CU_ASSERT_TRUE(stage_shows(&stage, "no model of a backend"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	stage_type(&stage, "jljjc");
 	CU_ASSERT_TRUE(stage_shows(&stage, ":model copy llama3:70b"));
 	/* A box is about one plan. */
@@ -297,7 +297,7 @@ a_model_is_copied_where_models_are_seen(void)
 	/* All rows have the same model: where it is tells them apart. */
 	stage.ui.list[SCREEN_MODEL].strange = 1;
 	stage_type(&stage, "o");
-	CU_ASSERT_TRUE(stage_shows(&stage, "n02/ollama is selected since"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "just moved to n02/ollama"));
 	/* A router knows of this backend, which has the model no more. */
 	copy = (struct drover_model_row *)model_row(&stage.model,
 	    DROVER_TABLE_MODEL, 4);
@@ -306,10 +306,10 @@ a_model_is_copied_where_models_are_seen(void)
 	model_note(&stage.model);
 	stage_type(&stage, "/n05\ro");
 	CU_ASSERT_FALSE(take());
-	CU_ASSERT_TRUE(stage_shows(&stage, "no model of a backend"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	/* Nobody has it. */
 	stage_type(&stage, "9/gone\rc");
-	CU_ASSERT_TRUE(stage_shows(&stage, "no model of a backend"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	close_stage();
 }
 
@@ -328,7 +328,7 @@ another_cluster_is_not_acted_on_from_here(void)
 	model_add(&stage.model, DROVER_TABLE_PEER, &peer);
 	stage_draw(&stage);
 	stage_key(&stage, KEY_CODE_END);
-	CU_ASSERT_TRUE(stage_shows(&stage, "another cluster, at https"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "peer cluster at https"));
 	stage_type(&stage, "H");
 	CU_ASSERT_FALSE(stage_shows(&stage, ":hold"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "no node is selected"));
@@ -336,7 +336,7 @@ another_cluster_is_not_acted_on_from_here(void)
 	for (i = 0; i < 5; i++) {
 		stage_key(&stage, codes[i]);
 		CU_ASSERT_EQUAL(stage.ui.turned_count, 0);
-		CU_ASSERT_TRUE(stage_shows(&stage, "another cluster, at"));
+		CU_ASSERT_TRUE(stage_shows(&stage, "peer cluster at"));
 		CU_ASSERT_TRUE(stage_shows(&stage, "no node is selected"));
 	}
 	close_stage();
@@ -350,11 +350,11 @@ what_is_so_already_is_not_asked_about(void)
 	stage_type(&stage, "ju");
 	CU_ASSERT_TRUE_FATAL(take());
 	would(1001, "it was so already; nothing changed");
-	CU_ASSERT_FALSE(stage_shows(&stage, "give the reason"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "give a reason"));
 	stage_type(&stage, "\r");
 	CU_ASSERT_FALSE(take());
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT_TRUE(stage_shows(&stage, "it is so already"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "no change needed"));
 	close_stage();
 }
 

@@ -117,7 +117,7 @@ a_node_that_is_down_serves_nothing(void)
 	CU_ASSERT_EQUAL(served->waiting, 2);
 	command_run(&stage.ui, "model llama3:70b");
 	stage_draw(&stage);
-	CU_ASSERT(stage_shows(&stage, "node away"));
+	CU_ASSERT(stage_shows(&stage, "node down"));
 	stage_close(&stage);
 }
 
@@ -249,11 +249,11 @@ without_a_router_there_is_nothing_to_say(void)
 	stage.model.table[DROVER_TABLE_USAGE].slots = 0;
 	note();
 	stage_type(&stage, "0");
-	CU_ASSERT(stage_shows(&stage, "no router has had a request yet"));
+	CU_ASSERT(stage_shows(&stage, "no requests yet; see"));
 	stage_type(&stage, "9");
 	CU_ASSERT(stage_shows(&stage, "no router has sent a request to it"));
 	stage_type(&stage, "\r");
-	CU_ASSERT(stage_shows(&stage, "no request went there yet"));
+	CU_ASSERT(stage_shows(&stage, "no requests yet"));
 	stage_close(&stage);
 }
 

@@ -77,7 +77,7 @@ an_answer_that_is_no_image_changes_nothing(void)
 	ask();
 	CU_ASSERT_TRUE(model.lost);
 	CU_ASSERT_FALSE(model.attached);
-	CU_ASSERT_STRING_EQUAL(model.problem, "not a sound segment image");
+	CU_ASSERT_STRING_EQUAL(model.problem, "not a valid segment image");
 	/* And it asks again. */
 	ask();
 	CU_ASSERT_TRUE(model.lost);

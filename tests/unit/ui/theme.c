@@ -22,9 +22,9 @@ colours_may_be_of_ones_own(void)
 		{ "trend green", NULL },
 		{ "  Critical  WHITE on red bold\r\n", NULL },
 		{ "major 208 underline", NULL },
-		{ "majr red", "majr is nothing that has a colour" },
-		{ "major pink", "pink is no colour" },
-		{ "major 256", "256 is no colour" },
+		{ "majr red", "unknown theme element \"majr\"" },
+		{ "major pink", "invalid colour \"pink\"" },
+		{ "major 256", "invalid colour \"256\"" },
 	};
 	const struct look *look;
 	char complaint[160];
