@@ -1,11 +1,12 @@
-# libdrover: the segment, its readers and its writer.
+# libdrover: the shared-memory segment, with its reader and writer.
 set(SHM_SOURCES attach.c binding.c build.c cache.c core_schema.c describe.c events.c
 	file.c image.c liveness.c pool.c schema.c sigbus.c snapshot.c table_rows.c
 	transaction.c value.c writer.c)
 list(TRANSFORM SHM_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(SHM_SOURCES ${SHM_SOURCES} PARENT_SCOPE)
 
-# Of liburcu the segment uses barriers and shared accesses, all in headers.
+# Only liburcu's barriers and shared-access macros are used.  They are defined
+# in headers, so the library is not linked.
 function(drover_segment_library target)
 	target_include_directories(${target} SYSTEM PRIVATE
 		${URCU_INCLUDE_DIRS})
@@ -26,7 +27,8 @@ set_target_properties(drover PROPERTIES VERSION 1.0.0 SOVERSION 1
 target_link_options(drover PRIVATE
 	-Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/drover.map)
 
-# Found from where the file lies, so that what is installed can be moved.
+# Make the prefix relative to the .pc file, so that the installed tree can be
+# relocated.
 file(RELATIVE_PATH LIBDROVER_PREFIX
 	/prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
 configure_file(libdrover.pc.in libdrover.pc @ONLY)

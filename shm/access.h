@@ -1,11 +1,13 @@
 /*
- * How writer and readers touch the words they share.  The two sides are
- * processes, so liburcu's barriers and shared accesses serve, not its grace
- * periods: its registry of readers is private to a process.
+ * Memory access primitives for the words that the writer shares with readers.
  *
- * ThreadSanitizer knows no fences.  Built with DROVER_TSAN, every shared
- * word is stored with release and loaded with acquire instead, which
- * orders more than the fences do; the protocol above it is the same.
+ * We use liburcu's barriers and shared-access macros, but not its grace
+ * periods: the writer and the readers are separate processes, and liburcu's
+ * reader registry is private to a process.
+ *
+ * ThreadSanitizer does not understand fences.  With DROVER_TSAN, every shared
+ * word is instead stored with release and loaded with acquire semantics.  That
+ * ordering is stronger than the fences provide; the protocol is the same.
  */
 #ifndef DROVER_SHM_ACCESS_H
 #define DROVER_SHM_ACCESS_H
@@ -32,7 +34,7 @@ segment_store(uint64_t *word, uint64_t value)
 	__atomic_store_n(word, value, __ATOMIC_RELEASE);
 }
 
-/* Acquire and release fences: the words carry the order themselves. */
+/* The fences are empty, because each load and store is already ordered. */
 static inline void
 segment_fence_acquire(void)
 {
@@ -43,7 +45,7 @@ segment_fence_release(void)
 {
 }
 
-/* Addresses and lengths are multiples of eight wherever these are used. */
+/* In the functions below, addresses and lengths must be multiples of 8. */
 static inline void
 segment_copy_out(void *to, const void *from, size_t bytes)
 {
@@ -96,8 +98,8 @@ segment_store(uint64_t *word, uint64_t value)
 }
 
 /*
- * Loads before it are done before loads after it.  Strictly an acquire
- * fence also orders later stores; a reader makes none.
+ * Order earlier loads before later loads.  A full acquire fence would also
+ * order later stores, but readers never store to the segment.
  */
 static inline void
 segment_fence_acquire(void)
@@ -105,7 +107,7 @@ segment_fence_acquire(void)
 	cmm_smp_rmb();
 }
 
-/* Stores before it are seen before stores after it. */
+/* Make earlier stores visible before later stores. */
 static inline void
 segment_fence_release(void)
 {
@@ -119,8 +121,9 @@ segment_copy_out(void *to, const void *from, size_t bytes)
 }
 
 /*
- * Where it knows the length of a block, GCC copies with a string instruction,
- * which is slow to start; the C library chooses by the processor.
+ * Hide a constant length from the compiler.  GCC would otherwise copy with a
+ * string instruction, which has a high startup cost, whereas the C library
+ * picks the best method for the CPU.
  */
 static inline size_t
 segment_hide_length(size_t bytes)
@@ -143,7 +146,7 @@ segment_clear(void *to, size_t bytes)
 
 #endif
 
-/* Load, and do nothing later before it. */
+/* Load a word, ordered before all later loads. */
 static inline uint64_t
 segment_load_acquire(const uint64_t *word)
 {
@@ -154,7 +157,7 @@ segment_load_acquire(const uint64_t *word)
 	return value;
 }
 
-/* Store, and do everything earlier before it. */
+/* Store a word, ordered after all earlier stores. */
 static inline void
 segment_store_release(uint64_t *word, uint64_t value)
 {

@@ -1,6 +1,6 @@
 /*
- * Attaching: everything that later decides where memory is touched is
- * copied and checked here, once.
+ * Attach a reader to a segment.  Every value that is later used to compute an
+ * address is copied out of the segment and validated here, once.
  */
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -14,7 +14,7 @@
 #include "shm/access.h"
 #include "shm/reader.h"
 
-/* Whether an area of that size lies within the segment, on a word. */
+/* Check that an area is 8-byte aligned and lies inside the segment. */
 static bool
 within(const struct segment_header *header, uint64_t offset, uint64_t bytes)
 {
@@ -23,7 +23,7 @@ within(const struct segment_header *header, uint64_t offset, uint64_t bytes)
 	    bytes <= header->segment_bytes - offset;
 }
 
-/* header is a private copy. */
+/* Validate the header.  The caller must pass a private copy. */
 static int
 check_header(const struct segment_header *header, size_t size)
 {
@@ -74,7 +74,7 @@ copy_table(const struct segment_schema_table *stored, uint32_t columns,
 	return 0;
 }
 
-/* Dictionaries are copied: drover_word() hands out pointers to words. */
+/* Copy the dictionaries, because drover_word() returns pointers into them. */
 static int
 copy_dictionaries(struct drover_segment *segment,
     const struct segment_schema_dictionary *stored,
@@ -158,7 +158,7 @@ read_schema(struct drover_segment *segment,
 	    (const void *)(dictionaries + head->dictionaries), head->words);
 }
 
-/* The handle for size bytes that are or look like a segment. */
+/* Validate size bytes as a segment and allocate a handle for them. */
 static int
 open_bytes(struct drover_segment **segment, const unsigned char *bytes,
     size_t size)
@@ -230,7 +230,7 @@ drover_segment_attach(struct drover_segment **segment, const char *path)
 	int error, file;
 
 	*segment = NULL;
-	/* A FIFO under the name must not hold up who opens it. */
+	/* O_NONBLOCK keeps open() from hanging if the path is a FIFO. */
 	file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (file == -1)
 		return -errno;

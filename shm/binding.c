@@ -1,4 +1,7 @@
-/* Rows of any segment as the structures of rows.h, by column names. */
+/*
+ * Decode the rows of a segment of any version into the structs of rows.h,
+ * matching columns by name.
+ */
 #include <errno.h>
 #include <math.h>
 #include <stddef.h>
@@ -12,8 +15,8 @@
 #define FAULT_TEXT_GROWTH	128
 
 /*
- * What programs call that were built with the first release: their rows are as
- * long as rows.h had them then.
+ * The drover_binding_make() symbol, which is called by programs built against
+ * the first release.  It uses the row sizes of that release's rows.h.
  */
 int	released_binding_make(struct drover_binding *binding,
 	    const struct drover_segment *segment,
@@ -50,7 +53,7 @@ drover_binding_fit(struct drover_binding *binding,
 	index = drover_table_find(segment, wanted->name);
 	if (index < 0)
 		return index;
-	/* What is left of the room for columns need not become resident. */
+	/* Clear only the entries in use, so the rest need not be paged in. */
 	memset(binding->bound, 0,
 	    wanted->column_count * sizeof(binding->bound[0]));
 	binding->table = (uint32_t)index;
@@ -66,7 +69,10 @@ drover_binding_fit(struct drover_binding *binding,
 	return 0;
 }
 
-/* The text of a fault was shorter then, and what follows came sooner. */
+/*
+ * In the first release the text column of a fault was shorter.  Adjust its
+ * width and the offsets of the columns that follow it.
+ */
 static void
 shorten_text(struct drover_binding *binding)
 {
@@ -132,7 +138,7 @@ decode_column(const struct drover_bound *bound, const unsigned char *source,
 	size_t width = bound->source.width;
 
 	if (width == 0) {
-		/* The row was zeroed: 0 and "" stand there already. */
+		/* The row is already zeroed, so only NaN must be stored. */
 		if (bound->type == DROVER_TYPE_F64)
 			memcpy(row + bound->offset, &missing,
 			    sizeof(missing));
@@ -140,7 +146,7 @@ decode_column(const struct drover_bound *bound, const unsigned char *source,
 	}
 	if (bound->type == DROVER_TYPE_CHAR && width >= bound->width) {
 		width = bound->width - 1;
-		/* Not within a character. */
+		/* Do not truncate inside a UTF-8 character. */
 		while (width > 0 &&
 		    (source[bound->source.offset + width] & 0xc0) == 0x80)
 			width--;

@@ -11,7 +11,8 @@ struct building {
 	const struct segment_parts		*parts;
 	const struct segment_schema_table	*tables;
 	uint32_t				 table_count;
-	uint32_t				 small;	/* next unit */
+	/* Next free unit for small blocks. */
+	uint32_t				 small;
 	uint32_t				 leaf;
 	uint32_t				 ring_slots;
 	uint64_t				 pool_offset;

@@ -1,8 +1,10 @@
 /*
- * Delta reads.  A reference names a block and the version that wrote it, so
- * where the reference in the segment equals the one kept, the leaf that was
- * copied then is still the leaf; equal directories and tops spare looking
- * further down.
+ * Incremental table copies.
+ *
+ * A reference identifies a block and the version that wrote it.  If a
+ * reference in the segment equals the cached one, the cached leaf is still
+ * current.  An unchanged directory or top block lets us skip its whole
+ * subtree.
  */
 #include <errno.h>
 #include <string.h>
@@ -11,8 +13,9 @@
 #include "shm/reader.h"
 
 /*
- * Kept references, in this order: top, directories, leaves.  One that was
- * read in an attempt not yet found valid bears a mark.
+ * Layout of the cached references: the top block, the directories, then the
+ * leaves.  MARK is set on references that were read by an attempt that has not
+ * been validated yet.
  */
 #define AT_TOP		0u
 #define AT_DIRECTORIES	1u
@@ -97,7 +100,10 @@ copy_leaf(struct refresh *refresh, uint32_t leaf, uint64_t reference)
 	refresh->copied++;
 }
 
-/* Whether the kept reference was another; the new one is kept, marked. */
+/*
+ * If the reference differs from the cached one, cache it with MARK set and
+ * return true.
+ */
 static bool
 changed(uint64_t *kept, uint64_t reference)
 {
@@ -152,9 +158,9 @@ refresh_table(struct refresh *refresh,
 }
 
 /*
- * References read in this attempt become what is known (valid) or unknown:
- * what was copied under them may be torn, and even a reference itself may
- * be rubbish that looks like a good one.
+ * Finish an attempt.  If it was valid, clear the marks.  Otherwise invalidate
+ * the marked references: the rows copied through them may be torn, and the
+ * references themselves may be plausible-looking garbage.
  */
 static void
 settle(struct refresh *refresh, bool valid)

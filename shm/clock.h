@@ -1,5 +1,5 @@
 /*
- * The kernel's clocks as one number.
+ * Helpers that read a kernel clock as a single integer.
  */
 #ifndef DROVER_SHM_CLOCK_H
 #define DROVER_SHM_CLOCK_H
@@ -9,8 +9,9 @@
 #include <time.h>
 
 /*
- * Nanoseconds: CLOCK_BOOTTIME for what is compared across processes,
- * CLOCK_MONOTONIC for time limits, CLOCK_REALTIME (UNIX time) for people.
+ * Return the time in nanoseconds.  Use CLOCK_BOOTTIME for values compared
+ * across processes, CLOCK_MONOTONIC for timeouts, and CLOCK_REALTIME (UNIX
+ * time) for display.
  */
 static inline int64_t
 clock_ns(clockid_t clock)
@@ -28,7 +29,8 @@ clock_ms(clockid_t clock)
 }
 
 /*
- * Seconds since a heartbeat of CLOCK_BOOTTIME.  NaN: it was of another boot.
+ * Return the age of a CLOCK_BOOTTIME heartbeat in seconds.  Returns NaN if the
+ * heartbeat is in the future, which means that it is from an earlier boot.
  */
 static inline double
 clock_silence(uint64_t heartbeat_ns)

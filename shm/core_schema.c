@@ -1,4 +1,4 @@
-/* The schema of core.seg and gpu.seg, made from include/drover/tables/. */
+/* The schema of core.seg and gpu.seg, generated from include/drover/tables/. */
 #include <assert.h>
 #include <stddef.h>
 
@@ -189,7 +189,7 @@ enum rows_max {
 #undef TABLE
 };
 
-/* What segment_schema_check() would refuse when droverd starts. */
+/* Catch at compile time the tables that would be rejected at run time. */
 #define TABLE(name, NAME, rows_max, help)				\
 	static_assert(sizeof(struct drover_##name##_row) <=		\
 	    DROVER_ROW_BYTES_MAX, "a row of " #name " is too long");	\

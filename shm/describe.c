@@ -1,6 +1,6 @@
 /*
- * The schema as a reader sees it.  What is handed out was copied first and
- * checked in the copy: the bytes in the segment may change in between.
+ * Schema queries for readers.  The segment can change at any time, so each
+ * description is copied first and the copy is validated.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -61,7 +61,7 @@ drover_table_more(const struct drover_segment *segment, uint32_t table)
 		*end = '\0';
 	snprintf(name, sizeof(name), "%s_%u", this.name, number + 1);
 	found = drover_table_find(segment, name);
-	/* By the columns of this one its rows could not be read. */
+	/* The caller will reuse its columns, so the row sizes must match. */
 	return found < 0 || (drover_table_describe(segment, (uint32_t)found,
 	    &more) == 0 && more.row_bytes == this.row_bytes) ? found : -ENOENT;
 }

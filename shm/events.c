@@ -1,7 +1,7 @@
 /*
- * The event ring.  A slot carries the sequence of the event it holds: 0
- * while it is being filled, so a reader that finds the same sequence before
- * and after its copy has one whole event.
+ * The event ring.  Each slot holds the sequence number of its event, or 0
+ * while it is being written.  A reader that sees the same sequence number
+ * before and after copying a slot has a consistent event.
  */
 #include <errno.h>
 #include <stdbool.h>
@@ -73,8 +73,8 @@ decode(const struct segment_event_slot *slot, uint64_t sequence,
 }
 
 /*
- * Put the cursor where the ring begins when it stands before it, and count
- * what it missed.  One that stands past the end belongs to another ring.
+ * If the cursor has fallen behind, move it to the oldest event and count the
+ * lost events.  A cursor beyond the head belongs to another ring and is reset.
  */
 static void
 place_cursor(const struct drover_segment *segment, uint64_t head,
@@ -113,7 +113,7 @@ drover_event_next(const struct drover_segment *segment,
 			cursor->got++;
 			return 1;
 		}
-		/* Overwritten just now, or by a writer that died in it. */
+		/* The slot was just overwritten, or the writer died in it. */
 		cursor->next++;
 		cursor->lost++;
 	}

@@ -1,4 +1,4 @@
-/* The writer's file: make, lock, place, release. */
+/* Create, lock, rename and release the writer's segment file. */
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -41,9 +41,8 @@ lock_take(int descriptor)
 }
 
 /*
- * Asks for a read lock, which only a write lock can refuse: a reader may
- * hold read locks on its read-only descriptor and must not pass for a
- * writer by that.
+ * Test with a read lock, which conflicts only with a write lock.  Readers can
+ * take read locks on their descriptors and must not be mistaken for a writer.
  */
 int
 segment_file_locked(int descriptor)
@@ -57,8 +56,9 @@ segment_file_locked(int descriptor)
 }
 
 /*
- * Between making its file and locking it a writer that starts at the same
- * time looks as one that was killed; but it lives.
+ * Check whether the PID in a temporary file's name is another live process.  A
+ * concurrently starting writer may have created its file but not yet locked
+ * it.
  */
 static bool
 is_of_another(const char *digits)
@@ -70,8 +70,8 @@ is_of_another(const char *digits)
 }
 
 /*
- * Temporary files of writers that were killed while they built: each has
- * the size of a segment.  One that is locked is still being built.
+ * Remove the temporary files of writers that were killed during startup, since
+ * each is as large as a segment.  A locked file is still in use.
  */
 static void
 remove_leftovers(const char *path)
@@ -111,8 +111,8 @@ remove_leftovers(const char *path)
 }
 
 /*
- * All its room is taken at once: a store to a hole of a full file system
- * would end the writer with SIGBUS later.
+ * Allocate all blocks up front.  Otherwise a store into a hole on a full file
+ * system would later kill the writer with SIGBUS.
  */
 static int
 fill_file(struct segment_file *file, mode_t mode)
@@ -134,15 +134,15 @@ fill_file(struct segment_file *file, mode_t mode)
 		return -errno;
 	}
 	/*
-	 * A forked child must not write here; and the lock, which belongs
-	 * to the description it shares, ends with exec (O_CLOEXEC).
+	 * A forked child must not write to the segment.  It shares the lock
+	 * through the file description until it calls exec (O_CLOEXEC).
 	 */
 	if (madvise(file->map, file->bytes, MADV_DONTFORK) != 0)
 		return -errno;
 	return 0;
 }
 
-/* Whether a live writer stands at path; 0 when the way is free. */
+/* Return 0 if no live writer holds path, or else -EBUSY or another error. */
 static int
 check_former(const char *path)
 {
@@ -180,7 +180,7 @@ segment_file_make(struct segment_file *file, const char *path, size_t bytes,
 	file->descriptor = open(file->temporary,
 	    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (file->descriptor == -1) {
-		/* Not ours to remove: it is locked, or we may not. */
+		/* We did not create the file, so we must not remove it. */
 		error = errno == EEXIST ? -EBUSY : -errno;
 		file->temporary[0] = '\0';
 		return error;
@@ -191,7 +191,7 @@ segment_file_make(struct segment_file *file, const char *path, size_t bytes,
 	return error;
 }
 
-/* Whether path is still the file that descriptor has open. */
+/* Check that path still refers to the file that descriptor has open. */
 static bool
 same_file(int descriptor, const char *path)
 {
@@ -202,8 +202,8 @@ same_file(int descriptor, const char *path)
 }
 
 /*
- * Tell the readers of the former file.  Only a sound header is touched; a
- * file that is too short to hold one has no readers to tell.
+ * Mark the previous segment as superseded, so that its readers reattach.  Only
+ * a valid header is modified.  A file too short for a header has no readers.
  */
 static void
 supersede(int former)
@@ -225,7 +225,7 @@ supersede(int former)
 	munmap(header, SEGMENT_PAGE_BYTES);
 }
 
-/* ENOENT: another writer that starts took ours for a leftover. */
+/* ENOENT means that another starting writer removed our file as stale. */
 static int
 rename_error(int result)
 {
@@ -235,10 +235,12 @@ rename_error(int result)
 }
 
 /*
- * Of several writers that start at once one wins: it holds the lock of the
- * former file while it takes its place, and who gets the lock later finds
- * that the name no longer means that file.  A reader can hold a read lock
- * against this; then the race stays open, but the writer is not held up.
+ * Replace an existing segment file.  If several writers start at once, only
+ * one succeeds: it holds the old file's lock during the rename, and any writer
+ * that gets the lock later finds that path refers to another file.
+ *
+ * A reader's read lock can prevent us from locking.  In that case we accept
+ * the race rather than let a reader block the writer.
  */
 static int
 take_over(struct segment_file *file, const char *path, int former)
@@ -256,7 +258,7 @@ take_over(struct segment_file *file, const char *path, int former)
 	return rename_error(rename(file->temporary, path));
 }
 
-/* Where nothing stood: a file that has come meanwhile is not replaced. */
+/* Rename to a path that did not exist, failing if it has appeared since. */
 static int
 place_first(struct segment_file *file, const char *path)
 {
@@ -264,7 +266,7 @@ place_first(struct segment_file *file, const char *path)
 
 	result = renameat2(AT_FDCWD, file->temporary, AT_FDCWD, path,
 	    RENAME_NOREPLACE);
-	/* Some file systems do not know the flag. */
+	/* Some file systems do not support RENAME_NOREPLACE. */
 	if (result != 0 && errno == EINVAL)
 		result = rename(file->temporary, path);
 	return rename_error(result);

@@ -1,10 +1,10 @@
 /*
- * The file of a segment on the writer's side: made beside its name, locked,
- * put in its place; the one that stood there taken over.
+ * Management of the segment file for the writer.  The file is created under a
+ * temporary name, locked, and then renamed over any previous segment.
  *
- * Who holds an open-file-description write lock on byte 0 is the writer.
- * Such a lock ends with the process however it ends, stays while the
- * process is stopped, and knows nothing of process ids and namespaces.
+ * The writer is the process that holds an open file description (OFD) write
+ * lock on byte 0.  Such a lock is released however the process exits, is kept
+ * while the process is stopped, and is independent of PIDs and namespaces.
  */
 #ifndef DROVER_SHM_FILE_H
 #define DROVER_SHM_FILE_H
@@ -17,21 +17,24 @@ struct segment_file {
 	void	*map;
 	size_t	 bytes;
 	int	 descriptor;
-	char	 temporary[PATH_MAX];	/* "" once it is in place */
+	char	 temporary[PATH_MAX];	/* empty after the rename */
 };
 
 /*
- * A file of zeros, with all its room on the file system, mapped and locked.
- * -EBUSY when a live writer holds path.  Errors are negative errno values.
+ * Create a zero-filled, fully allocated temporary file, then lock and map it.
+ * Returns 0, -EBUSY if a live writer holds path, or another negative errno.
  */
 int	segment_file_make(struct segment_file *file, const char *path,
 	    size_t bytes, mode_t mode);
-/* Put it at path, telling readers of the former file. */
+/* Rename the file to path, and mark the previous segment as superseded. */
 int	segment_file_place(struct segment_file *file, const char *path);
-/* Unmap and unlock; a file not yet in place is removed. */
+/* Unmap and unlock the file.  Remove it if it has not been renamed yet. */
 void	segment_file_release(struct segment_file *file);
 
-/* Whether a writer holds the file; descriptor may be read-only. */
+/*
+ * Return 1 if a writer holds the file, 0 if not, or a negative errno.  The
+ * descriptor may be read-only.
+ */
 int	segment_file_locked(int descriptor);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * FNV-1a (Fowler, Noll, Vo), to tell texts apart that nobody chose to be alike:
- * begin with HASH_START, and add each byte.
+ * FNV-1a hash, for input that is not chosen by an attacker.  Start with
+ * HASH_START and call hash_add() for each byte.
  */
 #ifndef DROVER_SHM_HASH_H
 #define DROVER_SHM_HASH_H

@@ -1,7 +1,7 @@
 /*
- * A segment as an image: the live blocks of one version, packed, behind the
- * same header and schema.  The references keep their versions; the units
- * are counted again.
+ * Copy a segment into an image.  The image has the same header and schema,
+ * followed by the live blocks of one version, packed together.  References
+ * keep their version numbers, but units are renumbered.
  */
 #include <errno.h>
 #include <string.h>
@@ -12,8 +12,9 @@
 
 struct packing {
 	const struct drover_segment	*segment;
-	unsigned char			*pool;	/* NULL: only count */
-	uint32_t			 small;	/* units used so far */
+	unsigned char			*pool;	/* NULL when only counting */
+	/* Next free unit for small blocks. */
+	uint32_t			 small;
 	uint32_t			 leaf;
 	uint32_t			 small_end;
 	uint32_t			 leaf_end;
@@ -26,8 +27,8 @@ unit_address(const struct packing *packing, uint32_t unit)
 }
 
 /*
- * The next free unit of the image, UINT32_MAX when there is none: what is
- * being packed is no longer what was counted.
+ * Allocate units in the image.  Returns UINT32_MAX if none are left, which
+ * means that the segment has changed since it was measured.
  */
 static uint32_t
 next_unit(uint32_t *next, uint32_t end, uint32_t units)
@@ -57,7 +58,7 @@ pack_leaf(struct packing *packing, uint64_t reference)
 	return segment_reference(segment_reference_version(reference), unit);
 }
 
-/* A directory of leaves, or with depth 2 of such directories (a top). */
+/* Pack a directory of leaves (depth 1) or a top block (depth 2). */
 static uint64_t
 pack_directory(struct packing *packing, uint64_t reference, int depth)
 {
@@ -101,7 +102,7 @@ pack_tables(struct packing *packing, const struct drover_snapshot *snapshot)
 		memcpy(unit_address(packing, unit), &packed, sizeof(packed));
 }
 
-/* How much there is to pack, as far as the snapshot can be believed. */
+/* Count the units to pack.  The result holds only if the snapshot is valid. */
 static void
 measure(struct packing *packing, const struct drover_snapshot *snapshot)
 {
@@ -115,7 +116,7 @@ measure(struct packing *packing, const struct drover_snapshot *snapshot)
 	packing->leaf_end = packing->small_end + packing->leaf;
 }
 
-/* The header of the image, from what is known to be sound. */
+/* Compute the image's header from values that were validated at attach time. */
 static void
 plan(const struct drover_snapshot *snapshot, const struct packing *packing,
     struct segment_header *header)
@@ -142,7 +143,7 @@ plan(const struct drover_snapshot *snapshot, const struct packing *packing,
 	header->horizon = 0;
 }
 
-/* Slots that were being filled are left out. */
+/* Copy the event ring, omitting slots that are being written. */
 static void
 copy_ring(const struct drover_segment *segment,
     const struct segment_header *header, unsigned char *bytes)

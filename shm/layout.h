@@ -1,19 +1,21 @@
 /*
- * The bytes of a segment.  Everything here is the ABI: a change of it that
- * an older reader cannot live with raises DROVER_SEGMENT_ABI_MAJOR.
+ * The binary layout of a segment.  Everything in this file is part of the ABI.
+ * A change that breaks older readers must increment DROVER_SEGMENT_ABI_MAJOR.
  *
  *	header page | schema | event ring | pool
  *
- * The pool is cut into units of 512 B.  Its first small_units hold blocks
- * of one unit (root blocks, tops, directories), the rest leaves of four.
- * A reference is version << 24 | unit, where version is the transaction
- * that wrote the block: equal references mean equal content.  The word
- * `root` is such a reference too.
+ * The pool is divided into 512-byte units.  The first small_units units hold
+ * one-unit blocks (root blocks, top blocks and directories), and the rest hold
+ * four-unit leaves.  The blocks form a tree:
  *
  *	root block -> top of each table -> directory of 64 -> leaf of rows
  *
- * Sizes are in bytes and offsets from the start of the segment unless the
- * name says otherwise.
+ * A reference is (version << 24 | unit), where version is the transaction that
+ * wrote the block, so equal references imply equal content.  The header's root
+ * field is also a reference.
+ *
+ * Unless a name says otherwise, sizes are in bytes and offsets are relative to
+ * the start of the segment.
  */
 #ifndef DROVER_SHM_LAYOUT_H
 #define DROVER_SHM_LAYOUT_H
@@ -28,7 +30,7 @@
 #define SEGMENT_UNIT_BYTES	512u
 #define SEGMENT_LEAF_UNITS	4u
 #define SEGMENT_LEAF_BYTES	(SEGMENT_LEAF_UNITS * SEGMENT_UNIT_BYTES)
-#define SEGMENT_FANOUT		64u	/* references in a directory, top */
+#define SEGMENT_FANOUT		64u	/* references per directory */
 #define SEGMENT_LEAVES_MAX	(SEGMENT_FANOUT * SEGMENT_FANOUT)
 #define SEGMENT_TABLES_MAX	31u
 #define SEGMENT_UNIT_BITS	24
@@ -36,7 +38,7 @@
 #define SEGMENT_UNIT_MASK	(SEGMENT_UNITS_MAX - 1)
 #define SEGMENT_NAME_BYTES	32
 #define SEGMENT_EVENT_BYTES	256u
-#define SEGMENT_PADDING		15u	/* words up to the next pair of lines */
+#define SEGMENT_PADDING		15u	/* pads a word to 128 bytes */
 
 enum segment_state {
 	SEGMENT_INIT = 0,
@@ -46,9 +48,9 @@ enum segment_state {
 };
 
 /*
- * What never changes stands first; each word that changes has a pair of
- * cache lines of its own (adjacent lines are fetched together), so that
- * polling one does not take another from the writer's cache.
+ * The constant fields come first.  Each mutable word has its own pair of cache
+ * lines (CPUs prefetch adjacent lines), so that polling one word does not
+ * evict another from the writer's cache.
  */
 struct segment_header {
 	char		magic[8];
@@ -65,7 +67,7 @@ struct segment_header {
 	char		boot_id[40];
 	uint64_t	schema_offset;
 	uint64_t	schema_bytes;
-	/* Of texts that older readers look for: there are none. */
+	/* An empty text area, kept because older readers expect it. */
 	uint64_t	text_offset;
 	uint64_t	text_bytes;
 	uint64_t	ring_offset;
@@ -81,12 +83,12 @@ struct segment_header {
 	uint64_t	state_padding[SEGMENT_PADDING];
 	uint64_t	root;
 	uint64_t	root_padding[SEGMENT_PADDING];
-	/* Versions below it may have been overwritten in part. */
+	/* Versions older than the horizon may be partly overwritten. */
 	uint64_t	horizon;
 	uint64_t	horizon_padding[SEGMENT_PADDING];
 	uint64_t	heartbeat_ns;	/* CLOCK_BOOTTIME */
 	uint64_t	heartbeat_padding[SEGMENT_PADDING];
-	/* Sequence of the last event appended, 0 for none. */
+	/* Sequence number of the newest event, or 0 if there is none. */
 	uint64_t	ring_head;
 	uint64_t	ring_padding[SEGMENT_PADDING];
 };
@@ -97,7 +99,10 @@ static_assert(offsetof(struct segment_header, state) % 128 == 0 &&
 static_assert(sizeof(struct segment_header) <= SEGMENT_PAGE_BYTES,
     "the header fits its page");
 
-/* The schema: this head, then the arrays in the order of its counts. */
+/*
+ * The schema starts with this header.  Four arrays follow, in the same order
+ * as their counts.
+ */
 struct segment_schema_head {
 	uint32_t	tables;
 	uint32_t	columns;
@@ -113,7 +118,7 @@ struct segment_schema_table {
 	uint32_t	rows_per_leaf;
 	uint32_t	first_column;
 	uint32_t	columns;
-	uint32_t	key_column;	/* in the table: its first ID column */
+	uint32_t	key_column; /* index of the table's first ID column */
 };
 
 struct segment_schema_column {
@@ -143,8 +148,8 @@ struct segment_schema_word {
 #define SEGMENT_WORDS_MAX		4096u
 
 struct segment_table_root {
-	uint64_t	top;		/* reference, 0: no rows */
-	uint32_t	used;		/* slots */
+	uint64_t	top; /* reference, or 0 if there are no rows */
+	uint32_t	used;		/* number of slots in use */
 	uint32_t	reserved;
 };
 
@@ -164,7 +169,7 @@ struct segment_directory {
 static_assert(sizeof(struct segment_directory) == SEGMENT_UNIT_BYTES,
     "a directory is one unit");
 
-/* sequence is 0 while the slot is being filled. */
+/* The sequence number is 0 while the slot is being written. */
 struct segment_event_slot {
 	uint64_t	sequence;
 	int64_t		time_ns;
@@ -179,7 +184,7 @@ struct segment_event_slot {
 static_assert(sizeof(struct segment_event_slot) == SEGMENT_EVENT_BYTES,
     "an event fills its slot");
 
-/* So many bytes, or units, up to a whole number of others. */
+/* Round count up to a multiple of unit. */
 static inline uint64_t
 segment_whole(uint64_t count, uint64_t unit)
 {

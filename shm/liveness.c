@@ -1,4 +1,4 @@
-/* Where a segment is, and how its writer does. */
+/* Locate a segment file and determine the state of its writer. */
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -16,7 +16,7 @@
 #define SERVICE_PLACE		"/run/drover"
 #define STALE_NS_DEFAULT	5000000000u
 
-/* What the writer itself said of its end, LIVE when it said nothing. */
+/* Return the state in the header: closed, superseded, or otherwise alive. */
 static enum drover_liveness
 farewell(const struct drover_segment *segment)
 {
@@ -44,7 +44,7 @@ drover_segment_liveness(const struct drover_segment *segment,
 	if (said != DROVER_WRITER_ALIVE)
 		return said;
 	if (segment_file_locked(segment->descriptor) == 0) {
-		/* It may have said so between the two looks. */
+		/* The writer may have closed the segment since we checked. */
 		said = farewell(segment);
 		return said == DROVER_WRITER_ALIVE ? DROVER_WRITER_DEAD :
 		    said;
@@ -89,8 +89,8 @@ join(char *path, size_t size, const char *directory, const char *below,
 }
 
 /*
- * Anyone may make directories in /tmp: what another user put there under
- * our name is not ours.
+ * Check that the user owns the directory and that it is private.  Anyone can
+ * create a directory in /tmp, so the name alone proves nothing.
  */
 static bool
 own_private(const char *directory, unsigned long uid)
@@ -102,8 +102,9 @@ own_private(const char *directory, unsigned long uid)
 }
 
 /*
- * Tries one place.  0: it is there; -ENOENT: it is not, and path, when it
- * was empty, names it as the first place looked at.
+ * Look for the segment in one directory.  Returns 0 and sets path if it
+ * exists.  Otherwise returns -ENOENT, and sets path only if it is still empty,
+ * so that it names the first location tried.
  */
 static int
 try_place(char *path, size_t size, const char *directory, const char *below,
@@ -119,7 +120,7 @@ try_place(char *path, size_t size, const char *directory, const char *below,
 		strcpy(path, candidate);
 		return 0;
 	}
-	/* The router of a service has a directory of its own, "router". */
+	/* Under a service manager, the router has its own subdirectory. */
 	if (usable && (size_t)snprintf(own, sizeof(own), "%s%s/%s/%s.seg",
 	    directory, below, name, name) < size && access(own, F_OK) == 0) {
 		strcpy(path, own);
@@ -130,7 +131,7 @@ try_place(char *path, size_t size, const char *directory, const char *below,
 	return -ENOENT;
 }
 
-/* Where a droverd of that user is, whatever his environment says. */
+/* Try the user's default directories, regardless of the environment. */
 static int
 try_user(char *path, size_t size, unsigned long uid, const char *name)
 {
@@ -146,7 +147,10 @@ try_user(char *path, size_t size, unsigned long uid, const char *name)
 	return try_place(path, size, directory, "/drover", name, true);
 }
 
-/* By sudo root is somebody else; cron and sudo have no XDG_RUNTIME_DIR. */
+/*
+ * Try the directories of the current user and, under sudo, those of the
+ * invoking user.  XDG_RUNTIME_DIR is not set under cron or sudo.
+ */
 static int
 try_users(char *path, size_t size, const char *name)
 {
@@ -189,7 +193,7 @@ segment_place(const char *directory, const char *name, char *path,
 	char candidate[4096];
 	int error = drover_segment_path(directory, name, path, size);
 
-	/* It may be there all the same, for others. */
+	/* The segment may exist in a directory that we cannot search. */
 	if (error == -ENOENT && access(path, F_OK) != 0 && errno == EACCES)
 		return -EACCES;
 	if (error != -ENOENT || directory != NULL ||

@@ -1,8 +1,7 @@
 /*
- * Deliberate mistakes in the protocol, to show that the proofs would catch
- * them: tests/unit/shm compiles this room once for each SEGMENT_MUTANT and
- * expects its stress to find torn rows.  In what is installed there is no
- * mutant.
+ * Deliberate protocol bugs for mutation testing.  tests/unit/shm compiles this
+ * module once for each SEGMENT_MUTANT value and expects its stress test to
+ * detect torn rows.  Installed builds contain no mutant.
  */
 #ifndef DROVER_SHM_MUTANT_H
 #define DROVER_SHM_MUTANT_H
@@ -12,11 +11,11 @@
 #endif
 
 #define MUTANT_NONE		0
-#define MUTANT_VERSION_IN_BLOCK	1	/* reader: version of the root block */
-#define MUTANT_LATE_HORIZON	2	/* writer: horizon after the root */
-#define MUTANT_NO_CHECK		3	/* reader: horizon not looked at */
-#define MUTANT_EARLY_CHECK	4	/* reader: horizon loaded before rows */
-#define MUTANT_EARLY_RETIRE	5	/* writer: tag of the wrong version */
+#define MUTANT_VERSION_IN_BLOCK	1	/* reader trusts root block's version */
+#define MUTANT_LATE_HORIZON	2	/* writer stores horizon after root */
+#define MUTANT_NO_CHECK		3	/* reader ignores the horizon */
+#define MUTANT_EARLY_CHECK	4	/* reader loads horizon before rows */
+#define MUTANT_EARLY_RETIRE	5	/* writer retires with wrong version */
 
 #if SEGMENT_MUTANT == MUTANT_LATE_HORIZON
 #define MUTANT_RAISE_HORIZON(pool)	((void)0)

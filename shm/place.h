@@ -1,12 +1,13 @@
-/* Where a segment is, for programs that tell their user why there is none. */
+/* Segment lookup for programs that must explain why no segment was found. */
 #ifndef DROVER_SHM_PLACE_H
 #define DROVER_SHM_PLACE_H
 
 #include <stddef.h>
 
 /*
- * As drover_segment_path(); but when none is found and the directory of the
- * service is closed to this user, -EACCES, and path is that in there.
+ * Like drover_segment_path(), but returns -EACCES if no segment was found and
+ * the user cannot search the first candidate directory or the service's
+ * directory.  In that case, path names the segment in that directory.
  */
 int	segment_place(const char *directory, const char *name, char *path,
 	    size_t size);

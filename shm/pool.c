@@ -1,4 +1,4 @@
-/* Blocks of a segment: taking, giving back, retiring. */
+/* Allocation and retirement of segment blocks. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -9,10 +9,11 @@
 #include "shm/pool.h"
 
 /*
- * An eighth is plenty where tables are dense (one directory serves 64
- * leaves), and lets a run of small transactions, each of one leaf and
- * three small blocks, hold about as many of both.  A tiny pool needs room
- * for two roots, tops and directories first.
+ * Reserve an eighth of the pool.  That is plenty for dense tables, where one
+ * directory serves 64 leaves.  It also suits a series of small transactions,
+ * each using one leaf and three small blocks, because both classes then fill
+ * at a similar rate.  A tiny pool needs at least two copies of the root and of
+ * each table's top block and directory.
  */
 uint32_t
 pool_small_units(uint32_t pool_units, uint32_t tables)
@@ -79,14 +80,15 @@ class_pop(struct pool_class *class, struct pool_block *block)
 }
 
 /*
- * Step 1 of the writer's order.  A reader of a version up to the block's
- * last must find out before the block changes under it, so the horizon
- * rises first, and the fence keeps it in front of every byte that will be
- * written into the block: a reader that sees one of those bytes sees the
- * horizon too.  The last version is always older than the current one
- * (blocks are retired after the root is stored), so the horizon never
- * passes the version published, and what the root names stays readable
- * wherever the writer dies.
+ * Step 1 of the write protocol: raise the horizon before reusing a block.
+ *
+ * A reader of any version up to last_version must be able to detect the reuse.
+ * The fence orders the horizon before every later store to the block, so a
+ * reader that sees any of the new bytes also sees the new horizon.
+ *
+ * Blocks are retired only after the new root is stored, so last_version is
+ * always older than the current version.  The horizon therefore never passes
+ * the published version, which stays readable wherever the writer crashes.
  */
 static void
 raise_horizon(struct pool *pool, uint64_t last_version)
@@ -99,10 +101,11 @@ raise_horizon(struct pool *pool, uint64_t last_version)
 }
 
 /*
- * A retired block older than the hold time first: it is likely still in
- * the caches, and no reader in its senses holds on to it.  Then one never
- * used.  A young one only when there is nothing else: it costs a slow
- * reader its snapshot, which beats failing the transaction.
+ * Prefer a retired block that is older than the hold time: it is probably
+ * still in the CPU cache, and readers should have finished with it.  Next, use
+ * a block that was never used.  Reuse a recently retired block only as a last
+ * resort.  That invalidates a slow reader's snapshot, which is better than
+ * failing the transaction.
  */
 int
 pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
@@ -126,7 +129,7 @@ pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
 void
 pool_untake(struct pool_class *from, const struct pool_block *block)
 {
-	/* One never published: nobody reads it, it is as good as fresh. */
+	/* A block that was never published can return to the fresh range. */
 	if (block->last_version == 0 &&
 	    block->unit + from->units == from->fresh) {
 		from->fresh = block->unit;

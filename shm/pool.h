@@ -1,9 +1,9 @@
 /*
- * The blocks of a segment as its writer sees them: which are free, since
- * when, and what readers must know before one is written again.
+ * The writer's block allocator.  It tracks which blocks are free and when they
+ * were retired, and raises the horizon before a block is reused.
  *
- * All of it is private memory of the writer.  Nothing a reader, or a
- * process that scribbles on the mapping, can reach steers the writer.
+ * All allocator state is in the writer's private memory, so a process that
+ * corrupts the mapping cannot influence the writer.
  */
 #ifndef DROVER_SHM_POOL_H
 #define DROVER_SHM_POOL_H
@@ -14,34 +14,34 @@
 
 #include "shm/layout.h"
 
-/* A block no longer part of the current version. */
+/* A block that is no longer part of the current version. */
 struct pool_block {
-	uint64_t	last_version;	/* that used it */
+	uint64_t	last_version;	/* last version that used the block */
 	uint64_t	retired_ns;
 	uint32_t	unit;
 };
 
-/* Blocks of one size: a ring of the retired ones, oldest first. */
+/* The blocks of one size.  Retired blocks form a ring, oldest first. */
 struct pool_class {
 	struct pool_block	*retired;
-	uint32_t		 room;		/* of the ring */
-	uint32_t		 head;		/* oldest */
+	uint32_t		 room;		/* capacity of the ring */
+	uint32_t		 head;		/* index of the oldest entry */
 	uint32_t		 count;
-	uint32_t		 fresh;		/* next unit never used */
+	uint32_t		 fresh; /* first unit that was never used */
 	uint32_t		 fresh_end;
-	uint32_t		 units;		/* of one block */
+	uint32_t		 units;		/* units per block */
 };
 
 struct pool {
 	unsigned char		*units;
-	uint64_t		*horizon_word;	/* in the segment */
-	uint64_t		 horizon;	/* what was stored there */
+	uint64_t		*horizon_word;	/* points into the segment */
+	uint64_t		 horizon; /* private copy of *horizon_word */
 	uint64_t		 hold_ns;
 	struct pool_class	 small;
 	struct pool_class	 leaves;
 };
 
-/* How many of pool_units are for blocks of one unit. */
+/* Return how many of the pool's units to reserve for one-unit blocks. */
 uint32_t pool_small_units(uint32_t pool_units, uint32_t tables);
 
 int	pool_init(struct pool *pool, void *units, uint32_t pool_units,
@@ -49,14 +49,14 @@ int	pool_init(struct pool *pool, void *units, uint32_t pool_units,
 void	pool_free(struct pool *pool);
 
 /*
- * A block to be filled, and what to give pool_untake() should it not be
- * published.  -ENOSPC when there is none.
+ * Allocate a block.  If it is not published after all, pass *block to
+ * pool_untake().  Returns 0, or -ENOSPC if no block is free.
  */
 int	pool_take(struct pool *pool, struct pool_class *from, uint64_t now_ns,
 	    struct pool_block *block);
-/* Give back the block taken last of those not given back. */
+/* Undo the most recent pool_take() that has not been undone yet. */
 void	pool_untake(struct pool_class *from, const struct pool_block *block);
-/* A block that last_version was the last to use. */
+/* Retire a block.  last_version is the last version that refers to it. */
 void	pool_retire(struct pool_class *to, uint32_t unit,
 	    uint64_t last_version, uint64_t now_ns);
 

@@ -1,6 +1,6 @@
 /*
- * A reader's handle.  What decides where memory is touched was copied here
- * and checked at attach; later changes of the header are without effect.
+ * The reader's handle.  All values used to compute addresses are copied here
+ * and validated at attach time, so later changes to the header have no effect.
  */
 #ifndef DROVER_SHM_READER_H
 #define DROVER_SHM_READER_H
@@ -12,7 +12,7 @@
 
 #include "shm/layout.h"
 
-/* Geometry of a table, checked. */
+/* The validated geometry of a table. */
 struct reader_table {
 	uint32_t	row_bytes;
 	uint32_t	rows_max;
@@ -42,7 +42,7 @@ struct drover_segment {
 	uint32_t			 column_count;
 	uint32_t			 table_count;
 	uint32_t			 dictionary_count;
-	int				 descriptor;	/* -1: an image */
+	int				 descriptor;	/* -1 for an image */
 	size_t				 size;
 	uint64_t			 instance;
 	struct reader_dictionary	*dictionaries;
@@ -50,7 +50,7 @@ struct drover_segment {
 	struct reader_table		 tables[SEGMENT_TABLES_MAX];
 };
 
-/* The block of one unit a reference names, NULL when it names none. */
+/* Resolve a reference to a one-unit block.  Returns NULL if it is invalid. */
 static inline const void *
 reader_small(const struct drover_segment *segment, uint64_t reference)
 {
@@ -61,7 +61,7 @@ reader_small(const struct drover_segment *segment, uint64_t reference)
 	return segment->pool + (size_t)unit * SEGMENT_UNIT_BYTES;
 }
 
-/* The same for a leaf. */
+/* Resolve a reference to a leaf.  Returns NULL if it is invalid. */
 static inline const unsigned char *
 reader_leaf(const struct drover_segment *segment, uint64_t reference)
 {
@@ -74,10 +74,10 @@ reader_leaf(const struct drover_segment *segment, uint64_t reference)
 	return segment->pool + (size_t)unit * SEGMENT_UNIT_BYTES;
 }
 
-/* Slots of a table in a snapshot, never more than it can have. */
+/* Return the number of slots in use in a table, capped at its rows_max. */
 uint32_t reader_used(const struct drover_snapshot *snapshot, uint32_t table);
 
-/* Wait a little before try number attempt; false after the last one. */
+/* Spin briefly and count the attempt.  Returns false after the last one. */
 bool	reader_retry(unsigned int *attempt);
 
 #endif

@@ -1,4 +1,4 @@
-/* The schema of a segment: checked, measured and stored. */
+/* Validate, measure and serialize a segment's schema. */
 #include <errno.h>
 #include <stdbool.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "shm/hash.h"
 #include "shm/schema.h"
 
-/* A name or help text that would be cut is a bug of the table, not input. */
+/* An overlong name or help text is a bug in the table, so never truncate. */
 static bool
 fits(const char *text, size_t bytes)
 {
@@ -137,7 +137,7 @@ segment_schema_bytes(const struct segment_schema *schema)
 	    head.words * sizeof(struct segment_schema_word);
 }
 
-/* FNV-1a over words of eight bytes: it tells schemas apart, no more. */
+/* FNV-1a over 8-byte words.  It only needs to distinguish schemas. */
 uint64_t
 segment_schema_hash(const void *bytes, size_t length)
 {
@@ -156,7 +156,7 @@ segment_schema_hash(const void *bytes, size_t length)
 	return hash;
 }
 
-/* The first ID column names a row for a person. */
+/* Return the first ID column, which identifies a row to the user. */
 static uint32_t
 key_column(const struct segment_table *table)
 {
@@ -190,7 +190,7 @@ store_column(const struct segment_schema *schema,
 {
 	memset(stored, 0, sizeof(*stored));
 	strcpy(stored->name, column->name);
-	/* The tables write "none" where a column has no unit. */
+	/* Table definitions use "none" for a column without a unit. */
 	if (strcmp(column->unit, "none") != 0)
 		strcpy(stored->unit, column->unit);
 	strcpy(stored->help, column->help);

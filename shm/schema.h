@@ -1,6 +1,6 @@
 /*
- * The schema as it stands in a segment: made from the static tables of the
- * writer, read by name by anyone.
+ * Serialization of the writer's static schema into the segment, where readers
+ * look up tables and columns by name.
  */
 #ifndef DROVER_SHM_SCHEMA_H
 #define DROVER_SHM_SCHEMA_H
@@ -11,10 +11,10 @@
 #include "shm/layout.h"
 #include "shm/writer.h"
 
-/* 0, or -EINVAL when a segment cannot hold a table or column of it. */
+/* Return 0, or -EINVAL if the schema cannot be stored in a segment. */
 int	segment_schema_check(const struct segment_schema *schema);
 size_t	segment_schema_bytes(const struct segment_schema *schema);
-/* Fill segment_schema_bytes() bytes; returns the hash of them. */
+/* Write the schema into segment_schema_bytes() bytes and return its hash. */
 uint64_t segment_schema_store(const struct segment_schema *schema,
 	    void *bytes);
 uint64_t segment_schema_hash(const void *bytes, size_t length);

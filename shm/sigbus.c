@@ -10,7 +10,7 @@
 static _Thread_local volatile sig_atomic_t endures;
 static uintptr_t page_bytes;
 
-/* What it was after is read again when this returns. */
+/* Map a page of zeros.  The faulting load is retried when we return. */
 static void
 on_sigbus(int number, siginfo_t *info, void *context)
 {

@@ -1,7 +1,7 @@
 /*
- * Who reads a file through a mapping gets SIGBUS when its writer makes it
- * shorter, and would end by that.  For the core, whose router may be in other
- * hands; libdrover itself installs no handler in programs of others.
+ * Protection against SIGBUS, which a reader receives if the writer truncates a
+ * mapped file.  The core uses it because the router may be compromised.
+ * libdrover never installs a signal handler in other programs.
  */
 #ifndef DROVER_SHM_SIGBUS_H
 #define DROVER_SHM_SIGBUS_H
@@ -9,8 +9,8 @@
 #include <stdbool.h>
 
 /*
- * From true to false this thread reads zeros where a file has ended.  It must
- * not write to mappings meanwhile.
+ * While enabled, this thread reads zeros beyond the end of a mapped file
+ * instead of crashing.  It must not write to mappings during that time.
  */
 void	sigbus_endure(bool endure);
 

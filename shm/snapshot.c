@@ -1,13 +1,16 @@
 /*
- * Snapshots: a root word fixes a version of every table.  The order here is
- * the reader's half of the protocol (transaction.c, pool.c have the other):
+ * Snapshots.  The root word identifies one version of all tables.  This file
+ * implements the reader's half of the protocol; the writer's half is in
+ * transaction.c and pool.c.  The reader's steps are:
  *
- *	load root (acquire); read, checking every reference; acquire fence;
- *	load horizon; valid if horizon <= the version in the root word.
+ *	1. Load the root word with acquire semantics.
+ *	2. Read rows, bounds-checking every reference.
+ *	3. Issue an acquire fence and load the horizon.
+ *	4. The snapshot is valid if horizon <= the root word's version.
  *
- * The version must be the one of the word.  The root block has it too, but
- * a block that was reused while it was read may show the version of its new
- * life beside rows of the old one, and would pass.
+ * The version must come from the root word, not from the root block.  If that
+ * block is reused during the read, it can show its new version alongside old
+ * rows, and the check would wrongly pass.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,7 +19,7 @@
 #include "shm/mutant.h"
 #include "shm/reader.h"
 
-/* Tries of a copy before the caller is told that it is lapped. */
+/* Number of attempts at a copy before returning -EAGAIN. */
 #define ATTEMPTS	8u
 
 int
@@ -34,8 +37,8 @@ bool
 drover_snapshot_valid(const struct drover_snapshot *snapshot)
 {
 	/*
-	 * All that was read came before this load: had any of it been of a
-	 * later life of its block, the horizon of that life is visible now.
+	 * The fence orders all earlier reads before the horizon load.  If any
+	 * of them saw a reused block, we also see the raised horizon.
 	 */
 	segment_fence_acquire();
 	return MUTANT_HORIZON(snapshot,
@@ -71,7 +74,7 @@ reader_used(const struct drover_snapshot *snapshot, uint32_t table)
 	return used < rows_max ? used : rows_max;
 }
 
-/* Directory of a table; NULL: there is none. */
+/* Return the top block of a table, or NULL if it has none. */
 static const struct segment_directory *
 top_of(const struct drover_snapshot *snapshot, uint32_t table)
 {
@@ -127,7 +130,7 @@ reader_retry(unsigned int *attempt)
 	return ++*attempt < ATTEMPTS;
 }
 
-/* One leaf, or nothing where none is, into count rows. */
+/* Copy the rows of one leaf, or store zeros if the leaf does not exist. */
 static void
 copy_leaf(const struct drover_segment *segment, uint64_t reference,
     unsigned char *rows, size_t bytes)

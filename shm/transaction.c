@@ -1,7 +1,7 @@
 /*
- * Transactions by path copying: a change copies the leaf it touches, and
- * publishing copies the directories, tops and the root above the changed
- * leaves.  What the current root names is never written.
+ * Copy-on-write transactions.  A change copies the leaf that it touches, and
+ * publishing copies the directories, top blocks and root above the changed
+ * leaves.  Blocks reachable from the current root are never modified.
  */
 #include <assert.h>
 #include <errno.h>
@@ -20,7 +20,7 @@ transaction_open(const struct segment_writer *writer)
 	return writer->leaf_change_count != 0 || writer->error != 0;
 }
 
-/* One reading of the clock serves a transaction: hold times, heartbeat. */
+/* Read the clock once per transaction, for hold times and the heartbeat. */
 static void
 transaction_begin(struct segment_writer *writer)
 {
@@ -28,7 +28,7 @@ transaction_begin(struct segment_writer *writer)
 		writer->now_ns = (uint64_t)clock_ns(CLOCK_BOOTTIME);
 }
 
-/* A new block for *reference in the version to come, still to be filled. */
+/* Point *reference at a newly allocated block, which the caller must fill. */
 static int
 replace_block(struct segment_writer *writer, struct pool_class *class,
     struct writer_change *change, uint64_t *reference, uint32_t table)
@@ -53,7 +53,7 @@ block_of(const struct segment_writer *writer, uint64_t reference)
 	return pool_address(&writer->pool, segment_reference_unit(reference));
 }
 
-/* The leaf as this transaction may write it, a copy when it has to be. */
+/* Make a leaf writable, copying it unless this transaction already has. */
 static int
 own_leaf(struct segment_writer *writer, uint32_t table, uint32_t leaf)
 {
@@ -96,7 +96,7 @@ row_of(const struct segment_writer *writer, const struct writer_table *state,
 	return leaf + slot % state->rows_per_leaf * state->row_bytes;
 }
 
-/* A slot filled again gets a generation no reader has met there. */
+/* Mark a slot as filled.  An empty slot also gets a new generation. */
 static uint32_t
 fill_slot(uint32_t slot)
 {
@@ -106,7 +106,7 @@ fill_slot(uint32_t slot)
 	return (slot == 0 ? 1 : slot) | SLOT_FILLED;
 }
 
-/* An error closes the transaction to anything but being given up. */
+/* Record an error.  From now on the transaction can only be aborted. */
 static int
 transaction_fail(struct segment_writer *writer, int error)
 {
@@ -130,7 +130,7 @@ segment_put(struct segment_writer *writer, uint32_t table, uint32_t slot,
 	if (writer->error != 0)
 		return writer->error;
 	state = &writer->tables[table];
-	/* A row that says nothing new makes no reader copy its leaf. */
+	/* Skip an unchanged row, so that readers need not copy its leaf. */
 	if ((state->slots[slot] & SLOT_FILLED) != 0 &&
 	    memcmp(row_of(writer, state, slot) + head,
 	    (const unsigned char *)row + head, state->row_bytes - head) == 0)
@@ -218,7 +218,7 @@ store_directories(struct segment_writer *writer, struct writer_table *state)
 	return 0;
 }
 
-/* Step 2 of the writer's order: everything above the changed leaves. */
+/* Step 2 of the write protocol: write the blocks above the changed leaves. */
 static int
 store_tree(struct segment_writer *writer)
 {
@@ -268,11 +268,12 @@ transaction_close(struct segment_writer *writer)
 }
 
 /*
- * Steps 3 and 4.  The root is stored with release, so that who sees it sees
- * the blocks it names.  Only then may the replaced blocks be reused, and
- * they are tagged with the version that used them last: a writer that dies
- * before the store has touched nothing the old root names, and one that
- * dies after it has lost only its private list.
+ * Steps 3 and 4 of the write protocol.  Store the root with release semantics,
+ * so that a reader that sees it also sees the blocks it refers to.  Only then
+ * retire the replaced blocks, tagged with the last version that used them.
+ *
+ * A writer that crashes before the store has not modified anything reachable
+ * from the old root.  One that crashes after it loses only its private state.
  */
 static void
 commit(struct segment_writer *writer)
@@ -323,7 +324,7 @@ segment_publish_first(struct segment_writer *writer)
 	return error;
 }
 
-/* Undone in the opposite order, so that the pool is as it was. */
+/* Undo changes in reverse order, which restores the pool's state. */
 static void
 undo(struct pool_class *class, struct writer_change *changes, uint32_t count)
 {

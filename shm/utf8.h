@@ -1,11 +1,11 @@
-/* A character as UTF-8 (RFC 3629). */
+/* UTF-8 encoding (RFC 3629). */
 #ifndef DROVER_SHM_UTF8_H
 #define DROVER_SHM_UTF8_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Stores a code point in bytes, with room for 4; returns their number. */
+/* Encode a code point into a 4-byte buffer.  Returns the encoded length. */
 static inline size_t
 utf8_encode(uint32_t code, char *bytes)
 {

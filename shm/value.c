@@ -1,4 +1,4 @@
-/* One value of a row, by its column. */
+/* Accessors that read one column of a row. */
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -76,7 +76,7 @@ drover_get_f64(const struct drover_column *column, const void *row)
 	return NAN;
 }
 
-/* Bytes up to a NUL that fit, without half a character at the end. */
+/* Copy a string, truncating it at a UTF-8 character boundary if necessary. */
 static size_t
 store(char *text, size_t size, const char *from, size_t length)
 {

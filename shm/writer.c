@@ -1,4 +1,4 @@
-/* The life of a segment's writer: made, placed, closed. */
+/* Creation and shutdown of a segment writer. */
 #include <sys/random.h>
 
 #include <errno.h>
@@ -25,8 +25,8 @@ whole_pages(size_t bytes)
 }
 
 /*
- * What is live, once more for the copies that blocks of the hold time are,
- * and once more for a transaction that replaces everything.
+ * Allow for three copies of the data: the live blocks, retired blocks within
+ * their hold time, and a transaction that replaces everything.
  */
 size_t
 segment_pool_bytes(const struct segment_schema *schema, const uint32_t *rows)
@@ -45,7 +45,7 @@ segment_pool_bytes(const struct segment_schema *schema, const uint32_t *rows)
 	}
 	units = 3 * (small + leaves * SEGMENT_LEAF_UNITS);
 	units += 2 * SEGMENT_LEAF_UNITS;
-	/* The share for small blocks comes on top (pool_small_units()). */
+	/* Add the share that pool_small_units() reserves for small blocks. */
 	units += units / 7 + 2 * (1 + 2 * (size_t)schema->table_count);
 	return whole_pages(units * SEGMENT_UNIT_BYTES);
 }
@@ -67,7 +67,7 @@ read_boot_id(char *text, size_t size)
 	    size - (size_t)(length > 0 ? length : 0));
 }
 
-/* Where everything lies; 0, or -EINVAL for options that make no sense. */
+/* Compute the segment's layout.  Returns 0, or -EINVAL for invalid options. */
 static int
 plan_layout(struct segment_header *header,
     const struct segment_schema *schema,
@@ -129,7 +129,7 @@ table_init(struct writer_table *state, const struct segment_table *table)
 	return state->leaves == NULL || state->slots == NULL ? -ENOMEM : 0;
 }
 
-/* Everything a transaction can need is allocated now. */
+/* Preallocate all memory that a transaction can need. */
 static int
 allocate_state(struct segment_writer *writer,
     const struct segment_schema *schema)
@@ -158,7 +158,7 @@ allocate_state(struct segment_writer *writer,
 	return 0;
 }
 
-/* The bytes of a segment with no rows, complete but for being LIVE. */
+/* Initialize an empty segment, except for the magic number and the state. */
 static int
 fill_segment(struct segment_writer *writer,
     const struct segment_schema *schema, const struct segment_header *plan,
@@ -183,7 +183,7 @@ fill_segment(struct segment_writer *writer,
 	return error;
 }
 
-/* The magic comes last: a file without it is nobody's segment. */
+/* Write the magic number last, so that readers reject an incomplete file. */
 static void
 mark_live(struct segment_writer *writer)
 {

@@ -1,16 +1,16 @@
 /*
- * The writing side of a segment (segment.h): one writer process, one
- * thread.  Every change is made in a transaction; readers see all of it or
- * nothing of it, from segment_publish() on.
+ * The writer's interface to a segment (see segment.h).  A segment is written
+ * by one thread of one process.  All changes are made in transactions, and
+ * become visible to readers atomically in segment_publish().
  *
- * Errors are negative errno values; after an error of segment_publish()
- * what readers see is what they saw before.  -ENOSPC from a transaction
- * means that the pool is too small for it: make a larger segment.  A put or
- * remove that fails for want of room fails the whole transaction: nothing
- * more is taken, and segment_publish() gives it up with the same error.
+ * Errors are negative errno values.  If segment_publish() fails, readers still
+ * see the previous version.  -ENOSPC means that the pool is too small for the
+ * transaction, and that the caller should create a larger segment.  A put or
+ * remove that runs out of space fails the whole transaction: further changes
+ * are rejected, and segment_publish() aborts it with the same error.
  *
- * A child that is forked and does not exec keeps the writer's lock, and so
- * makes a dead writer look hung.  It has no mapping to write to.
+ * A forked child that does not exec keeps the writer's lock, so a dead writer
+ * then appears hung.  The child does not inherit the mapping.
  */
 #ifndef DROVER_SHM_WRITER_H
 #define DROVER_SHM_WRITER_H
@@ -23,12 +23,12 @@
 
 struct segment_writer;
 
-/* What a column, a table and a schema are made of; all static data. */
+/* Descriptions of columns, tables and schemas.  All of them are static data. */
 struct segment_column {
 	const char		*name;
 	const char		*unit;
 	const char		*help;
-	const char		*dictionary;	/* of an ENUM8, else NULL */
+	const char		*dictionary;	/* NULL unless type is ENUM8 */
 	enum drover_column_type	 type;
 	enum drover_semantics	 semantics;
 	uint32_t		 offset;
@@ -46,7 +46,7 @@ struct segment_table {
 
 struct segment_dictionary {
 	const char		*name;
-	const char *const	*words;		/* by value, no holes */
+	const char *const	*words; /* indexed by value, without gaps */
 	uint32_t		 word_count;
 };
 
@@ -58,74 +58,76 @@ struct segment_schema {
 };
 
 struct segment_options {
-	mode_t		mode;		/* of the file; 0: 0640 */
-	size_t		pool_bytes;	/* leaves, directories, roots */
-	uint32_t	event_slots;	/* a power of two; 0: a default */
-	uint32_t	hold_ms;	/* age of a block before its reuse;
-					   0: a default */
+	mode_t		mode;		/* file mode; 0 means 0640 */
+	size_t		pool_bytes;	/* size of the block pool */
+	uint32_t	event_slots;	/* a power of two; 0 for the default */
+	/* Minimum age of a retired block before reuse; 0 for the default. */
+	uint32_t	hold_ms;
 };
 
-#define SEGMENT_NO_HOLD	UINT32_MAX	/* hold_ms: reuse at once */
+#define SEGMENT_NO_HOLD	UINT32_MAX	/* hold_ms value: reuse at once */
 
-/* The schema of core.seg, made from include/drover/tables/. */
+/* The schema of core.seg, generated from include/drover/tables/. */
 extern const struct segment_schema segment_core_schema;
 
 /*
- * The same, and more tables of models behind it: no table has more than
- * SEGMENT_LEAVES_MAX leaves, which readers of ABI 1.0 insist on.  They see
- * the first rows; drover_table_more() finds the others.
+ * The core schema followed by continuation tables for models.  They are needed
+ * because ABI 1.0 readers reject a table with more than SEGMENT_LEAVES_MAX
+ * leaves.  Such readers see only the first table; newer ones find the others
+ * with drover_table_more().
  */
 #define SEGMENT_MODEL_TABLES	6
 #define SEGMENT_WIDE_TABLES	(DROVER_TABLES + SEGMENT_MODEL_TABLES - 1)
 extern const struct segment_schema segment_wide_schema;
 
-/* How many tables of it the rows of one of core.seg may fill. */
+/* Return how many tables of the wide schema a core table can span. */
 static inline uint32_t
 segment_tables_of(uint32_t table)
 {
 	return table == DROVER_TABLE_MODEL ? SEGMENT_MODEL_TABLES : 1;
 }
 
-/* The index of the first, the second ... of them, counted from 0. */
+/* Return the index in the wide schema of a table's part, counting from 0. */
 static inline uint32_t
 segment_table_part(uint32_t table, uint32_t part)
 {
 	return part == 0 ? table : DROVER_TABLES - 1 + part;
 }
 
-/* Pool that holds rows of each table of the schema with room to spare. */
+/* Return a pool size that holds rows[i] rows of each table i, with headroom. */
 size_t	segment_pool_bytes(const struct segment_schema *schema,
 	    const uint32_t *rows);
 
 /*
- * Make the segment beside path and rename it there, marking the segment
- * that stood there as superseded.  -EBUSY: another live writer holds it;
- * -ENOSPC: no room for the file, or a pool that holds nothing; -EINVAL: a
- * schema or options that a segment cannot have.
+ * Create a segment under a temporary name, rename it to path, and mark any
+ * previous segment as superseded.  Returns 0, -EBUSY if another live writer
+ * holds path, -ENOSPC if the file system is full or the pool is too small, or
+ * -EINVAL if the schema or options are invalid.
  */
 int	segment_create(struct segment_writer **writer, const char *path,
 	    const struct segment_schema *schema,
 	    const struct segment_options *options);
-/* Mark it closed and let go of it; the file stays readable. */
+/* Mark the segment as closed and free the writer.  The file stays readable. */
 void	segment_close(struct segment_writer *writer);
 
 /*
- * row points to row_bytes of the table; its header is the writer's.  A row
- * that is as the slot has it already is no change.
+ * Store a row of the table's row_bytes in a slot.  The row's header is
+ * ignored, because the writer maintains it.  Storing an identical row is a
+ * no-op.
  */
 int	segment_put(struct segment_writer *writer, uint32_t table,
 	    uint32_t slot, const void *row);
 /* Empty the slot. */
 int	segment_remove(struct segment_writer *writer, uint32_t table,
 	    uint32_t slot);
-/* Publish what was put and removed since the last time, and a heartbeat. */
+/* Publish all changes since the last call, and update the heartbeat. */
 int	segment_publish(struct segment_writer *writer);
-/* Give up what was put and removed since the last publish. */
+/* Discard all changes made since the last segment_publish(). */
 void	segment_abandon(struct segment_writer *writer);
-/* Say that the writer lives although nothing changed. */
+/* Update the heartbeat without publishing any changes. */
 void	segment_heartbeat(struct segment_writer *writer);
 
-/* Append to the event ring at once; sequence is filled in. */
+/* Append an event to the ring immediately, and set event->sequence. */
 void	segment_event(struct segment_writer *writer,
 	    struct drover_event *event);
 
