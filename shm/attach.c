@@ -16,7 +16,8 @@
 
 /* Check that an area is 8-byte aligned and lies inside the segment. */
 static bool
-within(const struct segment_header *header, uint64_t offset, uint64_t bytes)
+area_is_valid(const struct segment_header *header, uint64_t offset,
+    uint64_t bytes)
 {
 	return offset >= header->header_bytes && offset % 8 == 0 &&
 	    offset <= header->segment_bytes &&
@@ -42,10 +43,11 @@ check_header(const struct segment_header *header, size_t size)
 	    header->pool_units < SEGMENT_LEAF_UNITS ||
 	    header->small_units > header->pool_units)
 		return -EBADMSG;
-	if (!within(header, header->schema_offset, header->schema_bytes) ||
-	    !within(header, header->ring_offset,
+	if (!area_is_valid(header,
+	    header->schema_offset, header->schema_bytes) ||
+	    !area_is_valid(header, header->ring_offset,
 	    (uint64_t)header->ring_slots * SEGMENT_EVENT_BYTES) ||
-	    !within(header, header->pool_offset,
+	    !area_is_valid(header, header->pool_offset,
 	    (uint64_t)header->pool_units * SEGMENT_UNIT_BYTES))
 		return -EBADMSG;
 	return 0;
@@ -116,8 +118,8 @@ check_counts(const struct segment_schema_head *head, uint64_t bytes)
 }
 
 static void
-point(struct drover_segment *segment, const struct segment_header *header,
-    const unsigned char *bytes)
+set_pointers(struct drover_segment *segment,
+    const struct segment_header *header, const unsigned char *bytes)
 {
 	segment->bytes = bytes;
 	segment->header = (const void *)bytes;
@@ -189,7 +191,7 @@ open_bytes(struct drover_segment **segment, const unsigned char *bytes,
 		return -ENOMEM;
 	memset(made, 0, sizeof(*made));
 	made->descriptor = -1;
-	point(made, &header, bytes);
+	set_pointers(made, &header, bytes);
 	error = read_schema(made, &head, bytes + header.schema_offset);
 	if (error != 0) {
 		free(made);

@@ -28,27 +28,27 @@ segment_schema_of(const struct drover_segment *segment, size_t *bytes)
 }
 
 static uint32_t
-used(const struct building *building, uint32_t table)
+used_slots(const struct building *building, uint32_t table)
 {
 	return building->parts->tables == NULL ? 0 :
 	    building->parts->tables[table].used;
 }
 
 static uint32_t
-leaves(const struct building *building, uint32_t table)
+count_leaves(const struct building *building, uint32_t table)
 {
-	return used(building, table) == 0 ? 0 : segment_leaves(
-	    used(building, table), building->tables[table].row_bytes);
+	return used_slots(building, table) == 0 ? 0 : segment_leaves(
+	    used_slots(building, table), building->tables[table].row_bytes);
 }
 
 static uint32_t
-directories(uint32_t leaf_count)
+count_directories(uint32_t leaf_count)
 {
 	return (leaf_count + SEGMENT_FANOUT - 1) / SEGMENT_FANOUT;
 }
 
 static int
-measure(struct building *building)
+measure_image(struct building *building)
 {
 	const struct segment_parts *parts = building->parts;
 	struct segment_schema_head head;
@@ -66,10 +66,10 @@ measure(struct building *building)
 	    sizeof(head));
 	building->table_count = head.tables;
 	for (i = 0; i < head.tables; i++) {
-		count = leaves(building, i);
+		count = count_leaves(building, i);
 		leaf += count;
 		if (count > 0)
-			small += 1 + directories(count);
+			small += 1 + count_directories(count);
 	}
 	small = segment_whole(small, SEGMENT_LEAF_UNITS);
 	if (small + leaf * SEGMENT_LEAF_UNITS >= SEGMENT_UNITS_MAX)
@@ -151,7 +151,7 @@ unit_address(const struct building *building, uint32_t unit)
 }
 
 static uint64_t
-take(const struct building *building, uint32_t *next, uint32_t units)
+allocate_block(const struct building *building, uint32_t *next, uint32_t units)
 {
 	uint32_t unit = *next;
 
@@ -160,7 +160,7 @@ take(const struct building *building, uint32_t *next, uint32_t units)
 }
 
 static void *
-at(const struct building *building, uint64_t reference)
+block_address(const struct building *building, uint64_t reference)
 {
 	return unit_address(building, segment_reference_unit(reference));
 }
@@ -176,7 +176,7 @@ fill_leaf(const struct building *building, uint32_t table, uint32_t leaf,
 
 	if (count > per_leaf)
 		count = per_leaf;
-	memcpy(at(building, reference),
+	memcpy(block_address(building, reference),
 	    (const char *)rows->rows + (size_t)first * row_bytes,
 	    (size_t)count * row_bytes);
 }
@@ -185,20 +185,21 @@ static uint64_t
 fill_table(struct building *building, uint32_t table)
 {
 	struct segment_directory *top, *directory = NULL;
-	uint32_t count = leaves(building, table), leaf;
+	uint32_t count = count_leaves(building, table), leaf;
 	uint64_t reference, below;
 
 	if (count == 0)
 		return 0;
-	reference = take(building, &building->small, 1);
-	top = at(building, reference);
+	reference = allocate_block(building, &building->small, 1);
+	top = block_address(building, reference);
 	for (leaf = 0; leaf < count; leaf++) {
 		if (leaf % SEGMENT_FANOUT == 0) {
-			below = take(building, &building->small, 1);
+			below = allocate_block(building, &building->small, 1);
 			top->references[leaf / SEGMENT_FANOUT] = below;
-			directory = at(building, below);
+			directory = block_address(building, below);
 		}
-		below = take(building, &building->leaf, SEGMENT_LEAF_UNITS);
+		below = allocate_block(building, &building->leaf,
+		    SEGMENT_LEAF_UNITS);
 		directory->references[leaf % SEGMENT_FANOUT] = below;
 		fill_leaf(building, table, leaf, below);
 	}
@@ -211,11 +212,12 @@ fill_tables(struct building *building)
 	struct segment_root *root;
 	uint32_t i;
 
-	root = at(building, take(building, &building->small, 1));
+	root = block_address(building,
+	    allocate_block(building, &building->small, 1));
 	root->version = building->parts->version;
 	for (i = 0; i < building->table_count; i++) {
 		root->tables[i].top = fill_table(building, i);
-		root->tables[i].used = used(building, i);
+		root->tables[i].used = used_slots(building, i);
 	}
 }
 
@@ -225,7 +227,7 @@ segment_build(const struct segment_parts *parts, void *bytes, size_t size)
 	struct building building = { .parts = parts, .bytes = bytes };
 	int error;
 
-	error = measure(&building);
+	error = measure_image(&building);
 	if (error != 0)
 		return error;
 	if (bytes == NULL)

@@ -31,7 +31,7 @@ struct refresh {
 };
 
 static uint32_t
-leaves_of(const struct drover_segment *segment, uint32_t table,
+count_leaves(const struct drover_segment *segment, uint32_t table,
     uint32_t capacity)
 {
 	uint32_t per_leaf = segment->tables[table].rows_per_leaf;
@@ -47,7 +47,7 @@ drover_cache_bytes(const struct drover_segment *segment, uint32_t table,
 		return 0;
 	if (capacity > segment->tables[table].rows_max)
 		capacity = segment->tables[table].rows_max;
-	return (AT_LEAVES + (size_t)leaves_of(segment, table, capacity)) *
+	return (AT_LEAVES + (size_t)count_leaves(segment, table, capacity)) *
 	    sizeof(uint64_t) +
 	    (size_t)capacity * segment->tables[table].row_bytes;
 }
@@ -66,7 +66,7 @@ drover_cache_init(struct drover_cache *cache,
 		return -EINVAL;
 	if (capacity > segment->tables[table].rows_max)
 		capacity = segment->tables[table].rows_max;
-	references = AT_LEAVES + leaves_of(segment, table, capacity);
+	references = AT_LEAVES + count_leaves(segment, table, capacity);
 	memset(memory, 0, needed);
 	cache->segment = segment;
 	cache->references = memory;
@@ -105,7 +105,7 @@ copy_leaf(struct refresh *refresh, uint32_t leaf, uint64_t reference)
  * return true.
  */
 static bool
-changed(uint64_t *kept, uint64_t reference)
+update_reference(uint64_t *kept, uint64_t reference)
 {
 	if (*kept == reference)
 		return false;
@@ -123,12 +123,13 @@ refresh_directory(struct refresh *refresh, uint32_t index,
 	uint32_t end, i;
 	uint64_t reference;
 
-	end = leaves_of(refresh->segment, cache->table, cache->capacity);
+	end = count_leaves(refresh->segment, cache->table, cache->capacity);
 	directory = reader_small(refresh->segment, directory_reference);
 	for (i = 0; i < SEGMENT_FANOUT && leaf < end; i++, leaf++) {
 		reference = directory == NULL ? 0 :
 		    segment_load(&directory->references[i]);
-		if (changed(&cache->references[AT_LEAVES + leaf], reference))
+		if (update_reference(&cache->references[AT_LEAVES + leaf],
+		    reference))
 			copy_leaf(refresh, leaf, reference);
 	}
 }
@@ -145,13 +146,13 @@ refresh_table(struct refresh *refresh,
 
 	refresh->used = reader_used(snapshot, cache->table);
 	reference = segment_load(&root->tables[cache->table].top);
-	if (!changed(&cache->references[AT_TOP], reference))
+	if (!update_reference(&cache->references[AT_TOP], reference))
 		return;
 	top = reader_small(refresh->segment, reference);
 	for (i = 0; i < SEGMENT_FANOUT; i++) {
 		reference = top == NULL ? 0 :
 		    segment_load(&top->references[i]);
-		if (changed(&cache->references[AT_DIRECTORIES + i],
+		if (update_reference(&cache->references[AT_DIRECTORIES + i],
 		    reference))
 			refresh_directory(refresh, i, reference);
 	}
@@ -163,13 +164,13 @@ refresh_table(struct refresh *refresh,
  * references themselves may be plausible-looking garbage.
  */
 static void
-settle(struct refresh *refresh, bool valid)
+finish_attempt(struct refresh *refresh, bool valid)
 {
 	struct drover_cache *cache = refresh->cache;
 	uint64_t *references = cache->references;
 	uint32_t end, i;
 
-	end = AT_LEAVES + leaves_of(refresh->segment, cache->table,
+	end = AT_LEAVES + count_leaves(refresh->segment, cache->table,
 	    cache->capacity);
 	if ((references[AT_TOP] & MARK) == 0)
 		return;
@@ -203,7 +204,7 @@ drover_cache_refresh(struct drover_cache *cache)
 		refresh.copied = 0;
 		refresh_table(&refresh, &snapshot);
 		valid = drover_snapshot_valid(&snapshot);
-		settle(&refresh, valid);
+		finish_attempt(&refresh, valid);
 		if (!valid)
 			continue;
 		if (refresh.used > cache->capacity) {

@@ -59,7 +59,7 @@ read_slot(const struct drover_segment *segment, uint64_t sequence,
 }
 
 static void
-decode(const struct segment_event_slot *slot, uint64_t sequence,
+decode_event(const struct segment_event_slot *slot, uint64_t sequence,
     struct drover_event *event)
 {
 	event->sequence = sequence;
@@ -77,7 +77,7 @@ decode(const struct segment_event_slot *slot, uint64_t sequence,
  * lost events.  A cursor beyond the head belongs to another ring and is reset.
  */
 static void
-place_cursor(const struct drover_segment *segment, uint64_t head,
+clamp_cursor(const struct drover_segment *segment, uint64_t head,
     struct drover_event_cursor *cursor)
 {
 	uint64_t oldest;
@@ -104,11 +104,11 @@ drover_event_next(const struct drover_segment *segment,
 		head = segment_load_acquire(&segment->header->ring_head);
 		if (head == UINT64_MAX)
 			return -EBADMSG;
-		place_cursor(segment, head, cursor);
+		clamp_cursor(segment, head, cursor);
 		if (cursor->next > head)
 			return 0;
 		if (read_slot(segment, cursor->next, &copy)) {
-			decode(&copy, cursor->next, event);
+			decode_event(&copy, cursor->next, event);
 			cursor->next++;
 			cursor->got++;
 			return 1;

@@ -20,7 +20,7 @@
 #include "shm/layout.h"
 
 static void
-lock_describe(struct flock *lock, short type)
+init_lock(struct flock *lock, short type)
 {
 	memset(lock, 0, sizeof(*lock));
 	lock->l_type = type;
@@ -30,11 +30,11 @@ lock_describe(struct flock *lock, short type)
 }
 
 static int
-lock_take(int descriptor)
+acquire_lock(int descriptor)
 {
 	struct flock lock;
 
-	lock_describe(&lock, F_WRLCK);
+	init_lock(&lock, F_WRLCK);
 	if (fcntl(descriptor, F_OFD_SETLK, &lock) == 0)
 		return 0;
 	return errno == EACCES || errno == EAGAIN ? -EBUSY : -errno;
@@ -49,7 +49,7 @@ segment_file_locked(int descriptor)
 {
 	struct flock lock;
 
-	lock_describe(&lock, F_RDLCK);
+	init_lock(&lock, F_RDLCK);
 	if (fcntl(descriptor, F_OFD_GETLK, &lock) != 0)
 		return -errno;
 	return lock.l_type != F_UNLCK;
@@ -61,7 +61,7 @@ segment_file_locked(int descriptor)
  * it.
  */
 static bool
-is_of_another(const char *digits)
+is_other_live_process(const char *digits)
 {
 	pid_t pid = (pid_t)strtol(digits, NULL, 10);
 
@@ -97,7 +97,7 @@ remove_leftovers(const char *path)
 		if (strncmp(entry->d_name, base, length) != 0 ||
 		    rest[0] != '.' || rest[1 + strspn(rest + 1,
 		    "0123456789")] != '.' || strcmp(strrchr(rest, '.'),
-		    ".tmp") != 0 || is_of_another(rest + 1))
+		    ".tmp") != 0 || is_other_live_process(rest + 1))
 			continue;
 		file = openat(dirfd(stream), entry->d_name,
 		    O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -119,7 +119,7 @@ fill_file(struct segment_file *file, mode_t mode)
 {
 	int error;
 
-	error = lock_take(file->descriptor);
+	error = acquire_lock(file->descriptor);
 	if (error != 0)
 		return error;
 	if (fchmod(file->descriptor, mode) != 0)
@@ -144,7 +144,7 @@ fill_file(struct segment_file *file, mode_t mode)
 
 /* Return 0 if no live writer holds path, or else -EBUSY or another error. */
 static int
-check_former(const char *path)
+check_no_writer(const char *path)
 {
 	int file, locked;
 
@@ -167,7 +167,7 @@ segment_file_make(struct segment_file *file, const char *path, size_t bytes,
 	memset(file, 0, sizeof(*file));
 	file->descriptor = -1;
 	file->bytes = bytes;
-	error = check_former(path);
+	error = check_no_writer(path);
 	if (error != 0)
 		return error;
 	remove_leftovers(path);
@@ -206,7 +206,7 @@ same_file(int descriptor, const char *path)
  * a valid header is modified.  A file too short for a header has no readers.
  */
 static void
-supersede(int former)
+mark_superseded(int former)
 {
 	struct segment_header *header;
 	struct stat status;
@@ -243,18 +243,18 @@ rename_error(int result)
  * the race rather than let a reader block the writer.
  */
 static int
-take_over(struct segment_file *file, const char *path, int former)
+replace_file(struct segment_file *file, const char *path, int former)
 {
 	int error;
 
-	error = lock_take(former);
+	error = acquire_lock(former);
 	if (error == -EBUSY && segment_file_locked(former) == 0)
 		error = 0;
 	if (error != 0)
 		return error;
 	if (!same_file(former, path))
 		return -EBUSY;
-	supersede(former);
+	mark_superseded(former);
 	return rename_error(rename(file->temporary, path));
 }
 
@@ -279,7 +279,7 @@ segment_file_place(struct segment_file *file, const char *path)
 
 	former = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (former != -1) {
-		error = take_over(file, path, former);
+		error = replace_file(file, path, former);
 		close(former);
 	} else if (errno == ENOENT) {
 		error = place_first(file, path);

@@ -104,7 +104,7 @@ pack_tables(struct packing *packing, const struct drover_snapshot *snapshot)
 
 /* Count the units to pack.  The result holds only if the snapshot is valid. */
 static void
-measure(struct packing *packing, const struct drover_snapshot *snapshot)
+measure_image(struct packing *packing, const struct drover_snapshot *snapshot)
 {
 	memset(packing, 0, sizeof(*packing));
 	packing->segment = snapshot->segment;
@@ -118,8 +118,8 @@ measure(struct packing *packing, const struct drover_snapshot *snapshot)
 
 /* Compute the image's header from values that were validated at attach time. */
 static void
-plan(const struct drover_snapshot *snapshot, const struct packing *packing,
-    struct segment_header *header)
+plan_header(const struct drover_snapshot *snapshot,
+    const struct packing *packing, struct segment_header *header)
 {
 	const struct drover_segment *segment = snapshot->segment;
 
@@ -199,10 +199,10 @@ drover_segment_image(const struct drover_segment *segment, void *bytes,
 		error = drover_snapshot_begin(segment, &snapshot);
 		if (error != 0)
 			return error;
-		measure(&packing, &snapshot);
+		measure_image(&packing, &snapshot);
 		if (!drover_snapshot_valid(&snapshot))
 			continue;
-		plan(&snapshot, &packing, &header);
+		plan_header(&snapshot, &packing, &header);
 		if (bytes == NULL)
 			return (int64_t)header.segment_bytes;
 		if (header.segment_bytes > size)

@@ -18,7 +18,7 @@
 
 /* Return the state in the header: closed, superseded, or otherwise alive. */
 static enum drover_liveness
-farewell(const struct drover_segment *segment)
+declared_state(const struct drover_segment *segment)
 {
 	switch (segment_load_acquire(&segment->header->state)) {
 	case SEGMENT_CLOSED:
@@ -40,12 +40,12 @@ drover_segment_liveness(const struct drover_segment *segment,
 
 	if (segment->descriptor == -1)
 		return DROVER_WRITER_IMAGE;
-	said = farewell(segment);
+	said = declared_state(segment);
 	if (said != DROVER_WRITER_ALIVE)
 		return said;
 	if (segment_file_locked(segment->descriptor) == 0) {
 		/* The writer may have closed the segment since we checked. */
-		said = farewell(segment);
+		said = declared_state(segment);
 		return said == DROVER_WRITER_ALIVE ? DROVER_WRITER_DEAD :
 		    said;
 	}
@@ -79,7 +79,7 @@ drover_liveness_name(enum drover_liveness liveness)
 }
 
 static int
-join(char *path, size_t size, const char *directory, const char *below,
+format_path(char *path, size_t size, const char *directory, const char *below,
     const char *name)
 {
 	int length;
@@ -93,7 +93,7 @@ join(char *path, size_t size, const char *directory, const char *below,
  * create a directory in /tmp, so the name alone proves nothing.
  */
 static bool
-own_private(const char *directory, unsigned long uid)
+is_private_directory(const char *directory, unsigned long uid)
 {
 	struct stat status;
 
@@ -107,13 +107,14 @@ own_private(const char *directory, unsigned long uid)
  * so that it names the first location tried.
  */
 static int
-try_place(char *path, size_t size, const char *directory, const char *below,
+try_directory(char *path, size_t size, const char *directory, const char *below,
     const char *name, bool usable)
 {
 	char candidate[4096], own[4096];
 	int error;
 
-	error = join(candidate, sizeof(candidate), directory, below, name);
+	error = format_path(candidate, sizeof(candidate), directory, below,
+	    name);
 	if (error != 0 || strlen(candidate) >= size)
 		return -ENAMETOOLONG;
 	if (usable && access(candidate, F_OK) == 0) {
@@ -139,12 +140,12 @@ try_user(char *path, size_t size, unsigned long uid, const char *name)
 	int error;
 
 	snprintf(directory, sizeof(directory), "/tmp/drover-%lu", uid);
-	error = try_place(path, size, directory, "", name,
-	    own_private(directory, uid));
+	error = try_directory(path, size, directory, "", name,
+	    is_private_directory(directory, uid));
 	if (error != -ENOENT)
 		return error;
 	snprintf(directory, sizeof(directory), "/run/user/%lu", uid);
-	return try_place(path, size, directory, "/drover", name, true);
+	return try_directory(path, size, directory, "/drover", name, true);
 }
 
 /*
@@ -172,17 +173,18 @@ drover_segment_path(const char *directory, const char *name, char *path,
 		return -ENAMETOOLONG;
 	path[0] = '\0';
 	if (directory != NULL)
-		return try_place(path, size, directory, "", name, true);
+		return try_directory(path, size, directory, "", name, true);
 	place = getenv("DROVER_RUNTIME_DIRECTORY");
 	if (place != NULL && place[0] != '\0')
-		error = try_place(path, size, place, "", name, true);
+		error = try_directory(path, size, place, "", name, true);
 	place = getenv("XDG_RUNTIME_DIR");
 	if (error == -ENOENT && place != NULL && place[0] != '\0')
-		error = try_place(path, size, place, "/drover", name, true);
+		error = try_directory(path, size, place, "/drover", name, true);
 	if (error == -ENOENT)
 		error = try_users(path, size, name);
 	if (error == -ENOENT)
-		error = try_place(path, size, SERVICE_PLACE, "", name, true);
+		error = try_directory(path, size, SERVICE_PLACE, "", name,
+		    true);
 	return error;
 }
 
@@ -197,7 +199,8 @@ segment_place(const char *directory, const char *name, char *path,
 	if (error == -ENOENT && access(path, F_OK) != 0 && errno == EACCES)
 		return -EACCES;
 	if (error != -ENOENT || directory != NULL ||
-	    join(candidate, sizeof(candidate), SERVICE_PLACE, "", name) != 0 ||
+	    format_path(candidate, sizeof(candidate), SERVICE_PLACE, "",
+	    name) != 0 ||
 	    strlen(candidate) >= size || access(candidate, F_OK) == 0 ||
 	    errno != EACCES)
 		return error;

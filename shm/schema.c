@@ -8,7 +8,7 @@
 
 /* An overlong name or help text is a bug in the table, so never truncate. */
 static bool
-fits(const char *text, size_t bytes)
+text_fits(const char *text, size_t bytes)
 {
 	return text != NULL && strlen(text) < bytes;
 }
@@ -31,8 +31,8 @@ column_fits(const struct segment_schema *schema,
 	uint32_t width = column->width;
 	uint32_t align = 1;
 
-	if (!fits(column->name, SEGMENT_NAME_BYTES) ||
-	    !fits(column->unit, 16) || !fits(column->help, 128))
+	if (!text_fits(column->name, SEGMENT_NAME_BYTES) ||
+	    !text_fits(column->unit, 16) || !text_fits(column->help, 128))
 		return false;
 	switch (column->type) {
 	case DROVER_TYPE_I64:
@@ -65,7 +65,8 @@ table_fits(const struct segment_schema *schema,
 {
 	uint32_t i;
 
-	if (!fits(table->name, SEGMENT_NAME_BYTES) || !fits(table->help, 96))
+	if (!text_fits(table->name, SEGMENT_NAME_BYTES) ||
+	    !text_fits(table->help, 96))
 		return false;
 	if (table->row_bytes < sizeof(struct drover_row_header) ||
 	    table->row_bytes > DROVER_ROW_BYTES_MAX ||
@@ -81,7 +82,8 @@ table_fits(const struct segment_schema *schema,
 }
 
 static void
-count(const struct segment_schema *schema, struct segment_schema_head *head)
+count_entries(const struct segment_schema *schema,
+    struct segment_schema_head *head)
 {
 	uint32_t i;
 
@@ -105,7 +107,7 @@ segment_schema_check(const struct segment_schema *schema)
 	    schema->table_count > SEGMENT_TABLES_MAX ||
 	    schema->dictionary_count > SEGMENT_DICTIONARIES_MAX)
 		return -EINVAL;
-	count(schema, &head);
+	count_entries(schema, &head);
 	if (head.columns > SEGMENT_COLUMNS_MAX ||
 	    head.words > SEGMENT_WORDS_MAX)
 		return -EINVAL;
@@ -114,11 +116,12 @@ segment_schema_check(const struct segment_schema *schema)
 			return -EINVAL;
 	for (i = 0; i < schema->dictionary_count; i++) {
 		dictionary = &schema->dictionaries[i];
-		if (!fits(dictionary->name, SEGMENT_NAME_BYTES) ||
+		if (!text_fits(dictionary->name, SEGMENT_NAME_BYTES) ||
 		    dictionary->word_count > 256)
 			return -EINVAL;
 		for (j = 0; j < dictionary->word_count; j++)
-			if (!fits(dictionary->words[j], SEGMENT_NAME_BYTES))
+			if (!text_fits(dictionary->words[j],
+			    SEGMENT_NAME_BYTES))
 				return -EINVAL;
 	}
 	return 0;
@@ -129,7 +132,7 @@ segment_schema_bytes(const struct segment_schema *schema)
 {
 	struct segment_schema_head head;
 
-	count(schema, &head);
+	count_entries(schema, &head);
 	return sizeof(head) +
 	    head.tables * sizeof(struct segment_schema_table) +
 	    head.columns * sizeof(struct segment_schema_column) +
@@ -233,7 +236,7 @@ segment_schema_store(const struct segment_schema *schema, void *bytes)
 	struct segment_schema_dictionary *dictionaries;
 	uint32_t i, j, next = 0;
 
-	count(schema, head);
+	count_entries(schema, head);
 	columns = (void *)(tables + head->tables);
 	dictionaries = (void *)(columns + head->columns);
 	for (i = 0; i < schema->table_count; i++) {

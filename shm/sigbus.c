@@ -23,7 +23,7 @@ on_sigbus(int number, siginfo_t *info, void *context)
 }
 
 static void
-install(void)
+install_handler(void)
 {
 	struct sigaction action;
 
@@ -39,6 +39,6 @@ sigbus_endure(bool endure)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-	(void)pthread_once(&once, install);
+	(void)pthread_once(&once, install_handler);
 	endures = endure;
 }

@@ -12,7 +12,7 @@ table_rows_bind(struct table_rows *rows,
 }
 
 static int
-make_room(struct table_rows *rows, size_t more)
+reserve_rows(struct table_rows *rows, size_t more)
 {
 	size_t room = rows->count + more;
 	unsigned char *grown;
@@ -37,7 +37,7 @@ add_part(struct table_rows *rows, const struct drover_snapshot *snapshot,
 
 	if (slots > most)
 		slots = most;
-	if (make_room(rows, slots) != 0)
+	if (reserve_rows(rows, slots) != 0)
 		return -ENOMEM;
 	for (slot = 0; slot < slots; slot++) {
 		source = drover_row(snapshot, table, slot);

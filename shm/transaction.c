@@ -55,7 +55,7 @@ block_of(const struct segment_writer *writer, uint64_t reference)
 
 /* Make a leaf writable, copying it unless this transaction already has. */
 static int
-own_leaf(struct segment_writer *writer, uint32_t table, uint32_t leaf)
+make_leaf_writable(struct segment_writer *writer, uint32_t table, uint32_t leaf)
 {
 	struct writer_table *state = &writer->tables[table];
 	uint64_t *reference = &state->leaves[leaf];
@@ -136,7 +136,7 @@ segment_put(struct segment_writer *writer, uint32_t table, uint32_t slot,
 	    (const unsigned char *)row + head, state->row_bytes - head) == 0)
 		return 0;
 	transaction_begin(writer);
-	error = own_leaf(writer, table, slot / state->rows_per_leaf);
+	error = make_leaf_writable(writer, table, slot / state->rows_per_leaf);
 	if (error != 0)
 		return transaction_fail(writer, error);
 	state->slots[slot] = fill_slot(state->slots[slot]);
@@ -165,7 +165,7 @@ segment_remove(struct segment_writer *writer, uint32_t table, uint32_t slot)
 	if ((state->slots[slot] & SLOT_FILLED) == 0)
 		return 0;
 	transaction_begin(writer);
-	error = own_leaf(writer, table, slot / state->rows_per_leaf);
+	error = make_leaf_writable(writer, table, slot / state->rows_per_leaf);
 	if (error != 0)
 		return transaction_fail(writer, error);
 	segment_clear(row_of(writer, state, slot), state->row_bytes);
@@ -241,7 +241,7 @@ store_tree(struct segment_writer *writer)
 }
 
 static void
-retire(struct segment_writer *writer, struct pool_class *class,
+retire_blocks(struct segment_writer *writer, struct pool_class *class,
     const struct writer_change *changes, uint32_t count)
 {
 	uint32_t i;
@@ -276,15 +276,15 @@ transaction_close(struct segment_writer *writer)
  * from the old root.  One that crashes after it loses only its private state.
  */
 static void
-commit(struct segment_writer *writer)
+commit_transaction(struct segment_writer *writer)
 {
 	uint32_t i;
 
 	segment_store_release(&writer->header->root, writer->root);
 	MUTANT_HORIZON_LATE(writer);
-	retire(writer, &writer->pool.leaves, writer->leaf_changes,
+	retire_blocks(writer, &writer->pool.leaves, writer->leaf_changes,
 	    writer->leaf_change_count);
-	retire(writer, &writer->pool.small, writer->small_changes,
+	retire_blocks(writer, &writer->pool.small, writer->small_changes,
 	    writer->small_change_count);
 	writer->version++;
 	for (i = 0; i < writer->table_count; i++)
@@ -304,7 +304,7 @@ segment_publish(struct segment_writer *writer)
 	if (error == 0)
 		error = store_tree(writer);
 	if (error == 0)
-		commit(writer);
+		commit_transaction(writer);
 	else
 		segment_abandon(writer);
 	segment_store(&writer->header->heartbeat_ns, writer->now_ns);
@@ -318,7 +318,7 @@ segment_publish_first(struct segment_writer *writer)
 
 	error = store_tree(writer);
 	if (error == 0) {
-		commit(writer);
+		commit_transaction(writer);
 		segment_heartbeat(writer);
 	}
 	return error;
@@ -326,7 +326,8 @@ segment_publish_first(struct segment_writer *writer)
 
 /* Undo changes in reverse order, which restores the pool's state. */
 static void
-undo(struct pool_class *class, struct writer_change *changes, uint32_t count)
+undo_changes(struct pool_class *class, struct writer_change *changes,
+    uint32_t count)
 {
 	while (count-- > 0) {
 		*changes[count].reference = changes[count].replaced;
@@ -358,10 +359,10 @@ segment_abandon(struct segment_writer *writer)
 {
 	uint32_t i;
 
-	undo(&writer->pool.small, writer->small_changes,
+	undo_changes(&writer->pool.small, writer->small_changes,
 	    writer->small_change_count);
 	undo_slots(writer);
-	undo(&writer->pool.leaves, writer->leaf_changes,
+	undo_changes(&writer->pool.leaves, writer->leaf_changes,
 	    writer->leaf_change_count);
 	for (i = 0; i < writer->table_count; i++)
 		writer->tables[i].used = writer->tables[i].used_before;

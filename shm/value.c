@@ -8,7 +8,7 @@
 #include "shm/reader.h"
 
 static uint64_t
-word_of(const struct drover_column *column, const void *row)
+load_word(const struct drover_column *column, const void *row)
 {
 	uint64_t word = 0;
 	uint8_t byte;
@@ -40,11 +40,11 @@ drover_get_i64(const struct drover_column *column, const void *row)
 	switch (column->type) {
 	case DROVER_TYPE_I64:
 	case DROVER_TYPE_ENUM8:
-		return (int64_t)word_of(column, row);
+		return (int64_t)load_word(column, row);
 	case DROVER_TYPE_F64:
 		if (column->width == 0)
 			return 0;
-		value = as_double(word_of(column, row));
+		value = as_double(load_word(column, row));
 		if (isnan(value))
 			return 0;
 		if (value >= 0x1p63)
@@ -64,11 +64,11 @@ drover_get_f64(const struct drover_column *column, const void *row)
 		return NAN;
 	switch (column->type) {
 	case DROVER_TYPE_F64:
-		return as_double(word_of(column, row));
+		return as_double(load_word(column, row));
 	case DROVER_TYPE_I64:
-		return (double)(int64_t)word_of(column, row);
+		return (double)(int64_t)load_word(column, row);
 	case DROVER_TYPE_ENUM8:
-		return (double)word_of(column, row);
+		return (double)load_word(column, row);
 	case DROVER_TYPE_CHAR:
 	case DROVER_TYPE_TEXT:
 		break;
@@ -78,7 +78,7 @@ drover_get_f64(const struct drover_column *column, const void *row)
 
 /* Copy a string, truncating it at a UTF-8 character boundary if necessary. */
 static size_t
-store(char *text, size_t size, const char *from, size_t length)
+copy_string(char *text, size_t size, const char *from, size_t length)
 {
 	length = strnlen(from, length);
 	if (length >= size) {
@@ -107,20 +107,20 @@ drover_get_str(const struct drover_segment *segment,
 		return 0;
 	switch (column->type) {
 	case DROVER_TYPE_CHAR:
-		return store(text, size, (const char *)row + column->offset,
-		    column->width);
+		return copy_string(text, size,
+		    (const char *)row + column->offset, column->width);
 	case DROVER_TYPE_ENUM8:
 		word = drover_word(segment, column->dictionary,
-		    (unsigned int)word_of(column, row));
-		return store(text, size, word, strlen(word));
+		    (unsigned int)load_word(column, row));
+		return copy_string(text, size, word, strlen(word));
 	case DROVER_TYPE_I64:
 		snprintf(number, sizeof(number), "%" PRId64,
 		    drover_get_i64(column, row));
-		return store(text, size, number, sizeof(number));
+		return copy_string(text, size, number, sizeof(number));
 	case DROVER_TYPE_F64:
 		snprintf(number, sizeof(number), "%.10g",
 		    drover_get_f64(column, row));
-		return store(text, size, number, sizeof(number));
+		return copy_string(text, size, number, sizeof(number));
 	case DROVER_TYPE_TEXT:
 		break;
 	}

@@ -18,7 +18,7 @@
 #define HOLD_MS_DEFAULT		2000u
 
 static size_t
-whole_pages(size_t bytes)
+round_to_pages(size_t bytes)
 {
 	return (bytes + SEGMENT_PAGE_BYTES - 1) &
 	    ~(size_t)(SEGMENT_PAGE_BYTES - 1);
@@ -47,7 +47,7 @@ segment_pool_bytes(const struct segment_schema *schema, const uint32_t *rows)
 	units += 2 * SEGMENT_LEAF_UNITS;
 	/* Add the share that pool_small_units() reserves for small blocks. */
 	units += units / 7 + 2 * (1 + 2 * (size_t)schema->table_count);
-	return whole_pages(units * SEGMENT_UNIT_BYTES);
+	return round_to_pages(units * SEGMENT_UNIT_BYTES);
 }
 
 static void
@@ -90,20 +90,20 @@ plan_layout(struct segment_header *header,
 	header->schema_offset = SEGMENT_PAGE_BYTES;
 	header->schema_bytes = segment_schema_bytes(schema);
 	header->text_offset = header->ring_offset = header->schema_offset +
-	    whole_pages(header->schema_bytes);
+	    round_to_pages(header->schema_bytes);
 	header->ring_slots = (uint32_t)slots;
 	header->pool_offset = header->ring_offset +
-	    whole_pages(slots * SEGMENT_EVENT_BYTES);
+	    round_to_pages(slots * SEGMENT_EVENT_BYTES);
 	header->pool_units = (uint32_t)units;
 	header->small_units = pool_small_units((uint32_t)units,
 	    schema->table_count);
 	header->segment_bytes = header->pool_offset +
-	    whole_pages(units * SEGMENT_UNIT_BYTES);
+	    round_to_pages(units * SEGMENT_UNIT_BYTES);
 	return 0;
 }
 
 static int
-identify(struct segment_header *header)
+set_identity(struct segment_header *header)
 {
 	if (getrandom(&header->instance, sizeof(header->instance), 0) !=
 	    sizeof(header->instance))
@@ -226,7 +226,7 @@ segment_create(struct segment_writer **writer, const char *path,
 	if (error == 0)
 		error = plan_layout(&plan, schema, options);
 	if (error == 0)
-		error = identify(&plan);
+		error = set_identity(&plan);
 	if (error != 0)
 		return error;
 	if (hold_ms == 0)
