@@ -219,7 +219,7 @@ static const struct segment_table wide_tables[] = {
 };
 #undef TABLE
 static_assert(COUNT(wide_tables) == SEGMENT_WIDE_TABLES,
-    "the models have as many tables as is said");
+    "SEGMENT_WIDE_TABLES must match wide_tables");
 
 const struct segment_schema segment_core_schema = {
 	.tables = core_tables,

@@ -95,9 +95,9 @@ struct segment_header {
 
 static_assert(offsetof(struct segment_header, state) % 128 == 0 &&
     offsetof(struct segment_header, ring_head) % 128 == 0,
-    "words that change stand on lines of their own");
+    "mutable words must be on separate cache lines");
 static_assert(sizeof(struct segment_header) <= SEGMENT_PAGE_BYTES,
-    "the header fits its page");
+    "the header must fit in one page");
 
 /*
  * The schema starts with this header.  Four arrays follow, in the same order
@@ -160,14 +160,14 @@ struct segment_root {
 };
 
 static_assert(sizeof(struct segment_root) == SEGMENT_UNIT_BYTES,
-    "a root block is one unit");
+    "a root block must be one unit");
 
 struct segment_directory {
 	uint64_t	references[SEGMENT_FANOUT];
 };
 
 static_assert(sizeof(struct segment_directory) == SEGMENT_UNIT_BYTES,
-    "a directory is one unit");
+    "a directory must be one unit");
 
 /* The sequence number is 0 while the slot is being written. */
 struct segment_event_slot {
@@ -182,7 +182,7 @@ struct segment_event_slot {
 };
 
 static_assert(sizeof(struct segment_event_slot) == SEGMENT_EVENT_BYTES,
-    "an event fills its slot");
+    "an event slot must be SEGMENT_EVENT_BYTES long");
 
 /* Round count up to a multiple of unit. */
 static inline uint64_t
