@@ -1,4 +1,5 @@
-# What lasts.  Each schema becomes a string of the library.
+# Persistent storage.  Each SQL schema is compiled into the library as a
+# string.
 foreach(schema schema schema-2 schema-3 schema-4 schema-5
 	schema-6 schema-bar schema-meta schema-pin schema-placement schema-seat)
 	set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
@@ -11,10 +12,10 @@ foreach(schema schema schema-2 schema-3 schema-4 schema-5
 		CONTENT "@bytes@0\n" @ONLY)
 endforeach()
 
-# Small files; it needs nothing but the C library.
+# Crash-safe replacement of small files.  Depends only on the C library.
 add_library(drover-durable STATIC durable.c)
 
-# What was: the flight log.
+# The flight log.
 add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 	flight_image.c flight_log.c flight_map.c flight_number.c
 	flight_reader.c flight_record.c replay.c
@@ -22,17 +23,17 @@ add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
 target_link_libraries(drover-flight PUBLIC drover-durable drover-static
 	PkgConfig::ZLIB m)
 
-# What was, as curves; librrd is loaded when the first is drawn.
+# Metric history for graphs.  librrd is loaded on first use.
 add_library(drover-history STATIC history.c history_flight.c history_rrd.c)
 target_include_directories(drover-history SYSTEM PRIVATE ${RRD_INCLUDE_DIRS})
 target_link_libraries(drover-history PUBLIC drover-flight ${CMAKE_DL_LIBS})
 
-# The series, for who brings a series_rrd() of its own.
+# The time series, for programs that supply their own series_rrd().
 add_library(drover-series-files STATIC series.c series_bin.c series_file.c
 	series_metrics.c series_since.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
-# The only library that needs librrd from the start, and the series with it.
+# The only library that links against librrd, and the time series that use it.
 add_library(drover-series-rrd STATIC series_rrd.c)
 target_link_libraries(drover-series-rrd PUBLIC PkgConfig::RRD)
 add_library(drover-series INTERFACE)

@@ -1,7 +1,7 @@
 /*
- * Bits packed into bytes, the first bit lowest.  A writer that ran out of
- * memory and a reader that ran out of bytes stay so: look at failed once,
- * at the end.
+ * A bit stream writer and reader, least significant bit first.  Errors (out of
+ * memory or end of input) are sticky, so callers need to check the "failed"
+ * flag only once, at the end.
  */
 #ifndef DROVER_STORE_BITS_H
 #define DROVER_STORE_BITS_H
@@ -14,10 +14,10 @@
 
 struct bits_writer {
 	unsigned char	*bytes;
-	size_t		 used;		/* whole bytes */
+	size_t		 used;		/* complete bytes written */
 	size_t		 room;
 	uint64_t	 pending;
-	unsigned int	 count;		/* bits in pending, below 8 */
+	unsigned int	 count;		/* bits in pending; less than 8 */
 	bool		 failed;
 };
 
@@ -50,7 +50,7 @@ bits_room(struct bits_writer *bits, size_t more)
 	return true;
 }
 
-/* The lowest width bits of value, at most 56. */
+/* Append the low bits of value.  The width must be at most 56. */
 static inline void
 bits_put(struct bits_writer *bits, uint64_t value, unsigned int width)
 {
@@ -77,7 +77,7 @@ bits_put_wide(struct bits_writer *bits, uint64_t value, unsigned int width)
 	bits_put(bits, value, width);
 }
 
-/* Whole bytes; the last one is filled with zeros. */
+/* Pad the last byte with zero bits. */
 static inline void
 bits_end(struct bits_writer *bits)
 {

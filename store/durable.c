@@ -9,7 +9,7 @@
 
 #include "store/durable.h"
 
-/* Files set aside under one name, at most. */
+/* Maximum number of files that can be set aside under one name. */
 #define ASIDE_MAX	1000
 
 int
@@ -130,7 +130,10 @@ rename_with(const char *path, const char *to, const char *ending)
 	    (errno == ENOENT && ending[0] != '\0') ? 0 : -errno;
 }
 
-/* The file itself last: what was broken off goes on under the same name. */
+/*
+ * Rename the database last, so that an interrupted attempt is resumed under
+ * the same name.
+ */
 int
 durable_set_aside_database(const char *path, const char *ending, char *aside)
 {

@@ -1,6 +1,6 @@
 /*
- * Small files that must outlive a crash: they are there whole, or as they
- * were before.  Everything returns 0 or a negative errno.
+ * Atomic replacement of small files.  After a crash, a file has either its old
+ * or its new content.  All functions return 0 or a negative errno.
  */
 #ifndef DROVER_STORE_DURABLE_H
 #define DROVER_STORE_DURABLE_H
@@ -14,35 +14,39 @@ struct durable_piece {
 };
 
 enum durable_flag {
-	/* Readers see it whole, but a power cut may damage it. */
+	/*
+	 * Skip fsync().  The update is atomic, but a power loss can corrupt it.
+	 */
 	DURABLE_UNSYNCED = 1,
-	/* It has that mode whatever the umask is: other users read it. */
+	/*
+	 * Apply the mode regardless of the umask, so other users can read it.
+	 */
 	DURABLE_SHARED = 2
 };
 
 /*
- * The pieces, one after the other, become the file at path, in the place of
- * one that is there.  Beside it path+new is used, which is the name of no node
- * or backend; a link that stands there is not followed.
+ * Replace the file at path with the concatenated pieces.  The temporary file
+ * is path with the suffix "+new", which cannot collide with a node or backend
+ * name.  A symbolic link of that name is not followed.
  */
 int	durable_replace(const char *path, mode_t mode,
 	    const struct durable_piece *pieces, size_t count,
 	    unsigned int flags);
-/* The same without flags. */
+/* Call durable_replace() with no flags. */
 int	durable_write(const char *path, mode_t mode,
 	    const struct durable_piece *pieces, size_t count);
-/* A name stands on disk when the directory that it is in does. */
+/* Make the directory entry of path durable by syncing its directory. */
 int	durable_sync_name(const char *path);
 /*
- * PATH.ENDING.N, the first such name that is free; aside has PATH_MAX
- * bytes.  -EEXIST: a thousand are taken.
+ * Store the first unused name of the form PATH.ENDING.N in aside, which must
+ * hold PATH_MAX bytes.  Returns -EEXIST if 1000 such files exist.
  */
 int	durable_aside_name(const char *path, const char *ending, char *aside);
-/* Gives the file that name, so that nothing set aside before is lost. */
+/* Rename a file to its durable_aside_name(), keeping earlier copies. */
 int	durable_set_aside(const char *path, const char *ending, char *aside);
 /*
- * The same for a file of SQLite, whose log of writes goes with it: without
- * that it is another.
+ * Like durable_set_aside(), but for an SQLite database.  Its WAL and
+ * shared-memory files are renamed too, because the WAL is part of the data.
  */
 int	durable_set_aside_database(const char *path, const char *ending,
 	    char *aside);

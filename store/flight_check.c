@@ -7,7 +7,10 @@
 
 #include "store/flight_map.h"
 
-/* The last one is being written; NULL: none is complete. */
+/*
+ * Return the next file to check, or NULL if none is complete.  The newest file
+ * is skipped, because it is still being written.
+ */
 static const struct flight_file *
 choose(const struct flight_check *check, const struct flight_files *files)
 {
@@ -32,7 +35,7 @@ is_known(const struct flight_check *check, uint64_t sequence)
 	return false;
 }
 
-/* 1: it is damaged. */
+/* Return 1 if the file is corrupt, 0 if it is valid, or a negative errno. */
 static int
 look(const char *path)
 {

@@ -1,6 +1,6 @@
 /*
- * Looks for damage in the files of a flight log that are complete, one after
- * the other: nobody may read them for weeks.
+ * Check completed flight log files for corruption, one at a time.  Otherwise
+ * corruption could go unnoticed for weeks, until the file is needed.
  */
 #ifndef DROVER_STORE_FLIGHT_CHECK_H
 #define DROVER_STORE_FLIGHT_CHECK_H
@@ -11,17 +11,17 @@
 
 #define FLIGHT_CHECK_FOUND	64
 
-/* Zeros to begin with. */
+/* Must be zeroed before first use. */
 struct flight_check {
-	uint64_t	next;		/* below it is the next to look at */
+	uint64_t	next;		/* sequence of the last file checked */
 	uint64_t	found[FLIGHT_CHECK_FOUND];
-	uint64_t	found_count;	/* in all; the newest are kept */
+	uint64_t	found_count;	/* total; found[] keeps the newest */
 };
 
 /*
- * Reads one file, the newest first, and begins again behind the oldest.  1:
- * it is damaged, which was not said before, and name is set; 0, or a negative
- * errno.
+ * Check the next file, going from newest to oldest and then starting over.
+ * Returns 1 if it is corrupt and has not been reported before, in which case
+ * name identifies it.  Otherwise returns 0 or a negative errno.
  */
 int	flight_check_next(struct flight_check *check, const char *directory,
 	    char name[FLIGHT_NAME_BYTES]);

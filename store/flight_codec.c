@@ -5,7 +5,7 @@
 
 #include "store/flight_number.h"
 
-/* Columns that have one bit in common, which says that none changed. */
+/* Number of columns that share one "changed" bit. */
 #define GROUP	8u
 
 static uint64_t
@@ -41,7 +41,7 @@ get_bytes(struct bits_reader *bits, unsigned char *bytes, size_t room)
 	memset(bytes + count, 0, room - count);
 }
 
-/* Without the zeros at the end. */
+/* Return the length without trailing zero bytes. */
 static size_t
 filled(const unsigned char *bytes, size_t room)
 {
@@ -169,7 +169,7 @@ get_row(struct bits_reader *bits, const struct flight_table *table,
 		get_group(bits, table, i, row);
 }
 
-/* A row of nothing but zeros; no row is longer. */
+/* An all-zero row of the maximum size. */
 static const uint64_t no_row[DROVER_ROW_BYTES_MAX / 8];
 
 static const unsigned char *
@@ -189,7 +189,7 @@ row_differs(const struct flight_table *before,
 	return one != other && memcmp(one, other, after->row_bytes) != 0;
 }
 
-/* Slots by the distance to the one before, and 0 at the end. */
+/* Encode changed slots as gaps from the previous one, terminated by 0. */
 static bool
 put_table(struct bits_writer *bits, uint32_t number,
     const struct flight_table *before, const struct flight_table *after)
@@ -257,7 +257,7 @@ put_event(struct bits_writer *bits, const struct drover_event *event)
 	    strlen(event->text));
 }
 
-/* The last byte of each text is the NUL that event has anyway. */
+/* The last byte of each string is left as the terminating NUL. */
 static void
 get_event(struct bits_reader *bits, struct drover_event *event)
 {

@@ -1,13 +1,12 @@
 /*
- * What one image has that another had not, packed into bits: about two
- * bytes for a value that changed, and every value comes back bit for bit,
- * NaN and -0 included.
+ * Delta encoding between two images.  A changed value takes about two bytes.
+ * The encoding is lossless, including for NaN and -0.
  *
- * Numbers that are exact with a few decimals are written as the difference
- * of two integers; others as the exclusive or with what stood there, as in
- * Pelkonen et al., "Gorilla: A Fast, Scalable, In-Memory Time Series
- * Database", VLDB 2015, section 4.1.  Nothing is kept between two calls:
- * the rows before and the bytes are all that there is.
+ * Numbers that are exact with a few decimal places are stored as the
+ * difference between two scaled integers.  Other numbers are XORed with their
+ * previous value, as in Pelkonen et al., "Gorilla: A Fast, Scalable, In-Memory
+ * Time Series Database", VLDB 2015, section 4.1.  The codec keeps no state
+ * between calls: decoding needs only the previous rows and the encoded bytes.
  */
 #ifndef DROVER_STORE_FLIGHT_CODEC_H
 #define DROVER_STORE_FLIGHT_CODEC_H
@@ -19,17 +18,18 @@
 #include "store/flight_image.h"
 
 /*
- * Appends what leads from the rows of before to those of after, which have
- * the same schema, and the events, to bits, up to a whole byte.  before
- * NULL: from nothing.  *changed says whether there was anything.  -ENOMEM.
+ * Append the differences between two images of the same schema to bits,
+ * followed by the events, and pad to a byte boundary.  If before is NULL, all
+ * rows are encoded.  *changed is set if there was any change or event.
+ * Returns 0 or -ENOMEM.
  */
 int	flight_encode(const struct flight_image *before,
 	    const struct flight_image *after,
 	    const struct drover_event *events, size_t event_count,
 	    struct bits_writer *bits, bool *changed);
 /*
- * Changes the rows of the image as those bytes say, and adds the events.
- * -EBADMSG: they are not what flight_encode() wrote; the image is spoilt.
+ * Apply encoded changes and events to an image.  Returns -EBADMSG if the input
+ * is malformed, in which case the image's content is undefined.
  */
 int	flight_decode(struct flight_image *image, const void *bytes,
 	    size_t length);

@@ -1,6 +1,7 @@
 /*
- * The files of a flight log, by their names: SEQUENCE-FIRST.flight, both
- * numbers in decimal, FIRST in milliseconds of UNIX time.
+ * List the files of a flight log.  They are named SEQUENCE-FIRST.flight, where
+ * both numbers are decimal and FIRST is the UNIX time of the first record in
+ * milliseconds.
  */
 #ifndef DROVER_STORE_FLIGHT_FILES_H
 #define DROVER_STORE_FLIGHT_FILES_H
@@ -17,14 +18,14 @@ struct flight_file {
 };
 
 struct flight_files {
-	struct flight_file	*files;		/* by sequence */
+	struct flight_file	*files;		/* sorted by sequence number */
 	size_t			 count;
 };
 
-/* -ENOENT: there is no such directory. */
+/* List the files.  Returns -ENOENT if the directory does not exist. */
 int	flight_files_list(struct flight_files *files, const char *directory);
 void	flight_files_free(struct flight_files *files);
-/* name has FLIGHT_NAME_BYTES. */
+/* Format a file's name into a buffer of FLIGHT_NAME_BYTES. */
 void	flight_file_name(const struct flight_file *file, char *name);
 
 #endif

@@ -51,7 +51,7 @@ take_table(struct flight_table *table, const struct drover_segment *segment,
 	return error;
 }
 
-/* A segment without rows has the schema checked by who attaches. */
+/* Validate and parse the schema by attaching to an empty segment. */
 static int
 describe(struct flight_image *image)
 {
@@ -196,7 +196,7 @@ flight_table_find(const struct flight_image *image, const char *name)
 	return -ENOENT;
 }
 
-/* What an empty slot has left in it is not of the moment. */
+/* Zero the empty slots, which may contain stale data. */
 static void
 blank_empty(struct flight_table *table, uint32_t used)
 {
@@ -270,7 +270,10 @@ flight_image_event(struct flight_image *image,
 	image->events[image->event_count++ % FLIGHT_EVENTS] = *event;
 }
 
-/* The events with sequences of their own: those of two writers may meet. */
+/*
+ * Copy the events, oldest first.  Renumber them, because they can come from
+ * different writers whose sequence numbers overlap.
+ */
 static size_t
 order_events(const struct flight_image *image, struct drover_event *events)
 {

@@ -1,10 +1,11 @@
 /*
- * All tables of a segment at one moment, unpacked: the rows as they stand
- * in it, slot by slot, with the schema that describes them.  What the
- * flight log is made from, and what it gives back.
+ * An unpacked copy of all tables of a segment at one moment, with their
+ * schema.  Rows are stored slot by slot, in segment format.  Images are the
+ * input and the output of the flight log.
  *
- * An image belongs to one thread at a time.  Errors: -ENOMEM; -EBADMSG the
- * schema is not sound; -EAGAIN the segment was written while it was read.
+ * An image may be used by one thread at a time.  Errors are -ENOMEM, -EBADMSG
+ * if the schema is invalid, and -EAGAIN if the segment changed while it was
+ * being copied.
  */
 #ifndef DROVER_STORE_FLIGHT_IMAGE_H
 #define DROVER_STORE_FLIGHT_IMAGE_H
@@ -16,12 +17,12 @@
 #include <drover/segment.h>
 
 #define FLIGHT_TABLES_MAX	31
-/* Events that an image carries with it, the newest ones. */
+/* Number of recent events that an image keeps. */
 #define FLIGHT_EVENTS		256
 
 struct flight_column {
 	char		name[32];
-	bool		counter;	/* it only rises, or begins again */
+	bool		counter;	/* only increases, unless it is reset */
 	uint32_t	offset;
 	uint32_t	width;
 	uint32_t	type;		/* enum drover_column_type */
@@ -34,13 +35,14 @@ struct flight_table {
 	uint32_t		 column_count;
 	uint32_t		 row_bytes;
 	uint32_t		 rows_max;
-	uint32_t		 used;		/* slots */
-	uint32_t		 room;		/* slots allocated, zeroed */
+	uint32_t		 used;		/* slots in use */
+	/* Slots allocated; unused ones are zero. */
+	uint32_t		 room;
 };
 
-/* Whose image it is, and of when. */
+/* Identifies the source of an image and the time at which it was taken. */
 struct flight_moment {
-	uint64_t	instance;	/* of the segment */
+	uint64_t	instance;	/* instance ID of the segment */
 	uint64_t	version;
 	int64_t		wall_ns;	/* UNIX time */
 	int64_t		writer_pid;
@@ -54,28 +56,28 @@ struct flight_image {
 	struct flight_table	 tables[FLIGHT_TABLES_MAX];
 	uint32_t		 table_count;
 	struct flight_moment	 moment;
-	struct drover_event	*events;	/* FLIGHT_EVENTS, a ring */
-	uint64_t		 event_count;	/* all that were added */
-	bool			 borrows;	/* schema and columns */
+	struct drover_event	*events; /* ring of FLIGHT_EVENTS entries */
+	uint64_t		 event_count;	/* total number ever added */
+	bool			 borrows; /* schema and columns are shared */
 };
 
-/* An image without rows; it has a copy of the schema. */
+/* Initialize an empty image with its own copy of the schema. */
 int	flight_image_init(struct flight_image *image, const void *schema,
 	    size_t schema_bytes);
 /*
- * One of many of the same schema: it has that of like, which must outlive
- * it, and keeps no events.
+ * Initialize an empty image that shares the schema of "like", which must
+ * outlive it.  The new image does not store events.
  */
 void	flight_image_init_like(struct flight_image *image,
 	    const struct flight_image *like);
-/* The same, with events of its own. */
+/* Like flight_image_init_like(), but the new image stores events. */
 int	flight_image_init_twin(struct flight_image *image,
 	    const struct flight_image *like);
 void	flight_image_free(struct flight_image *image);
-/* The same schema, no rows, no events. */
+/* Remove all rows and events, keeping the schema. */
 void	flight_image_clear(struct flight_image *image);
 
-/* Slots up to slots exist; new ones are empty. */
+/* Allocate at least the given number of slots.  New slots are empty. */
 int	flight_table_reserve(struct flight_table *table, uint32_t slots);
 static inline unsigned char *
 flight_row(const struct flight_table *table, uint32_t slot)
@@ -88,18 +90,18 @@ flight_generation(const unsigned char *row)
 	return ((const struct drover_row_header *)(const void *)row)->
 	    generation;
 }
-/* Index of the table, or -ENOENT. */
+/* Return the index of the named table, or -ENOENT. */
 int	flight_table_find(const struct flight_image *image,
 	    const char *name);
 
-/* The rows of the segment as they are; its schema must be the image's. */
+/* Copy the current rows of a segment, which must have the image's schema. */
 int	flight_image_take(struct flight_image *image,
 	    const struct drover_segment *segment, int64_t wall_ns);
 void	flight_image_event(struct flight_image *image,
 	    const struct drover_event *event);
 /*
- * As the bytes of a segment, to be freed with free(): equal images give
- * equal bytes.
+ * Serialize the image as a segment.  The output is deterministic.  The caller
+ * must free() *bytes.
  */
 int	flight_image_bytes(const struct flight_image *image, void **bytes,
 	    size_t *length);

@@ -16,7 +16,10 @@
 #define FILE_BYTES	(UINT64_C(16) << 20)
 #define FILE_NS		(INT64_C(3600) * 1000000000)
 #define KEY_NS		(INT64_C(600) * 1000000000)
-/* What follows a KEY may have as many times its bytes: it is read too. */
+/*
+ * Write a new KEY once the records after the last one exceed this multiple of
+ * its size.  That limits how much a seek has to read.
+ */
 #define KEY_RATIO	16u
 
 struct flight_log {
@@ -24,10 +27,10 @@ struct flight_log {
 					    FLIGHT_NAME_BYTES - 1];
 	struct flight_limits		 limits;
 	struct flight_image		 image;
-	bool				 whole;	/* the image stands */
-	bool				 gap;	/* the file lacks a record */
+	bool				 whole;	/* the image is valid */
+	bool				 gap; /* the file is missing a record */
 	uint64_t			 step;
-	int				 file;	/* -1: none */
+	int				 file;	/* -1 if no file is open */
 	struct flight_file		 self;
 	uint64_t			 key_offset;
 	int64_t				 key_ns;
@@ -62,7 +65,7 @@ path_of(const struct flight_log *log, const struct flight_file *file,
 	snprintf(path, PATH_MAX, "%s/%s", log->directory, name);
 }
 
-/* Where its schema is damaged, that of the file before may be the same. */
+/* Open the newest file.  If its schema is corrupt, try the previous file's. */
 static int
 open_last(const struct flight_log *log, const struct flight_files *files,
     const char *path, struct flight_map *map)
@@ -95,7 +98,7 @@ cut_tail(const struct flight_log *log, const struct flight_files *files,
 	if (error == -EBADMSG) {
 		if (stat(path, &status) == 0)
 			damage->lost_bytes = (uint64_t)status.st_size;
-		/* It holds no record any more that can be read. */
+		/* None of the file's records can be read. */
 		return durable_set_aside(path, "damaged", aside);
 	}
 	if (error != 0)
@@ -108,7 +111,7 @@ cut_tail(const struct flight_log *log, const struct flight_files *files,
 	return 0;
 }
 
-/* The newest file is the one that was written when the end came. */
+/* Recover after a crash.  Only the newest file can have a partial write. */
 static int
 recover(struct flight_log *log, struct flight_damage *damage)
 {
@@ -129,7 +132,10 @@ recover(struct flight_log *log, struct flight_damage *damage)
 	return error;
 }
 
-/* What was shown last, so that a STEP of the same core can follow it. */
+/*
+ * Load the last recorded image, so that a core that is still running can
+ * continue with a STEP.
+ */
 static int
 load_image(struct flight_log *log)
 {
@@ -204,7 +210,9 @@ write_at(struct flight_log *log, const void *bytes, size_t length)
 		if (wrote <= 0) {
 			int error = wrote == 0 ? -ENOSPC : -errno;
 
-			/* Else the next one is written over it. */
+			/*
+			 * If this fails, the next record overwrites the rest.
+			 */
 			if (ftruncate(log->file,
 			    (off_t)log->self.bytes) != 0)
 				log->gap = true;
@@ -216,7 +224,7 @@ write_at(struct flight_log *log, const void *bytes, size_t length)
 	return 0;
 }
 
-/* The end of a complete file: where its KEYs are. */
+/* Complete a file by appending the index of its KEY records. */
 static void
 write_index(struct flight_log *log)
 {
@@ -264,7 +272,7 @@ flight_log_close(struct flight_log *log)
 	free(log);
 }
 
-/* Oldest first, until what is left fits; never the file that is written. */
+/* Delete the oldest files until the limits are met, but never the open file. */
 static void
 retire(struct flight_log *log)
 {

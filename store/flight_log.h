@@ -1,12 +1,11 @@
 /*
- * The flight log: a directory of files with records of all that was shown,
- * in the order in which it was.  This is the side that writes; see
- * flight_reader.h for the other.
+ * The flight log writer.  The flight log is a directory of files that record
+ * every published state in order.  See flight_reader.h for the reader.
  *
- * One process writes, from one thread.  What flight_log_sync() returned 0
- * for survives a crash of the machine.  Errors are negative errno values;
- * after -ENOSPC, -EROFS or -EIO of an append nothing of the record is in
- * the log, and the next one begins with a KEY.
+ * Only one thread of one process may write.  Data survives a system crash once
+ * flight_log_sync() has returned 0.  Errors are negative errno values.  If an
+ * append fails with -ENOSPC, -EROFS or -EIO, no part of the record is in the
+ * log, and the next record is written as a KEY.
  */
 #ifndef DROVER_STORE_FLIGHT_LOG_H
 #define DROVER_STORE_FLIGHT_LOG_H
@@ -19,26 +18,27 @@
 #include "store/flight_record.h"
 
 struct flight_limits {
-	uint64_t	bytes;		/* of all files; 0: no limit */
-	int64_t		age_ns;		/* of the newest record; 0: none */
-	uint64_t	file_bytes;	/* of one; 0: 16 MiB */
-	int64_t		file_ns;	/* what one spans; 0: an hour */
-	int64_t		key_ns;		/* between KEYs; 0: ten minutes */
-	mode_t		mode;		/* of the files; 0: 0640 */
+	uint64_t	bytes;		/* total size; 0 for no limit */
+	int64_t		age_ns;		/* retention time; 0 for no limit */
+	uint64_t	file_bytes;	/* size per file; 0 means 16 MiB */
+	int64_t		file_ns;	/* time per file; 0 means 1 hour */
+	int64_t		key_ns;		/* KEY interval; 0 means 10 min */
+	mode_t		mode;		/* file mode; 0 means 0640 */
 };
 
-/* What was found damaged at the end of the log. */
+/* Describes corruption that was found at the end of the log. */
 struct flight_damage {
-	char		file[NAME_MAX + 1];	/* "": nothing was */
+	char		file[NAME_MAX + 1];	/* empty if none was found */
 	uint64_t	lost_bytes;
-	int64_t		last_good_ns;	/* UNIX time, 0: none in the file */
+	int64_t		last_good_ns;	/* UNIX time; 0 if no valid record */
 };
 
 struct flight_log;
 
 /*
- * Makes the directory where it is missing; cuts a damaged tail off the
- * newest file at the last good record, and says so.
+ * Open the log, creating the directory if necessary.  If the newest file has a
+ * corrupt tail, truncate it after the last valid record and report that in
+ * *damage.
  */
 int	flight_log_open(struct flight_log **log, const char *directory,
 	    const struct flight_limits *limits,
@@ -48,21 +48,21 @@ void	flight_log_limit(struct flight_log *log,
 	    const struct flight_limits *limits);
 
 /*
- * Appends a KEY or STEP and applies it to the image of the log.  A STEP
- * that does not follow the last record, by instance and step, is -ESTALE,
- * and so is one without a KEY before it.  The log makes KEYs of its own
- * where a file begins and where one is due.
+ * Append a KEY or STEP record and apply it to the log's image.  Returns
+ * -ESTALE for a STEP that has no preceding KEY, or whose instance and step
+ * number do not follow the last record.  The log writes its own KEY at the
+ * start of each file and whenever one is due.
  */
 int	flight_log_append(struct flight_log *log,
 	    const struct flight_record *record);
-/* The schema of what is appended from here on. */
+/* Set the schema for subsequent records. */
 int	flight_log_schema(struct flight_log *log, const void *schema,
 	    size_t schema_bytes);
 int	flight_log_sync(struct flight_log *log);
 
-/* The image after the last record; NULL where there is none. */
+/* Return the image as of the last record, or NULL if there is none. */
 const struct flight_image *flight_log_image(const struct flight_log *log);
-/* Of the last record: its step; 0 when none follows on. */
+/* Return the last record's step number, or 0 if a KEY must come next. */
 uint64_t flight_log_step(const struct flight_log *log);
 
 #endif

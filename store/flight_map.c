@@ -78,7 +78,7 @@ flight_map_refresh(struct flight_map *map, size_t from)
 	return error != 0 ? error : check_head(map);
 }
 
-/* Its sequence is in the name of the file, too. */
+/* Check the header's magic, and its sequence against the file name. */
 static bool
 has_head(const struct flight_map *map, const char *path)
 {
@@ -91,8 +91,9 @@ has_head(const struct flight_map *map, const char *path)
 }
 
 /*
- * Its own head says by its sum whether the schema was the same.  Where that
- * is lost too, a record stands where the first one does in the other file.
+ * Substitute the schema of another file.  If our header is intact, its
+ * checksum shows whether the schemas match.  If the header is corrupt too,
+ * require a valid KEY at the offset of the other file's first record.
  */
 static int
 take_front(struct flight_map *map, const char *path,
@@ -169,7 +170,7 @@ flight_map_resume(const struct flight_map *map, size_t offset)
 	return map->length;
 }
 
-/* A complete file ends with its INDEX, and that with its own length. */
+/* A completed file ends with an INDEX, whose last word is its own length. */
 static const struct flight_record *
 find_index(const struct flight_map *map)
 {
@@ -208,7 +209,7 @@ search_index(const struct flight_map *map,
 	return low == 0 ? 0 : (size_t)entries[low - 1].offset;
 }
 
-/* Of what is no KEY only the head is looked at. */
+/* Scan for a KEY without an index.  Only KEYs are checksummed here. */
 static size_t
 search_heads(const struct flight_map *map, int64_t wall_ns)
 {

@@ -1,6 +1,6 @@
 /*
- * One file of the flight log in memory: where its records are.  It is read,
- * not mapped: its writer may cut it.
+ * One flight log file, loaded into memory.  It is read rather than mapped,
+ * because the writer may truncate it.
  */
 #ifndef DROVER_STORE_FLIGHT_MAP_H
 #define DROVER_STORE_FLIGHT_MAP_H
@@ -19,16 +19,18 @@ struct flight_map {
 };
 
 /*
- * -EBADMSG: the head or the schema is damaged; -EPROTONOSUPPORT: another
- * version or byte order.  other: NULL, or a file whose schema stands in for
- * one that is damaged; -EBADMSG then: it had another.
+ * Load a file.  Returns -EBADMSG if its header or schema is corrupt, or
+ * -EPROTONOSUPPORT for an unsupported version or byte order.
+ *
+ * If other is not NULL, its schema is used in place of the file's own corrupt
+ * one.  -EBADMSG then means that the two schemas do not match.
  */
 int	flight_map_open(struct flight_map *map, const char *path,
 	    const struct flight_map *other);
 void	flight_map_close(struct flight_map *map);
 /*
- * Reads again what stands from that offset on; what was pointed to is
- * somewhere else then.
+ * Reload the file from the given offset.  This invalidates all pointers into
+ * the map.
  */
 int	flight_map_refresh(struct flight_map *map, size_t from);
 
@@ -37,22 +39,23 @@ flight_map_schema(const struct flight_map *map)
 {
 	return map->head + 1;
 }
-/* The sound record at that offset, or NULL. */
+/* Return the record at offset, or NULL if it is not valid. */
 const struct flight_record *flight_map_record(const struct flight_map *map,
 	    size_t offset);
 /*
- * Where the next sound KEY begins at or after offset, or length.
+ * Return the offset of the first valid KEY at or after offset, or the file's
+ * length if there is none.
  */
 size_t	flight_map_resume(const struct flight_map *map, size_t offset);
 /*
- * The offset of the last KEY whose time is at most wall_ns, by the index
- * where there is one; 0: there is none.
+ * Return the offset of the last KEY at or before wall_ns, or 0 if there is
+ * none.  Uses the file's index if it has one.
  */
 size_t	flight_map_key(const struct flight_map *map, int64_t wall_ns);
-/* The end of the last sound record that others follow on from. */
+/* Return the end of the last usable record, and its time in *last_ns. */
 size_t	flight_map_end(const struct flight_map *map, int64_t *last_ns);
 
-/* The sum that stands in the head. */
+/* Compute the checksum for a file header. */
 uint32_t flight_head_check(const struct flight_head *head,
 	    const void *schema);
 

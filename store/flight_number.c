@@ -4,14 +4,14 @@
 #include <string.h>
 
 /*
- * Decimals that are tried: what drover shows has no more.  Integers up to
- * 2^53 are exact, and so is a quotient of one of them and a power of ten,
- * as often as it is formed.
+ * The maximum number of decimal places to try; drover displays no more than
+ * that.  Integers up to 2^53 are exact as doubles, and dividing one by a power
+ * of ten always gives the same result.
  */
 #define DECIMALS	5
 #define EXACT_LIMIT	0x1p51
 
-/* Bits of a number by its class, three bits that come before. */
+/* Width in bits of each size class.  A 3-bit class precedes each number. */
 static const unsigned int class_width[8] = { 0, 3, 6, 9, 13, 19, 32, 64 };
 static const double power[DECIMALS + 1] = { 1, 10, 100, 1e3, 1e4, 1e5 };
 
@@ -50,7 +50,7 @@ as_word(double value)
 	return word;
 }
 
-/* Whether the double is an integer of that many decimals, bit for bit. */
+/* Check whether the double is exactly equal to *integer / 10^decimals. */
 static bool
 scaled(uint64_t word, unsigned int decimals, int64_t *integer)
 {
@@ -73,7 +73,7 @@ scale(uint64_t word, unsigned int *decimals, int64_t *integer)
 	return false;
 }
 
-/* What was there, in decimals that it may not have been exact in. */
+/* Scale the previous value, rounding if it is not exact at this scale. */
 static int64_t
 rescale(uint64_t word, unsigned int decimals)
 {
@@ -111,7 +111,10 @@ get_raw(struct bits_reader *bits)
 	return bits_get_wide(bits, 64 - leading - trailing) << trailing;
 }
 
-/* 0: with the decimals of before; 10: with others; 11: as bits. */
+/*
+ * The prefix selects the encoding: 0 is a delta at the previous value's scale,
+ * 10 is a delta at a new scale, and 11 is an XOR of the raw bits.
+ */
 void
 flight_put_double(struct bits_writer *bits, uint64_t before, uint64_t after)
 {

@@ -1,6 +1,6 @@
 /*
- * Numbers in the bits of the flight log: of 64 bits with few where the
- * value is small, and doubles beside the one that they follow.
+ * Number encodings for the flight log: variable-length 64-bit integers, and
+ * doubles that are encoded relative to their previous value.
  */
 #ifndef DROVER_STORE_FLIGHT_NUMBER_H
 #define DROVER_STORE_FLIGHT_NUMBER_H
@@ -23,7 +23,7 @@ flight_unzigzag(uint64_t value)
 	return (int64_t)(value >> 1) ^ -(int64_t)(value & 1);
 }
 
-/* Both words are the bits of a double. */
+/* Doubles are passed as their 64-bit patterns. */
 void	flight_put_double(struct bits_writer *bits, uint64_t before,
 	    uint64_t after);
 uint64_t flight_get_double(struct bits_reader *bits, uint64_t before);

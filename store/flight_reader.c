@@ -9,17 +9,17 @@
 #include "store/flight_files.h"
 #include "store/flight_map.h"
 
-/* Files before and behind one that is damaged that may help it. */
+/* Number of files on each side of a corrupt one to search for its schema. */
 #define NEIGHBOURS	2u
 
 struct flight_reader {
 	char			 directory[PATH_MAX - FLIGHT_NAME_BYTES - 1];
 	struct flight_files	 files;
 	struct flight_map	 map;
-	uint64_t		 sequence;	/* of the open file, or 0 */
-	size_t			 offset;	/* of the next record */
+	uint64_t		 sequence;	/* open file's sequence, or 0 */
+	size_t			 offset;	/* offset of the next record */
 	struct flight_image	 image;
-	bool			 sound;		/* a STEP may follow */
+	bool			 sound;		/* a STEP can be applied */
 	uint64_t		 step;
 	uint64_t		 damaged;
 };
@@ -70,8 +70,8 @@ open_map(const struct flight_reader *reader, const struct flight_file *file,
 }
 
 /*
- * Its records are sound: the schema, which most files have in common, is that
- * of one beside it.
+ * Open a file whose schema is corrupt but whose records may be intact.  Most
+ * files have the same schema, so borrow it from a neighbouring file.
  */
 static int
 open_damaged(struct flight_reader *reader, const struct flight_file *file)
@@ -98,7 +98,7 @@ open_damaged(struct flight_reader *reader, const struct flight_file *file)
 	return error;
 }
 
-/* The image keeps its memory where the schema is the one before. */
+/* Load the file's schema, reusing the image's memory if it is unchanged. */
 static int
 take_schema(struct flight_reader *reader)
 {
@@ -150,7 +150,7 @@ file_after(const struct flight_reader *reader, uint64_t sequence)
 	return NULL;
 }
 
-/* 1 when one was applied, 0 when it is to be skipped or the end. */
+/* Return 1 if the record was applied, 0 if it was skipped, or an error. */
 static int
 apply(struct flight_reader *reader, const struct flight_record *record)
 {
@@ -170,7 +170,7 @@ apply(struct flight_reader *reader, const struct flight_record *record)
 	return error == 0 ? 1 : error;
 }
 
-/* Within the open file; 0 at its end. */
+/* Apply the next record of the open file.  Returns 0 at its end. */
 static int
 next_in_file(struct flight_reader *reader)
 {
@@ -239,14 +239,15 @@ flight_reader_next(struct flight_reader *reader)
 			reader->damaged++;
 		else if (result != 0)
 			return result;
-		/* A file without a sound head is passed over. */
+		/* Advance even if the header was corrupt, to skip that file. */
 		reader->sequence = file->sequence;
 	}
 }
 
 /*
- * The newest file that begins in time: a clock that was set back makes
- * times stand twice, and the later record is the one that is meant.
+ * Find the newest file that starts at or before wall_ns, and return its index
+ * plus one.  If the clock was set back, a time can occur twice; we use the
+ * later occurrence.
  */
 static size_t
 file_at(const struct flight_reader *reader, int64_t wall_ns)

@@ -1,15 +1,15 @@
 /*
- * Reading the flight log, while it is written or long after: any moment of
- * it, and from there on record by record.
+ * The flight log reader.  It can seek to any time and then step through the
+ * records, even while the log is being written.
  *
- * A moment is found by the names of the files, the index at the end of a
- * complete file (or one pass over the heads of the records of the last
- * one), and by applying what follows the nearest KEY.  Damaged stretches
- * are skipped up to the next sound KEY, and counted.
+ * A seek selects a file by its name and finds the nearest KEY, using the index
+ * of a completed file or a scan of the record headers of the newest one.  It
+ * then applies the records after that KEY.  Corrupt regions are counted and
+ * skipped up to the next valid KEY.
  *
- * Several readers may read a log; each belongs to one thread.  Errors:
- * -ENOENT there is no log, or nothing in it as old as what is asked for;
- * -EBADMSG; -ENOMEM; -EACCES and others as the system gave them.
+ * A log can have several readers, each used by one thread.  -ENOENT means that
+ * there is no log or that it starts after the requested time.  Other errors
+ * are -EBADMSG, -ENOMEM and those of system calls.
  */
 #ifndef DROVER_STORE_FLIGHT_READER_H
 #define DROVER_STORE_FLIGHT_READER_H
@@ -25,24 +25,24 @@ int	flight_reader_open(struct flight_reader **reader,
 	    const char *directory);
 void	flight_reader_close(struct flight_reader *reader);
 
-/* UNIX time of the first record; 0: there is none. */
+/* Return the UNIX time of the first record in ns, or 0 if there is none. */
 int64_t	flight_reader_first(const struct flight_reader *reader);
 /*
- * The image as it was at that time, that is after the last record of that
- * time or before; -ENOENT: the log begins later.
+ * Load the image as of the last record at or before wall_ns.  Returns -ENOENT
+ * if the log starts later.
  */
 int	flight_reader_seek(struct flight_reader *reader, int64_t wall_ns);
 /*
- * Applies the next record.  Returns 1, or 0 at the end: what is written
- * later is found by asking again.
+ * Apply the next record.  Returns 1, or 0 at the end of the log.  A later call
+ * picks up records that have been written since.
  */
 int	flight_reader_next(struct flight_reader *reader);
-/* The step of the record that was applied last. */
+/* Return the step number of the last record applied. */
 uint64_t flight_reader_step(const struct flight_reader *reader);
-/* As of the last seek or next; it changes with the next one. */
+/* Return the current image.  The next seek or step modifies it. */
 const struct flight_image *flight_reader_image(
 	    const struct flight_reader *reader);
-/* Stretches that were skipped because they are damaged. */
+/* Return the number of corrupt regions that have been skipped. */
 uint64_t flight_reader_damaged(const struct flight_reader *reader);
 
 #endif

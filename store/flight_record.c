@@ -10,7 +10,7 @@
 
 #define CHECKED_FROM	offsetof(struct flight_record, kind)
 
-/* CRC-32 of ISO 3309, as zlib has it. */
+/* Compute the ISO 3309 CRC-32 of a record, using zlib. */
 static uint32_t
 flight_check(const struct flight_record *record)
 {
@@ -65,7 +65,7 @@ flight_record_check(const struct flight_record *record, size_t length)
 	return record->check == flight_check(record) ? 0 : -EBADMSG;
 }
 
-/* The newest events, oldest first; a key is not to be all events. */
+/* Copy the newest events, oldest first.  The limit keeps KEYs small. */
 static size_t
 newest_events(const struct flight_image *image, struct drover_event *events,
     size_t room)

@@ -24,7 +24,7 @@ most(double a, double b)
 	return isnan(a) || b > a ? b : a;
 }
 
-/* Seconds of a column that lie between from and to, of the source. */
+/* Return how many seconds of a column lie between from_s and to_s. */
 static double
 overlap(const struct history_curve *curve, int64_t column, int64_t from_s,
     int64_t to_s)
@@ -106,7 +106,7 @@ history_read(const struct history_query *query, struct history_curve *curve)
 
 	if (error == 0 && span_s <= HISTORY_FLIGHT_S) {
 		error = history_read_flight(query, curve, true);
-		/* Longer ago than the flight log reaches. */
+		/* The range starts before the flight log does. */
 		if (error == -ENOENT)
 			error = history_read_rrd(query, curve);
 		if (error == -ENOENT)

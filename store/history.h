@@ -1,7 +1,7 @@
 /*
- * A metric over a stretch of time, as so many columns: out of the flight
- * log where that is short, second by second, else out of the archive of the
- * series that suits it best.  For graphs, tables and exports.
+ * Read the history of a metric as a fixed number of columns, for graphs,
+ * tables and exports.  Short ranges come from the flight log at one-second
+ * resolution, and longer ones from the most suitable RRD archive.
  */
 #ifndef DROVER_STORE_HISTORY_H
 #define DROVER_STORE_HISTORY_H
@@ -11,20 +11,20 @@
 #include <stdint.h>
 
 #define HISTORY_COLUMNS_MAX	4096
-/* Up to here the flight log is read. */
+/* Longest range that is read from the flight log. */
 #define HISTORY_FLIGHT_S	1200
 
 struct history_query {
-	const char	*directory;	/* with flight and rrd in it */
+	const char	*directory;	/* contains flight/ and rrd/ */
 	const char	*node;
 	const char	*object;	/* "node", a device, backend/NAME */
 	const char	*metric;
-	int64_t		 start_s;	/* UNIX time, of the first column */
+	int64_t		 start_s;	/* UNIX time of the first column */
 	int64_t		 column_s;
 	int		 columns;
 };
 
-/* NaN: unknown. */
+/* Unknown values are NaN. */
 struct history_column {
 	double	least;
 	double	mean;
@@ -36,25 +36,25 @@ struct history_curve {
 	int			 count;
 	int64_t			 start_s;
 	int64_t			 column_s;
-	int64_t			 step_s;	/* of where it is from */
-	bool			 flight;	/* the flight log */
+	int64_t			 step_s;	/* resolution of the source */
+	bool			 flight; /* the source was the flight log */
 };
 
 /*
- * Fills curve, to be freed with history_free().
- *	-ENOENT: nothing of it is recorded; -EINVAL: no such metric, or a
- *	query that makes no sense; -ELIBACC: librrd is not there.
+ * Fill in a curve, which the caller must free with history_free().  Returns 0,
+ * -ENOENT if there is no data in the range, -EINVAL for an unknown metric or
+ * invalid query, or -ELIBACC if librrd cannot be loaded.
  */
 int	history_read(const struct history_query *query,
 	    struct history_curve *curve);
 void	history_free(struct history_curve *curve);
 
-/* whole: -ENOENT where the flight log begins after the first column. */
+/* If whole is set, return -ENOENT unless the log covers the first column. */
 int	history_read_flight(const struct history_query *query,
 	    struct history_curve *curve, bool whole);
 int	history_read_rrd(const struct history_query *query,
 	    struct history_curve *curve);
-/* What came of the source into the columns that it touches. */
+/* Accumulates the time-weighted mean of one column. */
 struct history_sum {
 	double	sum;
 	double	weight;

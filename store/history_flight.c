@@ -1,4 +1,4 @@
-/* The flight log as the source of a curve: every second of it. */
+/* Read metric history from the flight log, at one-second resolution. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -12,10 +12,10 @@
 
 #define NS_PER_S	INT64_C(1000000000)
 
-/* Where the values of the metric are in the rows of an image. */
+/* The location of a metric in the rows of an image. */
 struct metric_place {
 	uint64_t	schema_hash;
-	int		table;		/* -1: there are none */
+	int		table;		/* -1 if the metric does not exist */
 	uint32_t	value;
 	uint32_t	name;
 	uint32_t	node;
@@ -27,7 +27,7 @@ struct counting {
 	int64_t		last_ns;
 };
 
-/* "backend/NAME" is a row NAME of its own table. */
+/* Map an object to its table and row name, e.g. "backend/NAME" to NAME. */
 static const char *
 name_in_table(const struct history_query *query, const char **table)
 {
@@ -76,7 +76,7 @@ find_place(const struct history_query *query,
 		place->table = -1;
 }
 
-/* *there: the object was, whether or not it had a value. */
+/* Return the metric's value.  Set *there if the object exists at all. */
 static double
 value_in(const struct history_query *query, const struct flight_image *image,
     const struct metric_place *place, bool *there)
@@ -158,7 +158,7 @@ history_read_flight(const struct history_query *query,
 			find_place(query, image, &place);
 		wall_s = image->moment.wall_ns / NS_PER_S;
 		value = value_in(query, image, &place, &there);
-		/* Of what was shown twice within a second the last counts. */
+		/* Compute a counter's rate at most once per second. */
 		if (place.counter && wall_s != last_s)
 			value = rate_of(&counting, value,
 			    image->moment.wall_ns);

@@ -1,6 +1,6 @@
 /*
- * The series as the source of a curve.  librrd brings half a desktop with
- * it, so it is loaded here and now, not with the program.
+ * Read metric history from the RRD files.  librrd has many large dependencies,
+ * so it is loaded on first use rather than at program start.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -42,11 +42,11 @@ load(void)
 	    -ELIBACC;
 }
 
-/* One consolidation: the rows of one data source. */
+/* The rows of one data source for one consolidation function. */
 struct rrd_rows {
 	double		*values;
 	size_t		 count;
-	time_t		 start;		/* the first row ends a step later */
+	time_t		 start;		/* start of the first row */
 	unsigned long	 step;
 };
 
@@ -96,7 +96,7 @@ fetch(const char *path, const char *consolidation,
 	return error;
 }
 
-/* A row of another archive at that time, NaN where there is none. */
+/* Return the value of the row that covers the given time, or NaN. */
 static double
 row_at(const struct rrd_rows *rows, time_t end)
 {

@@ -1,5 +1,5 @@
 /*
- * Any past moment as a segment image, which every reader of segments takes.
+ * Reconstruct a past moment as a segment image, for any segment reader.
  */
 #ifndef DROVER_STORE_REPLAY_H
 #define DROVER_STORE_REPLAY_H
@@ -7,21 +7,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What was found of the flight log. */
+/* The result of a lookup in the flight log. */
 struct replay_found {
-	int64_t	wall_ns;	/* of the image */
-	int64_t	first_ns;	/* of the log, where there is no image */
+	int64_t	wall_ns;	/* time of the image */
+	int64_t	first_ns;	/* start of the log, if no image */
 };
 
 /*
- * The directory of the flight log that belongs to the segment, by the link
- * that the recorder puts beside it.  -ENAMETOOLONG.
+ * Return the path of a segment's flight log, which is a link that the recorder
+ * creates in the segment's directory.  Returns 0 or -ENAMETOOLONG.
  */
 int	replay_directory(const char *segment_path, char *directory,
 	    size_t size);
 /*
- * The image as of wall_ns, to be freed with free().  -ENOENT with
- * found->first_ns 0: there is no flight log; else it begins later.
+ * Build the image as of wall_ns.  The caller must free() *bytes.  Returns
+ * -ENOENT if there is no flight log (found->first_ns is 0) or if it starts
+ * after wall_ns.
  */
 int	replay_image(const char *directory, int64_t wall_ns, void **bytes,
 	    size_t *length, struct replay_found *found);

@@ -1,4 +1,4 @@
--- Faults: what detectors found, as the rules have it.
+-- Faults reported by the detectors.
 
 CREATE TABLE fault (
 	id		INTEGER PRIMARY KEY,
@@ -24,6 +24,6 @@ CREATE TABLE fault (
 	acknowledged_by	TEXT NOT NULL,
 	text		TEXT NOT NULL
 ) STRICT;
--- State 7: closed.
+-- State 7 is "closed".
 CREATE UNIQUE INDEX fault_live ON fault(class, target, device)
     WHERE state <> 7;

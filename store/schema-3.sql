@@ -1,4 +1,4 @@
--- Predictions: what detectors foresee, and how it came out.
+-- Predictions made by the detectors, and their outcomes.
 
 CREATE TABLE prediction (
 	id		INTEGER PRIMARY KEY,
@@ -18,7 +18,7 @@ CREATE TABLE prediction (
 	settled_wall_ms	INTEGER NOT NULL,
 	text		TEXT NOT NULL
 ) STRICT;
--- Outcome 1: pending.
+-- Outcome 1 is "pending".
 CREATE UNIQUE INDEX prediction_open ON prediction(class, target, device)
     WHERE outcome = 1;
 

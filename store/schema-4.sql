@@ -1,4 +1,4 @@
--- Plans: what is done about faults, by whose leave, and how it came out.
+-- Repair plans, with their approvals and outcomes.
 
 CREATE TABLE plan (
 	id		INTEGER PRIMARY KEY,

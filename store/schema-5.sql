@@ -1,5 +1,5 @@
--- Clusters of several nodes: by what right a node is there, where it
--- stands, and who may join.
+-- Multi-node clusters: each node's identity, zone and Raft role, and the
+-- invitations to join.
 
 CREATE TABLE node_5 (
 	name		TEXT PRIMARY KEY,

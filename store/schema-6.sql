@@ -1,4 +1,4 @@
--- Who may send requests to models, and how many.
+-- API keys for inference requests, and their rate limits.
 
 CREATE TABLE key (				-- hashes only
 	name		TEXT PRIMARY KEY,

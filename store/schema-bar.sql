@@ -1,5 +1,5 @@
--- What detectors have to find where they gave a false alarm.  Empty, it is there
--- in versions 6 to 8 too: older droverd have no use for it.
+-- Detector thresholds that were raised after a false alarm.  Versions 6 to 8
+-- also have this table, but it is empty and older releases ignore it.
 
 CREATE TABLE IF NOT EXISTS bar (
 	id		INTEGER PRIMARY KEY,

@@ -1,6 +1,6 @@
--- Sums and chains prove the rows, and nothing proves the row that holds them:
--- so it is there twice.  The trigger is in the file, and an older droverd keeps
--- the copy up to date as well.
+-- The checksums in the meta row protect all other rows, but nothing protects
+-- the meta row itself, so we keep a copy.  The trigger is stored in the file,
+-- so older releases update the copy too.
 
 CREATE TABLE IF NOT EXISTS meta_copy AS SELECT * FROM meta;
 

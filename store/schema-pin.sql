@@ -1,5 +1,5 @@
--- By which key a node is known.  Empty, it is there in version 6 too: older
--- droverd have no use for it.
+-- The pinned public key of each node.  Version 6 also has this table, but it is
+-- empty and older releases ignore it.
 
 CREATE TABLE IF NOT EXISTS pin (
 	node		TEXT PRIMARY KEY,

@@ -1,5 +1,5 @@
--- How many copies of a model are wanted.  Empty, it is there in versions 6 and 7
--- too: older droverd have no use for it.
+-- The desired number of replicas of each model.  Versions 6 and 7 also have
+-- this table, but it is empty and older releases ignore it.
 
 CREATE TABLE IF NOT EXISTS placement (
 	model		TEXT PRIMARY KEY,

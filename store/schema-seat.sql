@@ -1,5 +1,5 @@
--- A node may be named for a seat, seat 2.  Nothing else is another way, so the
--- version stays: older droverd read it as it is.
+-- Allow seat = 2, which nominates a node for a Raft role.  Nothing else changes
+-- and older releases can read the table, so the version stays the same.
 
 CREATE TABLE node_seat (
 	name		TEXT PRIMARY KEY,

@@ -1,15 +1,10 @@
--- Shared state on disk: what rules_apply() returned, row by row; a node's
--- copy is a function of the log.  The columns are those of
--- daemon/rules/rows.def, in that order, and the tests hold the two
--- together.
---
---   * ids are indexes of the log; times are cluster time in ms, wall time
---     beside it for people
---   * no clock, no random numbers, no floats, no AUTOINCREMENT
---   * STRICT tables; WITHOUT ROWID where the key is natural
---
--- What later rules own (fault, evidence, prediction, episode, plan, step,
--- dep, attempt, approval, lock, fence, pace, arm) comes as migrations.
+-- The replicated state: the rows produced by rules_apply().  Each node's copy
+-- is a deterministic function of the log, so the schema uses no clock, random
+-- numbers, floats or AUTOINCREMENT.  The columns must match
+-- daemon/rules/rows.def in name and order, which the tests check.  IDs are log
+-- indexes.  Times are cluster time in ms, with wall-clock time stored alongside
+-- for display.  Tables are STRICT, and WITHOUT ROWID if they have a natural
+-- key.  Later tables are added by migrations.
 
 CREATE TABLE meta (
 	one		INTEGER PRIMARY KEY CHECK (one = 1),

@@ -131,7 +131,7 @@ series_close(struct series_set *set)
 	free(set);
 }
 
-/* Another schema is another core: what is whole is written first. */
+/* Adopt the image's schema.  If it has changed, flush complete rows first. */
 static int
 take_schema(struct series_set *set, const struct flight_image *image)
 {
@@ -157,7 +157,7 @@ take_schema(struct series_set *set, const struct flight_image *image)
 	return error;
 }
 
-/* FNV-1a, so that files do not all come due at once. */
+/* Hash the key (FNV-1a), so that the files are not all due at once. */
 static unsigned int
 stagger(const char *key, unsigned int batch)
 {
@@ -180,7 +180,7 @@ series_set_aside(const struct series_set *set, struct series *series,
 		    series->key, why);
 }
 
-/* What is on disk already is known before the first row is taken in. */
+/* Open the file if it exists, so that we can skip rows it already has. */
 static void
 open_existing(struct series_set *set, struct series *series,
     const struct series_metrics *metrics)
@@ -246,7 +246,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	series->due = set->options.batch / 2 +
 	    stagger(key, set->options.batch);
 	series_metrics_place(series, metrics);
-	/* Of the node itself all are there from the beginning. */
+	/* A node's file has all of its data sources from the start. */
 	for (i = 0; i < metrics->count; i++)
 		series->seen[i] = kind == SERIES_NODE ||
 		    (kind == SERIES_OTHER && metrics->keys[i]);
@@ -278,7 +278,7 @@ keep_row(struct series *series, int64_t ended, const double *values,
 {
 	struct waiting_row *grown, *row;
 
-	/* Rows of a clock that was ahead: what comes later is meant. */
+	/* If the clock was set back, the new row replaces any later ones. */
 	while (series->waiting_count > 0 && ended <=
 	    series->waiting[series->waiting_count - 1].time)
 		free(series->waiting[--series->waiting_count].values);
@@ -324,7 +324,7 @@ take_row(struct series_set *set, struct series *series,
 	}
 }
 
-/* Those of the node whose sample is new. */
+/* Add the samples of a node's devices or backends. */
 static void
 take_objects(struct series_set *set, const struct flight_image *image,
     int of, const char *prefix, const char *node, int64_t wall_ns)
@@ -373,7 +373,9 @@ take_node(struct series_set *set, const struct flight_image *image,
 	snprintf(key, sizeof(key), "%s/node", node);
 	series = find_series(set, key, own ? SERIES_NODE : SERIES_OTHER,
 	    metrics);
-	/* What was shown again was not measured again. */
+	/*
+	 * Skip a sample that was published again without being measured again.
+	 */
 	if (series == NULL || wall_ns == 0 || wall_ns == series->sampled_ns)
 		return;
 	series->sampled_ns = wall_ns;

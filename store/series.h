@@ -1,17 +1,18 @@
 /*
- * The series: what every metric was, in RRD files, one of the node and one
- * of each of its devices and backends.
+ * Long-term metric storage in RRD files.  There is one file for the node, and
+ * one for each of its devices and backends:
  *
  *	DIRECTORY/NODE/node.rrd
  *	DIRECTORY/NODE/disk-sda.rrd, backend-ollama.rrd ...
  *
- * Steps come in from the flight log, or on their way to it; rows go out in
- * batches, which are staggered so that not all files are written at once.
- * What a batch has not reached yet is in the flight log, and comes from
- * there after a restart: see series_since().
+ * The input is the images that are written to or read from the flight log.
+ * Rows are written in batches, which are staggered so that the files are not
+ * all written at once.  Rows that were still buffered at a restart are
+ * recovered from the flight log; see series_since().
  *
- * One process, one thread.  Errors of single files are told through
- * complain and tried again with the next batch; nothing else fails.
+ * Only one thread of one process may use a set.  An error in one file is
+ * reported through the complain callback and retried with the next batch.  It
+ * does not affect other files.
  */
 #ifndef DROVER_STORE_SERIES_H
 #define DROVER_STORE_SERIES_H
@@ -26,42 +27,47 @@ struct series_set;
 
 struct series_options {
 	const char	*directory;
-	const char	*node;		/* the one that is recorded in full */
-	bool		 devices;	/* its devices and backends too, and
-					   other nodes */
-	unsigned int	 batch;		/* rows; 0: 60 */
-	/* So many other files at most are written with one that is due, if
-	   they have half a batch: for who pays for each beginning. */
+	const char	*node;		/* the node to record in full */
+	/* Also record devices, backends and other nodes. */
+	bool		 devices;
+	unsigned int	 batch;		/* rows per batch; 0 means 60 */
+	/*
+	 * When one file is due, also write up to this many others that have at
+	 * least half a batch.  This helps when starting a write is expensive.
+	 */
 	unsigned int	 along;
-	/* UNIX time; NULL: the clock.  Rows of the future are not written. */
+	/*
+	 * Returns UNIX time; NULL means the system clock.  Rows with a future
+	 * time are not written.
+	 */
 	int64_t		(*now_ns)(void *context);
-	/* error 0: it goes on after one. */
+	/* Reports a problem with a file.  An error of 0 reports recovery. */
 	void		(*complain)(void *context, int error,
 			    const char *file, const char *what);
 	void		*context;
 };
 
-/* Makes the directory.  The strings of options are copied. */
+/* Open a set and create its directory.  The option strings are copied. */
 int	series_open(struct series_set **set,
 	    const struct series_options *options);
 /*
- * Writes what is whole, and lets go.  A file that is not there yet is not
- * made now: an end is not to take long, and its rows are in the flight log.
+ * Write all complete rows and free the set.  No new files are created here:
+ * shutdown must be quick, and their rows are still in the flight log.
  */
 void	series_close(struct series_set *set);
 
-/* The next step; samples that were taken in are left out. */
+/* Add the samples of an image, skipping any that were already added. */
 void	series_take(struct series_set *set,
 	    const struct flight_image *image);
-/* Every row that is whole, of one node or, NULL, of all. */
+/* Write all complete rows of one node, or of all nodes if node is NULL. */
 int	series_flush(struct series_set *set, const char *node);
 
 /*
- * From when on steps are to be taken in again after a restart: UNIX time;
- * 0: from the first that there is.
+ * Return the UNIX time in ns from which the flight log must be replayed after
+ * a restart, or 0 to replay all of it.
  */
 int64_t	series_since(struct series_set *set);
-/* Rows that were written by this process. */
+/* Return the number of rows that this process has written. */
 uint64_t series_rows(const struct series_set *set);
 
 #endif

@@ -24,7 +24,7 @@ series_bin_free(struct series_bin *bin)
 	memset(bin, 0, sizeof(*bin));
 }
 
-/* The step that a sample of that time belongs to: it ends at its time. */
+/* Return the step for a sample time.  A step includes its end time. */
 static int64_t
 number_of(const struct series_bin *bin, int64_t wall_ns)
 {
@@ -32,7 +32,7 @@ number_of(const struct series_bin *bin, int64_t wall_ns)
 	    (bin->step_s * NS_PER_S);
 }
 
-/* A counter that fell began again: what it did before is not known. */
+/* A counter that decreased was reset, so its rate is unknown. */
 static double
 rate_of(const struct series_cell *cell)
 {
@@ -49,7 +49,7 @@ close_cell(struct series_cell *cell, bool counter)
 	double value = counter ? rate_of(cell) : cell->samples == 0 ? NAN :
 	    cell->sum / cell->samples;
 
-	/* Over a gap there is no rate of any one step. */
+	/* Do not compute a rate across a step that had no samples. */
 	cell->before = cell->last;
 	cell->before_ns = cell->samples == 0 ? 0 : cell->last_ns;
 	cell->sum = 0;

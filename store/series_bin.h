@@ -1,6 +1,6 @@
 /*
- * The samples of one step of a series, as they come: their mean, and of a
- * counter its rate.  Does no I/O: time and values in, rows out.
+ * Aggregate the samples of one RRD step into a row: the mean for a gauge, or
+ * the rate for a counter.  This module does no I/O.
  */
 #ifndef DROVER_STORE_SERIES_BIN_H
 #define DROVER_STORE_SERIES_BIN_H
@@ -12,10 +12,10 @@
 struct series_cell {
 	double		sum;
 	uint32_t	samples;
-	/* Of a counter: what it was last, and when; 0: never. */
+	/* Latest counter value and its time, which is 0 if there is none. */
 	double		last;
 	int64_t		last_ns;
-	/* And at the end of the step before. */
+	/* The same values at the end of the previous step. */
 	double		before;
 	int64_t		before_ns;
 };
@@ -23,23 +23,23 @@ struct series_cell {
 struct series_bin {
 	struct series_cell	*cells;
 	size_t			 count;
-	int64_t			 number;	/* of the step; 0: none */
+	int64_t			 number;	/* current step, or 0 if none */
 	unsigned int		 step_s;
 };
 
-/* -ENOMEM. */
+/* Returns 0 or -ENOMEM. */
 int	series_bin_init(struct series_bin *bin, size_t count,
 	    unsigned int step_s);
 void	series_bin_free(struct series_bin *bin);
 /*
- * To be called before the samples of a moment are added.  When they belong
- * to a later step, the one that is over goes to values, *ended is its end
- * in seconds, and true is returned.  What belongs to an earlier one (a
- * clock that was set back) begins again.
+ * Advance to the step that contains wall_ns.  Call this before adding the
+ * samples for that time.  If a step has ended, returns true, stores its row in
+ * values, and sets *ended to its end time in seconds.  If the clock was set
+ * back to an earlier step, the bin is reset.
  */
 bool	series_bin_turn(struct series_bin *bin, int64_t wall_ns,
 	    double *values, const bool *counters, int64_t *ended);
-/* NaN is no sample. */
+/* Add a sample.  NaN is ignored. */
 void	series_bin_add(struct series_bin *bin, size_t i, double value,
 	    int64_t wall_ns);
 

@@ -53,7 +53,7 @@ series_step_s(enum series_kind kind)
 	return kind == SERIES_OTHER ? 60 : 10;
 }
 
-/* Neither a gap nor the time since an interval is ever filled with it. */
+/* The heartbeat equals the step, so that librrd never fills in a gap. */
 static void
 source_argument(char text[ARGUMENT_BYTES], const char *name,
     enum series_kind kind)
@@ -77,8 +77,8 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 }
 
 /*
- * What was made is written out and let go: later every page of it is read
- * by itself, instead of a folio of many that one row makes dirty.
+ * Sync a new file and drop it from the page cache.  Later accesses then load
+ * single pages, instead of large folios that a one-row update would dirty.
  */
 static void
 let_go(const char *path)
@@ -104,7 +104,7 @@ make(const char *path, enum series_kind kind, const char *const *names,
 
 	for (i = 0; i < count; i++)
 		source_argument(text[n++], names[i], kind);
-	/* A file of a device is small, and soon written again. */
+	/* Device files get no spares, because they are cheap to rewrite. */
 	for (i = 0; kind != SERIES_DEVICE && i < SPARES; i++) {
 		snprintf(spare, sizeof(spare), "spare%zu", i);
 		source_argument(text[n++], spare, kind);
@@ -183,7 +183,7 @@ tune(struct series_file *file, const char *option, const char *value)
 	int error = librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
 	    .path = file->path, .words = words,
 	    .count = value == NULL ? 1 : 2 });
-	/* It may have been done by a process that did not live to say so. */
+	/* The helper process may have made the change and then died. */
 	int unread = read_header(file);
 
 	return error != 0 ? error : unread;
@@ -206,7 +206,7 @@ series_file_add(struct series_file *file, const char *name)
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;
 	} else {
-		/* This writes the file again, and takes its time. */
+		/* This rewrites the whole file, which is slow. */
 		source_argument(text, name, file->kind);
 		error = tune(file, text, NULL);
 	}
@@ -214,8 +214,9 @@ series_file_add(struct series_file *file, const char *name)
 }
 
 /*
- * Six decimals of what is small, none of what is large: what is shown has
- * fewer, and printf is most of the cost of an update.
+ * Format a value with up to six decimal places, or none if it is large.  That
+ * is more than drover displays.  printf() would dominate the cost of an
+ * update.
  */
 static char *
 put_value(char *text, double value)
@@ -324,7 +325,7 @@ series_file_update(struct series_file *file, const struct series_row *rows,
 		file->last = rows[count - 1].time;
 	if (error == 0)
 		return series_header_disarm(file->path);
-	/* Half of a batch is none. */
+	/* Roll back the partly written batch. */
 	(void)series_header_undo(file->path);
 	return error;
 }

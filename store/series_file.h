@@ -1,17 +1,16 @@
 /*
- * One RRD file, as rrdtool(1) reads it, that a crash cannot bend.
+ * Crash-safe updates to an RRD file in standard rrdtool(1) format.
  *
- * librrd writes the header of a file in place, without a sum and without a
- * sync: after a kill in the middle one file in five has an archive that is
- * shifted by a row, and reads as if nothing were wrong.  So each batch of
- * rows is put between two marks: the header as it was is on disk, beside
- * the file, before the batch begins, and goes when the batch is.  A file
- * that is found with its mark gets the old header back; the rows since then
- * are written again, from the flight log.
+ * librrd rewrites the file header in place, without a checksum or a sync.  If
+ * it is killed during an update, about one file in five ends up with an
+ * archive that is silently shifted by one row.  We therefore save the old
+ * header in an undo file before each batch, and delete it afterwards.  If an
+ * undo file is found, the old header is restored and the lost rows are
+ * rewritten from the flight log.
  *
- * One process writes, from one thread.  Errors are negative errno values;
- * -EUCLEAN: the file is no RRD that this library wrote; -EREMOTEIO: librrd
- * complained, see series_file_complaint().
+ * Only one thread of one process may write.  Errors are negative errno values.
+ * -EUCLEAN means that the file is not a valid RRD file.  -EREMOTEIO means that
+ * librrd failed; see series_file_complaint().
  */
 #ifndef DROVER_STORE_SERIES_FILE_H
 #define DROVER_STORE_SERIES_FILE_H
@@ -22,7 +21,7 @@
 #include <stdint.h>
 #include <time.h>
 
-#define SERIES_NAME_BYTES	20	/* of a data source, with its NUL */
+#define SERIES_NAME_BYTES	20	/* data source name, including NUL */
 #define SERIES_SOURCES_MAX	256
 
 enum series_kind {
@@ -36,38 +35,38 @@ struct series_file {
 	char		 path[PATH_MAX];
 	enum series_kind kind;
 	char		 names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
-	size_t		 count;		/* of data sources, spare ones too */
-	time_t		 last;		/* of its last row */
+	size_t		 count;		/* data sources, including spares */
+	time_t		 last;		/* time of the last row */
 	size_t		 header_bytes;
 };
 
 struct series_row {
 	time_t		 time;		/* a multiple of the step */
-	const double	*values;	/* by data source; NaN: unknown */
+	const double	*values;	/* per data source; NaN if unknown */
 };
 
-/* Seconds of a row of the finest kind that is fed. */
+/* Return the RRD step, in seconds, for a kind of file. */
 unsigned int series_step_s(enum series_kind kind);
 
 /*
- * Opens the file, taking back a batch that was not finished, or makes it
- * with these data sources, as if its last row were of the time start.
- * *undone, not NULL, says whether there was one to take back.
+ * Open a file and roll back any unfinished batch.  If the file does not exist,
+ * create it with the given data sources and with start as its last update
+ * time.  If undone is not NULL, it is set to whether a batch was rolled back.
  */
 int	series_file_open(struct series_file *file, const char *path,
 	    enum series_kind kind, const char *const *names, size_t count,
 	    time_t start, bool *undone);
-/* The place of a data source; -ENOENT. */
+/* Return the index of a data source, or -ENOENT. */
 int	series_file_find(const struct series_file *file, const char *name);
 /*
- * Gives the name to a spare data source, or makes a new one; what was
- * recorded stays.  Returns its place.
+ * Add a data source, by renaming a spare one if possible.  Existing data is
+ * preserved.  Returns the index of the data source.
  */
 int	series_file_add(struct series_file *file, const char *name);
-/* The rows, in order; those up to the last one there are left out. */
+/* Write rows in time order, skipping those that the file already covers. */
 int	series_file_update(struct series_file *file,
 	    const struct series_row *rows, size_t count);
-/* What librrd said last; one line. */
+/* Return librrd's last error message, as a single line. */
 const char *series_file_complaint(void);
 
 #endif

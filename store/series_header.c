@@ -13,14 +13,14 @@
 
 #include "store/durable.h"
 
-/* Sizes of the parts of a header, with 8-byte numbers. */
+/* Sizes of the header's sections on platforms with 8-byte longs. */
 #define HEAD_BYTES	128u
 #define SOURCE_BYTES	120u
 #define ARCHIVE_BYTES	120u
 #define LIVE_BYTES	16u
-#define PREPARED_BYTES	112u	/* of a source */
-#define CELL_BYTES	80u	/* of a source in an archive */
-#define POINTER_BYTES	8u	/* of an archive */
+#define PREPARED_BYTES	112u	/* per data source */
+#define CELL_BYTES	80u	/* per data source and archive */
+#define POINTER_BYTES	8u	/* per archive */
 #define COUNT_MAX	65536u
 #define HEADER_USUAL	(256u << 10)
 #define HEADER_MAX	(8u << 20)
@@ -80,7 +80,7 @@ read_some(const char *path, size_t limit, unsigned char **bytes,
 	return error;
 }
 
-/* The rows of all archives, as the header counts them. */
+/* Return the total number of rows in all archives. */
 static uint64_t
 count_rows(const struct series_header *header)
 {

@@ -1,7 +1,6 @@
 /*
- * The header of an RRD file of version 0003, as librrd has it on this
- * machine, and the copy of it that stands beside the file, in FILE.undo,
- * while a batch is written.
+ * Parse the header of a version 0003 RRD file in native format, and manage the
+ * copy of it that is kept in FILE.undo while a batch is written.
  */
 #ifndef DROVER_STORE_SERIES_HEADER_H
 #define DROVER_STORE_SERIES_HEADER_H
@@ -12,37 +11,41 @@
 #include "store/series_file.h"
 
 struct series_header {
-	unsigned char	*bytes;		/* what of the file was read */
+	unsigned char	*bytes;		/* the start of the file */
 	size_t		 length;
-	size_t		 bytes_used;	/* of the header */
+	size_t		 bytes_used;	/* size of the header */
 	size_t		 source_count;
 	size_t		 archive_count;
 	time_t		 last;
 };
 
-/* A ring of rows, each of a number for every data source. */
+/* An archive is a ring of rows, each with one value per data source. */
 struct series_archive {
-	uint64_t	offset;		/* in the file */
+	uint64_t	offset;		/* file offset */
 	size_t		rows;
 	size_t		newest;
 };
 
-/* -EUCLEAN: no RRD, or its length is not what its header says. */
+/*
+ * Read a header.  Returns -EUCLEAN if the file is not an RRD file, or if its
+ * length does not match the header.
+ */
 int	series_header_read(const char *path, struct series_header *header);
 void	series_header_free(struct series_header *header);
 void	series_header_names(const struct series_header *header,
 	    char (*names)[SERIES_NAME_BYTES]);
-/* The one of a consolidation whose rows last step_s; -ENOENT. */
+/* Find an archive by consolidation function and step.  Returns 0 or -ENOENT. */
 int	series_header_archive(const struct series_header *header,
 	    const char *consolidation, uint64_t step_s,
 	    struct series_archive *archive);
 
-/* The copy is on disk when this returns. */
+/* Save the header in the undo file, and sync that file. */
 int	series_header_arm(const char *path, size_t header_bytes);
 int	series_header_disarm(const char *path);
 /*
- * Puts the copy back, where there is one: 1, else 0.  A copy that is not
- * whole was made before anything of the batch was written, and goes.
+ * Restore the header from the undo file and delete that file.  Returns 1 if
+ * there was an undo file, 0 if not, or a negative errno.  An incomplete undo
+ * file is only deleted, because its batch cannot have started.
  */
 int	series_header_undo(const char *path);
 

@@ -9,7 +9,7 @@
 
 #include "store/series_header.h"
 
-/* The newest rows of one archive, the oldest first. */
+/* The newest rows of one archive, oldest first. */
 struct hour_rows {
 	const char	*consolidation;
 	double		*values;
@@ -24,7 +24,7 @@ read_at(int file, void *bytes, size_t length, uint64_t offset)
 	return got < 0 ? -errno : (size_t)got == length ? 0 : -EUCLEAN;
 }
 
-/* An archive is a ring. */
+/* The archive is a ring, so the rows are read in two parts. */
 static int
 read_rows(int file, const struct series_header *header, size_t hours,
     struct hour_rows *rows)
@@ -54,7 +54,9 @@ read_rows(int file, const struct series_header *header, size_t hours,
 	    archive.offset);
 }
 
-/* late: by so many hours the newest row ends before the last wanted one. */
+/*
+ * Extract one metric.  The newest row ends "late" hours before the range does.
+ */
 static void
 pick(const struct series_header *header, const struct hour_rows *rows,
     int64_t late, size_t hours, const struct series_hours *wanted)

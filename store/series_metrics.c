@@ -1,4 +1,4 @@
-/* Which metrics a table has, and where they go in a file. */
+/* List the metrics of a table and map them to RRD data sources. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +16,7 @@ series_metrics_free(struct series_metrics *metrics)
 	memset(metrics, 0, sizeof(*metrics));
 }
 
-/* Whether the metric of a node is kept of every node. */
+/* Check whether a node metric is a key metric, recorded for every node. */
 static bool
 is_key(const struct flight_image *image, const char *name)
 {

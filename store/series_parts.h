@@ -1,4 +1,4 @@
-/* What the parts of the series share: the set and the series in it. */
+/* Internal definitions shared by the series_*.c files. */
 #ifndef DROVER_STORE_SERIES_PARTS_H
 #define DROVER_STORE_SERIES_PARTS_H
 
@@ -14,34 +14,34 @@
 #define SERIES_FUTURE_S	120
 #define SERIES_KEY_BYTES	136
 
-/* One series: the metrics of a row, and where they go. */
+/* A series: the metrics of one object, and their RRD file. */
 struct series {
 	char			 key[SERIES_KEY_BYTES];	/* NODE/OBJECT */
 	enum series_kind	 kind;
-	struct series_file	*file;		/* NULL: not opened yet */
+	struct series_file	*file;		/* NULL until opened */
 	struct series_bin	 bin;
-	int			*places;	/* by metric; -1: none yet */
-	bool			*seen;		/* the metric has a value */
+	int			*places; /* data source per metric, or -1 */
+	bool			*seen;		/* metric has had a value */
 	struct waiting_row {
 		time_t	 time;
-		double	*values;		/* by metric */
+		double	*values;		/* one per metric */
 	}			*waiting;
 	size_t			 waiting_count;
-	unsigned int		 due;		/* rows that make a batch */
+	unsigned int		 due; /* write at this many buffered rows */
 	int64_t			 sampled_ns;
 	bool			 complained;
 };
 
 /* The metrics of a table. */
 struct series_metrics {
-	int			 table;		/* of the image; -1: none */
+	int			 table;		/* index in the image, or -1 */
 	struct flight_column	*columns;
 	bool			*counters;
-	bool			*keys;		/* kept of other nodes */
+	bool			*keys; /* also recorded for other nodes */
 	size_t			 count;
 	uint32_t		 name_offset;
 	uint32_t		 node_offset;
-	uint32_t		 sampled_offset; /* UINT32_MAX: none */
+	uint32_t		 sampled_offset; /* UINT32_MAX if absent */
 };
 
 enum { OF_NODE, OF_DEVICE, OF_BACKEND, OF_TABLES };
@@ -50,39 +50,39 @@ struct series_set {
 	struct series_options	 options;
 	char			 directory[PATH_MAX - 256];
 	char			 node[64];
-	uint64_t		 schema_hash;	/* what metrics are from */
+	uint64_t		 schema_hash; /* schema that metrics describe */
 	bool			 ready;
 	struct series_metrics		 metrics[OF_TABLES];
 	struct series		**series;
 	size_t			 count;
-	size_t			 next;	/* where the next is expected */
+	size_t			 next;	/* where the next lookup starts */
 	double			*scratch;
 	uint64_t		 rows;
 };
 
 int64_t	series_now_s(const struct series_set *set);
-/* Once for each trouble, and once when it is over. */
+/* Report an error once, and report recovery once when error is 0 again. */
 void	series_complain(const struct series_set *set, struct series *series,
 	    int error);
 int	series_path_of(const struct series_set *set,
 	    const struct series *series, char path[PATH_MAX]);
 
-/* A file that no longer reads as one gets out of the way, and is kept. */
+/* Rename an unusable file out of the way, and report that. */
 void	series_set_aside(const struct series_set *set, struct series *series,
 	    const char *path, const char *why);
 
-/* series_metrics.c; -ENOMEM. */
+/* List the metrics of the named table.  Returns 0 or -ENOMEM. */
 int	series_metrics_list(struct series_metrics *metrics,
 	    const struct flight_image *image, const char *name);
 void	series_metrics_free(struct series_metrics *metrics);
-/* Those of a series. */
+/* Return the metrics of a series. */
 const struct series_metrics *series_metrics_of(const struct series_set *set,
 	    const struct series *series);
-/* Where each goes in the file, where there is one. */
+/* Map each metric to its data source in the series' file, if any. */
 void	series_metrics_place(struct series *series,
 	    const struct series_metrics *metrics);
 
-/* series_write.c: every row that waits. */
+/* Write all buffered rows of a series. */
 int	series_write(struct series_set *set, struct series *series);
 
 #endif

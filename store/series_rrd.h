@@ -1,7 +1,7 @@
 /*
- * What the series ask of librrd.  A program is linked with one of two that do
- * it: series_rrd.c calls the library, recorder/rrd_process.c has another
- * process call it.
+ * The librrd operations that the series need.  A program links one of two
+ * implementations: series_rrd.c calls librrd directly, and
+ * recorder/rrd_process.c delegates to a helper process.
  */
 #ifndef DROVER_STORE_SERIES_RRD_H
 #define DROVER_STORE_SERIES_RRD_H
@@ -21,13 +21,17 @@ enum series_rrd_verb {
 struct series_rrd_call {
 	enum series_rrd_verb	  verb;
 	const char		 *path;
-	const char		**words;	/* as rrdtool(1) takes them */
+	const char		**words; /* arguments in rrdtool(1) syntax */
 	size_t			  count;
-	unsigned int		  step_s;	/* these two: to create */
+	/* step_s and start_s are used only to create a file. */
+	unsigned int		  step_s;
 	int64_t			  start_s;
 };
 
-/* False: it failed, perhaps half way, and complaint says why in a line. */
+/*
+ * Run an operation.  On failure, returns false and stores a one-line message
+ * in complaint.  A failed operation may have been partly applied.
+ */
 bool	series_rrd(const struct series_rrd_call *call,
 	    char complaint[SERIES_COMPLAINT_BYTES]);
 

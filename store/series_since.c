@@ -1,4 +1,4 @@
-/* From when on the series lack steps, by the files that are there. */
+/* Find the time from which the RRD files on disk are missing data. */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
-/* A file that is further behind belongs to a device that is gone. */
+/* A file that is more out of date than this belongs to a removed device. */
 #define STALE_S		86400
 
 static bool
@@ -18,7 +18,7 @@ ends_with(const char *text, const char *end)
 	    strcmp(text + length - wanted, end) == 0;
 }
 
-/* The last row of each file; those of devices that are gone do not count. */
+/* Return the oldest last-update time in a directory, ignoring stale files. */
 static int64_t
 oldest_end(const char *directory, int64_t now, int64_t oldest)
 {
@@ -34,7 +34,7 @@ oldest_end(const char *directory, int64_t now, int64_t oldest)
 		if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory,
 		    entry->d_name) >= sizeof(path))
 			continue;
-		/* An old header says how far back a file falls. */
+		/* Roll back first, since that moves the last update back. */
 		if (ends_with(path, ".undo"))
 			path[strlen(path) - strlen(".undo")] = '\0';
 		(void)series_header_undo(path);
@@ -67,6 +67,6 @@ series_since(struct series_set *set)
 	}
 	if (opened != NULL)
 		closedir(opened);
-	/* A rate wants the step before. */
+	/* Start earlier, because computing a rate needs the previous step. */
 	return oldest == 0 ? 0 : (oldest - 120) * NS_PER_S;
 }

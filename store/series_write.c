@@ -1,4 +1,4 @@
-/* The rows that wait, on their way to the file of a series. */
+/* Write the buffered rows of a series to its RRD file. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -9,10 +9,10 @@
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
-/* Rows that wait for a disk that is full; older ones go. */
+/* Maximum rows to buffer while writes fail.  Older rows are dropped. */
 #define WAITING_MAX	360u
 
-/* With the data sources that have had a value so far. */
+/* Create the file, with a data source for each metric seen so far. */
 static int
 create_file(struct series_set *set, struct series *series,
     const struct series_metrics *metrics)
@@ -44,7 +44,7 @@ create_file(struct series_set *set, struct series *series,
 	return error;
 }
 
-/* A metric that was not there so far: a new device, a newer drover. */
+/* Add data sources for new metrics, e.g. after an upgrade. */
 static int
 add_sources(struct series *series, const struct series_metrics *metrics)
 {
@@ -92,8 +92,8 @@ drop_waiting(struct series *series, size_t count)
 }
 
 /*
- * Behind a gap the row before the first one is said to be unknown: else
- * librrd takes the first one for a part of the gap.
+ * After a gap, insert an unknown row before the first real one.  Otherwise
+ * librrd treats the real row as part of the gap.
  */
 static size_t
 make_rows(const struct series *series, size_t count, size_t metric_count,
@@ -143,7 +143,7 @@ write_rows(struct series_set *set, struct series *series, size_t count,
 	return error;
 }
 
-/* Rows of a time that has not come are those of a clock that ran ahead. */
+/* Drop rows with future times, which were recorded while the clock was fast. */
 static size_t
 drop_future(const struct series_set *set, struct series *series)
 {
@@ -157,7 +157,10 @@ drop_future(const struct series_set *set, struct series *series)
 	return count;
 }
 
-/* Somebody removed or damaged it meanwhile: true, and another can begin. */
+/*
+ * If the file was removed or corrupted, forget it and return true, so that a
+ * new one can be created.
+ */
 static bool
 let_go(struct series_set *set, struct series *series)
 {
@@ -171,7 +174,7 @@ let_go(struct series_set *set, struct series *series)
 		series_header_free(&header);
 	if (error != -ENOENT && error != -EUCLEAN)
 		return false;
-	/* What it could undo is gone. */
+	/* The undo file no longer applies. */
 	(void)series_header_disarm(series->file->path);
 	if (error == -EUCLEAN)
 		series_set_aside(set, series, series->file->path,

@@ -1,4 +1,4 @@
-/* Opening, storing and loading. */
+/* Open, migrate, load and update the state database. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -69,7 +69,7 @@ state_take_lock(const char *path, int *lock)
 	return 0;
 }
 
-/* SQLite would make it with the mode of the umask. */
+/* Create the file ourselves, because SQLite would not use mode 0600. */
 static int
 make_file(const char *path)
 {
@@ -81,7 +81,7 @@ make_file(const char *path)
 	return 0;
 }
 
-/* What the model is before the first entry. */
+/* Insert the meta row of an empty model. */
 static int
 insert_meta(sqlite3 *db)
 {
@@ -148,8 +148,8 @@ set_version(sqlite3 *db, int64_t version)
 }
 
 /*
- * From each version to the next, in one transaction each: a step is never
- * changed once it was in a release.
+ * Each migration upgrades the file by one version, in its own transaction.
+ * Never change a migration that has been released.
  */
 static int (*const migrations[STATE_VERSION])(sqlite3 *) = {
 	make_schema,
@@ -160,7 +160,7 @@ static int (*const migrations[STATE_VERSION])(sqlite3 *) = {
 	add_keys,
 };
 
-/* In one transaction; the version is that of the file from then on. */
+/* Run a migration and set the file's version, in one transaction. */
 static int
 take_step(sqlite3 *db, int (*step)(sqlite3 *), int64_t version)
 {
@@ -183,7 +183,7 @@ add_seat(sqlite3 *db)
 	return sql_run(db, (const char *)schema_seat);
 }
 
-/* What older versions take as it is has no version of its own. */
+/* Apply schema changes that older releases tolerate, without a new version. */
 static int
 add_compatible(sqlite3 *db, int64_t version)
 {
@@ -279,7 +279,7 @@ close_file(struct state *state)
 	state->db = NULL;
 }
 
-/* A damaged file is left as it is: SQLite must not tidy up in it. */
+/* Close without a checkpoint, so that a corrupt file is not modified. */
 static void
 close_damaged(struct state *state)
 {
@@ -313,7 +313,7 @@ state_open(struct state **opened, const char *path,
 		snprintf(report->why, sizeof(report->why), "%s",
 		    state->db == NULL ? "not a state of drover" :
 		    sqlite3_errmsg(state->db));
-	/* It may go on with the statement that it stumbled over. */
+	/* SQLite may append the failing statement on further lines. */
 	report->why[strcspn(report->why, "\n")] = '\0';
 	close_damaged(state);
 	if (error == -EUCLEAN) {
@@ -395,7 +395,7 @@ store_change(struct state *state, const struct row_change *change)
 	return error == 0 ? sql_finish(state->db, statement) : error;
 }
 
-/* To the first that knows such rows; it never goes down. */
+/* Raise the version to the first one that supports this table's rows. */
 static int
 raise_version(sqlite3 *db, enum row_table table)
 {
@@ -436,7 +436,7 @@ store_meta(struct state *state)
 	return error == 0 ? sql_finish(state->db, state->meta) : error;
 }
 
-/* Some errors end the transaction by themselves; then this does nothing. */
+/* Some errors roll back automatically, so check for an open transaction. */
 static void
 roll_back(struct state *state)
 {
@@ -482,7 +482,7 @@ state_store(struct state *state, const struct changes *changes)
 	return error;
 }
 
-/* No log could replay it: it must be on disk before the new one begins. */
+/* No log can replay this change, so sync it before the new log starts. */
 int
 state_rebase(struct state *state)
 {

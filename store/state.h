@@ -1,16 +1,16 @@
 /*
- * State on disk: one SQLite file with what rules_apply() returned, and the
- * index of the entry that it came from in the same transaction.  A lost
- * tail of transactions is one that the log replays: so it is written with
- * synchronous=NORMAL, and a power failure takes nothing that the log does
- * not have.
+ * Persistent replicated state.  One SQLite file holds the rows produced by
+ * rules_apply().  The index of the applied log entry is stored in the same
+ * transaction, so lost transactions are replayed from the log.  That makes
+ * synchronous=NORMAL safe against power failure.
  *
- * One process writes; others may read the file, read-only.  One thread
- * uses a struct state at a time; checkpoints run in one of its own.
+ * One process writes the file, and others may open it read-only.  A struct
+ * state may be used by one thread at a time.  Checkpoints run in their own
+ * thread.
  *
- * Errors: -ENOSPC the disk is full; -EIO; -EUCLEAN the file is damaged;
- * -ENOMEM; -EBUSY another process holds the file.  After one of
- * state_store() or state_end() nothing of that transaction is on disk.
+ * Errors are -ENOSPC, -EIO, -ENOMEM, -EUCLEAN if the file is corrupt, and
+ * -EBUSY if another process holds it.  If state_store() or state_end() fails,
+ * no part of the transaction is on disk.
  */
 #ifndef DROVER_STORE_STATE_H
 #define DROVER_STORE_STATE_H
@@ -21,10 +21,13 @@
 
 #include "rules/apply.h"
 
-/* The user_version of the file that this drover writes, */
+/* The user_version of a new file. */
 #define STATE_VERSION	6
-/* and from the first pin, placement or bar on: an older drover would miss them
-   in the sum of all rows, and take the file for damaged. */
+/*
+ * The version is raised when the first pin, placement or threshold ("bar") is
+ * stored.  An older release would omit those rows from the checksum and
+ * consider the file corrupt.
+ */
 #define STATE_VERSION_PINS	7
 #define STATE_VERSION_PLACEMENTS 8
 #define STATE_VERSION_BARS	9
@@ -33,92 +36,99 @@
 struct state;
 
 struct state_report {
-	char	aside[PATH_MAX];	/* where a damaged file went, or "" */
-	char	why[192];		/* one line, or "" */
+	char	aside[PATH_MAX];	/* new name of the old file, or "" */
+	char	why[192];		/* one-line reason, or "" */
 };
 
 /*
- * Makes the file (mode 0600) when there is none, migrates it when it is
- * old, and checks all of it: pages, keys, every row against the sum that
- * came with it, the chain of the audit.
- *	-EUCLEAN: damaged.  The file now has the name report->aside, nothing
- *	    is at path: restore a snapshot or a backup, or open again and
- *	    replay the log, and record a fault.
- *	-ENOTSUP: a newer drover wrote it; it is untouched.
+ * Open the state file, creating it with mode 0600 or migrating it as needed.
+ * Verify its pages, foreign keys, row checksum and audit hash chain.
+ *
+ * Returns -EUCLEAN if the file is corrupt.  It has then been renamed to
+ * report->aside.  The caller should record a fault, and either restore a
+ * snapshot or backup, or reopen and replay the log.
+ *
+ * Returns -ENOTSUP, without modifying the file, if a newer release wrote it.
  */
 int	state_open(struct state **state, const char *path,
 	    struct state_report *report);
 void	state_close(struct state *state);
 
-/* All of it into an empty model. */
+/* Load the whole state into an empty model. */
 int	state_load(struct state *state, struct cluster_state *model);
 
 /*
- * What one entry changed, with the index and term in it, in a transaction
- * of its own, or in the one that state_begin() opened, which is to be ended
- * before the state is read.  When that one fails, with state_store() or
- * state_end(), the model is ahead of the disk: end the process.
+ * Store the changes of one log entry, with its index and term.  They are
+ * written in their own transaction, or in the one opened by state_begin(),
+ * which must be ended before the state is read.  If state_store() or
+ * state_end() fails in such a batch, the model is ahead of the disk and the
+ * process must exit.
  */
 int	state_store(struct state *state, const struct changes *changes);
 int	state_begin(struct state *state);
 int	state_end(struct state *state);
 
 /*
- * The next entry is the first of a log that begins again: log_base and
- * log_base_ms become what is applied, on disk when it returns.  Then load
- * the model.
+ * Prepare for a restarted log by setting log_base and log_base_ms to the last
+ * applied index and time.  The change is on disk on return.  The caller must
+ * then reload the model.
  */
 int	state_rebase(struct state *state);
 
 /*
- * What is added to the number of an entry in the log to get that which people
- * are shown: the log may have begun again.  Of a file that nobody has open;
- * only reads it.  0 or a negative errno; -ENODATA: it has no entry yet.
+ * Read the offset between log indexes and the entry numbers shown to users,
+ * which is nonzero if the log was restarted.  The file must not be open
+ * elsewhere, and is not modified.  Returns 0, -ENODATA if no entry has been
+ * applied, or another negative errno.
  */
 int	state_log_base(const char *path, int64_t *base);
 
-/* Of the last entry stored; 0 and 0: none. */
+/* Return the index and term of the last stored entry, or 0 for both. */
 int	state_applied(struct state *state, int64_t *index, int64_t *term);
 
 /*
- * The whole file as bytes to be freed with free(), for a snapshot of the
- * log, and back: the open state takes them over, after a check.  Then load
- * a new model.  -EUCLEAN: the bytes are not a sound state, and the state is
- * as it was.
+ * state_snapshot() serializes the database for a Raft snapshot; the caller
+ * must free() *bytes.  state_restore_snapshot() verifies such a snapshot and
+ * replaces the open state with it; the caller must then load a new model.  An
+ * invalid snapshot yields -EUCLEAN and leaves the state unchanged.
  */
 int	state_snapshot(struct state *state, void **bytes, size_t *size);
 int	state_restore_snapshot(struct state *state, const void *bytes,
 	    size_t size, struct state_report *report);
 
 /*
- * Puts from, a backup (a snapshot in a file), in the place of the state at
- * path, which no process holds.  The file that was there gets the name
- * report->aside.  -EUCLEAN: from is not a sound state, and nothing happened.
- * before, where it is not NULL, is called once the backup was found sound
- * and is copied, before anything is in its place; what it returns other
- * than 0 is returned, and nothing is restored.
+ * Replace the state file at path, which must not be in use, with the backup
+ * file "from".  The old file is renamed to report->aside.  An invalid backup
+ * yields -EUCLEAN and changes nothing.
+ *
+ * If the "before" callback is not NULL, it runs after the backup has been
+ * copied and verified, but before the replacement.  A nonzero result cancels
+ * the restore and is returned.
  */
 int	state_restore(const char *path, const char *from,
 	    int (*before)(void *context), void *context,
 	    struct state_report *report);
 
 struct state_audit_query {
-	int64_t		before;		/* ids below; 0: from the newest */
-	int64_t		after;		/* ids above */
-	size_t		limit;		/* 0: all */
-	const char	*actor;		/* exactly; NULL: any */
-	const char	*object;	/* exactly; NULL: any */
+	int64_t		before;		/* only lower IDs; 0 for no bound */
+	int64_t		after;		/* only higher IDs */
+	size_t		limit;		/* 0 for no limit */
+	const char	*actor;		/* exact match; NULL for any */
+	const char	*object;	/* exact match; NULL for any */
 };
 
-/* Newest first, until visit returns other than 0, which is returned. */
+/*
+ * Visit matching rows, newest first.  A nonzero result from visit stops the
+ * scan and is returned.
+ */
 int	state_audit_read(struct state *state,
 	    const struct state_audit_query *query,
 	    int (*visit)(void *context, const struct row_audit *row),
 	    void *context);
 /*
- * Reckons the hash chain again.  -EUCLEAN: *first_bad is the id of the row
- * where it breaks, or 0 when rows are missing at the end.  *rows: how many
- * hold.
+ * Verify the audit hash chain, and set *rows to the number of valid rows.  On
+ * -EUCLEAN, *first_bad is the ID of the first invalid row, or 0 if rows are
+ * missing at the end.
  */
 int	state_audit_verify(struct state *state, int64_t *rows,
 	    int64_t *first_bad);

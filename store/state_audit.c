@@ -1,4 +1,4 @@
-/* The audit: reading it, and reckoning its chain again. */
+/* Read the audit log and verify its hash chain. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,7 +54,7 @@ state_audit_read(struct state *state, const struct state_audit_query *query,
 	return error;
 }
 
-/* The hash of the row before, for that of the next. */
+/* The running hash of the chain, and a buffer for encoding rows. */
 struct chain {
 	unsigned char		hash[DIGEST_BYTES];
 	struct row_bytes	bytes;

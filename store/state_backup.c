@@ -1,4 +1,4 @@
-/* Snapshots of the state, and the way back from them. */
+/* Create and restore snapshots of the state. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "store/durable.h"
 #include "store/state_sql.h"
 
-/* Where the header of a file says that it has a log of writes. */
+/* Offsets of the SQLite header bytes that select WAL mode. */
 #define WRITE_VERSION_BYTE	18
 #define READ_VERSION_BYTE	19
 
@@ -28,7 +28,7 @@ copy(sqlite3 *to, sqlite3 *from)
 	return error == 0 ? sql_error(to, result) : error;
 }
 
-/* A connection to an existing file, for reading. */
+/* Open an existing database read-only. */
 static int
 open_copy(const char *path, sqlite3 **db)
 {
@@ -54,7 +54,7 @@ state_log_base(const char *path, int64_t *base)
 	if (error == 0)
 		error = sql_read_meta(db, &meta);
 	sqlite3_close(db);
-	/* One that was lost is empty until the log has given it back. */
+	/* A recreated file is empty until the log has been replayed into it. */
 	if (error == 0 && meta.applied_index == 0)
 		error = -ENODATA;
 	*base = error == 0 ? meta.log_base : 0;
@@ -74,7 +74,7 @@ sync_file(const char *path)
 	return error;
 }
 
-/* One file, without a log of writes beside it; checked. */
+/* Copy a database into a single file without a WAL, and verify it. */
 static int
 write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 {
@@ -86,7 +86,7 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 		error = copy(to, from);
 	if (error == 0)
 		error = sql_run(to, "PRAGMA journal_mode = DELETE");
-	/* An older drover may have made it. */
+	/* The backup may come from an older release. */
 	if (error == 0)
 		error = state_migrate(to);
 	if (error == 0)
@@ -177,7 +177,7 @@ state_snapshot(struct state *state, void **bytes, size_t *size)
 	if (length > READ_VERSION_BYTE)
 		*bytes = malloc((size_t)length);
 	if (*bytes != NULL) {
-		/* What says WAL cannot be opened from memory. */
+		/* An image in WAL mode cannot be opened from memory. */
 		image[WRITE_VERSION_BYTE] = image[READ_VERSION_BYTE] = 1;
 		memcpy(*bytes, image, (size_t)length);
 		*size = (size_t)length;
@@ -186,7 +186,7 @@ state_snapshot(struct state *state, void **bytes, size_t *size)
 	return *bytes != NULL ? 0 : -ENOMEM;
 }
 
-/* The copy is SQLite's from here on, whatever happens. */
+/* Open a copy of an image.  SQLite frees the copy, even on failure. */
 static int
 open_image(const void *bytes, size_t size, sqlite3 **db)
 {

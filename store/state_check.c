@@ -1,7 +1,7 @@
 /*
- * Is this file what was written?  The check of SQLite sees the structure
- * of pages and misses most changes within a row: so the rows are held
- * against the sum of their digests, and the audit against its chain.
+ * Verify the state file.  SQLite's integrity check covers the page structure
+ * but misses most changes within a row, so we also verify the row checksum and
+ * the audit hash chain.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include "store/state_sql.h"
 
-/* One line: SQLite writes more, the first of which says nothing. */
+/* Store a one-line reason, skipping SQLite's banner, and return -EUCLEAN. */
 static int
 found(char *why, size_t size, const char *what)
 {
@@ -22,7 +22,7 @@ found(char *why, size_t size, const char *what)
 	return -EUCLEAN;
 }
 
-/* The first row of a check: "ok", or what is wrong. */
+/* Run SQLite's integrity check.  Its first row is "ok" or the problem. */
 static int
 check_pages(sqlite3 *db, char *why, size_t size)
 {

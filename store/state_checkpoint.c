@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stddef.h>
 
-/* What fails is moved by the next one, at last by the writer. */
+/* Errors are ignored, because a later checkpoint retries the same pages. */
 static void *
 run(void *context)
 {
@@ -51,10 +51,10 @@ move_here(sqlite3 *writer)
 }
 
 /*
- * SQLite before 3.51.3 can damage a file whose WAL begins again while a
- * checkpoint of another connection starts.  It cannot begin again while it
- * has pages that are not moved: so a thread starts only behind a commit
- * during which none ran.
+ * The WAL hook.  SQLite before 3.51.3 can corrupt a database if the WAL is
+ * reset while another connection starts a checkpoint.  The WAL cannot be reset
+ * while it has pages that are not checkpointed, so we start a thread only
+ * after a commit during which no checkpoint was running.
  */
 static int
 committed(void *context, sqlite3 *writer, const char *name, int pages)

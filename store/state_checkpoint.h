@@ -1,12 +1,13 @@
 /*
- * Checkpoints of the state, in a thread: moving the log of writes (WAL)
- * into the file takes two fdatasync, which the writer does not wait for.
+ * Background checkpoints.  Copying the write-ahead log (WAL) into the database
+ * takes two fdatasync() calls, so a thread does it while the writer continues.
  *
- * The WAL begins again only when a transaction finds all of it moved.  A
- * writer that never pauses is always a little ahead: from
- * CHECKPOINT_PAGES_MANY on it moves that rest itself, and at
- * CHECKPOINT_PAGES_MAX it waits for the thread.  So the WAL has at most that
- * many pages and one transaction, unless a reader holds on to it.
+ * SQLite resets the WAL only when a transaction finds it fully checkpointed,
+ * which never happens if the writer is always ahead of the thread.  From
+ * CHECKPOINT_PAGES_MANY pages, the writer therefore checkpoints the remainder
+ * itself, and at CHECKPOINT_PAGES_MAX it waits for the thread.  That bounds
+ * the WAL to CHECKPOINT_PAGES_MAX pages plus one transaction, unless a reader
+ * blocks the reset.
  */
 #ifndef DROVER_STORE_STATE_CHECKPOINT_H
 #define DROVER_STORE_STATE_CHECKPOINT_H
@@ -17,25 +18,25 @@
 
 #include <sqlite3.h>
 
-/* So many that are not moved yet are worth a thread. */
+/* Start a checkpoint thread once this many new pages are in the WAL. */
 #define CHECKPOINT_PAGES	400
 #define CHECKPOINT_PAGES_MANY	800
 #define CHECKPOINT_PAGES_MAX	1200
 
 struct checkpoints {
-	sqlite3		*db;		/* of the thread; NULL: not yet */
+	sqlite3		*db;		/* thread's connection, opened lazily */
 	pthread_t	 thread;
-	bool		 running;	/* it is to be joined */
+	bool		 running;	/* thread has not been joined yet */
 	atomic_bool	 over;
-	int		 pages;		/* of the WAL, at the last commit */
-	int		 given;		/* of them, to a thread */
+	int		 pages;		/* WAL size at the last commit */
+	int		 given;		/* pages already given to a thread */
 };
 
-/* After each commit of the writer from now on; checkpoints is zero. */
+/* Install the writer's commit hook.  *checkpoints must be zeroed. */
 void	checkpoints_start(struct checkpoints *checkpoints, sqlite3 *writer);
-/* None runs when it returns, until the next commit. */
+/* Wait for a running checkpoint.  No other starts until the next commit. */
 void	checkpoints_await(struct checkpoints *checkpoints);
-/* Before the writer is closed, which then moves all that is left. */
+/* Call before closing the writer, which checkpoints the remaining pages. */
 void	checkpoints_stop(struct checkpoints *checkpoints);
 
 #endif

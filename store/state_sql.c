@@ -1,4 +1,4 @@
-/* Statements and rows, made from the description of rows. */
+/* Generate SQL statements from the row descriptions, and bind and read rows. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,10 @@ sql_error(sqlite3 *db, int result)
 	case SQLITE_LOCKED:
 		return -EBUSY;
 	default:
-		/* A file of shared memory that has no room is an I/O error. */
+		/*
+		 * SQLite reports a full disk under the -shm file as an I/O
+		 * error.
+		 */
 		return sqlite3_system_errno(db) == ENOSPC ? -ENOSPC : -EIO;
 	}
 }
@@ -74,7 +77,7 @@ sql_number(sqlite3 *db, const char *sql, int64_t *number)
 	return error;
 }
 
-/* "a, b, c" of count fields from first on, each written as format. */
+/* Write a list of fields first to count - 1, each in the given form. */
 static void
 write_fields(FILE *stream, const struct row_kind *kind, size_t first,
     size_t count, const char *between, const char *form)
@@ -95,7 +98,7 @@ write_fields(FILE *stream, const struct row_kind *kind, size_t first,
 	}
 }
 
-/* What fails ends the transaction anyway: no statement needs a journal. */
+/* OR ROLLBACK avoids a statement journal.  Any failure aborts anyway. */
 static void
 write_put(FILE *stream, const struct row_kind *kind)
 {
@@ -177,7 +180,7 @@ sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement)
 	    "audit_hash = ?, sum = ? WHERE one = 1", statement);
 }
 
-/* The row stays until the statement is reset: no copy is made. */
+/* Strings are not copied, so the row must stay valid until the reset. */
 int
 sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
     size_t count)

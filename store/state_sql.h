@@ -1,6 +1,6 @@
 /*
- * Between the parts of state: the connection, statements made from the
- * description of rows, and rows in and out of them.
+ * Internals shared by the state*.c files: the connection, statements generated
+ * from the row descriptions, and row binding.
  */
 #ifndef DROVER_STORE_STATE_SQL_H
 #define DROVER_STORE_STATE_SQL_H
@@ -14,65 +14,65 @@ struct state {
 	sqlite3		*db;
 	sqlite3_stmt	*begin;
 	sqlite3_stmt	*commit;
-	sqlite3_stmt	*meta;			/* update */
+	sqlite3_stmt	*meta;			/* updates the meta row */
 	sqlite3_stmt	*put[ROW_TABLES];
 	sqlite3_stmt	*delete[ROW_TABLES];
 	struct checkpoints checkpoints;
-	int		 lock;			/* descriptor, or -1 */
+	int		 lock; /* lock file descriptor, or -1 */
 	bool		 in_batch;
-	/* Of the last entry in it, written when it ends. */
+	/* Metadata of the batch's last entry, written at commit. */
 	struct model_meta last;
 	bool		 has_last;
 };
 
-/* What a result of SQLite is as an errno, negative; 0 for OK. */
+/* Convert an SQLite result code to 0 or a negative errno. */
 int	sql_error(sqlite3 *db, int result);
-/* One statement or several, without results. */
+/* Run one or more statements and discard their results. */
 int	sql_run(sqlite3 *db, const char *sql);
 int	sql_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **statement);
-/* Steps to the end and resets. */
+/* Execute a prepared statement that returns no rows, and reset it. */
 int	sql_finish(sqlite3 *db, sqlite3_stmt *statement);
-/* The number in the first column of the first row. */
+/* Run a query and return the integer in its first row and column. */
 int	sql_number(sqlite3 *db, const char *sql, int64_t *number);
 
-/* -EUCLEAN also when the statements do not fit the file. */
+/* These return -EUCLEAN if the statement does not match the file's schema. */
 int	sql_prepare_put(sqlite3 *db, enum row_table table,
 	    sqlite3_stmt **statement);
 int	sql_prepare_delete(sqlite3 *db, enum row_table table,
 	    sqlite3_stmt **statement);
-/* All columns; rest comes after FROM table. */
+/* Select all columns.  The string "rest" is appended after the FROM clause. */
 int	sql_prepare_select(sqlite3 *db, enum row_table table,
 	    const char *rest, sqlite3_stmt **statement);
 int	sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement);
 
-/* The first count columns (all with SIZE_MAX), from parameter 1 on. */
+/* Bind the first count columns, or all for SIZE_MAX, from parameter 1. */
 int	sql_bind_row(sqlite3_stmt *statement, enum row_table table,
 	    const void *row, size_t count);
-/* -EUCLEAN: a text is too long, or a column of another type. */
+/* Read a row.  Returns -EUCLEAN if a text value is invalid or too long. */
 int	sql_read_row(sqlite3_stmt *statement, enum row_table table,
 	    void *row);
 int	sql_bind_meta(sqlite3_stmt *statement, const struct model_meta *meta);
 int	sql_read_meta(sqlite3 *db, struct model_meta *meta);
 
-/* Every row and meta into an empty model. */
+/* Load all rows and the metadata into an empty model. */
 int	state_load_from(sqlite3 *db, struct cluster_state *model);
-/* The audit chain, up to the hash in meta. */
+/* Verify the audit hash chain against the hash in the meta row. */
 int	state_verify_audit_of(sqlite3 *db, int64_t *rows,
 	    int64_t *first_bad);
 
-/* To STATE_VERSION, from nothing too.  -ENOTSUP: it is newer. */
+/* Create or upgrade the schema.  Returns -ENOTSUP if the file is too new. */
 int	state_migrate(sqlite3 *db);
 /*
- * Is it a state at all, of this version or an older one?  0; -EUCLEAN with
- * why; -ENOTSUP: a newer drover wrote it.
+ * Check that the database is a state file of a supported version.  Returns 0,
+ * -EUCLEAN with a reason in why, or -ENOTSUP if a newer release wrote it.
  */
 int	state_check_version(sqlite3 *db, char *why, size_t size);
 /*
- * All that can be checked; why gets a line.  The version must be
- * STATE_VERSION, or a later one.
+ * Run all integrity checks, and store a one-line reason in why on failure.
+ * The version must be at least STATE_VERSION.
  */
 int	state_check(sqlite3 *db, char *why, size_t size);
-/* Of one writer.  The descriptor is the lock. */
+/* Take the writer's lock.  It is held until the descriptor *lock is closed. */
 int	state_take_lock(const char *path, int *lock);
 
 #endif

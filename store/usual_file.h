@@ -1,11 +1,13 @@
 /*
- * The files of baselines (detect/baselines.h), in STATE/usual:
+ * Baseline files (see detect/baselines.h), which are stored in STATE/usual:
  *
- *	NODE.usual	of this node; on a member also of each other node
- *	NODE.learned	of the recorded history, until the core has taken it
+ *	NODE.usual	this node's baselines; on a Raft member, also
+ *			those of every other node
+ *	NODE.learned	baselines computed from the recorded history,
+ *			until the core has loaded them
  *
- * They are not synced: one that a power cut has damaged is refused by its sum,
- * and learned again.  Errors are negative errno values.
+ * The files are not synced.  One that is corrupted by a power loss fails its
+ * checksum and is learned again.  Errors are negative errno values.
  */
 #ifndef DROVER_STORE_USUAL_FILE_H
 #define DROVER_STORE_USUAL_FILE_H
@@ -15,11 +17,11 @@
 #define USUAL_FILE_KEPT		"usual"
 #define USUAL_FILE_LEARNED	"learned"
 
-/* Makes the directory. */
+/* Create the directory. */
 int	usual_file_begin(const char *state);
 int	usual_file_write(const char *state, const char *node,
 	    const char *ending, const void *bytes, size_t length);
-/* *bytes is for free(). */
+/* Read a file.  The caller must free() *bytes. */
 int	usual_file_read(const char *state, const char *node, const char *ending,
 	    void **bytes, size_t *length);
 void	usual_file_remove(const char *state, const char *node,
