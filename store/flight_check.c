@@ -12,7 +12,7 @@
  * is skipped, because it is still being written.
  */
 static const struct flight_file *
-choose(const struct flight_check *check, const struct flight_files *files)
+choose_file(const struct flight_check *check, const struct flight_files *files)
 {
 	size_t i = files->count < 2 ? 0 : files->count - 1;
 
@@ -37,7 +37,7 @@ is_known(const struct flight_check *check, uint64_t sequence)
 
 /* Return 1 if the file is corrupt, 0 if it is valid, or a negative errno. */
 static int
-look(const char *path)
+check_file(const char *path)
 {
 	const struct flight_record *record;
 	struct flight_map map;
@@ -68,12 +68,12 @@ flight_check_next(struct flight_check *check, const char *directory,
 
 	if (result != 0)
 		return result;
-	file = choose(check, &files);
+	file = choose_file(check, &files);
 	if (file != NULL) {
 		flight_file_name(file, name);
 		check->next = file->sequence;
 		result = (size_t)snprintf(path, sizeof(path), "%s/%s",
-		    directory, name) < sizeof(path) ? look(path) :
+		    directory, name) < sizeof(path) ? check_file(path) :
 		    -ENAMETOOLONG;
 	}
 	if (result == 1 && is_known(check, file->sequence))

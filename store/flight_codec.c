@@ -43,7 +43,7 @@ get_bytes(struct bits_reader *bits, unsigned char *bytes, size_t room)
 
 /* Return the length without trailing zero bytes. */
 static size_t
-filled(const unsigned char *bytes, size_t room)
+trimmed_length(const unsigned char *bytes, size_t room)
 {
 	while (room > 0 && bytes[room - 1] == 0)
 		room--;
@@ -65,7 +65,7 @@ put_column(struct bits_writer *bits, const struct flight_column *column,
 		break;
 	default:
 		put_bytes(bits, after + column->offset,
-		    filled(after + column->offset, column->width));
+		    trimmed_length(after + column->offset, column->width));
 	}
 }
 
@@ -88,7 +88,7 @@ get_column(struct bits_reader *bits, const struct flight_column *column,
 }
 
 static bool
-differs(const struct flight_column *column, const unsigned char *before,
+column_differs(const struct flight_column *column, const unsigned char *before,
     const unsigned char *after)
 {
 	if (column->width == 8)
@@ -107,7 +107,7 @@ put_group(struct bits_writer *bits, const struct flight_table *table,
 	if (end > table->column_count)
 		end = table->column_count;
 	for (i = first; i < end; i++)
-		if (differs(&table->columns[i], before, after))
+		if (column_differs(&table->columns[i], before, after))
 			different |= UINT64_C(1) << (i - first);
 	bits_put(bits, different != 0, 1);
 	if (different == 0)

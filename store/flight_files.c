@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 
 static bool
-parse(const char *name, struct flight_file *file)
+parse_name(const char *name, struct flight_file *file)
 {
 	char check[FLIGHT_NAME_BYTES];
 
@@ -38,7 +38,7 @@ by_sequence(const void *left, const void *right)
 }
 
 static int
-add(struct flight_files *files, const struct flight_file *file)
+append_file(struct flight_files *files, const struct flight_file *file)
 {
 	struct flight_file *grown;
 
@@ -63,12 +63,12 @@ flight_files_list(struct flight_files *files, const char *directory)
 	if (opened == NULL)
 		return -errno;
 	while (error == 0 && (entry = readdir(opened)) != NULL) {
-		if (!parse(entry->d_name, &file) || fstatat(dirfd(opened),
+		if (!parse_name(entry->d_name, &file) || fstatat(dirfd(opened),
 		    entry->d_name, &status, AT_SYMLINK_NOFOLLOW) != 0 ||
 		    !S_ISREG(status.st_mode))
 			continue;
 		file.bytes = (uint64_t)status.st_size;
-		error = add(files, &file);
+		error = append_file(files, &file);
 	}
 	closedir(opened);
 	if (error != 0)

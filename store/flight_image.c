@@ -9,7 +9,7 @@
 #include "shm/schema.h"
 
 static int
-take_column(struct flight_table *table, const struct drover_segment *segment,
+load_column(struct flight_table *table, const struct drover_segment *segment,
     uint32_t number, uint32_t i)
 {
 	struct drover_column column;
@@ -28,7 +28,7 @@ take_column(struct flight_table *table, const struct drover_segment *segment,
 }
 
 static int
-take_table(struct flight_table *table, const struct drover_segment *segment,
+load_table(struct flight_table *table, const struct drover_segment *segment,
     uint32_t number)
 {
 	struct drover_table description;
@@ -47,13 +47,13 @@ take_table(struct flight_table *table, const struct drover_segment *segment,
 	if (table->columns == NULL)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < description.columns; i++)
-		error = take_column(table, segment, number, i);
+		error = load_column(table, segment, number, i);
 	return error;
 }
 
 /* Validate and parse the schema by attaching to an empty segment. */
 static int
-describe(struct flight_image *image)
+parse_schema(struct flight_image *image)
 {
 	const struct segment_parts parts = { .schema = image->schema,
 		.schema_bytes = image->schema_bytes, .version = 1 };
@@ -76,7 +76,7 @@ describe(struct flight_image *image)
 		image->table_count = info.tables;
 	}
 	for (i = 0; error == 0 && i < image->table_count; i++)
-		error = take_table(&image->tables[i], segment, i);
+		error = load_table(&image->tables[i], segment, i);
 	drover_segment_detach(segment);
 	free(empty);
 	return error == -ENOMEM || error == 0 ? error : -EBADMSG;
@@ -98,7 +98,7 @@ flight_image_init(struct flight_image *image, const void *schema,
 	memcpy(image->schema, schema, schema_bytes);
 	image->schema_bytes = schema_bytes;
 	image->schema_hash = segment_schema_hash(schema, schema_bytes);
-	error = describe(image);
+	error = parse_schema(image);
 	if (error != 0)
 		flight_image_free(image);
 	return error;
@@ -198,7 +198,7 @@ flight_table_find(const struct flight_image *image, const char *name)
 
 /* Zero the empty slots, which may contain stale data. */
 static void
-blank_empty(struct flight_table *table, uint32_t used)
+zero_empty_slots(struct flight_table *table, uint32_t used)
 {
 	uint32_t slot;
 
@@ -232,7 +232,7 @@ copy_table(struct flight_table *table, const struct drover_segment *segment,
 	} while (used == -ENOSPC);
 	if (used < 0)
 		return (int)used;
-	blank_empty(table, (uint32_t)used);
+	zero_empty_slots(table, (uint32_t)used);
 	return 0;
 }
 

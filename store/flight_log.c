@@ -85,7 +85,8 @@ open_last(const struct flight_log *log, const struct flight_files *files,
 }
 
 static int
-cut_tail(const struct flight_log *log, const struct flight_files *files,
+truncate_corrupt_tail(const struct flight_log *log,
+    const struct flight_files *files,
     const char *path, struct flight_damage *damage)
 {
 	struct flight_map map;
@@ -113,7 +114,7 @@ cut_tail(const struct flight_log *log, const struct flight_files *files,
 
 /* Recover after a crash.  Only the newest file can have a partial write. */
 static int
-recover(struct flight_log *log, struct flight_damage *damage)
+recover_log(struct flight_log *log, struct flight_damage *damage)
 {
 	struct flight_files files;
 	char path[PATH_MAX];
@@ -125,7 +126,7 @@ recover(struct flight_log *log, struct flight_damage *damage)
 		return error;
 	log->self = files.files[files.count - 1];
 	path_of(log, &log->self, path);
-	error = cut_tail(log, &files, path, damage);
+	error = truncate_corrupt_tail(log, &files, path, damage);
 	if (damage->lost_bytes > 0)
 		flight_file_name(&log->self, damage->file);
 	flight_files_free(&files);
@@ -184,7 +185,7 @@ flight_log_open(struct flight_log **log, const char *directory,
 	error = mkdir(directory, (made->limits.mode & 0070) != 0 ? 0750 :
 	    0700) == 0 || errno == EEXIST ? 0 : -errno;
 	if (error == 0)
-		error = recover(made, damage);
+		error = recover_log(made, damage);
 	if (error == 0)
 		error = load_image(made);
 	if (error != 0) {
@@ -274,7 +275,7 @@ flight_log_close(struct flight_log *log)
 
 /* Delete the oldest files until the limits are met, but never the open file. */
 static void
-retire(struct flight_log *log)
+delete_old_files(struct flight_log *log)
 {
 	const struct flight_limits *limits = &log->limits;
 	struct flight_files files;
@@ -346,12 +347,12 @@ open_file(struct flight_log *log, int64_t first_ns)
 		(void)unlink(path);
 		return error;
 	}
-	retire(log);
+	delete_old_files(log);
 	return 0;
 }
 
 static int
-note_key(struct flight_log *log, const struct flight_record *record)
+add_index_entry(struct flight_log *log, const struct flight_record *record)
 {
 	struct flight_index_entry *grown;
 
@@ -389,7 +390,7 @@ write_key(struct flight_log *log)
 	key = flight_record_key(&log->image, log->step, &log->bits);
 	if (key == NULL)
 		return -ENOMEM;
-	error = note_key(log, key);
+	error = add_index_entry(log, key);
 	if (error == 0)
 		error = write_at(log, key, key->bytes);
 	if (error == 0) {
@@ -402,7 +403,8 @@ write_key(struct flight_log *log)
 }
 
 static bool
-follows(const struct flight_log *log, const struct flight_record *record)
+follows_last_record(const struct flight_log *log,
+    const struct flight_record *record)
 {
 	return log->whole && record->step == log->step + 1 &&
 	    record->moment.instance == log->image.moment.instance;
@@ -416,7 +418,7 @@ flight_log_append(struct flight_log *log,
 	int error;
 
 	if (log->image.schema == NULL || (record->kind == FLIGHT_STEP &&
-	    !follows(log, record)))
+	    !follows_last_record(log, record)))
 		return -ESTALE;
 	error = flight_record_apply(&log->image, record);
 	log->whole = error == 0;

@@ -96,7 +96,7 @@ has_head(const struct flight_map *map, const char *path)
  * require a valid KEY at the offset of the other file's first record.
  */
 static int
-take_front(struct flight_map *map, const char *path,
+borrow_schema(struct flight_map *map, const char *path,
     const struct flight_map *other)
 {
 	const struct flight_record *record;
@@ -125,7 +125,7 @@ flight_map_open(struct flight_map *map, const char *path,
 		return -errno;
 	error = read_bytes(map, 0);
 	if (error == 0)
-		error = other != NULL ? take_front(map, path, other) :
+		error = other != NULL ? borrow_schema(map, path, other) :
 		    check_head(map);
 	if (error != 0)
 		flight_map_close(map);

@@ -52,7 +52,7 @@ as_word(double value)
 
 /* Check whether the double is exactly equal to *integer / 10^decimals. */
 static bool
-scaled(uint64_t word, unsigned int decimals, int64_t *integer)
+is_exact_at_scale(uint64_t word, unsigned int decimals, int64_t *integer)
 {
 	double product = as_double(word) * power[decimals];
 
@@ -63,10 +63,10 @@ scaled(uint64_t word, unsigned int decimals, int64_t *integer)
 }
 
 static bool
-scale(uint64_t word, unsigned int *decimals, int64_t *integer)
+find_scale(uint64_t word, unsigned int *decimals, int64_t *integer)
 {
 	for (*decimals = 0; *decimals <= DECIMALS; ++*decimals)
-		if (scaled(word, *decimals, integer))
+		if (is_exact_at_scale(word, *decimals, integer))
 			return true;
 	*decimals = 0;
 	*integer = 0;
@@ -121,10 +121,10 @@ flight_put_double(struct bits_writer *bits, uint64_t before, uint64_t after)
 	unsigned int decimals, wanted;
 	int64_t from, to;
 
-	(void)scale(before, &decimals, &from);
-	if (scaled(after, decimals, &to)) {
+	(void)find_scale(before, &decimals, &from);
+	if (is_exact_at_scale(after, decimals, &to)) {
 		bits_put(bits, 0, 1);
-	} else if (scale(after, &wanted, &to)) {
+	} else if (find_scale(after, &wanted, &to)) {
 		from = rescale(before, wanted);
 		bits_put(bits, 1, 2);
 		bits_put(bits, wanted, 3);
@@ -142,7 +142,7 @@ flight_get_double(struct bits_reader *bits, uint64_t before)
 	int64_t from;
 
 	if (bits_get(bits, 1) == 0) {
-		(void)scale(before, &decimals, &from);
+		(void)find_scale(before, &decimals, &from);
 	} else if (bits_get(bits, 1) == 0) {
 		decimals = (unsigned int)bits_get(bits, 3);
 		if (decimals > DECIMALS) {

@@ -100,7 +100,7 @@ open_damaged(struct flight_reader *reader, const struct flight_file *file)
 
 /* Load the file's schema, reusing the image's memory if it is unchanged. */
 static int
-take_schema(struct flight_reader *reader)
+load_schema(struct flight_reader *reader)
 {
 	const struct flight_head *head = reader->map.head;
 	struct flight_image *image = &reader->image;
@@ -136,7 +136,7 @@ open_file(struct flight_reader *reader, const struct flight_file *file)
 	}
 	reader->sequence = file->sequence;
 	reader->offset = reader->map.first;
-	return take_schema(reader);
+	return load_schema(reader);
 }
 
 static const struct flight_file *
@@ -152,7 +152,7 @@ file_after(const struct flight_reader *reader, uint64_t sequence)
 
 /* Return 1 if the record was applied, 0 if it was skipped, or an error. */
 static int
-apply(struct flight_reader *reader, const struct flight_record *record)
+apply_record(struct flight_reader *reader, const struct flight_record *record)
 {
 	int error;
 
@@ -182,7 +182,7 @@ next_in_file(struct flight_reader *reader)
 		record = flight_map_record(&reader->map, reader->offset);
 		if (record != NULL) {
 			reader->offset += record->bytes;
-			result = apply(reader, record);
+			result = apply_record(reader, record);
 			if (result != 0)
 				return result;
 			continue;
@@ -198,7 +198,7 @@ next_in_file(struct flight_reader *reader)
 }
 
 static int
-list_again(struct flight_reader *reader)
+refresh_file_list(struct flight_reader *reader)
 {
 	struct flight_files files;
 	int error = flight_files_list(&files, reader->directory);
@@ -224,7 +224,7 @@ flight_reader_next(struct flight_reader *reader)
 		file = file_after(reader, reader->sequence);
 		if (file == NULL && !fresh) {
 			fresh = true;
-			result = list_again(reader);
+			result = refresh_file_list(reader);
 			if (result == 0 && reader->map.head != NULL)
 				result = flight_map_refresh(&reader->map,
 				    reader->offset);
@@ -280,7 +280,7 @@ seek_in_file(struct flight_reader *reader, const struct flight_file *file,
 		    record->moment.wall_ns > wall_ns)
 			return reader->sound ? 0 : -ENOENT;
 		reader->offset += record->bytes;
-		error = apply(reader, record);
+		error = apply_record(reader, record);
 		if (error < 0)
 			return error;
 	}
@@ -292,7 +292,7 @@ flight_reader_seek(struct flight_reader *reader, int64_t wall_ns)
 	size_t i;
 	int error;
 
-	error = list_again(reader);
+	error = refresh_file_list(reader);
 	if (error != 0)
 		return error;
 	if (reader->sequence != 0 &&

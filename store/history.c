@@ -13,21 +13,21 @@ history_free(struct history_curve *curve)
 }
 
 static double
-least(double a, double b)
+min_known(double a, double b)
 {
 	return isnan(a) || b < a ? b : a;
 }
 
 static double
-most(double a, double b)
+max_known(double a, double b)
 {
 	return isnan(a) || b > a ? b : a;
 }
 
 /* Return how many seconds of a column lie between from_s and to_s. */
 static double
-overlap(const struct history_curve *curve, int64_t column, int64_t from_s,
-    int64_t to_s)
+overlap_seconds(const struct history_curve *curve, int64_t column,
+    int64_t from_s, int64_t to_s)
 {
 	int64_t start = curve->start_s + column * curve->column_s;
 	int64_t end = start + curve->column_s;
@@ -52,15 +52,15 @@ history_add(struct history_curve *curve, struct history_sum *sums,
 	if (isnan(what->mean) || to_s <= curve->start_s)
 		return;
 	for (i = first < 0 ? 0 : first; i <= last && i < curve->count; i++) {
-		weight = overlap(curve, i, from_s, to_s);
+		weight = overlap_seconds(curve, i, from_s, to_s);
 		if (weight <= 0)
 			continue;
 		column = &curve->columns[i];
 		sums[i].sum += what->mean * weight;
 		sums[i].weight += weight;
-		column->least = least(column->least, isnan(what->least) ?
+		column->least = min_known(column->least, isnan(what->least) ?
 		    what->mean : what->least);
-		column->most = most(column->most, isnan(what->most) ?
+		column->most = max_known(column->most, isnan(what->most) ?
 		    what->mean : what->most);
 	}
 }
@@ -77,7 +77,7 @@ history_finish(struct history_curve *curve, const struct history_sum *sums)
 }
 
 static int
-begin(const struct history_query *query, struct history_curve *curve)
+init_curve(const struct history_query *query, struct history_curve *curve)
 {
 	int i;
 
@@ -102,7 +102,7 @@ int
 history_read(const struct history_query *query, struct history_curve *curve)
 {
 	int64_t span_s = query->columns * query->column_s;
-	int error = begin(query, curve);
+	int error = init_curve(query, curve);
 
 	if (error == 0 && span_s <= HISTORY_FLIGHT_S) {
 		error = history_read_flight(query, curve, true);

@@ -43,7 +43,7 @@ name_in_table(const struct history_query *query, const char **table)
 }
 
 static void
-find_place(const struct history_query *query,
+locate_metric(const struct history_query *query,
     const struct flight_image *image, struct metric_place *place)
 {
 	const struct flight_column *column;
@@ -78,7 +78,7 @@ find_place(const struct history_query *query,
 
 /* Return the metric's value.  Set *there if the object exists at all. */
 static double
-value_in(const struct history_query *query, const struct flight_image *image,
+read_metric(const struct history_query *query, const struct flight_image *image,
     const struct metric_place *place, bool *there)
 {
 	const struct flight_table *table;
@@ -155,9 +155,9 @@ history_read_flight(const struct history_query *query,
 		if (image->moment.wall_ns >= end_s * NS_PER_S)
 			break;
 		if (place.schema_hash != image->schema_hash)
-			find_place(query, image, &place);
+			locate_metric(query, image, &place);
 		wall_s = image->moment.wall_ns / NS_PER_S;
-		value = value_in(query, image, &place, &there);
+		value = read_metric(query, image, &place, &there);
 		/* Compute a counter's rate at most once per second. */
 		if (place.counter && wall_s != last_s)
 			value = rate_of(&counting, value,

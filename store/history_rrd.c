@@ -28,7 +28,7 @@ static struct {
 } librrd;
 
 static int
-load(void)
+load_librrd(void)
 {
 	if (librrd.handle != NULL)
 		return 0;
@@ -51,7 +51,7 @@ struct rrd_rows {
 };
 
 static int
-pick(struct rrd_rows *rows, const char *metric, char **names,
+extract_source(struct rrd_rows *rows, const char *metric, char **names,
     unsigned long sources, const rrd_value_t *data, time_t end)
 {
 	unsigned long at, i;
@@ -71,7 +71,7 @@ pick(struct rrd_rows *rows, const char *metric, char **names,
 }
 
 static int
-fetch(const char *path, const char *consolidation,
+fetch_rows(const char *path, const char *consolidation,
     const struct history_query *query, struct rrd_rows *rows)
 {
 	time_t end = (time_t)(query->start_s +
@@ -88,7 +88,7 @@ fetch(const char *path, const char *consolidation,
 		librrd.clear_error();
 		return -EIO;
 	}
-	error = pick(rows, query->metric, names, sources, data, end);
+	error = extract_source(rows, query->metric, names, sources, data, end);
 	for (i = 0; i < sources; i++)
 		free(names[i]);
 	free(names);
@@ -136,7 +136,7 @@ history_read_rrd(const struct history_query *query,
 	struct rrd_rows mean = { 0 }, lows = { 0 }, highs = { 0 };
 	char directory[PATH_MAX], path[PATH_MAX];
 	struct history_sum *sums = NULL;
-	int error = load();
+	int error = load_librrd();
 
 	if (error != 0)
 		return error;
@@ -147,11 +147,11 @@ history_read_rrd(const struct history_query *query,
 	if (error == 0 && access(path, R_OK) != 0)
 		error = errno == ENOENT ? -ENOENT : -errno;
 	if (error == 0)
-		error = fetch(path, "AVERAGE", query, &mean);
+		error = fetch_rows(path, "AVERAGE", query, &mean);
 	if (error == 0)
-		(void)fetch(path, "MIN", query, &lows);
+		(void)fetch_rows(path, "MIN", query, &lows);
 	if (error == 0)
-		(void)fetch(path, "MAX", query, &highs);
+		(void)fetch_rows(path, "MAX", query, &highs);
 	if (error == 0 && (sums = calloc((size_t)query->columns,
 	    sizeof(*sums))) == NULL)
 		error = -ENOMEM;

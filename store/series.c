@@ -105,7 +105,7 @@ free_series(struct series *series)
 }
 
 static void
-forget_all(struct series_set *set)
+free_all_series(struct series_set *set)
 {
 	size_t i;
 
@@ -127,13 +127,13 @@ series_close(struct series_set *set)
 	for (i = 0; i < set->count; i++)
 		if (set->series[i]->file != NULL)
 			(void)series_write(set, set->series[i]);
-	forget_all(set);
+	free_all_series(set);
 	free(set);
 }
 
 /* Adopt the image's schema.  If it has changed, flush complete rows first. */
 static int
-take_schema(struct series_set *set, const struct flight_image *image)
+adopt_schema(struct series_set *set, const struct flight_image *image)
 {
 	static const char *const names[OF_TABLES] = { "node", "device",
 		"backend" };
@@ -144,7 +144,7 @@ take_schema(struct series_set *set, const struct flight_image *image)
 		return 0;
 	if (set->ready)
 		(void)series_flush(set, NULL);
-	forget_all(set);
+	free_all_series(set);
 	for (i = 0; error == 0 && i < OF_TABLES; i++)
 		error = series_metrics_list(&set->metrics[i], image, names[i]);
 	set->scratch = calloc(SERIES_SOURCES_MAX, sizeof(*set->scratch));
@@ -159,7 +159,7 @@ take_schema(struct series_set *set, const struct flight_image *image)
 
 /* Hash the key (FNV-1a), so that the files are not all due at once. */
 static unsigned int
-stagger(const char *key, unsigned int batch)
+stagger_offset(const char *key, unsigned int batch)
 {
 	uint32_t hash = 2166136261u;
 
@@ -244,7 +244,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 		return NULL;
 	}
 	series->due = set->options.batch / 2 +
-	    stagger(key, set->options.batch);
+	    stagger_offset(key, set->options.batch);
 	series_metrics_place(series, metrics);
 	/* A node's file has all of its data sources from the start. */
 	for (i = 0; i < metrics->count; i++)
@@ -273,7 +273,7 @@ find_series(struct series_set *set, const char *key, enum series_kind kind,
 }
 
 static void
-keep_row(struct series *series, int64_t ended, const double *values,
+buffer_row(struct series *series, int64_t ended, const double *values,
     size_t count)
 {
 	struct waiting_row *grown, *row;
@@ -299,7 +299,7 @@ keep_row(struct series *series, int64_t ended, const double *values,
 }
 
 static void
-take_row(struct series_set *set, struct series *series,
+add_row_samples(struct series_set *set, struct series *series,
     const struct series_metrics *metrics, const unsigned char *row,
     int64_t wall_ns)
 {
@@ -309,7 +309,7 @@ take_row(struct series_set *set, struct series *series,
 
 	if (series_bin_turn(&series->bin, wall_ns, set->scratch,
 	    metrics->counters, &ended)) {
-		keep_row(series, ended, set->scratch, metrics->count);
+		buffer_row(series, ended, set->scratch, metrics->count);
 		if (series->waiting_count >= series->due)
 			(void)series_write(set, series);
 	}
@@ -326,7 +326,7 @@ take_row(struct series_set *set, struct series *series,
 
 /* Add the samples of a node's devices or backends. */
 static void
-take_objects(struct series_set *set, const struct flight_image *image,
+add_object_samples(struct series_set *set, const struct flight_image *image,
     int of, const char *prefix, const char *node, int64_t wall_ns)
 {
 	const struct series_metrics *metrics = &set->metrics[of];
@@ -348,12 +348,12 @@ take_objects(struct series_set *set, const struct flight_image *image,
 		    (const char *)row + metrics->name_offset);
 		series = find_series(set, key, SERIES_DEVICE, metrics);
 		if (series != NULL)
-			take_row(set, series, metrics, row, wall_ns);
+			add_row_samples(set, series, metrics, row, wall_ns);
 	}
 }
 
 static void
-take_node(struct series_set *set, const struct flight_image *image,
+add_node_samples(struct series_set *set, const struct flight_image *image,
     const unsigned char *row)
 {
 	const struct series_metrics *metrics = &set->metrics[OF_NODE];
@@ -379,17 +379,17 @@ take_node(struct series_set *set, const struct flight_image *image,
 	if (series == NULL || wall_ns == 0 || wall_ns == series->sampled_ns)
 		return;
 	series->sampled_ns = wall_ns;
-	take_row(set, series, metrics, row, wall_ns);
+	add_row_samples(set, series, metrics, row, wall_ns);
 	if (!own)
 		return;
 	if (!set->options.devices)
 		return;
-	take_objects(set, image, OF_DEVICE, "", node, wall_ns);
-	take_objects(set, image, OF_BACKEND, "backend/", node, wall_ns);
+	add_object_samples(set, image, OF_DEVICE, "", node, wall_ns);
+	add_object_samples(set, image, OF_BACKEND, "backend/", node, wall_ns);
 }
 
 static void
-write_along(struct series_set *set)
+write_nearly_due(struct series_set *set)
 {
 	unsigned int left = set->options.along;
 	struct series *series;
@@ -412,14 +412,14 @@ series_take(struct series_set *set, const struct flight_image *image)
 	uint64_t rows = set->rows;
 	uint32_t slot;
 
-	if (take_schema(set, image) != 0 || set->metrics[OF_NODE].table < 0)
+	if (adopt_schema(set, image) != 0 || set->metrics[OF_NODE].table < 0)
 		return;
 	table = &image->tables[set->metrics[OF_NODE].table];
 	for (slot = 0; slot < table->used; slot++)
 		if (flight_generation(flight_row(table, slot)) != 0)
-			take_node(set, image, flight_row(table, slot));
+			add_node_samples(set, image, flight_row(table, slot));
 	if (set->rows != rows)
-		write_along(set);
+		write_nearly_due(set);
 }
 
 int

@@ -42,7 +42,7 @@ series_file_complaint(void)
 }
 
 static int
-librrd(const struct series_rrd_call *call)
+call_librrd(const struct series_rrd_call *call)
 {
 	return series_rrd(call, complaint) ? 0 : -EREMOTEIO;
 }
@@ -81,7 +81,7 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
  * single pages, instead of large folios that a one-row update would dirty.
  */
 static void
-let_go(const char *path)
+drop_from_cache(const char *path)
 {
 	int file = open(path, O_RDWR | O_CLOEXEC);
 
@@ -93,7 +93,7 @@ let_go(const char *path)
 }
 
 static int
-make(const char *path, enum series_kind kind, const char *const *names,
+create_rrd(const char *path, enum series_kind kind, const char *const *names,
     size_t count, time_t start)
 {
 	static char text[SERIES_SOURCES_MAX + ARCHIVES_MAX][ARGUMENT_BYTES];
@@ -112,12 +112,12 @@ make(const char *path, enum series_kind kind, const char *const *names,
 	n += archive_arguments(text + n, kind);
 	for (i = 0; i < n; i++)
 		arguments[i] = text[i];
-	error = librrd(&(struct series_rrd_call){ SERIES_RRD_CREATE, path,
+	error = call_librrd(&(struct series_rrd_call){ SERIES_RRD_CREATE, path,
 	    arguments, n, series_step_s(kind), start });
 	if (error != 0)
 		return error;
 	(void)chmod(path, 0640);
-	let_go(path);
+	drop_from_cache(path);
 	return durable_sync_name(path);
 }
 
@@ -158,7 +158,7 @@ series_file_open(struct series_file *file, const char *path,
 	if (undone != NULL)
 		*undone = took > 0;
 	if (access(path, F_OK) != 0) {
-		error = make(path, kind, names, count, start);
+		error = create_rrd(path, kind, names, count, start);
 		if (error != 0)
 			return error;
 	}
@@ -177,10 +177,11 @@ series_file_find(const struct series_file *file, const char *name)
 }
 
 static int
-tune(struct series_file *file, const char *option, const char *value)
+tune_rrd(struct series_file *file, const char *option, const char *value)
 {
 	const char *words[] = { option, value };
-	int error = librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
+	int error =
+	    call_librrd(&(struct series_rrd_call){ .verb = SERIES_RRD_TUNE,
 	    .path = file->path, .words = words,
 	    .count = value == NULL ? 1 : 2 });
 	/* The helper process may have made the change and then died. */
@@ -202,13 +203,13 @@ series_file_add(struct series_file *file, const char *name)
 	if (i < file->count) {
 		snprintf(text, sizeof(text), "%s:%.19s", file->names[i],
 		    name);
-		error = tune(file, "--data-source-rename", text);
+		error = tune_rrd(file, "--data-source-rename", text);
 	} else if (file->count == SERIES_SOURCES_MAX) {
 		return -ENOSPC;
 	} else {
 		/* This rewrites the whole file, which is slow. */
 		source_argument(text, name, file->kind);
-		error = tune(file, text, NULL);
+		error = tune_rrd(file, text, NULL);
 	}
 	return error != 0 ? error : series_file_find(file, name);
 }
@@ -267,7 +268,7 @@ put_row(char *text, const struct series_file *file,
 }
 
 static int
-feed(const struct series_file *file, const struct series_row *rows,
+update_rrd(const struct series_file *file, const struct series_row *rows,
     size_t count)
 {
 	size_t line = VALUE_BYTES * (file->count + 1), i;
@@ -282,7 +283,7 @@ feed(const struct series_file *file, const struct series_row *rows,
 		at += put_row(at, file, &rows[i]);
 	}
 	if (error == 0)
-		error = librrd(&(struct series_rrd_call){
+		error = call_librrd(&(struct series_rrd_call){
 		    .verb = SERIES_RRD_UPDATE, .path = file->path,
 		    .words = arguments, .count = count });
 	free(arguments);
@@ -318,7 +319,7 @@ series_file_update(struct series_file *file, const struct series_row *rows,
 	error = series_header_arm(file->path, file->header_bytes);
 	if (error != 0)
 		return error;
-	error = feed(file, rows, count);
+	error = update_rrd(file, rows, count);
 	if (error == 0)
 		error = sync_file(file->path);
 	if (error == 0)

@@ -44,7 +44,7 @@ number_at(const unsigned char *bytes, size_t offset)
 }
 
 static int
-read_some(const char *path, size_t limit, unsigned char **bytes,
+read_file_start(const char *path, size_t limit, unsigned char **bytes,
     size_t *length, uint64_t *file_bytes)
 {
 	int file = open(path, O_RDONLY | O_CLOEXEC);
@@ -94,7 +94,7 @@ count_rows(const struct series_header *header)
 }
 
 static int
-parse(struct series_header *header, uint64_t file_bytes)
+parse_header(struct series_header *header, uint64_t file_bytes)
 {
 	const unsigned char *bytes = header->bytes;
 	uint64_t sources, used;
@@ -128,11 +128,11 @@ read_header(const char *path, size_t limit, struct series_header *header)
 	int error;
 
 	memset(header, 0, sizeof(*header));
-	error = read_some(path, limit, &header->bytes, &header->length,
+	error = read_file_start(path, limit, &header->bytes, &header->length,
 	    &file_bytes);
 	if (error != 0)
 		return error;
-	error = parse(header, file_bytes);
+	error = parse_header(header, file_bytes);
 	if (error != 0)
 		series_header_free(header);
 	return error;
@@ -207,7 +207,7 @@ series_header_arm(const char *path, size_t header_bytes)
 	int error = undo_path(path, undo);
 
 	if (error == 0)
-		error = read_some(path, header_bytes, &bytes, &length,
+		error = read_file_start(path, header_bytes, &bytes, &length,
 		    &ignored);
 	if (error != 0)
 		return error;
@@ -232,7 +232,7 @@ series_header_disarm(const char *path)
 }
 
 static int
-put_back(const char *path, const unsigned char *header, size_t length)
+restore_header(const char *path, const unsigned char *header, size_t length)
 {
 	int file = open(path, O_WRONLY | O_CLOEXEC), error = 0;
 
@@ -258,8 +258,8 @@ series_header_undo(const char *path)
 
 	if (error != 0)
 		return error;
-	error = read_some(undo, HEADER_MAX + sizeof(head), &bytes, &length,
-	    &ignored);
+	error = read_file_start(undo, HEADER_MAX + sizeof(head), &bytes,
+	    &length, &ignored);
 	if (error != 0 || bytes == NULL)
 		return error == -ENOENT ? 0 : error;
 	memset(&head, 0, sizeof(head));
@@ -268,7 +268,7 @@ series_header_undo(const char *path)
 	    head.header_bytes == length - sizeof(head) &&
 	    head.check == crc32_z(0, bytes + sizeof(head),
 	    length - sizeof(head)))
-		error = put_back(path, bytes + sizeof(head),
+		error = restore_header(path, bytes + sizeof(head),
 		    length - sizeof(head));
 	free(bytes);
 	if (error == 0)

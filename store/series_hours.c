@@ -58,7 +58,7 @@ read_rows(int file, const struct series_header *header, size_t hours,
  * Extract one metric.  The newest row ends "late" hours before the range does.
  */
 static void
-pick(const struct series_header *header, const struct hour_rows *rows,
+extract_metric(const struct series_header *header, const struct hour_rows *rows,
     int64_t late, size_t hours, const struct series_hours *wanted)
 {
 	char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
@@ -78,7 +78,7 @@ pick(const struct series_header *header, const struct hour_rows *rows,
 }
 
 static void
-forget(const struct series_hours *wanted, size_t count, size_t hours)
+fill_unknown(const struct series_hours *wanted, size_t count, size_t hours)
 {
 	size_t i, hour;
 
@@ -97,7 +97,7 @@ series_hours_read(const char *path, int64_t end_s, size_t hours,
 	int64_t late = end_s / SERIES_HOUR_S - header.last / SERIES_HOUR_S;
 	size_t i;
 
-	forget(wanted, count, hours);
+	fill_unknown(wanted, count, hours);
 	if (error != 0)
 		return error;
 	if (header.source_count > SERIES_SOURCES_MAX)
@@ -111,10 +111,10 @@ series_hours_read(const char *path, int64_t end_s, size_t hours,
 			    (late < 0 ? (size_t)-late : 0), &rows);
 		}
 		if (error == 0)
-			pick(&header, &rows, late, hours, &wanted[i]);
+			extract_metric(&header, &rows, late, hours, &wanted[i]);
 	}
 	if (error != 0)
-		forget(wanted, count, hours);
+		fill_unknown(wanted, count, hours);
 	if (file != -1)
 		close(file);
 	free(rows.values);

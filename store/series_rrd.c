@@ -7,7 +7,7 @@
 #define TUNE_WORDS_MAX	2
 
 static int
-tune(const struct series_rrd_call *call)
+tune_rrd(const struct series_rrd_call *call)
 {
 	const char *words[2 + TUNE_WORDS_MAX + 1] = { "tune", call->path };
 	size_t i;
@@ -27,7 +27,7 @@ series_rrd(const struct series_rrd_call *call,
 		result = rrd_create_r(call->path, call->step_s,
 		    (time_t)call->start_s, (int)call->count, call->words);
 	else if (call->verb == SERIES_RRD_TUNE)
-		result = tune(call);
+		result = tune_rrd(call);
 	else
 		result = rrd_updatex_r(call->path, NULL, RRD_SKIP_PAST_UPDATES,
 		    (int)call->count, call->words);

@@ -67,7 +67,7 @@ add_sources(struct series *series, const struct series_metrics *metrics)
 }
 
 static void
-lay_out(const struct series *series, const struct waiting_row *row,
+arrange_values(const struct series *series, const struct waiting_row *row,
     size_t metric_count, double *values)
 {
 	size_t i;
@@ -108,7 +108,8 @@ make_rows(const struct series *series, size_t count, size_t metric_count,
 			rows[n].time = series->waiting[i].time - step;
 			rows[n++].values = unknown;
 		}
-		lay_out(series, &series->waiting[i], metric_count, values);
+		arrange_values(series, &series->waiting[i], metric_count,
+		    values);
 		rows[n].time = last = series->waiting[i].time;
 		rows[n++].values = values;
 		values += series->file->count;
@@ -162,7 +163,7 @@ drop_future(const struct series_set *set, struct series *series)
  * new one can be created.
  */
 static bool
-let_go(struct series_set *set, struct series *series)
+forget_lost_file(struct series_set *set, struct series *series)
 {
 	struct series_header header;
 	int error;
@@ -210,7 +211,7 @@ series_write(struct series_set *set, struct series *series)
 	if (count == 0)
 		return 0;
 	error = write_waiting(set, series, count);
-	if (error != 0 && let_go(set, series))
+	if (error != 0 && forget_lost_file(set, series))
 		error = write_waiting(set, series, count);
 	series_complain(set, series, error);
 	if (error == 0)

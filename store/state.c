@@ -162,7 +162,7 @@ static int (*const migrations[STATE_VERSION])(sqlite3 *) = {
 
 /* Run a migration and set the file's version, in one transaction. */
 static int
-take_step(sqlite3 *db, int (*step)(sqlite3 *), int64_t version)
+run_migration(sqlite3 *db, int (*step)(sqlite3 *), int64_t version)
 {
 	int error = sql_run(db, "BEGIN IMMEDIATE");
 
@@ -200,7 +200,7 @@ add_compatible(sqlite3 *db, int64_t version)
 		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
 		    "WHERE name = 'node' AND "
 		    "sql LIKE '%seat BETWEEN 0 AND 1)%'", &old);
-	return error == 0 && old != 0 ? take_step(db, add_seat, version) :
+	return error == 0 && old != 0 ? run_migration(db, add_seat, version) :
 	    error;
 }
 
@@ -213,7 +213,7 @@ state_migrate(sqlite3 *db)
 	if (error == 0 && (version < 0 || version > STATE_VERSION_NEWEST))
 		return -ENOTSUP;
 	for (; error == 0 && version < STATE_VERSION; version++)
-		error = take_step(db, migrations[version], version + 1);
+		error = run_migration(db, migrations[version], version + 1);
 	return error == 0 ? add_compatible(db, version) : error;
 }
 

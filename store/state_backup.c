@@ -14,7 +14,7 @@
 #define READ_VERSION_BYTE	19
 
 static int
-copy(sqlite3 *to, sqlite3 *from)
+copy_database(sqlite3 *to, sqlite3 *from)
 {
 	sqlite3_backup *backup = sqlite3_backup_init(to, "main", from,
 	    "main");
@@ -83,7 +83,7 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 	    SQLITE_OPEN_READWRITE | SQLITE_OPEN_EXRESCODE, NULL));
 
 	if (error == 0)
-		error = copy(to, from);
+		error = copy_database(to, from);
 	if (error == 0)
 		error = sql_run(to, "PRAGMA journal_mode = DELETE");
 	/* The backup may come from an older release. */
@@ -113,7 +113,7 @@ make_part(const char *path, char part[PATH_MAX])
 }
 
 static int
-put_in_place(const char *path, const char *part,
+install_restored_file(const char *path, const char *part,
     struct state_report *report)
 {
 	int error = access(path, F_OK) != 0 ? 0 :
@@ -137,7 +137,7 @@ restore_locked(const char *path, sqlite3 *from,
 	if (error == 0 && before != NULL)
 		error = before(context);
 	if (error == 0)
-		error = put_in_place(path, part, report);
+		error = install_restored_file(path, part, report);
 	unlink(part);
 	return error;
 }
@@ -222,7 +222,7 @@ state_restore_snapshot(struct state *state, const void *bytes, size_t size,
 	if (error == 0)
 		error = state_check(db, report->why, sizeof(report->why));
 	if (error == 0)
-		error = copy(state->db, db);
+		error = copy_database(state->db, db);
 	sqlite3_close(db);
 	return error;
 }

@@ -11,7 +11,7 @@
 
 /* Store a one-line reason, skipping SQLite's banner, and return -EUCLEAN. */
 static int
-found(char *why, size_t size, const char *what)
+report_corruption(char *why, size_t size, const char *what)
 {
 	static const char head[] = "*** in database main ***\n";
 
@@ -37,7 +37,7 @@ check_pages(sqlite3 *db, char *why, size_t size)
 		text = error == 0 && result == SQLITE_ROW ?
 		    (const char *)sqlite3_column_text(statement, 0) : NULL;
 		if (error == 0 && (text == NULL || strcmp(text, "ok") != 0))
-			error = found(why, size,
+			error = report_corruption(why, size,
 			    text == NULL ? "no result of its check" : text);
 	}
 	sqlite3_finalize(statement);
@@ -52,7 +52,7 @@ check_keys(sqlite3 *db, char *why, size_t size)
 	    "SELECT count(*) FROM pragma_foreign_key_check", &count);
 
 	return error == 0 && count > 0 ?
-	    found(why, size, "a token without an account") : error;
+	    report_corruption(why, size, "a token without an account") : error;
 }
 
 static int
@@ -62,7 +62,7 @@ check_meta(sqlite3 *db, char *why, size_t size)
 	int error = sql_number(db, "SELECT count(*) FROM "
 	    "(SELECT * FROM meta EXCEPT SELECT * FROM meta_copy)", &count);
 
-	return error == 0 && count > 0 ? found(why, size,
+	return error == 0 && count > 0 ? report_corruption(why, size,
 	    "what was applied last is not as it was written") : error;
 }
 
@@ -77,7 +77,8 @@ check_rows(sqlite3 *db, char *why, size_t size)
 		error = model_sum(model, sum);
 	if (error == 0 && memcmp(sum, model_meta(model)->sum,
 	    sizeof(sum)) != 0)
-		error = found(why, size, "rows are not as they were written");
+		error = report_corruption(why, size,
+		    "rows are not as they were written");
 	model_free(model);
 	return error;
 }
@@ -101,9 +102,9 @@ state_check_version(sqlite3 *db, char *why, size_t size)
 	int error = sql_number(db, "PRAGMA user_version", &version);
 
 	if (error == 0 && version < 1)
-		return found(why, size, "not a state of drover");
+		return report_corruption(why, size, "not a state of drover");
 	if (error == -EUCLEAN)
-		return found(why, size, sqlite3_errmsg(db));
+		return report_corruption(why, size, sqlite3_errmsg(db));
 	return error == 0 && version > STATE_VERSION_NEWEST ? -ENOTSUP : error;
 }
 
@@ -117,7 +118,7 @@ state_check(sqlite3 *db, char *why, size_t size)
 	if (error == 0 && (version < STATE_VERSION ||
 	    version > STATE_VERSION_NEWEST))
 		return version > STATE_VERSION ? -ENOTSUP :
-		    found(why, size, "not a state of drover");
+		    report_corruption(why, size, "not a state of drover");
 	if (error == 0)
 		error = check_pages(db, why, size);
 	if (error == 0)

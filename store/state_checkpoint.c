@@ -5,7 +5,7 @@
 
 /* Errors are ignored, because a later checkpoint retries the same pages. */
 static void *
-run(void *context)
+run_checkpoint(void *context)
 {
 	struct checkpoints *checkpoints = context;
 
@@ -17,7 +17,7 @@ run(void *context)
 }
 
 static bool
-open_own(struct checkpoints *checkpoints, sqlite3 *writer)
+open_connection(struct checkpoints *checkpoints, sqlite3 *writer)
 {
 	if (checkpoints->db == NULL && sqlite3_open_v2(
 	    sqlite3_db_filename(writer, "main"), &checkpoints->db,
@@ -33,19 +33,19 @@ start_thread(struct checkpoints *checkpoints, sqlite3 *writer)
 {
 	sigset_t all, before;
 
-	if (!sqlite3_threadsafe() || !open_own(checkpoints, writer))
+	if (!sqlite3_threadsafe() || !open_connection(checkpoints, writer))
 		return false;
 	atomic_store(&checkpoints->over, false);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	checkpoints->running = pthread_create(&checkpoints->thread, NULL, run,
-	    checkpoints) == 0;
+	checkpoints->running = pthread_create(&checkpoints->thread, NULL,
+	    run_checkpoint, checkpoints) == 0;
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return checkpoints->running;
 }
 
 static void
-move_here(sqlite3 *writer)
+checkpoint_inline(sqlite3 *writer)
 {
 	(void)sqlite3_wal_checkpoint(writer, "main");
 }
@@ -57,7 +57,7 @@ move_here(sqlite3 *writer)
  * after a commit during which no checkpoint was running.
  */
 static int
-committed(void *context, sqlite3 *writer, const char *name, int pages)
+on_commit(void *context, sqlite3 *writer, const char *name, int pages)
 {
 	struct checkpoints *checkpoints = context;
 
@@ -71,13 +71,13 @@ committed(void *context, sqlite3 *writer, const char *name, int pages)
 			return SQLITE_OK;
 		checkpoints_await(checkpoints);
 		if (pages >= CHECKPOINT_PAGES_MANY)
-			move_here(writer);
+			checkpoint_inline(writer);
 	} else if (pages >= CHECKPOINT_PAGES_MAX) {
-		move_here(writer);
+		checkpoint_inline(writer);
 	} else if (pages - checkpoints->given >= CHECKPOINT_PAGES) {
 		checkpoints->given = pages;
 		if (!start_thread(checkpoints, writer))
-			move_here(writer);
+			checkpoint_inline(writer);
 	}
 	return SQLITE_OK;
 }
@@ -85,7 +85,7 @@ committed(void *context, sqlite3 *writer, const char *name, int pages)
 void
 checkpoints_start(struct checkpoints *checkpoints, sqlite3 *writer)
 {
-	(void)sqlite3_wal_hook(writer, committed, checkpoints);
+	(void)sqlite3_wal_hook(writer, on_commit, checkpoints);
 }
 
 void
