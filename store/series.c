@@ -38,7 +38,7 @@ series_complain(const struct series_set *set, struct series *series, int error)
 	series->complained = error != 0;
 	if (set->options.complain != NULL)
 		set->options.complain(set->options.context, error,
-		    series->key, error == 0 ? "written again" : what);
+		    series->key, error == 0 ? "writes have resumed" : what);
 }
 
 int
@@ -205,16 +205,17 @@ open_existing(struct series_set *set, struct series *series,
 		series_metrics_place(series, metrics);
 		if (undone && set->options.complain != NULL)
 			set->options.complain(set->options.context, 0,
-			    series->key, "a batch was not finished; it is "
-			    "written again from the flight log");
+			    series->key, "rolled back an unfinished batch; "
+			    "rewriting it from the flight log");
 		return;
 	}
 	free(series->file);
 	series->file = NULL;
 	if (error == -EUCLEAN || error == -EOVERFLOW)
 		series_set_aside(set, series, path, error == -EUCLEAN ?
-		    "it is no sound RRD any more: it is kept as .damaged" :
-		    "it ends in the future: it is kept as .damaged");
+		    "not a valid RRD file; renamed with suffix .damaged" :
+		    "last update is in the future; "
+		    "renamed with suffix .damaged");
 	else
 		series_complain(set, series, error);
 }

@@ -179,7 +179,7 @@ forget_lost_file(struct series_set *set, struct series *series)
 	(void)series_header_disarm(series->file->path);
 	if (error == -EUCLEAN)
 		series_set_aside(set, series, series->file->path,
-		    "it is no sound RRD any more: it is kept as .damaged");
+		    "not a valid RRD file; renamed with suffix .damaged");
 	free(series->file);
 	series->file = NULL;
 	return true;

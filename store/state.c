@@ -311,7 +311,7 @@ state_open(struct state **opened, const char *path,
 	}
 	if (error == -EUCLEAN && report->why[0] == '\0')
 		snprintf(report->why, sizeof(report->why), "%s",
-		    state->db == NULL ? "not a state of drover" :
+		    state->db == NULL ? "not a drover state database" :
 		    sqlite3_errmsg(state->db));
 	/* SQLite may append the failing statement on further lines. */
 	report->why[strcspn(report->why, "\n")] = '\0';

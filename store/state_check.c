@@ -37,8 +37,8 @@ check_pages(sqlite3 *db, char *why, size_t size)
 		text = error == 0 && result == SQLITE_ROW ?
 		    (const char *)sqlite3_column_text(statement, 0) : NULL;
 		if (error == 0 && (text == NULL || strcmp(text, "ok") != 0))
-			error = report_corruption(why, size,
-			    text == NULL ? "no result of its check" : text);
+			error = report_corruption(why, size, text == NULL ?
+			    "integrity check returned no result" : text);
 	}
 	sqlite3_finalize(statement);
 	return error;
@@ -52,7 +52,8 @@ check_keys(sqlite3 *db, char *why, size_t size)
 	    "SELECT count(*) FROM pragma_foreign_key_check", &count);
 
 	return error == 0 && count > 0 ?
-	    report_corruption(why, size, "a token without an account") : error;
+	    report_corruption(why, size,
+	    "a token refers to a missing account") : error;
 }
 
 static int
@@ -63,7 +64,7 @@ check_meta(sqlite3 *db, char *why, size_t size)
 	    "(SELECT * FROM meta EXCEPT SELECT * FROM meta_copy)", &count);
 
 	return error == 0 && count > 0 ? report_corruption(why, size,
-	    "what was applied last is not as it was written") : error;
+	    "metadata row does not match its copy") : error;
 }
 
 static int
@@ -77,8 +78,7 @@ check_rows(sqlite3 *db, char *why, size_t size)
 		error = model_sum(model, sum);
 	if (error == 0 && memcmp(sum, model_meta(model)->sum,
 	    sizeof(sum)) != 0)
-		error = report_corruption(why, size,
-		    "rows are not as they were written");
+		error = report_corruption(why, size, "row checksum mismatch");
 	model_free(model);
 	return error;
 }
@@ -90,8 +90,8 @@ check_audit(sqlite3 *db, char *why, size_t size)
 	int error = state_verify_audit_of(db, &rows, &bad);
 
 	if (error == -EUCLEAN)
-		snprintf(why, size, "the chain of the audit breaks at "
-		    "entry %lld", (long long)bad);
+		snprintf(why, size, "audit hash chain is broken at entry %lld",
+		    (long long)bad);
 	return error;
 }
 
@@ -102,7 +102,8 @@ state_check_version(sqlite3 *db, char *why, size_t size)
 	int error = sql_number(db, "PRAGMA user_version", &version);
 
 	if (error == 0 && version < 1)
-		return report_corruption(why, size, "not a state of drover");
+		return report_corruption(why, size,
+		    "not a drover state database");
 	if (error == -EUCLEAN)
 		return report_corruption(why, size, sqlite3_errmsg(db));
 	return error == 0 && version > STATE_VERSION_NEWEST ? -ENOTSUP : error;
@@ -118,7 +119,7 @@ state_check(sqlite3 *db, char *why, size_t size)
 	if (error == 0 && (version < STATE_VERSION ||
 	    version > STATE_VERSION_NEWEST))
 		return version > STATE_VERSION ? -ENOTSUP :
-		    report_corruption(why, size, "not a state of drover");
+		    report_corruption(why, size, "not a drover state database");
 	if (error == 0)
 		error = check_pages(db, why, size);
 	if (error == 0)

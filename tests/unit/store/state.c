@@ -496,7 +496,7 @@ what_is_no_state_is_not_restored(void)
 	sqlite3_close(db);
 	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("other"),
 	    NULL, NULL, &report), -EUCLEAN);
-	CU_ASSERT_STRING_EQUAL(report.why, "not a state of drover");
+	CU_ASSERT_STRING_EQUAL(report.why, "not a drover state database");
 	CU_ASSERT_EQUAL(check_file(place_of("state"), 55), 10);
 }
 
