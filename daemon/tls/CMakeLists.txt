@@ -1,4 +1,4 @@
-# TLS sessions as bytes, and the certificates that nodes know each other by.
+# TLS sessions on memory buffers, and the certificates that identify nodes.
 add_library(drover-tls STATIC authority.c authority_files.c authority_node.c
 	authority_proof.c base64url.c certificate.c context.c identity.c issue.c
 	memory.c pem.c tls.c token.c)
@@ -7,7 +7,7 @@ target_link_libraries(drover-tls PUBLIC drover-flight PkgConfig::SSL
 
 add_library(drover-address STATIC listener_address.c names.c)
 
-# The same over the connections of a loop.
+# Listeners and TLS streams on a libuv loop.
 add_library(drover-stream STATIC listener.c stream.c)
 target_link_libraries(drover-stream PUBLIC drover-address drover-tls
 	PkgConfig::LIBUV)

@@ -14,13 +14,20 @@
 #include "tls/authority_files.h"
 #include "tls/issue.h"
 
-#define CURVE		"prime256v1"	/* as the library calls P-256 */
+#define CURVE		"prime256v1"	/* OpenSSL's name for P-256 */
 #define LIFE_S		(INT64_C(20) * 365 * 86400)
-/* Clocks of two nodes may differ by that. */
+/* Tolerated clock skew between nodes. */
 #define PAST_S		3600
-/* Little: what is asked for within it, and fails at first, is never made. */
+/*
+ * Maximum random offset for a CA made by a node whose clock is behind.  Keep
+ * it small: a renewal that is requested within this time is never retried if
+ * its first attempt fails.
+ */
 #define BEHIND_S	60
-/* Made while the clock was ahead, it is still good when that is mended. */
+/*
+ * Backdate node certificates, so that one issued while the clock was fast
+ * stays valid after the clock is corrected.
+ */
 #define NODE_PAST_S	(INT64_C(60) * 86400)
 
 static int
@@ -34,7 +41,7 @@ extend_authority(X509 *authority)
 	    "hash") == 1;
 }
 
-/* Good from past_s ago on.  NULL: no memory. */
+/* Create a CA certificate valid from past_s ago.  Returns NULL on failure. */
 static X509 *
 make(const char *cluster, EVP_PKEY *key, int64_t past_s)
 {
@@ -83,7 +90,10 @@ authority_make(const char *directory, const char *cluster,
 	if (error == 0) {
 		error = check_cluster(directory, authority, cluster, detail);
 	} else if (error == -ENOENT) {
-		/* First: a certificate without its key would stay. */
+		/*
+		 * Save the key first.  An existing certificate is never
+		 * replaced.
+		 */
 		error = files_have_key(directory, CA_KEY, &key, detail);
 		if (error == 0)
 			authority = make(cluster, key, PAST_S);
@@ -130,7 +140,7 @@ authority_has_signed(const char *directory)
 	    detail) != 0 ||
 	    X509_verify(node, X509_get0_pubkey(authority)) == 1;
 
-	/* That call sets libcrypto up, which a node alone does without. */
+	/* This call initializes libcrypto, which a standalone node avoids. */
 	if (authority != NULL)
 		ERR_clear_error();
 	X509_free(node);
@@ -138,7 +148,7 @@ authority_has_signed(const char *directory)
 	return holds;
 }
 
-/* Both halves of the authority, where this node has them. */
+/* Read the CA's certificate and key, and check that they match. */
 static int
 read_authority(const char *directory, X509 **authority, EVP_PKEY **key,
     char detail[TLS_DETAIL_BYTES])
@@ -165,7 +175,9 @@ take_away(const char *directory, const char *name,
 	    files_complain(directory, name, -errno, NULL, detail);
 }
 
-/* Both halves, unless the one that is there is later. */
+/*
+ * Install the key and certificate in ca.next, unless the current CA is newer.
+ */
 static int
 take_next(const char *directory, X509 *next, char detail[TLS_DETAIL_BYTES])
 {
@@ -197,11 +209,11 @@ authority_settle(const char *directory, char detail[TLS_DETAIL_BYTES])
 	X509_free(authority);
 	if (error != 0 && error != -ENOENT)
 		return error;
-	/* The key of a former one signs nothing any more. */
+	/* Remove the key of a previous CA, which is no longer usable. */
 	error = read_authority(directory, &authority, &key, detail);
 	if (error == -EKEYREJECTED)
 		error = take_away(directory, CA_KEY, detail);
-	/* As in authority_has_signed(). */
+	/* See authority_has_signed(). */
 	if (authority != NULL)
 		ERR_clear_error();
 	EVP_PKEY_free(key);
@@ -228,9 +240,10 @@ authority_renew(const char *directory, const char *cluster, int64_t asked_s,
 	int error;
 
 	/*
-	 * The clock may have been ahead, or be behind that of who led when it
-	 * was asked for, and has made one too; two that are made at once
-	 * differ.
+	 * The new CA must be later than the previous one, even if our clock
+	 * used to be fast or is behind that of the leader that took the
+	 * request.  That leader may have created a CA too, so add a random
+	 * offset to avoid a tie.
 	 */
 	if ((since_s <= former_s || asked_s > now_s) &&
 	    getrandom(&part, sizeof(part), 0) == (ssize_t)sizeof(part))
@@ -247,8 +260,8 @@ authority_renew(const char *directory, const char *cluster, int64_t asked_s,
 }
 
 /*
- * The key of a request, of which the peer has the other half.  No other
- * curve: some keys take a peer seconds to reckon with.
+ * Parse a request and verify that the peer holds its private key.  Accept only
+ * P-256, because some keys take seconds of CPU time to verify.
  */
 static int
 read_request(const char *text, X509_REQ **request, EVP_PKEY **key,
@@ -281,7 +294,7 @@ extend_node(X509 *certificate, X509 *authority)
 	    "keyid:always") == 1;
 }
 
-/* NULL: no memory. */
+/* Create a node certificate.  Returns NULL on failure. */
 static X509 *
 sign(EVP_PKEY *node, const struct identity *identity, int64_t life_s,
     X509 *authority, EVP_PKEY *key)

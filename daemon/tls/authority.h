@@ -1,21 +1,21 @@
 /*
- * The certificate authority of a cluster, and what a node has of it, in a
- * directory (STATE/cluster):
+ * The cluster's certificate authority (CA) and this node's credentials.  They
+ * are stored in one directory, STATE/cluster:
  *
- *	ca.crt		the authority, on every node
- *	ca.key		its key, on members alone
- *	ca.next		both of another one, on their way into these places
- *	node.pem	key and certificate of this node, in one file so that
- *			both change at once; where it is not there, the node
- *			is in no cluster
- *	node.key.new	the key of a request that was not answered yet, the
- *			same or another
+ *	ca.crt		the CA certificate, on every node
+ *	ca.key		the CA's private key, on Raft members only
+ *	ca.next		the key and certificate of a new CA, while it
+ *			is being installed
+ *	node.pem	this node's key and certificate, in one file so
+ *			that they change atomically; absent if the node
+ *			is not in a cluster
+ *	node.key.new	the key of a pending certificate request
  *
- * Keys are of an elliptic curve (P-256), and mode 0600.  Files are written
- * whole, and are on disk when a call returns: that can take milliseconds.
- * Certificates, keys and requests come and go as PEM, PEM_BYTES at most.
+ * Keys use the P-256 curve and have mode 0600.  Files are replaced atomically
+ * and synced before a call returns, which can take milliseconds.
+ * Certificates, keys and requests are passed as PEM text of at most PEM_BYTES.
  *
- * Everything returns 0 or a negative errno; then detail is one line.
+ * Functions return 0, or a negative errno with a one-line message in detail.
  */
 #ifndef DROVER_TLS_AUTHORITY_H
 #define DROVER_TLS_AUTHORITY_H
@@ -30,80 +30,88 @@
 #define AUTHORITY_PROOF_BYTES	108
 
 /*
- * Makes the authority of a new cluster, for 20 years.  Where there is one
- * it stays: 0 when it is of that cluster, else -EEXIST.
+ * Create the CA of a new cluster, valid for 20 years.  An existing CA is kept:
+ * the result is 0 if it belongs to this cluster, and -EEXIST otherwise.
  */
 int	authority_make(const char *directory, const char *cluster,
 	    char detail[TLS_DETAIL_BYTES]);
 /*
- * Another one in its place, which is later: see authority_since().  asked_s is
- * the UNIX time when it was asked for, perhaps by another clock.  What a crash
- * has left of that authority_settle() brings to an end.
+ * Replace the CA with one that has a later authority_since() time.  asked_s is
+ * the UNIX time of the request, possibly from another node's clock.  After a
+ * crash, authority_settle() completes the replacement.
  */
 int	authority_renew(const char *directory, const char *cluster,
 	    int64_t asked_s, char detail[TLS_DETAIL_BYTES]);
-/* Was one that is good from then on made before another was asked for? */
+/* Check whether a CA valid from since_s predates a request at asked_s. */
 bool	authority_is_before(int64_t since_s, int64_t asked_s);
 int	authority_settle(const char *directory,
 	    char detail[TLS_DETAIL_BYTES]);
-/* Is the certificate of this node by that one?  Also if there is none. */
+/*
+ * Check that the CA signed this node's certificate.  Also returns true if
+ * either of them cannot be read.
+ */
 bool	authority_has_signed(const char *directory);
-/* The UNIX time that it is good from; -1: there is none. */
+/* Return the UNIX time from which the CA is valid, or -1 if there is none. */
 int64_t	authority_since(const char *directory);
 
 /*
- * Asks for a certificate for this node: for the key that it has, by which the
- * others know it, or for a new one.  Until the answer is installed each
- * request is for the same key, so that any of them may be answered.
+ * Create a certificate request for this node.  It uses the node's current key,
+ * which its peers have pinned, or a new key if there is none.  All requests
+ * use the same key until a certificate is installed, so a response to any of
+ * them is acceptable.
  */
 int	authority_request(const char *directory, char request[PEM_BYTES],
 	    char detail[TLS_DETAIL_BYTES]);
 /*
- * Answers a request, which gives nothing but its key: valid from two months
- * ago, for clocks that are wrong, until life_s from now.  -EBADMSG: it is no
- * such request; -EINVAL: the identity is not of this cluster or not valid;
- * -ENOENT: this node is no member.
+ * Sign a certificate request, using only its public key.  The certificate is
+ * valid from 60 days ago, to tolerate wrong clocks, until life_s from now.
+ * Returns -EBADMSG for an invalid request, -EINVAL if the identity is invalid
+ * or belongs to another cluster, or -ENOENT if this node has no CA key.
  */
 int	authority_sign(const char *directory, const char *request,
 	    const struct identity *identity, int64_t life_s,
 	    char certificate[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
 /*
- * Takes the answer into use, and of a cluster that is joined the authority
- * too; NULL: the one that is there.  -EKEYREJECTED: they do not belong
- * together, and nothing has changed.  Make another context then, see
- * tls/context.h.
+ * Install a signed certificate.  When joining a cluster, also pass its CA
+ * certificate; NULL keeps the current one.  Returns -EKEYREJECTED, with
+ * nothing changed, if the key, certificate and CA do not match.  On success
+ * the caller must create a new TLS context; see tls/context.h.
  */
 int	authority_install(const char *directory, const char *certificate,
 	    const char *authority, char detail[TLS_DETAIL_BYTES]);
 
 /*
- * The same of a node that has a certificate; -EKEYREJECTED also where that
- * which came makes it another node, which nobody would let in.
+ * Like authority_install(), for a node that already has a certificate.  Also
+ * returns -EKEYREJECTED if the new certificate has a different identity, which
+ * the peers would reject.
  */
 int	authority_renewed(const char *directory, const char *certificate,
 	    const char *authority, char detail[TLS_DETAIL_BYTES]);
 
-/* What ca.crt is recognised by. */
+/* Compute the fingerprint of ca.crt. */
 int	authority_fingerprint(const char *directory,
 	    char fingerprint[IDENTITY_FINGERPRINT_BYTES],
 	    char detail[TLS_DETAIL_BYTES]);
-/* This node, as its certificate says.  -ENOENT: it is in no cluster. */
+/* Read this node's identity.  Returns -ENOENT if it is not in a cluster. */
 int	authority_node(const char *directory, struct tls_peer *node,
 	    char detail[TLS_DETAIL_BYTES]);
 
-/* The text of ca.crt, to be given to anybody. */
+/* Read ca.crt, which is public. */
 int	authority_certificate(const char *directory,
 	    char certificate[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
-/* That of ca.key, for another member alone; OPENSSL_cleanse() it. */
+/* Read ca.key.  Send it only to Raft members, then OPENSSL_cleanse() it. */
 int	authority_key(const char *directory, char key[PEM_BYTES],
 	    char detail[TLS_DETAIL_BYTES]);
-/* Keeps the ca.key that a member sent; -EKEYREJECTED: it is another's. */
+/*
+ * Store a CA key from a member.  Returns -EKEYREJECTED if it does not match
+ * ca.crt.
+ */
 int	authority_install_key(const char *directory, const char *key,
 	    char detail[TLS_DETAIL_BYTES]);
 
 /*
- * Proves with ca.key that a member says this text; "" on an error.  Whoever
- * has ca.crt can tell.
+ * Sign text with ca.key, to prove that it comes from a Raft member.  The proof
+ * is empty on error.  Any node with ca.crt can verify it.
  */
 int	authority_prove(const char *directory, const char *text,
 	    char proof[AUTHORITY_PROOF_BYTES], char detail[TLS_DETAIL_BYTES]);

@@ -1,6 +1,5 @@
 /*
- * The files of an authority, see authority.h, as its own parts read and
- * write them.
+ * Internal helpers that read and write the CA's files; see authority.h.
  */
 #ifndef DROVER_TLS_AUTHORITY_FILES_H
 #define DROVER_TLS_AUTHORITY_FILES_H
@@ -14,18 +13,21 @@
 #define NODE_PEM	"node.pem"
 #define NODE_KEY_NEW	"node.key.new"
 
-/* "DIRECTORY/NAME: why", or what the error says; returns the error. */
+/*
+ * Format "DIRECTORY/NAME: why" into detail and return error.  If why is NULL,
+ * use strerror().
+ */
 int	files_complain(const char *directory, const char *name, int error,
 	    const char *why, char detail[TLS_DETAIL_BYTES]);
 
 int	files_text(const char *directory, const char *name,
 	    char text[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
-/* On an error *certificate or *key is NULL. */
+/* On error, these set *certificate or *key to NULL. */
 int	files_certificate(const char *directory, const char *name,
 	    X509 **certificate, char detail[TLS_DETAIL_BYTES]);
 int	files_key(const char *directory, const char *name, EVP_PKEY **key,
 	    char detail[TLS_DETAIL_BYTES]);
-/* Makes the key where there is none. */
+/* Read a key, or generate and save one if the file does not exist. */
 int	files_have_key(const char *directory, const char *name,
 	    EVP_PKEY **key, char detail[TLS_DETAIL_BYTES]);
 int	files_save(const char *directory, const char *name,

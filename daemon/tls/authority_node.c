@@ -1,4 +1,4 @@
-/* What a node has of the authority of its cluster: asking, installing. */
+/* Request and install this node's certificate. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -57,7 +57,7 @@ authority_request(const char *directory, char request[PEM_BYTES],
 	return error;
 }
 
-/* The authority that is there, or the one that came with an answer. */
+/* Parse the CA certificate from a response, or read ours if text is NULL. */
 static int
 authority_of(const char *directory, const char *text, X509 **authority,
     char detail[TLS_DETAIL_BYTES])
@@ -91,7 +91,7 @@ check_together(X509 *certificate, EVP_PKEY *key, X509 *authority,
 	return -EKEYREJECTED;
 }
 
-/* The node's own file last: with it the node is in the cluster. */
+/* Write node.pem last, because its presence means that the node has joined. */
 static int
 take_into_use(const char *directory, const EVP_PKEY *key,
     const X509 *certificate, const X509 *authority,

@@ -1,4 +1,4 @@
-/* What only a node with the key of the authority can say. */
+/* Signatures that prove that a node holds the CA's key. */
 #include <errno.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #include "tls/authority_files.h"
 #include "tls/base64url.h"
 
-#define SIGNATURE_BYTES	80	/* of a P-256 key, as DER */
+#define SIGNATURE_BYTES	80	/* P-256 signature in DER format */
 
 _Static_assert(BASE64URL_TEXT(SIGNATURE_BYTES) == AUTHORITY_PROOF_BYTES,
     "a proof has room for a signature");

@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-/* Six bits a digit, the first ones of a byte first. */
+/* Each digit encodes six bits, most significant first. */
 void
 base64url_write(const unsigned char *bytes, size_t count, char *text)
 {
@@ -54,7 +54,7 @@ base64url_read(const char *text, size_t length, unsigned char *bytes,
 		left -= 8;
 		bytes[count++] = (unsigned char)(bits >> left);
 	}
-	/* What is left over is 0, and never a whole digit. */
+	/* Leftover bits must be zero, and fewer than a whole digit. */
 	return left < 6 && (bits & ((1U << left) - 1)) == 0 ?
 	    (ssize_t)count : -EINVAL;
 }

@@ -15,12 +15,12 @@
 
 #define DAY_S		86400
 #define LIFE_S		(3650 * DAY_S)
-/* Each name with its kind: as many as there are blanks. */
+/* Leaves space for a type prefix on every name. */
 #define LIST_BYTES	(4 * NAMES_BYTES)
-/* As long as a common name may be. */
+/* Maximum length of an X.509 common name. */
 #define COMMON_BYTES	64
 
-/* "DNS:n1,IP:192.0.2.7,...": what a peer may call this node. */
+/* Format the subjectAltName list, e.g. "DNS:n1,IP:192.0.2.7". */
 static void
 name_all(const char *names, char *list, size_t size)
 {
@@ -71,7 +71,7 @@ make(const char *names, const char *certificate_path, const char *key_path)
 	    describe(certificate, key, names) &&
 	    X509_sign(certificate, key, EVP_sha256()) > 0)
 		error = 0;
-	/* The key first: a certificate without one would be kept. */
+	/* Save the key first, so that a certificate never exists without it. */
 	if (error == 0)
 		error = pem_save(key_path, key, NULL);
 	if (error == 0)

@@ -1,8 +1,7 @@
 /*
- * The certificate that a node makes for itself where it is given none: of
- * an elliptic key (P-256), signed by that key, in DIRECTORY/api.crt and
- * DIRECTORY/api.key.  Whoever calls the node trusts it by having the file
- * (droverctl --ca).
+ * The self-signed P-256 certificate that a node generates if none is
+ * configured.  It is stored in DIRECTORY/api.crt and DIRECTORY/api.key.
+ * Clients trust it by using a copy of the certificate (droverctl --ca).
  */
 #ifndef DROVER_TLS_CERTIFICATE_H
 #define DROVER_TLS_CERTIFICATE_H
@@ -12,10 +11,10 @@
 #define CERTIFICATE_PATH_BYTES	4096
 
 /*
- * Makes both files unless they are there; only this user may read the key.
- * names is what the node is called, "n1 n1.example.org 192.0.2.7",
- * separated by spaces; it is called localhost too.  0 or a negative errno;
- * then detail is one line.
+ * Create both files unless they exist.  The key is readable only by its owner.
+ * names is a space-separated list of the node's names and addresses, such as
+ * "n1 n1.example.org 192.0.2.7"; localhost is always added.  Returns 0, or a
+ * negative errno with a one-line message in detail.
  */
 int	certificate_own(const char *directory, const char *names,
 	    char certificate[CERTIFICATE_PATH_BYTES],

@@ -11,7 +11,7 @@
 #include "tls/authority_files.h"
 #include "tls/context.h"
 
-/* ALPN names, each behind its length. */
+/* Length-prefixed ALPN protocol names. */
 #define HTTP	"\x08http/1.1"
 #define HTTP2	"\x02h2"
 #define LINK	"\x08" "drover/1"
@@ -29,7 +29,7 @@ make(const SSL_METHOD *method)
 	SSL_CTX_set_default_passwd_cb(context, pem_no_phrase);
 	SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-	/* An idle session gives its buffers back. */
+	/* Release the buffers of idle sessions. */
 	SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
 	if (SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
 	    SSL_CTX_set_num_tickets(context, 0) == 1)
@@ -38,7 +38,7 @@ make(const SSL_METHOD *method)
 	return NULL;
 }
 
-/* Says why, and frees it. */
+/* Describe the OpenSSL error in detail, free the context and return NULL. */
 static SSL_CTX *
 give_up(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 {
@@ -49,7 +49,7 @@ give_up(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 	return NULL;
 }
 
-/* The first of ours, each behind its length, that the peer offers. */
+/* Select the first of our ALPN protocols that the peer offers. */
 static int
 choose(const char *ours, const unsigned char **chosen, unsigned char *length,
     const unsigned char *offered, unsigned int offered_bytes)
@@ -120,7 +120,7 @@ tls_public_context(const char *authority, char detail[TLS_DETAIL_BYTES])
 	return context;
 }
 
-/* Contexts are in a chain: each has the next one, which goes with it. */
+/* SNI contexts form a linked list, in which each one owns the next. */
 static void
 free_next(void *parent, void *next, CRYPTO_EX_DATA *data, int index,
     long argument, void *pointer)
@@ -154,7 +154,7 @@ has_name(const SSL_CTX *context, const char *name)
 	    NULL) == 1;
 }
 
-/* Who asks for a name that none has gets the first: it may trust that. */
+/* If no certificate matches, use the first, which the client may trust. */
 static int
 on_name(SSL *ssl, int *alert, void *first)
 {
@@ -190,7 +190,7 @@ tls_context_add(SSL_CTX *context, SSL_CTX *other)
 	return true;
 }
 
-/* Before the peer is asked for its certificate. */
+/* This runs before the client's certificate is requested. */
 static int
 on_link_offered(SSL *ssl, const unsigned char **chosen,
     unsigned char *length, const unsigned char *offered,
@@ -206,9 +206,9 @@ on_link_offered(SSL *ssl, const unsigned char **chosen,
 }
 
 /*
- * The chain is sound; does it say what it should?  One that is not valid yet
- * was made by a clock that was ahead, or this one is late: the authority
- * wrote it all the same.
+ * Check that a valid chain names a node of the cluster.  Accept a certificate
+ * that is not valid yet: the CA did sign it, so the only possible cause is
+ * clock skew.
  */
 static int
 on_verified(int valid, X509_STORE_CTX *store)
@@ -246,7 +246,7 @@ tls_context_know(SSL_CTX *context, const struct tls_known *known)
 	    (void *)(uintptr_t)known) == 1;
 }
 
-/* That it has the key is proved after this, by the handshake. */
+/* Check for a pinned key.  The handshake then proves that the peer holds it. */
 static bool
 is_known(X509_STORE_CTX *store)
 {
@@ -272,7 +272,7 @@ on_link_verified(int valid, X509_STORE_CTX *store)
 	return 1;
 }
 
-/* Both sides show the authority too: who joins has nothing but its sum. */
+/* Trust the CA and send it, since a joining node has only its fingerprint. */
 static bool
 take_authority(SSL_CTX *context, X509 *authority)
 {
@@ -309,7 +309,7 @@ out:
 	return context;
 }
 
-/* Of what the server shows, trusts the authority that is expected. */
+/* Verify the server's chain against the CA with the expected fingerprint. */
 static int
 on_shown(X509_STORE_CTX *store, void *fingerprint)
 {

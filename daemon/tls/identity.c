@@ -32,7 +32,7 @@ identity_is_valid(const struct identity *identity)
 	    identity_name_is_valid(identity->node) && identity->number != 0;
 }
 
-/* The text of a field; false: there is a NUL in it, or it is too long. */
+/* Copy an ASN.1 string.  Fails if it is empty, too long or contains a NUL. */
 static bool
 text_of(const ASN1_STRING *string, char *text, size_t size)
 {
@@ -47,7 +47,7 @@ text_of(const ASN1_STRING *string, char *text, size_t size)
 	return true;
 }
 
-/* CLUSTER/NODE */
+/* Parse CLUSTER/NODE. */
 static bool
 read_names(char *path, struct identity *identity)
 {
@@ -74,7 +74,7 @@ read_address(const X509 *certificate, struct identity *identity)
 	int i, count = 0;
 	bool valid;
 
-	/* NULL, of which there are none: no such extension, or several. */
+	/* If the extension is missing or repeated, names is NULL. */
 	for (i = 0; i < sk_GENERAL_NAME_num(names); i++) {
 		name = sk_GENERAL_NAME_value(names, i);
 		if (name->type != GEN_URI)
@@ -90,7 +90,7 @@ read_address(const X509 *certificate, struct identity *identity)
 	return valid;
 }
 
-/* Of a field that the subject has once. */
+/* Read a subject field, which must occur exactly once. */
 static bool
 read_subject(const X509 *certificate, int field, char *text, size_t size)
 {
@@ -103,7 +103,7 @@ read_subject(const X509 *certificate, int field, char *text, size_t size)
 	    at)), text, size);
 }
 
-/* Decimal, in the one way that a number is written. */
+/* Read serialNumber, which must be decimal without leading zeros. */
 static bool
 read_number(const X509 *certificate, uint64_t *number)
 {

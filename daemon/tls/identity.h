@@ -1,10 +1,10 @@
 /*
- * Who a node is to the others of its cluster, as its certificate says:
+ * A node's identity in its cluster, as encoded in its certificate:
  *
  *	subject			CN = NODE, serialNumber = NUMBER
  *	subjectAltName		URI:drover://CLUSTER/NODE
  *
- * NUMBER tells two nodes apart that bore one name, one after the other.
+ * NUMBER distinguishes nodes that have used the same name at different times.
  */
 #ifndef DROVER_TLS_IDENTITY_H
 #define DROVER_TLS_IDENTITY_H
@@ -20,37 +20,37 @@
 struct identity {
 	char		cluster[IDENTITY_NAME_BYTES];
 	char		node[IDENTITY_NAME_BYTES];
-	/* Index of the entry by which the node joined; never 0. */
+	/* Index of the log entry that added the node; never 0. */
 	uint64_t	number;
-	/* SHA-256 of the public key, in hexadecimal; read alone. */
+	/* Hex SHA-256 of the public key.  Ignored by identity_write(). */
 	char		key[IDENTITY_FINGERPRINT_BYTES];
 };
 
 /*
- * May a cluster or a node be called so: 1 to 64 letters, digits, ".", "_"
- * and "-", the first of them no "." or "-".
+ * Validate a cluster or node name: 1 to 64 letters, digits, ".", "_" or "-",
+ * not starting with "." or "-".
  */
 bool	identity_name_is_valid(const char *name);
 bool	identity_is_valid(const struct identity *identity);
 
 /*
- * -EINVAL: the certificate names nobody, or more than one, or not in the
- * form above.  Whether it is to be believed is not asked here.
+ * Extract the identity from a certificate, without verifying the signature.
+ * Returns -EINVAL unless there is exactly one identity in the above form.
  */
 int	identity_read(const X509 *certificate, struct identity *identity);
-/* -EINVAL: a name that is not valid; -ENOMEM. */
+/* Store an identity in a certificate.  Returns 0, -EINVAL or -ENOMEM. */
 int	identity_write(X509 *certificate, const struct identity *identity);
 
-/* The cluster of an authority is the CN of its subject; likewise. */
+/* Read or write the cluster name, which is the CN of the CA's subject. */
 int	identity_read_cluster(const X509 *authority,
 	    char cluster[IDENTITY_NAME_BYTES]);
 int	identity_write_cluster(X509 *authority, const char *cluster);
-/* Does it name a node of the cluster of that authority? */
+/* Check that the certificate names a node in the CA's cluster. */
 bool	identity_is_of(const X509 *certificate, const X509 *authority);
 
-/* Of the key of a certificate, or of a request for one. */
+/* Compute the hex SHA-256 of the public key of a certificate or request. */
 void	identity_key(X509_PUBKEY *key, char hash[IDENTITY_FINGERPRINT_BYTES]);
-/* SHA-256 of the certificate (DER), in hexadecimal. */
+/* Compute the hex SHA-256 of a certificate's DER encoding. */
 void	identity_fingerprint(const X509 *certificate,
 	    char fingerprint[IDENTITY_FINGERPRINT_BYTES]);
 

@@ -7,7 +7,7 @@
 
 #define DAY_S	86400
 
-/* Serial numbers of one issuer differ: peers may remember them. */
+/* Use a random serial number.  Peers may reject a reused one. */
 static int
 number(X509 *certificate)
 {

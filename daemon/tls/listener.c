@@ -42,7 +42,7 @@ listen_at(uv_tcp_t **listener, uv_loop_t *loop,
 	return error;
 }
 
-/* The former one first: both may want the same port. */
+/* Close the old listener first, since both may use the same port. */
 int
 listener_move(uv_tcp_t **listener, uv_loop_t *loop, const char *text,
     uv_connection_cb on_connection, void *data)

@@ -1,7 +1,6 @@
 /*
- * A TCP port that is listened at, until it is exchanged for another one:
- * "ADDRESS:PORT" or "[ADDRESS]:PORT".  What listens is NULL where there is
- * none.
+ * A TCP listener whose address can be changed.  Addresses have the form
+ * "ADDRESS:PORT" or "[ADDRESS]:PORT".  The handle is NULL while not listening.
  */
 #ifndef DROVER_TLS_LISTENER_H
 #define DROVER_TLS_LISTENER_H
@@ -11,13 +10,12 @@
 #include "tls/listener_address.h"
 
 /*
- * Listen there, and no more where it was.  on_connection finds data in the
- * handle.  After an error the former port is listened at again, if it is
- * still free.
+ * Move the listener to a new address, and store data in the new handle.  On
+ * error, resume listening on the old address if it is still available.
  */
 int	listener_move(uv_tcp_t **listener, uv_loop_t *loop,
 	    const char *address, uv_connection_cb on_connection, void *data);
-/* The port is free at once; the memory goes when the loop has run. */
+/* Release the port at once.  The loop frees the handle later. */
 void	listener_end(uv_tcp_t **listener);
 
 #endif

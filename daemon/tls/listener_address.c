@@ -11,10 +11,12 @@
 #include <unistd.h>
 
 #define HOST_BYTES	64
-/* For documentation (RFC 5737, 3849): the way there is the one to anywhere. */
+/* Documentation addresses (RFC 5737, RFC 3849), which use the default route. */
 #define WORLD_IPV4	"192.0.2.1:9"
 #define WORLD_IPV6	"[2001:db8::1]:9"
-/* linux/in6.h has IPV6_PREFER_SRC_PUBLIC, and does not go with netinet/in.h. */
+/*
+ * IPV6_PREFER_SRC_PUBLIC, from linux/in6.h, which conflicts with netinet/in.h.
+ */
 #define PREFER_PUBLIC	0x0002
 #define AUTOMATIC	0xa9fe0000	/* 169.254.0.0/16 */
 
@@ -105,7 +107,7 @@ listener_own(const char *other, char host[LISTENER_HOST_BYTES])
 	fd = socket(there.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd == -1)
 		return false;
-	/* Not one that is for privacy, and gone tomorrow. */
+	/* Avoid temporary privacy addresses, which expire. */
 	if (there.ss_family == AF_INET6)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES,
 		    &(int){ PREFER_PUBLIC }, sizeof(int));
@@ -116,7 +118,7 @@ listener_own(const char *other, char host[LISTENER_HOST_BYTES])
 	return found;
 }
 
-/* Of the first interface that has one of that family. */
+/* Find a usable address of the family on the first interface that has one. */
 static bool
 find_first(const struct ifaddrs *list, sa_family_t family,
     char host[LISTENER_HOST_BYTES])

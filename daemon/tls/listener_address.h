@@ -1,4 +1,4 @@
-/* Where is listened, as it is configured; for who has no loop, too. */
+/* Parse and discover listening addresses.  Does not depend on libuv. */
 #ifndef DROVER_TLS_LISTENER_ADDRESS_H
 #define DROVER_TLS_LISTENER_ADDRESS_H
 
@@ -6,24 +6,28 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-/* IPv6 in brackets. */
+/* Includes the brackets around an IPv6 address. */
 #define LISTENER_HOST_BYTES	(INET6_ADDRSTRLEN + 2)
 
 /*
- * "ADDRESS:PORT" or "[ADDRESS]:PORT", in numbers, the latter with or
- * without %ZONE.  -EINVAL: it is no such address.
+ * Parse a numeric "ADDRESS:PORT" or "[ADDRESS]:PORT".  An IPv6 address may
+ * have a %ZONE suffix.  Returns 0 or -EINVAL.
  */
 int	listener_address(const char *text, struct sockaddr_storage *address);
 
-/* An address as text, without a port; false: it is of no use to others. */
+/*
+ * Format an address without its port.  Returns false for an unspecified or
+ * link-local address, which other hosts cannot use.
+ */
 bool	listener_host(const struct sockaddr *address,
 	    char host[LISTENER_HOST_BYTES]);
 /*
- * The address that this machine has for who is at "ADDRESS:PORT": the kernel
- * is asked for its route, and nothing is sent.  False: it has none now.
+ * Find the local address that would be used to reach "ADDRESS:PORT".  This
+ * only queries the kernel's routes and sends nothing.  Returns false if there
+ * is currently no such address.
  */
 bool	listener_own(const char *other, char host[LISTENER_HOST_BYTES]);
-/* The one that it has for the world, or else for its neighbours. */
+/* Find the address used for the default route, or else for any interface. */
 bool	listener_own_any(char host[LISTENER_HOST_BYTES]);
 
 #endif

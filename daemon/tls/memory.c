@@ -6,7 +6,7 @@
 
 #include <openssl/crypto.h>
 
-/* From a record to what a handshake has for its messages. */
+/* The range of cached sizes, from a record buffer to a handshake buffer. */
 #define BUFFER_BYTES_MIN	((size_t)16 << 10)
 #define BUFFER_BYTES		((size_t)22 << 10)
 #define KEPT_MAX		64

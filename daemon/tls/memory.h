@@ -1,14 +1,13 @@
 /*
- * Memory for OpenSSL in a process with thousands of sessions.  So that idle
- * ones hold none it takes a buffer of a whole record for each read and write,
- * and gives it back (SSL_MODE_RELEASE_BUFFERS): here each thread keeps some
- * of them.  From malloc() they would be slow, and leave holes between what
- * stays.
+ * An OpenSSL allocator for processes with thousands of sessions.  With
+ * SSL_MODE_RELEASE_BUFFERS, OpenSSL allocates and frees a record-sized buffer
+ * for every read and write.  Using malloc() for that would be slow and would
+ * fragment the heap, so each thread caches some of these buffers.
  */
 #ifndef DROVER_TLS_MEMORY_H
 #define DROVER_TLS_MEMORY_H
 
-/* Before OpenSSL is called for anything. */
+/* Install the allocator.  Call this before any other OpenSSL function. */
 void	tls_memory_keep(void);
 
 #endif

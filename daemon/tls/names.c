@@ -27,7 +27,7 @@ is_there(const char *names, const char *name)
 	return false;
 }
 
-/* What else there is would part the names of the certificate. */
+/* Other characters could act as separators in the subjectAltName list. */
 static bool
 can_be_name(const char *name)
 {
@@ -67,7 +67,7 @@ names_add_place(char names[NAMES_BYTES], const char *place)
 		names_add(names, host);
 }
 
-/* "n1.example.org" of "n1" */
+/* Check whether name is host plus a domain, e.g. "n1.example.org" for "n1". */
 static bool
 is_with_domain(const char *name, const char *host)
 {
@@ -77,7 +77,10 @@ is_with_domain(const char *name, const char *host)
 	    name[length + 1] != '\0';
 }
 
-/* Its first word, NULL where it has none; strtok_r() has the others. */
+/*
+ * Read a line and set *first to its first word, or NULL if it is blank.  Pass
+ * rest to strtok_r() for the other words.
+ */
 static bool
 next_line(FILE *file, char **line, size_t *room, char **rest, char **first)
 {
@@ -122,7 +125,7 @@ add_from_resolver(char names[NAMES_BYTES], const char *host, const char *path)
 		if (first != NULL && (strcmp(first, "search") == 0 ||
 		    strcmp(first, "domain") == 0))
 			domain = strtok_r(NULL, " \t", &rest);
-	/* "search ." is none. */
+	/* "search ." means that there is no domain. */
 	if (domain != NULL && domain[0] != '.' &&
 	    snprintf(name, sizeof(name), "%s.%.*s", host,
 	    (int)(strlen(domain) - (domain[strlen(domain) - 1] == '.')),

@@ -1,7 +1,6 @@
 /*
- * What this machine may be called, for the certificate that it makes for
- * itself: names and addresses with blanks between.  The DNS is not asked, as
- * that can take long.
+ * Collect this machine's names and addresses, as a space-separated list, for
+ * its self-signed certificate.  DNS is not queried, because that can be slow.
  */
 #ifndef DROVER_TLS_NAMES_H
 #define DROVER_TLS_NAMES_H
@@ -12,20 +11,20 @@
 #define NAMES_HOSTS	"/etc/hosts"
 #define NAMES_RESOLVER	"/etc/resolv.conf"
 
-/* One more, unless it is there, has no room or can be no name of a machine. */
+/* Append a name, unless it is a duplicate, is invalid or does not fit. */
 void	names_add(char names[NAMES_BYTES], const char *name);
 /*
- * The same of HOST, HOST:PORT, ADDRESS, ADDRESS:PORT or [ADDRESS]:PORT, unless
- * that stands for any address.
+ * Append the host part of HOST, HOST:PORT, ADDRESS, ADDRESS:PORT or
+ * [ADDRESS]:PORT, unless it is a wildcard address.
  */
 void	names_add_place(char names[NAMES_BYTES], const char *place);
 /*
- * The host name, alone and with its domain: that of the file hosts, or else the
- * first that the file resolver has.
+ * Append the short and fully qualified host names.  The domain comes from the
+ * hosts file, or else from the first domain in the resolver file.
  */
 void	names_add_host(char names[NAMES_BYTES], const char *host,
 	    const char *hosts, const char *resolver);
-/* The addresses that its interfaces have for other machines. */
+/* Append the interface addresses that other machines can use. */
 void	names_add_addresses(char names[NAMES_BYTES]);
 
 #endif

@@ -73,7 +73,7 @@ pem_request(const char *text, X509_REQ **request)
 	return *request == NULL ? -EBADMSG : 0;
 }
 
-/* Frees pem. */
+/* Copy the content of a memory BIO to text, and free the BIO. */
 static int
 take_text(BIO *pem, int written, char text[PEM_BYTES])
 {
@@ -118,7 +118,7 @@ write_all(BIO *pem, const EVP_PKEY *key, const X509 *certificate)
 int
 pem_save(const char *path, const EVP_PKEY *key, const X509 *certificate)
 {
-	/* It is cleared before its memory goes back. */
+	/* A secure BIO is wiped when it is freed. */
 	BIO *pem = BIO_new(BIO_s_secmem());
 	struct durable_piece piece;
 	int error = -ENOMEM;

@@ -7,21 +7,21 @@
 
 #include "tls/stream.h"
 
-/* Parts that are put together before they are sent. */
+/* Writes up to this size are coalesced into one buffer. */
 #define TOGETHER_BYTES	4096
 
-/* What stream_send() could not hand on at once. */
+/* Output that stream_send() could not write immediately. */
 struct stream_output {
 	uv_write_t	 write;
 	struct stream	*stream;
 	char		*body;
 	size_t		 body_bytes;
 	size_t		 head_bytes;
-	size_t		 done;		/* of both, made cipher text */
+	size_t		 done;		/* bytes of head and body encrypted */
 	char		 head[STREAM_HEAD_BYTES];
 };
 
-/* Cipher text that the peer was not ready for. */
+/* Ciphertext that is waiting for the socket to become writable. */
 struct cipher {
 	uv_write_t	 write;
 	struct stream	*stream;
@@ -56,8 +56,8 @@ output_free(struct stream_output *output)
 }
 
 /*
- * As uv_try_write().  A token is sent in a twentieth less time so: the kernel
- * takes one piece sooner than several, and send() sooner than writev().
+ * Equivalent to uv_try_write(), but about 5% faster for one streamed token: a
+ * single buffer is cheaper than several, and send() is cheaper than writev().
  */
 static int
 send_now(struct stream *stream, const uv_buf_t *parts, unsigned int count,
@@ -108,7 +108,7 @@ on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	*buffer = uv_buf_init(stream->scratch->read, (unsigned int)room);
 }
 
-/* What a peer can make us say while it reads nothing has an end. */
+/* Limit the control messages that a peer can provoke without reading. */
 static bool
 control_is_bounded(struct stream *stream)
 {
@@ -141,7 +141,7 @@ decrypt(struct stream *stream, const char *bytes, size_t count)
 	} while (got > 0 && !is_closing(stream) && !stream->finished);
 	if (is_closing(stream))
 		return;
-	/* Of the handshake, or an alert: also where the session has failed. */
+	/* Send handshake data or an alert, even if the session has failed. */
 	if (pump(stream) < 0 || !control_is_bounded(stream))
 		fail(stream, "what it is sent does not get through");
 	else if (got == -EPIPE)
@@ -182,7 +182,7 @@ stream_watch(struct stream *stream, size_t room)
 	    on_read) : uv_read_stop(&stream->uv.stream);
 }
 
-/* All of the output has gone out: what was kept behind it is next. */
+/* The current output has been written, so start on the queued data. */
 static void
 next_output(struct stream *stream)
 {
@@ -204,7 +204,7 @@ next_output(struct stream *stream)
 	stream->events->sent(stream);
 }
 
-/* True, once: all of the output has gone out. */
+/* If the current output has been written, free it and return true. */
 static bool
 is_sent(struct stream *stream)
 {
@@ -237,7 +237,7 @@ on_cipher_written(uv_write_t *write, int status)
 		next_output(stream);
 }
 
-/* What is left goes when the peer reads. */
+/* Queue the remaining ciphertext as an asynchronous write. */
 static int
 write_cipher(struct stream *stream)
 {
@@ -263,7 +263,7 @@ write_cipher(struct stream *stream)
 	return 0;
 }
 
-/* Hands on what there is of cipher text. */
+/* Write any pending ciphertext. */
 static int
 flush(struct stream *stream)
 {
@@ -290,7 +290,7 @@ stream_secure(struct stream *stream, struct tls *tls)
 	return tls == NULL ? -ENOMEM : flush(stream);
 }
 
-/* The next record: the head, where it is left, with what fits behind it. */
+/* Encrypt one record: the rest of the head, and as much body as fits. */
 static int
 encrypt(struct stream *stream)
 {
@@ -387,7 +387,7 @@ on_written(uv_write_t *write, int status)
 		next_output(stream);
 }
 
-/* What is left after done bytes went out. */
+/* Queue the output that remains after done bytes were written. */
 static int
 write_rest(struct stream *stream, struct stream_output *output, size_t done)
 {
@@ -462,7 +462,7 @@ length_of(const uv_buf_t *parts, unsigned int count)
 	return length;
 }
 
-/* All but the first skip bytes. */
+/* Concatenate the parts, omitting the first skip bytes. */
 static void
 gather(char *place, const uv_buf_t *parts, unsigned int count, size_t skip)
 {
@@ -499,7 +499,7 @@ keep(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 	return 0;
 }
 
-/* What is left of the parts, all through stream_send(). */
+/* Copy the unsent parts and hand them to stream_send(). */
 static int
 send_rest(struct stream *stream, const uv_buf_t *parts, unsigned int count,
     size_t length, size_t done)
@@ -512,7 +512,7 @@ send_rest(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 	return stream_send(stream, "", 0, body, length - done);
 }
 
-/* One record, without an allocation where the peer keeps up. */
+/* Send one record, without queuing it if the peer is keeping up. */
 static int
 pass_record(struct stream *stream, const uv_buf_t *parts,
     unsigned int count, size_t length)
@@ -614,7 +614,7 @@ on_closed(uv_handle_t *handle)
 	struct stream *stream = handle->data;
 
 	tls_free(stream->tls);
-	/* A plain one was freed when its write was given up. */
+	/* Plain output was already freed when its write was cancelled. */
 	output_free(stream->output);
 	free(stream->behind);
 	stream->events->closed(stream);
@@ -642,7 +642,7 @@ stream_close(struct stream *stream)
 	uv_buf_t buffer;
 	size_t length;
 
-	/* The end of an answer that was cut off is not told as one. */
+	/* Omit close_notify if output was cut short, so the peer can tell. */
 	if (stream->ready && !stream->finished && !stream->failed &&
 	    !stream->writing && stream->output == NULL) {
 		tls_end(stream->tls);

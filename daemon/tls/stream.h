@@ -1,7 +1,6 @@
 /*
- * The bytes of one connection on its loop, plain or through TLS; whoever
- * uses it sees plain text alone.  What is called may close the stream, and
- * is never called again then, but for closed().
+ * A plain or TLS connection on a libuv loop.  The user sees only plaintext.
+ * Any callback may close the stream, after which only closed() is called.
  */
 #ifndef DROVER_TLS_STREAM_H
 #define DROVER_TLS_STREAM_H
@@ -13,52 +12,53 @@
 #include "tls/tls.h"
 
 #define STREAM_READ_BYTES	((size_t)64 << 10)
-/* Cipher text that is made before the peer took what came before it. */
+/* Maximum ciphertext to produce ahead of what the peer has accepted. */
 #define STREAM_AHEAD_BYTES	((size_t)64 << 10)
 #define STREAM_HEAD_BYTES	512
 
 struct stream;
 
 struct stream_events {
-	/* TLS: the handshake is done. */
+	/* The TLS handshake has completed. */
 	void	(*ready)(struct stream *stream);
 	/*
-	 * Bytes of the peer, valid until it returns.  After stream_finish()
-	 * only their number means anything.
+	 * Data was received.  It is valid until the callback returns.  After
+	 * stream_finish(), only the count is meaningful.
 	 */
 	void	(*came)(struct stream *stream, const char *bytes,
 		    size_t count);
-	/* The peer sends no more; it may still read. */
+	/* The peer has stopped sending, but may still be reading. */
 	void	(*ended)(struct stream *stream);
-	/* What stream_send() or stream_pass() had left is sent. */
+	/* Output queued by stream_send() or stream_pass() has been sent. */
 	void	(*sent)(struct stream *stream);
-	/* It is of no more use, and is to be closed.  why is one line. */
+	/* The stream has failed and must be closed.  why is one line. */
 	void	(*failed)(struct stream *stream, const char *why);
-	/* The last call: the memory of the stream may go. */
+	/* The final callback.  The stream's memory may now be freed. */
 	void	(*closed)(struct stream *stream);
 };
 
 /*
- * Of a stream within another one, such as those of HTTP/2, which has no socket:
- * who carries it sends what is behind, and calls the events.
+ * The transport of a stream that has no socket of its own, such as an HTTP/2
+ * stream.  The carrier sends the data in stream->behind and invokes the
+ * stream's callbacks.
  */
 struct stream_carrier {
-	/* So much more is there; as stream_pass(). */
+	/* length more bytes were queued.  Returns as stream_pass() does. */
 	int	(*pass)(struct stream *stream, size_t length);
-	/* The room is another one now. */
+	/* stream->room has changed. */
 	void	(*watch)(struct stream *stream);
 	int	(*finish)(struct stream *stream);
-	/* Whether some of it, or its end, waits for others to be sent. */
+	/* Returns true if data or the end of the stream is still unsent. */
 	bool	(*waits)(const struct stream *stream);
-	/* It hears of the stream no more. */
+	/* The stream is closing.  The carrier must drop its references. */
 	void	(*close)(struct stream *stream);
 };
 
-/* Shared by all streams of a loop. */
+/* Scratch buffers, shared by all streams of a loop. */
 struct stream_scratch {
 	char	read[STREAM_READ_BYTES];
 	char	plain[TLS_RECORD_BYTES];
-	char	record[TLS_RECORD_BYTES];	/* one to be sent */
+	char	record[TLS_RECORD_BYTES];	/* outgoing */
 };
 
 struct stream {
@@ -70,61 +70,62 @@ struct stream {
 	}				 uv;
 	const struct stream_events	*events;
 	struct stream_scratch		*scratch;
-	struct tls			*tls;		/* NULL: plain */
-	const struct stream_carrier	*carrier;	/* NULL: a socket */
-	void				*carried;	/* the carrier's */
-	struct stream_output		*output;	/* on its way */
-	char				*behind;	/* to go after it */
+	struct tls			*tls;		/* NULL if plain */
+	const struct stream_carrier	*carrier;	/* NULL for a socket */
+	void				*carried;	/* carrier's data */
+	struct stream_output		*output;	/* being written */
+	char				*behind; /* queued after output */
 	size_t				 behind_bytes, behind_room;
-	size_t				 room;		/* 0: do not read */
+	size_t				 room; /* read limit; 0 pauses */
 	bool				 reading;
-	bool				 secure;	/* through TLS */
+	bool				 secure;	/* uses TLS */
 	bool				 ready;
-	bool				 writing;	/* cipher text */
+	bool				 writing;	/* ciphertext pending */
 	bool				 finished;
 	bool				 failed;
 };
 
-/* type: UV_NAMED_PIPE or UV_TCP.  From here on it must be closed. */
+/* Initialize a stream of type UV_NAMED_PIPE or UV_TCP.  It must be closed. */
 void	stream_init(struct stream *stream, uv_loop_t *loop,
 	    uv_handle_type type, const struct stream_events *events,
 	    struct stream_scratch *scratch);
 /*
- * What comes is TLS, and who connected speaks first: a stream that is
- * connected, before it is watched.  The session is taken; NULL: -ENOMEM.
+ * Enable TLS on a connected stream, before calling stream_watch().  A client
+ * sends its hello at once.  Takes ownership of the session, and returns
+ * -ENOMEM if it is NULL.
  */
 int	stream_secure(struct stream *stream, struct tls *tls);
 /*
- * At most about so many bytes may come before the next call: through TLS
- * one record more.  0: none.
+ * Limit reads to about room bytes, or up to one record more with TLS.  A value
+ * of 0 pauses reading.
  */
 int	stream_watch(struct stream *stream, size_t room);
 /*
- * Sends head, of at most STREAM_HEAD_BYTES, and body, which is taken and
- * may be NULL.  1: all of it is on its way; 0: the rest goes when the peer
- * reads, then sent() is called, and until then nothing else can be sent;
- * negative: it cannot be sent.
+ * Send head, of at most STREAM_HEAD_BYTES, followed by body.  Takes ownership
+ * of body, which may be NULL.  Returns 1 if everything was written, or a
+ * negative error.  Returns 0 if some data was queued; do not call this again
+ * until sent() has been called.
  */
 int	stream_send(struct stream *stream, const char *head,
 	    size_t head_bytes, void *body, size_t body_bytes);
 /*
- * Sends these parts, as one record where TLS allows it, behind what is still
- * on its way.  What does not go at once is copied and kept, however much it
- * is: who is told 0 should pass no more until sent() is called.  1 and
- * negative: as above.
+ * Send the parts after any queued output, in one TLS record if possible.  Data
+ * that cannot be written at once is copied to an unbounded queue.  Returns as
+ * stream_send() does.  After a result of 0, the caller should wait for sent()
+ * before passing more.
  */
 int	stream_pass(struct stream *stream, const uv_buf_t *parts,
 	    unsigned int count);
-/* How much of that is kept. */
+/* Return the number of bytes of queued output. */
 size_t	stream_kept(const struct stream *stream);
-/* A few bytes for which there must be room. */
+/* Write a short message that is expected to fit in the socket buffer. */
 int	stream_say(struct stream *stream, const char *bytes, size_t count);
-/* Of TCP: a peer that is gone without a word is given up after 20 s. */
+/* Enable TCP keepalive, so that a dead peer is detected within 20 s. */
 void	stream_keep_alive(struct stream *stream);
-/* Nothing more is sent; what comes is still read. */
+/* Shut down the sending side.  Reading continues. */
 int	stream_finish(struct stream *stream);
 void	stream_close(struct stream *stream);
-/* Once it is closed, the peer learns that what it got is not all. */
+/* Make the close abortive, so the peer knows that the data is incomplete. */
 void	stream_break(struct stream *stream);
 
 #endif

@@ -12,23 +12,23 @@
 
 #include "tls/tls.h"
 
-/* Grows from there; for more malloc() takes longer. */
+/* Initial size of the output buffer.  Larger sizes are slower to allocate. */
 #define OUTPUT_BYTES	1024
 
 struct tls {
 	SSL		*ssl;
-	const char	*input;		/* what was fed and is not read yet */
+	const char	*input;		/* fed but not yet read */
 	size_t		 input_bytes;
 	char		*output;
-	size_t		 output_begin;	/* before it all was sent */
+	size_t		 output_begin;	/* first unsent byte */
 	size_t		 output_end;
 	size_t		 output_room;
 	char		 why[96];
 };
 
 /*
- * The two ends of a session: memory that this room owns, so that an idle
- * session holds none.
+ * A custom BIO that uses our own buffers, so that an idle session holds no
+ * buffer memory.
  */
 static int
 on_read(BIO *bio, char *bytes, size_t room, size_t *count)
@@ -86,7 +86,7 @@ on_create(BIO *bio)
 	return 1;
 }
 
-/* NULL: no memory. */
+/* NULL if the allocation failed. */
 static BIO_METHOD *ends;
 
 static void
@@ -112,7 +112,7 @@ tls_reason(void)
 	return text != NULL ? text : "broken off";
 }
 
-/* On neither side yet. */
+/* Allocate a session that is not yet a client or a server. */
 static struct tls *
 make(SSL_CTX *context)
 {
@@ -146,7 +146,10 @@ tls_new(SSL_CTX *context)
 	return tls;
 }
 
-/* An address is never sent as a name (RFC 6066, section 3). */
+/*
+ * Set the expected host.  An IP address must not be sent as SNI (RFC 6066,
+ * section 3).
+ */
 static bool
 expect(SSL *ssl, const char *host)
 {
@@ -177,7 +180,7 @@ tls_new_client_of(SSL_CTX *context, const char *host)
 		return NULL;
 	}
 	SSL_set_connect_state(tls->ssl);
-	/* Leaves the hello in the output, and waits for the answer. */
+	/* This only queues the ClientHello. */
 	(void)SSL_do_handshake(tls->ssl);
 	ERR_clear_error();
 	return tls;
@@ -213,7 +216,7 @@ why_of(const SSL *ssl)
 	    X509_verify_cert_error_string(result);
 }
 
-/* What is left of the input is of no use after the last of a session. */
+/* End the session, recording the reason and discarding unread input. */
 static int
 give_up(struct tls *tls, int error)
 {
@@ -224,8 +227,10 @@ give_up(struct tls *tls, int error)
 	return error;
 }
 
-/* SSL_get_error() needs it.  To clear sixteen errors that are not there takes
-   longer than to look. */
+/*
+ * SSL_get_error() requires an empty error queue.  Checking first is cheaper
+ * than clearing all 16 slots every time.
+ */
 static inline void
 forget_errors(void)
 {
@@ -263,7 +268,7 @@ tls_write(struct tls *tls, const void *bytes, size_t count)
 	size_t written;
 
 	forget_errors();
-	/* The end that it goes to takes all of it, or fails. */
+	/* Our BIO accepts either all of the data or none. */
 	if (SSL_write_ex(tls->ssl, bytes, count, &written) == 1)
 		return 0;
 	return give_up(tls, -EPROTO);

@@ -25,7 +25,7 @@ struct raw {
 	size_t		length;
 };
 
-/* What a shell, a log and a JSON text leave as it is. */
+/* Accept only printable ASCII that needs no escaping in logs or JSON. */
 static bool
 text_is_valid(const char *text, size_t length)
 {
@@ -51,7 +51,7 @@ token_address(const char *address, char host[TOKEN_TEXT_BYTES],
 	    atoi(colon + 1) < 1 || atoi(colon + 1) > UINT16_MAX)
 		return -EINVAL;
 	length = (size_t)(colon - address);
-	/* Without brackets the last part of an address would be the port. */
+	/* An IPv6 address without brackets would be ambiguous. */
 	if (length <= 2 * brackets || (brackets && colon[-1] != ']') ||
 	    (!brackets && memchr(address, ':', length) != NULL))
 		return -EINVAL;
@@ -61,7 +61,7 @@ token_address(const char *address, char host[TOKEN_TEXT_BYTES],
 	return 0;
 }
 
-/* A text behind its length. */
+/* Append a length-prefixed string. */
 static bool
 put_text(struct raw *raw, const char *text)
 {
