@@ -43,7 +43,7 @@ extend_authority(X509 *authority)
 
 /* Create a CA certificate valid from past_s ago.  Returns NULL on failure. */
 static X509 *
-make(const char *cluster, EVP_PKEY *key, int64_t past_s)
+create_authority(const char *cluster, EVP_PKEY *key, int64_t past_s)
 {
 	X509 *authority = X509_new();
 
@@ -96,7 +96,7 @@ authority_make(const char *directory, const char *cluster,
 		 */
 		error = files_have_key(directory, CA_KEY, &key, detail);
 		if (error == 0)
-			authority = make(cluster, key, PAST_S);
+			authority = create_authority(cluster, key, PAST_S);
 		if (error == 0)
 			error = authority == NULL ? files_complain(directory,
 			    CA_CRT, -ENOMEM, NULL, detail) : files_save(
@@ -109,7 +109,7 @@ authority_make(const char *directory, const char *cluster,
 }
 
 static int64_t
-since(const X509 *authority)
+valid_since(const X509 *authority)
 {
 	struct tm begin;
 
@@ -125,7 +125,7 @@ authority_since(const char *directory)
 	int64_t since_s;
 
 	(void)files_certificate(directory, CA_CRT, &authority, detail);
-	since_s = since(authority);
+	since_s = valid_since(authority);
 	X509_free(authority);
 	return since_s;
 }
@@ -165,7 +165,7 @@ read_authority(const char *directory, X509 **authority, EVP_PKEY **key,
 }
 
 static int
-take_away(const char *directory, const char *name,
+remove_file(const char *directory, const char *name,
     char detail[TLS_DETAIL_BYTES])
 {
 	char path[PATH_MAX];
@@ -179,12 +179,12 @@ take_away(const char *directory, const char *name,
  * Install the key and certificate in ca.next, unless the current CA is newer.
  */
 static int
-take_next(const char *directory, X509 *next, char detail[TLS_DETAIL_BYTES])
+install_next(const char *directory, X509 *next, char detail[TLS_DETAIL_BYTES])
 {
 	EVP_PKEY *key = NULL;
 	int error = 0;
 
-	if (since(next) > authority_since(directory)) {
+	if (valid_since(next) > authority_since(directory)) {
 		error = files_key(directory, CA_NEXT, &key, detail);
 		if (error == 0)
 			error = files_save(directory, CA_KEY, key, NULL,
@@ -194,7 +194,7 @@ take_next(const char *directory, X509 *next, char detail[TLS_DETAIL_BYTES])
 			    detail);
 	}
 	EVP_PKEY_free(key);
-	return error == 0 ? take_away(directory, CA_NEXT, detail) : error;
+	return error == 0 ? remove_file(directory, CA_NEXT, detail) : error;
 }
 
 int
@@ -205,14 +205,14 @@ authority_settle(const char *directory, char detail[TLS_DETAIL_BYTES])
 	int error = files_certificate(directory, CA_NEXT, &authority, detail);
 
 	if (error == 0)
-		error = take_next(directory, authority, detail);
+		error = install_next(directory, authority, detail);
 	X509_free(authority);
 	if (error != 0 && error != -ENOENT)
 		return error;
 	/* Remove the key of a previous CA, which is no longer usable. */
 	error = read_authority(directory, &authority, &key, detail);
 	if (error == -EKEYREJECTED)
-		error = take_away(directory, CA_KEY, detail);
+		error = remove_file(directory, CA_KEY, detail);
 	/* See authority_has_signed(). */
 	if (authority != NULL)
 		ERR_clear_error();
@@ -249,7 +249,8 @@ authority_renew(const char *directory, const char *cluster, int64_t asked_s,
 	    getrandom(&part, sizeof(part), 0) == (ssize_t)sizeof(part))
 		since_s = since_s <= former_s ? former_s + 1 + part % PAST_S :
 		    since_s + 1 + part % BEHIND_S;
-	authority = key == NULL ? NULL : make(cluster, key, now_s - since_s);
+	authority = key == NULL ? NULL :
+	    create_authority(cluster, key, now_s - since_s);
 	error = authority == NULL ? files_complain(directory, CA_NEXT,
 	    -ENOMEM, NULL, detail) : files_save(directory, CA_NEXT, key,
 	    authority, detail);
@@ -296,8 +297,8 @@ extend_node(X509 *certificate, X509 *authority)
 
 /* Create a node certificate.  Returns NULL on failure. */
 static X509 *
-sign(EVP_PKEY *node, const struct identity *identity, int64_t life_s,
-    X509 *authority, EVP_PKEY *key)
+sign_certificate(EVP_PKEY *node, const struct identity *identity,
+    int64_t life_s, X509 *authority, EVP_PKEY *key)
 {
 	X509 *certificate = X509_new();
 
@@ -343,7 +344,7 @@ authority_sign(const char *directory, const char *request,
 	if (error == 0)
 		error = check_identity(identity, authority, detail);
 	if (error == 0) {
-		made = sign(node, identity, life_s, authority, key);
+		made = sign_certificate(node, identity, life_s, authority, key);
 		error = made == NULL ? -ENOMEM :
 		    pem_certificate_text(made, certificate);
 		if (error != 0)

@@ -59,7 +59,7 @@ authority_request(const char *directory, char request[PEM_BYTES],
 
 /* Parse the CA certificate from a response, or read ours if text is NULL. */
 static int
-authority_of(const char *directory, const char *text, X509 **authority,
+load_authority(const char *directory, const char *text, X509 **authority,
     char detail[TLS_DETAIL_BYTES])
 {
 	if (text == NULL)
@@ -72,7 +72,7 @@ authority_of(const char *directory, const char *text, X509 **authority,
 }
 
 static int
-check_together(X509 *certificate, EVP_PKEY *key, X509 *authority,
+check_match(X509 *certificate, EVP_PKEY *key, X509 *authority,
     char detail[TLS_DETAIL_BYTES])
 {
 	const char *why = NULL;
@@ -93,7 +93,7 @@ check_together(X509 *certificate, EVP_PKEY *key, X509 *authority,
 
 /* Write node.pem last, because its presence means that the node has joined. */
 static int
-take_into_use(const char *directory, const EVP_PKEY *key,
+save_credentials(const char *directory, const EVP_PKEY *key,
     const X509 *certificate, const X509 *authority,
     char detail[TLS_DETAIL_BYTES])
 {
@@ -121,16 +121,16 @@ authority_install(const char *directory, const char *certificate,
 	int error = files_key(directory, NODE_KEY_NEW, &key, detail);
 
 	if (error == 0)
-		error = authority_of(directory, authority, &issuer, detail);
+		error = load_authority(directory, authority, &issuer, detail);
 	if (error == 0 && pem_certificate(certificate, &answer) != 0) {
 		snprintf(detail, TLS_DETAIL_BYTES, "what came as the "
 		    "certificate of this node is none");
 		error = -EKEYREJECTED;
 	}
 	if (error == 0)
-		error = check_together(answer, key, issuer, detail);
+		error = check_match(answer, key, issuer, detail);
 	if (error == 0)
-		error = take_into_use(directory, key, answer,
+		error = save_credentials(directory, key, answer,
 		    authority != NULL ? issuer : NULL, detail);
 	ERR_clear_error();
 	X509_free(answer);
@@ -140,7 +140,7 @@ authority_install(const char *directory, const char *certificate,
 }
 
 static bool
-is_for(const char *text, const struct identity *node)
+has_identity(const char *text, const struct identity *node)
 {
 	struct identity identity;
 	X509 *certificate = NULL;
@@ -164,7 +164,7 @@ authority_renewed(const char *directory, const char *certificate,
 
 	if (error != 0)
 		return error;
-	if (is_for(certificate, &node.identity))
+	if (has_identity(certificate, &node.identity))
 		return authority_install(directory, certificate, authority,
 		    detail);
 	snprintf(detail, TLS_DETAIL_BYTES, "the certificate that came is not "

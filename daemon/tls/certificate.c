@@ -22,7 +22,7 @@
 
 /* Format the subjectAltName list, e.g. "DNS:n1,IP:192.0.2.7". */
 static void
-name_all(const char *names, char *list, size_t size)
+format_alt_names(const char *names, char *list, size_t size)
 {
 	unsigned char address[16];
 	char copy[NAMES_BYTES], *rest, *name;
@@ -40,12 +40,12 @@ name_all(const char *names, char *list, size_t size)
 }
 
 static int
-describe(X509 *certificate, EVP_PKEY *key, const char *names)
+fill_certificate(X509 *certificate, EVP_PKEY *key, const char *names)
 {
 	char list[LIST_BYTES], common[COMMON_BYTES + 1];
 	X509_NAME *name = X509_get_subject_name(certificate);
 
-	name_all(names, list, sizeof(list));
+	format_alt_names(names, list, sizeof(list));
 	snprintf(common, sizeof(common), "%.*s",
 	    (int)strcspn(names, " "), names);
 	return issue_begin(certificate, key, DAY_S, LIFE_S) == 1 &&
@@ -61,14 +61,15 @@ describe(X509 *certificate, EVP_PKEY *key, const char *names)
 }
 
 static int
-make(const char *names, const char *certificate_path, const char *key_path)
+create_certificate(const char *names, const char *certificate_path,
+    const char *key_path)
 {
 	EVP_PKEY *key = EVP_EC_gen("P-256");
 	X509 *certificate = X509_new();
 	int error = -ENOMEM;
 
 	if (key != NULL && certificate != NULL &&
-	    describe(certificate, key, names) &&
+	    fill_certificate(certificate, key, names) &&
 	    X509_sign(certificate, key, EVP_sha256()) > 0)
 		error = 0;
 	/* Save the key first, so that a certificate never exists without it. */
@@ -93,7 +94,7 @@ certificate_own(const char *directory, const char *names,
 	    directory);
 	snprintf(key, CERTIFICATE_PATH_BYTES, "%s/api.key", directory);
 	if (access(certificate, F_OK) != 0 || access(key, F_OK) != 0)
-		error = make(names, certificate, key);
+		error = create_certificate(names, certificate, key);
 	if (error != 0)
 		snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %s", certificate,
 		    strerror(-error));

@@ -18,7 +18,7 @@
 #define JOIN	"\x0d" TLS_PROTOCOL_JOIN
 
 static SSL_CTX *
-make(const SSL_METHOD *method)
+create_context(const SSL_METHOD *method)
 {
 	SSL_CTX *context;
 
@@ -40,7 +40,7 @@ make(const SSL_METHOD *method)
 
 /* Describe the OpenSSL error in detail, free the context and return NULL. */
 static SSL_CTX *
-give_up(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
+fail_context(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 {
 	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %.90s", what,
 	    tls_reason());
@@ -51,7 +51,8 @@ give_up(SSL_CTX *context, const char *what, char detail[TLS_DETAIL_BYTES])
 
 /* Select the first of our ALPN protocols that the peer offers. */
 static int
-choose(const char *ours, const unsigned char **chosen, unsigned char *length,
+select_protocol(const char *ours, const unsigned char **chosen,
+    unsigned char *length,
     const unsigned char *offered, unsigned int offered_bytes)
 {
 	unsigned char *found;
@@ -70,23 +71,23 @@ on_http_offered(SSL *ssl, const unsigned char **chosen,
     unsigned int offered_bytes, void *ours)
 {
 	(void)ssl;
-	return choose(ours, chosen, length, offered, offered_bytes);
+	return select_protocol(ours, chosen, length, offered, offered_bytes);
 }
 
 SSL_CTX *
 tls_context(const char *certificate, const char *key,
     char detail[TLS_DETAIL_BYTES])
 {
-	SSL_CTX *context = make(TLS_server_method());
+	SSL_CTX *context = create_context(TLS_server_method());
 
 	if (context == NULL)
-		return give_up(context, "TLS", detail);
+		return fail_context(context, "TLS", detail);
 	SSL_CTX_set_alpn_select_cb(context, on_http_offered, HTTP);
 	if (SSL_CTX_use_certificate_chain_file(context, certificate) != 1)
-		return give_up(context, certificate, detail);
+		return fail_context(context, certificate, detail);
 	if (SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1 ||
 	    SSL_CTX_check_private_key(context) != 1)
-		return give_up(context, key, detail);
+		return fail_context(context, key, detail);
 	return context;
 }
 
@@ -107,14 +108,14 @@ tls_context_offer_http2(SSL_CTX *context)
 SSL_CTX *
 tls_public_context(const char *authority, char detail[TLS_DETAIL_BYTES])
 {
-	SSL_CTX *context = make(TLS_client_method());
+	SSL_CTX *context = create_context(TLS_client_method());
 
 	if (context == NULL || SSL_CTX_set_alpn_protos(context,
 	    (const unsigned char *)HTTP, sizeof(HTTP) - 1) != 0)
-		return give_up(context, "TLS", detail);
+		return fail_context(context, "TLS", detail);
 	if ((authority[0] != '\0' ? SSL_CTX_load_verify_file(context,
 	    authority) : SSL_CTX_set_default_verify_paths(context)) != 1)
-		return give_up(context, authority[0] != '\0' ? authority :
+		return fail_context(context, authority[0] != '\0' ? authority :
 		    "the authorities of the system", detail);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
 	return context;
@@ -156,7 +157,7 @@ has_name(const SSL_CTX *context, const char *name)
 
 /* If no certificate matches, use the first, which the client may trust. */
 static int
-on_name(SSL *ssl, int *alert, void *first)
+on_server_name(SSL *ssl, int *alert, void *first)
 {
 	const char *name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
 	SSL_CTX *context = first;
@@ -185,7 +186,7 @@ tls_context_add(SSL_CTX *context, SSL_CTX *other)
 		SSL_CTX_free(other);
 		return false;
 	}
-	SSL_CTX_set_tlsext_servername_callback(context, on_name);
+	SSL_CTX_set_tlsext_servername_callback(context, on_server_name);
 	SSL_CTX_set_tlsext_servername_arg(context, context);
 	return true;
 }
@@ -196,7 +197,7 @@ on_link_offered(SSL *ssl, const unsigned char **chosen,
     unsigned char *length, const unsigned char *offered,
     unsigned int offered_bytes, void *context)
 {
-	int result = choose(LINK JOIN, chosen, length, offered,
+	int result = select_protocol(LINK JOIN, chosen, length, offered,
 	    offered_bytes);
 
 	(void)context;
@@ -274,7 +275,7 @@ on_link_verified(int valid, X509_STORE_CTX *store)
 
 /* Trust the CA and send it, since a joining node has only its fingerprint. */
 static bool
-take_authority(SSL_CTX *context, X509 *authority)
+add_authority(SSL_CTX *context, X509 *authority)
 {
 	return SSL_CTX_add1_chain_cert(context, authority) == 1 &&
 	    X509_STORE_add_cert(SSL_CTX_get_cert_store(context),
@@ -291,14 +292,14 @@ tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES])
 	if (files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return NULL;
 	snprintf(node, sizeof(node), "%s/" NODE_PEM, directory);
-	context = make(TLS_method());
+	context = create_context(TLS_method());
 	if (context == NULL ||
 	    SSL_CTX_use_certificate_chain_file(context, node) != 1 ||
 	    SSL_CTX_use_PrivateKey_file(context, node,
-	    SSL_FILETYPE_PEM) != 1 || !take_authority(context, authority) ||
+	    SSL_FILETYPE_PEM) != 1 || !add_authority(context, authority) ||
 	    SSL_CTX_set_alpn_protos(context, (const unsigned char *)LINK,
 	    sizeof(LINK) - 1) != 0) {
-		context = give_up(context, node, detail);
+		context = fail_context(context, node, detail);
 		goto out;
 	}
 	SSL_CTX_set_alpn_select_cb(context, on_link_offered, NULL);
@@ -311,7 +312,7 @@ out:
 
 /* Verify the server's chain against the CA with the expected fingerprint. */
 static int
-on_shown(X509_STORE_CTX *store, void *fingerprint)
+verify_pinned_authority(X509_STORE_CTX *store, void *fingerprint)
 {
 	STACK_OF(X509) *shown = X509_STORE_CTX_get0_untrusted(store);
 	STACK_OF(X509) *trusted = sk_X509_new_null();
@@ -337,13 +338,13 @@ on_shown(X509_STORE_CTX *store, void *fingerprint)
 SSL_CTX *
 tls_join_context(const char *fingerprint, char detail[TLS_DETAIL_BYTES])
 {
-	SSL_CTX *context = make(TLS_client_method());
+	SSL_CTX *context = create_context(TLS_client_method());
 
 	if (context == NULL || SSL_CTX_set_alpn_protos(context,
 	    (const unsigned char *)JOIN, sizeof(JOIN) - 1) != 0)
-		return give_up(context, "TLS", detail);
+		return fail_context(context, "TLS", detail);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, on_verified);
-	SSL_CTX_set_cert_verify_callback(context, on_shown,
+	SSL_CTX_set_cert_verify_callback(context, verify_pinned_authority,
 	    (void *)fingerprint);
 	return context;
 }

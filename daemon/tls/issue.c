@@ -9,7 +9,7 @@
 
 /* Use a random serial number.  Peers may reject a reused one. */
 static int
-number(X509 *certificate)
+set_serial_number(X509 *certificate)
 {
 	unsigned char bytes[8];
 	uint64_t serial;
@@ -25,7 +25,7 @@ int
 issue_begin(X509 *certificate, EVP_PKEY *key, int64_t past_s, int64_t life_s)
 {
 	return X509_set_version(certificate, X509_VERSION_3) == 1 &&
-	    number(certificate) == 1 &&
+	    set_serial_number(certificate) == 1 &&
 	    X509_gmtime_adj(X509_getm_notBefore(certificate),
 	    (long)-past_s) != NULL &&
 	    X509_time_adj_ex(X509_getm_notAfter(certificate),

@@ -19,7 +19,7 @@ static _Thread_local struct buffer *kept;
 static _Thread_local unsigned int kept_count;
 
 static void *
-take(size_t size, const char *file, int line)
+cached_malloc(size_t size, const char *file, int line)
 {
 	struct buffer *buffer = kept;
 
@@ -35,7 +35,7 @@ take(size_t size, const char *file, int line)
 }
 
 static void
-give(void *memory, const char *file, int line)
+cached_free(void *memory, const char *file, int line)
 {
 	struct buffer *buffer = memory;
 
@@ -53,7 +53,7 @@ give(void *memory, const char *file, int line)
 }
 
 static void *
-change(void *memory, size_t size, const char *file, int line)
+plain_realloc(void *memory, size_t size, const char *file, int line)
 {
 	(void)file;
 	(void)line;
@@ -63,5 +63,6 @@ change(void *memory, size_t size, const char *file, int line)
 void
 tls_memory_keep(void)
 {
-	(void)CRYPTO_set_mem_functions(take, change, give);
+	(void)CRYPTO_set_mem_functions(cached_malloc, plain_realloc,
+	    cached_free);
 }

@@ -14,7 +14,7 @@
 #define HOST_BYTES	256
 
 static bool
-is_there(const char *names, const char *name)
+contains_name(const char *names, const char *name)
 {
 	size_t length;
 
@@ -29,7 +29,7 @@ is_there(const char *names, const char *name)
 
 /* Other characters could act as separators in the subjectAltName list. */
 static bool
-can_be_name(const char *name)
+is_valid_name(const char *name)
 {
 	const char *c;
 
@@ -44,7 +44,7 @@ names_add(char names[NAMES_BYTES], const char *name)
 {
 	size_t length = strlen(names);
 
-	if (!can_be_name(name) || is_there(names, name) ||
+	if (!is_valid_name(name) || contains_name(names, name) ||
 	    length + strlen(name) + 2 > NAMES_BYTES)
 		return;
 	snprintf(names + length, NAMES_BYTES - length, "%s%s",

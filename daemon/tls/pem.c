@@ -75,7 +75,7 @@ pem_request(const char *text, X509_REQ **request)
 
 /* Copy the content of a memory BIO to text, and free the BIO. */
 static int
-take_text(BIO *pem, int written, char text[PEM_BYTES])
+copy_bio_text(BIO *pem, int written, char text[PEM_BYTES])
 {
 	int length = written != 1 ? -1 : BIO_read(pem, text, PEM_BYTES);
 
@@ -94,7 +94,7 @@ pem_certificate_text(const X509 *certificate, char text[PEM_BYTES])
 {
 	BIO *pem = BIO_new(BIO_s_mem());
 
-	return take_text(pem, pem == NULL ? 0 :
+	return copy_bio_text(pem, pem == NULL ? 0 :
 	    PEM_write_bio_X509(pem, certificate), text);
 }
 
@@ -103,7 +103,7 @@ pem_request_text(const X509_REQ *request, char text[PEM_BYTES])
 {
 	BIO *pem = BIO_new(BIO_s_mem());
 
-	return take_text(pem, pem == NULL ? 0 :
+	return copy_bio_text(pem, pem == NULL ? 0 :
 	    PEM_write_bio_X509_REQ(pem, request), text);
 }
 

@@ -28,9 +28,9 @@ struct cipher {
 	char		*bytes;
 };
 
-static int	pump(struct stream *stream);
-static void	gather(char *place, const uv_buf_t *parts, unsigned int count,
-		    size_t skip);
+static int	pump_output(struct stream *stream);
+static void	gather_parts(char *place, const uv_buf_t *parts,
+    unsigned int count, size_t skip);
 
 static bool
 is_closing(const struct stream *stream)
@@ -39,7 +39,7 @@ is_closing(const struct stream *stream)
 }
 
 static void
-fail(struct stream *stream, const char *why)
+fail_stream(struct stream *stream, const char *why)
 {
 	if (stream->failed || is_closing(stream))
 		return;
@@ -72,7 +72,7 @@ send_now(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 	    uv_fileno(&stream->uv.handle, &fd) != 0)
 		return uv_try_write(&stream->uv.stream, parts, count);
 	if (count > 1) {
-		gather(stream->scratch->record, parts, count, 0);
+		gather_parts(stream->scratch->record, parts, count, 0);
 		bytes = stream->scratch->record;
 	}
 	do
@@ -119,7 +119,7 @@ control_is_bounded(struct stream *stream)
 }
 
 static void
-decrypt(struct stream *stream, const char *bytes, size_t count)
+decrypt_input(struct stream *stream, const char *bytes, size_t count)
 {
 	struct stream_scratch *scratch = stream->scratch;
 	ssize_t got;
@@ -142,12 +142,12 @@ decrypt(struct stream *stream, const char *bytes, size_t count)
 	if (is_closing(stream))
 		return;
 	/* Send handshake data or an alert, even if the session has failed. */
-	if (pump(stream) < 0 || !control_is_bounded(stream))
-		fail(stream, "what it is sent does not get through");
+	if (pump_output(stream) < 0 || !control_is_bounded(stream))
+		fail_stream(stream, "what it is sent does not get through");
 	else if (got == -EPIPE)
 		stream->events->ended(stream);
 	else if (got < 0)
-		fail(stream, tls_why(stream->tls));
+		fail_stream(stream, tls_why(stream->tls));
 }
 
 static void
@@ -158,9 +158,9 @@ on_read(uv_stream_t *handle, ssize_t count, const uv_buf_t *buffer)
 	if (count == UV_EOF)
 		stream->events->ended(stream);
 	else if (count < 0)
-		fail(stream, uv_strerror((int)count));
+		fail_stream(stream, uv_strerror((int)count));
 	else if (count > 0 && stream->tls != NULL && !stream->finished)
-		decrypt(stream, buffer->base, (size_t)count);
+		decrypt_input(stream, buffer->base, (size_t)count);
 	else if (count > 0)
 		stream->events->came(stream, buffer->base, (size_t)count);
 }
@@ -197,7 +197,8 @@ next_output(struct stream *stream)
 		if (result == 0)
 			return;
 		if (result < 0) {
-			fail(stream, "what it is sent does not get through");
+			fail_stream(stream,
+			    "what it is sent does not get through");
 			return;
 		}
 	}
@@ -231,8 +232,8 @@ on_cipher_written(uv_write_t *write, int status)
 	stream->writing = false;
 	if (is_closing(stream))
 		return;
-	if (status != 0 || pump(stream) != 0)
-		fail(stream, "what it is sent does not get through");
+	if (status != 0 || pump_output(stream) != 0)
+		fail_stream(stream, "what it is sent does not get through");
 	else if (is_sent(stream))
 		next_output(stream);
 }
@@ -265,7 +266,7 @@ write_cipher(struct stream *stream)
 
 /* Write any pending ciphertext. */
 static int
-flush(struct stream *stream)
+flush_cipher(struct stream *stream)
 {
 	const char *bytes;
 	size_t length = tls_output(stream->tls, &bytes);
@@ -287,12 +288,12 @@ stream_secure(struct stream *stream, struct tls *tls)
 {
 	stream->tls = tls;
 	stream->secure = true;
-	return tls == NULL ? -ENOMEM : flush(stream);
+	return tls == NULL ? -ENOMEM : flush_cipher(stream);
 }
 
 /* Encrypt one record: the rest of the head, and as much body as fits. */
 static int
-encrypt(struct stream *stream)
+encrypt_record(struct stream *stream)
 {
 	struct stream_output *output = stream->output;
 	char *plain = stream->scratch->record;
@@ -315,7 +316,7 @@ encrypt(struct stream *stream)
 }
 
 static int
-pump(struct stream *stream)
+pump_output(struct stream *stream)
 {
 	struct stream_output *output = stream->output;
 	const char *bytes;
@@ -326,11 +327,11 @@ pump(struct stream *stream)
 	while (error == 0 && !stream->writing) {
 		while (error == 0 && output != NULL && output->done < whole &&
 		    tls_output(stream->tls, &bytes) < STREAM_AHEAD_BYTES)
-			error = encrypt(stream);
+			error = encrypt_record(stream);
 		if (tls_output(stream->tls, &bytes) == 0)
 			break;
 		if (error == 0)
-			error = flush(stream);
+			error = flush_cipher(stream);
 	}
 	return error;
 }
@@ -365,7 +366,7 @@ send_secure(struct stream *stream, const char *head, size_t head_bytes,
 	    body_bytes);
 	if (stream->output == NULL)
 		return -ENOMEM;
-	error = pump(stream);
+	error = pump_output(stream);
 	if (error != 0)
 		return error;
 	return is_sent(stream) ? 1 : 0;
@@ -382,7 +383,7 @@ on_written(uv_write_t *write, int status)
 	if (is_closing(stream))
 		return;
 	if (status != 0)
-		fail(stream, uv_strerror(status));
+		fail_stream(stream, uv_strerror(status));
 	else
 		next_output(stream);
 }
@@ -464,7 +465,8 @@ length_of(const uv_buf_t *parts, unsigned int count)
 
 /* Concatenate the parts, omitting the first skip bytes. */
 static void
-gather(char *place, const uv_buf_t *parts, unsigned int count, size_t skip)
+gather_parts(char *place, const uv_buf_t *parts, unsigned int count,
+    size_t skip)
 {
 	unsigned int i;
 
@@ -480,7 +482,7 @@ gather(char *place, const uv_buf_t *parts, unsigned int count, size_t skip)
 }
 
 static int
-keep(struct stream *stream, const uv_buf_t *parts, unsigned int count,
+queue_parts(struct stream *stream, const uv_buf_t *parts, unsigned int count,
     size_t length)
 {
 	size_t room = stream->behind_room == 0 ? length : stream->behind_room;
@@ -494,7 +496,7 @@ keep(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 		return length == 0 ? 0 : -ENOMEM;
 	stream->behind = grown;
 	stream->behind_room = room;
-	gather(grown + stream->behind_bytes, parts, count, 0);
+	gather_parts(grown + stream->behind_bytes, parts, count, 0);
 	stream->behind_bytes += length;
 	return 0;
 }
@@ -508,7 +510,7 @@ send_rest(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 
 	if (body == NULL)
 		return -ENOMEM;
-	gather(body, parts, count, done);
+	gather_parts(body, parts, count, done);
 	return stream_send(stream, "", 0, body, length - done);
 }
 
@@ -519,10 +521,10 @@ pass_record(struct stream *stream, const uv_buf_t *parts,
 {
 	int error;
 
-	gather(stream->scratch->record, parts, count, 0);
+	gather_parts(stream->scratch->record, parts, count, 0);
 	error = tls_write(stream->tls, stream->scratch->record, length);
 	if (error == 0)
-		error = flush(stream);
+		error = flush_cipher(stream);
 	if (error != 0 || !stream->writing)
 		return error != 0 ? error : 1;
 	stream->output = output_new(stream, "", 0, NULL, 0);
@@ -530,10 +532,10 @@ pass_record(struct stream *stream, const uv_buf_t *parts,
 }
 
 static int
-carry(struct stream *stream, const uv_buf_t *parts, unsigned int count,
-    size_t length)
+pass_to_carrier(struct stream *stream, const uv_buf_t *parts,
+    unsigned int count, size_t length)
 {
-	int error = keep(stream, parts, count, length);
+	int error = queue_parts(stream, parts, count, length);
 
 	return error != 0 ? error : stream->carrier->pass(stream, length);
 }
@@ -545,11 +547,11 @@ stream_pass(struct stream *stream, const uv_buf_t *parts, unsigned int count)
 	int done;
 
 	if (stream->output != NULL)
-		return keep(stream, parts, count, length);
+		return queue_parts(stream, parts, count, length);
 	if (length == 0)
 		return 1;
 	if (stream->carrier != NULL)
-		return carry(stream, parts, count, length);
+		return pass_to_carrier(stream, parts, count, length);
 	if (stream->tls != NULL)
 		return length <= TLS_RECORD_BYTES && !stream->writing ?
 		    pass_record(stream, parts, count, length) :
@@ -575,7 +577,7 @@ stream_say(struct stream *stream, const char *bytes, size_t count)
 		return uv_try_write(&stream->uv.stream, &buffer, 1) ==
 		    (int)count ? 0 : -EAGAIN;
 	error = tls_write(stream->tls, bytes, count);
-	return error != 0 ? error : flush(stream);
+	return error != 0 ? error : flush_cipher(stream);
 }
 
 static void
@@ -598,7 +600,7 @@ stream_finish(struct stream *stream)
 	error = shutdown == NULL ? -ENOMEM : 0;
 	if (error == 0 && stream->tls != NULL) {
 		tls_end(stream->tls);
-		error = flush(stream);
+		error = flush_cipher(stream);
 	}
 	if (error == 0)
 		error = uv_shutdown(shutdown, &stream->uv.stream,

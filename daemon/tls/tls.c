@@ -90,7 +90,7 @@ on_create(BIO *bio)
 static BIO_METHOD *ends;
 
 static void
-make_ends(void)
+make_bio_method(void)
 {
 	ends = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK,
 	    "drover");
@@ -114,13 +114,13 @@ tls_reason(void)
 
 /* Allocate a session that is not yet a client or a server. */
 static struct tls *
-make(SSL_CTX *context)
+create_session(SSL_CTX *context)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct tls *tls = calloc(1, sizeof(*tls));
 	BIO *bio;
 
-	(void)pthread_once(&once, make_ends);
+	(void)pthread_once(&once, make_bio_method);
 	if (tls == NULL || ends == NULL)
 		goto fail;
 	tls->ssl = SSL_new(context);
@@ -139,7 +139,7 @@ fail:
 struct tls *
 tls_new(SSL_CTX *context)
 {
-	struct tls *tls = make(context);
+	struct tls *tls = create_session(context);
 
 	if (tls != NULL)
 		SSL_set_accept_state(tls->ssl);
@@ -151,7 +151,7 @@ tls_new(SSL_CTX *context)
  * section 3).
  */
 static bool
-expect(SSL *ssl, const char *host)
+expect_host(SSL *ssl, const char *host)
 {
 	X509_VERIFY_PARAM *wanted = SSL_get0_param(ssl);
 
@@ -171,11 +171,11 @@ tls_new_client(SSL_CTX *context)
 struct tls *
 tls_new_client_of(SSL_CTX *context, const char *host)
 {
-	struct tls *tls = make(context);
+	struct tls *tls = create_session(context);
 
 	if (tls == NULL)
 		return NULL;
-	if (host != NULL && !expect(tls->ssl, host)) {
+	if (host != NULL && !expect_host(tls->ssl, host)) {
 		tls_free(tls);
 		return NULL;
 	}
@@ -205,7 +205,7 @@ tls_feed(struct tls *tls, const void *bytes, size_t count)
 }
 
 static const char *
-why_of(const SSL *ssl)
+describe_failure(const SSL *ssl)
 {
 	long result = SSL_get_verify_result(ssl);
 
@@ -218,10 +218,11 @@ why_of(const SSL *ssl)
 
 /* End the session, recording the reason and discarding unread input. */
 static int
-give_up(struct tls *tls, int error)
+fail_session(struct tls *tls, int error)
 {
 	if (error == -EPROTO)
-		snprintf(tls->why, sizeof(tls->why), "%s", why_of(tls->ssl));
+		snprintf(tls->why, sizeof(tls->why), "%s",
+		    describe_failure(tls->ssl));
 	ERR_clear_error();
 	tls->input_bytes = 0;
 	return error;
@@ -232,7 +233,7 @@ give_up(struct tls *tls, int error)
  * than clearing all 16 slots every time.
  */
 static inline void
-forget_errors(void)
+clear_errors(void)
 {
 	if (ERR_peek_error() != 0)
 		ERR_clear_error();
@@ -243,16 +244,16 @@ tls_read(struct tls *tls, void *bytes, size_t room)
 {
 	size_t count;
 
-	forget_errors();
+	clear_errors();
 	if (SSL_read_ex(tls->ssl, bytes, room, &count) == 1)
 		return (ssize_t)count;
 	switch (SSL_get_error(tls->ssl, 0)) {
 	case SSL_ERROR_WANT_READ:
 		return 0;
 	case SSL_ERROR_ZERO_RETURN:
-		return give_up(tls, -EPIPE);
+		return fail_session(tls, -EPIPE);
 	default:
-		return give_up(tls, -EPROTO);
+		return fail_session(tls, -EPROTO);
 	}
 }
 
@@ -267,11 +268,11 @@ tls_write(struct tls *tls, const void *bytes, size_t count)
 {
 	size_t written;
 
-	forget_errors();
+	clear_errors();
 	/* Our BIO accepts either all of the data or none. */
 	if (SSL_write_ex(tls->ssl, bytes, count, &written) == 1)
 		return 0;
-	return give_up(tls, -EPROTO);
+	return fail_session(tls, -EPROTO);
 }
 
 void
