@@ -69,7 +69,7 @@ check_cluster(const char *directory, const X509 *authority,
 		strcpy(found, "?");
 	if (strcmp(found, cluster) == 0)
 		return 0;
-	snprintf(why, sizeof(why), "it is of the cluster %s", found);
+	snprintf(why, sizeof(why), "belongs to cluster %s", found);
 	return files_complain(directory, CA_CRT, -EEXIST, why, detail);
 }
 
@@ -82,8 +82,8 @@ authority_make(const char *directory, const char *cluster,
 	int error;
 
 	if (!identity_name_is_valid(cluster)) {
-		snprintf(detail, TLS_DETAIL_BYTES, "%.80s: no cluster can be "
-		    "called so", cluster);
+		snprintf(detail, TLS_DETAIL_BYTES,
+		    "invalid cluster name \"%.80s\"", cluster);
 		return -EINVAL;
 	}
 	error = files_certificate(directory, CA_CRT, &authority, detail);
@@ -160,7 +160,7 @@ read_authority(const char *directory, X509 **authority, EVP_PKEY **key,
 		error = files_key(directory, CA_KEY, key, detail);
 	if (error == 0 && X509_check_private_key(*authority, *key) != 1)
 		error = files_complain(directory, CA_KEY, -EKEYREJECTED,
-		    "it is not that of " CA_CRT, detail);
+		    "key does not match " CA_CRT, detail);
 	return error;
 }
 
@@ -277,8 +277,7 @@ read_request(const char *text, X509_REQ **request, EVP_PKEY **key,
 	    sizeof(curve), NULL) == 1 && strcmp(curve, CURVE) == 0 &&
 	    X509_REQ_verify(*request, *key) == 1)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "not a request for a certificate "
-	    "of a node");
+	snprintf(detail, TLS_DETAIL_BYTES, "invalid node certificate request");
 	return -EBADMSG;
 }
 
@@ -324,7 +323,8 @@ check_identity(const struct identity *identity, const X509 *authority,
 	    identity_read_cluster(authority, cluster) == 0 &&
 	    strcmp(cluster, identity->cluster) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "no node of this cluster: %s/%s",
+	snprintf(detail, TLS_DETAIL_BYTES,
+	    "%s/%s is not a valid node of this cluster",
 	    identity->cluster, identity->node);
 	return -EINVAL;
 }
@@ -400,7 +400,7 @@ authority_install_key(const char *directory, const char *key,
 	if (error == 0 && (pem_key(key, &sent) != 0 ||
 	    X509_check_private_key(authority, sent) != 1))
 		error = files_complain(directory, CA_KEY, -EKEYREJECTED,
-		    "what came is not that of " CA_CRT, detail);
+		    "received key does not match " CA_CRT, detail);
 	if (error == 0)
 		error = files_save(directory, CA_KEY, sent, NULL, detail);
 	ERR_clear_error();

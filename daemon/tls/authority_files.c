@@ -44,7 +44,7 @@ files_certificate(const char *directory, const char *name, X509 **certificate,
 	*certificate = NULL;
 	if (error == 0 && pem_certificate(text, certificate) != 0)
 		error = files_complain(directory, name, -EBADMSG,
-		    "there is no certificate in it", detail);
+		    "no certificate found", detail);
 	OPENSSL_cleanse(text, sizeof(text));
 	return error;
 }
@@ -59,7 +59,7 @@ files_key(const char *directory, const char *name, EVP_PKEY **key,
 	*key = NULL;
 	if (error == 0 && pem_key(text, key) != 0)
 		error = files_complain(directory, name, -EBADMSG,
-		    "there is no key in it", detail);
+		    "no private key found", detail);
 	OPENSSL_cleanse(text, sizeof(text));
 	return error;
 }

@@ -66,8 +66,8 @@ load_authority(const char *directory, const char *text, X509 **authority,
 		return files_certificate(directory, CA_CRT, authority, detail);
 	if (pem_certificate(text, authority) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "what came as the authority of "
-	    "the cluster is no certificate");
+	snprintf(detail, TLS_DETAIL_BYTES,
+	    "received an invalid cluster CA certificate");
 	return -EKEYREJECTED;
 }
 
@@ -78,16 +78,15 @@ check_match(X509 *certificate, EVP_PKEY *key, X509 *authority,
 	const char *why = NULL;
 
 	if (X509_check_private_key(certificate, key) != 1)
-		why = "for another key than this node asked for";
+		why = "for a different key than this node requested";
 	else if (X509_check_issued(authority, certificate) != X509_V_OK ||
 	    X509_verify(certificate, X509_get0_pubkey(authority)) != 1)
-		why = "not by the authority of the cluster";
+		why = "not signed by the cluster CA";
 	else if (!identity_is_of(certificate, authority))
-		why = "not for a node of the cluster";
+		why = "not for a node of this cluster";
 	if (why == NULL)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "the certificate that came is %s",
-	    why);
+	snprintf(detail, TLS_DETAIL_BYTES, "received certificate is %s", why);
 	return -EKEYREJECTED;
 }
 
@@ -123,8 +122,8 @@ authority_install(const char *directory, const char *certificate,
 	if (error == 0)
 		error = load_authority(directory, authority, &issuer, detail);
 	if (error == 0 && pem_certificate(certificate, &answer) != 0) {
-		snprintf(detail, TLS_DETAIL_BYTES, "what came as the "
-		    "certificate of this node is none");
+		snprintf(detail, TLS_DETAIL_BYTES,
+		    "received an invalid node certificate");
 		error = -EKEYREJECTED;
 	}
 	if (error == 0)
@@ -167,8 +166,8 @@ authority_renewed(const char *directory, const char *certificate,
 	if (has_identity(certificate, &node.identity))
 		return authority_install(directory, certificate, authority,
 		    detail);
-	snprintf(detail, TLS_DETAIL_BYTES, "the certificate that came is not "
-	    "for %s", node.identity.node);
+	snprintf(detail, TLS_DETAIL_BYTES,
+	    "received certificate is not for node %s", node.identity.node);
 	return -EKEYREJECTED;
 }
 
@@ -182,7 +181,7 @@ authority_node(const char *directory, struct tls_peer *node,
 
 	if (error == 0 && tls_peer_read(certificate, node) != 0)
 		error = files_complain(directory, NODE_PEM, -EBADMSG,
-		    "the certificate in it is not that of a node", detail);
+		    "not a node certificate", detail);
 	X509_free(certificate);
 	return error;
 }

@@ -13,7 +13,7 @@
 #define SIGNATURE_BYTES	80	/* P-256 signature in DER format */
 
 _Static_assert(BASE64URL_TEXT(SIGNATURE_BYTES) == AUTHORITY_PROOF_BYTES,
-    "a proof has room for a signature");
+    "AUTHORITY_PROOF_BYTES must fit a signature");
 
 int
 authority_prove(const char *directory, const char *text,

@@ -116,7 +116,7 @@ tls_public_context(const char *authority, char detail[TLS_DETAIL_BYTES])
 	if ((authority[0] != '\0' ? SSL_CTX_load_verify_file(context,
 	    authority) : SSL_CTX_set_default_verify_paths(context)) != 1)
 		return fail_context(context, authority[0] != '\0' ? authority :
-		    "the authorities of the system", detail);
+		    "system CA certificates", detail);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
 	return context;
 }

@@ -143,7 +143,7 @@ decrypt_input(struct stream *stream, const char *bytes, size_t count)
 		return;
 	/* Send handshake data or an alert, even if the session has failed. */
 	if (pump_output(stream) < 0 || !control_is_bounded(stream))
-		fail_stream(stream, "what it is sent does not get through");
+		fail_stream(stream, "cannot send data to the peer");
 	else if (got == -EPIPE)
 		stream->events->ended(stream);
 	else if (got < 0)
@@ -197,8 +197,7 @@ next_output(struct stream *stream)
 		if (result == 0)
 			return;
 		if (result < 0) {
-			fail_stream(stream,
-			    "what it is sent does not get through");
+			fail_stream(stream, "cannot send data to the peer");
 			return;
 		}
 	}
@@ -233,7 +232,7 @@ on_cipher_written(uv_write_t *write, int status)
 	if (is_closing(stream))
 		return;
 	if (status != 0 || pump_output(stream) != 0)
-		fail_stream(stream, "what it is sent does not get through");
+		fail_stream(stream, "cannot send data to the peer");
 	else if (is_sent(stream))
 		next_output(stream);
 }

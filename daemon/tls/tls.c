@@ -109,7 +109,7 @@ tls_reason(void)
 	const char *text = ERR_SYSTEM_ERROR(error) ?
 	    strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
 
-	return text != NULL ? text : "broken off";
+	return text != NULL ? text : "connection aborted";
 }
 
 /* Allocate a session that is not yet a client or a server. */
@@ -212,7 +212,7 @@ describe_failure(const SSL *ssl)
 	if (ERR_GET_REASON(ERR_peek_error()) != SSL_R_CERTIFICATE_VERIFY_FAILED)
 		return tls_reason();
 	return result == X509_V_ERR_APPLICATION_VERIFICATION ?
-	    "its certificate is of no node of this cluster" :
+	    "peer certificate is not for a node of this cluster" :
 	    X509_verify_cert_error_string(result);
 }
 

@@ -18,7 +18,7 @@
     TOKEN_TEXT_BYTES + SUM_BYTES)
 
 _Static_assert(sizeof(PREFIX) + (RAW_BYTES + 2) / 3 * 4 <= TOKEN_BYTES,
-    "a word has room for the largest token");
+    "TOKEN_BYTES must fit the largest token");
 
 struct raw {
 	unsigned char	bytes[RAW_BYTES];

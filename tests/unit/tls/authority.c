@@ -50,7 +50,7 @@ it_is_made_once(void)
 	CU_ASSERT_EQUAL(authority_certificate(member, before, detail), 0);
 	CU_ASSERT_EQUAL(authority_make(member, "prod", detail), 0);
 	CU_ASSERT_EQUAL(authority_make(member, "test", detail), -EEXIST);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "it is of the cluster prod"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "belongs to cluster prod"));
 	CU_ASSERT_EQUAL(authority_make(guest, "a/b", detail), -EINVAL);
 	CU_ASSERT_EQUAL(authority_certificate(member, after, detail), 0);
 	CU_ASSERT_STRING_EQUAL(before, after);
@@ -184,7 +184,7 @@ what_does_not_belong_together_is_not_installed(void)
 	    answer, detail), 0);
 	CU_ASSERT_EQUAL(authority_install(guest, answer, NULL, detail),
 	    -EKEYREJECTED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "not by the authority"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "not signed by the"));
 	CU_ASSERT_EQUAL(authority_install(guest, "none", NULL, detail),
 	    -EKEYREJECTED);
 	CU_ASSERT_EQUAL(authority_certificate(foreign, other, detail), 0);
@@ -209,7 +209,7 @@ a_node_stays_who_it_is(void)
 	    answer, detail), 0);
 	CU_ASSERT_EQUAL(authority_renewed(guest, answer, NULL, detail),
 	    -EKEYREJECTED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "not for n1"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "not for node n1"));
 	later.number++;
 	CU_ASSERT_EQUAL(authority_sign(member, request, &later, NODES_LIFE_S,
 	    answer, detail), 0);

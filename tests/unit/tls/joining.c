@@ -81,7 +81,7 @@ another_authority_is_not_believed(void)
 	nodes_authority(foreign, "prod");
 	nodes_add(foreign, foreign, &n1, NODES_LIFE_S);
 	is_not_believed(nodes_context(foreign),
-	    "its certificate is of no node of this cluster");
+	    "peer certificate is not for a node of this cluster");
 	scratch_remove(root);
 }
 

@@ -182,10 +182,10 @@ a_certificate_of_another_cluster_is_refused(void)
 	scene_open(&scene);
 	forge(&scene, &other);
 	is_refused(&scene, nodes_context(scene.guest),
-	    "its certificate is of no node of this cluster");
+	    "peer certificate is not for a node of this cluster");
 	forge(&scene, NULL);
 	is_refused(&scene, nodes_context(scene.guest),
-	    "its certificate is of no node of this cluster");
+	    "peer certificate is not for a node of this cluster");
 	scratch_remove(scene.root);
 }
 
