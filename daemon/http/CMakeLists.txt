@@ -1,11 +1,11 @@
-# What every HTTP server of drover asks of a request.
+# Request parsing and validation, shared by all of drover's HTTP servers.
 add_library(drover-head STATIC chunks.c head.c request.c status.c)
 
-# The server: connections, their requests and answers.
+# The HTTP/1.1 server.
 add_library(drover-httpd STATIC httpd.c httpd_request.c httpd_response.c)
 target_link_libraries(drover-httpd PUBLIC drover-head drover-stream
 	PkgConfig::LIBUV)
 
-# The same connections in HTTP/2.
+# HTTP/2 support for the same server.
 add_library(drover-http2 STATIC http2.c http2_head.c http2_stream.c)
 target_link_libraries(drover-http2 PUBLIC drover-httpd PkgConfig::NGHTTP2)

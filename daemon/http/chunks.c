@@ -9,8 +9,9 @@
 #include "http/head.h"
 
 /*
- * What is passed over.  A client that signs its chunks sends some 80 bytes for
- * each of many KiB; one that sends little else wants to keep the router busy.
+ * Validate and count a discarded byte.  A client that signs its chunks adds
+ * about 80 bytes to each chunk of many KiB.  One that sends mostly extensions
+ * is trying to keep the router busy.
  */
 static bool
 chunk_extra(struct chunks *chunks, char byte)
@@ -44,7 +45,9 @@ chunk_begin(struct chunks *chunks)
 	chunks->state = chunks->left > 0 ? CHUNK_BYTES : CHUNK_LAST;
 }
 
-/* Of the name of a trailer: those of the framing were a second reading. */
+/*
+ * Parse a trailer name.  Reject fields that would make the framing ambiguous.
+ */
 static bool
 trailer_name(struct chunks *chunks, char byte)
 {
@@ -65,7 +68,7 @@ trailer_name(struct chunks *chunks, char byte)
 	return chunks->digits > 0;
 }
 
-/* One byte of the frame around the chunks; false: it has no place there. */
+/* Consume one byte of chunk framing.  Returns false if it is invalid. */
 static bool
 chunk_step(struct chunks *chunks, char byte)
 {

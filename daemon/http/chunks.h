@@ -1,5 +1,5 @@
 /*
- * A chunked body (RFC 9112, 7.1), taken apart as it comes.  Does no I/O.
+ * Incremental decoder for chunked bodies (RFC 9112, 7.1).  Does no I/O.
  */
 #ifndef DROVER_HTTP_CHUNKS_H
 #define DROVER_HTTP_CHUNKS_H
@@ -8,38 +8,40 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Of extensions and trailers, beyond as much as a chunk holds and some more. */
+/*
+ * Limit on the bytes in extensions and trailers.  Each chunk earns a credit of
+ * its own size plus CHUNK_EXTRA_BYTES_FREE against this limit.
+ */
 #define CHUNK_EXTRA_BYTES_MAX	((size_t)16 << 10)
 #define CHUNK_EXTRA_BYTES_FREE	((size_t)16)
 
-/* A chunked body, zeroed where it begins. */
+/* Decoder state.  Zero it at the start of each body. */
 struct chunks {
 	enum {
 		CHUNK_SIZE,
-		CHUNK_BLANK,		/* before an extension */
+		CHUNK_BLANK,		/* space before an extension */
 		CHUNK_EXTENSION,
 		CHUNK_SIZE_END,
 		CHUNK_BYTES,
 		CHUNK_END,
 		CHUNK_END_LF,
 		CHUNK_LAST,
-		CHUNK_NAME,		/* of a trailer */
+		CHUNK_NAME,		/* name of a trailer field */
 		CHUNK_TRAILER,
 		CHUNK_TRAILER_LF,
 		CHUNK_LAST_LF,
 		CHUNKS_DONE
 	}		state;
-	uint64_t	left;		/* of this chunk */
+	uint64_t	left;		/* bytes left in this chunk */
 	size_t		extra;
-	unsigned int	digits;		/* of its size, or bytes of name */
+	unsigned int	digits;		/* size digits, or length of name */
 	char		name[20];
 };
 
 /*
- * Takes chunks apart: what they hold goes to place, which has room for
- * length bytes and may be where they are; *held is its length.  Returns how
- * many bytes were used, or -EBADMSG.  Extensions and trailers are passed
- * over.
+ * Decode chunked data into place, which must hold length bytes and may be the
+ * input buffer.  *held receives the decoded length.  Returns the number of
+ * input bytes consumed, or -EBADMSG.  Extensions and trailers are discarded.
  */
 ssize_t	chunks_read(struct chunks *chunks, const char *bytes, size_t length,
 	    char *place, size_t *held);

@@ -1,8 +1,8 @@
-/* Hexadecimal digits, as paths, chunks and JSON have them. */
+/* Hexadecimal digit parsing for paths, chunk sizes and JSON. */
 #ifndef DROVER_HTTP_DIGIT_H
 #define DROVER_HTTP_DIGIT_H
 
-/* 0 to 15, or -1. */
+/* Return the digit's value, or -1 if it is not a hexadecimal digit. */
 static inline int
 hex_digit(char c)
 {

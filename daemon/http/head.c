@@ -17,7 +17,7 @@ const unsigned char head_kinds[256] = {
 
 static const char line_too_long[] = "the path is too long";
 
-/* A line that is as long as it will get, CR LF included. */
+/* Validate a complete line, including its CRLF. */
 static int
 scan_line(const struct head_scan *scan, const struct head_limits *limits,
     const char *line, size_t length, struct http_refusal *refusal)
@@ -37,7 +37,7 @@ scan_line(const struct head_scan *scan, const struct head_limits *limits,
 	return 0;
 }
 
-/* Goes on to the LF that ends the line, or to what is wrong or missing. */
+/* Advance to the next LF, an invalid byte, or the end of the input. */
 static int
 scan_text(struct head_scan *scan, const struct head_limits *limits,
     const char *bytes, size_t length, struct http_refusal *refusal)
@@ -52,7 +52,7 @@ scan_text(struct head_scan *scan, const struct head_limits *limits,
 		at++;
 	scan->at = at;
 	ends = at < end && bytes[at] == '\r';
-	/* What comes after a CR decides. */
+	/* We need the byte after a CR to validate it. */
 	if (ends && at + 1 == length)
 		return 0;
 	scan->at = at += ends;

@@ -1,11 +1,11 @@
 /*
- * The head of an HTTP/1 request, held to the letter of RFC 9112 before
- * anything in it is believed: lines end in CR LF, none is folded, each
- * header has a name of a token with its colon behind it, and no control
- * character stands anywhere.  What two parsers could read in two ways is
- * never read at all.
+ * Strict syntax checks for the head of an HTTP/1 request (RFC 9112), applied
+ * before any of it is interpreted.  Lines must end in CRLF, and folded lines
+ * and control characters are rejected.  Anything that two parsers could
+ * interpret differently is refused.
  *
- * Does no I/O; whatever pieces the bytes come in, they mean the same.
+ * This module does no I/O, and its result does not depend on how the input is
+ * split.
  */
 #ifndef DROVER_HTTP_HEAD_H
 #define DROVER_HTTP_HEAD_H
@@ -13,12 +13,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* What a byte is there (RFC 9110, 5.5 and 5.6.2). */
+/* Character classes in a request head (RFC 9110, 5.5 and 5.6.2). */
 enum head_kind {
-	HEAD_CONTROL,	/* has no place in a head */
+	HEAD_CONTROL,	/* never allowed */
 	HEAD_LINE_END,	/* CR and LF */
-	HEAD_TEXT,	/* may stand in a value */
-	HEAD_TOKEN	/* and in a name */
+	HEAD_TEXT,	/* allowed in a field value */
+	HEAD_TOKEN	/* also allowed in a field name */
 };
 extern const unsigned char head_kinds[256];
 
@@ -28,21 +28,21 @@ head_is_token(char byte)
 	return head_kinds[(unsigned char)byte] == HEAD_TOKEN;
 }
 
-/* The request line is in the bytes, with its CR LF, and in the others. */
+/* Sizes include CRLF, and head_bytes includes the request line. */
 struct head_limits {
-	size_t		line_bytes;	/* of the request line */
+	size_t		line_bytes;	/* maximum request line length */
 	size_t		head_bytes;
 	unsigned int	headers;
 };
 
-/* Zeroed where a head begins. */
+/* Scanner state.  Zero it at the start of each request. */
 struct head_scan {
-	size_t		at;		/* bytes seen */
-	size_t		line;		/* where this line begins */
-	unsigned int	lines;		/* before this one */
+	size_t		at;		/* bytes scanned so far */
+	size_t		line;		/* offset of the current line */
+	unsigned int	lines;		/* complete lines so far */
 };
 
-/* Why a request is refused: HTTP status, and one line that is a constant. */
+/* The reason for rejecting a request: an HTTP status and a static message. */
 struct http_refusal {
 	int		 status;
 	const char	*why;
@@ -57,13 +57,13 @@ http_refuse(struct http_refusal *refusal, int status, const char *why)
 }
 
 /*
- * Looks at the bytes from scan->at on.  Returns the length of the head
- * with the empty line that ends it, 0 when more is needed, or -1 with a
- * refusal.
+ * Continue scanning from scan->at.  Returns the length of the head including
+ * its final empty line, 0 if more input is needed, or -1 after filling in
+ * *refusal.
  */
 long	head_scan(struct head_scan *scan, const struct head_limits *limits,
 	    const char *bytes, size_t length, struct http_refusal *refusal);
-/* Is the name in a list with commas, such as the value of Connection? */
+/* Check whether a comma-separated list, such as Connection, contains name. */
 bool	head_lists(const char *list, size_t length, const char *name,
 	    size_t name_length);
 

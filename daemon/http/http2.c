@@ -36,7 +36,7 @@ http2_change(struct http2_session *session)
 	http2->changed = session;
 }
 
-/* With what is beyond the limit, and tells that it is. */
+/* Allow two bytes over the limit, so that an oversized head is detected. */
 static size_t
 head_bytes_max(const struct http2_session *session)
 {
@@ -77,13 +77,13 @@ on_header(nghttp2_session *nghttp2, const nghttp2_frame *frame,
 
 	(void)nghttp2;
 	(void)flags;
-	/* Trailers are passed over. */
+	/* Trailers are ignored. */
 	return !is_request(frame) || http2_head_add(&session->head,
 	    head_bytes_max(session), &texts[0], &texts[1]) == 0 ? 0 :
 	    NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
 }
 
-/* Else the library passes over the header, and not the request. */
+/* Reject the request.  By default nghttp2 would only ignore the header. */
 static int
 on_invalid_header(nghttp2_session *nghttp2, const nghttp2_frame *frame,
     const uint8_t *name, size_t name_bytes, const uint8_t *value,
@@ -138,14 +138,14 @@ on_data(nghttp2_session *nghttp2, uint8_t flags, int32_t id,
     const uint8_t *bytes, size_t length, void *context)
 {
 	(void)flags;
-	/* One stream that is not read does not stand in the way of others. */
+	/* A paused stream must not use up the connection's window. */
 	(void)nghttp2_session_consume_connection(nghttp2, length);
 	if (length > 0)
 		http2_feed_body(context, id, (const char *)bytes, length);
 	return 0;
 }
 
-/* By the client, by an error of its, or because both sides are through. */
+/* Called on a client reset, a protocol error or normal completion. */
 static int
 on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
     void *context)
@@ -166,7 +166,7 @@ on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
 	return 0;
 }
 
-/* The connection is as it was before. */
+/* Free the session and restore the connection's original callbacks. */
 static void
 release(struct http2_session *session)
 {
@@ -212,7 +212,7 @@ pass(struct http2_session *session, size_t length)
 	return result < 0 ? result : 0;
 }
 
-/* All that the windows allow: fits() has said so to some streams. */
+/* Send all that flow control allows, as fits() has promised the streams. */
 static int
 send_frames(struct http2_session *session)
 {
@@ -242,7 +242,7 @@ send_frames(struct http2_session *session)
 	return error != 0 || held == 0 ? error : pass(session, held);
 }
 
-/* The last frame went out, of a session that takes no more. */
+/* Close the connection after the session's last frame has been sent. */
 static void
 end(struct http2_session *session)
 {
@@ -414,8 +414,8 @@ http2_renew(struct http2 *http2)
 }
 
 /*
- * First the client is told to begin nothing new, and what it began before it
- * heard of that is still answered (RFC 9113, 6.8).
+ * Shut down in two stages (RFC 9113, 6.8).  The client is first notified not
+ * to open new streams, and any that it opened before then are still served.
  */
 void
 http2_look(struct httpd_connection *connection, bool leaving)

@@ -1,11 +1,10 @@
 /*
- * HTTP/2 (RFC 9113) on the connections of http/httpd.h.  Each request is a
- * stream there, and each stream a connection of the same server, that has one
- * request, in the words of HTTP/1.1: who answers sees no difference.  Instead
- * of a socket it has a stream_carrier, which is here.
+ * HTTP/2 (RFC 9113) for the server in http/httpd.h.  Each HTTP/2 stream is
+ * presented as a separate connection that carries one HTTP/1.1 request, so
+ * handlers need not know the protocol.  Such a connection uses a
+ * stream_carrier instead of a socket.
  *
- * What is to be sent goes when the loop has looked at all that came: at once,
- * and together.
+ * Output is batched and sent once the loop has processed all pending input.
  */
 #ifndef DROVER_HTTP_HTTP2_H
 #define DROVER_HTTP_HTTP2_H
@@ -17,28 +16,34 @@
 
 #include "http/httpd.h"
 
-/* Of one connection at one time. */
+/* Maximum concurrent streams per connection. */
 #define HTTP2_STREAMS_MAX	100
-/* What may come of a body before the client hears that it is read: of one that
-   has turned out to be long as much as a distant client can send meanwhile. */
+/*
+ * Flow control windows for request bodies.  Once a body proves to be long, its
+ * window grows so that a high-latency client can keep sending.
+ */
 #define HTTP2_WINDOW_BYTES	(256 << 10)
 #define HTTP2_LONG_WINDOW_BYTES	(2 << 20)
-/* Streams that may break off before they are answered, and how many of them
-   each look forgets. */
+/*
+ * Limit on streams that are reset before their response is complete.  Each
+ * http2_look() reduces the count by HTTP2_BROKEN_FORGOTTEN.
+ */
 #define HTTP2_BROKEN_MAX	500
 #define HTTP2_BROKEN_FORGOTTEN	10
-/* Who is told that the connection ends has so long to hear of it. */
+/* Delay between the shutdown notice and the final GOAWAY. */
 #define HTTP2_NOTICE_MS		1000
 
 struct http2_session;
 
-/* Of one loop; uv_close() ends it, once no connection is left. */
+/* Per-loop state.  Close it with uv_close() after the last connection. */
 struct http2 {
-	uv_prepare_t		 prepare;	/* first */
-	struct http2_session	*changed;	/* have something to send */
+	uv_prepare_t		 prepare;	/* must be first */
+	struct http2_session	*changed;	/* sessions with output */
 	unsigned int		 generation;
-	/* Zeroed memory for a stream of that connection; NULL: it is refused,
-	   and may be asked for again. */
+	/*
+	 * Allocate a zeroed connection for a new stream.  Returning NULL
+	 * refuses the stream, and the client may retry.
+	 */
 	struct httpd_connection *(*open)(struct httpd_connection *session);
 	char			 record[TLS_RECORD_BYTES];
 };
@@ -46,14 +51,17 @@ struct http2 {
 void	http2_init(struct http2 *http2, uv_loop_t *loop,
 	    struct httpd_connection *(*open)(struct httpd_connection *session));
 /*
- * For httpd_events.preface: the connection speaks HTTP/2 from these bytes on.
- * False: there is no memory.
+ * Switch a connection to HTTP/2, starting with the given bytes.  Call this
+ * from httpd_events.preface.  Returns false if memory is exhausted.
  */
 bool	http2_begin(struct http2 *http2, struct httpd_connection *connection,
 	    const char *bytes, size_t length);
-/* The connections there are end, as soon as their requests have. */
+/* Gracefully close all current connections once their requests finish. */
 void	http2_renew(struct http2 *http2);
-/* Now and then, where the phase is HTTPD_SESSION; leaving: it is to end. */
+/*
+ * Periodic check of an HTTPD_SESSION connection.  If leaving is set, start a
+ * graceful shutdown.
+ */
 void	http2_look(struct httpd_connection *connection, bool leaving);
 
 #endif

@@ -19,7 +19,7 @@ is(const struct http2_text *text, const struct http2_text *other)
 	    memcmp(text->bytes, other->bytes, text->length) == 0;
 }
 
-/* Room for so many bytes, of which max may be used. */
+/* Grow the buffer to the needed size, but not beyond max. */
 static int
 make_room(struct http2_head *head, size_t needed, size_t max)
 {
@@ -40,7 +40,7 @@ make_room(struct http2_head *head, size_t needed, size_t max)
 	return 0;
 }
 
-/* What no longer fits falls off the end. */
+/* Insert bytes at an offset, truncating the head at max bytes. */
 static int
 insert(struct http2_head *head, size_t max, size_t at, const char *bytes,
     size_t length)
@@ -77,7 +77,7 @@ add_line(struct http2_head *head, size_t max, const struct http2_text *name,
 	return error;
 }
 
-/* Browsers send each cookie by itself (RFC 9113, 8.2.3). */
+/* Merge cookies, which browsers send separately (RFC 9113, 8.2.3). */
 static int
 add_cookie(struct http2_head *head, size_t max, const struct http2_text *name,
     const struct http2_text *value)
@@ -97,7 +97,7 @@ add_cookie(struct http2_head *head, size_t max, const struct http2_text *name,
 	return error;
 }
 
-/* The first line, and Host behind it. */
+/* Build the request line and the Host header from pseudo-headers. */
 static int
 add_pseudo(struct http2_head *head, size_t max, const struct http2_text *name,
     const struct http2_text *value)
@@ -121,7 +121,7 @@ add_pseudo(struct http2_head *head, size_t max, const struct http2_text *name,
 	return add_line(head, max, &host, value);
 }
 
-/* Where HTTP/1.1 has an end of a name, a line or a head. */
+/* Reject bytes that would end a name, a line or the head in HTTP/1.1. */
 static bool
 is_sound(const struct http2_text *name, const struct http2_text *value)
 {
@@ -143,8 +143,10 @@ http2_head_add(struct http2_head *head, size_t max,
 	static const struct http2_text host = TEXT("host"),
 	    cookie = TEXT("cookie"), size = TEXT("content-length");
 
-	/* It is refused already: a few bytes of HPACK may stand for megabytes
-	   of headers. */
+	/*
+	 * The head is already too long.  Stop here, because a few bytes of
+	 * HPACK can expand to megabytes of headers.
+	 */
 	if (head->length >= max)
 		return 0;
 	if (name->length == 0 || !is_sound(name, value))
@@ -158,7 +160,7 @@ http2_head_add(struct http2_head *head, size_t max,
 	head->begun = true;
 	if (is(name, &cookie))
 		return add_cookie(head, max, name, value);
-	/* :authority counts (RFC 9113, 8.3.1). */
+	/* :authority overrides Host (RFC 9113, 8.3.1). */
 	if (is(name, &host) && head->host)
 		return 0;
 	head->sized |= is(name, &size);
@@ -169,7 +171,7 @@ int
 http2_head_end(struct http2_head *head, size_t max, bool body)
 {
 	static const char chunks[] = "transfer-encoding: chunked\r\n",
-	    /* The stream has no other request. */
+	    /* A stream carries only one request. */
 	    last[] = "connection: close\r\n\r\n";
 	int error = !body || head->sized ? 0 : insert(head, max, head->length,
 	    chunks, sizeof(chunks) - 1);
@@ -208,7 +210,7 @@ is_of_connection(const struct http2_text *name)
 	return false;
 }
 
-/* A line without its CR LF. */
+/* Split a header line, without its CRLF, into name and value. */
 static void
 cut_line(const struct http2_text *line, struct http2_text *name,
     struct http2_text *value)

@@ -1,7 +1,7 @@
 /*
- * The heads of HTTP/2 as those of HTTP/1.1, and back: whoever answers requests
- * sees one form of them, and one place refuses what is wrong with it.  Does no
- * I/O.
+ * Convert HTTP/2 request headers to an HTTP/1.1 head, and HTTP/1.1 response
+ * heads to HTTP/2 headers.  Handlers thus see only one format, and requests
+ * are validated in one place.  Does no I/O.
  */
 #ifndef DROVER_HTTP_HTTP2_HEAD_H
 #define DROVER_HTTP_HTTP2_HEAD_H
@@ -9,43 +9,43 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A name or a value; no NUL after it. */
+/* A header name or value.  It is not NUL-terminated. */
 struct http2_text {
 	const char	*bytes;
 	size_t		 length;
 };
 
-/* The head of a request, zeroed where it begins. */
+/* A request head under construction.  Zero it before use. */
 struct http2_head {
-	char	*text;			/* to be freed */
+	char	*text;			/* the caller must free this */
 	size_t	 length, room;
-	size_t	 method, path;		/* of the first line */
-	size_t	 cookie;		/* where it ends; 0: none yet */
+	size_t	 method, path;		/* lengths in the request line */
+	size_t	 cookie;		/* end of the cookie value, or 0 */
 	bool	 host;
-	bool	 begun;			/* a header that is no pseudo one */
-	bool	 sized;			/* it has a Content-Length */
+	bool	 begun;			/* a regular header has been seen */
+	bool	 sized;			/* Content-Length has been seen */
 };
 
 /*
- * One more header, in the order of RFC 9113: :method and the like first.  What
- * goes beyond max bytes is left away: the head has no end then, and is refused
- * for its length.  -EINVAL: it would be another head in HTTP/1.1; -ENOMEM.
+ * Add a header.  Pseudo-headers must come first, as RFC 9113 requires.  Text
+ * beyond max bytes is dropped, which leaves the head unterminated so that it
+ * is rejected as too long.  Returns 0, -ENOMEM, or -EINVAL if the header would
+ * change meaning in HTTP/1.1.
  */
 int	http2_head_add(struct http2_head *head, size_t max,
 	    const struct http2_text *name, const struct http2_text *value);
-/* That was all.  body: one follows, in chunks where the head has no length. */
+/* Terminate the head.  A body without Content-Length is declared as chunked. */
 int	http2_head_end(struct http2_head *head, size_t max, bool body);
 
 /*
- * An answer of HTTP/1.1, from its first line on: its status, of three digits,
- * and the lines of its headers.  Returns the length of the head, 0 where it has
- * no end.
+ * Split an HTTP/1.1 response head into its three-digit status and its header
+ * lines.  Returns the length of the head, or 0 if it is incomplete.
  */
 size_t	http2_head_read(const struct http2_text *answer,
 	    struct http2_text *status, struct http2_text *lines);
 /*
- * Takes the next header off these lines.  Those that are of a connection of
- * HTTP/1.1 are passed over.  False: there is none.
+ * Remove the next header from lines, skipping HTTP/1.1 connection headers.
+ * Returns false if none is left.
  */
 bool	http2_head_next(struct http2_text *lines, struct http2_text *name,
 	    struct http2_text *value);

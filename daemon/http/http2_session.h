@@ -1,6 +1,6 @@
 /*
- * A connection of HTTP/2 and its streams, as http2.c and http2_stream.c have
- * them; for others there is http/http2.h.
+ * Internals shared by http2.c and http2_stream.c.  The public interface is
+ * http/http2.h.
  */
 #ifndef DROVER_HTTP_HTTP2_SESSION_H
 #define DROVER_HTTP_HTTP2_SESSION_H
@@ -16,52 +16,52 @@
 
 struct http2_stream {
 	struct http2_session	*session;
-	struct stream		*stream;	/* of its connection */
+	struct stream		*stream;	/* output stream */
 	struct http2_stream	*next, *previous;
-	int32_t			 id;		/* 0: it is closed */
-	bool			 chunked;	/* its body */
-	bool			 answered;	/* the head, at least */
-	bool			 ended;		/* that was sent */
-	bool			 waits;		/* to hear that all is sent */
-	size_t			 done;		/* of what is behind */
-	size_t			 unread;	/* of the window */
-	size_t			 read;		/* of the body */
+	int32_t			 id;		/* 0 once closed */
+	bool			 chunked;	/* request is chunked */
+	bool			 answered;	/* response head sent */
+	bool			 ended;		/* END_STREAM sent */
+	bool			 waits;		/* waiting for sent() */
+	size_t			 done;		/* output bytes consumed */
+	size_t			 unread;	/* window not yet returned */
+	size_t			 read;		/* request body bytes read */
 };
 
 struct http2_session {
 	nghttp2_session			*nghttp2;
 	struct http2			*http2;
 	struct httpd_connection		*connection;
-	const struct stream_events	*events;	/* that it had before */
+	const struct stream_events	*events;	/* original callbacks */
 	struct http2_stream		*streams;
-	struct http2_session		*next;		/* that has changed */
-	struct http2_head		 head;		/* that comes */
-	size_t				 unsent;	/* of all streams */
-	unsigned int			 waiting;	/* streams */
+	struct http2_session		*next;		/* in http2->changed */
+	struct http2_head		 head;		/* being received */
+	size_t				 unsent; /* total of all streams */
+	unsigned int			 waiting; /* streams with waits set */
 	unsigned int			 broken;
 	unsigned int			 generation;
 	uint64_t			 used_ms, noticed_ms;
 	bool				 changed;
 	bool				 leaving;
-	bool				 last;		/* it takes no more */
+	bool				 last; /* final GOAWAY submitted */
 };
 
-/* It has something to send. */
+/* Schedule the session's output to be flushed. */
 void	http2_change(struct http2_session *session);
 
-/* NULL: it is closed. */
+/* Return the stream with the given ID, or NULL if it is closed. */
 struct http2_stream *http2_find(const struct http2_session *session,
 	    int32_t id);
-/* With a connection of its own; NULL: it is refused. */
+/* Create a stream and its connection.  Returns NULL if it is refused. */
 struct http2_stream *http2_open(struct http2_session *session, int32_t id);
-/* Bytes for its connection, as of HTTP/1.1, where it is open still. */
+/* Deliver HTTP/1.1 bytes to a stream's connection, if it is still open. */
 void	http2_feed(const struct http2_session *session, int32_t id,
 	    const char *bytes, size_t length);
-/* A part of its body, which is not empty; and that this was all. */
+/* Deliver a non-empty part of a request body, or signal the body's end. */
 void	http2_feed_body(struct http2_session *session, int32_t id,
 	    const char *bytes, size_t length);
 void	http2_end_body(struct http2_session *session, int32_t id);
-/* All has gone out: those that waited for it go on. */
+/* Resume the streams that were waiting for their output to be sent. */
 void	http2_wake(struct http2_session *session);
 
 #endif

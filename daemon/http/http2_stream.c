@@ -1,5 +1,5 @@
 /*
- * The streams of HTTP/2: what their connections send, and what they are sent.
+ * HTTP/2 streams: pass requests to their connections and send responses.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include "http/http2_session.h"
 
-/* Memory for what is sent that a stream keeps for the next part. */
+/* Output buffers up to this size are kept for reuse. */
 #define BEHIND_KEPT	((size_t)2 << 10)
 
 struct http2_stream *
@@ -16,7 +16,7 @@ http2_find(const struct http2_session *session, int32_t id)
 	return nghttp2_session_get_stream_user_data(session->nghttp2, id);
 }
 
-/* How much of the answer is not taken yet. */
+/* Return the number of response bytes that nghttp2 has not consumed yet. */
 static size_t
 left_of(const struct http2_stream *stream)
 {
@@ -94,7 +94,7 @@ submit(struct http2_stream *stream, const struct http2_text *status,
 	    fields, count, NULL);
 }
 
-/* One of 1xx, or that which the body follows. */
+/* Submit a response head, which may be informational (1xx) or final. */
 static int
 answer(struct http2_stream *stream)
 {
@@ -106,7 +106,7 @@ answer(struct http2_stream *stream)
 	nghttp2_nv *fields;
 	int error;
 
-	/* No line is shorter than "a:" with its end. */
+	/* The shortest header line, "a:" plus CRLF, has four bytes. */
 	fields = length == 0 ? NULL : malloc((length / 4 + 1) *
 	    sizeof(fields[0]));
 	if (fields == NULL)
@@ -117,7 +117,7 @@ answer(struct http2_stream *stream)
 	return error == 0 ? 0 : -EPIPE;
 }
 
-/* Whether all that is there goes with what is sent next. */
+/* Check whether all queued output can be sent in the next flush. */
 static bool
 fits(const struct http2_stream *stream)
 {
@@ -168,7 +168,7 @@ on_waits(const struct stream *output)
 	return stream->id != 0 && !stream->ended;
 }
 
-/* What was read makes room for more. */
+/* Reopen the flow control window for data that has been read. */
 static void
 on_watch(struct stream *output)
 {
@@ -224,7 +224,7 @@ static const struct stream_carrier carrier = {
 	.close = on_close,
 };
 
-/* The stream may be closed by then, and by what is called. */
+/* The stream may already be closed, and the callback may close it. */
 void
 http2_feed(const struct http2_session *session, int32_t id, const char *bytes,
     size_t length)
@@ -293,7 +293,6 @@ http2_end_body(struct http2_session *session, int32_t id)
 		http2_feed(session, id, last, sizeof(last) - 1);
 }
 
-/* Those whose answers have gone out may go on. */
 void
 http2_wake(struct http2_session *session)
 {
@@ -307,7 +306,7 @@ http2_wake(struct http2_session *session)
 		stream->waits = false;
 		session->waiting--;
 		stream->stream->events->sent(stream->stream);
-		/* It may have closed any of them. */
+		/* The callback may have closed any stream, so start over. */
 		stream = session->streams;
 	}
 }

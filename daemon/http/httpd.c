@@ -1,4 +1,4 @@
-/* The life of a connection: its phases, its deadline, and its stream. */
+/* Connection lifecycle: phases, deadlines and stream events. */
 #include "http/httpd.h"
 
 #include <stdlib.h>
@@ -23,7 +23,7 @@ httpd_close(struct httpd_connection *connection)
 void
 httpd_cut(struct httpd_connection *connection)
 {
-	/* Chunks, and a length, show it by themselves. */
+	/* HTTP/1.1 framing reveals truncation, but HTTP/1.0 needs a reset. */
 	if (connection->framing.old && !httpd_is_closing(connection))
 		stream_break(&connection->stream);
 	httpd_close(connection);
@@ -49,7 +49,9 @@ httpd_set_due_at(struct httpd_connection *connection, uint64_t due_ms)
 	    (server->timer_ms != 0 && server->timer_ms <= due_ms))
 		return;
 	server->timer_ms = due_ms;
-	/* At 0 ms libuv would come back before it polls. */
+	/*
+	 * With a timeout of 0, libuv would run the timer again before polling.
+	 */
 	uv_timer_start(&server->timer, on_timer, due_ms > now_ms ?
 	    due_ms - now_ms : 1, 0);
 }
@@ -70,7 +72,9 @@ on_timer(uv_timer_t *timer)
 	server->timer_ms = 0;
 	for (connection = server->connections; connection != NULL;
 	    connection = next) {
-		/* Those that are closed go when the loop runs. */
+		/*
+		 * Closed connections stay on the list until a later callback.
+		 */
 		next = connection->next;
 		if (!httpd_expire(connection, uv_now(server->loop)))
 			httpd_set_due_at(connection, connection->due_ms);
@@ -79,7 +83,7 @@ on_timer(uv_timer_t *timer)
 
 static void	linger(struct httpd_connection *connection);
 
-/* The client takes something else first. */
+/* Check whether a finished HTTP/2 stream still has unsent output. */
 static bool
 waits(const struct httpd_connection *connection)
 {
@@ -126,7 +130,7 @@ httpd_watch(struct httpd_connection *connection)
 	(void)stream_watch(&connection->stream, connection->ended ? 0 : room);
 }
 
-/* Its last answer went out. */
+/* Start a lingering close after the final response has been sent. */
 static void
 finish(struct httpd_connection *connection)
 {
@@ -142,7 +146,7 @@ finish(struct httpd_connection *connection)
 		httpd_watch(connection);
 }
 
-/* It has taken all that it was sent, and asks for no more yet. */
+/* All output has been sent, so read the next request or close. */
 static void
 go_on(struct httpd_connection *connection)
 {
@@ -160,7 +164,7 @@ httpd_next(struct httpd_connection *connection)
 	if (httpd_is_closing(connection))
 		return;
 	connection->phase = connection->framing.keep ? HTTPD_IDLE : HTTPD_LAST;
-	/* Nothing of it is true of the next one. */
+	/* Reset the per-request state. */
 	connection->framing = (struct http_framing){ 0 };
 	connection->body_begun = connection->held = false;
 	connection->received = connection->sent = 0;
@@ -179,8 +183,8 @@ on_ready(struct stream *stream)
 }
 
 /*
- * It goes on to send after its last answer: closed now, it would be told of a
- * broken connection, and not read that answer.
+ * Extend the lingering close.  Closing while the client is still sending would
+ * reset the connection, and the client could lose the response.
  */
 static void
 linger(struct httpd_connection *connection)
@@ -218,7 +222,7 @@ on_ended(struct stream *stream)
 {
 	struct httpd_connection *connection = (struct httpd_connection *)stream;
 
-	/* Over TLS it is said twice, by TLS and by TCP. */
+	/* With TLS, EOF is reported by both TLS and TCP. */
 	if (connection->ended)
 		return;
 	connection->ended = true;
@@ -315,7 +319,9 @@ void
 httpd_carry(struct httpd *server, struct httpd_connection *connection,
     const struct stream_carrier *carrier, void *carried)
 {
-	/* Never opened: to be closed by the loop, as any other. */
+	/*
+	 * The handle is never opened.  It lets the loop run the close callback.
+	 */
 	add(server, connection, UV_TCP);
 	connection->stream.carrier = carrier;
 	connection->stream.carried = carried;

@@ -1,26 +1,26 @@
 /*
- * Between the parts of the server: httpd.c has the life of a connection,
- * httpd_request.c reads from it, and httpd_response.c writes to it.
+ * Internals of the HTTP server.  httpd.c manages connections, httpd_request.c
+ * reads requests, and httpd_response.c writes responses.
  */
 #ifndef DROVER_HTTP_HTTPD_PARTS_H
 #define DROVER_HTTP_HTTPD_PARTS_H
 
 #include "http/httpd.h"
 
-/* Calls the event failed, unless the connection is closing. */
+/* Invoke the failed() callback, unless the connection is closing. */
 void	httpd_fail(struct httpd_connection *connection);
-/* As httpd_set_due(), by the clock of the loop. */
+/* Like httpd_set_due(), but with an absolute loop time. */
 void	httpd_set_due_at(struct httpd_connection *connection, uint64_t due_ms);
-/* What waits for its turn has an end; the rest is read when that has come. */
+/* Update the read limit, pausing while the input buffer is full. */
 void	httpd_watch(struct httpd_connection *connection);
 
-/* Of requests; bytes may be overwritten, and are not needed afterwards. */
+/* Process request input.  The bytes may be modified, and are not retained. */
 void	httpd_take_input(struct httpd_connection *connection, const char *bytes,
 	    size_t count);
-/* As many requests as there are, until one is being answered. */
+/* Parse buffered input until it runs out or a response is pending. */
 void	httpd_read_on(struct httpd_connection *connection);
 
-/* So much waits to be sent; the server has the sum. */
+/* Record the amount of queued output, and update the server's total. */
 void	httpd_set_kept_output(struct httpd_connection *connection,
 	    size_t bytes);
 

@@ -1,4 +1,4 @@
-/* Requests: their heads and bodies, out of what a connection received. */
+/* Read request heads and bodies from a connection's input. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,7 @@ drop_input(struct httpd_connection *connection, size_t count)
 	connection->input_bytes -= count;
 }
 
-/* Of the body of a request that was refused. */
+/* Discard the body of a rejected request. */
 static void
 drop_unwanted(struct httpd_connection *connection)
 {
@@ -41,7 +41,7 @@ drop_unwanted(struct httpd_connection *connection)
 	drop_input(connection, count);
 }
 
-/* No request is as short: it has a Host. */
+/* This cannot match a valid HTTP/1.1 request, which needs a Host header. */
 static bool
 is_preface(const char *head, size_t length)
 {
@@ -96,7 +96,7 @@ take_request(struct httpd_connection *connection)
 	connection->server->events->request(connection);
 }
 
-/* More of it came.  Who stops has no more time than who has just begun. */
+/* Extend the body deadline, but never beyond body_ms from now. */
 static void
 give_time(struct httpd_connection *connection, uint64_t bytes)
 {
@@ -150,7 +150,7 @@ read_body(struct httpd_connection *connection)
 	return true;
 }
 
-/* In memory of its own until more comes; an idle connection has none. */
+/* Save unparsed input in the connection's buffer, or free it if unneeded. */
 static int
 keep_input(struct httpd_connection *connection, size_t needed)
 {
@@ -206,7 +206,7 @@ httpd_read_on(struct httpd_connection *connection)
 		return;
 	if (connection->phase >= HTTPD_LAST)
 		connection->input_bytes = 0;
-	/* Of a request that is not whole the rest will not come. */
+	/* After EOF, a partial request can never be completed. */
 	if (keep_input(connection, connection->input_bytes) != 0 ||
 	    (connection->ended && connection->phase < HTTPD_ANSWER &&
 	    !connection->slow && !connection->held))
@@ -263,7 +263,7 @@ httpd_take_input(struct httpd_connection *connection, const char *bytes,
     size_t count)
 {
 	if (connection->input_bytes == 0)
-		/* Most often a request comes whole: read where it lies. */
+		/* Most requests arrive in one piece, so parse in place. */
 		connection->input = (char *)bytes;
 	else if (keep_input(connection, connection->input_bytes + count) == 0)
 		memcpy(connection->input + connection->input_bytes, bytes,

@@ -1,11 +1,11 @@
-/* Responses: their framing, and what a slow client has not taken yet. */
+/* Write responses: framing, and queuing for slow clients. */
 #include <errno.h>
 #include <stdlib.h>
 
 #include "http/httpd_parts.h"
 #include "http/status.h"
 
-/* Worth it not to be copied where the client does not take all at once. */
+/* Bodies of at least this size are handed to the stream without copying. */
 #define LARGE_BYTES	((size_t)16 << 10)
 
 void
@@ -15,14 +15,14 @@ httpd_set_kept_output(struct httpd_connection *connection, size_t bytes)
 	connection->kept_output = bytes;
 }
 
-/* What the stream said of so many bytes. */
+/* Update the counters and the connection state after a write. */
 static int
 account(struct httpd_connection *connection, int result, uint64_t length)
 {
 	struct httpd *server = connection->server;
 
 	if (result < 0) {
-		/* The loop finds it closed, and ends the request then. */
+		/* Let the timeout end the request later, from the loop. */
 		httpd_set_due(connection, 1);
 		connection->framing.keep = false;
 		return result;
@@ -55,9 +55,9 @@ send_parts(struct httpd_connection *connection, const uv_buf_t *parts,
 }
 
 /*
- * It is refused for its head.  A small body is read away behind the answer; a
- * client with a large one, or that may not send it, is told that this was the
- * last.
+ * Handle an unread request body.  A small one is discarded after the response.
+ * If it is large or chunked, or the client may not send it (100-continue),
+ * close the connection instead.
  */
 static void
 pass_over_body(struct httpd_connection *connection)
@@ -120,7 +120,7 @@ httpd_answer(struct httpd_connection *connection, struct lines *head,
 	if (httpd_has_unread_body(connection))
 		pass_over_body(connection);
 	else if (connection->phase == HTTPD_BODY) {
-		/* Before it was whole: what is to come is dropped. */
+		/* The body is incomplete, so discard the rest and close. */
 		connection->phase = HTTPD_ANSWER;
 		connection->framing.keep = false;
 		httpd_set_due(connection, 0);

@@ -1,4 +1,4 @@
-/* Text that is put together piece by piece, within a room that is given. */
+/* A string builder that uses a fixed-size buffer. */
 #ifndef DROVER_HTTP_LINES_H
 #define DROVER_HTTP_LINES_H
 
@@ -10,7 +10,7 @@
 struct lines {
 	char	*text;
 	size_t	 length, room;
-	bool	 cut;		/* something did not fit */
+	bool	 cut;		/* set if the buffer overflowed */
 };
 
 static inline void
@@ -20,7 +20,7 @@ lines_add(struct lines *lines, const char *bytes, size_t length)
 		lines->cut = true;
 		return;
 	}
-	/* Of nothing there may be no address. */
+	/* bytes may be NULL if length is 0. */
 	if (length > 0)
 		memcpy(lines->text + lines->length, bytes, length);
 	lines->length += length;
@@ -44,7 +44,7 @@ lines_number(struct lines *lines, uint64_t number)
 	lines_add(lines, digits + at, sizeof(digits) - at);
 }
 
-/* So many digits of a number in hexadecimal. */
+/* Append a number as exactly that many hexadecimal digits. */
 static inline void
 lines_hexadecimal(struct lines *lines, uint64_t number, unsigned int digits)
 {
@@ -56,7 +56,7 @@ lines_hexadecimal(struct lines *lines, uint64_t number, unsigned int digits)
 	lines_add(lines, text, digits);
 }
 
-/* What stands in front of a chunk of so many bytes. */
+/* Append the size line of a chunk. */
 static inline void
 lines_chunk(struct lines *lines, size_t length)
 {
@@ -68,7 +68,7 @@ lines_chunk(struct lines *lines, size_t length)
 	lines_add(lines, "\r\n", 2);
 }
 
-/* As much of a text as there is room for, and a NUL. */
+/* Copy a string, truncating it to fit.  The result is NUL-terminated. */
 static inline void
 lines_copy(char *place, size_t size, const char *text)
 {
@@ -78,7 +78,7 @@ lines_copy(char *place, size_t size, const char *text)
 	place[length] = '\0';
 }
 
-/* "name: value" CR LF */
+/* Append a header line, "name: value" followed by CRLF. */
 static inline void
 lines_header(struct lines *lines, const char *name, const char *value)
 {

@@ -6,7 +6,7 @@
 
 #include "http/digit.h"
 
-/* What is gathered beside the request. */
+/* Temporary state for parsing one head. */
 struct reading {
 	struct http_request	*request;
 	struct http_refusal	*refusal;
@@ -14,7 +14,7 @@ struct reading {
 	bool			 close, keep;
 };
 
-/* reg-name, an address or one in brackets, with or without a port. */
+/* Accept the characters of a reg-name or IP literal, with optional port. */
 static int
 take_host(struct reading *reading, const char *value)
 {
@@ -64,7 +64,7 @@ take_encoding(struct reading *reading, const char *value)
 	return 0;
 }
 
-/* Lists of words with commas between them. */
+/* Parse the comma-separated options of a Connection header. */
 static int
 take_connection(struct reading *reading, const char *value)
 {
@@ -119,7 +119,7 @@ take_header(struct reading *reading, const char *name, const char *value)
 	return 0;
 }
 
-/* A line with its CR LF, cut in place; names become lower case. */
+/* Parse a header line in place, converting the name to lower case. */
 static int
 read_line(struct reading *reading, char *line, char *end)
 {
@@ -172,7 +172,7 @@ read_first(struct reading *reading, char *line, char *end)
 	return 0;
 }
 
-/* What follows the head, and what comes after it. */
+/* Validate the combination of headers, and decide on keep-alive. */
 static int
 read_framing(struct reading *reading)
 {
@@ -211,7 +211,7 @@ http_request_read(struct http_request *request, char *head, size_t length,
 	return read_framing(&reading);
 }
 
-/* "/a/../b" and what hides it are refused, not resolved. */
+/* Paths with dot segments, even encoded ones, are rejected, not resolved. */
 static bool
 has_dots(const char *path)
 {
@@ -247,7 +247,7 @@ http_request_path(const char *target, char *path, const char **query)
 		if ((unsigned char)byte < 0x20 || byte == 0x7f ||
 		    byte == '\\' || byte == '#')
 			return -EINVAL;
-		/* What is refused is shown as far as it was read. */
+		/* Keep path terminated, since it is reported even on error. */
 		*path++ = byte;
 		*path = '\0';
 	}

@@ -1,7 +1,7 @@
 /*
- * The head of a request as RFC 9112 has it and no looser: what two parsers
- * could read in two ways is refused.  For each HTTP server of drover, which
- * has limits of its own.  Does no I/O.
+ * A strict parser for request heads (RFC 9112), which rejects anything that
+ * two parsers could interpret differently.  It is shared by all of drover's
+ * HTTP servers, each of which sets its own limits.  Does no I/O.
  */
 #ifndef DROVER_HTTP_REQUEST_H
 #define DROVER_HTTP_REQUEST_H
@@ -12,34 +12,34 @@
 
 #include "http/head.h"
 
-/* Of any server's limits. */
+/* Upper bound for any server's header limit. */
 #define HTTP_HEADERS_MAX	100
 
-/* Both end with NUL; names are in lower case. */
+/* Both strings are NUL-terminated.  The name is in lower case. */
 struct header {
 	const char	*name;
 	const char	*value;
 };
 
-/* Where its body ends, and what becomes of its connection. */
+/* How the request body is delimited, and whether the connection persists. */
 struct http_framing {
-	uint64_t	 body_bytes;	/* what Content-Length says */
+	uint64_t	 body_bytes;	/* value of Content-Length */
 	bool		 chunked;
 	bool		 old;		/* HTTP/1.0 */
-	bool		 keep;		/* the connection */
-	bool		 expects;	/* 100-continue */
-	bool		 bare;		/* HEAD: its answer has no body */
+	bool		 keep;		/* keep the connection alive */
+	bool		 expects;	/* Expect: 100-continue */
+	bool		 bare;		/* HEAD: omit the response body */
 };
 
-/* The strings are those of the head that was read. */
+/* The strings point into the parsed head. */
 struct http_request {
 	const char	*method;
-	const char	*target;	/* path and query, as they came */
+	const char	*target;	/* raw path and query */
 	struct header	 headers[HTTP_HEADERS_MAX];
 	size_t		 header_count;
 	struct http_framing framing;
-	bool		 upgrade;	/* Connection says so */
-	bool		 names;		/* Connection names other headers */
+	bool		 upgrade;	/* Connection includes "upgrade" */
+	bool		 names;		/* Connection lists other headers */
 };
 
 static inline bool
@@ -49,23 +49,24 @@ http_has_body(const struct http_framing *framing)
 }
 
 /*
- * Reads a head that head_scan() found whole, and cuts it into strings in
- * place.  0, or -1 with a refusal.
+ * Parse a head that head_scan() has accepted, splitting it into strings in
+ * place.  Returns 0, or -1 after filling in *refusal.
  */
 int	http_request_read(struct http_request *request, char *head,
 	    size_t length, struct http_refusal *refusal);
 /*
- * Path and query of a target; path has as much room as the target, with its
- * NUL.  -EINVAL: it is no path, or one that could be read as another.
+ * Split a request target into its decoded path and its query.  path must be as
+ * large as the target, including the NUL.  Returns -EINVAL if the path is
+ * invalid or ambiguous.
  */
 int	http_request_path(const char *target, char *path, const char **query);
 /*
- * Decodes %XX of text into value, NUL-terminated.  -EINVAL: not a sound
- * encoding, or a control character; -ENAMETOOLONG.
+ * Percent-decode text into a NUL-terminated value.  Returns 0, -ENAMETOOLONG,
+ * or -EINVAL for a bad escape or a control character.
  */
 int	http_decode(const char *text, size_t length, char *value,
 	    size_t size);
-/* The same for the value that a query gives this name; -ENOENT: none. */
+/* Decode the value of a query parameter.  Returns -ENOENT if it is absent. */
 int	http_query(const char *query, const char *name, char *value,
 	    size_t size);
 

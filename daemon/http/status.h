@@ -1,10 +1,10 @@
-/* The first line of an answer (RFC 9110, 15). */
+/* The status line of a response (RFC 9110, 15). */
 #ifndef DROVER_HTTP_STATUS_H
 #define DROVER_HTTP_STATUS_H
 
 #include "http/lines.h"
 
-/* "Unknown" for a status that drover never sends by itself. */
+/* Append a status line.  Codes that drover never generates get "Unknown". */
 void	status_line(struct lines *lines, int status);
 
 #endif
