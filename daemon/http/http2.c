@@ -44,7 +44,7 @@ head_bytes_max(const struct http2_session *session)
 }
 
 static void
-forget_head(struct http2_session *session)
+reset_head(struct http2_session *session)
 {
 	free(session->head.text);
 	memset(&session->head, 0, sizeof(session->head));
@@ -62,7 +62,7 @@ on_head(nghttp2_session *nghttp2, const nghttp2_frame *frame, void *context)
 {
 	(void)nghttp2;
 	if (is_request(frame))
-		forget_head(context);
+		reset_head(context);
 	return 0;
 }
 
@@ -117,7 +117,7 @@ begin_request(struct http2_session *session, const nghttp2_frame *frame)
 		http2_feed(session, id, session->head.text,
 		    session->head.length);
 	}
-	forget_head(session);
+	reset_head(session);
 }
 
 static int
@@ -168,7 +168,7 @@ on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
 
 /* Free the session and restore the connection's original callbacks. */
 static void
-release(struct http2_session *session)
+release_session(struct http2_session *session)
 {
 	struct http2_session **place = &session->http2->changed;
 	struct stream *stream = &session->connection->stream, *output;
@@ -189,16 +189,16 @@ release(struct http2_session *session)
 }
 
 static void
-fail(struct http2_session *session, const char *why)
+fail_session(struct http2_session *session, const char *why)
 {
 	struct stream *stream = &session->connection->stream;
 
-	release(session);
+	release_session(session);
 	stream->events->failed(stream, why);
 }
 
 static int
-pass(struct http2_session *session, size_t length)
+write_record(struct http2_session *session, size_t length)
 {
 	struct httpd_connection *connection = session->connection;
 	const uv_buf_t part = uv_buf_init(session->http2->record,
@@ -235,31 +235,31 @@ send_frames(struct http2_session *session)
 			held += part;
 			if (held < sizeof(session->http2->record))
 				continue;
-			error = pass(session, held);
+			error = write_record(session, held);
 			held = 0;
 		}
 	}
-	return error != 0 || held == 0 ? error : pass(session, held);
+	return error != 0 || held == 0 ? error : write_record(session, held);
 }
 
 /* Close the connection after the session's last frame has been sent. */
 static void
-end(struct http2_session *session)
+end_session(struct http2_session *session)
 {
 	struct httpd_connection *connection = session->connection;
 
-	release(session);
+	release_session(session);
 	connection->framing.keep = false;
 	httpd_next(connection);
 }
 
 static void
-flush(struct http2_session *session)
+flush_session(struct http2_session *session)
 {
 	if (session->connection->slow || httpd_is_closing(session->connection))
 		return;
 	if (send_frames(session) != 0) {
-		fail(session, "what it is sent does not get through");
+		fail_session(session, "what it is sent does not get through");
 		return;
 	}
 	if (session->connection->slow)
@@ -267,7 +267,7 @@ flush(struct http2_session *session)
 	http2_wake(session);
 	if (!session->changed && !nghttp2_session_want_read(session->nghttp2) &&
 	    !nghttp2_session_want_write(session->nghttp2))
-		end(session);
+		end_session(session);
 }
 
 static void
@@ -279,20 +279,20 @@ on_prepare(uv_prepare_t *prepare)
 	while ((session = http2->changed) != NULL) {
 		http2->changed = session->next;
 		session->changed = false;
-		flush(session);
+		flush_session(session);
 	}
 	uv_prepare_stop(prepare);
 }
 
 static void
-on_came(struct stream *stream, const char *bytes, size_t count)
+on_received(struct stream *stream, const char *bytes, size_t count)
 {
 	struct http2_session *session = session_of(stream);
 	ssize_t used = nghttp2_session_mem_recv(session->nghttp2,
 	    (const uint8_t *)bytes, count);
 
 	if (used < 0)
-		fail(session, nghttp2_strerror((int)used));
+		fail_session(session, nghttp2_strerror((int)used));
 	else
 		http2_change(session);
 }
@@ -300,7 +300,7 @@ on_came(struct stream *stream, const char *bytes, size_t count)
 static void
 on_ended(struct stream *stream)
 {
-	fail(session_of(stream), "the client has left");
+	fail_session(session_of(stream), "the client has left");
 }
 
 static void
@@ -316,18 +316,18 @@ on_sent(struct stream *stream)
 static void
 on_failed(struct stream *stream, const char *why)
 {
-	fail(session_of(stream), why);
+	fail_session(session_of(stream), why);
 }
 
 static void
 on_closed(struct stream *stream)
 {
-	release(session_of(stream));
+	release_session(session_of(stream));
 	stream->events->closed(stream);
 }
 
 static nghttp2_session *
-make(struct http2_session *session)
+create_nghttp2_session(struct http2_session *session)
 {
 	nghttp2_session_callbacks *callbacks = NULL;
 	nghttp2_session *made = NULL;
@@ -378,7 +378,7 @@ http2_begin(struct http2 *http2, struct httpd_connection *connection,
     const char *bytes, size_t length)
 {
 	static const struct stream_events events = {
-		.came = on_came,
+		.came = on_received,
 		.ended = on_ended,
 		.sent = on_sent,
 		.failed = on_failed,
@@ -392,7 +392,7 @@ http2_begin(struct http2 *http2, struct httpd_connection *connection,
 	session->connection = connection;
 	session->generation = http2->generation;
 	session->used_ms = now_ms(session);
-	session->nghttp2 = make(session);
+	session->nghttp2 = create_nghttp2_session(session);
 	if (session->nghttp2 == NULL || !set_limits(session)) {
 		nghttp2_session_del(session->nghttp2);
 		free(session);
@@ -403,7 +403,7 @@ http2_begin(struct http2 *http2, struct httpd_connection *connection,
 	connection->stream.carried = session;
 	connection->phase = HTTPD_SESSION;
 	httpd_set_due(connection, 0);
-	on_came(&connection->stream, bytes, length);
+	on_received(&connection->stream, bytes, length);
 	return true;
 }
 

@@ -13,7 +13,7 @@
 #define TEXT(literal)	{ literal, sizeof(literal) - 1 }
 
 static bool
-is(const struct http2_text *text, const struct http2_text *other)
+text_equals(const struct http2_text *text, const struct http2_text *other)
 {
 	return text->length == other->length &&
 	    memcmp(text->bytes, other->bytes, text->length) == 0;
@@ -21,7 +21,7 @@ is(const struct http2_text *text, const struct http2_text *other)
 
 /* Grow the buffer to the needed size, but not beyond max. */
 static int
-make_room(struct http2_head *head, size_t needed, size_t max)
+grow_buffer(struct http2_head *head, size_t needed, size_t max)
 {
 	size_t room = head->room == 0 ? FIRST_ROOM : head->room;
 	char *grown;
@@ -42,12 +42,12 @@ make_room(struct http2_head *head, size_t needed, size_t max)
 
 /* Insert bytes at an offset, truncating the head at max bytes. */
 static int
-insert(struct http2_head *head, size_t max, size_t at, const char *bytes,
+insert_text(struct http2_head *head, size_t max, size_t at, const char *bytes,
     size_t length)
 {
 	size_t behind;
 
-	if (make_room(head, head->length + length, max) != 0)
+	if (grow_buffer(head, head->length + length, max) != 0)
 		return -ENOMEM;
 	if (at >= head->room)
 		return 0;
@@ -72,7 +72,7 @@ add_line(struct http2_head *head, size_t max, const struct http2_text *name,
 	size_t i;
 
 	for (i = 0; error == 0 && i < sizeof(parts) / sizeof(parts[0]); i++)
-		error = insert(head, max, head->length, parts[i].bytes,
+		error = insert_text(head, max, head->length, parts[i].bytes,
 		    parts[i].length);
 	return error;
 }
@@ -89,9 +89,9 @@ add_cookie(struct http2_head *head, size_t max, const struct http2_text *name,
 		head->cookie = head->length - 2;
 		return error;
 	}
-	error = insert(head, max, head->cookie, "; ", 2);
+	error = insert_text(head, max, head->cookie, "; ", 2);
 	if (error == 0)
-		error = insert(head, max, head->cookie + 2, value->bytes,
+		error = insert_text(head, max, head->cookie + 2, value->bytes,
 		    value->length);
 	head->cookie += 2 + value->length;
 	return error;
@@ -106,16 +106,16 @@ add_pseudo(struct http2_head *head, size_t max, const struct http2_text *name,
 	    path = TEXT(":path"), authority = TEXT(":authority"),
 	    host = TEXT("host");
 
-	if (is(name, &method)) {
+	if (text_equals(name, &method)) {
 		head->method = value->length;
-		return insert(head, max, 0, value->bytes, value->length);
+		return insert_text(head, max, 0, value->bytes, value->length);
 	}
-	if (is(name, &path)) {
+	if (text_equals(name, &path)) {
 		head->path = value->length;
-		return insert(head, max, head->method + 1, value->bytes,
+		return insert_text(head, max, head->method + 1, value->bytes,
 		    value->length);
 	}
-	if (!is(name, &authority) || head->host)
+	if (!text_equals(name, &authority) || head->host)
 		return 0;
 	head->host = true;
 	return add_line(head, max, &host, value);
@@ -123,7 +123,7 @@ add_pseudo(struct http2_head *head, size_t max, const struct http2_text *name,
 
 /* Reject bytes that would end a name, a line or the head in HTTP/1.1. */
 static bool
-is_sound(const struct http2_text *name, const struct http2_text *value)
+is_valid_header(const struct http2_text *name, const struct http2_text *value)
 {
 	size_t i;
 
@@ -149,21 +149,21 @@ http2_head_add(struct http2_head *head, size_t max,
 	 */
 	if (head->length >= max)
 		return 0;
-	if (name->length == 0 || !is_sound(name, value))
+	if (name->length == 0 || !is_valid_header(name, value))
 		return -EINVAL;
-	if (head->length == 0 && insert(head, max, 0, FIRST_LINE,
+	if (head->length == 0 && insert_text(head, max, 0, FIRST_LINE,
 	    sizeof(FIRST_LINE) - 1) != 0)
 		return -ENOMEM;
 	if (name->bytes[0] == ':')
 		return head->begun ? -EINVAL : add_pseudo(head, max, name,
 		    value);
 	head->begun = true;
-	if (is(name, &cookie))
+	if (text_equals(name, &cookie))
 		return add_cookie(head, max, name, value);
 	/* :authority overrides Host (RFC 9113, 8.3.1). */
-	if (is(name, &host) && head->host)
+	if (text_equals(name, &host) && head->host)
 		return 0;
-	head->sized |= is(name, &size);
+	head->sized |= text_equals(name, &size);
 	return add_line(head, max, name, value);
 }
 
@@ -173,10 +173,11 @@ http2_head_end(struct http2_head *head, size_t max, bool body)
 	static const char chunks[] = "transfer-encoding: chunked\r\n",
 	    /* A stream carries only one request. */
 	    last[] = "connection: close\r\n\r\n";
-	int error = !body || head->sized ? 0 : insert(head, max, head->length,
+	int error = !body ||
+	    head->sized ? 0 : insert_text(head, max, head->length,
 	    chunks, sizeof(chunks) - 1);
 
-	return error != 0 ? error : insert(head, max, head->length, last,
+	return error != 0 ? error : insert_text(head, max, head->length, last,
 	    sizeof(last) - 1);
 }
 
@@ -196,7 +197,7 @@ http2_head_read(const struct http2_text *answer, struct http2_text *status,
 }
 
 static bool
-is_of_connection(const struct http2_text *name)
+is_connection_header(const struct http2_text *name)
 {
 	static const struct http2_text names[] = { TEXT("connection"),
 		TEXT("transfer-encoding"), TEXT("keep-alive"),
@@ -212,7 +213,7 @@ is_of_connection(const struct http2_text *name)
 
 /* Split a header line, without its CRLF, into name and value. */
 static void
-cut_line(const struct http2_text *line, struct http2_text *name,
+split_header(const struct http2_text *line, struct http2_text *name,
     struct http2_text *value)
 {
 	const char *colon = memchr(line->bytes, ':', line->length);
@@ -242,8 +243,8 @@ http2_head_next(struct http2_text *lines, struct http2_text *name,
 		    (size_t)(end - lines->bytes) };
 		lines->bytes += line.length + 2;
 		lines->length -= line.length + 2;
-		cut_line(&line, name, value);
-		if (name->length > 0 && !is_of_connection(name))
+		split_header(&line, name, value);
+		if (name->length > 0 && !is_connection_header(name))
 			return true;
 	}
 	return false;

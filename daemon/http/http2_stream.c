@@ -18,13 +18,13 @@ http2_find(const struct http2_session *session, int32_t id)
 
 /* Return the number of response bytes that nghttp2 has not consumed yet. */
 static size_t
-left_of(const struct http2_stream *stream)
+unsent_bytes(const struct http2_stream *stream)
 {
 	return stream->stream->behind_bytes - stream->done;
 }
 
 static void
-take(struct http2_stream *stream, size_t count)
+consume_output(struct http2_stream *stream, size_t count)
 {
 	struct stream *output = stream->stream;
 
@@ -45,7 +45,7 @@ on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t room,
     uint32_t *flags, nghttp2_data_source *source, void *context)
 {
 	struct http2_stream *stream = http2_find(context, id);
-	size_t count = stream == NULL ? 0 : left_of(stream);
+	size_t count = stream == NULL ? 0 : unsent_bytes(stream);
 
 	(void)nghttp2;
 	(void)source;
@@ -55,15 +55,15 @@ on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t room,
 		count = room;
 	if (count > 0)
 		memcpy(place, stream->stream->behind + stream->done, count);
-	take(stream, count);
-	stream->ended = left_of(stream) == 0 && stream->stream->finished;
+	consume_output(stream, count);
+	stream->ended = unsent_bytes(stream) == 0 && stream->stream->finished;
 	if (stream->ended)
 		*flags |= NGHTTP2_DATA_FLAG_EOF;
 	return (ssize_t)count;
 }
 
 static void
-put(nghttp2_nv *field, const struct http2_text *name,
+set_field(nghttp2_nv *field, const struct http2_text *name,
     const struct http2_text *value)
 {
 	*field = (nghttp2_nv){
@@ -75,7 +75,7 @@ put(nghttp2_nv *field, const struct http2_text *name,
 }
 
 static int
-submit(struct http2_stream *stream, const struct http2_text *status,
+submit_headers(struct http2_stream *stream, const struct http2_text *status,
     struct http2_text *lines, nghttp2_nv *fields)
 {
 	static const struct http2_text pseudo = { ":status", 7 };
@@ -84,9 +84,9 @@ submit(struct http2_stream *stream, const struct http2_text *status,
 	struct http2_text name, value;
 	size_t count = 1;
 
-	put(&fields[0], &pseudo, status);
+	set_field(&fields[0], &pseudo, status);
 	while (http2_head_next(lines, &name, &value))
-		put(&fields[count++], &name, &value);
+		set_field(&fields[count++], &name, &value);
 	stream->answered = status->bytes[0] != '1';
 	return stream->answered ?
 	    nghttp2_submit_response(nghttp2, stream->id, fields, count, &body) :
@@ -96,10 +96,10 @@ submit(struct http2_stream *stream, const struct http2_text *status,
 
 /* Submit a response head, which may be informational (1xx) or final. */
 static int
-answer(struct http2_stream *stream)
+submit_response_head(struct http2_stream *stream)
 {
 	const struct http2_text text = {
-		stream->stream->behind + stream->done, left_of(stream)
+		stream->stream->behind + stream->done, unsent_bytes(stream)
 	};
 	struct http2_text status, lines;
 	size_t length = http2_head_read(&text, &status, &lines);
@@ -111,9 +111,9 @@ answer(struct http2_stream *stream)
 	    sizeof(fields[0]));
 	if (fields == NULL)
 		return -EPIPE;
-	error = submit(stream, &status, &lines, fields);
+	error = submit_headers(stream, &status, &lines, fields);
 	free(fields);
-	take(stream, length);
+	consume_output(stream, length);
 	return error == 0 ? 0 : -EPIPE;
 }
 
@@ -122,7 +122,7 @@ static bool
 fits(const struct http2_stream *stream)
 {
 	const struct http2_session *session = stream->session;
-	size_t left = left_of(stream);
+	size_t left = unsent_bytes(stream);
 
 	return left == 0 || (!session->connection->slow &&
 	    (size_t)nghttp2_session_get_stream_remote_window_size(
@@ -141,7 +141,7 @@ on_pass(struct stream *output, size_t length)
 	http2_change(session);
 	if (stream->answered)
 		(void)nghttp2_session_resume_data(session->nghttp2, stream->id);
-	else if (answer(stream) != 0)
+	else if (submit_response_head(stream) != 0)
 		return -EPIPE;
 	if (fits(stream))
 		return 1;
@@ -193,7 +193,7 @@ on_close(struct stream *output)
 {
 	struct http2_stream *stream = output->carried;
 	struct http2_session *session = stream->session;
-	size_t left = left_of(stream);
+	size_t left = unsent_bytes(stream);
 
 	if (stream->id != 0) {
 		(void)nghttp2_session_set_stream_user_data(session->nghttp2,
@@ -299,7 +299,7 @@ http2_wake(struct http2_session *session)
 	struct http2_stream *stream = session->streams;
 
 	while (session->waiting > 0 && stream != NULL) {
-		if (!stream->waits || left_of(stream) > 0) {
+		if (!stream->waits || unsent_bytes(stream) > 0) {
 			stream = stream->next;
 			continue;
 		}

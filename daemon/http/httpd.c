@@ -81,11 +81,11 @@ on_timer(uv_timer_t *timer)
 	}
 }
 
-static void	linger(struct httpd_connection *connection);
+static void	extend_lingering(struct httpd_connection *connection);
 
 /* Check whether a finished HTTP/2 stream still has unsent output. */
 static bool
-waits(const struct httpd_connection *connection)
+has_unsent_output(const struct httpd_connection *connection)
 {
 	const struct stream *stream = &connection->stream;
 
@@ -102,8 +102,8 @@ httpd_expire(struct httpd_connection *connection, uint64_t now_ms)
 	if (connection->due_ms == 0 || now_ms < connection->due_ms)
 		return false;
 	connection->due_ms = 0;
-	if (waits(connection))
-		linger(connection);
+	if (has_unsent_output(connection))
+		extend_lingering(connection);
 	if (connection->due_ms != 0)
 		return false;
 	if (connection->phase == HTTPD_HEAD || connection->phase == HTTPD_BODY)
@@ -132,7 +132,7 @@ httpd_watch(struct httpd_connection *connection)
 
 /* Start a lingering close after the final response has been sent. */
 static void
-finish(struct httpd_connection *connection)
+start_lingering(struct httpd_connection *connection)
 {
 	struct httpd *server = connection->server;
 
@@ -148,10 +148,10 @@ finish(struct httpd_connection *connection)
 
 /* All output has been sent, so read the next request or close. */
 static void
-go_on(struct httpd_connection *connection)
+resume_connection(struct httpd_connection *connection)
 {
 	if (connection->phase == HTTPD_LAST) {
-		finish(connection);
+		start_lingering(connection);
 		return;
 	}
 	httpd_set_due(connection, connection->server->limits.idle_ms);
@@ -169,7 +169,7 @@ httpd_next(struct httpd_connection *connection)
 	connection->body_begun = connection->held = false;
 	connection->received = connection->sent = 0;
 	if (!connection->slow)
-		go_on(connection);
+		resume_connection(connection);
 }
 
 static void
@@ -187,7 +187,7 @@ on_ready(struct stream *stream)
  * reset the connection, and the client could lose the response.
  */
 static void
-linger(struct httpd_connection *connection)
+extend_lingering(struct httpd_connection *connection)
 {
 	const struct httpd *server = connection->server;
 
@@ -196,7 +196,7 @@ linger(struct httpd_connection *connection)
 }
 
 static void
-on_came(struct stream *stream, const char *bytes, size_t count)
+on_received(struct stream *stream, const char *bytes, size_t count)
 {
 	struct httpd_connection *connection = (struct httpd_connection *)stream;
 	struct httpd *server = connection->server;
@@ -205,7 +205,7 @@ on_came(struct stream *stream, const char *bytes, size_t count)
 	    memory_order_relaxed);
 	if (connection->phase >= HTTPD_LAST) {
 		if (connection->phase == HTTPD_LINGER)
-			linger(connection);
+			extend_lingering(connection);
 		return;
 	}
 	if (connection->raw) {
@@ -242,7 +242,7 @@ on_sent(struct stream *stream)
 	connection->slow = false;
 	httpd_set_kept_output(connection, 0);
 	if (connection->phase != HTTPD_ANSWER) {
-		go_on(connection);
+		resume_connection(connection);
 		return;
 	}
 	httpd_set_due(connection, 0);
@@ -277,12 +277,12 @@ on_closed(struct stream *stream)
 }
 
 static void
-add(struct httpd *server, struct httpd_connection *connection,
+add_connection(struct httpd *server, struct httpd_connection *connection,
     uv_handle_type type)
 {
 	static const struct stream_events events = {
 		.ready = on_ready,
-		.came = on_came,
+		.came = on_received,
 		.ended = on_ended,
 		.sent = on_sent,
 		.failed = on_failed,
@@ -307,7 +307,7 @@ httpd_accept(struct httpd *server, struct httpd_connection *connection,
 {
 	int error;
 
-	add(server, connection, listener->type);
+	add_connection(server, connection, listener->type);
 	atomic_fetch_add_explicit(&server->counters.accepted, 1,
 	    memory_order_relaxed);
 	error = uv_accept(listener, &connection->stream.uv.stream);
@@ -322,7 +322,7 @@ httpd_carry(struct httpd *server, struct httpd_connection *connection,
 	/*
 	 * The handle is never opened.  It lets the loop run the close callback.
 	 */
-	add(server, connection, UV_TCP);
+	add_connection(server, connection, UV_TCP);
 	connection->stream.carrier = carrier;
 	connection->stream.carried = carried;
 	(void)httpd_start(connection, NULL);

@@ -88,7 +88,7 @@ read_head(struct httpd_connection *connection)
 }
 
 static void
-take_request(struct httpd_connection *connection)
+dispatch_request(struct httpd_connection *connection)
 {
 	connection->phase = HTTPD_ANSWER;
 	connection->held = false;
@@ -98,7 +98,7 @@ take_request(struct httpd_connection *connection)
 
 /* Extend the body deadline, but never beyond body_ms from now. */
 static void
-give_time(struct httpd_connection *connection, uint64_t bytes)
+extend_body_deadline(struct httpd_connection *connection, uint64_t bytes)
 {
 	const struct httpd *server = connection->server;
 	uint64_t latest_ms = uv_now(server->loop) + server->limits.body_ms;
@@ -142,17 +142,17 @@ read_body(struct httpd_connection *connection)
 	connection->received += (uint64_t)used;
 	drop_input(connection, (size_t)used);
 	if (connection->server->limits.body_ms > 0 && !connection->held)
-		give_time(connection, (uint64_t)used);
+		extend_body_deadline(connection, (uint64_t)used);
 	if (framing->chunked ? connection->chunks.state != CHUNKS_DONE :
 	    connection->body_bytes < framing->body_bytes)
 		return false;
-	take_request(connection);
+	dispatch_request(connection);
 	return true;
 }
 
 /* Save unparsed input in the connection's buffer, or free it if unneeded. */
 static int
-keep_input(struct httpd_connection *connection, size_t needed)
+save_input(struct httpd_connection *connection, size_t needed)
 {
 	size_t room = connection->kept_room == 0 ? INPUT_FIRST :
 	    connection->kept_room;
@@ -207,7 +207,7 @@ httpd_read_on(struct httpd_connection *connection)
 	if (connection->phase >= HTTPD_LAST)
 		connection->input_bytes = 0;
 	/* After EOF, a partial request can never be completed. */
-	if (keep_input(connection, connection->input_bytes) != 0 ||
+	if (save_input(connection, connection->input_bytes) != 0 ||
 	    (connection->ended && connection->phase < HTTPD_ANSWER &&
 	    !connection->slow && !connection->held))
 		httpd_fail(connection);
@@ -224,7 +224,7 @@ httpd_read_body(struct httpd_connection *connection, uint64_t max)
 	if (connection->framing.body_bytes > max) {
 		httpd_refuse(connection, &too_large);
 	} else if (!httpd_has_unread_body(connection)) {
-		take_request(connection);
+		dispatch_request(connection);
 	} else {
 		connection->body_begun = true;
 		connection->phase = HTTPD_BODY;
@@ -265,7 +265,7 @@ httpd_take_input(struct httpd_connection *connection, const char *bytes,
 	if (connection->input_bytes == 0)
 		/* Most requests arrive in one piece, so parse in place. */
 		connection->input = (char *)bytes;
-	else if (keep_input(connection, connection->input_bytes + count) == 0)
+	else if (save_input(connection, connection->input_bytes + count) == 0)
 		memcpy(connection->input + connection->input_bytes, bytes,
 		    count);
 	else {

@@ -17,7 +17,7 @@ httpd_set_kept_output(struct httpd_connection *connection, size_t bytes)
 
 /* Update the counters and the connection state after a write. */
 static int
-account(struct httpd_connection *connection, int result, uint64_t length)
+record_write(struct httpd_connection *connection, int result, uint64_t length)
 {
 	struct httpd *server = connection->server;
 
@@ -50,7 +50,7 @@ send_parts(struct httpd_connection *connection, const uv_buf_t *parts,
 		return -EPIPE;
 	for (i = 0; i < count; i++)
 		length += parts[i].len;
-	return account(connection, stream_pass(&connection->stream, parts,
+	return record_write(connection, stream_pass(&connection->stream, parts,
 	    count), length);
 }
 
@@ -60,7 +60,7 @@ send_parts(struct httpd_connection *connection, const uv_buf_t *parts,
  * close the connection instead.
  */
 static void
-pass_over_body(struct httpd_connection *connection)
+skip_body(struct httpd_connection *connection)
 {
 	struct http_framing *framing = &connection->framing;
 
@@ -118,7 +118,7 @@ httpd_answer(struct httpd_connection *connection, struct lines *head,
 	int result;
 
 	if (httpd_has_unread_body(connection))
-		pass_over_body(connection);
+		skip_body(connection);
 	else if (connection->phase == HTTPD_BODY) {
 		/* The body is incomplete, so discard the rest and close. */
 		connection->phase = HTTPD_ANSWER;
@@ -134,7 +134,7 @@ httpd_answer(struct httpd_connection *connection, struct lines *head,
 	if (answer->taken && part && answer->part_bytes >= LARGE_BYTES &&
 	    head->length <= STREAM_HEAD_BYTES && !connection->slow &&
 	    !httpd_is_closing(connection))
-		return account(connection, stream_send(&connection->stream,
+		return record_write(connection, stream_send(&connection->stream,
 		    head->text, head->length, (char *)answer->part,
 		    answer->part_bytes), head->length + answer->part_bytes);
 	parts[0] = uv_buf_init(head->text, (unsigned int)head->length);

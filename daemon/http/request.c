@@ -16,7 +16,7 @@ struct reading {
 
 /* Accept the characters of a reg-name or IP literal, with optional port. */
 static int
-take_host(struct reading *reading, const char *value)
+parse_host(struct reading *reading, const char *value)
 {
 	static const bool allowed[256] = {
 		['A' ... 'Z'] = true, ['a' ... 'z'] = true,
@@ -37,7 +37,7 @@ take_host(struct reading *reading, const char *value)
 }
 
 static int
-take_length(struct reading *reading, const char *value)
+parse_content_length(struct reading *reading, const char *value)
 {
 	uint64_t bytes = 0;
 	size_t i;
@@ -55,7 +55,7 @@ take_length(struct reading *reading, const char *value)
 }
 
 static int
-take_encoding(struct reading *reading, const char *value)
+parse_transfer_encoding(struct reading *reading, const char *value)
 {
 	if (++reading->encodings > 1 || strcasecmp(value, "chunked") != 0)
 		return http_refuse(reading->refusal, 400,
@@ -66,7 +66,7 @@ take_encoding(struct reading *reading, const char *value)
 
 /* Parse the comma-separated options of a Connection header. */
 static int
-take_connection(struct reading *reading, const char *value)
+parse_connection(struct reading *reading, const char *value)
 {
 	size_t length;
 
@@ -88,7 +88,7 @@ take_connection(struct reading *reading, const char *value)
 }
 
 static int
-take_expectation(struct reading *reading, const char *value)
+parse_expect(struct reading *reading, const char *value)
 {
 	if (strcasecmp(value, "100-continue") != 0)
 		return http_refuse(reading->refusal, 417,
@@ -98,17 +98,17 @@ take_expectation(struct reading *reading, const char *value)
 }
 
 static int
-take_header(struct reading *reading, const char *name, const char *value)
+parse_known_header(struct reading *reading, const char *name, const char *value)
 {
 	static const struct {
 		const char	*name;
 		int		(*take)(struct reading *, const char *);
 	} known[] = {
-		{ "host", take_host },
-		{ "content-length", take_length },
-		{ "transfer-encoding", take_encoding },
-		{ "connection", take_connection },
-		{ "expect", take_expectation },
+		{ "host", parse_host },
+		{ "content-length", parse_content_length },
+		{ "transfer-encoding", parse_transfer_encoding },
+		{ "connection", parse_connection },
+		{ "expect", parse_expect },
 	};
 	size_t i;
 
@@ -141,11 +141,11 @@ read_line(struct reading *reading, char *line, char *end)
 	*end = '\0';
 	header->name = name;
 	header->value = line;
-	return take_header(reading, name, line);
+	return parse_known_header(reading, name, line);
 }
 
 static int
-read_first(struct reading *reading, char *line, char *end)
+read_request_line(struct reading *reading, char *line, char *end)
 {
 	struct http_request *request = reading->request;
 	char *target = strchr(line, ' '), *version = target == NULL ? NULL :
@@ -201,7 +201,7 @@ http_request_read(struct http_request *request, char *head, size_t length,
 	request->upgrade = request->names = false;
 	request->framing = (struct http_framing){ 0 };
 	end[-1] = '\0';
-	if (read_first(&reading, line, end - 1) != 0)
+	if (read_request_line(&reading, line, end - 1) != 0)
 		return -1;
 	for (line = end + 1; *line != '\r'; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(head + length - line));
