@@ -15,7 +15,7 @@ const unsigned char head_kinds[256] = {
 	['^' ... 'z'] = HEAD_TOKEN, ['|'] = HEAD_TOKEN, ['~'] = HEAD_TOKEN
 };
 
-static const char line_too_long[] = "the path is too long";
+static const char line_too_long[] = "request line is too long";
 
 /* Validate a complete line, including its CRLF. */
 static int
@@ -23,15 +23,16 @@ scan_line(const struct head_scan *scan, const struct head_limits *limits,
     const char *line, size_t length, struct http_refusal *refusal)
 {
 	if (length < 2 || line[length - 2] != '\r')
-		return http_refuse(refusal, 400, "a line ends in LF alone");
+		return http_refuse(refusal, 400,
+		    "line ends with LF instead of CRLF");
 	if (scan->lines == 0 && length == 2)
 		return http_refuse(refusal, 400,
-		    "an empty line stands before the request");
+		    "empty line before the request line");
 	if (scan->lines == 0 && length > limits->line_bytes)
 		return http_refuse(refusal, 414, line_too_long);
 	if (line[0] == ' ' || line[0] == '\t')
 		return http_refuse(refusal, 400,
-		    "a header is folded over two lines");
+		    "folded header lines are not allowed");
 	if (length > 2 && scan->lines > limits->headers)
 		return http_refuse(refusal, 431, "too many headers");
 	return 0;
@@ -59,11 +60,11 @@ scan_text(struct head_scan *scan, const struct head_limits *limits,
 	if (at > allowed)
 		return scan->lines == 0 ?
 		    http_refuse(refusal, 414, line_too_long) :
-		    http_refuse(refusal, 431, "the headers are too large");
+		    http_refuse(refusal, 431, "request headers are too large");
 	if (at == length || bytes[at] == '\n')
 		return 0;
-	return http_refuse(refusal, 400, ends ? "a CR stands without LF" :
-	    "a control character stands in the head");
+	return http_refuse(refusal, 400, ends ? "CR is not followed by LF" :
+	    "control character in the request head");
 }
 
 long

@@ -162,7 +162,7 @@ on_stream_close(nghttp2_session *nghttp2, int32_t id, uint32_t error,
 		    NGHTTP2_ENHANCE_YOUR_CALM);
 	(void)nghttp2_session_set_stream_user_data(nghttp2, id, NULL);
 	stream->id = 0;
-	stream->stream->events->failed(stream->stream, "its stream is closed");
+	stream->stream->events->failed(stream->stream, "HTTP/2 stream closed");
 	return 0;
 }
 
@@ -175,7 +175,7 @@ release_session(struct http2_session *session)
 
 	while (session->streams != NULL) {
 		output = session->streams->stream;
-		output->events->failed(output, "its connection is gone");
+		output->events->failed(output, "HTTP/2 connection closed");
 	}
 	while (session->changed && *place != session)
 		place = &(*place)->next;
@@ -259,7 +259,7 @@ flush_session(struct http2_session *session)
 	if (session->connection->slow || httpd_is_closing(session->connection))
 		return;
 	if (send_frames(session) != 0) {
-		fail_session(session, "what it is sent does not get through");
+		fail_session(session, "cannot send data to the peer");
 		return;
 	}
 	if (session->connection->slow)
@@ -300,7 +300,7 @@ on_received(struct stream *stream, const char *bytes, size_t count)
 static void
 on_ended(struct stream *stream)
 {
-	fail_session(session_of(stream), "the client has left");
+	fail_session(session_of(stream), "client closed the connection");
 }
 
 static void

@@ -97,7 +97,7 @@ bool
 httpd_expire(struct httpd_connection *connection, uint64_t now_ms)
 {
 	static const struct http_refusal late = { 408,
-	    "the request did not come in time" };
+	    "timed out waiting for the request" };
 
 	if (connection->due_ms == 0 || now_ms < connection->due_ms)
 		return false;

@@ -112,7 +112,7 @@ static bool
 read_body(struct httpd_connection *connection)
 {
 	static const struct http_refusal unsound = { 400,
-	    "the chunks are not sound" }, no_memory = { 503,
+	    "invalid chunked encoding" }, no_memory = { 503,
 	    "too many requests are being read" };
 	const struct http_framing *framing = &connection->framing;
 	const struct http_refusal *wrong = NULL;

@@ -27,12 +27,13 @@ parse_host(struct reading *reading, const char *value)
 	};
 
 	if (++reading->hosts > 1)
-		return http_refuse(reading->refusal, 400, "more than one Host");
+		return http_refuse(reading->refusal, 400,
+		    "duplicate Host header");
 	while (allowed[(unsigned char)*value])
 		value++;
 	if (*value != '\0')
 		return http_refuse(reading->refusal, 400,
-		    "a Host that is no name");
+		    "invalid Host header");
 	return 0;
 }
 
@@ -44,12 +45,12 @@ parse_content_length(struct reading *reading, const char *value)
 
 	if (++reading->lengths > 1)
 		return http_refuse(reading->refusal, 400,
-		    "more than one Content-Length");
+		    "duplicate Content-Length header");
 	for (i = 0; value[i] >= '0' && value[i] <= '9' && i < 18; i++)
 		bytes = bytes * 10 + (uint64_t)(value[i] - '0');
 	if (i == 0 || value[i] != '\0')
 		return http_refuse(reading->refusal, 400,
-		    "a Content-Length that is no number");
+		    "invalid Content-Length header");
 	reading->request->framing.body_bytes = bytes;
 	return 0;
 }
@@ -59,7 +60,7 @@ parse_transfer_encoding(struct reading *reading, const char *value)
 {
 	if (++reading->encodings > 1 || strcasecmp(value, "chunked") != 0)
 		return http_refuse(reading->refusal, 400,
-		    "a Transfer-Encoding other than chunked");
+		    "unsupported Transfer-Encoding: expected chunked");
 	reading->request->framing.chunked = true;
 	return 0;
 }
@@ -92,7 +93,7 @@ parse_expect(struct reading *reading, const char *value)
 {
 	if (strcasecmp(value, "100-continue") != 0)
 		return http_refuse(reading->refusal, 417,
-		    "an Expect other than 100-continue");
+		    "unsupported Expect header: expected 100-continue");
 	reading->request->framing.expects = true;
 	return 0;
 }
@@ -132,7 +133,7 @@ read_line(struct reading *reading, char *line, char *end)
 			*line += 'a' - 'A';
 	if (line == name || *line != ':')
 		return http_refuse(reading->refusal, 400,
-		    "a header without a name and a colon");
+		    "invalid header line: expected NAME: VALUE");
 	*line++ = '\0';
 	while (*line == ' ' || *line == '\t')
 		line++;
@@ -154,11 +155,11 @@ read_request_line(struct reading *reading, char *line, char *end)
 	if (version == NULL || end - version != 9 ||
 	    strncmp(version, " HTTP/", 6) != 0 || strchr(line, '\t') != NULL)
 		return http_refuse(reading->refusal, 400,
-		    "not a request line: METHOD PATH HTTP/1.1");
+		    "invalid request line: expected METHOD PATH HTTP/1.1");
 	if (strcmp(version, " HTTP/1.1") != 0 &&
 	    strcmp(version, " HTTP/1.0") != 0)
 		return http_refuse(reading->refusal, 505,
-		    "HTTP/1.1 and HTTP/1.0 are answered");
+		    "unsupported HTTP version: expected HTTP/1.1 or HTTP/1.0");
 	request->framing.old = version[8] == '0';
 	*target++ = *version = '\0';
 	request->method = line;
@@ -167,7 +168,7 @@ read_request_line(struct reading *reading, char *line, char *end)
 		line++;
 	if (*line != '\0')
 		return http_refuse(reading->refusal, 400,
-		    "a method that is none");
+		    "invalid request method");
 	request->target = target;
 	return 0;
 }
@@ -179,13 +180,14 @@ read_framing(struct reading *reading)
 	struct http_framing *framing = &reading->request->framing;
 
 	if (reading->hosts == 0 && !framing->old)
-		return http_refuse(reading->refusal, 400, "no Host");
+		return http_refuse(reading->refusal, 400,
+		    "missing Host header");
 	if (reading->encodings > 0 && reading->lengths > 0)
 		return http_refuse(reading->refusal, 400,
-		    "both Transfer-Encoding and Content-Length");
+		    "Transfer-Encoding and Content-Length cannot be combined");
 	if (reading->encodings > 0 && framing->old)
 		return http_refuse(reading->refusal, 400,
-		    "a Transfer-Encoding of HTTP/1.0");
+		    "Transfer-Encoding is not allowed in HTTP/1.0");
 	framing->keep = !reading->close && (!framing->old || reading->keep);
 	return 0;
 }

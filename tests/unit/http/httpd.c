@@ -259,8 +259,8 @@ answers_are_framed_as_their_requests_ask(void)
 		    "HTTP/1.1 204 No Content\r\n" PLAIN CLOSE },
 		/* Nothing is left of HEAD in the answer behind it. */
 		{ "HEAD /parts HTTP/1.1\r\n" HOST "\r\nGET /\n",
-		    OK CHUNKS "\r\n" BAD "Content-Length: 23\r\n" CLOSE
-		    "a line ends in LF alone" },
+		    OK CHUNKS "\r\n" BAD "Content-Length: 33\r\n" CLOSE
+		    "line ends with LF instead of CRLF" },
 		/* A small body of what is refused is read away. */
 		{ "POST /no HTTP/1.1\r\n" HOST "Content-Length: 4\r\n\r\nGET "
 		    "GET / HTTP/1.1\r\n" HOST "\r\n",
