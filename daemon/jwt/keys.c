@@ -1,4 +1,4 @@
-/* A set of keys, out of its text. */
+/* Parse a JSON Web Key Set. */
 #include "jwt/keys.h"
 
 #include <errno.h>
@@ -13,9 +13,9 @@
 
 #include "tls/base64url.h"
 
-#define NUMBER_BYTES_MAX	1024	/* RSA of 8192 bits */
+#define NUMBER_BYTES_MAX	1024	/* enough for 8192-bit RSA */
 #define RSA_BITS_MIN		2048
-#define COORDINATE_BYTES	32	/* of P-256 */
+#define COORDINATE_BYTES	32	/* for P-256 */
 #define FILE_BYTES_MAX		(1024 * 1024)
 
 static const char *const algorithms[] = {
@@ -42,7 +42,7 @@ text_of(const json_t *object, const char *member)
 	return text == NULL ? "" : text;
 }
 
-/* -EINVAL: there is no such member, or it is nothing in base64url. */
+/* Decode a base64url member.  Returns -EINVAL if it is missing or invalid. */
 static ssize_t
 bytes_of(const json_t *object, const char *member, unsigned char *bytes,
     size_t room)
@@ -53,7 +53,7 @@ bytes_of(const json_t *object, const char *member, unsigned char *bytes,
 	return count == 0 ? -EINVAL : count;
 }
 
-/* NULL: the library refuses them. */
+/* Build and validate a public key.  Returns NULL if OpenSSL rejects it. */
 static EVP_PKEY *
 make_public(const char *type, OSSL_PARAM_BLD *build)
 {
@@ -108,7 +108,7 @@ read_rsa(const json_t *object)
 static EVP_PKEY *
 read_curve(const json_t *object)
 {
-	/* A point that is not compressed. */
+	/* The prefix 4 marks an uncompressed point. */
 	unsigned char point[1 + 2 * COORDINATE_BYTES] = { 4 };
 	OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
 	EVP_PKEY *key = NULL;
@@ -151,7 +151,7 @@ read_secret(struct jwt_key *key, const json_t *object)
 	return error;
 }
 
-/* The algorithm that a type of keys is for here; -EINVAL: none. */
+/* Return the algorithm for a key's type, or -EINVAL if it is unsupported. */
 static int
 algorithm_of(const json_t *object)
 {
@@ -274,7 +274,7 @@ jwt_keys_load(const char *path, struct jwt_keys **keys,
 		error = jwt_keys_read(text, length, keys, detail);
 	if (file != NULL)
 		fclose(file);
-	/* There may be secrets in it. */
+	/* The file may contain HMAC secrets. */
 	if (text != NULL)
 		OPENSSL_cleanse(text, length);
 	free(text);

@@ -1,4 +1,4 @@
-/* Inside the room: the keys of a set, and their signatures. */
+/* Internal definitions for key sets and signature verification. */
 #ifndef DROVER_JWT_KEYS_H
 #define DROVER_JWT_KEYS_H
 
@@ -13,9 +13,9 @@ enum jwt_algorithm { JWT_HS256, JWT_RS256, JWT_ES256 };
 
 struct jwt_key {
 	enum jwt_algorithm	 algorithm;
-	char			 id[JWT_TEXT_BYTES];	/* kid; "": none */
-	EVP_PKEY		*public;	/* NULL: of HS256 */
-	unsigned char		*secret;	/* of HS256 */
+	char			 id[JWT_TEXT_BYTES];	/* "kid", or empty */
+	EVP_PKEY		*public;	/* NULL for HS256 */
+	unsigned char		*secret;	/* HS256 only */
 	size_t			 secret_bytes;
 };
 
@@ -24,10 +24,12 @@ struct jwt_keys {
 	size_t		count;
 };
 
-/* Of "HS256"; -EINVAL: it is none of them. */
+/*
+ * Look up an algorithm by name, such as "HS256".  Returns -EINVAL if unknown.
+ */
 int	algorithm_find(const char *name);
 
-/* signature.c: of what was signed. */
+/* Verify the signature of text with the given key. */
 bool	signature_is_good(const struct jwt_key *key, const char *text,
 	    size_t length, const unsigned char *signature, size_t bytes);
 

@@ -5,7 +5,7 @@
 #include <openssl/hmac.h>
 
 #define SHA256_BYTES	32
-#define HALF_BYTES	32	/* r and s of ES256, RFC 7518 3.4 */
+#define HALF_BYTES	32	/* size of r and s; RFC 7518, 3.4 */
 
 static bool
 secret_is_good(const struct jwt_key *key, const char *text, size_t length,
@@ -33,7 +33,7 @@ public_is_good(const struct jwt_key *key, const char *text, size_t length,
 	return good;
 }
 
-/* The library wants r and s in DER. */
+/* Verify an ES256 signature.  OpenSSL needs r and s in DER format. */
 static bool
 curve_is_good(const struct jwt_key *key, const char *text, size_t length,
     const unsigned char *signature, size_t bytes)

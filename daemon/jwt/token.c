@@ -1,4 +1,6 @@
-/* Tokens: HEAD.CLAIMS.SIGNATURE, each in base64url. */
+/*
+ * Verify a token of the form HEADER.CLAIMS.SIGNATURE, each part in base64url.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,8 +46,8 @@ split(const char *token, size_t length, struct token_parts *parts)
 }
 
 /*
- * An object, or NULL.  A member that is there twice would be one thing here
- * and another for whoever reads the token next.
+ * Decode a JSON object, or return NULL.  Duplicate members are rejected,
+ * because another parser might pick a different one.
  */
 static json_t *
 object_of(const char *text, size_t length)
@@ -61,7 +63,7 @@ object_of(const char *text, size_t length)
 	return NULL;
 }
 
-/* The algorithm of the key, and the key that the token names, if any. */
+/* Check that the key matches the token's algorithm and key ID, if any. */
 static bool
 fits(const struct jwt_key *key, int algorithm, const json_t *id)
 {
@@ -82,7 +84,7 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 	int algorithm, error = -EKEYREJECTED;
 	size_t i;
 
-	/* RFC 7515, 4.1.11: what is critical must be understood. */
+	/* We support no critical extensions (RFC 7515, 4.1.11). */
 	if (head == NULL || bytes < 0 ||
 	    json_object_get(head, "crit") != NULL) {
 		json_decref(head);
@@ -114,7 +116,7 @@ is_for(const json_t *audience, const char *wanted)
 	return false;
 }
 
-/* Names go into logs, and into the heads of requests to other nodes. */
+/* Claims are copied into logs and into requests to other nodes. */
 static bool
 is_one_line(const char *text)
 {
@@ -124,7 +126,10 @@ is_one_line(const char *text)
 	return true;
 }
 
-/* 0: it is not there; -EINVAL: it is no text, no line, or a long one. */
+/*
+ * Copy an optional string claim.  Returns -EINVAL if it is not a string, is
+ * too long or contains control characters.
+ */
 static int
 take_text(const json_t *object, const char *member,
     char text[JWT_TEXT_BYTES])
@@ -142,7 +147,7 @@ take_text(const json_t *object, const char *member,
 	return 0;
 }
 
-/* Seconds that a double and an int64_t both hold; -1: it is none. */
+/* Return a time claim in seconds, or -1 if it is missing or out of range. */
 static int64_t
 time_of(const json_t *object, const char *member)
 {
@@ -177,7 +182,7 @@ check_claims(const json_t *object, const struct jwt_wanted *wanted,
 	    -EACCES;
 }
 
-/* Nothing of the claims is looked at before the signature was. */
+/* The claims are not parsed until the signature has been verified. */
 int
 jwt_check(const struct jwt_keys *keys, const char *token, size_t length,
     const struct jwt_wanted *wanted, struct jwt_claims *claims)
