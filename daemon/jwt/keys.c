@@ -44,7 +44,7 @@ text_of(const json_t *object, const char *member)
 
 /* Decode a base64url member.  Returns -EINVAL if it is missing or invalid. */
 static ssize_t
-bytes_of(const json_t *object, const char *member, unsigned char *bytes,
+decode_member(const json_t *object, const char *member, unsigned char *bytes,
     size_t room)
 {
 	const char *text = text_of(object, member);
@@ -82,9 +82,9 @@ static EVP_PKEY *
 read_rsa(const json_t *object)
 {
 	unsigned char modulus[NUMBER_BYTES_MAX], exponent[8];
-	ssize_t modulus_bytes = bytes_of(object, "n", modulus,
+	ssize_t modulus_bytes = decode_member(object, "n", modulus,
 	    sizeof(modulus));
-	ssize_t exponent_bytes = bytes_of(object, "e", exponent,
+	ssize_t exponent_bytes = decode_member(object, "e", exponent,
 	    sizeof(exponent));
 	OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
 	BIGNUM *n = NULL, *e = NULL;
@@ -113,8 +113,8 @@ read_curve(const json_t *object)
 	OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
 	EVP_PKEY *key = NULL;
 
-	if (build != NULL && bytes_of(object, "x", point + 1,
-	    COORDINATE_BYTES) == COORDINATE_BYTES && bytes_of(object, "y",
+	if (build != NULL && decode_member(object, "x", point + 1,
+	    COORDINATE_BYTES) == COORDINATE_BYTES && decode_member(object, "y",
 	    point + 1 + COORDINATE_BYTES, COORDINATE_BYTES) ==
 	    COORDINATE_BYTES &&
 	    OSSL_PARAM_BLD_push_utf8_string(build, OSSL_PKEY_PARAM_GROUP_NAME,
@@ -126,7 +126,7 @@ read_curve(const json_t *object)
 }
 
 static int
-take_secret(struct jwt_key *key, const unsigned char *secret, size_t length)
+set_secret(struct jwt_key *key, const unsigned char *secret, size_t length)
 {
 	if (length < JWT_SECRET_BYTES)
 		return -EINVAL;
@@ -143,9 +143,9 @@ static int
 read_secret(struct jwt_key *key, const json_t *object)
 {
 	unsigned char secret[NUMBER_BYTES_MAX];
-	ssize_t length = bytes_of(object, "k", secret, sizeof(secret));
+	ssize_t length = decode_member(object, "k", secret, sizeof(secret));
 	int error = length < 0 ? -EINVAL :
-	    take_secret(key, secret, (size_t)length);
+	    set_secret(key, secret, (size_t)length);
 
 	OPENSSL_cleanse(secret, sizeof(secret));
 	return error;
@@ -167,7 +167,7 @@ algorithm_of(const json_t *object)
 }
 
 static bool
-is_of_use(const json_t *object, int algorithm)
+is_usable(const json_t *object, int algorithm)
 {
 	const char *use = text_of(object, "use");
 	const char *named = text_of(object, "alg");
@@ -205,7 +205,7 @@ read_list(struct jwt_keys *keys, const json_t *list,
 	for (i = 0; i < json_array_size(list); i++) {
 		object = json_array_get(list, i);
 		algorithm = algorithm_of(object);
-		if (!is_of_use(object, algorithm))
+		if (!is_usable(object, algorithm))
 			continue;
 		error = keys->count == JWT_KEYS_MAX ? -E2BIG :
 		    read_key(&keys->list[keys->count], object, algorithm);

@@ -23,7 +23,7 @@ struct token_parts {
 };
 
 static int
-split(const char *token, size_t length, struct token_parts *parts)
+split_token(const char *token, size_t length, struct token_parts *parts)
 {
 	const char *end = token + length, *first, *second;
 
@@ -50,7 +50,7 @@ split(const char *token, size_t length, struct token_parts *parts)
  * because another parser might pick a different one.
  */
 static json_t *
-object_of(const char *text, size_t length)
+decode_object(const char *text, size_t length)
 {
 	unsigned char bytes[JWT_BYTES_MAX];
 	ssize_t count = base64url_read(text, length, bytes, sizeof(bytes));
@@ -65,7 +65,7 @@ object_of(const char *text, size_t length)
 
 /* Check that the key matches the token's algorithm and key ID, if any. */
 static bool
-fits(const struct jwt_key *key, int algorithm, const json_t *id)
+key_matches(const struct jwt_key *key, int algorithm, const json_t *id)
 {
 	return (int)key->algorithm == algorithm && (id == NULL ||
 	    (json_is_string(id) &&
@@ -79,7 +79,7 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 	ssize_t bytes = base64url_read(parts->signature,
 	    parts->signature_length, signature, sizeof(signature));
 	size_t signed_length = parts->head_length + 1 + parts->claims_length;
-	json_t *head = object_of(parts->head, parts->head_length);
+	json_t *head = decode_object(parts->head, parts->head_length);
 	const json_t *id = json_object_get(head, "kid");
 	int algorithm, error = -EKEYREJECTED;
 	size_t i;
@@ -93,7 +93,7 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 	algorithm = algorithm_find(json_string_value(json_object_get(head,
 	    "alg")));
 	for (i = 0; algorithm >= 0 && error != 0 && i < keys->count; i++)
-		if (fits(&keys->list[i], algorithm, id) &&
+		if (key_matches(&keys->list[i], algorithm, id) &&
 		    signature_is_good(&keys->list[i], parts->head,
 		    signed_length, signature, (size_t)bytes))
 			error = 0;
@@ -102,7 +102,7 @@ check_signature(const struct jwt_keys *keys, const struct token_parts *parts)
 }
 
 static bool
-is_for(const json_t *audience, const char *wanted)
+has_audience(const json_t *audience, const char *wanted)
 {
 	size_t i;
 
@@ -131,7 +131,7 @@ is_one_line(const char *text)
  * too long or contains control characters.
  */
 static int
-take_text(const json_t *object, const char *member,
+copy_claim(const json_t *object, const char *member,
     char text[JWT_TEXT_BYTES])
 {
 	const json_t *value = json_object_get(object, member);
@@ -168,8 +168,8 @@ check_claims(const json_t *object, const struct jwt_wanted *wanted,
 
 	claims->expires_s = time_of(object, "exp");
 	if (claims->expires_s < 0 || (begin != NULL && begins_s < 0) ||
-	    take_text(object, "sub", claims->subject) != 0 ||
-	    take_text(object, "jti", claims->id) != 0)
+	    copy_claim(object, "sub", claims->subject) != 0 ||
+	    copy_claim(object, "jti", claims->id) != 0)
 		return -EINVAL;
 	if (claims->expires_s + wanted->leeway_s <= wanted->now_s)
 		return -EKEYEXPIRED;
@@ -178,7 +178,8 @@ check_claims(const json_t *object, const struct jwt_wanted *wanted,
 	if (wanted->issuer[0] != '\0' &&
 	    (issuer == NULL || strcmp(issuer, wanted->issuer) != 0))
 		return -EACCES;
-	return is_for(json_object_get(object, "aud"), wanted->audience) ? 0 :
+	return has_audience(json_object_get(object, "aud"), wanted->audience) ?
+	    0 :
 	    -EACCES;
 }
 
@@ -189,14 +190,14 @@ jwt_check(const struct jwt_keys *keys, const char *token, size_t length,
 {
 	struct token_parts parts;
 	json_t *object;
-	int error = split(token, length, &parts);
+	int error = split_token(token, length, &parts);
 
 	memset(claims, 0, sizeof(*claims));
 	if (error == 0)
 		error = check_signature(keys, &parts);
 	if (error != 0)
 		return error;
-	object = object_of(parts.claims, parts.claims_length);
+	object = decode_object(parts.claims, parts.claims_length);
 	error = object == NULL ? -EINVAL :
 	    check_claims(object, wanted, claims);
 	json_decref(object);
