@@ -211,8 +211,9 @@ read_list(struct jwt_keys *keys, const json_t *list,
 		    read_key(&keys->list[keys->count], object, algorithm);
 		if (error != 0) {
 			snprintf(detail, JWT_DETAIL_BYTES, error == -EINVAL ?
-			    "key %zu is not whole, or too short" :
-			    "key %zu is too many", i + 1);
+			    "key %zu is incomplete or too short" :
+			    "key %zu exceeds the limit on the number of keys",
+			    i + 1);
 			return error;
 		}
 		keys->count++;
@@ -220,7 +221,7 @@ read_list(struct jwt_keys *keys, const json_t *list,
 	if (keys->count > 0)
 		return 0;
 	snprintf(detail, JWT_DETAIL_BYTES,
-	    "there is no key for HS256, RS256 or ES256");
+	    "no usable key for HS256, RS256 or ES256");
 	return -EINVAL;
 }
 
@@ -238,7 +239,7 @@ jwt_keys_read(const char *text, size_t length, struct jwt_keys **keys,
 		snprintf(detail, JWT_DETAIL_BYTES, "line %d: %.100s",
 		    why.line, why.text);
 	else if (!json_is_array(list))
-		snprintf(detail, JWT_DETAIL_BYTES, "it has no list of keys");
+		snprintf(detail, JWT_DETAIL_BYTES, "missing \"keys\" array");
 	else if (*keys == NULL)
 		error = -ENOMEM;
 	else
