@@ -1,4 +1,4 @@
-# drover-join: what droverd becomes to join a cluster.
+# drover-join: the program that droverd executes to join or leave a cluster.
 add_library(drover-join-parts STATIC answer.c ask.c settle.c stage.c)
 target_link_libraries(drover-join-parts PUBLIC drover-tls drover-flight
 	drover-frames PkgConfig::JANSSON)

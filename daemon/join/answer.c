@@ -7,7 +7,7 @@
 
 #define REPLY_DONE	1000
 #define REPLY_EXISTS	3015
-/* From here on it is not the question that is wrong: drover-api(7). */
+/* Reply codes from this value up are server errors; see drover-api(7). */
 #define REPLY_SERVER	5000
 
 char *
@@ -23,7 +23,7 @@ question_write(const struct join_question *question)
 	return text;
 }
 
-/* Of a peer that is in the cluster; still no more than a line. */
+/* Sanitize the text to one line, even though the peer is authenticated. */
 static void
 put_line(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
 {
@@ -48,7 +48,7 @@ read_reply(json_t *json, char detail[TLS_DETAIL_BYTES])
 	if (number == REPLY_DONE)
 		return 0;
 	put_line(detail, text, more);
-	/* With another detail a person has to do something first. */
+	/* Any detail other than a node name needs operator action. */
 	if (number == REPLY_EXISTS && identity_name_is_valid(more))
 		return -EEXIST;
 	return number < REPLY_SERVER ? -EACCES : -EAGAIN;

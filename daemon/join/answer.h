@@ -1,5 +1,5 @@
 /*
- * What is asked of a cluster that is joined, and what it answers, as JSON:
+ * The JSON request to join a cluster, and the cluster's response:
  *
  *	{"name", "secret", "request", "version", "address"}
  *	{"reply": {"number", "name", "text", "detail"}, "certificate",
@@ -13,26 +13,30 @@
 #include "join/stage.h"
 
 struct join_question {
-	const char	*name;		/* of the node */
+	const char	*name;		/* name of the joining node */
 	const char	*secret;
-	const char	*request;	/* for a certificate */
-	const char	*address;	/* that others reach it at, or "" */
+	const char	*request;	/* certificate request */
+	const char	*address;	/* advertised address, or "" */
 };
 
-/* To be freed; NULL: no memory. */
+/* Encode a request.  The caller frees the result, which is NULL on failure. */
 char	*question_write(const struct join_question *question);
 
 struct join_answer {
 	struct stage_answer	 stage;
-	json_t			*json;		/* what the texts are in */
+	json_t			*json;		/* owns the strings in stage */
 	char			*roster;
 };
 
 /*
- * 0: the node is admitted; then answer_free().  -EACCES: the cluster
- * refuses, for good; -EEXIST: as long as a node of that name is up;
- * -EAGAIN: another member may take it, or this one later; -EBADMSG: it is no
- * answer.  Then detail is one line.
+ * Parse a response.  Returns 0 if the node was admitted; the caller must then
+ * call answer_free().  Otherwise stores a one-line message in detail and
+ * returns one of:
+ *
+ *	-EACCES		the cluster refused the node permanently
+ *	-EEXIST		a node of that name is still up
+ *	-EAGAIN		retry later, or with another member
+ *	-EBADMSG	the response is invalid
  */
 int	answer_read(const char *text, struct join_answer *answer,
 	    char detail[TLS_DETAIL_BYTES]);

@@ -49,7 +49,7 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    SOCK_CLOEXEC, 0);
 	if (with->socket == -1)
 		return -errno;
-	/* Else the question waits 40 ms behind the end of the handshake. */
+	/* Without this, Nagle's algorithm delays the request by 40 ms. */
 	(void)setsockopt(with->socket, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 },
 	    sizeof(int));
 	if (connect(with->socket, to->ai_addr, to->ai_addrlen) == 0)
@@ -63,7 +63,7 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    &length) == 0 ? -error : -errno;
 }
 
-/* The first address of the host that answers. */
+/* Resolve the host and connect to the first address that accepts. */
 static int
 reach(struct conversation *with, const char *address,
     char detail[TLS_DETAIL_BYTES])
@@ -93,7 +93,7 @@ reach(struct conversation *with, const char *address,
 	return error;
 }
 
-/* Sends all that the session has to say. */
+/* Send all pending TLS output. */
 static int
 speak(const struct conversation *with)
 {
@@ -114,7 +114,7 @@ speak(const struct conversation *with)
 	return error;
 }
 
-/* Waits for bytes and reads them; -EPIPE: the peer has ended. */
+/* Wait for input and decrypt it.  Returns -EPIPE if the peer has closed. */
 static int
 listen_to(struct conversation *with)
 {
@@ -164,7 +164,7 @@ put_question(struct conversation *with, const char *question)
 	return error == 0 ? speak(with) : error;
 }
 
-/* The peer may end with its answer: what came counts. */
+/* The peer may close right after responding, so check for a frame first. */
 static int
 take_answer(struct conversation *with, char **answer)
 {
@@ -204,7 +204,7 @@ why_of(const struct conversation *with, int error)
 	}
 }
 
-/* Until finish(); an error may be one of the session. */
+/* Connect and do the handshake.  Always call end_conversation() afterwards. */
 static int
 begin(struct conversation *with, const char *address, SSL_CTX *context,
     char detail[TLS_DETAIL_BYTES])

@@ -1,7 +1,7 @@
 /*
- * One question to a member of the cluster that is joined, over TLS: a frame
- * there and one back, as cluster/link_frame.h has them.  It blocks, for
- * ASK_SECONDS at most but for the look-up of a name.
+ * Send one request to a cluster member over TLS and read its response, using
+ * the frames of cluster/link_frame.h.  The call blocks for at most
+ * ASK_SECONDS, plus the time for name resolution.
  */
 #ifndef DROVER_JOIN_ASK_H
 #define DROVER_JOIN_ASK_H
@@ -11,12 +11,13 @@
 #define ASK_SECONDS	10
 
 /*
- * address is HOST:PORT, see tls/token.h.  *answer gets a NUL and is to be
- * freed.  0 or a negative errno; then detail is one line.
+ * Send a request to HOST:PORT (see tls/token.h).  The caller must free the
+ * NUL-terminated *answer.  Returns 0, or a negative errno with a one-line
+ * message in detail.
  */
 int	ask(const char *address, SSL_CTX *context, const char *question,
 	    char **answer, char detail[TLS_DETAIL_BYTES]);
-/* The same without a question: who is it?  That is proven then. */
+/* Perform only the handshake, and return the member's verified identity. */
 int	ask_who(const char *address, SSL_CTX *context,
 	    struct identity *member, char detail[TLS_DETAIL_BYTES]);
 

@@ -1,6 +1,6 @@
 /*
- * drover-join: what droverd(8) becomes for "droverd join TOKEN" and "droverd
- * leave", as the user whose the state directory is, with its lock.
+ * drover-join implements "droverd join TOKEN" and "droverd leave".  droverd(8)
+ * executes it as the owner of the state directory, with the lock held.
  */
 #include <errno.h>
 #include <openssl/ssl.h>
@@ -16,9 +16,9 @@
 #include "tls/context.h"
 #include "tls/token.h"
 
-/* Who has just stopped is down for its cluster some seconds later. */
+/* The cluster needs a few seconds to notice that a stopped node is down. */
 #define DOWN_MS		10000
-/* An older leader writes each refusal into the audit. */
+/* Retry slowly, because older leaders write each refusal to the audit log. */
 #define AGAIN_S		2
 
 enum join_exit {
@@ -29,12 +29,12 @@ enum join_exit {
 
 struct join {
 	const char	*directory;	/* the state directory */
-	const char	*name;		/* of this node */
+	const char	*name;		/* name of this node */
 	const char	*address;
 	struct token	 token;
 	char		 request[PEM_BYTES];
 	struct join_answer	 answer;
-	/* Of each address that did not take it. */
+	/* The reason why each address failed. */
 	char		 why[TOKEN_ADDRESSES_MAX][TLS_DETAIL_BYTES];
 };
 
@@ -84,7 +84,7 @@ tell_kept(const struct join *join, int error, const struct settled *settled,
 	return 0;
 }
 
-/* What was broken off before is ended first. */
+/* Complete a join that was committed, including an interrupted one. */
 static int
 settle(const struct join *join)
 {
@@ -95,7 +95,7 @@ settle(const struct join *join)
 	    "the state of its own that it had");
 }
 
-/* The cluster is not asked: it may be gone, or have removed the node. */
+/* Leave without contacting the cluster, which may no longer be reachable. */
 static int
 leave(const struct join *join)
 {
@@ -110,7 +110,7 @@ leave(const struct join *join)
 	error = authority_node(path, &node, detail);
 	if (error == -ENOENT)
 		return complain("this node is in no cluster");
-	/* A certificate that cannot be read goes too. */
+	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
 		snprintf(node.identity.node, sizeof(node.identity.node), "%s",
 		    join->name);
@@ -123,7 +123,7 @@ leave(const struct join *join)
 	return status;
 }
 
-/* Until one takes it, or all are asked, or the cluster refuses. */
+/* Try each address until a member admits or refuses the node. */
 static int
 ask_members(struct join *join, SSL_CTX *context, const char *question,
     const char **refusal)
@@ -145,7 +145,7 @@ ask_members(struct join *join, SSL_CTX *context, const char *question,
 	return error;
 }
 
-/* A node of that name is up: this one, perhaps, which was just stopped. */
+/* Retry while a node of this name is up, since it may be us, just stopped. */
 static int
 await_members(struct join *join, SSL_CTX *context, const char *question,
     const char **refusal)
@@ -158,7 +158,7 @@ await_members(struct join *join, SSL_CTX *context, const char *question,
 		return error;
 	fprintf(stderr, "droverd: %s still counts as up; waiting %d s at most "
 	    "until it is down\n", join->name, DOWN_MS / 1000);
-	/* It may have led. */
+	/* Retry -EAGAIN too, since we may have been the leader. */
 	while ((error == -EEXIST || error == -EAGAIN) &&
 	    clock_ms(CLOCK_MONOTONIC) < end_ms) {
 		nanosleep(&pause, NULL);
@@ -200,7 +200,7 @@ be_admitted(struct join *join, SSL_CTX *context)
 	return error == 0 ? 0 : complain_of_members(join, error, refusal);
 }
 
-/* Does another authority sign for the cluster that the node is in? */
+/* Check whether the token is for our own cluster, with a renewed CA. */
 static bool
 is_of_cluster(struct join *join, SSL_CTX *context)
 {
@@ -270,7 +270,7 @@ main(int argc, char **argv)
 	const char *token;
 	int status;
 
-	/* Who lists the processes does not see it. */
+	/* The environment keeps the token out of process listings. */
 	token = getenv("DROVER_JOIN_TOKEN");
 	if (argc != 4) {
 		(void)complain("drover-join is run by \"droverd join\"");

@@ -7,21 +7,23 @@
 #include "store/durable.h"
 
 #define JOINING	"cluster/joining"
-/* What it had as a cluster of its own, or of the one that it left. */
+/* Suffixes for the files of a standalone node and of a cluster that it left. */
 #define ALONE	"alone"
 #define FORMER	"former"
 
-/* Of the log; the key is of a cluster that never came to be. */
+/*
+ * Files to set aside.  Any CA key belongs to a cluster that was never formed.
+ */
 static const char *const kept[] = { "cluster/log", "cluster/id",
 	"cluster/ca.key" };
 
-/* What was to be done about the former state. */
+/* Marker files that apply only to the old state. */
 static const char *const marks[] = { "state.lost", "state.mended",
 	"state.restored", "cluster/log.incomplete", "cluster/others",
 	"cluster/seat", "cluster/dismissed", "cluster/epoch",
 	"cluster/yielded", "cluster/ca.next" };
 
-/* The last one says that the node is in the cluster. */
+/* Files to install.  The last one marks the node as joined. */
 static const char *const staged[] = { "name", "roster.json", "ca.crt",
 	"node.pem" };
 
@@ -33,7 +35,7 @@ path_of(const char *directory, const char *name, char path[PATH_MAX])
 	snprintf(path, PATH_MAX, "%s/%s", directory, name);
 }
 
-/* A name that is not there, or no more, is no error. */
+/* Treat a missing file as success. */
 static int
 unless_gone(int error, char aside[PATH_MAX])
 {
@@ -124,7 +126,7 @@ join_unsettle(const char *directory, struct settled *settled)
 	size_t i;
 
 	memset(settled, 0, sizeof(*settled));
-	/* Who is not of the cluster has no use for its key. */
+	/* A node that leaves must not keep the cluster's CA key. */
 	path_of(directory, "cluster/ca.key", path);
 	error = unlink(path) != 0 && errno != ENOENT ? -errno : 0;
 	if (error == 0)

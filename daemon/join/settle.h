@@ -1,14 +1,15 @@
 /*
- * How a node comes into the cluster that it joined, in its state directory:
+ * Crash-safe switch of a node's state directory to a newly joined cluster:
  *
- *	cluster/joining.new/	what it needs for that, while it is made
- *	cluster/joining/	all of it: ca.crt, node.pem (tls/authority.h),
- *				name of the cluster, roster.json: its members
+ *	cluster/joining.new/	the new files, while they are being written
+ *	cluster/joining/	the complete set: ca.crt and node.pem (see
+ *				tls/authority.h), the cluster's name, and
+ *				its members in roster.json
  *
- * The second name is the decision.  From there on what the node had as a
- * cluster of its own is kept under other names, and the files go to their
- * places, the certificate last.  Where that was broken off it is done again
- * from its beginning: by drover-join, or by the core when it starts.
+ * Renaming the directory commits the join.  The node's standalone state and
+ * log are then set aside, and the new files are moved into place, with the
+ * certificate last.  If this is interrupted, drover-join or the core repeats
+ * it from the beginning at its next start.
  */
 #ifndef DROVER_JOIN_SETTLE_H
 #define DROVER_JOIN_SETTLE_H
@@ -17,22 +18,22 @@
 #include <stdbool.h>
 
 struct settled {
-	bool	joined;			/* there was something to settle */
-	char	state[PATH_MAX];	/* what the state is kept as, or "" */
-	char	log[PATH_MAX];		/* the log */
+	bool	joined;			/* a committed join was found */
+	char	state[PATH_MAX];	/* new name of the old state, or "" */
+	char	log[PATH_MAX];		/* new name of the old log, or "" */
 };
 
 /*
- * Before anything in the directory is opened, and by who has droverd.pid or
- * was started by who has it.  0 or a negative errno: then nothing may be
- * opened there.
+ * Complete a committed join, if there is one.  Call this before opening any
+ * file in the directory, from the holder of droverd.pid or one of its
+ * children.  Returns 0 or a negative errno.  After an error, the directory
+ * must not be used.
  */
 int	join_settle(const char *directory, struct settled *settled);
 
 /*
- * The other way: what the node has of its cluster is kept under other names,
- * its certificate goes last, and it is alone again.  Where that was broken
- * off it is done again.
+ * Leave the cluster: set its state and log aside, and remove the node's
+ * certificate last.  An interrupted call can safely be repeated.
  */
 int	join_unsettle(const char *directory, struct settled *settled);
 

@@ -31,8 +31,8 @@ make_directory(const char *directory, const char *name, char path[PATH_MAX],
 }
 
 /*
- * A node that is in a cluster stays there, unless it is that very cluster
- * which is asked: it knows whether the node was removed, or is down.
+ * A node that is in a cluster may only rejoin the same cluster, which will
+ * check whether the node was removed or is down.
  */
 static int
 check_free(const char *path, const char *fingerprint,
@@ -101,7 +101,7 @@ write_text(const char *stage, const char *name, const char *text,
 	return error == 0 ? 0 : complain(path, error, detail);
 }
 
-/* Is it what was asked for, of whom it was asked? */
+/* Check the staged certificate's node name and CA fingerprint. */
 static int
 check(const char *stage, const char *name, const char *fingerprint,
     struct identity *identity, char detail[TLS_DETAIL_BYTES])

@@ -1,8 +1,8 @@
 /*
- * What a node brings together to join a cluster, before it is decided: see
- * settle.h.  Until stage_commit() the node is as it was, whatever happens.
+ * Prepare the files for joining a cluster; see settle.h.  The node's existing
+ * state is not changed before stage_commit().
  *
- * Everything returns 0 or a negative errno; then detail is one line.
+ * Functions return 0, or a negative errno with a one-line message in detail.
  */
 #ifndef DROVER_JOIN_STAGE_H
 #define DROVER_JOIN_STAGE_H
@@ -11,7 +11,7 @@
 
 #include "tls/authority.h"
 
-/* What the cluster answers, as texts. */
+/* The strings from the cluster's response. */
 struct stage_answer {
 	const char	*certificate;
 	const char	*authority;
@@ -19,21 +19,21 @@ struct stage_answer {
 };
 
 /*
- * Asks the cluster with that fingerprint for a certificate.  -EEXIST: the
- * node is in another one already, or in this one by a former authority; NULL:
- * that was looked at.  One that was interrupted asks for the same key again.
+ * Create a certificate request for the cluster with the given CA fingerprint.
+ * Returns -EEXIST if the node already has a certificate from a different CA; a
+ * NULL fingerprint skips that check.  A retry uses the same key.
  */
 int	stage_request(const char *directory, const char *fingerprint,
 	    char request[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
 /*
- * Is it a member of the cluster that the node is in?  Members keep their keys
- * when another authority signs for them.
+ * Check whether member belongs to this node's current cluster.  It is
+ * identified by its key, which does not change when the CA is renewed.
  */
 bool	stage_knows(const char *directory, const struct identity *member);
 /*
- * Takes the answer, which must be for a node of that name, by the authority
- * with that fingerprint.  Then join_settle() ends it.  node: who this node
- * is now.
+ * Verify that the response is for this node name and from the expected CA,
+ * then commit the join and store the new identity in *node.  The caller must
+ * complete the join with join_settle().
  */
 int	stage_commit(const char *directory, const char *name,
 	    const char *fingerprint, const struct stage_answer *answer,
