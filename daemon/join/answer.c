@@ -25,7 +25,7 @@ question_write(const struct join_question *question)
 
 /* Sanitize the text to one line, even though the peer is authenticated. */
 static void
-put_line(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
+format_detail(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
 {
 	char *at;
 
@@ -47,7 +47,7 @@ read_reply(json_t *json, char detail[TLS_DETAIL_BYTES])
 		return -EBADMSG;
 	if (number == REPLY_DONE)
 		return 0;
-	put_line(detail, text, more);
+	format_detail(detail, text, more);
 	/* Any detail other than a node name needs operator action. */
 	if (number == REPLY_EXISTS && identity_name_is_valid(more))
 		return -EEXIST;

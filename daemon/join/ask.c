@@ -24,7 +24,7 @@ struct conversation {
 };
 
 static int
-await(const struct conversation *with, short events)
+wait_for_socket(const struct conversation *with, short events)
 {
 	struct pollfd wait = { .fd = with->socket, .events = events };
 	int64_t left_ns;
@@ -56,7 +56,7 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 		return 0;
 	if (errno != EINPROGRESS)
 		return -errno;
-	error = await(with, POLLOUT);
+	error = wait_for_socket(with, POLLOUT);
 	if (error != 0)
 		return error;
 	return getsockopt(with->socket, SOL_SOCKET, SO_ERROR, &error,
@@ -65,7 +65,7 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 
 /* Resolve the host and connect to the first address that accepts. */
 static int
-reach(struct conversation *with, const char *address,
+connect_to_host(struct conversation *with, const char *address,
     char detail[TLS_DETAIL_BYTES])
 {
 	const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM };
@@ -95,7 +95,7 @@ reach(struct conversation *with, const char *address,
 
 /* Send all pending TLS output. */
 static int
-speak(const struct conversation *with)
+send_output(const struct conversation *with)
 {
 	const char *bytes;
 	size_t length;
@@ -107,7 +107,7 @@ speak(const struct conversation *with)
 		if (sent > 0)
 			tls_output_sent(with->tls, (size_t)sent);
 		else if (errno == EAGAIN)
-			error = await(with, POLLOUT);
+			error = wait_for_socket(with, POLLOUT);
 		else if (errno != EINTR)
 			error = -errno;
 	}
@@ -116,7 +116,7 @@ speak(const struct conversation *with)
 
 /* Wait for input and decrypt it.  Returns -EPIPE if the peer has closed. */
 static int
-listen_to(struct conversation *with)
+receive_input(struct conversation *with)
 {
 	char cipher[TLS_RECORD_BYTES], plain[TLS_RECORD_BYTES];
 	ssize_t got = recv(with->socket, cipher, sizeof(cipher), 0);
@@ -125,7 +125,7 @@ listen_to(struct conversation *with)
 	if (got == 0)
 		return -EPIPE;
 	if (got < 0)
-		return errno == EAGAIN ? await(with, POLLIN) :
+		return errno == EAGAIN ? wait_for_socket(with, POLLIN) :
 		    errno == EINTR ? 0 : -errno;
 	tls_feed(with->tls, cipher, (size_t)got);
 	while (error == 0 && (got = tls_read(with->tls, plain,
@@ -138,20 +138,20 @@ listen_to(struct conversation *with)
 }
 
 static int
-greet(struct conversation *with)
+do_handshake(struct conversation *with)
 {
-	int error = speak(with);
+	int error = send_output(with);
 
 	while (error == 0 && !tls_is_ready(with->tls)) {
-		error = listen_to(with);
+		error = receive_input(with);
 		if (error == 0)
-			error = speak(with);
+			error = send_output(with);
 	}
 	return error;
 }
 
 static int
-put_question(struct conversation *with, const char *question)
+send_request(struct conversation *with, const char *question)
 {
 	size_t length = strlen(question);
 	unsigned char head[LINK_HEAD_BYTES];
@@ -161,19 +161,19 @@ put_question(struct conversation *with, const char *question)
 	error = tls_write(with->tls, head, sizeof(head));
 	if (error == 0)
 		error = tls_write(with->tls, question, length);
-	return error == 0 ? speak(with) : error;
+	return error == 0 ? send_output(with) : error;
 }
 
 /* The peer may close right after responding, so check for a frame first. */
 static int
-take_answer(struct conversation *with, char **answer)
+receive_response(struct conversation *with, char **answer)
 {
 	struct link_frame frame;
 	int error = 0, got;
 
 	while ((got = link_frames_next(&with->heard, &frame)) == 0 &&
 	    error == 0)
-		error = listen_to(with);
+		error = receive_input(with);
 	if (got == 0)
 		return error;
 	if (got == 1 && frame.type == LINK_END)
@@ -186,7 +186,7 @@ take_answer(struct conversation *with, char **answer)
 
 
 static const char *
-why_of(const struct conversation *with, int error)
+describe_error(const struct conversation *with, int error)
 {
 	switch (error) {
 	case -EPROTO:
@@ -206,8 +206,8 @@ why_of(const struct conversation *with, int error)
 
 /* Connect and do the handshake.  Always call end_conversation() afterwards. */
 static int
-begin(struct conversation *with, const char *address, SSL_CTX *context,
-    char detail[TLS_DETAIL_BYTES])
+start_conversation(struct conversation *with, const char *address,
+    SSL_CTX *context, char detail[TLS_DETAIL_BYTES])
 {
 	int error;
 
@@ -216,18 +216,20 @@ begin(struct conversation *with, const char *address, SSL_CTX *context,
 		.until_ns = clock_ns(CLOCK_MONOTONIC) + ASK_SECONDS *
 		    INT64_C(1000000000) };
 	detail[0] = '\0';
-	error = reach(with, address, detail);
+	error = connect_to_host(with, address, detail);
 	if (error != 0)
 		return error;
 	with->tls = tls_new_client(context);
-	return with->tls == NULL ? -ENOMEM : greet(with);
+	return with->tls == NULL ? -ENOMEM : do_handshake(with);
 }
 
 static int
-finish(struct conversation *with, int error, char detail[TLS_DETAIL_BYTES])
+end_conversation(struct conversation *with, int error,
+    char detail[TLS_DETAIL_BYTES])
 {
 	if (error != 0 && detail[0] == '\0')
-		snprintf(detail, TLS_DETAIL_BYTES, "%s", why_of(with, error));
+		snprintf(detail, TLS_DETAIL_BYTES, "%s",
+		    describe_error(with, error));
 	tls_free(with->tls);
 	link_frames_free(&with->heard);
 	if (with->socket != -1)
@@ -240,13 +242,13 @@ ask(const char *address, SSL_CTX *context, const char *question,
     char **answer, char detail[TLS_DETAIL_BYTES])
 {
 	struct conversation with;
-	int error = begin(&with, address, context, detail);
+	int error = start_conversation(&with, address, context, detail);
 
 	if (error == 0)
-		error = put_question(&with, question);
+		error = send_request(&with, question);
 	if (error == 0)
-		error = take_answer(&with, answer);
-	return finish(&with, error, detail);
+		error = receive_response(&with, answer);
+	return end_conversation(&with, error, detail);
 }
 
 int
@@ -255,11 +257,11 @@ ask_who(const char *address, SSL_CTX *context, struct identity *member,
 {
 	struct conversation with;
 	struct tls_peer peer;
-	int error = begin(&with, address, context, detail);
+	int error = start_conversation(&with, address, context, detail);
 
 	if (error == 0)
 		error = tls_peer(with.tls, &peer);
 	if (error == 0)
 		*member = peer.identity;
-	return finish(&with, error, detail);
+	return end_conversation(&with, error, detail);
 }

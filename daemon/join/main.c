@@ -39,7 +39,7 @@ struct join {
 };
 
 static int
-complain(const char *what)
+report_error(const char *what)
 {
 	fprintf(stderr, "droverd: %s\n", what);
 	return JOIN_EXIT_FAILED;
@@ -55,22 +55,22 @@ read_token(struct join *join, const char *text)
 	case 0:
 		return 0;
 	case -ENOTSUP:
-		(void)complain("the token is of a newer drover");
+		(void)report_error("the token is of a newer drover");
 		break;
 	case -EBADMSG:
-		(void)complain("the token is not whole, or was changed; copy "
-		    "it again");
+		(void)report_error("the token is not whole, or was changed; "
+		    "copy it again");
 		break;
 	default:
-		(void)complain("that is no token; \"droverctl cluster "
+		(void)report_error("that is no token; \"droverctl cluster "
 		    "token\" on a node of the cluster makes one");
 	}
 	return JOIN_EXIT_USAGE;
 }
 
 static int
-tell_kept(const struct join *join, int error, const struct settled *settled,
-    const char *state)
+report_kept_files(const struct join *join, int error,
+    const struct settled *settled, const char *state)
 {
 	if (error != 0) {
 		fprintf(stderr, "droverd: %s: %s\n", join->directory,
@@ -86,36 +86,37 @@ tell_kept(const struct join *join, int error, const struct settled *settled,
 
 /* Complete a join that was committed, including an interrupted one. */
 static int
-settle(const struct join *join)
+complete_join(const struct join *join)
 {
 	struct settled settled;
 	int error = join_settle(join->directory, &settled);
 
-	return tell_kept(join, error, &settled,
+	return report_kept_files(join, error, &settled,
 	    "the state of its own that it had");
 }
 
 /* Leave without contacting the cluster, which may no longer be reachable. */
 static int
-leave(const struct join *join)
+leave_cluster(const struct join *join)
 {
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	struct settled settled;
 	struct tls_peer node;
-	int error, status = settle(join);
+	int error, status = complete_join(join);
 
 	if (status != 0)
 		return status;
 	snprintf(path, sizeof(path), "%s/cluster", join->directory);
 	error = authority_node(path, &node, detail);
 	if (error == -ENOENT)
-		return complain("this node is in no cluster");
+		return report_error("this node is in no cluster");
 	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
 		snprintf(node.identity.node, sizeof(node.identity.node), "%s",
 		    join->name);
 	error = join_unsettle(join->directory, &settled);
-	status = tell_kept(join, error, &settled, "the state of the cluster");
+	status = report_kept_files(join, error, &settled,
+	    "the state of the cluster");
 	if (status == 0)
 		printf("%s has left its cluster; where that still lists it: "
 		    "droverctl cluster remove %s\n", node.identity.node,
@@ -168,7 +169,7 @@ await_members(struct join *join, SSL_CTX *context, const char *question,
 }
 
 static int
-complain_of_members(const struct join *join, int error, const char *refusal)
+report_member_errors(const struct join *join, int error, const char *refusal)
 {
 	size_t i;
 
@@ -177,7 +178,7 @@ complain_of_members(const struct join *join, int error, const char *refusal)
 		    refusal);
 		return JOIN_EXIT_FAILED;
 	}
-	complain("no member of the cluster took it:");
+	report_error("no member of the cluster took it:");
 	for (i = 0; i < join->token.address_count; i++)
 		fprintf(stderr, "  %s: %s\n", join->token.addresses[i],
 		    join->why[i]);
@@ -185,7 +186,7 @@ complain_of_members(const struct join *join, int error, const char *refusal)
 }
 
 static int
-be_admitted(struct join *join, SSL_CTX *context)
+request_admission(struct join *join, SSL_CTX *context)
 {
 	struct join_question question = { join->name, join->token.secret,
 		join->request, join->address };
@@ -194,10 +195,10 @@ be_admitted(struct join *join, SSL_CTX *context)
 	int error;
 
 	if (text == NULL)
-		return complain("no memory");
+		return report_error("no memory");
 	error = await_members(join, context, text, &refusal);
 	free(text);
-	return error == 0 ? 0 : complain_of_members(join, error, refusal);
+	return error == 0 ? 0 : report_member_errors(join, error, refusal);
 }
 
 /* Check whether the token is for our own cluster, with a renewed CA. */
@@ -225,11 +226,11 @@ make_request(struct join *join, SSL_CTX *context)
 	if (error == -EEXIST && is_of_cluster(join, context))
 		error = stage_request(join->directory, NULL, join->request,
 		    detail);
-	return error == 0 ? 0 : complain(detail);
+	return error == 0 ? 0 : report_error(detail);
 }
 
 static int
-take_answer(struct join *join)
+commit_join(struct join *join)
 {
 	char detail[TLS_DETAIL_BYTES];
 	struct identity node;
@@ -238,8 +239,8 @@ take_answer(struct join *join)
 	if (stage_commit(join->directory, join->name,
 	    join->token.fingerprint, &join->answer.stage, &node,
 	    detail) != 0)
-		return complain(detail);
-	status = settle(join);
+		return report_error(detail);
+	status = complete_join(join);
 	if (status == 0)
 		printf("%s has joined the cluster %s; start droverd\n",
 		    node.node, node.cluster);
@@ -247,18 +248,18 @@ take_answer(struct join *join)
 }
 
 static int
-enter(struct join *join)
+join_cluster(struct join *join)
 {
 	char detail[TLS_DETAIL_BYTES];
 	SSL_CTX *context = tls_join_context(join->token.fingerprint, detail);
-	int status = context == NULL ? complain(detail) :
+	int status = context == NULL ? report_error(detail) :
 	    make_request(join, context);
 
 	if (status == 0)
-		status = be_admitted(join, context);
+		status = request_admission(join, context);
 	SSL_CTX_free(context);
 	if (status == 0)
-		status = take_answer(join);
+		status = commit_join(join);
 	answer_free(&join->answer);
 	return status;
 }
@@ -273,16 +274,16 @@ main(int argc, char **argv)
 	/* The environment keeps the token out of process listings. */
 	token = getenv("DROVER_JOIN_TOKEN");
 	if (argc != 4) {
-		(void)complain("drover-join is run by \"droverd join\"");
+		(void)report_error("drover-join is run by \"droverd join\"");
 		return JOIN_EXIT_USAGE;
 	}
 	join.directory = argv[1];
 	join.name = argv[2];
 	join.address = argv[3];
 	if (token == NULL)
-		return leave(&join);
+		return leave_cluster(&join);
 	status = read_token(&join, token);
 	if (status == 0)
-		status = settle(&join);
-	return status == 0 ? enter(&join) : status;
+		status = complete_join(&join);
+	return status == 0 ? join_cluster(&join) : status;
 }

@@ -37,7 +37,7 @@ path_of(const char *directory, const char *name, char path[PATH_MAX])
 
 /* Treat a missing file as success. */
 static int
-unless_gone(int error, char aside[PATH_MAX])
+ignore_missing(int error, char aside[PATH_MAX])
 {
 	if (error != 0)
 		aside[0] = '\0';
@@ -52,7 +52,7 @@ set_state_aside(const char *directory, const char *ending,
 	int error;
 
 	path_of(directory, "state.db", path);
-	error = unless_gone(durable_set_aside_database(path, ending, aside),
+	error = ignore_missing(durable_set_aside_database(path, ending, aside),
 	    aside);
 	return error == 0 ? durable_sync_name(path) : error;
 }
@@ -66,7 +66,7 @@ set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 
 	for (i = 0; error == 0 && i < COUNT(kept); i++) {
 		path_of(directory, kept[i], path);
-		error = unless_gone(durable_set_aside(path, ending,
+		error = ignore_missing(durable_set_aside(path, ending,
 		    i == 0 ? log : aside), i == 0 ? log : aside);
 	}
 	for (i = 0; error == 0 && i < COUNT(marks); i++) {
@@ -78,7 +78,7 @@ set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 }
 
 static int
-put_in_place(const char *directory)
+install_staged_files(const char *directory)
 {
 	char from[PATH_MAX], to[PATH_MAX];
 	int error = 0;
@@ -112,7 +112,7 @@ join_settle(const char *directory, struct settled *settled)
 	if (error == 0)
 		error = set_log_aside(directory, ALONE, settled->log);
 	if (error == 0)
-		error = put_in_place(directory);
+		error = install_staged_files(directory);
 	if (error == 0 && rmdir(joining) != 0)
 		error = -errno;
 	return error == 0 ? durable_sync_name(joining) : error;

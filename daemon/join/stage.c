@@ -14,7 +14,7 @@
 #define ROSTER		"roster.json"
 
 static int
-complain(const char *path, int error, char detail[TLS_DETAIL_BYTES])
+format_error(const char *path, int error, char detail[TLS_DETAIL_BYTES])
 {
 	snprintf(detail, TLS_DETAIL_BYTES, "%.150s: %s", path,
 	    strerror(-error));
@@ -27,7 +27,7 @@ make_directory(const char *directory, const char *name, char path[PATH_MAX],
 {
 	snprintf(path, PATH_MAX, "%s/%s", directory, name);
 	return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 :
-	    complain(path, -errno, detail);
+	    format_error(path, -errno, detail);
 }
 
 /*
@@ -98,12 +98,13 @@ write_text(const char *stage, const char *name, const char *text,
 
 	snprintf(path, sizeof(path), "%s/%s", stage, name);
 	error = durable_write(path, 0600, pieces, 2);
-	return error == 0 ? 0 : complain(path, error, detail);
+	return error == 0 ? 0 : format_error(path, error, detail);
 }
 
 /* Check the staged certificate's node name and CA fingerprint. */
 static int
-check(const char *stage, const char *name, const char *fingerprint,
+check_staged_identity(const char *stage, const char *name,
+    const char *fingerprint,
     struct identity *identity, char detail[TLS_DETAIL_BYTES])
 {
 	char found[IDENTITY_FINGERPRINT_BYTES];
@@ -137,7 +138,8 @@ stage_commit(const char *directory, const char *name,
 	error = authority_install(stage, answer->certificate,
 	    answer->authority, detail);
 	if (error == 0)
-		error = check(stage, name, fingerprint, node, detail);
+		error = check_staged_identity(stage, name, fingerprint, node,
+		    detail);
 	if (error == 0)
 		error = write_text(stage, "name", node->cluster, detail);
 	if (error == 0)
@@ -146,7 +148,7 @@ stage_commit(const char *directory, const char *name,
 	if (error != 0)
 		return error;
 	if (rename(stage, joining) != 0)
-		return complain(joining, -errno, detail);
+		return format_error(joining, -errno, detail);
 	error = durable_sync_name(joining);
-	return error == 0 ? 0 : complain(joining, error, detail);
+	return error == 0 ? 0 : format_error(joining, error, detail);
 }
