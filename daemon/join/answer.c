@@ -81,7 +81,7 @@ answer_read(const char *text, struct join_answer *answer,
 	int error;
 
 	memset(answer, 0, sizeof(*answer));
-	snprintf(detail, TLS_DETAIL_BYTES, "what it answers is none");
+	snprintf(detail, TLS_DETAIL_BYTES, "invalid response");
 	answer->json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
 	error = answer->json == NULL ? -EBADMSG : read_all(answer, detail);
 	if (error != 0)

@@ -192,13 +192,13 @@ describe_error(const struct conversation *with, int error)
 	case -EPROTO:
 		return tls_why(with->tls);
 	case -EPIPE:
-		return "it ended the connection without an answer";
+		return "connection closed without a response";
 	case -ETIMEDOUT:
-		return "no answer in time";
+		return "timed out waiting for a response";
 	case -ECONNREFUSED:
-		return "it takes nobody in just now";
+		return "node is not accepting joins at the moment";
 	case -EBADMSG:
-		return "it does not speak as a drover does";
+		return "response does not follow the drover protocol";
 	default:
 		return strerror(-error);
 	}

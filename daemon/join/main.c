@@ -55,15 +55,16 @@ read_token(struct join *join, const char *text)
 	case 0:
 		return 0;
 	case -ENOTSUP:
-		(void)report_error("the token is of a newer drover");
+		(void)report_error("the token was created by a newer version "
+		    "of drover");
 		break;
 	case -EBADMSG:
-		(void)report_error("the token is not whole, or was changed; "
+		(void)report_error("the token is incomplete or corrupt; "
 		    "copy it again");
 		break;
 	default:
-		(void)report_error("that is no token; \"droverctl cluster "
-		    "token\" on a node of the cluster makes one");
+		(void)report_error("invalid token; create one with \"droverctl "
+		    "cluster token\" on a node of the cluster");
 	}
 	return JOIN_EXIT_USAGE;
 }
@@ -78,9 +79,9 @@ report_kept_files(const struct join *join, int error,
 		return JOIN_EXIT_DIRECTORY;
 	}
 	if (settled->state[0] != '\0')
-		printf("%s is kept as %s\n", state, settled->state);
+		printf("%s was saved as %s\n", state, settled->state);
 	if (settled->log[0] != '\0')
-		printf("the log is kept as %s\n", settled->log);
+		printf("the previous log was saved as %s\n", settled->log);
 	return 0;
 }
 
@@ -92,7 +93,7 @@ complete_join(const struct join *join)
 	int error = join_settle(join->directory, &settled);
 
 	return report_kept_files(join, error, &settled,
-	    "the state of its own that it had");
+	    "the node's standalone state");
 }
 
 /* Leave without contacting the cluster, which may no longer be reachable. */
@@ -109,18 +110,17 @@ leave_cluster(const struct join *join)
 	snprintf(path, sizeof(path), "%s/cluster", join->directory);
 	error = authority_node(path, &node, detail);
 	if (error == -ENOENT)
-		return report_error("this node is in no cluster");
+		return report_error("this node is not in a cluster");
 	/* Remove the certificate even if it cannot be read. */
 	if (error != 0)
 		snprintf(node.identity.node, sizeof(node.identity.node), "%s",
 		    join->name);
 	error = join_unsettle(join->directory, &settled);
-	status = report_kept_files(join, error, &settled,
-	    "the state of the cluster");
+	status = report_kept_files(join, error, &settled, "the cluster state");
 	if (status == 0)
-		printf("%s has left its cluster; where that still lists it: "
-		    "droverctl cluster remove %s\n", node.identity.node,
-		    node.identity.node);
+		printf("%s has left its cluster; if the cluster still lists "
+		    "it, run: droverctl cluster remove %s\n",
+		    node.identity.node, node.identity.node);
 	return status;
 }
 
@@ -157,8 +157,9 @@ await_members(struct join *join, SSL_CTX *context, const char *question,
 
 	if (error != -EEXIST)
 		return error;
-	fprintf(stderr, "droverd: %s still counts as up; waiting %d s at most "
-	    "until it is down\n", join->name, DOWN_MS / 1000);
+	fprintf(stderr, "droverd: the cluster still considers %s up; "
+	    "waiting up to %d s for it to be marked down\n", join->name,
+	    DOWN_MS / 1000);
 	/* Retry -EAGAIN too, since we may have been the leader. */
 	while ((error == -EEXIST || error == -EAGAIN) &&
 	    clock_ms(CLOCK_MONOTONIC) < end_ms) {
@@ -174,11 +175,11 @@ report_member_errors(const struct join *join, int error, const char *refusal)
 	size_t i;
 
 	if (error == -EACCES || error == -EEXIST) {
-		fprintf(stderr, "droverd: the cluster refuses: %s\n",
+		fprintf(stderr, "droverd: the cluster refused the join: %s\n",
 		    refusal);
 		return JOIN_EXIT_FAILED;
 	}
-	report_error("no member of the cluster took it:");
+	report_error("cannot join through any member of the cluster:");
 	for (i = 0; i < join->token.address_count; i++)
 		fprintf(stderr, "  %s: %s\n", join->token.addresses[i],
 		    join->why[i]);
@@ -195,7 +196,7 @@ request_admission(struct join *join, SSL_CTX *context)
 	int error;
 
 	if (text == NULL)
-		return report_error("no memory");
+		return report_error("out of memory");
 	error = await_members(join, context, text, &refusal);
 	free(text);
 	return error == 0 ? 0 : report_member_errors(join, error, refusal);

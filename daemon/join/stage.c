@@ -48,8 +48,8 @@ check_free(const char *path, const char *fingerprint,
 		error = authority_fingerprint(path, own, detail);
 	if (error != 0 || strcmp(own, fingerprint) == 0)
 		return error;
-	snprintf(detail, TLS_DETAIL_BYTES, "this node is in the cluster %s "
-	    "already, as %s; \"droverd leave\" ends that",
+	snprintf(detail, TLS_DETAIL_BYTES, "this node is already in cluster "
+	    "%s as %s; run \"droverd leave\" first",
 	    node.identity.cluster, node.identity.node);
 	return -EEXIST;
 }
@@ -119,8 +119,8 @@ check_staged_identity(const char *stage, const char *name,
 	if (strcmp(found, fingerprint) == 0 &&
 	    strcmp(identity->node, name) == 0)
 		return 0;
-	snprintf(detail, TLS_DETAIL_BYTES, "the certificate that came is for "
-	    "%s of a cluster %s, and not what was asked for",
+	snprintf(detail, TLS_DETAIL_BYTES, "received certificate for node %s "
+	    "of cluster %s does not match the request",
 	    identity->node, identity->cluster);
 	return -EKEYREJECTED;
 }

@@ -22,14 +22,14 @@ join_node n2 "$patient"
 
 configure n9
 revoked=$(invite n2)
-refused 'not whole, or was changed' "${revoked}x"
+refused 'incomplete or corrupt' "${revoked}x"
 ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
     jq -r '.invitations[-1].id')" >/dev/null || fail "revoke"
-refused 'refuses: the invitation is not valid' "$revoked"
+refused 'refused the join: the invitation is not valid' "$revoked"
 expired=$(invite n1 --expires 1s)
 await 20 "nobody is invited any more" has n1 cluster/invitations \
     '.invitations == []'
-refused 'refuses: the invitation has expired' "$expired"
+refused 'refused the join: the invitation has expired' "$expired"
 await 40 "one votes, the other stands by" members n2 standby 1
 members n2 voter 1 || fail "who votes: $(ctl n2 cluster)"
 
@@ -37,7 +37,7 @@ used=$(invite n2)
 configure n3 "$patient"
 join n3 "$used" || fail "n3 does not join: $(cat "$work/join.out")"
 run_node n3
-refused 'refuses: the invitation' "$used"
+refused 'refused the join: the invitation' "$used"
 for node in n1 n2 n3; do
 	await 60 "$node sees three voters" members "$node" voter 3
 done

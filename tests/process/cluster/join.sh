@@ -39,13 +39,13 @@ kill -TERM "$droverd"
 wait "$droverd" || fail "droverd ended with status $?"
 id=$(cat "$state/cluster/id")
 expect 64 'needs the token'
-expect 64 'that is no token' drover-ann-secret
-expect 64 'not whole' drover1.AAAA
+expect 64 'invalid token' drover-ann-secret
+expect 64 'incomplete or corrupt' drover1.AAAA
 
 # Nobody answers, and each is named with its reason.
 mv "$work/prod.log" "$work/token"
 serve busy busy 127.0.0.1:1
-expect 1 'no member of the cluster' "$token"
+expect 1 'cannot join through any member' "$token"
 grep -q '  127.0.0.1:1: Connection refused' "$work/out.log" ||
     fail 'not said of the first'
 grep -q ':[0-9]*: the cluster has no leader just now' "$work/out.log" ||
@@ -57,7 +57,7 @@ grep -q ':[0-9]*: the cluster has no leader just now' "$work/out.log" ||
 expect 64 'No such file' --token-file "$work/nothing"
 expect 0 '^n4 has joined the cluster prod; start droverd$' \
     --token-file - < <(echo "n4# droverd join $(cat "$work/token")")
-grep -q "kept as $state/state.db.alone.1" "$work/out.log" ||
+grep -q "saved as $state/state.db.alone.1" "$work/out.log" ||
     fail 'not said where the state is'
 [ "$(cat "$state/cluster/id.alone.1")" = "$id" ] || fail 'the id is lost'
 [ "$(cat "$state/cluster/name")" = prod ] || fail 'no name'
@@ -69,7 +69,7 @@ openssl verify -CAfile "$state/cluster/ca.crt" "$state/cluster/node.pem" \
 
 # The cluster may have removed it, and let it in anew; another does not.
 expect 0 '^n4 has joined the cluster prod' "$(cat "$work/token")"
-expect 1 'in the cluster prod already, as n4' "$(cat "$work/busy.log")"
+expect 1 'already in cluster prod as n4' "$(cat "$work/busy.log")"
 
 # It leaves, and is alone.
 "$bin/droverd" leave -f "$work/drover.conf" -s "$state" >"$work/out.log" ||
@@ -79,7 +79,7 @@ grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
     fail 'it has a certificate still'
 ! "$bin/droverd" leave -s "$state" >"$work/out.log" 2>&1 ||
     fail 'it leaves twice'
-grep -q 'in no cluster' "$work/out.log" || fail 'not said why'
+grep -q 'not in a cluster' "$work/out.log" || fail 'not said why'
 
 # While it asks, no droverd starts there.
 state=$work/other

@@ -163,7 +163,7 @@ it_comes_into_the_cluster(void)
 	    0);
 	CU_ASSERT_EQUAL(stage_request(state, "other", request, detail),
 	    -EEXIST);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "in the cluster prod already"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "already in cluster prod"));
 	scratch_remove(root);
 }
 
