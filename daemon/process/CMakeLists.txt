@@ -1,13 +1,13 @@
-# What the parent and its processes share.
+# Code shared by the parent and its child processes.
 add_library(drover-process STATIC child.c command_line.c directory.c
 	grant.c identity.c log.c memory.c)
 
-# For those of them that have a libuv loop.
+# Support for child processes that run a libuv loop.
 add_library(drover-child-loop STATIC child_loop.c)
 target_link_libraries(drover-child-loop PUBLIC drover-process
 	PkgConfig::LIBUV)
 
-# And for those that read the configuration.
+# Support for child processes that read the configuration.
 add_library(drover-child-configuration STATIC child_configuration.c)
 target_link_libraries(drover-child-configuration PUBLIC drover-config
 	drover-process)

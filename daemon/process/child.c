@@ -69,10 +69,10 @@ child_attach(bool *attended)
 	    flags | O_NONBLOCK) == -1)
 		return -errno;
 	/*
-	 * The parent asked for this already between fork and exec; asking
-	 * again holds also when a wrapper (gdb, strace) stands between.
-	 * SIGKILL, because a stopped or stuck process must not outlive the
-	 * parent either, and a segment survives the death of its writer.
+	 * The parent already set this between fork and exec, but repeating it
+	 * also covers a wrapper such as gdb or strace.  Use SIGKILL, so that
+	 * even a stopped or stuck process dies with the parent.  Segments
+	 * survive the death of their writer.
 	 */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1)
 		return -errno;

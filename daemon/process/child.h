@@ -1,29 +1,28 @@
 /*
- * The contract between the parent (droverd) and its processes.
+ * The contract between the parent (droverd) and its child processes.
  *
- * The parent runs PROGRAM -r RUNTIME_DIRECTORY -s STATE_DIRECTORY
- * [-f CONFIGURATION], with descriptor 3 connected to it (a UNIX
- * SOCK_SEQPACKET pair), standard input /dev/null, standard output and
- * error the log, every other descriptor closed, signals at their defaults
- * and in a session of its own (a Ctrl-C reaches the parent alone).
+ * The parent runs "PROGRAM -r RUNTIME_DIRECTORY -s STATE_DIRECTORY [-f
+ * CONFIGURATION]".  Descriptor 3 is a UNIX SOCK_SEQPACKET control socket to
+ * the parent, standard input is /dev/null, and standard output and error go to
+ * the log.  All other descriptors are closed, and signals have their default
+ * actions.  Each child has its own session, so Ctrl-C reaches only the parent.
  *
- * The router gets its listening sockets too, non-blocking, from descriptor 4
- * on, and -l and -p say how many: first those of clients, then those of the
- * routers of other nodes.  The parent keeps them, for the next router.
+ * The router also inherits its non-blocking listening sockets, starting at
+ * descriptor 4: first those for clients (-l gives the count), then those for
+ * other routers (-p).  The parent keeps them open for the next router.  In
+ * service mode the router cannot read the state directory, so it is given a
+ * directory with copies of the files that it needs; see parent/lend.h.
  *
- * The router of a service, whose user may not read the state directory, gets
- * another in its place, with copies of what it needs: see parent/lend.h.
+ * Each message on the control socket is one struct child_status.  A child
+ * reports that it is ready, or why it is about to exit.  The parent sends the
+ * status of every process to the core, and resends them all to a restarted
+ * core.  End of file means that the parent has died.  The child must then
+ * exit, or else the kernel kills it.
  *
- * Over descriptor 3 the process says that it is ready, or what is wrong
- * before it ends; the parent tells the core about every process, all of
- * them again when a core has become ready.  Both directions speak struct
- * child_status, one a message.  End of file means that the parent is gone:
- * the process ends; the kernel kills it if it does not get to that.
- *
- * SIGTERM: end in order, within CHILD_STOP_MS, then comes SIGKILL.  The
- * router has router.stop_time more, to finish its requests.
- * SIGHUP: read the configuration again.  SIGUSR2, to the router: another
- * has taken its place; accept nobody, finish the requests, and end.
+ * On SIGTERM, a child must exit within CHILD_STOP_MS or it receives SIGKILL.
+ * The router gets an additional router.stop_time to finish its requests.
+ * SIGHUP reloads the configuration.  SIGUSR2 tells a router that it has been
+ * replaced: it must stop accepting connections, finish its requests and exit.
  */
 #ifndef DROVER_PROCESS_CHILD_H
 #define DROVER_PROCESS_CHILD_H
@@ -38,49 +37,49 @@
 #define CHILD_SOCKETS_FD	4
 #define CHILD_LEAVE_SIGNAL	SIGUSR2
 #define CHILD_STOP_MS		1500
-/* An access log that has grown so large becomes access.log.1. */
+/* The access log is rotated to access.log.1 at this size. */
 #define CHILD_ACCESS_BYTES_MAX	((off_t)64 << 20)
-/* Signs of life, where a process gives them: this often, and at most. */
+/* The interval and the timeout for heartbeats, which are optional. */
 #define CHILD_SIGN_MS		5000
 #define CHILD_LIFE_MS		30000
 
 /*
- * In the environment of a backend that drover started, and so of what that
- * starts: it serves on when droverd ends.
+ * Set in the environment of backends that drover starts, and inherited by
+ * their children.  Such processes keep running when droverd exits.
  */
 #define CHILD_BACKEND_ENVIRONMENT "DROVER_BACKEND"
 
 /*
- * Exit codes, of sysexits.h where it has one.  A fast restart does not
- * mend REFUSED and USAGE: the parent waits the longest back-off, or for a
- * SIGHUP.  ABSENT is no fault: there is nothing on this machine for the
- * process to do (no GPU, say); it is asked again every ten minutes and on
- * SIGHUP.  Anything else, 0 and signals included, is followed by a
- * restart after the back-off, unless the parent asked for the end.
+ * Exit codes, from sysexits.h where possible.  A quick restart cannot fix
+ * CONFIGURATION or USAGE, so the parent waits for the longest backoff or for a
+ * SIGHUP.  ABSENT is not a fault: the process has nothing to do on this
+ * machine (for example, there is no GPU), and is retried every ten minutes and
+ * on SIGHUP.  After any other unrequested exit, including status 0 or a
+ * signal, the process is restarted with backoff.
  */
 enum child_exit {
 	CHILD_EXIT_ORDERLY = 0,
 	CHILD_EXIT_USAGE = 64,		/* bad arguments */
 	CHILD_EXIT_ABSENT = 69,		/* not needed on this machine */
-	CHILD_EXIT_LOG = 70,		/* the log failed: read it again */
-	CHILD_EXIT_OUTPUT = 73,		/* directory or segment not to be had */
-	CHILD_EXIT_HUNG = 75,		/* a call below did not come back */
-	CHILD_EXIT_CONFIGURATION = 78	/* configuration refused */
+	CHILD_EXIT_LOG = 70,		/* log error; restart and reread it */
+	CHILD_EXIT_OUTPUT = 73,		/* directory or segment unavailable */
+	CHILD_EXIT_HUNG = 75,		/* a blocking call did not return */
+	CHILD_EXIT_CONFIGURATION = 78	/* invalid configuration */
 };
 
 struct child_options {
 	const char	*runtime_directory;
 	const char	*state_directory;
-	const char	*configuration;		/* NULL: defaults */
-	/* Of the router, from CHILD_SOCKETS_FD on. */
+	const char	*configuration;		/* NULL for the defaults */
+	/* Number of router sockets, starting at CHILD_SOCKETS_FD. */
 	unsigned int	 client_sockets;
 	unsigned int	 peer_sockets;
 };
 
-/* One process as the parent sees it; a message is one such structure. */
+/* The status of one process.  This is also the control message format. */
 struct child_status {
 	char			name[24];
-	char			message[96];	/* how it last ended */
+	char			message[96];	/* reason for the last exit */
 	int64_t			started_ns;	/* UNIX time */
 	int32_t			pid;
 	uint32_t		restarts;
@@ -90,35 +89,37 @@ struct child_status {
 };
 
 /*
- * Reads the arguments; -EINVAL when they are not the contract's.  The
- * strings are those of argv.
+ * Parse the arguments described above.  Returns -EINVAL if they are invalid.
+ * The strings in *options point into argv.
  */
 int	child_arguments(int argc, char **argv,
 	    struct child_options *options);
 /*
- * Tie this process to its parent: death signal, close-on-exec and
- * non-blocking control descriptor.  A process started by hand has no
- * parent; then *attended is false and nothing is sent.
+ * Attach to the parent: request the parent-death signal, and make the control
+ * socket non-blocking and close-on-exec.  If the process was started manually,
+ * *attended is set to false and no messages are sent.
  */
 int	child_attach(bool *attended);
 /*
- * The process does its work from now on.  Said again every CHILD_SIGN_MS
- * it is a sign of life; a process that gave one and then none for
- * CHILD_LIFE_MS is hung, and the parent kills it and starts another.
+ * Report that the process is ready.  Repeating this call every CHILD_SIGN_MS
+ * acts as a heartbeat.  Once a process has sent a heartbeat, the parent kills
+ * and restarts it if none arrives for CHILD_LIFE_MS.
  */
 int	child_ready(void);
 /*
- * Tell the parent a state and one line about it, e.g. HUNG just before
- * CHILD_EXIT_HUNG; the line becomes the message of the process row.
- * Async-signal-safe; never blocks.
+ * Report a state and a one-line message to the parent, for example HUNG just
+ * before exiting with CHILD_EXIT_HUNG.  The message appears in the process
+ * table.  This is async-signal-safe and never blocks.
  */
 int	child_report(enum drover_process_state state, const char *message);
 /*
- * Asks the parent to read the configuration again itself and to have the
- * other processes do so, as SIGHUP does; this one has done it.
+ * Ask the parent to reload the configuration in itself and in the other
+ * processes, as SIGHUP would.  The caller has already reloaded it.
  */
 int	child_ask_reload(void);
-/* 1 with a status, 0 when there is none now, -EPIPE: the parent is gone. */
+/*
+ * Returns 1 with a status, 0 if none is pending, or -EPIPE if the parent died.
+ */
 int	child_status_receive(struct child_status *status);
 
 #endif

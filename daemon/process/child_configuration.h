@@ -1,4 +1,4 @@
-/* How a process of droverd begins, and takes the configuration. */
+/* Common startup and configuration loading for droverd's child processes. */
 #ifndef DROVER_PROCESS_CHILD_CONFIGURATION_H
 #define DROVER_PROCESS_CHILD_CONFIGURATION_H
 
@@ -8,15 +8,15 @@
 #include "process/child.h"
 
 /*
- * Reads it, logs what is wrong with it, and sets up the log as it says.
- * The errors are those of config_load(); *config is the caller's then.
+ * Load the configuration, log any errors in it, and apply its log settings.
+ * Returns the result of config_load().  On success, the caller owns *config.
  */
 int	child_configuration(struct config **config, const char *path);
 /*
- * What most of them begin with: the log, the arguments, the tie to the process
- * that started this one, and the configuration, which is the caller's.  name is
- * that of this one in the log, "gpu"; parent that of the other, in messages.
- * Ends the process where one of these cannot be had.
+ * Initialize logging, parse the arguments, attach to the parent and load the
+ * configuration, which the caller then owns.  Exits on any failure.  name
+ * identifies this process in the log (e.g. "gpu"), and parent names its parent
+ * in messages.
  */
 struct config *child_begin(const char *name, const char *parent, int argc,
 	    char **argv, struct child_options *options, bool *attended);

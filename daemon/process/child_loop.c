@@ -9,8 +9,10 @@ heart_fired(uv_timer_t *timer)
 {
 	struct child_loop *child = timer->data;
 
-	/* From the second on it is a sign of life: without one by now, who
-	   hangs within the first seconds would never be missed. */
+	/*
+	 * Only the second report counts as a heartbeat.  Send it at once, or a
+	 * hang in the first few seconds would never be detected.
+	 */
 	if (!child->is_up)
 		(void)child_ready();
 	child->is_up = true;

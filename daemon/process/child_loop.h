@@ -1,6 +1,6 @@
 /*
- * What a process with a libuv loop owes its parent (child.h): signs of
- * life, an end on SIGTERM or when the parent is gone, and SIGHUP heard.
+ * Implements the contract of child.h for a process with a libuv loop: it sends
+ * heartbeats, handles SIGHUP, and stops on SIGTERM or when the parent dies.
  */
 #ifndef DROVER_PROCESS_CHILD_LOOP_H
 #define DROVER_PROCESS_CHILD_LOOP_H
@@ -17,16 +17,16 @@ struct child_loop {
 	void		(*hung_up)(void *context);
 	void		(*terminated)(void *context);
 	void		*context;
-	bool		 is_up;		/* and has said so */
+	bool		 is_up;		/* readiness was reported */
 };
 
 /*
- * The loop is stopped where the process is to end.  hung_up, where it is
- * not NULL, is called for each SIGHUP, which never ends it.
+ * Start the handlers.  They stop the loop when the process should exit.
+ * SIGHUP never stops it, and calls hung_up if that is not NULL.
  */
 void	child_loop_start(struct child_loop *child, uv_loop_t *loop,
 	    bool attended, void (*hung_up)(void *context), void *context);
-/* Called for SIGTERM instead: it stops the loop when it has done the rest. */
+/* Set a SIGTERM handler, which must stop the loop after its own cleanup. */
 void	child_loop_on_terminate(struct child_loop *child,
 	    void (*terminated)(void *context));
 

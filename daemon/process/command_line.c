@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One word from line to at; the rest of the line, NULL: not closed. */
+/* Copy one word to *at.  Returns the rest of the line, or NULL if malformed. */
 static const char *
 take_word(const char *line, char **at)
 {

@@ -47,7 +47,9 @@ path_set(char *path, struct directory_complaint *complaint,
 	return 0;
 }
 
-/* The variable when it holds an absolute path, as the XDG rules say. */
+/*
+ * Return a variable only if it is an absolute path, as the XDG rules require.
+ */
 static const char *
 environment_path(const char *name)
 {
@@ -57,7 +59,7 @@ environment_path(const char *name)
 	return value != NULL && value[0] == '/' ? value : NULL;
 }
 
-/* A relative path that the operator gave is meant from where he stands. */
+/* Resolve a configured path relative to the current directory. */
 static int
 path_wanted(const char *wanted, char *path,
     struct directory_complaint *complaint)
@@ -115,7 +117,7 @@ directory_state(const char *wanted, bool service, char *path,
 	    "directory: neither XDG_STATE_HOME nor HOME is set; give -s");
 }
 
-/* Make the directories above path, as mkdir -p does. */
+/* Create the parent directories of path, like mkdir -p. */
 static int
 make_parents(const char *path, struct directory_complaint *complaint)
 {
@@ -182,8 +184,8 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
 }
 
 /*
- * Only a directory that was made just now is handed over: an option that
- * names /, say, must not give it away.
+ * Set the owner and mode.  This is done only for a directory that we just
+ * created, so that an option naming "/", for example, cannot give it away.
  */
 static int
 hand_over(int fd, const char *path, const struct directory_owner *owner,
@@ -193,7 +195,7 @@ hand_over(int fd, const char *path, const struct directory_owner *owner,
 		return complain(complaint, errno,
 		    "cannot give %.900s to uid %lu: %s", path,
 		    (unsigned long)owner->uid, strerror(errno));
-	/* The umask had its say when the directory was made. */
+	/* mkdir() applied the umask, so set the mode explicitly. */
 	if (fchmod(fd, owner->mode) == -1)
 		return complain(complaint, errno,
 		    "cannot set the mode of %.900s: %s", path,
@@ -246,7 +248,10 @@ directory_make(const char *path, const struct directory_owner *owner,
 	return directory_check(path, owner, made, complaint);
 }
 
-/* POSIX locks: a child does not inherit them, and they name the holder. */
+/*
+ * Report the lock's holder.  We use POSIX locks because they reveal the
+ * holder's PID and are not inherited by children.
+ */
 static int
 lock_taken(int fd, const char *path, struct directory_complaint *complaint)
 {
@@ -274,7 +279,7 @@ lock_open(const char *file, int *fd, struct directory_complaint *complaint)
 	if (*fd == -1)
 		return complain(complaint, errno, "cannot open %.900s: %s",
 		    file, strerror(errno));
-	/* As root we write into a directory that another user owns. */
+	/* We may be root in another user's directory, so refuse hard links. */
 	if (fstat(*fd, &status) == 0 && S_ISREG(status.st_mode) &&
 	    status.st_nlink == 1)
 		return 0;

@@ -1,18 +1,18 @@
 /*
- * The two directories of a droverd.  The runtime directory holds segments
- * and sockets, which end with the boot; the state directory holds what
- * must outlive it.
+ * droverd's two directories.  The runtime directory holds segments and
+ * sockets, which do not survive a reboot.  The state directory holds
+ * persistent data.  Unless an option or the configuration names them, they
+ * default to:
  *
- *	runtime	the option or configuration, $DROVER_RUNTIME_DIRECTORY,
- *		$XDG_RUNTIME_DIR/drover, /tmp/drover-UID;
- *		as a service /run/drover
- *	state	the option or configuration, $XDG_STATE_HOME/drover,
- *		$HOME/.local/state/drover; as a service /var/lib/drover
+ *	runtime	$DROVER_RUNTIME_DIRECTORY, $XDG_RUNTIME_DIR/drover or
+ *		/tmp/drover-UID; /run/drover for a service
+ *	state	$XDG_STATE_HOME/drover or $HOME/.local/state/drover;
+ *		/var/lib/drover for a service
  *
- * A directory is used only when nobody but its owner can put files into
- * it: a segment that another user could replace would be no witness.
+ * A directory is used only if no one but its owner can write to it, because a
+ * segment that another user could replace cannot be trusted.
  *
- * All calls return 0 or a negative errno value, with one line for the
+ * All functions return 0, or a negative errno with a one-line message for the
  * operator in complaint.
  */
 #ifndef DROVER_PROCESS_DIRECTORY_H
@@ -28,32 +28,32 @@ struct directory_complaint {
 	char	text[DIRECTORY_COMPLAINT_BYTES];
 };
 
-/* Who shall own a directory, and with what mode. */
+/* The required owner and mode of a directory. */
 struct directory_owner {
 	uid_t	uid;
 	gid_t	gid;
-	mode_t	mode;		/* 0700 of a user, 0750 of a service */
+	mode_t	mode;		/* 0700 for a user, 0750 for a service */
 };
 
-/* wanted: the option or configuration, NULL or "" when there is none. */
+/* Choose the path.  wanted is the configured value, or NULL or "" if unset. */
 int	directory_runtime(const char *wanted, bool service, char *path,
 	    struct directory_complaint *complaint);
 int	directory_state(const char *wanted, bool service, char *path,
 	    struct directory_complaint *complaint);
 
 /*
- * Make path where it is missing, with its parents, and check it: a
- * directory, not a symbolic link in a place where others can write,
- * owned by owner, not writable by others.  root hands a directory over to
- * the owner when it made it.
+ * Create path and its parents if necessary, then check it.  It must be a
+ * directory that belongs to the owner and is not writable by others, and must
+ * not be a symbolic link in a shared directory.  When running as root, a newly
+ * created directory is given to the owner.
  */
 int	directory_make(const char *path, const struct directory_owner *owner,
 	    struct directory_complaint *complaint);
 
 /*
- * Become the only droverd on the directory, until the descriptor *lock is
- * closed or the process ends.  -EBUSY: another one is, and the complaint
- * names it.  The file droverd.pid holds the process id.
+ * Lock the directory against other droverd processes, until *lock is closed or
+ * the process exits, and write our PID to droverd.pid.  Returns -EBUSY, with
+ * the holder named in the complaint, if it is already locked.
  */
 int	directory_lock(const char *path, int *lock,
 	    struct directory_complaint *complaint);

@@ -15,7 +15,7 @@
 #define ENTRIES_MAX	64
 #define ATTRIBUTE	"system.posix_acl_access"
 
-/* As the kernel reads and writes it, which wants the order of the tags. */
+/* An ACL in the kernel's format.  Entries must be sorted by tag. */
 struct acl {
 	struct posix_acl_xattr_header	header;
 	struct posix_acl_xattr_entry	entries[ENTRIES_MAX];
@@ -28,7 +28,7 @@ entry_of(unsigned int tag, unsigned int permissions, uint32_t id)
 		htole16((uint16_t)(permissions & 7)), htole32(id) };
 }
 
-/* The number of entries, or a negative errno. */
+/* Read a file's ACL.  Returns the number of entries, or a negative errno. */
 static int
 read_list(const char *path, struct acl *list)
 {
@@ -89,7 +89,7 @@ grant(const char *path, uid_t uid, unsigned int permissions)
 	if (at == -1)
 		insert(&list, &count, at = 1, entry_of(ACL_USER, 0, uid));
 	list.entries[at].e_perm = htole16((uint16_t)permissions);
-	/* The mask bounds what any but the owner and others may. */
+	/* The mask limits the permissions of named users and of groups. */
 	at = find(&list, count, ACL_MASK, 0);
 	if (at == -1) {
 		bound = le16toh(list.entries[find(&list, count,
@@ -102,7 +102,7 @@ grant(const char *path, uid_t uid, unsigned int permissions)
 	    (size_t)count * sizeof(list.entries[0]), 0) == 0 ? 0 : -errno;
 }
 
-/* False: it is the user of all others. */
+/* Find the router's user.  Returns false if it has no separate user. */
 static bool
 router_of(const char *runtime_directory, uid_t *uid)
 {

@@ -1,7 +1,7 @@
 /*
- * What the router may use of others.  In a service it has a user of its own,
- * who owns RUNTIME/router and is granted what it needs beside that by name,
- * in the access control list of each file (acl(5)).
+ * Grant the router access to individual files.  In service mode the router has
+ * its own user, who owns RUNTIME/router.  Access to any other file is granted
+ * through that file's access control list; see acl(5).
  */
 #ifndef DROVER_PROCESS_GRANT_H
 #define DROVER_PROCESS_GRANT_H
@@ -9,22 +9,27 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* In the runtime directory, where the router has a user of its own. */
+/* Exists in the runtime directory if the router has its own user. */
 #define GRANT_DIRECTORY	"router"
 
-/* In the state directory: the only place there where the router makes files. */
+/* The only place in the state directory where the router can create files. */
 #define GRANT_DOWNLOADS	"downloads"
 
-/* For a directory GRANT_SEARCH is the way to what is in it. */
+/* Permission bits.  GRANT_SEARCH allows traversing a directory. */
 #define GRANT_SEARCH	1u
 #define GRANT_WRITE	2u
 #define GRANT_READ	4u
 
-/* 0 or a negative errno; -EOPNOTSUPP: the file system has no such lists. */
+/*
+ * Add an ACL entry for uid.  Returns 0 or a negative errno, which is
+ * -EOPNOTSUPP if the file system does not support ACLs.
+ */
 int	grant(const char *path, uid_t uid, unsigned int permissions);
-/* A file of the runtime directory, to the user of the router if it has one. */
+/* Grant access to a runtime file to the router's user, if it has its own. */
 int	grant_router(const char *path, unsigned int permissions);
-/* Where router.seg is; true: in the directory of the router's user. */
+/*
+ * Format the path of router.seg.  Returns true if the router has its own user.
+ */
 bool	grant_segment(const char *runtime_directory, char *path, size_t size);
 
 #endif

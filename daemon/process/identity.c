@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Most users are in a few. */
+/* Initial size of the group list, which is enough for most users. */
 #define GROUPS_FIRST	16
 
 static int
@@ -50,7 +50,7 @@ identity_find(struct process_identity *identity, const char *user)
 	return error;
 }
 
-/* All groups of a line of /proc/PID/status. */
+/* Add all groups from the "Groups:" line of /proc/PID/status. */
 static int
 join_groups(struct process_identity *identity, char *text)
 {
@@ -124,7 +124,7 @@ identity_join(struct process_identity *identity, gid_t group)
 	return 0;
 }
 
-/* Root's own, while those of another are borrowed. */
+/* Root's groups, saved while another identity is borrowed. */
 static gid_t *own_groups;
 static int own_count;
 
@@ -151,7 +151,7 @@ identity_borrow(const struct process_identity *identity)
 
 	if (error != 0)
 		return error;
-	/* Where that is forbidden there is nothing to return from. */
+	/* If this first step fails, there is nothing to undo. */
 	if (setgroups((size_t)identity->group_count, identity->groups) != 0)
 		return -errno;
 	if (setegid(identity->gid) == 0 && seteuid(identity->uid) == 0)
@@ -161,7 +161,7 @@ identity_borrow(const struct process_identity *identity)
 	return error;
 }
 
-/* Nothing good could follow where this fails. */
+/* Abort on failure, because continuing with the wrong identity is unsafe. */
 void
 identity_return(void)
 {
@@ -178,7 +178,7 @@ identity_assume(const struct process_identity *identity)
 	    setresgid(identity->gid, identity->gid, identity->gid) == -1 ||
 	    setresuid(identity->uid, identity->uid, identity->uid) == -1)
 		return -errno;
-	/* It has happened that this went on working (CVE-2000-0506). */
+	/* Verify that root privileges are really gone (see CVE-2000-0506). */
 	if (identity->uid != 0 && setuid(0) == 0)
 		return -EPERM;
 	return 0;

@@ -1,5 +1,5 @@
 /*
- * A user that processes of a service run as.
+ * The user and groups that a service's processes run as.
  */
 #ifndef DROVER_PROCESS_IDENTITY_H
 #define DROVER_PROCESS_IDENTITY_H
@@ -10,24 +10,27 @@ struct process_identity {
 	uid_t	uid;
 	gid_t	gid;
 	int	group_count;
-	gid_t	*groups;	/* gid among them */
+	gid_t	*groups;	/* includes gid */
 };
 
-/* -ENOENT: no such user.  Found, it is the caller's: identity_free(). */
+/*
+ * Look up a user.  Returns -ENOENT if unknown.  Release with identity_free().
+ */
 int	identity_find(struct process_identity *identity, const char *user);
-/* The real user of a process, and its groups; likewise. */
+/* Read the real user and the groups of a running process. */
 int	identity_of_process(struct process_identity *identity, pid_t pid);
 void	identity_free(struct process_identity *identity);
-/* One more group, of which the user is no member. */
+/* Add a supplementary group. */
 int	identity_join(struct process_identity *identity, gid_t group);
 /*
- * Become it for good, from root; async-signal-safe.  The death signal is
- * cleared by this and has to be asked for afterwards.
+ * Permanently switch from root to this identity.  This is async-signal-safe.
+ * It clears the parent-death signal, which the caller must then set again.
  */
 int	identity_assume(const struct process_identity *identity);
 /*
- * Open files with its rights, from root, until identity_return().  The real
- * user stays root: it may send no signal here, and trace nothing.
+ * Temporarily switch from root to this identity for file access, until
+ * identity_return().  The real UID stays root, so that the user cannot signal
+ * or trace this process.
  */
 int	identity_borrow(const struct process_identity *identity);
 void	identity_return(void);

@@ -12,7 +12,7 @@
 
 #define LINE_BYTES	1024
 
-/* Priorities of syslog(3), as sd-daemon(3) writes them. */
+/* syslog(3) priorities, as used in sd-daemon(3) prefixes. */
 enum priority {
 	PRIORITY_ERROR = 3,
 	PRIORITY_WARNING = 4,
@@ -85,7 +85,7 @@ line_begin(char *line, size_t size, enum priority priority)
 	return (size_t)length;
 }
 
-/* Append text so that a hostile one cannot forge a line or a colour. */
+/* Append text, escaping control characters to prevent log injection. */
 static size_t
 line_add(char *line, size_t used, size_t size, const char *text)
 {
@@ -127,7 +127,7 @@ log_line(enum priority priority, int error, const char *format, va_list list)
 		    strerror(error));
 	}
 	line[used++] = '\n';
-	/* When the log itself is broken there is no one left to tell. */
+	/* There is nowhere to report a failure to write the log. */
 	if (write(STDERR_FILENO, line, used) == -1)
 		errno = 0;
 }

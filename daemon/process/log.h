@@ -1,9 +1,9 @@
 /*
- * Logging of the processes of droverd, with four verbs.  Library modules
- * return errors and never log.  Lines go to stderr, with the priority
- * prefix of sd-daemon(3) when stderr is the journal's stream, else with
- * the time.  A line is one write(2), so the lines of several processes do
- * not mix; control characters in it are written as \xNN.
+ * Logging for droverd's processes.  Library modules return errors instead of
+ * logging.  Lines go to stderr, prefixed with an sd-daemon(3) priority if
+ * stderr is the journal, or with the time otherwise.  Each line is a single
+ * write(2), so output from several processes does not interleave.  Control
+ * characters are escaped as \xNN.
  */
 #ifndef DROVER_PROCESS_LOG_H
 #define DROVER_PROCESS_LOG_H
@@ -15,17 +15,17 @@ enum log_level {
 };
 
 enum log_target {
-	LOG_TARGET_AUTO,	/* the journal where stderr is its stream */
-	LOG_TARGET_STDERR,	/* lines for people: time, process, text */
-	LOG_TARGET_JOURNAL	/* lines for journald: priority, text */
+	LOG_TARGET_AUTO,	/* detect whether stderr is the journal */
+	LOG_TARGET_STDERR,	/* format: time, process, text */
+	LOG_TARGET_JOURNAL	/* format: priority, process, text */
 };
 
-/* process is kept, not copied: "droverd", "core" ... */
+/* The process name, such as "core", is not copied and must remain valid. */
 void	log_init(const char *process, enum log_level level);
 void	log_level_set(enum log_level level);
 void	log_target_set(enum log_target target);
 
-void	log_warn(const char *format, ...)	/* text: strerror(errno) */
+void	log_warn(const char *format, ...)	/* appends strerror(errno) */
 	    __attribute__((format(printf, 1, 2)));
 void	log_warnx(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));

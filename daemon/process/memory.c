@@ -3,7 +3,7 @@
 #include <malloc.h>
 
 #define TABLE_BYTES	(16 << 10)
-/* Once it was told one, malloc does not find these by itself any more. */
+/* Setting any threshold disables glibc's automatic tuning, so set both. */
 #define BUFFER_BYTES	(16 << 20)
 #define SPARE_BYTES	(4 << 20)
 

@@ -1,18 +1,20 @@
 /*
- * How malloc is to serve a process that makes tables at its start for the most
- * that it may ever hold.  Where the C library cannot be told, nothing happens.
+ * malloc tuning for processes that allocate their tables at maximum size
+ * during startup.  These functions do nothing unless the C library is glibc.
  */
 #ifndef DROVER_PROCESS_MEMORY_H
 #define DROVER_PROCESS_MEMORY_H
 
-/* Tables get pages of their own, which take no memory until written. */
+/* Allocate tables with mmap(), so they use no memory until written. */
 void	memory_begin(void);
-/* Before the first thread, where threads allocate too rarely to meet. */
+/* Use one arena, if threads rarely allocate.  Call before creating threads. */
 void	memory_one_arena(void);
-/* The start is over: what it needed goes back, and buffers that come and go
-   are taken from the heap. */
+/*
+ * End the startup phase: release free memory, and allocate temporary buffers
+ * from the heap from now on.
+ */
 void	memory_settle(void);
-/* Pages that are free, also those amid the heap. */
+/* Return free pages to the kernel, including those inside the heap. */
 void	memory_give_back(void);
 
 #endif

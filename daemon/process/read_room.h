@@ -1,6 +1,6 @@
 /*
- * Where a stream of libuv puts what it reads, as its uv_alloc_cb: one place
- * for all of a loop, whose callbacks take what came before another is read.
+ * A uv_alloc_cb that returns one static buffer.  The streams of a loop can
+ * share it, because each read callback consumes its data before the next read.
  */
 #ifndef DROVER_PROCESS_READ_ROOM_H
 #define DROVER_PROCESS_READ_ROOM_H
