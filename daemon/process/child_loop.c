@@ -5,7 +5,7 @@
 #include "process/child.h"
 
 static void
-heart_fired(uv_timer_t *timer)
+send_heartbeat(uv_timer_t *timer)
 {
 	struct child_loop *child = timer->data;
 
@@ -34,7 +34,7 @@ control_readable(uv_poll_t *control, int status, int events)
 }
 
 static void
-signalled(uv_signal_t *signal, int number)
+on_signal(uv_signal_t *signal, int number)
 {
 	const struct child_loop *child = signal->data;
 
@@ -52,7 +52,7 @@ start_signal(struct child_loop *child, uv_loop_t *loop, uv_signal_t *handle,
 {
 	uv_signal_init(loop, handle);
 	handle->data = child;
-	uv_signal_start(handle, signalled, number);
+	uv_signal_start(handle, on_signal, number);
 }
 
 void
@@ -69,7 +69,7 @@ child_loop_start(struct child_loop *child, uv_loop_t *loop, bool attended,
 	uv_timer_init(loop, &child->heart);
 	child->heart.data = child;
 	child->is_up = false;
-	uv_timer_start(&child->heart, heart_fired, 0, CHILD_SIGN_MS);
+	uv_timer_start(&child->heart, send_heartbeat, 0, CHILD_SIGN_MS);
 	uv_poll_init(loop, &child->control, CHILD_CONTROL_FD);
 	uv_poll_start(&child->control, UV_READABLE | UV_DISCONNECT,
 	    control_readable);

@@ -6,7 +6,7 @@
 
 /* Copy one word to *at.  Returns the rest of the line, or NULL if malformed. */
 static const char *
-take_word(const char *line, char **at)
+parse_word(const char *line, char **at)
 {
 	char quote = '\0';
 
@@ -44,7 +44,7 @@ command_split(const char *line, char *words[COMMAND_WORDS_MAX + 1])
 			break;
 		}
 		words[count++] = at;
-		line = take_word(line, &at);
+		line = parse_word(line, &at);
 		if (line == NULL)
 			error = -EINVAL;
 		else

@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int complain(struct directory_complaint *complaint, int error,
+static int set_error(struct directory_complaint *complaint, int error,
     const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 static int
-complain(struct directory_complaint *complaint, int error,
+set_error(struct directory_complaint *complaint, int error,
     const char *format, ...)
 {
 	va_list list;
@@ -38,11 +38,11 @@ path_set(char *path, struct directory_complaint *complaint,
 	length = vsnprintf(path, DIRECTORY_PATH_BYTES, format, list);
 	va_end(list);
 	if (length < 0 || length >= DIRECTORY_PATH_BYTES)
-		return complain(complaint, ENAMETOOLONG,
+		return set_error(complaint, ENAMETOOLONG,
 		    "the path %.64s... is longer than %d bytes", path,
 		    DIRECTORY_PATH_BYTES - 1);
 	if (path[0] != '/')
-		return complain(complaint, EINVAL,
+		return set_error(complaint, EINVAL,
 		    "the directory %.900s must be an absolute path", path);
 	return 0;
 }
@@ -61,7 +61,7 @@ environment_path(const char *name)
 
 /* Resolve a configured path relative to the current directory. */
 static int
-path_wanted(const char *wanted, char *path,
+resolve_path(const char *wanted, char *path,
     struct directory_complaint *complaint)
 {
 	char here[DIRECTORY_PATH_BYTES];
@@ -69,7 +69,7 @@ path_wanted(const char *wanted, char *path,
 	if (wanted[0] == '/')
 		return path_set(path, complaint, "%s", wanted);
 	if (getcwd(here, sizeof(here)) == NULL)
-		return complain(complaint, errno,
+		return set_error(complaint, errno,
 		    "the directory %.900s is relative, and the current "
 		    "directory cannot be found: %s", wanted,
 		    strerror(errno));
@@ -83,12 +83,12 @@ directory_runtime(const char *wanted, bool service, char *path,
 	const char *base;
 
 	if (wanted != NULL && wanted[0] != '\0')
-		return path_wanted(wanted, path, complaint);
+		return resolve_path(wanted, path, complaint);
 	if (service)
 		return path_set(path, complaint, "/run/drover");
 	base = getenv("DROVER_RUNTIME_DIRECTORY");
 	if (base != NULL && base[0] != '\0')
-		return path_wanted(base, path, complaint);
+		return resolve_path(base, path, complaint);
 	base = environment_path("XDG_RUNTIME_DIR");
 	if (base != NULL && access(base, W_OK | X_OK) == 0)
 		return path_set(path, complaint, "%s/drover", base);
@@ -103,7 +103,7 @@ directory_state(const char *wanted, bool service, char *path,
 	const char *base;
 
 	if (wanted != NULL && wanted[0] != '\0')
-		return path_wanted(wanted, path, complaint);
+		return resolve_path(wanted, path, complaint);
 	if (service)
 		return path_set(path, complaint, "/var/lib/drover");
 	base = environment_path("XDG_STATE_HOME");
@@ -113,7 +113,7 @@ directory_state(const char *wanted, bool service, char *path,
 	if (base != NULL)
 		return path_set(path, complaint, "%s/.local/state/drover",
 		    base);
-	return complain(complaint, ENOENT, "no place for the state "
+	return set_error(complaint, ENOENT, "no place for the state "
 	    "directory: neither XDG_STATE_HOME nor HOME is set; give -s");
 }
 
@@ -125,7 +125,7 @@ make_parents(const char *path, struct directory_complaint *complaint)
 	char *slash;
 
 	if (strlen(path) >= sizeof(part))
-		return complain(complaint, ENAMETOOLONG,
+		return set_error(complaint, ENAMETOOLONG,
 		    "the path %.64s... is too long", path);
 	strcpy(part, path);
 	for (slash = strchr(part + 1, '/'); slash != NULL;
@@ -133,7 +133,7 @@ make_parents(const char *path, struct directory_complaint *complaint)
 		*slash = '\0';
 		if (mkdir(part, 0755) == -1 && errno != EEXIST &&
 		    errno != EROFS && errno != EACCES)
-			return complain(complaint, errno,
+			return set_error(complaint, errno,
 			    "cannot make the directory %.900s: %s", part,
 			    strerror(errno));
 		*slash = '/';
@@ -167,16 +167,16 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
 	struct stat status;
 
 	if (fstat(fd, &status) == -1)
-		return complain(complaint, errno, "%.900s: %s", path,
+		return set_error(complaint, errno, "%.900s: %s", path,
 		    strerror(errno));
 	if (status.st_uid != owner->uid)
-		return complain(complaint, EPERM,
+		return set_error(complaint, EPERM,
 		    "%.900s belongs to uid %lu, not to uid %lu; change its "
 		    "owner or name another directory", path,
 		    (unsigned long)status.st_uid,
 		    (unsigned long)owner->uid);
 	if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		return complain(complaint, EPERM,
+		return set_error(complaint, EPERM,
 		    "%.900s can be written by others (mode %04o); "
 		    "chmod go-w it", path,
 		    (unsigned int)(status.st_mode & 07777));
@@ -188,16 +188,16 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
  * created, so that an option naming "/", for example, cannot give it away.
  */
 static int
-hand_over(int fd, const char *path, const struct directory_owner *owner,
+set_ownership(int fd, const char *path, const struct directory_owner *owner,
     struct directory_complaint *complaint)
 {
 	if (geteuid() == 0 && fchown(fd, owner->uid, owner->gid) == -1)
-		return complain(complaint, errno,
+		return set_error(complaint, errno,
 		    "cannot give %.900s to uid %lu: %s", path,
 		    (unsigned long)owner->uid, strerror(errno));
 	/* mkdir() applied the umask, so set the mode explicitly. */
 	if (fchmod(fd, owner->mode) == -1)
-		return complain(complaint, errno,
+		return set_error(complaint, errno,
 		    "cannot set the mode of %.900s: %s", path,
 		    strerror(errno));
 	return 0;
@@ -214,16 +214,16 @@ directory_check(const char *path, const struct directory_owner *owner,
 		flags |= O_NOFOLLOW;
 	fd = open(path, flags);
 	if (fd == -1 && (errno == ELOOP || errno == ENOTDIR))
-		return complain(complaint, ENOTDIR,
+		return set_error(complaint, ENOTDIR,
 		    "%.900s is not a directory%s", path,
 		    (flags & O_NOFOLLOW) != 0 ?
 		    ", or is a symbolic link that others could have made" :
 		    "");
 	if (fd == -1)
-		return complain(complaint, errno,
+		return set_error(complaint, errno,
 		    "cannot open the directory %.900s: %s", path,
 		    strerror(errno));
-	error = made ? hand_over(fd, path, owner, complaint) : 0;
+	error = made ? set_ownership(fd, path, owner, complaint) : 0;
 	if (error == 0)
 		error = check_status(fd, path, owner, complaint);
 	close(fd);
@@ -242,7 +242,7 @@ directory_make(const char *path, const struct directory_owner *owner,
 		return error;
 	made = mkdir(path, owner->mode) == 0;
 	if (!made && errno != EEXIST)
-		return complain(complaint, errno,
+		return set_error(complaint, errno,
 		    "cannot make the directory %.900s: %s", path,
 		    strerror(errno));
 	return directory_check(path, owner, made, complaint);
@@ -253,7 +253,8 @@ directory_make(const char *path, const struct directory_owner *owner,
  * holder's PID and are not inherited by children.
  */
 static int
-lock_taken(int fd, const char *path, struct directory_complaint *complaint)
+report_lock_holder(int fd, const char *path,
+    struct directory_complaint *complaint)
 {
 	struct flock lock;
 
@@ -262,10 +263,10 @@ lock_taken(int fd, const char *path, struct directory_complaint *complaint)
 	lock.l_whence = SEEK_SET;
 	if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
 	    lock.l_pid > 0)
-		return complain(complaint, EBUSY,
+		return set_error(complaint, EBUSY,
 		    "another droverd, process %ld, runs on %.900s",
 		    (long)lock.l_pid, path);
-	return complain(complaint, EBUSY,
+	return set_error(complaint, EBUSY,
 	    "another droverd runs on %.900s", path);
 }
 
@@ -277,14 +278,14 @@ lock_open(const char *file, int *fd, struct directory_complaint *complaint)
 	*fd = open(file, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK |
 	    O_CLOEXEC, 0644);
 	if (*fd == -1)
-		return complain(complaint, errno, "cannot open %.900s: %s",
+		return set_error(complaint, errno, "cannot open %.900s: %s",
 		    file, strerror(errno));
 	/* We may be root in another user's directory, so refuse hard links. */
 	if (fstat(*fd, &status) == 0 && S_ISREG(status.st_mode) &&
 	    status.st_nlink == 1)
 		return 0;
 	close(*fd);
-	return complain(complaint, EPERM,
+	return set_error(complaint, EPERM,
 	    "%.900s is not a plain file with one name; remove it", file);
 }
 
@@ -305,15 +306,15 @@ directory_lock(const char *path, int *lock,
 	request.l_whence = SEEK_SET;
 	if (fcntl(fd, F_SETLK, &request) == -1) {
 		if (errno == EACCES || errno == EAGAIN)
-			error = lock_taken(fd, path, complaint);
+			error = report_lock_holder(fd, path, complaint);
 		else
-			error = complain(complaint, errno,
+			error = set_error(complaint, errno,
 			    "cannot lock %.900s: %s", file, strerror(errno));
 		goto out;
 	}
 	if (ftruncate(fd, 0) == -1 ||
 	    dprintf(fd, "%ld\n", (long)getpid()) < 0) {
-		error = complain(complaint, errno, "cannot write %.900s: %s",
+		error = set_error(complaint, errno, "cannot write %.900s: %s",
 		    file, strerror(errno));
 		goto out;
 	}

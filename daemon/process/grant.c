@@ -53,7 +53,7 @@ read_list(const char *path, struct acl *list)
 }
 
 static int
-find(const struct acl *list, int count, unsigned int tag, uint32_t id)
+find_entry(const struct acl *list, int count, unsigned int tag, uint32_t id)
 {
 	int i;
 
@@ -65,7 +65,7 @@ find(const struct acl *list, int count, unsigned int tag, uint32_t id)
 }
 
 static void
-insert(struct acl *list, int *count, int at,
+insert_entry(struct acl *list, int *count, int at,
     struct posix_acl_xattr_entry entry)
 {
 	memmove(&list->entries[at + 1], &list->entries[at],
@@ -85,16 +85,16 @@ grant(const char *path, uid_t uid, unsigned int permissions)
 		return count;
 	if (count < 3 || count > ENTRIES_MAX - 2)
 		return -E2BIG;
-	at = find(&list, count, ACL_USER, uid);
+	at = find_entry(&list, count, ACL_USER, uid);
 	if (at == -1)
-		insert(&list, &count, at = 1, entry_of(ACL_USER, 0, uid));
+		insert_entry(&list, &count, at = 1, entry_of(ACL_USER, 0, uid));
 	list.entries[at].e_perm = htole16((uint16_t)permissions);
 	/* The mask limits the permissions of named users and of groups. */
-	at = find(&list, count, ACL_MASK, 0);
+	at = find_entry(&list, count, ACL_MASK, 0);
 	if (at == -1) {
-		bound = le16toh(list.entries[find(&list, count,
+		bound = le16toh(list.entries[find_entry(&list, count,
 		    ACL_GROUP_OBJ, 0)].e_perm);
-		insert(&list, &count, at = count - 1, entry_of(ACL_MASK,
+		insert_entry(&list, &count, at = count - 1, entry_of(ACL_MASK,
 		    bound, (uint32_t)ACL_UNDEFINED_ID));
 	}
 	list.entries[at].e_perm |= htole16((uint16_t)permissions);
@@ -104,7 +104,7 @@ grant(const char *path, uid_t uid, unsigned int permissions)
 
 /* Find the router's user.  Returns false if it has no separate user. */
 static bool
-router_of(const char *runtime_directory, uid_t *uid)
+find_router_user(const char *runtime_directory, uid_t *uid)
 {
 	char path[PATH_MAX];
 	struct stat status;
@@ -128,7 +128,7 @@ grant_router(const char *path, unsigned int permissions)
 		return -EINVAL;
 	snprintf(directory, sizeof(directory), "%.*s", (int)(name - path),
 	    path);
-	if (!router_of(directory, &uid))
+	if (!find_router_user(directory, &uid))
 		return 0;
 	if (stat(path, &status) != 0)
 		return -errno;
@@ -139,7 +139,7 @@ bool
 grant_segment(const char *runtime_directory, char *path, size_t size)
 {
 	uid_t uid;
-	bool own = router_of(runtime_directory, &uid);
+	bool own = find_router_user(runtime_directory, &uid);
 
 	snprintf(path, size, "%s%s/router.seg", runtime_directory,
 	    own ? "/" GRANT_DIRECTORY : "");
