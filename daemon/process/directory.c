@@ -70,8 +70,8 @@ resolve_path(const char *wanted, char *path,
 		return path_set(path, complaint, "%s", wanted);
 	if (getcwd(here, sizeof(here)) == NULL)
 		return set_error(complaint, errno,
-		    "the directory %.900s is relative, and the current "
-		    "directory cannot be found: %s", wanted,
+		    "cannot resolve relative directory %.900s: "
+		    "cannot get the current directory: %s", wanted,
 		    strerror(errno));
 	return path_set(path, complaint, "%s/%s", here, wanted);
 }
@@ -113,8 +113,8 @@ directory_state(const char *wanted, bool service, char *path,
 	if (base != NULL)
 		return path_set(path, complaint, "%s/.local/state/drover",
 		    base);
-	return set_error(complaint, ENOENT, "no place for the state "
-	    "directory: neither XDG_STATE_HOME nor HOME is set; give -s");
+	return set_error(complaint, ENOENT, "cannot choose a state directory: "
+	    "neither XDG_STATE_HOME nor HOME is set; use -s");
 }
 
 /* Create the parent directories of path, like mkdir -p. */
@@ -134,7 +134,7 @@ make_parents(const char *path, struct directory_complaint *complaint)
 		if (mkdir(part, 0755) == -1 && errno != EEXIST &&
 		    errno != EROFS && errno != EACCES)
 			return set_error(complaint, errno,
-			    "cannot make the directory %.900s: %s", part,
+			    "cannot create directory %.900s: %s", part,
 			    strerror(errno));
 		*slash = '/';
 	}
@@ -171,14 +171,13 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
 		    strerror(errno));
 	if (status.st_uid != owner->uid)
 		return set_error(complaint, EPERM,
-		    "%.900s belongs to uid %lu, not to uid %lu; change its "
-		    "owner or name another directory", path,
-		    (unsigned long)status.st_uid,
-		    (unsigned long)owner->uid);
+		    "%.900s belongs to uid %lu, not to uid %lu; "
+		    "change its owner or use another directory", path,
+		    (unsigned long)status.st_uid, (unsigned long)owner->uid);
 	if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
 		return set_error(complaint, EPERM,
-		    "%.900s can be written by others (mode %04o); "
-		    "chmod go-w it", path,
+		    "%.900s is writable by other users (mode %04o); "
+		    "run chmod go-w on it", path,
 		    (unsigned int)(status.st_mode & 07777));
 	return 0;
 }
@@ -193,7 +192,7 @@ set_ownership(int fd, const char *path, const struct directory_owner *owner,
 {
 	if (geteuid() == 0 && fchown(fd, owner->uid, owner->gid) == -1)
 		return set_error(complaint, errno,
-		    "cannot give %.900s to uid %lu: %s", path,
+		    "cannot change the owner of %.900s to uid %lu: %s", path,
 		    (unsigned long)owner->uid, strerror(errno));
 	/* mkdir() applied the umask, so set the mode explicitly. */
 	if (fchmod(fd, owner->mode) == -1)
@@ -216,9 +215,8 @@ directory_check(const char *path, const struct directory_owner *owner,
 	if (fd == -1 && (errno == ELOOP || errno == ENOTDIR))
 		return set_error(complaint, ENOTDIR,
 		    "%.900s is not a directory%s", path,
-		    (flags & O_NOFOLLOW) != 0 ?
-		    ", or is a symbolic link that others could have made" :
-		    "");
+		    (flags & O_NOFOLLOW) != 0 ? ", or is a symbolic link that "
+		    "another user could have created" : "");
 	if (fd == -1)
 		return set_error(complaint, errno,
 		    "cannot open the directory %.900s: %s", path,
@@ -243,7 +241,7 @@ directory_make(const char *path, const struct directory_owner *owner,
 	made = mkdir(path, owner->mode) == 0;
 	if (!made && errno != EEXIST)
 		return set_error(complaint, errno,
-		    "cannot make the directory %.900s: %s", path,
+		    "cannot create directory %.900s: %s", path,
 		    strerror(errno));
 	return directory_check(path, owner, made, complaint);
 }
@@ -264,10 +262,10 @@ report_lock_holder(int fd, const char *path,
 	if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
 	    lock.l_pid > 0)
 		return set_error(complaint, EBUSY,
-		    "another droverd, process %ld, runs on %.900s",
+		    "another droverd (process %ld) is already using %.900s",
 		    (long)lock.l_pid, path);
 	return set_error(complaint, EBUSY,
-	    "another droverd runs on %.900s", path);
+	    "another droverd is already using %.900s", path);
 }
 
 static int
@@ -286,7 +284,8 @@ lock_open(const char *file, int *fd, struct directory_complaint *complaint)
 		return 0;
 	close(*fd);
 	return set_error(complaint, EPERM,
-	    "%.900s is not a plain file with one name; remove it", file);
+	    "%.900s is not a regular file or has multiple hard links; "
+	    "remove it", file);
 }
 
 int

@@ -34,7 +34,7 @@ await 20 'a state' [ -f "$state/cluster/id" ]
 await 20 'the socket' [ -S "$work/run/core.sock" ]
 
 serve prod admit 127.0.0.1:1
-expect 75 "another droverd, process $droverd" "$token"
+expect 75 "another droverd (process $droverd)" "$token"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd ended with status $?"
 id=$(cat "$state/cluster/id")

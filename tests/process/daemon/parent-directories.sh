@@ -22,9 +22,9 @@ try() {
 # A second droverd on either directory, by whatever name.
 start_droverd
 await 10 'the first droverd' all_up
-refused 75 "another droverd, process $droverd, runs on $run" \
+refused 75 "another droverd (process $droverd) is already using $run" \
     try -r "$run" -s "$work/other"
-refused 75 "process $droverd, runs on $work/state" \
+refused 75 "process $droverd) is already using $work/state" \
     try -r "$work/run2" -s "$work/state"
 ln -s run "$work/alias"
 refused 75 "process $droverd" try -r "$work/alias" -s "$work/other"
@@ -33,7 +33,7 @@ stop_parent
 
 mkdir -m 0777 "$work/open"
 chmod 0777 "$work/open"
-refused 73 'can be written by others' try -r "$work/open" -s "$work/s"
+refused 73 'is writable by other users' try -r "$work/open" -s "$work/s"
 touch "$work/file"
 refused 73 'is not a directory' try -r "$work/file" -s "$work/s"
 
@@ -46,7 +46,7 @@ if have_root; then
 	# Where nobody may look for the programs.
 	cp "$bin/droverd" "$work"
 	chmod 0755 "$work" "$libexec" "$work/droverd"
-	refused 73 "cannot make the directory $work/closed/run: Perm" \
+	refused 73 "cannot create directory $work/closed/run: Perm" \
 	    as_nobody "$work/droverd" -r "$work/closed/run" -s "$work/s"
 	refused 73 'belongs to uid 0, not to uid 65534' \
 	    as_nobody "$work/droverd" -r "$libexec" -s "$work/s"
@@ -76,7 +76,7 @@ if have_root; then
 	fi
 else
 	chmod 0500 "$work/closed"
-	refused 73 "cannot make the directory $work/closed/run: Perm" \
+	refused 73 "cannot create directory $work/closed/run: Perm" \
 	    try -r "$work/closed/run" -s "$work/s"
 	echo 'not tried: a full file system (needs root)'
 fi

@@ -90,7 +90,7 @@ the_state_directory_is_the_first_that_is_named(void)
 	unsetenv("HOME");
 	CU_ASSERT_EQUAL(directory_state(NULL, false, path, &complaint),
 	    -ENOENT);
-	CU_ASSERT(strstr(complaint.text, "give -s") != NULL);
+	CU_ASSERT(strstr(complaint.text, "use -s") != NULL);
 }
 
 static void
