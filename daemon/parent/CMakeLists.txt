@@ -1,4 +1,4 @@
-# droverd: the parent of the processes.
+# droverd: the parent process, which supervises all others.
 add_library(drover-parent STATIC launch.c notify.c options.c orphans.c
 	ports.c process.c program.c replace.c run.c supervise.c)
 target_compile_definitions(drover-parent PRIVATE

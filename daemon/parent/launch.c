@@ -32,8 +32,8 @@ signals_default(void)
 }
 
 /*
- * First above all of their places, so that none takes that of another; the
- * control socket too, for it may stand in the way.
+ * First move all sockets above their target descriptors, so that none
+ * overwrites another.  The control socket may be in the way too.
  */
 static int
 sockets_arrange(const struct launch_plan *plan, int *control)
@@ -91,7 +91,7 @@ limits_set(unsigned long descriptors)
 	return setrlimit(RLIMIT_NOFILE, &limit) == -1 ? -errno : 0;
 }
 
-/* What must hold before the program runs; stage names what failed. */
+/* Prepare the child for exec.  On error, *stage names the failed step. */
 static int
 child_prepare(const struct launch_plan *plan, pid_t parent, int control,
     const char **stage)
@@ -116,7 +116,7 @@ child_prepare(const struct launch_plan *plan, pid_t parent, int control,
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) == -1)
 		return -errno;
-	/* The parent may have died before the death signal was asked for. */
+	/* The parent may have died before we requested the death signal. */
 	if (getppid() != parent)
 		_exit(EXIT_NOT_RUN);
 	return 0;

@@ -1,7 +1,8 @@
 /*
- * Starting one process as process/child.h promises it: descriptor 3, those
- * that it is given behind it and no other, default signals, a session of its
- * own, the service's user, no way to gain privileges, death with the parent.
+ * Start a child process as specified in process/child.h.  The child inherits
+ * only the control socket and the given sockets.  It has default signal
+ * actions, its own session and the service's user.  It cannot gain privileges,
+ * and is killed if the parent dies.
  */
 #ifndef DROVER_PARENT_LAUNCH_H
 #define DROVER_PARENT_LAUNCH_H
@@ -15,16 +16,17 @@
 
 struct launch_plan {
 	const char		*path;
-	char *const		*arguments;	/* NULL at the end */
-	const struct process_identity *identity; /* NULL: the parent's */
-	unsigned long		 descriptors;	/* limit of open files */
-	const int		*sockets;	/* it gets them as 4 ... */
+	char *const		*arguments;	/* NULL-terminated */
+	const struct process_identity *identity; /* NULL to keep ours */
+	unsigned long		 descriptors;	/* open file limit */
+	const int		*sockets;	/* passed from fd 4 up */
 	size_t			 socket_count;
 };
 
 /*
- * On success *control is the parent's end of the pair, non-blocking.  An
- * exec that fails is told over it, followed by exit code 127.
+ * Fork and exec.  On success, *control is the parent's non-blocking end of the
+ * control socket.  If exec fails, the child reports that on the socket and
+ * exits with status 127.
  */
 int	launch(const struct launch_plan *plan, pid_t *pid, int *control);
 

@@ -18,12 +18,12 @@
 
 #define NAME_CONFIGURATION	"drover.conf"
 #define PATH_ROOM		(CONFIG_PATH_BYTES + 80)
-/* By then the files are copied, unless something hangs. */
+/* How long to wait for the copier.  It takes longer only if it hangs. */
 #define COPY_MS			2000
 
 /*
- * The directory RUNTIME/router, and what is in it, becomes that user's.
- * RUNTIME is not root's: what is there may be no link.
+ * Give RUNTIME/router to a user.  RUNTIME is not owned by root, so symbolic
+ * links must not be followed.
  */
 static int
 give_directory(const char *runtime, uid_t uid, gid_t gid)
@@ -36,7 +36,7 @@ give_directory(const char *runtime, uid_t uid, gid_t gid)
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd == -1)
 		return -errno;
-	/* Another's segment could not be taken over. */
+	/* The router could not replace a segment that another user owns. */
 	if (fstatat(fd, "router.seg", &status, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    status.st_uid != uid)
 		(void)unlinkat(fd, "router.seg", 0);
@@ -52,7 +52,7 @@ make_directory(const char *path, mode_t mode)
 	return mkdir(path, mode) == 0 || errno == EEXIST ? 0 : -errno;
 }
 
-/* The name in the directory of the router leads to that of the state. */
+/* Link a name in the router's directory to the same name in STATE. */
 static int
 lead_to_state(const struct lend *lend, const char *name)
 {
@@ -64,7 +64,7 @@ lead_to_state(const struct lend *lend, const char *name)
 	return symlink(target, path) == 0 ? 0 : -errno;
 }
 
-/* With the rights of the owner. */
+/* This runs with the permissions of the service's user. */
 static int
 make_directories(struct lend *lend, const char *runtime)
 {
@@ -72,7 +72,7 @@ make_directories(struct lend *lend, const char *runtime)
 	char path[PATH_ROOM];
 	int error;
 
-	/* Of a router that was the owner's, and nobody's any more. */
+	/* Remove a segment left by a router that ran as the service's user. */
 	snprintf(path, sizeof(path), "%s/router.seg", runtime);
 	(void)unlink(path);
 	snprintf(path, sizeof(path), "%s/" GRANT_DIRECTORY, runtime);
@@ -101,7 +101,7 @@ make_directories(struct lend *lend, const char *runtime)
 	return error == 0 ? lead_to_state(lend, "access.log") : error;
 }
 
-/* A directory above may be closed to it. */
+/* Test access as the router, since a parent directory may be closed to it. */
 static int
 try_as_router(const struct lend *lend, const char *runtime)
 {
@@ -158,8 +158,9 @@ lend_nothing(const char *runtime, const struct process_identity *owner)
 }
 
 /*
- * Whole or not at all.  The router is let in before the file has its name, or
- * it could meet one that it may not read: durable_replace() has no such step.
+ * Atomically install a file.  Access is granted before the rename, so that the
+ * router never finds a file that it cannot read.  durable_replace() has no
+ * hook for that.
  */
 static int
 put_in_place(const struct lend *lend, const char *new, const char *path,
@@ -226,7 +227,7 @@ look_at(const struct lend *lend, struct lent *lent)
 		error = copy(lend, lent, path);
 	else if (error == -ENOENT)
 		(void)unlink(path);
-	/* Most nodes are alone. */
+	/* Missing cluster files are normal on a standalone node. */
 	if (error != 0 && error != seen->error &&
 	    !(error == -ENOENT && strncmp(lent->name, "cluster/", 8) == 0))
 		log_warnx("router: %s: %s", lent->source, strerror(-error));
@@ -238,7 +239,7 @@ look_at(const struct lend *lend, struct lent *lent)
 static void copy_aside(struct lend *lend, pid_t parent, int answer)
     __attribute__((noreturn));
 
-/* Hung, it must hold neither the locks nor the ports of the parent. */
+/* The copier may hang, so it must not hold the parent's locks or sockets. */
 static void
 copy_aside(struct lend *lend, pid_t parent, int answer)
 {
@@ -276,7 +277,7 @@ start_copier(struct lend *lend)
 	lend->copying = pid;
 }
 
-/* What hangs must not put an old file back when it goes on. */
+/* Kill a hung copier, so that it cannot install a stale file later. */
 static void
 forget_copier(struct lend *lend)
 {
@@ -288,7 +289,7 @@ forget_copier(struct lend *lend)
 	lend->copier = -1;
 }
 
-/* False: it is still at work. */
+/* Collect the copier's results.  Returns false if it is still running. */
 static bool
 hear_copier(struct lend *lend, int wait_ms)
 {
@@ -308,7 +309,7 @@ hear_copier(struct lend *lend, int wait_ms)
 	return true;
 }
 
-/* One that is made now may have the inode of the one that was removed. */
+/* Reset log_inode on creation, since the new file may reuse the old inode. */
 static int
 open_log(struct lend *lend)
 {
@@ -322,7 +323,7 @@ open_log(struct lend *lend)
 	return open(lend->log, flags | O_CREAT, 0640);
 }
 
-/* The router may write it, but not put another in its place. */
+/* Create and rotate the access log.  The router can only write to it. */
 static int
 look_at_log(struct lend *lend)
 {
@@ -355,7 +356,7 @@ lend_look(struct lend *lend)
 		return;
 	for (i = 0; i < lend->count && i < LEND_OWN; i++)
 		look_at(lend, &lend->files[i]);
-	/* The router says what it cannot write. */
+	/* The router logs its own write errors. */
 	(void)look_at_log(lend);
 	identity_return();
 	if (hear_copier(lend, 0) && lend->count > LEND_OWN)
@@ -373,7 +374,7 @@ add(struct lend *lend, const char *name, const char *source)
 	return lent;
 }
 
-/* A parameter that names a file: the router is told the copy. */
+/* A file name setting that is temporarily pointed at the file's copy. */
 struct told_copy {
 	char	**parameter;
 	char	 *own;
@@ -428,7 +429,9 @@ tell_copies(struct lend *lend, struct config *config,
 	return count;
 }
 
-/* Without commands, which may hold keys and are none of its business. */
+/*
+ * Omit commands, which the router does not need and which may contain secrets.
+ */
 static int
 print(const struct config *config, FILE *stream)
 {
@@ -468,7 +471,7 @@ write_configuration(const struct lend *lend, const struct config *config)
 	return put_in_place(lend, new, lend->configuration, error);
 }
 
-/* Whatever is served to browsers is no secret: it is not copied. */
+/* Static files are public and are not copied, so just check access to them. */
 static void
 check_files(const struct lend *lend, const char *directory)
 {
@@ -506,11 +509,11 @@ lend_configuration(struct lend *lend, struct config *config)
 	if (error != 0 && error != lend->error)
 		log_warnx("%s: %s", lend->configuration, strerror(-error));
 	lend->error = error;
-	/* It is tried again. */
+	/* The caller retries later. */
 	if (error != 0)
 		return;
 	check_files(lend, config->router.files);
 	lend_look(lend);
-	/* The router reads them next. */
+	/* Wait for the copies, because the router is about to read them. */
 	(void)hear_copier(lend, COPY_MS);
 }

@@ -1,5 +1,5 @@
 /*
- * droverd, the parent of the processes of a node: see droverd(8).
+ * droverd, the parent of a node's processes; see droverd(8).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@ owner_set(struct directory_owner *owner,
 	owner->mode = identity != NULL ? 0750 : 0700;
 }
 
-/* error: of finding the place's path; the rest follows here. */
+/* Create and lock a directory, or exit.  error is the result of choosing it. */
 static void
 place_take(struct locked_directory *place, const struct directory_owner *owner,
     int error, struct directory_complaint *complaint)
@@ -46,7 +46,7 @@ place_take(struct locked_directory *place, const struct directory_owner *owner,
 		    "%s", complaint->text);
 }
 
-/* One directory for both has one lock. */
+/* If both directories are the same, the lock is already held. */
 static void
 state_take(struct locked_directory *state, const char *runtime,
     const struct droverd_options *options, const struct settings *settings,
@@ -84,7 +84,7 @@ places_take(struct locked_directory *runtime, struct locked_directory *state,
 	state_take(state, runtime->path, options, settings, &owner);
 }
 
-/* Any address of IPv6 takes IPv4 too, and others may come by either. */
+/* Listen on the IPv6 wildcard if possible, since it also accepts IPv4. */
 static const char *
 for_peers(const char *listen)
 {
@@ -103,8 +103,8 @@ for_peers(const char *listen)
 }
 
 /*
- * Other routers prove to be of the cluster, and want the same: until there
- * is a certificate nobody could.
+ * Report which sockets the router needs.  The peer port stays closed until the
+ * node has a certificate, because peer connections require mutual TLS.
  */
 static void
 ports(void *argument, struct ports_wanted *wanted)
@@ -139,7 +139,7 @@ reload(void *argument)
 	return settings_load(argument) == 0;
 }
 
-/* False: it runs as the others do. */
+/* Look up the router's user.  Returns false if it has no separate user. */
 static bool
 find_router(const struct droverd_options *options,
     const struct process_identity *identity, struct process_identity *router)
@@ -158,7 +158,7 @@ find_router(const struct droverd_options *options,
 	return error == 0 && router->uid != identity->uid;
 }
 
-/* The router, which faces the network, gets a user of its own. */
+/* Run the router as a separate user, because it is exposed to the network. */
 static void
 separate(struct process_setup *setup, struct settings *settings,
     const struct droverd_options *options,
@@ -231,7 +231,7 @@ serve(const struct droverd_options *options, struct settings *settings,
 	return status;
 }
 
-/* "-" is the standard input. */
+/* Pass the token in the environment.  A file name of "-" is standard input. */
 static void
 take_token(const struct droverd_options *options)
 {
@@ -262,8 +262,8 @@ static void join(const struct droverd_options *options,
     __attribute__((noreturn));
 
 /*
- * Becomes drover-join, which keeps the lock, as the user of the service;
- * without a token it leaves.
+ * Execute drover-join as the service's user, keeping the lock.  Without a
+ * token, drover-join leaves the cluster.
  */
 static void
 join(const struct droverd_options *options, const struct settings *settings,
@@ -277,7 +277,10 @@ join(const struct droverd_options *options, const struct settings *settings,
 	struct stat service;
 	int error = 0;
 
-	/* It would join, and the service begin without it. */
+	/*
+	 * Without --service, root's own state would join instead of the
+	 * service's.
+	 */
 	if (identity == NULL && geteuid() == 0 &&
 	    options->state_directory == NULL &&
 	    settings->config->node.state_directory[0] == '\0' &&
@@ -303,7 +306,7 @@ join(const struct droverd_options *options, const struct settings *settings,
 	    strerror(-error));
 }
 
-/* A closed 0, 1 or 2 would be given to a lock or a socket. */
+/* Open descriptors 0 to 2 if needed, so that no lock or socket gets them. */
 static void
 standard_descriptors(void)
 {

@@ -20,7 +20,7 @@ address_set(struct notify *notify, const char *path)
 	memcpy(notify->address.sun_path, path, length);
 	notify->address_length = (socklen_t)(offsetof(struct sockaddr_un,
 	    sun_path) + length);
-	/* @ stands for the NUL of the abstract name space. */
+	/* A leading "@" selects the abstract namespace. */
 	if (path[0] == '@')
 		notify->address.sun_path[0] = '\0';
 	else
@@ -28,7 +28,7 @@ address_set(struct notify *notify, const char *path)
 	return 0;
 }
 
-/* Twice as often as systemd asks for, as sd_watchdog_enabled(3) advises. */
+/* Ping at half the watchdog timeout, as sd_watchdog_enabled(3) advises. */
 static int64_t
 watchdog_period_ns(void)
 {

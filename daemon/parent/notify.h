@@ -1,6 +1,6 @@
 /*
- * The protocol of sd_notify(3), spoken to the socket that the environment
- * names.  Without one, nothing is sent and nothing fails.
+ * The sd_notify(3) protocol.  If the environment names no socket, the
+ * functions do nothing and succeed.
  */
 #ifndef DROVER_PARENT_NOTIFY_H
 #define DROVER_PARENT_NOTIFY_H
@@ -10,19 +10,19 @@
 #include <sys/un.h>
 
 struct notify {
-	int			socket;		/* -1: nobody listens */
-	int64_t			watchdog_ns;	/* signs of life, 0: none */
+	int			socket;		/* -1 if disabled */
+	int64_t			watchdog_ns;	/* ping interval, or 0 */
 	struct sockaddr_un	address;
 	socklen_t		address_length;
 };
 
 /*
- * Reads NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID and takes them out
- * of the environment, so that no child speaks for the service.
+ * Read NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID, and remove them from the
+ * environment so that children cannot send notifications.
  */
 int	notify_open(struct notify *notify);
 void	notify_close(struct notify *notify);
-/* text: assignments, one a line.  Never blocks. */
+/* Send newline-separated assignments.  This never blocks. */
 void	notify_send(const struct notify *notify, const char *text);
 
 #endif

@@ -12,7 +12,7 @@
 #define HELP_WIDTH	79
 
 struct option_help {
-	char		 letter;	/* 0: the long form alone */
+	char		 letter;	/* 0 if there is no short form */
 	const char	*name;
 	const char	*argument;
 	const char	*help;
@@ -27,7 +27,7 @@ static const struct option_help entries[] = {
 
 #define ENTRIES	((int)(sizeof(entries) / sizeof(entries[0])))
 
-/* Where the value of an option goes: a string, or true. */
+/* Maps each option to the string or bool field that it sets. */
 static const struct target {
 	const char	*name;
 	size_t		 offset;
@@ -122,7 +122,7 @@ take(struct droverd_options *options, const struct option_help *entry)
 	assert(!"an option of the table has no target");
 }
 
-/* Short forms are returned as they are, long ones as 256 and the index. */
+/* Build getopt_long()'s tables.  A long option returns 256 plus its index. */
 static void
 forms_make(struct option *long_forms, char *letters)
 {
@@ -154,11 +154,11 @@ entry_of(int form)
 	for (i = 0; i < ENTRIES; i++)
 		if (form == entries[i].letter && form != 0)
 			return &entries[i];
-	/* getopt_long said what it did not like. */
+	/* getopt_long() has already printed an error. */
 	exit(DROVERD_EXIT_USAGE);
 }
 
-/* "join TOKEN", "leave", or nothing. */
+/* Parse the optional command, "join TOKEN" or "leave". */
 static void
 take_words(int argc, char **argv, struct droverd_options *options)
 {

@@ -1,6 +1,5 @@
 /*
- * The arguments of droverd, and how it ends, made from the tables in
- * include/drover/tables/.
+ * droverd's options and exit codes, generated from include/drover/tables/.
  */
 #ifndef DROVER_PARENT_OPTIONS_H
 #define DROVER_PARENT_OPTIONS_H
@@ -14,16 +13,16 @@ enum droverd_exit {
 };
 
 struct droverd_options {
-	const char	*configuration;		/* NULL: look for one */
-	const char	*runtime_directory;	/* NULL: not given */
+	const char	*configuration;		/* NULL to search for a file */
+	const char	*runtime_directory;	/* NULL if not given */
 	const char	*state_directory;
 	const char	*libexec_directory;
 	const char	*user;
-	const char	*router_user;	/* NULL: the usual, if there is one */
-	const char	*token;			/* join with it, */
-	const char	*token_file;		/* or with what this has */
+	const char	*router_user;	/* NULL for the default, if it exists */
+	const char	*token;			/* invitation for "join" */
+	const char	*token_file; /* file containing the invitation */
 	bool		 join;
-	bool		 leave;			/* its cluster; else: run */
+	bool		 leave;			/* leave the cluster */
 	bool		 check;
 	bool		 verbose;
 	bool		 service;
@@ -32,8 +31,8 @@ struct droverd_options {
 };
 
 /*
- * Prints help or version and exits 0 when asked for; prints one line and
- * exits 64 when the arguments are wrong.  The strings are those of argv.
+ * Parse the arguments.  Exits with 0 after printing the help or version, or
+ * with 64 after a usage error.  The strings in *options point into argv.
  */
 void	options_read(int argc, char **argv, struct droverd_options *options);
 

@@ -16,8 +16,9 @@
 #include "shm/clock.h"
 
 /*
- * By its environment, which what it starts has from it.  That of another user
- * is closed to root without CAP_SYS_PTRACE: it may be one.
+ * Recognize a backend, or one of its descendants, by its environment.  Without
+ * CAP_SYS_PTRACE even root cannot read that of another user's process, so
+ * assume that such a process is a backend.
  */
 static bool
 is_backend(long pid)
@@ -44,7 +45,7 @@ is_backend(long pid)
 	return wanted[matched] == '\0';
 }
 
-/* How many there were. */
+/* Kill all children except backends.  Returns the number killed. */
 static int
 kill_children(const char *list)
 {

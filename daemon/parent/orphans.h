@@ -1,7 +1,6 @@
 /*
- * What the processes of droverd leave behind comes to it, as their
- * subreaper, and is ended with it: but for backends that drover started,
- * which serve on.
+ * droverd is the subreaper for its children's orphans, and kills them when it
+ * exits.  Backends that drover started are left running.
  */
 #ifndef DROVER_PARENT_ORPHANS_H
 #define DROVER_PARENT_ORPHANS_H
@@ -9,8 +8,8 @@
 #include <stdint.h>
 
 /*
- * Kills every child there is, and what they leave in turn, until
- * CLOCK_MONOTONIC give_up_ns.  signals: a signalfd of SIGCHLD.
+ * Kill all children and their orphans, giving up at CLOCK_MONOTONIC time
+ * give_up_ns.  signals is a signalfd that receives SIGCHLD.
  */
 void	orphans_end(int signals, int64_t give_up_ns);
 

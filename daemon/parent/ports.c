@@ -21,7 +21,7 @@ number_of(const char *text)
 {
 	struct sockaddr_storage address;
 
-	/* Both families have it in the same place. */
+	/* The port has the same offset in both address families. */
 	return listener_address(text, &address) != 0 ? 0 :
 	    ((struct sockaddr_in *)&address)->sin_port;
 }
@@ -36,8 +36,9 @@ set(int fd, int option)
 }
 
 /*
- * alone: nobody else may have the port.  Once it listens others of ours may
- * join it, which the kernel allows from then on.
+ * Open a listening socket.  If alone is set, SO_REUSEPORT is enabled only
+ * after listen().  The bind then fails if the port is in use, but our other
+ * sockets can still share the port afterwards.
  */
 static int
 open_socket(const struct sockaddr_storage *address, bool alone)
@@ -47,7 +48,7 @@ open_socket(const struct sockaddr_storage *address, bool alone)
 
 	if (fd == -1)
 		return -errno;
-	/* Whatever the machine's default is. */
+	/* Accept IPv4 too, regardless of the system default. */
 	if (address->ss_family == AF_INET6)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 },
 		    sizeof(int));
@@ -73,7 +74,7 @@ port_close(struct port *port)
 	port->address[0] = '\0';
 }
 
-/* Brings port to count sockets; 0 or a negative errno. */
+/* Open sockets until the port has count.  Returns 0 or a negative errno. */
 static int
 port_fill(struct port *port, size_t count, bool alone)
 {
@@ -101,7 +102,7 @@ tell(struct port *port, enum port_index index, const char *address,
 	port->error = error;
 }
 
-/* Another address; the former is let go once the new one is there. */
+/* Move to a new address, closing the old sockets only on success. */
 static int
 port_move(struct port *port, const char *address, size_t count)
 {
@@ -109,7 +110,7 @@ port_move(struct port *port, const char *address, size_t count)
 	int error;
 
 	snprintf(made.address, sizeof(made.address), "%s", address);
-	/* Of one number they are neighbours: we have it already. */
+	/* If the port number is unchanged, we must share it with ourselves. */
 	error = port_fill(&made, count, port->count == 0 ||
 	    number_of(address) != number_of(port->address));
 	if (error != 0) {
@@ -148,7 +149,7 @@ ports_take(struct ports *ports, const struct ports_wanted *wanted,
 {
 	size_t count = wanted->sockets < PORT_SOCKETS_MAX ?
 	    wanted->sockets : PORT_SOCKETS_MAX;
-	/* One thread less needs no other sockets, but another router. */
+	/* Fewer threads can use the same sockets, but need a new router. */
 	bool changed = wanted->sockets != ports->sockets;
 	int i;
 

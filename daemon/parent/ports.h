@@ -1,11 +1,11 @@
 /*
- * The sockets that the router listens at.  The parent holds them as long as
- * it lives, so that whoever connects while a router is killed or replaced
- * waits for the next one, and is not refused.
+ * The router's listening sockets.  The parent keeps them open, so that clients
+ * that connect while the router is being restarted wait instead of being
+ * refused.
  *
- * Several listen at one port, for the threads of the router, and the kernel
- * spreads connections over them.  The first is bound alone, so that no other
- * droverd can be there.
+ * Each port has one socket per router thread, and the kernel balances
+ * connections across them.  The first socket is bound without SO_REUSEPORT,
+ * which ensures that no other droverd is using the port.
  */
 #ifndef DROVER_PARENT_PORTS_H
 #define DROVER_PARENT_PORTS_H
@@ -22,30 +22,31 @@ enum port_index {
 	PORTS
 };
 
-/* What the configuration says. */
+/* The sockets that the configuration requires. */
 struct ports_wanted {
-	const char	*addresses[PORTS];	/* "": none */
-	size_t		 sockets;		/* of each */
-	bool		 told;			/* the router gets to read the
-						   configuration only now */
+	const char	*addresses[PORTS];	/* empty if disabled */
+	size_t		 sockets;		/* sockets per port */
+	/* The router's configuration was written late, so it must reload. */
+	bool		 told;
 };
 
 struct port {
-	char	address[PORT_ADDRESS_BYTES];	/* "": none */
+	char	address[PORT_ADDRESS_BYTES];	/* empty if closed */
 	int	sockets[PORT_SOCKETS_MAX];
 	size_t	count;
-	int	error;		/* of the last try, told already */
+	int	error;		/* last error logged */
 };
 
 struct ports {
 	struct port	ports[PORTS];
-	size_t		sockets;	/* that were wanted last */
+	size_t		sockets;	/* last requested count */
 };
 
 /*
- * Opens what is wanted and not there, and closes what is not wanted: true
- * when the router is to be given other sockets than before.  What cannot be
- * had is logged once, the former stays, and missing is true: try later.
+ * Open and close sockets to match wanted.  Returns true if the router must be
+ * restarted with a new set.  If an address cannot be bound, the error is
+ * logged once, the old sockets are kept, and *missing is set so that the
+ * caller can retry.
  */
 bool	ports_take(struct ports *ports, const struct ports_wanted *wanted,
 	    bool *missing);

@@ -16,7 +16,7 @@
 #include "shm/clock.h"
 
 #define ARGUMENTS_MAX	12
-/* At once: one that never stops talking must not keep the others waiting. */
+/* Messages read per call, so that one child cannot starve the others. */
 #define MESSAGES_MAX	64
 
 struct process_entry {
@@ -68,7 +68,7 @@ process_init(struct process *process, enum process_index index,
 	process->user = entries[index].user;
 	process->setup = setup;
 	process->control = -1;
-	/* Callers wait for it. */
+	/* Restart the router quickly, because clients are waiting. */
 	supervise_anew(process, index == PROCESS_router ?
 	    &supervise_rules_prompt : &supervise_rules_default);
 }
@@ -98,7 +98,7 @@ take_ports(const struct ports *ports, int *sockets, char counts[PORTS][8])
 	return count;
 }
 
-/* The contract of process/child.h. */
+/* Build the common arguments specified in process/child.h. */
 static int
 directories(const struct process *process, char **arguments)
 {
@@ -220,7 +220,7 @@ process_signal(const struct process *process, int number)
 {
 	if (process->pid == 0)
 		return;
-	/* Its session too, when it got as far as making one. */
+	/* Kill its process group too, if it has created one. */
 	if (number == SIGKILL)
 		(void)kill(-process->pid, number);
 	if (kill(process->pid, number) == -1)
@@ -296,7 +296,7 @@ process_listen(struct process *process)
 void
 process_reaped(struct process *process, int64_t now_ns, int status)
 {
-	/* What it said last may explain why it ended. */
+	/* Its last message may explain why it exited. */
 	process_listen(process);
 	control_close(process);
 	process->pid = 0;
@@ -309,7 +309,7 @@ process_status(const struct process *process, struct child_status *status)
 {
 	memset(status, 0, sizeof(*status));
 	snprintf(status->name, sizeof(status->name), "%s", process->name);
-	/* A hung process has not ended yet; what it said is what counts. */
+	/* A hung process has no exit message yet, so use its last report. */
 	memcpy(status->message,
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?
 	    process->supervised.said : process->supervised.message,

@@ -1,6 +1,6 @@
 /*
- * One process of this droverd: its supervision, its pid and its control
- * socket, and what supervision asks to be done with it.
+ * One child process of droverd: its PID, control socket and supervision state,
+ * and the code that carries out the supervisor's actions.
  */
 #ifndef DROVER_PARENT_PROCESS_H
 #define DROVER_PARENT_PROCESS_H
@@ -21,18 +21,18 @@ enum process_index {
 	PROCESSES
 };
 
-/* Whose a process of a service is. */
+/* The user that a process runs as in service mode. */
 enum process_user { SERVICE, ROUTER, ROOT, PROCESS_USERS };
 
-/* What starts every process alike. */
+/* Settings that are common to all child processes. */
 struct process_setup {
-	const char		*directory;	/* of programs, or NULL */
+	const char		*directory;	/* program directory, or NULL */
 	const char		*runtime_directory;
 	const char		*state_directory;
 	const char		*configuration;	/* or NULL */
-	/* NULL: who runs droverd. */
+	/* A NULL entry means the user who runs droverd. */
 	const struct process_identity	*identities[PROCESS_USERS];
-	/* Those of the router, where it cannot read the others; or NULL. */
+	/* The router's paths if it has its own user; otherwise NULL. */
 	const char		*router_state;
 	const char		*router_configuration;
 };
@@ -41,34 +41,35 @@ struct process {
 	const char			*name;
 	const char			*program;
 	const struct process_setup	*setup;
-	const struct ports		*ports;	/* it is given, or NULL */
+	const struct ports		*ports;	/* sockets to pass, or NULL */
 	struct supervised		 supervised;
 	unsigned long			 descriptors;
 	enum process_user		 user;
-	pid_t				 pid;		/* 0: does not run */
-	int				 control;	/* -1: none */
+	pid_t				 pid;		/* 0 if not running */
+	int				 control;	/* -1 if closed */
 	int64_t				 started_wall_ns;
-	bool				 changed;	/* since last asked */
-	bool				 told;		/* to the core */
-	bool				 asks_reload;	/* of the others */
-	/* Of the last thing logged, to say the same thing only once. */
+	bool				 changed; /* state changed recently */
+	bool				 told; /* the core has its status */
+	/* Requested a global reload. */
+	bool				 asks_reload;
+	/* The last message logged, to suppress duplicates. */
 	char				 logged[SUPERVISE_MESSAGE_BYTES];
 };
 
 void	process_init(struct process *process, enum process_index index,
 	    const struct process_setup *setup);
-/* Another of the same program, which has not run yet. */
+/* Initialize a new, not yet started instance of the same program. */
 void	process_renew(struct process *process, const struct process *former);
-/* Carry out acts of supervise.h. */
+/* Carry out a mask of actions from supervise.h. */
 void	process_act(struct process *process, unsigned int acts,
 	    int64_t now_ns);
-/* Take in what it said; at the end of file the descriptor is closed. */
+/* Process pending control messages.  The socket is closed at end of file. */
 void	process_listen(struct process *process);
-/* It was reaped with that wait(2) status. */
+/* Handle the exit of the process, given its wait(2) status. */
 void	process_reaped(struct process *process, int64_t now_ns, int status);
 void	process_status(const struct process *process,
 	    struct child_status *status);
-/* The word of a state, as the segment has it. */
+/* Return the name of a state, as it appears in the segment. */
 const char *process_state_word(enum drover_process_state state);
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The directory of this very executable, however it was called. */
+/* Find the directory of the running executable, regardless of argv[0]. */
 static int
 own_directory(char *path)
 {

@@ -1,14 +1,14 @@
 /*
- * Where the programs of the processes are: in the directory given, beside
- * droverd (a build tree), in the libexec directory of the tree that
- * droverd was installed in, or of the one that it was built for.
+ * Locate the programs of the child processes.  Unless a directory is given,
+ * search droverd's own directory (a build tree), then the libexec directory
+ * relative to it, and finally the compiled-in libexec directory.
  */
 #ifndef DROVER_PARENT_PROGRAM_H
 #define DROVER_PARENT_PROGRAM_H
 
 #define PROGRAM_PATH_BYTES	4096
 
-/* path takes PROGRAM_PATH_BYTES; directory may be NULL. */
+/* Store the path in a buffer of PROGRAM_PATH_BYTES.  directory may be NULL. */
 void	program_path(const char *directory, const char *program, char *path);
 
 #endif

@@ -27,7 +27,7 @@ replace_begin(struct replace *replace, struct process *process,
 	process_renew(&replace->next, process);
 	process_act(&replace->next, supervise_start(&replace->next.supervised),
 	    now_ns);
-	/* Without one that was started nobody would tell of its end. */
+	/* If the fork failed, no exit will ever be reported. */
 	replace->under_way = replace->next.supervised.running;
 	replace->again = !replace->under_way;
 }
@@ -39,7 +39,7 @@ forget(struct replace *replace, size_t index)
 	replace->formers[index] = replace->formers[--replace->former_count];
 }
 
-/* Its control socket stays open: without a parent it would end at once. */
+/* Keep its control socket open, because it would exit at once on EOF. */
 static void
 keep_former(struct replace *replace, const struct process *former)
 {
@@ -86,7 +86,7 @@ replace_reaped(struct replace *replace, pid_t pid, int status,
 
 	if (replace->under_way && replace->next.pid == pid) {
 		replace->under_way = false;
-		/* One that is not wanted any more is not started again. */
+		/* Prevent a restart of the failed replacement. */
 		replace->next.supervised.stopping = true;
 		process_reaped(&replace->next, now_ns, status);
 		log_warnx("%s: the new one ended before it was up%s%s; the "

@@ -1,8 +1,8 @@
 /*
- * Another router in the place of the one that runs, with the same sockets:
- * the new one starts, and once it is up the former is told to leave.  It
- * accepts nobody then, finishes its requests, and ends by itself; until
- * then it is kept track of here.
+ * Replace the running router without downtime.  A new router starts with the
+ * same sockets, and once it is ready the old one is signalled.  The old router
+ * stops accepting connections, finishes its requests and exits.  It is tracked
+ * here until then.
  */
 #ifndef DROVER_PARENT_REPLACE_H
 #define DROVER_PARENT_REPLACE_H
@@ -13,14 +13,14 @@
 
 #include "parent/process.h"
 
-/* More than these are not waited for: the first is ended. */
+/* Maximum number of draining routers.  Beyond that, one is killed. */
 #define REPLACE_FORMERS_MAX	4
 
 struct replace {
-	struct process	*process;	/* whose place is taken */
-	struct process	 next;		/* of use while under_way */
+	struct process	*process;	/* the router being replaced */
+	struct process	 next;		/* valid while under_way */
 	bool		 under_way;
-	bool		 again;		/* asked for meanwhile */
+	bool		 again;		/* another one is pending */
 	struct {
 		pid_t	pid;
 		int	control;
@@ -28,15 +28,15 @@ struct replace {
 	size_t		 former_count;
 };
 
-/* One that does not run is started at once instead. */
+/* Start a replacement.  If the process is not running, just start it. */
 void	replace_begin(struct replace *replace, struct process *process,
 	    int64_t now_ns);
-/* What the new one said: when it is up it takes the place. */
+/* Read the new router's messages, and switch over once it is ready. */
 void	replace_listen(struct replace *replace, int64_t now_ns);
-/* True: it was one of these. */
+/* Handle an exit.  Returns true if pid was the new router or an old one. */
 bool	replace_reaped(struct replace *replace, pid_t pid, int status,
 	    int64_t now_ns);
-/* All of them end; number: SIGTERM or SIGKILL. */
+/* Send SIGTERM or SIGKILL to the new router and to all old ones. */
 void	replace_end(struct replace *replace, int number);
 bool	replace_is_over(const struct replace *replace);
 

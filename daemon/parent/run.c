@@ -20,33 +20,35 @@
 
 #define SECOND_NS	INT64_C(1000000000)
 #define MILLISECOND_NS	INT64_C(1000000)
-/* A process that SIGKILL does not end is in the kernel's hands. */
+/* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
 #define GIVE_UP_NS	INT64_C(1900000000)
 _Static_assert(CHILD_STOP_MS * MILLISECOND_NS < GIVE_UP_NS,
     "a child must be killed before droverd gives up on it");
-/* From when it is seen that the time is over: on a busy machine that may be
-   before the signal was even sent. */
+/*
+ * Extra wait from the moment we notice the timeout.  On a busy machine,
+ * SIGKILL may not even have been sent by then.
+ */
 #define LAST_WAIT_NS	INT64_C(900000000)
 #define SIGNAL_SLOT	PROCESSES
 #define NEXT_SLOT	(PROCESSES + 1)
 #define SLOTS		(PROCESSES + 2)
-/* Between two looks for a port that another has, or that is not due yet. */
+/* Interval for retrying a port that is in use or was not needed before. */
 #define PORTS_NS	(2 * SECOND_NS)
 
 struct parent {
 	const struct run_plan	*plan;
 	struct process		 processes[PROCESSES];
 	struct ports		 ports;
-	struct replace		 replace;	/* of the router */
-	struct child_status	 own;		/* the parent as a process */
+	struct replace		 replace;	/* router replacement */
+	struct child_status	 own;		/* the parent's own status */
 	bool			 own_told;
-	bool			 ready;		/* the core was up once */
+	bool			 ready;		/* the core has been up */
 	bool			 stopping;
-	bool			 overdue;	/* in LAST_WAIT_NS */
+	bool			 overdue;	/* in the LAST_WAIT_NS period */
 	int			 signals;
 	int64_t			 give_up_ns;
-	int64_t			 watchdog_ns;	/* next sign of life */
-	int64_t			 ports_ns;	/* next look at them */
+	int64_t			 watchdog_ns;	/* next watchdog ping */
+	int64_t			 ports_ns;	/* next check of the ports */
 };
 
 static int
@@ -89,7 +91,7 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	parent->signals = signals_open();
 	if (parent->signals == -1)
 		return -errno;
-	/* What a process leaves behind comes to us, not to init. */
+	/* Orphans of our children are reparented to us instead of to init. */
 	if (prctl(PR_SET_CHILD_SUBREAPER, 1) == -1)
 		return -errno;
 	own_status(&parent->own);
@@ -99,7 +101,7 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	return 0;
 }
 
-/* True when the router should have others than it was started with. */
+/* Update the sockets.  Returns true if the router must be replaced. */
 static bool
 look_at_ports(struct parent *parent, int64_t now_ns)
 {
@@ -133,8 +135,8 @@ start_all(struct parent *parent)
 }
 
 /*
- * The router may have requests to finish.  Whoever connects meanwhile is
- * refused at once, as at any other end.
+ * Give the router time to finish its requests.  Close the ports, so that new
+ * connections are refused at once.
  */
 static void
 stop_router(struct parent *parent, int64_t now_ns)
@@ -182,7 +184,9 @@ stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
 	}
 }
 
-/* who: the process that asks, which has read it already, or NULL. */
+/*
+ * Reload everything.  If a process asked for this, "who" has already reloaded.
+ */
 static void
 reload_all(struct parent *parent, const struct process *who)
 {
@@ -201,9 +205,9 @@ reload_all(struct parent *parent, const struct process *who)
 		log_warnx("%s: configuration refused, the former one stays "
 		    "in force", by);
 	/*
-	 * A refused one is passed on to the core, which keeps the former one
-	 * and makes an event of it that operators see; others that wait
-	 * would be started only to refuse it too.
+	 * Pass a rejected configuration only to the core, which keeps the old
+	 * one and raises an event for operators.  Other processes that are in
+	 * backoff would be started only to reject it.
 	 */
 	for (i = 0; i < PROCESSES; i++)
 		if (&parent->processes[i] != who &&
@@ -215,7 +219,7 @@ reload_all(struct parent *parent, const struct process *who)
 		notify_send(parent->plan->notify, "READY=1\n");
 }
 
-/* The core was asked by an operator; the others follow it. */
+/* If an operator asked the core to reload, reload the other processes too. */
 static void
 reload_asked(struct parent *parent)
 {
@@ -297,7 +301,7 @@ tell(const struct parent *parent, const struct child_status *status)
 	    (ssize_t)sizeof(*status);
 }
 
-/* Tell the core what it has not heard; false when it does not listen. */
+/* Send status updates to the core.  Returns false if its socket is full. */
 static bool
 tell_core(struct parent *parent)
 {
@@ -320,7 +324,9 @@ tell_core(struct parent *parent)
 	return true;
 }
 
-/* "core up, gpu absent (no NVML library)": the line of systemctl status. */
+/*
+ * Set the systemctl status line, e.g. "core up, gpu absent (no NVML library)".
+ */
 static void
 notify_status(const struct parent *parent)
 {
@@ -346,7 +352,7 @@ notify_status(const struct parent *parent)
 	notify_send(parent->plan->notify, text);
 }
 
-/* What follows from the changes since the last time round. */
+/* Handle the state changes since the last loop iteration. */
 static void
 changes_settle(struct parent *parent)
 {
@@ -355,7 +361,7 @@ changes_settle(struct parent *parent)
 
 	changed = false;
 	if (parent->processes[PROCESS_core].changed && core_is_up(parent)) {
-		/* This core is a new one and knows nothing yet. */
+		/* A restarted core needs every status again. */
 		parent->own_told = false;
 		for (i = 0; i < PROCESSES; i++)
 			parent->processes[i].told = false;

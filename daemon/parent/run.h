@@ -1,6 +1,6 @@
 /*
- * The parent at work: it starts the processes, keeps them running, tells
- * the core and the service manager about them, and ends them all.
+ * The parent's main loop.  It starts, supervises and stops the child
+ * processes, and reports their status to the core and the service manager.
  */
 #ifndef DROVER_PARENT_RUN_H
 #define DROVER_PARENT_RUN_H
@@ -14,19 +14,25 @@
 struct run_plan {
 	const struct process_setup	*setup;
 	struct notify			*notify;
-	/* Why a process is not wanted, NULL when it is. */
+	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
-	/* The sockets of the router, as the configuration says now. */
+	/*
+	 * Returns the router sockets that the current configuration requires.
+	 */
 	void				(*ports)(void *argument,
 					    struct ports_wanted *wanted);
-	/* For how long the router may finish its requests at the end. */
+	/*
+	 * Returns how long the router may take to finish requests at shutdown.
+	 */
 	int64_t				(*stop_ms)(void *argument);
-	/* Read the configuration again; false when it was refused. */
+	/* Reloads the configuration.  Returns false if it was rejected. */
 	bool				(*reload)(void *argument);
 	void				*argument;
 };
 
-/* Returns when SIGTERM or SIGINT has ended everything: the exit status. */
+/*
+ * Run until SIGTERM or SIGINT, stop all children, and return the exit status.
+ */
 int	run(const struct run_plan *plan);
 
 #endif

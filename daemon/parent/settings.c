@@ -32,7 +32,7 @@ settings_find(struct settings *settings, const char *wanted)
 			settings->file = settings->path;
 		return 0;
 	}
-	/* Absolute, for messages and for the processes. */
+	/* Use an absolute path, for messages and for the children. */
 	if (realpath(wanted, absolute) == NULL)
 		snprintf(absolute, sizeof(absolute), "%s", wanted);
 	if (strlen(absolute) >= sizeof(settings->path))
@@ -58,8 +58,8 @@ warn_idle(const struct config_change *change, void *context)
 }
 
 /*
- * What only droverd -n refuses is told, and no reason to leave a node without
- * a configuration.
+ * Log the errors that only "droverd -n" treats as fatal, but accept the file,
+ * so that the node is not left without a configuration.
  */
 static int
 load_lenient(struct config **config, const char *file)
@@ -85,7 +85,7 @@ settings_load(struct settings *settings)
 	struct config *config;
 	int error;
 
-	/* It may have been written since. */
+	/* A file may have been created since the last load. */
 	if (settings->file == NULL && is_found(settings))
 		settings->file = settings->path;
 	error = load_lenient(&config, settings->file);

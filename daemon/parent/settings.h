@@ -1,7 +1,7 @@
 /*
- * The configuration as the parent holds it.  When no -f names the file, a
- * service reads /etc/drover/drover.conf, a user what config_find() finds;
- * none there: the defaults.
+ * The parent's configuration.  Without -f, a service reads
+ * /etc/drover/drover.conf and a user reads the file that config_find()
+ * locates.  If there is no file, the defaults apply.
  */
 #ifndef DROVER_PARENT_SETTINGS_H
 #define DROVER_PARENT_SETTINGS_H
@@ -14,20 +14,20 @@
 struct settings {
 	struct config	*config;
 	char		 path[CONFIG_PATH_BYTES];
-	const char	*file;		/* path, or NULL: the defaults */
-	const char	**told;		/* to processes that begin; or NULL */
-	char		 certificate[CONFIG_PATH_BYTES + 32]; /* in a cluster */
-	struct lend	*lend;		/* to the router; NULL: nothing */
+	const char	*file;		/* path, or NULL for the defaults */
+	const char	**told;		/* file passed to children, or NULL */
+	/* Path of the node certificate, which exists only in a cluster. */
+	char		 certificate[CONFIG_PATH_BYTES + 32];
+	struct lend	*lend;		/* NULL unless files are lent */
 	bool		 service;
 	bool		 verbose;	/* overrides log.level */
 };
 
-/* wanted is the file of -f, or NULL. */
+/* Locate the configuration file.  wanted is the argument of -f, or NULL. */
 int	settings_find(struct settings *settings, const char *wanted);
 /*
- * Read the file; every complaint goes to the log.  A file that is refused
- * leaves settings as they were, and a second reading takes over only what
- * may change while droverd runs.
+ * Load the file and log any errors in it.  A rejected file leaves the settings
+ * unchanged.  A reload applies only the settings that can change at run time.
  */
 int	settings_load(struct settings *settings);
 void	settings_free(struct settings *settings);

@@ -38,8 +38,10 @@ message_set(char *message, const char *text)
 	snprintf(message, SUPERVISE_MESSAGE_BYTES, "%s", text);
 }
 
-/* xorshift64* of Vigna, "An experimental exploration of Marsaglia's
- * xorshift generators, scrambled" (2016). */
+/*
+ * The xorshift64* generator from Vigna, "An experimental exploration of
+ * Marsaglia's xorshift generators, scrambled" (2016).
+ */
 static uint64_t
 random_next(uint64_t *state)
 {
@@ -182,7 +184,7 @@ describe_end(struct supervised *process, int status)
 		    WCOREDUMP(status) ? ", core dumped" : "");
 		return;
 	}
-	/* What it said itself is better than what its exit code says. */
+	/* Prefer the process's own message to the meaning of its exit code. */
 	meaning = process->said[0] != '\0' ? process->said :
 	    exit_meaning(WEXITSTATUS(status));
 	snprintf(process->message, sizeof(process->message), "exit %d%s%.*s",
@@ -204,7 +206,7 @@ supervise_ended(struct supervised *process, int64_t now_ns, int status)
 	}
 	describe_end(process, status);
 	if (code == CHILD_EXIT_ABSENT) {
-		/* No fault, so no exit code. */
+		/* This is not a failure, so omit the exit code. */
 		message_set(process->message, process->said[0] != '\0' ?
 		    process->said : exit_meaning(code));
 		process->state = DROVER_PROCESS_STATE_ABSENT;

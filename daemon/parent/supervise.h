@@ -1,24 +1,21 @@
 /*
- * Supervision of one process as a pure state machine: events and the time
- * come in as arguments, acts go out as a bit mask, so it is tested in
+ * Supervision of one process, as a pure state machine.  Events and the time
+ * are passed in and actions are returned as a bit mask, so it can be tested in
  * virtual time.
  *
- *             start                  said UP
- *   STOPPED --------> STARTING -------------------> UP
- *                      ^    |                        | said HUNG, silent
- *                 wake |    | ended                  v
- *                      |    v         ended        HUNG
- *                     BACKOFF <----------------------+
- *                      ^    |  exit ABSENT
- *          wake, reload|    v
- *                      ABSENT
+ *	STOPPED, BACKOFF, ABSENT -> STARTING	started, or timer expired
+ *	STARTING -> UP				reported UP
+ *	STARTING, UP -> HUNG			reported HUNG, or no heartbeat
+ *	STARTING, UP, HUNG -> BACKOFF		exited
+ *	STARTING, UP, HUNG -> ABSENT		exited with CHILD_EXIT_ABSENT
  *
- *   After stop every road leads to STOPPED: SIGTERM at once, SIGKILL when
- *   stop_ns have passed.
+ * A reload makes the BACKOFF and ABSENT timers expire at once.  After
+ * supervise_stop(), every state leads to STOPPED: the process gets SIGTERM
+ * immediately and SIGKILL after stop_ns.
  *
- * The back-off doubles from first_ns to last_ns, with jitter, so that the
- * processes of many nodes that lost the same thing do not come back in
- * step; it starts over after a run of stable_ns.
+ * The backoff doubles from first_ns to last_ns, and is reset after a run of
+ * stable_ns.  Jitter keeps many nodes with the same problem from restarting in
+ * lockstep.
  */
 #ifndef DROVER_PARENT_SUPERVISE_H
 #define DROVER_PARENT_SUPERVISE_H
@@ -31,73 +28,73 @@
 #define SUPERVISE_MESSAGE_BYTES	96
 #define SUPERVISE_NEVER		INT64_MAX
 
-/* What the caller is to do; several may be set. */
+/* Actions for the caller to take.  Several can be set at once. */
 enum supervise_act {
-	SUPERVISE_START = 1,		/* fork it, then say started */
+	SUPERVISE_START = 1, /* fork, then call supervise_started() */
 	SUPERVISE_TERMINATE = 2,	/* send SIGTERM */
 	SUPERVISE_KILL = 4,		/* send SIGKILL */
 	SUPERVISE_RELOAD = 8,		/* send SIGHUP */
-	SUPERVISE_TELL = 16		/* the state changed: log it, tell */
+	SUPERVISE_TELL = 16		/* log and report the state change */
 };
 
 struct supervise_rules {
-	int64_t	first_ns;	/* first back-off */
-	int64_t	last_ns;	/* longest back-off */
-	int64_t	stable_ns;	/* a run this long forgives what was before */
-	int64_t	absent_ns;	/* between two looks for work to do */
+	int64_t	first_ns;	/* initial backoff */
+	int64_t	last_ns;	/* maximum backoff */
+	int64_t	stable_ns;	/* run time that resets the backoff */
+	int64_t	absent_ns;	/* retry interval when ABSENT */
 	int64_t	stop_ns;	/* from SIGTERM to SIGKILL */
-	int64_t	life_ns;	/* longest wait for the next sign of life */
-	int64_t	late_ns;	/* how late a wake may be and still count */
-	double	jitter;		/* 0.2: from 0.8 to 1.2 times the back-off */
+	int64_t	life_ns;	/* heartbeat timeout */
+	int64_t	late_ns;	/* tolerated lateness of our own timer */
+	double	jitter;		/* 0.2 scales the backoff by 0.8 to 1.2 */
 };
 
 extern const struct supervise_rules supervise_rules_default;
-/* For a process that callers wait for: it is back at once. */
+/* Rules with a fast restart, for a process that clients are waiting for. */
 extern const struct supervise_rules supervise_rules_prompt;
 
-/* Times are CLOCK_MONOTONIC; the fields are for reading only. */
+/* Times are CLOCK_MONOTONIC.  Callers must treat the fields as read-only. */
 struct supervised {
 	const struct supervise_rules	*rules;
 	enum drover_process_state	 state;
 	bool				 running;
 	bool				 stopping;
-	bool				 watched;	/* gave signs of life */
+	bool				 watched; /* has sent a heartbeat */
 	uint32_t			 restarts;
 	int64_t				 started_ns;
 	int64_t				 wake_ns;
-	int64_t				 backoff_ns;	/* the next one */
+	int64_t				 backoff_ns;	/* next backoff */
 	uint64_t			 random;
 	char				 said[SUPERVISE_MESSAGE_BYTES];
-	/* How it last ended, one line, "" when it never did. */
+	/* One-line reason for the last exit, or "" if there was none. */
 	char				 message[SUPERVISE_MESSAGE_BYTES];
 };
 
-/* seed: any number; that of the jitter. */
+/* The seed is used for the jitter, and can be any value. */
 void	supervise_init(struct supervised *process,
 	    const struct supervise_rules *rules, uint64_t seed);
 
 unsigned int supervise_start(struct supervised *process);
-/* It was forked, or could not be: why is one line. */
+/* Report that the fork succeeded, or that it failed with a one-line reason. */
 unsigned int supervise_started(struct supervised *process, int64_t now_ns);
 unsigned int supervise_failed(struct supervised *process, int64_t now_ns,
 	    const char *why);
-/* It said something through child_report(). */
+/* Handle a message that the process sent with child_report(). */
 unsigned int supervise_said(struct supervised *process,
 	    enum drover_process_state state, const char *message);
 /*
- * It said UP.  A process that says so again while it is up gives a sign of
- * life, and is expected to go on: when none comes for life_ns it is HUNG
- * and killed.  A caller that itself was late by more than late_ns (a
- * machine that was paused) does not judge, but waits again.
+ * Handle an UP report.  If the process is already up, this is a heartbeat, and
+ * it is declared HUNG and killed unless another arrives within life_ns.  If
+ * our own timer is more than late_ns late, for example because the machine was
+ * paused, the timeout restarts instead.
  */
 void	supervise_lives(struct supervised *process, int64_t now_ns);
-/* It ended with that wait(2) status. */
+/* Handle the exit of the process, given its wait(2) status. */
 unsigned int supervise_ended(struct supervised *process, int64_t now_ns,
 	    int status);
 unsigned int supervise_reload(struct supervised *process);
 unsigned int supervise_stop(struct supervised *process, int64_t now_ns,
 	    const char *why);
-/* Time has passed; supervise_wake() says when this is next worth it. */
+/* Handle timeouts.  supervise_wake() returns the time of the next one. */
 unsigned int supervise_tick(struct supervised *process, int64_t now_ns);
 int64_t	supervise_wake(const struct supervised *process);
 
