@@ -54,7 +54,7 @@ make_directory(const char *path, mode_t mode)
 
 /* Link a name in the router's directory to the same name in STATE. */
 static int
-lead_to_state(const struct lend *lend, const char *name)
+link_to_state(const struct lend *lend, const char *name)
 {
 	char path[PATH_ROOM], target[PATH_ROOM];
 
@@ -97,8 +97,8 @@ make_directories(struct lend *lend, const char *runtime)
 		error = grant(path, router, GRANT_READ | GRANT_WRITE |
 		    GRANT_SEARCH);
 	if (error == 0)
-		error = lead_to_state(lend, GRANT_DOWNLOADS);
-	return error == 0 ? lead_to_state(lend, "access.log") : error;
+		error = link_to_state(lend, GRANT_DOWNLOADS);
+	return error == 0 ? link_to_state(lend, "access.log") : error;
 }
 
 /* Test access as the router, since a parent directory may be closed to it. */
@@ -163,7 +163,7 @@ lend_nothing(const char *runtime, const struct process_identity *owner)
  * hook for that.
  */
 static int
-put_in_place(const struct lend *lend, const char *new, const char *path,
+install_file(const struct lend *lend, const char *new, const char *path,
     int error)
 {
 	if (error == 0)
@@ -188,7 +188,7 @@ copy_bytes(int from, int to)
 }
 
 static int
-copy(const struct lend *lend, const struct lent *lent, const char *path)
+copy_file(const struct lend *lend, const struct lent *lent, const char *path)
 {
 	int from, to, error;
 	char new[PATH_ROOM + 8];
@@ -203,11 +203,11 @@ copy(const struct lend *lend, const struct lent *lent, const char *path)
 	close(from);
 	if (to != -1 && close(to) != 0 && error == 0)
 		error = -errno;
-	return put_in_place(lend, new, path, error);
+	return install_file(lend, new, path, error);
 }
 
 static void
-look_at(const struct lend *lend, struct lent *lent)
+refresh_copy(const struct lend *lend, struct lent *lent)
 {
 	struct lent_seen *seen = &lent->seen;
 	char path[PATH_ROOM];
@@ -224,7 +224,7 @@ look_at(const struct lend *lend, struct lent *lent)
 	    status.st_mtim.tv_nsec == seen->changed.tv_nsec)
 		return;
 	if (error == 0)
-		error = copy(lend, lent, path);
+		error = copy_file(lend, lent, path);
 	else if (error == -ENOENT)
 		(void)unlink(path);
 	/* Missing cluster files are normal on a standalone node. */
@@ -236,12 +236,12 @@ look_at(const struct lend *lend, struct lent *lent)
 	seen->changed = status.st_mtim;
 }
 
-static void copy_aside(struct lend *lend, pid_t parent, int answer)
+static void run_copier(struct lend *lend, pid_t parent, int answer)
     __attribute__((noreturn));
 
 /* The copier may hang, so it must not hold the parent's locks or sockets. */
 static void
-copy_aside(struct lend *lend, pid_t parent, int answer)
+run_copier(struct lend *lend, pid_t parent, int answer)
 {
 	struct lent_seen seen[LEND_FILES_MAX];
 	size_t i, bytes = (lend->count - LEND_OWN) * sizeof(seen[0]);
@@ -252,7 +252,7 @@ copy_aside(struct lend *lend, pid_t parent, int answer)
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != parent)
 		_exit(1);
 	for (i = LEND_OWN; i < lend->count; i++) {
-		look_at(lend, &lend->files[i]);
+		refresh_copy(lend, &lend->files[i]);
 		seen[i - LEND_OWN] = lend->files[i].seen;
 	}
 	_exit(write(STDIN_FILENO, seen, bytes) == (ssize_t)bytes ? 0 : 1);
@@ -268,7 +268,7 @@ start_copier(struct lend *lend)
 		return;
 	pid = fork();
 	if (pid == 0)
-		copy_aside(lend, parent, ends[1]);
+		run_copier(lend, parent, ends[1]);
 	close(ends[1]);
 	if (pid == -1)
 		close(ends[0]);
@@ -279,7 +279,7 @@ start_copier(struct lend *lend)
 
 /* Kill a hung copier, so that it cannot install a stale file later. */
 static void
-forget_copier(struct lend *lend)
+stop_copier(struct lend *lend)
 {
 	if (lend->copier != -1) {
 		close(lend->copier);
@@ -291,7 +291,7 @@ forget_copier(struct lend *lend)
 
 /* Collect the copier's results.  Returns false if it is still running. */
 static bool
-hear_copier(struct lend *lend, int wait_ms)
+collect_copier(struct lend *lend, int wait_ms)
 {
 	struct pollfd slot = { .fd = lend->copier, .events = POLLIN };
 	struct lent_seen seen[LEND_FILES_MAX];
@@ -305,7 +305,7 @@ hear_copier(struct lend *lend, int wait_ms)
 	length = read(lend->copier, seen, sizeof(seen));
 	for (i = 0; length > 0 && i < (size_t)length / sizeof(seen[0]); i++)
 		lend->files[LEND_OWN + i].seen = seen[i];
-	forget_copier(lend);
+	stop_copier(lend);
 	return true;
 }
 
@@ -325,7 +325,7 @@ open_log(struct lend *lend)
 
 /* Create and rotate the access log.  The router can only write to it. */
 static int
-look_at_log(struct lend *lend)
+maintain_access_log(struct lend *lend)
 {
 	char former[PATH_ROOM];
 	struct stat status;
@@ -337,7 +337,8 @@ look_at_log(struct lend *lend)
 	close(fd);
 	if (error == 0 && status.st_size >= CHILD_ACCESS_BYTES_MAX) {
 		snprintf(former, sizeof(former), "%s.1", lend->log);
-		return rename(lend->log, former) == 0 ? look_at_log(lend) :
+		return rename(lend->log, former) == 0 ?
+		    maintain_access_log(lend) :
 		    -errno;
 	}
 	if (error == 0 && status.st_ino != lend->log_inode)
@@ -355,16 +356,16 @@ lend_look(struct lend *lend)
 	if (identity_borrow(lend->owner) != 0)
 		return;
 	for (i = 0; i < lend->count && i < LEND_OWN; i++)
-		look_at(lend, &lend->files[i]);
+		refresh_copy(lend, &lend->files[i]);
 	/* The router logs its own write errors. */
-	(void)look_at_log(lend);
+	(void)maintain_access_log(lend);
 	identity_return();
-	if (hear_copier(lend, 0) && lend->count > LEND_OWN)
+	if (collect_copier(lend, 0) && lend->count > LEND_OWN)
 		start_copier(lend);
 }
 
 static struct lent *
-add(struct lend *lend, const char *name, const char *source)
+add_file(struct lend *lend, const char *name, const char *source)
 {
 	struct lent *lent = &lend->files[lend->count++];
 
@@ -382,7 +383,7 @@ struct told_copy {
 };
 
 static void
-tell_copy(struct lend *lend, struct told_copy *told, char **parameter,
+redirect_setting(struct lend *lend, struct told_copy *told, char **parameter,
     const char *name)
 {
 	told->parameter = parameter;
@@ -390,41 +391,43 @@ tell_copy(struct lend *lend, struct told_copy *told, char **parameter,
 	if (told->own[0] == '\0')
 		return;
 	snprintf(told->path, sizeof(told->path), "%s/%s", lend->directory,
-	    add(lend, name, told->own)->name);
+	    add_file(lend, name, told->own)->name);
 	*parameter = told->path;
 }
 
 static size_t
-tell_copies(struct lend *lend, struct config *config,
+redirect_settings(struct lend *lend, struct config *config,
     struct told_copy told[LEND_FILES_MAX])
 {
 	size_t i, count = 0, keys = 0;
 	char name[32];
 
-	tell_copy(lend, &told[count++], &config->router.certificate,
+	redirect_setting(lend, &told[count++], &config->router.certificate,
 	    "router.crt");
-	tell_copy(lend, &told[count++], &config->router.key, "router.key");
-	tell_copy(lend, &told[count++], &config->router.jwks, "router.jwks");
+	redirect_setting(lend, &told[count++], &config->router.key,
+	    "router.key");
+	redirect_setting(lend, &told[count++], &config->router.jwks,
+	    "router.jwks");
 	for (i = 0; i < config->certificate_count &&
 	    i < LEND_CERTIFICATES_MAX; i++) {
 		snprintf(name, sizeof(name), "%zu.crt", i);
-		tell_copy(lend, &told[count++],
+		redirect_setting(lend, &told[count++],
 		    &config->certificates[i].certificate, name);
 		snprintf(name, sizeof(name), "%zu.key", i);
-		tell_copy(lend, &told[count++], &config->certificates[i].key,
-		    name);
+		redirect_setting(lend, &told[count++],
+		    &config->certificates[i].key, name);
 	}
 	for (i = 0; i < config->backend_count && keys < LEND_KEYS_MAX; i++) {
 		if (config->backends[i].key_file[0] == '\0')
 			continue;
 		snprintf(name, sizeof(name), "backend-%zu.key", keys++);
-		tell_copy(lend, &told[count++],
+		redirect_setting(lend, &told[count++],
 		    &config->backends[i].key_file, name);
 	}
 	for (i = 0; i < config->peer_count && i < LEND_PEERS_MAX; i++) {
 		snprintf(name, sizeof(name), "peer-%zu.key", i);
-		tell_copy(lend, &told[count++], &config->peers[i].key_file,
-		    name);
+		redirect_setting(lend, &told[count++],
+		    &config->peers[i].key_file, name);
 	}
 	return count;
 }
@@ -433,7 +436,7 @@ tell_copies(struct lend *lend, struct config *config,
  * Omit commands, which the router does not need and which may contain secrets.
  */
 static int
-print(const struct config *config, FILE *stream)
+print_router_config(const struct config *config, FILE *stream)
 {
 	static char none[1];
 	struct config told = *config;
@@ -465,10 +468,10 @@ write_configuration(const struct lend *lend, const struct config *config)
 	stream = fopen(new, "we");
 	if (stream == NULL)
 		return -errno;
-	error = print(config, stream);
+	error = print_router_config(config, stream);
 	if (fclose(stream) != 0 && error == 0)
 		error = -errno;
-	return put_in_place(lend, new, lend->configuration, error);
+	return install_file(lend, new, lend->configuration, error);
 }
 
 /* Static files are public and are not copied, so just check access to them. */
@@ -492,13 +495,13 @@ lend_configuration(struct lend *lend, struct config *config)
 	size_t i, count;
 	int error;
 
-	forget_copier(lend);
+	stop_copier(lend);
 	lend->count = 0;
 	snprintf(source, sizeof(source), "%s/cluster/ca.crt", lend->state);
-	add(lend, "cluster/ca.crt", source);
+	add_file(lend, "cluster/ca.crt", source);
 	snprintf(source, sizeof(source), "%s/cluster/node.pem", lend->state);
-	add(lend, "cluster/node.pem", source);
-	count = tell_copies(lend, config, told);
+	add_file(lend, "cluster/node.pem", source);
+	count = redirect_settings(lend, config, told);
 	error = identity_borrow(lend->owner);
 	if (error == 0) {
 		error = write_configuration(lend, config);
@@ -515,5 +518,5 @@ lend_configuration(struct lend *lend, struct config *config)
 	check_files(lend, config->router.files);
 	lend_look(lend);
 	/* Wait for the copies, because the router is about to read them. */
-	(void)hear_copier(lend, COPY_MS);
+	(void)collect_copier(lend, COPY_MS);
 }

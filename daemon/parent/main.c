@@ -33,7 +33,8 @@ owner_set(struct directory_owner *owner,
 
 /* Create and lock a directory, or exit.  error is the result of choosing it. */
 static void
-place_take(struct locked_directory *place, const struct directory_owner *owner,
+acquire_directory(struct locked_directory *place,
+    const struct directory_owner *owner,
     int error, struct directory_complaint *complaint)
 {
 	if (error == 0)
@@ -48,7 +49,7 @@ place_take(struct locked_directory *place, const struct directory_owner *owner,
 
 /* If both directories are the same, the lock is already held. */
 static void
-state_take(struct locked_directory *state, const char *runtime,
+acquire_state_directory(struct locked_directory *state, const char *runtime,
     const struct droverd_options *options, const struct settings *settings,
     const struct directory_owner *owner)
 {
@@ -61,11 +62,12 @@ state_take(struct locked_directory *state, const char *runtime,
 	error = directory_state(wanted, options->service, state->path,
 	    &complaint);
 	if (error != 0 || strcmp(runtime, state->path) != 0)
-		place_take(state, owner, error, &complaint);
+		acquire_directory(state, owner, error, &complaint);
 }
 
 static void
-places_take(struct locked_directory *runtime, struct locked_directory *state,
+acquire_directories(struct locked_directory *runtime,
+    struct locked_directory *state,
     const struct droverd_options *options, const struct settings *settings,
     const struct process_identity *identity)
 {
@@ -80,13 +82,14 @@ places_take(struct locked_directory *runtime, struct locked_directory *state,
 		wanted = settings->config->node.runtime_directory;
 	error = directory_runtime(wanted, options->service, runtime->path,
 	    &complaint);
-	place_take(runtime, &owner, error, &complaint);
-	state_take(state, runtime->path, options, settings, &owner);
+	acquire_directory(runtime, &owner, error, &complaint);
+	acquire_state_directory(state, runtime->path, options, settings,
+	    &owner);
 }
 
 /* Listen on the IPv6 wildcard if possible, since it also accepts IPv4. */
 static const char *
-for_peers(const char *listen)
+peer_address(const char *listen)
 {
 	static const char any[] = "0.0.0.0:";
 	static char address[32];
@@ -107,7 +110,7 @@ for_peers(const char *listen)
  * node has a certificate, because peer connections require mutual TLS.
  */
 static void
-ports(void *argument, struct ports_wanted *wanted)
+get_wanted_ports(void *argument, struct ports_wanted *wanted)
 {
 	const struct settings *settings = argument;
 	const struct config *config = settings->config;
@@ -121,7 +124,7 @@ ports(void *argument, struct ports_wanted *wanted)
 	}
 	wanted->addresses[PORT_CLIENTS] = config->router.listen;
 	wanted->addresses[PORT_PEERS] = access(settings->certificate,
-	    F_OK) == 0 ? for_peers(config->router.peers) : "";
+	    F_OK) == 0 ? peer_address(config->router.peers) : "";
 	wanted->sockets = config->router.workers;
 }
 
@@ -134,7 +137,7 @@ stop_ms(void *argument)
 }
 
 static bool
-reload(void *argument)
+reload_settings(void *argument)
 {
 	return settings_load(argument) == 0;
 }
@@ -160,7 +163,7 @@ find_router(const struct droverd_options *options,
 
 /* Run the router as a separate user, because it is exposed to the network. */
 static void
-separate(struct process_setup *setup, struct settings *settings,
+isolate_router(struct process_setup *setup, struct settings *settings,
     const struct droverd_options *options,
     const struct process_identity *identity)
 {
@@ -190,7 +193,7 @@ separate(struct process_setup *setup, struct settings *settings,
 }
 
 static int
-serve(const struct droverd_options *options, struct settings *settings,
+run_daemon(const struct droverd_options *options, struct settings *settings,
     const struct process_identity *identity)
 {
 	struct locked_directory runtime = { .lock = -1 },
@@ -200,7 +203,7 @@ serve(const struct droverd_options *options, struct settings *settings,
 	struct notify notify;
 	int status;
 
-	places_take(&runtime, &state, options, settings, identity);
+	acquire_directories(&runtime, &state, options, settings, identity);
 	if (notify_open(&notify) != 0)
 		log_warnx("NOTIFY_SOCKET cannot be used; the service "
 		    "manager is not told");
@@ -211,14 +214,14 @@ serve(const struct droverd_options *options, struct settings *settings,
 	settings->told = &setup.configuration;
 	setup.identities[SERVICE] = setup.identities[ROUTER] = identity;
 	if (identity != NULL)
-		separate(&setup, settings, options, identity);
+		isolate_router(&setup, settings, options, identity);
 	plan.setup = &setup;
 	plan.notify = &notify;
 	snprintf(settings->certificate, sizeof(settings->certificate),
 	    "%s/cluster/node.pem", state.path);
-	plan.ports = ports;
+	plan.ports = get_wanted_ports;
 	plan.stop_ms = stop_ms;
-	plan.reload = reload;
+	plan.reload = reload_settings;
 	plan.argument = settings;
 	if (settings->config->collect.gpu == CONFIG_GPU_OFF)
 		plan.unwanted[PROCESS_gpu] = "switched off (collect.gpu)";
@@ -233,7 +236,7 @@ serve(const struct droverd_options *options, struct settings *settings,
 
 /* Pass the token in the environment.  A file name of "-" is standard input. */
 static void
-take_token(const struct droverd_options *options)
+export_token(const struct droverd_options *options)
 {
 	bool here = options->token_file != NULL &&
 	    strcmp(options->token_file, "-") == 0;
@@ -257,7 +260,7 @@ take_token(const struct droverd_options *options)
 		(void)unsetenv("DROVER_JOIN_TOKEN");
 }
 
-static void join(const struct droverd_options *options,
+static void exec_join(const struct droverd_options *options,
     const struct settings *settings, const struct process_identity *identity)
     __attribute__((noreturn));
 
@@ -266,8 +269,8 @@ static void join(const struct droverd_options *options,
  * token, drover-join leaves the cluster.
  */
 static void
-join(const struct droverd_options *options, const struct settings *settings,
-    const struct process_identity *identity)
+exec_join(const struct droverd_options *options,
+    const struct settings *settings, const struct process_identity *identity)
 {
 	char program[PROGRAM_PATH_BYTES], name[64];
 	struct locked_directory state = { .lock = -1 };
@@ -289,9 +292,9 @@ join(const struct droverd_options *options, const struct settings *settings,
 		    "machine: add --service, or name another directory "
 		    "with -s");
 
-	take_token(options);
+	export_token(options);
 	owner_set(&owner, identity);
-	state_take(&state, "", options, settings, &owner);
+	acquire_state_directory(&state, "", options, settings, &owner);
 	config_node_name(settings->config, name);
 	program_path(options->libexec_directory, "drover-join", program);
 	if (fcntl(state.lock, F_SETFD, 0) == -1)
@@ -308,7 +311,7 @@ join(const struct droverd_options *options, const struct settings *settings,
 
 /* Open descriptors 0 to 2 if needed, so that no lock or socket gets them. */
 static void
-standard_descriptors(void)
+open_standard_descriptors(void)
 {
 	int fd;
 
@@ -327,7 +330,7 @@ main(int argc, char **argv)
 	struct droverd_options options;
 	int error, status;
 
-	standard_descriptors();
+	open_standard_descriptors();
 	options_read(argc, argv, &options);
 	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG :
 	    LOG_LEVEL_INFO);
@@ -350,8 +353,9 @@ main(int argc, char **argv)
 	}
 	umask(027);
 	if (options.join || options.leave)
-		join(&options, &settings, options.service ? &identity : NULL);
-	status = serve(&options, &settings,
+		exec_join(&options, &settings,
+		    options.service ? &identity : NULL);
+	status = run_daemon(&options, &settings,
 	    options.service ? &identity : NULL);
 	settings_free(&settings);
 	return status;

@@ -97,14 +97,14 @@ print_help(void)
 }
 
 static void
-refuse(const char *why)
+usage_error(const char *why)
 {
 	fprintf(stderr, "droverd: %s; droverd -h lists the options\n", why);
 	exit(DROVERD_EXIT_USAGE);
 }
 
 static void
-take(struct droverd_options *options, const struct option_help *entry)
+store_option(struct droverd_options *options, const struct option_help *entry)
 {
 	char *place;
 	size_t i;
@@ -124,7 +124,7 @@ take(struct droverd_options *options, const struct option_help *entry)
 
 /* Build getopt_long()'s tables.  A long option returns 256 plus its index. */
 static void
-forms_make(struct option *long_forms, char *letters)
+build_getopt_tables(struct option *long_forms, char *letters)
 {
 	int i;
 
@@ -160,7 +160,7 @@ entry_of(int form)
 
 /* Parse the optional command, "join TOKEN" or "leave". */
 static void
-take_words(int argc, char **argv, struct droverd_options *options)
+parse_command(int argc, char **argv, struct droverd_options *options)
 {
 	options->leave = optind < argc && strcmp(argv[optind], "leave") == 0;
 	optind += options->leave;
@@ -171,30 +171,30 @@ take_words(int argc, char **argv, struct droverd_options *options)
 	if (options->token_file != NULL)
 		return;
 	if (optind == argc)
-		refuse("join needs the token of an invitation");
+		usage_error("join needs the token of an invitation");
 	options->token = argv[optind++];
 }
 
 static void
-check_together(int argc, char **argv, const struct droverd_options *options)
+check_combinations(int argc, char **argv, const struct droverd_options *options)
 {
 	char why[160];
 
 	if ((options->join || options->leave) && options->check)
-		refuse("join and leave do not go together with -n");
+		usage_error("join and leave do not go together with -n");
 	if (options->token_file != NULL && !options->join)
-		refuse("--token-file is of use only for join");
+		usage_error("--token-file is of use only for join");
 	if (optind != argc) {
 		snprintf(why, sizeof(why), "unexpected argument \"%.100s\"",
 		    argv[optind]);
-		refuse(why);
+		usage_error(why);
 	}
 	if ((options->user != NULL || options->router_user != NULL) &&
 	    !options->service)
-		refuse("--user and --router-user are of use only together "
+		usage_error("--user and --router-user are of use only together "
 		    "with --service");
 	if (options->service && geteuid() != 0 && !options->check)
-		refuse("--service needs root");
+		usage_error("--service needs root");
 }
 
 void
@@ -205,10 +205,10 @@ options_read(int argc, char **argv, struct droverd_options *options)
 	int form;
 
 	memset(options, 0, sizeof(*options));
-	forms_make(long_forms, letters);
+	build_getopt_tables(long_forms, letters);
 	while ((form = getopt_long(argc, argv, letters, long_forms,
 	    NULL)) != -1)
-		take(options, entry_of(form));
+		store_option(options, entry_of(form));
 	if (options->help) {
 		print_help();
 		exit(DROVERD_EXIT_OK);
@@ -217,8 +217,8 @@ options_read(int argc, char **argv, struct droverd_options *options)
 		printf("droverd %s\n", DROVER_VERSION);
 		exit(DROVERD_EXIT_OK);
 	}
-	take_words(argc, argv, options);
-	check_together(argc, argv, options);
+	parse_command(argc, argv, options);
+	check_combinations(argc, argv, options);
 	if (options->user == NULL)
 		options->user = "drover";
 }

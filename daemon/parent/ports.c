@@ -17,7 +17,7 @@ static const char *const parameters[PORTS] = {
 };
 
 static in_port_t
-number_of(const char *text)
+port_number(const char *text)
 {
 	struct sockaddr_storage address;
 
@@ -27,7 +27,7 @@ number_of(const char *text)
 }
 
 static int
-set(int fd, int option)
+enable_option(int fd, int option)
 {
 	static const int one = 1;
 
@@ -52,14 +52,14 @@ open_socket(const struct sockaddr_storage *address, bool alone)
 	if (address->ss_family == AF_INET6)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 },
 		    sizeof(int));
-	error = set(fd, SO_REUSEADDR);
+	error = enable_option(fd, SO_REUSEADDR);
 	if (error == 0 && !alone)
-		error = set(fd, SO_REUSEPORT);
+		error = enable_option(fd, SO_REUSEPORT);
 	if (error == 0 && (bind(fd, (const struct sockaddr *)address,
 	    sizeof(*address)) == -1 || listen(fd, BACKLOG) == -1))
 		error = -errno;
 	if (error == 0 && alone)
-		error = set(fd, SO_REUSEPORT);
+		error = enable_option(fd, SO_REUSEPORT);
 	if (error == 0)
 		return fd;
 	close(fd);
@@ -91,7 +91,7 @@ port_fill(struct port *port, size_t count, bool alone)
 }
 
 static void
-tell(struct port *port, enum port_index index, const char *address,
+log_port_result(struct port *port, enum port_index index, const char *address,
     int error)
 {
 	if (error != 0 && error != port->error)
@@ -112,7 +112,7 @@ port_move(struct port *port, const char *address, size_t count)
 	snprintf(made.address, sizeof(made.address), "%s", address);
 	/* If the port number is unchanged, we must share it with ourselves. */
 	error = port_fill(&made, count, port->count == 0 ||
-	    number_of(address) != number_of(port->address));
+	    port_number(address) != port_number(port->address));
 	if (error != 0) {
 		port_close(&made);
 		return error;
@@ -123,7 +123,7 @@ port_move(struct port *port, const char *address, size_t count)
 }
 
 static bool
-port_take(struct port *port, enum port_index index, const char *address,
+update_port(struct port *port, enum port_index index, const char *address,
     size_t count)
 {
 	size_t before = port->count;
@@ -136,10 +136,10 @@ port_take(struct port *port, enum port_index index, const char *address,
 	}
 	if (strcmp(address, port->address) != 0) {
 		error = port_move(port, address, count);
-		tell(port, index, address, error);
+		log_port_result(port, index, address, error);
 		return error == 0;
 	}
-	tell(port, index, address, port_fill(port, count, false));
+	log_port_result(port, index, address, port_fill(port, count, false));
 	return port->count != before;
 }
 
@@ -156,7 +156,7 @@ ports_take(struct ports *ports, const struct ports_wanted *wanted,
 	ports->sockets = wanted->sockets;
 	*missing = false;
 	for (i = 0; i < PORTS; i++) {
-		changed |= port_take(&ports->ports[i], i,
+		changed |= update_port(&ports->ports[i], i,
 		    wanted->addresses[i], count);
 		*missing |= ports->ports[i].error != 0;
 	}

@@ -48,7 +48,7 @@ process_state_word(enum drover_process_state state)
 }
 
 static void
-supervise_anew(struct process *process, const struct supervise_rules *rules)
+init_supervision(struct process *process, const struct supervise_rules *rules)
 {
 	uint64_t seed;
 
@@ -69,7 +69,7 @@ process_init(struct process *process, enum process_index index,
 	process->setup = setup;
 	process->control = -1;
 	/* Restart the router quickly, because clients are waiting. */
-	supervise_anew(process, index == PROCESS_router ?
+	init_supervision(process, index == PROCESS_router ?
 	    &supervise_rules_prompt : &supervise_rules_default);
 }
 
@@ -79,11 +79,11 @@ process_renew(struct process *process, const struct process *former)
 	*process = *former;
 	process->pid = 0;
 	process->control = -1;
-	supervise_anew(process, former->supervised.rules);
+	init_supervision(process, former->supervised.rules);
 }
 
 static size_t
-take_ports(const struct ports *ports, int *sockets, char counts[PORTS][8])
+collect_sockets(const struct ports *ports, int *sockets, char counts[PORTS][8])
 {
 	size_t count = 0;
 	int i;
@@ -100,7 +100,7 @@ take_ports(const struct ports *ports, int *sockets, char counts[PORTS][8])
 
 /* Build the common arguments specified in process/child.h. */
 static int
-directories(const struct process *process, char **arguments)
+add_common_arguments(const struct process *process, char **arguments)
 {
 	const struct process_setup *setup = process->setup;
 	bool lent = process->user == ROUTER && setup->router_state != NULL;
@@ -131,9 +131,9 @@ process_launch(struct process *process, char *path)
 
 	setup = process->setup;
 	program_path(setup->directory, process->program, path);
-	count = directories(process, arguments);
+	count = add_common_arguments(process, arguments);
 	if (process->ports != NULL) {
-		plan.socket_count = take_ports(process->ports, sockets,
+		plan.socket_count = collect_sockets(process->ports, sockets,
 		    counts);
 		arguments[count++] = (char *)"-l";
 		arguments[count++] = counts[PORT_CLIENTS];

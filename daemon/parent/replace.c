@@ -33,7 +33,7 @@ replace_begin(struct replace *replace, struct process *process,
 }
 
 static void
-forget(struct replace *replace, size_t index)
+remove_former(struct replace *replace, size_t index)
 {
 	close(replace->formers[index].control);
 	replace->formers[index] = replace->formers[--replace->former_count];
@@ -48,7 +48,7 @@ keep_former(struct replace *replace, const struct process *former)
 		    "process %ld", former->name,
 		    (long)replace->formers[0].pid);
 		(void)kill(replace->formers[0].pid, SIGKILL);
-		forget(replace, 0);
+		remove_former(replace, 0);
 	}
 	replace->formers[replace->former_count].pid = former->pid;
 	replace->formers[replace->former_count++].control = former->control;
@@ -99,7 +99,7 @@ replace_reaped(struct replace *replace, pid_t pid, int status,
 		if (replace->formers[i].pid == pid) {
 			log_info("%s: former process %ld has left",
 			    replace->process->name, (long)pid);
-			forget(replace, i);
+			remove_former(replace, i);
 			return true;
 		}
 	return false;

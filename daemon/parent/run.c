@@ -103,7 +103,7 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 
 /* Update the sockets.  Returns true if the router must be replaced. */
 static bool
-look_at_ports(struct parent *parent, int64_t now_ns)
+update_ports(struct parent *parent, int64_t now_ns)
 {
 	struct process *router = &parent->processes[PROCESS_router];
 	struct ports_wanted wanted;
@@ -123,7 +123,7 @@ start_all(struct parent *parent)
 	int64_t now_ns;
 	int i;
 
-	(void)look_at_ports(parent, clock_ns(CLOCK_MONOTONIC));
+	(void)update_ports(parent, clock_ns(CLOCK_MONOTONIC));
 	for (i = 0; i < PROCESSES; i++) {
 		process = &parent->processes[i];
 		now_ns = clock_ns(CLOCK_MONOTONIC);
@@ -242,7 +242,7 @@ process_of(struct parent *parent, pid_t pid)
 }
 
 static void
-reap(struct parent *parent)
+reap_children(struct parent *parent)
 {
 	struct process *process;
 	int64_t now_ns;
@@ -262,14 +262,14 @@ reap(struct parent *parent)
 }
 
 static void
-take_signals(struct parent *parent)
+handle_signals(struct parent *parent)
 {
 	struct signalfd_siginfo info;
 
 	while (read(parent->signals, &info, sizeof(info)) ==
 	    (ssize_t)sizeof(info)) {
 		if (info.ssi_signo == SIGCHLD)
-			reap(parent);
+			reap_children(parent);
 		else if (info.ssi_signo == SIGHUP && !parent->stopping)
 			reload_all(parent, NULL);
 		else if (info.ssi_signo == SIGUSR2 && !parent->stopping)
@@ -294,7 +294,7 @@ core_is_up(const struct parent *parent)
 }
 
 static bool
-tell(const struct parent *parent, const struct child_status *status)
+send_status(const struct parent *parent, const struct child_status *status)
 {
 	return send(parent->processes[PROCESS_core].control, status,
 	    sizeof(*status), MSG_NOSIGNAL | MSG_DONTWAIT) ==
@@ -303,21 +303,22 @@ tell(const struct parent *parent, const struct child_status *status)
 
 /* Send status updates to the core.  Returns false if its socket is full. */
 static bool
-tell_core(struct parent *parent)
+update_core(struct parent *parent)
 {
 	struct child_status status;
 	int i;
 
 	if (!core_is_up(parent))
 		return true;
-	parent->own_told = parent->own_told || tell(parent, &parent->own);
+	parent->own_told = parent->own_told ||
+	    send_status(parent, &parent->own);
 	if (!parent->own_told)
 		return false;
 	for (i = 0; i < PROCESSES; i++) {
 		if (parent->processes[i].told)
 			continue;
 		process_status(&parent->processes[i], &status);
-		if (!tell(parent, &status))
+		if (!send_status(parent, &status))
 			return false;
 		parent->processes[i].told = true;
 	}
@@ -354,7 +355,7 @@ notify_status(const struct parent *parent)
 
 /* Handle the state changes since the last loop iteration. */
 static void
-changes_settle(struct parent *parent)
+handle_changes(struct parent *parent)
 {
 	bool changed;
 	int i;
@@ -387,7 +388,7 @@ tick_all(struct parent *parent)
 		    supervise_tick(&parent->processes[i].supervised, now_ns),
 		    now_ns);
 	if (!parent->stopping && now_ns >= parent->ports_ns &&
-	    look_at_ports(parent, now_ns))
+	    update_ports(parent, now_ns))
 		replace_begin(&parent->replace,
 		    &parent->processes[PROCESS_router], now_ns);
 	if (now_ns >= parent->watchdog_ns) {
@@ -409,7 +410,7 @@ all_ended(const struct parent *parent)
 }
 
 static void
-wait_for_news(struct parent *parent, bool core_listens)
+wait_for_events(struct parent *parent, bool core_listens)
 {
 	struct pollfd slots[SLOTS];
 	struct timespec timeout;
@@ -446,7 +447,7 @@ wait_for_news(struct parent *parent, bool core_listens)
 }
 
 static int
-finish(struct parent *parent)
+finish_shutdown(struct parent *parent)
 {
 	int i, status;
 
@@ -492,16 +493,16 @@ run(const struct run_plan *plan)
 		fatal(1, "cannot begin: %s", strerror(-error));
 	start_all(&parent);
 	while (!parent.stopping || waits_for_end(&parent)) {
-		changes_settle(&parent);
-		core_listens = tell_core(&parent);
-		wait_for_news(&parent, core_listens);
+		handle_changes(&parent);
+		core_listens = update_core(&parent);
+		wait_for_events(&parent, core_listens);
 		for (i = 0; i < PROCESSES; i++)
 			process_listen(&parent.processes[i]);
 		replace_listen(&parent.replace, clock_ns(CLOCK_MONOTONIC));
 		reload_asked(&parent);
-		take_signals(&parent);
+		handle_signals(&parent);
 		tick_all(&parent);
 	}
 	log_info("ended");
-	return finish(&parent);
+	return finish_shutdown(&parent);
 }

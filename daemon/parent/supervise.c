@@ -250,7 +250,8 @@ supervise_stop(struct supervised *process, int64_t now_ns, const char *why)
 }
 
 static unsigned int
-judge_silence(struct supervised *process, int64_t late_ns, int64_t now_ns)
+handle_missed_heartbeat(struct supervised *process, int64_t late_ns,
+    int64_t now_ns)
 {
 	if (late_ns > process->rules->late_ns) {
 		process->wake_ns = now_ns + process->rules->life_ns;
@@ -274,7 +275,8 @@ supervise_tick(struct supervised *process, int64_t now_ns)
 	if (process->stopping)
 		return process->running ? SUPERVISE_KILL : 0;
 	if (process->running)
-		return judge_silence(process, now_ns - wake_ns, now_ns);
+		return handle_missed_heartbeat(process, now_ns - wake_ns,
+		    now_ns);
 	if (process->state == DROVER_PROCESS_STATE_BACKOFF)
 		process->restarts++;
 	return SUPERVISE_START;
