@@ -98,15 +98,15 @@ child_prepare(const struct launch_plan *plan, pid_t parent, int control,
 {
 	int error;
 
-	*stage = "arrange the descriptors of";
+	*stage = "set up file descriptors for";
 	error = descriptors_arrange(plan, control);
 	if (error != 0)
 		return error;
-	*stage = "set the limits of";
+	*stage = "set resource limits for";
 	error = limits_set(plan->descriptors);
 	if (error != 0)
 		return error;
-	*stage = "change the user of";
+	*stage = "switch user for";
 	if (plan->identity != NULL) {
 		error = identity_assume(plan->identity);
 		if (error != 0)

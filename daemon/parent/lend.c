@@ -481,9 +481,9 @@ check_files(const struct lend *lend, const char *directory)
 	if (directory[0] == '\0' || identity_borrow(lend->router) != 0)
 		return;
 	if (faccessat(AT_FDCWD, directory, R_OK | X_OK, AT_EACCESS) != 0)
-		log_warnx("router.files: %s: %s; the router has a user of its "
-		    "own, let others read what it serves", directory,
-		    strerror(errno));
+		log_warnx("router.files: %s: %s; the router runs as a "
+		    "separate user, so make the files readable by other users",
+		    directory, strerror(errno));
 	identity_return();
 }
 

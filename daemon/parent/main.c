@@ -152,12 +152,12 @@ find_router(const struct droverd_options *options,
 	int error = identity_find(router, user);
 
 	if (error != 0 && options->router_user != NULL)
-		fatal(DROVERD_EXIT_NO_USER, "the user %.64s of the router: %s",
-		    user, error == -ENOENT ? "no such user" :
-		    strerror(-error));
+		fatal(DROVERD_EXIT_NO_USER, "cannot find router user %.64s: %s",
+		    user, error == -ENOENT ? "no such user" : strerror(-error));
 	if (error != 0)
-		log_warnx("the router runs as user %.64s: there is no user "
-		    "%s, which systemd-sysusers makes", options->user, user);
+		log_warnx("the router runs as user %.64s: "
+		    "user %s does not exist; create it with systemd-sysusers",
+		    options->user, user);
 	return error == 0 && router->uid != identity->uid;
 }
 
@@ -178,8 +178,8 @@ isolate_router(struct process_setup *setup, struct settings *settings,
 	error = lend_begin(&lend, setup->runtime_directory,
 	    setup->state_directory, identity, &router);
 	if (error != 0) {
-		log_warnx("the router runs as user %.64s: %s and %s cannot be "
-		    "opened to another: %s", options->user,
+		log_warnx("the router runs as user %.64s: cannot grant another "
+		    "user access to %s and %s: %s", options->user,
 		    setup->runtime_directory, setup->state_directory,
 		    strerror(-error));
 		lend_nothing(setup->runtime_directory, identity);
@@ -205,8 +205,8 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 
 	acquire_directories(&runtime, &state, options, settings, identity);
 	if (notify_open(&notify) != 0)
-		log_warnx("NOTIFY_SOCKET cannot be used; the service "
-		    "manager is not told");
+		log_warnx("cannot use NOTIFY_SOCKET; "
+		    "the service manager will not be notified");
 	setup.directory = options->libexec_directory;
 	setup.runtime_directory = runtime.path;
 	setup.state_directory = state.path;
@@ -288,9 +288,9 @@ exec_join(const struct droverd_options *options,
 	    options->state_directory == NULL &&
 	    settings->config->node.state_directory[0] == '\0' &&
 	    stat("/var/lib/drover", &service) == 0 && service.st_uid != 0)
-		fatal(DROVERD_EXIT_USAGE, "droverd is a service on this "
-		    "machine: add --service, or name another directory "
-		    "with -s");
+		fatal(DROVERD_EXIT_USAGE,
+		    "droverd is installed as a service on this machine; "
+		    "add --service, or choose another state directory with -s");
 
 	export_token(options);
 	owner_set(&owner, identity);
@@ -337,7 +337,7 @@ main(int argc, char **argv)
 	settings.service = options.service;
 	settings.verbose = options.verbose;
 	if (settings_find(&settings, options.configuration) != 0)
-		fatal(DROVERD_EXIT_USAGE, "the path of -f is too long");
+		fatal(DROVERD_EXIT_USAGE, "the path given with -f is too long");
 	if (options.check)
 		return config_command(settings.file, options.verbose, stdout,
 		    stderr);
@@ -347,8 +347,9 @@ main(int argc, char **argv)
 	if (options.service) {
 		error = identity_find(&identity, options.user);
 		if (error != 0)
-			fatal(DROVERD_EXIT_NO_USER, "the user %.64s of the "
-			    "service: %s", options.user, error == -ENOENT ?
+			fatal(DROVERD_EXIT_NO_USER,
+			    "cannot find service user %.64s: %s", options.user,
+			    error == -ENOENT ?
 			    "no such user" : strerror(-error));
 	}
 	umask(027);

@@ -99,7 +99,7 @@ print_help(void)
 static void
 usage_error(const char *why)
 {
-	fprintf(stderr, "droverd: %s; droverd -h lists the options\n", why);
+	fprintf(stderr, "droverd: %s; run \"droverd -h\" for usage\n", why);
 	exit(DROVERD_EXIT_USAGE);
 }
 
@@ -119,7 +119,7 @@ store_option(struct droverd_options *options, const struct option_help *entry)
 			*(bool *)(void *)place = true;
 		return;
 	}
-	assert(!"an option of the table has no target");
+	assert(!"option is missing from targets[]");
 }
 
 /* Build getopt_long()'s tables.  A long option returns 256 plus its index. */
@@ -171,7 +171,7 @@ parse_command(int argc, char **argv, struct droverd_options *options)
 	if (options->token_file != NULL)
 		return;
 	if (optind == argc)
-		usage_error("join needs the token of an invitation");
+		usage_error("join requires an invitation token");
 	options->token = argv[optind++];
 }
 
@@ -181,9 +181,9 @@ check_combinations(int argc, char **argv, const struct droverd_options *options)
 	char why[160];
 
 	if ((options->join || options->leave) && options->check)
-		usage_error("join and leave do not go together with -n");
+		usage_error("join and leave cannot be used with -n");
 	if (options->token_file != NULL && !options->join)
-		usage_error("--token-file is of use only for join");
+		usage_error("--token-file can only be used with join");
 	if (optind != argc) {
 		snprintf(why, sizeof(why), "unexpected argument \"%.100s\"",
 		    argv[optind]);
@@ -191,10 +191,9 @@ check_combinations(int argc, char **argv, const struct droverd_options *options)
 	}
 	if ((options->user != NULL || options->router_user != NULL) &&
 	    !options->service)
-		usage_error("--user and --router-user are of use only together "
-		    "with --service");
+		usage_error("--user and --router-user require --service");
 	if (options->service && geteuid() != 0 && !options->check)
-		usage_error("--service needs root");
+		usage_error("--service requires root privileges");
 }
 
 void

@@ -59,7 +59,7 @@ kill_children(const char *list)
 	while (fscanf(children, "%ld", &pid) == 1) {
 		if (is_backend(pid))
 			continue;
-		log_info("killing process %ld, which another left", pid);
+		log_info("killing orphaned process %ld", pid);
 		(void)kill((pid_t)pid, SIGKILL);
 		found++;
 	}

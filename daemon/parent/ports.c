@@ -95,10 +95,10 @@ log_port_result(struct port *port, enum port_index index, const char *address,
     int error)
 {
 	if (error != 0 && error != port->error)
-		log_warnx("%s: cannot listen at %s: %s; trying again",
+		log_warnx("%s: cannot listen on %s: %s; retrying",
 		    parameters[index], address, strerror(-error));
 	else if (error == 0 && port->error != 0)
-		log_info("%s: listening at %s", parameters[index], address);
+		log_info("%s: listening on %s", parameters[index], address);
 	port->error = error;
 }
 

@@ -243,7 +243,7 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 	if ((acts & SUPERVISE_TERMINATE) != 0)
 		process_signal(process, SIGTERM);
 	if ((acts & SUPERVISE_KILL) != 0) {
-		log_warnx("%s: does not end, killing process %ld",
+		log_warnx("%s: did not exit, killing process %ld",
 		    process->name, (long)process->pid);
 		process_signal(process, SIGKILL);
 	}
@@ -276,7 +276,8 @@ process_listen(struct process *process)
 			return;
 		}
 		if (length != sizeof(said)) {
-			log_warnx("%s: sent a message of %zd bytes, not %zu",
+			log_warnx("%s: received a control message of %zd "
+			    "bytes, expected %zu",
 			    process->name, length, sizeof(said));
 			continue;
 		}

@@ -21,7 +21,7 @@ replace_begin(struct replace *replace, struct process *process,
 		    now_ns);
 		return;
 	}
-	log_info("%s: starting another in the place of process %ld",
+	log_info("%s: starting a replacement for process %ld",
 	    process->name, (long)process->pid);
 	replace->under_way = true;
 	process_renew(&replace->next, process);
@@ -44,8 +44,8 @@ static void
 keep_former(struct replace *replace, const struct process *former)
 {
 	if (replace->former_count == REPLACE_FORMERS_MAX) {
-		log_warnx("%s: too many finish their requests, ending "
-		    "process %ld", former->name,
+		log_warnx("%s: too many old processes are "
+		    "finishing requests, killing process %ld", former->name,
 		    (long)replace->formers[0].pid);
 		(void)kill(replace->formers[0].pid, SIGKILL);
 		remove_former(replace, 0);
@@ -89,15 +89,15 @@ replace_reaped(struct replace *replace, pid_t pid, int status,
 		/* Prevent a restart of the failed replacement. */
 		replace->next.supervised.stopping = true;
 		process_reaped(&replace->next, now_ns, status);
-		log_warnx("%s: the new one ended before it was up%s%s; the "
-		    "former stays", replace->next.name,
+		log_warnx("%s: the replacement exited before it was ready%s%s; "
+		    "keeping the old process", replace->next.name,
 		    replace->next.supervised.said[0] != '\0' ? ": " : "",
 		    replace->next.supervised.said);
 		return true;
 	}
 	for (i = 0; i < replace->former_count; i++)
 		if (replace->formers[i].pid == pid) {
-			log_info("%s: former process %ld has left",
+			log_info("%s: old process %ld has exited",
 			    replace->process->name, (long)pid);
 			remove_former(replace, i);
 			return true;

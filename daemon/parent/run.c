@@ -166,14 +166,15 @@ stop_all(struct parent *parent, const char *signal_name, uint32_t sender)
 	now_ns = clock_ns(CLOCK_MONOTONIC);
 	replace_end(&parent->replace, parent->stopping ? SIGKILL : SIGTERM);
 	if (parent->stopping) {
-		log_info("%s again, killing what is left", signal_name);
+		log_info("%s received again, killing the remaining processes",
+		    signal_name);
 		for (i = 0; i < PROCESSES; i++)
 			if (parent->processes[i].pid != 0)
 				process_act(&parent->processes[i],
 				    SUPERVISE_KILL, now_ns);
 		return;
 	}
-	log_info("%s from process %lu, ending", signal_name,
+	log_info("%s from process %lu, shutting down", signal_name,
 	    (unsigned long)sender);
 	parent->stopping = true;
 	stop_router(parent, now_ns);
@@ -200,10 +201,10 @@ reload_all(struct parent *parent, const struct process *who)
 	notify_send(parent->plan->notify, text);
 	taken = parent->plan->reload(parent->plan->argument);
 	if (taken)
-		log_info("%s: configuration read again", by);
+		log_info("%s: configuration reloaded", by);
 	else
-		log_warnx("%s: configuration refused, the former one stays "
-		    "in force", by);
+		log_warnx("%s: configuration refused, keeping the previous one",
+		    by);
 	/*
 	 * Pass a rejected configuration only to the core, which keeps the old
 	 * one and raises an event for operators.  Other processes that are in
@@ -256,8 +257,7 @@ reap_children(struct parent *parent)
 			process_reaped(process, now_ns, status);
 		else if (!replace_reaped(&parent->replace, pid, status,
 		    now_ns) && status != 0)
-			log_debug("reaped process %ld, which another left",
-			    (long)pid);
+			log_debug("reaped orphaned process %ld", (long)pid);
 	}
 }
 
@@ -455,9 +455,8 @@ finish_shutdown(struct parent *parent)
 	for (i = 0; i < PROCESSES; i++) {
 		if (parent->processes[i].pid == 0)
 			continue;
-		log_warnx("%s: process %ld cannot be killed and is left "
-		    "behind", parent->processes[i].name,
-		    (long)parent->processes[i].pid);
+		log_warnx("%s: cannot kill process %ld, leaving it running",
+		    parent->processes[i].name, (long)parent->processes[i].pid);
 		status = 1;
 	}
 	if (status == 0)
@@ -490,7 +489,7 @@ run(const struct run_plan *plan)
 
 	error = parent_open(&parent, plan);
 	if (error != 0)
-		fatal(1, "cannot begin: %s", strerror(-error));
+		fatal(1, "cannot start: %s", strerror(-error));
 	start_all(&parent);
 	while (!parent.stopping || waits_for_end(&parent)) {
 		handle_changes(&parent);

@@ -150,13 +150,13 @@ exit_meaning(int code)
 {
 	switch (code) {
 	case CHILD_EXIT_ORDERLY:
-		return "ended unasked";
+		return "exited unexpectedly";
 	case CHILD_EXIT_USAGE:
 		return "bad arguments";
 	case CHILD_EXIT_ABSENT:
 		return "nothing to do on this machine";
 	case CHILD_EXIT_OUTPUT:
-		return "directory or segment not to be had";
+		return "directory or segment unavailable";
 	case CHILD_EXIT_HUNG:
 		return "hung";
 	case CHILD_EXIT_CONFIGURATION:
@@ -259,7 +259,7 @@ handle_missed_heartbeat(struct supervised *process, int64_t late_ns,
 	}
 	process->state = DROVER_PROCESS_STATE_HUNG;
 	snprintf(process->said, sizeof(process->said),
-	    "no sign of life for %d s, killed",
+	    "no heartbeat for %d s, killed",
 	    (int)(process->rules->life_ns / SECOND_NS));
 	return SUPERVISE_KILL | SUPERVISE_TELL;
 }

@@ -38,7 +38,7 @@ expect 75 "another droverd (process $droverd)" "$token"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd ended with status $?"
 id=$(cat "$state/cluster/id")
-expect 64 'needs the token'
+expect 64 'requires an invitation token'
 expect 64 'invalid token' drover-ann-secret
 expect 64 'incomplete or corrupt' drover1.AAAA
 

@@ -30,7 +30,7 @@ await 30 "the core to be ready" told 'core: up'
 await 60 "a sign of life" has_run_long_enough
 kill -STOP "$first"
 await 15 "readers say HUNG" output_has HUNG shown
-await 45 "the parent says so" told 'core: hung.*no sign of life for 30 s'
+await 45 "the parent says so" told 'core: hung.*no heartbeat for 30 s'
 await 10 "the stopped core is gone" gone "$first"
 await 10 "another core publishes" output_has 'core.start' \
     "$bin/droverstat" -d "$work/run" -e

@@ -16,7 +16,7 @@ expect 0 '^usage: droverd' -h
 expect 0 '^droverd [0-9]' -V
 expect 64 'unrecognized option' --no-such
 expect 64 'unexpected argument "more"' more
-expect 64 'only together with --service' --user nobody
+expect 64 'require --service' --user nobody
 
 cat >"$work/good.conf" <<'END'
 collect:
@@ -48,12 +48,12 @@ start_droverd -f "$work/live.conf"
 await 10 'the processes up' all_up
 cp "$work/bad.conf" "$work/live.conf"
 kill -HUP "$droverd"
-await 10 'the refusal' logged 'refused, the former one stays in force'
+await 10 'the refusal' logged 'refused, keeping the previous one'
 logged 'live.conf:2:' || fail 'not said why'
 await 10 'SIGHUP passed on' heard 'signal 1'
 cp "$work/good.conf" "$work/live.conf"
 kill -HUP "$droverd"
-await 10 'the new reading' logged 'configuration read again'
+await 10 'the new reading' logged 'configuration reloaded'
 
 # gpu: off means no gpu process.
 stop_parent

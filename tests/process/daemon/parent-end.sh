@@ -17,7 +17,7 @@ for _ in 1 2 3 4 5; do
 	stop_parent
 	ended "$core" || fail 'core left'
 	ended "$gpu" || fail 'gpu left'
-	logged 'core: does not end, killing' || break
+	logged 'core: did not exit, killing' || break
 done
 grep -q 'signal 15' "$run/core.heard" || fail 'core was not asked'
 rm -f "$run"/*
@@ -30,7 +30,7 @@ await 10 'the processes up' all_up
 gpu=$(pid_of gpu)
 stop_parent
 ended "$gpu" || fail 'the stubborn one is left'
-logged 'gpu: does not end, killing' || fail 'not said'
+logged 'gpu: did not exit, killing' || fail 'not said'
 rm -f "$run"/*
 
 # droverd itself stands still for longer than that, as on a busy machine.
@@ -38,7 +38,7 @@ does gpu stubborn
 start_droverd
 await 10 'the processes up' all_up
 kill -TERM "$droverd"
-await 10 'it to end' logged 'SIGTERM from process .*, ending'
+await 10 'it to end' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd" 2>/dev/null || true
 sleep 2		# how long it stands
 kill -CONT "$droverd" 2>/dev/null || true
@@ -73,7 +73,7 @@ start_droverd -f "$work/patient.conf"
 await 10 'the processes up' all_up
 await 10 'the router up' heard 'told router state 2'
 kill -INT "$droverd"
-await 10 'the first' logged 'SIGINT from process .*, ending'
+await 10 'the first' logged 'SIGINT from process .*, shutting down'
 kill -INT "$droverd"
 await 10 'the end without waiting' ended "$droverd"
 wait "$droverd" || fail "ended with status $?"

@@ -30,7 +30,7 @@ got=0
 start_droverd --service --user $user -f "$work/gpu.conf"
 await 10 'the processes up' all_up
 id -u drover-router >/dev/null 2>&1 ||
-    logged 'the router runs as user nobody: there is no user drover-router' ||
+    logged 'the router runs as user nobody: user drover-router does not' ||
     fail 'not said that the router has no user'
 core=$(pid_of core)
 gpu=$(pgrep -P "$droverd" -x drover-gpu)

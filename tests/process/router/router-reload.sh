@@ -53,7 +53,7 @@ await 20 'n1 to answer' generates $one
 configure n2 $one
 run n2
 second=$last
-await 20 'n2 to complain' grep -q "router.listen: cannot listen at .*:$one" \
+await 20 'n2 to complain' grep -q "router.listen: cannot listen on .*:$one" \
     "$work/n2.log"
 for _ in 1 2 3 4 5 6 7 8; do
 	serves $one n1 || fail 'not n1 alone has its port'
@@ -99,7 +99,7 @@ kill -TERM "$first" "$second"
 await 30 'droverd to exit' gone "$first"
 wait "$first" || fail "droverd ended with status $?"
 # This line is missing if droverd gave up on the former router at its deadline.
-grep -q "router: former process $former has left" "$work/n1.log" ||
+grep -q "router: old process $former has exited" "$work/n1.log" ||
     fail 'droverd did not stop the former router'
 wait_load left
 expect left '.answered == 0'

@@ -16,7 +16,7 @@ join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
 # For the port of the peers n1 gets another router, and that one is measured.
 await 30 "the first router of n1 to leave" \
-    grep -q 'router: former process .* has left' "$work/n1.log"
+    grep -q 'router: old process .* has exited' "$work/n1.log"
 secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
     fail "no key: $(cat "$work/advice")"
 

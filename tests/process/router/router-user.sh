@@ -205,7 +205,7 @@ certificate second.example
 await 30 'the new certificate' shows "$port" second.example
 configure '  queue_time: 7s'
 kill -HUP "$droverd"
-await 10 'the configuration read' grep -q 'configuration read again' \
+await 10 'the configuration read' grep -q 'configuration reloaded' \
     "$work/droverd.log"
 grep -q 'queue_time: 7s' "$run/lent/drover.conf" || fail 'not handed on'
 serves 'after a reload'

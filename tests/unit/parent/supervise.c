@@ -177,7 +177,7 @@ a_process_that_falls_silent_is_hung_and_killed(void)
 	supervise_ended(&process, 40 * SECOND, KILLED(9));
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_BACKOFF);
 	CU_ASSERT_STRING_EQUAL(process.message,
-	    "no sign of life for 30 s, killed");
+	    "no heartbeat for 30 s, killed");
 }
 
 static void
