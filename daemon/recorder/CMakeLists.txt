@@ -1,5 +1,5 @@
-# drover-recorder: writes down what the core shows.
-# For who asks it.
+# drover-recorder: writes the core's state to disk.  Its client library is
+# first.
 add_library(drover-recorder-client STATIC client.c)
 target_link_libraries(drover-recorder-client PUBLIC drover-flight)
 
@@ -12,12 +12,12 @@ target_link_libraries(drover-recorder-room PUBLIC
 add_executable(drover-recorder main.c)
 target_link_libraries(drover-recorder PRIVATE drover-recorder-room)
 
-# drover-rrd: calls librrd for it.
+# drover-rrd: calls librrd on behalf of the recorder.
 add_executable(drover-rrd rrd_main.c)
 target_link_libraries(drover-rrd PRIVATE drover-series-rrd)
 add_dependencies(drover-recorder drover-rrd)
 
-# drover-learn: what is usual, out of what was recorded.
+# drover-learn: computes baselines from the recorded history.
 add_executable(drover-learn learn_main.c)
 target_link_libraries(drover-learn PRIVATE drover-baselines drover-series
 	drover-usual-file)

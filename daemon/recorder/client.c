@@ -34,7 +34,7 @@ open_socket(const char *directory)
 	return error;
 }
 
-/* Whole, unless the other end goes. */
+/* Read one complete response before the deadline. */
 static int
 read_answer(int made, struct recorder_answer *answer, int64_t until_ns)
 {
@@ -81,7 +81,7 @@ recorder_flush(const char *directory, int wait_ms)
 	close(made);
 	if (error != 0)
 		return error;
-	/* These would say that there is no recorder. */
+	/* Remap errors that the caller would take to mean "no recorder". */
 	return answer.error == -ENOENT || answer.error == -ECONNREFUSED ?
 	    -EIO : answer.error;
 }

@@ -1,11 +1,11 @@
-/* Asking the recorder, for those who read what it writes. */
+/* Client interface to the recorder, for programs that read its files. */
 #ifndef DROVER_RECORDER_CLIENT_H
 #define DROVER_RECORDER_CLIENT_H
 
 /*
- * Has the series written up to now, and waits for that at most wait_ms.
- * directory: that of the segments.  -ECONNREFUSED, -ENOENT: no recorder
- * runs; -ETIMEDOUT; what the recorder says.
+ * Ask the recorder to write all buffered series rows, and wait at most
+ * wait_ms.  directory is the runtime directory.  Returns 0, -ECONNREFUSED or
+ * -ENOENT if no recorder is running, -ETIMEDOUT, or the recorder's error.
  */
 int	recorder_flush(const char *directory, int wait_ms);
 

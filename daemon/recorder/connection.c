@@ -53,7 +53,7 @@ room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	    READ_BYTES);
 }
 
-/* A record is a multiple of eight bytes, so each begins where it must. */
+/* Deliver complete records.  Sizes are multiples of 8, so they stay aligned. */
 static int
 hand_out(struct recorder_connection *connection)
 {
@@ -74,7 +74,7 @@ hand_out(struct recorder_connection *connection)
 	memmove(connection->bytes, connection->bytes + done,
 	    connection->used - done);
 	connection->used -= done;
-	/* What a schema or a key has needed, steps do not. */
+	/* Free a large buffer, since only schemas and KEYs need one. */
 	if (connection->used == 0 && connection->room > READ_BYTES) {
 		free(connection->bytes);
 		connection->bytes = NULL;
@@ -97,7 +97,7 @@ came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 		connection_close(connection);
 }
 
-/* What is recorded is the word of the core: of this user, or root. */
+/* Accept log records only from our own user or from root. */
 static bool
 may_feed(const uv_pipe_t *pipe)
 {

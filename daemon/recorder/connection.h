@@ -1,6 +1,6 @@
 /*
- * Who is connected to the recorder: the core, and tools that ask for a
- * flush.  Bytes come in, whole sound records go out.
+ * Connections to the recorder, from the core or from tools that request a
+ * flush.  The input is split into records, which are validated.
  */
 #ifndef DROVER_RECORDER_CONNECTION_H
 #define DROVER_RECORDER_CONNECTION_H
@@ -16,10 +16,10 @@
 struct recorder_connection;
 
 struct connection_calls {
-	/* A record came; what it points to is gone afterwards. */
+	/* A record was received.  It is valid until the callback returns. */
 	void	(*record)(void *context, struct recorder_connection *connection,
 		    const struct flight_record *record);
-	/* All that had come was handed out. */
+	/* All received records have been delivered. */
 	void	(*drained)(void *context,
 		    struct recorder_connection *connection);
 	void	(*closed)(void *context,
@@ -33,11 +33,12 @@ struct recorder_connection {
 	unsigned char			*bytes;
 	size_t				 used;
 	size_t				 room;
-	bool				 may_feed;	/* as the core does */
+	/* Peer may send log records. */
+	bool				 may_feed;
 	bool				 closing;
 };
 
-/* The next one that waits at the server; NULL: none can be had. */
+/* Accept a pending connection.  Returns NULL on failure. */
 struct recorder_connection *connection_accept(uv_stream_t *server,
 	    const struct connection_calls *calls, void *context);
 void	connection_answer(struct recorder_connection *connection,

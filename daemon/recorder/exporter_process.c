@@ -16,10 +16,10 @@
 #define PROGRAM		"drover-exporter"
 #define DESCRIPTORS	256
 #define AGAIN_MS	5000
-/* Of CHILD_STOP_MS, which the recorder has itself. */
+/* Must be less than the recorder's own CHILD_STOP_MS. */
 #define LAST_MS		900
 
-/* Signs of life and what ends it, or what it says of the collector. */
+/* The exporter sends status messages and reports about the collector. */
 union exporter_message {
 	struct child_status	status;
 	struct recorder_answer	answer;
@@ -50,7 +50,7 @@ on_closed(uv_handle_t *handle)
 	start_later(process);
 }
 
-/* Its end of the socket is closed: it ends, or has. */
+/* The exporter closed its socket, so it has exited or is about to. */
 static void
 reap(struct exporter_process *process)
 {
@@ -168,7 +168,7 @@ exporter_process_await(struct exporter_process *process)
 {
 	struct pollfd slot = { .fd = process->fd, .events = 0 };
 
-	/* It hangs up when it has ended. */
+	/* Its exit causes POLLHUP. */
 	if (process->pid != 0)
 		(void)poll(&slot, 1, LAST_MS);
 }

@@ -1,7 +1,7 @@
 /*
- * The exporter (exporter/exporter.h), a process of the recorder's: it runs
- * while the configuration names a collector, and is started again when it ends
- * by itself.  Nobody waits for it but exporter_process_await().
+ * Supervise the exporter (exporter/exporter.h), a child of the recorder.  It
+ * runs while a collector is configured, and is restarted if it exits.  Only
+ * exporter_process_await() waits for it.
  */
 #ifndef DROVER_RECORDER_EXPORTER_PROCESS_H
 #define DROVER_RECORDER_EXPORTER_PROCESS_H
@@ -16,13 +16,13 @@
 
 struct exporter_process {
 	const struct child_options	*options;
-	/* What it says of the collector; error 0: all is well again. */
+	/* Reports a collector error, or recovery if error is 0. */
 	void				(*told)(void *context, int error,
 					    const char *text);
 	void				*context;
 	uv_poll_t			 control;
 	uv_timer_t			 again;
-	pid_t				 pid;	/* 0: none */
+	pid_t				 pid;	/* 0 if not running */
 	int				 fd;
 	bool				 wanted;
 };
@@ -31,12 +31,12 @@ void	exporter_process_init(struct exporter_process *process,
 	    uv_loop_t *loop, const struct child_options *options,
 	    void (*told)(void *context, int error, const char *text),
 	    void *context);
-/* Starts it, has it read its configuration again, or ends it. */
+/* Start, reload or stop the exporter, as the configuration requires. */
 void	exporter_process_configure(struct exporter_process *process,
 	    const struct config *config);
-/* Once the loop has ended: it may send what it has. */
+/* After the loop has stopped, ask the exporter to flush and exit. */
 void	exporter_process_end(struct exporter_process *process);
-/* Waits for that, but not for long. */
+/* Wait briefly for the exporter to exit. */
 void	exporter_process_await(struct exporter_process *process);
 
 #endif

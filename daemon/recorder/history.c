@@ -11,7 +11,7 @@
 #include "store/flight_reader.h"
 #include "store/series.h"
 
-/* The files of a usual node, for one start of drover-rrd. */
+/* Write the files of a typical node with a single start of drover-rrd. */
 #define ALONG	16
 
 struct history {
@@ -33,7 +33,7 @@ complain(void *context, int error, const char *file, const char *what)
 	history->told(history->context, error, text);
 }
 
-/* Steps that no batch had reached when the last recorder ended. */
+/* Replay the steps that the previous recorder had not written to the series. */
 static void
 catch_up(struct history *history, const char *flight)
 {

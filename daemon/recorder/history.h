@@ -1,6 +1,6 @@
 /*
- * The series as the recorder keeps them: brought up to date from the flight
- * log at the start, fed step by step, and what is wrong with them told.
+ * The recorder's time series.  They are caught up from the flight log at
+ * startup and then fed each new image.  Errors are reported to the core.
  */
 #ifndef DROVER_RECORDER_HISTORY_H
 #define DROVER_RECORDER_HISTORY_H
@@ -11,16 +11,16 @@
 struct history;
 
 /*
- * told hears what is wrong with a file, and, error 0, is no longer.
- * The directories flight and rrd are those in the state directory.  NULL:
- * the configuration wants no series, or they cannot be had, which was told.
+ * Open the series in the state directory.  The "told" callback reports file
+ * errors, and recovery with an error of 0.  Returns NULL if series are
+ * disabled or cannot be opened; in the latter case the reason is logged.
  */
 struct history *history_open(const struct config *config,
 	    const char *state_directory,
 	    void (*told)(void *context, int error, const char *text),
 	    void *context);
 void	history_close(struct history *history);
-/* Each takes NULL. */
+/* These functions accept a NULL history. */
 void	history_take(struct history *history,
 	    const struct flight_image *image);
 int	history_flush(struct history *history);

@@ -1,7 +1,7 @@
 /*
- * drover-learn STATE NODE: learns what is usual for a node and its backends
- * from the last week of its series, for a core that has no baselines yet
- * (core/heal/unusual.h).  A program of its own, because librrd is large.
+ * "drover-learn STATE NODE" computes baselines for a node and its backends
+ * from the last week of its series, for a core that has none yet (see
+ * core/heal/unusual.h).  It is a separate program because librrd is large.
  */
 #include <errno.h>
 #include <glob.h>
@@ -18,7 +18,7 @@
 #include "store/series_path.h"
 #include "store/usual_file.h"
 
-/* As far as the archives of one minute go (series_archives.def). */
+/* The range of the one-minute archives in series_archives.def. */
 #define ROW_S		60
 #define WEEK_S		(10078 * ROW_S)
 #define BACKEND		"backend-"
@@ -30,7 +30,7 @@ struct fetched {
 	rrd_value_t	 *values;
 };
 
-/* sources: it is not recorded. */
+/* Return a metric's data source index, or archive->sources if it has none. */
 static unsigned long
 source_of(const struct fetched *archive, const char *metric)
 {
@@ -41,7 +41,7 @@ source_of(const struct fetched *archive, const char *metric)
 	return i;
 }
 
-/* Of a counter its rate is recorded: it is added up again. */
+/* Counters are recorded as rates, so integrate them back into totals. */
 static void
 learn_rows(struct baselines *baselines, const char *backend,
     const struct fetched *archive)

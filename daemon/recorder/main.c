@@ -1,4 +1,4 @@
-/* drover-recorder: see recorder/recorder.h. */
+/* drover-recorder's entry point; see recorder/recorder.h. */
 #include "process/child_configuration.h"
 #include "process/memory.h"
 #include "recorder/recorder.h"
@@ -10,7 +10,10 @@ main(int argc, char **argv)
 	struct config *config;
 	bool attended;
 
-	/* For good: what is large here is rare, and goes back at once. */
+	/*
+	 * Never call memory_settle(): large buffers are rare and can be
+	 * unmapped.
+	 */
 	memory_begin();
 	config = child_begin("recorder", "parent", argc, argv, &options,
 	    &attended);

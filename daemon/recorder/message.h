@@ -1,21 +1,19 @@
 /*
- * What the recorder and those who connect to RUNTIME/recorder.sock say to
- * each other.
+ * The protocol on RUNTIME/recorder.sock.
  *
- *	core -> recorder	records of the flight log (flight_record.h):
- *				SCHEMA and KEY, then STEPs
- *	tool -> recorder	a record of kind FLUSH
- *	recorder -> anybody	struct recorder_answer:
- *		HELLO	at once, and where a STEP does not follow: the last
- *			step that it has, and of which instance
- *		DONE	all up to this step is on disk, or can't be
- *		TOLD	to the core: what is wrong with the store, or, error 0,
- *			is no longer
- *		TELEMETRY likewise, of what the exporter sends
- *		FLUSHED	the series are on disk up to now; error tells why not
+ * The core sends flight log records (see flight_record.h): a SCHEMA and a KEY,
+ * and then STEPs.  Other tools may send a FLUSH record.  The recorder responds
+ * with a struct recorder_answer of one of these kinds:
  *
- * The core keeps what is not DONE, within a bound, and says it again to a
- * recorder that was started again.
+ *	HELLO		the last stored step and its instance; sent on
+ *			connection, and if a STEP is out of sequence
+ *	DONE		all steps up to this one were synced or failed
+ *	TOLD		a storage error, or recovery if error is 0
+ *	TELEMETRY	the same, for the exporter
+ *	FLUSHED		the series were written, unless error is set
+ *
+ * The core buffers a limited number of records until they are DONE, and
+ * resends them if the recorder restarts.
  */
 #ifndef DROVER_RECORDER_MESSAGE_H
 #define DROVER_RECORDER_MESSAGE_H
@@ -24,7 +22,7 @@
 
 #define RECORDER_SOCKET		"recorder.sock"
 #define RECORDER_MAGIC		0x44525253u
-#define RECORDER_FLUSH		64u	/* beside enum flight_kind */
+#define RECORDER_FLUSH		64u	/* extends enum flight_kind */
 
 enum recorder_answer_kind {
 	RECORDER_HELLO = 1,
@@ -41,7 +39,7 @@ struct recorder_answer {
 	uint32_t	reserved;
 	uint64_t	instance;
 	uint64_t	step;
-	char		text[96];	/* of TOLD, TELEMETRY */
+	char		text[96];	/* for TOLD and TELEMETRY */
 };
 
 #endif

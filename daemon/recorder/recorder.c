@@ -26,7 +26,7 @@
 #include "store/flight_log.h"
 #include "text/utc.h"
 
-/* A file of the flight log each time, of 16 MiB at most. */
+/* Each corruption check reads one flight log file, of at most 16 MiB. */
 #define CHECK_FIRST_MS	5000
 #define CHECK_MS	60000
 
@@ -36,16 +36,16 @@ struct recorder {
 	struct flight_check		 check;
 	uv_pipe_t			 server;
 	struct child_loop		 child;
-	struct recorder_connection *core; /* the newest that feeds */
+	struct recorder_connection *core; /* latest sender */
 	const struct child_options	*options;
 	struct config			*config;
 	struct flight_log		*flight;
-	struct history			*history;	/* NULL: none */
+	struct history			*history;	/* NULL if disabled */
 	struct exporter_process		 exporter;
-	int				 told;	/* the last error, told once */
-	/* TOLD and TELEMETRY, for the next core. */
+	int				 told;	/* last error reported */
+	/* TOLD and TELEMETRY reports that are waiting for a core. */
 	struct recorder_answer		 news, telemetry;
-	uint64_t			 missed; /* records, since then */
+	uint64_t			 missed; /* records lost since then */
 };
 
 static void
@@ -55,7 +55,7 @@ limits_of(const struct recorder *recorder, struct flight_limits *limits)
 	limits->bytes = (uint64_t)recorder->config->store.flight_size_bytes;
 	limits->age_ns = (int64_t)recorder->config->store.flight_age_ms *
 	    1000000;
-	/* A file that goes is not to be most of the log. */
+	/* Keep files small, so that deleting one drops little of the log. */
 	limits->file_bytes = limits->bytes / 16;
 	if (limits->file_bytes > UINT64_C(16) << 20)
 		limits->file_bytes = UINT64_C(16) << 20;
@@ -70,7 +70,7 @@ send_news(struct recorder *recorder, struct recorder_answer *news)
 	news->kind = 0;
 }
 
-/* To the core, which makes an event of it; to the next one where none is. */
+/* Report to the core, which raises an event.  Queue it if none is connected. */
 static void
 tell_core(struct recorder *recorder, int error, const char *text)
 {
@@ -158,7 +158,7 @@ take_record(void *context, struct recorder_connection *connection,
 		connection_answer(connection, &answer);
 		return;
 	}
-	/* The newest is the core that lives. */
+	/* The latest connection to send a record is the live core. */
 	recorder->core = connection;
 	if (record->kind == FLIGHT_SCHEMA)
 		tell(recorder, "schema", flight_log_schema(recorder->flight,
@@ -167,7 +167,7 @@ take_record(void *context, struct recorder_connection *connection,
 		append(recorder, record);
 }
 
-/* Once for all that came together. */
+/* Sync once for all records that arrived together. */
 static void
 drained(void *context, struct recorder_connection *connection)
 {
@@ -182,7 +182,7 @@ drained(void *context, struct recorder_connection *connection)
 		tell(recorder, "flight log", error);
 	answer.step = flight_log_step(recorder->flight);
 	connection_answer(connection, &answer);
-	/* Only now it is known to be the core. */
+	/* Only now do we know that this connection is the core. */
 	send_news(recorder, &recorder->news);
 	send_news(recorder, &recorder->telemetry);
 }
@@ -257,7 +257,7 @@ check_next(uv_timer_t *timer)
 	snprintf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	damaged = flight_check_next(&recorder->check, path, name);
-	/* What it has needed, and the batches of the series. */
+	/* Release the memory used by the check and by series batches. */
 	memory_give_back();
 	if (damaged != 1)
 		return;
@@ -286,7 +286,7 @@ open_flight(struct recorder *recorder)
 	return error;
 }
 
-/* Readers find what is kept beside the segments. */
+/* Readers locate the stored files through links next to the segments. */
 static void
 link_beside_segments(const struct recorder *recorder, const char *name)
 {
@@ -301,7 +301,7 @@ link_beside_segments(const struct recorder *recorder, const char *name)
 		log_warnx("%s: %s", path, strerror(errno));
 }
 
-/* Anybody who may read the segments may ask for a flush. */
+/* The socket is group-writable, so segment readers can request a flush. */
 static int
 open_server(struct recorder *recorder)
 {

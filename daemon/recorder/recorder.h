@@ -1,7 +1,6 @@
 /*
- * The recorder process: writes down what the core shows, to the flight log
- * and the series, and is the only one that does.  It may stall or die with
- * its disk; the core goes on.
+ * The recorder process, the only writer of the flight log and the series.  If
+ * it stalls or dies because of a disk problem, the core keeps running.
  */
 #ifndef DROVER_RECORDER_RECORDER_H
 #define DROVER_RECORDER_RECORDER_H
@@ -11,7 +10,7 @@
 #include "config/config.h"
 #include "process/child.h"
 
-/* The configuration is taken.  Returns an exit status. */
+/* Run the recorder, taking ownership of config.  Returns an exit status. */
 int	recorder_run(const struct child_options *options,
 	    struct config *config, bool attended);
 

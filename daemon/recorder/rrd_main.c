@@ -1,4 +1,4 @@
-/* drover-rrd: see recorder/rrd_process.h. */
+/* drover-rrd's entry point; see recorder/rrd_process.h. */
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,7 +11,10 @@
 #include "recorder/rrd_process.h"
 #include "store/series_rrd.h"
 
-/* text: the path and the words.  False: they are not as many as was said. */
+/*
+ * Run one request, whose path and arguments are in text, and send the result.
+ * Returns false if the request is malformed or the write fails.
+ */
 static bool
 answer(const struct rrd_request *request, const char *text, const char **words)
 {
@@ -60,12 +63,13 @@ main(int argc, char **argv)
 		return CHILD_EXIT_USAGE;
 	}
 	/*
-	 * The next recorder takes back a batch that was not finished: nothing
-	 * of it may be written after that.  This one may be gone already.
+	 * Die with the recorder, because its successor rolls back any
+	 * unfinished batch and we must not write after that.  The poll()
+	 * detects a recorder that has already exited.
 	 */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || poll(&recorder, 1, 0) != 0)
 		return 1;
-	/* A recorder that ends in order has its last rows to write. */
+	/* Keep running while the recorder writes its last rows at shutdown. */
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
 	while (fread(&request, sizeof(request), 1, stdin) == 1)

@@ -13,18 +13,20 @@
 #include "shm/clock.h"
 #include "store/series_rrd.h"
 
-/* One that is needed again within this time stays for as long: the files of a
-   large cluster come due all the time. */
+/*
+ * If the helper is needed again within this time, keep it until it has been
+ * idle for that long.  In a large cluster, files are due all the time.
+ */
 #define OFTEN_MS	30000
 
 static struct {
-	pid_t	pid;		/* 0: there is none */
+	pid_t	pid;		/* 0 if not running */
 	int	socket;
-	int64_t	used_ms;	/* 0: never */
+	int64_t	used_ms;	/* 0 if never used */
 	bool	stays;
 } process;
 
-/* 0 or an errno. */
+/* Start the helper.  Returns 0 or a positive errno. */
 static int
 spawn(int input)
 {
@@ -63,7 +65,7 @@ begin(void)
 	return 0;
 }
 
-/* Its status.  It writes to no file after this. */
+/* Stop the helper, so that it writes no more, and return its wait status. */
 static int
 end(void)
 {
@@ -121,7 +123,7 @@ tell_end(int status, char complaint[SERIES_COMPLAINT_BYTES])
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " was ended by signal %d", WTERMSIG(status));
 	else
-		/* With 127 the dynamic linker has said which, in the log. */
+		/* For status 127, the dynamic linker has logged the library. */
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
 		    " ended with %d%s", WEXITSTATUS(status),
 		    WEXITSTATUS(status) == 127 ? ": a library is missing" : "");

@@ -1,12 +1,13 @@
 /*
- * drover-rrd, which calls librrd for the recorder.  That library brings cairo,
- * X11 and ICU with it, and is needed for a moment every few minutes.
+ * drover-rrd, a helper process that calls librrd for the recorder.  librrd
+ * depends on cairo, X11 and ICU, but is needed only briefly every few minutes.
  *
- * rrd_process.c is a series_rrd() (store/series_rrd.h): it starts the process
- * where there is none, and waits for it.  On its standard input, a socket, the
- * process reads a struct rrd_request, then the path and the words, each with
- * its NUL; it answers with SERIES_COMPLAINT_BYTES, all 0 where it went well.
- * It ends at the end of its input, and dies with the recorder.
+ * rrd_process.c implements series_rrd() (see store/series_rrd.h).  It starts
+ * the helper on demand and waits for each result.  The helper's standard input
+ * is a socket, from which it reads a struct rrd_request followed by the path
+ * and arguments as NUL-terminated strings.  It responds with an error message
+ * of SERIES_COMPLAINT_BYTES, which is all zeros on success.  It exits at end
+ * of file, and is killed if the recorder dies.
  */
 #ifndef DROVER_RECORDER_RRD_PROCESS_H
 #define DROVER_RECORDER_RRD_PROCESS_H
@@ -19,11 +20,11 @@ struct rrd_request {
 	uint32_t	verb;		/* enum series_rrd_verb */
 	uint32_t	step_s;
 	int64_t		start_s;
-	uint32_t	count;		/* of words */
-	uint32_t	bytes;		/* that follow */
+	uint32_t	count;		/* number of arguments */
+	uint32_t	bytes;		/* length of the strings */
 };
 
-/* Ends it, unless it has been needed so often that it had better stay. */
+/* Stop the helper, unless it is being used frequently. */
 void	rrd_process_rest(void);
 void	rrd_process_end(void);
 
