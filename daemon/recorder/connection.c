@@ -33,7 +33,7 @@ connection_close(struct recorder_connection *connection)
 }
 
 static void
-room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+allocate_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
 	struct recorder_connection *connection = handle->data;
 	unsigned char *grown;
@@ -55,7 +55,7 @@ room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 
 /* Deliver complete records.  Sizes are multiples of 8, so they stay aligned. */
 static int
-hand_out(struct recorder_connection *connection)
+deliver_records(struct recorder_connection *connection)
 {
 	const struct flight_record *record;
 	size_t done = 0;
@@ -86,14 +86,14 @@ hand_out(struct recorder_connection *connection)
 }
 
 static void
-came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct recorder_connection *connection = stream->data;
 
 	(void)buffer;
 	if (length > 0)
 		connection->used += (size_t)length;
-	if (length < 0 || (length > 0 && hand_out(connection) != 0))
+	if (length < 0 || (length > 0 && deliver_records(connection) != 0))
 		connection_close(connection);
 }
 
@@ -123,8 +123,8 @@ connection_accept(uv_stream_t *server, const struct connection_calls *calls,
 	uv_pipe_init(server->loop, &connection->pipe, 0);
 	connection->pipe.data = connection;
 	if (uv_accept(server, (uv_stream_t *)&connection->pipe) != 0 ||
-	    uv_read_start((uv_stream_t *)&connection->pipe, room,
-	    came) != 0) {
+	    uv_read_start((uv_stream_t *)&connection->pipe, allocate_buffer,
+	    on_read) != 0) {
 		connection_close(connection);
 		return NULL;
 	}
@@ -133,7 +133,7 @@ connection_accept(uv_stream_t *server, const struct connection_calls *calls,
 }
 
 static void
-written(uv_write_t *request, int status)
+on_written(uv_write_t *request, int status)
 {
 	(void)status;
 	free(request->data);
@@ -157,6 +157,6 @@ connection_answer(struct recorder_connection *connection,
 	buffer = uv_buf_init((char *)&answering->answer,
 	    sizeof(answering->answer));
 	if (uv_write(&answering->request,
-	    (uv_stream_t *)&connection->pipe, &buffer, 1, written) != 0)
+	    (uv_stream_t *)&connection->pipe, &buffer, 1, on_written) != 0)
 		free(answering);
 }

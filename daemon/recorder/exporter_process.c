@@ -25,12 +25,12 @@ union exporter_message {
 	struct recorder_answer	answer;
 };
 
-static void	start(struct exporter_process *process);
+static void	start_exporter(struct exporter_process *process);
 
 static void
 on_again(uv_timer_t *timer)
 {
-	start(timer->data);
+	start_exporter(timer->data);
 }
 
 static void
@@ -52,7 +52,7 @@ on_closed(uv_handle_t *handle)
 
 /* The exporter closed its socket, so it has exited or is about to. */
 static void
-reap(struct exporter_process *process)
+reap_exporter(struct exporter_process *process)
 {
 	int status = 0;
 
@@ -66,8 +66,8 @@ reap(struct exporter_process *process)
 }
 
 static void
-take(struct exporter_process *process, union exporter_message *message,
-    ssize_t length)
+handle_message(struct exporter_process *process,
+    union exporter_message *message, ssize_t length)
 {
 	struct recorder_answer *answer = &message->answer;
 	struct child_status *status = &message->status;
@@ -95,14 +95,14 @@ on_control(uv_poll_t *control, int error, int events)
 		length = recv(process->fd, &message, sizeof(message),
 		    MSG_DONTWAIT);
 		if (length > 0)
-			take(process, &message, length);
+			handle_message(process, &message, length);
 	} while (length > 0 || (length == -1 && errno == EINTR));
 	if (length == 0 || errno != EAGAIN)
-		reap(process);
+		reap_exporter(process);
 }
 
 static void
-start(struct exporter_process *process)
+start_exporter(struct exporter_process *process)
 {
 	const struct child_options *options = process->options;
 	char path[PROGRAM_PATH_BYTES];
@@ -153,7 +153,7 @@ exporter_process_configure(struct exporter_process *process,
 	if (process->pid != 0)
 		(void)kill(process->pid, process->wanted ? SIGHUP : SIGTERM);
 	else
-		start(process);
+		start_exporter(process);
 }
 
 void

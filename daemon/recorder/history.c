@@ -23,7 +23,8 @@ struct history {
 };
 
 static void
-complain(void *context, int error, const char *file, const char *what)
+report_series_error(void *context, int error, const char *file,
+    const char *what)
 {
 	struct history *history = context;
 	char text[96];
@@ -63,7 +64,7 @@ history_open(const struct config *config, const char *state_directory,
     void (*told)(void *context, int error, const char *text), void *context)
 {
 	struct history *history = calloc(1, sizeof(*history));
-	struct series_options options = { .complain = complain,
+	struct series_options options = { .complain = report_series_error,
 		.context = history, .along = ALONG, .devices =
 		config->store.series == CONFIG_SERIES_ALL };
 	char flight[PATH_MAX], node[64];

@@ -62,7 +62,7 @@ limits_of(const struct recorder *recorder, struct flight_limits *limits)
 }
 
 static void
-send_news(struct recorder *recorder, struct recorder_answer *news)
+send_report(struct recorder *recorder, struct recorder_answer *news)
 {
 	if (recorder->core == NULL || news->kind == 0)
 		return;
@@ -72,7 +72,7 @@ send_news(struct recorder *recorder, struct recorder_answer *news)
 
 /* Report to the core, which raises an event.  Queue it if none is connected. */
 static void
-tell_core(struct recorder *recorder, int error, const char *text)
+report_to_core(struct recorder *recorder, int error, const char *text)
 {
 	struct recorder_answer *news = &recorder->news;
 
@@ -80,11 +80,11 @@ tell_core(struct recorder *recorder, int error, const char *text)
 	news->kind = RECORDER_TOLD;
 	news->error = error;
 	snprintf(news->text, sizeof(news->text), "%.95s", text);
-	send_news(recorder, news);
+	send_report(recorder, news);
 }
 
 static void
-telemetry_told(void *context, int error, const char *text)
+on_telemetry_report(void *context, int error, const char *text)
 {
 	struct recorder *recorder = context;
 	struct recorder_answer *news = &recorder->telemetry;
@@ -93,11 +93,11 @@ telemetry_told(void *context, int error, const char *text)
 	news->kind = RECORDER_TELEMETRY;
 	news->error = error;
 	snprintf(news->text, sizeof(news->text), "%.95s", text);
-	send_news(recorder, news);
+	send_report(recorder, news);
 }
 
 static void
-tell(struct recorder *recorder, const char *what, int error)
+report_result(struct recorder *recorder, const char *what, int error)
 {
 	char text[96];
 
@@ -113,11 +113,11 @@ tell(struct recorder *recorder, const char *what, int error)
 	}
 	log_warnx("%s", text);
 	recorder->told = error;
-	tell_core(recorder, error, text);
+	report_to_core(recorder, error, text);
 }
 
 static void
-greet(struct recorder *recorder, struct recorder_connection *connection)
+send_hello(struct recorder *recorder, struct recorder_connection *connection)
 {
 	const struct flight_image *image =
 	    flight_log_image(recorder->flight);
@@ -131,23 +131,23 @@ greet(struct recorder *recorder, struct recorder_connection *connection)
 }
 
 static void
-append(struct recorder *recorder, const struct flight_record *record)
+append_record(struct recorder *recorder, const struct flight_record *record)
 {
 	int error = flight_log_append(recorder->flight, record);
 
 	if (error == -ESTALE) {
-		greet(recorder, recorder->core);
+		send_hello(recorder, recorder->core);
 		return;
 	}
 	if (error != 0)
 		recorder->missed++;
-	tell(recorder, "flight log", error);
+	report_result(recorder, "flight log", error);
 	history_take(recorder->history,
 	    flight_log_image(recorder->flight));
 }
 
 static void
-take_record(void *context, struct recorder_connection *connection,
+on_record(void *context, struct recorder_connection *connection,
     const struct flight_record *record)
 {
 	struct recorder *recorder = context;
@@ -161,15 +161,16 @@ take_record(void *context, struct recorder_connection *connection,
 	/* The latest connection to send a record is the live core. */
 	recorder->core = connection;
 	if (record->kind == FLIGHT_SCHEMA)
-		tell(recorder, "schema", flight_log_schema(recorder->flight,
+		report_result(recorder, "schema",
+		    flight_log_schema(recorder->flight,
 		    flight_payload(record), record->payload_bytes));
 	else
-		append(recorder, record);
+		append_record(recorder, record);
 }
 
 /* Sync once for all records that arrived together. */
 static void
-drained(void *context, struct recorder_connection *connection)
+on_drained(void *context, struct recorder_connection *connection)
 {
 	struct recorder *recorder = context;
 	struct recorder_answer answer = { .kind = RECORDER_DONE };
@@ -179,16 +180,16 @@ drained(void *context, struct recorder_connection *connection)
 		return;
 	error = flight_log_sync(recorder->flight);
 	if (error != 0)
-		tell(recorder, "flight log", error);
+		report_result(recorder, "flight log", error);
 	answer.step = flight_log_step(recorder->flight);
 	connection_answer(connection, &answer);
 	/* Only now do we know that this connection is the core. */
-	send_news(recorder, &recorder->news);
-	send_news(recorder, &recorder->telemetry);
+	send_report(recorder, &recorder->news);
+	send_report(recorder, &recorder->telemetry);
 }
 
 static void
-connection_gone(void *context, struct recorder_connection *connection)
+on_closed(void *context, struct recorder_connection *connection)
 {
 	struct recorder *recorder = context;
 
@@ -197,24 +198,24 @@ connection_gone(void *context, struct recorder_connection *connection)
 }
 
 static const struct connection_calls calls = {
-	.record = take_record,
-	.drained = drained,
-	.closed = connection_gone,
+	.record = on_record,
+	.drained = on_drained,
+	.closed = on_closed,
 };
 
 static void
-somebody_connects(uv_stream_t *server, int status)
+on_connection(uv_stream_t *server, int status)
 {
 	struct recorder *recorder = server->data;
 	struct recorder_connection *connection = status != 0 ? NULL :
 	    connection_accept(server, &calls, recorder);
 
 	if (connection != NULL && connection->may_feed)
-		greet(recorder, connection);
+		send_hello(recorder, connection);
 }
 
 static void
-read_again(void *context)
+reload_configuration(void *context)
 {
 	struct recorder *recorder = context;
 	struct flight_limits limits;
@@ -231,7 +232,7 @@ read_again(void *context)
 }
 
 static void
-tell_damage(struct recorder *recorder, const struct flight_damage *damage)
+report_damage(struct recorder *recorder, const struct flight_damage *damage)
 {
 	char when[UTC_BYTES] = "nothing", text[96];
 
@@ -241,7 +242,7 @@ tell_damage(struct recorder *recorder, const struct flight_damage *damage)
 		utc_text(when, damage->last_good_ns / 1000000000);
 	snprintf(text, sizeof(text), "flight log: %" PRIu64 " damaged bytes "
 	    "cut off after %s", damage->lost_bytes, when);
-	tell_core(recorder, -EUCLEAN, text);
+	report_to_core(recorder, -EUCLEAN, text);
 	log_warnx("flight log: the last %" PRIu64 " bytes of %s were damaged "
 	    "and are cut off; what is kept of it ends with %s",
 	    damage->lost_bytes, damage->file, when);
@@ -263,7 +264,7 @@ check_next(uv_timer_t *timer)
 		return;
 	snprintf(text, sizeof(text), "flight log: %.40s is damaged; the rest "
 	    "is read", name);
-	tell_core(recorder, -EUCLEAN, text);
+	report_to_core(recorder, -EUCLEAN, text);
 	log_warnx("%s", text);
 }
 
@@ -280,7 +281,7 @@ open_flight(struct recorder *recorder)
 	    recorder->options->state_directory);
 	error = flight_log_open(&recorder->flight, path, &limits, &damage);
 	if (error == 0)
-		tell_damage(recorder, &damage);
+		report_damage(recorder, &damage);
 	else
 		log_warnx("%s: %s", path, strerror(-error));
 	return error;
@@ -319,16 +320,16 @@ open_server(struct recorder *recorder)
 	(void)umask(mask);
 	if (error == 0)
 		error = uv_listen((uv_stream_t *)&recorder->server, 16,
-		    somebody_connects);
+		    on_connection);
 	if (error != 0)
 		log_warnx("%s: %s", path, uv_strerror(error));
 	return error;
 }
 
 static void
-series_told(void *context, int error, const char *text)
+on_series_report(void *context, int error, const char *text)
 {
-	tell_core(context, error, text);
+	report_to_core(context, error, text);
 }
 
 int
@@ -345,7 +346,7 @@ recorder_run(const struct child_options *options, struct config *config,
 	if (open_flight(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
 	recorder.history = history_open(config, options->state_directory,
-	    series_told, &recorder);
+	    on_series_report, &recorder);
 	if (open_server(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
 	link_beside_segments(&recorder, "flight");
@@ -355,9 +356,9 @@ recorder_run(const struct child_options *options, struct config *config,
 	uv_timer_start(&recorder.checks, check_next, CHECK_FIRST_MS,
 	    CHECK_MS);
 	child_loop_start(&recorder.child, &recorder.loop, attended,
-	    read_again, &recorder);
+	    reload_configuration, &recorder);
 	exporter_process_init(&recorder.exporter, &recorder.loop, options,
-	    telemetry_told, &recorder);
+	    on_telemetry_report, &recorder);
 	exporter_process_configure(&recorder.exporter, config);
 	uv_run(&recorder.loop, UV_RUN_DEFAULT);
 	exporter_process_end(&recorder.exporter);

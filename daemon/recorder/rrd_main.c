@@ -16,7 +16,8 @@
  * Returns false if the request is malformed or the write fails.
  */
 static bool
-answer(const struct rrd_request *request, const char *text, const char **words)
+run_request(const struct rrd_request *request, const char *text,
+    const char **words)
 {
 	const struct series_rrd_call call = { request->verb, text, words,
 		request->count, request->step_s, request->start_s };
@@ -37,14 +38,14 @@ answer(const struct rrd_request *request, const char *text, const char **words)
 }
 
 static bool
-serve(const struct rrd_request *request)
+serve_request(const struct rrd_request *request)
 {
 	char *text = calloc((size_t)request->bytes + 1, 1);
 	const char **words = calloc((size_t)request->count + 1, sizeof(*words));
 	bool done = text != NULL && words != NULL &&
 	    request->verb <= SERIES_RRD_UPDATE &&
 	    fread(text, request->bytes, 1, stdin) == 1 &&
-	    answer(request, text, words);
+	    run_request(request, text, words);
 
 	free(words);
 	free(text);
@@ -73,7 +74,7 @@ main(int argc, char **argv)
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
 	while (fread(&request, sizeof(request), 1, stdin) == 1)
-		if (!serve(&request))
+		if (!serve_request(&request))
 			return 1;
 	return 0;
 }

@@ -28,7 +28,7 @@ static struct {
 
 /* Start the helper.  Returns 0 or a positive errno. */
 static int
-spawn(int input)
+spawn_helper(int input)
 {
 	char path[PROGRAM_PATH_BYTES], *words[] = { path, NULL };
 	posix_spawn_file_actions_t actions;
@@ -46,13 +46,13 @@ spawn(int input)
 }
 
 static int
-begin(void)
+start_helper(void)
 {
 	int ends[2], error;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		return errno;
-	error = spawn(ends[1]);
+	error = spawn_helper(ends[1]);
 	close(ends[1]);
 	if (error != 0) {
 		close(ends[0]);
@@ -67,7 +67,7 @@ begin(void)
 
 /* Stop the helper, so that it writes no more, and return its wait status. */
 static int
-end(void)
+stop_helper(void)
 {
 	int status = 0;
 
@@ -79,7 +79,7 @@ end(void)
 }
 
 static bool
-move(char *bytes, size_t length, bool out)
+transfer_bytes(char *bytes, size_t length, bool out)
 {
 	ssize_t moved;
 
@@ -117,7 +117,7 @@ make_request(const struct series_rrd_call *call, size_t *length)
 }
 
 static void
-tell_end(int status, char complaint[SERIES_COMPLAINT_BYTES])
+describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
 {
 	if (WIFSIGNALED(status))
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
@@ -135,14 +135,15 @@ series_rrd(const struct series_rrd_call *call,
 {
 	size_t length;
 	char *request = make_request(call, &length);
-	int error = request == NULL ? ENOMEM : process.pid == 0 ? begin() : 0;
+	int error = request == NULL ? ENOMEM : process.pid == 0 ?
+	    start_helper() : 0;
 
 	if (error != 0)
 		snprintf(complaint, SERIES_COMPLAINT_BYTES,
 		    "cannot start " RRD_PROGRAM ": %s", strerror(error));
-	else if (!move(request, length, true) ||
-	    !move(complaint, SERIES_COMPLAINT_BYTES, false))
-		tell_end(end(), complaint);
+	else if (!transfer_bytes(request, length, true) ||
+	    !transfer_bytes(complaint, SERIES_COMPLAINT_BYTES, false))
+		describe_exit(stop_helper(), complaint);
 	free(request);
 	process.used_ms = clock_ms(CLOCK_MONOTONIC);
 	complaint[SERIES_COMPLAINT_BYTES - 1] = '\0';
@@ -161,5 +162,5 @@ void
 rrd_process_end(void)
 {
 	if (process.pid != 0)
-		(void)end();
+		(void)stop_helper();
 }
