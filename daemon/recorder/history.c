@@ -52,10 +52,10 @@ catch_up(struct history *history, const char *flight)
 		steps++;
 	}
 	if (flight_reader_damaged(reader) > 0)
-		log_warnx("%s: %llu damaged stretches are missing from the "
-		    "series", flight, (unsigned long long)
-		    flight_reader_damaged(reader));
-	log_debug("series: %llu steps taken in again", steps);
+		log_warnx("%s: "
+		    "%llu corrupt regions are missing from the time series",
+		    flight, (unsigned long long) flight_reader_damaged(reader));
+	log_debug("series: replayed %llu steps from the flight log", steps);
 	flight_reader_close(reader);
 }
 

@@ -104,12 +104,12 @@ report_result(struct recorder *recorder, const char *what, int error)
 	if (error == recorder->told)
 		return;
 	if (error != 0) {
-		snprintf(text, sizeof(text), "%.30s: not recorded: %.40s",
+		snprintf(text, sizeof(text), "%.30s: write failed: %.40s",
 		    what, strerror(-error));
 		recorder->missed = 0;
 	} else {
-		snprintf(text, sizeof(text), "recording again after %" PRIu64
-		    " records that are lost", recorder->missed);
+		snprintf(text, sizeof(text), "recording resumed; %" PRIu64
+		    " records were lost", recorder->missed);
 	}
 	log_warnx("%s", text);
 	recorder->told = error;
@@ -234,17 +234,17 @@ reload_configuration(void *context)
 static void
 report_damage(struct recorder *recorder, const struct flight_damage *damage)
 {
-	char when[UTC_BYTES] = "nothing", text[96];
+	char when[UTC_BYTES] = "the start", text[96];
 
 	if (damage->file[0] == '\0')
 		return;
 	if (damage->last_good_ns != 0)
 		utc_text(when, damage->last_good_ns / 1000000000);
-	snprintf(text, sizeof(text), "flight log: %" PRIu64 " damaged bytes "
-	    "cut off after %s", damage->lost_bytes, when);
+	snprintf(text, sizeof(text), "flight log: removed %" PRIu64
+	    " corrupt bytes after %s", damage->lost_bytes, when);
 	report_to_core(recorder, -EUCLEAN, text);
-	log_warnx("flight log: the last %" PRIu64 " bytes of %s were damaged "
-	    "and are cut off; what is kept of it ends with %s",
+	log_warnx("flight log: removed the last %" PRIu64
+	    " bytes of %s, which were corrupt; the remaining data ends at %s",
 	    damage->lost_bytes, damage->file, when);
 }
 
@@ -262,8 +262,8 @@ check_next(uv_timer_t *timer)
 	memory_give_back();
 	if (damaged != 1)
 		return;
-	snprintf(text, sizeof(text), "flight log: %.40s is damaged; the rest "
-	    "is read", name);
+	snprintf(text, sizeof(text), "flight log: %.40s is partly corrupt",
+	    name);
 	report_to_core(recorder, -EUCLEAN, text);
 	log_warnx("%s", text);
 }

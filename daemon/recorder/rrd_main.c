@@ -60,7 +60,8 @@ main(int argc, char **argv)
 
 	(void)argv;
 	if (argc != 1 || isatty(STDIN_FILENO)) {
-		fputs("usage: " RRD_PROGRAM ", by drover-recorder\n", stderr);
+		fputs("usage: " RRD_PROGRAM " (started by drover-recorder)\n",
+		    stderr);
 		return CHILD_EXIT_USAGE;
 	}
 	/*

@@ -121,12 +121,13 @@ describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
 {
 	if (WIFSIGNALED(status))
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
-		    " was ended by signal %d", WTERMSIG(status));
+		    " was killed by signal %d", WTERMSIG(status));
 	else
 		/* For status 127, the dynamic linker has logged the library. */
 		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
-		    " ended with %d%s", WEXITSTATUS(status),
-		    WEXITSTATUS(status) == 127 ? ": a library is missing" : "");
+		    " exited with status %d%s", WEXITSTATUS(status),
+		    WEXITSTATUS(status) == 127 ?
+		    ": a shared library is missing" : "");
 }
 
 bool

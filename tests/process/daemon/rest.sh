@@ -16,7 +16,7 @@ flush() {
 	"$bin/droverctl" -d "$work/run" store flush
 }
 is_refused() {
-	! flush && grep -q 'drover-rrd ended with 127: a library is missing' \
+	! flush && grep -q 'drover-rrd exited with status 127: a shared lib' \
 	    "$work/droverd.log"
 }
 await 60 "that librrd is missed" is_refused

@@ -38,8 +38,8 @@ run abc
 # A recorder that has no file of its own at its first check takes the one before
 # this, and comes to this one a minute later.
 await 80 "the damage is told" output_has \
-    "store.trouble.*${file##*/} is damaged; the rest is read" \
+    "store.trouble.*${file##*/} is partly corrupt" \
     "$bin/droverstat" -e
-[ "$("$bin/droverstat" -e | grep -c "${file##*/} is damaged")" -eq 1 ] ||
+[ "$("$bin/droverstat" -e | grep -c "${file##*/} is partly")" -eq 1 ] ||
     fail "more than once: $("$bin/droverstat" -e)"
 end

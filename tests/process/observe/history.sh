@@ -168,7 +168,7 @@ before=$(steps | wc -l)
 start again "$bin/droverd" -f "$work/drover.conf"
 torn_is_told() {
 	"$bin/droverstat" -d "$run" -e | grep store.trouble |
-	    grep -q 'damaged bytes cut off after'
+	    grep -q 'corrupt bytes after'
 }
 await 20 "the torn tail is told" torn_is_told
 await 20 "recording goes on" has_steps $((before + 10))

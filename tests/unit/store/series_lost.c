@@ -94,7 +94,7 @@ note_complaint(void *context, int error, const char *file, const char *what)
 {
 	(void)context;
 	(void)file;
-	complaints += error != 0 && strstr(what, "ended by signal 9") != NULL;
+	complaints += error != 0 && strstr(what, "killed by signal 9") != NULL;
 }
 
 /* Sorted: a file that is made later has its sources in another order. */
