@@ -1,4 +1,4 @@
-# drover-exporter: requests and events for OpenTelemetry.
+# drover-exporter: sends requests and events to an OpenTelemetry collector.
 add_library(drover-exporter-room STATIC encode.c events.c exporter.c post.c
 	queue.c tail.c)
 target_link_libraries(drover-exporter-room PUBLIC drover-child-configuration

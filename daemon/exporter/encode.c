@@ -54,7 +54,7 @@ encode_operation(const char *path)
 		{ "/v1/audio/transcriptions", "generate_content" },
 		{ "/v1/images/generations", "generate_content" },
 		{ "/v1/images/edits", "generate_content" },
-		/* The conventions have no word for it. */
+		/* The conventions define no name for reranking. */
 		{ "/v1/rerank", "rerank" },
 		{ "/rerank", "rerank" },
 		{ "/v1/reranking", "rerank" },
@@ -68,7 +68,7 @@ encode_operation(const char *path)
 	return NULL;
 }
 
-/* An attribute up to its value; behind that stands "}}". */
+/* Start an attribute.  The caller appends the value and "}}". */
 static void
 begin_attribute(struct json_text *text, const char *name, const char *type)
 {
@@ -91,7 +91,7 @@ add_text(struct json_text *text, const char *name, const char *value)
 	text_add(text, "}}", 2);
 }
 
-/* In JSON a 64-bit integer of protobuf is a string. */
+/* The protobuf JSON mapping encodes 64-bit integers as strings. */
 static void
 add_integer(struct json_text *text, int64_t value)
 {
@@ -131,7 +131,7 @@ add_attribute(struct json_text *text, const struct span_attribute *attribute,
 		add_text(text, attribute->name, json_string_value(value));
 		break;
 	case NUMBER:
-		/* Of tokens and such 0 says that there are none to tell of. */
+		/* A value of 0 means "not applicable", so omit it. */
 		if (json_integer_value(value) > 0)
 			add_number(text, attribute->name,
 			    json_integer_value(value));
@@ -150,7 +150,7 @@ add_attribute(struct json_text *text, const struct span_attribute *attribute,
 	}
 }
 
-/* "" where it did not fail: what a client does wrong is no error of ours. */
+/* Return error.type, or "" if there is none.  Client errors do not count. */
 static const char *
 error_type(const json_t *entry, char number[24])
 {
@@ -185,8 +185,10 @@ add_attributes(struct json_text *text, const json_t *entry,
 		add_number(text, "server.port", source->port);
 }
 
-/* Few names, whatever is asked for: the first two words of the path, and none
-   of a file or of what is not there. */
+/*
+ * Keep span names low in cardinality: use only the first two components of an
+ * API path, and no path at all for static files or 404 responses.
+ */
 static void
 add_name(struct json_text *text, const json_t *entry, const char *operation)
 {
@@ -250,7 +252,7 @@ add_span(struct json_text *text, const json_t *entry, int64_t started_ns,
 	text_add_word(text, "}}");
 }
 
-/* As the router writes it: "00-" TRACE "-" SPAN "-" FLAGS. */
+/* Check the traceparent format: "00-" TRACE "-" SPAN "-" FLAGS. */
 static bool
 is_trace(const char *trace)
 {

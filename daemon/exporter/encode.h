@@ -1,7 +1,7 @@
 /*
- * Requests and events as OpenTelemetry has them: spans and log records of
- * OTLP, as JSON (https://opentelemetry.io/docs/specs/otlp/), with the names of
- * its semantic conventions.  Does no I/O.
+ * Encode requests as spans and events as log records, in the JSON form of OTLP
+ * (https://opentelemetry.io/docs/specs/otlp/).  Attribute names follow the
+ * OpenTelemetry semantic conventions.  Does no I/O.
  */
 #ifndef DROVER_EXPORTER_ENCODE_H
 #define DROVER_EXPORTER_ENCODE_H
@@ -19,29 +19,29 @@ enum telemetry_signal {
 	TELEMETRY_SIGNALS
 };
 
-/* Who sends them. */
+/* Describes the node that sends the telemetry. */
 struct telemetry_source {
 	char		 node[64];
 	char		 host[65];
-	char		 address[128];	/* where the router listens; "" */
+	char		 address[128];	/* router's address, or "" */
 	unsigned int	 port;
 	const char	*scheme;	/* http or https */
 };
 
-/* Of a path of tables endpoints.def that a model answers; NULL: of no other. */
+/* Return the operation name for an inference path of endpoints.def, or NULL. */
 const char *encode_operation(const char *path);
 
 /*
- * A line of the access log as a span, which ended at that UNIX time.
- * -ECANCELED: its client wants no traces of it; -EINVAL: it is no such line,
- * and nothing was added.
+ * Append the span for an access log line, and set *ended_ns to its UNIX end
+ * time.  Returns -ECANCELED if the trace is not sampled, or -EINVAL if the
+ * line is invalid.  Nothing is appended in either case.
  */
 int	encode_request(struct json_text *text, const char *line,
 	    size_t length, const struct telemetry_source *source,
 	    int64_t *ended_ns);
 void	encode_event(struct json_text *text, const struct drover_event *event);
 
-/* What stands before and behind them, with commas between. */
+/* Append the envelope that surrounds a comma-separated list of records. */
 void	encode_begin(struct json_text *text, enum telemetry_signal signal,
 	    const struct telemetry_source *source);
 void	encode_end(struct json_text *text);

@@ -41,11 +41,13 @@ events_next(struct events *events, struct drover_event *event)
 
 	while (events->segment != NULL && drover_event_next(events->segment,
 	    &events->cursor, event) == 1) {
-		/* What went before the first one was not lost by us. */
+		/*
+		 * Do not count events that were dropped before our first one.
+		 */
 		if (!events->anew)
 			events->lost += events->cursor.lost - lost;
 		lost = events->cursor.lost;
-		/* Other nodes send their own. */
+		/* Other nodes export their own events. */
 		if (strcmp(event->node, events->node) != 0 ||
 		    (events->anew && event->time_ns <= events->last_ns))
 			continue;

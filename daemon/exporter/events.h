@@ -1,5 +1,6 @@
-/* The events of this node, as core.seg has them, through restarts of the
-   core. */
+/*
+ * Read this node's events from core.seg, following restarts of the core.
+ */
 #ifndef DROVER_EXPORTER_EVENTS_H
 #define DROVER_EXPORTER_EVENTS_H
 
@@ -12,21 +13,22 @@
 struct events {
 	char				 path[PATH_MAX];
 	char				 node[64];
-	struct drover_segment		*segment;	/* NULL: none yet */
+	struct drover_segment		*segment; /* NULL if not attached */
 	struct drover_event_cursor	 cursor;
-	int64_t				 last_ns;	/* of the last one */
-	bool				 anew;	/* the segment has some that
-						   were taken before */
-	uint64_t			 lost;	/* overwritten too early */
+	int64_t				 last_ns; /* time of the last event */
+	/* Just attached, so skip events that were already returned. */
+	bool				 anew;
+	/* Overwritten before being read. */
+	uint64_t			 lost;
 };
 
-/* Those that are later than last_ns. */
+/* Start reading with the first event after last_ns. */
 void	events_open(struct events *events, const char *runtime_directory,
 	    const char *node, int64_t last_ns);
 void	events_close(struct events *events);
-/* Once a second: looks whether another core has begun. */
+/* Reattach if the core has restarted.  Call this once a second. */
 void	events_look(struct events *events);
-/* False: there is none now. */
+/* Read the next event.  Returns false if none is available. */
 bool	events_next(struct events *events, struct drover_event *event);
 
 #endif

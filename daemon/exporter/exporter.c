@@ -24,24 +24,24 @@
 #include "recorder/message.h"
 #include "shm/clock.h"
 
-/* Records wait so long for others, to be sent together. */
+/* Interval at which records are collected into batches. */
 #define TOGETHER_MS	1000
 #define RETRY_FIRST_MS	1000
 #define RETRY_MAX_MS	60000
-/* A collector that is started again is no trouble yet. */
+/* Report only repeated failures, so that a collector restart is ignored. */
 #define FAILURES_TOLD	3
-/* The recorder waits for about as long. */
+/* Time for a final flush.  The recorder waits only slightly longer. */
 #define LAST_MS		700
 #define PLACE_BYTES	63
 
 struct telemetry_flow {
-	const char	*word;		/* as its address ends */
+	const char	*word;		/* last component of the URL */
 	struct telemetry_queue	 queue;
-	uint64_t	 next_ms;	/* of the loop: not before */
-	uint64_t	 wait_ms;	/* after the next failure */
-	unsigned int	 failures;	/* in a row */
-	uint64_t	 lost_before;	/* when trouble was told last */
-	bool		 troubled;	/* that was told */
+	uint64_t	 next_ms;	/* loop time of the next attempt */
+	uint64_t	 wait_ms;	/* delay after the next failure */
+	unsigned int	 failures;	/* consecutive failures */
+	uint64_t	 lost_before;	/* queue.lost at the last recovery */
+	bool		 troubled;	/* a failure has been reported */
 };
 
 struct exporter {
@@ -57,15 +57,18 @@ struct exporter {
 	struct events			 events;
 	struct json_text		 record, body;
 	struct post			 post;
-	struct telemetry_flow		*posting;	/* NULL: none */
-	size_t				 batch;		/* records of it */
-	int				 place;		/* file; -1 */
-	char				 placed[PLACE_BYTES];	/* in it */
+	struct telemetry_flow		*posting;	/* NULL if idle */
+	size_t				 batch; /* records in that batch */
+	int				 place; /* position file, or -1 */
+	char				 placed[PLACE_BYTES]; /* its content */
 	bool				 attended;
 	bool				 ends;
 };
 
-/* To the core, through the recorder; which makes an event of it. */
+/*
+ * Log a report and send it via the recorder to the core, which raises an
+ * event.
+ */
 static void
 tell(const struct exporter *exporter, const struct telemetry_flow *flow,
     int error, const char *what)
@@ -150,7 +153,7 @@ take_events(struct exporter *exporter)
 	exporter->events.lost = 0;
 }
 
-/* Where the next exporter is to go on. */
+/* Save the position from which a restarted exporter should resume. */
 static void
 save_place(struct exporter *exporter)
 {
@@ -250,7 +253,7 @@ start_post(struct exporter *exporter, enum telemetry_signal signal)
 	return exporter->posting != NULL;
 }
 
-/* What waits, a batch at a time. */
+/* Send the next batch, unless one is already in flight. */
 static void
 send_next(struct exporter *exporter)
 {
@@ -281,7 +284,7 @@ on_look(uv_timer_t *timer)
 
 	tail_look(&exporter->tail);
 	events_look(&exporter->events);
-	/* What is on its way stays where it is. */
+	/* Do not drop records from a queue whose batch is in flight. */
 	for (i = 0; i < TELEMETRY_SIGNALS; i++)
 		if (exporter->posting != &exporter->flows[i])
 			queue_drop_late(&exporter->flows[i].queue, now_ns);
@@ -289,7 +292,7 @@ on_look(uv_timer_t *timer)
 	save_place(exporter);
 }
 
-/* Once more, and not for long. */
+/* The time for the final flush has run out. */
 static void
 on_last(uv_timer_t *timer)
 {
@@ -325,7 +328,7 @@ know_source(struct exporter *exporter)
 	listen += *listen == '[';
 	snprintf(source->address, sizeof(source->address), "%.*s",
 	    (int)(port - listen) - (port[-1] == ']'), listen);
-	/* Every one that this machine has. */
+	/* Report a wildcard address as the host name. */
 	if (strcmp(source->address, "0.0.0.0") == 0 ||
 	    strcmp(source->address, "::") == 0)
 		snprintf(source->address, sizeof(source->address), "%s",
@@ -345,14 +348,14 @@ read_again(void *context)
 	config_free(exporter->config);
 	exporter->config = config;
 	know_source(exporter);
-	/* It may be another collector. */
+	/* The collector may have changed, so reset the backoff. */
 	for (i = 0; i < TELEMETRY_SIGNALS; i++) {
 		exporter->flows[i].next_ms = 0;
 		exporter->flows[i].wait_ms = RETRY_FIRST_MS;
 	}
 }
 
-/* Where the last one was, unless that is so long ago that all is late. */
+/* Resume from the saved position, unless it is older than QUEUE_LATE_NS. */
 static void
 find_place(struct exporter *exporter)
 {
@@ -407,9 +410,9 @@ exporter_run(const struct child_options *options, struct config *config,
 	    read_again, &exporter);
 	child_loop_on_terminate(&exporter.child, on_terminate);
 	uv_run(&exporter.loop, UV_RUN_DEFAULT);
-	/* Written even where it is the same, for the time of the file. */
+	/* Force a write, to update the file's modification time. */
 	exporter.placed[0] = '\0';
 	save_place(&exporter);
-	/* A request may still be under way, on its thread. */
+	/* Use _exit(), since a worker thread may still be sending a request. */
 	_exit(CHILD_EXIT_ORDERLY);
 }

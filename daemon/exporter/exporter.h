@@ -1,17 +1,18 @@
 /*
- * drover-exporter: sends the requests and events of this node to an
- * OpenTelemetry collector.  The recorder runs it while there is one in the
- * configuration, under the contract of process/child.h; it has libcurl, which
- * nobody else must carry for that.
+ * drover-exporter sends this node's requests and events to an OpenTelemetry
+ * collector.  While a collector is configured, the recorder runs it under the
+ * contract of process/child.h.  It is a separate process so that the others
+ * need not load libcurl.
  *
  *	access.log ─► tail ─► encode ─► queue ─┐
  *	core.seg ─► events ─► encode ─► queue ─┴► post, one at a time
  *
- * The log is its buffer: nobody waits for it, and what it has not sent it finds
- * there after a restart, for QUEUE_LATE_NS.
+ * The access log serves as its buffer, so the exporter never blocks anyone.
+ * After a restart it resumes from the log, skipping records older than
+ * QUEUE_LATE_NS.
  *
- * What is wrong, and that it is no longer, it tells the recorder as a struct
- * recorder_answer over CHILD_CONTROL_FD.
+ * It reports errors and recoveries to the recorder by sending a struct
+ * recorder_answer on CHILD_CONTROL_FD.
  */
 #ifndef DROVER_EXPORTER_EXPORTER_H
 #define DROVER_EXPORTER_EXPORTER_H
@@ -21,7 +22,7 @@
 #include "config/config.h"
 #include "process/child.h"
 
-/* The configuration is taken.  Returns an exit status. */
+/* Run the exporter, taking ownership of config.  Returns an exit status. */
 int	exporter_run(const struct child_options *options,
 	    struct config *config, bool attended);
 

@@ -1,4 +1,4 @@
-/* drover-exporter: see exporter/exporter.h. */
+/* drover-exporter's entry point; see exporter/exporter.h. */
 #include <curl/curl.h>
 
 #include "exporter/exporter.h"

@@ -14,7 +14,7 @@
 #define WAIT_MAX_S	300
 
 struct post_answer {
-	char	bytes[ANSWER_BYTES];	/* as much as there is room for */
+	char	bytes[ANSWER_BYTES];	/* truncated to fit */
 	size_t	length;
 };
 
@@ -46,7 +46,7 @@ take(char *bytes, size_t one, size_t count, void *context)
 	return one * count;
 }
 
-/* A number, or a string of one, as protobuf has it in JSON. */
+/* The protobuf JSON mapping allows a number or a numeric string. */
 static uint64_t
 count_of(const json_t *value)
 {
@@ -83,7 +83,7 @@ post_judge(struct post *post, long status, const char *body)
 		judge_parts(post, body);
 		return;
 	}
-	/* Those that the protocol lets one try again. */
+	/* OTLP allows retries only for these statuses. */
 	post->outcome = status == 0 || status == 429 || status == 502 ||
 	    status == 503 || status == 504 ? POST_LATER : POST_REFUSED;
 	if (post->outcome == POST_REFUSED)
@@ -92,7 +92,7 @@ post_judge(struct post *post, long status, const char *body)
 		snprintf(post->why, sizeof(post->why), "status %ld", status);
 }
 
-/* The file is read each time: a token in it may be a new one. */
+/* Reread the file for each request, since a token in it may have changed. */
 static int
 read_headers(const char *path, struct curl_slist **list)
 {
@@ -161,7 +161,7 @@ perform(CURL *curl, struct post *post, struct curl_slist *headers)
 void
 post_send(struct post *post)
 {
-	/* Without the second one curl waits for a 100 before a large body. */
+	/* The empty Expect header stops curl from waiting for 100 Continue. */
 	struct curl_slist *headers = curl_slist_append(curl_slist_append(NULL,
 	    "Content-Type: application/json"), "Expect:");
 	int error = read_headers(post->headers, &headers);

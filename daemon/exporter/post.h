@@ -1,7 +1,7 @@
 /*
- * One request to the collector.  It blocks, for at most POST_MS, and belongs on
- * a thread of its own; what it needs is in the structure, whoever changes the
- * configuration meanwhile.
+ * Send one request to the collector.  This blocks for up to POST_MS and must
+ * run in a worker thread.  The struct holds copies of all settings, so the
+ * configuration can be reloaded in the meantime.
  */
 #ifndef DROVER_EXPORTER_POST_H
 #define DROVER_EXPORTER_POST_H
@@ -15,36 +15,38 @@
 
 enum post_outcome {
 	POST_TAKEN,
-	POST_LATER,	/* it may be sent again */
-	POST_REFUSED	/* some or all of it, for good */
+	POST_LATER,	/* may be retried */
+	POST_REFUSED	/* some or all records rejected permanently */
 };
 
 struct post {
-	/* The caller's. */
+	/* Set by the caller. */
 	char			 url[320];
-	char			 headers[PATH_MAX];	/* files; "" */
+	char			 headers[PATH_MAX];	/* file name, or "" */
 	char			 certificate[PATH_MAX];
 	const char		*body;
 	size_t			 length;
-	size_t			 records;	/* in it */
-	void			*connection;	/* NULL at first; kept */
-	/* How it went. */
+	size_t			 records;	/* number in body */
+	void			*connection;	/* initially NULL; reused */
+	/* The result. */
 	enum post_outcome	 outcome;
-	uint64_t		 lost;		/* of the records */
-	unsigned int		 wait_s;	/* the collector asks for; 0 */
+	uint64_t		 lost;		/* rejected records */
+	unsigned int		 wait_s;	/* Retry-After, or 0 */
 	char			 why[POST_WHY_BYTES];
 };
 
-/* The address of a signal, "traces" or "logs": endpoint may be that of one
-   already, as some collectors tell it. */
+/*
+ * Set the URL for a signal, "traces" or "logs".  The endpoint may already end
+ * in a signal's path, which is how some collectors advertise it.
+ */
 void	post_address(struct post *post, const char *endpoint,
 	    const char *signal);
 void	post_send(struct post *post);
 void	post_end(void *connection);
 
 /*
- * What a collector said: status 0: nothing.  body ends with a NUL, and may say
- * that some records were refused.
+ * Set the outcome from the collector's response.  Status 0 means that there
+ * was none.  The NUL-terminated body may report a partial rejection.
  */
 void	post_judge(struct post *post, long status, const char *body);
 

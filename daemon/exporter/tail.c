@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A router writes into the former log for a second, until it looks. */
+/* After a rotation, the router may write to the old log for another second. */
 #define QUIET_LOOKS	3
 
-/* The number of the file there; 0: there is none. */
+/* Return the inode number of a file, or 0 if it does not exist. */
 static uint64_t
 file_at(const char *path, const char *suffix)
 {
@@ -75,7 +75,7 @@ tail_close(struct tail *tail)
 	tail->bytes = NULL;
 }
 
-/* More behind what there is; false: that was all. */
+/* Read more data into the buffer.  Returns false at end of file. */
 static bool
 read_more(struct tail *tail)
 {
@@ -124,7 +124,7 @@ tail_look(struct tail *tail)
 	if (tail->fd == -1) {
 		(void)open_file(tail, "", false);
 	} else if (now == tail->place.file) {
-		/* Somebody has emptied it. */
+		/* Start over if the file was truncated. */
 		if (fstat(tail->fd, &status) == 0 &&
 		    (uint64_t)status.st_size < tail->place.offset)
 			(void)open_file(tail, "", false);
