@@ -70,7 +70,7 @@ struct exporter {
  * event.
  */
 static void
-tell(const struct exporter *exporter, const struct telemetry_flow *flow,
+send_report(const struct exporter *exporter, const struct telemetry_flow *flow,
     int error, const char *what)
 {
 	struct recorder_answer answer = { .magic = RECORDER_MAGIC,
@@ -85,16 +85,16 @@ tell(const struct exporter *exporter, const struct telemetry_flow *flow,
 }
 
 static void
-begin_trouble(struct exporter *exporter, struct telemetry_flow *flow)
+report_failure(struct exporter *exporter, struct telemetry_flow *flow)
 {
 	if (flow->troubled)
 		return;
 	flow->troubled = true;
-	tell(exporter, flow, -EIO, exporter->post.why);
+	send_report(exporter, flow, -EIO, exporter->post.why);
 }
 
 static void
-end_trouble(struct exporter *exporter, struct telemetry_flow *flow)
+report_recovery(struct exporter *exporter, struct telemetry_flow *flow)
 {
 	char text[80];
 
@@ -104,11 +104,11 @@ end_trouble(struct exporter *exporter, struct telemetry_flow *flow)
 	snprintf(text, sizeof(text), "sent again; %" PRIu64 " were lost",
 	    flow->queue.lost - flow->lost_before);
 	flow->lost_before = flow->queue.lost;
-	tell(exporter, flow, 0, text);
+	send_report(exporter, flow, 0, text);
 }
 
 static void
-take_requests(struct exporter *exporter)
+queue_requests(struct exporter *exporter)
 {
 	struct telemetry_queue *queue =
 	    &exporter->flows[TELEMETRY_TRACES].queue;
@@ -132,7 +132,7 @@ take_requests(struct exporter *exporter)
 }
 
 static void
-take_events(struct exporter *exporter)
+queue_events(struct exporter *exporter)
 {
 	struct telemetry_queue *queue = &exporter->flows[TELEMETRY_LOGS].queue;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
@@ -155,7 +155,7 @@ take_events(struct exporter *exporter)
 
 /* Save the position from which a restarted exporter should resume. */
 static void
-save_place(struct exporter *exporter)
+save_position(struct exporter *exporter)
 {
 	const struct queue_place *request = queue_place(
 	    &exporter->flows[TELEMETRY_TRACES].queue);
@@ -185,7 +185,7 @@ post_work(uv_work_t *work)
 static void	send_next(struct exporter *exporter);
 
 static void
-wait_longer(struct exporter *exporter, struct telemetry_flow *flow)
+back_off(struct exporter *exporter, struct telemetry_flow *flow)
 {
 	uint64_t wait_ms = flow->wait_ms;
 
@@ -212,15 +212,15 @@ on_posted(uv_work_t *work, int status)
 	if (post->outcome == POST_TAKEN) {
 		flow->failures = 0;
 		flow->wait_ms = RETRY_FIRST_MS;
-		end_trouble(exporter, flow);
+		report_recovery(exporter, flow);
 	} else {
 		log_debug("%s: %s", post->url, post->why);
-		wait_longer(exporter, flow);
+		back_off(exporter, flow);
 		if (post->outcome == POST_REFUSED ||
 		    flow->failures >= FAILURES_TOLD)
-			begin_trouble(exporter, flow);
+			report_failure(exporter, flow);
 	}
-	save_place(exporter);
+	save_position(exporter);
 	send_next(exporter);
 }
 
@@ -263,8 +263,8 @@ send_next(struct exporter *exporter)
 
 	if (exporter->posting != NULL)
 		return;
-	take_requests(exporter);
-	take_events(exporter);
+	queue_requests(exporter);
+	queue_events(exporter);
 	for (i = 0; i < TELEMETRY_SIGNALS; i++) {
 		flow = &exporter->flows[i];
 		if (flow->queue.count > 0 && now_ms >= flow->next_ms &&
@@ -276,7 +276,7 @@ send_next(struct exporter *exporter)
 }
 
 static void
-on_look(uv_timer_t *timer)
+on_tick(uv_timer_t *timer)
 {
 	struct exporter *exporter = timer->data;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
@@ -289,12 +289,12 @@ on_look(uv_timer_t *timer)
 		if (exporter->posting != &exporter->flows[i])
 			queue_drop_late(&exporter->flows[i].queue, now_ns);
 	send_next(exporter);
-	save_place(exporter);
+	save_position(exporter);
 }
 
 /* The time for the final flush has run out. */
 static void
-on_last(uv_timer_t *timer)
+on_flush_timeout(uv_timer_t *timer)
 {
 	uv_stop(timer->loop);
 }
@@ -305,12 +305,12 @@ on_terminate(void *context)
 	struct exporter *exporter = context;
 
 	exporter->ends = true;
-	uv_timer_start(&exporter->last, on_last, LAST_MS, 0);
+	uv_timer_start(&exporter->last, on_flush_timeout, LAST_MS, 0);
 	send_next(exporter);
 }
 
 static void
-know_source(struct exporter *exporter)
+describe_source(struct exporter *exporter)
 {
 	struct telemetry_source *source = &exporter->source;
 	const struct config *config = exporter->config;
@@ -336,7 +336,7 @@ know_source(struct exporter *exporter)
 }
 
 static void
-read_again(void *context)
+reload_configuration(void *context)
 {
 	struct exporter *exporter = context;
 	struct config *config;
@@ -347,7 +347,7 @@ read_again(void *context)
 		return;
 	config_free(exporter->config);
 	exporter->config = config;
-	know_source(exporter);
+	describe_source(exporter);
 	/* The collector may have changed, so reset the backoff. */
 	for (i = 0; i < TELEMETRY_SIGNALS; i++) {
 		exporter->flows[i].next_ms = 0;
@@ -357,7 +357,7 @@ read_again(void *context)
 
 /* Resume from the saved position, unless it is older than QUEUE_LATE_NS. */
 static void
-find_place(struct exporter *exporter)
+restore_position(struct exporter *exporter)
 {
 	int64_t now_ns = clock_ns(CLOCK_REALTIME), last_ns;
 	struct queue_place request;
@@ -399,20 +399,20 @@ exporter_run(const struct child_options *options, struct config *config,
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (uv_loop_init(&exporter.loop) != 0)
 		return CHILD_EXIT_OUTPUT;
-	know_source(&exporter);
-	find_place(&exporter);
+	describe_source(&exporter);
+	restore_position(&exporter);
 	exporter.work.data = &exporter;
 	uv_timer_init(&exporter.loop, &exporter.look);
 	uv_timer_init(&exporter.loop, &exporter.last);
 	exporter.look.data = &exporter;
-	uv_timer_start(&exporter.look, on_look, 0, TOGETHER_MS);
+	uv_timer_start(&exporter.look, on_tick, 0, TOGETHER_MS);
 	child_loop_start(&exporter.child, &exporter.loop, attended,
-	    read_again, &exporter);
+	    reload_configuration, &exporter);
 	child_loop_on_terminate(&exporter.child, on_terminate);
 	uv_run(&exporter.loop, UV_RUN_DEFAULT);
 	/* Force a write, to update the file's modification time. */
 	exporter.placed[0] = '\0';
-	save_place(&exporter);
+	save_position(&exporter);
 	/* Use _exit(), since a worker thread may still be sending a request. */
 	_exit(CHILD_EXIT_ORDERLY);
 }

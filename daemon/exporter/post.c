@@ -35,7 +35,7 @@ post_address(struct post *post, const char *endpoint, const char *signal)
 }
 
 static size_t
-take(char *bytes, size_t one, size_t count, void *context)
+save_response(char *bytes, size_t one, size_t count, void *context)
 {
 	struct post_answer *answer = context;
 	size_t room = sizeof(answer->bytes) - 1 - answer->length;
@@ -56,7 +56,7 @@ count_of(const json_t *value)
 }
 
 static void
-judge_parts(struct post *post, const char *body)
+check_partial_success(struct post *post, const char *body)
 {
 	json_t *answer = json_loads(body, 0, NULL);
 	const json_t *part = json_object_get(answer, "partialSuccess");
@@ -80,7 +80,7 @@ post_judge(struct post *post, long status, const char *body)
 	post->lost = 0;
 	if (status >= 200 && status < 300) {
 		post->outcome = POST_TAKEN;
-		judge_parts(post, body);
+		check_partial_success(post, body);
 		return;
 	}
 	/* OTLP allows retries only for these statuses. */
@@ -128,7 +128,7 @@ set_options(CURL *curl, const struct post *post, struct curl_slist *headers,
 	curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
 	    (curl_off_t)post->length);
 	curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, save_response);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, answer);
 	curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)POST_MS);
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
@@ -137,7 +137,7 @@ set_options(CURL *curl, const struct post *post, struct curl_slist *headers,
 }
 
 static void
-perform(CURL *curl, struct post *post, struct curl_slist *headers)
+perform_request(CURL *curl, struct post *post, struct curl_slist *headers)
 {
 	struct post_answer answer = { .length = 0 };
 	curl_off_t wait_s = 0;
@@ -178,7 +178,7 @@ post_send(struct post *post)
 	else if (post->connection == NULL || headers == NULL)
 		snprintf(post->why, sizeof(post->why), "no memory");
 	else
-		perform(post->connection, post, headers);
+		perform_request(post->connection, post, headers);
 	curl_slist_free_all(headers);
 }
 
