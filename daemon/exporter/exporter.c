@@ -101,7 +101,8 @@ report_recovery(struct exporter *exporter, struct telemetry_flow *flow)
 	if (!flow->troubled)
 		return;
 	flow->troubled = false;
-	snprintf(text, sizeof(text), "sent again; %" PRIu64 " were lost",
+	snprintf(text, sizeof(text),
+	    "export resumed; %" PRIu64 " records were lost",
 	    flow->queue.lost - flow->lost_before);
 	flow->lost_before = flow->queue.lost;
 	send_report(exporter, flow, 0, text);
@@ -378,7 +379,7 @@ restore_position(struct exporter *exporter)
 	last_ns = known ? (int64_t)event_ns : now_ns - QUEUE_LATE_NS;
 	if (tail_open(&exporter->tail, exporter->options->state_directory,
 	    known ? &request : NULL) != 0)
-		fatal(1, "no memory");
+		fatal(1, "out of memory");
 	events_open(&exporter->events, exporter->options->runtime_directory,
 	    exporter->source.node, last_ns);
 }

@@ -15,6 +15,6 @@ main(int argc, char **argv)
 	config = child_begin("exporter", "recorder", argc, argv, &options,
 	    &attended);
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != 0)
-		fatal(1, "libcurl cannot begin");
+		fatal(1, "cannot initialize libcurl");
 	return exporter_run(&options, config, attended);
 }

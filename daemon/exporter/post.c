@@ -68,7 +68,7 @@ check_partial_success(struct post *post, const char *body)
 	if (lost > 0) {
 		post->outcome = POST_REFUSED;
 		post->lost = lost < post->records ? lost : post->records;
-		snprintf(post->why, sizeof(post->why), "%llu refused: %.60s",
+		snprintf(post->why, sizeof(post->why), "%llu rejected: %.60s",
 		    (unsigned long long)lost, why == NULL ? "" : why);
 	}
 	json_decref(answer);
@@ -89,7 +89,8 @@ post_judge(struct post *post, long status, const char *body)
 	if (post->outcome == POST_REFUSED)
 		post->lost = post->records;
 	if (status != 0)
-		snprintf(post->why, sizeof(post->why), "status %ld", status);
+		snprintf(post->why, sizeof(post->why), "HTTP status %ld",
+		    status);
 }
 
 /* Reread the file for each request, since a token in it may have changed. */
@@ -176,7 +177,7 @@ post_send(struct post *post)
 		snprintf(post->why, sizeof(post->why), "%.50s: %.40s",
 		    post->headers, strerror(-error));
 	else if (post->connection == NULL || headers == NULL)
-		snprintf(post->why, sizeof(post->why), "no memory");
+		snprintf(post->why, sizeof(post->why), "out of memory");
 	else
 		perform_request(post->connection, post, headers);
 	curl_slist_free_all(headers);

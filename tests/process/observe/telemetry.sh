@@ -129,14 +129,14 @@ done
 echo 'X-Token: wrong' >"$work/headers"
 ask refused >/dev/null
 refusal_told() {
-	"$bin/droverstat" -d "$work/run" -e | grep -q 'traces: status 401'
+	"$bin/droverstat" -d "$work/run" -e | grep -q 'traces: HTTP status 401'
 }
 await 20 "the refusal to be told" refusal_told
 echo 'X-Token: secret-of-ours' >"$work/headers"
 is_well() {
 	ask well >/dev/null
 	"$bin/droverstat" -d "$work/run" -e |
-	    grep -q 'telemetry.mended .*traces: sent again; [1-9]'
+	    grep -q 'telemetry.mended .*traces: export resumed; [1-9]'
 }
 await 20 "the end of the trouble" is_well
 ! span_of refused || fail "what was refused came all the same"
