@@ -1,4 +1,4 @@
-# drover-webhook: tells one receiver of a fault, and ends.
+# drover-webhook: sends one notification to one receiver and exits.
 add_executable(drover-webhook main.c)
 target_link_libraries(drover-webhook PRIVATE PkgConfig::CURL
 	PkgConfig::JANSSON)

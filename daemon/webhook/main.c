@@ -1,8 +1,9 @@
 /*
- * drover-webhook: one POST to the URL of a receiver, drover-notify(7).  What
- * to send comes on standard input, notice.h has its form.  It exits with 0 when
- * the receiver took it; else standard error has a line that says why, without
- * the URL, which may be a secret.
+ * drover-webhook sends one POST request to a receiver; see drover-notify(7).
+ * It reads the request from standard input, in the format described in
+ * notice.h.  It exits with 0 if the receiver accepted the request.  Otherwise
+ * it prints the reason to standard error, omitting the URL, which may be
+ * secret.
  */
 #include <err.h>
 #include <stdbool.h>
@@ -12,7 +13,7 @@
 #include <curl/curl.h>
 #include <jansson.h>
 
-#define LIMIT_S		20L	/* less than the core waits */
+#define LIMIT_S		20L	/* shorter than the core's timeout */
 #define SAID_BYTES	161
 
 struct said {
