@@ -22,7 +22,7 @@ struct said {
 };
 
 static size_t
-take(char *bytes, size_t one, size_t count, void *context)
+save_response(char *bytes, size_t one, size_t count, void *context)
 {
 	struct said *said = context;
 	size_t room = sizeof(said->text) - 1 - said->length;
@@ -52,7 +52,7 @@ headers_of(const json_t *list)
 }
 
 static void
-prepare(CURL *curl, const json_t *request, struct said *said)
+configure_request(CURL *curl, const json_t *request, struct said *said)
 {
 	curl_easy_setopt(curl, CURLOPT_URL, json_string_value(
 	    json_object_get(request, "url")));
@@ -63,7 +63,7 @@ prepare(CURL *curl, const json_t *request, struct said *said)
 	    json_object_get(request, "body")));
 	curl_easy_setopt(curl, CURLOPT_USERAGENT, "drover/" DROVER_VERSION);
 	curl_easy_setopt(curl, CURLOPT_TIMEOUT, LIMIT_S);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
+	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, save_response);
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, said);
 }
 
@@ -81,7 +81,7 @@ main(void)
 		errx(64, "there is no request on standard input");
 	if (curl == NULL)
 		errx(1, "no memory");
-	prepare(curl, request, &said);
+	configure_request(curl, request, &said);
 	code = curl_easy_perform(curl);
 	if (code != CURLE_OK)
 		errx(1, "%s", curl_easy_strerror(code));
