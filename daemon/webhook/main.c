@@ -45,7 +45,7 @@ headers_of(const json_t *list)
 	json_array_foreach(list, i, line) {
 		longer = curl_slist_append(headers, json_string_value(line));
 		if (longer == NULL)
-			errx(1, "no memory");
+			errx(1, "out of memory");
 		headers = longer;
 	}
 	return headers;
@@ -78,16 +78,16 @@ main(void)
 
 	if (json_string_value(json_object_get(request, "url")) == NULL ||
 	    json_string_value(json_object_get(request, "body")) == NULL)
-		errx(64, "there is no request on standard input");
+		errx(64, "no valid request on standard input");
 	if (curl == NULL)
-		errx(1, "no memory");
+		errx(1, "out of memory");
 	configure_request(curl, request, &said);
 	code = curl_easy_perform(curl);
 	if (code != CURLE_OK)
 		errx(1, "%s", curl_easy_strerror(code));
 	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status < 200 || status > 299)
-		errx(1, "it answers %ld%s%s", status, said.length > 0 ? ": " :
-		    "", said.text);
+		errx(1, "receiver returned HTTP status %ld%s%s", status,
+		    said.length > 0 ? ": " : "", said.text);
 	return 0;
 }
