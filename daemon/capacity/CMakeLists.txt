@@ -1,4 +1,4 @@
-# How full the cluster will be, from the series.
+# Capacity forecasts from the recorded time series.
 add_library(drover-capacity STATIC demand.c outlook.c outlook_json.c)
 target_link_libraries(drover-capacity PUBLIC drover-detect drover-flight
 	drover-json PkgConfig::JANSSON m)

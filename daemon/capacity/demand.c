@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* The series of other nodes are written in batches, up to 90 minutes late. */
+/* Series of other nodes are written in batches, up to 90 minutes late. */
 #define LATE_HOURS	3
 
 void

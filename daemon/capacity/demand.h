@@ -1,29 +1,30 @@
 /*
- * The demand on a cluster, hour by hour, as the sum over nodes that came, went
- * and were not always heard.  Does no I/O.
+ * Hourly demand on a cluster, summed over nodes that may have joined, left or
+ * been unreachable.  Does no I/O.
  *
- * A node that is missing in an hour adds nothing: others had its requests.
- * An hour is unknown where no more than half of the nodes of that time are
- * in it, since then it is the recording that failed.
+ * A node that is missing for an hour contributes nothing, because other nodes
+ * served its requests.  But if half or more of the expected nodes are missing,
+ * we assume that recording failed and treat the hour as unknown.
  */
 #ifndef DROVER_CAPACITY_DEMAND_H
 #define DROVER_CAPACITY_DEMAND_H
 
 #include "detect/season.h"
 
-/* All zero at first. */
+/* Must be zeroed before first use. */
 struct demand {
 	double		sum[SEASON_HISTORY];
 	unsigned int	present[SEASON_HISTORY];
 	unsigned int	expected[SEASON_HISTORY];
-	size_t		unwritten;	/* last hours that some node lacks */
+	/* Recent hours that some node has not written. */
+	size_t		unwritten;
 };
 
 void	demand_add(struct demand *demand, const double node[SEASON_HISTORY]);
 void	demand_total(const struct demand *demand, double total[SEASON_HISTORY]);
 /*
- * How much of a rate one busy slot gave in the last week, in the busy hours
- * above all; NaN: none was busy.
+ * Estimate the rate that one busy slot delivered in the last week, giving most
+ * weight to busy hours.  Returns NaN if no slot was busy.
  */
 double	demand_per_slot(const double rate[SEASON_HISTORY],
 	    const double busy[SEASON_HISTORY]);

@@ -21,10 +21,10 @@ const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES] = {
 struct outlook_work {
 	const struct outlook_query	*query;
 	struct outlook			*outlook;
-	/* Of the node that was read last. */
+	/* Hourly history of the node that was read last. */
 	double		 hours[OUTLOOK_RESOURCES][SEASON_HISTORY];
 	struct demand	 demand[OUTLOOK_RESOURCES];
-	/* The size of the nodes that are in each hour of a cluster's past. */
+	/* Total size of the nodes that have data for each past hour. */
 	double		 sizes[OUTLOOK_RESOURCES][SEASON_HISTORY];
 };
 
@@ -67,7 +67,10 @@ add_demand(struct outlook_work *work)
 			demand_add(&work->demand[i], work->hours[i]);
 }
 
-/* What is full now is so without a forecast; a burst of demand is not. */
+/*
+ * Find when the limit is reached.  A resource that is full now needs no
+ * forecast, but a momentary burst of demand does not count.
+ */
 static void
 find_limit(struct outlook_row *row)
 {
@@ -95,7 +98,7 @@ fullness(const struct outlook_row *row)
 	    row->forecast.peak[hours - 1].expected) / row->limit;
 }
 
-/* -1, for never, comes last. */
+/* The unsigned comparison sorts -1 (never) last. */
 static bool
 is_sooner(const struct outlook_row *one, const struct outlook_row *other)
 {
@@ -108,7 +111,7 @@ is_sooner(const struct outlook_row *one, const struct outlook_row *other)
 	return fullness(one) > fullness(other);
 }
 
-/* Takes the row. */
+/* Insert the row into the sorted list, taking ownership of it. */
 static void
 keep_fullest(struct outlook_part *part, struct outlook_row *row)
 {
@@ -127,7 +130,7 @@ keep_fullest(struct outlook_part *part, struct outlook_row *row)
 		free(row);
 }
 
-/* Beyond its forecast a node is taken to stay as it is. */
+/* Beyond the end of its forecast, a node is assumed to stay constant. */
 static void
 add_band(struct season_band *sum, const struct outlook_row *row,
     const struct season_band *bands, size_t hour)
@@ -168,7 +171,7 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 		}
 }
 
-/* Of the disk it is what is free that every node records. */
+/* Convert a percentage to an amount used.  Disks record the free share. */
 static double
 used_of(const struct outlook_row *row, double percent)
 {
@@ -184,7 +187,9 @@ shift_band(struct season_band *band, double by, double least)
 	band->high = fmax(least, band->high + by);
 }
 
-/* What was put on a disk since the last hour of its series, or taken, stays. */
+/*
+ * Shift a disk forecast to start at the current usage, since changes persist.
+ */
 static void
 start_from_now(struct outlook_row *row)
 {
@@ -283,7 +288,7 @@ by_name(const void *one, const void *other)
 	return strcmp(one, other);
 }
 
-/* What nodes served that have left is part of the demand of their time. */
+/* Include removed nodes, since the requests they served were past demand. */
 static void
 add_former_nodes(struct outlook_work *work)
 {
@@ -301,7 +306,7 @@ add_former_nodes(struct outlook_work *work)
 	closedir(directory);
 }
 
-/* Against only a part of the slots, all demand would seem too much. */
+/* If any node's slots are unknown, so is the limit: it would be too low. */
 static int
 finish_demand(struct outlook_work *work, enum outlook_resource resource)
 {
@@ -316,7 +321,7 @@ finish_demand(struct outlook_work *work, enum outlook_resource resource)
 	    &row->forecast);
 }
 
-/* Nodes that are missing in an hour count as full as the others were. */
+/* Assume that nodes missing from an hour were as full as the others. */
 static void
 finish_past(struct outlook_work *work, enum outlook_resource resource)
 {
@@ -399,7 +404,7 @@ outlook_free(struct outlook *outlook)
 	free(outlook);
 }
 
-/* The limits of requests and tokens are that of the slots in other units. */
+/* Skip requests and tokens, which express the slot limit in other units. */
 const struct outlook_row *
 outlook_first(const struct outlook *outlook)
 {

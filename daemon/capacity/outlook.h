@@ -1,7 +1,7 @@
 /*
- * How full the cluster will be: drover-capacity(7).  It reads the series of
- * every node, one after the other, and so belongs on no event loop; its
- * memory does not grow with their number.  Any thread may call it.
+ * Forecast how full the cluster will be; see drover-capacity(7).  This reads
+ * the series of every node in turn, so it must not run on an event loop.  Its
+ * memory use does not depend on the number of nodes.  It is thread-safe.
  */
 #ifndef DROVER_CAPACITY_OUTLOOK_H
 #define DROVER_CAPACITY_OUTLOOK_H
@@ -14,7 +14,7 @@
 
 #include "detect/season.h"
 
-#define OUTLOOK_NODES	8	/* the fullest, of each resource */
+#define OUTLOOK_NODES	8	/* fullest nodes listed per resource */
 #define OUTLOOK_NAMES	3
 
 enum outlook_resource {
@@ -29,51 +29,51 @@ struct outlook_kind {
 	const char	*metric;
 	const char	*consolidation;
 	const char	*unit;
-	double		 limit;		/* percent; 0: it is demand */
+	double		 limit;		/* percent, or 0 for demand */
 };
 extern const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES];
 
-/* A node as it is now.  NaN: not known. */
+/* The current state of a node.  Unknown values are NaN. */
 struct outlook_node {
 	char	name[64];
-	bool	serving;			/* its slots count */
-	double	now[OUTLOOK_RESOURCES];		/* of the metric */
+	bool	serving;			/* count its slots */
+	double	now[OUTLOOK_RESOURCES];		/* metric values */
 	double	size[OUTLOOK_RESOURCES];	/* bytes, or slots */
 };
 
 struct outlook_query {
-	const char		*directory;	/* of the series */
-	struct outlook_node	*nodes;		/* they are sorted */
+	const char		*directory;	/* contains the series */
+	struct outlook_node	*nodes;		/* sorted in place */
 	size_t			 count;
-	bool			 whole;		/* these are all nodes */
+	bool			 whole;		/* nodes is the whole cluster */
 	int64_t			 now_s;
-	size_t			 hours;		/* ahead */
+	size_t			 hours;		/* forecast horizon */
 };
 
-/* One resource of one node, or of all.  NaN: not known. */
+/* One resource of one node or of the whole cluster.  Unknown values are NaN. */
 struct outlook_row {
 	enum outlook_resource	 resource;
-	char			 node[64];	/* "": the cluster */
+	char			 node[64];	/* empty for the cluster */
 	const char		*unit;
 	double			 now;
 	double			 limit;
-	double			 size;		/* of which the limit is part */
+	double			 size;		/* total capacity */
 	double			 past[SEASON_HISTORY];
-	struct season_forecast	 forecast;	/* from start_s on */
-	/* In hours from start_s; -1: not within the forecast. */
-	int			 reached;	/* by what is expected */
-	int			 earliest;	/* by the top of the band */
+	struct season_forecast	 forecast;	/* starts at start_s */
+	/* Hours from start_s until the limit is reached, or -1 if it is not. */
+	int			 reached;	/* by the expected value */
+	int			 earliest;	/* by the upper bound */
 };
 
 struct outlook_part {
 	struct outlook_row	 cluster;
-	struct outlook_row	*nodes[OUTLOOK_NODES];	/* the fullest first */
+	struct outlook_row	*nodes[OUTLOOK_NODES];	/* fullest first */
 	size_t			 count;
-	size_t			 measured;	/* nodes that have it */
-	size_t			 reaching;	/* of them, reach the limit */
+	size_t			 measured;	/* nodes with this resource */
+	size_t			 reaching;	/* nodes that reach the limit */
 };
 
-/* Nodes that lack something: how many, and the first by name. */
+/* Nodes that lack some data: their count, and the first few names. */
 struct outlook_lack {
 	size_t	count;
 	char	names[OUTLOOK_NAMES][64];
@@ -81,23 +81,26 @@ struct outlook_lack {
 
 struct outlook {
 	int64_t			now_s;
-	int64_t			start_s;	/* of the hour that has begun */
-	size_t			hours;		/* as it was asked */
+	int64_t			start_s;	/* start of the current hour */
+	size_t			hours;		/* requested horizon */
 	size_t			nodes;
 	struct outlook_lack	unrecorded;	/* nodes without series */
-	struct outlook_lack	young;		/* with too little history */
-	struct outlook_lack	untold;		/* whose slots are unknown */
+	struct outlook_lack	young; /* nodes with too little history */
+	struct outlook_lack	untold;		/* nodes with unknown slots */
 	struct outlook_part	parts[OUTLOOK_RESOURCES];
 };
 
-/* 0 or -ENOMEM; *outlook is then NULL. */
+/* Compute a forecast.  Returns 0, or -ENOMEM with *outlook set to NULL. */
 int	outlook_make(const struct outlook_query *query,
 	    struct outlook **outlook);
 void	outlook_free(struct outlook *outlook);
 
-/* The row whose limit is reached first, or else may be; NULL: none. */
+/*
+ * Return the row that is expected to reach its limit first, or failing that,
+ * the first one that might.  Returns NULL if there is none.
+ */
 const struct outlook_row *outlook_first(const struct outlook *outlook);
-/* As drover-capacity(7) has it; NULL: no memory. */
+/* Encode in the format of drover-capacity(7).  Returns NULL on failure. */
 json_t	*outlook_json(const struct outlook *outlook, bool curves);
 
 #endif

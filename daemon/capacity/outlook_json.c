@@ -1,4 +1,4 @@
-/* An outlook as the management API tells it. */
+/* Encode a capacity forecast as JSON for the management API. */
 #include <math.h>
 
 #include "api/text.h"
@@ -6,9 +6,9 @@
 #include "store/series_hours.h"
 
 #define NS_PER_S	INT64_C(1000000000)
-#define CURVE_POINTS	168	/* ahead, at most; as many lie behind */
+#define CURVE_POINTS	168	/* maximum in each direction */
 
-/* Decimals up to the sixth digit: the rest is noise. */
+/* Round to six significant digits, keeping all integer digits. */
 static json_t *
 number(double value)
 {
@@ -22,7 +22,7 @@ number(double value)
 	return json_real(round(value * scale) / scale);
 }
 
-/* The beginning of an hour ahead, or now where it has begun. */
+/* Return the start of a forecast hour, or the current time for hour 0. */
 static json_t *
 moment(const struct outlook *outlook, int hour)
 {
@@ -38,7 +38,7 @@ seconds(size_t hours)
 	return json_integer((json_int_t)hours * SERIES_HOUR_S);
 }
 
-/* What has to be added so that the limit is above a peak. */
+/* Return the capacity that must be added to keep a peak below the limit. */
 static double
 need_of(const struct outlook_row *row, double peak)
 {
@@ -58,7 +58,7 @@ add_point(json_t *curve, const char *name, double value)
 	    number(value));
 }
 
-/* A point is the highest of its hours. */
+/* Each point is the maximum of the hours that it covers. */
 static json_t *
 curve_of(const struct outlook *outlook, const struct outlook_row *row)
 {
@@ -116,7 +116,7 @@ row_of(const struct outlook *outlook, const struct outlook_row *row,
 	    "curve", curves ? curve_of(outlook, row) : NULL);
 }
 
-/* The sum of one node is that node. */
+/* Omit the cluster total if only one node has the resource. */
 static void
 add_rows(json_t *rows, const struct outlook *outlook,
     const struct outlook_part *part, bool curves)
