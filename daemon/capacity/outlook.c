@@ -35,7 +35,7 @@ is_demand(enum outlook_resource resource)
 }
 
 static double
-plus(double sum, double value)
+add_known(double sum, double value)
 {
 	return isnan(sum) ? value : isnan(value) ? sum : sum + value;
 }
@@ -140,9 +140,9 @@ add_band(struct season_band *sum, const struct outlook_row *row,
 
 	if (hours > 0)
 		band = bands[hour < hours ? hour : hours - 1];
-	sum->low = plus(sum->low, band.low);
-	sum->expected = plus(sum->expected, band.expected);
-	sum->high = plus(sum->high, band.high);
+	sum->low = add_known(sum->low, band.low);
+	sum->expected = add_known(sum->expected, band.expected);
+	sum->high = add_known(sum->high, band.high);
 }
 
 static void
@@ -151,9 +151,9 @@ add_to_cluster(struct outlook_work *work, const struct outlook_row *row)
 	struct outlook_row *all = &work->outlook->parts[row->resource].cluster;
 	size_t hour;
 
-	all->now = plus(all->now, row->now);
-	all->limit = plus(all->limit, row->limit);
-	all->size = plus(all->size, row->size);
+	all->now = add_known(all->now, row->now);
+	all->limit = add_known(all->limit, row->limit);
+	all->size = add_known(all->size, row->size);
 	if (row->forecast.hours > all->forecast.hours)
 		all->forecast.hours = row->forecast.hours;
 	if (row->forecast.known > all->forecast.known)
@@ -204,7 +204,7 @@ start_from_now(struct outlook_row *row)
 }
 
 static int
-look_at_resource(struct outlook_work *work, const struct outlook_node *node,
+forecast_resource(struct outlook_work *work, const struct outlook_node *node,
     enum outlook_resource resource, bool *young)
 {
 	struct outlook_part *part = &work->outlook->parts[resource];
@@ -253,7 +253,7 @@ add_lack(struct outlook_lack *lack, const struct outlook_node *node)
 }
 
 static int
-look_at_node(struct outlook_work *work, const struct outlook_node *node)
+forecast_node(struct outlook_work *work, const struct outlook_node *node)
 {
 	struct outlook *outlook = work->outlook;
 	struct outlook_row *slots = &outlook->parts[OUTLOOK_SLOTS].cluster;
@@ -266,10 +266,10 @@ look_at_node(struct outlook_work *work, const struct outlook_node *node)
 	add_demand(work);
 	for (i = 0; error == 0 && i < OUTLOOK_RESOURCES; i++)
 		if (is_demand(i))
-			outlook->parts[i].cluster.now = plus(
+			outlook->parts[i].cluster.now = add_known(
 			    outlook->parts[i].cluster.now, node->now[i]);
 		else
-			error = look_at_resource(work, node, i, &young);
+			error = forecast_resource(work, node, i, &young);
 	if (unread != 0)
 		add_lack(&outlook->unrecorded, node);
 	else if (young)
@@ -277,7 +277,7 @@ look_at_node(struct outlook_work *work, const struct outlook_node *node)
 	if (node->serving) {
 		if (isnan(node->size[OUTLOOK_SLOTS]))
 			add_lack(&outlook->untold, node);
-		slots->size = plus(slots->size, node->size[OUTLOOK_SLOTS]);
+		slots->size = add_known(slots->size, node->size[OUTLOOK_SLOTS]);
 	}
 	return error;
 }
@@ -339,7 +339,7 @@ finish_past(struct outlook_work *work, enum outlook_resource resource)
 }
 
 static int
-look(struct outlook_work *work)
+forecast_cluster(struct outlook_work *work)
 {
 	const struct outlook_query *query = work->query;
 	enum outlook_resource resource;
@@ -348,7 +348,7 @@ look(struct outlook_work *work)
 
 	qsort(query->nodes, query->count, sizeof(*query->nodes), by_name);
 	for (i = 0; error == 0 && i < query->count; i++)
-		error = look_at_node(work, &query->nodes[i]);
+		error = forecast_node(work, &query->nodes[i]);
 	if (query->whole)
 		add_former_nodes(work);
 	for (resource = 0; resource < OUTLOOK_RESOURCES; resource++)
@@ -384,7 +384,7 @@ outlook_make(const struct outlook_query *query, struct outlook **outlook)
 		}
 		work->query = query;
 		work->outlook = made;
-		error = look(work);
+		error = forecast_cluster(work);
 	}
 	free(work);
 	if (error != 0)

@@ -10,7 +10,7 @@
 
 /* Round to six significant digits, keeping all integer digits. */
 static json_t *
-number(double value)
+encode_number(double value)
 {
 	double scale;
 
@@ -24,7 +24,7 @@ number(double value)
 
 /* Return the start of a forecast hour, or the current time for hour 0. */
 static json_t *
-moment(const struct outlook *outlook, int hour)
+encode_time(const struct outlook *outlook, int hour)
 {
 	if (hour < 0)
 		return json_null();
@@ -33,7 +33,7 @@ moment(const struct outlook *outlook, int hour)
 }
 
 static json_t *
-seconds(size_t hours)
+encode_duration(size_t hours)
 {
 	return json_integer((json_int_t)hours * SERIES_HOUR_S);
 }
@@ -55,7 +55,7 @@ static void
 add_point(json_t *curve, const char *name, double value)
 {
 	(void)json_array_append_new(json_object_get(curve, name),
-	    number(value));
+	    encode_number(value));
 }
 
 /* Each point is the maximum of the hours that it covers. */
@@ -68,7 +68,7 @@ curve_of(const struct outlook *outlook, const struct outlook_row *row)
 	size_t step = (span + CURVE_POINTS - 1) / CURVE_POINTS, at, i;
 	json_t *curve = json_pack("{s:I, s:o, s:[], s:[], s:[], s:[]}",
 	    "start", (json_int_t)outlook->start_s * NS_PER_S, "step_seconds",
-	    seconds(step), "past", "low", "expected", "high");
+	    encode_duration(step), "past", "low", "expected", "high");
 	const struct season_band *value = row->forecast.value, *top;
 	double most;
 
@@ -103,16 +103,18 @@ row_of(const struct outlook *outlook, const struct outlook_row *row,
 	    "s:o, s:o, s:o, s:o, s:o, s:o*}",
 	    "resource", outlook_kinds[row->resource].name,
 	    "node", row->node[0] == '\0' ? json_null() : text_json(row->node),
-	    "unit", row->unit, "now", number(row->now),
-	    "peak", number(peak.expected), "peak_low", number(peak.low),
-	    "peak_high", number(peak.high), "limit", number(row->limit),
-	    "size", number(row->size),
-	    "reached", moment(outlook, row->reached),
-	    "earliest", moment(outlook, row->earliest),
-	    "need", number(need_of(row, peak.expected)),
-	    "need_high", number(need_of(row, peak.high)),
-	    "history_seconds", seconds(forecast->known),
-	    "ahead_seconds", seconds(forecast->hours),
+	    "unit", row->unit, "now", encode_number(row->now),
+	    "peak", encode_number(peak.expected),
+	    "peak_low", encode_number(peak.low),
+	    "peak_high", encode_number(peak.high),
+	    "limit", encode_number(row->limit),
+	    "size", encode_number(row->size),
+	    "reached", encode_time(outlook, row->reached),
+	    "earliest", encode_time(outlook, row->earliest),
+	    "need", encode_number(need_of(row, peak.expected)),
+	    "need_high", encode_number(need_of(row, peak.high)),
+	    "history_seconds", encode_duration(forecast->known),
+	    "ahead_seconds", encode_duration(forecast->hours),
 	    "curve", curves ? curve_of(outlook, row) : NULL);
 }
 
@@ -161,8 +163,8 @@ outlook_json(const struct outlook *outlook, bool curves)
 	return json_pack("{s:I, s:o, s:o, s:I, s:I, s:I, s:I, "
 	    "s:{s:o, s:o, s:o}, s:o, s:o}",
 	    "time_ns", (json_int_t)outlook->now_s * NS_PER_S,
-	    "in_seconds", seconds(outlook->hours),
-	    "least_history_seconds", seconds(SEASON_LEAST),
+	    "in_seconds", encode_duration(outlook->hours),
+	    "least_history_seconds", encode_duration(SEASON_LEAST),
 	    "nodes", (json_int_t)outlook->nodes,
 	    "nodes_unrecorded", (json_int_t)outlook->unrecorded.count,
 	    "nodes_short_history", (json_int_t)outlook->young.count,
