@@ -20,7 +20,7 @@ hung_read(struct hung *hung, const char *directory, int64_t now_ns)
 	file = fopen(path, "re");
 	if (file == NULL)
 		return;
-	/* A time further ahead than we ever set is of another boot. */
+	/* An expiry time too far in the future is from an earlier boot. */
 	if (fscanf(file, "%" SCNx32 " %" SCNd64, &hung->gpus,
 	    &hung->until_ns) != 2 || hung->until_ns <= now_ns ||
 	    hung->until_ns - now_ns > HUNG_LEAVE_NS)
@@ -38,7 +38,7 @@ hung_add(const char *directory, int gpu, int64_t now_ns)
 	snprintf(path, sizeof(path), "%s/" FILE_NAME, directory);
 	snprintf(line, sizeof(line), "%" PRIx32 " %" PRId64 "\n",
 	    hung.gpus | UINT32_C(1) << gpu, now_ns + HUNG_LEAVE_NS);
-	/* It says nothing of another boot. */
+	/* No sync is needed, because the file is meaningless after a reboot. */
 	return durable_replace(path, 0666,
 	    &(struct durable_piece){ line, strlen(line) }, 1, DURABLE_UNSYNCED);
 }

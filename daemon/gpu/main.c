@@ -1,6 +1,6 @@
 /*
- * drover-gpu: samples NVIDIA GPUs and publishes gpu.seg.  Started by
- * droverd, see process/child.h.
+ * drover-gpu samples NVIDIA GPUs and publishes gpu.seg.  It is started by
+ * droverd; see process/child.h.
  */
 #include <errno.h>
 #include <poll.h>
@@ -22,7 +22,7 @@
 #include "shm/clock.h"
 
 #define MILLISECOND_NS	INT64_C(1000000)
-/* Between two signs of life when the samples come further apart. */
+/* Interval of segment heartbeats when samples are less frequent than this. */
 #define HEARTBEAT_MS	1000
 
 struct gpu_process {
@@ -59,15 +59,15 @@ signals_open(void)
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
-	/* Before the worker starts, which inherits the mask. */
+	/* Block them before starting the worker, which inherits the mask. */
 	if (sigprocmask(SIG_BLOCK, &set, NULL) == -1)
 		return -1;
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
 /*
- * _exit, because the worker may be inside NVML: neither it nor the
- * library's destructors can be waited for.
+ * Use _exit(), because the worker may be stuck inside NVML.  We cannot wait
+ * for it or for the library's destructors.
  */
 static void end(struct gpu_process *process, int status)
     __attribute__((noreturn));
@@ -98,11 +98,11 @@ end_hung(struct gpu_process *process, const char *message)
 		error = publisher_hung(&process->publisher, message);
 	if (error != 0)
 		log_warnx("cannot publish: %s", strerror(-error));
-	/* Not closed in order: readers are to see that it is dead. */
+	/* Leave the segment unclosed, so that readers see a dead writer. */
 	_exit(CHILD_EXIT_HUNG);
 }
 
-/* Only now: a machine without a GPU has no gpu.seg. */
+/* Create gpu.seg only after the first sample, so that it implies a GPU. */
 static void
 begin_publishing(struct gpu_process *process)
 {

@@ -50,7 +50,7 @@ nvml_call_age_ns(struct nvml_call *call)
 	return clock_ns(CLOCK_MONOTONIC) - since_ns;
 }
 
-/* Object and function pointers are one on every POSIX system. */
+/* POSIX guarantees that function and object pointers are compatible. */
 static void
 resolve(void *library, const char *symbol, const char *former,
     void *function)
@@ -86,7 +86,9 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 
 	memset(nvml, 0, sizeof(*nvml));
 	nvml->call = call;
-	/* The linker runs code of the library and reads files. */
+	/*
+	 * dlopen() reads files and runs the library's code, so it can hang too.
+	 */
 	nvml_call_begin(call, "dlopen", -1);
 	nvml->library = dlopen(library, RTLD_NOW | RTLD_LOCAL);
 	nvml_call_end(call);

@@ -1,11 +1,11 @@
 /*
- * The NVML library, opened at run time: drover is built without NVIDIA's
- * headers and runs without its driver.  Declared here is what drover needs
- * of NVML's public interface, and no more.
+ * Bindings for the NVML library, which is loaded at run time so that drover
+ * builds without NVIDIA's headers and runs without its driver.  Only the parts
+ * of NVML's public interface that drover needs are declared.
  *
- * Every call into the library can block for ever when a GPU or its driver
- * is stuck, so each one is made between nvml_call_begin() and
- * nvml_call_end(), and another thread can ask how long it has been out.
+ * Any NVML call can block forever if a GPU or the driver is stuck.  Every call
+ * is therefore bracketed by nvml_call_begin() and nvml_call_end(), so that
+ * another thread can see how long it has been running.
  */
 #ifndef DROVER_GPU_NVML_H
 #define DROVER_GPU_NVML_H
@@ -13,7 +13,7 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-/* nvmlReturn_t, as far as drover tells its values apart. */
+/* The nvmlReturn_t values that drover distinguishes. */
 enum nvml_result {
 	NVML_SUCCESS = 0,
 	NVML_NOT_SUPPORTED = 3,
@@ -31,7 +31,7 @@ enum nvml_result {
 #define NVML_ECC_AGGREGATE		1	/* nvmlEccCounterType_t */
 #define NVML_EVENT_XID			UINT64_C(8)
 
-struct nvml_device;		/* opaque, the library's */
+struct nvml_device;		/* opaque NVML types */
 struct nvml_event_set;
 
 struct nvml_utilization {	/* nvmlUtilization_t */
@@ -48,15 +48,15 @@ struct nvml_memory {		/* nvmlMemory_t */
 struct nvml_event {		/* nvmlEventData_t */
 	struct nvml_device	*device;
 	unsigned long long	 type;
-	unsigned long long	 data;	/* of an Xid event: its number */
+	unsigned long long	 data;	/* Xid number, for an Xid event */
 	unsigned int		 gpu_instance;
 	unsigned int		 compute_instance;
 };
 
-/* The call that is out, for the thread that watches. */
+/* The call in progress, as seen by the watchdog thread. */
 struct nvml_call {
-	_Atomic(const char *)	symbol;		/* NULL: none */
-	atomic_int		gpu;		/* index, -1: no GPU's */
+	_Atomic(const char *)	symbol;		/* NULL if none */
+	atomic_int		gpu;		/* GPU index, or -1 */
 	_Atomic(int64_t)	since_ns;	/* CLOCK_MONOTONIC */
 };
 
@@ -69,16 +69,17 @@ struct nvml {
 #undef NVML_FUNCTION
 };
 
-/* One name for each function, by its member: nvml_symbol_init ... */
+/* Declare each function's name as nvml_symbol_MEMBER, e.g. nvml_symbol_init. */
 #define NVML_FUNCTION(member, need, symbol, former, arguments)		\
 	extern const char nvml_symbol_##member[];
 #include "gpu/nvml.def"
 #undef NVML_FUNCTION
 
 /*
- * Open the library: a name for the dynamic linker or an absolute path.
- * -ENOENT: not there; -ENOSYS: a required function is missing.  why, of
- * size bytes, is one line.  Functions that are missing are NULL.
+ * Load the library, given its soname or absolute path.  Returns 0, -ENOENT if
+ * it cannot be loaded, or -ENOSYS if a required function is missing.  On
+ * error, why receives a one-line message.  Missing optional functions are
+ * NULL.
  */
 int	nvml_open(struct nvml *nvml, struct nvml_call *call,
 	    const char *library, char *why, unsigned int size);
@@ -86,12 +87,12 @@ void	nvml_close(struct nvml *nvml);
 
 void	nvml_call_begin(struct nvml_call *call, const char *symbol, int gpu);
 void	nvml_call_end(struct nvml_call *call);
-/* Nanoseconds that the present call has been out, 0 when none is. */
+/* Return how long the current call has been running, or 0 if there is none. */
 int64_t	nvml_call_age_ns(struct nvml_call *call);
 
 /*
- * NVML_CALL(nvml, gpu, function, arguments): the result of the call,
- * NVML_FUNCTION_NOT_FOUND where the library lacks the function.
+ * Call an NVML function under the watchdog and return its result.  Yields
+ * NVML_FUNCTION_NOT_FOUND if the library lacks the function.
  */
 #define NVML_CALL(nvml, gpu, function, ...)				\
 	((nvml)->function == NULL ? NVML_FUNCTION_NOT_FOUND :		\
@@ -99,7 +100,7 @@ int64_t	nvml_call_age_ns(struct nvml_call *call);
 	nvml_call_result((nvml)->call, (nvml)->function(__VA_ARGS__))))
 int	nvml_call_result(struct nvml_call *call, int result);
 
-/* What a result means, in drover's words. */
+/* Return a description of an NVML result code. */
 const char *nvml_result_text(int result);
 
 #endif

@@ -90,7 +90,7 @@ put_process(struct gpu_publisher *publisher, enum drover_process_state state,
 	row.state = (uint8_t)state;
 	row.pid = getpid();
 	row.started = publisher->started_ns;
-	/* The core knows these, from the parent and from /proc. */
+	/* The core gets these values from the parent and from /proc. */
 	row.restarts = row.cpu = row.memory = NAN;
 	return segment_put(publisher->writer, DROVER_TABLE_PROCESS,
 	    PROCESS_SLOT, &row);

@@ -1,5 +1,5 @@
 /*
- * gpu.seg: the rows of the GPUs and of the gpu process itself.
+ * Publish gpu.seg, which has a row for each GPU and one for this process.
  */
 #ifndef DROVER_GPU_PUBLISH_H
 #define DROVER_GPU_PUBLISH_H
@@ -12,20 +12,20 @@ struct gpu_publisher {
 	char			 node[64];
 	char			 process[24];
 	int64_t			 started_ns;	/* UNIX time */
-	struct worker_report	 shown;		/* what readers see */
+	struct worker_report	 shown;		/* last published */
 };
 
-/* path: of gpu.seg.  Errors are those of segment_create(). */
+/* Create the segment at path.  Returns the result of segment_create(). */
 int	publisher_open(struct gpu_publisher *publisher, const char *path,
 	    const char *node);
 void	publisher_close(struct gpu_publisher *publisher);
 
-/* Show a sample; Xid and losses since the last one become events. */
+/* Publish a sample, and raise events for new Xid errors and lost GPUs. */
 int	publisher_show(struct gpu_publisher *publisher,
 	    const struct worker_report *report);
-/* No call comes back: values become NaN, the process HUNG with message. */
+/* Publish a hang: all values become NaN, and the process state is HUNG. */
 int	publisher_hung(struct gpu_publisher *publisher, const char *message);
-/* Nothing new, and alive. */
+/* Update the heartbeat without publishing changes. */
 void	publisher_heartbeat(struct gpu_publisher *publisher);
 
 #endif

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* More than this many Xid at once are left to the next sample. */
+/* Maximum Xid events per sample.  The rest are read with the next one. */
 #define EVENTS_MAX	64
 
 static int
@@ -124,8 +124,8 @@ sampler_lost_any(const struct sampler *sampler)
 }
 
 /*
- * Call a function for a GPU; a lost one is asked no more.  True when it
- * gave a value.
+ * Call an NVML function for a GPU, unless it is lost or skipped.  Yields true
+ * if the call succeeded.
  */
 #define ASK(sampler, index, function, ...)				\
 	(!(sampler)->gpus[index].lost &&				\
@@ -222,8 +222,8 @@ take_xids(struct sampler *sampler)
 
 	for (i = 0; sampler->watched && i < EVENTS_MAX; i++) {
 		/*
-		 * The former nvmlEventSetWait() fills in less than v2: the
-		 * instances are not set, and not used here.
+		 * The older nvmlEventSetWait() does not set the instance
+		 * fields, but we do not use them.
 		 */
 		memset(&event, 0, sizeof(event));
 		if (NVML_CALL(&sampler->nvml, -1, event_wait, sampler->events,
@@ -250,7 +250,7 @@ take_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	take_load(sampler, index, device->value);
 	take_power(sampler, index, device->value);
 	take_errors(sampler, index, device->value);
-	/* What was measured just before the loss says nothing of now. */
+	/* Discard values that were read just before the GPU was lost. */
 	for (i = 0; gpu->lost && i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
 	device->value[DEVICE_METRIC_lost] = gpu->lost;

@@ -1,7 +1,6 @@
 /*
- * Sampling GPUs through NVML.  Does no I/O but for the calls of the library: it
- * does not log, publish or wait, so that it can run in a thread that may
- * never come back.
+ * Sample GPUs through NVML.  Apart from NVML calls, this code does no I/O: it
+ * does not log, publish or wait, so it can run in a thread that may hang.
  */
 #ifndef DROVER_GPU_SAMPLER_H
 #define DROVER_GPU_SAMPLER_H
@@ -19,37 +18,37 @@
 struct sampler_gpu {
 	struct nvml_device	*device;
 	char			 label[64];
-	double			 xid_errors;	/* since the start */
-	double			 xid_last;	/* NaN: none yet */
+	double			 xid_errors;	/* count since startup */
+	double			 xid_last;	/* NaN if none yet */
 	bool			 lost;
-	bool			 left;		/* not asked: it hung */
+	bool			 left;		/* skipped because it hung */
 };
 
 struct sampler {
 	struct nvml		 nvml;
 	struct nvml_call	*call;
-	struct nvml_event_set	*events;	/* NULL: no Xid here */
+	struct nvml_event_set	*events;	/* NULL if unsupported */
 	struct sampler_gpu	 gpus[SAMPLER_GPUS_MAX];
 	size_t			 count;
-	bool			 watched;	/* a GPU told its Xid */
+	bool			 watched;	/* Xid events are registered */
 	char			 driver[32];
 };
 
 /*
- * leave: the GPUs that are not to be asked anything, bit n for gpu/n.
- * -ENODEV: nothing to sample here (no library, no driver, no GPU), and
- * why says what of it; another error is a fault, and why says which.
+ * Initialize NVML.  Bit n of leave is set if gpu/n must not be queried.
+ * Returns -ENODEV if there is no library, driver or GPU; any other error is a
+ * fault.  On error, why receives the reason.
  */
 int	sampler_open(struct sampler *sampler, struct nvml_call *call,
 	    const char *library, uint32_t leave, char *why);
 void	sampler_close(struct sampler *sampler);
 
 /*
- * Take a sample of every GPU into devices, which has room for
- * SAMPLER_GPUS_MAX.  What cannot be had is NaN.  Returns their number.
+ * Sample every GPU into devices, which must hold SAMPLER_GPUS_MAX entries.
+ * Unavailable values are NaN.  Returns the number of GPUs.
  */
 size_t	sampler_take(struct sampler *sampler, struct sample_device *devices);
-/* A lost GPU comes back only after the library was opened again. */
+/* Check for lost GPUs, which can recover only if the library is reopened. */
 bool	sampler_lost_any(const struct sampler *sampler);
 
 #endif

@@ -10,7 +10,7 @@
 #include "shm/clock.h"
 
 #define SECOND_NS	INT64_C(1000000000)
-/* A lost GPU may have been reset; NVML notices only when opened again. */
+/* Reopen NVML at this interval, or it would not notice a reset GPU. */
 #define REOPEN_NS	(60 * SECOND_NS)
 
 static int64_t
@@ -19,7 +19,7 @@ now_ns(void)
 	return clock_ns(CLOCK_MONOTONIC);
 }
 
-/* True when the GPUs that hung have been left alone long enough. */
+/* Check whether it is time to retry the GPUs that hung. */
 static bool
 hung_is_over(const struct gpu_worker *worker)
 {
@@ -47,7 +47,7 @@ hand_over(struct gpu_worker *worker, enum worker_state state, const char *why,
 	for (i = 0; i < count; i++)
 		report->lost[i] = worker->sampler.gpus[i].lost;
 	pthread_mutex_unlock(&worker->mutex);
-	/* It can only fail when the counter is full, and then it is set. */
+	/* This fails only if the counter is full, and then it is readable. */
 	if (write(worker->news, &one, sizeof(one)) == -1)
 		errno = 0;
 }
@@ -69,7 +69,7 @@ open_sampler(struct gpu_worker *worker)
 	return error;
 }
 
-/* The Xid that were counted outlive the opening again. */
+/* Reopen NVML, preserving the Xid counts. */
 static int
 reopen_sampler(struct gpu_worker *worker)
 {
@@ -120,7 +120,7 @@ work(void *argument)
 		hand_over(worker, WORKER_SAMPLING, "",
 		    sampler_take(&worker->sampler, worker->taken));
 		due_ns += atomic_load(&worker->interval_ns);
-		/* Late once is no reason to hurry afterwards. */
+		/* After a delay, do not try to catch up on missed samples. */
 		if (due_ns < now_ns())
 			due_ns = now_ns();
 		wait_until(due_ns);
@@ -158,7 +158,7 @@ worker_take(struct gpu_worker *worker, struct worker_report *report)
 
 	if (read(worker->news, &count, sizeof(count)) != sizeof(count))
 		return false;
-	/* Held for a copy only, never during a call into the library. */
+	/* The worker never holds the mutex during an NVML call. */
 	pthread_mutex_lock(&worker->mutex);
 	*report = worker->report;
 	pthread_mutex_unlock(&worker->mutex);

@@ -1,8 +1,7 @@
 /*
- * The thread that samples.  A call into NVML may never come back; then
- * this thread is lost and only the end of the process gets rid of it.  So
- * nothing here is waited for: the owner polls worker->news, takes what is
- * there, and asks worker_stuck() from time to time.
+ * The sampling thread.  An NVML call may never return, and then only process
+ * exit can get rid of the thread.  The owner therefore never waits for it, but
+ * polls worker->news, collects reports, and calls worker_stuck() periodically.
  */
 #ifndef DROVER_GPU_WORKER_H
 #define DROVER_GPU_WORKER_H
@@ -23,10 +22,11 @@ enum worker_state {
 	WORKER_FAILED
 };
 
-/* What the worker hands over. */
+/* A report from the worker to its owner. */
 struct worker_report {
 	enum worker_state	state;
-	char			why[SAMPLER_WHY_BYTES];	/* ABSENT, FAILED */
+	/* If ABSENT or FAILED. */
+	char			why[SAMPLER_WHY_BYTES];
 	char			driver[32];
 	struct sample_device	devices[SAMPLER_GPUS_MAX];
 	bool			lost[SAMPLER_GPUS_MAX];
@@ -36,10 +36,10 @@ struct worker_report {
 struct gpu_worker {
 	int			 news;		/* an eventfd to poll */
 	struct nvml_call	 call;
-	_Atomic(int64_t)	 interval_ns;	/* may be changed any time */
+	_Atomic(int64_t)	 interval_ns;	/* can be changed at any time */
 	char			 library[1024];
-	struct hung		 hung;		/* GPUs to leave alone */
-	/* The rest belongs to the worker, report under the mutex. */
+	struct hung		 hung;		/* GPUs to skip */
+	/* The rest is private to the worker.  The mutex protects report. */
 	pthread_mutex_t		 mutex;
 	struct worker_report	 report;
 	struct sampler		 sampler;
@@ -48,20 +48,20 @@ struct gpu_worker {
 };
 
 /*
- * worker must live as long as the process.  hung: the GPUs not to be asked
- * before their time is over.
+ * Start the thread.  *worker must stay valid until the process exits.  The
+ * GPUs in hung are skipped until that set expires.
  */
 int	worker_start(struct gpu_worker *worker, const char *library,
 	    const struct hung *hung, int64_t interval_ns);
-/* True with the latest report when there is a new one; never blocks. */
+/* If there is a new report, copy it and return true.  This never blocks. */
 bool	worker_take(struct gpu_worker *worker, struct worker_report *report);
 /*
- * True when a call has been out for longer than timeout_ns; text, of size
- * bytes, says which one and for how long.
+ * Return true if an NVML call has been running for longer than timeout_ns, and
+ * describe the call in text.
  */
 bool	worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 	    size_t size);
-/* The GPU of the call that is out, -1 when it is of none. */
+/* Return the GPU index of the current call, or -1 if it has none. */
 int	worker_gpu(const struct gpu_worker *worker);
 
 #endif
