@@ -69,18 +69,18 @@ signals_open(void)
  * Use _exit(), because the worker may be stuck inside NVML.  We cannot wait
  * for it or for the library's destructors.
  */
-static void end(struct gpu_process *process, int status)
+static void exit_process(struct gpu_process *process, int status)
     __attribute__((noreturn));
 
 static void
-end(struct gpu_process *process, int status)
+exit_process(struct gpu_process *process, int status)
 {
 	publisher_close(&process->publisher);
 	_exit(status);
 }
 
 static void
-end_hung(struct gpu_process *process, const char *message)
+exit_hung(struct gpu_process *process, const char *message)
 {
 	int error, gpu;
 
@@ -124,7 +124,7 @@ begin_publishing(struct gpu_process *process)
 }
 
 static void
-take_report(struct gpu_process *process)
+handle_report(struct gpu_process *process)
 {
 	struct worker_report *report;
 	int error;
@@ -139,7 +139,7 @@ take_report(struct gpu_process *process)
 		(void)child_report(report->state == WORKER_ABSENT ?
 		    DROVER_PROCESS_STATE_ABSENT :
 		    DROVER_PROCESS_STATE_STOPPED, report->why);
-		end(process, report->state == WORKER_ABSENT ?
+		exit_process(process, report->state == WORKER_ABSENT ?
 		    CHILD_EXIT_ABSENT : 1);
 	}
 	if (process->publisher.writer == NULL)
@@ -156,14 +156,14 @@ take_report(struct gpu_process *process)
 }
 
 static void
-take_signal(struct gpu_process *process)
+handle_signal(struct gpu_process *process)
 {
 	struct signalfd_siginfo info;
 
 	if (read(process->signals, &info, sizeof(info)) != sizeof(info))
 		return;
 	if (info.ssi_signo != SIGHUP)
-		end(process, CHILD_EXIT_ORDERLY);
+		exit_process(process, CHILD_EXIT_ORDERLY);
 	if (read_configuration(process) == 0)
 		atomic_store(&process->worker.interval_ns,
 		    (int64_t)process->config->collect.interval_ms *
@@ -171,7 +171,7 @@ take_signal(struct gpu_process *process)
 }
 
 static void
-hear_parent(struct gpu_process *process)
+check_parent(struct gpu_process *process)
 {
 	struct child_status status;
 	int result;
@@ -179,11 +179,11 @@ hear_parent(struct gpu_process *process)
 	while ((result = child_status_receive(&status)) == 1)
 		continue;
 	if (result == -EPIPE)
-		end(process, CHILD_EXIT_ORDERLY);
+		exit_process(process, CHILD_EXIT_ORDERLY);
 }
 
 static void
-watch(struct gpu_process *process)
+run_loop(struct gpu_process *process)
 {
 	struct pollfd slots[3];
 	char text[SAMPLER_WHY_BYTES];
@@ -196,15 +196,15 @@ watch(struct gpu_process *process)
 	for (;;) {
 		count = poll(slots, 3, HEARTBEAT_MS);
 		if (count > 0 && slots[0].revents != 0)
-			take_signal(process);
+			handle_signal(process);
 		if (count > 0 && slots[2].revents != 0)
-			hear_parent(process);
+			check_parent(process);
 		if (count > 0 && slots[1].revents != 0)
-			take_report(process);
+			handle_report(process);
 		if (worker_stuck(&process->worker,
 		    (int64_t)process->config->collect.gpu_timeout_ms *
 		    MILLISECOND_NS, text, sizeof(text)))
-			end_hung(process, text);
+			exit_hung(process, text);
 		if (count == 0 && process->publisher.writer != NULL)
 			publisher_heartbeat(&process->publisher);
 	}
@@ -234,5 +234,5 @@ main(int argc, char **argv)
 	if (error != 0)
 		fatal(1, "cannot start the sampling thread: %s",
 		    strerror(-error));
-	watch(&process);
+	run_loop(&process);
 }

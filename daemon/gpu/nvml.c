@@ -52,7 +52,7 @@ nvml_call_age_ns(struct nvml_call *call)
 
 /* POSIX guarantees that function and object pointers are compatible. */
 static void
-resolve(void *library, const char *symbol, const char *former,
+resolve_symbol(void *library, const char *symbol, const char *former,
     void *function)
 {
 	void *address;
@@ -70,7 +70,7 @@ resolve_all(struct nvml *nvml)
 
 	missing = NULL;
 #define NVML_FUNCTION(member, need, symbol, former, arguments)		\
-	resolve(nvml->library, symbol, former, &nvml->member);		\
+	resolve_symbol(nvml->library, symbol, former, &nvml->member);	\
 	if (need == REQUIRED && nvml->member == NULL)			\
 		missing = symbol;
 #include "gpu/nvml.def"

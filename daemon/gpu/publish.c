@@ -34,12 +34,12 @@ static const struct event_entry event_entries[EVENTS] = {
 #undef EVENT
 };
 
-static void tell(struct gpu_publisher *publisher, enum event_index index,
+static void raise_event(struct gpu_publisher *publisher, enum event_index index,
     const char *object, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 static void
-tell(struct gpu_publisher *publisher, enum event_index index,
+raise_event(struct gpu_publisher *publisher, enum event_index index,
     const char *object, const char *format, ...)
 {
 	struct drover_event event;
@@ -117,7 +117,8 @@ put_devices(struct gpu_publisher *publisher, const struct worker_report *report)
 }
 
 static int
-publish(struct gpu_publisher *publisher, const struct worker_report *report,
+publish_report(struct gpu_publisher *publisher,
+    const struct worker_report *report,
     enum drover_process_state state, const char *message)
 {
 	int error;
@@ -172,8 +173,8 @@ xids_of(const struct worker_report *report, size_t gpu)
 }
 
 static void
-tell_news(struct gpu_publisher *publisher, const struct worker_report *report,
-    size_t gpu)
+raise_gpu_events(struct gpu_publisher *publisher,
+    const struct worker_report *report, size_t gpu)
 {
 	const struct sample_device *device;
 	bool was_lost, was_there;
@@ -183,18 +184,18 @@ tell_news(struct gpu_publisher *publisher, const struct worker_report *report,
 	was_there = gpu < publisher->shown.count;
 	was_lost = was_there && publisher->shown.lost[gpu];
 	if (!was_there)
-		tell(publisher, EVENT_DEVICE_NEW, device->name, "%s",
+		raise_event(publisher, EVENT_DEVICE_NEW, device->name, "%s",
 		    device->label);
 	xids = xids_of(report, gpu) - xids_of(&publisher->shown, gpu);
 	if (xids > 0)
-		tell(publisher, EVENT_GPU_XID, device->name,
+		raise_event(publisher, EVENT_GPU_XID, device->name,
 		    "Xid %.0f%s", device->value[DEVICE_METRIC_xid_last],
 		    xids > 1 ? " and others before it" : "");
 	if (report->lost[gpu] && !was_lost)
-		tell(publisher, EVENT_GPU_LOST, device->name,
+		raise_event(publisher, EVENT_GPU_LOST, device->name,
 		    "the driver lost it: off the bus, or not accessible");
 	else if (was_lost && !report->lost[gpu])
-		tell(publisher, EVENT_DEVICE_NEW, device->name,
+		raise_event(publisher, EVENT_DEVICE_NEW, device->name,
 		    "%s is back", device->label);
 }
 
@@ -205,8 +206,8 @@ publisher_show(struct gpu_publisher *publisher,
 	size_t gpu;
 
 	for (gpu = 0; gpu < report->count; gpu++)
-		tell_news(publisher, report, gpu);
-	return publish(publisher, report, DROVER_PROCESS_STATE_UP, "");
+		raise_gpu_events(publisher, report, gpu);
+	return publish_report(publisher, report, DROVER_PROCESS_STATE_UP, "");
 }
 
 int
@@ -219,8 +220,9 @@ publisher_hung(struct gpu_publisher *publisher, const char *message)
 	for (gpu = 0; gpu < report.count; gpu++)
 		for (metric = 0; metric < DEVICE_METRICS; metric++)
 			report.devices[gpu].value[metric] = NAN;
-	tell(publisher, EVENT_PROCESS_HUNG, "process/gpu", "%s", message);
-	return publish(publisher, &report, DROVER_PROCESS_STATE_HUNG,
+	raise_event(publisher, EVENT_PROCESS_HUNG, "process/gpu", "%s",
+	    message);
+	return publish_report(publisher, &report, DROVER_PROCESS_STATE_HUNG,
 	    message);
 }
 

@@ -130,12 +130,12 @@ sampler_lost_any(const struct sampler *sampler)
 #define ASK(sampler, index, function, ...)				\
 	(!(sampler)->gpus[index].lost &&				\
 	!(sampler)->gpus[index].left &&					\
-	answered(&(sampler)->gpus[index], NVML_CALL(&(sampler)->nvml,	\
+	check_result(&(sampler)->gpus[index], NVML_CALL(&(sampler)->nvml, \
 	(int)(index), function, (sampler)->gpus[index].device,		\
 	__VA_ARGS__)))
 
 static bool
-answered(struct sampler_gpu *gpu, int result)
+check_result(struct sampler_gpu *gpu, int result)
 {
 	if (result == NVML_GPU_IS_LOST)
 		gpu->lost = true;
@@ -143,7 +143,7 @@ answered(struct sampler_gpu *gpu, int result)
 }
 
 static void
-take_load(struct sampler *sampler, size_t index, double *value)
+sample_load(struct sampler *sampler, size_t index, double *value)
 {
 	struct nvml_utilization rates;
 	struct nvml_memory memory;
@@ -161,7 +161,7 @@ take_load(struct sampler *sampler, size_t index, double *value)
 }
 
 static void
-take_power(struct sampler *sampler, size_t index, double *value)
+sample_power(struct sampler *sampler, size_t index, double *value)
 {
 	unsigned long long reasons;
 	unsigned int number;
@@ -179,7 +179,7 @@ take_power(struct sampler *sampler, size_t index, double *value)
 }
 
 static void
-take_errors(struct sampler *sampler, size_t index, double *value)
+sample_errors(struct sampler *sampler, size_t index, double *value)
 {
 	unsigned int corrected, uncorrected, pending, failed, replays;
 	unsigned long long errors;
@@ -215,7 +215,7 @@ note_xid(struct sampler *sampler, const struct nvml_event *event)
 }
 
 static void
-take_xids(struct sampler *sampler)
+read_xids(struct sampler *sampler)
 {
 	struct nvml_event event;
 	int i;
@@ -235,7 +235,7 @@ take_xids(struct sampler *sampler)
 }
 
 static void
-take_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
+sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 {
 	struct sampler_gpu *gpu;
 	size_t i;
@@ -247,9 +247,9 @@ take_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	device->kind = DROVER_DEVICE_KIND_GPU;
 	for (i = 0; i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
-	take_load(sampler, index, device->value);
-	take_power(sampler, index, device->value);
-	take_errors(sampler, index, device->value);
+	sample_load(sampler, index, device->value);
+	sample_power(sampler, index, device->value);
+	sample_errors(sampler, index, device->value);
 	/* Discard values that were read just before the GPU was lost. */
 	for (i = 0; gpu->lost && i < DEVICE_METRICS; i++)
 		device->value[i] = NAN;
@@ -268,8 +268,8 @@ sampler_take(struct sampler *sampler, struct sample_device *devices)
 {
 	size_t i;
 
-	take_xids(sampler);
+	read_xids(sampler);
 	for (i = 0; i < sampler->count; i++)
-		take_gpu(sampler, i, &devices[i]);
+		sample_gpu(sampler, i, &devices[i]);
 	return sampler->count;
 }

@@ -28,7 +28,7 @@ hung_is_over(const struct gpu_worker *worker)
 }
 
 static void
-hand_over(struct gpu_worker *worker, enum worker_state state, const char *why,
+post_report(struct gpu_worker *worker, enum worker_state state, const char *why,
     size_t count)
 {
 	static const uint64_t one = 1;
@@ -64,7 +64,7 @@ open_sampler(struct gpu_worker *worker)
 	error = sampler_open(&worker->sampler, &worker->call,
 	    worker->library, worker->hung.gpus, why);
 	if (error != 0)
-		hand_over(worker, error == -ENODEV ? WORKER_ABSENT :
+		post_report(worker, error == -ENODEV ? WORKER_ABSENT :
 		    WORKER_FAILED, why, 0);
 	return error;
 }
@@ -102,7 +102,7 @@ wait_until(int64_t due_ns)
 }
 
 static void *
-work(void *argument)
+run_worker(void *argument)
 {
 	struct gpu_worker *worker = argument;
 	int64_t due_ns;
@@ -117,7 +117,7 @@ work(void *argument)
 		    now_ns() - worker->opened_ns >= REOPEN_NS);
 		if (reopen && reopen_sampler(worker) != 0)
 			return NULL;
-		hand_over(worker, WORKER_SAMPLING, "",
+		post_report(worker, WORKER_SAMPLING, "",
 		    sampler_take(&worker->sampler, worker->taken));
 		due_ns += atomic_load(&worker->interval_ns);
 		/* After a delay, do not try to catch up on missed samples. */
@@ -142,7 +142,7 @@ worker_start(struct gpu_worker *worker, const char *library,
 	worker->hung = *hung;
 	atomic_store(&worker->interval_ns, interval_ns);
 	pthread_mutex_init(&worker->mutex, NULL);
-	error = pthread_create(&thread, NULL, work, worker);
+	error = pthread_create(&thread, NULL, run_worker, worker);
 	if (error != 0) {
 		close(worker->news);
 		return -error;
