@@ -91,13 +91,13 @@ exit_hung(struct gpu_process *process, const char *message)
 	error = gpu < 0 ? 0 : hung_add(process->options->runtime_directory,
 	    gpu, clock_ns(CLOCK_BOOTTIME));
 	if (error != 0)
-		log_warnx("cannot remember that gpu/%d hung: %s", gpu,
+		log_warnx("cannot record that gpu/%d hung: %s", gpu,
 		    strerror(-error));
 	error = 0;
 	if (process->publisher.writer != NULL)
 		error = publisher_hung(&process->publisher, message);
 	if (error != 0)
-		log_warnx("cannot publish: %s", strerror(-error));
+		log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	/* Leave the segment unclosed, so that readers see a dead writer. */
 	_exit(CHILD_EXIT_HUNG);
 }
@@ -115,7 +115,7 @@ begin_publishing(struct gpu_process *process)
 	error = publisher_open(&process->publisher, path, node);
 	if (error == 0)
 		return;
-	snprintf(why, sizeof(why), "cannot make gpu.seg: %s",
+	snprintf(why, sizeof(why), "cannot create gpu.seg: %s",
 	    strerror(-error));
 	if (!process->attended)
 		log_warnx("%s", why);
@@ -146,7 +146,7 @@ handle_report(struct gpu_process *process)
 		begin_publishing(process);
 	error = publisher_show(&process->publisher, report);
 	if (error != 0)
-		log_warnx("cannot publish: %s", strerror(-error));
+		log_warnx("cannot publish gpu.seg: %s", strerror(-error));
 	if (error != 0 || process->ready)
 		return;
 	log_info("%zu GPU%s, driver %s", report->count,
@@ -223,10 +223,10 @@ main(int argc, char **argv)
 	process.options = &options;
 	process.signals = signals_open();
 	if (process.signals == -1)
-		fatal(1, "cannot take signals: %s", strerror(errno));
+		fatal(1, "cannot set up signal handling: %s", strerror(errno));
 	hung_read(&hung, options.runtime_directory, clock_ns(CLOCK_BOOTTIME));
 	if (hung.gpus != 0)
-		log_warnx("leaving alone the GPUs that hung lately, mask %x",
+		log_warnx("skipping GPUs that hung recently (bit mask 0x%x)",
 		    (unsigned int)hung.gpus);
 	error = worker_start(&process.worker,
 	    process.config->collect.nvml_library, &hung,

@@ -125,15 +125,15 @@ nvml_result_text(int result)
 	case NVML_TIMEOUT:
 		return "timeout";
 	case NVML_LIBRARY_NOT_FOUND:
-		return "a library of the NVIDIA driver is missing";
+		return "an NVIDIA driver library is missing";
 	case NVML_FUNCTION_NOT_FOUND:
-		return "function not in this driver";
+		return "function not supported by this driver";
 	case NVML_GPU_IS_LOST:
 		return "the GPU is lost (off the bus)";
 	case 4:
-		return "no permission";
+		return "permission denied";
 	case 18:
-		return "NVIDIA library and driver are of different versions; "
+		return "NVIDIA library and driver versions differ; "
 		    "reboot or reload the driver";
 	default:
 		return "NVML error";

@@ -190,13 +190,13 @@ raise_gpu_events(struct gpu_publisher *publisher,
 	if (xids > 0)
 		raise_event(publisher, EVENT_GPU_XID, device->name,
 		    "Xid %.0f%s", device->value[DEVICE_METRIC_xid_last],
-		    xids > 1 ? " and others before it" : "");
+		    xids > 1 ? " (latest of several)" : "");
 	if (report->lost[gpu] && !was_lost)
 		raise_event(publisher, EVENT_GPU_LOST, device->name,
-		    "the driver lost it: off the bus, or not accessible");
+		    "GPU is lost: it fell off the bus or is not accessible");
 	else if (was_lost && !report->lost[gpu])
 		raise_event(publisher, EVENT_DEVICE_NEW, device->name,
-		    "%s is back", device->label);
+		    "%s is available again", device->label);
 }
 
 int

@@ -22,7 +22,7 @@ count_gpus(struct sampler *sampler, char *why)
 	}
 	if (count == 0) {
 		snprintf(why, SAMPLER_WHY_BYTES,
-		    "the NVIDIA driver sees no GPU");
+		    "the NVIDIA driver reports no GPU");
 		return -ENODEV;
 	}
 	sampler->count = count < SAMPLER_GPUS_MAX ? count : SAMPLER_GPUS_MAX;
@@ -256,7 +256,7 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 	device->value[DEVICE_METRIC_lost] = gpu->lost;
 	if (gpu->lost || gpu->left)
 		snprintf(device->label, sizeof(device->label), "%.40s (%s)",
-		    gpu->label, gpu->lost ? "lost" : "hung, left alone");
+		    gpu->label, gpu->lost ? "lost" : "hung, not sampled");
 	if (sampler->watched) {
 		device->value[DEVICE_METRIC_xid_errors] = gpu->xid_errors;
 		device->value[DEVICE_METRIC_xid_last] = gpu->xid_last;

@@ -179,10 +179,10 @@ worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 	if (age_ns <= timeout_ns || symbol == NULL)
 		return false;
 	if (gpu >= 0)
-		snprintf(text, size, "%s of gpu/%d has not come back for "
-		    "%.1f s", symbol, gpu, (double)age_ns / SECOND_NS);
+		snprintf(text, size, "%s on gpu/%d has not returned for %.1f s",
+		    symbol, gpu, (double)age_ns / SECOND_NS);
 	else
-		snprintf(text, size, "%s has not come back for %.1f s",
+		snprintf(text, size, "%s has not returned for %.1f s",
 		    symbol, (double)age_ns / SECOND_NS);
 	return true;
 }

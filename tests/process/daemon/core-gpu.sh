@@ -47,7 +47,7 @@ fi
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 30 'the hung GPU is left alone' json '.tables.device[] |
-    select(.name == "gpu/0") | .label | contains("left alone")'
+    select(.name == "gpu/0") | .label | contains("not sampled")'
 await 15 'the other one is sampled' json "$gpu | .temperature > 0"
 json '.tables.node[0].gpus == 1' >/dev/null || fail 'not one GPU answers'
 : >"$FAKE_NVML"

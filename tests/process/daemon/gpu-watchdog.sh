@@ -32,20 +32,20 @@ old=$(pgrep -P "$droverd" -x drover-gpu)
 printf 'xid 1 79\nresult nvmlDeviceGetTemperature/1 15\n' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 10 'the Xid' logged 'gpu/1: Xid 79'
-await 10 'the loss' logged 'gpu/1: the driver lost it'
+await 10 'the loss' logged 'gpu/1: GPU is lost'
 
 # A call that does not come back: noticed, named, replaced.  The core may
 # hear of it only when the process has ended, if that is quick enough.
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 20 'the hang' heard \
-    'told gpu state [35] .*nvmlDeviceGetPowerUsage of gpu/0 has not come back'
+    'told gpu state [35] .*nvmlDeviceGetPowerUsage on gpu/0 has not returned'
 await 10 'the process replaced' heard 'told gpu state 3 pid 0 .*exit 75'
 ended "$old" || fail 'the stuck process is left'
 : >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 20 'gpu up again' logged 'gpu: up.*'
-await 20 'gpu up again' heard 'told gpu state 2 pid .*has not come back'
+await 20 'gpu up again' heard 'told gpu state 2 pid .*has not returned'
 
 # A stuck driver must not hold up the end either.
 echo 'hang nvmlDeviceGetName' >"$work/new"

@@ -157,7 +157,7 @@ a_library_that_does_not_fit_the_driver_is_a_fault(void)
 	script("result nvmlInit_v2 18\n");
 	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, FAKE_NVML_NEW, 0,
 	    why), -EIO);
-	CU_ASSERT(strstr(why, "different versions") != NULL);
+	CU_ASSERT(strstr(why, "versions differ") != NULL);
 	/* libc is a library, and not NVML. */
 	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, "libc.so.6", 0,
 	    why), -ENOSYS);
@@ -217,7 +217,7 @@ a_gpu_that_is_left_alone_is_asked_nothing(void)
 	    1, why), 0);
 	CU_ASSERT_EQUAL(sampler_take(&sampler, devices), 2);
 	CU_ASSERT(isnan(value(0, DEVICE_METRIC_busy)));
-	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].label, "left alone"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].label, "not sampled"));
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
 	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
 	sampler_close(&sampler);
@@ -275,7 +275,7 @@ a_call_that_does_not_come_back_is_noticed_and_named(void)
 	/* A descheduled worker may appear stuck in an earlier call first. */
 	for (i = 0; i < 1000; i++) {
 		if (worker_stuck(&worker, 100000000, text, sizeof(text)) &&
-		    strncmp(text, "nvmlDeviceGetPowerUsage of gpu/1 has not",
+		    strncmp(text, "nvmlDeviceGetPowerUsage on gpu/1 has not",
 		    40) == 0)
 			break;
 		poll(NULL, 0, 10);
