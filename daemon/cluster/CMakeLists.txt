@@ -1,8 +1,8 @@
-# What links carry, also to who has none yet.
+# Link frames and rosters, which drover-join also needs.
 add_library(drover-frames STATIC link_frame.c roster.c)
 target_link_libraries(drover-frames PUBLIC PkgConfig::JANSSON)
 
-# The replicated log on C-Raft, the links between nodes, who is there, where.
+# The replicated log (C-Raft), node links, failure detection and discovery.
 add_library(drover-cluster STATIC
 	address.c
 	phi_accrual.c

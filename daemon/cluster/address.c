@@ -34,7 +34,7 @@ address_host_read(struct address_host *host, const char *text,
 			return -EINVAL;
 		colon = end[1] == ':' ? end + 1 : NULL;
 	} else {
-		/* More than one colon: they belong to the address. */
+		/* More than one colon means a bare IPv6 address. */
 		if (colon != NULL && strchr(text, ':') != colon)
 			colon = NULL;
 		end = colon != NULL ? colon : text + strlen(text);

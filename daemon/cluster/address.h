@@ -1,6 +1,6 @@
 /*
- * Where something is reached: HOST:PORT as people write it, and addresses as
- * links take them, "ADDRESS:PORT" or "[ADDRESS%ZONE]:PORT".
+ * Parse and format network addresses.  Users write HOST:PORT, while links need
+ * the numeric form "ADDRESS:PORT" or "[ADDRESS%ZONE]:PORT".
  */
 #ifndef DROVER_CLUSTER_ADDRESS_H
 #define DROVER_CLUSTER_ADDRESS_H
@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#define ADDRESS_BYTES		64	/* of the longest, with NUL */
+#define ADDRESS_BYTES		64	/* longest form, including NUL */
 #define ADDRESS_HOST_BYTES	256
 
 struct address_host {
@@ -18,17 +18,17 @@ struct address_host {
 };
 
 /*
- * HOST[:PORT], [IPV6][:PORT] or a bare IPv6 address.  port: where text has
- * none.  -EINVAL: it is none of them, or there is no port.
+ * Parse HOST[:PORT], [IPV6][:PORT] or a bare IPv6 address, using port as the
+ * default.  Returns -EINVAL if the text is invalid or there is no port.
  */
 int	address_host_read(struct address_host *host, const char *text,
 	    const char *port);
-/* Is it an address as links take them, and no name? */
+/* Check that text is a numeric address with a port. */
 bool	address_is_sound(const char *text);
-/* The address, and its port behind it; of IPv4 and IPv6, else "". */
+/* Format an IPv4 or IPv6 address with its port.  Other families yield "". */
 void	address_write(const struct sockaddr *address,
 	    char text[ADDRESS_BYTES]);
-/* The address alone. */
+/* Format an address without its port. */
 void	address_write_bare(const struct sockaddr *address,
 	    char text[ADDRESS_BYTES]);
 

@@ -1,4 +1,4 @@
-/* Cluster time. */
+/* Tracking of cluster time between log entries. */
 #include "cluster/cluster_time.h"
 
 int64_t

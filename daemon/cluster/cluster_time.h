@@ -1,8 +1,8 @@
 /*
- * Cluster time (apply.md, 6): that of the last applied entry, and since then
- * the time on a clock that never steps.  Every server keeps it, so that a
- * new leader goes on where the last one stopped, whatever its own clock
- * says and however long ago the last entry was.
+ * Cluster time (see docs/apply.md) is the time of the last applied entry plus
+ * the time since then on a monotonic clock.  Every server tracks it, so a new
+ * leader continues where the old one stopped, regardless of its own wall clock
+ * and of the age of the last entry.
  */
 #ifndef DROVER_CLUSTER_CLUSTER_TIME_H
 #define DROVER_CLUSTER_CLUSTER_TIME_H
@@ -10,13 +10,14 @@
 #include <stdint.h>
 
 struct cluster_time {
-	int64_t	base_ms;	/* cluster time, */
-	int64_t	boot_ms;	/* and the clock of the node at that time */
+	int64_t	base_ms;	/* cluster time at the last adjustment */
+	int64_t	boot_ms;	/* this node's clock at that moment */
 };
 
 /*
- * What it is now.  Never less than before, nor than applied_ms, the time of
- * the last applied entry; so it is to be asked after each one.
+ * Return the current cluster time.  It never decreases, and is never less than
+ * applied_ms, the time of the last applied entry.  Call this after applying
+ * each entry.
  */
 int64_t	cluster_time_ms(struct cluster_time *time, int64_t applied_ms,
 	    int64_t boot_ms);

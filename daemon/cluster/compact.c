@@ -1,11 +1,12 @@
 /*
- * Making the log of a cluster of one begin behind a snapshot.
+ * Compact the log of a single-server cluster, so that it starts after a
+ * snapshot.
  *
- * The engine takes one when enough was applied since the last, at the next
- * event after; so it gets an entry to apply, and is told that one is
- * enough, and to keep no more than that one entry.  None at all would be
- * what it does with a snapshot from elsewhere: it would write over entries
- * that came since.
+ * C-Raft takes a snapshot at the first event after enough entries have been
+ * applied.  We therefore append a barrier, and set both the snapshot threshold
+ * and the number of trailing entries to 1.  With no trailing entries, C-Raft
+ * would treat the snapshot as one received from a leader and overwrite newer
+ * entries.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,7 +17,7 @@
 struct compaction {
 	struct raft_barrier	 barrier;
 	struct consensus	*consensus;
-	bool			 waits;		/* for the snapshot */
+	bool			 waits;		/* waiting for the snapshot */
 	consensus_finished	*done;
 	void			*context;
 };

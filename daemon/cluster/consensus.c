@@ -1,4 +1,4 @@
-/* The replicated log: opening, starting, closing, and what it says. */
+/* Open, start and close the replicated log, and run its periodic work. */
 #include "cluster/consensus.h"
 
 #include <sys/random.h>
@@ -15,22 +15,22 @@
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100
-/* Of a leader that has nothing to tell: most of what it costs at rest. */
+/* An idle leader's heartbeat interval, which dominates its CPU cost. */
 #define IDLE_HEARTBEAT_MS	300
 #define ALONE_TICK_MS		2000
-/* Beyond them the engine sends an empty message for each entry. */
+/* Beyond this limit, the engine sends an empty message for each new entry. */
 #define INFLIGHT_ENTRIES	128
 #define SNAPSHOT_THRESHOLD	8192
 /*
- * A voter that is behind by less gets entries, not a snapshot.  C-Raft
- * 0.22.1 crashes when a snapshot arrives while the voter is taking one.
+ * A voter that lags by fewer entries receives them instead of a snapshot.
+ * C-Raft 0.22.1 crashes if a snapshot arrives while the voter is taking one.
  */
 #define SNAPSHOT_TRAILING	4096
 #define SEGMENT_BYTES		(8 * 1024 * 1024)
 #define DISK_RETRY_MS		500
-/* The transport knows at once whether there is a way to a server. */
+/* Retries are cheap, because the transport knows at once if a link is up. */
 #define CONNECT_RETRY_MS	100
-/* An entry of the greatest length must fit into what is reserved. */
+/* The reserved space must fit an entry of the maximum size. */
 #define THRESHOLD_BYTES		(CONSENSUS_COMMAND_BYTES_MAX + 65536)
 
 static int64_t
@@ -60,7 +60,7 @@ complain(struct consensus_text *complaint, const char *what, int error)
 	return error;
 }
 
-/* Nothing that the engine does can be believed from here on. */
+/* Handle a fatal error.  The engine's state can no longer be trusted. */
 static void
 fail(void *context, const char *text)
 {
@@ -69,7 +69,7 @@ fail(void *context, const char *text)
 	if (consensus->failure[0] == '\0')
 		snprintf(consensus->failure, sizeof(consensus->failure),
 		    "%s", text);
-	/* consensus_start() returns it instead. */
+	/* During startup, consensus_start() returns the error instead. */
 	if (consensus->phase == PHASE_STARTED ||
 	    consensus->phase == PHASE_CLOSING)
 		consensus->watch.fatal(consensus->watch.context,
@@ -102,9 +102,9 @@ probed(struct raft_barrier *request, int status)
 }
 
 /*
- * The engine reserves two segments when it starts; where the disk was full
- * it tries again only for an entry, which for want of space is not taken.
- * So give it one to wait for.
+ * The engine preallocates two segments at startup.  If the disk was full then,
+ * it retries only when it has an entry to write, but we refuse proposals while
+ * there is no space.  Submit a barrier to break this deadlock.
  */
 static void
 probe_disk(struct consensus *consensus)
@@ -120,9 +120,9 @@ probe_disk(struct consensus *consensus)
 }
 
 /*
- * Where the leader is silent a voter forgets it and becomes a candidate.  A
- * standby never does, and would tell of that leader for ever, and refuse to
- * vote for another.
+ * A voter that stops hearing the leader becomes a candidate and forgets it.  A
+ * standby never does, so it would report the old leader forever and refuse to
+ * vote for a new one.
  */
 static void
 forget_silent_leader(struct consensus *consensus)
@@ -162,7 +162,7 @@ consensus_tell_commit(struct consensus *consensus)
 		disk_beat(&consensus->disk);
 }
 
-/* Until the next tick; 0: there is something to see to. */
+/* Return how long the next tick can be delayed, or 0 if work is pending. */
 static uint32_t
 rest_ms(struct consensus *consensus)
 {
@@ -203,7 +203,7 @@ heard(void *context, const struct raft_message *message)
 	contact_note(&consensus->contact, raft, message,
 	    consensus_boot_ms(consensus));
 	(void)consensus_time_ms(consensus);
-	/* All that a follower does by the clock is to miss its leader. */
+	/* A follower's only timer is the election timeout, so postpone it. */
 	if (message->type == RAFT_APPEND_ENTRIES &&
 	    raft_state(raft) == RAFT_FOLLOWER &&
 	    raft->follower_state.current_leader.id == message->server_id)
@@ -229,7 +229,7 @@ check_options(const struct consensus_options *options,
 	return 0;
 }
 
-/* There is a log when this returns 0. */
+/* Check that a log exists, creating one if the options allow that. */
 static int
 have_log(struct consensus *consensus,
     const struct consensus_options *options,
@@ -307,7 +307,7 @@ errno_of(int raft_error)
 	}
 }
 
-/* The engine's files in the directory. */
+/* Initialize the engine's I/O backend on the log directory. */
 static int
 open_disk(struct consensus *consensus, struct uv_loop_s *loop,
     const struct consensus_options *options,
@@ -330,14 +330,14 @@ open_disk(struct consensus *consensus, struct uv_loop_s *loop,
 	raft_uv_set_segment_size(io, value_or(options->segment_bytes,
 	    SEGMENT_BYTES));
 	raft_uv_set_tracer(io, &disk->tracer);
-	/* It would set damaged files aside, and go on with what is left. */
+	/* Auto-recovery drops corrupt files, so use it only without peers. */
 	raft_uv_set_auto_recovery(io, options->transport == NULL);
 	return 0;
 }
 
 /*
- * The engine's own seed is of clocks that servers on one machine share, and
- * with the same one they stand against each other for ever.
+ * The engine seeds itself from clocks, which servers on one machine share.
+ * With identical seeds they would split the vote forever.
  */
 static void
 seed_elections(struct raft *raft)
@@ -465,7 +465,7 @@ start_error(struct consensus *consensus, int raft_error,
 		return complain(complaint, consensus->failure,
 		    consensus->replica.damaged ? -EBADMSG : -EIO);
 	complain(complaint, consensus->raft.errmsg, 0);
-	/* All that the engine says of a transport that cannot listen. */
+	/* The engine sets no message if the transport cannot listen. */
 	if (complaint->text[0] == '\0')
 		snprintf(complaint->text, sizeof(complaint->text),
 		    "cannot be reached as %.200s", consensus->raft.address);
@@ -487,7 +487,7 @@ consensus_start(struct consensus *consensus,
 	log_directory_lengthen_segments(&consensus->directory);
 	error = raft_start(raft);
 	notice_corrupt_files(consensus, corrupt);
-	/* The engine does not return every error of its start. */
+	/* raft_start() does not return every error that occurs. */
 	if (error != 0 || consensus->failure[0] != '\0')
 		return start_error(consensus, error, complaint);
 	if (raft->configuration.n > 0 && raft_role(raft) == -1 &&

@@ -1,4 +1,4 @@
-/* What the files of the log share; consensus.c says which does what. */
+/* Internal definitions shared by the files that implement consensus.h. */
 #ifndef DROVER_CLUSTER_CONSENSUS_INTERNAL_H
 #define DROVER_CLUSTER_CONSENSUS_INTERNAL_H
 
@@ -20,7 +20,7 @@
 enum phase {
 	PHASE_OPEN,
 	PHASE_STARTED,
-	PHASE_FAILED,		/* by consensus_start() */
+	PHASE_FAILED,		/* consensus_start() failed */
 	PHASE_CLOSING
 };
 
@@ -31,7 +31,7 @@ struct compaction;
 
 struct consensus {
 	enum phase		 phase;
-	char			 failure[512];	/* of the first fail() */
+	char			 failure[512];	/* first fatal error */
 	struct consensus_watch	 watch;
 	struct consensus_clock	 clock;
 	struct log_directory	 directory;
@@ -42,18 +42,20 @@ struct consensus {
 	struct cluster_time	 time;
 	struct raft_apply	 time_entry;
 	bool			 telling_time;
-	int64_t			 told_boot_ms;	/* when it was tried last */
+	/* Last attempt to log the time. */
+	int64_t			 told_boot_ms;
 	struct contact		 contact;
-	struct proposal_list	 proposals;	/* in the order of the log */
+	struct proposal_list	 proposals;	/* in log order */
 	uint32_t		 outstanding;
 	bool			 transferring;
-	struct member_change	*change;	/* NULL: none under way */
-	struct compaction	*compaction;	/* likewise */
-	bool			 joins;		/* needs no seat yet */
-	uint32_t		 snapshot_threshold;	/* as opened with */
-	uint32_t		 snapshot_now;		/* as asked for since */
+	struct member_change	*change;	/* in progress, or NULL */
+	struct compaction	*compaction;	/* in progress, or NULL */
+	bool			 joins; /* may not have been added yet */
+	uint32_t		 snapshot_threshold;	/* from the options */
+	uint32_t		 snapshot_now; /* currently in effect */
 	uint32_t		 snapshot_trailing;
-	uint16_t		 threshold_kib;	/* below: nothing is taken */
+	/* Minimum reserve for proposals. */
+	uint16_t		 threshold_kib;
 	struct raft_barrier	 probe;
 	consensus_closed	*closed;
 	void			*closed_context;
@@ -72,8 +74,8 @@ consensus_boot_ms(struct consensus *consensus)
 }
 
 /*
- * consensus.c: what consensus_open() does, but for the directory; disk.io
- * is initialised between the two.
+ * consensus.c: the steps of consensus_open(), except for the directory
+ * handling.  disk.io must be initialized between the two calls.
  */
 struct consensus *consensus_make(const struct consensus_options *options,
 	    const struct consensus_machine *machine,
@@ -81,29 +83,29 @@ struct consensus *consensus_make(const struct consensus_options *options,
 int	consensus_make_engine(struct consensus *consensus,
 	    const struct consensus_options *options,
 	    struct consensus_text *complaint);
-/* What engine and disk are set to, once nothing else is wanted of them. */
+/* Apply the normal snapshot settings, for example after a compaction. */
 void	consensus_set_snapshots(struct consensus *consensus);
 
 /* status.c */
 uint32_t consensus_voters(const struct consensus *consensus);
 enum consensus_seat consensus_seat_of(int raft_role);
 
-/* proposal.c: where the result of this entry goes; NULL: nobody asked. */
+/* proposal.c: return the result buffer for an entry, or NULL if it has none. */
 struct consensus_result *consensus_slot(void *context, uint64_t index,
 	    uint64_t term);
-/* Why the engine would not take anything now, or 0. */
+/* Return 0 if the engine can accept a request now, or else a negative errno. */
 int	consensus_refusal(struct consensus *consensus);
-/* What raft_apply() or raft_barrier() did not take. */
+/* Convert an error from raft_apply() or raft_barrier() to a negative errno. */
 int	consensus_not_taken(struct consensus *consensus, int raft_error);
-/* Every heartbeat: cluster time as an entry, where there is no other. */
+/* Log the cluster time if the log is idle.  Called on every tick. */
 void	consensus_tell_time(struct consensus *consensus);
-/* How a request ended that the engine had taken. */
+/* Convert the final status of an accepted request to 0 or a negative errno. */
 int	consensus_ended(struct consensus *consensus, int raft_status);
 
-/* transfer.c: every heartbeat; a leader without room lets another lead. */
+/* transfer.c: give up leadership if the disk is full.  Called on every tick. */
 void	consensus_yield_if_full(struct consensus *consensus);
 
-/* compact.c: every heartbeat. */
+/* compact.c: advance a compaction.  Called on every tick. */
 void	consensus_compact_step(struct consensus *consensus);
 
 #endif

@@ -1,9 +1,9 @@
-/* When the others were heard. */
+/* Track the last contact with other servers. */
 #include "cluster/contact.h"
 
 #include <stddef.h>
 
-/* Its answers come in order: none tells of less than one before. */
+/* Responses arrive in order, so a lower index means that entries were lost. */
 static bool
 is_short(const struct raft *raft, const struct raft_message *message)
 {
@@ -40,7 +40,7 @@ note_answer(struct contact *contact, const struct raft *raft,
 	    message->append_entries_result.capacity;
 }
 
-/* Or CONSENSUS_SERVERS_MAX. */
+/* Return a server's index, or CONSENSUS_SERVERS_MAX if it is unknown. */
 static size_t
 find(const struct contact *contact, uint64_t id)
 {
@@ -100,7 +100,7 @@ contact_majority_has_room(const struct contact *contact,
 	return voters - full > voters / 2;
 }
 
-/* The age that more than half of the voters are not above. */
+/* Return the time within which a majority of the voters has responded. */
 static int64_t
 majority_age_ms(const struct contact *contact, const struct raft *raft,
     int64_t now_ms)
@@ -154,7 +154,7 @@ contact_note(struct contact *contact, struct raft *raft,
 	    message->type != RAFT_INSTALL_SNAPSHOT)
 		return;
 	raft_leader(raft, &leader, &address);
-	/* Not one that was deposed and does not know it. */
+	/* Ignore a deposed leader that is still sending. */
 	if (leader != message->server_id)
 		return;
 	contact->heard = true;

@@ -1,8 +1,8 @@
 /*
- * When each server answered last, and so when this one last knew that it
- * belonged to a majority: while it leads, by the answers of the voters; else
- * by what the leader sends.  The answers also tell who has room on disk, and
- * who has less of the log than it had acknowledged.
+ * Track when this server was last in contact with a majority.  A leader uses
+ * the voters' responses, and a follower uses the leader's messages.  Responses
+ * also show each server's reserved disk space, and whether it has lost entries
+ * that it had acknowledged.
  */
 #ifndef DROVER_CLUSTER_CONTACT_H
 #define DROVER_CLUSTER_CONTACT_H
@@ -16,33 +16,35 @@
 
 struct contact {
 	struct {
-		uint64_t	id;		/* 0: free */
+		uint64_t	id;		/* 0 if the slot is free */
 		int64_t		answered_ms;
-		/* Since then all answers were of a shorter log; -1: not so. */
+		/* Time when it first reported a shortened log, or -1. */
 		int64_t		short_ms;
-		uint16_t	room_kib;	/* reserved for entries */
+		uint16_t	room_kib;	/* space reserved for entries */
 	} servers[CONSENSUS_SERVERS_MAX];
 	bool	heard;
-	int64_t	heard_ms;	/* the leader, or a majority */
+	int64_t	heard_ms;	/* last contact with leader or majority */
 };
 
-/* After the engine has seen message, which came from another server. */
+/* Record a message from another server, after the engine has processed it. */
 void	contact_note(struct contact *contact, struct raft *raft,
 	    const struct raft_message *message, int64_t now_ms);
-/* Since heard_ms; INT64_MAX: never. */
+/* Return the time since heard_ms, or INT64_MAX if there was no contact. */
 int64_t	contact_age_ms(const struct contact *contact, int64_t now_ms);
-/* Of that server, since it answered this one as the leader. */
+/* Return the time since a server last responded to us, or INT64_MAX. */
 int64_t	contact_answer_age_ms(const struct contact *contact, uint64_t id,
 	    int64_t now_ms);
-/* Whether so much is reserved on its disk, as far as it told. */
+/*
+ * Check that a server has reserved room_kib.  Unknown servers are assumed to.
+ */
 bool	contact_has_room(const struct contact *contact, uint64_t id,
 	    uint16_t room_kib);
-/* And on those of a majority; it is on this one's. */
+/* Check that a majority has reserved room_kib, assuming that we have. */
 bool	contact_majority_has_room(const struct contact *contact,
 	    const struct raft *raft, uint16_t room_kib);
 /*
- * Has this server lost entries that it had acknowledged to this leader?
- * C-Raft 0.22.1 sends it no entry any more, for as long as it leads.
+ * Check whether a server has lost entries that it acknowledged to this leader.
+ * C-Raft 0.22.1 sends such a server no more entries until the leader changes.
  */
 bool	contact_lost_entries(const struct contact *contact,
 	    const struct raft *raft, uint64_t id, int64_t now_ms);

@@ -16,7 +16,7 @@ enum source {
 struct discovery {
 	struct finder		*finder;
 	struct finder_found	 found;
-	struct mdns		*mdns;	/* NULL: not asked for */
+	struct mdns		*mdns;	/* NULL if disabled */
 	char			 told[SOURCES][FINDER_TEXT_BYTES];
 };
 

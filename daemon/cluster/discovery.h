@@ -1,8 +1,9 @@
 /*
- * Where other nodes may be, beside what the shared state says: seeds that
- * were configured, SRV records, multicast DNS; and where others see this one.
+ * Discover addresses of other nodes, beyond those in the replicated state,
+ * from configured seeds, SRV records and multicast DNS.  Also discover this
+ * node's external address.
  *
- * Everything belongs to the thread of the loop; nothing blocks.
+ * All functions run in the loop's thread, and none of them blocks.
  */
 #ifndef DROVER_CLUSTER_DISCOVERY_H
 #define DROVER_CLUSTER_DISCOVERY_H
@@ -15,31 +16,31 @@
 
 struct discovery;
 
-/* All of it is copied. */
+/* All options are copied. */
 struct discovery_options {
 	struct finder_options	 finder;
-	bool			 lan;		/* by multicast DNS */
-	const char		*cluster;	/* its nodes alone */
+	bool			 lan;		/* use multicast DNS */
+	const char		*cluster;	/* ignore other clusters */
 	const char		*node;
-	unsigned int		 port;	/* to be told there; 0: it only dials */
+	unsigned int		 port;	/* to advertise; 0 for none */
 };
 
-/* -EINVAL: the seeds or the STUN server cannot be read. */
+/* Start discovery.  Returns -EINVAL if a seed or the STUN server is invalid. */
 int	discovery_start(struct discovery **discovery, uv_loop_t *loop,
 	    const struct discovery_options *options);
-/* The memory goes when the loop has run. */
+/* Stop discovery.  Some memory is freed later, by the loop. */
 void	discovery_stop(struct discovery *discovery);
 
 /*
- * Where node may be, for links_want(): as it says on the LAN, then all
- * seeds, each of which may be any node.
+ * List candidate addresses of a node for links_want(): first those that it
+ * advertises on the LAN, then all seeds, since any seed may be that node.
  */
 size_t	discovery_addresses(struct discovery *discovery, const char *node,
 	    char addresses[][ADDRESS_BYTES], size_t max);
-/* Without a port; "": not known. */
+/* Return the external addresses without a port.  Unknown ones are empty. */
 void	discovery_outer(struct discovery *discovery,
 	    char ipv4[ADDRESS_BYTES], char ipv6[ADDRESS_BYTES]);
-/* What does not work, one line, each once.  False: nothing new. */
+/* Return true and a one-line message if there is a new problem to report. */
 bool	discovery_problem(struct discovery *discovery,
 	    char text[FINDER_TEXT_BYTES]);
 

@@ -1,4 +1,4 @@
-/* Fail-stop around the engine's disk. */
+/* Fail-stop wrappers for the engine's I/O functions. */
 #include "cluster/disk_internal.h"
 
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 
 #include "shm/clock.h"
 
-/* One write of entries, measured. */
+/* An append whose latency is being measured. */
 struct append {
 	struct raft_io_append	 inner;
 	struct raft_io_append	*outer;
@@ -131,7 +131,7 @@ send_bundled(struct raft_io *io, struct raft_io_send *request,
 	return outbox_send(disk_of(io)->outbox, request, message, done);
 }
 
-/* The engine's own timer cannot be slowed: it is set to never. */
+/* The engine's timer cannot be slowed down, so disable it and use our own. */
 static int
 start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
     raft_io_recv_cb engine_receive)

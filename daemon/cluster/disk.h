@@ -1,16 +1,15 @@
 /*
- * The engine's disk (struct raft_io of raft/uv.h), held to fail-stop.
+ * A fail-stop wrapper around the engine's I/O (struct raft_io, raft/uv.h).
  *
- * C-Raft 0.22.1 goes on after a failed set_term, set_vote or append with a
- * memory that its disk does not follow, and arms the wrong timer to try a
- * failed write again.  Each of them ends in fail() here; the last is seen
- * only in the engine's trace.  The trace also tells of a disk without
- * room, and of what was cut off when the log was read.
+ * After a failed set_term, set_vote or append, C-Raft 0.22.1 continues with a
+ * state in memory that differs from the disk.  It also arms the wrong timer to
+ * retry a failed write.  All of these call fail() here.  The last is visible
+ * only in the engine's trace, which is also how we learn of a full disk and of
+ * truncation at load time.
  *
- * Also measures how long entries take to reach the disk, and compares the
- * log with the machine as it is read, before any of it is applied.  What
- * other servers say, and what they are told, passes through
- * cluster/messages.h.
+ * The wrapper also measures write latency, and checks the log against the
+ * state machine before any entry is applied.  Messages to and from other
+ * servers pass through cluster/messages.h.
  */
 #ifndef DROVER_CLUSTER_DISK_H
 #define DROVER_CLUSTER_DISK_H
@@ -28,38 +27,38 @@
 struct log_directory;
 
 struct log_disk {
-	/* First, so that an io leads to its disk; for raft_uv_init(). */
+	/* Passed to raft_uv_init().  Must be first; see disk_of(). */
 	struct raft_io	 io;
 	/* Set by the owner. */
-	uv_loop_t	*loop;		/* NULL: the io has the clock */
+	uv_loop_t	*loop;		/* NULL if io provides the ticks */
 	const struct log_directory *directory;
 	void		*context;
 	void		(*fail)(void *context, const char *text);
 	void		(*notice)(void *context, const char *text);
-	/* The last index of the machine, asked when the log is read. */
+	/* Returns the state machine's applied index, when loading the log. */
 	uint64_t	(*applied)(void *context);
 	/*
-	 * Every heartbeat.  Returns 0, or the ms after which it is early
-	 * enough unless entries come.
+	 * Called on every tick.  Returns 0, or a longer delay in ms for the
+	 * next tick, which applies as long as no entries arrive.
 	 */
 	uint32_t	(*tick)(void *context);
-	/* The engine has seen what another server said. */
+	/* Called after the engine has processed a message from a peer. */
 	void		(*heard)(void *context,
 			    const struct raft_message *message);
-	/* Kept here. */
-	struct raft_io		 engine;	/* its own functions */
+	/* Internal state. */
+	struct raft_io		 engine;	/* the original functions */
 	raft_io_tick_cb		 engine_tick;
-	uv_timer_t		*ticker;	/* from start to close */
-	struct outbox		*outbox;	/* likewise */
+	uv_timer_t		*ticker;	/* exists from start to close */
+	struct outbox		*outbox;	/* exists from start to close */
 	uint64_t		 tick_ms;
-	unsigned int		 quick;		/* ticks before a rest */
-	bool			 beats;		/* at the next, due or not */
+	unsigned int		 quick;		/* fast ticks left */
+	bool			 beats; /* force a heartbeat next tick */
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
-	bool			 behind;	/* the log, of the machine */
-	uint64_t		 loaded_index;	/* last of the log as read */
-	bool			 starved;	/* no room for a segment */
-	bool			 snapshot_starved;	/* nor for this */
+	bool			 behind; /* log ends before applied index */
+	uint64_t		 loaded_index;	/* last index at load time */
+	bool			 starved;	/* no space for a segment */
+	bool			 snapshot_starved; /* no space for a snapshot */
 	uint64_t		 appends;
 	uint32_t		 append_last_us;
 	uint32_t		 append_mean_us;
@@ -67,15 +66,15 @@ struct log_disk {
 };
 
 /*
- * Between raft_uv_init() and raft_init() of raft; the tracer is to be set
- * with raft_uv_set_tracer() then.
+ * Install the wrapper.  Call this between raft_uv_init() and raft_init(), and
+ * register disk->tracer with raft_uv_set_tracer().
  */
 void	disk_wrap(struct log_disk *disk, struct raft *raft);
-/* The next ticks are a heartbeat apart. */
+/* Switch to fast ticks, at the heartbeat interval. */
 void	disk_wake(struct log_disk *disk);
-/* A leader sends its heartbeat in the next turn of the loop. */
+/* Make a leader send a heartbeat in the next loop iteration. */
 void	disk_beat(struct log_disk *disk);
-/* The next tick is not needed before then. */
+/* Reschedule the next tick to ms from now. */
 void	disk_put_off(struct log_disk *disk, uint32_t ms);
 
 #endif

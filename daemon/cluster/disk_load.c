@@ -1,4 +1,4 @@
-/* Reading the log, before any of it is applied. */
+/* Load and check the log before any entry is applied. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@ void
 disk_release_loaded(struct raft_snapshot *snapshot, struct raft_entry *entries,
     size_t count)
 {
-	/* Entries that were read together share an allocation. */
+	/* Entries of one batch share an allocation. */
 	void *batch = NULL;
 	size_t i;
 
@@ -55,10 +55,10 @@ is_only_voter(const struct raft_configuration *all, raft_id id)
 }
 
 /*
- * The only voter leads from the start on, and in C-Raft 0.22.1 in the term
- * in which it led before.  It then writes other entries with the index and
- * term of some that it had sent to standbys and lost; they keep the old
- * ones.  So it begins another term.
+ * A sole voter becomes leader at startup, and C-Raft 0.22.1 then reuses its
+ * previous term.  If it lost entries that it had sent to standbys, it would
+ * write different ones with the same index and term, and the standbys would
+ * keep the old ones.  Start a new term to prevent that.
  */
 static int
 begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
@@ -78,7 +78,7 @@ begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
 	return error;
 }
 
-/* What the machine has applied was on this disk. */
+/* Every applied entry was once on this disk, so a shorter log has lost some. */
 static int
 compare(struct log_disk *disk)
 {
@@ -107,7 +107,7 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	    log_directory_finish_taking(disk->directory))
 		error = disk->engine.load(io, term, voted_for, snapshot,
 		    start_index, entries, count);
-	/* A file that ends too early: reading it again gives no more. */
+	/* A truncated file is corruption, not a transient I/O error. */
 	if (error == RAFT_IOERR && strstr(io->errmsg, "short read") != NULL)
 		return RAFT_CORRUPT;
 	if (error != 0)

@@ -1,4 +1,4 @@
-/* Snapshots on their way to the disk, and back to be sent. */
+/* Write snapshots to disk, and read them back for sending to other servers. */
 #include <stdlib.h>
 
 #include "cluster/disk_internal.h"
@@ -34,8 +34,8 @@ struct put {
 	struct raft_io_snapshot_put	 inner;
 	struct raft_io_snapshot_put	*outer;
 	struct raft_snapshot		 snapshot;
-	struct raft_configuration	 all;	/* empty: as it came */
-	const struct log_directory	*taking; /* NULL: an own one */
+	struct raft_configuration	 all; /* corrected servers, or empty */
+	const struct log_directory	*taking; /* NULL for our own snapshot */
 };
 
 static void
@@ -52,9 +52,9 @@ put_done(struct raft_io_snapshot_put *inner, int status)
 }
 
 /*
- * The engine takes a snapshot before it has noted which servers came to be
- * with the entries in it.  Whoever starts from that would know only those
- * before, and perhaps lead alone.
+ * The engine takes a snapshot before it has committed the configuration
+ * changes that the snapshot covers.  A server that started from it would have
+ * an outdated configuration, and might become a sole leader.
  */
 static int
 correct_servers(const struct raft *raft, struct put *put)
@@ -87,11 +87,14 @@ disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 	put->outer = outer;
 	put->snapshot = *snapshot;
 	outer->cb = done;
-	/* With 0 it is from the leader, and whole. */
+	/* A snapshot from the leader has no trailing entries and is correct. */
 	if (trailing > 0)
 		error = correct_servers(disk->messages.raft, put);
-	/* Without a mark a kill costs the log, which can be had again; after an
-	   error here the engine would free the snapshot twice. */
+	/*
+	 * Continue if the marker cannot be written.  A crash then only loses a
+	 * log that the leader can resend, whereas returning an error would make
+	 * the engine free the snapshot twice.
+	 */
 	else if (log_directory_begin_taking(disk->directory) == 0)
 		put->taking = disk->directory;
 	if (error == 0)
@@ -112,9 +115,9 @@ struct fetch {
 };
 
 /*
- * Where it could not be read the engine frees memory that it never had, and
- * while it closes it wants to send nevertheless.  So it does not hear of
- * either; what it would have freed is the message it made.
+ * If the read failed, the engine would free an invalid pointer, and while
+ * closing it would still try to send.  In both cases we skip its callback and
+ * free its message ourselves.
  */
 static void
 fetched(struct raft_io_snapshot_get *inner, struct raft_snapshot *snapshot,

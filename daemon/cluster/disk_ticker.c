@@ -1,9 +1,9 @@
-/* The engine's clock: quick while entries come, slow at rest. */
+/* The engine's tick timer, which is fast under load and slow when idle. */
 #include <stdlib.h>
 
 #include "cluster/disk_internal.h"
 
-/* Followers are told at one of them what was committed. */
+/* Fast ticks after activity.  One of them sends the new commit index. */
 #define QUICK_TICKS	5
 
 static void

@@ -12,25 +12,25 @@
 #include "shm/clock.h"
 
 #define PACE_NS		(INT64_C(5) * 1000000000)
-/* What is asked again: names, those of which one failed, the STUN server. */
+/* Refresh intervals for names, for names after a failure, and for STUN. */
 #define AGAIN_S		60
 #define FAILED_AGAIN_S	10
 #define STUN_AGAIN_S	300
 #define SRV		"srv:"
-/* What looks up names may be any module of nsswitch.conf(5). */
+/* Name resolution can run arbitrary nsswitch.conf(5) modules. */
 #define STACK_BYTES	(1024 * 1024)
 
 struct finding_out {
-	/* Without a port: the name of SRV records. */
+	/* A seed without a port is an SRV name. */
 	struct address_host	 seeds[FINDER_SEEDS_MAX];
 	size_t			 seed_count;
-	struct address_host	 stun;		/* "": none */
+	struct address_host	 stun;		/* empty if disabled */
 	struct sockaddr_in	 name_server;
 	bool			 has_name_server;
 	int64_t			 names_due_s;
 	int64_t			 stun_due_s;
-	struct finder_found	 next;		/* of the thread alone */
-	struct finder_found	 found;		/* under the lock */
+	struct finder_found	 next;		/* private to the thread */
+	struct finder_found	 found;		/* protected by the lock */
 };
 
 struct finder {
@@ -58,7 +58,7 @@ add(struct finder_found *found, const struct sockaddr *address)
 		memcpy(found->addresses[found->count++], text, sizeof(text));
 }
 
-/* NULL: it has none, and why is in problem. */
+/* Resolve a host.  On failure, returns NULL and stores a message in problem. */
 static struct addrinfo *
 look_up(const struct address_host *host, int type, const char *what,
     char problem[FINDER_TEXT_BYTES])
@@ -114,7 +114,10 @@ publish(struct background *background, struct finding_out *work)
 	background_unlock(background);
 }
 
-/* The first address of a family; false: what was found last is kept. */
+/*
+ * Query the server's first address of a family.  On failure, returns false and
+ * leaves outer unchanged.
+ */
 static bool
 ask_stun(const struct addrinfo *list, int family,
     char outer[ADDRESS_BYTES], char problem[FINDER_TEXT_BYTES])
@@ -154,7 +157,7 @@ find_outer(struct finding_out *work)
 	    next->stun_problem);
 	four = ask_stun(list, AF_INET, next->outer_ipv4, next->stun_problem);
 	six = ask_stun(list, AF_INET6, next->outer_ipv6, next->stun_problem);
-	/* Most networks have one of them. */
+	/* Most networks have only one family, so one success is enough. */
 	if (four || six)
 		next->stun_problem[0] = '\0';
 	if (list != NULL)

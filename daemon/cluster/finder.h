@@ -1,8 +1,7 @@
 /*
- * What blocks in finding other nodes and this one's outer address: names,
- * SRV records and STUN, asked again and again by a thread of their own
- * (collect/background.h).  The threads of the loop write the log, and a
- * dead name server would hold them up.
+ * Run the blocking parts of discovery periodically in a background thread (see
+ * collect/background.h): name resolution, SRV queries and STUN.  libuv's
+ * thread pool also writes the log, so a dead name server must not stall it.
  */
 #ifndef DROVER_CLUSTER_FINDER_H
 #define DROVER_CLUSTER_FINDER_H
@@ -18,33 +17,38 @@
 #define FINDER_TEXT_BYTES	200
 
 struct finder_options {
-	/* HOST[:PORT], or srv:NAME for the SRV records of that name, with
-	   blanks between them; "": none. */
+	/*
+	 * A space-separated list of HOST[:PORT], or srv:NAME for that name's
+	 * SRV records.  May be empty.
+	 */
 	const char	*seeds;
-	const char	*port;		/* where a seed names none */
-	const char	*stun;		/* HOST[:PORT]; "": nobody is asked */
-	/* Instead of those of resolv.conf, for SRV records; NULL. */
+	const char	*port;		/* default port for seeds */
+	const char	*stun;		/* HOST[:PORT], or "" to disable */
+	/* Name server for SRV queries, or NULL to use resolv.conf. */
 	const struct sockaddr_in *name_server;
 };
 
 struct finder_found {
 	size_t	count;
 	char	addresses[FINDER_ADDRESSES_MAX][ADDRESS_BYTES];
-	/* Of this node, without a port, as a STUN server sees it; or "". */
+	/* This node's external addresses according to STUN, or "". */
 	char	outer_ipv4[ADDRESS_BYTES];
 	char	outer_ipv6[ADDRESS_BYTES];
-	/* The last that failed, one line each; "": none did. */
+	/* The last error of each kind, or "" if there was none. */
 	char	seed_problem[FINDER_TEXT_BYTES];
 	char	stun_problem[FINDER_TEXT_BYTES];
 };
 
 struct finder;
 
-/* The options are copied.  -EINVAL: one cannot be read, or too many seeds. */
+/*
+ * Start the thread, copying the options.  Returns -EINVAL if an option is
+ * invalid or there are too many seeds.
+ */
 int	finder_start(struct finder **finder,
 	    const struct finder_options *options);
 void	finder_stop(struct finder *finder);
-/* What was found last. */
+/* Copy the latest results. */
 void	finder_take(struct finder *finder, struct finder_found *found);
 
 #endif

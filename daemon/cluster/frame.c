@@ -1,4 +1,4 @@
-/* The heads of entries and snapshots. */
+/* Encode and decode the headers of log entries and snapshots. */
 #include "cluster/frame.h"
 
 #include <endian.h>

@@ -1,4 +1,4 @@
-/* One link. */
+/* A single connection between two nodes. */
 #include "cluster/link.h"
 
 #include <ctype.h>
@@ -10,9 +10,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Grows from there; as much is kept while nothing is to be sent. */
+/* Initial size of the output buffer.  A buffer of this size is reused. */
 #define OUTPUT_BYTES	STREAM_HEAD_BYTES
-/* What the kernel takes before the network does: it delays what follows. */
+/* Limit unsent data in the kernel, since it delays later frames. */
 #define UNSENT_BYTES	(64 << 10)
 
 static void
@@ -24,7 +24,7 @@ make_due(struct link *link)
 	TAILQ_INSERT_TAIL(&link->common->due, link, of_due);
 }
 
-/* Room for so many bytes behind the output. */
+/* Make space for count more bytes of output. */
 static int
 make_room(struct link *link, size_t count)
 {
@@ -109,7 +109,9 @@ on_timer_closed(uv_handle_t *timer)
 	on_handle_closed(timer->data);
 }
 
-/* A small one is copied and its buffer used again; a large one is taken. */
+/*
+ * Send the output.  A small buffer is copied, and a large one is handed over.
+ */
 static int
 send_output(struct link *link)
 {
@@ -151,7 +153,7 @@ link_close(struct link *link)
 		flush(link);
 	if (link->is_due)
 		TAILQ_REMOVE(&link->common->due, link, of_due);
-	link->is_due = true;	/* never again */
+	link->is_due = true;	/* never queue it again */
 	link->state = LINK_OVER;
 	uv_close((uv_handle_t *)&link->timer, on_timer_closed);
 	stream_close(&link->stream);
@@ -168,7 +170,7 @@ on_sent(struct stream *stream)
 		link->common->events->sent(link);
 }
 
-/* Its reason becomes ours, as far as it can be shown. */
+/* Handle LINK_END, adopting a sanitized copy of the peer's reason. */
 static void
 take_end(struct link *link, const struct link_frame *frame)
 {
@@ -380,7 +382,7 @@ link_new(struct link_common *common)
 	return link;
 }
 
-/* Small frames go at once, and a peer that takes none of them is given up. */
+/* Send small frames immediately, and time out a peer that does not ACK them. */
 static void
 tune(struct link *link)
 {
@@ -396,7 +398,7 @@ tune(struct link *link)
 	    sizeof(unsent));
 }
 
-/* Connected: TLS begins. */
+/* Start TLS on a connected socket. */
 static void
 begin(struct link *link, struct tls *tls)
 {

@@ -1,10 +1,10 @@
 /*
- * One link: a connection over which two nodes prove to each other who they
- * are, greet, and then send frames and beats.  Which links there are, and
- * what their frames mean, is for links.c.
+ * A single link: a connection on which two nodes authenticate each other,
+ * exchange greetings, and then send frames and heartbeats.  links.c decides
+ * which links exist and what their frames mean.
  *
- * What is written waits for the end of the turn of the loop and goes out at
- * once; what ends a link does the same.  So no function here calls back.
+ * Both writes and shutdown are deferred to the end of the loop iteration, so
+ * no function here invokes a callback.
  */
 #ifndef DROVER_CLUSTER_LINK_H
 #define DROVER_CLUSTER_LINK_H
@@ -23,12 +23,12 @@
 #include "tls/tls.h"
 
 enum link_state {
-	LINK_GREETING,		/* up to the greeting of the peer */
-	LINK_JOINER,		/* of who wants to join: never a link */
-	LINK_GREETED,		/* not taken yet */
+	LINK_GREETING,		/* waiting for the peer's greeting */
+	LINK_JOINER,		/* a joining node; never becomes a link */
+	LINK_GREETED,		/* greeted but not yet selected */
 	LINK_TAKEN,
-	LINK_LEAVING,		/* another one was taken instead */
-	LINK_OVER		/* ends with this turn, or has ended */
+	LINK_LEAVING,		/* replaced by another link */
+	LINK_OVER		/* closing or closed */
 };
 
 struct link;
@@ -36,39 +36,43 @@ struct link_common;
 TAILQ_HEAD(link_list, link);
 
 struct link_events {
-	/* The peer has proved who it is: link->peer, unless it joins. */
+	/*
+	 * TLS is established.  link->peer is set, unless the peer is joining.
+	 */
 	void	(*ready)(struct link *link);
-	/* Its greeting: link->hello and link->greeting. */
+	/* The greeting has arrived, in link->hello and link->greeting. */
 	void	(*greeted)(struct link *link);
-	/* All others but beats, and the last of a link. */
+	/* A frame other than a heartbeat or LINK_END has arrived. */
 	void	(*came)(struct link *link, const struct link_frame *frame);
 	void	(*heard)(struct link *link);
-	/* What waited has become less. */
+	/* Some queued output has been sent. */
 	void	(*sent)(struct link *link);
-	/* The last call: link->why, and what state it had. */
+	/*
+	 * The link has ended in the given state.  The reason is in link->why.
+	 */
 	void	(*over)(struct link *link, enum link_state state);
-	/* One more link is gone. */
+	/* A link has been freed. */
 	void	(*closed)(struct link_common *common);
 };
 
-/* What the links of a loop share. */
+/* State shared by all links of a loop. */
 struct link_common {
 	uv_loop_t			*loop;
 	const struct link_events	*events;
-	void				*owner;		/* of links.c */
-	SSL_CTX				*context;	/* of new links */
-	unsigned int			 generation;	/* of that */
+	void				*owner;		/* for links.c */
+	SSL_CTX				*context;	/* for new links */
+	unsigned int			 generation;	/* of the TLS context */
 	uint32_t			 heartbeat_ms;
 	uint32_t			 greeting_ms;
 	uv_prepare_t			 turn;
-	struct link_list		 due;	/* at the end of the turn */
+	struct link_list		 due;	/* links with deferred work */
 	struct stream_scratch		 scratch;
 };
 
 struct link {
-	struct stream		 stream;	/* first: leads to its link */
+	struct stream		 stream;	/* must be first */
 	struct link_common	*common;
-	void			*owner;		/* of links.c */
+	void			*owner;		/* for links.c */
 	TAILQ_ENTRY(link)	 of_all;
 	TAILQ_ENTRY(link)	 of_guests;
 	bool			 is_guest;
@@ -77,34 +81,34 @@ struct link {
 	enum link_state		 state;
 	enum link_state		 ended_from;
 	bool			 dialed;
-	bool			 anew;		/* beside one that is there */
-	struct sockaddr_storage	 address;	/* of the peer */
+	bool			 anew;		/* replaces a live link */
+	struct sockaddr_storage	 address;	/* peer's address */
 	struct tls_peer		 peer;
-	struct link_hello	 hello;		/* of the peer */
-	char			*greeting;	/* of its core: JSON */
-	uint64_t		 id;		/* at both ends */
-	unsigned int		 generation;	/* of our certificate */
+	struct link_hello	 hello;		/* peer's greeting */
+	char			*greeting;	/* JSON from the peer's core */
+	uint64_t		 id;		/* same at both ends */
+	unsigned int		 generation;	/* of our TLS context */
 	uv_connect_t		 connect;
-	uv_timer_t		 timer;		/* until it is taken */
+	uv_timer_t		 timer;		/* greeting timeout */
 	unsigned int		 handles;
 	char			 why[LINKS_DETAIL_BYTES];
 
 	struct link_frames	 frames;
-	bool			 held;		/* frames wait to be read */
-	bool			 moved;		/* nothing more comes here */
+	bool			 held;		/* reading is paused */
+	bool			 moved;		/* LINK_MOVED received */
 
 	unsigned char		*output;
 	size_t			 output_bytes;
 	size_t			 output_room;
-	size_t			 sending;	/* on its way to the peer */
+	size_t			 sending;	/* bytes being written */
 
-	unsigned int		 silent;	/* heartbeats */
+	unsigned int		 silent;	/* heartbeats without input */
 	unsigned int		 silent_most;
-	uint64_t		 echo_us;	/* of the last beat */
+	uint64_t		 echo_us;	/* peer's last timestamp */
 	uint64_t		 echo_at_us;
 	uint32_t		 round_trip_us;
-	uint64_t		 since_ms;	/* it began, or was taken */
-	uint64_t		 renew_ms;	/* not dialed again before */
+	uint64_t		 since_ms;	/* time created or selected */
+	uint64_t		 renew_ms;	/* earliest next renewal */
 	uint64_t		 heard_ms;
 	uint64_t		 sent_bytes;
 	uint64_t		 came_bytes;
@@ -112,35 +116,41 @@ struct link {
 
 void	link_common_start(struct link_common *common);
 
-/* NULL: no memory.  It may be over already. */
+/*
+ * Accept a connection.  Returns NULL if out of memory.  The link may already
+ * be in state LINK_OVER.
+ */
 struct link *link_accept(struct link_common *common, uv_stream_t *listener);
-/* What was accepted may greet. */
+/* Start the TLS handshake on an accepted connection. */
 void	link_secure(struct link *link);
 struct link *link_dial(struct link_common *common,
 	    const struct sockaddr_storage *address);
 
-/* -ENOMEM; nothing happens to a link that is over. */
+/* Queue a frame.  Returns 0 or -ENOMEM.  Does nothing if the link has ended. */
 int	link_write(struct link *link, uint16_t type, const void *first,
 	    size_t first_bytes, const void *rest, size_t rest_bytes);
 size_t	link_waiting(const struct link *link);
-/* It has greeted, and is taken. */
+/* Make a greeted link the active one for its peer. */
 void	link_take(struct link *link);
-/* Taken, or begun, so lately that another one may have begun with it. */
+/* Check whether the link is so new that another may have raced with it. */
 bool	link_is_young(const struct link *link);
-/* Who joins has so long from now on. */
+/* Restart the timeout, for a joining node. */
 void	link_wait(struct link *link, uint64_t wait_ms);
-/* Read no more frames, or go on with those that wait. */
+/* Pause or resume the reading of frames. */
 void	link_hold(struct link *link, bool held);
-/* End it; why is told to the peer where told is set. */
+/* End the link with a reason.  If told is set, send the reason to the peer. */
 void	link_end(struct link *link, bool told, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
-/* At once and without over(); without a word, but that of link_end(). */
+/*
+ * Close at once, without calling over().  Queued output is flushed only if
+ * link_end() was called.
+ */
 void	link_close(struct link *link);
 
-/* link_beat.c; the last one is to be called each heartbeat. */
+/* link_beat.c: heartbeat handling.  Call link_beat() once per interval. */
 void	link_begin_beats(struct link *link);
 void	link_take_beat(struct link *link, const struct link_frame *frame);
-/* Nothing comes, but the kernel there acknowledges what is sent. */
+/* Check whether the peer is silent although its kernel still sends ACKs. */
 bool	link_stands_still(const struct link *link);
 void	link_beat(struct link *link);
 

@@ -1,7 +1,7 @@
 /*
- * Beats: a sign of life, and the time that a frame takes there and back.
- * Who dialed says one each heartbeat and the other side answers it, so that
- * both wake up once for the two.
+ * Link heartbeats, which show liveness and measure the round-trip time.  The
+ * dialing side sends them and the other side responds, so that each side wakes
+ * up only once per interval.
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -10,7 +10,7 @@
 #include "cluster/link.h"
 
 #define HEARTBEAT_MS_MAX	60000
-/* Heartbeats without a byte; one of ours is acknowledged by then. */
+/* After this many silent intervals, one of our beats should have been ACKed. */
 #define SILENT			2
 #define ACKNOWLEDGE_MS		200
 
@@ -44,7 +44,7 @@ link_take_beat(struct link *link, const struct link_frame *frame)
 	link->echo_us = times[0];
 	link->echo_at_us = now;
 	took = now - times[1] - times[2];
-	/* It may say anything. */
+	/* The peer's timestamps are untrusted. */
 	if (times[1] != 0 && took <= UINT32_MAX)
 		link->round_trip_us = (uint32_t)(mean == 0 ? took :
 		    (7 * mean + took) / 8);
@@ -52,7 +52,7 @@ link_take_beat(struct link *link, const struct link_frame *frame)
 		say_beat(link);
 }
 
-/* Silence is measured by the slower heart of the two. */
+/* Base the timeout on the longer of the two heartbeat intervals. */
 void
 link_begin_beats(struct link *link)
 {
@@ -82,7 +82,7 @@ link_stands_still(const struct link *link)
 	    ACKNOWLEDGE_MS;
 }
 
-/* A process that stands still is no machine that is gone. */
+/* Wait longer for a stalled process than for a machine that is unreachable. */
 static bool
 is_over(const struct link *link)
 {
@@ -93,8 +93,8 @@ is_over(const struct link *link)
 }
 
 /*
- * Heartbeats are counted, not time: after this process itself stood still,
- * what came meanwhile is read before the next one.
+ * Count intervals rather than elapsed time.  If this process was stalled, it
+ * then reads pending input before the count can reach the limit.
  */
 void
 link_beat(struct link *link)
@@ -106,7 +106,7 @@ link_beat(struct link *link)
 	if (is_over(link))
 		link_end(link, false, "silent for %u heartbeats",
 		    link->silent - 1);
-	/* Where nothing is sent, nothing is acknowledged. */
+	/* Probe a silent peer, since only sent data can be acknowledged. */
 	else if (link->state == LINK_TAKEN &&
 	    (link->dialed || link->silent >= SILENT))
 		say_beat(link);

@@ -1,4 +1,4 @@
-/* Frames of a link, as bytes. */
+/* Encode and decode link frames. */
 #include "cluster/link_frame.h"
 
 #include <endian.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_BYTES	1024	/* grows from there */
+#define KEPT_BYTES	1024	/* initial buffer size */
 
 struct link_head {
 	uint32_t	length;
@@ -29,7 +29,7 @@ link_head_write(unsigned char bytes[LINK_HEAD_BYTES], uint16_t type,
 	memcpy(bytes, &head, sizeof(head));
 }
 
-/* Behind what is kept. */
+/* Append bytes to the internal buffer. */
 static int
 append(struct link_frames *frames, const void *bytes, size_t count)
 {

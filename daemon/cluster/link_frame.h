@@ -1,11 +1,11 @@
 /*
- * What stands on a link between two nodes: frames, one behind the other.
+ * The frame format on links between nodes.  Fields are little-endian, at these
+ * byte offsets:
  *
  *	0 length of the payload 4 type 6 zero 8 payload
  *
- * All numbers are little endian.  Types below LINK_FREE are of the links
- * themselves and of the log; from there on they belong to the core, but
- * for the two of a node that joins.
+ * Types below LINK_FREE are used by the links and the replicated log.  The
+ * others belong to the core, except for LINK_JOIN and LINK_JOINED.
  */
 #ifndef DROVER_CLUSTER_LINK_FRAME_H
 #define DROVER_CLUSTER_LINK_FRAME_H
@@ -15,45 +15,45 @@
 
 #define LINK_HEAD_BYTES		8
 #define LINK_PAYLOAD_BYTES_MAX	((size_t)4 << 20)
-/* Of who has not been admitted yet. */
+/* Maximum payload from a peer that has not been admitted yet. */
 #define LINK_GREETING_BYTES_MAX	((size_t)64 << 10)
 
-/* What is a number has 64 bits. */
+/* Frame types.  Numbers in payloads are 64 bits wide. */
 enum link_frame_type {
-	/* Both say so once, who dialed first: struct link_hello and JSON. */
+	/* Sent once by each side: a struct link_hello followed by JSON. */
 	LINK_HELLO = 1,
 	/*
-	 * From here on this is the link of the two.  Number: the link that
-	 * goes on here; 0: it begins.
+	 * Selects this link for the two nodes.  The payload is the ID of the
+	 * link that it continues, or 0 for a fresh start.
 	 */
 	LINK_TAKE,
 	/*
-	 * Three times in microseconds: now; the last now of the peer, or 0;
-	 * how long ago that came.
+	 * Three times in microseconds: the sender's clock, the last timestamp
+	 * received from the peer (or 0), and the time since its arrival.
 	 */
 	LINK_BEAT,
-	/* The last on this link: it goes on on the one that was taken. */
+	/* The last frame here.  Traffic continues on the selected link. */
 	LINK_MOVED,
-	/* To who dialed: dial a new link, the certificate was replaced. */
+	/* Asks the dialer for a new link, because our certificate changed. */
 	LINK_AGAIN,
-	LINK_END,		/* the last frame: one line that says why */
-	/* A stream of the log.  Numbers: of its server, of the stream. */
+	LINK_END,		/* last frame, with a one-line reason */
+	/* Opens a Raft stream.  The payload is the server ID and stream ID. */
 	LINK_LOG_OPEN = 8,
-	LINK_LOG_BYTES,		/* of the one that was opened last */
-	LINK_LOG_CLOSE,		/* by who opened it */
-	LINK_LOG_BREAK,		/* by who reads it; number: of the stream */
+	LINK_LOG_BYTES,		/* data for the latest stream */
+	LINK_LOG_CLOSE,		/* sent by the stream's writer */
+	LINK_LOG_BREAK,		/* sent by its reader, with the stream ID */
 	LINK_FREE = 16,
-	/* Over ALPN drover-join/1 alone, and nothing else there: JSON. */
+	/* JSON; the only frames allowed with ALPN drover-join/1. */
 	LINK_JOIN = 30,
 	LINK_JOINED = 31
 };
 
 struct link_hello {
 	uint32_t	version;	/* LINK_VERSION */
-	uint32_t	heartbeat_ms;	/* of who says so */
-	uint64_t	server;		/* in the log; 0: not in it */
-	uint64_t	link;		/* made up by who dialed */
-	uint64_t	holds;		/* its link with the peer; or 0 */
+	uint32_t	heartbeat_ms;	/* sender's interval */
+	uint64_t	server;		/* Raft server ID, or 0 */
+	uint64_t	link;		/* link ID, chosen by the dialer */
+	uint64_t	holds;		/* sender's current link, or 0 */
 };
 
 #define LINK_VERSION		1
@@ -65,12 +65,12 @@ struct link_frame {
 	size_t			 length;
 };
 
-/* Frames out of a stream that is cut anywhere; zeros are its beginning. */
+/* Splits a byte stream into frames.  Zero it and set "most" before use. */
 struct link_frames {
-	size_t			 most;		/* bytes of a payload */
+	size_t			 most;		/* maximum payload size */
 	const unsigned char	*fed;
 	size_t			 fed_bytes;
-	unsigned char		*kept;		/* before what is fed */
+	unsigned char		*kept;		/* buffered earlier input */
 	size_t			 kept_begin;
 	size_t			 kept_end;
 	size_t			 kept_room;
@@ -79,27 +79,30 @@ struct link_frames {
 void	link_head_write(unsigned char head[LINK_HEAD_BYTES], uint16_t type,
 	    size_t length);
 
-/* What came; the bytes must stay until link_frames_keep(). */
+/* Supply input, which must stay valid until link_frames_keep(). */
 int	link_frames_feed(struct link_frames *frames, const void *bytes,
 	    size_t count);
 /*
- * 1: a frame, valid until the next call; 0: more must come; -EPROTO: this
- * is none; -EMSGSIZE: it is longer than most.
+ * Return 1 with a frame that is valid until the next call, or 0 if more input
+ * is needed.  Returns -EPROTO for an invalid frame, or -EMSGSIZE if it is too
+ * long.
  */
 int	link_frames_next(struct link_frames *frames,
 	    struct link_frame *frame);
-/* What was fed and not read; -ENOMEM. */
+/* Copy unread input into the internal buffer.  Returns 0 or -ENOMEM. */
 int	link_frames_keep(struct link_frames *frames);
 void	link_frames_free(struct link_frames *frames);
 
 void	link_hello_write(const struct link_hello *hello,
 	    unsigned char bytes[LINK_HELLO_BYTES]);
-/* -EPROTO: is none, or of another version. */
+/*
+ * Decode a greeting.  Returns -EPROTO if it is invalid or of another version.
+ */
 int	link_hello_read(const struct link_frame *frame,
 	    struct link_hello *hello);
 void	link_numbers_write(const uint64_t *numbers, size_t count,
 	    unsigned char *bytes);
-/* -EPROTO: the payload is not so many numbers. */
+/* Decode a payload of exactly count numbers, or return -EPROTO. */
 int	link_numbers_read(const struct link_frame *frame, uint64_t *numbers,
 	    size_t count);
 

@@ -1,4 +1,4 @@
-/* The links of a node, as its core sees them. */
+/* The public interface of the links, as used by the core. */
 #include "cluster/links.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@ links_free(struct links *links)
 	free(links);
 }
 
-/* Of those that belong to the memory of the links. */
+/* Account for a closed handle, and free the links after the last one. */
 void
 links_handle_gone(struct links *links)
 {
@@ -44,7 +44,7 @@ on_turn_closed(uv_handle_t *handle)
 	links_handle_gone(common->owner);
 }
 
-/* Who this node is, and what its new links prove that with. */
+/* Load this node's identity and the TLS context for new links. */
 static int
 read_certificate(struct links *links, char detail[LINKS_DETAIL_BYTES])
 {
@@ -174,7 +174,7 @@ links_is_up(const struct links *links, const char *node)
 	return link_with(links, node) != NULL;
 }
 
-/* Behind what waits, unless that is too much already. */
+/* Queue a frame, unless more than "most" bytes are already queued. */
 static int
 send_behind(struct link *link, uint16_t type, const void *bytes,
     size_t length, size_t most)

@@ -1,19 +1,20 @@
 /*
- * The links of a node with the others of its cluster: one connection of
- * mutual TLS 1.3 for two nodes, whoever dialed it, which carries everything
- * both ways.  So a node that nobody can dial is as good as any other.
+ * A node's links to the other nodes of its cluster.  Each pair of nodes shares
+ * one mutual TLS 1.3 connection, which carries all traffic in both directions
+ * regardless of who dialed it.  A node that accepts no connections can
+ * therefore still take part.
  *
- * Who is at either end its certificate alone says, and then admit().
- * Two nodes that dial each other at once keep one link: the one whose name
- * sorts first chooses, the other obeys.  A link that is dialed again because
- * certificates were replaced goes on where the old one stops: nothing is
- * lost or changes its order, and neither down() nor up() is called.
+ * A peer is identified only by its certificate, and then authorized by
+ * admit().  If two nodes dial each other at once, the one whose name sorts
+ * first chooses which link to keep.  When a link is redialed after a
+ * certificate change, the new one continues the old one: no frame is lost or
+ * reordered, and neither down() nor up() is called.
  *
- * Everything here belongs to the thread of the loop.  The functions of
- * struct links_events are called by the loop alone, never out of a call;
- * they may make any call but links_stop().  What they are given is valid
- * during them.  Calls return 0 or a negative errno value; detail is one
- * line then.
+ * All functions run in the loop's thread.  The links_events callbacks are
+ * invoked only from the loop, never from within a call.  They may call any
+ * function except links_stop(), and their arguments are valid until they
+ * return.  Functions return 0, or a negative errno with a one-line message in
+ * detail.
  */
 #ifndef DROVER_CLUSTER_LINKS_H
 #define DROVER_CLUSTER_LINKS_H
@@ -26,19 +27,21 @@
 #include "cluster/link_frame.h"
 
 #define LINKS_DETAIL_BYTES	256
-#define LINKS_ADDRESSES_MAX	8	/* of one node */
+#define LINKS_ADDRESSES_MAX	8	/* per node */
 
 #define LINKS_HEARTBEAT_MS	500
-/* Heartbeats without a byte of the peer that end a link; and so many times
-   as many where its machine still acknowledges what is sent to it. */
+/*
+ * A link ends after LINKS_SILENCE heartbeats without input.  The limit is
+ * LINKS_PATIENCE times higher while the peer's kernel still acknowledges data.
+ */
 #define LINKS_SILENCE		6
 #define LINKS_PATIENCE		10
 #define LINKS_GREETING_MS	3000
-/* Connections that were accepted and are no links yet; of one address. */
+/* Limits on accepted connections that are not links yet: total, per address. */
 #define LINKS_GREETINGS		512
 #define LINKS_GREETINGS_ADDRESS	256
 #define LINKS_JOINING_MS	30000
-/* Output that waits: more is not offered, and more ends the link. */
+/* Limits on queued output, for links_offer() and for links_send(). */
 #define LINKS_OFFER_BYTES	((size_t)256 << 10)
 #define LINKS_WAITING_BYTES_MAX	((size_t)16 << 20)
 
@@ -49,38 +52,43 @@ struct uv_loop_s;
 struct links_events {
 	void	*context;
 	/*
-	 * The certificate is of this cluster and in force; may this node
-	 * have a link?  detail, which is told to it, says why not.
+	 * Decide whether a node with a valid certificate may have a link.  On
+	 * refusal, store the reason in detail, which is sent to the node.
 	 */
 	bool	(*admit)(void *context, const struct identity *identity,
 		    char detail[LINKS_DETAIL_BYTES]);
-	/* server: its id in the log, or 0; hello: the JSON of its core. */
+	/*
+	 * A link is up.  server is its Raft ID or 0; hello is its core's JSON.
+	 */
 	void	(*up)(void *context, const char *node, uint64_t server,
 		    const char *hello);
-	/* What was sent and not answered may not have come. */
+	/* A link is down.  Unanswered frames may not have been delivered. */
 	void	(*down)(void *context, const char *node, const char *why);
-	/* Bytes came, beats among them. */
+	/* Some data was received, possibly just a heartbeat. */
 	void	(*heard)(void *context, const char *node);
-	/* A frame of a type from LINK_FREE on. */
+	/* A frame with a type of LINK_FREE or above was received. */
 	void	(*came)(void *context, const char *node, uint16_t type,
 		    const void *bytes, size_t length);
-	/* Is that node known by that key?  Then its certificate may have
-	   expired, or be of another authority.  NULL: none is. */
+	/*
+	 * Check whether this key is pinned for the node.  If so, its
+	 * certificate is accepted even if it has expired or has another CA.
+	 * May be NULL.
+	 */
 	bool	(*knows)(void *context, const struct identity *identity);
-	/* Who is no member yet asks; to be answered by links_joined(). */
+	/* A node asks to join.  Respond with links_joined(). */
 	void	(*joining)(void *context, uint64_t joiner, const char *address,
 		    const char *json);
-	/* Somebody was not let in; may come often.  NULL: not asked for. */
+	/* A connection was refused.  This can be frequent.  May be NULL. */
 	void	(*refused)(void *context, const char *address,
 		    const char *why);
-	/* A node that was dialed has no link: likewise. */
+	/* Dialing a node failed.  This can be frequent.  May be NULL. */
 	void	(*failed)(void *context, const char *node, const char *why);
 };
 
-/* All of it is copied; 0 stands for the default. */
+/* All options are copied.  A time of 0 selects the default. */
 struct links_options {
 	struct uv_loop_s	*loop;
-	const char		*directory;	/* ca.crt, node.pem */
+	const char		*directory; /* contains ca.crt and node.pem */
 	uint64_t		 server;
 	const char		*hello;
 	uint32_t		 heartbeat_ms;
@@ -90,74 +98,72 @@ struct links_options {
 
 struct link_status {
 	bool		up;
-	bool		dialed;		/* by this node */
-	char		address[ADDRESS_BYTES];	/* of the peer */
-	uint64_t	heard_ms;	/* how long ago */
-	bool		stands_still;	/* silent, but its machine is there */
-	uint32_t	round_trip_us;	/* 0: not known yet */
-	uint64_t	sent_bytes;	/* of frames */
+	bool		dialed;		/* this node dialed */
+	char		address[ADDRESS_BYTES];	/* peer's address */
+	uint64_t	heard_ms;	/* time since last input */
+	bool		stands_still;	/* silent, but its kernel responds */
+	uint32_t	round_trip_us;	/* 0 if not known yet */
+	uint64_t	sent_bytes;	/* frame bytes */
 	uint64_t	came_bytes;
-	int64_t		expires_s;	/* its certificate; UNIX time */
-	uint64_t	number;		/* in it: tls/identity.h */
-	char		key[65];	/* that it proved; likewise */
-	uint32_t	failures;	/* to dial it, one after the other */
-	char		why[LINKS_DETAIL_BYTES];	/* it last failed */
+	int64_t		expires_s;	/* certificate expiry, UNIX time */
+	uint64_t	number;		/* see tls/identity.h */
+	char		key[65];	/* hash of its public key */
+	uint32_t	failures;	/* consecutive dial failures */
+	char		why[LINKS_DETAIL_BYTES];	/* last error */
 };
 
 int	links_start(struct links **links, const struct links_options *options,
 	    char detail[LINKS_DETAIL_BYTES]);
 /*
- * Accept links at "ADDRESS:PORT" or "[ADDRESS]:PORT", and no more at the
- * former one.
+ * Listen on "ADDRESS:PORT" or "[ADDRESS]:PORT", replacing any previous
+ * address.
  */
 int	links_listen(struct links *links, const char *address,
 	    char detail[LINKS_DETAIL_BYTES]);
-/* Another JSON of the core, for links that begin from now on.  -ENOMEM. */
+/* Set the core's JSON greeting for future links.  Returns 0 or -ENOMEM. */
 int	links_greet(struct links *links, const char *hello);
-/*
- * Ends them all; nothing is called any more.  The memory goes when the loop
- * has run.
- */
+/* Close all links.  No more callbacks run, and the loop frees the memory. */
 void	links_stop(struct links *links);
 
 /*
- * Dial node, at one address after the other, whenever there is no link
- * with it.  Addresses are numbers: names are resolved elsewhere, as it
- * would be done by the threads that write the log.  Replaces the former
- * addresses.  -EINVAL: one of them is none.
+ * Dial the node whenever there is no link to it, trying each address in turn.
+ * This replaces any previous addresses.  They must be numeric, because
+ * resolving names here would block the threads that write the log.  Returns
+ * -EINVAL if an address is invalid.
  */
 int	links_want(struct links *links, const char *node,
 	    const char *const *addresses, size_t count);
-/* Dial it no more; a link that is there stays. */
+/* Stop dialing the node.  An existing link is kept. */
 void	links_unwant(struct links *links, const char *node);
-/* Within down(): it is dialed again at once, not some time in a heartbeat. */
+/* Call from down() to redial at once, rather than after a random delay. */
 void	links_hurry(struct links *links, const char *node);
-/* End the link with it; why is told to it. */
+/* End the link to a node, and send it the reason. */
 void	links_drop(struct links *links, const char *node, const char *why);
 
 /*
- * Send a frame, of which a copy is taken; those of one turn of the loop go
- * together.  -ENOTCONN: there is no link; -EMSGSIZE; -ENOMEM; -ENOBUFS: the
- * node reads too slowly, and because this had to come, the link ends.
+ * Queue a copy of a frame.  Frames from one loop iteration are sent together.
+ * Returns 0, -ENOTCONN if there is no link, -EMSGSIZE or -ENOMEM.  If the peer
+ * reads too slowly, returns -ENOBUFS and ends the link, because the frame must
+ * not be dropped.
  */
 int	links_send(struct links *links, const char *node, uint16_t type,
 	    const void *bytes, size_t length);
-/* What can be left out: -ENOBUFS while much waits, and nothing happens. */
+/* Queue an optional frame.  If too much is queued, just return -ENOBUFS. */
 int	links_offer(struct links *links, const char *node, uint16_t type,
 	    const void *bytes, size_t length);
-/* Bytes that wait to be sent to it. */
+/* Return the number of bytes queued for a node. */
 size_t	links_waiting(const struct links *links, const char *node);
 
-/* The answer to joining(), which ends that connection; -ENOENT: it left. */
+/* Respond to joining() and close that connection, or return -ENOENT if gone. */
 int	links_joined(struct links *links, uint64_t joiner, const char *json);
 
 /*
- * The files of the directory were replaced: new links use them at once,
- * those that are there are dialed again one after the other.
+ * Reload the certificates.  New links use them at once, and existing links are
+ * redialed one at a time.
  */
 int	links_renew(struct links *links, char detail[LINKS_DETAIL_BYTES]);
 
-/* -ENOENT: there is neither a link nor the wish for one. */
+/* Get a link's status.  Returns -ENOENT if it neither exists nor is wanted. */
 int	links_status(const struct links *links, const char *node,
 	    struct link_status *status);
 

@@ -1,4 +1,4 @@
-/* Which nodes are dialed, where and when. */
+/* Decide which nodes to dial, at which address, and when. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,11 +7,11 @@
 #include "cluster/links_internal.h"
 #include "tls/listener.h"
 
-/* Between two rounds through the addresses of a node: doubled each time. */
+/* Delay between dial attempts.  It doubles after each round of addresses. */
 #define PAUSE_MS	250
 #define PAUSE_MS_MAX	5000
 #define HURRY_MS	20
-/* Between two links that are dialed again, and before one is tried again. */
+/* Delay between renewals of different links, and between retries for one. */
 #define RENEW_PAUSE_MS	50
 #define RENEW_AGAIN_MS	10000
 
@@ -48,7 +48,7 @@ dial(struct link_peer *peer, const struct sockaddr_storage *address, bool anew)
 	peer->dialing = link;
 }
 
-/* Whoever is due, and then the first of the others. */
+/* Dial all peers that are due, and set the timer for the next one. */
 static void
 on_due(uv_timer_t *timer)
 {
@@ -80,7 +80,7 @@ dial_in(struct link_peer *peer, uint64_t wait_ms)
 		uv_timer_start(timer, on_due, wait_ms, 0);
 }
 
-/* All that had a link with a node which is gone do not come at once. */
+/* Redial after a random delay, so that peers do not all reconnect at once. */
 void
 dialer_lost(struct link_peer *peer)
 {
@@ -121,9 +121,8 @@ dialer_renew(struct link_peer *peer)
 }
 
 /*
- * Links that were made with a certificate that was replaced since are
- * dialed again, one after the other: by who dialed them, asked for it where
- * that is the peer.
+ * Replace links that use an outdated certificate, one at a time.  Only the
+ * dialing side can do that, so ask the peer if it dialed.
  */
 static void
 renew(struct links *links, struct link *link, uint64_t now)

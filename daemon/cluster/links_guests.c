@@ -1,6 +1,6 @@
 /*
- * Who has connected and has no link yet.  There are only so many of them at
- * one time, and who is slow gives way to who comes.
+ * Guests: accepted connections that are not links yet.  Their number is
+ * limited, and slow ones are evicted to make space for new ones.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 #include "cluster/links_internal.h"
 
-/* An honest greeting, from far away too, takes less. */
+/* A legitimate greeting takes less than this, even over a long distance. */
 #define GRACE_MS	500
 #define JOINERS_MAX	64
 
@@ -30,7 +30,7 @@ is_same_host(const struct sockaddr_storage *left,
 	return IN6_ARE_ADDR_EQUAL(&left6->sin6_addr, &right6->sin6_addr);
 }
 
-/* False: there is no room for one more, and nobody who has to go for it. */
+/* Evict a slow guest if necessary.  Returns false if there is no space. */
 static bool
 make_way(struct links *links, const struct link *guest)
 {

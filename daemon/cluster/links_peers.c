@@ -1,4 +1,4 @@
-/* The other nodes, and which link with each of them is the one. */
+/* Track peers, and select one link for each of them. */
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "cluster/links_internal.h"
 
 
-/* Of two peers, or of a name and a peer, which begins with its name. */
+/* Compare names.  A peer starts with its name, so either can be passed. */
 static int
 compare(const void *left, const void *right)
 {
@@ -69,8 +69,8 @@ is_there(const struct link *link)
 }
 
 /*
- * Of two nodes the first by name chooses the link and says so, and the
- * other obeys: both have the same one, whoever dialed.
+ * The node whose name sorts first selects the link and informs the other, so
+ * both agree regardless of who dialed.
  */
 static bool
 chooses(const struct link_peer *peer)
@@ -78,7 +78,7 @@ chooses(const struct link_peer *peer)
 	return strcmp(peer->links->identity.node, peer->name) < 0;
 }
 
-/* One that goes on where another stops is read when that is at its end. */
+/* Do not read a continuation link until the old link has been drained. */
 static void
 pace(struct link_peer *peer)
 {
@@ -136,7 +136,7 @@ tell_down(struct link_peer *peer, const char *why)
 	links->events.down(links->events.context, peer->name, why);
 }
 
-/* It was the link with this node until now. */
+/* Handle the loss of the peer's active link. */
 static void
 lose(struct link_peer *peer, struct link *held, const char *why)
 {
@@ -149,7 +149,10 @@ lose(struct link_peer *peer, struct link *held, const char *why)
 	tell_down(peer, held->why);
 }
 
-/* From here on this is the link; after: the one that goes on here, or 0. */
+/*
+ * Make this the active link.  "after" is the ID of the link it continues, or
+ * 0.
+ */
 static void
 take(struct link *link, uint64_t after)
 {
@@ -165,7 +168,9 @@ take(struct link *link, uint64_t after)
 		(void)link_write(held, LINK_MOVED, NULL, 0, NULL, 0);
 		held->state = LINK_LEAVING;
 		peer->former = held;
-		/* Little can come on it, and the rest has to wait for that. */
+		/*
+		 * Drain the old link even if paused, since the new one waits.
+		 */
 		link_hold(held, false);
 		pace(peer);
 		return;
@@ -177,8 +182,9 @@ take(struct link *link, uint64_t after)
 }
 
 /*
- * A link that both dialed at one time is not taken twice; later the peer
- * dials again only when it has lost the one that is held here.
+ * Decide whether to select a greeted link.  If the current link is new, this
+ * is a simultaneous dial and is rejected.  Later on, the peer redials only if
+ * it has lost or is renewing that link.
  */
 static void
 choose(struct link *link)
@@ -199,7 +205,7 @@ choose(struct link *link)
 	take(link, after);
 }
 
-/* Chosen by the peer. */
+/* Accept the peer's selection of this link. */
 static void
 obey(struct link *link, const struct link_frame *frame)
 {
@@ -276,7 +282,7 @@ on_ready(struct link *link)
 		link->owner = peer;
 		peer->uses++;
 	}
-	/* It has dialed too, and was faster. */
+	/* The peer dialed at the same time, and its link won. */
 	if (link->dialed && !link->anew && is_there(peer->link))
 		link_end(link, false, "there is a link already");
 	else
@@ -290,7 +296,7 @@ on_greeted(struct link *link)
 		choose(link);
 }
 
-/* Nothing more comes on it. */
+/* Handle LINK_MOVED, the last frame on a replaced link. */
 static void
 on_moved(struct link *link)
 {
@@ -304,7 +310,7 @@ on_moved(struct link *link)
 		link_end(link, false, "it goes on elsewhere");
 }
 
-/* Who has no log breaks what is opened, and hears no more of it. */
+/* Pass on a Raft frame.  A node without a log rejects any new stream. */
 static void
 carry(struct links *links, struct link_peer *peer,
     const struct link_frame *frame)
@@ -384,7 +390,7 @@ fail_to_dial(struct link_peer *peer, const char *why)
 		events->failed(events->context, peer->name, why);
 }
 
-/* What a link was to its peer ends with it. */
+/* Remove an ended link from its peer, and report the consequences. */
 static void
 detach(struct link_peer *peer, struct link *link, enum link_state state)
 {
@@ -398,11 +404,11 @@ detach(struct link_peer *peer, struct link *link, enum link_state state)
 		dialer_lost(peer);
 	} else if (peer->former == link) {
 		peer->former = NULL;
-		/* What was to be read before the next one is lost. */
+		/* Frames may have been lost, so the successor must end too. */
 		if (!link->moved)
 			link_end(next, true, "%s", link->why);
 	} else if (state < LINK_TAKEN && link->anew) {
-		/* The one that is there goes on. */
+		/* A renewal failed, but the current link continues. */
 		snprintf(peer->why, sizeof(peer->why), "%s", link->why);
 	} else if (state < LINK_TAKEN && next == NULL) {
 		if (link->dialed)

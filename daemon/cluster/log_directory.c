@@ -1,4 +1,4 @@
-/* The directory of a log. */
+/* Manage the directory of a replicated log. */
 #include "cluster/log_directory.h"
 
 #include <sys/file.h>
@@ -17,7 +17,7 @@
 #include "cluster/log_files.h"
 #include "store/durable.h"
 
-/* The longest segment, and the longest head that the engine believes. */
+/* The largest segment plus the largest header that the engine accepts. */
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)
 #define RESERVE_BYTES		(64 * 1024)
 
@@ -56,7 +56,7 @@ log_directory_open(const char *path, struct log_directory *directory,
 {
 	char lock[PATH_MAX];
 
-	/* The engine makes file names in buffers of 1024 bytes. */
+	/* The engine builds file names in 1024-byte buffers. */
 	if (strlen(path) > 880)
 		return complain(complaint, path, "the path is too long",
 		    -ENAMETOOLONG);
@@ -82,7 +82,7 @@ log_directory_has_log(const struct log_directory *directory)
 {
 	struct stat status;
 
-	/* Whatever is there, nothing must be made over it. */
+	/* If in doubt, assume that it exists, so it is never overwritten. */
 	return lstat(directory->path, &status) == 0 || errno != ENOENT;
 }
 
@@ -100,7 +100,7 @@ sync_directory(const char *path)
 	return error;
 }
 
-/* One entry: the servers, and that is this one. */
+/* Write the first entry, a configuration with only this server. */
 static int
 write_first(struct raft_io *io, void *context)
 {
@@ -122,7 +122,7 @@ make_log(const char *path, uint64_t id, const char *address,
 	return error;
 }
 
-/* Its name appears only when everything in it is on disk. */
+/* Sync the directory before renaming it into place. */
 static int
 move_into_place(const char *new, const char *path)
 {
@@ -142,7 +142,7 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	int error;
 
 	snprintf(new, sizeof(new), "%s.new", directory->path);
-	/* What an attempt that was cut off left behind. */
+	/* Remove the remains of an interrupted attempt. */
 	log_files_remove(new);
 	if (mkdir(new, 0700) != 0) {
 		error = -errno;
@@ -180,10 +180,10 @@ lengthen(int parent, const char *name)
 	file = openat(parent, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 	if (file == -1)
 		return;
-	/* A segment without a format has no entries yet. */
+	/* A segment without a format version has no entries yet. */
 	if (pread(file, &format, sizeof(format), 0) > 0 && format != 0 &&
 	    fstat(file, &status) == 0 && status.st_size < LENGTHENED_BYTES)
-		/* As it was, it can be read unless it is damaged. */
+		/* On failure, the segment is still readable unless corrupt. */
 		(void)!ftruncate(file, LENGTHENED_BYTES);
 	close(file);
 }
@@ -246,7 +246,7 @@ log_directory_finish_taking(const struct log_directory *directory)
 	files = opendir(directory->path);
 	if (files == NULL)
 		return false;
-	/* FIRST-LAST, or being written: open-N. */
+	/* Closed segments are named FIRST-LAST, and open ones open-N. */
 	while ((entry = readdir(files)) != NULL)
 		if ((entry->d_name[0] >= '0' && entry->d_name[0] <= '9') ||
 		    strncmp(entry->d_name, "open-", 5) == 0)
@@ -266,7 +266,7 @@ log_directory_bytes(const struct log_directory *directory, uint64_t *bytes)
 	files = opendir(directory->path);
 	if (files == NULL)
 		return -errno;
-	/* A file that is renamed or removed meanwhile counts as 0. */
+	/* Ignore files that are renamed or removed during the scan. */
 	while ((entry = readdir(files)) != NULL)
 		if (fstatat(dirfd(files), entry->d_name, &status,
 		    AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(status.st_mode))
@@ -304,7 +304,7 @@ log_directory_replace(const struct log_directory *directory,
 		error = sync_directory(new);
 	if (error != 0)
 		return error;
-	/* At no time is there none, where the file system can do that. */
+	/* Swap atomically if the file system supports it. */
 	if (renameat2(AT_FDCWD, new, AT_FDCWD, path, RENAME_EXCHANGE) == 0)
 		error = rename(new, aside) == 0 ? 0 : -errno;
 	else if (rename(path, aside) != 0 || rename(new, path) != 0)

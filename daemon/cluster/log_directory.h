@@ -1,12 +1,11 @@
 /*
- * The directory of a log:
+ * The directory that holds a replicated log:
  *
- *	lock		held (flock) while the log is open
- *	log/		the engine's files: segments, snapshots, metadata
- *	log.new/	a log being made, until it is whole
- *	reserve		64 KiB to start with when the disk is full
- *	taking		while the snapshot of a leader takes the place of what
- *			there is
+ *	lock		locked with flock() while the log is open
+ *	log/		the engine's segments, snapshots and metadata
+ *	log.new/	a log that is still being created
+ *	reserve		64 KiB, freed to allow startup on a full disk
+ *	taking		exists while a leader's snapshot is installed
  */
 #ifndef DROVER_CLUSTER_LOG_DIRECTORY_H
 #define DROVER_CLUSTER_LOG_DIRECTORY_H
@@ -18,56 +17,60 @@
 #include "cluster/consensus.h"
 
 struct log_directory {
-	char	path[PATH_MAX];		/* of the engine's files */
+	char	path[PATH_MAX];		/* the log/ subdirectory */
 	char	reserve[PATH_MAX];
 	char	taking[PATH_MAX];
 	int	lock;
 };
 
-/* -EBUSY: another process has it.  Does not look at the log. */
+/* Lock the directory without reading the log.  Returns -EBUSY if in use. */
 int	log_directory_open(const char *path, struct log_directory *directory,
 	    struct consensus_text *complaint);
 void	log_directory_close(struct log_directory *directory);
 bool	log_directory_has_log(const struct log_directory *directory);
 /*
- * Make a log that holds one entry: the configuration of a cluster with
- * this one voter.  All or nothing, also under kill -9 and power loss.
+ * Create a log whose only entry configures this server as the sole voter.
+ * This is atomic, even across a crash or power loss.
  */
 int	log_directory_bootstrap(const struct log_directory *directory,
 	    uint64_t id, const char *address,
 	    struct consensus_text *complaint);
-/* Make a log without entries, of a server that joins others. */
+/* Create an empty log, for a server that will join a cluster. */
 int	log_directory_make_empty(const struct log_directory *directory,
 	    struct consensus_text *complaint);
-/* new becomes the log, which is kept as PATH.ENDING.N. */
+/*
+ * Replace the log with the directory "new".  The old one becomes
+ * PATH.ENDING.N.
+ */
 int	log_directory_replace(const struct log_directory *directory,
 	    const char *new, const char *ending);
 /*
- * Lengthen the segments being written, before the engine reads them: where
- * what a damaged head announces does not fit into the file, C-Raft 0.22.1
- * frees it twice.  The zeros take no space, and the engine cuts them off.
+ * Extend the open segments before the engine reads them.  C-Raft 0.22.1 has a
+ * double free if a corrupt header claims more data than the file holds.  The
+ * extension is sparse, and the engine truncates it again.
  */
 void	log_directory_lengthen_segments(
 	    const struct log_directory *directory);
 /*
- * The engine writes a little when it starts.  Give up the reserve for
- * that, and make it again; without room for it there is none.
+ * The engine writes a little at startup.  Delete the reserve file before that,
+ * and recreate it afterwards if there is space.
  */
 void	log_directory_spend_reserve(const struct log_directory *directory);
 void	log_directory_make_reserve(const struct log_directory *directory);
 /*
- * C-Raft 0.22.1 puts such a snapshot on disk and then removes the entries,
- * which all lie before it.  It does not start from what a kill between the
- * two leaves behind; the mark tells that from entries that were lost.
+ * Create and remove the marker for installing a leader's snapshot.  C-Raft
+ * 0.22.1 writes the snapshot and then deletes the older entries, and cannot
+ * start after a crash between the two steps.  The marker distinguishes that
+ * state from a log that has lost entries.
  */
 int	log_directory_begin_taking(const struct log_directory *directory);
 void	log_directory_end_taking(const struct log_directory *directory);
-/* Removes the entries then; false: no snapshot was being taken. */
+/* If the marker exists, delete the entries and return true. */
 bool	log_directory_finish_taking(const struct log_directory *directory);
-/* Bytes that the log takes on disk. */
+/* Compute the disk usage of the log. */
 int	log_directory_bytes(const struct log_directory *directory,
 	    uint64_t *bytes);
-/* Files that the engine set aside as damaged; -1 on errors. */
+/* Count the files that the engine set aside as corrupt, or return -1. */
 int	log_directory_corrupt_files(const struct log_directory *directory);
 
 #endif

@@ -1,4 +1,4 @@
-/* The engine's files without an engine. */
+/* Open, copy and remove a log's files while Raft is not running. */
 #include "cluster/log_files.h"
 
 #include <sys/stat.h>
@@ -115,7 +115,7 @@ log_files_remove(const char *path)
 	files = opendir(path);
 	if (files == NULL)
 		return;
-	/* The engine hides some of them. */
+	/* Some of the engine's files have names that start with a dot. */
 	while ((entry = readdir(files)) != NULL)
 		if (!is_dots(entry->d_name))
 			unlinkat(dirfd(files), entry->d_name, 0);

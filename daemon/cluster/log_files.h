@@ -1,6 +1,6 @@
 /*
- * The engine's files without an engine: its own code reads and writes them,
- * on a loop that lives for that.
+ * Offline access to a log's files.  This uses the engine's I/O code on a
+ * temporary loop, without starting Raft.
  */
 #ifndef DROVER_CLUSTER_LOG_FILES_H
 #define DROVER_CLUSTER_LOG_FILES_H
@@ -11,15 +11,15 @@
 
 #include "cluster/consensus.h"
 
-/* What is done with them; a RAFT_ error, with io->errmsg. */
+/* The operation to run.  Returns 0, or a RAFT_ error with io->errmsg set. */
 typedef int	log_files_work(struct raft_io *io, void *context);
 
 int	log_files_open(const char *path, uint64_t id, const char *address,
 	    log_files_work *work, void *context,
 	    struct consensus_text *complaint);
-/* A directory with the same files; zeros take no room in them. */
+/* Copy a log directory, keeping the files sparse. */
 int	log_files_copy(const char *from, const char *to);
-/* The directory too, if there is one. */
+/* Remove a log directory and its files, if it exists. */
 void	log_files_remove(const char *path);
 
 #endif

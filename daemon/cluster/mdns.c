@@ -9,11 +9,11 @@
 
 #define SERVICE_TYPE	"_drover._tcp"
 #define AGAIN_MS	60000
-/* Of a shell, and of what starts a program. */
+/* The conventional exit status for "command not found". */
 #define STATUS_ABSENT	127
 #define WORDS_MAX	12
 
-/* A program that Avahi has, and its output. */
+/* An Avahi helper process and its output. */
 struct helper {
 	struct mdns	*mdns;
 	uv_process_t	 process;
@@ -22,8 +22,8 @@ struct helper {
 	const char	*words[WORDS_MAX + 1];
 	char		 line[1024];
 	size_t		 length;
-	int		 open;		/* handles */
-	bool		 absent;	/* the program */
+	int		 open;		/* open libuv handles */
+	bool		 absent;	/* program is not installed */
 	char		 problem[160];
 };
 
@@ -65,7 +65,7 @@ try_again(uv_timer_t *timer)
 	helper_start(timer->data);
 }
 
-/* Process and output must be closed before they are used again. */
+/* Both the process and the pipe must be closed before a restart. */
 static void
 handle_closed(uv_handle_t *handle)
 {
@@ -83,7 +83,7 @@ exited(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
 
-	/* What it knew of is not watched any more. */
+	/* Without the browser, its results would go stale. */
 	if (helper == &helper->mdns->browser)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
@@ -99,7 +99,7 @@ exited(uv_process_t *process, int64_t status, int number)
 	uv_close((uv_handle_t *)&helper->output, handle_closed);
 }
 
-/* Lines that are too long are cut, and then none that is known. */
+/* Split the output into lines.  Overlong lines are truncated. */
 static void
 output_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
@@ -143,14 +143,14 @@ helper_start(struct helper *helper)
 		exited(&helper->process, STATUS_ABSENT, 0);
 		return;
 	}
-	/* It does not keep the core from its end. */
+	/* The helper must not keep the core's loop alive. */
 	uv_unref((uv_handle_t *)&helper->process);
 	uv_unref((uv_handle_t *)&helper->output);
 	uv_read_start((uv_stream_t *)&helper->output, read_room,
 	    output_came);
 }
 
-/* A child that outlives a killed core would tell of this node for ever. */
+/* Use setpriv, or a helper would keep advertising a core that was killed. */
 static void
 helper_init(struct mdns *mdns, struct helper *helper,
     const char *const *words)
@@ -208,7 +208,7 @@ static void
 helper_stop(struct helper *helper)
 {
 	if (uv_is_active((uv_handle_t *)&helper->process)) {
-		/* Soon: the loop waits for its end.  Avahi notices it. */
+		/* The loop waits for the exit, so use SIGKILL.  Avahi copes. */
 		uv_ref((uv_handle_t *)&helper->process);
 		uv_process_kill(&helper->process, SIGKILL);
 	}

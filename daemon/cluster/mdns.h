@@ -1,11 +1,11 @@
 /*
- * Nodes of the same cluster on the LAN, by multicast DNS.  Avahi does it:
- * avahi-browse and avahi-publish-service run as children of this process,
- * end with it, and are started again a minute after they ended by
- * themselves.  They wait for an avahi-daemon that is not there yet.
- * Without these programs there is no mDNS.
+ * Find nodes of this cluster on the LAN with multicast DNS.  We run Avahi's
+ * avahi-browse and avahi-publish-service as child processes.  They die with
+ * this process, are restarted a minute after an unexpected exit, and wait for
+ * avahi-daemon if it is not running.  If they are not installed, mDNS is
+ * unavailable.
  *
- * Everything belongs to the thread of the loop.
+ * All functions run in the loop's thread.
  */
 #ifndef DROVER_CLUSTER_MDNS_H
 #define DROVER_CLUSTER_MDNS_H
@@ -18,13 +18,13 @@
 
 struct mdns;
 
-/* port: where this node is reached; 0: it is not told to others. */
+/* Start browsing, and advertise this node on port unless that is 0. */
 int	mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,
 	    const char *node, unsigned int port);
-/* The memory goes when the loop has run. */
+/* Stop the helpers.  The loop frees the memory later. */
 void	mdns_stop(struct mdns *mdns);
 const struct mdns_services *mdns_services(const struct mdns *mdns);
-/* Why it last did not work, one line; "": it does. */
+/* Return the last error as a single line, or "" if mDNS is working. */
 const char *mdns_problem(const struct mdns *mdns);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "cluster/mdns_services.h"
 
-/* Of a line: what happened, the three of the key, type, domain, host ... */
+/* The fields of a line.  Interface, protocol and name form the key. */
 enum field {
 	FIELD_EVENT,
 	FIELD_INTERFACE,
@@ -23,7 +23,7 @@ struct mdns_part {
 	int		 length;
 };
 
-/* How many there are; semicolons inside of names are written \059. */
+/* Split a line and return the field count.  Semicolons in names are escaped. */
 static int
 split(const char *line, struct mdns_part parts[FIELDS])
 {
@@ -31,7 +31,7 @@ split(const char *line, struct mdns_part parts[FIELDS])
 
 	for (count = 0; count < FIELDS; count++) {
 		parts[count].begin = line;
-		/* The last one goes on to the end. */
+		/* The last field extends to the end of the line. */
 		parts[count].length = (int)(count == FIELD_TEXTS ?
 		    strlen(line) : strcspn(line, ";"));
 		line += parts[count].length;
@@ -42,7 +42,7 @@ split(const char *line, struct mdns_part parts[FIELDS])
 	return count;
 }
 
-/* The value of "KEY=VALUE" among the texts, cut to size; "": none. */
+/* Copy the value of a "KEY=VALUE" TXT entry, or "" if there is none. */
 static void
 find_text(const struct mdns_part *texts, const char *key, char *value,
     size_t size)

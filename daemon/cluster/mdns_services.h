@@ -1,6 +1,6 @@
 /*
- * Nodes on the LAN, out of what "avahi-browse --resolve --parsable" prints
- * of the service type _drover._tcp.  Does no I/O.
+ * Parse the output of "avahi-browse --resolve --parsable" for the service type
+ * _drover._tcp into a list of nodes.  Does no I/O.
  *
  *	+;eth0;IPv4;n2;_drover._tcp;local
  *	=;eth0;IPv4;n2;_drover._tcp;local;n2.local;192.0.2.2;8440;"node=n2" ...
@@ -17,20 +17,22 @@
 #define MDNS_NAME_BYTES		64
 
 struct mdns_service {
-	char	key[160];	/* interface, protocol and name, as printed */
+	char	key[160];	/* interface, protocol and name */
 	char	node[MDNS_NAME_BYTES];
 	char	address[ADDRESS_BYTES];
 };
 
-/* Zeroed, with the name of the cluster, before its first use. */
+/* Zero this and set the cluster name before first use. */
 struct mdns_services {
 	char			cluster[MDNS_NAME_BYTES];
 	size_t			count;
 	struct mdns_service	list[MDNS_SERVICES_MAX];
 };
 
-/* One line, without its end; what is none, or of other clusters, is passed
-   over. */
+/*
+ * Process one line, without its newline.  Invalid lines and nodes of other
+ * clusters are ignored.
+ */
 void	mdns_services_line(struct mdns_services *services, const char *line);
 
 #endif

@@ -1,11 +1,11 @@
 /*
- * The servers of the log.
+ * Raft membership changes.
  *
- * A change is two entries.  The first is empty: a leader may change the
- * servers only once an entry of its own term is committed, or two changes
- * of two leaders can each find a majority that does not know of the other
- * (D. Ongaro, "bug in single-server membership changes", raft-dev, 2015).
- * C-Raft writes such an entry only where it has something left to commit.
+ * Each change takes two entries, the first of which is empty.  A leader may
+ * change the configuration only after committing an entry of its own term.
+ * Otherwise changes by two leaders could reach disjoint majorities (D.
+ * Ongaro, "bug in single-server membership changes", raft-dev, 2015).  C-Raft
+ * writes such an entry only if it has uncommitted entries.
  */
 #include "cluster/membership.h"
 
@@ -99,7 +99,7 @@ check_add(const struct member_change *change, const struct raft_server *server)
 	    CONSENSUS_SERVERS_MAX ? -E2BIG : 0;
 }
 
-/* Whether it makes sense with the servers as they are. */
+/* Validate a change against the current configuration. */
 static int
 check(const struct member_change *change)
 {
@@ -170,7 +170,7 @@ errno_of(int raft_error)
 	}
 }
 
-/* The term of this leader has its entry. */
+/* An entry of this term is now committed, so make the change. */
 static void
 confirmed(struct raft_barrier *barrier, int raft_status)
 {
@@ -190,7 +190,7 @@ confirmed(struct raft_barrier *barrier, int raft_status)
 	error = request_change(raft, change);
 	if (error == 0)
 		return;
-	/* C-Raft does not let go of a request that it did not take. */
+	/* C-Raft keeps a pointer to a request that it rejected. */
 	if (raft->legacy.change == &change->request)
 		raft->legacy.change = NULL;
 	finish(change, errno_of(error));

@@ -1,21 +1,20 @@
 /*
- * The servers of a log.  Only its leader changes them, one at a time, and
- * a change is an entry: done is told when it is committed.
+ * Raft membership changes.  Only the leader can make them, one at a time.
+ * Each change is a log entry, and its callback runs when that is committed.
  *
- *	consensus_add()				a spare: it gets nothing yet
- *	consensus_assign(SEAT_STANDBY)		it gets the log
- *	consensus_assign(SEAT_VOTER)		and votes, once it has caught up
- *	consensus_remove()
+ *	consensus_add()			add a spare, which gets no entries
+ *	consensus_assign(SEAT_STANDBY)	replicate the log to it
+ *	consensus_assign(SEAT_VOTER)	let it vote once it has caught up
+ *	consensus_remove()		remove it
  *
- * Make a voter only of a standby that is current, and never one more than
- * needed: each counts for the majority from the moment of the entry on.
- * Before the first server is added to a cluster of one whose log does not
- * reach back to the beginning of its state: consensus_compact().
+ * Promote only standbys that are up to date, and no more than necessary,
+ * because a voter counts towards the majority as soon as its entry is
+ * appended.  If the log of a cluster of one does not cover its whole state,
+ * call consensus_compact() before adding the first server.
  *
- * A server that is removed is not told by the log, which it gets no more
- * of; it waits in vain for a leader.  A server that lost its log, or a part
- * of it, never comes back under the id that it had: it is removed, and
- * added under another.
+ * A removed server receives no more entries, so the log never informs it and
+ * it keeps waiting for a leader.  A server that has lost any part of its log
+ * must never return with the same ID; remove it and add it with a new one.
  */
 #ifndef DROVER_CLUSTER_MEMBERSHIP_H
 #define DROVER_CLUSTER_MEMBERSHIP_H
@@ -26,29 +25,38 @@ struct consensus_server {
 	uint64_t	 id;
 	char		 address[CONSENSUS_ADDRESS_BYTES];
 	enum consensus_seat seat;
-	/* What only the leader knows; elsewhere 0, never and false. */
-	uint64_t	 match_index;	/* its disk has the log up to here */
-	int64_t		 answered_ms;	/* ago; INT64_MAX: never */
-	bool		 current;	/* it has all that is committed */
-	bool		 lost_entries;	/* that it had acknowledged */
+	/*
+	 * Known only on the leader.  Elsewhere these are 0, INT64_MAX or false.
+	 */
+	uint64_t	 match_index;	/* last index on its disk */
+	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */
+	bool		 current;	/* has all committed entries */
+	bool		 lost_entries;	/* lost acknowledged entries */
 };
 
 /*
- * The servers as this one knows them, size of them at most; returns how
- * many there are.  0: it was not added to any cluster yet.
+ * List up to size servers of the current configuration.  Returns the total
+ * number, which is 0 if this server has not been added to a cluster yet.
  */
 size_t	consensus_servers(struct consensus *consensus,
 	    struct consensus_server *servers, size_t size);
 
 /*
- * 0, and then done once, from the loop: 0 when the change is committed;
- * -ETIMEDOUT: a server that was to vote did not catch up; -ECONNABORTED:
- * the leadership was lost, the change may still come about; -ECANCELED:
- * closing.  Else nothing happened: -EREMOTE (does not lead), -EBUSY (another
- * change or a transfer is under way), -EEXIST (the id or the address has a
- * seat), -ENOENT (no such id), -EALREADY (it has this seat), -EPERM (this
- * very server: hand the leadership over, and let the next leader do it),
- * -E2BIG (too many servers), -EINVAL, -ENOMEM, -ESHUTDOWN.
+ * Start a membership change.  If the result is 0, done is called once from the
+ * loop.  It receives 0 if the change was committed, -ETIMEDOUT if a new voter
+ * did not catch up, -ECANCELED on shutdown, or -ECONNABORTED if leadership was
+ * lost, in which case the change may still take effect.
+ *
+ * Otherwise nothing has changed.  The result is then -EINVAL, -ENOMEM,
+ * -ESHUTDOWN or one of:
+ *
+ *	-EREMOTE	this server is not the leader
+ *	-EBUSY		another change or a transfer is in progress
+ *	-EEXIST		the ID or address is already in use
+ *	-ENOENT		no server has this ID
+ *	-EALREADY	the server already has this role
+ *	-EPERM		the target is this server; transfer leadership
+ *	-E2BIG		there are too many servers
  */
 int	consensus_add(struct consensus *consensus, uint64_t id,
 	    const char *address, consensus_finished *done, void *context);
@@ -59,10 +67,10 @@ int	consensus_remove(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
 /*
- * Let the log begin behind a snapshot of the state as it is now, so that a
- * server that is added gets that and no entry before it.  For a cluster of
- * one: -EPERM where there are more.  done: 0 when it is on disk, -EIO when
- * the machine gave no snapshot.
+ * Take a snapshot and discard the entries before it, so that a new server
+ * receives the snapshot instead.  Returns -EPERM unless this is a cluster of
+ * one.  done receives 0 once the snapshot is on disk, or -EIO if the state
+ * machine could not produce it.
  */
 int	consensus_compact(struct consensus *consensus,
 	    consensus_finished *done, void *context);

@@ -1,4 +1,4 @@
-/* Messages between servers, put right. */
+/* Workarounds for C-Raft's message handling; see messages.h. */
 #include "cluster/messages.h"
 
 #include <stdbool.h>
@@ -21,7 +21,7 @@ find_server(const struct raft *raft, uint64_t id)
 	return NULL;
 }
 
-/* From one that led before, and does not know that it was deposed. */
+/* Check whether a message comes from a deposed leader. */
 static bool
 is_stale(const struct raft *raft, const struct raft_message *message)
 {
@@ -47,7 +47,7 @@ free_entries(struct raft_append_entries *append)
 	raft_free(append->entries);
 }
 
-/* Entries first to last of from, in memory of their own. */
+/* Copy count entries, starting at first, into a new batch. */
 static int
 copy_entries(const struct raft_append_entries *from, unsigned int first,
     unsigned int count, struct raft_append_entries *to)
@@ -77,7 +77,7 @@ copy_entries(const struct raft_append_entries *from, unsigned int first,
 	return 0;
 }
 
-/* How many entries from first on have a change at most as the first. */
+/* Count the entries from first up to the next configuration change. */
 static unsigned int
 piece_length(const struct raft_append_entries *append, unsigned int first)
 {
@@ -89,11 +89,11 @@ piece_length(const struct raft_append_entries *append, unsigned int first)
 	return end - first;
 }
 
-/* After a silence the first messages are old ones, which had waited. */
+/* After an absence the first messages are stale, so track them for BACK_MS. */
 static void
 note_commit(struct messages *messages, uint64_t commit)
 {
-	/* That of the engine stands still while the machine sleeps. */
+	/* The engine's clock stops while the machine is suspended. */
 	int64_t now_ms = clock_ms(CLOCK_BOOTTIME);
 
 	if (messages->heard_ms == 0 ||
@@ -105,7 +105,7 @@ note_commit(struct messages *messages, uint64_t commit)
 	messages->leader_commit = commit;
 }
 
-/* May entries be applied before those of this message are acknowledged? */
+/* Decide whether entries may be applied before this message is acknowledged. */
 static bool
 may_apply(struct messages *messages, const struct raft_append_entries *append)
 {
@@ -117,7 +117,7 @@ may_apply(struct messages *messages, const struct raft_append_entries *append)
 	return true;
 }
 
-/* Not more than what was found to agree, and is on disk. */
+/* Limit the commit index to entries that match the leader's and are stored. */
 static void
 pass_entries(struct messages *messages, struct raft_message *message)
 {
@@ -154,7 +154,7 @@ receive_entries(struct messages *messages, struct raft_message *message)
 		if (first > 0)
 			piece.append_entries.prev_log_term =
 			    whole.entries[first - 1].term;
-		/* The leader sends again what is missing. */
+		/* On failure, the leader resends the missing entries. */
 		if (copy_entries(&whole, first, count,
 		    &piece.append_entries) != 0)
 			break;
@@ -268,7 +268,7 @@ receive_snapshot(struct messages *messages, struct raft_message *message)
 void
 messages_receive(struct messages *messages, struct raft_message *message)
 {
-	/* The engine frees what comes from now on. */
+	/* While closing, the engine just frees incoming messages. */
 	if (messages->raft->legacy.closing) {
 		pass(messages, message);
 		return;
@@ -291,7 +291,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 	}
 }
 
-/* False: there is no such server any more. */
+/* Fix an outgoing snapshot.  Returns false if its server was removed. */
 static bool
 correct_snapshot(const struct messages *messages,
     struct raft_message *message)
@@ -334,7 +334,7 @@ messages_send(struct messages *messages, struct raft_io_send *request,
 	    correct_snapshot(messages, &copy))
 		error = messages->send(messages->raft->io, request, &copy,
 		    done);
-	/* The engine ends the process where this returns an error. */
+	/* The engine would abort the process if we returned an error. */
 	if (error != 0)
 		done(request, error);
 	return 0;

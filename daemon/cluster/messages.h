@@ -1,36 +1,39 @@
 /*
- * What the servers say to each other, on its way into and out of the
- * engine.  C-Raft 0.22.1 makes mistakes with some of it, which show when
- * there are several servers; they are kept from it here.
+ * A filter for Raft messages into and out of the engine.  It works around bugs
+ * in C-Raft 0.22.1 that appear with more than one server.  "Thesis" refers to
+ * Ongaro's Raft dissertation.
  *
- * Coming in:
- * - Entries.  One that changes the servers is taken for the first of its
- *   batch, and then never counts as committed: so it becomes the first.
- * - What is committed.  The engine applies it before it has written it.  A
- *   server that is killed then has a state that its log does not reach,
- *   which looks like a log that lost entries: so it is told of no more
- *   than it has on disk, as a voter and as the leader.
- *   And it applies before it acknowledges what came with that news: so while
- *   entries come in a row it is told only every 10 ms.
- * - Requests for a vote.  A standby refuses them, also when it is a voter
- *   by an entry that it has not got yet and nobody can lead without it
- *   (thesis, 4.1: votes do not depend on the configuration): so it is one
- *   for as long as it answers.
- *   A voter refuses them until its own timer has run out, so that a leader
- *   is elected when the slower half has: so it holds on to its leader for
- *   the election timeout and no longer (thesis, 4.2.3).
- * - Snapshots.  One that comes while another is written, or taken, crashes
- *   the engine or is never freed: so it is not taken; it comes again.
+ * Incoming entries: the engine assumes that a configuration change is first in
+ * its batch, and otherwise never treats it as committed.  We split batches so
+ * that it is first.
  *
- * Going out:
- * - Snapshots.  Their address can be freed by then, and their term is that
- *   of another, if one was taken meanwhile: so they get the right ones.
- * - Refusals of what comes from a term that is over.  They promise to have
- *   the log up to where a variable that was never set says, and who leads
- *   again by then believes it: so they promise nothing.
- * - Refusals of a pre-vote.  They do not tell a candidate that its term is
- *   an old one; if it is the only one with all of the log, nobody can lead
- *   any more: so they do.
+ * Incoming commit index: the engine applies committed entries before it has
+ * written them.  After a crash the state would be ahead of the log, which
+ * looks like lost entries.  On both followers and leaders, we therefore limit
+ * the index to what is on the local disk.  The engine also applies entries
+ * before acknowledging new ones, so under load we advance the index only every
+ * 10 ms.
+ *
+ * Incoming vote requests: a standby refuses them, even if an entry that it has
+ * not received made it a voter whose vote is essential.  Votes must not depend
+ * on the configuration (thesis, 4.1), so we treat it as a voter while it
+ * responds.  A voter refuses them until its own randomized timer expires,
+ * which delays elections.  We make it forget its leader after the base
+ * election timeout (thesis, 4.2.3).
+ *
+ * Incoming snapshots: one that arrives while another is being taken or
+ * installed crashes the engine or leaks.  We drop it, and the leader resends
+ * it.
+ *
+ * Outgoing snapshots: their address may have been freed, and their term may be
+ * that of a newer snapshot.  We correct both.
+ *
+ * Outgoing rejections of a stale term: they report an uninitialized log index,
+ * which the sender believes if it has become leader again.  We set it to 0.
+ *
+ * Outgoing pre-vote rejections: they do not tell a candidate that its term is
+ * stale.  If only that candidate has the whole log, no leader can be elected.
+ * We include the current term.
  */
 #ifndef DROVER_CLUSTER_MESSAGES_H
 #define DROVER_CLUSTER_MESSAGES_H
@@ -42,42 +45,44 @@
 
 #include "cluster/consensus.h"
 
-/* An answer that promises more than the leader has on disk itself. */
+/* A response that acknowledges entries that the leader has not stored yet. */
 struct held_answer {
-	uint64_t				id;	/* 0: free */
+	uint64_t				id; /* 0 if the slot is free */
 	struct raft_append_entries_result	result;
 };
 
 struct messages {
 	/* Set by the owner. */
 	struct raft		*raft;
-	/* How the engine takes them, and how they go out. */
+	/* The engine's receive callback, and the underlying send function. */
 	raft_io_recv_cb		 receive;
 	int			(*send)(struct raft_io *io,
 				    struct raft_io_send *request,
 				    const struct raft_message *message,
 				    raft_io_send_cb done);
-	/* Kept here. */
+	/* Internal state. */
 	struct held_answer	 held[CONSENSUS_SERVERS_MAX];
-	bool			 refuses;	/* the message being taken */
-	uint64_t		 leader_commit;	/* as the leader said last, */
-	uint64_t		 missed_index;	/* first after a long silence */
-	int64_t			 heard_ms;	/* when it did last; 0: never */
-	int64_t			 back_ms;	/* when that silence ended */
-	raft_time		 applied_ms;	/* last let; the io's clock */
-	/* The snapshot that was read last, to be sent. */
+	bool			 refuses;	/* current message is stale */
+	uint64_t		 leader_commit;	/* as last sent by the leader */
+	/* Commit index after an absence. */
+	uint64_t		 missed_index;
+	int64_t			 heard_ms;	/* last leader message, or 0 */
+	int64_t			 back_ms;	/* end of the last absence */
+	/* Last commit advance (io clock). */
+	raft_time		 applied_ms;
+	/* The snapshot that was most recently read for sending. */
 	uint64_t		 snapshot_index;
 	uint64_t		 snapshot_term;
 };
 
-/* Takes the message over, as the engine does. */
+/* Pass a message to the engine, taking ownership of its content. */
 void	messages_receive(struct messages *messages,
 	    struct raft_message *message);
-/* Entries have come to the disk of this server. */
+/* Replay held responses after entries have reached the local disk. */
 void	messages_stored(struct messages *messages);
-/* A follower knows of none until it hears one again. */
+/* Make a follower forget its leader until it hears from one again. */
 void	messages_forget_leader(struct raft *raft);
-/* As raft_io.send; never returns an error, but tells done of it. */
+/* Like raft_io.send, but always returns 0 and reports errors through done. */
 int	messages_send(struct messages *messages,
 	    struct raft_io_send *request, const struct raft_message *message,
 	    raft_io_send_cb done);

@@ -1,4 +1,4 @@
-/* No peers. */
+/* The transport for a server without peers. */
 #include "cluster/null_transport.h"
 
 static int

@@ -1,7 +1,7 @@
 /*
- * The transport of a server without peers (struct raft_uv_transport): it
- * opens no port and reaches nobody.  The engine never asks it to connect
- * while the configuration has one server.
+ * A struct raft_uv_transport for a server without peers.  It opens no port and
+ * makes no connections.  The engine does not try to connect while the
+ * configuration has only one server.
  */
 #ifndef DROVER_CLUSTER_NULL_TRANSPORT_H
 #define DROVER_CLUSTER_NULL_TRANSPORT_H

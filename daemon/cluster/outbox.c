@@ -9,7 +9,7 @@
 
 #define BUNDLE_ENTRIES	64
 
-/* Messages that became one.  Their entries stay until they are done. */
+/* Merged messages.  Their entries stay valid until their callbacks run. */
 struct bundle {
 	struct raft_io_send	 request;
 	struct bundle		*next;
@@ -21,10 +21,10 @@ struct bundle {
 };
 
 struct outbox {
-	uv_idle_t	 turn;		/* first */
+	uv_idle_t	 turn;		/* must be first */
 	struct raft_io	*io;
 	outbox_way	*way;
-	struct bundle	*waiting;	/* one a server at most */
+	struct bundle	*waiting;	/* at most one per server */
 };
 
 struct outbox *
@@ -86,7 +86,7 @@ follows(const struct bundle *bundle, const struct raft_message *message)
 	    first->n_entries + more->n_entries <= BUNDLE_ENTRIES;
 }
 
-/* NULL: it goes by itself. */
+/* Start a bundle, or return NULL if the message must be sent on its own. */
 static struct bundle *
 begin_bundle(const struct raft_message *message)
 {
@@ -99,7 +99,7 @@ begin_bundle(const struct raft_message *message)
 		return NULL;
 	bundle->request.data = bundle;
 	bundle->part_count = 0;
-	/* The server may be removed before the turn ends. */
+	/* Copy the address, since the server may be removed in the meantime. */
 	snprintf(bundle->address, sizeof(bundle->address), "%s",
 	    message->server_address);
 	bundle->message = *message;

@@ -1,7 +1,7 @@
 /*
- * Entries that go to one server in one turn of the loop go in one message.
- * The engine makes a message of each, and the other side then reads, writes
- * and acknowledges each by itself.  The order of all messages stays.
+ * Merge the entries sent to one server in one loop iteration into a single
+ * message.  The engine creates a message per entry, which the receiver would
+ * read, write and acknowledge separately.  Message order is preserved.
  */
 #ifndef DROVER_CLUSTER_OUTBOX_H
 #define DROVER_CLUSTER_OUTBOX_H
@@ -11,16 +11,16 @@
 
 struct outbox;
 
-/* As raft_io.send. */
+/* The signature of raft_io.send. */
 typedef int	outbox_way(struct raft_io *io, struct raft_io_send *request,
 		    const struct raft_message *message, raft_io_send_cb done);
 
-/* NULL: no memory. */
+/* Create an outbox.  Returns NULL if memory is exhausted. */
 struct outbox *outbox_new(uv_loop_t *loop, struct raft_io *io, outbox_way *way);
-/* As raft_io.send: after an error done is not called. */
+/* Queue a message.  As with raft_io.send, done is not called after an error. */
 int	outbox_send(struct outbox *outbox, struct raft_io_send *request,
 	    const struct raft_message *message, raft_io_send_cb done);
-/* Sends what waits; the memory goes when the loop has run. */
+/* Send all queued messages.  The loop frees the outbox later. */
 void	outbox_close(struct outbox *outbox);
 
 #endif

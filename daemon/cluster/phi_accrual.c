@@ -5,9 +5,12 @@
 #define SHARE		(1.0f / 128)
 /* Upper quantile of the normal distribution for a tail of 10^-8. */
 #define PHI_8		5.612f
-/* What is regular to the millisecond is not to be held to that. */
+/*
+ * Minimum deviation, so that regular arrivals do not make the timeout too
+ * tight.
+ */
 #define DEVIATION_MS	100.0f
-/* What was silent for longer was suspect: it counts as this. */
+/* Longer intervals were outages, so cap their effect on the statistics. */
 #define INTERVAL_MAX_MS	5000
 
 struct phi_accrual
@@ -22,8 +25,8 @@ phi_accrual_add(struct phi_accrual *arrivals, int64_t interval_ms)
 	float away;
 
 	/*
-	 * What comes between two beats, or at once after a delay, does not
-	 * make the next beat due earlier.
+	 * Extra traffic between heartbeats, or a burst after a delay, must not
+	 * shorten the expected interval.
 	 */
 	if (interval_ms < PHI_ACCRUAL_BEAT_MS)
 		interval_ms = PHI_ACCRUAL_BEAT_MS;

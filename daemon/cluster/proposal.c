@@ -1,4 +1,4 @@
-/* What a caller asks of the log: entries and barriers. */
+/* Submit entries and barriers to the replicated log. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -32,7 +32,7 @@ consensus_slot(void *context, uint64_t index, uint64_t term)
 	struct consensus *consensus = context;
 	struct proposal *proposal;
 
-	/* Those before it were applied and wait to be answered. */
+	/* Skip earlier proposals, which are applied but not yet completed. */
 	TAILQ_FOREACH(proposal, &consensus->proposals, next) {
 		if (proposal->request.index < index)
 			continue;
@@ -47,7 +47,7 @@ consensus_slot(void *context, uint64_t index, uint64_t term)
 int
 consensus_refusal(struct consensus *consensus)
 {
-	/* After raft_close() the engine returns what is on the stack. */
+	/* After raft_close(), the engine returns uninitialized values. */
 	if (consensus->phase != PHASE_STARTED ||
 	    consensus->failure[0] != '\0')
 		return -ESHUTDOWN;
@@ -57,15 +57,15 @@ consensus_refusal(struct consensus *consensus)
 }
 
 /*
- * C-Raft has a check of its own, which is off: where it refuses an entry
- * that the engine itself wants to write, 0.22.1 ends the process.
+ * Check the reserved disk space.  C-Raft's own check is disabled, because
+ * version 0.22.1 aborts if that check rejects one of its internal entries.
  */
 static int
 shortage(struct consensus *consensus)
 {
 	uint16_t room_kib = consensus->threshold_kib;
 
-	/* More came at once than was reserved for, or there is no more. */
+	/* Either a burst has used up the reserve, or the disk is full. */
 	if (consensus->disk.io.capacity < room_kib)
 		return consensus->disk.starved ? -ENOSPC : -EBUSY;
 	return contact_majority_has_room(&consensus->contact,
@@ -113,7 +113,7 @@ applied(struct raft_apply *request, int status, void *result)
 	free(proposal);
 }
 
-/* The entry in memory that the engine frees. */
+/* Encode an entry into a buffer that the engine will free. */
 static int
 make_entry(struct consensus *consensus, const void *bytes, size_t length,
     struct raft_buffer *buffer)
@@ -209,7 +209,7 @@ consensus_tell_time(struct consensus *consensus)
 		return;
 	consensus->told_boot_ms = boot_ms;
 	consensus->time_entry.data = consensus;
-	/* An entry without bytes is one for the clock. */
+	/* An entry without a payload only records the time. */
 	if (make_entry(consensus, "", 0, &buffer) == 0)
 		consensus->telling_time = apply_entry(consensus,
 		    &consensus->time_entry, &buffer, time_told) == 0;
@@ -235,7 +235,7 @@ consensus_barrier(struct consensus *consensus, consensus_finished *done,
 	error = consensus_refusal(consensus);
 	if (error != 0)
 		return error;
-	/* Only it commits, and it applies what it commits at once. */
+	/* A sole voter applies entries as it commits them, so it is current. */
 	if (consensus_voters(consensus) == 1) {
 		done(context, 0);
 		return 0;

@@ -1,4 +1,4 @@
-/* Logs whose majority is lost. */
+/* Inspect and recover a log whose majority is lost. */
 #include "cluster/recovery.h"
 
 #include <errno.h>
@@ -11,14 +11,14 @@
 #include "cluster/log_files.h"
 
 /*
- * Those that are lost may have gone on for some terms: none of them must
- * ever have an entry of the same index and term as this log gets now.
+ * The lost servers may have reached later terms.  Skip far ahead, so that none
+ * of their entries has the same index and term as a new one.
  */
 #define TERMS_AHEAD	1000
 
 struct recovery {
 	const char		*address;
-	uint64_t		 id;		/* 0: only look */
+	uint64_t		 id;		/* 0 to inspect only */
 	struct consensus_report	*report;
 };
 
@@ -98,7 +98,7 @@ work(struct raft_io *io, void *context)
 	return error;
 }
 
-/* On a copy, which becomes the log if it is changed. */
+/* Work on a copy, which replaces the log after a successful recovery. */
 static int
 work_on_copy(const struct log_directory *directory,
     struct recovery *recovery, struct consensus_text *complaint)

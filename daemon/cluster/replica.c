@@ -1,4 +1,4 @@
-/* Between the engine and the machine. */
+/* The adapter between the engine and the state machine. */
 #include "cluster/replica.h"
 
 #include <assert.h>
@@ -30,14 +30,14 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
 
 	*result = NULL;
 	error = frame_entry_read(buffer->base, buffer->len, &entry);
-	/* The engine counts an entry as applied when this returns. */
+	/* The engine advances last_applied only after this returns. */
 	entry.index = replica->raft->last_applied + 1;
 	if (error != 0)
 		return fail(replica, "cannot read entry", entry.index, error);
 	if (entry.time_ms > replica->time_ms)
 		replica->time_ms = entry.time_ms;
 	entry.time_ms = replica->time_ms;
-	/* Without bytes it was for the clock alone. */
+	/* An entry without a payload only records the time. */
 	if (entry.length == 0 ||
 	    entry.index <= machine->applied(machine->context))
 		return 0;
@@ -75,7 +75,7 @@ snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 	frame.index = machine->applied(machine->context);
 	frame.time_ms = replica->time_ms;
 	frame_snapshot_write(&frame, replica->head);
-	/* One snapshot at a time, so the buffers can be ours. */
+	/* Only one snapshot is taken at a time, so reuse our own buffers. */
 	replica->buffers[0].base = replica->head;
 	replica->buffers[0].len = sizeof(replica->head);
 	replica->buffers[1].base = (void *)(uintptr_t)frame.bytes;
@@ -95,7 +95,7 @@ snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 
 	replica->machine.release(replica->machine.context,
 	    replica->buffers[1].base);
-	/* The engine goes on trying until it is written. */
+	/* The engine retries until it succeeds, so it is on disk now. */
 	replica->snapshot_applied = replica->taken_applied;
 	*buffers = NULL;
 	*count = 0;
@@ -124,7 +124,7 @@ restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
 	replica->snapshot_index = replica->snapshot_applied = frame.index;
 	if (frame.time_ms > replica->time_ms)
 		replica->time_ms = frame.time_ms;
-	/* The bytes became ours, as nothing failed. */
+	/* On success, the engine passes ownership of the buffer to us. */
 	raft_free(buffer->base);
 	return 0;
 }

@@ -1,7 +1,7 @@
 /*
- * A machine as the engine sees it (struct raft_fsm): gives each entry its
- * index and time, passes over what the machine has already, and keeps the
- * last applied cluster time through snapshots.
+ * Adapts a state machine to the engine's struct raft_fsm.  It gives each entry
+ * its index and time, skips entries that were already applied, and preserves
+ * the last applied cluster time in snapshots.
  */
 #ifndef DROVER_CLUSTER_REPLICA_H
 #define DROVER_CLUSTER_REPLICA_H
@@ -19,25 +19,26 @@ struct replica {
 	struct consensus_machine machine;
 	const struct raft	*raft;
 	void			*context;
-	/* Where the proposer of this entry wants the result; or NULL. */
+	/* Returns the proposer's result buffer for an entry, or NULL. */
 	struct consensus_result	*(*slot)(void *context, uint64_t index,
 				    uint64_t term);
-	/* The machine cannot go on. */
+	/* Reports a fatal state machine error. */
 	void			(*fail)(void *context, const char *text);
 	void			(*notice)(void *context, const char *text);
-	/* Kept here. */
+	/* Internal state. */
 	struct raft_fsm		 fsm;
-	int64_t			 time_ms;	/* of the last entry */
+	int64_t			 time_ms;	/* time of the last entry */
 	uint64_t		 snapshot_index;
-	uint64_t		 snapshot_applied;	/* on disk */
-	uint64_t		 taken_applied;		/* being written */
-	int			 snapshot_error;	/* of the last one */
-	bool			 damaged;	/* so that it failed */
+	uint64_t		 snapshot_applied; /* in the snapshot on disk */
+	uint64_t		 taken_applied; /* in the one being written */
+	/* Result of the last snapshot. */
+	int			 snapshot_error;
+	bool			 damaged; /* failure was due to corruption */
 	unsigned char		 head[FRAME_BYTES];
 	struct raft_buffer	 buffers[2];
 };
 
-/* Prepares fsm for raft_init(); the owner's members are set. */
+/* Prepare fsm for raft_init().  The owner's fields must already be set. */
 void	replica_init(struct replica *replica);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * A roster: who the members are, and where they are reached, as one of them
- * tells it.
+ * A roster lists the Raft members and their addresses, as reported by one of
+ * them:
  *
  *	{"index":31,"leader":"n1","members":[{"name":"n1","number":5,
  *	    "address":"192.0.2.1:7433","key":"6b86b2..."}]}
  *
- * An older droverd tells no keys, and who has just joined no numbers.  NULL is
- * a roster without members.
+ * Older releases send no keys, and the roster of a node that has just joined
+ * has no numbers.  NULL is treated as an empty roster.
  */
 #ifndef DROVER_CLUSTER_ROSTER_H
 #define DROVER_CLUSTER_ROSTER_H
@@ -19,18 +19,18 @@
 
 #include "tls/identity.h"
 
-/* NULL: it names no member, or is no roster. */
+/* Parse a roster.  Returns NULL if it is invalid or has no members. */
 json_t	*roster_read(const char *text);
 size_t	 roster_count(const json_t *roster);
 int64_t	 roster_index(const json_t *roster);
-/* "": nobody. */
+/* Return the leader's name, or "" if there is none. */
 const char *roster_leader(const json_t *roster);
-/* Where that member is reached; NULL: it is none. */
+/* Return a member's address, or NULL if it is not a member. */
 const char *roster_address(const json_t *roster, const char *name);
-/* Is it a member?  by_key: by that very key, not by its name alone. */
+/* Check for a member.  If by_key is set, the roster must list its key. */
 bool	 roster_has(const json_t *roster, const struct identity *identity,
 	    bool by_key);
-/* Do both have the same members, wherever these are reached? */
+/* Check that both rosters have the same members, ignoring their addresses. */
 bool	 roster_agrees(const json_t *a, const json_t *b);
 
 #endif

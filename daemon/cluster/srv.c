@@ -10,12 +10,12 @@
 
 #include "cluster/srv.h"
 
-/* More than one answer over TCP will ever need here. */
+/* Large enough for any realistic response, even over TCP. */
 #define ANSWER_BYTES	16384
-/* Priority, weight and port stand before the name. */
+/* Size of the priority, weight and port, which precede the target name. */
 #define HEAD_BYTES	6
 
-/* False: there is none; RFC 2782 says so with the root as the target. */
+/* Parse one record.  A target of "." means no service (RFC 2782). */
 static bool
 read_target(const ns_msg *message, const ns_rr *record,
     struct srv_target *target)
@@ -35,7 +35,10 @@ read_target(const ns_msg *message, const ns_rr *record,
 	    strcmp(target->host.name, ".") != 0;
 }
 
-/* Weights are meant for shares of a load; here all are tried. */
+/*
+ * Weights are meant for load sharing.  We try all targets, so only sort by
+ * them.
+ */
 static int
 compare(const void *left, const void *right)
 {
@@ -79,7 +82,7 @@ query(struct __res_state *state, const char *name,
 		*why = hstrerror(state->res_h_errno);
 		return state->res_h_errno == TRY_AGAIN ? -EAGAIN : -ENOENT;
 	}
-	/* What did not fit was cut off. */
+	/* The length exceeds the buffer size if the response was truncated. */
 	count = srv_read(answer, (size_t)length < sizeof(answer) ?
 	    (size_t)length : sizeof(answer), targets);
 	*why = count < 0 ? "the answer is damaged" : "no SRV records";

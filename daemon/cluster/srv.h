@@ -1,5 +1,5 @@
 /*
- * Where a service is, by the SRV records of its name (RFC 2782):
+ * Look up the SRV records of a service (RFC 2782), for example:
  *
  *	_drover._tcp.example.org. SRV 10 0 8440 n1.example.org.
  */
@@ -15,20 +15,19 @@
 #define SRV_TARGETS_MAX	16
 
 struct srv_target {
-	unsigned int		priority;	/* lower ones first */
+	unsigned int		priority;	/* lower is preferred */
 	unsigned int		weight;
 	struct address_host	host;
 };
 
 /*
- * Asks the name servers of this machine, or server alone, and blocks until
- * one answers or all were tried, as resolv.conf(5) says.  Returns how many
- * targets there are, the preferred ones first, or a negative errno; why is
- * then one line.
+ * Query the given name server, or the system's if server is NULL.  This blocks
+ * for the timeouts in resolv.conf(5).  Returns the number of targets, in order
+ * of preference, or a negative errno with a one-line message in *why.
  */
 int	srv_ask(const char *name, const struct sockaddr_in *server,
 	    struct srv_target targets[SRV_TARGETS_MAX], const char **why);
-/* Out of a DNS message: how many, or -EBADMSG. */
+/* Parse a DNS response.  Returns the number of targets, or -EBADMSG. */
 int	srv_read(const unsigned char *answer, size_t length,
 	    struct srv_target targets[SRV_TARGETS_MAX]);
 

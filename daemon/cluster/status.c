@@ -1,4 +1,4 @@
-/* What the log says of itself. */
+/* Report the status of the replicated log. */
 #include <stdio.h>
 
 #include "cluster/consensus_internal.h"

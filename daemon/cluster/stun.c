@@ -18,7 +18,7 @@ struct question {
 	unsigned char	 request[STUN_REQUEST_BYTES];
 };
 
-/* -ETIMEDOUT: no answer within wait_ms, whatever else came. */
+/* Wait for the response, ignoring other packets.  May return -ETIMEDOUT. */
 static int
 await_answer(const struct question *question, int64_t wait_ms,
     struct sockaddr_storage *outer, int *code)
@@ -78,7 +78,7 @@ stun_ask(const struct sockaddr *server, socklen_t length, int64_t first_ms,
 	    0);
 	if (question.socket == -1)
 		return -errno;
-	/* Connected, it hears the server alone, and what ICMP says of it. */
+	/* Connecting filters out other senders and reports ICMP errors. */
 	if (connect(question.socket, server, length) == 0)
 		error = ask(&question, first_ms, outer, code);
 	else

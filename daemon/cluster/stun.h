@@ -1,6 +1,6 @@
 /*
- * The address that this node has for others, told by a STUN server
- * (RFC 8489) over UDP.  Behind NAT it is not one of the machine's own.
+ * Ask a STUN server (RFC 8489) over UDP for this node's external address.
+ * Behind NAT, that differs from the machine's own addresses.
  */
 #ifndef DROVER_CLUSTER_STUN_H
 #define DROVER_CLUSTER_STUN_H
@@ -10,16 +10,16 @@
 #include <stdint.h>
 
 #define STUN_PORT	"3478"
-/* Until the first repetition; the RFC's default. */
+/* Initial retransmission timeout, as recommended by the RFC. */
 #define STUN_FIRST_MS	500
 
 /*
- * Asks server up to seven times, after first_ms, twice that and so on, and
- * blocks until it answered, at most 79 times first_ms.  The port of outer
- * is that of a socket which is closed by then.
+ * Send up to seven requests, with a timeout that starts at first_ms and
+ * doubles.  This blocks for at most 79 times first_ms.  The port in *outer is
+ * of no use, because its socket is closed on return.
  *
- * -ETIMEDOUT: no answer; -EPROTO: it refuses, see stun_message.h; or what
- * the network says.
+ * Returns 0, -ETIMEDOUT if there is no response, -EPROTO if the server refuses
+ * (see stun_message.h), or a socket error.
  */
 int	stun_ask(const struct sockaddr *server, socklen_t length,
 	    int64_t first_ms, struct sockaddr_storage *outer, int *code);

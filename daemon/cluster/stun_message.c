@@ -9,18 +9,18 @@
 
 #include "cluster/stun_message.h"
 
-/* RFC 8489: 5 */
+/* The message header (RFC 8489, section 5). */
 #define HEAD_BYTES		20
 #define BINDING_REQUEST		0x0001
 #define BINDING_SUCCESS		0x0101
 #define BINDING_ERROR		0x0111
 static const unsigned char cookie[4] = { 0x21, 0x12, 0xa4, 0x42 };
-/* 14 */
+/* Attributes (RFC 8489, section 14). */
 #define ERROR_CODE		0x0009
 #define XOR_MAPPED_ADDRESS	0x0020
 #define FINGERPRINT		0x8028
 #define FINGERPRINT_XOR		0x5354554eU
-#define OPTIONAL		0x8000	/* types from here on */
+#define OPTIONAL		0x8000	/* first comprehension-optional type */
 #define FAMILY_IPV4		1
 #define FAMILY_IPV6		2
 
@@ -46,7 +46,7 @@ stun_request_write(const unsigned char id[STUN_ID_BYTES],
 	memcpy(request + 8, id, STUN_ID_BYTES);
 }
 
-/* The next one at *at; false: there is none. */
+/* Read the attribute at *at and advance.  Returns false if there is none. */
 static bool
 next_attribute(const unsigned char *answer, size_t length, size_t *at,
     struct attribute *attribute)
@@ -58,12 +58,14 @@ next_attribute(const unsigned char *answer, size_t length, size_t *at,
 	attribute->value = answer + *at + 4;
 	if (length - *at - 4 < attribute->length)
 		return false;
-	/* The message is a multiple of 4 long, and so is each of them. */
+	/* Both the message and its attributes are padded to 4 bytes. */
 	*at += 4 + (attribute->length + 3) / 4 * 4;
 	return true;
 }
 
-/* Attributes fill the message, and its fingerprint, if any, is right. */
+/*
+ * Check that the attributes fill the message and that any fingerprint matches.
+ */
 static bool
 is_whole(const unsigned char *answer, size_t length)
 {
@@ -98,7 +100,7 @@ answers(const unsigned char *answer, size_t length,
 	    is_whole(answer, length);
 }
 
-/* Port and address are hidden by the cookie and the id behind it. */
+/* The port and address are XORed with the cookie and transaction ID. */
 static int
 read_address(const struct attribute *attribute, const unsigned char *hidden_by,
     struct sockaddr_storage *outer)
@@ -130,8 +132,8 @@ read_address(const struct attribute *attribute, const unsigned char *hidden_by,
 }
 
 /*
- * Servers that also speak RFC 3489 add what it had; what else must be
- * understood makes an answer void (RFC 8489, 6.3.3).
+ * Tolerate the attributes of RFC 3489.  Any other unknown attribute that
+ * requires comprehension invalidates the response (RFC 8489, 6.3.3).
  */
 static bool
 is_known(unsigned int type)
@@ -157,7 +159,7 @@ stun_answer_read(const void *answer, size_t length,
 		if (attribute.type == ERROR_CODE && attribute.length >= 4)
 			*code = (attribute.value[2] & 7) * 100 +
 			    attribute.value[3] % 100;
-		/* Of two the first one counts. */
+		/* If the attribute is repeated, use the first valid one. */
 		else if (attribute.type == XOR_MAPPED_ADDRESS) {
 			if (error != 0)
 				error = read_address(&attribute, bytes + 4,

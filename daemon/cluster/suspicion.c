@@ -7,23 +7,23 @@
 
 #include "cluster/suspicion_parts.h"
 
-/* After a node was added or this one began to lead, to connect. */
+/* Time to connect after a node was added or we became the leader. */
 #define FIRST_PATIENCE_MS	10000
-/* For the answers of witnesses; and no sooner, for other excuses. */
+/* Maximum wait for witnesses, and minimum wait for other evidence of life. */
 #define CONFIRM_MS		4000
 #define CONFIRM_LEAST_MS	400
-/* Who heard a node within this hears it. */
+/* A witness hears a node if it did so within this time. */
 #define HEARS_MS		PHI_ACCRUAL_PAUSE_MS
-/* Where a path is broken it is asked again so often. */
+/* Interval for asking witnesses again while a path is broken. */
 #define ASK_AGAIN_MS		2000
-/* And so often about a node that is down. */
+/* Interval for asking witnesses about a node that is down. */
 #define ASK_DOWN_MS		10000
-/* A machine that did so within this lives. */
+/* A machine is alive if its kernel responded within this time. */
 #define MACHINE_ANSWERS_MS	2000
 #define STANDSTILL_MS		30000
-/* What stops in order may just be started again. */
+/* Grace period after a clean shutdown, which may be just a restart. */
 #define STOPPED_MS		4000
-/* Heard for so long, what came and went is up again. */
+/* Half-life of the allowance for our own lateness. */
 #define LATE_HALF_MS		5000
 /* See struct suspicions. */
 #define VANISHED_MS		60000
@@ -125,13 +125,13 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
-		/* Another link, and maybe another way. */
+		/* A new link may take a different route, so start afresh. */
 		node->arrivals = phi_accrual_new();
 		node->steady_ms = now_ms;
 	} else {
 		if (interval_ms >= node->patience_ms)
 			node->steady_ms = now_ms;
-		/* Not what we made ourselves. */
+		/* Ignore intervals that our own lateness distorted. */
 		if (suspicions->doubt_ms < PHI_ACCRUAL_BEAT_MS)
 			phi_accrual_add(&node->arrivals, interval_ms);
 	}
@@ -156,7 +156,10 @@ suspicion_counted(struct suspicions *suspicions, int number,
 {
 	struct suspicion *node = find(suspicions, number);
 
-	/* By the time it was heard: a silence lets no evidence fade. */
+	/*
+	 * Use the time it was last heard, so evidence does not decay in
+	 * silence.
+	 */
 	if (node->seen)
 		link_signs_add(&node->link, counters, node->heard_ms);
 }
@@ -172,7 +175,7 @@ suspicion_ended(struct suspicions *suspicions, int number, bool in_order,
 	node->ended_ms = now_ms;
 }
 
-/* What is left now of how late we were. */
+/* Return the remaining allowance for our own lateness. */
 static int64_t
 doubt_ms(const struct suspicions *suspicions, int64_t now_ms)
 {
@@ -221,7 +224,7 @@ suspicion_heard_ago_ms(const struct suspicions *suspicions, int number,
 
 	if (!node->seen)
 		return -1;
-	/* What came while we were late may lie unread. */
+	/* Data that arrived while we were late may still be unread. */
 	ago_ms = now_ms - node->heard_ms - doubt_ms(suspicions, now_ms);
 	return ago_ms > 0 ? ago_ms : 0;
 }
@@ -258,7 +261,7 @@ can_witness(const struct suspicion *witness, const struct suspicion *node,
 	    now_ms - witness->heard_ms < HEARS_MS;
 }
 
-/* Others in each round, and for each node, where there are more. */
+/* Choose witnesses, rotating among the members by node and by round. */
 static void
 choose_witnesses(const struct suspicions *suspicions,
     struct suspicion *node, int64_t now_ms)
@@ -296,7 +299,7 @@ count_answers(const struct suspicion *node, enum witness_answer answer)
 	return count;
 }
 
-/* A cause is told once; those that excuse more take its place. */
+/* Report a cause only if it is more benign than the current one. */
 static bool
 excuse(const struct suspicions *suspicions, struct suspicion *node,
     enum suspicion_cause cause, int64_t now_ms,
@@ -328,7 +331,7 @@ question_down(const struct suspicions *suspicions, struct suspicion *node,
 	    DROVER_NODE_STATE_SUSPECT, SUSPICION_PATH, now_ms, decision));
 }
 
-/* Of a node that is suspect and silent. */
+/* Ask witnesses about a silent suspect, and decide whether it is down. */
 static bool
 question(const struct suspicions *suspicions, struct suspicion *node,
     int64_t now_ms, struct suspicion_decision *decision)
@@ -408,11 +411,11 @@ count_vanished(struct suspicions *suspicions, const struct suspicion *node,
 	suspicions->since += node->state_ms >= suspicions->many_ms;
 }
 
-/* All were looked at. */
+/* Update the count of vanished nodes at the end of a round. */
 static void
 sum_up(struct suspicions *suspicions, int64_t now_ms)
 {
-	/* This node is one of them. */
+	/* Add one for the local node. */
 	size_t allowed = (suspicions->count + 1) / VANISHED_SHARE;
 
 	if (allowed < 1)

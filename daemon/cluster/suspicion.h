@@ -1,31 +1,34 @@
 /*
- * Which nodes are suspect, and which are down.  Does no I/O: what was heard and
- * the time come in, what is to be asked and what is to be told goes out.
+ * The failure detector, which decides whether nodes are up, suspect or down.
+ * It does no I/O: the caller supplies observations and the time, and receives
+ * queries to send and state changes to report.
  *
- * A node that is silent for too long (arrivals.h) is suspect.  Then up to
- * three other members are asked whether they hear it, since each has a link
- * of its own to it (after SWIM: Das, Gupta and Motivala, DSN 2002).  Down
- * is what none of them hears, and what nobody heard for 4 s more while they
- * did not answer.  Where one hears it, a path is broken and no node.  Where
- * its machine still answers (its kernel, by TCP), its droverd stands
- * still: that may take 30 s.  A good-bye makes it down without questions.
+ * A node that is silent for too long (see phi_accrual.h) becomes suspect.  Up
+ * to three other members, the witnesses, are then asked whether they hear it
+ * on their own links (as in SWIM: Das, Gupta and Motivala, DSN 2002).  The
+ * node is down if none of them does, or if they have not responded after 4 s.
+ * If a witness hears it, only the network path is broken.  If its kernel still
+ * responds over TCP, its droverd has stalled and is given 30 s.  A node that
+ * announced its shutdown is marked down without asking witnesses.
  *
- * With tells_cut_off the reason says so where a node is cut off rather than
- * dead (rules/absence.h): a witness hears it, or it fell silent while its
- * network interfaces were in trouble.  Witnesses are then asked about a node
- * that is down, too: it may be back for them alone.
+ * If tells_cut_off is set, the reason distinguishes a node that is cut off
+ * from one that is dead (see rules/absence.h).  A node is cut off if a witness
+ * hears it, or if its network interfaces had problems when it fell silent.
+ * Witnesses are then also asked about nodes that are down, which may be
+ * reachable again only for them.
  *
- * Who is late itself must not judge others (after Lifeguard: Dadgar,
- * Phillips and Currey, DSN-W 2018): by as much as our timer was late all
- * waits are longer, and this fades by half in 5 s.
+ * A node that is itself running late must not suspect others (as in Lifeguard:
+ * Dadgar, Phillips and Currey, DSN-W 2018).  Timeouts are extended by the
+ * lateness of our own timer, which decays with a half-life of 5 s.
  *
- * A node that is heard again is up at once, unless it came and went before
- * (RFC 2439, rules/rate_limit.h): then it must be heard for a minute.
+ * A node that is heard again is up immediately, unless it is flapping (RFC
+ * 2439, rules/rate_limit.h).  In that case it must be heard for a minute
+ * first.
  *
- * Every member tells what it heard and can answer others; the one that
- * leads looks.  Times are of one clock that does not go back and stands
- * still with the machine (uv_now()).  Nodes go by the number that
- * suspicion_add() gives; this node is none of them.  Not for threads.
+ * Every member records what it hears and can act as a witness, but only the
+ * leader makes decisions.  Times come from a monotonic clock that stops during
+ * suspend (uv_now()).  Nodes are identified by the number that suspicion_add()
+ * returns, and the local node is not among them.  This is not thread-safe.
  */
 #ifndef DROVER_CLUSTER_SUSPICION_H
 #define DROVER_CLUSTER_SUSPICION_H
@@ -38,16 +41,16 @@
 
 #define SUSPICION_WITNESSES_MAX	3
 #define SUSPICION_NAME_BYTES	64
-/* Of each node, its name included. */
+/* Upper bound on the memory per node, including its name. */
 #define SUSPICION_BYTES_MAX	272
 
-/* Why a node is what it is; of a suspicion, the worse the earlier. */
+/* The cause of a node's state.  Causes of suspicion are ordered worst first. */
 enum suspicion_cause {
 	SUSPICION_HEARD,
 	SUSPICION_SILENT,
-	SUSPICION_STANDSTILL,	/* its machine answers, its droverd does not */
-	SUSPICION_PATH,		/* only this node does not hear it */
-	SUSPICION_STOPPED	/* it said good-bye */
+	SUSPICION_STANDSTILL,	/* its kernel responds, but droverd does not */
+	SUSPICION_PATH,		/* only this node cannot hear it */
+	SUSPICION_STOPPED	/* it announced its shutdown */
 };
 
 enum suspicion_sign {
@@ -57,99 +60,105 @@ enum suspicion_sign {
 	SUSPICION_SIGNS
 };
 
-/* Of all network interfaces of a node together; zeroed before the first. */
+/* Totals over a node's network interfaces.  Zero this before adding any. */
 struct suspicion_counters {
 	double		count[SUSPICION_SIGNS];
-	uint32_t	interfaces;	/* a hash of which were counted */
+	uint32_t	interfaces;	/* hash of the interfaces counted */
 };
 
 struct suspicion;
 
-/* Zeroed, with the name of this node, before its first use. */
+/* Zero this and set the local node's name before first use. */
 struct suspicions {
 	char	 name[SUSPICION_NAME_BYTES];
-	/* Others are asked about a node only when it was silent for so long;
-	   0: as soon as it is suspect. */
+	/*
+	 * Ask witnesses only after a node has been silent for this long.  With
+	 * 0, they are asked as soon as it is suspect.
+	 */
 	int64_t	 silence_ms;
 	bool	 tells_cut_off;
 	/*
-	 * Nodes that fell silent within a minute and are still gone.  many:
-	 * they are more than a fifth of all nodes, and more than one.  Then
-	 * it is as likely a network as so many deaths: the verdicts come
-	 * all the same, but nothing should be healed on their account.  It
-	 * stays so until enough of them are back or removed.
+	 * vanished counts the nodes that fell silent within one minute and are
+	 * still gone.  many is set if that is more than one node and more than
+	 * a fifth of all nodes.  A network failure is then just as likely, so
+	 * the nodes are still marked down but should not trigger healing.  The
+	 * flag stays set until enough of them have returned or been removed.
 	 */
 	size_t	 vanished;
 	bool	 many;
-	/* Kept here. */
+	/* Internal state. */
 	struct suspicion	*nodes;
 	size_t			 room;
-	size_t			 count;		/* in use */
-	size_t			 cursor;	/* of suspicion_look() */
-	size_t			 recent;	/* fell silent in a minute */
-	size_t			 since;		/* or since many_ms */
+	size_t			 count;		/* slots in use */
+	size_t			 cursor; /* position of suspicion_look() */
+	size_t			 recent; /* vanished in the last minute */
+	size_t			 since;		/* vanished since many_ms */
 	int64_t			 many_ms;
-	int64_t			 late_ms;	/* our timer was */
+	int64_t			 late_ms;	/* lateness of our timer */
 	int64_t			 late_at_ms;
-	int64_t			 doubt_ms;	/* what is left of it */
+	int64_t			 doubt_ms;	/* late_ms after decay */
 };
 
-/* What suspicion_look() finds to do. */
+/* An action that suspicion_look() requests. */
 struct suspicion_decision {
 	int			 node;
-	int			 witness;	/* ask it about node; -1: the
-						   state of node is new */
+	/* Member to ask about node; -1 for a state change. */
+	int			 witness;
 	enum drover_node_state	 state;		/* UP, SUSPECT or DOWN */
 	enum suspicion_cause	 cause;
-	char			 reason[200];	/* one line for a person */
+	char			 reason[200];	/* human-readable line */
 };
 
 void	suspicions_free(struct suspicions *suspicions);
 
-/* The number of a node of which nothing is known, or -ENOMEM. */
+/* Add a node in the unknown state.  Returns its number, or -ENOMEM. */
 int	suspicion_add(struct suspicions *suspicions, const char *name,
 	    int64_t now_ms);
-/* Its number is free for another one. */
+/* Remove a node.  Its number may be reused. */
 void	suspicion_remove(struct suspicions *suspicions, int node);
-/* Members can be asked about others. */
+/* Set whether a node is a Raft member, and can therefore be a witness. */
 void	suspicion_member(struct suspicions *suspicions, int node,
 	    bool member);
 /*
- * Go on from what is told of a node since since_ms: for who begins to lead.
- * A node that was never heard here gets some time to connect.
+ * Adopt a node's recorded state, which began at since_ms.  A new leader calls
+ * this.  A node that we have never heard is given some time to connect.
  */
 void	suspicion_assume(struct suspicions *suspicions, int node,
 	    enum drover_node_state state, int64_t since_ms, int64_t now_ms);
 
-/* Anything came over the link of a node. */
+/* Record that data arrived on a node's link. */
 void	suspicion_heard(struct suspicions *suspicions, int node,
 	    int64_t now_ms);
-/* The machine of a node answers, whether or not its droverd does: its
-   kernel acknowledges what is sent, or accepts a connection. */
+/*
+ * Record that a node's kernel acknowledged data or accepted a connection,
+ * regardless of whether its droverd responds.
+ */
 void	suspicion_machine_answers(struct suspicions *suspicions, int node,
 	    int64_t now_ms);
-/* Adds a device of a node, if it is a network interface. */
+/* Add a device's counters to the totals, if it is a network interface. */
 void	suspicion_count_device(struct suspicion_counters *counters,
 	    const struct drover_device_row *row);
-/* What a node reported last.  Call it as often as is convenient. */
+/*
+ * Record a node's latest interface counters.  This can be called at any rate.
+ */
 void	suspicion_counted(struct suspicions *suspicions, int node,
 	    const struct suspicion_counters *counters);
-/* A link ended; in order: the node said before that it stops. */
+/* Record the end of a link.  in_order means that the node announced it. */
 void	suspicion_ended(struct suspicions *suspicions, int node,
 	    bool in_order, int64_t now_ms);
-/* By how much the timer that calls suspicion_look() was late, each time. */
+/* Record the lateness of the timer, before each round of suspicion_look(). */
 void	suspicion_late(struct suspicions *suspicions, int64_t late_ms,
 	    int64_t now_ms);
-/* A witness that was asked says when it heard a node; -1: not at all. */
+/* Record how long ago a witness heard a node, or -1 if it never did. */
 void	suspicion_answered(struct suspicions *suspicions, int node,
 	    int witness, int64_t heard_ago_ms);
-/* What to answer when another member asks. */
+/* Return how long ago we heard a node, or -1, for responding as a witness. */
 int64_t	suspicion_heard_ago_ms(const struct suspicions *suspicions,
 	    int node, int64_t now_ms);
 
 /*
- * Call it every half second until it is false, each time with the same
- * now_ms: one decision at a time.
+ * Get the next decision.  Every half second, call this repeatedly with the
+ * same now_ms until it returns false.
  */
 bool	suspicion_look(struct suspicions *suspicions, int64_t now_ms,
 	    struct suspicion_decision *decision);

@@ -1,20 +1,20 @@
-/* Whether the network interfaces of a node were in trouble when last heard. */
+/* Detect whether a node's network interfaces had problems when last heard. */
 #include <math.h>
 #include <string.h>
 
 #include "cluster/suspicion_parts.h"
 
-/* Time constants of what is recent, and of what is usual. */
+/* Time constants of the recent and the baseline sums. */
 #define RECENT_S	120.0
 #define USUAL_S		3600.0
-/* Many healthy interfaces drop packets all day, and a spare one may flap. */
+/* Compare with the baseline, since healthy interfaces also drop and flap. */
 #define TIMES_USUAL	4.0
 
 static const struct {
 	double		 least;
 	const char	*text;
 } signs[SUSPICION_SIGNS] = {
-	/* Down and up once is two changes. */
+	/* One flap counts as two carrier changes. */
 	[SUSPICION_FLAPS] = { 1, "went down and up" },
 	[SUSPICION_ERRORS] = { 10, "had errors" },
 	[SUSPICION_DROPS] = { 100, "dropped packets" },
@@ -42,7 +42,7 @@ link_signs_add(struct link_signs *link,
 	add(&link->seconds, passed_s, passed_s);
 	for (i = 0; i < SUSPICION_SIGNS; i++) {
 		grown = counters->count[i] - link->count[i];
-		/* After a silence nothing is known of when it grew. */
+		/* After a long gap, we cannot tell when the counter grew. */
 		if (!comparable || !(grown > 0) || passed_s > RECENT_S)
 			grown = 0;
 		add(&link->grown[i], grown, passed_s);
@@ -52,7 +52,7 @@ link_signs_add(struct link_signs *link,
 	link->at_ms = now_ms;
 }
 
-/* The difference of the two sums gives the last moments no weight. */
+/* The baseline is the difference of the sums, which excludes recent events. */
 static bool
 stands_out(const struct faded_sum *grown, const struct faded_sum *seconds)
 {
@@ -89,7 +89,7 @@ suspicion_count_device(struct suspicion_counters *counters,
 	uint32_t hash = 1;
 	size_t i;
 
-	/* The carrier of a bridge goes with the last container on it. */
+	/* Skip bridges, whose carrier drops when their last container stops. */
 	if (row->kind != DROVER_DEVICE_KIND_NIC ||
 	    strncmp(row->label, "bridge", sizeof(row->label)) == 0)
 		return;

@@ -1,5 +1,5 @@
 /*
- * What suspicion.c knows of a node, and suspicion_reason.c puts into words.
+ * Per-node state, shared by the suspicion*.c files.
  */
 #ifndef DROVER_CLUSTER_SUSPICION_PARTS_H
 #define DROVER_CLUSTER_SUSPICION_PARTS_H
@@ -8,7 +8,7 @@
 #include "cluster/suspicion.h"
 #include "rules/rate_limit.h"
 
-/* Heard for so long, what came and went is up again. */
+/* A flapping node must be heard for this long before it is up again. */
 #define SUSPICION_STEADY_MS	60000
 
 enum witness_answer {
@@ -17,7 +17,7 @@ enum witness_answer {
 	WITNESS_SILENT
 };
 
-/* One amount, forgotten at two speeds. */
+/* One quantity, summed with two different exponential decays. */
 struct faded_sum {
 	float	recent;
 	float	usual;
@@ -26,9 +26,9 @@ struct faded_sum {
 struct link_signs {
 	double			count[SUSPICION_SIGNS];
 	struct faded_sum	grown[SUSPICION_SIGNS];
-	struct faded_sum	seconds;	/* that were watched */
+	struct faded_sum	seconds;	/* observation time */
 	int64_t			at_ms;
-	uint32_t		interfaces;	/* 0: nothing yet */
+	uint32_t		interfaces;	/* 0 until the first sample */
 };
 
 struct suspicion {
@@ -36,34 +36,34 @@ struct suspicion {
 	struct phi_accrual	arrivals;
 	struct flap	flap;
 	int64_t		heard_ms;
-	int64_t		steady_ms;	/* heard since then without a pause */
-	int64_t		state_ms;	/* up, or not up, since then */
-	int64_t		ended_ms;	/* its link */
-	int64_t		asked_ms;	/* the witnesses, in this round */
-	int64_t		machine_ms;	/* that answered */
+	int64_t		steady_ms;	/* heard continuously since then */
+	int64_t		state_ms;	/* last change to or from "up" */
+	int64_t		ended_ms;	/* when its link ended */
+	int64_t		asked_ms;	/* start of this witness round */
+	int64_t		machine_ms;	/* last response from its kernel */
 	int32_t		patience_ms;
-	int32_t		heard_ago_ms;	/* as a witness said */
+	int32_t		heard_ago_ms;	/* as reported by a witness */
 	int32_t		witness[SUSPICION_WITNESSES_MAX];
 	uint8_t		answer[SUSPICION_WITNESSES_MAX];
 	uint8_t		witnesses;
-	uint8_t		asked;		/* of them */
+	uint8_t		asked;		/* witnesses asked so far */
 	uint8_t		state;
 	uint8_t		cause;
 	bool		used;
 	bool		member;
-	bool		seen;		/* heard at all */
+	bool		seen;		/* has ever been heard */
 	bool		ended;
 	bool		stopped;
-	bool		questioned;	/* a round has begun */
+	bool		questioned;	/* a witness round has started */
 	char		name[SUSPICION_NAME_BYTES];
 };
 
 void	link_signs_add(struct link_signs *link,
 	    const struct suspicion_counters *counters, int64_t now_ms);
-/* What the link did, "had errors"; NULL: nothing unusual. */
+/* Describe an interface anomaly, such as "had errors", or return NULL. */
 const char *link_signs_trouble(const struct link_signs *link);
 
-/* Before node changes: fill in the reason for the state of decision. */
+/* Fill in decision->reason.  Call this before updating the node's state. */
 void	suspicion_explain(const struct suspicions *suspicions,
 	    const struct suspicion *node, int64_t now_ms,
 	    struct suspicion_decision *decision);

@@ -1,4 +1,4 @@
-/* Why a node is up, suspect or down, in plain words. */
+/* Format the reason why a node is up, suspect or down. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "cluster/suspicion_parts.h"
 #include "rules/absence.h"
 
-/* Adds to a line, which is cut to size. */
+/* Append to the reason, truncating it if necessary. */
 static void __attribute__((format(printf, 2, 3)))
 say(struct suspicion_decision *decision, const char *format, ...)
 {
@@ -19,7 +19,7 @@ say(struct suspicion_decision *decision, const char *format, ...)
 	va_end(arguments);
 }
 
-/* The names of the witnesses that answered so. */
+/* Append the names of the witnesses that gave this response. */
 static void
 say_witnesses(const struct suspicions *suspicions,
     const struct suspicion *node, enum witness_answer answer,
@@ -64,7 +64,7 @@ say_heard(const struct suspicion *node, int64_t now_ms,
 		    (double)(now_ms - node->state_ms) / 1000);
 }
 
-/* A connection that ended before it fell silent was closed from there. */
+/* A link that ended soon after its last data was closed by the peer. */
 static bool
 has_hung_up(const struct suspicion *node)
 {

@@ -1,4 +1,4 @@
-/* Handing leadership to another voter. */
+/* Transfer leadership to another voter. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -27,7 +27,7 @@ transferred(struct raft_transfer *request)
 	free(transfer);
 }
 
-/* Another voter that answers, and has room for entries. */
+/* Check for another voter that is responsive and has disk space. */
 static bool
 can_lead(struct consensus *consensus, const struct raft_server *server)
 {
@@ -41,8 +41,8 @@ can_lead(struct consensus *consensus, const struct raft_server *server)
 }
 
 /*
- * Of those that can lead the one that has the most of the log; 0: there is
- * none.  C-Raft would also take one that is gone.
+ * Return the eligible voter with the longest log, or 0 if there is none.
+ * C-Raft's own choice could be a server that is down.
  */
 static uint64_t
 choose(struct consensus *consensus)

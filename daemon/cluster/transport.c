@@ -1,4 +1,4 @@
-/* The streams of the log's engine, over the links. */
+/* Carry the engine's streams over the links between nodes. */
 #include "cluster/transport.h"
 
 #include <stdlib.h>
@@ -32,7 +32,7 @@ get(struct transport *transport, const char *node)
 	return server;
 }
 
-/* A stream to a node with which there is a link; or why not. */
+/* Open an outgoing stream to a linked node.  Returns 0 or a RAFT_ error. */
 static int
 open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 {
@@ -42,7 +42,7 @@ open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 
 	if (server == NULL)
 		return RAFT_NOMEM;
-	/* The engine has given it up. */
+	/* The engine has abandoned any previous stream. */
 	if (server->out != NULL)
 		channel_close(server->out);
 	server->out = channel_open(transport, server, engine);
@@ -50,7 +50,7 @@ open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 		return RAFT_NOMEM;
 	server->out->number = transport->numbers;
 	link_numbers_write(numbers, 2, bytes);
-	/* Where it fails, so does the first thing that is written. */
+	/* If this fails, the first write will fail too. */
 	(void)links_send(transport->links, node, LINK_LOG_OPEN, bytes,
 	    sizeof(bytes));
 	return 0;
@@ -76,7 +76,7 @@ transport_listen(struct raft_uv_transport *raft, raft_uv_accept_cb accept)
 	return 0;
 }
 
-/* Either there is a link or the engine tries again, a moment later. */
+/* Fail at once if there is no link.  The engine retries shortly afterwards. */
 static int
 transport_connect(struct raft_uv_transport *raft,
     struct raft_uv_connect *request, raft_id id, const char *address,
@@ -125,7 +125,7 @@ on_down(void *context, const char *node)
 	struct transport *transport = context;
 	struct server *server = find(transport, node);
 
-	/* A leader that is still there is to be heard before it is deposed. */
+	/* Reconnect quickly, before a live leader is deposed by a timeout. */
 	if (server != NULL && (server->in != NULL || server->out != NULL))
 		links_hurry(transport->links, node);
 	if (server != NULL && server->in != NULL)
@@ -134,7 +134,7 @@ on_down(void *context, const char *node)
 		channel_close(server->out);
 }
 
-/* The engine there opened a stream. */
+/* Handle a stream that the peer's engine has opened. */
 static void
 take_open(struct transport *transport, const char *node,
     const struct link_frame *frame)

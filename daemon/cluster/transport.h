@@ -1,11 +1,11 @@
 /*
- * The streams of the log's engine (raft/uv.h) between voters and standbys,
- * carried by the links of their nodes.  The address of a server is the name
- * of its node.  What the engine reads and writes is one end of a pair of
- * sockets; at the other end it becomes frames.
+ * A transport for the engine (raft/uv.h) that carries its streams over the
+ * links between nodes.  A server's address is its node name.  The engine uses
+ * one end of a socket pair, and we convert between the other end and link
+ * frames.
  *
- * Of a long stream, such as a snapshot, little waits on a link at any time,
- * so that nothing else waits for it.
+ * Only a small part of a long stream, such as a snapshot, is queued on a link
+ * at any time, so that it does not delay other traffic.
  */
 #ifndef DROVER_CLUSTER_TRANSPORT_H
 #define DROVER_CLUSTER_TRANSPORT_H
@@ -19,22 +19,22 @@ struct raft_uv_transport;
 struct transport_options {
 	void	*context;
 	/*
-	 * Does the node speak for that server of the log?  Who does could
-	 * vote, and lead.  NULL: any node for any.
+	 * Check that a node may act as the given Raft server, which lets it
+	 * vote and lead.  If NULL, any node may act as any server.
 	 */
 	bool	(*speaks)(void *context, const char *node, uint64_t server);
-	/* May the log here speak to that of the node?  NULL: to any. */
+	/* Check that we may send Raft traffic to a node.  NULL allows all. */
 	bool	(*reaches)(void *context, const char *node);
 };
 
 /*
- * For consensus_open(); NULL: no memory.  To be made before links are
- * dialed or accepted, which must live until the log is closed.  options are
- * copied and may be NULL.
+ * Create a transport for consensus_open(), or return NULL if out of memory.
+ * Call this before any link is dialed or accepted.  links must stay valid
+ * until the log is closed.  options is copied and may be NULL.
  */
 struct raft_uv_transport *transport_new(struct links *links,
 	    const struct transport_options *options);
-/* When the log is closed, or was never opened. */
+/* Free the transport, after the log was closed or if it was never opened. */
 void	transport_free(struct raft_uv_transport *transport);
 
 #endif

@@ -1,16 +1,16 @@
-/* The ends of the engine's streams that are ours. */
+/* Our ends of the socket pairs that carry the engine's streams. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/transport_internal.h"
 
-/* What waits on a link: more is not read from the engine. */
+/* Stop reading from the engine when this much is queued on the link. */
 #define LINK_BYTES	((size_t)128 << 10)
-/* What waits for the engine: more is not read from the link. */
+/* Stop reading from the link when this much is queued for the engine. */
 #define ENGINE_BYTES	((size_t)1 << 20)
 
-/* What the engine could not take at once. */
+/* Data that the engine could not accept immediately. */
 struct rest {
 	uv_write_t	write;
 	char		bytes[];
@@ -70,7 +70,7 @@ on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	*buffer = uv_buf_init(channel->transport->read, CHANNEL_READ_BYTES);
 }
 
-/* The engine wrote; or it is at the end of a stream, of either kind. */
+/* Forward the engine's output, or handle the end of either kind of stream. */
 static void
 on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 {
@@ -93,7 +93,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 	links_await(links, node);
 }
 
-/* The other end is made and freed by the functions of the engine. */
+/* The engine frees its end, so that must come from raft_malloc(). */
 struct channel *
 channel_open(struct transport *transport, struct server *server,
     uv_stream_t **engine)
@@ -136,7 +136,7 @@ on_written(uv_write_t *write, int status)
 	links_hold(channel->transport->links, channel->server->name, false);
 }
 
-/* For the engine; what it does not take at once waits. */
+/* Write to the engine, queuing whatever it does not accept at once. */
 static int
 write_in(struct channel *channel, const char *bytes, size_t length)
 {

@@ -1,4 +1,4 @@
-/* What transport.c and the ends of its streams share. */
+/* Internals shared by transport.c and transport_channel.c. */
 #ifndef DROVER_CLUSTER_TRANSPORT_INTERNAL_H
 #define DROVER_CLUSTER_TRANSPORT_INTERNAL_H
 
@@ -16,47 +16,47 @@
 
 #define CHANNEL_READ_BYTES	((size_t)64 << 10)
 
-/* A stream of the engine, of which it has one end and this is the other. */
+/* Our end of a socket pair whose other end belongs to the engine. */
 struct channel {
 	uv_pipe_t		 pipe;
 	struct transport	*transport;
-	struct server		*server;	/* NULL: is being closed */
+	struct server		*server;	/* NULL while closing */
 	uint64_t		 number;
-	bool			 stopped;	/* too much waits behind it */
+	bool			 stopped;	/* paused by flow control */
 };
 
-/* Another node that has streams with this one. */
+/* Another node with which we have streams. */
 struct server {
 	SLIST_ENTRY(server)	 others;
 	char			 name[IDENTITY_NAME_BYTES];
-	struct channel		*out;		/* the engine here writes */
-	struct channel		*in;		/* the engine there does */
+	struct channel		*out;		/* written by our engine */
+	struct channel		*in; /* written by the peer's engine */
 };
 
 struct transport {
-	struct raft_uv_transport raft;		/* first */
+	struct raft_uv_transport raft;		/* must be first */
 	struct links		*links;
 	struct transport_options options;
-	uint64_t		 id;		/* of this server */
-	uint64_t		 numbers;	/* of streams, so far */
-	raft_uv_accept_cb	 accept;	/* NULL: not now */
+	uint64_t		 id;		/* our server ID */
+	uint64_t		 numbers;	/* last stream ID used */
+	raft_uv_accept_cb	 accept;	/* NULL if not listening */
 	raft_uv_transport_close_cb closed;
 	SLIST_HEAD(, server)	 servers;
-	unsigned int		 channels;	/* that are not freed */
+	unsigned int		 channels;	/* not yet freed */
 	char			 read[CHANNEL_READ_BYTES];
 };
 
-/* NULL: no memory, or no more files. */
+/* Open a channel.  Returns NULL if out of memory or file descriptors. */
 struct channel *channel_open(struct transport *transport,
 	    struct server *server, uv_stream_t **engine);
-/* The engine sees the end of its stream. */
+/* Close a channel.  Our engine sees the end of the stream. */
 void	channel_close(struct channel *channel);
-/* And so does the one at the other node. */
+/* Close a channel, and also end the stream on the other node. */
 void	channel_break(struct channel *channel);
-/* What came for the engine. */
+/* Pass received data to the engine. */
 void	channel_write(struct channel *channel,
 	    const struct link_frame *frame);
-/* Less waits on the link: the engine may write on. */
+/* Resume reading from the engine if the link's queue has drained enough. */
 void	channel_sent(struct channel *channel);
 
 #endif
