@@ -23,7 +23,7 @@ struct compaction {
 };
 
 static void
-finish(struct compaction *compaction, int status)
+finish_compaction(struct compaction *compaction, int status)
 {
 	struct consensus *consensus = compaction->consensus;
 
@@ -34,13 +34,14 @@ finish(struct compaction *compaction, int status)
 }
 
 static void
-applied(struct raft_barrier *barrier, int raft_status)
+on_barrier_applied(struct raft_barrier *barrier, int raft_status)
 {
 	struct compaction *compaction = barrier->data;
 	struct consensus *consensus = compaction->consensus;
 
 	if (raft_status != 0) {
-		finish(compaction, consensus_ended(consensus, raft_status));
+		finish_compaction(compaction,
+		    consensus_ended(consensus, raft_status));
 		return;
 	}
 	consensus->replica.snapshot_error = 0;
@@ -58,12 +59,12 @@ consensus_compact_step(struct consensus *consensus)
 	if (compaction == NULL || !compaction->waits)
 		return;
 	if (consensus->phase == PHASE_CLOSING)
-		finish(compaction, -ECANCELED);
+		finish_compaction(compaction, -ECANCELED);
 	else if (consensus->replica.snapshot_error != 0)
-		finish(compaction, -EIO);
+		finish_compaction(compaction, -EIO);
 	else if (!raft->legacy.snapshot_taking &&
 	    raft->trail.snapshot.index >= compaction->barrier.index)
-		finish(compaction, 0);
+		finish_compaction(compaction, 0);
 }
 
 int
@@ -88,7 +89,8 @@ consensus_compact(struct consensus *consensus, consensus_finished *done,
 	compaction->consensus = consensus;
 	compaction->done = done;
 	compaction->context = context;
-	error = raft_barrier(&consensus->raft, &compaction->barrier, applied);
+	error = raft_barrier(&consensus->raft, &compaction->barrier,
+	    on_barrier_applied);
 	if (error != 0) {
 		free(compaction);
 		return consensus_not_taken(consensus, error);

@@ -54,7 +54,7 @@ value_or(uint32_t value, uint32_t otherwise)
 }
 
 static int
-complain(struct consensus_text *complaint, const char *what, int error)
+set_error(struct consensus_text *complaint, const char *what, int error)
 {
 	snprintf(complaint->text, sizeof(complaint->text), "%s", what);
 	return error;
@@ -62,7 +62,7 @@ complain(struct consensus_text *complaint, const char *what, int error)
 
 /* Handle a fatal error.  The engine's state can no longer be trusted. */
 static void
-fail(void *context, const char *text)
+on_fatal_error(void *context, const char *text)
 {
 	struct consensus *consensus = context;
 
@@ -77,7 +77,7 @@ fail(void *context, const char *text)
 }
 
 static void
-notice(void *context, const char *text)
+report_notice(void *context, const char *text)
 {
 	struct consensus *consensus = context;
 
@@ -86,7 +86,7 @@ notice(void *context, const char *text)
 }
 
 static uint64_t
-applied(void *context)
+applied_index(void *context)
 {
 	struct consensus *consensus = context;
 	struct consensus_machine *machine = &consensus->replica.machine;
@@ -95,7 +95,7 @@ applied(void *context)
 }
 
 static void
-probed(struct raft_barrier *request, int status)
+on_probe_done(struct raft_barrier *request, int status)
 {
 	(void)request;
 	(void)status;
@@ -115,7 +115,7 @@ probe_disk(struct consensus *consensus)
 	    consensus->disk.io.capacity >= consensus->threshold_kib ||
 	    consensus->phase != PHASE_STARTED || !consensus_leads(consensus))
 		return;
-	if (raft_barrier(raft, &consensus->probe, probed) != 0)
+	if (raft_barrier(raft, &consensus->probe, on_probe_done) != 0)
 		consensus->probe.cb = NULL;
 }
 
@@ -181,7 +181,7 @@ rest_ms(struct consensus *consensus)
 }
 
 static uint32_t
-tick(void *context)
+on_tick(void *context)
 {
 	struct consensus *consensus = context;
 
@@ -195,7 +195,7 @@ tick(void *context)
 }
 
 static void
-heard(void *context, const struct raft_message *message)
+on_message(void *context, const struct raft_message *message)
 {
 	struct consensus *consensus = context;
 	struct raft *raft = &consensus->raft;
@@ -218,20 +218,20 @@ check_options(const struct consensus_options *options,
 {
 	if (options->directory == NULL || options->address == NULL ||
 	    strlen(options->address) >= CONSENSUS_ADDRESS_BYTES)
-		return complain(complaint,
+		return set_error(complaint,
 		    "a log needs a directory and an address", -EINVAL);
 	if (options->id == 0)
-		return complain(complaint, "a server has an id above 0",
+		return set_error(complaint, "a server has an id above 0",
 		    -EINVAL);
 	if (options->bootstrap && options->join)
-		return complain(complaint, "a server begins a cluster or "
+		return set_error(complaint, "a server begins a cluster or "
 		    "joins one", -EINVAL);
 	return 0;
 }
 
 /* Check that a log exists, creating one if the options allow that. */
 static int
-have_log(struct consensus *consensus,
+ensure_log(struct consensus *consensus,
     const struct consensus_options *options,
     struct consensus_text *complaint)
 {
@@ -239,7 +239,7 @@ have_log(struct consensus *consensus,
 
 	if (log_directory_has_log(&consensus->directory))
 		return 0;
-	index = applied(consensus);
+	index = applied_index(consensus);
 	if (index > 0) {
 		snprintf(complaint->text, sizeof(complaint->text),
 		    "%.300s: there is no log, but entry %" PRIu64
@@ -323,7 +323,7 @@ open_disk(struct consensus *consensus, struct uv_loop_s *loop,
 		null_transport_init(transport);
 	}
 	if (raft_uv_init(io, loop, consensus->directory.path, transport) != 0)
-		return complain(complaint, io->errmsg, -EIO);
+		return set_error(complaint, io->errmsg, -EIO);
 	raft_uv_set_disk_retry(io, value_or(options->disk_retry_ms,
 	    DISK_RETRY_MS));
 	raft_uv_set_connect_retry_delay(io, CONNECT_RETRY_MS);
@@ -363,7 +363,7 @@ consensus_make_engine(struct consensus *consensus,
 	    options->id, options->address);
 	log_directory_make_reserve(&consensus->directory);
 	if (error != 0) {
-		complain(complaint, consensus->raft.errmsg, 0);
+		set_error(complaint, consensus->raft.errmsg, 0);
 		raft_uv_close(io);
 		return errno_of(error);
 	}
@@ -393,15 +393,15 @@ consensus_make(const struct consensus_options *options,
 	consensus->replica.raft = &consensus->raft;
 	consensus->replica.context = consensus;
 	consensus->replica.slot = consensus_slot;
-	consensus->replica.fail = fail;
-	consensus->replica.notice = notice;
+	consensus->replica.fail = on_fatal_error;
+	consensus->replica.notice = report_notice;
 	consensus->disk.context = consensus;
 	consensus->disk.directory = &consensus->directory;
-	consensus->disk.fail = fail;
-	consensus->disk.notice = notice;
-	consensus->disk.applied = applied;
-	consensus->disk.tick = tick;
-	consensus->disk.heard = heard;
+	consensus->disk.fail = on_fatal_error;
+	consensus->disk.notice = report_notice;
+	consensus->disk.applied = applied_index;
+	consensus->disk.tick = on_tick;
+	consensus->disk.heard = on_message;
 	consensus->directory.lock = -1;
 	TAILQ_INIT(&consensus->proposals);
 	return consensus;
@@ -423,11 +423,11 @@ consensus_open(struct uv_loop_s *loop,
 		return error;
 	consensus = consensus_make(options, machine, watch);
 	if (consensus == NULL)
-		return complain(complaint, strerror(ENOMEM), -ENOMEM);
+		return set_error(complaint, strerror(ENOMEM), -ENOMEM);
 	error = log_directory_open(options->directory, &consensus->directory,
 	    complaint);
 	if (error == 0)
-		error = have_log(consensus, options, complaint);
+		error = ensure_log(consensus, options, complaint);
 	if (error == 0)
 		error = open_disk(consensus, loop, options, complaint);
 	if (error == 0)
@@ -453,7 +453,7 @@ notice_corrupt_files(struct consensus *consensus, int before)
 	    "(corrupt-*); it ends at entry %" PRIu64 " now", files - before,
 	    files - before == 1 ? " was" : "s were",
 	    consensus->disk.loaded_index);
-	notice(consensus, text);
+	report_notice(consensus, text);
 }
 
 static int
@@ -462,9 +462,9 @@ start_error(struct consensus *consensus, int raft_error,
 {
 	consensus->phase = PHASE_FAILED;
 	if (consensus->failure[0] != '\0')
-		return complain(complaint, consensus->failure,
+		return set_error(complaint, consensus->failure,
 		    consensus->replica.damaged ? -EBADMSG : -EIO);
-	complain(complaint, consensus->raft.errmsg, 0);
+	set_error(complaint, consensus->raft.errmsg, 0);
 	/* The engine sets no message if the transport cannot listen. */
 	if (complaint->text[0] == '\0')
 		snprintf(complaint->text, sizeof(complaint->text),
@@ -502,7 +502,7 @@ consensus_start(struct consensus *consensus,
 	consensus->phase = PHASE_STARTED;
 	consensus->time.base_ms = consensus->replica.time_ms;
 	consensus->time.boot_ms = consensus_boot_ms(consensus);
-	(void)tick(consensus);
+	(void)on_tick(consensus);
 	return 0;
 }
 

@@ -42,7 +42,7 @@ note_answer(struct contact *contact, const struct raft *raft,
 
 /* Return a server's index, or CONSENSUS_SERVERS_MAX if it is unknown. */
 static size_t
-find(const struct contact *contact, uint64_t id)
+find_server(const struct contact *contact, uint64_t id)
 {
 	size_t i;
 
@@ -56,7 +56,7 @@ int64_t
 contact_answer_age_ms(const struct contact *contact, uint64_t id,
     int64_t now_ms)
 {
-	size_t i = find(contact, id);
+	size_t i = find_server(contact, id);
 
 	return i < CONSENSUS_SERVERS_MAX ?
 	    now_ms - contact->servers[i].answered_ms : INT64_MAX;
@@ -66,7 +66,7 @@ bool
 contact_lost_entries(const struct contact *contact, const struct raft *raft,
     uint64_t id, int64_t now_ms)
 {
-	size_t i = find(contact, id);
+	size_t i = find_server(contact, id);
 
 	return i < CONSENSUS_SERVERS_MAX &&
 	    contact->servers[i].short_ms >= 0 &&
@@ -77,7 +77,7 @@ bool
 contact_has_room(const struct contact *contact, uint64_t id,
     uint16_t room_kib)
 {
-	size_t i = find(contact, id);
+	size_t i = find_server(contact, id);
 
 	return i == CONSENSUS_SERVERS_MAX ||
 	    contact->servers[i].room_kib >= room_kib;

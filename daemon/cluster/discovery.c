@@ -52,7 +52,7 @@ discovery_stop(struct discovery *discovery)
 }
 
 static size_t
-add(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
+add_address(const char *address, char addresses[][ADDRESS_BYTES], size_t count,
     size_t max)
 {
 	size_t i;
@@ -77,12 +77,12 @@ discovery_addresses(struct discovery *discovery, const char *node,
 		services = mdns_services(discovery->mdns);
 		for (i = 0; i < services->count; i++)
 			if (strcmp(services->list[i].node, node) == 0)
-				count = add(services->list[i].address,
+				count = add_address(services->list[i].address,
 				    addresses, count, max);
 	}
 	finder_take(discovery->finder, &discovery->found);
 	for (i = 0; i < found->count; i++)
-		count = add(found->addresses[i], addresses, count, max);
+		count = add_address(found->addresses[i], addresses, count, max);
 	return count;
 }
 

@@ -25,7 +25,7 @@ now_us(void)
 }
 
 static int
-stop_if(struct log_disk *disk, int error, const char *what)
+fail_on_error(struct log_disk *disk, int error, const char *what)
 {
 	char text[RAFT_ERRMSG_BUF_SIZE + 64];
 
@@ -43,7 +43,7 @@ set_term(struct raft_io *io, raft_term term)
 {
 	struct log_disk *disk = disk_of(io);
 
-	return stop_if(disk, disk->engine.set_term(io, term), "the term");
+	return fail_on_error(disk, disk->engine.set_term(io, term), "the term");
 }
 
 static int
@@ -51,11 +51,11 @@ set_vote(struct raft_io *io, raft_id id)
 {
 	struct log_disk *disk = disk_of(io);
 
-	return stop_if(disk, disk->engine.set_vote(io, id), "the vote");
+	return fail_on_error(disk, disk->engine.set_vote(io, id), "the vote");
 }
 
 static void
-measure(struct log_disk *disk, int64_t us)
+record_latency(struct log_disk *disk, int64_t us)
 {
 	disk->append_last_us = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
 	if (disk->append_last_us > disk->append_longest_us)
@@ -76,7 +76,7 @@ append_done(struct raft_io_append *inner, int status)
 	struct log_disk *disk = append->disk;
 
 	if (status == 0)
-		measure(disk, now_us() - append->started_us);
+		record_latency(disk, now_us() - append->started_us);
 	free(append);
 	outer->cb(outer, status);
 	if (status == 0)
@@ -94,7 +94,7 @@ append(struct raft_io *io, struct raft_io_append *outer,
 
 	measured = malloc(sizeof(*measured));
 	if (measured == NULL)
-		return stop_if(disk, RAFT_NOMEM, "entries");
+		return fail_on_error(disk, RAFT_NOMEM, "entries");
 	measured->inner.data = measured;
 	measured->outer = outer;
 	measured->disk = disk;
@@ -105,7 +105,7 @@ append(struct raft_io *io, struct raft_io_append *outer,
 	if (error != 0)
 		free(measured);
 	disk_wake(disk);
-	return stop_if(disk, error, "entries");
+	return fail_on_error(disk, error, "entries");
 }
 
 static int
@@ -116,7 +116,7 @@ send_message(struct raft_io *io, struct raft_io_send *request,
 }
 
 static void
-receive(struct raft_io *io, struct raft_message *message)
+receive_message(struct raft_io *io, struct raft_message *message)
 {
 	struct log_disk *disk = disk_of(io);
 
@@ -133,7 +133,7 @@ send_bundled(struct raft_io *io, struct raft_io_send *request,
 
 /* The engine's timer cannot be slowed down, so disable it and use our own. */
 static int
-start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
+start_io(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
     raft_io_recv_cb engine_receive)
 {
 	struct log_disk *disk = disk_of(io);
@@ -141,14 +141,14 @@ start(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
 	disk->engine_tick = engine_tick;
 	disk->messages.receive = engine_receive;
 	if (disk->loop == NULL)
-		return disk->engine.start(io, ms, disk_tick, receive);
+		return disk->engine.start(io, ms, disk_tick, receive_message);
 	disk->outbox = outbox_new(disk->loop, io, disk->engine.send);
 	if (disk->outbox == NULL)
 		return RAFT_NOMEM;
 	disk->messages.send = send_bundled;
 	if (!disk_ticker_start(disk, ms))
 		return RAFT_NOMEM;
-	return disk->engine.start(io, UINT_MAX, NULL, receive);
+	return disk->engine.start(io, UINT_MAX, NULL, receive_message);
 }
 
 static void
@@ -165,7 +165,7 @@ close_io(struct raft_io *io, raft_io_close_cb closed)
 }
 
 static void
-trace(struct log_disk *disk, const char *message)
+handle_trace(struct log_disk *disk, const char *message)
 {
 	char text[RAFT_ERRMSG_BUF_SIZE + 64];
 
@@ -201,7 +201,7 @@ trace_emit(struct raft_tracer *tracer, int type, const void *info)
 	const struct raft_tracer_info *line = info;
 
 	if (type == RAFT_TRACER_DIAGNOSTIC)
-		trace(tracer->impl, line->diagnostic.message);
+		handle_trace(tracer->impl, line->diagnostic.message);
 }
 
 void
@@ -217,7 +217,7 @@ disk_wrap(struct log_disk *disk, struct raft *raft)
 	io->snapshot_put = disk_snapshot_put;
 	io->snapshot_get = disk_snapshot_get;
 	io->send = send_message;
-	io->start = start;
+	io->start = start_io;
 	io->close = close_io;
 	disk->messages.raft = raft;
 	disk->messages.send = disk->engine.send;

@@ -80,7 +80,7 @@ begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
 
 /* Every applied entry was once on this disk, so a shorter log has lost some. */
 static int
-compare(struct log_disk *disk)
+check_applied_index(struct log_disk *disk)
 {
 	uint64_t applied = disk->applied(disk->context);
 
@@ -114,7 +114,7 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 		return error;
 	log_directory_end_taking(disk->directory);
 	disk->loaded_index = *start_index + *count - 1;
-	error = compare(disk);
+	error = check_applied_index(disk);
 	if (error == 0)
 		error = begin_term(io, *snapshot, *entries, *count, term,
 		    voted_for);

@@ -120,8 +120,8 @@ struct fetch {
  * free its message ourselves.
  */
 static void
-fetched(struct raft_io_snapshot_get *inner, struct raft_snapshot *snapshot,
-    int status)
+on_snapshot_read(struct raft_io_snapshot_get *inner,
+    struct raft_snapshot *snapshot, int status)
 {
 	struct fetch *fetch = inner->data;
 	struct raft_io_snapshot_get *outer = fetch->outer;
@@ -155,7 +155,7 @@ disk_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *outer,
 	fetch->outer = outer;
 	fetch->disk = disk;
 	outer->cb = done;
-	error = disk->engine.snapshot_get(io, &fetch->inner, fetched);
+	error = disk->engine.snapshot_get(io, &fetch->inner, on_snapshot_read);
 	if (error != 0)
 		free(fetch);
 	return error;

@@ -45,7 +45,7 @@ now_s(void)
 }
 
 static void
-add(struct finder_found *found, const struct sockaddr *address)
+add_address(struct finder_found *found, const struct sockaddr *address)
 {
 	char text[ADDRESS_BYTES];
 	size_t i;
@@ -60,7 +60,7 @@ add(struct finder_found *found, const struct sockaddr *address)
 
 /* Resolve a host.  On failure, returns NULL and stores a message in problem. */
 static struct addrinfo *
-look_up(const struct address_host *host, int type, const char *what,
+resolve_host(const struct address_host *host, int type, const char *what,
     char problem[FINDER_TEXT_BYTES])
 {
 	const struct addrinfo hints = { .ai_socktype = type };
@@ -77,11 +77,11 @@ look_up(const struct address_host *host, int type, const char *what,
 static void
 find_host(struct finder_found *found, const struct address_host *host)
 {
-	struct addrinfo *list = look_up(host, SOCK_STREAM, "seed",
+	struct addrinfo *list = resolve_host(host, SOCK_STREAM, "seed",
 	    found->seed_problem), *one;
 
 	for (one = list; one != NULL; one = one->ai_next)
-		add(found, one->ai_addr);
+		add_address(found, one->ai_addr);
 	if (list != NULL)
 		freeaddrinfo(list);
 }
@@ -107,7 +107,7 @@ find_seed(struct finding_out *work, const struct address_host *seed)
 }
 
 static void
-publish(struct background *background, struct finding_out *work)
+publish_results(struct background *background, struct finding_out *work)
 {
 	background_lock(background);
 	work->found = work->next;
@@ -153,7 +153,7 @@ find_outer(struct finding_out *work)
 	struct addrinfo *list;
 	bool four, six;
 
-	list = look_up(&work->stun, SOCK_DGRAM, "STUN server",
+	list = resolve_host(&work->stun, SOCK_DGRAM, "STUN server",
 	    next->stun_problem);
 	four = ask_stun(list, AF_INET, next->outer_ipv4, next->stun_problem);
 	six = ask_stun(list, AF_INET6, next->outer_ipv6, next->stun_problem);
@@ -165,7 +165,7 @@ find_outer(struct finding_out *work)
 }
 
 static void
-find(struct background *background, void *context)
+run_lookups(struct background *background, void *context)
 {
 	struct finding_out *work = context;
 	size_t i;
@@ -175,14 +175,14 @@ find(struct background *background, void *context)
 		work->next.seed_problem[0] = '\0';
 		for (i = 0; i < work->seed_count; i++)
 			find_seed(work, &work->seeds[i]);
-		publish(background, work);
+		publish_results(background, work);
 		work->names_due_s = now_s() +
 		    (work->next.seed_problem[0] == '\0' ? AGAIN_S :
 		    FAILED_AGAIN_S);
 	}
 	if (work->stun.name[0] != '\0' && now_s() >= work->stun_due_s) {
 		find_outer(work);
-		publish(background, work);
+		publish_results(background, work);
 		work->stun_due_s = now_s() + STUN_AGAIN_S;
 	}
 }
@@ -223,7 +223,7 @@ read_seeds(struct finding_out *work, const char *seeds, const char *port)
 }
 
 static int
-take_options(struct finding_out *work, const struct finder_options *options)
+parse_options(struct finding_out *work, const struct finder_options *options)
 {
 	int error = read_seeds(work, options->seeds, options->port);
 
@@ -239,7 +239,7 @@ take_options(struct finding_out *work, const struct finder_options *options)
 int
 finder_start(struct finder **finder, const struct finder_options *options)
 {
-	static const struct background_work kind = { .round = find,
+	static const struct background_work kind = { .round = run_lookups,
 	    .release = free, .pace_ns = PACE_NS,
 	    .stack_bytes = STACK_BYTES };
 	struct finder *made = calloc(1, sizeof(*made));
@@ -250,7 +250,7 @@ finder_start(struct finder **finder, const struct finder_options *options)
 		return -ENOMEM;
 	made->work = calloc(1, sizeof(*made->work));
 	if (made->work != NULL)
-		error = take_options(made->work, options);
+		error = parse_options(made->work, options);
 	if (error == 0)
 		error = background_start(&made->background, &kind,
 		    made->work);

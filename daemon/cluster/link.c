@@ -16,7 +16,7 @@
 #define UNSENT_BYTES	(64 << 10)
 
 static void
-make_due(struct link *link)
+schedule_link(struct link *link)
 {
 	if (link->is_due)
 		return;
@@ -26,7 +26,7 @@ make_due(struct link *link)
 
 /* Make space for count more bytes of output. */
 static int
-make_room(struct link *link, size_t count)
+reserve_output(struct link *link, size_t count)
 {
 	size_t room = link->output_room;
 	unsigned char *grown;
@@ -52,7 +52,7 @@ link_write(struct link *link, uint16_t type, const void *first,
 
 	if (link->state == LINK_OVER)
 		return 0;
-	if (make_room(link, LINK_HEAD_BYTES + payload) != 0)
+	if (reserve_output(link, LINK_HEAD_BYTES + payload) != 0)
 		return -ENOMEM;
 	at = link->output + link->output_bytes;
 	link_head_write(at, type, payload);
@@ -61,7 +61,7 @@ link_write(struct link *link, uint16_t type, const void *first,
 	if (rest_bytes > 0)
 		memcpy(at + LINK_HEAD_BYTES + first_bytes, rest, rest_bytes);
 	link->output_bytes += LINK_HEAD_BYTES + payload;
-	make_due(link);
+	schedule_link(link);
 	return 0;
 }
 
@@ -86,7 +86,7 @@ link_end(struct link *link, bool told, const char *format, ...)
 		    NULL, 0);
 	link->ended_from = link->state;
 	link->state = LINK_OVER;
-	make_due(link);
+	schedule_link(link);
 }
 
 static void
@@ -128,7 +128,7 @@ send_output(struct link *link)
 }
 
 static void
-flush(struct link *link)
+flush_output(struct link *link)
 {
 	size_t count = link->output_bytes;
 	int sent;
@@ -150,7 +150,7 @@ void
 link_close(struct link *link)
 {
 	if (link->state == LINK_OVER)
-		flush(link);
+		flush_output(link);
 	if (link->is_due)
 		TAILQ_REMOVE(&link->common->due, link, of_due);
 	link->is_due = true;	/* never queue it again */
@@ -165,14 +165,14 @@ on_sent(struct stream *stream)
 	struct link *link = (struct link *)stream;
 
 	link->sending = 0;
-	flush(link);
+	flush_output(link);
 	if (link->state != LINK_OVER)
 		link->common->events->sent(link);
 }
 
 /* Handle LINK_END, adopting a sanitized copy of the peer's reason. */
 static void
-take_end(struct link *link, const struct link_frame *frame)
+handle_end(struct link *link, const struct link_frame *frame)
 {
 	char text[LINKS_DETAIL_BYTES - IDENTITY_NAME_BYTES - 2];
 	size_t i, length = frame->length < sizeof(text) ? frame->length :
@@ -186,7 +186,7 @@ take_end(struct link *link, const struct link_frame *frame)
 }
 
 static void
-take_hello(struct link *link, const struct link_frame *frame)
+handle_hello(struct link *link, const struct link_frame *frame)
 {
 	if (link_hello_read(frame, &link->hello) != 0) {
 		link_end(link, true, "no greeting of version %d",
@@ -206,12 +206,12 @@ take_hello(struct link *link, const struct link_frame *frame)
 }
 
 static void
-take_frame(struct link *link, const struct link_frame *frame)
+handle_frame(struct link *link, const struct link_frame *frame)
 {
 	if (frame->type == LINK_END)
-		take_end(link, frame);
+		handle_end(link, frame);
 	else if (link->state == LINK_GREETING)
-		take_hello(link, frame);
+		handle_hello(link, frame);
 	else if (frame->type == LINK_BEAT && link->state >= LINK_TAKEN)
 		link_take_beat(link, frame);
 	else
@@ -226,7 +226,7 @@ read_frames(struct link *link)
 
 	while (!link->held && link->state != LINK_OVER &&
 	    (got = link_frames_next(&link->frames, &frame)) == 1)
-		take_frame(link, &frame);
+		handle_frame(link, &frame);
 	if (got < 0)
 		link_end(link, true, "what came is no frame");
 	if (link_frames_keep(&link->frames) != 0)
@@ -234,7 +234,7 @@ read_frames(struct link *link)
 }
 
 static void
-on_came(struct stream *stream, const char *bytes, size_t count)
+on_received(struct stream *stream, const char *bytes, size_t count)
 {
 	struct link *link = (struct link *)stream;
 
@@ -285,7 +285,7 @@ on_stream_closed(struct stream *stream)
 
 static const struct stream_events stream_events = {
 	.ready = on_ready,
-	.came = on_came,
+	.came = on_received,
 	.ended = on_ended,
 	.sent = on_sent,
 	.failed = on_failed,
@@ -303,7 +303,7 @@ on_turn(uv_prepare_t *turn)
 		link->is_due = false;
 		if (link->state != LINK_OVER && !link->held)
 			read_frames(link);
-		flush(link);
+		flush_output(link);
 		if (link->state != LINK_OVER)
 			continue;
 		common->events->over(link, link->ended_from);
@@ -359,7 +359,7 @@ link_hold(struct link *link, bool held)
 	link->held = held;
 	if (stream_watch(&link->stream, held ? 0 : STREAM_READ_BYTES) != 0)
 		link_end(link, false, "cannot be read");
-	make_due(link);
+	schedule_link(link);
 }
 
 static struct link *
@@ -384,7 +384,7 @@ link_new(struct link_common *common)
 
 /* Send small frames immediately, and time out a peer that does not ACK them. */
 static void
-tune(struct link *link)
+set_socket_options(struct link *link)
 {
 	unsigned int patience_ms = LINKS_SILENCE * link->common->heartbeat_ms;
 	int descriptor, unsent = UNSENT_BYTES;
@@ -400,11 +400,11 @@ tune(struct link *link)
 
 /* Start TLS on a connected socket. */
 static void
-begin(struct link *link, struct tls *tls)
+start_tls(struct link *link, struct tls *tls)
 {
 	int error;
 
-	tune(link);
+	set_socket_options(link);
 	error = stream_secure(&link->stream, tls);
 	if (error == 0)
 		error = stream_watch(&link->stream, STREAM_READ_BYTES);
@@ -430,7 +430,7 @@ link_accept(struct link_common *common, uv_stream_t *listener)
 void
 link_secure(struct link *link)
 {
-	begin(link, tls_new(link->common->context));
+	start_tls(link, tls_new(link->common->context));
 }
 
 static void
@@ -443,7 +443,7 @@ on_connected(uv_connect_t *connect, int status)
 	if (status != 0)
 		link_end(link, false, "%s", uv_strerror(status));
 	else
-		begin(link, tls_new_client(link->common->context));
+		start_tls(link, tls_new_client(link->common->context));
 }
 
 struct link *

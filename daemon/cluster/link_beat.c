@@ -21,7 +21,7 @@ now_us(void)
 }
 
 static void
-say_beat(struct link *link)
+send_beat(struct link *link)
 {
 	uint64_t now = now_us(), times[3] = { now, link->echo_us,
 		link->echo_us != 0 ? now - link->echo_at_us : 0 };
@@ -49,7 +49,7 @@ link_take_beat(struct link *link, const struct link_frame *frame)
 		link->round_trip_us = (uint32_t)(mean == 0 ? took :
 		    (7 * mean + took) / 8);
 	if (!link->dialed && link->state == LINK_TAKEN)
-		say_beat(link);
+		send_beat(link);
 }
 
 /* Base the timeout on the longer of the two heartbeat intervals. */
@@ -64,7 +64,7 @@ link_begin_beats(struct link *link)
 	link->silent_most = theirs <= ours ? LINKS_SILENCE :
 	    LINKS_SILENCE * theirs / ours;
 	if (link->dialed)
-		say_beat(link);
+		send_beat(link);
 }
 
 bool
@@ -84,7 +84,7 @@ link_stands_still(const struct link *link)
 
 /* Wait longer for a stalled process than for a machine that is unreachable. */
 static bool
-is_over(const struct link *link)
+has_timed_out(const struct link *link)
 {
 	return link->silent > link->silent_most &&
 	    (link->state != LINK_TAKEN ||
@@ -103,11 +103,11 @@ link_beat(struct link *link)
 		return;
 	if (!link->held && !link->moved)
 		link->silent++;
-	if (is_over(link))
+	if (has_timed_out(link))
 		link_end(link, false, "silent for %u heartbeats",
 		    link->silent - 1);
 	/* Probe a silent peer, since only sent data can be acknowledged. */
 	else if (link->state == LINK_TAKEN &&
 	    (link->dialed || link->silent >= SILENT))
-		say_beat(link);
+		send_beat(link);
 }

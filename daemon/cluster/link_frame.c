@@ -31,7 +31,7 @@ link_head_write(unsigned char bytes[LINK_HEAD_BYTES], uint16_t type,
 
 /* Append bytes to the internal buffer. */
 static int
-append(struct link_frames *frames, const void *bytes, size_t count)
+buffer_input(struct link_frames *frames, const void *bytes, size_t count)
 {
 	size_t held = frames->kept_end - frames->kept_begin;
 	size_t room = frames->kept_room;
@@ -59,7 +59,7 @@ int
 link_frames_feed(struct link_frames *frames, const void *bytes, size_t count)
 {
 	if (frames->kept_end > frames->kept_begin)
-		return append(frames, bytes, count);
+		return buffer_input(frames, bytes, count);
 	frames->fed = bytes;
 	frames->fed_bytes = count;
 	return 0;
@@ -102,7 +102,7 @@ link_frames_keep(struct link_frames *frames)
 
 	frames->fed_bytes = 0;
 	if (count > 0)
-		return append(frames, frames->fed, count);
+		return buffer_input(frames, frames->fed, count);
 	if (frames->kept_begin == frames->kept_end)
 		link_frames_free(frames);
 	return 0;

@@ -176,7 +176,7 @@ links_is_up(const struct links *links, const char *node)
 
 /* Queue a frame, unless more than "most" bytes are already queued. */
 static int
-send_behind(struct link *link, uint16_t type, const void *bytes,
+queue_frame(struct link *link, uint16_t type, const void *bytes,
     size_t length, size_t most)
 {
 	if (link == NULL)
@@ -193,7 +193,7 @@ links_send(struct links *links, const char *node, uint16_t type,
     const void *bytes, size_t length)
 {
 	struct link *link = link_with(links, node);
-	int error = send_behind(link, type, bytes, length,
+	int error = queue_frame(link, type, bytes, length,
 	    LINKS_WAITING_BYTES_MAX);
 
 	if (error == -ENOBUFS)
@@ -205,7 +205,7 @@ int
 links_offer(struct links *links, const char *node, uint16_t type,
     const void *bytes, size_t length)
 {
-	return send_behind(link_with(links, node), type, bytes, length,
+	return queue_frame(link_with(links, node), type, bytes, length,
 	    LINKS_OFFER_BYTES);
 }
 
@@ -236,7 +236,7 @@ links_renew(struct links *links, char detail[LINKS_DETAIL_BYTES])
 }
 
 static void
-describe(const struct link *link, struct link_status *status)
+describe_link(const struct link *link, struct link_status *status)
 {
 	uint64_t now = uv_now(link->common->loop);
 
@@ -267,6 +267,6 @@ links_status(const struct links *links, const char *node,
 	status->failures = peer->failures;
 	snprintf(status->why, sizeof(status->why), "%s", peer->why);
 	if (link != NULL)
-		describe(link, status);
+		describe_link(link, status);
 	return 0;
 }

@@ -33,7 +33,8 @@ is_to_be_dialed(const struct link_peer *peer)
 }
 
 static void
-dial(struct link_peer *peer, const struct sockaddr_storage *address, bool anew)
+dial_peer(struct link_peer *peer, const struct sockaddr_storage *address,
+    bool anew)
 {
 	struct links *links = peer->links;
 	struct link *link = link_dial(&links->common, address);
@@ -60,7 +61,7 @@ on_due(uv_timer_t *timer)
 		if (!is_to_be_dialed(peer))
 			continue;
 		if (peer->dial_ms <= now)
-			dial(peer, &peer->addresses[peer->next++ %
+			dial_peer(peer, &peer->addresses[peer->next++ %
 			    peer->count], false);
 		else if (peer->dial_ms < first)
 			first = peer->dial_ms;
@@ -117,7 +118,7 @@ void
 dialer_renew(struct link_peer *peer)
 {
 	if (peer->link != NULL && peer->link->dialed && peer->dialing == NULL)
-		dial(peer, &peer->link->address, true);
+		dial_peer(peer, &peer->link->address, true);
 }
 
 /*
@@ -125,7 +126,7 @@ dialer_renew(struct link_peer *peer)
  * dialing side can do that, so ask the peer if it dialed.
  */
 static void
-renew(struct links *links, struct link *link, uint64_t now)
+renew_link(struct links *links, struct link *link, uint64_t now)
 {
 	if (link->state != LINK_TAKEN || link_is_young(link) ||
 	    link->generation == links->common.generation ||
@@ -148,7 +149,7 @@ on_heartbeat(uv_timer_t *timer)
 
 	TAILQ_FOREACH(link, &links->all, of_all) {
 		link_beat(link);
-		renew(links, link, now);
+		renew_link(links, link, now);
 	}
 }
 

@@ -32,7 +32,7 @@ is_same_host(const struct sockaddr_storage *left,
 
 /* Evict a slow guest if necessary.  Returns false if there is no space. */
 static bool
-make_way(struct links *links, const struct link *guest)
+evict_slow_guest(struct links *links, const struct link *guest)
 {
 	struct link *first = TAILQ_FIRST(&links->guests);
 	struct link *other, *neighbour = NULL;
@@ -75,7 +75,7 @@ guest_comes(uv_stream_t *listener, int status)
 	links_add(links, link, NULL);
 	if (link->state == LINK_OVER)
 		return;
-	if (!make_way(links, link)) {
+	if (!evict_slow_guest(links, link)) {
 		link_end(link, false, "too many connect at one time");
 		return;
 	}

@@ -9,7 +9,7 @@
 
 /* Compare names.  A peer starts with its name, so either can be passed. */
 static int
-compare(const void *left, const void *right)
+compare_names(const void *left, const void *right)
 {
 	return strcmp(left, right);
 }
@@ -17,7 +17,7 @@ compare(const void *left, const void *right)
 struct link_peer *
 peer_find(const struct links *links, const char *node)
 {
-	struct link_peer **found = tfind(node, &links->by_name, compare);
+	struct link_peer **found = tfind(node, &links->by_name, compare_names);
 
 	return found == NULL ? NULL : *found;
 }
@@ -34,7 +34,7 @@ peer_get(struct links *links, const char *node)
 		return NULL;
 	strcpy(peer->name, node);
 	peer->links = links;
-	if (tsearch(peer, &links->by_name, compare) == NULL) {
+	if (tsearch(peer, &links->by_name, compare_names) == NULL) {
 		free(peer);
 		return NULL;
 	}
@@ -47,7 +47,7 @@ peer_forget(struct link_peer *peer)
 {
 	if (peer->uses > 0 || peer->count > 0)
 		return;
-	tdelete(peer, &peer->links->by_name, compare);
+	tdelete(peer, &peer->links->by_name, compare_names);
 	LIST_REMOVE(peer, others);
 	free(peer);
 }
@@ -63,7 +63,7 @@ links_add(struct links *links, struct link *link, struct link_peer *peer)
 }
 
 static bool
-is_there(const struct link *link)
+is_live(const struct link *link)
 {
 	return link != NULL && link->state != LINK_OVER;
 }
@@ -73,16 +73,16 @@ is_there(const struct link *link)
  * both agree regardless of who dialed.
  */
 static bool
-chooses(const struct link_peer *peer)
+selects_link(const struct link_peer *peer)
 {
 	return strcmp(peer->links->identity.node, peer->name) < 0;
 }
 
 /* Do not read a continuation link until the old link has been drained. */
 static void
-pace(struct link_peer *peer)
+update_hold(struct link_peer *peer)
 {
-	if (is_there(peer->link))
+	if (is_live(peer->link))
 		link_hold(peer->link, peer->full ||
 		    (peer->former != NULL && !peer->former->moved));
 }
@@ -98,10 +98,10 @@ links_hold(struct links *links, const char *node, bool held)
 {
 	struct link_peer *peer = peer_find(links, node);
 
-	if (peer == NULL || !is_there(peer->link))
+	if (peer == NULL || !is_live(peer->link))
 		return;
 	peer->full = held;
-	pace(peer);
+	update_hold(peer);
 }
 
 void
@@ -114,7 +114,7 @@ links_await(struct links *links, const char *node)
 }
 
 static void
-tell_up(struct link_peer *peer, const char *hello)
+report_up(struct link_peer *peer, const char *hello)
 {
 	struct links *links = peer->links;
 
@@ -125,7 +125,7 @@ tell_up(struct link_peer *peer, const char *hello)
 }
 
 static void
-tell_down(struct link_peer *peer, const char *why)
+report_down(struct link_peer *peer, const char *why)
 {
 	struct links *links = peer->links;
 
@@ -138,7 +138,7 @@ tell_down(struct link_peer *peer, const char *why)
 
 /* Handle the loss of the peer's active link. */
 static void
-lose(struct link_peer *peer, struct link *held, const char *why)
+lose_link(struct link_peer *peer, struct link *held, const char *why)
 {
 	struct link *former = peer->former;
 
@@ -146,7 +146,7 @@ lose(struct link_peer *peer, struct link *held, const char *why)
 	if (former != NULL)
 		link_end(former, false, "%s", why);
 	link_end(held, false, "%s", why);
-	tell_down(peer, held->why);
+	report_down(peer, held->why);
 }
 
 /*
@@ -154,7 +154,7 @@ lose(struct link_peer *peer, struct link *held, const char *why)
  * 0.
  */
 static void
-take(struct link *link, uint64_t after)
+activate_link(struct link *link, uint64_t after)
 {
 	struct link_peer *peer = link->owner;
 	struct link *held = peer->link;
@@ -172,13 +172,13 @@ take(struct link *link, uint64_t after)
 		 * Drain the old link even if paused, since the new one waits.
 		 */
 		link_hold(held, false);
-		pace(peer);
+		update_hold(peer);
 		return;
 	}
 	if (held != NULL)
-		lose(peer, held, "it has dialed anew");
+		lose_link(peer, held, "it has dialed anew");
 	peer->server = link->hello.server;
-	tell_up(peer, link->greeting);
+	report_up(peer, link->greeting);
 }
 
 /*
@@ -187,43 +187,43 @@ take(struct link *link, uint64_t after)
  * it has lost or is renewing that link.
  */
 static void
-choose(struct link *link)
+select_link(struct link *link)
 {
 	struct link_peer *peer = link->owner;
 	struct link *held = peer->link;
 	unsigned char bytes[sizeof(uint64_t)];
 	uint64_t after = 0;
 
-	if (is_there(held) && (link_is_young(held) || peer->former != NULL)) {
+	if (is_live(held) && (link_is_young(held) || peer->former != NULL)) {
 		link_end(link, true, "there is a link already");
 		return;
 	}
-	if (is_there(held) && link->hello.holds == held->id)
+	if (is_live(held) && link->hello.holds == held->id)
 		after = held->id;
 	link_numbers_write(&after, 1, bytes);
 	(void)link_write(link, LINK_TAKE, bytes, sizeof(bytes), NULL, 0);
-	take(link, after);
+	activate_link(link, after);
 }
 
 /* Accept the peer's selection of this link. */
 static void
-obey(struct link *link, const struct link_frame *frame)
+accept_selection(struct link *link, const struct link_frame *frame)
 {
 	struct link_peer *peer = link->owner;
 	uint64_t after;
 
-	if (frame->type != LINK_TAKE || chooses(peer) ||
+	if (frame->type != LINK_TAKE || selects_link(peer) ||
 	    link_numbers_read(frame, &after, 1) != 0)
 		link_end(link, true, "it was not taken");
-	else if (after != 0 && (!is_there(peer->link) ||
+	else if (after != 0 && (!is_live(peer->link) ||
 	    peer->link->id != after || peer->former != NULL))
 		link_end(link, true, "the link before it is gone");
 	else
-		take(link, after);
+		activate_link(link, after);
 }
 
 static bool
-is_right(struct link *link, char detail[LINKS_DETAIL_BYTES])
+check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES])
 {
 	const struct identity *identity = &link->peer.identity;
 	const struct links *links = link->common->owner;
@@ -242,7 +242,7 @@ is_right(struct link *link, char detail[LINKS_DETAIL_BYTES])
 }
 
 static void
-greet(struct link *link)
+send_hello(struct link *link)
 {
 	const struct links *links = link->common->owner;
 	const struct link_peer *peer = link->owner;
@@ -251,7 +251,7 @@ greet(struct link *link)
 		.heartbeat_ms = links->common.heartbeat_ms,
 		.server = links->server,
 		.link = link->id,
-		.holds = is_there(peer->link) ? peer->link->id : 0,
+		.holds = is_live(peer->link) ? peer->link->id : 0,
 	};
 	unsigned char bytes[LINK_HELLO_BYTES];
 
@@ -269,7 +269,7 @@ on_ready(struct link *link)
 
 	if (link->state == LINK_JOINER)
 		return;
-	if (!is_right(link, detail)) {
+	if (!check_peer(link, detail)) {
 		link_end(link, true, "%s", detail);
 		return;
 	}
@@ -283,17 +283,17 @@ on_ready(struct link *link)
 		peer->uses++;
 	}
 	/* The peer dialed at the same time, and its link won. */
-	if (link->dialed && !link->anew && is_there(peer->link))
+	if (link->dialed && !link->anew && is_live(peer->link))
 		link_end(link, false, "there is a link already");
 	else
-		greet(link);
+		send_hello(link);
 }
 
 static void
 on_greeted(struct link *link)
 {
-	if (chooses(link->owner))
-		choose(link);
+	if (selects_link(link->owner))
+		select_link(link);
 }
 
 /* Handle LINK_MOVED, the last frame on a replaced link. */
@@ -305,14 +305,14 @@ on_moved(struct link *link)
 	link->moved = true;
 	if (link != peer->former)
 		return;
-	pace(peer);
+	update_hold(peer);
 	if (link_waiting(link) == 0)
 		link_end(link, false, "it goes on elsewhere");
 }
 
 /* Pass on a Raft frame.  A node without a log rejects any new stream. */
 static void
-carry(struct links *links, struct link_peer *peer,
+pass_log_frame(struct links *links, struct link_peer *peer,
     const struct link_frame *frame)
 {
 	if (links->carrier.came != NULL)
@@ -325,7 +325,7 @@ carry(struct links *links, struct link_peer *peer,
 }
 
 static void
-on_taken_came(struct link *link, const struct link_frame *frame)
+handle_active_frame(struct link *link, const struct link_frame *frame)
 {
 	struct links *links = link->common->owner;
 	struct link_peer *peer = link->owner;
@@ -334,7 +334,7 @@ on_taken_came(struct link *link, const struct link_frame *frame)
 		links->events.came(links->events.context, peer->name,
 		    frame->type, frame->payload, frame->length);
 	else if (frame->type >= LINK_LOG_OPEN)
-		carry(links, peer, frame);
+		pass_log_frame(links, peer, frame);
 	else if (frame->type == LINK_MOVED)
 		on_moved(link);
 	else if (frame->type == LINK_AGAIN && link->dialed)
@@ -345,14 +345,14 @@ on_taken_came(struct link *link, const struct link_frame *frame)
 }
 
 static void
-on_came(struct link *link, const struct link_frame *frame)
+on_frame(struct link *link, const struct link_frame *frame)
 {
 	if (link->state == LINK_JOINER)
 		guest_asks(link, frame);
 	else if (link->state == LINK_GREETED)
-		obey(link, frame);
+		accept_selection(link, frame);
 	else
-		on_taken_came(link, frame);
+		handle_active_frame(link, frame);
 }
 
 static void
@@ -392,7 +392,7 @@ fail_to_dial(struct link_peer *peer, const char *why)
 
 /* Remove an ended link from its peer, and report the consequences. */
 static void
-detach(struct link_peer *peer, struct link *link, enum link_state state)
+detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 {
 	struct link *next = peer->link;
 
@@ -400,7 +400,7 @@ detach(struct link_peer *peer, struct link *link, enum link_state state)
 		peer->dialing = NULL;
 	if (peer->link == link) {
 		peer->link = NULL;
-		lose(peer, link, link->why);
+		lose_link(peer, link, link->why);
 		dialer_lost(peer);
 	} else if (peer->former == link) {
 		peer->former = NULL;
@@ -427,7 +427,7 @@ on_over(struct link *link, enum link_state state)
 	TAILQ_REMOVE(&links->all, link, of_all);
 	guest_leaves(links, link);
 	if (peer != NULL) {
-		detach(peer, link, state);
+		detach_link(peer, link, state);
 		peer->uses--;
 		peer_forget(peer);
 	} else if (state != LINK_LEAVING) {
@@ -444,7 +444,7 @@ on_closed(struct link_common *common)
 const struct link_events links_peer_events = {
 	.ready = on_ready,
 	.greeted = on_greeted,
-	.came = on_came,
+	.came = on_frame,
 	.heard = on_heard,
 	.sent = on_sent,
 	.over = on_over,

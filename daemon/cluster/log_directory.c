@@ -22,7 +22,7 @@
 #define RESERVE_BYTES		(64 * 1024)
 
 static int
-complain(struct consensus_text *complaint, const char *path,
+set_error(struct consensus_text *complaint, const char *path,
     const char *why, int error)
 {
 	snprintf(complaint->text, sizeof(complaint->text), "%.200s: %.300s",
@@ -31,7 +31,7 @@ complain(struct consensus_text *complaint, const char *path,
 }
 
 static int
-take_lock(const char *path, struct log_directory *directory,
+acquire_lock(const char *path, struct log_directory *directory,
     struct consensus_text *complaint)
 {
 	int error;
@@ -39,14 +39,14 @@ take_lock(const char *path, struct log_directory *directory,
 	directory->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (directory->lock == -1) {
 		error = -errno;
-		return complain(complaint, path, strerror(-error), error);
+		return set_error(complaint, path, strerror(-error), error);
 	}
 	if (flock(directory->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
 	error = errno == EWOULDBLOCK ? -EBUSY : -errno;
 	close(directory->lock);
 	directory->lock = -1;
-	return complain(complaint, path, error == -EBUSY ?
+	return set_error(complaint, path, error == -EBUSY ?
 	    "another process has this log open" : strerror(-error), error);
 }
 
@@ -58,7 +58,7 @@ log_directory_open(const char *path, struct log_directory *directory,
 
 	/* The engine builds file names in 1024-byte buffers. */
 	if (strlen(path) > 880)
-		return complain(complaint, path, "the path is too long",
+		return set_error(complaint, path, "the path is too long",
 		    -ENAMETOOLONG);
 	snprintf(directory->path, sizeof(directory->path), "%s/log", path);
 	snprintf(directory->reserve, sizeof(directory->reserve),
@@ -66,7 +66,7 @@ log_directory_open(const char *path, struct log_directory *directory,
 	snprintf(directory->taking, sizeof(directory->taking),
 	    "%s/taking", path);
 	snprintf(lock, sizeof(lock), "%s/lock", path);
-	return take_lock(lock, directory, complaint);
+	return acquire_lock(lock, directory, complaint);
 }
 
 void
@@ -146,14 +146,14 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	log_files_remove(new);
 	if (mkdir(new, 0700) != 0) {
 		error = -errno;
-		return complain(complaint, new, strerror(-error), error);
+		return set_error(complaint, new, strerror(-error), error);
 	}
 	error = make_log(new, id, address, complaint);
 	if (error != 0)
 		return error;
 	error = move_into_place(new, directory->path);
 	if (error != 0)
-		complain(complaint, directory->path, strerror(-error), 0);
+		set_error(complaint, directory->path, strerror(-error), 0);
 	return error;
 }
 
@@ -166,12 +166,12 @@ log_directory_make_empty(const struct log_directory *directory,
 	error = mkdir(directory->path, 0700) == 0 ?
 	    durable_sync_name(directory->path) : -errno;
 	if (error != 0)
-		complain(complaint, directory->path, strerror(-error), 0);
+		set_error(complaint, directory->path, strerror(-error), 0);
 	return error;
 }
 
 static void
-lengthen(int parent, const char *name)
+extend_segment(int parent, const char *name)
 {
 	uint64_t format = 0;
 	struct stat status;
@@ -199,7 +199,7 @@ log_directory_lengthen_segments(const struct log_directory *directory)
 		return;
 	while ((entry = readdir(files)) != NULL)
 		if (strncmp(entry->d_name, "open-", 5) == 0)
-			lengthen(dirfd(files), entry->d_name);
+			extend_segment(dirfd(files), entry->d_name);
 	closedir(files);
 }
 
@@ -328,7 +328,7 @@ consensus_set_aside(const char *directory, const char *ending,
 	if (error == 0)
 		error = sync_directory(directory);
 	if (error != 0) {
-		complain(complaint, log.path, strerror(-error), 0);
+		set_error(complaint, log.path, strerror(-error), 0);
 		aside[0] = '\0';
 	}
 	log_directory_close(&log);

@@ -54,7 +54,7 @@ discard_trace(struct raft_tracer *tracer, int type, const void *info)
 }
 
 static void
-explain(const char *path, const struct raft_io *io,
+set_error(const char *path, const struct raft_io *io,
     struct consensus_text *complaint)
 {
 	snprintf(complaint->text, sizeof(complaint->text), "%.200s: %.300s",
@@ -62,7 +62,7 @@ explain(const char *path, const struct raft_io *io,
 }
 
 static int
-work_on(struct raft_io *io, uv_loop_t *loop, log_files_work *work,
+run_and_close(struct raft_io *io, uv_loop_t *loop, log_files_work *work,
     void *context)
 {
 	int error = work(io, context);
@@ -90,12 +90,12 @@ log_files_open(const char *path, uint64_t id, const char *address,
 		raft_uv_set_tracer(&io, &tracer);
 		error = io.init(&io, id, address);
 		if (error == 0)
-			error = work_on(&io, &loop, work, context);
+			error = run_and_close(&io, &loop, work, context);
 		else
 			raft_uv_close(&io);
 	}
 	if (error != 0)
-		explain(path, &io, complaint);
+		set_error(path, &io, complaint);
 	uv_loop_close(&loop);
 	return errno_of(error);
 }

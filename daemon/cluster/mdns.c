@@ -42,7 +42,7 @@ struct mdns {
 static void	helper_start(struct helper *helper);
 
 static void
-release(struct mdns *mdns)
+free_if_stopped(struct mdns *mdns)
 {
 	const struct helper *one = &mdns->browser, *other = &mdns->publisher;
 
@@ -56,7 +56,7 @@ timer_closed(uv_handle_t *handle)
 	struct helper *helper = handle->data;
 
 	helper->open--;
-	release(helper->mdns);
+	free_if_stopped(helper->mdns);
 }
 
 static void
@@ -73,13 +73,13 @@ handle_closed(uv_handle_t *handle)
 
 	helper->open--;
 	if (helper->mdns->stopping)
-		release(helper->mdns);
+		free_if_stopped(helper->mdns);
 	else if (helper->open == 1 && !helper->absent)
 		uv_timer_start(&helper->again, try_again, AGAIN_MS, 0);
 }
 
 static void
-exited(uv_process_t *process, int64_t status, int number)
+on_helper_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
 
@@ -101,7 +101,7 @@ exited(uv_process_t *process, int64_t status, int number)
 
 /* Split the output into lines.  Overlong lines are truncated. */
 static void
-output_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+on_output(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct helper *helper = stream->data;
 	ssize_t i;
@@ -130,7 +130,7 @@ helper_start(struct helper *helper)
 		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
 		    .data.stream = (uv_stream_t *)&helper->output },
 	};
-	uv_process_options_t options = { .exit_cb = exited,
+	uv_process_options_t options = { .exit_cb = on_helper_exit,
 		.file = helper->words[0], .args = (char **)helper->words,
 		.stdio_count = 2, .stdio = streams };
 	uv_loop_t *loop = helper->mdns->loop;
@@ -140,14 +140,14 @@ helper_start(struct helper *helper)
 	uv_pipe_init(loop, &helper->output, 0);
 	helper->open += 2;
 	if (uv_spawn(loop, &helper->process, &options) != 0) {
-		exited(&helper->process, STATUS_ABSENT, 0);
+		on_helper_exit(&helper->process, STATUS_ABSENT, 0);
 		return;
 	}
 	/* The helper must not keep the core's loop alive. */
 	uv_unref((uv_handle_t *)&helper->process);
 	uv_unref((uv_handle_t *)&helper->output);
 	uv_read_start((uv_stream_t *)&helper->output, read_room,
-	    output_came);
+	    on_output);
 }
 
 /* Use setpriv, or a helper would keep advertising a core that was killed. */

@@ -25,7 +25,7 @@ struct mdns_part {
 
 /* Split a line and return the field count.  Semicolons in names are escaped. */
 static int
-split(const char *line, struct mdns_part parts[FIELDS])
+split_fields(const char *line, struct mdns_part parts[FIELDS])
 {
 	int count;
 
@@ -57,7 +57,7 @@ find_text(const struct mdns_part *texts, const char *key, char *value,
 }
 
 static struct mdns_service *
-find(struct mdns_services *services, const char *key)
+find_service(struct mdns_services *services, const char *key)
 {
 	size_t i;
 
@@ -87,10 +87,10 @@ write_address(const struct mdns_part parts[FIELDS], char address[ADDRESS_BYTES])
 }
 
 static void
-add(struct mdns_services *services, const struct mdns_part parts[FIELDS],
-    const char *key)
+add_service(struct mdns_services *services,
+    const struct mdns_part parts[FIELDS], const char *key)
 {
-	struct mdns_service found, *known = find(services, key);
+	struct mdns_service found, *known = find_service(services, key);
 	char cluster[MDNS_NAME_BYTES];
 
 	find_text(&parts[FIELD_TEXTS], "\"cluster=", cluster,
@@ -116,7 +116,7 @@ mdns_services_line(struct mdns_services *services, const char *line)
 	struct mdns_service *known;
 	struct mdns_part parts[FIELDS];
 	char key[sizeof(known->key)];
-	int length, count = split(line, parts);
+	int length, count = split_fields(line, parts);
 
 	if (count <= FIELD_NAME)
 		return;
@@ -127,8 +127,8 @@ mdns_services_line(struct mdns_services *services, const char *line)
 	snprintf(key, sizeof(key), "%.*s", length,
 	    parts[FIELD_INTERFACE].begin);
 	if (line[0] == '=' && count == FIELDS)
-		add(services, parts, key);
-	known = find(services, key);
+		add_service(services, parts, key);
+	known = find_service(services, key);
 	if (line[0] == '-' && known != NULL)
 		*known = services->list[--services->count];
 }

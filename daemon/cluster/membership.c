@@ -50,7 +50,7 @@ find_server(const struct consensus *consensus, uint64_t id,
 }
 
 static void
-describe(struct consensus *consensus, const struct raft_server *from,
+describe_server(struct consensus *consensus, const struct raft_server *from,
     struct consensus_server *server)
 {
 	struct raft *raft = &consensus->raft;
@@ -86,7 +86,7 @@ consensus_servers(struct consensus *consensus,
 	if (consensus->phase != PHASE_STARTED)
 		return 0;
 	for (i = 0; i < all->n && i < size; i++)
-		describe(consensus, &all->servers[i], &servers[i]);
+		describe_server(consensus, &all->servers[i], &servers[i]);
 	return all->n;
 }
 
@@ -101,7 +101,7 @@ check_add(const struct member_change *change, const struct raft_server *server)
 
 /* Validate a change against the current configuration. */
 static int
-check(const struct member_change *change)
+check_change(const struct member_change *change)
 {
 	const struct consensus *consensus = change->consensus;
 	const struct raft_server *server = find_server(consensus, change->id,
@@ -118,7 +118,7 @@ check(const struct member_change *change)
 }
 
 static void
-finish(struct member_change *change, int status)
+finish_change(struct member_change *change, int status)
 {
 	change->consensus->change = NULL;
 	change->done(change->context, status);
@@ -126,11 +126,11 @@ finish(struct member_change *change, int status)
 }
 
 static void
-changed(struct raft_change *request, int raft_status)
+on_changed(struct raft_change *request, int raft_status)
 {
 	struct member_change *change = request->data;
 
-	finish(change, raft_status == RAFT_NOCONNECTION ? -ETIMEDOUT :
+	finish_change(change, raft_status == RAFT_NOCONNECTION ? -ETIMEDOUT :
 	    consensus_ended(change->consensus, raft_status));
 }
 
@@ -147,13 +147,13 @@ request_change(struct raft *raft, struct member_change *change)
 	switch (change->kind) {
 	case CHANGE_ADD:
 		return raft_add(raft, &change->request, change->id,
-		    change->address, changed);
+		    change->address, on_changed);
 	case CHANGE_ASSIGN:
 		return raft_assign(raft, &change->request, change->id,
-		    raft_role_of(change->seat), changed);
+		    raft_role_of(change->seat), on_changed);
 	default:
 		return raft_remove(raft, &change->request, change->id,
-		    changed);
+		    on_changed);
 	}
 }
 
@@ -172,7 +172,7 @@ errno_of(int raft_error)
 
 /* An entry of this term is now committed, so make the change. */
 static void
-confirmed(struct raft_barrier *barrier, int raft_status)
+on_term_confirmed(struct raft_barrier *barrier, int raft_status)
 {
 	struct member_change *change = barrier->data;
 	struct consensus *consensus = change->consensus;
@@ -182,9 +182,9 @@ confirmed(struct raft_barrier *barrier, int raft_status)
 	if (error == 0)
 		error = consensus_refusal(consensus);
 	if (error == 0)
-		error = check(change);
+		error = check_change(change);
 	if (error != 0) {
-		finish(change, error);
+		finish_change(change, error);
 		return;
 	}
 	error = request_change(raft, change);
@@ -193,7 +193,7 @@ confirmed(struct raft_barrier *barrier, int raft_status)
 	/* C-Raft keeps a pointer to a request that it rejected. */
 	if (raft->legacy.change == &change->request)
 		raft->legacy.change = NULL;
-	finish(change, errno_of(error));
+	finish_change(change, errno_of(error));
 }
 
 static bool
@@ -207,7 +207,7 @@ is_busy(const struct consensus *consensus)
 }
 
 static int
-begin(struct consensus *consensus, const struct member_change *wanted)
+start_change(struct consensus *consensus, const struct member_change *wanted)
 {
 	struct member_change *change;
 	int error;
@@ -216,7 +216,7 @@ begin(struct consensus *consensus, const struct member_change *wanted)
 	if (error == 0 && is_busy(consensus))
 		error = -EBUSY;
 	if (error == 0)
-		error = check(wanted);
+		error = check_change(wanted);
 	if (error != 0)
 		return error;
 	change = malloc(sizeof(*change));
@@ -225,7 +225,8 @@ begin(struct consensus *consensus, const struct member_change *wanted)
 	*change = *wanted;
 	change->barrier.data = change;
 	change->request.data = change;
-	error = raft_barrier(&consensus->raft, &change->barrier, confirmed);
+	error = raft_barrier(&consensus->raft, &change->barrier,
+	    on_term_confirmed);
 	if (error != 0) {
 		free(change);
 		return consensus_not_taken(consensus, error);
@@ -247,7 +248,7 @@ consensus_add(struct consensus *consensus, uint64_t id, const char *address,
 	    strlen(address) >= sizeof(change.address))
 		return -EINVAL;
 	snprintf(change.address, sizeof(change.address), "%s", address);
-	return begin(consensus, &change);
+	return start_change(consensus, &change);
 }
 
 int
@@ -260,7 +261,7 @@ consensus_assign(struct consensus *consensus, uint64_t id,
 	};
 
 	return seat == CONSENSUS_SEAT_NONE ? -EINVAL :
-	    begin(consensus, &change);
+	    start_change(consensus, &change);
 }
 
 int
@@ -272,5 +273,5 @@ consensus_remove(struct consensus *consensus, uint64_t id,
 		.done = done, .context = context,
 	};
 
-	return begin(consensus, &change);
+	return start_change(consensus, &change);
 }

@@ -32,7 +32,7 @@ is_stale(const struct raft *raft, const struct raft_message *message)
 }
 
 static void
-pass(struct messages *messages, struct raft_message *message)
+pass_message(struct messages *messages, struct raft_message *message)
 {
 	messages->refuses = is_stale(messages->raft, message);
 	messages->receive(messages->raft->io, message);
@@ -132,7 +132,7 @@ pass_entries(struct messages *messages, struct raft_message *message)
 		sure = messages->raft->commit_index;
 	if (append->leader_commit > sure)
 		append->leader_commit = sure;
-	pass(messages, message);
+	pass_message(messages, message);
 }
 
 static void
@@ -164,7 +164,7 @@ receive_entries(struct messages *messages, struct raft_message *message)
 }
 
 static void
-hold(struct messages *messages, const struct raft_message *message)
+hold_response(struct messages *messages, const struct raft_message *message)
 {
 	struct held_answer *held = messages->held, *free_one = NULL;
 	size_t i;
@@ -184,7 +184,7 @@ hold(struct messages *messages, const struct raft_message *message)
 }
 
 static void
-receive_answer(struct messages *messages, struct raft_message *message)
+receive_response(struct messages *messages, struct raft_message *message)
 {
 	struct raft_append_entries_result *result =
 	    &message->append_entries_result;
@@ -193,10 +193,10 @@ receive_answer(struct messages *messages, struct raft_message *message)
 	if (raft->state == RAFT_LEADER && result->rejected == 0 &&
 	    result->term == raft->current_term &&
 	    result->last_log_index > raft->last_stored) {
-		hold(messages, message);
+		hold_response(messages, message);
 		result->last_log_index = raft->last_stored;
 	}
-	pass(messages, message);
+	pass_message(messages, message);
 }
 
 void
@@ -219,7 +219,7 @@ messages_stored(struct messages *messages)
 		if (raft->state != RAFT_LEADER || server == NULL)
 			continue;
 		message.server_address = server->address;
-		receive_answer(messages, &message);
+		receive_response(messages, &message);
 	}
 }
 
@@ -242,12 +242,12 @@ receive_vote_request(struct messages *messages, struct raft_message *message)
 	    raft->election_timer_start + raft->election_timeout)
 		messages_forget_leader(raft);
 	if (self == NULL || self->role != RAFT_STANDBY) {
-		pass(messages, message);
+		pass_message(messages, message);
 		return;
 	}
 	role = self->role;
 	self->role = RAFT_VOTER;
-	pass(messages, message);
+	pass_message(messages, message);
 	find_server(raft, raft->id)->role = role;
 }
 
@@ -258,7 +258,7 @@ receive_snapshot(struct messages *messages, struct raft_message *message)
 	const struct raft *raft = messages->raft;
 
 	if (!raft->legacy.snapshot_taking && !raft->snapshot.installing) {
-		pass(messages, message);
+		pass_message(messages, message);
 		return;
 	}
 	raft_configuration_close(&install->conf);
@@ -270,7 +270,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 {
 	/* While closing, the engine just frees incoming messages. */
 	if (messages->raft->legacy.closing) {
-		pass(messages, message);
+		pass_message(messages, message);
 		return;
 	}
 	switch (message->type) {
@@ -278,7 +278,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 		receive_entries(messages, message);
 		break;
 	case RAFT_APPEND_ENTRIES_RESULT:
-		receive_answer(messages, message);
+		receive_response(messages, message);
 		break;
 	case RAFT_REQUEST_VOTE:
 		receive_vote_request(messages, message);
@@ -287,7 +287,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 		receive_snapshot(messages, message);
 		break;
 	default:
-		pass(messages, message);
+		pass_message(messages, message);
 	}
 }
 

@@ -2,7 +2,8 @@
 #include "cluster/null_transport.h"
 
 static int
-init(struct raft_uv_transport *transport, raft_id id, const char *address)
+init_nothing(struct raft_uv_transport *transport, raft_id id,
+    const char *address)
 {
 	(void)transport;
 	(void)id;
@@ -43,7 +44,7 @@ null_transport_init(struct raft_uv_transport *transport)
 {
 	*transport = (struct raft_uv_transport) {
 		.version = 1,
-		.init = init,
+		.init = init_nothing,
 		.listen = listen_nowhere,
 		.connect = connect_nobody,
 		.close = close_now,

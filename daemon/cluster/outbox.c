@@ -41,7 +41,7 @@ outbox_new(uv_loop_t *loop, struct raft_io *io, outbox_way *way)
 }
 
 static void
-sent(struct raft_io_send *request, int status)
+on_sent(struct raft_io_send *request, int status)
 {
 	struct bundle *bundle = request->data;
 	unsigned int i;
@@ -59,9 +59,9 @@ send_bundle(struct outbox *outbox, struct bundle **at)
 
 	*at = bundle->next;
 	error = outbox->way(outbox->io, &bundle->request, &bundle->message,
-	    sent);
+	    on_sent);
 	if (error != 0)
-		sent(&bundle->request, error);
+		on_sent(&bundle->request, error);
 }
 
 static void
@@ -75,7 +75,8 @@ send_all(uv_idle_t *turn)
 }
 
 static bool
-follows(const struct bundle *bundle, const struct raft_message *message)
+continues_bundle(const struct bundle *bundle,
+    const struct raft_message *message)
 {
 	const struct raft_append_entries *first =
 	    &bundle->message.append_entries, *more = &message->append_entries;
@@ -120,7 +121,7 @@ outbox_send(struct outbox *outbox, struct raft_io_send *request,
 	while (*at != NULL && (*at)->message.server_id != message->server_id)
 		at = &(*at)->next;
 	bundle = *at;
-	if (bundle == NULL || !follows(bundle, message)) {
+	if (bundle == NULL || !continues_bundle(bundle, message)) {
 		if (bundle != NULL)
 			send_bundle(outbox, at);
 		bundle = begin_bundle(message);
@@ -141,7 +142,7 @@ outbox_send(struct outbox *outbox, struct raft_io_send *request,
 }
 
 static void
-closed(uv_handle_t *turn)
+on_closed(uv_handle_t *turn)
 {
 	free(turn);
 }
@@ -150,5 +151,5 @@ void
 outbox_close(struct outbox *outbox)
 {
 	send_all(&outbox->turn);
-	uv_close((uv_handle_t *)&outbox->turn, closed);
+	uv_close((uv_handle_t *)&outbox->turn, on_closed);
 }

@@ -61,7 +61,7 @@ consensus_refusal(struct consensus *consensus)
  * version 0.22.1 aborts if that check rejects one of its internal entries.
  */
 static int
-shortage(struct consensus *consensus)
+check_disk_space(struct consensus *consensus)
 {
 	uint16_t room_kib = consensus->threshold_kib;
 
@@ -94,7 +94,7 @@ consensus_ended(struct consensus *consensus, int raft_status)
 }
 
 static void
-applied(struct raft_apply *request, int status, void *result)
+on_applied(struct raft_apply *request, int status, void *result)
 {
 	struct proposal *proposal = request->data;
 	struct consensus *consensus = proposal->consensus;
@@ -162,7 +162,7 @@ consensus_propose(struct consensus *consensus, const void *bytes,
 		return -EMSGSIZE;
 	error = consensus_refusal(consensus);
 	if (error == 0)
-		error = shortage(consensus);
+		error = check_disk_space(consensus);
 	if (error != 0)
 		return error;
 	proposal = calloc(1, sizeof(*proposal));
@@ -176,7 +176,7 @@ consensus_propose(struct consensus *consensus, const void *bytes,
 	error = make_entry(consensus, bytes, length, &buffer);
 	if (error == 0)
 		error = apply_entry(consensus, &proposal->request, &buffer,
-		    applied);
+		    on_applied);
 	if (error != 0) {
 		free(proposal);
 		return error;
@@ -187,7 +187,7 @@ consensus_propose(struct consensus *consensus, const void *bytes,
 }
 
 static void
-time_told(struct raft_apply *request, int status, void *result)
+on_time_logged(struct raft_apply *request, int status, void *result)
 {
 	struct consensus *consensus = request->data;
 
@@ -205,14 +205,15 @@ consensus_tell_time(struct consensus *consensus)
 	if (consensus_time_ms(consensus) - consensus->replica.time_ms <
 	    TELL_TIME_MS || consensus->telling_time ||
 	    boot_ms - consensus->told_boot_ms < TELL_TIME_MS ||
-	    consensus_refusal(consensus) != 0 || shortage(consensus) != 0)
+	    consensus_refusal(consensus) != 0 ||
+	    check_disk_space(consensus) != 0)
 		return;
 	consensus->told_boot_ms = boot_ms;
 	consensus->time_entry.data = consensus;
 	/* An entry without a payload only records the time. */
 	if (make_entry(consensus, "", 0, &buffer) == 0)
 		consensus->telling_time = apply_entry(consensus,
-		    &consensus->time_entry, &buffer, time_told) == 0;
+		    &consensus->time_entry, &buffer, on_time_logged) == 0;
 }
 
 static void
@@ -240,7 +241,7 @@ consensus_barrier(struct consensus *consensus, consensus_finished *done,
 		done(context, 0);
 		return 0;
 	}
-	error = shortage(consensus);
+	error = check_disk_space(consensus);
 	if (error != 0)
 		return error;
 	barrier = calloc(1, sizeof(*barrier));

@@ -23,7 +23,7 @@ struct recovery {
 };
 
 static void
-describe(const struct raft_configuration *all,
+describe_servers(const struct raft_configuration *all,
     struct consensus_report *report)
 {
 	struct consensus_server *server;
@@ -43,7 +43,7 @@ describe(const struct raft_configuration *all,
 }
 
 static int
-look(struct raft_io *io, struct consensus_report *report)
+inspect_log(struct raft_io *io, struct consensus_report *report)
 {
 	struct raft_configuration all;
 	struct raft_snapshot *snapshot;
@@ -67,18 +67,18 @@ look(struct raft_io *io, struct consensus_report *report)
 	if (count > 0)
 		report->last_term = entries[count - 1].term;
 	error = disk_last_configuration(snapshot, entries, count, &all);
-	describe(&all, report);
+	describe_servers(&all, report);
 	raft_configuration_close(&all);
 	disk_release_loaded(snapshot, entries, count);
 	return error;
 }
 
 static int
-work(struct raft_io *io, void *context)
+inspect_or_recover(struct raft_io *io, void *context)
 {
 	const struct recovery *recovery = context;
 	struct raft_configuration all;
-	int error = look(io, recovery->report);
+	int error = inspect_log(io, recovery->report);
 
 	if (error != 0 || recovery->id == 0)
 		return error;
@@ -112,8 +112,8 @@ work_on_copy(const struct log_directory *directory,
 	error = log_files_copy(directory->path, copy.path);
 	if (error == 0) {
 		log_directory_lengthen_segments(&copy);
-		error = log_files_open(copy.path, 1, recovery->address, work,
-		    recovery, complaint);
+		error = log_files_open(copy.path, 1, recovery->address,
+		    inspect_or_recover, recovery, complaint);
 	}
 	if (error == 0 && recovery->id != 0)
 		error = log_directory_replace(directory, copy.path,
@@ -126,7 +126,7 @@ work_on_copy(const struct log_directory *directory,
 }
 
 static int
-begin(const char *path, struct recovery *recovery,
+run_recovery(const char *path, struct recovery *recovery,
     struct consensus_text *complaint)
 {
 	struct log_directory directory;
@@ -153,7 +153,7 @@ consensus_inspect(const char *directory, struct consensus_report *report,
 {
 	struct recovery recovery = { .address = "", .report = report };
 
-	return begin(directory, &recovery, complaint);
+	return run_recovery(directory, &recovery, complaint);
 }
 
 int
@@ -165,5 +165,5 @@ consensus_recover(const char *directory, uint64_t id, const char *address,
 
 	if (id == 0 || address[0] == '\0')
 		return -EINVAL;
-	return begin(directory, &recovery, complaint);
+	return run_recovery(directory, &recovery, complaint);
 }

@@ -8,7 +8,8 @@
 #include <string.h>
 
 static int
-fail(struct replica *replica, const char *what, uint64_t index, int error)
+report_failure(struct replica *replica, const char *what, uint64_t index,
+    int error)
 {
 	char text[160];
 
@@ -33,7 +34,8 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
 	/* The engine advances last_applied only after this returns. */
 	entry.index = replica->raft->last_applied + 1;
 	if (error != 0)
-		return fail(replica, "cannot read entry", entry.index, error);
+		return report_failure(replica, "cannot read entry", entry.index,
+		    error);
 	if (entry.time_ms > replica->time_ms)
 		replica->time_ms = entry.time_ms;
 	entry.time_ms = replica->time_ms;
@@ -47,7 +49,8 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
 	wanted->length = 0;
 	error = machine->apply(machine->context, &entry, wanted);
 	if (error != 0)
-		return fail(replica, "cannot apply entry", entry.index, error);
+		return report_failure(replica, "cannot apply entry",
+		    entry.index, error);
 	assert(machine->applied(machine->context) == entry.index);
 	assert(wanted->length <= CONSENSUS_RESULT_BYTES);
 	return 0;
@@ -112,13 +115,14 @@ restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
 
 	error = frame_snapshot_read(buffer->base, buffer->len, &frame);
 	if (error != 0)
-		return fail(replica, "cannot read the snapshot behind entry",
+		return report_failure(replica,
+		    "cannot read the snapshot behind entry",
 		    replica->raft->last_applied, error);
 	if (frame.index > machine->applied(machine->context))
 		error = machine->restore(machine->context, frame.bytes,
 		    frame.length, frame.index);
 	if (error != 0)
-		return fail(replica, "cannot restore the snapshot of",
+		return report_failure(replica, "cannot restore the snapshot of",
 		    frame.index, error);
 	assert(machine->applied(machine->context) >= frame.index);
 	replica->snapshot_index = replica->snapshot_applied = frame.index;

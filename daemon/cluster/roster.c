@@ -46,7 +46,7 @@ roster_leader(const json_t *roster)
 }
 
 static const json_t *
-find(const json_t *roster, const char *name)
+find_member(const json_t *roster, const char *name)
 {
 	const json_t *member;
 	size_t i;
@@ -60,7 +60,7 @@ find(const json_t *roster, const char *name)
 const char *
 roster_address(const json_t *roster, const char *name)
 {
-	const json_t *member = find(roster, name);
+	const json_t *member = find_member(roster, name);
 
 	return member == NULL ? NULL : text_of(member, "address");
 }
@@ -74,7 +74,7 @@ number_of(const json_t *member)
 bool
 roster_has(const json_t *roster, const struct identity *identity, bool by_key)
 {
-	const json_t *member = find(roster, identity->node);
+	const json_t *member = find_member(roster, identity->node);
 	json_int_t number = number_of(member);
 	const char *key = text_of(member, "key");
 
@@ -90,7 +90,7 @@ roster_agrees(const json_t *a, const json_t *b)
 	size_t i;
 
 	json_array_foreach(members_of(a), i, member) {
-		other = find(b, text_of(member, "name"));
+		other = find_member(b, text_of(member, "name"));
 		if (other == NULL || number_of(other) != number_of(member))
 			return false;
 	}

@@ -40,7 +40,7 @@ read_target(const ns_msg *message, const ns_rr *record,
  * them.
  */
 static int
-compare(const void *left, const void *right)
+compare_targets(const void *left, const void *right)
 {
 	const struct srv_target *a = left, *b = right;
 
@@ -65,12 +65,12 @@ srv_read(const unsigned char *answer, size_t length,
 			return -EBADMSG;
 		count += read_target(&message, &record, &targets[count]);
 	}
-	qsort(targets, (size_t)count, sizeof(targets[0]), compare);
+	qsort(targets, (size_t)count, sizeof(targets[0]), compare_targets);
 	return count;
 }
 
 static int
-query(struct __res_state *state, const char *name,
+send_query(struct __res_state *state, const char *name,
     struct srv_target targets[SRV_TARGETS_MAX], const char **why)
 {
 	unsigned char answer[ANSWER_BYTES];
@@ -104,7 +104,7 @@ srv_ask(const char *name, const struct sockaddr_in *server,
 		state.nsaddr_list[0] = *server;
 		state.nscount = 1;
 	}
-	count = query(&state, name, targets, why);
+	count = send_query(&state, name, targets, why);
 	res_nclose(&state);
 	return count;
 }

@@ -20,7 +20,7 @@ struct question {
 
 /* Wait for the response, ignoring other packets.  May return -ETIMEDOUT. */
 static int
-await_answer(const struct question *question, int64_t wait_ms,
+await_response(const struct question *question, int64_t wait_ms,
     struct sockaddr_storage *outer, int *code)
 {
 	struct pollfd readable = { question->socket, POLLIN, 0 };
@@ -45,7 +45,7 @@ await_answer(const struct question *question, int64_t wait_ms,
 }
 
 static int
-ask(const struct question *question, int64_t first_ms,
+send_requests(const struct question *question, int64_t first_ms,
     struct sockaddr_storage *outer, int *code)
 {
 	int64_t wait_ms = first_ms;
@@ -55,7 +55,7 @@ ask(const struct question *question, int64_t first_ms,
 		if (send(question->socket, question->request,
 		    sizeof(question->request), MSG_NOSIGNAL) == -1)
 			return -errno;
-		error = await_answer(question, i == REQUESTS - 1 ?
+		error = await_response(question, i == REQUESTS - 1 ?
 		    LAST_WAIT * first_ms : wait_ms, outer, code);
 		wait_ms *= 2;
 	}
@@ -80,7 +80,7 @@ stun_ask(const struct sockaddr *server, socklen_t length, int64_t first_ms,
 		return -errno;
 	/* Connecting filters out other senders and reports ICMP errors. */
 	if (connect(question.socket, server, length) == 0)
-		error = ask(&question, first_ms, outer, code);
+		error = send_requests(&question, first_ms, outer, code);
 	else
 		error = -errno;
 	close(question.socket);

@@ -67,7 +67,7 @@ next_attribute(const unsigned char *answer, size_t length, size_t *at,
  * Check that the attributes fill the message and that any fingerprint matches.
  */
 static bool
-is_whole(const unsigned char *answer, size_t length)
+has_valid_attributes(const unsigned char *answer, size_t length)
 {
 	struct attribute attribute;
 	size_t at = HEAD_BYTES, begin = at;
@@ -88,7 +88,7 @@ is_whole(const unsigned char *answer, size_t length)
 }
 
 static bool
-answers(const unsigned char *answer, size_t length,
+is_response_to(const unsigned char *answer, size_t length,
     const unsigned char id[STUN_ID_BYTES])
 {
 	return length >= HEAD_BYTES && length % 4 == 0 &&
@@ -97,7 +97,7 @@ answers(const unsigned char *answer, size_t length,
 	    read_16(answer + 2) == length - HEAD_BYTES &&
 	    memcmp(answer + 4, cookie, sizeof(cookie)) == 0 &&
 	    memcmp(answer + 8, id, STUN_ID_BYTES) == 0 &&
-	    is_whole(answer, length);
+	    has_valid_attributes(answer, length);
 }
 
 /* The port and address are XORed with the cookie and transaction ID. */
@@ -153,7 +153,7 @@ stun_answer_read(const void *answer, size_t length,
 	int error = -EPROTO;
 
 	*code = 0;
-	if (!answers(bytes, length, id))
+	if (!is_response_to(bytes, length, id))
 		return -EBADMSG;
 	while (next_attribute(bytes, length, &at, &attribute)) {
 		if (attribute.type == ERROR_CODE && attribute.length >= 4)

@@ -32,7 +32,7 @@
 _Static_assert(sizeof(struct suspicion) <= SUSPICION_BYTES_MAX, "grew");
 
 static struct suspicion *
-find(const struct suspicions *suspicions, int node)
+get_node(const struct suspicions *suspicions, int node)
 {
 	assert(node >= 0 && (size_t)node < suspicions->room &&
 	    suspicions->nodes[node].used);
@@ -47,7 +47,7 @@ suspicions_free(struct suspicions *suspicions)
 }
 
 static int
-make_room(struct suspicions *suspicions)
+grow_nodes(struct suspicions *suspicions)
 {
 	size_t room = suspicions->room > 0 ? 2 * suspicions->room : 16;
 	struct suspicion *nodes;
@@ -71,7 +71,7 @@ suspicion_add(struct suspicions *suspicions, const char *name,
 
 	if (suspicions->count == suspicions->room) {
 		i = suspicions->room;
-		if (make_room(suspicions) != 0)
+		if (grow_nodes(suspicions) != 0)
 			return -ENOMEM;
 	}
 	while (suspicions->nodes[i].used)
@@ -90,21 +90,21 @@ suspicion_add(struct suspicions *suspicions, const char *name,
 void
 suspicion_remove(struct suspicions *suspicions, int node)
 {
-	find(suspicions, node)->used = false;
+	get_node(suspicions, node)->used = false;
 	suspicions->count--;
 }
 
 void
 suspicion_member(struct suspicions *suspicions, int node, bool member)
 {
-	find(suspicions, node)->member = member;
+	get_node(suspicions, node)->member = member;
 }
 
 void
 suspicion_assume(struct suspicions *suspicions, int number,
     enum drover_node_state state, int64_t since_ms, int64_t now_ms)
 {
-	struct suspicion *node = find(suspicions, number);
+	struct suspicion *node = get_node(suspicions, number);
 
 	node->state = (uint8_t)state;
 	node->cause = state == DROVER_NODE_STATE_SUSPECT ||
@@ -121,7 +121,7 @@ suspicion_assume(struct suspicions *suspicions, int number,
 void
 suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 {
-	struct suspicion *node = find(suspicions, number);
+	struct suspicion *node = get_node(suspicions, number);
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
@@ -147,14 +147,14 @@ void
 suspicion_machine_answers(struct suspicions *suspicions, int node,
     int64_t now_ms)
 {
-	find(suspicions, node)->machine_ms = now_ms;
+	get_node(suspicions, node)->machine_ms = now_ms;
 }
 
 void
 suspicion_counted(struct suspicions *suspicions, int number,
     const struct suspicion_counters *counters)
 {
-	struct suspicion *node = find(suspicions, number);
+	struct suspicion *node = get_node(suspicions, number);
 
 	/*
 	 * Use the time it was last heard, so evidence does not decay in
@@ -168,7 +168,7 @@ void
 suspicion_ended(struct suspicions *suspicions, int number, bool in_order,
     int64_t now_ms)
 {
-	struct suspicion *node = find(suspicions, number);
+	struct suspicion *node = get_node(suspicions, number);
 
 	node->ended = true;
 	node->stopped = in_order;
@@ -201,7 +201,7 @@ void
 suspicion_answered(struct suspicions *suspicions, int number, int witness,
     int64_t heard_ago_ms)
 {
-	struct suspicion *node = find(suspicions, number);
+	struct suspicion *node = get_node(suspicions, number);
 	int i;
 
 	for (i = 0; i < node->asked; i++) {
@@ -219,7 +219,7 @@ int64_t
 suspicion_heard_ago_ms(const struct suspicions *suspicions, int number,
     int64_t now_ms)
 {
-	const struct suspicion *node = find(suspicions, number);
+	const struct suspicion *node = get_node(suspicions, number);
 	int64_t ago_ms;
 
 	if (!node->seen)
@@ -230,7 +230,7 @@ suspicion_heard_ago_ms(const struct suspicions *suspicions, int number,
 }
 
 static bool
-tell(const struct suspicions *suspicions, struct suspicion *node,
+change_state(const struct suspicions *suspicions, struct suspicion *node,
     enum drover_node_state state, enum suspicion_cause cause, int64_t now_ms,
     struct suspicion_decision *decision)
 {
@@ -301,11 +301,11 @@ count_answers(const struct suspicion *node, enum witness_answer answer)
 
 /* Report a cause only if it is more benign than the current one. */
 static bool
-excuse(const struct suspicions *suspicions, struct suspicion *node,
+report_milder_cause(const struct suspicions *suspicions, struct suspicion *node,
     enum suspicion_cause cause, int64_t now_ms,
     struct suspicion_decision *decision)
 {
-	return node->cause < cause && tell(suspicions, node,
+	return node->cause < cause && change_state(suspicions, node,
 	    DROVER_NODE_STATE_SUSPECT, cause, now_ms, decision);
 }
 
@@ -321,19 +321,20 @@ ask_next(const struct suspicions *suspicions, struct suspicion *node,
 }
 
 static bool
-question_down(const struct suspicions *suspicions, struct suspicion *node,
+check_down_node(const struct suspicions *suspicions, struct suspicion *node,
     int64_t now_ms, struct suspicion_decision *decision)
 {
 	if (!node->questioned || now_ms - node->asked_ms >= ASK_DOWN_MS)
 		choose_witnesses(suspicions, node, now_ms);
 	return ask_next(suspicions, node, decision) ||
-	    (count_answers(node, WITNESS_HEARS) > 0 && tell(suspicions, node,
+	    (count_answers(node, WITNESS_HEARS) > 0 &&
+	    change_state(suspicions, node,
 	    DROVER_NODE_STATE_SUSPECT, SUSPICION_PATH, now_ms, decision));
 }
 
 /* Ask witnesses about a silent suspect, and decide whether it is down. */
 static bool
-question(const struct suspicions *suspicions, struct suspicion *node,
+check_suspect(const struct suspicions *suspicions, struct suspicion *node,
     int64_t now_ms, struct suspicion_decision *decision)
 {
 	enum suspicion_cause cause = SUSPICION_SILENT;
@@ -351,20 +352,20 @@ question(const struct suspicions *suspicions, struct suspicion *node,
 	if (count_answers(node, WITNESS_HEARS) > 0) {
 		if (waited_ms >= ASK_AGAIN_MS)
 			node->questioned = false;
-		return excuse(suspicions, node, SUSPICION_PATH, now_ms,
-		    decision);
+		return report_milder_cause(suspicions, node, SUSPICION_PATH,
+		    now_ms, decision);
 	}
 	if (now_ms - node->machine_ms < MACHINE_ANSWERS_MS) {
 		cause = SUSPICION_STANDSTILL;
 		if (now_ms - node->heard_ms < STANDSTILL_MS)
-			return excuse(suspicions, node, cause, now_ms,
-			    decision);
+			return report_milder_cause(suspicions, node, cause,
+			    now_ms, decision);
 	} else if (waited_ms < CONFIRM_MS + suspicions->doubt_ms &&
 	    (node->witnesses == 0 ||
 	    count_answers(node, WITNESS_SILENT) < node->witnesses))
 		return false;
-	return tell(suspicions, node, DROVER_NODE_STATE_DOWN, cause, now_ms,
-	    decision);
+	return change_state(suspicions, node, DROVER_NODE_STATE_DOWN, cause,
+	    now_ms, decision);
 }
 
 static bool
@@ -376,26 +377,26 @@ is_heard(const struct suspicions *suspicions, const struct suspicion *node,
 }
 
 static bool
-judge(const struct suspicions *suspicions, struct suspicion *node,
+evaluate_node(const struct suspicions *suspicions, struct suspicion *node,
     int64_t now_ms, struct suspicion_decision *decision)
 {
 	if (node->stopped)
 		return node->state != DROVER_NODE_STATE_DOWN &&
 		    now_ms - node->ended_ms >= STOPPED_MS &&
-		    tell(suspicions, node, DROVER_NODE_STATE_DOWN,
+		    change_state(suspicions, node, DROVER_NODE_STATE_DOWN,
 		    SUSPICION_STOPPED, now_ms, decision);
 	if (is_heard(suspicions, node, now_ms))
 		return node->state != DROVER_NODE_STATE_UP && node->seen &&
 		    (!flap_is_suppressed(&node->flap, now_ms) ||
 		    now_ms - node->steady_ms >= SUSPICION_STEADY_MS) &&
-		    tell(suspicions, node, DROVER_NODE_STATE_UP,
+		    change_state(suspicions, node, DROVER_NODE_STATE_UP,
 		    SUSPICION_HEARD, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_DOWN)
 		return suspicions->tells_cut_off &&
-		    question_down(suspicions, node, now_ms, decision);
+		    check_down_node(suspicions, node, now_ms, decision);
 	if (node->state == DROVER_NODE_STATE_SUSPECT)
-		return question(suspicions, node, now_ms, decision);
-	return tell(suspicions, node, DROVER_NODE_STATE_SUSPECT,
+		return check_suspect(suspicions, node, now_ms, decision);
+	return change_state(suspicions, node, DROVER_NODE_STATE_SUSPECT,
 	    SUSPICION_SILENT, now_ms, decision);
 }
 
@@ -413,7 +414,7 @@ count_vanished(struct suspicions *suspicions, const struct suspicion *node,
 
 /* Update the count of vanished nodes at the end of a round. */
 static void
-sum_up(struct suspicions *suspicions, int64_t now_ms)
+finish_round(struct suspicions *suspicions, int64_t now_ms)
 {
 	/* Add one for the local node. */
 	size_t allowed = (suspicions->count + 1) / VANISHED_SHARE;
@@ -446,10 +447,10 @@ suspicion_look(struct suspicions *suspicions, int64_t now_ms,
 		node = &suspicions->nodes[suspicions->cursor];
 		if (!node->used)
 			continue;
-		if (judge(suspicions, node, now_ms, decision))
+		if (evaluate_node(suspicions, node, now_ms, decision))
 			return true;
 		count_vanished(suspicions, node, now_ms);
 	}
-	sum_up(suspicions, now_ms);
+	finish_round(suspicions, now_ms);
 	return false;
 }

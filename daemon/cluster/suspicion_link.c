@@ -21,7 +21,7 @@ static const struct {
 };
 
 static void
-add(struct faded_sum *sum, double amount, double passed_s)
+add_decayed(struct faded_sum *sum, double amount, double passed_s)
 {
 	sum->recent = (float)(sum->recent * exp(-passed_s / RECENT_S) + amount);
 	sum->usual = (float)(sum->usual * exp(-passed_s / USUAL_S) + amount);
@@ -39,13 +39,13 @@ link_signs_add(struct link_signs *link,
 
 	if (link->interfaces == 0)
 		passed_s = 0;
-	add(&link->seconds, passed_s, passed_s);
+	add_decayed(&link->seconds, passed_s, passed_s);
 	for (i = 0; i < SUSPICION_SIGNS; i++) {
 		grown = counters->count[i] - link->count[i];
 		/* After a long gap, we cannot tell when the counter grew. */
 		if (!comparable || !(grown > 0) || passed_s > RECENT_S)
 			grown = 0;
-		add(&link->grown[i], grown, passed_s);
+		add_decayed(&link->grown[i], grown, passed_s);
 		link->count[i] = counters->count[i];
 	}
 	link->interfaces = counters->interfaces;
@@ -54,7 +54,7 @@ link_signs_add(struct link_signs *link,
 
 /* The baseline is the difference of the sums, which excludes recent events. */
 static bool
-stands_out(const struct faded_sum *grown, const struct faded_sum *seconds)
+exceeds_baseline(const struct faded_sum *grown, const struct faded_sum *seconds)
 {
 	double before_s = (double)seconds->usual - seconds->recent;
 	double before = (double)grown->usual - grown->recent;
@@ -70,7 +70,7 @@ link_signs_trouble(const struct link_signs *link)
 
 	for (i = 0; i < SUSPICION_SIGNS; i++)
 		if (link->grown[i].recent >= signs[i].least &&
-		    stands_out(&link->grown[i], &link->seconds))
+		    exceeds_baseline(&link->grown[i], &link->seconds))
 			return signs[i].text;
 	return NULL;
 }

@@ -12,7 +12,7 @@ struct lead_transfer {
 };
 
 static void
-transferred(struct raft_transfer *request)
+on_transferred(struct raft_transfer *request)
 {
 	struct lead_transfer *transfer = request->data;
 	struct consensus *consensus = transfer->consensus;
@@ -45,7 +45,7 @@ can_lead(struct consensus *consensus, const struct raft_server *server)
  * C-Raft's own choice could be a server that is down.
  */
 static uint64_t
-choose(struct consensus *consensus)
+choose_successor(struct consensus *consensus)
 {
 	const struct raft *raft = &consensus->raft;
 	const struct raft_server *server = raft->configuration.servers;
@@ -65,13 +65,13 @@ choose(struct consensus *consensus)
 }
 
 static int
-begin(struct lead_transfer *transfer, uint64_t id)
+start_transfer(struct lead_transfer *transfer, uint64_t id)
 {
 	struct consensus *consensus = transfer->consensus;
 	int error;
 
 	error = raft_transfer(&consensus->raft, &transfer->request, id,
-	    transferred);
+	    on_transferred);
 	switch (error) {
 	case 0:
 		consensus->transferring = true;
@@ -102,7 +102,7 @@ consensus_transfer(struct consensus *consensus, uint64_t id,
 		return 0;
 	}
 	if (id == 0)
-		id = choose(consensus);
+		id = choose_successor(consensus);
 	if (id == 0)
 		return -EAGAIN;
 	transfer = calloc(1, sizeof(*transfer));
@@ -112,14 +112,14 @@ consensus_transfer(struct consensus *consensus, uint64_t id,
 	transfer->consensus = consensus;
 	transfer->done = done;
 	transfer->context = context;
-	error = begin(transfer, id);
+	error = start_transfer(transfer, id);
 	if (error != 0)
 		free(transfer);
 	return error;
 }
 
 static void
-yielded(void *context, int status)
+on_yielded(void *context, int status)
 {
 	(void)context;
 	(void)status;
@@ -133,5 +133,5 @@ consensus_yield_if_full(struct consensus *consensus)
 	if (disk->starved && disk->io.capacity < consensus->threshold_kib &&
 	    consensus_leads(consensus) && consensus_voters(consensus) > 1 &&
 	    consensus->change == NULL)
-		(void)consensus_transfer(consensus, 0, yielded, NULL);
+		(void)consensus_transfer(consensus, 0, on_yielded, NULL);
 }

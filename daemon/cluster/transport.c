@@ -7,7 +7,7 @@
 #include "cluster/transport_internal.h"
 
 static struct server *
-find(const struct transport *transport, const char *node)
+find_server(const struct transport *transport, const char *node)
 {
 	struct server *server;
 
@@ -18,9 +18,9 @@ find(const struct transport *transport, const char *node)
 }
 
 static struct server *
-get(struct transport *transport, const char *node)
+get_server(struct transport *transport, const char *node)
 {
-	struct server *server = find(transport, node);
+	struct server *server = find_server(transport, node);
 
 	if (server != NULL)
 		return server;
@@ -36,7 +36,7 @@ get(struct transport *transport, const char *node)
 static int
 open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 {
-	struct server *server = get(transport, node);
+	struct server *server = get_server(transport, node);
 	uint64_t numbers[2] = { transport->id, ++transport->numbers };
 	unsigned char bytes[sizeof(numbers)];
 
@@ -123,7 +123,7 @@ static void
 on_down(void *context, const char *node)
 {
 	struct transport *transport = context;
-	struct server *server = find(transport, node);
+	struct server *server = find_server(transport, node);
 
 	/* Reconnect quickly, before a live leader is deposed by a timeout. */
 	if (server != NULL && (server->in != NULL || server->out != NULL))
@@ -136,7 +136,7 @@ on_down(void *context, const char *node)
 
 /* Handle a stream that the peer's engine has opened. */
 static void
-take_open(struct transport *transport, const char *node,
+handle_open(struct transport *transport, const char *node,
     const struct link_frame *frame)
 {
 	struct transport_options *options = &transport->options;
@@ -148,7 +148,7 @@ take_open(struct transport *transport, const char *node,
 		return;
 	server = transport->accept != NULL && (options->speaks == NULL ||
 	    options->speaks(options->context, node, numbers[0])) ?
-	    get(transport, node) : NULL;
+	    get_server(transport, node) : NULL;
 	if (server != NULL && server->in != NULL)
 		channel_close(server->in);
 	if (server != NULL)
@@ -163,14 +163,14 @@ take_open(struct transport *transport, const char *node,
 }
 
 static void
-on_came(void *context, const char *node, const struct link_frame *frame)
+on_frame(void *context, const char *node, const struct link_frame *frame)
 {
 	struct transport *transport = context;
-	struct server *server = find(transport, node);
+	struct server *server = find_server(transport, node);
 	uint64_t number;
 
 	if (frame->type == LINK_LOG_OPEN)
-		take_open(transport, node, frame);
+		handle_open(transport, node, frame);
 	else if (server == NULL)
 		return;
 	else if (frame->type == LINK_LOG_BYTES && server->in != NULL)
@@ -187,7 +187,7 @@ static void
 on_sent(void *context, const char *node)
 {
 	struct transport *transport = context;
-	struct server *server = find(transport, node);
+	struct server *server = find_server(transport, node);
 
 	if (server != NULL && server->out != NULL)
 		channel_sent(server->out);
@@ -198,7 +198,7 @@ transport_new(struct links *links, const struct transport_options *options)
 {
 	struct transport *transport = calloc(1, sizeof(*transport));
 	struct links_carrier carrier = { .context = transport, .down = on_down,
-		.came = on_came, .sent = on_sent };
+		.came = on_frame, .sent = on_sent };
 
 	if (transport == NULL)
 		return NULL;
