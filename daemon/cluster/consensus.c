@@ -219,13 +219,13 @@ check_options(const struct consensus_options *options,
 	if (options->directory == NULL || options->address == NULL ||
 	    strlen(options->address) >= CONSENSUS_ADDRESS_BYTES)
 		return set_error(complaint,
-		    "a log needs a directory and an address", -EINVAL);
-	if (options->id == 0)
-		return set_error(complaint, "a server has an id above 0",
+		    "the log directory or server address is missing or invalid",
 		    -EINVAL);
+	if (options->id == 0)
+		return set_error(complaint, "server ID must not be 0", -EINVAL);
 	if (options->bootstrap && options->join)
-		return set_error(complaint, "a server begins a cluster or "
-		    "joins one", -EINVAL);
+		return set_error(complaint,
+		    "cannot both bootstrap and join a cluster", -EINVAL);
 	return 0;
 }
 
@@ -242,7 +242,7 @@ ensure_log(struct consensus *consensus,
 	index = applied_index(consensus);
 	if (index > 0) {
 		snprintf(complaint->text, sizeof(complaint->text),
-		    "%.300s: there is no log, but entry %" PRIu64
+		    "%.300s: the log is missing, but entry %" PRIu64
 		    " was applied", options->directory, index);
 		return -ESTALE;
 	}
@@ -251,7 +251,7 @@ ensure_log(struct consensus *consensus,
 		    complaint);
 	if (!options->bootstrap) {
 		snprintf(complaint->text, sizeof(complaint->text),
-		    "%.300s: there is no log", options->directory);
+		    "%.300s: log not found", options->directory);
 		return -ENOENT;
 	}
 	return log_directory_bootstrap(&consensus->directory, options->id,
@@ -449,8 +449,9 @@ notice_corrupt_files(struct consensus *consensus, int before)
 
 	if (before < 0 || files <= before)
 		return;
-	snprintf(text, sizeof(text), "the log: %d damaged file%s set aside "
-	    "(corrupt-*); it ends at entry %" PRIu64 " now", files - before,
+	snprintf(text, sizeof(text),
+	    "replicated log: %d damaged file%s set aside (corrupt-*); "
+	    "it ends at entry %" PRIu64 " now", files - before,
 	    files - before == 1 ? " was" : "s were",
 	    consensus->disk.loaded_index);
 	report_notice(consensus, text);
@@ -468,7 +469,7 @@ start_error(struct consensus *consensus, int raft_error,
 	/* The engine sets no message if the transport cannot listen. */
 	if (complaint->text[0] == '\0')
 		snprintf(complaint->text, sizeof(complaint->text),
-		    "cannot be reached as %.200s", consensus->raft.address);
+		    "cannot listen as %.200s", consensus->raft.address);
 	if (consensus->disk.behind)
 		return -ESTALE;
 	return errno_of(raft_error);

@@ -175,22 +175,22 @@ handle_trace(struct log_disk *disk, const char *message)
 		disk->fail(disk->context, text);
 	} else if (strstr(message, "retry creating segment") != NULL) {
 		if (!disk->starved)
-			disk->notice(disk->context, "no room on disk for "
-			    "more of the log, trying again");
+			disk->notice(disk->context,
+			    "no disk space for the replicated log; retrying");
 		disk->starved = true;
 	} else if (strstr(message, "completed creation of") != NULL) {
 		if (disk->starved)
-			disk->notice(disk->context, "there is room on disk "
-			    "for the log again");
+			disk->notice(disk->context, "disk space for the "
+			    "replicated log is available again");
 		disk->starved = false;
 	} else if (strstr(message, "retry snapshot write") != NULL) {
 		if (!disk->snapshot_starved)
-			disk->notice(disk->context, "cannot write a snapshot "
-			    "of the log, trying again");
+			disk->notice(disk->context,
+			    "cannot write a snapshot of the log; retrying");
 		disk->snapshot_starved = true;
 	} else if (strstr(message, "non-zero trail") != NULL ||
 	    strstr(message, "skip invalid snapshot") != NULL) {
-		snprintf(text, sizeof(text), "the log: %s", message);
+		snprintf(text, sizeof(text), "replicated log: %s", message);
 		disk->notice(disk->context, text);
 	}
 }

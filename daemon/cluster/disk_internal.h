@@ -6,7 +6,8 @@
 
 #include "cluster/disk.h"
 
-_Static_assert(offsetof(struct log_disk, io) == 0, "an io leads to its disk");
+_Static_assert(offsetof(struct log_disk, io) == 0,
+    "io must be the first member of struct log_disk");
 
 static inline struct log_disk *
 disk_of(struct raft_io *io)

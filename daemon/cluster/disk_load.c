@@ -89,7 +89,8 @@ check_applied_index(struct log_disk *disk)
 	disk->behind = true;
 	snprintf(disk->io.errmsg, sizeof(disk->io.errmsg),
 	    "the log ends at entry %" PRIu64 ", but entry %" PRIu64
-	    " was applied: entries are lost", disk->loaded_index, applied);
+	    " was applied: entries have been lost", disk->loaded_index,
+	    applied);
 	return RAFT_CORRUPT;
 }
 

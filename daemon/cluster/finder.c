@@ -138,8 +138,8 @@ ask_stun(const struct addrinfo *list, int family,
 	}
 	address_write(list->ai_addr, server);
 	if (error == -EPROTO)
-		snprintf(problem, FINDER_TEXT_BYTES, "STUN server %s refuses "
-		    "with %d", server, code);
+		snprintf(problem, FINDER_TEXT_BYTES,
+		    "STUN server %s returned error %d", server, code);
 	else
 		snprintf(problem, FINDER_TEXT_BYTES, "STUN server %s: %s",
 		    server, strerror(-error));

@@ -17,7 +17,8 @@ struct frame_head {
 	uint64_t	third;
 };
 
-_Static_assert(sizeof(struct frame_head) == FRAME_BYTES, "a head has no holes");
+_Static_assert(sizeof(struct frame_head) == FRAME_BYTES,
+    "struct frame_head must have no padding");
 
 static void
 head_write(struct frame_head head, unsigned char *bytes)

@@ -189,14 +189,14 @@ static void
 handle_hello(struct link *link, const struct link_frame *frame)
 {
 	if (link_hello_read(frame, &link->hello) != 0) {
-		link_end(link, true, "no greeting of version %d",
-		    LINK_VERSION);
+		link_end(link, true,
+		    "expected a greeting of protocol version %d", LINK_VERSION);
 		return;
 	}
 	link->greeting = strndup((const char *)frame->payload +
 	    LINK_HELLO_BYTES, frame->length - LINK_HELLO_BYTES);
 	if (link->greeting == NULL) {
-		link_end(link, true, "no memory");
+		link_end(link, true, "out of memory");
 		return;
 	}
 	link->state = LINK_GREETED;
@@ -228,9 +228,9 @@ read_frames(struct link *link)
 	    (got = link_frames_next(&link->frames, &frame)) == 1)
 		handle_frame(link, &frame);
 	if (got < 0)
-		link_end(link, true, "what came is no frame");
+		link_end(link, true, "received an invalid frame");
 	if (link_frames_keep(&link->frames) != 0)
-		link_end(link, true, "no memory");
+		link_end(link, true, "out of memory");
 }
 
 static void
@@ -245,7 +245,7 @@ on_received(struct stream *stream, const char *bytes, size_t count)
 	link->came_bytes += count;
 	link->common->events->heard(link);
 	if (link_frames_feed(&link->frames, bytes, count) != 0)
-		link_end(link, true, "no memory");
+		link_end(link, true, "out of memory");
 	else
 		read_frames(link);
 }
@@ -260,7 +260,8 @@ on_ready(struct stream *stream)
 	if (tls_is_joining(stream->tls))
 		link->state = LINK_JOINER;
 	else if (tls_peer(stream->tls, &link->peer) != 0)
-		link_end(link, true, "the certificate is not that of a node");
+		link_end(link, true,
+		    "peer certificate is not a node certificate");
 	if (link->state != LINK_OVER)
 		link->common->events->ready(link);
 }
@@ -268,7 +269,7 @@ on_ready(struct stream *stream)
 static void
 on_ended(struct stream *stream)
 {
-	link_end((struct link *)stream, false, "closed by the other side");
+	link_end((struct link *)stream, false, "connection closed by peer");
 }
 
 static void
@@ -323,7 +324,7 @@ link_common_start(struct link_common *common)
 static void
 on_timer(uv_timer_t *timer)
 {
-	link_end(timer->data, true, "the greeting took too long");
+	link_end(timer->data, true, "handshake timed out");
 }
 
 void
@@ -358,7 +359,7 @@ link_hold(struct link *link, bool held)
 		return;
 	link->held = held;
 	if (stream_watch(&link->stream, held ? 0 : STREAM_READ_BYTES) != 0)
-		link_end(link, false, "cannot be read");
+		link_end(link, false, "cannot read from the connection");
 	schedule_link(link);
 }
 
@@ -423,7 +424,7 @@ link_accept(struct link_common *common, uv_stream_t *listener)
 	if (uv_accept(listener, &link->stream.uv.stream) != 0 ||
 	    uv_tcp_getpeername(&link->stream.uv.tcp,
 	    (struct sockaddr *)&link->address, &length) != 0)
-		link_end(link, false, "it has left");
+		link_end(link, false, "connection closed during accept");
 	return link;
 }
 

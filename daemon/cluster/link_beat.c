@@ -29,7 +29,7 @@ send_beat(struct link *link)
 
 	link_numbers_write(times, 3, bytes);
 	if (link_write(link, LINK_BEAT, bytes, sizeof(bytes), NULL, 0) != 0)
-		link_end(link, false, "no memory");
+		link_end(link, false, "out of memory");
 }
 
 void
@@ -38,7 +38,7 @@ link_take_beat(struct link *link, const struct link_frame *frame)
 	uint64_t now = now_us(), times[3], took, mean = link->round_trip_us;
 
 	if (link_numbers_read(frame, times, 3) != 0) {
-		link_end(link, true, "a beat has a wrong length");
+		link_end(link, true, "heartbeat frame has an invalid length");
 		return;
 	}
 	link->echo_us = times[0];
@@ -104,7 +104,7 @@ link_beat(struct link *link)
 	if (!link->held && !link->moved)
 		link->silent++;
 	if (has_timed_out(link))
-		link_end(link, false, "silent for %u heartbeats",
+		link_end(link, false, "no data received for %u heartbeats",
 		    link->silent - 1);
 	/* Probe a silent peer, since only sent data can be acknowledged. */
 	else if (link->state == LINK_TAKEN &&

@@ -15,7 +15,8 @@ struct link_head {
 };
 
 _Static_assert(sizeof(struct link_head) == LINK_HEAD_BYTES &&
-    sizeof(struct link_hello) == LINK_HELLO_BYTES, "nothing has holes");
+    sizeof(struct link_hello) == LINK_HELLO_BYTES,
+    "wire structs must have no padding");
 
 void
 link_head_write(unsigned char bytes[LINK_HEAD_BYTES], uint16_t type,

@@ -197,7 +197,7 @@ links_send(struct links *links, const char *node, uint16_t type,
 	    LINKS_WAITING_BYTES_MAX);
 
 	if (error == -ENOBUFS)
-		link_end(link, false, "it reads too slowly");
+		link_end(link, false, "peer is reading too slowly");
 	return error;
 }
 

@@ -200,7 +200,7 @@ links_unwant(struct links *links, const char *node)
 		return;
 	peer->count = 0;
 	if (peer->dialing != NULL && !peer->dialing->anew)
-		link_end(peer->dialing, false, "not wanted any more");
+		link_end(peer->dialing, false, "link is no longer needed");
 	peer_forget(peer);
 }
 

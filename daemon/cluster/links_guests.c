@@ -48,7 +48,8 @@ evict_slow_guest(struct links *links, const struct link *guest)
 		return true;
 	if (uv_now(links->common.loop) - first->since_ms < GRACE_MS)
 		return false;
-	link_end(first, false, "it was too slow, and others came");
+	link_end(first, false,
+	    "slow handshake dropped to admit new connections");
 	guest_leaves(links, first);
 	return true;
 }
@@ -76,7 +77,7 @@ guest_comes(uv_stream_t *listener, int status)
 	if (link->state == LINK_OVER)
 		return;
 	if (!evict_slow_guest(links, link)) {
-		link_end(link, false, "too many connect at one time");
+		link_end(link, false, "too many pending connections");
 		return;
 	}
 	link->is_guest = true;
@@ -114,17 +115,19 @@ guest_asks(struct link *link, const struct link_frame *frame)
 	char address[ADDRESS_BYTES], *json;
 
 	if (frame->type != LINK_JOIN || link->id != 0) {
-		link_end(link, true, "who joins asks once, and for that");
+		link_end(link, true,
+		    "a joining node may send only one join request");
 		return;
 	}
 	if (links->events.joining == NULL ||
 	    count_joiners(links) >= JOINERS_MAX) {
-		link_end(link, true, "nobody can join now");
+		link_end(link, true,
+		    "cannot accept join requests at the moment");
 		return;
 	}
 	json = strndup((const char *)frame->payload, frame->length);
 	if (json == NULL) {
-		link_end(link, true, "no memory");
+		link_end(link, true, "out of memory");
 		return;
 	}
 	guest_leaves(links, link);
@@ -148,6 +151,6 @@ links_joined(struct links *links, uint64_t joiner, const char *json)
 		return -ENOENT;
 	error = link_write(link, LINK_JOINED, json, strlen(json), NULL, 0);
 	link->state = LINK_LEAVING;
-	link_end(link, false, "it was answered");
+	link_end(link, false, "join request completed");
 	return error;
 }

@@ -176,7 +176,7 @@ activate_link(struct link *link, uint64_t after)
 		return;
 	}
 	if (held != NULL)
-		lose_link(peer, held, "it has dialed anew");
+		lose_link(peer, held, "peer has reconnected");
 	peer->server = link->hello.server;
 	report_up(peer, link->greeting);
 }
@@ -195,7 +195,7 @@ select_link(struct link *link)
 	uint64_t after = 0;
 
 	if (is_live(held) && (link_is_young(held) || peer->former != NULL)) {
-		link_end(link, true, "there is a link already");
+		link_end(link, true, "a link already exists");
 		return;
 	}
 	if (is_live(held) && link->hello.holds == held->id)
@@ -214,10 +214,12 @@ accept_selection(struct link *link, const struct link_frame *frame)
 
 	if (frame->type != LINK_TAKE || selects_link(peer) ||
 	    link_numbers_read(frame, &after, 1) != 0)
-		link_end(link, true, "it was not taken");
+		link_end(link, true,
+		    "unexpected frame before the link was selected");
 	else if (after != 0 && (!is_live(peer->link) ||
 	    peer->link->id != after || peer->former != NULL))
-		link_end(link, true, "the link before it is gone");
+		link_end(link, true,
+		    "the link to be replaced no longer exists");
 	else
 		activate_link(link, after);
 }
@@ -230,10 +232,11 @@ check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES])
 	const struct link_peer *wanted = link->owner;
 
 	if (strcmp(identity->node, links->identity.node) == 0)
-		snprintf(detail, LINKS_DETAIL_BYTES, "both are %s",
+		snprintf(detail, LINKS_DETAIL_BYTES, "both nodes are named %s",
 		    identity->node);
 	else if (wanted != NULL && strcmp(identity->node, wanted->name) != 0)
-		snprintf(detail, LINKS_DETAIL_BYTES, "%s is there, not %s",
+		snprintf(detail,
+		    LINKS_DETAIL_BYTES, "reached node %s instead of %s",
 		    identity->node, wanted->name);
 	else
 		return links->events.admit(links->events.context, identity,
@@ -276,7 +279,7 @@ on_ready(struct link *link)
 	if (peer == NULL) {
 		peer = peer_get(links, link->peer.identity.node);
 		if (peer == NULL) {
-			link_end(link, true, "no memory");
+			link_end(link, true, "out of memory");
 			return;
 		}
 		link->owner = peer;
@@ -284,7 +287,7 @@ on_ready(struct link *link)
 	}
 	/* The peer dialed at the same time, and its link won. */
 	if (link->dialed && !link->anew && is_live(peer->link))
-		link_end(link, false, "there is a link already");
+		link_end(link, false, "a link already exists");
 	else
 		send_hello(link);
 }
@@ -307,7 +310,7 @@ on_moved(struct link *link)
 		return;
 	update_hold(peer);
 	if (link_waiting(link) == 0)
-		link_end(link, false, "it goes on elsewhere");
+		link_end(link, false, "link was replaced");
 }
 
 /* Pass on a Raft frame.  A node without a log rejects any new stream. */
@@ -340,7 +343,7 @@ handle_active_frame(struct link *link, const struct link_frame *frame)
 	else if (frame->type == LINK_AGAIN && link->dialed)
 		dialer_renew(peer);
 	else
-		link_end(link, true, "frames of type %u mean nothing here",
+		link_end(link, true, "unexpected frame type %u",
 		    (unsigned int)frame->type);
 }
 
@@ -373,7 +376,7 @@ on_sent(struct link *link)
 
 	if (link->state == LINK_LEAVING && link->moved &&
 	    link_waiting(link) == 0)
-		link_end(link, false, "it goes on elsewhere");
+		link_end(link, false, "link was replaced");
 	else if (link == peer->link && peer->awaited) {
 		peer->awaited = false;
 		links->carrier.sent(links->carrier.context, peer->name);

@@ -88,12 +88,12 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 		helper->mdns->services.count = 0;
 	helper->absent = status == STATUS_ABSENT;
 	if (helper->absent)
-		snprintf(helper->problem, sizeof(helper->problem), "there is "
-		    "no mDNS without %s (Debian: avahi-utils)",
+		snprintf(helper->problem, sizeof(helper->problem),
+		    "mDNS requires %s (Debian package avahi-utils)",
 		    helper->words[3]);
 	else
 		snprintf(helper->problem, sizeof(helper->problem), "mDNS: "
-		    "%s ended with %d, signal %d", helper->words[3],
+		    "%s exited with status %d, signal %d", helper->words[3],
 		    (int)status, number);
 	uv_close((uv_handle_t *)process, handle_closed);
 	uv_close((uv_handle_t *)&helper->output, handle_closed);

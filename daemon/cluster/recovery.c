@@ -83,7 +83,8 @@ inspect_or_recover(struct raft_io *io, void *context)
 	if (error != 0 || recovery->id == 0)
 		return error;
 	if (recovery->report->last_index == 0) {
-		snprintf(io->errmsg, sizeof(io->errmsg), "it has no entries");
+		snprintf(io->errmsg, sizeof(io->errmsg),
+		    "the log has no entries");
 		return RAFT_NOTFOUND;
 	}
 	raft_configuration_init(&all);
@@ -141,7 +142,7 @@ run_recovery(const char *path, struct recovery *recovery,
 	} else {
 		error = -ENOENT;
 		snprintf(complaint->text, sizeof(complaint->text),
-		    "%.300s: there is no log", path);
+		    "%.300s: log not found", path);
 	}
 	log_directory_close(&directory);
 	return error;

@@ -116,14 +116,14 @@ restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
 	error = frame_snapshot_read(buffer->base, buffer->len, &frame);
 	if (error != 0)
 		return report_failure(replica,
-		    "cannot read the snapshot behind entry",
+		    "cannot read the snapshot after entry",
 		    replica->raft->last_applied, error);
 	if (frame.index > machine->applied(machine->context))
 		error = machine->restore(machine->context, frame.bytes,
 		    frame.length, frame.index);
 	if (error != 0)
-		return report_failure(replica, "cannot restore the snapshot of",
-		    frame.index, error);
+		return report_failure(replica,
+		    "cannot restore the snapshot at entry", frame.index, error);
 	assert(machine->applied(machine->context) >= frame.index);
 	replica->snapshot_index = replica->snapshot_applied = frame.index;
 	if (frame.time_ms > replica->time_ms)

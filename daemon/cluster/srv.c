@@ -85,7 +85,7 @@ send_query(struct __res_state *state, const char *name,
 	/* The length exceeds the buffer size if the response was truncated. */
 	count = srv_read(answer, (size_t)length < sizeof(answer) ?
 	    (size_t)length : sizeof(answer), targets);
-	*why = count < 0 ? "the answer is damaged" : "no SRV records";
+	*why = count < 0 ? "invalid DNS response" : "no SRV records";
 	return count == 0 ? -ENOENT : count;
 }
 

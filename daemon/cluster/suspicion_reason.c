@@ -42,23 +42,23 @@ explain_silent(const struct suspicions *suspicions,
     const struct suspicion *node, int64_t now_ms,
     struct suspicion_decision *decision)
 {
-	append_reason(decision, "not heard for %.1f s",
+	append_reason(decision, "no contact for %.1f s",
 	    (double)(now_ms - node->heard_ms) / 1000);
 	if (decision->state != DROVER_NODE_STATE_DOWN)
 		return;
-	append_witnesses(suspicions, node, WITNESS_SILENT, ", nor by ",
+	append_witnesses(suspicions, node, WITNESS_SILENT, ", confirmed by ",
 	    decision);
-	append_witnesses(suspicions, node, WITNESS_NONE, "; no answer from ",
+	append_witnesses(suspicions, node, WITNESS_NONE, "; no response from ",
 	    decision);
 	if (node->witnesses == 0)
-		append_reason(decision, "; there is no other member to ask");
+		append_reason(decision, "; no other member can confirm");
 }
 
 static void
 explain_heard(const struct suspicion *node, int64_t now_ms,
     struct suspicion_decision *decision)
 {
-	append_reason(decision, "heard");
+	append_reason(decision, "reachable");
 	if (node->state != DROVER_NODE_STATE_UNKNOWN)
 		append_reason(decision, " again after %.1f s",
 		    (double)(now_ms - node->state_ms) / 1000);
@@ -83,7 +83,8 @@ explain_cut_off(const struct suspicion *node,
 	else if (decision->cause == SUSPICION_SILENT && trouble != NULL &&
 	    decision->state == DROVER_NODE_STATE_DOWN && !has_hung_up(node))
 		append_reason(decision,
-		    ABSENCE_CUT_OFF ", it seems: its link %s; ", trouble);
+		    ABSENCE_CUT_OFF ", probably: its network link %s; ",
+		    trouble);
 }
 
 void
@@ -102,25 +103,25 @@ suspicion_explain(const struct suspicions *suspicions,
 		explain_silent(suspicions, node, now_ms, decision);
 		break;
 	case SUSPICION_STANDSTILL:
-		append_reason(decision, "its droverd has said nothing "
-		    "for %.1f s, though its machine answers",
+		append_reason(decision, "droverd has been silent for %.1f s, "
+		    "but its machine responds",
 		    (double)(now_ms - node->heard_ms) / 1000);
 		break;
 	case SUSPICION_PATH:
-		append_reason(decision, "only %s does not hear it",
+		append_reason(decision, "unreachable from %s only",
 		    suspicions->name);
 		append_witnesses(suspicions, node, WITNESS_HEARS,
-		    "; heard by ", decision);
+		    "; seen by ", decision);
 		append_reason(decision, " %.1f s ago",
 		    (double)node->heard_ago_ms / 1000);
 		break;
 	case SUSPICION_STOPPED:
-		append_reason(decision, "its droverd was stopped");
+		append_reason(decision, "droverd was stopped");
 		break;
 	}
 	if (decision->state != DROVER_NODE_STATE_UP &&
 	    flap_is_suppressed(&node->flap, now_ms))
 		append_reason(decision,
-		    "; it comes and goes: up once heard for %d s",
+		    "; flapping, must stay reachable for %d s",
 		    SUSPICION_STEADY_MS / 1000);
 }

@@ -37,13 +37,14 @@ done
 
 echo "the leader alone does not hear it"
 cut_link n4 "$leading"
-await 90 "n4 is cut off" is_only node.isolated "cut off: only $leading does"
+await 90 "n4 is cut off" is_only node.isolated \
+    "cut off: unreachable from $leading only"
 was_never node.down || fail "n4 was taken for dead"
 ctl "$leading" faults
 
 echo "it dies"
 kill_node n4
-await 90 "n4 is down" is_only node.down "not heard"
+await 90 "n4 is down" is_only node.down "no contact"
 ctl "$leading" faults
 
 echo "its link loses packets, and then all"
@@ -65,6 +66,6 @@ drop_frames
 await 60 "the leader sees the drops" drops_are "$leading" '>= 150'
 cut_link n4
 await 90 "n4 is cut off" is_only node.isolated \
-    "cut off, it seems: its link dropped packets"
+    "cut off, probably: its network link dropped packets"
 ctl "$leading" faults
 ctl "$leading" plans --ended

@@ -87,7 +87,7 @@ all_of_them() {
 	turned_away "local issuer certificate" come -cert "$work/alien.pem"
 	turned_away "n2 was removed" come -cert "$work/other.pem"
 	turned_away "has expired" come -cert "$work/old.pem"
-	turned_away "greeting took too long" idle 1
+	turned_away "handshake timed out" idle 1
 }
 certify "$work/old" n2 -10d "$ca" ||
     fail "no old certificate: $(cat "$work/openssl.log")"

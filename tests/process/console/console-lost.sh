@@ -22,7 +22,7 @@ await 30 "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
 await 30 "its fault" output_has \
     '^!F.* node.down of n2 .*m drover-node-down' screen
 see '^drover test  !major  .*1 down'
-see '^down since .*not heard for'
+see '^down since .*no contact for'
 keys m
 see '^ DROVER-NODE-DOWN(7)'
 keys q

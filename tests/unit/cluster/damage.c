@@ -228,7 +228,7 @@ a_machine_that_kept_its_state_refuses_the_shorter_log(void)
 	server.ledger.state.index = ENTRIES + 1;
 	CU_ASSERT_EQUAL(server_start(&server), -ESTALE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.complaint.text,
-	    "but entry 21 was applied: entries are lost"));
+	    "but entry 21 was applied: entries have been lost"));
 	CU_ASSERT_EQUAL(server.ledger.applies, 0);
 	server_remove(&server);
 }

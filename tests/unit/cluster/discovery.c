@@ -316,8 +316,8 @@ without_avahi_that_is_said(void)
 	CU_ASSERT_EQUAL_FATAL(discovery_start(&discovery, &loop, &options),
 	    0);
 	setenv("PATH", before, 1);
-	check_problem(&loop, discovery, "there is no mDNS without "
-	    "avahi-browse (Debian: avahi-utils)");
+	check_problem(&loop, discovery, "mDNS requires "
+	    "avahi-browse (Debian package avahi-utils)");
 	discovery_stop(discovery);
 	loop_end(&loop, &beat);
 }

@@ -99,7 +99,7 @@ a_full_disk_refuses_and_takes_again(void)
 	server_fill(&server, 3, ENTRY_BYTES);
 	fill_disk();
 	CU_ASSERT_EQUAL(propose_until_full(), -ENOSPC);
-	CU_ASSERT_PTR_NOT_NULL(strstr(server.notice, "no room on disk"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(server.notice, "no disk space"));
 	CU_ASSERT_TRUE(server_await(&server, server_all_answered));
 	CU_ASSERT_EQUAL(server.acknowledged, server.sent);
 	count = server.ledger.state.count;
@@ -111,7 +111,7 @@ a_full_disk_refuses_and_takes_again(void)
 	CU_ASSERT_EQUAL(unlink(ballast), 0);
 	CU_ASSERT_TRUE(server_await(&server, takes_again));
 	CU_ASSERT_TRUE(server_await(&server, server_all_answered));
-	CU_ASSERT_PTR_NOT_NULL(strstr(server.notice, "there is room"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(server.notice, "available again"));
 	CU_ASSERT_TRUE(server.ledger.state.count > count);
 	CU_ASSERT_EQUAL(server.chain,
 	    server_chain(server.ledger.state.count, ENTRY_BYTES));

@@ -88,12 +88,12 @@ a_node_in_place_of_another_is_refused(void)
 	CU_ASSERT_EQUAL(links_want(two.b.links, "c", &address, 1), 0);
 	AWAIT(&two.loop, links_status(two.b.links, "c", &status) == 0 &&
 	    status.failures > 0);
-	CU_ASSERT_STRING_EQUAL(status.why, "a is there, not c");
+	CU_ASSERT_STRING_EQUAL(status.why, "reached node a instead of c");
 	CU_ASSERT_EQUAL(two.a.ups + two.b.ups, 0);
 	CU_ASSERT_EQUAL(links_want(two.a.links, "b", &address, 1), 0);
 	AWAIT(&two.loop, links_status(two.a.links, "b", &status) == 0 &&
 	    status.failures > 0);
-	CU_ASSERT_STRING_EQUAL(status.why, "both are a");
+	CU_ASSERT_STRING_EQUAL(status.why, "both nodes are named a");
 	two_close(&two);
 }
 

@@ -126,7 +126,8 @@ check_stands_still(struct two *two, struct end *still, struct end *other)
 	CU_ASSERT_EQUAL(links_status(other->links, still->name, &status), 0);
 	CU_ASSERT_TRUE(status.up && status.stands_still);
 	AWAIT(&two->loop, other->downs == 1);
-	CU_ASSERT_STRING_EQUAL(other->why, "silent for 60 heartbeats");
+	CU_ASSERT_STRING_EQUAL(other->why,
+	    "no data received for 60 heartbeats");
 }
 
 static void
@@ -161,7 +162,7 @@ check_replaced(struct two *two, struct end *deaf, struct end *other)
 	link_end(link_of(other, deaf->name), false, "cut");
 	AWAIT(&two->loop, deaf->ups == 2 && other->ups == 2);
 	CU_ASSERT_EQUAL(deaf->downs, 1);
-	CU_ASSERT_STRING_EQUAL(deaf->why, "it has dialed anew");
+	CU_ASSERT_STRING_EQUAL(deaf->why, "peer has reconnected");
 	AWAIT(&two->loop, ends_agree(deaf, other));
 }
 
@@ -210,7 +211,7 @@ who_reads_slowly_costs_little(void)
 		error = links_send(two.a.links, "b", LINK_FREE, bytes,
 		    sizeof(bytes));
 	AWAIT(&two.loop, two.a.downs == 1);
-	CU_ASSERT_STRING_EQUAL(two.a.why, "it reads too slowly");
+	CU_ASSERT_STRING_EQUAL(two.a.why, "peer is reading too slowly");
 	two_close(&two);
 }
 

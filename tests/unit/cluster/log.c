@@ -314,7 +314,7 @@ a_missing_log_of_a_used_machine_is_refused(void)
 	server.ledger.state.index = 17;
 	CU_ASSERT_EQUAL(server_open(&server), -ESTALE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.complaint.text,
-	    "there is no log, but entry 17 was applied"));
+	    "the log is missing, but entry 17 was applied"));
 	server_remove(&server);
 }
 

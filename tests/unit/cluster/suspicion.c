@@ -115,7 +115,7 @@ who_is_heard_is_told_up_once(void)
 	pass(600000);
 	CU_ASSERT_EQUAL(world.told[5], 1);
 	CU_ASSERT_EQUAL(world.asked, 0);
-	check_last(5, UP, SUSPICION_HEARD, "heard");
+	check_last(5, UP, SUSPICION_HEARD, "reachable");
 }
 
 /* By the formula of the paper, with the pause that is accepted. */
@@ -155,17 +155,17 @@ who_is_heard_by_nobody_is_down_within_5_s(void)
 	pass(4000);
 	CU_ASSERT_EQUAL(world.told[5], 1);
 	pass(500);
-	check_last(5, SUSPECT, SUSPICION_SILENT, "not heard for 4.5 s");
+	check_last(5, SUSPECT, SUSPICION_SILENT, "no contact for 4.5 s");
 	CU_ASSERT_EQUAL(world.asked, 3);
 	pass(500);
 	CU_ASSERT_EQUAL(world.last[5].state, DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
-	    "not heard for 5.0 s, nor by n"));
+	    "no contact for 5.0 s, confirmed by n"));
 	pass(600000);
 	CU_ASSERT_EQUAL(world.told[5], 3);
 	world.silent[5] = false;
 	pass(500);
-	check_last(5, UP, SUSPICION_HEARD, "heard again after 601.0 s");
+	check_last(5, UP, SUSPICION_HEARD, "reachable again after 601.0 s");
 }
 
 /* A node that is heard meanwhile was never in question. */
@@ -197,7 +197,7 @@ who_is_heard_by_another_has_a_broken_path(void)
 	CU_ASSERT_EQUAL(world.last[5].cause, SUSPICION_PATH);
 	CU_ASSERT_EQUAL(world.last[5].state, SUSPECT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
-	    "only n0 does not hear it; heard by n"));
+	    "unreachable from n0 only; seen by n"));
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 0);
 	/* They are asked again, and see it die. */
 	CU_ASSERT_TRUE(world.asked > 3 * 20);
@@ -223,7 +223,7 @@ without_answers_it_takes_4_s_more(void)
 	pass(500);
 	CU_ASSERT_EQUAL(world.last[5].state, DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
-	    "; no answer from n"));
+	    "; no response from n"));
 	/* Nobody there to ask. */
 	begin(1);
 	world.silent[0] = true;
@@ -231,7 +231,7 @@ without_answers_it_takes_4_s_more(void)
 	CU_ASSERT_EQUAL(world.last[0].state, SUSPECT);
 	pass(500);
 	check_last(0, DOWN, SUSPICION_SILENT,
-	    "not heard for 8.5 s; there is no other member to ask");
+	    "no contact for 8.5 s; no other member can confirm");
 	CU_ASSERT_FALSE(world.suspicions.many);
 }
 
@@ -242,8 +242,8 @@ a_droverd_that_stands_still_has_30_s(void)
 	world.silent[5] = true;
 	world.machine_answers[5] = true;
 	pass(5000);
-	check_last(5, SUSPECT, SUSPICION_STANDSTILL, "its droverd has said "
-	    "nothing for 5.0 s, though its machine answers");
+	check_last(5, SUSPECT, SUSPICION_STANDSTILL, "droverd has been silent "
+	    "for 5.0 s, but its machine responds");
 	pass(24500);
 	CU_ASSERT_EQUAL(world.last[5].state, SUSPECT);
 	pass(500);
@@ -268,7 +268,7 @@ who_says_good_bye_is_down_without_questions(void)
 	pass(3500);
 	CU_ASSERT_EQUAL(world.told[5], 1);
 	pass(500);
-	check_last(5, DOWN, SUSPICION_STOPPED, "its droverd was stopped");
+	check_last(5, DOWN, SUSPICION_STOPPED, "droverd was stopped");
 	CU_ASSERT_EQUAL(world.asked, 0);
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 0);
 	/* Started again at once, it was never gone. */
@@ -329,7 +329,7 @@ what_comes_and_goes_is_told_less_often(void)
 	/* Three times suspect, down and up, then once more down. */
 	CU_ASSERT_EQUAL(world.told[5], 1 + 3 * 3 + 2);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
-	    "; it comes and goes: up once heard for 60 s"));
+	    "; flapping, must stay reachable for 60 s"));
 	pass(49500);
 	CU_ASSERT_EQUAL(world.last[5].state, DOWN);
 	pass(1000);
@@ -486,7 +486,7 @@ whatever_happens_only_the_silent_are_down(void)
 	suspicions_free(&world.suspicions);
 }
 
-#define SEEMS	"cut off, it seems: its link "
+#define SEEMS	"cut off, probably: its network link "
 
 /* n6 reports an interface for so long; a counter of it grows each second. */
 static void
@@ -532,17 +532,17 @@ silence_after_trouble_on_the_link_is_a_cut(void)
 
 	begin_link(&nic);
 	report(&nic, &nic.carrier_changes, 2, 1);
-	CU_ASSERT_TRUE(goes_down_as(SEEMS "went down and up; not heard"));
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "went down and up; no contact"));
 	begin_link(&nic);
 	report(&nic, &nic.in_errors, 2, 20);
-	CU_ASSERT_TRUE(goes_down_as(SEEMS "had errors; not heard"));
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "had errors; no contact"));
 	begin_link(&nic);
 	report(&nic, &nic.out_drops, 20, 20);
-	CU_ASSERT_TRUE(goes_down_as(SEEMS "dropped packets; not heard"));
+	CU_ASSERT_TRUE(goes_down_as(SEEMS "dropped packets; no contact"));
 	begin_link(&nic);
 	world.suspicions.tells_cut_off = false;
 	report(&nic, &nic.carrier_changes, 2, 1);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 }
 
 static void
@@ -551,23 +551,23 @@ what_is_usual_or_past_on_a_link_excuses_nothing(void)
 	struct drover_device_row nic;
 
 	begin_link(&nic);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	begin_link(&nic);
 	report(&nic, &nic.in_drops, 50, 1800);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	begin_link(&nic);
 	report(&nic, &nic.carrier_changes, 2, 1);
 	report(&nic, &nic.carrier_changes, 0, 300);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	/* Another interface brings its own past. */
 	begin_link(&nic);
 	nic.name[7] = '1';
 	report(&nic, &nic.in_errors, 5000, 1);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	begin_link(&nic);
 	strcpy(nic.label, "bridge");
 	report(&nic, &nic.carrier_changes, 1, 10);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 }
 
 static void
@@ -578,11 +578,11 @@ a_machine_that_answers_is_not_cut_off(void)
 	begin_link(&nic);
 	report(&nic, &nic.carrier_changes, 2, 1);
 	suspicion_ended(&world.suspicions, 5, false, world.now_ms + 200);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	begin_link(&nic);
 	report(&nic, &nic.carrier_changes, 2, 1);
 	world.machine_answers[5] = true;
-	CU_ASSERT_TRUE(goes_down_as("its droverd has said nothing"));
+	CU_ASSERT_TRUE(goes_down_as("droverd has been silent"));
 }
 
 static void
@@ -592,16 +592,16 @@ who_is_back_for_others_alone_is_cut_off(void)
 	int i;
 
 	begin_link(&nic);
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 	for (i = 0; i < 4; i++)
 		world.answer[i] = 100;
 	pass(11000);
 	CU_ASSERT_EQUAL(world.last[5].state, SUSPECT);
-	CU_ASSERT_PTR_EQUAL(strstr(world.last[5].reason, "cut off: only n0"),
-	    world.last[5].reason);
+	CU_ASSERT_PTR_EQUAL(strstr(world.last[5].reason,
+	    "cut off: unreachable from n0"), world.last[5].reason);
 	for (i = 0; i < 4; i++)
 		world.answer[i] = NOT_HEARD;
-	CU_ASSERT_TRUE(goes_down_as("not heard"));
+	CU_ASSERT_TRUE(goes_down_as("no contact"));
 }
 
 static const struct suite_test tests[] = {

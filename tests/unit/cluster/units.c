@@ -263,7 +263,7 @@ a_log_that_ends_before_the_machine_is_not_loaded(void)
 	    &start, &entries, &count), RAFT_CORRUPT);
 	CU_ASSERT_TRUE(disk.behind);
 	CU_ASSERT_STRING_EQUAL(disk.io.errmsg, "the log ends at entry 10, "
-	    "but entry 11 was applied: entries are lost");
+	    "but entry 11 was applied: entries have been lost");
 	raft_uv_close(&disk.io);
 }
 
@@ -295,13 +295,13 @@ a_full_disk_is_said_once_and_its_end_too(void)
 
 	make_disk(&disk);
 	trace(&disk, "retry creating segment open-3");
-	CU_ASSERT_PTR_NOT_NULL(strstr(noticed, "no room on disk"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(noticed, "no disk space"));
 	CU_ASSERT_TRUE(disk.starved);
 	noticed[0] = '\0';
 	trace(&disk, "retry creating segment open-3");
 	CU_ASSERT_STRING_EQUAL(noticed, "");
 	trace(&disk, "completed creation of open-3");
-	CU_ASSERT_PTR_NOT_NULL(strstr(noticed, "there is room"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(noticed, "available again"));
 	CU_ASSERT_FALSE(disk.starved);
 	noticed[0] = '\0';
 	trace(&disk, "completed creation of open-4");
