@@ -1,7 +1,7 @@
 /*
- * What rows of a segment have in common: the enumerations that they hold,
- * made from tables/, and the header that each begins with.  The rows
- * themselves, which every new column changes, are in rows.h.
+ * Definitions shared by all segment rows: the enumerations generated from
+ * tables/, and the row header.  The row structs are kept separately in rows.h,
+ * because they change with every new column.
  */
 #ifndef DROVER_ENUMS_H
 #define DROVER_ENUMS_H
@@ -21,15 +21,15 @@ DROVER_DICTIONARIES(DROVER_ENUM)
 #undef DROVER_ENUM_WORD
 
 /*
- * Every row begins with this header.  generation is 0 in an empty slot;
- * otherwise it is the number of times the slot has been filled, so a
- * reader that remembers {slot, generation} notices a slot that was
- * emptied and given to another object.
+ * Every row starts with this header.  The generation is 0 in an empty slot.
+ * Otherwise it counts how often the slot has been filled, so a reader that
+ * remembers {slot, generation} can detect that the slot was reused for another
+ * object.
  */
 struct drover_row_header {
 	uint32_t	generation;
 	uint32_t	reserved;
-} __attribute__((aligned(8)));	/* rows are a multiple of 8 bytes */
+} __attribute__((aligned(8)));	/* row sizes are multiples of 8 bytes */
 
 /* Indexes of the tables of core.seg. */
 enum drover_core_table {

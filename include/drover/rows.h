@@ -1,14 +1,15 @@
 /*
- * The rows of core.seg and gpu.seg as C structures, made from tables/.
+ * The rows of core.seg and gpu.seg as C structs, generated from tables/.
  *
- * Inside drover these structures are what the writer stores.  A reader
- * that may meet another version of droverd does not lay them over the
- * bytes of a segment: it finds columns by name (segment.h), or decodes
- * rows into them through a binding (drover_binding_make()), where a
- * column the segment lacks reads as NaN, 0 or "".
+ * drover's writer stores these structs directly.  A reader that may run
+ * against another version of droverd must not cast segment memory to them.  It
+ * should look up columns by name (see segment.h), or decode rows through a
+ * binding (see drover_binding_make()), which reads missing columns as NaN, 0
+ * or "".
  *
- * Programs keep the rows that they were built with: a new column comes behind
- * all others of its table, metrics included, and none changes its length.
+ * Compiled programs depend on this layout.  A new column must therefore be
+ * appended at the end of its table, after any metrics, and existing columns
+ * must not change size.
  */
 #ifndef DROVER_ROWS_H
 #define DROVER_ROWS_H
@@ -24,7 +25,7 @@
 #define COLUMN(name, type, argument, semantics, unit, help)		\
 	DROVER_FIELD_##type(name, argument)
 
-/* A word of C++, where the columns of that name are called class_. */
+/* "class" is a keyword in C++, so columns of that name become class_. */
 #ifdef __cplusplus
 #define class	class_
 #endif
@@ -163,7 +164,7 @@ struct drover_peer_row {
 #undef DROVER_FIELD_ENUM8
 #undef DROVER_FIELD_CHAR
 
-/* Length of the rows of a table above; 0: there is no such table. */
+/* Return the size of a table's row struct, or 0 for an unknown table. */
 static __inline__ uint32_t
 drover_row_bytes(enum drover_core_table table)
 {

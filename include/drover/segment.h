@@ -1,22 +1,25 @@
 /*
- * drover_segment(3): reading a drover segment, a shared-memory file with
- * one writer process and any number of readers in other processes, or the
- * same bytes as an image from somewhere else.
+ * The reader interface to a drover segment; see drover_segment(3).
  *
- * Rules for every call here: after attach nothing is allocated, nothing
- * blocks and no byte of the segment is used unchecked.  A reader never
- * writes to the segment.  A handle belongs to one thread at a time;
- * several handles may read the same file.
+ * A segment is a shared-memory file with one writer process and any number of
+ * reader processes.  An image is a copy of a segment in ordinary memory.
+ *
+ * After attaching, no function allocates memory, blocks, or uses data from the
+ * segment without validating it.  Readers never write to the segment.  A
+ * handle may be used by one thread at a time, and several handles may read the
+ * same file.
  *
  * Errors are negative errno values:
- *   -EAGAIN        lapped: the writer reused what was being read; the
- *                  caller waits a little and begins again
- *   -EBADMSG       the bytes are not a sound segment (damaged, hostile)
- *   -EPROTONOSUPPORT  another ABI version or byte order
- *   -ENOENT        no such file, table, column
- *   -EINVAL        memory too small, or not aligned to eight bytes
- *   -ESTALE        a kept copy belongs to another segment
- *   others         as the system call gave them
+ *
+ *	-EAGAIN		  the writer reused the blocks being read; wait
+ *			  briefly and retry
+ *	-EBADMSG	  the segment is corrupt
+ *	-EPROTONOSUPPORT  unsupported ABI version or byte order
+ *	-ENOENT		  no such file, table or column
+ *	-EINVAL		  buffer too small or not 8-byte aligned
+ *	-ESTALE		  the cache belongs to another segment
+ *
+ * Other values are passed through from system calls.
  */
 #ifndef DROVER_SEGMENT_H
 #define DROVER_SEGMENT_H
@@ -26,8 +29,11 @@
 #include <stdint.h>
 
 #include <drover/enums.h>
-/* Other programs find the rows here too; files of drover name what they use,
-   so that a new column has fewer of them built again. */
+/*
+ * External programs get the row structs through this header.  drover's own
+ * files include rows.h only if they need it, so that adding a column
+ * recompiles fewer of them.
+ */
 #ifndef DROVER_OWN_SOURCE
 #include <drover/rows.h>
 #endif
@@ -45,15 +51,15 @@ enum drover_column_type {
 	DROVER_TYPE_F64 = 2,
 	DROVER_TYPE_CHAR = 3,	/* fixed width, NUL padded, UTF-8 */
 	DROVER_TYPE_ENUM8 = 4,	/* index into a dictionary of the schema */
-	DROVER_TYPE_TEXT = 5	/* of no column; programs may name it */
+	DROVER_TYPE_TEXT = 5	/* unused; kept for source compatibility */
 };
 
 enum drover_liveness {
 	DROVER_WRITER_ALIVE,
-	DROVER_WRITER_HUNG,	/* holds its lock, heartbeat is stale */
-	DROVER_WRITER_DEAD,	/* lock gone without a farewell */
-	DROVER_WRITER_CLOSED,	/* ended in order */
-	DROVER_WRITER_SUPERSEDED, /* a newer file stands under the name */
+	DROVER_WRITER_HUNG,	/* lock is held, but heartbeat is stale */
+	DROVER_WRITER_DEAD,	/* exited without closing the segment */
+	DROVER_WRITER_CLOSED,	/* shut down cleanly */
+	DROVER_WRITER_SUPERSEDED, /* a newer file has replaced this one */
 	DROVER_WRITER_IMAGE	/* an image has no writer */
 };
 
@@ -75,12 +81,12 @@ struct drover_column {
 	enum drover_column_type	 type;
 	enum drover_semantics	 semantics;
 	uint32_t	 table;		/* index of its table */
-	uint32_t	 offset;	/* in the row, bytes */
-	uint32_t	 width;		/* bytes */
-	int32_t		 dictionary;	/* of an ENUM8, otherwise -1 */
+	uint32_t	 offset;	/* byte offset in the row */
+	uint32_t	 width;		/* in bytes */
+	int32_t		 dictionary;	/* -1 unless type is ENUM8 */
 };
 
-/* What one snapshot needs to know; the fields are for the library only. */
+/* The state of a snapshot.  Its fields are private to the library. */
 struct drover_snapshot {
 	const struct drover_segment	*segment;
 	uint64_t			 root;
@@ -88,25 +94,25 @@ struct drover_snapshot {
 };
 
 struct drover_event_cursor {
-	uint64_t	next;	/* sequence of the event wanted next */
+	uint64_t	next;	/* sequence number of the next event */
 	uint64_t	lost;	/* events overwritten before they were read */
 	uint64_t	got;
 };
 
 struct drover_event {
 	uint64_t	sequence;
-	int64_t		time_ns;	/* wall time, UNIX */
+	int64_t		time_ns;	/* UNIX time */
 	enum drover_severity severity;
 	char		node[64];
 	char		kind[32];	/* e.g. backend.down, process.exit */
 	char		object[48];	/* e.g. backend/ollama, nic/eth0 */
-	char		text[80];	/* one line for a person */
+	char		text[80];	/* one human-readable line */
 };
 
 struct drover_segment_info {
-	uint64_t	instance;	/* random, new for each file */
+	uint64_t	instance;	/* random ID, unique to each file */
 	uint64_t	size_bytes;
-	uint64_t	version;	/* transactions published */
+	uint64_t	version;	/* number of published transactions */
 	int64_t		writer_pid;
 	int64_t		writer_started_ns;	/* UNIX time */
 	uint64_t	heartbeat_ns;	/* CLOCK_BOOTTIME of the writer */
@@ -115,10 +121,10 @@ struct drover_segment_info {
 };
 
 /*
- * Map the file at path, or take length bytes of an image (aligned to eight
- * bytes, to stay untouched until detach).  On success *segment is the
- * caller's, to be given back with drover_segment_detach(); a failed attach
- * leaves NULL.
+ * Attach to the file at path, or to an image of length bytes.  An image must
+ * be 8-byte aligned and must not change until it is detached.  On success, the
+ * caller must release *segment with drover_segment_detach().  On failure,
+ * *segment is set to NULL.
  */
 int	drover_segment_attach(struct drover_segment **segment,
 	    const char *path);
@@ -130,32 +136,39 @@ void	drover_segment_info(const struct drover_segment *segment,
 	    struct drover_segment_info *info);
 
 /*
- * Where the segment NAME.seg of this user is: in directory when that is not
- * NULL, else in $DROVER_RUNTIME_DIRECTORY, $XDG_RUNTIME_DIR/drover,
- * /tmp/drover-UID (only when it is ours and 0700), /run/user/UID/drover, with
- * sudo those of who called it, or /run/drover, whichever has it first.  When
- * none has it, -ENOENT, and path is the place where it would be looked for
- * first.
+ * Find the current user's segment NAME.seg.  If directory is not NULL, only
+ * that directory is searched.  Otherwise the search order is:
+ *
+ *	$DROVER_RUNTIME_DIRECTORY
+ *	$XDG_RUNTIME_DIR/drover
+ *	/tmp/drover-UID, if the user owns it and it is private
+ *	/run/user/UID/drover
+ *	under sudo, the previous two for the invoking user
+ *	/run/drover
+ *
+ * If the segment is not found, returns -ENOENT and sets path to the first
+ * location tried.
  */
 int	drover_segment_path(const char *directory, const char *name,
 	    char *path, size_t size);
 
 /*
- * State of the writer; stale_ns is the age of a heartbeat from which on a
- * writer that holds its lock counts as hung (0: the default, 5 s).
+ * Return the state of the writer.  A writer that holds its lock counts as hung
+ * once its heartbeat is stale_ns old.  Pass 0 for the default of 5 s.
  */
 enum drover_liveness drover_segment_liveness(
 	    const struct drover_segment *segment, uint64_t stale_ns);
 const char *drover_liveness_name(enum drover_liveness liveness);
 
-/* Schema: by name or by index, -ENOENT when there is none. */
+/* Look up the schema by name or index.  These return -ENOENT if not found. */
 int	drover_table_find(const struct drover_segment *segment,
 	    const char *name);
 int	drover_table_describe(const struct drover_segment *segment,
 	    uint32_t table, struct drover_table *description);
 /*
- * The table where the rows of this one go on, with the same columns: for
- * models of a very large cluster.  -ENOENT: these are all.
+ * Return the index of a table's continuation table, which has the same
+ * columns, or -ENOENT if there is none.  Very large clusters use continuation
+ * tables for their models.
  */
 int	drover_table_more(const struct drover_segment *segment,
 	    uint32_t table);
@@ -163,41 +176,43 @@ int	drover_column_find(const struct drover_segment *segment,
 	    uint32_t table, const char *name, struct drover_column *column);
 int	drover_column_describe(const struct drover_segment *segment,
 	    uint32_t table, uint32_t index, struct drover_column *column);
-/* The word of a dictionary, "?" for a value it does not have. */
+/* Return the name of an enumeration value, or "?" if it is unknown. */
 const char *drover_word(const struct drover_segment *segment,
 	    int32_t dictionary, unsigned int value);
 
 /*
- * A snapshot is all tables at one moment.  Rows are read in place, without
- * a copy: what drover_row() returns is untrusted until
- * drover_snapshot_valid() has said so, after the last use.  Between begin
- * and valid do little and make no decision that cannot be taken back.
+ * A snapshot is a consistent view of all tables.  Rows are read in place, so
+ * data from drover_row() cannot be trusted until drover_snapshot_valid() has
+ * returned true after the last read.  Keep the work between the two calls
+ * short, and do nothing irreversible until the snapshot is validated.
  */
 int	drover_snapshot_begin(const struct drover_segment *segment,
 	    struct drover_snapshot *snapshot);
 bool	drover_snapshot_valid(const struct drover_snapshot *snapshot);
 uint64_t drover_snapshot_version(const struct drover_snapshot *snapshot);
-/* Slots in use, up to and including the last filled one. */
+/* Return the number of slots up to and including the last filled one. */
 uint32_t drover_rows(const struct drover_snapshot *snapshot,
 	    uint32_t table);
-/* The row in that slot, NULL when the slot is empty or out of range. */
+/* Return the row in a slot, or NULL if the slot is empty or out of range. */
 const void *drover_row(const struct drover_snapshot *snapshot,
 	    uint32_t table, uint32_t slot);
 
 /*
- * The whole table at one moment into rows (capacity in rows of row_bytes
- * each, empty slots zeroed).  Tries again when lapped, a bounded number of
- * times.  Returns the number of slots, or a negative error; -ENOSPC when
- * capacity is too small.  *version, when not NULL, receives the version.
+ * Copy a consistent version of a table into rows, which must hold capacity
+ * rows of row_bytes each.  Empty slots are zeroed.  The copy is retried a
+ * limited number of times if the writer overwrites it.
+ *
+ * Returns the number of slots, -ENOSPC if capacity is too small, or another
+ * negative error.  If version is not NULL, it receives the version copied.
  */
 int64_t	drover_table_copy(const struct drover_segment *segment,
 	    uint32_t table, void *rows, uint32_t capacity,
 	    uint64_t *version);
 
 /*
- * A kept copy of a table, brought up to date by copying only the leaves
- * that changed since the last refresh.  The caller owns the memory:
- * drover_cache_bytes() says how much a table of that many slots needs.
+ * A cached copy of a table.  Each refresh copies only the leaves that changed
+ * since the previous one.  The caller provides the memory, and
+ * drover_cache_bytes() returns the size needed for a given capacity.
  */
 struct drover_cache {
 	const struct drover_segment	*segment;
@@ -207,8 +222,8 @@ struct drover_cache {
 	uint64_t			 instance;
 	uint32_t			 table;
 	uint32_t			 row_bytes;
-	uint32_t			 capacity;	/* slots */
-	uint32_t			 used;		/* slots */
+	uint32_t			 capacity;	/* in slots */
+	uint32_t			 used;		/* in slots */
 };
 
 size_t	drover_cache_bytes(const struct drover_segment *segment,
@@ -217,23 +232,27 @@ int	drover_cache_init(struct drover_cache *cache,
 	    const struct drover_segment *segment, uint32_t table,
 	    uint32_t capacity, void *memory, size_t memory_bytes);
 /*
- * Returns the number of leaves copied, 0 when nothing changed.  After an
- * error the rows are not to be used until a refresh has succeeded.
+ * Refresh the cache.  Returns the number of leaves copied, which is 0 if
+ * nothing changed, or a negative error.  After an error, do not use the rows
+ * until a refresh succeeds.
  */
 int64_t	drover_cache_refresh(struct drover_cache *cache);
 
-/* One value of a row that was copied or is being read in place. */
+/* Read one column from a row, which may be a copy or in the segment. */
 int64_t	drover_get_i64(const struct drover_column *column, const void *row);
 double	drover_get_f64(const struct drover_column *column, const void *row);
-/* NUL-terminated, shortened to fit; returns the length stored. */
+/*
+ * Store a column as a NUL-terminated string, truncated to fit.  Returns the
+ * length stored.
+ */
 size_t	drover_get_str(const struct drover_segment *segment,
 	    const struct drover_column *column, const void *row,
 	    char *text, size_t size);
 
 /*
- * Events.  A cursor of zeros begins with the oldest event kept;
- * drover_event_end() makes one that waits for the next event.
- * Returns 1 with an event, 0 when there is none yet, or an error.
+ * Read the next event.  Returns 1 if an event was stored, 0 if there is none
+ * yet, or a negative error.  A zeroed cursor starts at the oldest event in the
+ * ring, and drover_event_end() positions a cursor after the newest.
  */
 int	drover_event_next(const struct drover_segment *segment,
 	    struct drover_event_cursor *cursor, struct drover_event *event);
@@ -241,45 +260,46 @@ void	drover_event_end(const struct drover_segment *segment,
 	    struct drover_event_cursor *cursor);
 
 /*
- * A consistent copy of the whole segment as an image that
- * drover_segment_attach_image() reads.  Returns the bytes stored, or the
- * bytes needed now when bytes is NULL, or a negative error: -ENOSPC when
- * the segment needs more than size.
+ * Copy a consistent version of the whole segment into an image for
+ * drover_segment_attach_image().  Returns the number of bytes stored, or the
+ * number currently needed if bytes is NULL.  Returns -ENOSPC if size is too
+ * small, or another negative error.
  */
 int64_t	drover_segment_image(const struct drover_segment *segment,
 	    void *bytes, size_t size);
 
 /*
- * Binding: decodes rows of a segment, whatever its version, into the
- * structures of rows.h.  Columns are matched by name; a missing one, or
- * one of another type, is NaN, 0 or "".
+ * A binding decodes rows from a segment of any version into the structs of
+ * rows.h.  Columns are matched by name.  A column that is missing or has a
+ * different type reads as NaN, 0 or "".
  */
 #define DROVER_BINDING_COLUMNS_MAX	128
 
 struct drover_binding {
-	uint32_t	table;		/* index in the segment */
-	uint32_t	row_bytes;	/* of the C structure */
+	uint32_t	table;		/* table index in the segment */
+	uint32_t	row_bytes;	/* size of the C struct */
 	uint32_t	columns;
 	struct drover_bound {
-		struct drover_column	source;	/* width 0: missing */
-		uint32_t		offset;	/* in the C structure */
+		struct drover_column	source;	/* width is 0 if missing */
+		uint32_t		offset;	/* offset in the C struct */
 		uint32_t		width;
 		enum drover_column_type	type;
 	} bound[DROVER_BINDING_COLUMNS_MAX];
 };
 
 /*
- * Rows have row_bytes, and no byte behind them is written; columns that they
- * have no room for are left out.  0: as long as those of the library.
+ * Create a binding for structs of row_bytes bytes.  Columns that do not fit
+ * are omitted, so decoding never writes beyond that size.  Pass 0 to use the
+ * library's own row size.
  */
 int	drover_binding_fit(struct drover_binding *binding,
 	    const struct drover_segment *segment,
 	    enum drover_core_table table, uint32_t row_bytes);
 
 /*
- * For the rows that this program was built with, which a later library may
- * have longer.  libdrover also has a function of this name: for programs
- * built when rows.h was first released.
+ * Create a binding for the row size that this program was compiled with; a
+ * later library may have longer rows.  libdrover also exports a function of
+ * this name for programs built against the first release of rows.h.
  */
 static __inline__ int
 drover_binding_make(struct drover_binding *binding,
