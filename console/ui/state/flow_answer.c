@@ -6,6 +6,7 @@
 #include "state/flow.h"
 #include "state/roll.h"
 #include "state/ui.h"
+#include "status/guards.h"
 
 #define TEXT_BYTES	256
 
@@ -99,7 +100,9 @@ show_refusal(struct ui *ui, const json_t *answer)
 	    (flow->state == FLOW_SUBMIT && flow->act.previews) ?
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
-	if (json_is_integer(have) && json_is_integer(need))
+	if (json_is_integer(have) && json_is_integer(need) &&
+	    json_integer_value(json_object_get(json_object_get(answer, "reply"),
+	    "number")) != GUARD_REPLY)
 		flow_add(ui, ROLE_TEXT, "", "%lld available, %lld required",
 		    (long long)json_integer_value(have),
 		    (long long)json_integer_value(need));

@@ -12,6 +12,7 @@
 #include "view/frame.h"
 #include "view/view.h"
 #include "view/view_list.h"
+#include "status/guards.h"
 
 /* An item is an audit record or the trailing "older records" line. */
 enum kind { KIND_ROW, KIND_OLDER };
@@ -185,7 +186,7 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 	}
 	x += grid_print(grid, y, x, sign.role, "%lld %s",
 	    (long long)row->reply, reply_text(row->reply));
-	if (row->have != 0 || row->need != 0)
+	if (row->reply != GUARD_REPLY && (row->have != 0 || row->need != 0))
 		grid_print(grid, y, x, ROLE_TEXT,
 		    ": %lld available, %lld required",
 		    (long long)row->have, (long long)row->need);
