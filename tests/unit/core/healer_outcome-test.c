@@ -179,9 +179,11 @@ a_response_without_tokens_is_progress(void)
 		.state = DROVER_BACKEND_STATE_UP,
 		.canary = DROVER_CANARY_FAILED, .requests = 2 };
 	struct verify_facts facts;
+	int percent;
 
 	begin(MODEL_FEATURE_LEVEL);
-	for (row.failing = 0; row.failing <= 100; row.failing += 100) {
+	for (percent = 0; percent <= 100; percent += 100) {
+		row.failing = percent;
 		healer_forget_rows(&healer);
 		table_image_begin(&backends);
 		(void)table_image_name(&backends, "n2/a", &row, NULL);
@@ -189,7 +191,7 @@ a_response_without_tokens_is_progress(void)
 		healer_verify_facts(&healer, door.model, &(struct row_plan){
 		    .target = "n2/a", .node = "n2",
 		    .strategy = STRATEGY_WATCH }, &facts);
-		CU_ASSERT_EQUAL(facts.told, row.failing == 0);
+		CU_ASSERT_EQUAL(facts.told, percent == 0);
 	}
 	end();
 }
