@@ -275,8 +275,8 @@ generate(struct client *client)
 		client->state = CLIENT_HANGS;
 		break;
 	case MANNER_fail:
-		refuse(client, 500, "{\"error\":\"llama runner process has "
-		    "terminated\"}");
+		refuse(client, 500, "{\"error\":\"model runner has "
+		    "unexpectedly stopped\"}");
 		break;
 	case MANNER_busy:
 		refuse(client, 503, "{\"error\":\"server busy, please try "
