@@ -282,6 +282,12 @@ backend_watch_look(struct backend_watch *watch)
 }
 
 void
+backend_watch_cancel_canary(struct backend_watch *watch)
+{
+	canary_cancel(watch->canary);
+}
+
+void
 backend_watch_want_canary(struct backend_watch *watch)
 {
 	watch->canary_wanted = true;

@@ -113,6 +113,8 @@ void	backend_watch_key(struct backend_watch *watch, const char *key,
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
 /* Somebody doubts that it works: a canary as soon as one may be sent. */
 void	backend_watch_want_canary(struct backend_watch *watch);
+/* As canary_cancel(). */
+void	backend_watch_cancel_canary(struct backend_watch *watch);
 /*
  * Request a canary even if the server is in use and has no slots.  The hang
  * detector does so when it has decided that the canary can do no harm.

@@ -142,7 +142,8 @@ on_done(void *context, const struct http_result *result)
 
 	canary->out = canary->late = false;
 	canary->ended_ms = uv_now(canary->loop);
-	conclude(canary, judge_result(canary, result));
+	if (result->error != -ECANCELED)
+		conclude(canary, judge_result(canary, result));
 }
 
 static void
@@ -236,6 +237,12 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	canary->out = true;
 	canary->begun_ms = boottime_ms();
 	return 0;
+}
+
+void
+canary_cancel(struct canary *canary)
+{
+	http_client_cancel(canary->client);
 }
 
 void

@@ -60,6 +60,8 @@ void	canary_key(struct canary *canary, const char *key);
  */
 int	canary_ask(struct canary *canary,
 	    const struct canary_question *question, uint64_t timeout_ms);
+/* Abandon the canary that is waiting, if any, without recording an outcome. */
+void	canary_cancel(struct canary *canary);
 /* The server was started again: what it was known by is not known. */
 void	canary_forget(struct canary *canary);
 

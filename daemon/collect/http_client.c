@@ -536,6 +536,13 @@ http_client_close(struct http_client *client)
 	uv_close((uv_handle_t *)&client->timer, on_client_closed);
 }
 
+void
+http_client_cancel(struct http_client *client)
+{
+	if (client->busy && client->phase == HTTP_PHASE_ANSWER)
+		client_end(client, -ECANCELED);
+}
+
 size_t
 http_client_addresses(const struct http_client *client,
     const struct sockaddr_storage **addresses)

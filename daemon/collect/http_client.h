@@ -58,6 +58,8 @@ int	http_client_open(struct http_client **client, uv_loop_t *loop,
 	    const struct http_url *url, const struct http_events *events);
 /* No callback comes any more; memory goes when the handles are closed. */
 void	http_client_close(struct http_client *client);
+/* End a request that is waiting for its response, with -ECANCELED. */
+void	http_client_cancel(struct http_client *client);
 
 /* Sent with each request from now on, as a bearer token; "": none. */
 void	http_client_key(struct http_client *client, const char *key);

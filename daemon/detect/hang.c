@@ -184,7 +184,9 @@ has_idle_engine(const struct hang *hang, const struct hang_task *task,
 {
 	const struct hang_tracked *engine = engine_of(hang, signs->row, task);
 
-	if (count_blocked(hang, signs) == 0)
+	/* Work for other models must not hide a known idle engine. */
+	if (count_blocked(hang, signs) == 0 && (engine == NULL ||
+	    signs->row->swapping || !signs->row->processes.identified))
 		return false;
 	return engine == NULL || signs->activity.working == 0 ||
 	    (!engine->works && !engine->unused);

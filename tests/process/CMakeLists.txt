@@ -18,7 +18,7 @@ set(label_long api-idle core-hung quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	reproducible-build router-campaign tuning-confined)
+	hung-model-real reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They only end a test that hangs.
 set(timeout_default 500)

@@ -365,6 +365,9 @@ look_at_changes(struct backend_entry *entry, uint64_t inode)
 		engines += entry->report.engines[i].pid;
 	if (entry->work.inode != inode || entry->engines != engines)
 		backend_watch_look(entry->watch);
+	/* Ollama does not replace a dead runner while a request holds it. */
+	if (engines < entry->engines)
+		backend_watch_cancel_canary(entry->watch);
 	entry->engines = engines;
 }
 
