@@ -14,6 +14,8 @@
 /* To go on with this takes no template and hardly any model fails at it. */
 /* What is late is waited for so many times as long. */
 #define PATIENCE_TIMEOUTS	20
+/* Ollama cannot unload or replace a runner while a canary waits for it. */
+#define PATIENCE_NO_SLOTS	2
 /* From so many on one character again and again is no accident. */
 #define SAME_MIN		8
 
@@ -193,11 +195,11 @@ canary_key(struct canary *canary, const char *key)
 
 static int
 send_question(struct canary *canary, const char *path, const json_t *value,
-    uint64_t timeout_ms)
+    uint64_t timeout_ms, uint64_t patience)
 {
 	char *body = json_dumps(value, JSON_COMPACT);
 	int error = body == NULL ? -ENOMEM : http_client_post(canary->client,
-	    path, body, timeout_ms, timeout_ms * PATIENCE_TIMEOUTS);
+	    path, body, timeout_ms, timeout_ms * patience);
 
 	free(body);
 	return error;
@@ -229,7 +231,8 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	if (error == 0)
 		error = send_question(canary, question->several ?
 		    driver->canary_path_several : driver->canary_path, value,
-		    timeout_ms);
+		    timeout_ms, driver->has_slots ? PATIENCE_TIMEOUTS :
+		    PATIENCE_NO_SLOTS);
 	json_decref(value);
 	if (error != 0)
 		return error;

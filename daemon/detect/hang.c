@@ -439,7 +439,8 @@ judge_tasks(struct hang *hang, const struct sample_signs *signs)
 		history = &hang->task[i];
 		task = &tasks[i];
 		idle = is_idle(history, task, signs) &&
-		    candidates <= count_blocked(hang, signs);
+		    (engine_of(hang, signs->row, task) != NULL ||
+		    candidates <= count_blocked(hang, signs));
 		if (!idle && !is_late(hang, history, task, signs))
 			continue;
 		if (!history->suspect)

@@ -253,6 +253,20 @@ named_engines_are_judged_separately(void)
 }
 
 static void
+short_requests_for_another_model_hide_no_idle_engine(void)
+{
+	int seconds;
+
+	start(2, 2);
+	snprintf(engines[0].model, sizeof(engines[0].model), "%s", names[0]);
+	tasks[0].requests = 1;
+	computes[1] = streams[1] = true;
+	seconds = until_found(60);
+	CU_ASSERT_TRUE(seconds < 20 && verdict.kind == HANG_IDLE);
+	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
+}
+
+static void
 a_probe_that_could_block_other_models_is_not_sent(void)
 {
 	int seconds;
@@ -370,6 +384,7 @@ static const struct suite_test tests[] = {
 	TEST(a_hang_ends_with_output_or_with_the_engine),
 	TEST(an_innocent_model_is_not_blamed),
 	TEST(named_engines_are_judged_separately),
+	TEST(short_requests_for_another_model_hide_no_idle_engine),
 	TEST(a_probe_that_could_block_other_models_is_not_sent),
 	TEST(a_probe_that_failed_long_ago_is_no_proof),
 	TEST(a_verdict_that_no_probe_can_refute_expires),
