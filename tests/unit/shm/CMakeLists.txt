@@ -1,4 +1,4 @@
-# The segment: one program for each subject, over one small schema.
+# Tests of the shared-memory segment.  Most use the small schema in toy.c.
 add_library(shm-toy STATIC toy.c checked.c)
 target_link_libraries(shm-toy PUBLIC drover-static)
 drover_segment_library(shm-toy)
@@ -12,7 +12,7 @@ drover_unit_test(segment-views SOURCES views.c LIBS shm-toy m)
 drover_unit_test(segment-released SOURCES released.c LIBS shm-toy)
 drover_unit_test(segment-hostile SOURCES hostile.c walk.c LIBS shm-toy)
 
-# The program of drover_segment(3), on the shared library as installed.
+# The example from drover_segment(3), linked with the shared library.
 add_executable(example-nodes ${CMAKE_SOURCE_DIR}/examples/nodes.c)
 target_link_libraries(example-nodes PRIVATE drover)
 set_target_properties(example-nodes PROPERTIES
@@ -22,7 +22,7 @@ target_compile_definitions(test-segment-example PRIVATE
 	EXAMPLE="$<TARGET_FILE:example-nodes>")
 add_dependencies(test-segment-example example-nodes)
 
-# Writer and readers in processes of their own.
+# Stress test with the writer and the readers in separate processes.
 function(segment_stress name)
 	add_executable(${name} stress.c ${ARGN})
 	drover_segment_library(${name})
@@ -38,10 +38,10 @@ add_test(NAME segment-stress-long COMMAND segment-stress -r 3 -s 20)
 set_tests_properties(segment-stress-long PROPERTIES TIMEOUT 400
 	LABELS "long;cpu")
 
-# The same with one deliberate mistake each (shm/mutant.h): the stress must
-# find what it lets through.  Its three files stand before those of the
-# library.  Fences left out cannot be seen on every processor; the model in
-# tests/model has those.
+# Repeat the stress test with each deliberate bug in shm/mutant.h; the test
+# must detect it.  The three mutated files take precedence over the library's.
+# Missing fences have no visible effect on some processors, so the model in
+# tests/model covers those.
 foreach(mutant RANGE 1 5)
 	segment_stress(segment-mutant-${mutant}
 		${CMAKE_SOURCE_DIR}/shm/pool.c
@@ -55,13 +55,14 @@ foreach(mutant RANGE 1 5)
 		TIMEOUT 400 LABELS unit)
 endforeach()
 
-# The order of loads and stores, verified as a model (spin).
+# Verify the ordering of loads and stores with the Spin model checker.
 add_test(NAME segment-model COMMAND ${CMAKE_SOURCE_DIR}/tests/model/run)
 set_tests_properties(segment-model PROPERTIES TIMEOUT 300 LABELS long
 	SKIP_RETURN_CODE 77)
 
-# ThreadSanitizer on the variant made for it, and on the one with fences,
-# which it must complain of: else it would not see the two sides meet.
+# Run ThreadSanitizer on the DROVER_TSAN variant, which must be clean, and on
+# the variant with fences, where it must report a race.  That report proves
+# that it sees the writer and the readers access the same memory.
 include(CheckCSourceCompiles)
 set(CMAKE_REQUIRED_FLAGS -fsanitize=thread)
 check_c_source_compiles("int main(void) { return 0; }" SEGMENT_HAS_TSAN)

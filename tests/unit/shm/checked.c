@@ -1,4 +1,4 @@
-/* Rows that tell whether they belong together. */
+/* Write and verify the self-checking table. */
 #include <string.h>
 
 #include "tests/unit/shm/checked.h"
@@ -14,7 +14,7 @@ checked_random(uint64_t *state)
 	return *state;
 }
 
-/* Word i of a row: any two rows, rounds or words differ. */
+/* Return word i of a row.  The value depends on all three arguments. */
 static uint64_t
 word(uint32_t slot, uint64_t round, uint32_t i)
 {

@@ -1,7 +1,7 @@
 /*
- * A table that shows whether it was read at one moment: every row is made
- * of its slot and a round, and row 0 holds the sum of all of them.  Rows
- * are 512 B, four to a leaf.
+ * A self-checking table for detecting torn reads.  The contents of a row are
+ * derived from its slot and the round in which it was written, and row 0 holds
+ * the sum of the rounds.  Rows are 512 bytes, four to a leaf.
  */
 #ifndef DROVER_TESTS_SHM_CHECKED_H
 #define DROVER_TESTS_SHM_CHECKED_H
@@ -25,10 +25,10 @@ uint64_t checked_random(uint64_t *state);
 /* Publish all rows for the first time. */
 int	checked_begin(struct checked_writer *checked,
 	    struct segment_writer *writer);
-/* Change some rows; pause, when not NULL, is called before publishing. */
+/* Change some rows and publish.  If set, pause is called before publishing. */
 int	checked_publish(struct checked_writer *checked, void (*pause)(void));
 
-/* Whether rows are what one publish left: count of them, as copied. */
+/* Return true if the copied rows all belong to one published version. */
 bool	checked_sound(const struct toy_middle *rows, uint32_t count);
 
 #endif

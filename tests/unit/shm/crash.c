@@ -1,6 +1,6 @@
 /*
- * What signals do: writers killed at any instruction, stopped writers,
- * stopped readers.  Each is a process of its own.
+ * Check that the segment stays consistent when the writer is killed at any
+ * instruction, and when the writer or a reader is stopped by a signal.
  */
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -20,10 +20,10 @@
 #define POOL_BYTES	(96u * 1024)
 #define KILLS		150
 
-/* What processes tell each other beside the segment. */
+/* State that the test processes share outside the segment. */
 static struct shared {
 	volatile uint64_t	published;
-	volatile int		held;	/* the reader is in its snapshot */
+	volatile int		held;	/* the reader holds a snapshot */
 	volatile int		go;
 	volatile int		result;
 } *shared;
@@ -83,7 +83,9 @@ kill_and_reap(pid_t child)
 	CU_ASSERT_TRUE(WIFSIGNALED(status));
 }
 
-/* Wait until the writer published count times; false when it died. */
+/*
+ * Wait until the writer has published count times.  Returns false if it dies.
+ */
 static bool
 published(pid_t child, uint64_t count)
 {
@@ -106,7 +108,7 @@ sound(const struct drover_segment *segment)
 	return got >= 0 && checked_sound(rows, (uint32_t)got);
 }
 
-/* Some instructions more, so that every point of a transaction comes up. */
+/* Spin for a random time, so that kills hit every part of a transaction. */
 static void
 linger(uint64_t *random)
 {
@@ -128,7 +130,7 @@ a_killed_writer_leaves_the_last_version_whole(void)
 	for (i = 0; i < KILLS; i++) {
 		writer = start_writer();
 		CU_ASSERT_TRUE_FATAL(published(writer, 1 + (uint64_t)i % 7));
-		/* The next writer has taken over the name. */
+		/* The new writer has replaced the previous segment. */
 		wrong += former != NULL && drover_segment_liveness(former,
 		    0) != DROVER_WRITER_SUPERSEDED;
 		CU_ASSERT_EQUAL_FATAL(drover_segment_attach(&segment,
@@ -138,7 +140,7 @@ a_killed_writer_leaves_the_last_version_whole(void)
 		wrong += drover_segment_liveness(segment, 0) !=
 		    DROVER_WRITER_DEAD;
 		wrong += !sound(segment);
-		/* And what the former one left is still there too. */
+		/* The previous segment must still be readable. */
 		wrong += former != NULL && !sound(former);
 		drover_segment_detach(former);
 		former = segment;
@@ -148,7 +150,10 @@ a_killed_writer_leaves_the_last_version_whole(void)
 	leave();
 }
 
-/* Killed while it builds or takes over: the name is never half a file. */
+/*
+ * A writer that is killed during startup must not leave a partial file at the
+ * segment's path.
+ */
 static void
 a_writer_killed_while_it_starts_is_no_obstacle(void)
 {
@@ -164,7 +169,7 @@ a_writer_killed_while_it_starts_is_no_obstacle(void)
 		kill_and_reap(writer);
 		error = drover_segment_attach(&segment, toy_path());
 		if (error == 0) {
-			/* No rows yet is whole, too. */
+			/* An empty table is also consistent. */
 			wrong += !sound(segment) &&
 			    drover_table_copy(segment, TOY_MIDDLE, NULL, 0,
 			    NULL) != 0;
@@ -203,7 +208,7 @@ a_stopped_writer_is_hung_until_it_goes_on(void)
 	} while (now == DROVER_WRITER_ALIVE);
 	CU_ASSERT_EQUAL(now, DROVER_WRITER_HUNG);
 	CU_ASSERT_TRUE(sound(segment));
-	/* It still is the writer: nobody may take over. */
+	/* A stopped writer keeps its lock, so no other writer can start. */
 	CU_ASSERT_PTR_NULL(toy_writer(POOL_BYTES));
 	kill(writer, SIGCONT);
 	do {
@@ -218,7 +223,10 @@ a_stopped_writer_is_hung_until_it_goes_on(void)
 	leave();
 }
 
-/* Takes a snapshot, is stopped in it, and says what became of it. */
+/*
+ * Hold a snapshot while the parent stops this process.  Exits with 0 if the
+ * snapshot has become invalid and a new read succeeds.
+ */
 static void
 read_and_be_stopped(void)
 {

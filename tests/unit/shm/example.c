@@ -1,4 +1,4 @@
-/* The program that drover_segment(3) prints, run as a stranger would. */
+/* Check the output of the example program from drover_segment(3). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "tests/unit/shm/toy.h"
 #include "tests/unit/suite.h"
 
-/* What the example prints about core.seg in the scratch directory. */
+/* Run the example on the scratch directory.  Returns its exit status. */
 static int
 run_example(char *output, size_t size)
 {

@@ -1,7 +1,7 @@
 /*
- * Bytes that lie: images damaged at random, and a live segment that another
- * process scribbles on.  An image ends where memory ends, so that reading
- * one byte too far is a fault even without a sanitizer.
+ * Check that corrupt data cannot crash the library, using randomly damaged
+ * images and a live segment that another process overwrites.  Each image is
+ * followed by a guard page, so an overread faults even without a sanitizer.
  */
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -24,7 +24,7 @@
 static unsigned char *image;
 static size_t image_bytes;
 
-/* An image with something in every table, at the end of its memory. */
+/* Build an image with rows and an event, and place it before a guard page. */
 static void
 make_image(void)
 {
@@ -58,7 +58,7 @@ make_image(void)
 	segment_close(writer);
 }
 
-/* Values that break careless arithmetic. */
+/* Return a random value, or one that is likely to cause an overflow. */
 static uint64_t
 nasty(uint64_t *random)
 {
@@ -72,7 +72,7 @@ nasty(uint64_t *random)
 	    (sizeof(values) / sizeof(values[0]))];
 }
 
-/* Half of the damage goes where the sizes and references stand. */
+/* Corrupt one value, usually in an area that holds sizes and references. */
 static void
 damage(unsigned char *bytes, uint64_t *random)
 {
@@ -122,7 +122,7 @@ a_damaged_image_is_refused_or_read_without_harm(void)
 		sum += walk_segment(segment);
 		drover_segment_detach(segment);
 	}
-	/* Enough got past attach to say something about the rest. */
+	/* Enough images must attach for the readers to be exercised. */
 	CU_ASSERT_TRUE(attached > DAMAGES / 10);
 	CU_ASSERT_NOT_EQUAL(sum, 0);
 	for (i = 0; i < (int)image_bytes; i += 8) {
@@ -133,7 +133,7 @@ a_damaged_image_is_refused_or_read_without_harm(void)
 	toy_leave();
 }
 
-/* Writes rubbish all over the file, as only its owner could. */
+/* Overwrite random words of the segment file until killed. */
 static void
 scribble(void)
 {

@@ -1,4 +1,7 @@
-/* The life of a segment's file, and files that are no segments. */
+/*
+ * Check how a segment file is created, locked, replaced and located, and that
+ * invalid files are rejected.
+ */
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -46,14 +49,14 @@ a_second_writer_is_refused(void)
 	toy_leave();
 }
 
-/* Tries to be the writer; tells how it went and stays until killed. */
+/* Try to become the writer, report the result and wait to be killed. */
 static void
 compete(int start, int told)
 {
 	struct segment_writer *writer;
 	char result;
 
-	/* The end of the pipe is the sign for all at once. */
+	/* EOF on the pipe releases all competitors at once. */
 	if (read(start, &result, 1) != 0)
 		_exit(1);
 	switch (create_at(&writer, toy_path())) {
@@ -107,7 +110,7 @@ of_writers_that_start_at_once_one_wins(void)
 		close(start[0]);
 		close(told[0]);
 		close(told[1]);
-		/* With a dead writer's file in the way, and without. */
+		/* Test both with and without a file left by a dead writer. */
 		if (round % 2 == 1)
 			unlink(toy_path());
 	}
@@ -144,7 +147,7 @@ closing_and_replacing_are_told(void)
 	toy_leave();
 }
 
-/* A file as a writer with that pid leaves it before it is locked. */
+/* Create the temporary file that a writer with this pid has before locking. */
 static void
 leave_half_built(char path[300], pid_t pid)
 {
@@ -169,7 +172,7 @@ what_a_living_writer_builds_is_not_removed(void)
 		for (;;)
 			pause();
 	leave_half_built(path, child);
-	/* One of a process that had this number before is. */
+	/* A file with our own pid is from an earlier process and is removed. */
 	leave_half_built(own, getpid());
 	CU_ASSERT_EQUAL_FATAL(create_at(&writer, toy_path()), 0);
 	CU_ASSERT_EQUAL(access(path, F_OK), 0);
@@ -203,7 +206,7 @@ the_file_has_its_mode_and_leaves_nothing_beside_it(void)
 	umask(mask);
 	CU_ASSERT_EQUAL(stat(toy_path(), &status), 0);
 	CU_ASSERT_EQUAL(status.st_mode & 07777, 0640);
-	/* What a killed writer left half built was removed. */
+	/* The dead writer's temporary file must have been removed. */
 	snprintf(command, sizeof(command), "test `ls %.*s | wc -l` -eq 1",
 	    (int)(strrchr(toy_path(), '/') - toy_path()), toy_path());
 	CU_ASSERT_EQUAL(system(command), 0);
@@ -211,7 +214,7 @@ the_file_has_its_mode_and_leaves_nothing_beside_it(void)
 	toy_leave();
 }
 
-/* A child that was forked and lives on does not keep a dead writer alive. */
+/* A child that outlives the writer must not make the writer appear alive. */
 static void
 a_program_started_by_the_writer_does_not_hold_the_lock(void)
 {
@@ -244,7 +247,7 @@ a_program_started_by_the_writer_does_not_hold_the_lock(void)
 	    DROVER_WRITER_ALIVE);
 	kill(child, SIGKILL);
 	waitpid(child, &status, 0);
-	/* Until it has come as far as exec the grandchild shares the lock. */
+	/* The grandchild shares the lock until it calls exec. */
 	while (drover_segment_liveness(segment, 0) != DROVER_WRITER_DEAD)
 		usleep(1000);
 	CU_ASSERT_EQUAL(kill(grandchild, 0), 0);
@@ -296,7 +299,7 @@ a_directory_that_cannot_hold_it_is_told(void)
 	toy_leave();
 }
 
-/* In a child that is nobody: root may write anywhere. */
+/* Run as an unprivileged user, because root can write anywhere. */
 static void
 a_directory_without_permission_is_told(void)
 {
@@ -317,7 +320,7 @@ a_directory_without_permission_is_told(void)
 	toy_leave();
 }
 
-/* In a child with a file system of its own, of 64 KB. */
+/* Create a segment on a private 64 KB tmpfs.  Runs in a child process. */
 static int
 create_without_room(void)
 {
@@ -331,7 +334,7 @@ create_without_room(void)
 		return 77;
 	if (create_at(&writer, toy_path()) != -ENOSPC)
 		return 1;
-	/* Nothing half built is left behind. */
+	/* No partial segment may be left behind. */
 	return rmdir(directory) == -1 && errno == EBUSY &&
 	    access(toy_path(), F_OK) != 0 ? 0 : 2;
 }
@@ -356,7 +359,7 @@ a_directory_without_room_is_told(void)
 	toy_leave();
 }
 
-/* As when the disk is full: the file cannot have all its room. */
+/* Simulate a full disk with a file size limit. */
 static void
 too_little_room_is_told_before_anything_is_replaced(void)
 {
@@ -386,7 +389,7 @@ too_little_room_is_told_before_anything_is_replaced(void)
 	toy_leave();
 }
 
-/* A segment whose bytes at offset were replaced. */
+/* Create a segment, overwrite bytes at offset and try to attach to it. */
 static int
 attach_patched(size_t offset, const void *bytes, size_t length)
 {
@@ -508,7 +511,10 @@ the_place_of_a_segment_is_found_in_order(void)
 	toy_leave();
 }
 
-/* Root can be that user, and others cannot make what is his. */
+/*
+ * Under sudo, the segment of the invoking user is found, but only if that user
+ * owns the directory.
+ */
 static void
 with_sudo_it_is_that_of_the_user(void)
 {
@@ -527,7 +533,7 @@ with_sudo_it_is_that_of_the_user(void)
 	CU_ASSERT_EQUAL(create_at(&writer, place), 0);
 	segment_close(writer);
 	setenv("SUDO_UID", number, 1);
-	/* It is another's so far. */
+	/* The directory still belongs to root. */
 	CU_ASSERT_EQUAL(drover_segment_path(NULL, "toy", path, sizeof(path)),
 	    -ENOENT);
 	CU_ASSERT_EQUAL(chown(directory, uid, uid), 0);

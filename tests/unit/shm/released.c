@@ -1,4 +1,4 @@
-/* Programs of the first release, with the libdrover of today. */
+/* Check that programs built for the first release work with this libdrover. */
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #define BEHIND	64
 
-/* The function that such a program is linked to. */
+/* The symbol that such programs are linked against. */
 int	released_make(struct drover_binding *binding,
 	    const struct drover_segment *segment,
 	    enum drover_core_table table) __asm__("drover_binding_make");
@@ -19,7 +19,7 @@ int	released_make(struct drover_binding *binding,
 static const struct released {
 	const char	*name;
 	uint32_t	 row_bytes;
-	const char	*columns;	/* name and place of each */
+	const char	*columns;	/* name and offset of each */
 } released[] = {
 #define RELEASED(table, row_bytes, columns)	{ #table, row_bytes, columns },
 #include "tests/unit/shm/released.def"
@@ -48,7 +48,7 @@ leave(void)
 	toy_leave();
 }
 
-/* How many columns are not where the program has them. */
+/* Count the columns that differ from the released layout. */
 static int
 misplaced(const struct released *old, const struct drover_binding *binding)
 {
@@ -78,7 +78,7 @@ rows_are_filled_as_the_program_has_them(void)
 	enter();
 	memset(source, 'x', sizeof(source));
 	memset(behind, 0x5a, sizeof(behind));
-	/* Newer tables stand behind those. */
+	/* Newer tables are numbered after the released ones. */
 	CU_ASSERT(sizeof(released) / sizeof(released[0]) <= DROVER_TABLES);
 	for (i = 0; i < sizeof(released) / sizeof(released[0]); i++) {
 		CU_ASSERT_EQUAL_FATAL(released_make(&binding, segment,
@@ -97,7 +97,7 @@ rows_are_filled_as_the_program_has_them(void)
 	leave();
 }
 
-/* What rows.h had of a fault. */
+/* The fault row as rows.h defined it in the first release. */
 struct released_fault {
 	struct drover_row_header header;
 	int64_t		id;
@@ -132,7 +132,9 @@ a_long_text_ends_with_a_whole_character(void)
 	leave();
 }
 
-/* One that is built today, and meets a library with more columns. */
+/*
+ * A program built today must work with a future library that has more columns.
+ */
 static void
 a_row_gets_what_it_has_room_for(void)
 {

@@ -1,4 +1,7 @@
-/* Writer and reader of one segment in one process: what is promised. */
+/*
+ * Check transactions, snapshots and column access, with the writer and the
+ * reader in one process.
+ */
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -46,7 +49,7 @@ put(uint32_t slot, int64_t number)
 	return segment_put(writer, TOY_SMALL, slot, &row);
 }
 
-/* The number in a slot, -1 when it is empty. */
+/* Return the number stored in a slot, or -1 if the slot is empty. */
 static int64_t
 number_at(uint32_t slot)
 {
@@ -183,7 +186,7 @@ a_slot_filled_again_has_another_generation(void)
 	put(3, 3);
 	segment_publish(writer);
 	CU_ASSERT_EQUAL(generation_at(3), 2);
-	/* Removed and filled in one transaction is another object too. */
+	/* Reusing a slot within one transaction also starts a generation. */
 	segment_remove(writer, TOY_SMALL, 3);
 	put(3, 3);
 	segment_publish(writer);
@@ -237,12 +240,12 @@ a_transaction_that_does_not_fit_changes_nothing(void)
 	for (i = 0; i < TOY_SMALL_MAX && error == 0; i++)
 		error = put(i, 1000 + i);
 	CU_ASSERT_EQUAL(error, -ENOSPC);
-	/* Part of it must not get out by mistake. */
+	/* The failed transaction must not be published in part. */
 	CU_ASSERT_EQUAL(put(0, 3), -ENOSPC);
 	CU_ASSERT_EQUAL(segment_publish(writer), -ENOSPC);
 	for (i = 0; i < 32; i++)
 		CU_ASSERT_EQUAL(number_at(i), i + 1);
-	/* And the writer goes on, for ever, in the little room it has. */
+	/* Small transactions must keep working indefinitely. */
 	for (i = 0; i < 10000; i++) {
 		if (put(i % 32, i) != 0 || segment_publish(writer) != 0)
 			error = 1;
@@ -318,7 +321,7 @@ an_overtaken_snapshot_is_not_valid(void)
 	leave();
 }
 
-/* How many publishes a snapshot of the one row before them survives. */
+/* Return the number of publishes after which a snapshot becomes invalid. */
 static int
 publishes_survived(uint32_t hold_ms)
 {
@@ -345,9 +348,9 @@ publishes_survived(uint32_t hold_ms)
 static void
 blocks_rest_for_the_hold_time_while_others_are_free(void)
 {
-	/* Two versions in turn, which stay in the caches. */
+	/* Without a hold time, blocks are reused at once for cache locality. */
 	CU_ASSERT_TRUE(publishes_survived(SEGMENT_NO_HOLD) <= 2);
-	/* Everything else first; then a young block beats an error. */
+	/* A held block is reused, but only when no other block is free. */
 	CU_ASSERT_TRUE(publishes_survived(3600000) > 15);
 	CU_ASSERT_TRUE(publishes_survived(3600000) < 10000);
 }
@@ -436,7 +439,7 @@ a_text_is_never_cut_inside_a_character(void)
 	CU_ASSERT_EQUAL(drover_get_str(segment, &name, &row, text, 4), 3);
 	CU_ASSERT_EQUAL(drover_get_str(segment, &name, &row, text, 6), 3);
 	CU_ASSERT_EQUAL(drover_get_str(segment, &name, &row, text, 7), 6);
-	/* A field filled to the brim has no NUL of its own. */
+	/* A full field has no terminating NUL. */
 	memset(row.name, 'x', sizeof(row.name));
 	CU_ASSERT_EQUAL(drover_get_str(segment, &name, &row, text,
 	    sizeof(text)), 15);

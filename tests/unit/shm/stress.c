@@ -1,16 +1,16 @@
 /*
- * One writer and several readers, each a process of its own, on a pool so
- * small that readers are lapped all the time.
+ * Stress test with one writer process and several reader processes.  The pool
+ * is so small that the writer constantly laps the readers.
  *
  *	stress [-m] [-r readers] [-s seconds]
  *
- * Without -m it fails when a reader accepts rows that no publish left
- * behind.  With -m it is linked with a mutant of the segment and fails when
- * none is found in that time (and ends as soon as one is).
+ * Without -m, the test fails if a reader accepts a torn read.  With -m, the
+ * program is linked with a deliberately broken segment; it stops at the first
+ * torn read, and fails if there is none in the given time.
  *
  * The time is the CPU time of the writer and the readers, divided by the two
- * cores that the limits were chosen for, so a busy machine does not reduce
- * the amount of work.
+ * cores that the limits were chosen for, so a busy machine does not reduce the
+ * amount of work.
  */
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -31,7 +31,7 @@
 #define POOL_BYTES	(96u * 1024)
 
 struct counts {
-	_Alignas(128) uint64_t	reads;	/* of one row, found valid */
+	_Alignas(128) uint64_t	reads;	/* rows read from valid snapshots */
 	uint64_t		tables;
 	uint64_t		torn;
 	uint64_t		lapped;
@@ -49,7 +49,7 @@ static pid_t children[READERS_MAX + 1];
 static struct toy_middle rows[CHECKED_ROWS];
 static uint64_t turn = 88172645463325252u;
 
-/* Give another process the chance to come between, now and then. */
+/* Add a random delay to vary the interleaving of the processes. */
 static void
 wander(void)
 {
@@ -82,7 +82,7 @@ write_all(void)
 	return error != 0;
 }
 
-/* Rows in place, with time for the writer to come between. */
+/* Read rows directly from a snapshot, pausing so that the writer can run. */
 static int64_t
 read_in_place(const struct drover_segment *segment)
 {

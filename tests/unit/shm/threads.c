@@ -1,8 +1,8 @@
 /*
- * Writer and readers as threads on one mapping: what ThreadSanitizer needs
- * to see them meet.  Built with it, the library stores and loads every
- * shared word with release and acquire (shm/access.h), and nothing else of
- * the protocol may race.
+ * Run the writer and the readers as threads on one mapping, so that
+ * ThreadSanitizer can observe both sides.  In that build, the library accesses
+ * every shared word with acquire or release semantics (shm/access.h), and no
+ * other access may race.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -93,7 +93,7 @@ read_all(void *argument)
 	do
 		read_once(segment, &cache, &cursor, outcome);
 	while (segment_load_acquire(&finished) == 0);
-	/* The last one is met by nobody. */
+	/* This read cannot be lapped, because the writer has finished. */
 	read_once(segment, &cache, &cursor, outcome);
 	free(memory);
 	drover_segment_detach(segment);

@@ -1,4 +1,4 @@
-/* The schema and the scratch directory of the segment's tests. */
+/* Schema and scratch directory for the segment tests. */
 #include <dirent.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -61,7 +61,7 @@ toy_enter(void)
 {
 	const char *base = getenv("TMPDIR");
 
-	/* In memory, where segments live, unless told otherwise. */
+	/* Like a real segment, default to a memory file system. */
 	if (base == NULL)
 		base = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
 	snprintf(directory, sizeof(directory), "%s/segment-test.XXXXXX",

@@ -1,6 +1,6 @@
 /*
- * A small schema for the tests of the segment: rows of 64 B, 512 B and
- * 2048 B, and a place of their own for their files.
+ * Fixture for the segment tests: a scratch directory and a small schema with
+ * rows of 64, 512 and 2048 bytes.
  */
 #ifndef DROVER_TESTS_SHM_TOY_H
 #define DROVER_TESTS_SHM_TOY_H
@@ -36,13 +36,16 @@ struct toy_large {
 
 extern const struct segment_schema toy_schema;
 
-/* A new directory, "" when it cannot be made; toy_leave() removes it. */
+/*
+ * Create the scratch directory and return its path, or "" on failure.
+ * toy_leave() removes it.
+ */
 const char *toy_enter(void);
 void	toy_leave(void);
-/* Path of toy.seg there. */
+/* Return the path of toy.seg in the scratch directory. */
 const char *toy_path(void);
 
-/* A writer with room for everything and no hold time. */
+/* Create a writer with no hold time.  Returns NULL on failure. */
 struct segment_writer *toy_writer(size_t pool_bytes);
 
 #endif

@@ -1,4 +1,4 @@
-/* Events, kept copies, images and bindings. */
+/* Check the event ring, table caches, images and bindings. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -91,14 +91,14 @@ a_lapped_cursor_counts_what_it_lost(void)
 	CU_ASSERT_EQUAL(drover_event_next(segment, &cursor, &event), 1);
 	for (i = 2; i <= 100; i++)
 		say(i);
-	/* The ring of the toy has 16 slots. */
+	/* The test segment's ring has 16 slots. */
 	CU_ASSERT_EQUAL(drover_event_next(segment, &cursor, &event), 1);
 	CU_ASSERT_EQUAL(event.sequence, 85);
 	CU_ASSERT_EQUAL(cursor.lost, 83);
 	CU_ASSERT_EQUAL(drover_event_next(segment, &fresh, &event), 1);
 	CU_ASSERT_EQUAL(event.sequence, 85);
 	CU_ASSERT_EQUAL(fresh.lost, 0);
-	/* A cursor of another ring begins again. */
+	/* A cursor from another ring restarts at the oldest event. */
 	fresh.next = 1000;
 	CU_ASSERT_EQUAL(drover_event_next(segment, &fresh, &event), 1);
 	CU_ASSERT_EQUAL(event.sequence, 85);
@@ -127,7 +127,7 @@ a_refresh_copies_only_what_changed(void)
 	CU_ASSERT_EQUAL(cache.used, CHECKED_ROWS);
 	CU_ASSERT_TRUE(checked_sound((void *)cache.rows, cache.used));
 	CU_ASSERT_EQUAL(drover_cache_refresh(&cache), 0);
-	/* Rows put again as they were are no change. */
+	/* Storing an identical row does not count as a change. */
 	memcpy(&row, cache.rows + 5 * sizeof(row), sizeof(row));
 	CU_ASSERT_EQUAL(segment_put(writer, TOY_MIDDLE, 5, &row), 0);
 	CU_ASSERT_EQUAL(segment_publish(writer), 0);
@@ -226,7 +226,7 @@ an_image_reads_like_the_segment(void)
 	memset(&cursor, 0, sizeof(cursor));
 	CU_ASSERT_EQUAL(drover_event_next(image, &cursor, &event), 1);
 	CU_ASSERT_EQUAL(drover_event_next(image, &cursor, &event), 0);
-	/* The image of an image is the image. */
+	/* An image made from an image is identical to it. */
 	size_again = drover_segment_image(image, NULL, 0);
 	CU_ASSERT_EQUAL_FATAL(size_again, size);
 	bytes_again = malloc((size_t)size);
@@ -276,7 +276,7 @@ core_rows_come_through_a_binding(void)
 	leave();
 }
 
-/* Of models a large cluster has several tables. */
+/* In a large cluster, the model table is split into several parts. */
 static void
 rows_of_all_parts_of_a_table_come_in_a_row(void)
 {
@@ -306,7 +306,7 @@ rows_of_all_parts_of_a_table_come_in_a_row(void)
 	model = table_rows_at(&rows, 1);
 	CU_ASSERT_STRING_EQUAL(model->name, "second");
 	CU_ASSERT_PTR_NULL(table_rows_at(&rows, 2));
-	/* Slots up to the bound alone, behind what is there. */
+	/* A second call appends rows, and reads only slots below the limit. */
 	CU_ASSERT_EQUAL(table_rows_add(&rows, &snapshot, 2), 0);
 	CU_ASSERT_EQUAL(rows.count, 3);
 	table_rows_free(&rows);
@@ -314,7 +314,7 @@ rows_of_all_parts_of_a_table_come_in_a_row(void)
 	leave();
 }
 
-/* Another version of droverd: a column less, one of another type. */
+/* Simulate another droverd version, with missing and retyped columns. */
 static void
 a_column_the_segment_lacks_reads_as_absent(void)
 {
@@ -356,7 +356,7 @@ a_column_the_segment_lacks_reads_as_absent(void)
 	leave();
 }
 
-/* A help text or name that is too long would refuse the whole segment. */
+/* One overlong name or help text would make the whole schema invalid. */
 static void
 the_core_schema_has_every_table_with_its_words(void)
 {

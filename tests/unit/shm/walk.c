@@ -1,10 +1,10 @@
-/* Reading everything, believing nothing. */
+/* Exercise the reader API without assuming that the data is valid. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/shm/walk.h"
 
-#define SLOTS	300u		/* at most, of one table */
+#define SLOTS	300u		/* maximum per table */
 #define EVENTS	64
 
 static uint64_t

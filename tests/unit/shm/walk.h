@@ -1,4 +1,4 @@
-/* Every reader call on a segment that may be anything at all. */
+/* Exercise the reader API on a segment that may be corrupt. */
 #ifndef DROVER_TESTS_SHM_WALK_H
 #define DROVER_TESTS_SHM_WALK_H
 
@@ -7,8 +7,8 @@
 #include <drover/segment.h>
 
 /*
- * Reads all there is to read; the sum of what was read is returned so that
- * no reading is left out by the compiler.
+ * Read everything in the segment.  Returns a sum of the values, so that the
+ * compiler cannot optimize the reads away.
  */
 uint64_t walk_segment(const struct drover_segment *segment);
 

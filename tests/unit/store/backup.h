@@ -1,4 +1,4 @@
-/* A backup as droverctl(8) makes one: a snapshot of the state in a file. */
+/* Write a state snapshot to a file, as a droverctl(8) backup does. */
 #ifndef DROVER_TESTS_BACKUP_H
 #define DROVER_TESTS_BACKUP_H
 

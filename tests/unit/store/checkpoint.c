@@ -1,6 +1,7 @@
 /*
- * Checkpoints beside the writer.  fdatasync() is this program's: it keeps
- * what a disk would have after a power cut, and holds other threads back.
+ * Check background WAL checkpoints.  This program replaces fdatasync() in
+ * order to block the checkpoint thread and to record what would survive a
+ * power failure.
  */
 #include <sys/stat.h>
 
@@ -15,7 +16,7 @@
 
 #define SEED		24
 #define FRAME_BYTES	(4096 + 24)
-/* No transaction of this log has more pages. */
+/* Upper bound on the pages that one transaction in this test writes. */
 #define ENTRY_PAGES	64
 
 enum file { FILE_STATE, FILE_WAL, FILES, FILE_NONE };
@@ -25,7 +26,7 @@ static pthread_t writer;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static char written[FILES][PATH_MAX], synced[FILES][PATH_MAX];
-static enum file slow = FILE_NONE;	/* for other threads */
+static enum file slow = FILE_NONE;	/* its background syncs block */
 static bool held, keeps;
 static int writer_syncs;
 
@@ -109,7 +110,7 @@ applied(void)
 	return model_meta(run.model)->applied_index;
 }
 
-/* Until a checkpoint waits for that file. */
+/* Apply entries until a checkpoint blocks while syncing the given file. */
 static void
 write_until_held(enum file file)
 {
@@ -157,7 +158,10 @@ the_wal_of_a_writer_that_never_pauses_is_bounded(void)
 	CU_ASSERT_EQUAL(check_file(written[FILE_STATE], SEED), 3000);
 }
 
-/* Each file is as it was synced, or as it was written. */
+/*
+ * Simulate a power failure in all four combinations: each of the two files
+ * either keeps or loses its unsynced writes.
+ */
 static void
 cut_power(int64_t at_least)
 {

@@ -1,4 +1,4 @@
-/* A small file is there whole, or as it was before. */
+/* Check that small files are replaced atomically. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,7 +105,7 @@ a_link_that_was_left_is_not_followed(void)
 	CU_ASSERT_EQUAL(symlink("other", new), 0);
 	CU_ASSERT_EQUAL(durable_write(path, 0600, &piece, 1), 0);
 	holds("first");
-	/* The directory is empty then: nothing was made of "other". */
+	/* The rmdir() in end() fails if the link's target was created. */
 	end();
 }
 

@@ -1,4 +1,7 @@
-/* What was shown comes back as it was, whatever became of the writer. */
+/*
+ * Check that the flight log reproduces recorded images exactly, and that it
+ * recovers from crashes, corruption, a full disk and clock changes.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -44,7 +47,7 @@ begin(void)
 	memset(&limits, 0, sizeof(limits));
 }
 
-/* The rows alone: a KEY has fewer events than the image had. */
+/* Compare without the events, because a KEY record stores only some of them. */
 static bool
 same_rows(const struct flight_image *left, const struct flight_image *right)
 {
@@ -68,7 +71,7 @@ append(struct flight_log *log, struct moments *moments)
 	CU_ASSERT_EQUAL_FATAL(moments_append(moments, log), 0);
 }
 
-/* seed 1 up to that step, for comparison with what was read. */
+/* Regenerate the image for a step from seed 1 and compare it with the log. */
 static void
 compare_at(struct flight_reader *reader, uint64_t step)
 {
@@ -224,7 +227,7 @@ a_reader_follows_what_is_written(void)
 	scratch_remove(directory);
 }
 
-/* The newest file, and how long it is. */
+/* Store the path of the newest file and return its size. */
 static off_t
 newest(char *path, size_t size)
 {
@@ -316,7 +319,7 @@ overwrite(const char *path, off_t offset)
 	close(file);
 }
 
-/* In two rounds through all files. */
+/* Check that two passes over all files report the damaged file only once. */
 static void
 is_found_once(const char *damaged, size_t count)
 {
@@ -332,7 +335,7 @@ is_found_once(const char *damaged, size_t count)
 	CU_ASSERT_EQUAL(found, 1);
 }
 
-/* The files beside it have the same schema. */
+/* The reader falls back to the schema of a neighbouring file. */
 static void
 a_damaged_schema_costs_nothing(void)
 {
@@ -373,7 +376,7 @@ a_damaged_schema_costs_nothing(void)
 	}
 }
 
-/* What was shown last before it stands for the time that is lost. */
+/* A seek into the lost interval returns the last image before it. */
 static void
 a_damaged_key_costs_up_to_the_next(void)
 {
@@ -422,7 +425,7 @@ a_file_without_a_head_is_set_aside(void)
 	CU_ASSERT_EQUAL(damage.lost_bytes, 10);
 	snprintf(aside, sizeof(aside), "%s.damaged.1", path);
 	CU_ASSERT_EQUAL(access(aside, F_OK), 0);
-	/* One more of that name, and both are kept. */
+	/* A second damaged file of the same name must not replace the first. */
 	close(open(path, O_WRONLY | O_CREAT, 0600));
 	CU_ASSERT_EQUAL(truncate(path, 20), 0);
 	flight_log_close(open_log(&damage));
@@ -436,7 +439,7 @@ a_file_without_a_head_is_set_aside(void)
 	scratch_remove(directory);
 }
 
-/* Appends, and says each step that is on disk, until it is killed. */
+/* Append records until killed, and acknowledge each step once it is synced. */
 static void
 write_until_killed(uint64_t from, int said)
 {
@@ -493,8 +496,8 @@ kill_writer(uint64_t from, uint64_t steps)
 }
 
 /*
- * What the writer said is there, and the next one goes on from it: steps
- * that were on disk and not said are no gap.
+ * Every acknowledged step must be in the log.  The next writer continues
+ * without a gap, even if a step was synced but not acknowledged.
  */
 static void
 a_killed_writer_lost_nothing_it_had_said(void)
@@ -621,7 +624,7 @@ a_clock_set_back_begins_a_file(void)
 	CU_ASSERT_EQUAL(files.count, 2);
 	flight_files_free(&files);
 	CU_ASSERT_EQUAL_FATAL(flight_reader_open(&reader, directory), 0);
-	/* Both have that second: the later record is meant. */
+	/* Both files cover this time, and the later record wins. */
 	CU_ASSERT_EQUAL(flight_reader_seek(reader, MOMENTS_START_NS +
 	    15 * SECOND_NS), 0);
 	CU_ASSERT_EQUAL(flight_reader_step(reader), 25);

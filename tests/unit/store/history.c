@@ -1,4 +1,7 @@
-/* A curve is made of what was recorded, wherever that is. */
+/*
+ * Check that history queries read short ranges from the flight log and longer
+ * ones from the RRD files.
+ */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -101,7 +104,7 @@ every_second_is_that_of_the_flight_log(void)
 		    curve.columns[i].mean != busy[i + 1];
 	CU_ASSERT_EQUAL(wrong, 0);
 	history_free(&curve);
-	/* A counter is its rate; where it began again there is none. */
+	/* A counter is returned as a rate, which is NaN after a reset. */
 	CU_ASSERT_EQUAL_FATAL(read_curve("disk/sda", "in_errors", 1, 1, 600,
 	    &curve), 0);
 	for (i = 1, wrong = 0; i < 600; i++)
@@ -125,7 +128,7 @@ a_longer_time_is_that_of_the_series(void)
 	    &curve), 0);
 	CU_ASSERT_FALSE(curve.flight);
 	CU_ASSERT_EQUAL(curve.step_s, 60);
-	/* The eleventh minute, of means of ten seconds. */
+	/* Check the eleventh minute, which is built from 10 s averages. */
 	for (i = 601; i <= 660; i++)
 		if (!isnan(busy[i])) {
 			sum += busy[i];

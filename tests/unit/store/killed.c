@@ -1,6 +1,6 @@
 /*
- * A writer killed at any moment has stored all that it acknowledged, and
- * nothing by half.
+ * Check that killing the state writer loses no acknowledged entry and leaves
+ * no partial entry or partial restore.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 static struct run run;
 
-/* Stores and acknowledges until it is killed. */
+/* Store and acknowledge entries until killed. */
 static void
 write_for_ever(int acknowledged)
 {
@@ -34,7 +34,10 @@ write_for_ever(int acknowledged)
 	_exit(3);
 }
 
-/* Kills after so many acknowledgements; returns the last one seen. */
+/*
+ * Kill the writer after this many acknowledgements.  Returns the last index
+ * acknowledged.
+ */
 static int64_t
 kill_writer(uint64_t acknowledgements)
 {
@@ -51,7 +54,7 @@ kill_writer(uint64_t acknowledgements)
 		write_for_ever(ends[1]);
 	}
 	close(ends[1]);
-	/* What is still in the pipe after the kill was acknowledged too. */
+	/* Acknowledgements still in the pipe after the kill count as well. */
 	while (read(ends[0], &index, sizeof(index)) ==
 	    (ssize_t)sizeof(index)) {
 		last = index;
@@ -78,7 +81,7 @@ no_acknowledged_entry_is_lost_to_kill_9(void)
 		CU_ASSERT_EQUAL_FATAL(run_begin(&run, place_of("state"),
 		    SEED), 0);
 		index = model_meta(run.model)->applied_index;
-		/* The one in hand may be there; nothing more. */
+		/* At most one unacknowledged entry may have been stored. */
 		CU_ASSERT_TRUE_FATAL(index == last || index == last + 1);
 		model = model_after(SEED, index);
 		CU_ASSERT_TRUE_FATAL(model_equal(model, run.model));
@@ -107,7 +110,7 @@ restore_for_ever(const struct image images[2], int acknowledged)
 	_exit(3);
 }
 
-/* After so many restores, and then some. */
+/* Kill the child later_us after it completes this many restores. */
 static void
 kill_restorer(const struct image images[2], uint64_t restores,
     useconds_t later_us)

@@ -10,7 +10,7 @@
 #include "shm/schema.h"
 #include "store/flight_codec.h"
 
-/* Also where no test of CUnit runs: in a child, in a benchmark. */
+/* An assertion that also works outside CUnit, in children and benchmarks. */
 static void
 must(bool good)
 {
@@ -67,7 +67,7 @@ moments_restart(struct moments *moments)
 	moments->step = 0;
 }
 
-/* Mostly what a percentage, a count or a size does; sometimes anything. */
+/* Return the next value of a metric: usually plausible, sometimes extreme. */
 static double
 drift(struct moments *moments, double value)
 {
@@ -138,7 +138,7 @@ change_nodes(struct moments *moments)
 	}
 }
 
-/* One disk of the first node. */
+/* Update the only device, a disk on the first node. */
 static void
 change_device(struct moments *moments)
 {

@@ -1,7 +1,7 @@
 /*
- * Images that follow one another as those of a core do: nodes come and go,
- * values drift, jump and are absent, events happen.  A seed makes the same
- * ones again.
+ * Generate a sequence of images like those that core publishes: nodes appear
+ * and disappear, values drift, jump or are missing, and events occur.  The
+ * sequence is determined by the seed.
  */
 #ifndef DROVER_TESTS_MOMENTS_H
 #define DROVER_TESTS_MOMENTS_H
@@ -22,22 +22,25 @@ struct moments {
 	uint64_t		step;
 	uint32_t		nodes;
 	int64_t			interval_ns;
-	bool			mild;	/* no values that RRDs do not take */
+	bool			mild;	/* only values that an RRD can store */
 };
 
 void	moments_begin(struct moments *moments, uint64_t seed,
 	    uint32_t nodes, int64_t interval_ns);
 void	moments_end(struct moments *moments);
 /*
- * One interval on.  The record, KEY the first time, leads to it; to be
- * freed with free().
+ * Advance by one interval and return the record for the new image.  The first
+ * record is a KEY.  The caller must free() it.
  */
 struct flight_record *moments_next(struct moments *moments);
-/* The next record into the log, the schema before the first: its errors. */
+/*
+ * Append the next record to the log, preceded by the schema if it is the
+ * first.  Returns 0 or the log's error.
+ */
 int	moments_append(struct moments *moments, struct flight_log *log);
-/* A new core: the next record is a KEY of another instance. */
+/* Simulate a restart of core.  The next record is a KEY of a new instance. */
 void	moments_restart(struct moments *moments);
-/* The next random number. */
+/* Return the next random number. */
 uint64_t moments_draw(struct moments *moments);
 
 #endif

@@ -1,4 +1,4 @@
-/* Where tests of the store happen. */
+/* Scratch directory and log driver for the store tests. */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,7 +60,7 @@ place_of(const char *name)
 	return result;
 }
 
-/* bytes < 0: all of it. */
+/* Copy the first "bytes" bytes of a file, or all of it if bytes is negative. */
 void
 copy_file(const char *from, const char *to, long bytes)
 {

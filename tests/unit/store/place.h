@@ -1,6 +1,6 @@
 /*
- * A directory of its own for a test of the store, and a log that runs
- * through rules and store at once.
+ * Fixture for the store tests: a scratch directory, and a generated log that
+ * is applied to both the model and the database.
  */
 #ifndef DROVER_TESTS_PLACE_H
 #define DROVER_TESTS_PLACE_H
@@ -8,14 +8,17 @@
 #include "store/state.h"
 #include "tests/unit/rules/generate.h"
 
-/* Made once; removed with what is in it when the program ends. */
+/*
+ * Return the scratch directory.  It is created on first use and removed at
+ * exit.
+ */
 const char *place(void);
-/* place()/name, in one of a few buffers. */
+/* Return the path of a scratch file, in one of four rotating buffers. */
 const char *place_of(const char *name);
 void	place_empty(void);
 void	copy_file(const char *from, const char *to, long bytes);
 
-/* A state, the model that belongs to it, and where the log is. */
+/* A state database, its in-memory model and the log generator. */
 struct run {
 	struct state		*state;
 	struct cluster_state		*model;
@@ -24,16 +27,16 @@ struct run {
 	struct changes		 changes;
 };
 
-/* Opens the file, loads it, and winds the log on to where it ends. */
+/* Open and load the database, and advance the log to its applied index. */
 int	run_begin(struct run *run, const char *path, uint64_t seed);
-/* The next entry: apply, store, commit. */
+/* Apply, store and commit the next log entry. */
 int	run_step(struct run *run);
 void	run_end(struct run *run);
-/* The model after that many entries, with nothing on disk. */
+/* Build the model for this many log entries, in memory only. */
 struct cluster_state *model_after(uint64_t seed, int64_t entries);
 /*
- * What a file holds, opened again, is what the log gives up to its index, which
- * is returned.
+ * Reopen a database and assert that it matches the log up to its applied
+ * index.  Returns that index.
  */
 int64_t	check_file(const char *path, uint64_t seed);
 

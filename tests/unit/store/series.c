@@ -1,7 +1,7 @@
 /*
- * What the RRD files hold is what was fed, read by a reader that knows
- * nothing of librrd; also after kills at any moment and pages that were
- * torn.
+ * Check that the RRD files contain the values that were fed in, even after
+ * kills and torn pages.  The files are verified with a reader that is
+ * independent of librrd.
  */
 #include <math.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@
 static char directory[SCRATCH_BYTES];
 static int complaints;
 
-/* Means and rates as they should be, by bin and metric. */
+/* Expected averages and rates, by 10 s bin and metric. */
 #define BINS_MAX	1000
 struct expected {
 	double	sum[3];
@@ -82,7 +82,7 @@ begin_moments(struct moments *moments)
 	moments->mild = true;
 }
 
-/* By other means than the room has: straight from the rows. */
+/* Compute the expected values from the rows, without the code under test. */
 static void
 expect(const struct moments *moments)
 {
@@ -132,8 +132,8 @@ number_of(const char *hexadecimal)
 }
 
 /*
- * Compares archive number archive, whose rows span so many bins, with what
- * is expected of bins up to end.  Returns how many rows were wrong.
+ * Compare an archive with the expected values of the bins before "end".  Each
+ * archive row covers "span" bins.  Returns the number of mismatches.
  */
 static int
 compare(int archive, size_t span, size_t end)
@@ -260,7 +260,7 @@ what_is_removed_or_damaged_begins_again(void)
 	scratch_remove(directory);
 }
 
-/* librrd itself reads the file of the node, and finds all of it. */
+/* librrd must also be able to read the node's file. */
 static void
 rrdtool_reads_the_files(void)
 {
@@ -347,7 +347,7 @@ a_new_metric_keeps_the_history_of_the_others(void)
 	scratch_remove(directory);
 }
 
-/* What reaches past now is not written, and not in the way later. */
+/* Samples from the future must be dropped, or they would block later ones. */
 static int64_t clock_now_ns;
 
 static int64_t
@@ -386,7 +386,7 @@ a_clock_that_ran_ahead_spoils_nothing(void)
 			moments.now.moment.wall_ns -= 86400 * SECOND_NS;
 	}
 	series_close(set);
-	/* The minute in which it happened is not looked at. */
+	/* Ignore the minute in which the clock jumped. */
 	memset(&expected[30], 0, 6 * sizeof(expected[0]));
 	CU_ASSERT_TRUE(compare(0, 6, 90) <= 6);
 	moments_end(&moments);
@@ -394,8 +394,9 @@ a_clock_that_ran_ahead_spoils_nothing(void)
 }
 
 /*
- * A timer of the process itself ends it, as a kill does, at whatever
- * instruction it has come to: so long after so many steps, 0: never.
+ * The child kills itself with a timer, so that it dies at an arbitrary
+ * instruction.  The timer fires delay_us after "after" steps, or never if
+ * "after" is 0.
  */
 struct kill_plan {
 	uint64_t	after;
@@ -412,7 +413,7 @@ arm(const struct kill_plan *plan)
 		_exit(6);
 }
 
-/* As the recorder does: catch up, then go on. */
+/* Like the recorder, catch up from the flight log and then keep recording. */
 static void
 record_until_killed(uint64_t from, uint64_t steps,
     const struct kill_plan *plan, int said)
@@ -452,7 +453,10 @@ record_until_killed(uint64_t from, uint64_t steps,
 			    flight_log_sync(log) != 0)
 				_exit(3);
 			series_take(set, &moments.now);
-			/* What was on disk before the next batch. */
+			/*
+			 * Save a copy of the file as it is before the next
+			 * batch.
+			 */
 			if (series_rows(set) != rows && system(copy) != 0)
 				_exit(4);
 			rows = series_rows(set);
@@ -471,8 +475,8 @@ record_until_killed(uint64_t from, uint64_t steps,
 }
 
 /*
- * A machine that lost its power within a batch has some pages of before and
- * some of after it.
+ * Simulate a power failure during a batch by reverting random pages to their
+ * previous contents.  Returns the number of pages reverted.
  */
 static int
 tear_pages(struct moments *dice)
@@ -532,7 +536,7 @@ kill_recorder(uint64_t from, uint64_t total, const struct kill_plan *plan,
 	return WIFSIGNALED(status) ? last : UINT64_MAX;
 }
 
-/* One run up to its end, with kills that come when a batch does. */
+/* Record a full run, killing the recorder around the time of its batches. */
 static int
 run_with_kills(struct moments *dice, int kills, int *torn)
 {
@@ -545,7 +549,7 @@ run_with_kills(struct moments *dice, int kills, int *torn)
 	while (last != UINT64_MAX) {
 		plan.after = done == kills ? 0 :
 		    10 - last % 10 + 10 * (moments_draw(dice) % 3);
-		/* Somewhere within the next step, or its batch. */
+		/* Fire during the next step or its batch. */
 		plan.delay_us = 1000 + (suseconds_t)(moments_draw(dice) %
 		    2500);
 		last = kill_recorder(last, RUN_STEPS, &plan, torn, dice);
@@ -575,7 +579,7 @@ no_kill_and_no_torn_page_bends_a_row(void)
 	moments_end(&dice);
 }
 
-/* In how many steps rows are written, of six batches. */
+/* Return the number of steps that write rows, over six batches. */
 static int
 steps_that_write(unsigned int along)
 {

@@ -1,7 +1,7 @@
 /*
- * The series as the recorder writes them, through a drover-rrd that is killed:
- * before it has heard a call, or when it has done it and its answer is lost.
- * The file then has the rows that it has where nobody was killed.
+ * Check that no rows are lost when the drover-rrd helper is killed, either
+ * before it receives a request or after it executes one but before the
+ * response is read.  The rows must equal those of an undisturbed run.
  */
 #include <math.h>
 #include <signal.h>
@@ -28,7 +28,7 @@
 #define FILE_NAME	"/n00/disk-sda.rrd"
 #define ROWS_BYTES	8192
 
-/* At the first such call for the file. */
+/* Kill the helper at the first request with this verb for FILE_NAME. */
 static struct doom {
 	enum { NEVER, UNHEARD, UNANSWERED } when;
 	enum series_rrd_verb	verb;
@@ -45,7 +45,7 @@ program_path(const char *directory, const char *program, char *path)
 	snprintf(path, PROGRAM_PATH_BYTES, DROVER_BIN "/%s", program);
 }
 
-/* It is dead afterwards, and left for who started it to wait for. */
+/* Kill the helper and wait for it to die, but let the tested code reap it. */
 static void
 kill_child(void)
 {
@@ -97,7 +97,9 @@ note_complaint(void *context, int error, const char *file, const char *what)
 	complaints += error != 0 && strstr(what, "killed by signal 9") != NULL;
 }
 
-/* Sorted: a file that is made later has its sources in another order. */
+/*
+ * Sort the rows, because a file created later orders its sources differently.
+ */
 static void
 read_rows(const char *directory, char rows[ROWS_BYTES])
 {
@@ -113,7 +115,7 @@ read_rows(const char *directory, char rows[ROWS_BYTES])
 	CU_ASSERT_EQUAL(pclose(stream), 0);
 }
 
-/* Half way the disk gets another metric, for which its file is changed. */
+/* Halfway through, the disk gains a metric, which adds a source to its file. */
 static void
 record(char rows[ROWS_BYTES])
 {
@@ -168,7 +170,10 @@ no_row_is_lost_with_it(void)
 	}
 }
 
-/* The file of a node has spare sources, and a name can be taken only once. */
+/*
+ * A metric is added by renaming a spare source.  If the response is lost, the
+ * rename must be detected, because a name can be used only once.
+ */
 static void
 a_source_that_was_renamed_is_found(void)
 {

@@ -1,4 +1,7 @@
-/* The state on disk is the model, or it is refused. */
+/*
+ * Check that the state database always matches the model, and that damaged
+ * databases, snapshots and backups are rejected.
+ */
 #include <errno.h>
 #include <sched.h>
 #include <stdio.h>
@@ -115,7 +118,7 @@ the_same_log_gives_the_same_rows(void)
 	one = audit_text(run.state);
 	run_end(&run);
 	CU_ASSERT_EQUAL(run_begin(&run, place_of("other"), 21), 0);
-	/* In batches, and with an end in the middle. */
+	/* This time, use a batch and reopen the database halfway. */
 	CU_ASSERT_EQUAL(state_begin(run.state), 0);
 	steps(150);
 	CU_ASSERT_EQUAL(state_end(run.state), 0);
@@ -129,7 +132,7 @@ the_same_log_gives_the_same_rows(void)
 	free(other);
 }
 
-/* Every value of every row of these tables, byte by byte. */
+/* Dump every value in a range of tables as text.  The caller must free it. */
 static char *
 rows_text(enum row_table from, enum row_table to)
 {
@@ -154,7 +157,7 @@ rows_text(enum row_table from, enum row_table to)
 	return text;
 }
 
-/* But its act in the audit, and the result of its request id. */
+/* A rejected entry may only add an audit row and its request's result. */
 static void
 a_refusal_leaves_every_row_as_it_was(void)
 {
@@ -285,7 +288,7 @@ scribble(const char *path, struct random *random)
 	fclose(file);
 }
 
-/* Damage is found, or it is where nothing is. */
+/* Corruption must be detected unless it hits unused space. */
 static void
 a_scribbled_database_is_never_believed(void)
 {
@@ -313,7 +316,7 @@ a_scribbled_database_is_never_believed(void)
 		found++;
 		unlink(report.aside);
 	}
-	/* Much of the file is room of tables that are empty yet. */
+	/* Much of the file is unused space in tables that are still empty. */
 	CU_ASSERT_TRUE(found > 30);
 }
 
@@ -342,7 +345,7 @@ a_change_within_a_row_is_found(void)
 		begin(12);
 		steps(100);
 		CU_ASSERT_EQUAL_FATAL(sql_run(run.state->db, changes[i]), 0);
-		/* There was something to change in that log. */
+		/* Make sure that the statement changed something. */
 		CU_ASSERT_TRUE_FATAL(sqlite3_changes(run.state->db) > 0);
 		run_end(&run);
 		CU_ASSERT_EQUAL(state_open(&state, place_of("state"),
@@ -374,7 +377,10 @@ a_torn_tail_gives_an_earlier_state(void)
 		copy_file(place_of("state"), place_of("torn"), -1);
 		copy_file(place_of("state-wal"), place_of("torn-wal"),
 		    (long)random_below(&random, (uint64_t)status.st_size));
-		/* Before the first transaction there is an empty file. */
+		/*
+		 * If no transaction survives, the state is empty and the index
+		 * is 0.
+		 */
 		index = check_file(place_of("torn"), 31);
 		CU_ASSERT_TRUE(index >= 0 && index <= 120);
 		unlink(place_of("torn"));
@@ -400,7 +406,7 @@ a_snapshot_comes_back(void)
 	    &report), 0);
 	CU_ASSERT_EQUAL(state_load(run.state, model), 0);
 	CU_ASSERT_EQUAL(model_meta(model)->applied_index, 200);
-	/* It goes on from there. */
+	/* The restored state must accept further entries. */
 	model_free(run.model);
 	run.model = model;
 	while (run.log.index < 200)
@@ -445,7 +451,10 @@ a_damaged_snapshot_changes_nothing(void)
 	free(image);
 }
 
-/* The log that had it is set aside: no other can give it back. */
+/*
+ * A rebase must be synced at once, because the old log is set aside and can no
+ * longer be replayed.
+ */
 static void
 where_a_log_begins_anew_is_on_disk_at_once(void)
 {
@@ -455,7 +464,7 @@ where_a_log_begins_anew_is_on_disk_at_once(void)
 	begin(53);
 	steps(20);
 	CU_ASSERT_EQUAL(state_rebase(run.state), 0);
-	/* All that a power failure takes is what was not synced. */
+	/* Simulate a power failure by copying the database without its WAL. */
 	copy_file(place_of("state"), place_of("left"), -1);
 	run_end(&run);
 	CU_ASSERT_EQUAL_FATAL(state_open(&state, place_of("left"), &report),
@@ -505,7 +514,7 @@ refuse_once(void *context)
 {
 	int *called = context;
 
-	/* The state is still in its place. */
+	/* The old state must still be in place. */
 	CU_ASSERT_EQUAL(access(place_of("state"), F_OK), 0);
 	return (*called)++ == 0 ? -EIO : 0;
 }
@@ -594,7 +603,7 @@ the_audit_is_read_newest_first_and_by_whom(void)
 	run_end(&run);
 }
 
-/* The end of the child that checks it: 0 good, 77 not possible here. */
+/* Runs in a child.  Returns 0 on success, or 77 if mounting is not allowed. */
 static int
 fill_small_disk(void)
 {
@@ -612,7 +621,7 @@ fill_small_disk(void)
 		return 2;
 	before = (int)model_meta(run.model)->applied_index;
 	run_end(&run);
-	/* Room again: all that was stored is there, and it goes on. */
+	/* With space available again, nothing is missing and writes succeed. */
 	if (mount("tmpfs", place(), "tmpfs", MS_REMOUNT, "size=8m") != 0 ||
 	    run_begin(&run, place_of("state"), 71) != 0)
 		return 3;

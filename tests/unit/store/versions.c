@@ -1,4 +1,7 @@
-/* States of older versions, and of later ones. */
+/*
+ * Check the migration of older state databases, and that the schema version is
+ * raised only when a newer feature is used.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +26,7 @@ begin(uint64_t seed)
 	CU_ASSERT_EQUAL_FATAL(run_begin(&run, place_of("state"), seed), 0);
 }
 
-/* As the version before clusters of several nodes left it. */
+/* Downgrade to schema version 4, which predates multi-node clusters. */
 static void
 make_old(sqlite3 *db)
 {
@@ -36,7 +39,7 @@ make_old(sqlite3 *db)
 	    "PRAGMA user_version = 4"), 0);
 }
 
-/* As the version before faults and predictions left it. */
+/* Downgrade to schema version 1, which predates faults and predictions. */
 static void
 make_older(const char *path)
 {
@@ -56,7 +59,9 @@ make_older(const char *path)
 static void
 an_older_state_is_migrated_wherever_it_comes_from(void)
 {
-	/* Without faults, predictions and plans: the older one has none. */
+	/*
+	 * Start empty, because version 1 has no faults, predictions or plans.
+	 */
 	begin(54);
 	CU_ASSERT_EQUAL(back_up(run.state, place_of("backup")), 0);
 	run_end(&run);
@@ -92,7 +97,7 @@ register_node(const char *name)
 	apply_entry(&entry);
 }
 
-/* Their rows have more fields now, and still give the sum that they had. */
+/* Node rows gain columns in the migration, but the checksum must not change. */
 static void
 nodes_of_an_older_state_are_as_sound_as_they_were(void)
 {
@@ -153,7 +158,10 @@ pin(const char *node, const char *request)
 	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
 }
 
-/* An older droverd would take it for damaged: it is to see that it is newer. */
+/*
+ * Storing a pin raises the version.  Otherwise an older droverd would treat
+ * the database as damaged rather than as too new.
+ */
 static void
 a_state_with_pins_is_of_another_version(void)
 {
@@ -247,7 +255,7 @@ a_state_of_version_6_takes_bars_and_is_of_version_9(void)
 	model_free(model);
 }
 
-/* As the version before left it. */
+/* Restore the earlier constraint, which allowed only seat values 0 and 1. */
 static void
 make_seats_old(void)
 {
@@ -279,7 +287,7 @@ a_node_of_an_older_state_can_be_named_for_a_seat(void)
 	entry_add_number(&entry, ARGUMENT_SEAT, SEAT_MEMBER);
 	apply_entry(&entry);
 	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
-	/* An older one reads it, too. */
+	/* The version is unchanged, so an older droverd can still read it. */
 	CU_ASSERT_EQUAL(version_of_state(), 6);
 	CU_ASSERT_EQUAL(state_load(run.state, model), 0);
 	CU_ASSERT_EQUAL(model_node(model, "n1")->seat, SEAT_MEMBER);
