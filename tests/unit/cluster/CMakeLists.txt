@@ -1,4 +1,4 @@
-# Who is there: units, and days of virtual time.
+# Failure detection: unit tests, and simulations over days of virtual time.
 drover_unit_test(cluster-suspicion SOURCES suspicion.c
 	LIBS drover-cluster detect-virtual)
 drover_unit_test(cluster-suspicion-days SOURCES suspicion_days.c
@@ -7,13 +7,13 @@ add_test(NAME cluster-suspicion-days-long COMMAND test-cluster-suspicion-days)
 set_tests_properties(cluster-suspicion-days-long PROPERTIES TIMEOUT 1200
 	LABELS nightly ENVIRONMENT "DROVER_DAYS=40")
 
-# Where it is reached.
+# Addresses and discovery.
 drover_unit_test(cluster-address SOURCES address.c LIBS drover-cluster)
 drover_unit_test(cluster-stun SOURCES stun.c LIBS drover-cluster)
 drover_unit_test(cluster-discovery SOURCES discovery.c name_server.c
 	LIBS drover-cluster)
 
-# The replicated log: units, a cluster of one on disk, three in memory.
+# The replicated log: components, servers on disk, and three servers in memory.
 add_library(consensus-test STATIC ledger.c server.c)
 target_link_libraries(consensus-test PUBLIC drover-cluster)
 add_library(group-test STATIC cable.c group.c ledger.c)
@@ -35,7 +35,7 @@ add_test(NAME consensus-killed-long COMMAND test-consensus-killed)
 set_tests_properties(consensus-killed-long PROPERTIES TIMEOUT 1200
 	LABELS nightly ENVIRONMENT "DROVER_KILLS=300")
 
-# Links between nodes, on the loopback.
+# Links between nodes, over the loopback interface.
 add_library(links-test STATIC ends.c)
 target_link_libraries(links-test PUBLIC drover-cluster)
 

@@ -1,4 +1,4 @@
-/* HOST:PORT in all the ways that people write it. */
+/* Check the parsing and formatting of HOST:PORT addresses. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -57,7 +57,7 @@ addresses_are_written_as_links_take_them(void)
 	CU_ASSERT_STRING_EQUAL(text, "192.0.2.1:8440");
 	address_write_bare((struct sockaddr *)&four, text);
 	CU_ASSERT_STRING_EQUAL(text, "192.0.2.1");
-	/* The first interface is always that of the loopback. */
+	/* Interface 1 is always the loopback interface. */
 	address_write((struct sockaddr *)&six, text);
 	CU_ASSERT_STRING_EQUAL(text, "[fe80::1%lo]:65535");
 	CU_ASSERT_TRUE(address_is_sound(text));

@@ -1,4 +1,4 @@
-/* A transport of the engine for tests. */
+/* A Raft transport over socket pairs, for tests. */
 #include "tests/unit/cluster/cable.h"
 
 #include <sys/socket.h>
@@ -11,7 +11,9 @@
 
 #define STREAMS	256
 
-/* Where it can be shut down from outside. */
+/*
+ * A duplicate of a connection's descriptor, kept so that we can shut it down.
+ */
 struct stream {
 	const struct cable	*from;
 	const struct cable	*to;

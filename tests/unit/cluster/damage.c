@@ -1,7 +1,7 @@
 /*
- * A log whose files were harmed while nobody looked: what the engine makes
- * of each, what is said, and that a machine which keeps its state is never
- * left with less than it applied.
+ * Check how startup handles damaged Raft log files: what is recovered, what is
+ * reported, and that a log is rejected if it lacks entries that a persistent
+ * state machine has already applied.
  */
 #include "tests/unit/cluster/server.h"
 
@@ -25,7 +25,7 @@ static char path[512];
 static unsigned char bytes[8 * 1024 * 1024];
 static size_t length;
 
-/* Propose one by one in a process that ends without closing the log. */
+/* Propose entries one by one in a child that exits without closing the log. */
 static void
 fill_and_die(uint32_t count, size_t size)
 {
@@ -45,7 +45,7 @@ fill_and_die(uint32_t count, size_t size)
 	CU_ASSERT_EQUAL_FATAL(status, 0);
 }
 
-/* The first file in the order of names that begins with prefix. */
+/* Set "path" to the first or last log file, by name, with this prefix. */
 static bool
 find(const char *prefix, bool last)
 {
@@ -91,7 +91,7 @@ write_file(size_t size)
 	close(file);
 }
 
-/* Where the last byte of the last entry is; behind it all is zero. */
+/* Return the length of the file without its trailing zeros. */
 static size_t
 end_of_data(void)
 {
@@ -102,7 +102,7 @@ end_of_data(void)
 	return end;
 }
 
-/* The open segment with the entries, read into bytes. */
+/* Read the open segment that holds the entries into "bytes". */
 static void
 open_segment(void)
 {
@@ -145,7 +145,7 @@ a_torn_last_entry_is_cut_off_and_said(void)
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	expect_first(ENTRIES - 1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.notice, "non-zero trail"));
-	/* The log goes on from there. */
+	/* The truncated log must accept new entries. */
 	server_fill(&server, 1, ENTRY_BYTES);
 	expect_first(ENTRIES);
 	server_close(&server);
@@ -197,7 +197,7 @@ flipped_bits_anywhere_are_seen(void)
 	CU_ASSERT_TRUE_FATAL(find("open-", false));
 	read_file();
 	end = end_of_data();
-	/* Each start closes the segment, so each gets the file again. */
+	/* Startup closes the segment, so each round needs a new log. */
 	for (at = 8; at < end; at += 23) {
 		CU_ASSERT_TRUE_FATAL(find("open-", false));
 		bytes[at] ^= 1;
@@ -224,7 +224,7 @@ a_machine_that_kept_its_state_refuses_the_shorter_log(void)
 	open_segment();
 	bytes[end_of_data() / 2] ^= 0x10;
 	write_file(length);
-	/* As a machine with a file of its own would say. */
+	/* Pretend that a persistent state machine has applied every entry. */
 	server.ledger.state.index = ENTRIES + 1;
 	CU_ASSERT_EQUAL(server_start(&server), -ESTALE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.complaint.text,
@@ -233,7 +233,7 @@ a_machine_that_kept_its_state_refuses_the_shorter_log(void)
 	server_remove(&server);
 }
 
-/* Some closed segments, closed for being full. */
+/* Write enough entries to fill and close several segments. */
 static void
 make_closed_segments(void)
 {
@@ -247,7 +247,7 @@ static void
 a_damaged_segment_in_the_middle_refuses_the_start(void)
 {
 	make_closed_segments();
-	/* The first holds the configuration alone; take the next. */
+	/* Use the second segment; the first has only the configuration. */
 	CU_ASSERT_TRUE_FATAL(find("0000000000000002", false));
 	read_file();
 	bytes[length / 2] ^= 0x10;
@@ -259,7 +259,7 @@ a_damaged_segment_in_the_middle_refuses_the_start(void)
 	server_remove(&server);
 }
 
-/* Reading it again would not give more: it is damage, and no bad disk. */
+/* A short read must be treated as corruption, not as a disk error. */
 static void
 a_closed_segment_cut_short_is_damage(void)
 {
@@ -299,7 +299,7 @@ damaged_metadata_refuses_the_start(void)
 	fill_and_die(1, 64);
 	CU_ASSERT_TRUE_FATAL(find("metadata1", false));
 	read_file();
-	/* The version of its format; the rest has no checksum. */
+	/* Corrupt the format version; the other fields have no checksum. */
 	bytes[0] ^= 0x10;
 	write_file(length);
 	CU_ASSERT_EQUAL(server_start(&server), -EUCLEAN);

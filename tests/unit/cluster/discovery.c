@@ -1,4 +1,4 @@
-/* Where other nodes may be: seeds, SRV records, the LAN. */
+/* Check node discovery through seeds, SRV records and multicast DNS. */
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -86,7 +86,7 @@ nothing(uv_timer_t *timer)
 	(void)timer;
 }
 
-/* Turns every few ms, so that what no handle tells is seen. */
+/* Wake the loop every 5 ms, to poll for changes that trigger no callback. */
 static void
 loop_begin(uv_loop_t *loop, uv_timer_t *beat)
 {
@@ -182,8 +182,8 @@ what_does_not_work_is_said_once(void)
 }
 
 /*
- * Programs of Avahi that print what the real ones (0.8) did between two
- * machines, and say that they ran.
+ * Mock Avahi programs.  They record their arguments, and the browser prints
+ * output captured from Avahi 0.8 on two machines.
  */
 static const char browse[] = "#!/bin/sh\n"
     "echo \"$*\" >\"${0%/*}/browsed\"\n"
@@ -272,12 +272,12 @@ nodes_on_the_lan_are_found_by_name(void)
 	CU_ASSERT_STRING_EQUAL(line,
 	    "-f n1 _drover._tcp 7433 node=n1 cluster=prod\n");
 	discovery_stop(discovery);
-	/* Which ends only when they have. */
+	/* This returns only after both child processes have exited. */
 	loop_end(&loop, &beat);
 	scratch_remove(directory);
 }
 
-/* The node announces itself through the real Avahi, and finds itself. */
+/* The node announces itself through the real Avahi and must find itself. */
 static void
 avahi_itself_is_understood(void)
 {
@@ -336,7 +336,7 @@ a_service_that_leaves_is_forgotten(void)
 		cut[i] = '\0';
 		mdns_services_line(&services, cut);
 	}
-	/* All but the last quote is enough to know it. */
+	/* A line that lacks only its final quote is still accepted. */
 	CU_ASSERT_EQUAL(services.count, 1);
 	mdns_services_line(&services, came);
 	CU_ASSERT_EQUAL(services.count, 1);

@@ -12,7 +12,7 @@ ends_cluster(char directory[SCRATCH_BYTES])
 {
 	char detail[TLS_DETAIL_BYTES] = "";
 
-	/* As in every process of the daemon. */
+	/* Ignore SIGPIPE, as all droverd processes do. */
 	signal(SIGPIPE, SIG_IGN);
 	scratch_make(directory, "drover-authority");
 	CU_ASSERT_EQUAL_FATAL(authority_make(directory, "test", detail), 0);
@@ -143,7 +143,7 @@ end_open(struct end *end, uv_loop_t *loop, const char *cluster,
 	end_start(end, loop);
 }
 
-/* At the port that it had, or any. */
+/* Listen on the previous port, or on any free port the first time. */
 void
 end_listen(struct end *end)
 {

@@ -1,6 +1,6 @@
 /*
- * Nodes for tests: each has links, and a certificate of one cluster, and
- * all are on one loop.
+ * Test nodes on one event loop, each with links and a certificate from the
+ * same cluster.
  */
 #ifndef DROVER_TESTS_ENDS_H
 #define DROVER_TESTS_ENDS_H
@@ -17,52 +17,52 @@
 #define END_HEARTBEAT_MS	20
 #define END_LIFE_S		3600
 
-/* The authority of a cluster "test", in a directory of its own. */
+/* Create the CA of cluster "test" in a new scratch directory. */
 void	ends_cluster(char directory[SCRATCH_BYTES]);
 
 struct end {
 	const char	*name;
 	char		 directory[SCRATCH_BYTES];
-	char		 address[ADDRESS_BYTES];	/* "": not listening */
+	char		 address[ADDRESS_BYTES];	/* "" until listening */
 	uint32_t	 heartbeat_ms;	/* 0: END_HEARTBEAT_MS */
-	uint32_t	 greeting_ms;	/* 0: as usual */
+	uint32_t	 greeting_ms;	/* 0: the default */
 	struct links	*links;
-	/* What was told, of all peers together. */
+	/* Events received, counted over all peers. */
 	unsigned int	 ups;
 	unsigned int	 downs;
 	unsigned int	 heard;
 	unsigned int	 came;
 	unsigned int	 refused;
-	uint64_t	 server;	/* of the last that came up */
+	uint64_t	 server;	/* of the latest peer to connect */
 	uint64_t	 joiner;
 	char		 hello[64];
-	char		 why[LINKS_DETAIL_BYTES];	/* down, refused */
-	const char	*refuses;	/* this node */
-	/* Each frame; NULL: they are counted alone. */
+	char		 why[LINKS_DETAIL_BYTES];	/* last close reason */
+	const char	*refuses;	/* node name to reject */
+	/* Called for each frame.  If NULL, frames are only counted. */
 	void		(*take)(struct end *end, const char *node,
 			    uint16_t type, const void *bytes, size_t length);
 	void		*data;
 };
 
-/* A certificate from that cluster, valid for so long. */
+/* Install a certificate from the cluster's CA that is valid for life_s. */
 void	end_certify(struct end *end, const char *cluster, uint64_t number,
 	    int64_t life_s);
-/* A fresh directory with a certificate; and links. */
+/* Create a scratch directory with a certificate, and start the links. */
 void	end_open(struct end *end, uv_loop_t *loop, const char *cluster,
 	    const char *name);
 void	end_start(struct end *end, uv_loop_t *loop);
 void	end_listen(struct end *end);
 void	end_want(struct end *end, const struct end *other);
 void	end_stop(struct end *end);
-/* The links, and the directory. */
+/* Stop the links and remove the directory. */
 void	end_close(struct end *end);
 
-/* One link, and the same, at both. */
+/* Return true if both nodes have exactly one link, and it is the same one. */
 bool	ends_agree(const struct end *left, const struct end *right);
-/* Ends the loop; nothing may be left in it. */
+/* Run the loop to completion and close it.  No handles may remain. */
 void	ends_over(uv_loop_t *loop);
 
-/* Two nodes, of which the second dials the first. */
+/* A pair of nodes, in which b dials a. */
 struct two {
 	uv_loop_t	loop;
 	char		cluster[SCRATCH_BYTES];
@@ -71,7 +71,7 @@ struct two {
 };
 
 void	two_open(struct two *two);
-/* Awaits the link. */
+/* Make b dial a, and wait until the link is up. */
 void	two_link(struct two *two);
 void	two_close(struct two *two);
 

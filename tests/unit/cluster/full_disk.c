@@ -1,7 +1,7 @@
 /*
- * A small disk that fills up and gets room again: a tmpfs of 6 MB in a
- * mount namespace of our own.  Exit 77 where neither root nor a user
- * namespace gives us one.
+ * Check that the replicated log survives a full disk and resumes when space is
+ * freed.  The disk is a 6 MB tmpfs in a private mount namespace.  Exits with
+ * status 77 if no such namespace can be created.
  */
 #include "tests/unit/cluster/server.h"
 
@@ -24,7 +24,7 @@
 static struct server server;
 static char ballast[128];
 
-/* Take all that is left of the disk. */
+/* Use up all free space. */
 static void
 fill_disk(void)
 {
@@ -56,7 +56,7 @@ remove_small_server(void)
 	server_remove(&server);
 }
 
-/* Until it says that the disk is full; what it took is acknowledged. */
+/* Propose entries until the log reports that the disk is full. */
 static int
 propose_until_full(void)
 {
@@ -104,7 +104,7 @@ a_full_disk_refuses_and_takes_again(void)
 	CU_ASSERT_EQUAL(server.acknowledged, server.sent);
 	count = server.ledger.state.count;
 	CU_ASSERT_TRUE(count > 3);
-	/* Reading goes on. */
+	/* Reads must still work. */
 	CU_ASSERT_EQUAL(consensus_barrier(server.consensus, count_status,
 	    &reads), 0);
 	CU_ASSERT_EQUAL(reads, 1);
@@ -134,12 +134,12 @@ what_was_taken_on_a_full_disk_is_there_after_a_restart(void)
 	server_close(&server);
 	fill_disk();
 	server_forget(&server);
-	/* It starts on the full disk, reads, and refuses entries. */
+	/* On a full disk, the log opens and replays but rejects entries. */
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	CU_ASSERT_EQUAL(server.ledger.state.count, count);
 	CU_ASSERT_EQUAL(propose_until_full(), -ENOSPC);
 	CU_ASSERT_EQUAL(unlink(ballast), 0);
-	/* The engine by itself would not try for room again. */
+	/* C-Raft alone would not retry the allocation; our wrapper must. */
 	CU_ASSERT_TRUE(server_await(&server, takes_again));
 	CU_ASSERT_TRUE(server_await(&server, server_all_answered));
 	CU_ASSERT_EQUAL(server.chain,
@@ -210,7 +210,7 @@ static const struct suite_test tests[] = {
 	    a_log_that_cannot_be_made_is_made_later },
 };
 
-/* Mounts of ours, that nobody else sees and that end with us. */
+/* Enter a private mount namespace and check that a tmpfs can be mounted. */
 static bool
 can_mount(void)
 {

@@ -1,4 +1,4 @@
-/* Servers of one log for tests. */
+/* A Raft group for tests. */
 #include "tests/unit/cluster/group.h"
 
 #include <errno.h>
@@ -9,7 +9,7 @@
 
 #include "tests/unit/scratch.h"
 
-/* C-Raft waits 30 s before it sends a snapshot again that got lost. */
+/* C-Raft waits 30 s before it resends a lost snapshot. */
 #define DEADLINE_MS	60000
 #define WAITING		INT32_MAX
 
@@ -72,7 +72,7 @@ group_make(void)
 {
 	int i;
 
-	/* As in the processes of droverd. */
+	/* Ignore SIGPIPE, as all droverd processes do. */
 	signal(SIGPIPE, SIG_IGN);
 	if (uv_loop_init(&loop) != 0 || uv_timer_init(&loop, &deadline) != 0)
 		give_up("no loop");
@@ -243,7 +243,7 @@ has_ended(void)
 	return ended != WAITING;
 }
 
-/* What a change that returned error came to. */
+/* Return the error of a rejected change, or wait for its final status. */
 static int
 wait_for(int error)
 {

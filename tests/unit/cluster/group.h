@@ -1,7 +1,7 @@
 /*
- * Servers of one log for tests, in one process and on one loop: each with a
- * directory of its own on disk and a ledger, over links that a test can cut
- * and mend.
+ * A Raft group for tests, in one process and on one event loop.  Each server
+ * has its own directory and ledger.  A test can cut and restore the
+ * connections between them.
  */
 #ifndef DROVER_TESTS_GROUP_H
 #define DROVER_TESTS_GROUP_H
@@ -19,56 +19,68 @@
 
 #define GROUP_SERVERS	5
 
-/* Number i has the id i + 1 and the address n1, n2, ... */
+/* Server i has Raft ID i + 1 and is addressed as n1, n2, and so on. */
 struct member {
 	int			 number;
 	char			 directory[SCRATCH_BYTES];
 	char			 address[32];
 	struct consensus_options options;
 	struct cable		 cable;
-	struct consensus	*consensus;	/* NULL: not running */
+	struct consensus	*consensus;	/* NULL if not running */
 	struct ledger		 ledger;
 	struct consensus_text	 complaint;
-	char			 notice[512];	/* the last */
-	char			 fatal[512];	/* the first */
+	char			 notice[512];	/* most recent */
+	char			 fatal[512];	/* first only */
 };
 
 extern struct member group[GROUP_SERVERS];
 
-/* Directories; the first is to bootstrap, the others to join. */
+/*
+ * Create the directories.  Server 0 will bootstrap, and the others will join.
+ */
 void	group_make(void);
 uv_loop_t *group_loop(void);
-/* Stops what runs; nothing may be left in the loop. */
+/* Stop all servers and remove their directories.  No handles may remain. */
 void	group_remove(void);
 int	group_start(int number);
-/* On a loop of the caller's, and it is left open after an error. */
+/*
+ * Start a server on the caller's loop.  If the start fails, the log stays
+ * open.
+ */
 int	group_start_on(int number, uv_loop_t *loop);
 void	group_stop(int number);
 
-/* Nothing gets from one to anybody, and back. */
+/* Isolate a server from all others, in both directions. */
 void	group_cut_off(int one);
 void	group_mend(void);
 
-/* Runs the loop until done() or for 20 s of the clock at most. */
+/* Run the loop until done() is true, for at most 60 s.  Returns done(). */
 bool	group_await(bool (*done)(void));
-/* Number of the leader that a majority answers; -1: none. */
+/* Return the leader that is in contact with a majority, or -1 if none is. */
 int	group_leader(void);
 bool	group_has_leader(void);
-/* All that run have applied the same, and all that is committed. */
+/*
+ * Return true if all running servers have applied every committed entry and
+ * have the same state.
+ */
 bool	group_is_equal(void);
 
-/* Of the leader, and waits; what done was told. */
+/* Request a change from the leader, wait for it and return its status. */
 int	group_add(int number);
 int	group_assign(int number, enum consensus_seat seat);
 int	group_drop(int number);
 int	group_compact(void);
-/* Add it and make it a standby, then a voter. */
+/* Add a server, and promote it to standby and then to voter. */
 void	group_seat(int number);
-/* Propose so many to whoever leads, and wait until they are applied. */
+/*
+ * Propose count entries to the current leader and wait until they are applied.
+ */
 void	group_fill(uint32_t count);
-/* The first count of them run, vote, and have applied some entries. */
+/*
+ * Start the first count servers as voters, and apply three entries after each.
+ */
 void	group_run(int count);
-/* Makes them before. */
+/* Call group_make() and then group_run(). */
 void	group_begin(int count);
 
 #endif

@@ -1,4 +1,4 @@
-/* Who comes to a node and is let in, or not. */
+/* Check which incoming connections a node accepts and which it rejects. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "tls/context.h"
 #include "tls/listener.h"
 
-/* b, which the test has changed, is refused by a. */
+/* Check that the link from b to a is refused, with the given reasons. */
 static void
 check_refused(struct two *two, const char *why_a, const char *why_b)
 {
@@ -97,7 +97,7 @@ a_node_in_place_of_another_is_refused(void)
 	two_close(&two);
 }
 
-/* Somebody who is no node, with a socket. */
+/* Connect to a node with a plain TCP socket. */
 static int
 connect_to(const struct end *end)
 {
@@ -148,7 +148,7 @@ who_does_not_speak_tls_is_ended(void)
 {
 	check_ended("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
 	check_ended("SSH-2.0-OpenSSH_9.2\r\n");
-	/* Nothing, and the head of a record that does not come. */
+	/* A silent client, and one that sends only part of a TLS header. */
 	check_ended("");
 	check_ended("\x16\x03\x01\x02");
 }
@@ -175,9 +175,9 @@ idle_connections_do_not_keep_a_node_out(void)
 	two_close(&two);
 }
 
-/* A node that has nothing yet but an invitation. */
+/* A joining node, which has an invitation but no certificate. */
 struct joiner {
-	struct stream		 stream;	/* first */
+	struct stream		 stream;	/* must be first */
 	struct stream_scratch	 scratch;
 	SSL_CTX			*context;
 	char			 fingerprint[IDENTITY_FINGERPRINT_BYTES];
@@ -321,7 +321,7 @@ who_joins_can_do_nothing_else(void)
 	joiner_say(&joiner, LINK_JOIN, "{}");
 	AWAIT(&two.loop, joiner.ended);
 	joiner_close(&joiner, &two);
-	/* Who leaves is not answered. */
+	/* A joiner that has disconnected cannot be sent a response. */
 	joiner_open(&joiner, &two);
 	two.a.joiner = 0;
 	joiner_say(&joiner, LINK_JOIN, "{}");

@@ -1,10 +1,10 @@
 /*
- * kill -9 again and again, while entries are proposed, applied, written
- * into snapshots and read back: what was acknowledged is there afterwards.
+ * Kill a Raft server repeatedly while it proposes and applies entries, takes
+ * snapshots and starts up.  No acknowledged entry may be lost.
  *
- * The machine keeps nothing, so that every start has to find everything in
- * the log.  Segments and snapshot intervals are small, so that kills fall
- * into all of what the engine does.  DROVER_KILLS=N for more of them.
+ * The state machine is not persistent, so every start must recover everything
+ * from the log.  Segments and snapshot intervals are small, so that the kills
+ * hit all of C-Raft's operations.  Set DROVER_KILLS=N for more kills.
  */
 #include "tests/unit/cluster/server.h"
 
@@ -23,17 +23,20 @@
 
 #define KILLS		25
 #define CALLS		25
-/* Stops, two a call: of a start, and with work and snapshots after it. */
+/*
+ * Number of ptrace stops, at two per system call, that cover startup alone and
+ * startup followed by proposals and snapshots.
+ */
 #define STOPS_OF_START	600
 #define STOPS		4000
 #define OUTSTANDING	16
 #define COMMAND_BYTES	200
 
-/* What the proposer says over its pipe. */
+/* A progress report that the proposer writes to its pipe. */
 struct report {
 	enum {
-		REPORT_STARTED,		/* with the state that it found */
-		REPORT_ACKNOWLEDGED	/* and by then all before it */
+		REPORT_STARTED,		/* with the recovered state */
+		REPORT_ACKNOWLEDGED	/* includes all earlier entries */
 	} kind;
 	uint64_t	count;
 	uint64_t	chain;
@@ -78,7 +81,7 @@ propose_for_ever(void)
 	}
 }
 
-/* Run it; traced, it stops at once and then at every system call. */
+/* Fork the proposer.  If traced, it waits for killing_follow(). */
 static pid_t
 run_proposer(int *reports, bool traced)
 {
@@ -100,7 +103,7 @@ run_proposer(int *reports, bool traced)
 	return child;
 }
 
-/* The last report of each kind before the pipe ends. */
+/* Read the pipe until EOF and keep the last report of each kind. */
 static void
 read_reports(int reports, struct report *started,
     struct report *acknowledged)
@@ -123,26 +126,26 @@ wait_until_started_or(int reports, int ms)
 	(void)poll(&waiting, 1, ms);
 }
 
-/* Kill it at some point, from the first instant of its start on. */
+/* Kill the proposer at a random time, possibly during startup. */
 static void
 kill_somewhere(pid_t child, int reports, int number)
 {
 	struct timespec delay = { .tv_nsec = rand() % 20000000 };
 	int status;
 
-	/* One in four dies in its start, the others at work. */
+	/* One in four kills does not wait for startup to finish. */
 	if (number % 4 != 0)
 		wait_until_started_or(reports, 10000);
 	nanosleep(&delay, NULL);
 	kill(child, SIGKILL);
 	CU_ASSERT_EQUAL_FATAL(waitpid(child, &status, 0), child);
-	/* It did not end by itself. */
+	/* The proposer must not have exited on its own. */
 	CU_ASSERT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
-/* What came of one life of the proposer, against those before it. */
+/* Results accumulated over all runs of the proposer. */
 struct history {
-	uint64_t	sure;		/* acknowledged, or found */
+	uint64_t	sure;		/* entries acknowledged or recovered */
 	uint64_t	starts;
 };
 
@@ -155,7 +158,7 @@ judge(struct history *history, int reports)
 	if (started.count == UINT64_MAX)
 		return;
 	history->starts++;
-	/* All that was acknowledged, and nothing else. */
+	/* All acknowledged entries must be present and intact. */
 	CU_ASSERT_TRUE(started.count >= history->sure);
 	CU_ASSERT_EQUAL(started.chain,
 	    server_chain(started.count, COMMAND_BYTES));
@@ -233,7 +236,7 @@ nothing_is_lost_at_any_system_call(void)
 			history.sure = history.starts = 1;
 			break;
 		}
-		/* It does not end by itself. */
+		/* The proposer must not have exited on its own. */
 		CU_ASSERT_EQUAL(end, KILLING_KILLED);
 		judge(&history, reports);
 	}

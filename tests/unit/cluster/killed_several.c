@@ -1,10 +1,10 @@
 /*
- * Three servers in processes of their own, over TCP, killed again and again
- * while whoever leads proposes: at each place of the log all come to the
- * same, and what was acknowledged stays.
+ * Run three Raft servers as separate processes over TCP, and kill them
+ * repeatedly while the leader proposes entries.  All must have the same state
+ * at each log index, and no acknowledged entry may be lost.
  *
- * The machines keep nothing, so that each start reads log and snapshot.
- * DROVER_KILLS=N for more of them.
+ * The state machines are not persistent, so each start reads the snapshot and
+ * the log.  Set DROVER_KILLS=N for more kills.
  */
 #include "tests/unit/cluster/group.h"
 
@@ -30,21 +30,21 @@
 #define OUTSTANDING	8
 #define PATIENCE_MS	30000
 
-/* What a server says over the pipe that all share. */
+/* A progress report that a server writes to the shared pipe. */
 struct report {
 	int		server;
-	int		acknowledged;	/* else only applied */
+	int		acknowledged;	/* 0 if only applied */
 	uint64_t	index;
 	uint64_t	chain;
 };
 
 static struct report reports[4096 / sizeof(struct report)];
-static uint64_t chains[INDEXES];	/* of each index, 0: none yet */
+static uint64_t chains[INDEXES];	/* by index; 0 if not yet seen */
 static uint64_t reached[SERVERS], acknowledged;
 static pid_t children[SERVERS];
 static int reports_in, reports_out;
 
-/* One that nobody uses just now. */
+/* Return a TCP port that is currently unused. */
 static int
 find_port(void)
 {
@@ -91,7 +91,7 @@ answered(void *context, const struct consensus_outcome *outcome)
 	tell(member->number, 1, outcome->index, chain);
 }
 
-/* Until it is killed. */
+/* Run one server until the process is killed. */
 static void
 serve(int number)
 {
@@ -144,7 +144,7 @@ take(const struct report *report)
 		reached[report->server] = report->index;
 }
 
-/* For so long; returns false when nothing came. */
+/* Wait up to ms for reports and process them.  Returns false on timeout. */
 static bool
 listen_for(int ms)
 {
@@ -179,12 +179,12 @@ kill_child(int number)
 	kill(children[number], SIGKILL);
 	CU_ASSERT_EQUAL_FATAL(waitpid(children[number], &status, 0),
 	    children[number]);
-	/* It did not end by itself. */
+	/* The server must not have exited on its own. */
 	CU_ASSERT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 	reached[number] = 0;
 }
 
-/* Logs of three voters, which know each other's ports. */
+/* Create the logs of three voters that know each other's TCP addresses. */
 static void
 make_logs(void)
 {
@@ -217,7 +217,7 @@ all_reached(uint64_t index)
 	return true;
 }
 
-/* More than was acknowledged before, on all of them. */
+/* Wait until all servers are 100 entries past the last acknowledged one. */
 static void
 await_progress(void)
 {

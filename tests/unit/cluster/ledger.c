@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* FNV-1a, over words; commands are a multiple of 8 long. */
+/* FNV-1a over 64-bit words.  Command lengths are multiples of 8. */
 uint64_t
 ledger_chain(uint64_t chain, const void *bytes, size_t length)
 {

@@ -1,7 +1,7 @@
 /*
- * A state machine for tests: counts the entries and chains their bytes, so
- * that two of them that applied the same entries in the same order, and
- * only they, are equal.
+ * A state machine for tests.  It counts entries and hashes their contents, so
+ * two ledgers are equal only if they applied the same entries in the same
+ * order.
  */
 #ifndef DROVER_TESTS_LEDGER_H
 #define DROVER_TESTS_LEDGER_H
@@ -22,20 +22,20 @@ struct ledger_state {
 
 struct ledger {
 	struct ledger_state state;
-	/* What was asked of it. */
+	/* Number of calls to each callback. */
 	uint32_t	applies;
 	uint32_t	snapshots;
 	uint32_t	releases;
 	uint32_t	restores;
-	int		apply_error;	/* returned instead of applying */
+	int		apply_error;	/* if set, apply fails with it */
 	int		snapshot_error;
-	/* Told each entry; may be NULL. */
+	/* Called after each entry is applied.  May be NULL. */
 	void		(*applied)(struct ledger *ledger);
 	int		number;
 };
 
 struct consensus_machine ledger_machine(struct ledger *ledger);
-/* What apply makes of chain. */
+/* Return the hash that results from applying a command to "chain". */
 uint64_t ledger_chain(uint64_t chain, const void *bytes, size_t length);
 
 #endif

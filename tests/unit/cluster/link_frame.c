@@ -1,4 +1,4 @@
-/* Frames of a link, cut anywhere. */
+/* Check the encoding of link frames, and reassembly of input split anywhere. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 
 #define FRAMES	40
 
-/* Frames of growing length, each filled with its number. */
+/* Build frames of increasing length, each filled with its own number. */
 static size_t
 make(unsigned char *bytes, size_t room)
 {
@@ -37,8 +37,8 @@ check(const struct link_frame *frame, size_t number)
 }
 
 /*
- * In pieces of their own, so that a sanitizer sees their ends; of each at
- * most so many frames are read before the next one comes.
+ * Feed the input in separately allocated pieces, so that a sanitizer detects
+ * overreads.  Read at most at_once frames after each piece.
  */
 static void
 read_in_pieces(const unsigned char *bytes, size_t count, size_t piece,

@@ -1,4 +1,7 @@
-/* Links between nodes on one loop, over real sockets. */
+/*
+ * Check connection setup, reconnection, backpressure and certificate renewal
+ * on links between nodes, using real sockets and one event loop.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -39,7 +42,7 @@ one_link_carries_both_ways(void)
 	two_close(&two);
 }
 
-/* Runs the loop for a random time of up to so many microseconds. */
+/* Run the loop for a random time of up to most_us microseconds. */
 static void
 run_for(uv_loop_t *loop, int most_us)
 {
@@ -105,7 +108,7 @@ link_of(const struct end *end, const char *node)
 	return peer_find(end->links, node)->link;
 }
 
-/* As behind a network that takes everything and brings nothing. */
+/* Stop reading from the link, and disable its silence timeout. */
 static void
 deafen(struct link *link)
 {
@@ -113,7 +116,10 @@ deafen(struct link *link)
 	link->silent_most = UINT_MAX;
 }
 
-/* Whoever dialed: its process does nothing, its machine takes what comes. */
+/*
+ * Simulate a frozen process whose kernel still acknowledges data.  The peer
+ * must keep the link for a while, whichever side dialed.
+ */
 static void
 check_stands_still(struct two *two, struct end *still, struct end *other)
 {
@@ -148,7 +154,7 @@ a_node_that_stands_still_keeps_its_link_for_a_while(void)
 	two_close(&two);
 }
 
-/* deaf has not noticed that the link is gone when other dials again. */
+/* "other" redials before "deaf" has noticed that the old link is broken. */
 static void
 check_replaced(struct two *two, struct end *deaf, struct end *other)
 {
@@ -157,7 +163,7 @@ check_replaced(struct two *two, struct end *deaf, struct end *other)
 	link = link_of(deaf, other->name);
 	AWAIT(&two->loop, !link_is_young(link));
 	deafen(link);
-	/* Nor does it write, which would tell it. */
+	/* Block writes too, because a failed write would reveal the break. */
 	link->sending = 1;
 	link_end(link_of(other, deaf->name), false, "cut");
 	AWAIT(&two->loop, deaf->ups == 2 && other->ups == 2);
@@ -179,7 +185,7 @@ a_link_that_one_side_lost_is_replaced(void)
 	two_link(&two);
 	check_replaced(&two, &two.a, &two.b);
 	two_close(&two);
-	/* And where who lost it chooses. */
+	/* Repeat with the roles swapped, so that a loses the link. */
 	two_open(&two);
 	end_listen(&two.b);
 	end_want(&two.a, &two.b);
@@ -215,7 +221,7 @@ who_reads_slowly_costs_little(void)
 	two_close(&two);
 }
 
-/* Each end sends numbers, and expects those of the other in order. */
+/* Each side sends sequence numbers and expects the peer's in order. */
 struct count {
 	uint32_t	sent;
 	uint32_t	seen;
@@ -236,7 +242,7 @@ take_number(struct end *end, const char *node, uint16_t type,
 	count->seen++;
 }
 
-/* Of any length, so that some take long. */
+/* Send the next number in a frame of random, occasionally large, size. */
 static void
 send_number(struct end *end, const char *node)
 {
@@ -249,7 +255,7 @@ send_number(struct end *end, const char *node)
 	count->sent++;
 }
 
-/* Certificates are replaced at renewed while both talk. */
+/* Renew the certificate of one node while both are sending. */
 static void
 check_renewed(struct end *renewed, struct two *two)
 {
@@ -327,7 +333,7 @@ an_ipv6_address_is_as_good(void)
 	two_close(&two);
 }
 
-/* Who dialed does so again; who was dialed asks for it. */
+/* After a renewal, the dialer reconnects, or the other side asks it to. */
 static void
 check_renewals(bool a_dials)
 {

@@ -1,4 +1,7 @@
-/* A cluster of one on a real disk. */
+/*
+ * Check the replicated log with a single server on a real disk: proposals,
+ * restarts, snapshots, errors and cluster time.
+ */
 #include "tests/unit/cluster/server.h"
 
 #include <sys/stat.h>
@@ -20,7 +23,7 @@ a_proposal_is_applied_and_answered(void)
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	CU_ASSERT_EQUAL(server_propose(&server, 1, 200), 0);
-	/* Answered from the loop, not before. */
+	/* The callback must run from the loop, not during the call. */
 	CU_ASSERT_EQUAL(server.answered, 0);
 	CU_ASSERT_TRUE(server_await(&server, server_all_answered));
 	CU_ASSERT_EQUAL(server.status, 0);
@@ -166,7 +169,7 @@ an_old_log_is_dropped_behind_snapshots(void)
 		server_fill(&server, 10, 8192);
 	CU_ASSERT_TRUE(server_await(&server, snapshot_released));
 	CU_ASSERT_EQUAL(consensus_log_bytes(server.consensus, &after), 0);
-	/* 3.2 MB were written since. */
+	/* The log must have grown by less than half of the 3.2 MB written. */
 	CU_ASSERT_TRUE(before > 0 && after < before + 1600 * 1024);
 	server_close(&server);
 	server_remove(&server);
@@ -299,7 +302,7 @@ a_log_that_was_not_finished_is_made_anew(void)
 	snprintf(path, sizeof(path), "%s/log.new", server.directory);
 	CU_ASSERT_EQUAL_FATAL(mkdir(path, 0700), 0);
 	write_half("metadata1");
-	/* With which the engine finds out what the file system can do. */
+	/* C-Raft uses this file to probe the file system's capabilities. */
 	write_half(".probe");
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	server_fill(&server, 3, 64);
@@ -363,7 +366,7 @@ an_apply_that_fails_is_fatal(void)
 	CU_ASSERT_EQUAL(server.answered, 1);
 	CU_ASSERT_EQUAL(server_propose(&server, 3, 64), -ESHUTDOWN);
 	server_close(&server);
-	/* The machine has been mended: the entry is still there. */
+	/* Once the state machine works again, the entry is applied. */
 	server.ledger.apply_error = 0;
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	CU_ASSERT_EQUAL(server.ledger.state.chain, server_chain(2, 64));
@@ -482,7 +485,7 @@ cluster_time_goes_on_over_restarts(void)
 	CU_ASSERT_EQUAL(server.ledger.state.time_ms, 700);
 	CU_ASSERT_EQUAL(server.ledger.state.wall_ms, 1700000050700);
 	server_close(&server);
-	/* A reboot: the clock begins again, the time does not. */
+	/* A reboot resets the boot clock, but cluster time continues. */
 	boot_ms = 10;
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	CU_ASSERT_EQUAL(consensus_time_ms(server.consensus), 700);
@@ -491,7 +494,7 @@ cluster_time_goes_on_over_restarts(void)
 	CU_ASSERT_EQUAL(server.ledger.state.time_ms, 705);
 	CU_ASSERT_TRUE(server_await(&server, snapshot_released));
 	server_close(&server);
-	/* From a snapshot as well. */
+	/* Cluster time is also restored from a snapshot. */
 	server_forget(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	CU_ASSERT_EQUAL(server.ledger.restores, 1);
@@ -520,7 +523,7 @@ time_is_written_down_when_nothing_else_is(void)
 	server_fill(&server, 3, 64);
 	boot_ms += 61000;
 	CU_ASSERT_TRUE(server_await(&server, time_was_told));
-	/* The machine has nothing to do with it. */
+	/* Time entries are not passed to the state machine. */
 	CU_ASSERT_EQUAL(server.ledger.state.count, 3);
 	server_close(&server);
 	boot_ms = 10;

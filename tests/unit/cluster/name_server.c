@@ -48,7 +48,7 @@ put_record(unsigned char *at, const struct name_server_record *record)
 {
 	unsigned char *length, *begin;
 
-	/* The name is that of the question; 60 s. */
+	/* The name points to the question, and the TTL is 60 s. */
 	at = put_16(at, 0xc000 | HEAD_BYTES);
 	at = put_16(put_16(at, TYPE_SRV), 1);
 	at = put_16(put_16(at, 0), 60);
@@ -71,7 +71,7 @@ name_server_answer(const unsigned char *query, size_t length,
 
 	CU_ASSERT_FATAL(length >= HEAD_BYTES + question);
 	memcpy(answer, query, HEAD_BYTES + question);
-	/* An answer, with recursion; 3: no such name. */
+	/* Flags: response with recursion.  RCODE 3 is NXDOMAIN. */
 	put_16(answer + 2, 0x8180 | (count == 0 ? 3 : 0));
 	put_16(answer + 6, (unsigned int)count);
 	put_16(put_16(answer + 8, 0), 0);
@@ -121,7 +121,7 @@ name_server_start(struct sockaddr_in *address,
 void
 name_server_stop(void)
 {
-	/* No question: it ends. */
+	/* A datagram too short to be a query stops the thread. */
 	(void)sendto(server.socket, "", 1, 0,
 	    (struct sockaddr *)&server.address, sizeof(server.address));
 	pthread_join(server.thread, NULL);

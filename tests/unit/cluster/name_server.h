@@ -1,5 +1,5 @@
 /*
- * A DNS server of the test's own on the loopback, for SRV records.
+ * A mock DNS server on the loopback interface that serves SRV records.
  */
 #ifndef DROVER_TESTS_NAME_SERVER_H
 #define DROVER_TESTS_NAME_SERVER_H
@@ -12,18 +12,18 @@ struct name_server_record {
 	unsigned int	 priority;
 	unsigned int	 weight;
 	unsigned int	 port;
-	const char	*target;	/* "" is the root */
+	const char	*target;	/* "" is the root domain */
 };
 
 /*
- * An answer to query, which has one question; no records: there is no such
- * name.  Returns its length; size is large enough.
+ * Build the response to a query with one question, and return its length.
+ * With no records, the response is NXDOMAIN.  The buffer must be large enough.
  */
 size_t	name_server_answer(const unsigned char *query, size_t length,
 	    const struct name_server_record *records, size_t count,
 	    unsigned char *answer);
 
-/* Answers every question with these records, until it is stopped. */
+/* Start a thread that responds to every query with these records. */
 void	name_server_start(struct sockaddr_in *address,
 	    const struct name_server_record *records, size_t count);
 void	name_server_stop(void);

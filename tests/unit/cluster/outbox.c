@@ -1,4 +1,6 @@
-/* Messages of the engine that become one, and those that do not. */
+/*
+ * Check which outgoing Raft messages are merged, and that order is preserved.
+ */
 #include <string.h>
 
 #include "cluster/outbox.h"
@@ -40,7 +42,7 @@ count_done(struct raft_io_send *request, int status)
 	done_count++;
 }
 
-/* Each entry is as long as the index before it says. */
+/* Send an AppendEntries message.  Each entry's length identifies its index. */
 static void
 give(raft_id server, raft_term term, raft_index before, unsigned int count)
 {
@@ -108,7 +110,7 @@ what_does_not_follow_keeps_its_place(void)
 	give(2, 2, 6, 1);	/* another term */
 	give(2, 2, 7, 0);	/* a heartbeat */
 	give(2, 2, 7, 1);
-	give(2, 2, 8, 100);	/* too many */
+	give(2, 2, 8, 100);	/* too large to merge */
 	give(2, 2, 108, 1);
 	end();
 	CU_ASSERT_EQUAL_FATAL(gone_count, 7);

@@ -1,4 +1,4 @@
-/* What is left when most of the servers are lost. */
+/* Check disaster recovery after a majority of the servers is lost. */
 #include "cluster/recovery.h"
 
 #include <errno.h>
@@ -27,7 +27,9 @@ recover(int number, struct consensus_report *report)
 	    &complaint);
 }
 
-/* Three with nine entries, and the last of them missed the newest three. */
+/*
+ * Stop all of three servers, the third of which misses the last three entries.
+ */
 static void
 lose_most(void)
 {
@@ -77,7 +79,7 @@ one_that_is_left_goes_on_alone(void)
 	CU_ASSERT_TRUE(status.term > report.term + 100);
 	CU_ASSERT_EQUAL(group[1].ledger.state.count, 12);
 	group_fill(3);
-	/* Others begin with nothing, under ids of their own. */
+	/* New servers join with empty logs and new IDs. */
 	CU_ASSERT_EQUAL(group_compact(), 0);
 	CU_ASSERT_EQUAL_FATAL(group_start(3), 0);
 	group_seat(3);
@@ -117,7 +119,10 @@ copy(const char *from, const char *to)
 	CU_ASSERT_EQUAL_FATAL(system(command), 0);
 }
 
-/* As a crash leaves it, with files that a start would close. */
+/*
+ * Inspection must not modify a crashed log, although a start would close its
+ * open segments.
+ */
 static void
 looking_changes_nothing(void)
 {

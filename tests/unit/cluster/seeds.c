@@ -1,16 +1,16 @@
 /*
- * Three servers in memory (raft/fixture.h) with our side of the engine:
- * for each seed entries are proposed while links break, networks and disks
- * slow down, and servers die and come back.  All must apply the same
- * entries at the same indexes, whatever was acknowledged must be among
- * them, and in the end all must be equal.
+ * Randomized test of three in-memory servers (raft/fixture.h) with our state
+ * machine adapter.  For each seed, entries are proposed while links break,
+ * networks and disks slow down, and servers die and restart.  All servers must
+ * apply the same entries at the same indexes, including every acknowledged
+ * entry, and must converge in the end.
  *
- * DROVER_SEED=N runs that seed alone; DROVER_SEEDS=N so many.
+ * DROVER_SEED=N runs only seed N, and DROVER_SEEDS=N runs seeds 1 to N.
  *
- * Snapshots are taken in the seeds, but as many entries are kept as drover
- * keeps, so that none is sent.  C-Raft 0.22.1 crashes when one arrives
- * while another is being taken, and the fixture cuts its log at the wrong
- * place after one; so a test of its own sends one to a quiet server.
+ * The random runs take snapshots, but retain as many entries as drover does,
+ * so none is ever sent.  C-Raft 0.22.1 crashes if a snapshot arrives while
+ * another is being taken, and the fixture truncates its log incorrectly after
+ * an install.  A separate test therefore sends a snapshot to an idle server.
  */
 #include <raft.h>
 #include <raft/fixture.h>
@@ -38,7 +38,7 @@ struct request {
 static struct raft_fixture fixture;
 static struct replica replicas[SERVERS];
 static struct ledger ledgers[SERVERS];
-/* What each index is, by the first server that applied it. */
+/* The state at each index, as seen by the first server to apply it. */
 static uint64_t chain_at[INDEXES];
 static struct request requests[PROPOSALS];
 static uint32_t proposed, acknowledged, snapshots;
@@ -126,7 +126,9 @@ make_cluster(unsigned int trailing)
 	for (i = 0; i < SERVERS; i++) {
 		make_server(i);
 		raft = raft_fixture_get(&fixture, (unsigned int)i);
-		/* Thousands of lines a seed; one seed is being looked at. */
+		/*
+		 * Tracing is verbose, so keep it only when debugging one seed.
+		 */
 		if (getenv("DROVER_SEED") == NULL)
 			raft->tracer = NULL;
 		raft_set_pre_vote(raft, true);
@@ -148,7 +150,7 @@ answered(struct raft_apply *request, int status, void *result)
 	if (status != 0)
 		return;
 	acknowledged++;
-	/* It was applied here, so somebody noted its state. */
+	/* This server has applied the entry, so chain_at[] is set. */
 	acknowledged_chain[request->index] = chain_at[request->index];
 }
 
@@ -161,7 +163,7 @@ propose(unsigned int server)
 	struct raft *raft;
 	uint64_t value;
 
-	/* The fixture's leader is number SERVERS when there is none. */
+	/* The fixture returns SERVERS if there is no leader. */
 	if (proposed == PROPOSALS || server >= SERVERS)
 		return;
 	raft = raft_fixture_get(&fixture, server);
@@ -250,7 +252,7 @@ all_equal(struct raft_fixture *unused, void *argument)
 	return acknowledged > *count;
 }
 
-/* One more entry goes through, and then they are all the same. */
+/* Clear all faults, commit one more entry and wait for convergence. */
 static void
 settle(void)
 {
@@ -312,7 +314,7 @@ three_apply_the_same_whatever_happens(void)
 	}
 	printf("%llu entries acknowledged, %u snapshots taken ",
 	    (unsigned long long)entries, snapshots);
-	/* A cluster that takes nothing would pass the rest. */
+	/* Without progress, the other checks would pass trivially. */
 	CU_ASSERT_TRUE(entries > (one != NULL ? 0 : last));
 	CU_ASSERT_TRUE(one != NULL || snapshots > 0);
 }
@@ -348,7 +350,7 @@ a_server_that_was_away_is_given_the_snapshot(void)
 	settle();
 	CU_ASSERT_EQUAL(breaches, 0);
 	CU_ASSERT_EQUAL(ledgers[away].restores, 1);
-	/* The time of the last entry came along. */
+	/* The snapshot also carries the time of the last entry. */
 	CU_ASSERT_EQUAL(replicas[away].time_ms,
 	    replicas[(away + 1) % SERVERS].time_ms);
 	raft_fixture_close(&fixture);

@@ -1,4 +1,4 @@
-/* A server for tests. */
+/* A single Raft server for tests. */
 #include "tests/unit/cluster/server.h"
 
 #include <dirent.h>
@@ -153,7 +153,7 @@ server_close(struct server *server)
 		consensus_close(server->consensus, closed, server);
 	uv_close((uv_handle_t *)&server->deadline, NULL);
 	uv_run(&server->loop, UV_RUN_DEFAULT);
-	/* Nothing of ours may be left in it. */
+	/* This fails if a handle has leaked. */
 	if (uv_loop_close(&server->loop) != 0)
 		abort();
 }

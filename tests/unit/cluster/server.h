@@ -1,6 +1,6 @@
 /*
- * A server for tests: a log in a temporary directory with a ledger, on a
- * loop of its own that runs only while something is awaited.
+ * A single Raft server for tests, with a ledger and a log in a temporary
+ * directory.  Its event loop runs only while the test waits for something.
  */
 #ifndef DROVER_TESTS_SERVER_H
 #define DROVER_TESTS_SERVER_H
@@ -22,35 +22,35 @@ struct server {
 	struct consensus	*consensus;
 	struct ledger		 ledger;
 	struct consensus_text	 complaint;
-	char			 notice[512];	/* the last */
-	char			 fatal[512];	/* the first */
-	/* Answers to server_propose(). */
+	char			 notice[512];	/* most recent */
+	char			 fatal[512];	/* first only */
+	/* Results of server_propose(). */
 	uint32_t		 sent;
 	uint32_t		 answered;
 	uint32_t		 acknowledged;
-	int			 status;	/* of the last */
+	int			 status;	/* of the last proposal */
 	uint64_t		 index;
-	uint64_t		 chain;		/* its result */
+	uint64_t		 chain;		/* last successful result */
 	bool			 closed;
 };
 
-/* A fresh directory; options can be changed before server_open(). */
+/* Create the directory.  The options may be changed before server_open(). */
 void	server_make(struct server *server);
 void	server_remove(struct server *server);
 int	server_open(struct server *server);
-/* Open and start; the complaint of either in complaint. */
+/* Open and start the log.  On failure, "complaint" describes the error. */
 int	server_start(struct server *server);
 void	server_close(struct server *server);
-/* Forget the state, as a machine that keeps it in memory does. */
+/* Clear the ledger, as a restart does to an in-memory state machine. */
 void	server_forget(struct server *server);
-/* One command of length bytes, made from value. */
+/* Propose a command of the given length, generated from "value". */
 int	server_propose(struct server *server, uint64_t value, size_t length);
-/* Run the loop until done() or for ten seconds at most. */
+/* Run the loop until done() is true, for at most 30 s.  Returns done(). */
 bool	server_await(struct server *server, bool (*done)(struct server *));
 bool	server_all_answered(struct server *server);
-/* Propose count times and wait for all answers. */
+/* Propose count commands and wait for all results. */
 void	server_fill(struct server *server, uint32_t count, size_t length);
-/* The chain of the commands 1 to count of this length. */
+/* Return the ledger hash after commands 1 to count of this length. */
 uint64_t server_chain(uint64_t count, size_t length);
 
 #endif

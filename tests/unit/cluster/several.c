@@ -1,4 +1,7 @@
-/* Several servers of one log, on real disks. */
+/*
+ * Check replication, membership changes, leadership transfer and compaction
+ * with several servers on a real disk.
+ */
 #include "tests/unit/cluster/group.h"
 
 #include <errno.h>
@@ -155,7 +158,7 @@ leadership_goes_where_it_is_sent(void)
 	group_begin(3);
 	CU_ASSERT_EQUAL(consensus_transfer(group[0].consensus, 9, tell,
 	    &told[0]), -ENOENT);
-	/* On a slow disk it takes longer than the engine waits. */
+	/* Retry, because the transfer can time out on a slow disk. */
 	do {
 		told[0] = 1;
 		CU_ASSERT_EQUAL(consensus_transfer(group[0].consensus, 3,
@@ -192,7 +195,9 @@ who_is_handed_the_lead_has_a_heartbeat(void)
 	    &told[0]), 0);
 	CU_ASSERT_TRUE(group_await(the_second_leads));
 	CU_ASSERT_EQUAL(status_of(1).role, CONSENSUS_LEADER);
-	/* As a follower it had put its tick off by half of the timeout. */
+	/*
+	 * As a follower, it had delayed its tick by half the election timeout.
+	 */
 	CU_ASSERT_TRUE(uv_timer_get_due_in(group[1].consensus->disk.ticker) <=
 	    group[1].options.heartbeat_ms);
 	expect_no_failure();
@@ -223,7 +228,7 @@ a_commit_is_told_without_a_heartbeat(void)
 	group_remove();
 }
 
-/* What the machine had before the log began, it has from nowhere else. */
+/* State that predates the log can reach a new server only in a snapshot. */
 static void
 a_compacted_log_gives_all_of_the_state(void)
 {
@@ -253,7 +258,7 @@ a_compacted_log_stays_so_over_a_restart(void)
 	CU_ASSERT_EQUAL_FATAL(group_start(0), 0);
 	group_fill(2);
 	CU_ASSERT_EQUAL(group_compact(), 0);
-	/* And again, with nothing new. */
+	/* Compacting again without new entries must also succeed. */
 	CU_ASSERT_EQUAL(group_compact(), 0);
 	group_fill(2);
 	group_stop(0);
@@ -266,8 +271,10 @@ a_compacted_log_stays_so_over_a_restart(void)
 	group_remove();
 }
 
-/* What a kill leaves of a snapshot that came: it, the former entries, and a
-   segment that was made for the next ones. */
+/*
+ * Recreate the files of a server killed while installing a snapshot: the
+ * snapshot, the old entries and an empty segment for the next entries.
+ */
 static void
 leave_former_entries(int number, const char *former)
 {
@@ -314,7 +321,7 @@ a_snapshot_that_came_half_is_taken_whole(void)
 	CU_ASSERT_TRUE(group[1].ledger.restores > 0);
 	group_stop(1);
 	leave_former_entries(1, former);
-	/* Without the mark they may be all that is left of others. */
+	/* Without the marker file, this looks like a log that lost entries. */
 	CU_ASSERT_EQUAL(group_start(1), -EUCLEAN);
 	snprintf(path, sizeof(path), "%s/taking", group[1].directory);
 	mark = fopen(path, "w");
@@ -401,15 +408,17 @@ third_is_short(void)
 	return servers[2].lost_entries;
 }
 
-/* Only the leader that it had acknowledged them to knows, and sends it none;
-   another one gives it what it lacks. */
+/*
+ * Only the leader that received the acknowledgements detects the loss, and it
+ * sends no entries.  A new leader simply replicates the missing ones.
+ */
 static bool
 third_is_short_or_mended(void)
 {
 	return third_is_short() || group_is_equal();
 }
 
-/* Of a copy of its files: what it acknowledged since is gone. */
+/* Restore a server from an old copy, so that it loses acknowledged entries. */
 static void
 a_server_that_lost_entries_is_found_out(void)
 {

@@ -1,4 +1,4 @@
-/* What a STUN server says, and what others say in its place. */
+/* Check STUN response parsing, retransmission and error handling. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -14,7 +14,7 @@
 #include "cluster/stun_message.h"
 #include "tests/unit/suite.h"
 
-/* RFC 5769, 2.2 and 2.3: answers with 192.0.2.1:32853 and its IPv6 kin. */
+/* Sample IPv4 and IPv6 responses from RFC 5769, sections 2.2 and 2.3. */
 static const unsigned char test_id[STUN_ID_BYTES] = { 0xb7, 0xe7, 0xa7, 0x01,
 	0xbc, 0x34, 0xd6, 0x86, 0xfa, 0x87, 0xdf, 0xae };
 static const unsigned char test_ipv4[] = {
@@ -52,7 +52,7 @@ check_outer(const struct sockaddr_storage *outer, const char *address,
 	else
 		inet_ntop(AF_INET6, &six->sin6_addr, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text, address);
-	/* Of both at the same place. */
+	/* The port has the same offset in both address families. */
 	CU_ASSERT_EQUAL(ntohs(four->sin_port), port);
 }
 
@@ -84,7 +84,9 @@ what_was_damaged_is_no_answer(void)
 	for (i = 0; i < sizeof(answer) * 8; i++) {
 		memcpy(answer, test_ipv6, sizeof(answer));
 		answer[i / 8] ^= (unsigned char)(1 << i % 8);
-		/* Where the fingerprint is no longer one, the rest is right. */
+		/*
+		 * If the fingerprint's type is hit, the address is still valid.
+		 */
 		if (stun_answer_read(answer, sizeof(answer), test_id, &outer,
 		    &code) == 0)
 			check_outer(&outer,
@@ -96,15 +98,15 @@ what_was_damaged_is_no_answer(void)
 }
 
 /*
- * A server of the test's own: of each letter of its script it treats one
- * request so, and the last one ever after.
+ * A mock STUN server.  Each character of the script selects the response to
+ * one request, and the last character repeats.
  */
 static struct server {
 	pthread_t	 thread;
 	int		 socket;
 	const char	*script;
 	int		 asked;
-	bool		 same;		/* all requests were the same */
+	bool		 same;		/* all requests were identical */
 	bool		 running;
 	sem_t		 handled;	/* posted once for each request */
 } server;
@@ -213,7 +215,7 @@ serve(void *context)
 	return NULL;
 }
 
-/* What stun_ask() finds, asking a server with this script. */
+/* Run stun_ask() against a mock server that follows this script. */
 static int
 ask(int family, const char *script, struct sockaddr_storage *outer, int *code)
 {
@@ -242,7 +244,7 @@ ask(int family, const char *script, struct sockaddr_storage *outer, int *code)
 	server.running = true;
 	error = stun_ask((struct sockaddr *)&address, length, 4, outer, code);
 	server.running = false;
-	/* Not a request: it ends. */
+	/* A datagram that is not a request stops the thread. */
 	(void)sendto(server.socket, "", 1, 0, (struct sockaddr *)&address,
 	    length);
 	pthread_join(server.thread, NULL);
@@ -257,12 +259,14 @@ a_server_is_asked_until_it_answers(void)
 	struct sockaddr_storage outer;
 	int code, error;
 
-	/* Silence, garbage, another id, then the answer. */
+	/*
+	 * No response, garbage, a wrong transaction ID, then a valid response.
+	 */
 	CU_ASSERT_EQUAL(ask(AF_INET, "-giy", &outer, &code), 0);
 	CU_ASSERT_EQUAL(outer.ss_family, AF_INET);
 	check_outer(&outer, "127.0.0.1",
 	    ntohs(((struct sockaddr_in *)&outer)->sin_port));
-	/* Again, where the answer takes longer than the patience of 4 ms. */
+	/* A response slower than the 4 ms timeout causes extra requests. */
 	CU_ASSERT_TRUE(server.asked >= 4);
 	CU_ASSERT_TRUE(server.same);
 	error = ask(AF_INET6, "y", &outer, &code);
@@ -295,7 +299,9 @@ a_refusal_is_one(void)
 	CU_ASSERT_EQUAL(ask(AF_INET, "r", &outer, &code), -EPROTO);
 	CU_ASSERT_EQUAL(code, 500);
 	CU_ASSERT_TRUE(server.asked >= 1);
-	/* What must be understood and is not; no address. */
+	/*
+	 * An unknown mandatory attribute, then a response without an address.
+	 */
 	CU_ASSERT_EQUAL(ask(AF_INET, "u", &outer, &code), -EPROTO);
 	CU_ASSERT_EQUAL(ask(AF_INET, "e", &outer, &code), -EPROTO);
 }

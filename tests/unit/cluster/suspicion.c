@@ -1,4 +1,7 @@
-/* Who is suspect and who is down, in virtual time. */
+/*
+ * Check when the failure detector declares nodes suspect or down, in virtual
+ * time.
+ */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,11 +16,11 @@
 #define SUSPECT		DROVER_NODE_STATE_SUSPECT
 #define DOWN		DROVER_NODE_STATE_DOWN
 
-/* What a witness says when it is asked. */
+/* Special values for a witness's response. */
 #define NO_ANSWER	INT64_C(-2)
 #define NOT_HEARD	INT64_C(-1)
 
-/* n0 looks at n1, n2 ...; n1 to n4 are members. */
+/* n0 monitors n1, n2 and so on.  Nodes n1 to n4 are Raft members. */
 static struct world {
 	struct suspicions		suspicions;
 	int64_t				now_ms;
@@ -77,7 +80,7 @@ look(void)
 	}
 }
 
-/* Heartbeats of those that are not silent, and a look after each. */
+/* Advance time, delivering heartbeats and running the detector after each. */
 static void
 pass(int64_t for_ms)
 {
@@ -118,7 +121,7 @@ who_is_heard_is_told_up_once(void)
 	check_last(5, UP, SUSPICION_HEARD, "reachable");
 }
 
-/* By the formula of the paper, with the pause that is accepted. */
+/* Compute phi with the paper's formula, allowing for the acceptable pause. */
 static double
 phi(double after_ms, double mean_ms, double deviation_ms)
 {
@@ -135,12 +138,12 @@ patience_ends_where_phi_is_8(void)
 
 	CU_ASSERT_DOUBLE_EQUAL(phi((double)phi_accrual_patience_ms(&arrivals),
 	    500, 100), 8, 0.05);
-	/* 500 and 1300 ms by turns: mean 900, deviation 400. */
+	/* Alternate 500 and 1300 ms, for mean 900 and deviation 400. */
 	for (i = 0; i < 2000; i++)
 		phi_accrual_add(&arrivals, i % 2 == 0 ? 500 : 1300);
 	patience_ms = (double)phi_accrual_patience_ms(&arrivals);
 	CU_ASSERT_DOUBLE_EQUAL(phi(patience_ms, 900, 400), 8, 0.1);
-	/* What comes at once after a delay changes little. */
+	/* A burst of delayed heartbeats must not shorten the timeout much. */
 	for (i = 0; i < 5; i++)
 		phi_accrual_add(&arrivals, 0);
 	CU_ASSERT_TRUE((double)phi_accrual_patience_ms(&arrivals) >
@@ -168,7 +171,7 @@ who_is_heard_by_nobody_is_down_within_5_s(void)
 	check_last(5, UP, SUSPICION_HEARD, "reachable again after 601.0 s");
 }
 
-/* A node that is heard meanwhile was never in question. */
+/* With a configured silence_ms, no witness is queried until it has elapsed. */
 static void
 who_is_given_time_is_down_after_it(void)
 {
@@ -199,7 +202,7 @@ who_is_heard_by_another_has_a_broken_path(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
 	    "unreachable from n0 only; seen by n"));
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 0);
-	/* They are asked again, and see it die. */
+	/* The witnesses are polled repeatedly, so they notice when it dies. */
 	CU_ASSERT_TRUE(world.asked > 3 * 20);
 	for (i = 0; i < 4; i++)
 		world.answer[i] = 4000;
@@ -224,7 +227,7 @@ without_answers_it_takes_4_s_more(void)
 	CU_ASSERT_EQUAL(world.last[5].state, DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
 	    "; no response from n"));
-	/* Nobody there to ask. */
+	/* There are no witnesses in a cluster of two. */
 	begin(1);
 	world.silent[0] = true;
 	pass(8000);
@@ -249,7 +252,7 @@ a_droverd_that_stands_still_has_30_s(void)
 	pass(500);
 	CU_ASSERT_EQUAL(world.last[5].state, DOWN);
 	CU_ASSERT_EQUAL(world.last[5].cause, SUSPICION_STANDSTILL);
-	/* Another machine dies of it. */
+	/* Another node's droverd freezes, and then its machine dies too. */
 	world.silent[4] = true;
 	world.machine_answers[4] = true;
 	pass(10000);
@@ -271,7 +274,7 @@ who_says_good_bye_is_down_without_questions(void)
 	check_last(5, DOWN, SUSPICION_STOPPED, "droverd was stopped");
 	CU_ASSERT_EQUAL(world.asked, 0);
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 0);
-	/* Started again at once, it was never gone. */
+	/* A quick restart is not reported. */
 	suspicion_ended(&world.suspicions, 4, true, world.now_ms);
 	world.silent[4] = true;
 	pass(1500);
@@ -298,16 +301,18 @@ who_is_late_suspects_nobody(void)
 	int i;
 
 	begin(6);
-	/* Suspended for a minute: nothing was read meanwhile. */
+	/* The observer was suspended for a minute and read nothing. */
 	world.now_ms += 60000;
 	suspicion_late(&world.suspicions, 60000, world.now_ms);
 	look();
 	for (i = 0; i < 6; i++)
 		CU_ASSERT_EQUAL(world.told[i], 1);
-	/* Nor does it tell others that it does not hear a node. */
+	/* As a witness, it must not report the node as silent either. */
 	CU_ASSERT_TRUE(suspicion_heard_ago_ms(&world.suspicions, 5,
 	    world.now_ms) < 1000);
-	/* It fades: a minute later a death is seen in time. */
+	/*
+	 * The allowance decays, so a minute later a failure is seen promptly.
+	 */
 	pass(60000);
 	world.silent[5] = true;
 	pass(5500);
@@ -326,7 +331,7 @@ what_comes_and_goes_is_told_less_often(void)
 		world.silent[5] = !world.silent[5];
 		pass(10000);
 	}
-	/* Three times suspect, down and up, then once more down. */
+	/* Three cycles of suspect, down and up, then suspect and down. */
 	CU_ASSERT_EQUAL(world.told[5], 1 + 3 * 3 + 2);
 	CU_ASSERT_PTR_NOT_NULL(strstr(world.last[5].reason,
 	    "; flapping, must stay reachable for 60 s"));
@@ -346,7 +351,7 @@ many_that_vanish_at_once_are_said_to_be_many(void)
 		world.silent[10 + i] = true;
 		pass(5000);
 	}
-	/* A fifth of 20. */
+	/* Four of 20 nodes is not yet a mass failure. */
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 4);
 	CU_ASSERT_FALSE(world.suspicions.many);
 	world.silent[14] = true;
@@ -354,13 +359,13 @@ many_that_vanish_at_once_are_said_to_be_many(void)
 	CU_ASSERT_EQUAL(world.suspicions.vanished, 5);
 	CU_ASSERT_TRUE(world.suspicions.many);
 	CU_ASSERT_EQUAL(world.last[14].state, DOWN);
-	/* Also later, until one of them is back. */
+	/* The condition lasts until one of the nodes returns. */
 	pass(600000);
 	CU_ASSERT_TRUE(world.suspicions.many);
 	world.silent[12] = false;
 	pass(1000);
 	CU_ASSERT_FALSE(world.suspicions.many);
-	/* One after the other they are not many. */
+	/* Failures that are spread over time do not count. */
 	begin(19);
 	for (i = 0; i < 10; i++) {
 		world.silent[9 + i] = true;
@@ -375,7 +380,7 @@ who_begins_to_lead_goes_on_from_what_is_told(void)
 	begin(3);
 	world.silent[0] = true;
 	pass(30000);
-	/* 0 is down already, and 1 was when it was told last. */
+	/* The stored state is right for nodes 0 and 2, but stale for node 1. */
 	suspicion_assume(&world.suspicions, 0, DOWN, 5000, world.now_ms);
 	suspicion_assume(&world.suspicions, 1, DOWN, 5000, world.now_ms);
 	suspicion_assume(&world.suspicions, 2, UP, 5000, world.now_ms);
@@ -385,7 +390,7 @@ who_begins_to_lead_goes_on_from_what_is_told(void)
 	CU_ASSERT_EQUAL(world.told[1], 1);
 	CU_ASSERT_EQUAL(world.last[1].state, UP);
 	CU_ASSERT_EQUAL(world.told[2], 0);
-	/* Never heard here: it may still be connecting. */
+	/* A node that was never heard from gets time to connect. */
 	CU_ASSERT_EQUAL(suspicion_add(&world.suspicions, "n4",
 	    world.now_ms), 3);
 	world.nodes = 4;
@@ -411,7 +416,7 @@ a_number_is_given_again(void)
 	    world.now_ms), -1);
 }
 
-/* Whatever happens, in any order. */
+/* Inject a random event. */
 static void
 happen(struct random *random)
 {
@@ -452,7 +457,10 @@ check_steps(const struct suspicion_decision before[], const int told[])
 		last = &world.last[i];
 		if (world.told[i] == told[i])
 			continue;
-		/* Never the same again, and up only where it was heard. */
+		/*
+		 * A report must be a change, and must agree with the
+		 * heartbeats.
+		 */
 		CU_ASSERT_TRUE_FATAL(last->state != before[i].state ||
 		    last->cause != before[i].cause);
 		CU_ASSERT_TRUE_FATAL(last->state != UP || !world.silent[i] ||
@@ -488,7 +496,7 @@ whatever_happens_only_the_silent_are_down(void)
 
 #define SEEMS	"cut off, probably: its network link "
 
-/* n6 reports an interface for so long; a counter of it grows each second. */
+/* Make n6 report NIC statistics each second, with one counter increasing. */
 static void
 report(struct drover_device_row *nic, double *counter, double per_s,
     int seconds)
@@ -509,7 +517,9 @@ begin_link(struct drover_device_row *nic)
 {
 	begin(6);
 	world.suspicions.tells_cut_off = true;
-	/* Its counters have a past, and its driver lacks one. */
+	/*
+	 * The counters start above zero, and the driver does not provide one.
+	 */
 	*nic = (struct drover_device_row){ .name = "nic/eth0",
 		.kind = DROVER_DEVICE_KIND_NIC, .carrier_changes = 40,
 		.in_errors = 9000, .out_errors = NAN };
@@ -559,7 +569,7 @@ what_is_usual_or_past_on_a_link_excuses_nothing(void)
 	report(&nic, &nic.carrier_changes, 2, 1);
 	report(&nic, &nic.carrier_changes, 0, 300);
 	CU_ASSERT_TRUE(goes_down_as("no contact"));
-	/* Another interface brings its own past. */
+	/* The old errors of a different interface are not new errors. */
 	begin_link(&nic);
 	nic.name[7] = '1';
 	report(&nic, &nic.in_errors, 5000, 1);

@@ -1,14 +1,15 @@
 /*
- * Verdicts over days of virtual time for NODES nodes: how often one is
- * false, and how soon a death is seen.  DROVER_DAYS says how many days.
+ * Simulate NODES nodes over days of virtual time, to check the failure
+ * detector's false positive rate and detection time.  DROVER_DAYS sets the
+ * number of days.
  *
- * Nodes say something every 500 ms over TCP, to the one that looks and to
- * other members: 1 % of the segments is lost, each path is interrupted a
- * few times a day, and what is lost is sent again after 200 ms, 400 ms and
- * so on, with all that came after it.  Processes stand still now and then,
- * a machine does once a month for up to 4 s, and the one that looks is late
- * a few times a day.  To one observer who waits for 8 s this looks like
- * about four deaths in a node-day.
+ * Each node sends a heartbeat every 500 ms over TCP to the observer and the
+ * other members.  1 % of the segments are lost, and each path is interrupted a
+ * few times a day.  A lost segment is retransmitted after 200 ms, 400 ms and
+ * so on, and delays those behind it.  Processes stall occasionally, each
+ * machine stalls for up to 4 s once a month, and the observer runs late a few
+ * times a day.  A lone observer with an 8 s timeout would see about four
+ * failures per node-day.
  */
 #include <math.h>
 #include <stdio.h>
@@ -20,13 +21,13 @@
 #include "tests/unit/suite.h"
 
 #define NODES		400
-#define MEMBERS		4		/* beside the one that looks */
+#define MEMBERS		4		/* not counting the observer */
 #define TICK_MS		500
 #define DAY_MS		INT64_C(86400000)
 #define LOSS		0.01
 #define TIMES_MAX	4096
 
-/* What comes by itself, at random, and takes a while. */
+/* The daily rate and the duration of a random disturbance. */
 struct trouble {
 	double	a_day;
 	double	least_ms;
@@ -45,21 +46,21 @@ struct span {
 };
 
 struct sender {
-	struct span	path;		/* interrupted, now or next */
+	struct span	path;		/* current or next outage */
 	struct span	process;
 	struct span	machine;
 	struct span	dead;
 	int64_t		sent_ms;
-	int64_t		comes_ms;	/* at the one that looks */
+	int64_t		comes_ms;	/* arrival at the observer */
 	int64_t		heard_ms;
 	enum drover_node_state state;
 };
 
 struct tally {
-	int	suspect;	/* false */
+	int	suspect;	/* false suspicions */
 	int	false_down;
 	int	deaths;
-	int	alone;		/* silent for 8 s, and alive */
+	int	alone;		/* live node silent for 8 s */
 	double	suspect_ms[TIMES_MAX];
 	double	down_ms[TIMES_MAX];
 	size_t	suspects;
@@ -88,7 +89,10 @@ within(const struct span *span, int64_t at_ms)
 	return at_ms >= span->from_ms && at_ms < span->to_ms;
 }
 
-/* True once for each; what was is kept for a minute, for the witnesses. */
+/*
+ * Schedule the next disturbance a minute after the last one ends, since
+ * witnesses look back that far.  Returns true if it did.
+ */
 static bool
 move_on(struct span *span, const struct trouble *trouble, int64_t now_ms)
 {
@@ -98,7 +102,7 @@ move_on(struct span *span, const struct trouble *trouble, int64_t now_ms)
 	return true;
 }
 
-/* When a node says its next word after sent_ms. */
+/* Return the time of the node's next heartbeat after sent_ms. */
 static int64_t
 next_sent(const struct sender *sender, int64_t sent_ms)
 {
@@ -113,7 +117,7 @@ next_sent(const struct sender *sender, int64_t sent_ms)
 	return at_ms;
 }
 
-/* Where the path lets it through; each failure doubles the wait. */
+/* Return a heartbeat's arrival time.  Each loss doubles the retry delay. */
 static int64_t
 arrives(const struct span *path, int64_t sent_ms)
 {
@@ -126,7 +130,7 @@ arrives(const struct span *path, int64_t sent_ms)
 	return sent_ms + 1;
 }
 
-/* All that came until now_ms, read at now_ms where this node was late. */
+/* Deliver the heartbeats that arrived by now_ms, but none before awake_ms. */
 static void
 hear(struct suspicions *suspicions, int node, int64_t awake_ms,
     int64_t now_ms)
@@ -141,7 +145,7 @@ hear(struct suspicions *suspicions, int node, int64_t awake_ms,
 		sender->heard_ms = at_ms;
 		sender->sent_ms = next_sent(sender, sender->sent_ms);
 		next_ms = arrives(&sender->path, sender->sent_ms);
-		/* In order, as TCP is. */
+		/* TCP delivers in order. */
 		if (next_ms < sender->comes_ms)
 			next_ms = sender->comes_ms;
 		if (next_ms - sender->comes_ms > 8100 &&
@@ -158,7 +162,7 @@ is_silent(const struct sender *sender, int64_t at_ms)
 	    within(&sender->machine, at_ms) || within(&sender->dead, at_ms);
 }
 
-/* Over a path of its own, which is as bad as all are. */
+/* Simulate a witness, whose own path to the node is equally unreliable. */
 static int64_t
 ask_witness(const struct sender *sender, int64_t now_ms)
 {
@@ -221,7 +225,7 @@ look(struct suspicions *suspicions, int64_t now_ms)
 	}
 }
 
-/* What the kernel knows of the other machine, asked for the suspect. */
+/* Report whether a suspect node's machine still acknowledges TCP segments. */
 static void
 acknowledge(struct suspicions *suspicions, int node, int64_t now_ms)
 {
@@ -232,7 +236,7 @@ acknowledge(struct suspicions *suspicions, int node, int64_t now_ms)
 		return;
 	if (within(&sender->machine, now_ms) || within(&sender->dead, now_ms))
 		return;
-	/* After an interruption TCP is silent for up to as long again. */
+	/* After an outage, TCP backoff can last as long as the outage did. */
 	if (now_ms < sender->path.from_ms ||
 	    clear_ms > sender->path.to_ms - sender->path.from_ms)
 		suspicion_machine_answers(suspicions, node, now_ms);
@@ -278,7 +282,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* Sorts them; the time within which so many of a hundred are done. */
+/* Sort the times and return the given percentile, in seconds. */
 static double
 within_s(double *times, size_t count, size_t percent)
 {

@@ -1,4 +1,4 @@
-/* Streams of an engine over links; the test is the engine. */
+/* Check the Raft transport over links.  The test takes the place of C-Raft. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,10 +14,10 @@
 
 #define CHUNK_BYTES	100000
 
-/* Of a stream that this end has: opened, or accepted. */
+/* One side's end of an outgoing or incoming stream. */
 struct held {
-	uv_stream_t	*stream;	/* NULL: none, or at its end */
-	uint64_t	 bytes;		/* that came, numbered */
+	uv_stream_t	*stream;	/* NULL if not open */
+	uint64_t	 bytes;		/* received and verified */
 };
 
 struct side {
@@ -26,9 +26,9 @@ struct side {
 	struct raft_uv_connect	 request;
 	struct held		 out;
 	struct held		 in;
-	uint64_t		 from;		/* server that opened it */
+	uint64_t		 from;		/* server that opened "in" */
 	bool			 closed;
-	bool			 mute;		/* nobody speaks for it */
+	bool			 mute;		/* reject the peer's streams */
 };
 
 static uv_loop_t loop;
@@ -123,7 +123,7 @@ side_open(struct side *side, const char *name, uint64_t id)
 		.speaks = speaks };
 
 	memset(side, 0, sizeof(*side));
-	/* Time enough where a machine has much else to do. */
+	/* Allow enough time for a heavily loaded machine. */
 	side->end.heartbeat_ms = 1000;
 	side->end.greeting_ms = 1000;
 	end_open(&side->end, &loop, cluster, name);
@@ -182,7 +182,7 @@ ask(struct side *side, const char *node)
 	    node, on_connected);
 }
 
-/* Each has a stream to the other, as soon as there is a link. */
+/* Open a stream in each direction as soon as the link is up. */
 static void
 connect_both(void)
 {
@@ -207,7 +207,7 @@ on_written(uv_write_t *write, int status)
 	free(write);
 }
 
-/* Numbered bytes, all at once, as the engine does with a snapshot. */
+/* Queue a byte pattern all at once, as C-Raft does with a snapshot. */
 static void
 send_all(struct held *held, size_t chunks)
 {
@@ -260,11 +260,13 @@ a_stream_goes_on_over_a_new_link(void)
 	peer = peer_find(a.end.links, "b");
 	AWAIT(&loop, !link_is_young(peer->link));
 	id = peer->link->id;
-	/* An engine that is busy: what it does not read waits everywhere. */
+	/* Simulate a busy reader, so that every buffer on the path fills up. */
 	uv_read_stop(b.in.stream);
 	send_all(&a.out, chunks);
 	send_all(&b.out, chunks);
-	/* The bytes took time to make; its greeting counts from now. */
+	/*
+	 * Generating the data took time; start the greeting timeout from now.
+	 */
 	uv_update_time(&loop);
 	dialer_renew(peer_find(b.end.links, "a"));
 	AWAIT(&loop, peer->link->id != id);
@@ -281,7 +283,7 @@ what_one_end_closes_ends_at_the_other(void)
 {
 	open_both();
 	connect_both();
-	/* Who opened it, who accepted it, and the link below them. */
+	/* Close from the opening side, the accepting side, then the link. */
 	drop(&a.out);
 	AWAIT(&loop, b.in.stream == NULL);
 	CU_ASSERT_PTR_NOT_NULL(a.in.stream);

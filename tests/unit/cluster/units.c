@@ -1,4 +1,7 @@
-/* Parts of the log by themselves: heads, time, the fail-stop disk. */
+/*
+ * Check components of the replicated log in isolation: entry and snapshot
+ * headers, cluster time and the fail-stop disk wrapper.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -78,9 +81,9 @@ time_goes_on_between_entries(void)
 
 	CU_ASSERT_EQUAL(cluster_time_ms(&time, 500, 1000), 500);
 	CU_ASSERT_EQUAL(cluster_time_ms(&time, 500, 1250), 750);
-	/* An entry of a moment ago, from a clock that is behind. */
+	/* An entry whose time is behind ours does not move the clock back. */
 	CU_ASSERT_EQUAL(cluster_time_ms(&time, 740, 1260), 760);
-	/* One from a clock that is before ours. */
+	/* An entry whose time is ahead of ours advances the clock. */
 	CU_ASSERT_EQUAL(cluster_time_ms(&time, 900, 1300), 900);
 	CU_ASSERT_EQUAL(cluster_time_ms(&time, 900, 1310), 910);
 }
@@ -98,7 +101,7 @@ time_never_goes_back(void)
 	}
 }
 
-/* An engine's disk whose every write ends as told. */
+/* Mock Raft I/O, in which every operation returns next_error. */
 static int next_error;
 static struct raft_io_append *waiting;
 static char failed[512], noticed[512];

@@ -1,4 +1,4 @@
-/* Voters of one log over links that come and go. */
+/* Check that three voters stay consistent while their links break and renew. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,7 +62,7 @@ three_hold_the_same(void)
 	end();
 }
 
-/* Ended in order, broken, or renewed; as chance has it. */
+/* Close, break or renew a link at random. */
 static void
 disturb(void)
 {

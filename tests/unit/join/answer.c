@@ -1,4 +1,4 @@
-/* What a cluster answers to a node that asks to be let in. */
+/* Check the parsing of a cluster's response to a join request. */
 #include <errno.h>
 
 #include "../suite.h"
@@ -34,14 +34,14 @@ a_refusal_is_final_where_another_member_would_say_the_same(void)
 
 	CU_ASSERT_EQUAL(answer_read(REPLY(3005) "}", &answer, detail),
 	    -EACCES);
-	/* A line, whatever it says. */
+	/* Control characters are replaced, so the detail stays on one line. */
 	CU_ASSERT_STRING_EQUAL(detail, "no?way: n4");
 	CU_ASSERT_EQUAL(answer_read(REPLY(5002) "}", &answer, detail),
 	    -EAGAIN);
-	/* It may be the node itself, which has just stopped. */
+	/* The name may belong to this same node, which has just stopped. */
 	CU_ASSERT_EQUAL(answer_read(REPLY(3015) "}", &answer, detail),
 	    -EEXIST);
-	/* This does not end by itself. */
+	/* A conflict with a Raft member will not resolve itself. */
 	CU_ASSERT_EQUAL(answer_read("{\"reply\":{\"number\":3015,"
 	    "\"text\":\"t\",\"detail\":\"it has a seat in the log: remove "
 	    "it first\"}}", &answer, detail), -EACCES);

@@ -1,4 +1,7 @@
-/* A node comes into a cluster whole, or stays what it was. */
+/*
+ * Check that joining a cluster is atomic: after a kill at any point, the node
+ * has either joined completely or is still standalone.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +25,7 @@ static char member[SCRATCH_BYTES + 8], detail[TLS_DETAIL_BYTES];
 static char certificate[PEM_BYTES], authority[PEM_BYTES];
 static char fingerprint[IDENTITY_FINGERPRINT_BYTES];
 
-/* Each file holds its own name. */
+/* Create the files of a standalone node.  Each contains its own name. */
 static void
 make_alone(void)
 {
@@ -36,7 +39,7 @@ make_alone(void)
 	CU_ASSERT_EQUAL_FATAL(system(command), 0);
 }
 
-/* A node that has the answer of the cluster in its hands. */
+/* Set up a standalone node that has just received its signed certificate. */
 static void
 scene_open(void)
 {
@@ -67,7 +70,7 @@ commit(const char *name)
 	    detail);
 }
 
-/* Does the file hold that line? */
+/* Return true if the file's first line is "line". */
 static bool
 holds(const char *name, const char *line)
 {
@@ -122,7 +125,7 @@ is_in_the_cluster(void)
 	SSL_CTX_free(nodes_context(path));
 	CU_ASSERT_TRUE(holds("cluster/name", "prod"));
 	CU_ASSERT_TRUE(holds("cluster/roster.json", "{\"members\":[]}"));
-	/* All that it had, under other names. */
+	/* The standalone files are kept under new names. */
 	CU_ASSERT_TRUE(holds("state.db.alone.1", "state.db"));
 	CU_ASSERT_TRUE(holds("state.db.alone.1-wal", "state.db-wal"));
 	CU_ASSERT_TRUE(holds("cluster/id.alone.1", "cluster/id"));
@@ -135,7 +138,7 @@ is_in_the_cluster(void)
 	CU_ASSERT_FALSE(is_there("cluster/log"));
 	CU_ASSERT_FALSE(is_there("cluster/log.incomplete"));
 	CU_ASSERT_FALSE(is_there("cluster/joining"));
-	/* What is of the machine stays. */
+	/* Files that belong to the machine stay in place. */
 	CU_ASSERT_TRUE(holds("config.confirmed", "config.confirmed"));
 }
 
@@ -158,7 +161,7 @@ it_comes_into_the_cluster(void)
 	snprintf(path, sizeof(path), "%s/cluster/log.alone.1", state);
 	CU_ASSERT_STRING_EQUAL(settled.log, path);
 	is_in_the_cluster();
-	/* That cluster may have it again, another may not. */
+	/* The node may rejoin this cluster, but not join a different one. */
 	CU_ASSERT_EQUAL(stage_request(state, fingerprint, request, detail),
 	    0);
 	CU_ASSERT_EQUAL(stage_request(state, "other", request, detail),
@@ -179,7 +182,7 @@ an_answer_for_another_changes_nothing(void)
 	scratch_remove(root);
 }
 
-/* The child that is killed. */
+/* Perform the join in the child that will be killed. */
 static void
 join_and_end(void)
 {
@@ -189,7 +192,7 @@ join_and_end(void)
 	_exit(commit("n4") == 0 && join_settle(state, &settled) == 0 ? 0 : 1);
 }
 
-/* 1: it was in the cluster then. */
+/* Kill a join and recover.  Returns 1 if the node ends up in the cluster. */
 static int
 join_killed(struct killing *killing, enum killing_end *end)
 {
