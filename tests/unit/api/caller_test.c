@@ -1,4 +1,6 @@
-/* Who a token speaks for, and that it speaks for nobody else. */
+/*
+ * Check token authentication, role enforcement and the throttling of guesses.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,7 +51,7 @@ what_is_no_token_speaks_for_nobody(void)
 
 	fixture_open(&fixture, NULL);
 	fixture_account(&fixture, "ann", ROLE_ADMIN, NOW_MS + 1);
-	/* A token whose account is gone is worth nothing. */
+	/* The token of a deleted account is invalid. */
 	fixture_account(&fixture, "eve", ROLE_ADMIN, NOW_MS + 1);
 	model_delete(fixture.model, ROW_TABLE_ACCOUNT, &eve);
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
@@ -96,12 +98,14 @@ an_account_says_what_a_member_of_the_group_may(void)
 	fixture_account(&fixture, "ann", ROLE_VIEWER, NOW_MS);
 	caller_of_group(fixture.model, &peer);
 	CU_ASSERT_EQUAL(peer.role, ROLE_VIEWER);
-	/* root and the user of droverd are not bound by the state: they
-	   could write it. */
+	/*
+	 * Accounts do not restrict root or droverd's own user, who could modify
+	 * the state directly.
+	 */
 	peer.role = ROLE_ADMIN;
 	caller_of_group(fixture.model, &peer);
 	CU_ASSERT_EQUAL(peer.role, ROLE_ADMIN);
-	/* Nor does an account let somebody in. */
+	/* An account does not grant access to a user outside the group. */
 	peer.role = ROLE_NONE;
 	caller_of_group(fixture.model, &peer);
 	CU_ASSERT_EQUAL(peer.role, ROLE_NONE);
@@ -120,7 +124,7 @@ fill(char *text, size_t size, const char *pattern)
 		    pattern, name + 5);
 }
 
-/* The number that one request with that token comes to. */
+/* Send one request with this token and return the reply code. */
 static int
 ask(struct fixture *fixture, const struct route *route, const char *token)
 {
@@ -148,7 +152,7 @@ ask(struct fixture *fixture, const struct route *route, const char *token)
 	return reply;
 }
 
-/* Every row of resources.def and acts.def with every role. */
+/* Try every route in resources.def and acts.def with every role. */
 static void
 no_role_crosses_into_another(void)
 {
@@ -207,7 +211,7 @@ who_guesses_waits_and_others_do_not(void)
 	AWAIT(&fixture.loop, client_heard(&honest, "\"name\":\"one\"") == 1);
 	CU_ASSERT_EQUAL(client_heard(&guesses, "HTTP"), 0);
 	CU_ASSERT_EQUAL(fixture.guessed, 1);
-	/* Its end does not leave the answer behind. */
+	/* Closing the connection must free the delayed response. */
 	client_close(&guesses);
 	client_close(&honest);
 	fixture_close(&fixture);

@@ -44,7 +44,7 @@ time_of(void *context)
 	return ((struct fixture *)context)->now_ms;
 }
 
-/* Nothing is shared here: who got as far as this may. */
+/* Record the proposal without applying it.  It has passed authorization. */
 static void
 propose(void *context, struct entry *entry, api_done *done,
     void *done_context)
@@ -105,7 +105,7 @@ answer_as_older(const struct fixture *fixture, api_passed *done,
 	free(bytes);
 }
 
-/* The other node is in this process, and answers at once. */
+/* Forward to the other fixture in this process, which responds immediately. */
 static void
 pass(void *context, enum api_scope scope, const void *bytes, size_t length,
     api_passed *done, void *done_context)
@@ -323,7 +323,7 @@ fixture_open(struct fixture *fixture, const struct api_limits *limits)
 	};
 
 	memset(fixture, 0, sizeof(*fixture));
-	/* As every process that has the API does. */
+	/* Ignore SIGPIPE, as every process that serves the API does. */
 	signal(SIGPIPE, SIG_IGN);
 	strcpy(fixture->directory, "/tmp/drover-api-XXXXXX");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(fixture->directory));

@@ -1,4 +1,7 @@
-/* Requests that one node answers for another: two of them in one process. */
+/*
+ * Check request forwarding between nodes, using two API servers in one
+ * process.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +15,7 @@
 
 #define DRAIN	"/api/v1/nodes/n1/drain"
 
-/* "here" passes on to "there", which leads. */
+/* "here" forwards to "there", which is the leader. */
 struct pair {
 	struct fixture	 here;
 	struct fixture	 there;
@@ -23,7 +26,7 @@ pair_open(struct pair *pair)
 {
 	struct api_limits limits = api_limits_usual;
 
-	/* Of a time that is up at once there is one try. */
+	/* With a zero timeout, forwarding is attempted only once. */
 	limits.pass_ms = 0;
 	limits.guess_wait_ms = 1;
 	fixture_open(&pair->here, &limits);
@@ -59,7 +62,7 @@ say(struct client *client, const struct fixture *fixture,
 	client_say(client, text);
 }
 
-/* The number of the reply; what else was said must hold text. */
+/* Send a request, check that the response contains text and return its code. */
 static int
 ask(struct fixture *fixture, const char *method, const char *path,
     const char *token, const char *body, const char *text)
@@ -94,7 +97,7 @@ the_leader_performs_an_act_for_its_caller(void)
 	    (unsigned long)getuid());
 	CU_ASSERT_STRING_EQUAL(pair.there.origin, origin);
 	CU_ASSERT_STRING_NOT_EQUAL(pair.there.actor, "");
-	/* What the body says is judged there too. */
+	/* The leader also validates the body. */
 	CU_ASSERT_EQUAL(ask(&pair.here, "POST", DRAIN, "", "{\"x\":1}",
 	    "UNKNOWN_FIELD"), REPLY_UNKNOWN_FIELD);
 	pair_close(&pair);
@@ -117,7 +120,7 @@ a_member_shows_what_is_shared(void)
 	CU_ASSERT_EQUAL(ask(&pair.here, "GET", "/api/v1/backup", "", "",
 	    "octet-stream"), REPLY_OK);
 	CU_ASSERT_EQUAL(pair.here.passed, 3);
-	/* The segment is its own. */
+	/* Segment data is always served locally. */
 	CU_ASSERT_EQUAL(ask(&pair.here, "GET", "/api/v1/nodes", "", "",
 	    "\"name\":\"one\""), REPLY_OK);
 	CU_ASSERT_EQUAL(pair.here.passed, 3);
@@ -130,7 +133,7 @@ nothing_is_passed_on_twice(void)
 	struct pair pair;
 
 	pair_open(&pair);
-	/* Each takes the other for the leader. */
+	/* Each node believes that the other is the leader. */
 	pair.there.leader = &pair.here;
 	CU_ASSERT_EQUAL(ask(&pair.here, "POST", DRAIN, "", "{}",
 	    "NOT_LEADER"), REPLY_NOT_LEADER);
@@ -199,7 +202,7 @@ who_waits_no_longer_ends_the_tries(void)
 	say(&client, &here, "POST", DRAIN, "", "{\"reason\":\"fans\"}");
 	AWAIT(&here.loop, here.passed == 1);
 	client_close(&client);
-	/* Nor do they keep the node from its end. */
+	/* Pending retries must not block shutdown. */
 	fixture_close(&here);
 	CU_ASSERT_EQUAL(here.proposed, 0);
 }
@@ -222,7 +225,7 @@ who_is_answered_finds_what_was_done(void)
 	model_set_meta(pair.here.model, &meta);
 	AWAIT(&pair.here.loop, client_heard(&client, "\"index\":7") == 1);
 	client_close(&client);
-	/* Not for ever: the log may not come here at all. */
+	/* The wait is bounded, because the entry may never reach this node. */
 	pair.there.index = 8;
 	CU_ASSERT_EQUAL(ask(&pair.here, "POST", DRAIN, "",
 	    "{\"reason\":\"fans\"}", "\"index\":8"), REPLY_OK);
@@ -258,7 +261,7 @@ a_member_knows_whose_token_it_is(void)
 	pair_close(&pair);
 }
 
-/* Who runs the test is admin of his own node. */
+/* The user who runs the test is an admin on the local node. */
 static void
 the_version_tells_what_one_may_beyond(void)
 {
@@ -292,7 +295,7 @@ perform(struct fixture *fixture, enum request_method method,
 	return fixture_passed(fixture, &request, target, caller);
 }
 
-/* A node that takes no parts does not say that it does. */
+/* Send a request as an older node, which cannot receive a response in parts. */
 static int
 perform_for_older(struct fixture *fixture, const struct peer *caller)
 {
@@ -372,7 +375,7 @@ a_node_asks_for_itself_what_nodes_ask(void)
 	fixture_close(&fixture);
 }
 
-/* "here" knows a plain node "n3", and "there" knows "here" as "n2". */
+/* "here" knows "n3" as a non-member node, and "there" knows "here" as "n2". */
 static void
 open_with_plain(struct pair *pair)
 {
@@ -386,7 +389,9 @@ open_with_plain(struct pair *pair)
 	pair->here.named = "n2";
 }
 
-/* "n3" asks "here", which does not lead and trusts it; "there" does not. */
+/*
+ * "here" trusts "n3" and forwards its request, but "there" does not trust it.
+ */
 static void
 who_passes_on_says_which_node_asks(void)
 {
@@ -404,7 +409,7 @@ who_passes_on_says_which_node_asks(void)
 	pair_close(&pair);
 }
 
-/* "n3" names another, which "there" would trust. */
+/* "n3" claims that the caller is from another node, which "there" trusts. */
 static void
 a_node_that_asks_cannot_say_that_it_is_another(void)
 {

@@ -1,4 +1,4 @@
-/* The bytes of a request between nodes: what goes in comes out. */
+/* Check the encoding of requests and responses forwarded between nodes. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ a_request_arrives_as_it_was_sent(void)
 	free(bytes);
 }
 
-/* The head alone decides; 0, or a negative error. */
+/* Decode a request that has only this head.  Returns 0 or a negative errno. */
 static int
 read_head(const char *head)
 {
@@ -76,7 +76,7 @@ what_is_no_request_is_refused(void)
 		HEAD ",\"id\":7}", HEAD ",\"id\":\"a\\nb\"}",
 		HEAD ",\"caller\":{}}", HEAD ",\"caller\":7}",
 		HEAD ",\"caller\":{\"name\":\"\",\"role\":1,\"via\":1}}",
-		/* Nobody says of himself that he is drover. */
+		/* A caller cannot claim to be drover itself. */
 		HEAD ",\"caller\":{\"name\":\"a\",\"role\":4,\"via\":1}}",
 		HEAD ",\"caller\":{\"name\":\"a\",\"role\":3,\"via\":3}}",
 		HEAD ",\"caller\":{\"name\":\"a\",\"role\":-1,\"via\":1}}",
@@ -84,7 +84,7 @@ what_is_no_request_is_refused(void)
 	size_t i;
 
 	CU_ASSERT_EQUAL(read_head(HEAD "}"), 0);
-	/* What a newer node adds is not looked at. */
+	/* Fields added by a newer version are ignored. */
 	CU_ASSERT_EQUAL(read_head(HEAD ",\"hurry\":true}"), 0);
 	CU_ASSERT_EQUAL(read_head(HEAD
 	    ",\"caller\":{\"name\":\"a\",\"role\":3,\"via\":1}}"), 0);
@@ -108,7 +108,7 @@ an_answer_arrives_as_it_was_sent(void)
 	    0);
 	CU_ASSERT_EQUAL_FATAL(passed_answer_decode(bytes, length, &answer),
 	    0);
-	/* This version has no such reply. */
+	/* A reply code that this version does not know is preserved. */
 	CU_ASSERT_EQUAL(answer.reply, 3999);
 	CU_ASSERT_EQUAL(answer.http, 409);
 	CU_ASSERT_STRING_EQUAL(answer.type, sent.type);

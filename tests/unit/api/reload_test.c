@@ -1,4 +1,4 @@
-/* What of a request to read the configuration again reaches the node. */
+/* Check the validation of configuration reload requests. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "../suite.h"
 #include "fixture.h"
 
-/* A request with that body has that reply. */
+/* Send a reload request with this body and check the reply code. */
 static void
 ask(struct fixture *fixture, const char *body, const char *wanted)
 {
@@ -73,7 +73,7 @@ what_is_wrong_does_not_arrive(void)
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
 		ask(&fixture, wrong[i], "4002");
 	ask(&fixture, "{\"confirm\":60}", "4003");
-	/* Where the name is cut there is half a character. */
+	/* The error message truncates this name inside a UTF-8 character. */
 	snprintf(body, sizeof(body), "{\"%059d\xc3\xbc\":60}", 0);
 	ask(&fixture, body, "4003");
 	CU_ASSERT_EQUAL(fixture.reloads, 0);

@@ -1,6 +1,6 @@
 /*
- * What a request may look like, and the ways to smuggle one past another
- * parser: each must be refused, whole or in pieces.
+ * Check the parsing of API requests.  Request smuggling attempts must be
+ * rejected, whether they arrive at once or in pieces.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #define LINE	"GET /api/v1/health HTTP/1.1\r\n"
 #define POST	"POST /x HTTP/1.1\r\n" HOST
 
-/* REPLY_OK, with the request, or the reply that refuses it; 0: more. */
+/* Parse a head in pieces.  Returns REPLY_OK, an error, or 0 if incomplete. */
 static enum reply
 look(const char *bytes, size_t length, size_t piece,
     struct api_request *request)
@@ -254,7 +254,7 @@ smuggled_targets_are_refused(void)
 	CHECK(samples);
 }
 
-/* A head of a request line and count headers of a few bytes each. */
+/* Build a head with the given path length, header count and value length. */
 static char *
 head_of(size_t path, size_t count, size_t value)
 {
@@ -289,7 +289,7 @@ check_head(size_t path, size_t count, size_t value, enum reply reply)
 static void
 sizes_have_bounds(void)
 {
-	/* "GET /" and " HTTP/1.1" CR LF make 16. */
+	/* "GET /", " HTTP/1.1" and CRLF add up to 16 bytes. */
 	check_head(API_REQUEST_LINE_BYTES_MAX - 16, 0, 0, REPLY_OK);
 	check_head(API_REQUEST_LINE_BYTES_MAX - 15, 0, 0,
 	    REPLY_URL_TOO_LONG);

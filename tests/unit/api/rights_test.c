@@ -1,4 +1,4 @@
-/* What users of n3 may, which has no part in the log. */
+/* Check the permissions of users on n3, a node that is not a Raft member. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 static const struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 	.name = "root", .origin = "uid 0" };
 
-/* The reply to what n3 passes on; body is one of an act, or "". */
+/* Execute a request forwarded by n3 and return the reply.  body may be "". */
 static int
 ask(struct fixture *fixture, enum request_method method, const char *target,
     const struct peer *caller, const char *token, const char *body)
@@ -33,7 +33,7 @@ drain(struct fixture *fixture, const char *node, const struct peer *caller,
 	    "{\"reason\":\"fans\"}");
 }
 
-/* At that time. */
+/* Register n3 as a non-member node that joined at now_ms. */
 static void
 join_n3(struct fixture *fixture, int64_t now_ms)
 {
@@ -90,7 +90,7 @@ they_act_on_their_node_alone(void)
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/notes", &root,
 	    "", "{\"object\":\"n3/ollama\",\"text\":\"x\"}"),
 	    REPLY_STALE_FACTS);
-	/* "n33" only begins like it. */
+	/* "n33" merely has "n3" as a prefix. */
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/notes", &root,
 	    "", "{\"object\":\"n33\",\"text\":\"x\"}"), REPLY_ROLE);
 	fixture_close(&fixture);
@@ -102,7 +102,7 @@ an_account_of_theirs_gives_more(void)
 	struct fixture fixture;
 
 	open_to_n3(&fixture);
-	/* That is somebody else. */
+	/* The account "root" does not apply to root on n3. */
 	fixture_account(&fixture, "root", ROLE_ADMIN, 1);
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &root, ""), REPLY_ROLE);
 	fixture_account(&fixture, "root@n3", ROLE_OPERATOR, 1);
@@ -111,7 +111,7 @@ an_account_of_theirs_gives_more(void)
 	CU_ASSERT_EQUAL(fixture.role, ROLE_OPERATOR);
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_GET, "/api/v1/backup", &root,
 	    "", ""), REPLY_ROLE);
-	/* Another machine has the name now. */
+	/* The account does not carry over to a new machine of the same name. */
 	join_n3(&fixture, 1);
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &root, ""), REPLY_ROLE);
 	fixture_close(&fixture);
@@ -144,7 +144,7 @@ a_token_is_verified_here(void)
 	    REPLY_STALE_FACTS);
 	CU_ASSERT_EQUAL(fixture.role, ROLE_OPERATOR);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "ann");
-	/* Whatever n3 makes of it. */
+	/* The role that n3 claims for the token is ignored. */
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_GET, "/api/v1/backup", &ann,
 	    "drover-ann-secret", ""), REPLY_ROLE);
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &ann, "drover-ann-wrong"),
@@ -171,13 +171,13 @@ a_member_says_whose_user_it_is(void)
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""),
 	    REPLY_STALE_FACTS);
-	/* Who is no member says nothing of the kind. */
+	/* A non-member node cannot speak for the users of another node. */
 	fixture.stranger = "n3";
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""), REPLY_ROLE);
 	fixture_close(&fixture);
 }
 
-/* n3, a member, passes on what users of n4 ask. */
+/* n3 is a member here, and forwards requests from users on n4. */
 static void
 the_leader_judges_the_node_again(void)
 {
@@ -188,15 +188,15 @@ the_leader_judges_the_node_again(void)
 	set_level(fixture.model, MODEL_FEATURE_LEVEL);
 	strcpy(guest.home, "n4");
 	guest.home_role = ROLE_ADMIN;
-	/* Both trust it. */
+	/* Both n3 and the leader trust n4. */
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_STALE_FACTS);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "root");
-	/* Only n3 does, which may have an older log. */
+	/* Only n3 trusts n4, perhaps because its log is out of date. */
 	fixture.stranger = "n4";
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);
 	CU_ASSERT_EQUAL(drain(&fixture, "n4", &guest, ""), REPLY_STALE_FACTS);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "root@n4");
-	/* Neither does; an account that was lowered since counts as it is. */
+	/* Neither trusts n4.  The current role applies, not the one n3 sent. */
 	strcpy(guest.name, "root@n4");
 	guest.role = ROLE_OPERATOR;
 	CU_ASSERT_EQUAL(drain(&fixture, "n1", &guest, ""), REPLY_ROLE);
@@ -220,12 +220,12 @@ what_they_had_their_node_do_is_theirs(void)
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "ann@n3");
 	CU_ASSERT_STRING_EQUAL(fixture.origin, "uid 7 at n3");
 	CU_ASSERT_STRING_EQUAL(fixture.request, "a1");
-	/* Of a member ann is the one whom all know. */
+	/* On a member node, ann is the cluster-wide user of that name. */
 	fixture.stranger = "";
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/cluster/audit",
 	    &itself, "", said), REPLY_STALE_FACTS);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "ann");
-	/* Nobody had it do so. */
+	/* Without a caller, the node itself is the actor. */
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/cluster/audit",
 	    &itself, "", "{\"request\":\"a2\",\"text\":\"1 change\"}"),
 	    REPLY_STALE_FACTS);
@@ -251,11 +251,11 @@ a_member_asks_for_a_plain_node_alone(void)
 	    &other, "", said), REPLY_STALE_FACTS);
 	CU_ASSERT_STRING_EQUAL(fixture.actor, "drover/n3");
 	CU_ASSERT_STRING_EQUAL(fixture.origin, "at n3");
-	/* n9 is no node. */
+	/* n9 is not a known node. */
 	strcpy(other.home, "n9");
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/cluster/audit",
 	    &other, "", said), REPLY_ROLE);
-	/* Nor does a plain node ask for another one. */
+	/* A non-member node cannot forward requests for a node. */
 	strcpy(other.home, "n3");
 	fixture.stranger = "n3";
 	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/cluster/audit",

@@ -1,4 +1,6 @@
-/* What the API says of models and requests, from tables and access log. */
+/*
+ * Check the API's model and request lookups in the tables and the access log.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +53,7 @@ write_log(const char *path, const char *text)
 	fclose(file);
 }
 
-/* Each answer ends what was heard before. */
+/* Send a GET on a new connection and check the status and part of the body. */
 static void
 ask(struct fixture *fixture, const char *path, const char *status,
     const char *part)
@@ -96,7 +98,7 @@ a_request_is_found_while_its_log_is_there(void)
 	snprintf(former, sizeof(former), "%s/access.log.1",
 	    fixture.directory);
 	ask(&fixture, "requests/one-7", "200 OK", "\"model\":\"tiny\"");
-	/* It is another node than that of the segment. */
+	/* The ID names node "one", which is not yet this node's name. */
 	ask(&fixture, "requests/one-8", "404", "it came to one, whose");
 	free(fixture.config->node.name);
 	fixture.config->node.name = strdup("one");
@@ -137,7 +139,7 @@ a_line_is_the_last_that_is_whole(void)
 	CU_ASSERT_PTR_NULL(trace_line(path, "a"));
 }
 
-/* The answer finds nobody, and the server is gone too. */
+/* The lookup finishes after the client has left and the server has stopped. */
 static void
 who_leaves_gets_no_answer(void)
 {

@@ -1,6 +1,7 @@
 /*
- * The API as its callers meet it: server, clients and the writer of the
- * segment share one loop, so that each order of events can be made.
+ * Check the API server's responses, limits and timeouts.  The server, its
+ * clients and the segment writer share one loop, so that a test can produce
+ * any order of events.
  */
 #include <errno.h>
 #include <grp.h>
@@ -65,8 +66,10 @@ every_resource_answers(void)
 		if (route->method != REQUEST_GET ||
 		    route->role == ROLE_SYSTEM)
 			continue;
-		/* There is no fault here, no plan, planner nor request, and
-		   nobody who reads logs or tells people. */
+		/*
+		 * Skip routes that need something the fixture lacks, such as a
+		 * fault, plan, request, planner, log reader or notifier.
+		 */
 		if (strstr(route->pattern, "/simulate") != NULL ||
 		    strstr(route->pattern, "/logs/") != NULL ||
 		    strstr(route->pattern, "/notify") != NULL ||
@@ -105,7 +108,7 @@ every_resource_answers(void)
 struct expectation {
 	const char	*request;
 	const char	*status;
-	const char	*text;		/* somewhere in the answer */
+	const char	*text;		/* expected in the response */
 };
 
 static void
@@ -206,7 +209,7 @@ a_request_may_come_byte_by_byte(void)
 	fixture_close(&fixture);
 }
 
-/* Says text and nothing more: what comes back, and the end. */
+/* Send text and then stall.  Check the response and that the server closes. */
 static void
 stalls(const char *text, const struct api_limits *limits, const char *answer)
 {
@@ -225,7 +228,7 @@ stalls(const char *text, const struct api_limits *limits, const char *answer)
 	fixture_close(&fixture);
 }
 
-/* That was HEAD, whose answer has no body. */
+/* The previous request was HEAD, but the timeout response must have a body. */
 static void
 a_refusal_is_not_of_the_request_before(void)
 {
@@ -259,7 +262,7 @@ what_stalls_is_ended(void)
 	stalls("", &limits, "");
 }
 
-/* A byte now and then does not put the end off. */
+/* Trickling bytes must not extend the request timeout. */
 static void
 a_body_that_drips_is_ended(void)
 {
@@ -288,7 +291,9 @@ a_body_that_drips_is_ended(void)
 	fixture_close(&fixture);
 }
 
-/* It could not be heard if the connection were closed over the rest. */
+/*
+ * Closing with unread input would reset the connection and lose the response.
+ */
 static void
 a_refusal_is_heard_by_who_still_sends(void)
 {
@@ -349,7 +354,7 @@ one_connection_too_many_is_told_so(void)
 	client_close(&clients[3]);
 	client_say(&clients[0], HEALTH);
 	AWAIT(&fixture.loop, client_heard(&clients[0], "alive") == 1);
-	/* The place of one that went is free again. */
+	/* Closing a connection frees its slot. */
 	client_close(&clients[1]);
 	uv_run(&fixture.loop, UV_RUN_ONCE);
 	client_open(&clients[1], &fixture);
@@ -378,7 +383,7 @@ one_user_does_not_take_every_connection(void)
 	fixture_close(&fixture);
 }
 
-/* Answers that nobody takes: bounded in bytes, and in time. */
+/* Unread responses are limited in both size and time. */
 static void
 who_does_not_read_is_ended(void)
 {
@@ -443,13 +448,13 @@ waiting_ends(void)
 	client_open(&client, &fixture);
 	client_say(&client, "GET /api/v1/events?since=4&wait=1" TAIL);
 	AWAIT(&fixture.loop, client_heard(&client, "\"events\":[]") == 1);
-	/* Who has said all is answered at once. */
+	/* A client that has half-closed gets its response immediately. */
 	client_say(&client, "GET /api/v1/events?since=4&wait=60" TAIL);
 	CU_ASSERT_EQUAL(shutdown(client.descriptor, SHUT_WR), 0);
 	AWAIT(&fixture.loop, client_heard(&client, "\"events\":[]") == 2);
 	AWAIT(&fixture.loop, client_ended(&client));
 	client_close(&client);
-	/* So is who still waits when the server ends: its memory goes. */
+	/* A client that is still waiting at shutdown is closed and freed. */
 	client_open(&client, &fixture);
 	client_say(&client, "GET /api/v1/events?since=4&wait=60" TAIL);
 	uv_run(&fixture.loop, UV_RUN_ONCE);
@@ -505,7 +510,7 @@ the_socket_is_as_open_as_the_directory(void)
 	fixture_close(&fixture);
 }
 
-/* What peer_identify() says of a caller with these ids. */
+/* Return the role that peer_identify() gives a caller with these IDs. */
 static enum role
 role_of(uid_t uid, gid_t gid, gid_t other, gid_t group)
 {
@@ -513,7 +518,7 @@ role_of(uid_t uid, gid_t gid, gid_t other, gid_t group)
 	int status = 0, pair[2];
 	pid_t child = fork();
 
-	/* The kernel notes who makes the pair. */
+	/* The kernel records the credentials of the socket pair's creator. */
 	if (child == 0) {
 		if (setgroups(1, &other) != 0 || setgid(gid) != 0 ||
 		    seteuid(uid) != 0 || socketpair(AF_UNIX, SOCK_STREAM, 0,

@@ -1,4 +1,4 @@
-/* Values as JSON text: what is written reads back as the same. */
+/* Check that values written as JSON text parse back unchanged. */
 #include <float.h>
 #include <math.h>
 #include <stdint.h>
@@ -90,7 +90,7 @@ strings_are_ascii_and_read_back(void)
 	json_decref(value);
 }
 
-/* Strings are looked at eight bytes at a time. */
+/* Strings are scanned eight bytes at a time, so test every position. */
 static void
 each_character_reads_back_wherever_it_stands(void)
 {

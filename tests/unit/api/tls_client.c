@@ -20,7 +20,7 @@ remote_of(const struct fixture *fixture, const char *listen)
 		.names = "one one.example.org 192.0.2.7" };
 }
 
-/* A port that was free a moment ago. */
+/* Return a TCP port that is currently unused. */
 static int
 free_port(void)
 {

@@ -1,6 +1,6 @@
 /*
- * A client over TLS that never blocks, of the fixture's loop, and a place
- * for the fixture to listen at.
+ * A non-blocking TLS client, and helpers that make the API fixture listen for
+ * TLS connections.
  */
 #ifndef DROVER_TESTS_API_TLS_CLIENT_H
 #define DROVER_TESTS_API_TLS_CLIENT_H
@@ -16,32 +16,32 @@ struct tls_client {
 	SSL_CTX	*context;
 	SSL	*ssl;
 	int	 descriptor;
-	char	*text;		/* what came, NUL-terminated */
+	char	*text;		/* received data, NUL-terminated */
 	size_t	 length;
 	size_t	 room;
-	bool	 ended;		/* orderly, or not */
+	bool	 ended;		/* closed, cleanly or not */
 	bool	 orderly;
 };
 
-/* Makes the fixture listen at 127.0.0.1; returns the port. */
+/* Make the fixture listen on 127.0.0.1.  Returns the port. */
 int	tls_listen(struct fixture *fixture);
-/* Loads the certificate again. */
+/* Reload the certificate. */
 int	tls_renew(struct fixture *fixture);
-/* Removes the files that the certificate was made as. */
+/* Remove the generated certificate and key files. */
 void	tls_forget(const struct fixture *fixture);
 
-/* A connection to the port without TLS, that never blocks. */
+/* Open a non-blocking TCP connection to the port, without TLS. */
 int	tls_dial(int port);
 /*
- * Connects; the handshake goes on with each tls_heard().  The file is what
- * it trusts; NULL: anything.
+ * Connect to the port.  The handshake advances with each tls_heard().  ca is
+ * the file of trusted certificates, or NULL to skip verification.
  */
 void	tls_open(struct tls_client *client, int port, const char *ca);
 void	tls_close(struct tls_client *client);
 bool	tls_ready(struct tls_client *client);
-/* Wants the handshake to be done. */
+/* Send text.  The handshake must be complete. */
 void	tls_say(struct tls_client *client, const char *text);
-/* Reads what is there; how often text was said so far. */
+/* Read available input, and return how often text has occurred so far. */
 size_t	tls_heard(struct tls_client *client, const char *text);
 bool	tls_ended(struct tls_client *client);
 

@@ -1,4 +1,4 @@
-/* The API over TLS: a real handshake, on the loop of the test. */
+/* Check the API over TLS: handshakes, limits and certificate replacement. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -86,7 +86,7 @@ who_brings_no_token_sees_what_anybody_may(void)
 	tls_say(&client, "GET /api/v1/nodes HTTP/1.1\r\nHost: x\r\n"
 	    "Authorization: Bearer drover-ann-secret\r\n\r\n");
 	AWAIT(&fixture.loop, tls_heard(&client, "\"name\":\"one\"") == 1);
-	/* A token is of its request: the next one has none again. */
+	/* A token applies to one request, not to the connection. */
 	tls_say(&client, "GET /api/v1/nodes" TAIL);
 	AWAIT(&fixture.loop, tls_heard(&client, "NO_CREDENTIALS") == 2);
 	tls_close(&client);
@@ -115,7 +115,10 @@ an_image_comes_whole(void)
 	CU_ASSERT_TRUE(wanted > TLS_RECORD_BYTES);
 	CU_ASSERT_EQUAL(client.length - (size_t)(strstr(client.text,
 	    "\r\n\r\n") + 4 - client.text), wanted);
-	/* Told by TLS: nobody cut it off. */
+	/*
+	 * The server must send close_notify, to show that nothing was
+	 * truncated.
+	 */
 	CU_ASSERT_TRUE(client.orderly);
 	tls_close(&client);
 	tls_forget(&fixture);
@@ -147,7 +150,7 @@ requests_may_come_many_or_in_pieces(void)
 	fixture_close(&fixture);
 }
 
-/* The classes of request smuggling, as over the UNIX socket. */
+/* Request smuggling must be rejected here as on the UNIX socket. */
 static void
 what_is_ambiguous_is_refused(void)
 {
@@ -180,7 +183,7 @@ what_is_ambiguous_is_refused(void)
 	fixture_close(&fixture);
 }
 
-/* The peer's end comes, whatever it said, within the bounds. */
+/* Send text without TLS, and check that the server closes the connection. */
 static void
 ends_without_an_answer(const char *text, const struct api_limits *limits)
 {
@@ -194,7 +197,7 @@ ends_without_an_answer(const char *text, const struct api_limits *limits)
 	if (text[0] != '\0')
 		CU_ASSERT_TRUE(send(descriptor, text, strlen(text),
 		    MSG_NOSIGNAL) > 0);
-	/* An alert may come in front of the end; no HTTP does. */
+	/* A TLS alert may precede the close, but no HTTP response may. */
 	AWAIT(&fixture.loop, (got = recv(descriptor, &byte, 1, 0)) == 0 ||
 	    (got == -1 && errno == ECONNRESET));
 	CU_ASSERT_NOT_EQUAL(byte, 'H');
@@ -213,7 +216,7 @@ who_does_not_speak_tls_is_ended(void)
 	ends_without_an_answer("SSH-2.0-OpenSSH_9.2\r\n", &limits);
 	limits.handshake_ms = 50;
 	ends_without_an_answer("", &limits);
-	/* The head of a record that does not come. */
+	/* An incomplete TLS record header. */
 	ends_without_an_answer("\x16\x03\x01\x02", &limits);
 }
 
@@ -249,7 +252,7 @@ one_address_does_not_take_every_connection(void)
 	open_ready(&clients[1], &fixture, port);
 	tls_open(&clients[2], port, NULL);
 	AWAIT(&fixture.loop, tls_ended(&clients[2]));
-	/* Others are not kept out by it, nor is it for good. */
+	/* The limit affects neither other clients nor later connections. */
 	client_open(&local, &fixture);
 	client_say(&local, HEALTH);
 	AWAIT(&fixture.loop, client_heard(&local, "alive") == 1);
@@ -288,7 +291,7 @@ handshakes_under_way_have_a_bound(void)
 	fixture_close(&fixture);
 }
 
-/* Who is connected stays so; who comes next is shown the new one. */
+/* Existing connections survive, and new ones get the new certificate. */
 static void
 a_certificate_is_replaced_under_its_connections(void)
 {
@@ -327,7 +330,7 @@ a_bad_certificate_leaves_the_one_before_in_use(void)
 
 	fixture_open(&fixture, NULL);
 	port = tls_listen(&fixture);
-	/* A certificate is no key. */
+	/* Use a certificate file as the key, which is invalid. */
 	ca_of(&fixture, path);
 	CU_ASSERT_TRUE(api_certificate(fixture.api, &remote, detail) < 0);
 	CU_ASSERT_PTR_NOT_NULL(strstr(detail, path));
@@ -371,7 +374,9 @@ it_moves_to_another_address(void)
 	CU_ASSERT_TRUE(is_refused(from));
 	tls_open(&after, to, NULL);
 	AWAIT(&fixture.loop, tls_ready(&after));
-	/* Who is connected can still say that it was wrong. */
+	/*
+	 * Existing connections stay open, so a mistaken change can be undone.
+	 */
 	tls_say(&before, HEALTH);
 	AWAIT(&fixture.loop, tls_heard(&before, "alive") == 1);
 	api_deafen(fixture.api);

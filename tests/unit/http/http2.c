@@ -1,4 +1,4 @@
-/* What a client of HTTP/2 gets that reads slowly. */
+/* Check that a slow HTTP/2 client receives every response in full. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "../suite.h"
 #include "http/http2.h"
 
-/* Two of them are more than the first window of a connection. */
+/* Two responses exceed the connection's initial flow-control window. */
 #define ANSWER_BYTES	40000
 #define REQUESTS	2
 
@@ -197,7 +197,7 @@ client_send(struct client *client)
 		    MSG_NOSIGNAL), length);
 }
 
-/* Takes what there is. */
+/* Process available input.  Returns true once all streams have closed. */
 static bool
 has_all(struct client *client)
 {
@@ -230,7 +230,7 @@ an_answer_that_waits_for_another_is_whole(void)
 		client_ask(&client);
 	client_send(&client);
 	AWAIT(&server.loop, server.answered == REQUESTS);
-	/* What the window allows is sent, and nothing read for long. */
+	/* Send what the window allows, then expire any lingering streams. */
 	uv_run(&server.loop, UV_RUN_NOWAIT);
 	for (http = server.http.connections; http != NULL; http = http->next)
 		if (http->phase == HTTPD_LINGER)

@@ -1,4 +1,4 @@
-/* The heads of HTTP/2 in the words of HTTP/1.1, and back. */
+/* Check the translation of headers between HTTP/2 and HTTP/1.1. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@ text(const char *string)
 	return (struct http2_text){ string, strlen(string) };
 }
 
-/* Names and values, and NULL; the first error. */
+/* Add a NULL-terminated list of names and values.  Returns the first error. */
 static int
 fill(struct http2_head *head, size_t max, const char *const *fields)
 {
@@ -65,7 +65,7 @@ requests_become_those_of_http_1(void)
 	    "x: \r\nconnection: close\r\n\r\n");
 }
 
-/* What would be two headers, or two requests, in HTTP/1.1. */
+/* Reject fields that would become two headers or two requests in HTTP/1.1. */
 static void
 none_becomes_two(void)
 {
@@ -88,7 +88,9 @@ none_becomes_two(void)
 	}
 }
 
-/* One that is too long has no end, wherever it grew. */
+/*
+ * An oversized head is left unterminated, whichever field caused the overflow.
+ */
 static void
 what_is_too_long_has_no_end(void)
 {

@@ -1,6 +1,6 @@
 /*
- * What a connection answers, to the byte, whether its requests come at once or
- * byte by byte.
+ * Check the exact bytes of the HTTP server's responses, with requests that
+ * arrive all at once or one byte at a time.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 #define CHUNKS	"Transfer-Encoding: chunked\r\n"
 
 struct served {
-	struct httpd_connection	http;		/* first */
+	struct httpd_connection	http;		/* must be first */
 	char			path[16];
 	char			body[64];
 	size_t			length;
@@ -37,7 +37,7 @@ struct server {
 	struct sockaddr_un	address;
 };
 
-/* length -1: it goes on in parts. */
+/* Send a response.  A length of -1 starts a streaming response. */
 static void
 answer(struct httpd_connection *http, int status, const char *text,
     int64_t length)
@@ -59,7 +59,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 	httpd_next(http);
 }
 
-/* What is at /no is refused for its head. */
+/* Requests for /no are rejected without reading the body. */
 static void
 on_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
@@ -83,7 +83,7 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		httpd_read_body(http, sizeof(served->body) - 1);
 }
 
-/* Whose body waits; NULL. */
+/* The connection whose request body is paused, or NULL. */
 static struct served *held;
 
 static bool
@@ -102,7 +102,10 @@ on_body(struct httpd_connection *http, const char *bytes, size_t length)
 	return true;
 }
 
-/* Once the client has said its last, which must not end it. */
+/*
+ * Resume the paused request once the client has half-closed, which must not
+ * have ended the connection.
+ */
 static void
 let_go(void)
 {
@@ -202,7 +205,7 @@ server_close(struct server *server)
 	scratch_remove(server->directory);
 }
 
-/* Whether the server has closed its side; what came goes behind text. */
+/* Append received data to text.  Returns true if the server has closed. */
 static bool
 has_ended(int descriptor, char *text, size_t size)
 {
@@ -217,7 +220,7 @@ has_ended(int descriptor, char *text, size_t size)
 	return got == 0;
 }
 
-/* The requests, piece by piece, and no more of them: what is answered. */
+/* Send the requests in pieces, half-close and compare the responses. */
 static void
 check(struct server *server, const char *requests, size_t piece,
     const char *answers)
@@ -257,11 +260,11 @@ answers_are_framed_as_their_requests_ask(void)
 		    OK CLOSE "onethree" },
 		{ "GET /none HTTP/1.1\r\n" HOST "Connection: close\r\n\r\n",
 		    "HTTP/1.1 204 No Content\r\n" PLAIN CLOSE },
-		/* Nothing is left of HEAD in the answer behind it. */
+		/* HEAD must not suppress the body of the next response. */
 		{ "HEAD /parts HTTP/1.1\r\n" HOST "\r\nGET /\n",
 		    OK CHUNKS "\r\n" BAD "Content-Length: 33\r\n" CLOSE
 		    "line ends with LF instead of CRLF" },
-		/* A small body of what is refused is read away. */
+		/* The small body of a rejected request is discarded. */
 		{ "POST /no HTTP/1.1\r\n" HOST "Content-Length: 4\r\n\r\nGET "
 		    "GET / HTTP/1.1\r\n" HOST "\r\n",
 		    "HTTP/1.1 404 Not Found\r\n" PLAIN
@@ -279,8 +282,10 @@ answers_are_framed_as_their_requests_ask(void)
 	server_close(&server);
 }
 
-/* Who passes a body on may be slower than its client, or have an answer before
-   it is whole. */
+/*
+ * A handler that forwards a body may be slower than the client, or may respond
+ * before the body is complete.
+ */
 static void
 a_body_waits_for_who_takes_it(void)
 {

@@ -1,7 +1,7 @@
 /*
- * What a request may look like, and the ways to smuggle one past another
- * parser: each must be refused, whole or in pieces.  After RFC 9112 and the
- * tricks of "HTTP Desync Attacks" (Kettle, 2019) and "T-Reqs" (2021).
+ * Check HTTP request parsing.  Request smuggling attempts must be rejected,
+ * whether they arrive at once or in pieces.  The cases are based on RFC 9112,
+ * "HTTP Desync Attacks" (Kettle, 2019) and "T-Reqs" (2021).
  */
 #include <errno.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #define LINE	"POST /api/chat HTTP/1.1\r\n"
 #define HEAD	LINE HOST
 
-/* 200, or the status that refuses it; 0: more must come. */
+/* Parse a head in pieces.  Returns 200, an error status, or 0 if incomplete. */
 static int
 look(const char *bytes, size_t length, size_t piece,
     struct http_request *request)
@@ -269,7 +269,7 @@ paths_have_one_reading(void)
 	CU_ASSERT_STRING_EQUAL(path, "/v1/models/a/b:c..d");
 }
 
-/* What the chunks hold, given in pieces; NULL: they are not sound. */
+/* Decode a chunked body in pieces.  Returns NULL if it is invalid. */
 static const char *
 join(const char *text, size_t piece, bool *done)
 {
@@ -282,7 +282,7 @@ join(const char *text, size_t piece, bool *done)
 	while (at < length && chunks.state != CHUNKS_DONE) {
 		count = length - at < piece ? length - at : piece;
 		memcpy(copy, text + at, count);
-		/* In place, as a connection does it. */
+		/* Decode in place, as the server does. */
 		used = chunks_read(&chunks, copy, count, copy, &held);
 		if (used < 0)
 			return NULL;
@@ -355,7 +355,7 @@ extensions_and_trailers_are_passed_over(void)
 	}
 }
 
-/* Nor may they be most of what is sent. */
+/* Chunk extensions must not be allowed to make up most of the body. */
 static void
 extensions_have_an_end(void)
 {

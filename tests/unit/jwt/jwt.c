@@ -1,6 +1,5 @@
 /*
- * Tokens that are good, and the ways in which others were taken for them:
- * RFC 8725.
+ * Check JWT validation, including the attacks described in RFC 8725.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -54,7 +53,7 @@ number_of(const EVP_PKEY *key, const char *name, int bytes, char *text)
 	return text;
 }
 
-/* Public keys of RSA and of a curve, a secret, and one for no signature. */
+/* Build a key set with RSA, EC and HMAC keys, and two that must be ignored. */
 static char *
 key_set(void)
 {
@@ -106,7 +105,7 @@ sign(EVP_PKEY *key, unsigned char signature[512])
 	return length;
 }
 
-/* r and s, each in 32 bytes, out of DER. */
+/* Convert a DER signature to r and s of 32 bytes each.  Returns the length. */
 static size_t
 flatten(unsigned char signature[512], size_t length)
 {
@@ -120,7 +119,7 @@ flatten(unsigned char signature[512], size_t length)
 	return 64;
 }
 
-/* In token, signed with that key. */
+/* Build a token signed with this key and store it in "token". */
 static void
 make(const char *head, const char *body, EVP_PKEY *key)
 {
@@ -138,7 +137,7 @@ make(const char *head, const char *body, EVP_PKEY *key)
 	base64url_write(signature, length, token + strlen(token));
 }
 
-/* The same with a secret. */
+/* Like make(), but sign with an HMAC secret. */
 static void
 make_secret(const char *head, const char *body, const char *secret,
     size_t length)
@@ -171,7 +170,7 @@ each_algorithm_signs(void)
 	CU_ASSERT_EQUAL(check(), 0);
 }
 
-/* The attack: everybody has the public key, and takes it for a secret. */
+/* Algorithm confusion: an attacker uses the public key as an HMAC secret. */
 static void
 a_public_key_is_no_secret(void)
 {
@@ -268,7 +267,7 @@ claims_must_be_there_and_hold(void)
 	    "\"exp\":1800000060}"), -EACCES);
 	CU_ASSERT_EQUAL(check_body("{\"aud\":\"drover\","
 	    "\"exp\":1800000060}"), -EACCES);
-	/* A name that would be a header of its own, on its way on. */
+	/* This subject would inject a header when the request is forwarded. */
 	CU_ASSERT_EQUAL(check_body("{\"sub\":\"ann\\r\\nDrover-Class: a\","
 	    "\"aud\":\"drover\",\"iss\":\"here\",\"exp\":1800000060}"),
 	    -EINVAL);

@@ -1,4 +1,4 @@
-/* Tokens for the tests: drover itself signs none. */
+/* JWT signing for tests.  drover itself only verifies tokens. */
 #ifndef DROVER_TESTS_JWT_SIGN_H
 #define DROVER_TESTS_JWT_SIGN_H
 
@@ -6,9 +6,7 @@
 
 #define SIGN_SECRET_BYTES	32
 
-/*
- * Signs claims, an object in JSON, by HS256.  -EMSGSIZE: token has no room.
- */
+/* Sign a JSON object with HS256.  Returns -EMSGSIZE if token is too small. */
 int	sign_claims(const unsigned char secret[SIGN_SECRET_BYTES],
 	    const char *claims, char *token, size_t size);
 

@@ -1,4 +1,4 @@
-# Two ends of a session in memory, and nodes with certificates.
+# Fixtures: in-memory TLS sessions, and nodes with certificates.
 add_library(tls-nodes STATIC nodes.c pair.c)
 target_link_libraries(tls-nodes PUBLIC drover-tls)
 

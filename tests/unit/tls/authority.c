@@ -1,4 +1,7 @@
-/* The authority of a cluster, and what its nodes have of it, as files. */
+/*
+ * Check the creation of the cluster CA, and the signing, installation and
+ * renewal of node certificates.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -55,7 +58,7 @@ it_is_made_once(void)
 	CU_ASSERT_EQUAL(authority_certificate(member, after, detail), 0);
 	CU_ASSERT_STRING_EQUAL(before, after);
 	CU_ASSERT_EQUAL(mode_of(member, "ca.key"), 0600);
-	/* A crash came between the two: the key stays. */
+	/* After a crash before ca.crt was written, the key is reused. */
 	CU_ASSERT_EQUAL(authority_key(member, before, detail), 0);
 	snprintf(path, sizeof(path), "%s/ca.crt", member);
 	CU_ASSERT_EQUAL(unlink(path), 0);
@@ -77,7 +80,7 @@ a_node_is_in_a_cluster_with_its_certificate(void)
 	CU_ASSERT_STRING_EQUAL(node.identity.node, "n2");
 	CU_ASSERT_EQUAL(node.identity.number, 9);
 	CU_ASSERT_EQUAL(mode_of(guest, "node.pem"), 0600);
-	/* The key stands in there now, and nowhere else. */
+	/* The node's key is now stored only in node.pem. */
 	CU_ASSERT_EQUAL(mode_of(guest, "node.key.new"), 0);
 	CU_ASSERT_EQUAL(mode_of(guest, "ca.key"), 0);
 	scratch_remove(root);
@@ -98,7 +101,9 @@ any_request_that_waits_may_be_answered(void)
 	CU_ASSERT_EQUAL(authority_certificate(member, issuer, detail), 0);
 	CU_ASSERT_EQUAL(authority_install(guest, answer, issuer, detail), 0);
 	CU_ASSERT_EQUAL(authority_node(guest, &node, detail), 0);
-	/* The others know it by its key, which stays. */
+	/*
+	 * Renewal keeps the key, because other nodes identify the node by it.
+	 */
 	CU_ASSERT_EQUAL(authority_request(guest, again, detail), 0);
 	CU_ASSERT_EQUAL(authority_sign(member, again, &n2, NODES_LIFE_S,
 	    answer, detail), 0);
@@ -122,7 +127,7 @@ only_a_node_of_the_cluster_is_signed(void)
 	for (i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		CU_ASSERT_EQUAL(authority_sign(member, request, &others[i],
 		    NODES_LIFE_S, answer, detail), -EINVAL);
-	/* Who has not the key of the authority signs nothing. */
+	/* A node without the CA key cannot sign. */
 	CU_ASSERT_EQUAL(authority_sign(guest, request, &n2, NODES_LIFE_S,
 	    answer, detail), -ENOENT);
 	scratch_remove(root);
@@ -221,7 +226,7 @@ a_node_stays_who_it_is(void)
 	CU_ASSERT_EQUAL(authority_node(guest, &node, detail), 0);
 	CU_ASSERT_EQUAL(node.identity.number, n1.number);
 	scratch_remove(root);
-	/* Who has none asks as one that joins. */
+	/* A node without a certificate cannot renew; it has to join. */
 	CU_ASSERT_EQUAL(authority_renewed(guest, answer, NULL, detail),
 	    -ENOENT);
 }
@@ -250,7 +255,10 @@ another_member_gets_the_key(void)
 	scratch_remove(root);
 }
 
-/* Who led has made one by the time that stands in the log, and was cut off. */
+/*
+ * A renewed CA must satisfy the request even if the local clock is behind.
+ * Otherwise the next leader would renew it again.
+ */
 static void
 a_clock_that_is_behind_makes_no_second_one_of_that_time(void)
 {

@@ -1,4 +1,4 @@
-/* Who a certificate says that a node is. */
+/* Check how a node's identity is written to and read from a certificate. */
 #include <errno.h>
 #include <string.h>
 
@@ -11,7 +11,9 @@
 
 #define ADDRESS	"URI:drover://prod/n1"
 
-/* A certificate with these; a NULL is left out. */
+/*
+ * Read the identity from a certificate with these fields.  NULL omits a field.
+ */
 static int
 read_made(const char *names, const char *number, struct identity *identity)
 {
@@ -104,7 +106,7 @@ a_number_has_one_form(void)
 		    -EINVAL);
 }
 
-/* "drover://prod/n1" to who reads as far as the NUL. */
+/* A parser that stops at the NUL would see "drover://prod/n1". */
 static void
 a_nul_ends_no_name(void)
 {

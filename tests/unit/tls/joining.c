@@ -1,4 +1,7 @@
-/* Sessions of a node that joins: it has no certificate yet. */
+/*
+ * Check TLS sessions of a joining node, which has no certificate yet and
+ * trusts the cluster only by its CA fingerprint.
+ */
 #include <errno.h>
 #include <stdio.h>
 
@@ -58,7 +61,7 @@ who_joins_needs_no_certificate(void)
 	scratch_remove(root);
 }
 
-/* The client ends it before it has said a word. */
+/* Check that the client aborts the handshake for this reason. */
 static void
 is_not_believed(SSL_CTX *server, const char *why)
 {
@@ -85,7 +88,7 @@ another_authority_is_not_believed(void)
 	scratch_remove(root);
 }
 
-/* Everybody has ca.crt: to show it proves nothing. */
+/* ca.crt is public, so presenting it in the chain proves nothing. */
 static void
 an_authority_that_did_not_sign_is_not_believed(void)
 {

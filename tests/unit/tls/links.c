@@ -1,4 +1,4 @@
-/* Sessions between nodes of a cluster, and those that are none. */
+/* Check mutual TLS between nodes, and that other peers are rejected. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 static const struct identity n1 = { "prod", "n1", 5, "" };
 static const struct identity n2 = { "prod", "n2", 9, "" };
 
-/* The cluster, its node n1, and who comes to it. */
+/* Directories of node n1, a connecting node and a foreign cluster. */
 struct scene {
 	char	root[SCRATCH_BYTES];
 	char	member[SCRATCH_BYTES + 8];
@@ -37,7 +37,7 @@ scene_open(struct scene *scene)
 	nodes_add(scene->member, scene->member, &n1, NODES_LIFE_S);
 }
 
-/* n1 and a client with that context, which is freed. */
+/* Run a handshake between n1 and a client.  Frees the client's context. */
 static void
 greet(const struct scene *scene, struct pair *pair, SSL_CTX *client)
 {
@@ -48,7 +48,7 @@ greet(const struct scene *scene, struct pair *pair, SSL_CTX *client)
 	SSL_CTX_free(client);
 }
 
-/* What n1 says of a client that it does not let in. */
+/* Check that n1 rejects the client for this reason. */
 static void
 is_refused(const struct scene *scene, SSL_CTX *client, const char *why)
 {
@@ -57,7 +57,10 @@ is_refused(const struct scene *scene, SSL_CTX *client, const char *why)
 	greet(scene, &pair, client);
 	CU_ASSERT_EQUAL(pair.server.error, -EPROTO);
 	CU_ASSERT_STRING_EQUAL(tls_why(pair.server.tls), why);
-	/* It is told, though it thought that it was done. */
+	/*
+	 * The client gets an alert, although its side of the handshake
+	 * finished.
+	 */
 	CU_ASSERT_EQUAL(pair.client.error, -EPROTO);
 	pair_close(&pair);
 }
@@ -98,13 +101,13 @@ who_shows_no_certificate_is_refused(void)
 	SSL_CTX_set_alpn_protos(client,
 	    (const unsigned char *)"\x08" "drover/1", 9);
 	is_refused(&scene, client, "peer did not return a certificate");
-	/* Nor who asks for nothing in particular. */
+	/* A client that offers no ALPN protocol is rejected too. */
 	is_refused(&scene, SSL_CTX_new(TLS_client_method()),
 	    "peer did not return a certificate");
 	scratch_remove(scene.root);
 }
 
-/* A client that would believe anything, with the certificate of another. */
+/* Return a client context that has a certificate but verifies nothing. */
 static SSL_CTX *
 credulous(const char *directory)
 {
@@ -125,7 +128,7 @@ an_authority_of_the_same_name_is_another(void)
 	nodes_add(scene.foreign, scene.foreign, &n2, NODES_LIFE_S);
 	is_refused(&scene, credulous(scene.foreign),
 	    "self-signed certificate in certificate chain");
-	/* Nor does that node take n1 for one of its own. */
+	/* The foreign node must not accept n1 either. */
 	greet(&scene, &pair, nodes_context(scene.foreign));
 	CU_ASSERT_EQUAL(pair.client.error, -EPROTO);
 	CU_ASSERT_FALSE(tls_is_ready(pair.client.tls));
@@ -145,7 +148,7 @@ a_certificate_that_expired_is_refused(void)
 	scratch_remove(scene.root);
 }
 
-/* By the key of the cluster, for what authority_sign() would not. */
+/* Use the CA key to sign a certificate that authority_sign() would refuse. */
 static void
 forge(const struct scene *scene, const struct identity *identity)
 {
@@ -160,7 +163,7 @@ forge(const struct scene *scene, const struct identity *identity)
 	CU_ASSERT_EQUAL_FATAL(authority_certificate(scene->member, text,
 	    detail), 0);
 	CU_ASSERT_EQUAL_FATAL(pem_certificate(text, &authority), 0);
-	/* The key of the cluster as that of the node: nothing forbids it. */
+	/* For simplicity, the CA key doubles as the node's key. */
 	CU_ASSERT_EQUAL(issue_begin(certificate, key, 60, 60), 1);
 	if (identity != NULL)
 		CU_ASSERT_EQUAL(identity_write(certificate, identity), 0);

@@ -1,4 +1,4 @@
-/* Where to listen, and whom to dial. */
+/* Check the parsing of numeric listen and dial addresses. */
 #include <errno.h>
 #include <netinet/in.h>
 

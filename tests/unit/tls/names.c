@@ -1,4 +1,4 @@
-/* What the certificate of a machine says that it is called. */
+/* Check which host names and addresses go into a machine's certificate. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /*
- * Clusters with an authority and nodes with certificates, for tests; each
- * has a directory as STATE/cluster is.
+ * Create cluster CAs and node certificates for tests.  Each directory has the
+ * layout of STATE/cluster.
  */
 #ifndef DROVER_TESTS_TLS_NODES_H
 #define DROVER_TESTS_TLS_NODES_H
@@ -10,11 +10,11 @@
 
 #define NODES_LIFE_S	86400
 
-/* Makes the directory too. */
+/* Create a CA, and its directory if necessary. */
 void	nodes_authority(const char *directory, const char *cluster);
 /*
- * A node in a directory of its own, which is made, or in that of the
- * authority.  life_s may lie in the past, by less than an hour.
+ * Issue a node certificate into "directory", which is created if necessary and
+ * may be the CA's own.  life_s may be negative, by less than an hour.
  */
 void	nodes_add(const char *directory, const char *authority,
 	    const struct identity *identity, int64_t life_s);

@@ -4,7 +4,7 @@
 
 #include "pair.h"
 
-/* True: there was something. */
+/* Move pending output to the other end.  Returns false if there was none. */
 static bool
 carry(struct pair_end *from, struct pair_end *to)
 {
@@ -18,7 +18,7 @@ carry(struct pair_end *from, struct pair_end *to)
 	CU_ASSERT_TRUE_FATAL(count <= sizeof(copy));
 	memcpy(copy, bytes, count);
 	tls_output_sent(from->tls, count);
-	/* Nobody reads on after the end. */
+	/* Do not read after an error or EOF. */
 	if (to->error != 0)
 		return true;
 	tls_feed(to->tls, copy, count);

@@ -1,6 +1,6 @@
 /*
- * Two ends of a session in one process: what one sends the other is fed,
- * until neither has anything to say.
+ * Both ends of a TLS session in memory.  The output of each is fed to the
+ * other until both are idle.
  */
 #ifndef DROVER_TESTS_TLS_PAIR_H
 #define DROVER_TESTS_TLS_PAIR_H
@@ -9,8 +9,8 @@
 
 struct pair_end {
 	struct tls	*tls;
-	int		 error;		/* of tls_read(); 0: it goes on */
-	char		 heard[256];	/* plain text that came, with a NUL */
+	int		 error;		/* from tls_read(); 0 if open */
+	char		 heard[256];	/* received plaintext, terminated */
 	size_t		 length;
 };
 
@@ -19,7 +19,7 @@ struct pair {
 	struct pair_end	client;
 };
 
-/* Opens both and lets them greet each other. */
+/* Open both ends and run the handshake. */
 void	pair_open(struct pair *pair, SSL_CTX *server, SSL_CTX *client);
 void	pair_run(struct pair *pair);
 void	pair_say(struct pair *pair, struct pair_end *end, const char *text);

@@ -1,4 +1,4 @@
-/* Sessions between two ends in memory. */
+/* Check data transfer, shutdown and buffer reuse in in-memory TLS sessions. */
 #include <errno.h>
 #include <string.h>
 
@@ -36,7 +36,7 @@ open_pair(struct pair *pair)
 	scratch_make(directory, "drover-tls");
 	server = own_context();
 	pair_open(pair, server, client);
-	/* The sessions keep them. */
+	/* The sessions hold their own references. */
 	SSL_CTX_free(server);
 	SSL_CTX_free(client);
 	scratch_remove(directory);
@@ -77,13 +77,15 @@ who_has_no_certificate_of_a_node_is_no_node(void)
 
 	open_pair(&pair);
 	CU_ASSERT_EQUAL(tls_peer(pair.server.tls, &peer), -ENOENT);
-	/* The API has one, but of a host. */
+	/* The server's certificate names a host, not a node. */
 	CU_ASSERT_EQUAL(tls_peer(pair.client.tls, &peer), -EINVAL);
 	pair_close(&pair);
 }
 
-/* First: nothing of OpenSSL was called.  The sessions of the others have such
-   memory, too. */
+/*
+ * This test must run first, because the allocator has to be installed before
+ * any other OpenSSL call.  The later tests then use it too.
+ */
 static void
 the_buffer_of_a_record_is_used_again(void)
 {

@@ -1,4 +1,4 @@
-/* What is passed to a slow peer comes to it whole, in order, and once. */
+/* Check that a stream delivers data to a slow reader intact and in order. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #define TOTAL	((size_t)3 << 20)
 
 static struct {
-	struct stream		 writer, reader;	/* first */
+	struct stream		 writer, reader;	/* must be first */
 	struct stream_scratch	 scratch;
 	uv_loop_t		 loop;
 	size_t			 passed, seen;
@@ -29,7 +29,7 @@ byte_at(size_t place)
 	return (char)(place * 131 >> 4 ^ place);
 }
 
-/* Parts of every size, also of none; until the stream says to wait. */
+/* Send parts of random size, including empty ones, until the stream is full. */
 static void
 pass(void)
 {
@@ -49,7 +49,7 @@ pass(void)
 		result = stream_pass(&scene.writer, parts, 3);
 	}
 	CU_ASSERT_FATAL(result >= 0);
-	/* One more than asked is kept, too. */
+	/* A write to a full stream must be buffered as well. */
 	if (result == 0) {
 		bytes[0][0] = byte_at(scene.passed++);
 		parts[0] = uv_buf_init(bytes[0], 1);

@@ -1,4 +1,4 @@
-/* The word that an invitation is carried as. */
+/* Check the encoding and decoding of join tokens. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +46,7 @@ the_largest_has_room(void)
 	CU_ASSERT_EQUAL(memcmp(&read, &token, sizeof(read)), 0);
 }
 
-/* Each character of it counts, and each that is missing. */
+/* Changing any character or truncating anywhere must be detected. */
 static void
 a_word_that_was_changed_is_told(void)
 {
