@@ -1,4 +1,4 @@
-/* What keys and commands do, without a terminal. */
+/* Check the console's keys and commands, without a terminal. */
 #include "input/act.h"
 
 #include <locale.h>
@@ -60,7 +60,7 @@ no_key_means_two_things(void)
 		}
 }
 
-/* The curve of what is wrong, or will be, not any of its node. */
+/* The graph must show the metric behind the selected fault or prediction. */
 static void
 a_graph_shows_what_a_row_is_about(void)
 {
@@ -144,7 +144,7 @@ the_cursor_stays_on_its_node(void)
 	open_stage();
 	stage_type(&stage, "jjj");
 	CU_ASSERT(line_has(3 + 1 + 3, "\342\226\270 n05"));
-	/* A node that sorts before it appears: the cursor goes along. */
+	/* The cursor follows its node when another one sorts before it. */
 	stage.ui.list[SCREEN_NODES].frozen = 0;
 	strcpy(node_row("n10")->name, "a10");
 	stage_draw(&stage);
@@ -507,7 +507,7 @@ an_empty_model_is_drawn(void)
 	stage_close(&stage);
 }
 
-/* A text for a higher screen is drawn down to the foot. */
+/* Text that is too tall for the screen must not show through the key bar. */
 static void
 nothing_shows_through_the_key_bar(void)
 {
@@ -525,7 +525,7 @@ enter_on_an_act_leads_to_what_it_was_about(void)
 	static const struct {
 		const char	*object;
 		enum screen	 screen;
-		uint64_t	 key;		/* under the cursor, or 0 */
+		uint64_t	 key;		/* expected selection, or 0 */
 		const char	*shows;
 	} acts[] = {
 		{"node/n02", SCREEN_NODE, 0, "n02"},
@@ -577,7 +577,7 @@ choices_outlive_the_console(void)
 	CU_ASSERT_EQUAL(stage.ui.column_count, 3);
 	CU_ASSERT_EQUAL(stage.ui.theme, 1);
 	CU_ASSERT_EQUAL(stage.ui.want, 0U);
-	/* What the surroundings made of it is not remembered. */
+	/* Choices imposed by the environment are not saved. */
 	stage.ui.theme = THEME_MONO;
 	stage.ui.glyphs = GLYPH_MODE_ASCII;
 	CU_ASSERT_EQUAL(settings_save(&stage.ui), 0);
@@ -591,7 +591,7 @@ choices_outlive_the_console(void)
 	CU_ASSERT_EQUAL(system(command), 0);
 }
 
-/* Events are marked in the same way, and may be gone by now. */
+/* Events share the set of marks with nodes, and may no longer exist. */
 static void
 marked_events_keep_no_node_from_being_drained(void)
 {

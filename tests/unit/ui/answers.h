@@ -1,4 +1,4 @@
-/* Answers of a droverd to the preview of a drain of n03. */
+/* Sample droverd responses to a preview of draining n03. */
 #ifndef DROVER_TESTS_UI_ANSWERS_H
 #define DROVER_TESTS_UI_ANSWERS_H
 
@@ -15,7 +15,7 @@
 	"\"text\":\"this is what it would do; nothing was done\","	\
 	"\"detail\":\"\"},\"version\":12,"
 
-/* Nothing is in the way. */
+/* The drain would succeed. */
 #define ANSWER_FREE							\
 	ANSWER_PREVIEWED "\"would\":{\"number\":1000,\"name\":\"OK\","	\
 	"\"text\":\"done\",\"detail\":\"\"},\"preview\":{"		\
@@ -23,7 +23,7 @@
 	"\"here\":1,\"loaded\":1,\"elsewhere\":1,\"last\":false}],"	\
 	ANSWER_CAPACITY ",\"limits\":[]}}"
 
-/* The last copy would go. */
+/* The drain would remove the last replica of a model. */
 #define ANSWER_LAST_COPY						\
 	ANSWER_PREVIEWED "\"would\":{\"number\":3001,"			\
 	"\"name\":\"LAST_COPY\",\"text\":\"the last ready copy of a "	\
@@ -33,7 +33,7 @@
 	ANSWER_CAPACITY ",\"limits\":[{\"limit\":\"last copy\","	\
 	"\"subject\":\"llama3:70b\",\"have\":0,\"need\":1}]}}"
 
-/* Another operator drains it. */
+/* Another operator is already draining the node. */
 #define ANSWER_OF_ANOTHER						\
 	ANSWER_PREVIEWED "\"would\":{\"number\":3003,"			\
 	"\"name\":\"DRAINED_BY_ANOTHER\",\"text\":\"another operator "	\

@@ -191,7 +191,7 @@ make_member(struct drover_member_row *row, int i, int64_t now_ns)
 	row->certificate = now_ns + 61 * 86400 * NS_PER_S;
 }
 
-/* Like node i, under that name. */
+/* Add a copy of node i under another name. */
 static void
 add_node(struct model *model, int i, const char *name, int64_t now_ns)
 {
@@ -360,7 +360,7 @@ cluster_open(struct stage *stage, int width, int height,
 	stage_draw(stage);
 }
 
-/* What the router of a node tells: its backend, a queue, two requests. */
+/* Add a node's router rows: one route, one queue and two requests. */
 static void
 add_router(struct model *model, int i, const char *node)
 {
@@ -400,7 +400,10 @@ cluster_open_large(struct stage *stage, int count)
 	open_empty(stage, 200, 50, GLYPH_MODE_BLOCK);
 	for (i = 0; i < count; i++) {
 		TEXT(name, "node%04d", i);
-		/* The members keep their names. */
+		/*
+		 * The first nodes keep their names, which the member rows refer
+		 * to.
+		 */
 		if (i < CLUSTER_NODES)
 			add_node(&stage->model, i, nodes[i].name,
 			    FIXTURE_NOW_NS);

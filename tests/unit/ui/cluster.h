@@ -1,7 +1,7 @@
 /*
- * A cluster as it may be on a bad day, seen from one of its members: n1
- * leads, n2 shows it and has a fault with a plan, n3 is suspect, n4 down, n5
- * drained.  Or as many nodes as one wants, of which few are in trouble.
+ * A degraded test cluster, seen from member n2.  n1 is the leader, n2 has a
+ * fault with a plan, n3 is suspect, n4 is down and n5 is drained.  A second
+ * variant adds any number of healthy nodes.
  */
 #ifndef DROVER_TESTS_UI_CLUSTER_H
 #define DROVER_TESTS_UI_CLUSTER_H
@@ -10,15 +10,18 @@
 
 #define CLUSTER_NODES	5
 
-/* Like stage_open(), and closed by stage_close(). */
+/* Like stage_open(), but with this cluster.  Close it with stage_close(). */
 void	cluster_open(struct stage *stage, int width, int height,
 	    enum glyph_mode mode);
-/* So many nodes, with a backend, a model and four devices each. */
+/*
+ * Open a cluster of this size, with a backend, a model and four devices per
+ * node.
+ */
 void	cluster_open_large(struct stage *stage, int nodes);
-/* A second later: every value is another. */
+/* Advance one second and change the metrics of the nodes that are up. */
 void	cluster_go_on(struct stage *stage);
 
-/* Row of a member, to be changed. */
+/* Return a member's row, which the test may modify. */
 struct drover_member_row *cluster_member(struct stage *stage,
 	    const char *name);
 struct drover_node_row *cluster_node(struct stage *stage, const char *name);

@@ -8,7 +8,7 @@
 #define GIB		(1024.0 * 1024 * 1024)
 #define NS_PER_S	1000000000LL
 
-/* Every metric is missing until it is given. */
+/* Mark every metric as missing. */
 static void
 no_node_metrics(struct drover_node_row *row)
 {

@@ -1,7 +1,7 @@
 /*
- * A cluster that never was, with one of everything a screen can meet:
- * nodes in each state, values that are missing, names of wide letters and
- * names made to harm a terminal.  Time stands still at FIXTURE_NOW_NS.
+ * Sample data with every case that a screen must handle: nodes in each state,
+ * missing values, wide characters, and names with terminal escape sequences.
+ * The time is fixed at FIXTURE_NOW_NS.
  */
 #ifndef DROVER_TESTS_UI_FIXTURE_H
 #define DROVER_TESTS_UI_FIXTURE_H
@@ -32,16 +32,16 @@ void	fixture_model(struct drover_model_row *row, int i, int64_t now_ns);
 void	fixture_device(struct drover_device_row *row, int i);
 void	fixture_process(struct drover_process_row *row, int i,
 	    int64_t now_ns);
-/* The log of a cluster of one, that of n02. */
+/* The only Raft member, n02. */
 void	fixture_member(struct drover_member_row *row);
 void	fixture_fault(struct drover_fault_row *row, int i, int64_t now_ns);
 void	fixture_prediction(struct drover_prediction_row *row, int i,
 	    int64_t now_ns);
-/* Of the class of the predictions. */
+/* Accuracy statistics for the class of the sample predictions. */
 void	fixture_accuracy(struct drover_accuracy_row *row);
 void	fixture_plan(struct drover_plan_row *row, int i, int64_t now_ns);
 void	fixture_step(struct drover_step_row *row, int i);
-/* Of the class of the first plan. */
+/* Strategy statistics for the class of the first plan. */
 void	fixture_arm(struct drover_arm_row *row, int i);
 void	fixture_hold(struct drover_hold_row *row, int i, int64_t now_ns);
 void	fixture_note(struct drover_note_row *row, int i, int64_t now_ns);

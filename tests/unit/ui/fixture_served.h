@@ -1,6 +1,6 @@
 /*
- * What the routers of the cluster of fixture.h tell: models in every state,
- * requests from waiting to refused, and names made to harm a terminal.
+ * Sample router data for the cluster in fixture.h: models and requests in
+ * every state, and names with terminal escape sequences.
  */
 #ifndef DROVER_TESTS_UI_FIXTURE_SERVED_H
 #define DROVER_TESTS_UI_FIXTURE_SERVED_H
@@ -10,7 +10,7 @@
 typedef void	fixture_put(void *context, enum drover_core_table table,
 		    uint32_t slot, const void *row);
 
-/* Puts every row of the tables route to worker. */
+/* Call put for each row of the tables from route to worker. */
 void	fixture_served(int64_t now_ns, fixture_put *put, void *context);
 
 #endif

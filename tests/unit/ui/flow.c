@@ -1,4 +1,7 @@
-/* An act, from a key to its result: keys and answers in, requests out. */
+/*
+ * Check operator actions from the key press to the result: which requests the
+ * console sends, and how it shows the responses.
+ */
 #include "state/flow.h"
 
 #include <locale.h>
@@ -77,7 +80,7 @@ a_reason_must_be_given(void)
 	stage_type(&stage, "  no \r");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_REASON);
 	CU_ASSERT_FALSE(take());
-	/* What was typed can be made longer. */
+	/* The rejected text is kept and can be extended. */
 	stage_type(&stage, " fan\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(text_of("reason"), "no fan");
@@ -158,7 +161,7 @@ set_drain(const char *name, int drain)
 	roll_look(&stage.ui, &stage.model);
 }
 
-/* n02 and n03 are marked, and n02 drains. */
+/* Start a rolling drain of n02 and n03, beginning with n02. */
 static void
 begin_roll(void)
 {
@@ -180,7 +183,7 @@ static void
 marked_nodes_follow_one_another(void)
 {
 	begin_roll();
-	/* Not yet seen to be drained, drained, and back. */
+	/* n03 must wait until n02 has drained and is back in service. */
 	roll_look(&stage.ui, &stage.model);
 	CU_ASSERT_FALSE(take());
 	set_drain("n02", DROVER_NODE_DRAIN_DONE);
@@ -204,7 +207,7 @@ a_roll_asks_where_a_limit_breaks(void)
 {
 	begin_roll();
 	set_drain("n02", DROVER_NODE_DRAIN_DONE);
-	/* Whoever types is not interrupted. */
+	/* The next drain must not interrupt typing. */
 	stage_type(&stage, "/n0");
 	set_drain("n02", DROVER_NODE_DRAIN_NONE);
 	CU_ASSERT_FALSE(take());
@@ -226,7 +229,7 @@ undrain_leaves_those_that_are_to_come(void)
 {
 	begin_roll();
 	set_drain("n02", DROVER_NODE_DRAIN_DONE);
-	/* The cursor stands behind the last mark. */
+	/* The cursor is on the row after the last mark. */
 	stage_type(&stage, "kku");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(request.target, "/api/v1/nodes/n02/undrain");
@@ -311,7 +314,7 @@ a_preview_that_is_left_is_dropped(void)
 	close_stage();
 }
 
-/* Begin a drain of n02 and send it. */
+/* Preview and submit a drain of n02. */
 static void
 send(void)
 {
@@ -336,7 +339,7 @@ what_was_sent_is_not_taken_back(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "drain n02: already sent and not "
 	    "cancelled"));
 	CU_ASSERT_FALSE((stage.ui.want & WANT_DROP) != 0);
-	/* Another one is looked at when the answer comes. */
+	/* The response arrives while another preview is pending. */
 	stage_type(&stage, "jjd");
 	CU_ASSERT_TRUE_FATAL(take());
 	answer_to(sent, "{\"reply\":{\"number\":1000,\"text\":\"done\"},"
@@ -407,7 +410,7 @@ a_refusal_stays_and_is_looked_at_again(void)
 	CU_ASSERT_TRUE(json_is_true(json_object_get(body, "preview")));
 	CU_ASSERT_STRING_EQUAL(text_of("reason"), "new kernel");
 	answer(ANSWER_FREE);
-	/* The reason was given; it is another request. */
+	/* The retry reuses the reason, but has a new request ID. */
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_NOT_EQUAL(text_of("request"), id);
@@ -491,11 +494,11 @@ a_verb_that_reads_shows_what_it_got(void)
 	answer("{\"reply\":{\"number\":1000},\"accounts\":[{\"name\":"
 	    "\"alice\",\"role\":\"operator\"},{\"name\":\"bob\","
 	    "\"role\":\"viewer\"}]}");
-	/* As droverctl has it. */
+	/* The output has the same format as in droverctl. */
 	CU_ASSERT_TRUE(stage_shows(&stage, "ACCOUNT  role"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "alice    operator"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "bob      viewer"));
-	/* A line that is too long for one goes on in the next. */
+	/* Long lines are wrapped. */
 	stage_type(&stage, "\033:policy\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	for (i = 0; i < 40; i++)
@@ -636,7 +639,7 @@ who_drained_is_seen_before_it_is_undone(void)
 	    "\"text\":\"done\"},\"version\":3}");
 	CU_ASSERT_TRUE(stage_shows(&stage, "draining by alice since"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "kernel update"));
-	/* A reason may be left out. */
+	/* The reason is optional here. */
 	stage_type(&stage, "\r\r");
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_FALSE(has("reason"));
@@ -670,7 +673,7 @@ a_small_screen_scrolls_the_box(void)
 	stage_key(&stage, KEY_CODE_PAGE_DOWN);
 	stage_key(&stage, KEY_CODE_PAGE_DOWN);
 	CU_ASSERT_TRUE(stage_shows(&stage, "4 with 3"));
-	/* The size changes under it. */
+	/* Resize the screen while the dialog is open. */
 	stage.ui.width = 200;
 	stage.ui.height = 50;
 	stage_draw(&stage);

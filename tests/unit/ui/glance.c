@@ -1,6 +1,6 @@
 /*
- * What one sees at a glance is true, and keys act on what one has seen:
- * the first line, the key bar, and rows that change by themselves.
+ * Check that the status line and the key bar are accurate, and that keys act
+ * only on rows that the operator has seen, even when rows move.
  */
 #include <locale.h>
 #include <string.h>
@@ -23,7 +23,7 @@ begin(int width, int height)
 	stage.ui.no_acts = NULL;
 }
 
-/* Another plan is proposed, which then stands first. */
+/* Add a proposed plan, which sorts first. */
 static void
 propose(int64_t id)
 {
@@ -45,7 +45,7 @@ leave_alone(void)
 	stage_draw(&stage);
 }
 
-/* While somebody is at the keys, the row stays the one that was read. */
+/* While the operator is active, the cursor stays on the selected plan. */
 static void
 a_new_plan_takes_no_cursor_away(void)
 {
@@ -76,7 +76,7 @@ nobody_approves_what_came_in_just_then(void)
 		CU_ASSERT(stage_shows(&stage, "just moved to P600"));
 		stage_type(&stage, keys_to_act[i]);
 		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "600");
-		/* Its screen was read, and left again. */
+		/* Opening a plan's screen also counts as having seen it. */
 		stage_type(&stage, "\033");
 		leave_alone();
 		propose(601);
@@ -87,7 +87,7 @@ nobody_approves_what_came_in_just_then(void)
 	}
 }
 
-/* The one that was selected is gone: its row is another's. */
+/* The selected node disappears, and another one moves under the cursor. */
 static void
 nobody_drains_what_moved_up(void)
 {
@@ -104,7 +104,7 @@ nobody_drains_what_moved_up(void)
 	stage_close(&stage);
 }
 
-/* Marks stand for the row of the cursor only where the key acts on them. */
+/* Marks bypass the check for a moved selection only for keys that use marks. */
 static void
 a_mark_elsewhere_makes_no_row_known(void)
 {
@@ -126,7 +126,7 @@ a_mark_elsewhere_makes_no_row_known(void)
 	stage_close(&stage);
 }
 
-/* While one looked at another screen. */
+/* The selected plan disappears while another screen is shown. */
 static void
 what_moved_up_meanwhile_is_not_chosen(void)
 {
@@ -145,7 +145,7 @@ what_moved_up_meanwhile_is_not_chosen(void)
 	stage_close(&stage);
 }
 
-/* Each event is of another node; none is of a plan. */
+/* New events move the selection, but that must not block the jump to plans. */
 static void
 events_keep_nobody_from_the_plans(void)
 {
@@ -193,7 +193,7 @@ who_moved_nowhere_sees_what_stands_first(void)
 	stage_close(&stage);
 }
 
-/* From where one sees the trouble, in one key. */
+/* A plan can be approved with one key from any screen that shows its fault. */
 static void
 a_plan_is_approved_where_its_fault_is_seen(void)
 {
@@ -264,7 +264,7 @@ who_comes_second_is_told_who_was_first(void)
 	stage_close(&stage);
 }
 
-/* What was done is told for a while; what went wrong until it was read. */
+/* A success message times out, but an error stays until a key is pressed. */
 static void
 the_keys_come_back_after_a_message(void)
 {
@@ -299,7 +299,7 @@ what_cannot_be_undone_is_not_offered(void)
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	CU_ASSERT(stage_shows(&stage, "P500 has no steps that can be undone"));
-	/* But it can be stopped. */
+	/* A plan that is still active can be stopped, however. */
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_ROLLBACK);
@@ -314,7 +314,7 @@ nothing_is_offered_that_does_nothing(void)
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "a approve"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "\\ filter"));
-	/* The past is over. */
+	/* No actions are offered while viewing the past. */
 	stage.ui.no_acts = "this is the past";
 	stage_draw(&stage);
 	CU_ASSERT_FALSE(stage_shows(&stage, "a approve"));
@@ -323,7 +323,7 @@ nothing_is_offered_that_does_nothing(void)
 	stage_close(&stage);
 }
 
-/* The first line, of a cluster in which no node says that it is ill. */
+/* The status line shows the worst problem, even if all nodes report healthy. */
 static void
 the_first_line_has_the_worst_of_all(void)
 {
@@ -354,7 +354,7 @@ the_first_line_has_the_worst_of_all(void)
 		process->state = DROVER_PROCESS_STATE_UP;
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "\342\227\217 ok  6 nodes"), 0);
-	/* Whatever was heard last. */
+	/* A lost, hung or dead writer overrides the last known state. */
 	for (i = 0; i < 3; i++) {
 		stage.model.lost = i == 0;
 		stage.model.liveness = writers[i];
@@ -362,7 +362,7 @@ the_first_line_has_the_worst_of_all(void)
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "!major  6 nodes"), 0);
 	}
 	stage.model.liveness = DROVER_WRITER_ALIVE;
-	/* It waits for approval. */
+	/* Now the fault has a plan that awaits approval. */
 	fault = (struct drover_fault_row *)model_next(&stage.model,
 	    DROVER_TABLE_FAULT, NULL);
 	fault->state = DROVER_FAULT_STATE_PLANNED;
@@ -383,7 +383,7 @@ remove_rows(enum drover_core_table table)
 		row->generation = 0;
 }
 
-/* Only who leads finds faults, foresees them and makes plans. */
+/* Only the leader finds faults and makes predictions and plans. */
 static void
 without_a_leader_nothing_is_well(void)
 {
@@ -413,7 +413,7 @@ without_a_leader_nothing_is_well(void)
 	stage_close(&stage);
 }
 
-/* Whatever the section was before. */
+/* The target's section must be unfolded, even if it was folded before. */
 static void
 enter_on_an_act_unfolds_what_it_was_about(void)
 {
@@ -437,7 +437,9 @@ enter_on_an_act_unfolds_what_it_was_about(void)
 	}
 }
 
-/* What is acted on, and what droverd says, on five rows and on six. */
+/*
+ * The dialog shows its title and droverd's response even on five or six rows.
+ */
 static void
 a_box_fits_on_the_lowest_screen(void)
 {
@@ -484,7 +486,7 @@ a_filter_hides_no_tab(void)
 	stage_close(&stage);
 }
 
-/* However long another has waited. */
+/* Severity takes precedence over priority. */
 static void
 the_worst_fault_stands_first(void)
 {
@@ -513,7 +515,7 @@ q_leaves_a_page_before_the_console(void)
 	stage_close(&stage);
 }
 
-/* Its name is what one chose; its address says little. */
+/* A visited cluster is shown by its configured name, not by its address. */
 static void
 who_visits_a_cluster_sees_where_and_the_way_back(void)
 {
@@ -532,7 +534,7 @@ who_visits_a_cluster_sees_where_and_the_way_back(void)
 	stage_close(&stage);
 }
 
-/* For one who does not know the guards. */
+/* Guard results must be understandable without knowing the guards. */
 static void
 what_blocks_a_plan_is_said_in_words(void)
 {
@@ -573,7 +575,7 @@ what_blocks_a_plan_is_said_in_words(void)
 	CU_ASSERT_STRING_EQUAL(text, guards[4].says);
 }
 
-/* Of the cluster: n2 votes and n4 stands by, but is down. */
+/* In the test cluster, n2 is a voter and n4 is a standby that is down. */
 static void
 the_voters_are_counted_before_one_is_removed(void)
 {

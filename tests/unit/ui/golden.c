@@ -1,8 +1,7 @@
 /*
- * Every screen in every size and in UTF-8 and ASCII, as text, against the
- * files in golden/, and the key bars of all screens in files of their own.
- * "test-ui-golden --update" writes them again: look at what changed before
- * committing it.
+ * Compare every screen with the files in golden/, at each size and in both
+ * UTF-8 and ASCII.  The key bars have their own files.  "test-ui-golden
+ * --update" regenerates the files; review the changes before committing them.
  */
 #include <locale.h>
 #include <math.h>
@@ -71,7 +70,7 @@ compare(const struct grid *grid, const char *name, int width, int height,
 	free(drawn);
 }
 
-/* Nothing else stands at the foot. */
+/* Return true if the bottom line shows the key bar. */
 static bool
 has_key_bar(const struct ui *ui)
 {
@@ -105,7 +104,10 @@ check_on(open_stage *open, const char *name, void (*prepare)(struct stage *))
 			    modes[mode].mode);
 			prepare(&stage);
 			stage_draw(&stage);
-			/* A word of it would change most files. */
+			/*
+			 * Omit the key bar, or a change to it would touch most
+			 * files.
+			 */
 			if (has_key_bar(&stage.ui))
 				stage.grid.height--;
 			compare(&stage.grid, name, stage.ui.width,
@@ -127,7 +129,7 @@ check_cluster(const char *name, void (*prepare)(struct stage *))
 	check_on(cluster_open, name, prepare);
 }
 
-/* That of each screen, a line each. */
+/* Compare the key bars of all screens, one per line. */
 static void
 the_key_bars_look_as_they_did(void)
 {
@@ -282,7 +284,7 @@ to_request(struct stage *stage)
 	stage_type(stage, "0jj\r");
 }
 
-/* A saw, a step with a gap, and now where the last eighth begins. */
+/* Fill a curve up to "now": curve 0 is a sawtooth, and 1 a step with gaps. */
 static void
 fill_curve(struct graph *graph, int curve)
 {
@@ -410,7 +412,7 @@ to_lost(struct stage *stage)
 	stage->model.now_ns += 75 * 1000000000LL;
 }
 
-/* The preview of a drain of n03 is there. */
+/* Show the preview of a drain of n03. */
 static void
 to_preview(struct stage *stage)
 {
@@ -479,7 +481,9 @@ to_node_down(struct stage *stage)
 	stage_type(stage, "\r");
 }
 
-/* Whose state differs, who is behind, and whose certificate ends. */
+/*
+ * Show members that have diverged, lag behind or have an expiring certificate.
+ */
 static void
 to_bad_members(struct stage *stage)
 {
@@ -490,7 +494,7 @@ to_bad_members(struct stage *stage)
 	stage_type(stage, "8j");
 }
 
-/* Seen from n2, which hears neither of the others. */
+/* Show the view from n2, which cannot reach either of the other voters. */
 static void
 to_no_leader(struct stage *stage)
 {

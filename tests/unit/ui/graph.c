@@ -1,4 +1,4 @@
-/* A graph shows what was asked for, on a grid that stands still. */
+/* Check graph specifications, time windows, scales, glyphs and forecasts. */
 #include <errno.h>
 #include <locale.h>
 #include <math.h>
@@ -76,7 +76,7 @@ what_there_is_not_is_refused(void)
 	graph_release(&graph);
 }
 
-/* Columns keep their place as time goes on, for as long as they can. */
+/* Columns are aligned to the clock and shift only by whole columns. */
 static void
 columns_stand_on_the_clock(void)
 {
@@ -94,12 +94,12 @@ columns_stand_on_the_clock(void)
 		moves += graph_settle(&graph, 140, NOW_S + i);
 	CU_ASSERT_EQUAL(moves, 3);
 	CU_ASSERT_EQUAL(graph.start_s, start_s + 3 * graph.column_s);
-	/* All of the window lies before now. */
+	/* The whole window fits to the left of the current time. */
 	CU_ASSERT_TRUE(graph.now * graph.column_s >= 3600);
 	graph_release(&graph);
 }
 
-/* As if so much had been recorded up to now. */
+/* Pretend that known_s seconds have been recorded, and fit the window. */
 static bool
 fit(struct graph *graph, int64_t known_s)
 {
@@ -130,7 +130,7 @@ a_window_fits_what_there_is_until_one_is_chosen(void)
 	CU_ASSERT_TRUE(fit(&graph, 180));
 	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 600);
 	CU_ASSERT_FALSE(fit(&graph, 300));
-	/* It grows with what is recorded, and does not go back at once. */
+	/* The window grows with the data and does not shrink back at once. */
 	CU_ASSERT_TRUE(fit(&graph, 700));
 	CU_ASSERT_EQUAL(graph_windows[graph.window].seconds, 1800);
 	CU_ASSERT_FALSE(fit(&graph, 700));
@@ -182,7 +182,7 @@ comparing_lays_the_day_before_over_it_and_takes_it_away(void)
 	graph_release(&graph);
 }
 
-/* One dot at the top left, then all of a cell, in every kind. */
+/* Draw one top-left dot and one full cell in each glyph mode. */
 static void
 dots_become_the_signs_of_the_mode(void)
 {
@@ -212,7 +212,7 @@ dots_become_the_signs_of_the_mode(void)
 			for (y = 0; y < canvas.down; y++)
 				canvas_dot(&canvas, canvas.across + x, y,
 				    ROLE_CURVE_2, '*');
-		/* Outside is nowhere. */
+		/* Dots outside the canvas are ignored. */
 		canvas_dot(&canvas, -1, 0, ROLE_CURVE_1, '*');
 		canvas_dot(&canvas, 0, 99, ROLE_CURVE_1, '*');
 		canvas_draw(&canvas, &grid, 0, 0);
@@ -267,7 +267,7 @@ a_line_goes_on_and_a_share_ends_at_its_limit(void)
 	at = forecast_at(&forecast, 119);
 	CU_ASSERT_EQUAL(at.mean, 100);
 	CU_ASSERT_EQUAL(at.most, 100);
-	/* Of a few points nobody knows where they go. */
+	/* Too few points give no forecast. */
 	forecast_make(&curve, 20, 100, &forecast);
 	CU_ASSERT_FALSE(forecast.known);
 }

@@ -1,4 +1,7 @@
-/* What the screens make of a cluster: who leads, who is off, how old it is. */
+/*
+ * Check how the console shows a cluster's leader, quorum, failed nodes and
+ * stale data.
+ */
 #include <locale.h>
 #include <math.h>
 #include <string.h>
@@ -30,7 +33,7 @@ what_needs_a_look_stands_first(void)
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n3 "), 6);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n5 "), 7);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "  n1 "), 8);
-	/* Its page says why, before any key. */
+	/* The reason and the runbook are shown without a key press. */
 	CU_ASSERT(stage_shows(&stage, "down since 00:05, 7m00s: not heard"));
 	CU_ASSERT(stage_shows(&stage, "m drover-node-down"));
 	stage_type(&stage, "m");
@@ -48,7 +51,7 @@ a_drained_node_may_be_down(void)
 	CU_ASSERT_EQUAL(node_health_severity(node), DROVER_SEVERITY_INFO);
 	node->state = DROVER_NODE_STATE_DOWN;
 	CU_ASSERT_EQUAL(node_health_severity(node), DROVER_SEVERITY_INFO);
-	/* One that waits for its drain serves still. */
+	/* A node that is waiting for its drain is still in service. */
 	node->drain = DROVER_NODE_DRAIN_WAITING;
 	CU_ASSERT_EQUAL(node_health_severity(node), DROVER_SEVERITY_MAJOR);
 	node->drain = DROVER_NODE_DRAIN_NONE;
@@ -69,7 +72,7 @@ a_dead_leader_leads_no_more(void)
 	CU_ASSERT_EQUAL(quorum.reachable, 2);
 	CU_ASSERT_EQUAL(quorum.needed, 2);
 	CU_ASSERT(quorum_decides(&quorum));
-	/* n1 still says that it leads; n2, which is here, knows better. */
+	/* n1's row still claims leadership, but the local node's view wins. */
 	cluster_node(&stage, "n1")->state = DROVER_NODE_STATE_DOWN;
 	cluster_member(&stage, "n2")->leader[0] = '\0';
 	quorum = quorum_of(&stage.model);
@@ -81,7 +84,7 @@ a_dead_leader_leads_no_more(void)
 	stage_close(&stage);
 }
 
-/* It hears nobody, as after a lost quorum, and that is no matter of it. */
+/* A removed node reaches no members, but must not report a lost quorum. */
 static void
 who_was_removed_has_lost_no_quorum(void)
 {
@@ -128,7 +131,7 @@ clear_trouble(void)
 		plan->state = DROVER_PLAN_STATE_SUPERSEDED;
 }
 
-/* All stand still but the one that shows them. */
+/* Only the local node's values keep being updated. */
 static void
 values_that_stay_away_are_said_to_be_old(void)
 {
@@ -139,7 +142,7 @@ values_that_stay_away_are_said_to_be_old(void)
 	cluster_node(&stage, "n4")->severity = DROVER_SEVERITY_INFO;
 	cluster_node(&stage, "n2")->severity = DROVER_SEVERITY_INFO;
 	cluster_node(&stage, "n3")->state = DROVER_NODE_STATE_UP;
-	/* An open fault is worse than any age. */
+	/* An open fault would take precedence over stale data. */
 	CU_ASSERT_FALSE(stage_shows(&stage, "\342\227\217 ok"));
 	clear_trouble();
 	stage_draw(&stage);
@@ -175,7 +178,7 @@ a_node_that_is_down_has_no_values(void)
 	stage_close(&stage);
 }
 
-/* The leader told it. */
+/* The event about n4 was reported by the leader. */
 static void
 an_event_leads_to_the_node_that_it_is_about(void)
 {
@@ -187,7 +190,7 @@ an_event_leads_to_the_node_that_it_is_about(void)
 	stage_close(&stage);
 }
 
-/* One that is about to have the log does not know its own part yet. */
+/* A member that is still catching up may misreport its own Raft role. */
 static void
 voters_are_those_that_the_cluster_has(void)
 {
@@ -226,7 +229,7 @@ e_finds_the_member_whose_state_differs(void)
 	stage_close(&stage);
 }
 
-/* Over two lines, and then what to do about it. */
+/* A long fault text wraps onto a second line, followed by the runbook. */
 static void
 the_whole_of_what_is_wrong_is_shown(void)
 {
@@ -271,7 +274,7 @@ rows_with(const char *text)
 {
 	int count = 0, y;
 
-	/* Each row that has it is wiped, so that the next is found. */
+	/* Erase each matching row, so that the next one is found. */
 	while ((y = stage_row_of(&stage, text)) >= 0) {
 		grid_print(&stage.grid, y, 0, ROLE_TEXT, "%*s",
 		    stage.grid.width, "");

@@ -1,4 +1,4 @@
-/* What lies ahead, on the screens: capacity, predictions, the unusual. */
+/* Check how the console shows capacity forecasts, predictions and anomalies. */
 #include <locale.h>
 #include <math.h>
 #include <stdio.h>
@@ -145,7 +145,7 @@ what_is_unusual_is_named_and_is_no_alarm(void)
 	stage_close(&stage);
 }
 
-/* The second prediction of the fixture stands first. */
+/* Modify the fixture's second prediction, which sorts first, and graph it. */
 static void
 predict(const char *class, const char *where, const char *device)
 {
@@ -250,7 +250,7 @@ the_band_of_a_prediction_is_drawn(void)
 	stage_draw(&stage);
 	CU_ASSERT_TRUE(stage_shows(&stage, "=~="));
 	CU_ASSERT_TRUE(stage_shows(&stage, "= likely range"));
-	/* As a node tells it that lacks these columns. */
+	/* An older node does not provide these columns. */
 	row->expected = row->band_begin = row->band_end = 0;
 	stage_draw(&stage);
 	CU_ASSERT_FALSE(stage_shows(&stage, "= likely range"));

@@ -1,4 +1,4 @@
-/* What droverd answers to capacity, about the cluster of fixture.h. */
+/* A sample response to a capacity request, for the cluster in fixture.h. */
 #ifndef DROVER_TESTS_UI_OUTLOOK_ANSWER_H
 #define DROVER_TESTS_UI_OUTLOOK_ANSWER_H
 

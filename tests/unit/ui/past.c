@@ -1,4 +1,4 @@
-/* The past is shown as it was, and nothing in it can be acted on. */
+/* Check the console's replay of the flight log, and navigation in time. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@
 static char directory[SCRATCH_BYTES], complaint[256];
 static struct ui_source source;
 
-/* Each record so much later than a whole second. */
+/* Write a flight log whose records are later_ns past each whole second. */
 static void
 record(int64_t later_ns)
 {
@@ -80,7 +80,7 @@ a_moment_is_shown_row_for_row(void)
 	CU_ASSERT_EQUAL(past.model.now_ns, moments.now.moment.wall_ns);
 	CU_ASSERT_PTR_NOT_NULL(trend_of(&past.model.trends,
 	    model_node_hash("n00")));
-	/* Back and forth. */
+	/* Seek forward and back again. */
 	CU_ASSERT_EQUAL(past_go(&past, &source, MOMENTS_START_NS +
 	    650 * SECOND_NS, complaint, sizeof(complaint)), 0);
 	CU_ASSERT_EQUAL(past_go(&past, &source,
@@ -91,7 +91,7 @@ a_moment_is_shown_row_for_row(void)
 	scratch_remove(directory);
 }
 
-/* A log that began a minute ago has that minute. */
+/* Trends must be filled even from a log that is only a minute old. */
 static void
 a_young_log_has_curves(void)
 {
@@ -100,7 +100,7 @@ a_young_log_has_curves(void)
 	struct model model;
 	int i, steps = 0;
 
-	/* The names of its files count in milliseconds. */
+	/* Use a time that the millisecond file names cannot represent. */
 	record(1234);
 	CU_ASSERT_EQUAL_FATAL(model_init(&model), 0);
 	model.attached = true;
@@ -110,7 +110,7 @@ a_young_log_has_curves(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(trend);
 	for (i = 0; i < TREND_STEPS; i++)
 		steps += !isnan(trend->value[NODE_METRIC_cpu_busy][i]);
-	/* Of twelve or thirteen; now and then a value is absent. */
+	/* There are 12 or 13 steps, but a few values may be missing. */
 	CU_ASSERT_TRUE(steps >= 10 && steps <= 13);
 	model_release(&model);
 	past_release(&past);
@@ -189,7 +189,9 @@ changes_are_those_of_faults_and_plans(void)
 	CU_ASSERT_TRUE(past_change(&stage.model, NULL, before_ns, true) <
 	    before_ns);
 	CU_ASSERT_EQUAL(past_change(&stage.model, NULL, 1, true), 0);
-	/* Another image has the same change a little earlier. */
+	/*
+	 * The same change may have a slightly different time in another image.
+	 */
 	plan = (struct drover_plan_row *)model_next(&stage.model,
 	    DROVER_TABLE_PLAN, NULL);
 	plan->proposed = before_ns + 20000000;
@@ -198,13 +200,16 @@ changes_are_those_of_faults_and_plans(void)
 	stage_close(&stage);
 }
 
-/* Typed and shown in the same zone, whatever the season. */
+/*
+ * Times are entered and shown in the same zone, including daylight saving
+ * time.
+ */
 static void
 a_time_is_typed_as_times_are_shown(void)
 {
 	static const struct {
 		const char	*typed;
-		int64_t		 second;	/* of 2026-11-21 00:12:07 UTC */
+		int64_t		 second;	/* expected UNIX time */
 	} times[] = {
 		{ "10m", FIXTURE_NOW_NS / 1000000000 - 600 },
 		{ "01:00", 1795219200 },

@@ -1,4 +1,4 @@
-/* What the console offers to do about a plan, and what it shows of it. */
+/* Check how the console shows plans, and which actions it offers for them. */
 #include <locale.h>
 #include <stdio.h>
 #include <string.h>
@@ -70,7 +70,7 @@ where_there_is_no_plan_nothing_is_offered(void)
 	stage_close(&stage);
 }
 
-/* While droverd is asked what it would do, and after it answered. */
+/* The plan is shown both before and after the preview arrives. */
 static void
 one_sees_what_one_approves(void)
 {
@@ -134,14 +134,14 @@ the_end_of_what_one_approved_is_told(void)
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "succeeded: it answers again"),
 	    22);
 	CU_ASSERT_TRUE(stage_shows(&stage, "? help"));
-	/* Once. */
+	/* The outcome is reported only once. */
 	stage.ui.message[0] = '\0';
 	begun_look(&stage.ui, &stage.model);
 	CU_ASSERT_EQUAL(stage.ui.message[0], '\0');
 	stage_close(&stage);
 }
 
-/* What is refused is said before what it is about. */
+/* On a short screen, the preview's result precedes the plan's details. */
 static void
 on_a_low_screen_the_answer_comes_first(void)
 {
@@ -158,7 +158,7 @@ on_a_low_screen_the_answer_comes_first(void)
 	stage_close(&stage);
 }
 
-/* Nobody approves what was not looked at. */
+/* A plan must be displayed before it can be approved. */
 static void
 a_plan_that_is_typed_is_shown_first(void)
 {
@@ -205,13 +205,15 @@ a_number_is_of_what_the_verb_is_about(void)
 	}
 	stage_type(&stage, ":acknowledge F401\r");
 	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "401");
-	/* That of a request begins with the name of its node. */
+	/*
+	 * A request ID starts with a node name, which may look like a plan ID.
+	 */
 	stage_type(&stage, "\033:trace P1-01\r");
 	CU_ASSERT_STRING_EQUAL(stage.ui.request, "P1-01");
 	stage_close(&stage);
 }
 
-/* One of two approvals starts nothing, and undoing has only begun. */
+/* An approval may be only one of two, and a rollback has only just started. */
 static void
 what_was_asked_for_is_not_told_as_done(void)
 {
@@ -228,7 +230,7 @@ what_was_asked_for_is_not_told_as_done(void)
 	stage_close(&stage);
 }
 
-/* With all its backends. */
+/* The count of interrupted requests covers all of the node's backends. */
 static void
 who_turns_a_machine_off_sees_what_is_cut_off(void)
 {
@@ -249,7 +251,7 @@ who_turns_a_machine_off_sees_what_is_cut_off(void)
 	stage_close(&stage);
 }
 
-/* Not what it had when the guard refused it first. */
+/* Show the guard's current values, not those from when it first blocked. */
 static void
 what_a_plan_waits_for_is_as_of_now(void)
 {
@@ -262,7 +264,7 @@ what_a_plan_waits_for_is_as_of_now(void)
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text,
 	    "blocked: waiting 9 s after a failed repair (G3 pace)");
-	/* The one that a person can do something about is named. */
+	/* Name the guard that an operator can act on. */
 	strcpy(plan.blocked_by, "G10 hold");
 	strcpy(plan.guards, "G3 pace: have 0, need 9000; G10 hold: have 7, "
 	    "need 0");
@@ -271,7 +273,7 @@ what_a_plan_waits_for_is_as_of_now(void)
 	strcpy(plan.guards, "all pass");
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text, "about to start");
-	/* An older droverd does not say. */
+	/* An older droverd does not send the guard details. */
 	strcpy(plan.blocked_by, "G3 pace");
 	plan.guards[0] = '\0';
 	plan_phrase(&plan, 0, text, sizeof(text));

@@ -1,4 +1,7 @@
-/* What can be asked for, and done, on the row of a backend. */
+/*
+ * Check the console's actions on backend, model and fault rows, and its log
+ * view.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +15,7 @@ static void
 a_log_is_shown_and_goes_on(void)
 {
 	open_stage(120, 24);
-	/* The backend of the second node. */
+	/* Expand the second node and select its backend. */
 	stage_type(&stage, "jl");
 	CU_ASSERT_FALSE(take());
 	CU_ASSERT_FALSE(stage_shows(&stage, "l log"));
@@ -33,14 +36,14 @@ a_log_is_shown_and_goes_on(void)
 	CU_ASSERT_TRUE_FATAL(take());
 	CU_ASSERT_STRING_EQUAL(request.target,
 	    "/api/v1/logs/n02%2Follama?after=s%3D1%3Bi%3D2");
-	/* One at a time. */
+	/* Only one request is in flight at a time. */
 	ui_tick(&stage.ui);
 	CU_ASSERT_FALSE(take());
 	answer(DONE ",\"source\":\"ollama.service\",\"cursor\":\"s=1;i=3\","
 	    "\"lines\":[\"third\"]}");
 	CU_ASSERT_TRUE(stage_row_of(&stage, "third") >
 	    stage_row_of(&stage, "second"));
-	/* Whoever answers may be gone for a while. */
+	/* Polling continues after a connection error. */
 	ui_tick(&stage.ui);
 	CU_ASSERT_TRUE_FATAL(take());
 	no_answer("connection refused", false);
@@ -58,7 +61,7 @@ a_log_is_shown_and_goes_on(void)
 	close_stage();
 }
 
-/* Lines that come are seen, unless somebody reads further up. */
+/* The view follows new lines unless the operator has scrolled up. */
 static void
 the_end_of_a_log_stays_in_sight(void)
 {
@@ -137,7 +140,7 @@ a_restart_is_a_plan_that_is_seen_first(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "unavailable: big"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "requests running on n02/ollama "
 	    "will be interrupted: 3 now"));
-	/* There must be a reason, and it says how long. */
+	/* A reason is required, and the prompt gives its minimum length. */
 	stage_type(&stage, "\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "at least 3 characters"));
 	CU_ASSERT_FALSE(stage_shows(&stage, "or none"));
@@ -171,7 +174,7 @@ what_is_down_is_started(void)
 	CU_ASSERT_STRING_EQUAL(request.target,
 	    "/api/v1/backends/n02%2Follama/start");
 	stage_key(&stage, 27);
-	/* Nobody has said how. */
+	/* No way to start this backend is configured. */
 	backend->repair = DROVER_REPAIR_NONE;
 	stage_draw(&stage);
 	CU_ASSERT_FALSE(stage_shows(&stage, "r start"));
@@ -196,7 +199,7 @@ a_model_is_unloaded_and_loaded(void)
 	CU_ASSERT_STRING_EQUAL(request.target,
 	    "/api/v1/backends/n02%2Follama/unload");
 	CU_ASSERT_STRING_EQUAL(text_of("model"), "llama3:70b");
-	/* Nobody else has it: its name overrules that. */
+	/* Unloading the last replica requires typing the backend's name. */
 	would(3001, "the last ready copy of a model would go");
 	stage_type(&stage, "\rmake room\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "type n02/ollama"));
@@ -226,7 +229,7 @@ a_model_is_copied_to_a_node_that_is_named(void)
 	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	stage_type(&stage, "jljjc");
 	CU_ASSERT_TRUE(stage_shows(&stage, ":model copy llama3:70b"));
-	/* A box is about one plan. */
+	/* The dialog handles only one plan. */
 	stage_type(&stage, "n01 n03\r");
 	CU_ASSERT_FALSE(take());
 	CU_ASSERT_TRUE(stage_shows(&stage, "one node at a time"));
@@ -270,7 +273,7 @@ a_fault_is_called_wrong_where_it_is_seen(void)
 	close_stage();
 }
 
-/* And loaded, where one backend of it is selected. */
+/* Loading and unloading also work there when a backend is selected. */
 static void
 a_model_is_copied_where_models_are_seen(void)
 {
@@ -294,11 +297,11 @@ a_model_is_copied_where_models_are_seen(void)
 	    "/api/v1/backends/n02%2Follama/unload");
 	CU_ASSERT_STRING_EQUAL(text_of("model"), "llama3:70b");
 	stage_key(&stage, 27);
-	/* All rows have the same model: where it is tells them apart. */
+	/* All rows have the same model, so the message names the backend. */
 	stage.ui.list[SCREEN_MODEL].strange = 1;
 	stage_type(&stage, "o");
 	CU_ASSERT_TRUE(stage_shows(&stage, "just moved to n02/ollama"));
-	/* A router knows of this backend, which has the model no more. */
+	/* A router still lists a backend that no longer has the model. */
 	copy = (struct drover_model_row *)model_row(&stage.model,
 	    DROVER_TABLE_MODEL, 4);
 	CU_ASSERT_STRING_EQUAL(copy->node, "n05");
@@ -307,13 +310,13 @@ a_model_is_copied_where_models_are_seen(void)
 	stage_type(&stage, "/n05\ro");
 	CU_ASSERT_FALSE(take());
 	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
-	/* Nobody has it. */
+	/* No backend has this model. */
 	stage_type(&stage, "9/gone\rc");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no model replica"));
 	close_stage();
 }
 
-/* Behind the nodes; what is not of this cluster is not held with it. */
+/* Peer clusters are listed after the nodes, but node actions do not apply. */
 static void
 another_cluster_is_not_acted_on_from_here(void)
 {
@@ -332,7 +335,7 @@ another_cluster_is_not_acted_on_from_here(void)
 	stage_type(&stage, "H");
 	CU_ASSERT_FALSE(stage_shows(&stage, ":hold"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "no node is selected"));
-	/* Nor does it belong to the node above it, which is folded. */
+	/* Folding keys must not act on the node in the row above. */
 	for (i = 0; i < 5; i++) {
 		stage_key(&stage, codes[i]);
 		CU_ASSERT_EQUAL(stage.ui.turned_count, 0);
@@ -342,7 +345,7 @@ another_cluster_is_not_acted_on_from_here(void)
 	close_stage();
 }
 
-/* u on a node that is not drained, say. */
+/* For example, undraining a node that is not drained asks for no reason. */
 static void
 what_is_so_already_is_not_asked_about(void)
 {

@@ -1,4 +1,4 @@
-/* What the console makes of the routers: models, requests, keys. */
+/* Check how the console aggregates and shows models, requests and API keys. */
 #include <locale.h>
 #include <math.h>
 #include <string.h>
@@ -67,10 +67,10 @@ a_rate_needs_two_looks(void)
 
 	CU_ASSERT(isnan(rate_after(&rates, 1, 100, 50)));
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 102, 60), 5, 1e-9);
-	/* It stands still for a step of five seconds. */
+	/* The rate is updated only every five seconds. */
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 104, 160), 5, 1e-9);
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 107, 160), 20, 1e-9);
-	/* A router began again; another row stands there; time went back. */
+	/* A router restart, a reused row or a clock jump resets the rate. */
 	CU_ASSERT(isnan(rate_after(&rates, 1, 112, 3)));
 	CU_ASSERT_DOUBLE_EQUAL(rate_after(&rates, 1, 117, 13), 2, 1e-9);
 	CU_ASSERT(isnan(rate_after(&rates, 2, 122, 20)));
@@ -94,7 +94,7 @@ a_model_is_summed_over_its_backends(void)
 	CU_ASSERT_EQUAL(served->longest, 8123);
 	CU_ASSERT_DOUBLE_EQUAL(served->requests, 33 / 5.0, 1e-9);
 	CU_ASSERT_DOUBLE_EQUAL(served->ttft_p90, 2410 * 2.5, 1e-6);
-	/* As it is asked for, without the usual tag. */
+	/* A model is also found without its default tag. */
 	served = serving_find(&stage.model.serving, "nomic-embed-text");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(served);
 	CU_ASSERT_STRING_EQUAL(served->name, "nomic-embed-text:latest");
@@ -121,7 +121,7 @@ a_node_that_is_down_serves_nothing(void)
 	stage_close(&stage);
 }
 
-/* Whatever its routers still hope for. */
+/* The backends' state decides, even without route data. */
 static void
 a_model_whose_servers_do_not_answer_is_not_ok(void)
 {
@@ -176,7 +176,7 @@ rows_are_sorted_by_what_one_chooses(void)
 	    stage_row_of(&stage, "mistral:7b  "));
 	stage_type(&stage, ":sort tokens\r");
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "llama3:70b  "), 4);
-	/* What is not known stands last, either way. */
+	/* Unknown values sort last in both directions. */
 	CU_ASSERT(stage_row_of(&stage, "missing") == 7);
 	stage_type(&stage, ":sort tokens up\r");
 	CU_ASSERT(stage_row_of(&stage, "missing") == 7);
@@ -187,7 +187,7 @@ rows_are_sorted_by_what_one_chooses(void)
 	stage_close(&stage);
 }
 
-/* What one looks at does not run away. */
+/* After a cursor move, rows keep their order for a while. */
 static void
 rows_stand_still_after_a_move(void)
 {

@@ -1,4 +1,4 @@
-/* What becomes of the screen of another host when its answers are bad. */
+/* Check how the console handles errors when it reads from a remote host. */
 #include "data/source.h"
 
 #include <poll.h>
@@ -35,7 +35,7 @@ close_source(void)
 	model_release(&model);
 }
 
-/* Asks, and shows the answer once it is there. */
+/* Request an image, wait for the response and update the model. */
 static void
 ask(void)
 {
@@ -66,7 +66,7 @@ before_the_first_answer_it_connects(void)
 	tls_server_stop(&server);
 }
 
-/* "{}" is what this server says to everything. */
+/* The mock server responds to every request with "{}". */
 static void
 an_answer_that_is_no_image_changes_nothing(void)
 {
@@ -78,7 +78,7 @@ an_answer_that_is_no_image_changes_nothing(void)
 	CU_ASSERT_TRUE(model.lost);
 	CU_ASSERT_FALSE(model.attached);
 	CU_ASSERT_STRING_EQUAL(model.problem, "not a valid segment image");
-	/* And it asks again. */
+	/* The source keeps polling after the error. */
 	ask();
 	CU_ASSERT_TRUE(model.lost);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.head, "GET /api/v1/image "));

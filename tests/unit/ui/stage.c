@@ -102,7 +102,7 @@ add_row(void *context, enum drover_core_table table, uint32_t slot,
 	model_add(context, table, row);
 }
 
-/* What was counted in the five seconds before now. */
+/* Advance the counters by five seconds' worth of traffic. */
 static void
 count_on(struct model *model)
 {
@@ -124,7 +124,7 @@ count_on(struct model *model)
 	usage->requests += 48;
 }
 
-/* A past of eighty seconds, so that the curves have a shape. */
+/* Add 80 seconds of history, so that the trend curves have a shape. */
 static void
 add_past(struct model *model)
 {
@@ -155,7 +155,7 @@ stage_open(struct stage *stage, int width, int height, enum glyph_mode mode)
 	stage->ui.width = width;
 	stage->ui.height = height;
 	stage->ui.glyphs = mode;
-	/* So that a test knows which row is which. */
+	/* Sort by name, so that the row order is predictable. */
 	stage->ui.order[SCREEN_NODES].column = NODE_COLUMN_NAME;
 	stage->ui.order[SCREEN_NODES].descending = false;
 	for (i = 0; i < FIXTURE_NODES; i++) {

@@ -1,4 +1,4 @@
-/* A model and a screen as the tests of the console begin with. */
+/* Fixture for the console tests: a model, the UI state and a screen grid. */
 #ifndef DROVER_TESTS_UI_STAGE_H
 #define DROVER_TESTS_UI_STAGE_H
 
@@ -13,17 +13,17 @@ struct stage {
 	struct grid	grid;
 };
 
-/* The cluster of fixture.h on a screen of that size. */
+/* Open the cluster in fixture.h on a screen of this size. */
 void	stage_open(struct stage *stage, int width, int height,
 	    enum glyph_mode mode);
 void	stage_close(struct stage *stage);
 void	stage_draw(struct stage *stage);
-/* Type keys, each character one; draws afterwards. */
+/* Type each character as a key, redrawing after each. */
 void	stage_type(struct stage *stage, const char *typed);
 void	stage_key(struct stage *stage, uint32_t code);
-/* Is the text somewhere on the screen? */
+/* Return true if the text appears on the screen. */
 bool	stage_shows(struct stage *stage, const char *text);
-/* The row of the screen that shows it, or -1. */
+/* Return the first screen row that contains the text, or -1. */
 int	stage_row_of(struct stage *stage, const char *text);
 
 #endif

@@ -1,4 +1,7 @@
-/* Real curses without a tty: the other end of its socket is a libvterm. */
+/*
+ * Check terminal output and input, using real curses connected by a socket to
+ * a libvterm emulator.
+ */
 #include "draw/term.h"
 
 #include <errno.h>
@@ -17,7 +20,7 @@
 #include "tests/unit/suite.h"
 #include "text.h"
 
-/* Curses never gives back what a refused terminal took. */
+/* Curses leaks memory when it rejects a terminal type. */
 const char *__lsan_default_suppressions(void);
 
 const char *
@@ -67,7 +70,7 @@ wire_close(struct wire *wire)
 		close(wire->far);
 }
 
-/* What was sent reaches the terminal. */
+/* Feed pending output to the emulator. */
 static void
 deliver(struct wire *wire)
 {
@@ -90,7 +93,7 @@ show(struct wire *wire)
 	return sent;
 }
 
-/* Every cell of the terminal is the cell of the grid. */
+/* Count the cells in which the terminal differs from the grid. */
 static int
 differences(struct wire *wire)
 {
@@ -256,7 +259,7 @@ a_terminal_that_blocks_loses_frames_and_then_is_right(void)
 			dropped++;
 	}
 	CU_ASSERT(dropped > 0);
-	/* While it blocks, much happens that is never seen. */
+	/* Change the screen while the terminal is blocked. */
 	snprintf(noise, sizeof(noise), "6jjj");
 	stage_type(&wire.stage, noise);
 	CU_ASSERT_EQUAL(term_draw(wire.term, &wire.stage.grid, -1), -EAGAIN);
@@ -287,7 +290,7 @@ a_terminal_that_went_away_is_an_error(void)
 	wire_close(&wire);
 }
 
-/* Bytes from ESC [ to m that name a colour. */
+/* Return true if the bytes contain an SGR sequence for a foreground colour. */
 static bool
 has_colour(const char *bytes, ssize_t length)
 {
@@ -319,7 +322,7 @@ the_mono_theme_sends_no_colour(void)
 	}
 }
 
-/* And what has a colour of its own keeps it there. */
+/* Cells in the selected row keep their own foreground colours. */
 static void
 the_selected_row_has_one_background(void)
 {

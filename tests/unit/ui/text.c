@@ -1,4 +1,4 @@
-/* Values and curves: what a cell says. */
+/* Check the formatting of cells, values, trend curves and manual pages. */
 #include <locale.h>
 #include <math.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ half_a_wide_letter_is_never_left(void)
 	grid_line(&grid, 0, line, sizeof(line));
 	CU_ASSERT_STRING_EQUAL(line, " |\344\272\254x");
 	grid_clear(&grid);
-	/* It does not fit into what is left: an ellipsis stands there. */
+	/* A wide character that does not fit is replaced by an ellipsis. */
 	grid_text(&grid, 0, 0, 4, ROLE_TEXT, "abc\346\235\261");
 	grid_line(&grid, 0, line, sizeof(line));
 	CU_ASSERT_STRING_EQUAL(line, "abc\342\200\246");
@@ -130,7 +130,7 @@ draw_curve(const struct trends *trends, char *line, size_t size,
 	grid_release(&grid);
 }
 
-/* So many seconds of a CPU that gets busier, without some of them. */
+/* Record a rising CPU load, omitting the seconds from "without" to "until". */
 static void
 note(struct trends *trends, int seconds, int without, int until)
 {
@@ -195,7 +195,7 @@ a_counter_is_kept_as_its_rate(void)
 	trend = trend_of(&trends, 7);
 	CU_ASSERT_DOUBLE_EQUAL(
 	    (double)trend->rate[NODE_METRIC_context_switches], 50, 0.01);
-	/* It began again: no rate rather than a wrong one. */
+	/* After a counter reset, the rate is unknown. */
 	fixture_node(&row, 0, trend->sampled_ns + 1000000000LL);
 	row.context_switches = 3;
 	trend_note(&trends, 7, &row);

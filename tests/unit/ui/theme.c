@@ -1,5 +1,6 @@
-/* The colours of a file are those on the screen, and what is wrong in it is
-   told. */
+/*
+ * Check the parsing of theme files, and their error messages.
+ */
 #include "draw/theme.h"
 
 #include <errno.h>

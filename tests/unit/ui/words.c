@@ -1,4 +1,4 @@
-/* The words of a line, with their quotes. */
+/* Check that command lines are split into words with shell-style quoting. */
 #include "input/words.h"
 
 #include <errno.h>
