@@ -1,4 +1,4 @@
-/* Keys of other servers, out of files. */
+/* Check how API keys for other servers are read from files. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,10 @@
 #include "../suite.h"
 #include "config/key_file.h"
 
-/* What a file with that text gives; key is what it was read as. */
+/*
+ * Write text to a temporary file and read it as a key.  Returns the error
+ * code.
+ */
 static int
 read_text(const char *text, size_t length, char key[KEY_FILE_BYTES])
 {

@@ -1,6 +1,6 @@
 /*
- * Reading a configuration: what is accepted, and how everything else is
- * refused, with its place.
+ * Check which configurations load, and that errors are reported with their
+ * line and column.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -21,14 +21,14 @@ expect_of(const char *text, bool strict, const char *lines)
 	free(all);
 }
 
-/* The complaints about text are exactly these lines. */
+/* Check that loading text produces exactly these error lines. */
 static void
 expect(const char *text, const char *lines)
 {
 	expect_of(text, false, lines);
 }
 
-/* Who writes the file is told; one in force goes on without it. */
+/* Check for errors that are reported only in strict mode. */
 static void
 expect_warning(const char *text, const char *lines)
 {
@@ -261,7 +261,7 @@ errors_are_limited(void)
 	free(text);
 }
 
-/* One that is gone, or a directory that is down, keeps no node down. */
+/* A deleted user or an unreachable directory service must not stop a node. */
 static void
 unknown_users_matter_to_who_asks(void)
 {
@@ -420,7 +420,7 @@ what_is_listened_on_is_an_address_and_a_port(void)
 	    "\"[::]:11435\"\n");
 }
 
-/* What is typed is kept in one form, whichever it was. */
+/* Alternative spellings of a value are normalized to one form. */
 static void
 texts_have_a_normal_form(void)
 {
@@ -448,7 +448,7 @@ texts_have_a_normal_form(void)
 	    "1000 bytes\n");
 }
 
-/* Whoever copies from a page or a document gets them. */
+/* Text copied from web pages or documents often contains no-break spaces. */
 static void
 blanks_that_are_none_are_named(void)
 {
@@ -515,7 +515,7 @@ another_cluster_is_another_router(void)
 static void
 policies_name_what_there_is(void)
 {
-	/* "" would mean all of them. */
+	/* An empty list would become "", which means all strategies. */
 	expect("policies: [{name: a, allow: []}]\n", "test:1:29: "
 	    "policies[0].allow is a list without words, or of something "
 	    "else; allowed: text, at most 500 bytes\n");

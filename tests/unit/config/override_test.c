@@ -1,6 +1,6 @@
 /*
- * Settings for all nodes over the file of one: what they change, and how
- * what does not fit is left out.
+ * Check how cluster-wide settings override a node's configuration file, and
+ * that invalid settings are skipped.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #define MONITORING	"fault_tolerance.self_healing.monitoring_interval"
 #define WINDOW		"fault_tolerance.predictive_detection.window_size"
 
-/* Puts the settings over the file; lines are the complaints about them. */
+/* Apply the settings, and check that the errors are exactly these lines. */
 static int
 override(struct config *config, struct config_setting *settings,
     size_t count, const char *lines)
@@ -66,7 +66,7 @@ nothing_set_changes_nothing(void)
 	config_free(config);
 }
 
-/* One setting that is left out, for that reason, with that complaint. */
+/* Check that one setting is rejected with this reason and error line. */
 static void
 refused(const char *path, const char *value, enum config_fit fit,
     const char *line)
@@ -125,8 +125,10 @@ what_is_read_at_the_start_is_not_set(void)
 	}
 }
 
-/* A reload takes it over, but no two nodes have the same; or it is for the
-   router, which reads the file alone. */
+/*
+ * These parameters can be reloaded but not set cluster-wide.  They either
+ * differ on every node or belong to the router, which reads only the file.
+ */
 static void
 what_is_of_one_node_is_not_set(void)
 {
@@ -342,7 +344,7 @@ marks_go_with_the_live_parameters(void)
 	config_free(other);
 }
 
-/* Whatever is of all nodes can be set to its own default. */
+/* Every cluster-wide parameter must accept its own default value. */
 static void
 every_shared_parameter_can_be_set(void)
 {

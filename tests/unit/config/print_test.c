@@ -1,6 +1,6 @@
 /*
- * The normal form, the differences between two configurations, and the
- * table that all is made from.
+ * Check configuration printing, the comparison of two configurations, and the
+ * consistency of the parameter table.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -30,7 +30,10 @@ bound_of(const struct config_parameter *parameter, const char *text,
 	    &number) == NULL ? number : otherwise;
 }
 
-/* Text that YAML finds hard, fit for the type. */
+/*
+ * Write a valid value for a text parameter, using strings that are awkward in
+ * YAML.
+ */
 static void
 write_random_text(const struct config_parameter *parameter, FILE *stream)
 {
@@ -54,7 +57,10 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		fputs(random_below(2) ? "\"*\"" : "\"d*\"", stream);
 		return;
 	}
-	/* One way to tell, and hours. */
+	/*
+	 * A notifier may have only one channel, and quiet hours have a fixed
+	 * format.
+	 */
 	if (strcmp(parameter->section, "notify") == 0 &&
 	    (strcmp(parameter->name, "webhook") == 0 ||
 	    strcmp(parameter->name, "mail") == 0 ||
@@ -63,13 +69,13 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		    stream);
 		return;
 	}
-	/* They take the command of a server. */
+	/* These require a suitable server command. */
 	if (strcmp(parameter->name, "spread") == 0 ||
 	    strcmp(parameter->name, "tune") == 0) {
 		fputs("\"\"", stream);
 		return;
 	}
-	/* One of them alone is refused. */
+	/* A certificate without its key is rejected, and vice versa. */
 	if (strcmp(parameter->section, "router") == 0 &&
 	    (strcmp(parameter->name, "certificate") == 0 ||
 	    strcmp(parameter->name, "key") == 0)) {
@@ -93,7 +99,6 @@ write_random_text(const struct config_parameter *parameter, FILE *stream)
 		    random_below(10000000), random_below(2) ? "" : ":4318/a/");
 		break;
 	default:
-		/* A name or an absolute path, for the library. */
 		fprintf(stream, "\"%s\"", hard[random_below(18)]);
 	}
 }
@@ -134,7 +139,10 @@ last_word(const char *path)
 	return point != NULL ? point + 1 : path;
 }
 
-/* A file of valid values; the rules between them may still refuse it. */
+/*
+ * Generate a file of valid values, which may still break the rules between
+ * them.
+ */
 static char *
 random_file(void)
 {
@@ -198,7 +206,7 @@ what_is_printed_loads_the_same(void)
 		free(printed);
 		free(reprinted);
 	}
-	/* The generator is of use only while the rules let much through. */
+	/* The test is only meaningful if enough of the files are valid. */
 	CU_ASSERT(valid >= 200);
 }
 
@@ -284,7 +292,7 @@ differences_name_path_values_and_when_they_count(void)
 	config_free(to);
 }
 
-/* Taking over live values alone must not break a rule. */
+/* A reload applies only live values, which must not be able to break a rule. */
 static void
 a_rule_joins_parameters_that_change_together(void)
 {
@@ -327,7 +335,7 @@ defaults_lie_within_their_bounds(void)
 	config_free(config);
 }
 
-/* The names that files of another system use. */
+/* These names are kept for compatibility with another system's files. */
 static void
 there_are_39_parameters_of_fault_tolerance(void)
 {
@@ -410,7 +418,7 @@ a_difference_says_what_may_be_a_secret_and_ends_with_a_character(void)
 	char text[200] = "healing: {notify: \"";
 	struct config_change change = { 0 };
 
-	/* 126 bytes, and one that takes two. */
+	/* 126 bytes, followed by a two-byte character. */
 	memset(text + strlen(text), 'k', 126);
 	strcat(text, "\xc3\xa9t\"}\n");
 	to = load(text);

@@ -1,20 +1,19 @@
 /*
- * Shared by the tests of config: a configuration from a text, and what it
- * is complained about.
+ * Helpers for the configuration tests.
  */
 #ifndef DROVER_TESTS_TEXT_OF_H
 #define DROVER_TESTS_TEXT_OF_H
 
 #include "config/config.h"
 
-/* NULL when it is refused. */
+/* Load a configuration.  Returns NULL if it is invalid. */
 struct config *load(const char *text);
 struct config *load_file(const char *path);
 
-/* All complaints, each ended by a newline; the caller frees. */
+/* Return all errors, one per line.  The caller must free the result. */
 char	*complaints_of(const char *text, bool strict);
 
-/* The normal form; the caller frees. */
+/* Return the printed configuration.  The caller must free the result. */
 char	*normal_form(const struct config *config);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Numbers with units and words: what they mean, what is refused, and how
- * they are written.
+ * Check the parsing and formatting of numbers with units, and the helpers for
+ * error messages.
  */
 #include "config/text.h"
 #include "config/value.h"
@@ -10,7 +10,7 @@ struct number_case {
 	enum config_type	 type;
 	const char		*text;
 	uint64_t		 number;
-	const char		*why;		/* NULL: it is sound */
+	const char		*why;		/* NULL if valid */
 };
 
 static void

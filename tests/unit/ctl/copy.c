@@ -1,6 +1,6 @@
 /*
- * droverctl model copy for several nodes: the functions here stand in the place
- * of those of session.c, with a droverd that knows n2 and n3 alone.
+ * Check "droverctl model copy" with several nodes.  This file replaces
+ * session.c with a mock droverd that knows nodes n2 and n3, but not n9.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 #define ASKED_MAX	4
 
-/* The copies that were asked for, and how often somebody looked at them. */
+/* The copy requests received, and the number of progress polls. */
 static char ids[ASKED_MAX][80], nodes[ASKED_MAX][16];
 static size_t asked;
 static unsigned int looks;
@@ -32,7 +32,7 @@ answer_copy(const char *text)
 	    "{\"reply\":{\"number\":4021}}";
 }
 
-/* Both have the model as soon as one looks. */
+/* Report at the first poll that both nodes have the model. */
 static const char *
 answer_look(const char *target)
 {
@@ -81,7 +81,7 @@ session_close(struct session *session)
 	(void)session;
 }
 
-/* Of the model "m"; id may be NULL. */
+/* Run "model copy" with these arguments.  The request ID may be NULL. */
 static int
 copy(char **arguments, int count, const char *id)
 {
@@ -115,7 +115,7 @@ each_node_has_an_id_of_its_own_and_keeps_it(void)
 	CU_ASSERT_STRING_NOT_EQUAL(ids[0], first[0]);
 	CU_ASSERT_EQUAL(copy(both, 3, NULL), 0);
 	CU_ASSERT_STRING_NOT_EQUAL(ids[0], ids[1]);
-	/* One alone has what was given. */
+	/* With a single node, the given ID is used unchanged. */
 	CU_ASSERT_EQUAL(copy(both, 2, "x"), 0);
 	CU_ASSERT_STRING_EQUAL(ids[0], "x");
 }

@@ -1,4 +1,4 @@
-/* droverctl: the command line, and what an answer comes to. */
+/* Check droverctl's option parsing and exit statuses. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "act.h"
 #include "tests/unit/suite.h"
 
-/* One is known by its first digit only; see exits_droverctl.def. */
+/* The exit status is the reply code's first digit; see exits_droverctl.def. */
 static void
 every_reply_has_an_exit_status(void)
 {
@@ -19,7 +19,7 @@ every_reply_has_an_exit_status(void)
 #undef REPLY
 }
 
-/* An argument vector that ends with NULL. */
+/* Parse a NULL-terminated argument vector. */
 static int
 parsed(struct ctl_options *options, char **argv)
 {

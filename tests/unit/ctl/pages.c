@@ -1,6 +1,6 @@
 /*
- * Each call of droverctl that stands in a page, alone in its line, is one
- * that droverctl takes: its verb, its options, and how many arguments.
+ * Check that droverctl accepts the verb, options and argument count of every
+ * example command in the section 7 manual pages.
  */
 #include <dirent.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 #define LINE_BYTES	1024
 
-/* The call at the beginning of a line, after a prompt; NULL: there is none. */
+/* Return the command that starts the line, after any prompt, or NULL. */
 static char *
 call_in(char *line)
 {
@@ -29,7 +29,7 @@ call_in(char *line)
 	    strchr("$#", line[prompt - 1]) != NULL ? call : NULL;
 }
 
-/* Up to what the shell does with it, and what a reader is told beside it. */
+/* Remove any trailing comment, pipeline or redirection. */
 static void
 cut(char *call)
 {
@@ -42,7 +42,7 @@ cut(char *call)
 			*end = '\0';
 }
 
-/* A line that ends in \e goes on in the next. */
+/* Join a line that ends in \e with its continuation lines. */
 static void
 join(FILE *page, char *line)
 {
@@ -59,7 +59,7 @@ join(FILE *page, char *line)
 	}
 }
 
-/* An id is a number, or that of an invitation; of a fault it may be f12. */
+/* Check that an ID argument starts with a digit, or with "f" as in f12. */
 static bool
 has_id(const struct verb_call *call)
 {
@@ -88,7 +88,7 @@ check_page(const char *name)
 		line[strcspn(line, "\n")] = '\0';
 		join(page, line);
 		call = call_in(line);
-		/* A sentence may begin in the same way. */
+		/* Skip prose sentences that start with "droverctl". */
 		if (call == NULL || call[strlen(call) - 1] == '.')
 			continue;
 		cut(call);

@@ -1,4 +1,6 @@
-/* What an act would do, what it did, and why it did not, for people. */
+/*
+ * Check how droverctl prints previews, results, refusals, faults and settings.
+ */
 #include "report.h"
 
 #include <stdlib.h>
@@ -15,7 +17,9 @@ static char *output;
 static void	(*shown)(FILE *stream, const struct ctl_options *options,
 		    const json_t *value);
 
-/* Keeps what is printed of JSON in output, until the next call. */
+/*
+ * Print a JSON value and return the text, which is valid until the next call.
+ */
 static const char *
 printed(const struct ctl_options *options, const char *text)
 {
@@ -84,9 +88,9 @@ what_moves_is_shown_in_columns(void)
 	    "load\n"
 	    "limit violated: last copy of llama3:8b: 0 available, 1 "
 	    "required\n");
-	/* Other acts have nothing of that kind. */
+	/* Other actions have no preview table. */
 	CU_ASSERT_STRING_EQUAL(printed(&options, "{\"would\":{}}"), "");
-	/* Of another shape it does no harm. */
+	/* A malformed preview must be handled safely. */
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"preview\":{"
 	    "\"targets\":[1,[],{\"name\":\"\\u001b[2J\"}],"
 	    "\"models\":{},\"slots\":4,\"limits\":\"all\"}}"),
@@ -164,7 +168,7 @@ reload(FILE *stream, const struct ctl_options *options, const json_t *value)
 	report_reload(stream, value);
 }
 
-/* Each line with what is true of its own setting. */
+/* Only the setting that has no effect gets the note. */
 static void
 a_reload_says_what_acts_on_nothing(void)
 {
@@ -334,7 +338,7 @@ one_parameter_is_found_in_all(void)
 		CU_ASSERT_PTR_NULL(setting(none[i]));
 }
 
-/* As core/serving/names.h has it: who waits must find what was acted on. */
+/* --wait must accept the same name forms as core/serving/names.h. */
 static void
 who_waits_knows_every_name(void)
 {

@@ -1,4 +1,4 @@
-/* Where requests go, as droverctl route and trace print it. */
+/* Check the output of "droverctl route" and "droverctl trace". */
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>

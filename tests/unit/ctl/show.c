@@ -1,4 +1,4 @@
-/* Answers of the management API as a person reads them. */
+/* Check how droverctl formats API responses as tables and text. */
 #include "show.h"
 
 #include <locale.h>
@@ -12,7 +12,9 @@
 
 static char *output;
 
-/* Keeps what is printed of JSON in output, until the next call. */
+/*
+ * Print a JSON value and return the text, which is valid until the next call.
+ */
 static const char *
 printed(void (*print)(FILE *, const json_t *), const char *text)
 {
@@ -148,7 +150,7 @@ text_keeps_its_lines(void)
 	    "a" REPLACEMENT "b" REPLACEMENT "\n");
 }
 
-/* shown.def names columns that there are. */
+/* Every column in shown.def must exist. */
 static void
 every_column_that_is_shown_is_known(void)
 {

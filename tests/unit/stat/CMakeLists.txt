@@ -1,2 +1,2 @@
-# tests of stat
+# Tests of droverstat.
 drover_unit_test(stat SOURCES stat.c LIBS drover-stat)

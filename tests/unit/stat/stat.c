@@ -1,4 +1,4 @@
-/* droverstat: values, names of OpenMetrics, the command line. */
+/* Check droverstat's value formatting, OpenMetrics names and option parsing. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -105,12 +105,12 @@ label_values_are_escaped(void)
 
 	openmetrics_escape(text, sizeof(text), "a\"b\\c\nd");
 	CU_ASSERT_STRING_EQUAL(text, "a\\\"b\\\\c" REPLACEMENT "d");
-	/* No half of an escape at the end. */
+	/* Truncation must not split an escape sequence. */
 	openmetrics_escape(text, 4, "a\"\"\"");
 	CU_ASSERT_STRING_EQUAL(text, "a\\\"");
 }
 
-/* An argument vector that ends with NULL. */
+/* Parse a NULL-terminated argument vector. */
 static int
 parsed(struct stat_options *options, char **argv)
 {

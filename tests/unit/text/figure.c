@@ -1,4 +1,4 @@
-/* Numbers, times and the columns they stand in. */
+/* Check the formatting of numbers and times, and column alignment. */
 #include "figure.h"
 
 #include <locale.h>
@@ -110,7 +110,7 @@ each_severity_has_a_word(void)
 	CU_ASSERT_STRING_EQUAL(severity_word(-1), "?");
 }
 
-/* The bytes that a cell prints; the caller frees them. */
+/* Return the printed form of a cell.  The caller must free it. */
 static char *
 printed(struct aligned_cell cell, bool first, const char *text)
 {

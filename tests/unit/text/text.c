@@ -1,4 +1,4 @@
-/* Text of other machines, made fit for a terminal. */
+/* Check that untrusted text is sanitized for display on a terminal. */
 #include "text.h"
 
 #include <locale.h>
@@ -43,7 +43,7 @@ control_characters_never_reach_a_terminal(void)
 		    byte == 0x7f ? REPLACEMENT : one);
 	}
 	CU_ASSERT_STRING_EQUAL(cleaned("a\x1b[2Jb"), "a" REPLACEMENT "[2Jb");
-	/* C1: CSI and NEL as one character. */
+	/* The C1 controls CSI and NEL, and the Unicode line separator. */
 	CU_ASSERT_STRING_EQUAL(cleaned("\xc2\x9b" "2J"), REPLACEMENT "2J");
 	CU_ASSERT_STRING_EQUAL(cleaned("\xc2\x85"), REPLACEMENT);
 	CU_ASSERT_STRING_EQUAL(cleaned("\xe2\x80\xa8"), REPLACEMENT);
@@ -66,7 +66,9 @@ marks_of_direction_are_taken_out_and_seen(void)
 static void
 bytes_that_are_not_utf8_are_replaced(void)
 {
-	/* overlong, surrogate, beyond the last, cut off, stray */
+	/*
+	 * Stray bytes, and overlong, surrogate, too large or truncated forms.
+	 */
 	CU_ASSERT_STRING_EQUAL(cleaned("\xff"), REPLACEMENT);
 	CU_ASSERT_STRING_EQUAL(cleaned("\x80"), REPLACEMENT);
 	CU_ASSERT_STRING_EQUAL(cleaned("\xc0\xaf"), REPLACEMENT REPLACEMENT);

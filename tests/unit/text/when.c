@@ -1,4 +1,4 @@
-/* A moment is what an operator would mean by it. */
+/* Check the parsing of relative and absolute times given by operators. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -48,7 +48,7 @@ a_date_is_that_date(void)
 	is("2026-11-21 00:12", NOW_S - 7);
 	is("11-21 00:12:07", NOW_S);
 	is("11-20T00:12:07", NOW_S - 86400);
-	/* Not yet this year. */
+	/* A date that is still ahead this year refers to last year. */
 	is("12-21 00:12:07", NOW_S + 30 * 86400 - 365 * 86400);
 	is("@1790000000", 1790000000);
 }

@@ -1,4 +1,6 @@
-/* Requests that nobody waits for, against servers of every temper. */
+/*
+ * Check asynchronous API requests against working, failing and silent servers.
+ */
 #include "asker.h"
 
 #include <arpa/inet.h>
@@ -42,7 +44,7 @@ ask(struct asker *asker, uint32_t number)
 	    .method = "POST", .target = "/api/v1/hello", .body = "{}" });
 }
 
-/* The next answer, once the descriptor says that there is one. */
+/* Wait until the descriptor signals a response, and return the response. */
 static struct asker_answer
 await(struct asker *asker)
 {
@@ -58,7 +60,7 @@ await(struct asker *asker)
 	}
 }
 
-/* A listener that answers to nothing, not even with a handshake. */
+/* Open a listener that never responds, not even to the TLS handshake. */
 static int
 listen_silently(int *port)
 {
@@ -153,7 +155,7 @@ a_token_is_read_again_after_a_fault(void)
 	unlink(token);
 }
 
-/* Whom it would trust is there, so that it gets as far as to ask. */
+/* Start a server only for its CA file, and point the asker at another port. */
 static struct asker *
 open_trusting(struct tls_server *server, int port, uint32_t timeout_ms)
 {
@@ -175,7 +177,7 @@ silence_is_told_in_time(void)
 	CU_ASSERT_FALSE(answer.sent);
 	CU_ASSERT_PTR_NOT_NULL(strstr(answer.problem,
 	    "no complete response within 0.2 s"));
-	/* There is no such option where this is shown. */
+	/* The console shows this text, and it has no -t option. */
 	CU_ASSERT_PTR_NULL(strstr(answer.problem, "-t"));
 	answer_release(&answer.answer);
 	asker_close(asker);

@@ -1,4 +1,7 @@
-/* Requests over TLS: whom the client trusts, and what it says if not. */
+/*
+ * Check the API client's certificate verification, tokens, error messages and
+ * reconnection.
+ */
 #include "client.h"
 
 #include <sys/inotify.h>
@@ -58,7 +61,7 @@ ask(struct api_client *client, const char *host, int port, const char *ca,
 	return fault;
 }
 
-/* The server of these settings is trusted, and asked under that name. */
+/* Connect to a trusted server under this host name and check the result. */
 static void
 expect(const struct tls_server_settings *settings, const char *host,
     enum client_fault fault, const char *complaint)
@@ -217,7 +220,7 @@ who_may_not_wait_goes_by_steps(void)
 	CU_ASSERT_EQUAL(step, CLIENT_OK);
 	CU_ASSERT_EQUAL(answer.status, 200);
 	answer_release(&answer);
-	/* Left half way. */
+	/* Cancel a request that is in progress. */
 	CU_ASSERT_EQUAL(client_begin(&client, &hello, &answer), CLIENT_OK);
 	client_step(&client);
 	client_cancel(&client);
@@ -310,12 +313,12 @@ what_goes_with_a_host_goes_not_with_the_socket(void)
 	client_close(&client);
 }
 
-/* A droverd of sorts, whose core ends and begins again. */
+/* A mock droverd whose core process restarts. */
 struct restarted {
 	char			 directory[64];
 	char			 pid_file[96];
 	struct sockaddr_un	 address;
-	int			 watch;		/* for its pid file */
+	int			 watch;		/* inotify on the pid file */
 	pthread_t		 thread;
 };
 
@@ -331,7 +334,7 @@ listen_at(const struct sockaddr_un *address)
 	return listener;
 }
 
-/* Listens once somebody looks whether the droverd runs, and answers. */
+/* Wait until the client checks the pid file, then listen and respond. */
 static void *
 begin_again(void *argument)
 {
@@ -346,7 +349,9 @@ begin_again(void *argument)
 		abort();
 	listener = listen_at(&restarted->address);
 	do {
-		/* Those who only look whether somebody listens send nothing. */
+		/*
+		 * Skip connections that only probe the socket and send nothing.
+		 */
 		peer = accept(listener, NULL, NULL);
 		count = recv(peer, bytes, sizeof(bytes), 0);
 		if (count > 0)
@@ -393,7 +398,7 @@ a_core_that_begins_again_is_awaited(void)
 	pthread_join(restarted.thread, NULL);
 	answer_release(&answer);
 
-	/* It does not come back, and its droverd neither. */
+	/* This time, droverd itself has exited. */
 	close(pid_file);
 	CU_ASSERT_EQUAL(client_ask(&client, &hello, &answer), CLIENT_NOBODY);
 	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "no longer running"));

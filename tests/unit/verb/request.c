@@ -1,4 +1,4 @@
-/* From a line of words to the request that it makes. */
+/* Check the translation of command lines into API requests. */
 #include "request.h"
 
 #include <errno.h>
@@ -12,7 +12,7 @@
 
 static char complaint[VERB_COMPLAINT_BYTES];
 
-/* Words are parted by single blanks; '_' stands for one within a word. */
+/* A parsed command line.  Spaces separate words, and '_' is a literal space. */
 struct line {
 	char		 bytes[512];
 	char		*words[WORDS_MAX + 1];
@@ -82,7 +82,7 @@ static const struct { const char *line, *method, *target, *body; }
 	{ "why F20", "GET", "/api/v1/plans/f20/why", "" },
 	{ "simulate --plan P49", "GET", "/api/v1/simulate?plan=49", "" },
 	{ "audit --object F20", "GET", "/api/v1/audit?object=fault%2F20", "" },
-	/* Names and other ids may look the same. */
+	/* Names and other IDs may look like plan or fault IDs. */
 	{ "node P49", "GET", "/api/v1/nodes/P49", "" },
 	{ "notes --object F20", "GET", "/api/v1/notes?object=F20", "" },
 	{ "account revoke f20", "DELETE", "/api/v1/tokens/f20", "{}" },
@@ -274,7 +274,7 @@ what_must_be_given_is_known_by_the_verb(void)
 	CU_ASSERT_FALSE(verb_needs(&verbs[VERB_NODES], VERB_OPTION_NODE));
 }
 
-/* A program beside, with an option of its own and one more. */
+/* An option handler for a program that adds two options of its own. */
 static char own_taken[64];
 
 static int

@@ -1,4 +1,4 @@
-/* One droverd of sorts on 127.0.0.1, in a thread: TLS or what is none. */
+/* A mock API server in a thread on 127.0.0.1, with optional TLS faults. */
 #ifndef DROVER_TESTS_TLS_SERVER_H
 #define DROVER_TESTS_TLS_SERVER_H
 
@@ -8,12 +8,12 @@
 #include <openssl/ssl.h>
 
 struct tls_server_settings {
-	const char	*name;		/* of the certificate */
-	long		 from_seconds;	/* it is valid, from now on */
+	const char	*name;		/* in the certificate */
+	long		 from_seconds;	/* validity, relative to now */
 	long		 until_seconds;
-	bool		 plain;		/* speaks no TLS */
+	bool		 plain;		/* does not speak TLS */
 	bool		 old;		/* TLS 1.1 at most */
-	bool		 mute;		/* closes after the request */
+	bool		 mute;		/* closes without responding */
 };
 
 struct tls_server {
@@ -24,11 +24,11 @@ struct tls_server {
 	SSL_CTX		*context;
 	int		 listener;
 	int		 port;
-	char		 ca[64];	/* file of its certificate */
+	char		 ca[64];	/* path of the certificate */
 	char		 head[4096];	/* of the last request */
 };
 
-/* False: nothing runs, and nothing is to be stopped. */
+/* Start the server.  If this returns false, do not call tls_server_stop(). */
 bool	tls_server_start(struct tls_server *server,
 	    const struct tls_server_settings *settings);
 void	tls_server_stop(struct tls_server *server);

@@ -1,4 +1,6 @@
-/* Verbs, their words, and what of the tables they must agree with. */
+/*
+ * Check verb lookup and abbreviation, and that the verbs match the API tables.
+ */
 #include "verb.h"
 
 #include <errno.h>
@@ -12,7 +14,7 @@
 
 static char complaint[VERB_COMPLAINT_BYTES];
 
-/* The words of a line, in its own bytes. */
+/* A line split into words, which point into its own copy of the line. */
 struct words {
 	char	 line[256];
 	char	*list[WORDS_MAX + 1];
@@ -33,7 +35,7 @@ split(struct words *words, const char *line)
 	words->list[words->count] = NULL;
 }
 
-/* VERBS: none. */
+/* Look up the verb of a line.  Returns VERBS if there is none. */
 static enum verb_id
 found(const char *line, int *used)
 {
@@ -59,7 +61,7 @@ every_verb_is_found_by_its_name(void)
 	}
 }
 
-/* What the API takes, and from whom. */
+/* Return true if the API has the verb's route and requires the same role. */
 static bool
 is_served(const struct verb *verb)
 {
@@ -118,7 +120,7 @@ every_act_has_a_verb(void)
 #undef ACT
 }
 
-/* Can this member of the body be given, by an argument or an option? */
+/* Return true if an argument or an option can set this field of the body. */
 static bool
 can_give(const struct verb *verb, const char *member)
 {
@@ -188,13 +190,13 @@ words_may_be_shortened(void)
 	    some[] = {
 		{ "ev", VERB_EVENTS, 1 },
 		{ "stat", VERB_STATUS, 1 },
-		/* Although "start" and "restart" begin alike. */
+		/* These work despite "start" and "restart". */
 		{ "st", VERB_STATUS, 1 },
 		{ "sta", VERB_STATUS, 1 },
 		{ "res a", VERB_RESTORE, 1 },
 		{ "rest a", VERB_RESTORE, 1 },
 		{ "dr n1", VERB_DRAIN, 1 },
-		/* A whole name is no abbreviation of a longer one. */
+		/* An exact match wins over a longer name. */
 		{ "node n1", VERB_NODE, 1 },
 		{ "note n1 hot", VERB_NOTE, 1 },
 		{ "hold n1", VERB_HOLD, 1 },
