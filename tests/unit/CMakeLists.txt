@@ -1,5 +1,5 @@
-# One directory for each room; drover_unit_test(NAME sources... LIBS ...)
-# makes one CUnit program and registers it with ctest.
+# Unit tests, with one directory per module.  drover_unit_test(NAME SOURCES ...
+# LIBS ...) builds a CUnit program and registers it with ctest.
 function(drover_unit_test name)
 	cmake_parse_arguments(TEST "" "" "SOURCES;LIBS" ${ARGN})
 	add_executable(test-${name} ${TEST_SOURCES})
@@ -8,12 +8,13 @@ function(drover_unit_test name)
 	set_target_properties(test-${name} PROPERTIES
 		RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 	add_test(NAME ${name} COMMAND test-${name})
-	# The limit ends what hangs: sanitizers make 40 s of work two minutes.
+	# The timeout only catches hangs.  With sanitizers, a 40 s test takes
+	# two minutes.
 	set_tests_properties(${name} PROPERTIES
 		TIMEOUT 400 LABELS unit SKIP_RETURN_CODE 77)
 endfunction()
 
-# kill -9 at a system call of a given number.
+# Support for killing a process at its Nth system call.
 add_library(killing STATIC killing.c)
 
 foreach(room lib shm config rules detect schedule store capacity tls jwt http

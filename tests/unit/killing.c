@@ -1,4 +1,4 @@
-/* Following a child from system call to system call. */
+/* Trace a child's system calls and kill it at a chosen one. */
 #include "tests/unit/killing.h"
 
 #include <sys/ptrace.h>
@@ -63,7 +63,10 @@ is_point(pid_t thread, enum killing_points points)
 	    is_write(&call);
 }
 
-/* A new thread stops, and the one that made it traps. */
+/*
+ * Suppress the signals that tracing causes: a new thread gets SIGSTOP, and its
+ * creator gets SIGTRAP.
+ */
 static int
 signal_to_pass(int stop)
 {
@@ -71,7 +74,7 @@ signal_to_pass(int stop)
 	    0 : stop;
 }
 
-/* False: it ended before the point. */
+/* Run the child up to the kill point.  Returns false if it exits first. */
 static bool
 follow(pid_t child, struct killing *killing)
 {

@@ -1,46 +1,46 @@
 /*
- * kill -9 of a child at a system call of a given number, counted over all
- * of its threads.  The child is followed with ptrace(2), so that the same
- * number is the same point again, as far as its threads let it be.
+ * Send SIGKILL to a child at its Nth system call, counted over all of its
+ * threads.  The child is traced with ptrace(2), so the same N selects the same
+ * point in every run, unless its threads are scheduled differently.
  */
 #ifndef DROVER_TESTS_KILLING_H
 #define DROVER_TESTS_KILLING_H
 
 #include <sys/types.h>
 
-/* What is counted. */
+/* The points at which the child can be killed. */
 enum killing_points {
-	KILLING_AT_STOPS,	/* two of each call: before and after it */
+	KILLING_AT_STOPS,	/* before and after each system call */
 	/*
-	 * Before each call that changes files, or says something: between
-	 * two of them nothing that a kill could leave behind changes.
+	 * Before each call that writes data or changes the file system.  The
+	 * state that a kill leaves behind changes only at these calls.
 	 */
 	KILLING_AT_WRITES
 };
 
 enum killing_end {
-	KILLING_UNTRACED,	/* not allowed here */
+	KILLING_UNTRACED,	/* ptrace is not permitted */
 	KILLING_KILLED,
-	KILLING_ENDED		/* before it came to that point */
+	KILLING_ENDED		/* exited before the kill point */
 };
 
 struct killing {
 	enum killing_points	points;
-	int			at;		/* from 1 on; 0: nowhere */
-	int			passed;		/* filled: points seen */
-	int			status;		/* filled: as of waitpid() */
+	int			at;		/* from 1; 0 for no kill */
+	int			passed;		/* output: points reached */
+	int			status;		/* output: from waitpid() */
 };
 
-/* In the child, before what it is there for. */
+/* Stop until the parent traces us.  Call in the child, before the test code. */
 void	killing_offer(void);
 /*
- * In the parent, which has no other children.  The child and its threads
- * are gone when it returns.
+ * Trace the child and kill it at the requested point.  The caller must have no
+ * other children.  On return, all of the child's threads have exited.
  */
 enum killing_end killing_follow(pid_t child, struct killing *killing);
 /*
- * From the environment: DROVER_KILLS=N, or DROVER_KILLS=all for 0; else
- * usual.
+ * Return the number of kills to test: N if DROVER_KILLS=N, 0 if
+ * DROVER_KILLS=all, or the argument if the variable is not set.
  */
 int	killing_count(int usual);
 

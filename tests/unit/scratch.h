@@ -1,5 +1,5 @@
 /*
- * A directory of its own for a test, with what the test puts into it.
+ * Temporary directories for tests.
  */
 #ifndef DROVER_TESTS_SCRATCH_H
 #define DROVER_TESTS_SCRATCH_H
@@ -10,7 +10,10 @@
 
 #define SCRATCH_BYTES	64
 
-/* directory has SCRATCH_BYTES; name is short, and for people. */
+/*
+ * Create a directory whose name starts with "name", and store its path in
+ * "directory", which must hold SCRATCH_BYTES.
+ */
 static inline void
 scratch_make(char *directory, const char *name)
 {

@@ -1,7 +1,7 @@
 /*
- * A CUnit program of one suite: a table of tests, each named after the
- * behaviour it holds, and a main() that runs them all, or those whose
- * name contains argv[1].
+ * Boilerplate for a CUnit program with one suite.  Tests are listed in a table
+ * and named after the behaviour they check.  main() runs all of them, or only
+ * those whose name contains argv[1].
  */
 #ifndef DROVER_TESTS_SUITE_H
 #define DROVER_TESTS_SUITE_H

@@ -1,4 +1,4 @@
-/* From RRD files of several nodes to what droverctl prints. */
+/* Check capacity forecasts, from the nodes' RRD files to droverctl's output. */
 #include <errno.h>
 #include <math.h>
 #include <sys/stat.h>
@@ -120,12 +120,12 @@ the_disk_of_one_node_fills_before_that_of_the_cluster(void)
 	record(cluster, 2);
 	look();
 	SAYS("first limit: disk of n2, in 3 d");
-	/* 1108 GiB in the last hour of the week are 95 % of 1167. */
+	/* Usage reaches 1108 GiB within the week, which is 95 % of 1167 GiB. */
 	SAYS("would help: 167 GiB more disk on n2");
 	CU_ASSERT_EQUAL(outlook->parts[OUTLOOK_DISK].cluster.earliest, -1);
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_DISK) / RECORDED_GIB, 1410, 5);
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_MEMORY) / RECORDED_GIB, 64, 0.1);
-	/* A model was put on the other one just now. */
+	/* Simulate a model that has just filled n1's disk. */
 	nodes[0].now[OUTLOOK_DISK] = 3;
 	look();
 	SAYS("first limit: disk of n1, now");

@@ -1,4 +1,4 @@
-/* The series of a node as the recorder of another one writes them. */
+/* Generate a node's RRD series as the recorder on another node would. */
 #ifndef DROVER_TESTS_CAPACITY_RECORDED_H
 #define DROVER_TESTS_CAPACITY_RECORDED_H
 
@@ -10,18 +10,18 @@
 
 struct recorded {
 	const char	*name;
-	double		 from;		/* days before now */
+	double		 from;		/* range, in days before now */
 	double		 to;
-	double		 busy;		/* slots, in the busiest hour today */
-	double		 growth;	/* of that, a day */
+	double		 busy;		/* busy slots at today's peak */
+	double		 growth;	/* change in busy slots per day */
 	double		 disk;		/* percent in use now */
-	double		 filling;	/* a day */
+	double		 filling;	/* change in percent per day */
 };
 
 /*
- * Writes directory/NAME/node.rrd, in which a busy slot does 2 requests and 50
- * tokens a second, and describes the node: 4 slots, 64 GiB of memory, half
- * in use, and 1000 GiB of disk.  0 or a negative errno value.
+ * Write directory/NAME/node.rrd and fill in "node".  A busy slot serves 2
+ * requests and 50 tokens per second.  The node has 4 slots, 64 GiB of memory
+ * of which half is used, and 1000 GiB of disk.  Returns 0 or a negative errno.
  */
 int	recorded_write(const char *directory, const struct recorded *recorded,
 	    struct outlook_node *node);

@@ -1,6 +1,6 @@
 /*
- * Requests and events as OpenTelemetry has them.  That a collector takes them
- * is shown with whole programs, process-telemetry.
+ * Check the OpenTelemetry encoding of requests and events.  The
+ * process-telemetry test checks that a collector accepts it.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,7 +22,10 @@ static const struct telemetry_source source = { .node = "n1",
 	.scheme = "http" };
 static struct json_text text;
 
-/* What encode_request() adds, read again; NULL: nothing, and why. */
+/*
+ * Encode an access log line and parse the span.  On failure, sets *error and
+ * returns NULL.
+ */
 static json_t *
 encoded(const char *line, int *error)
 {
@@ -40,7 +43,7 @@ encoded(const char *line, int *error)
 	return span;
 }
 
-/* The value of an attribute as JSON has it: "" where it is not there. */
+/* Return an attribute's value as JSON text, or "" if it is missing. */
 static const char *
 attribute(const json_t *record, const char *name)
 {
@@ -128,7 +131,7 @@ what_failed_is_an_error_and_what_a_client_did_wrong_is_none(void)
 	}
 }
 
-/* The backends of collectors keep an index of names. */
+/* Tracing backends index span names, so the set of names must stay small. */
 static void
 other_requests_have_few_names(void)
 {
@@ -175,7 +178,7 @@ no_span_is_made_of_anything_else(void)
 	}
 }
 
-/* In the table of what the router answers a new one is easily forgotten. */
+/* Catch inference endpoints that were added to the router but not here. */
 static void
 each_path_that_a_model_answers_has_an_operation(void)
 {

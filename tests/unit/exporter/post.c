@@ -1,4 +1,6 @@
-/* Where records are sent, and what an answer means for them. */
+/*
+ * Check the collector URL for each signal, and the handling of its responses.
+ */
 #include <stdio.h>
 
 #include "../suite.h"

@@ -1,4 +1,4 @@
-/* What waits for a collector: so much and no more, and nothing that is late. */
+/* Check the export queue's ordering, size limit and expiry of old records. */
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +30,7 @@ records_go_in_order_a_batch_at_a_time(void)
 		put(i, NOW_NS);
 	CU_ASSERT_EQUAL(queue_batch(&queue, &text), QUEUE_BATCH_MAX);
 	CU_ASSERT_EQUAL(strncmp(text.bytes, "0,1,2,3,", 8), 0);
-	/* Until it is known that it was taken. */
+	/* A batch stays queued until the collector has accepted it. */
 	CU_ASSERT_EQUAL(queue_place(&queue)->offset, 0);
 	queue_remove(&queue, QUEUE_BATCH_MAX);
 	CU_ASSERT_EQUAL(queue_place(&queue)->offset, QUEUE_BATCH_MAX);

@@ -1,4 +1,7 @@
-/* The access log as it is followed, whatever becomes of its file. */
+/*
+ * Check that the access log is followed across rotation, truncation and
+ * restarts.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -36,7 +39,7 @@ add(const char *name, const char *text)
 	fclose(file);
 }
 
-/* The next line; "" where there is none. */
+/* Return the next line, or "" if there is none. */
 static const char *
 next(void)
 {
@@ -76,7 +79,7 @@ it_goes_on_in_the_next_log(void)
 	CU_ASSERT_STRING_EQUAL(next(), "one");
 	CU_ASSERT_EQUAL(rename(path, former), 0);
 	add(path, "three\n");
-	/* A router that has not looked yet. */
+	/* A router may still write to the old file after the rotation. */
 	tail_look(&tail);
 	add(former, "two\n");
 	CU_ASSERT_STRING_EQUAL(next(), "two");
@@ -85,7 +88,7 @@ it_goes_on_in_the_next_log(void)
 		tail_look(&tail);
 	}
 	CU_ASSERT_STRING_EQUAL(next(), "three");
-	/* Somebody empties it. */
+	/* The log is truncated. */
 	CU_ASSERT_EQUAL(truncate(path, 0), 0);
 	tail_look(&tail);
 	add(path, "four\n");
@@ -108,7 +111,7 @@ another_goes_on_where_the_last_one_was(void)
 	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, &place), 0);
 	CU_ASSERT_STRING_EQUAL(next(), "two");
 	tail_close(&tail);
-	/* The log was turned over meanwhile. */
+	/* The log was rotated while the reader was stopped. */
 	CU_ASSERT_EQUAL(rename(path, former), 0);
 	add(path, "three\n");
 	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, &place), 0);
@@ -127,7 +130,9 @@ a_line_without_end_is_passed_over(void)
 		add(path, "0123456789abcdef");
 	add(path, "\nnext\n");
 	tail_look(&tail);
-	/* Its rest is no line of the router's. */
+	/*
+	 * The tail of the overlong line is returned first, as an invalid line.
+	 */
 	CU_ASSERT_STRING_NOT_EQUAL(next(), "next");
 	CU_ASSERT_STRING_EQUAL(next(), "next");
 	end();

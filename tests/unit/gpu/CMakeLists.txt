@@ -1,4 +1,4 @@
-# The NVML library of the tests: as of now, and as of an old driver.
+# Mock NVML libraries for a current driver and an old one.
 foreach(variant new old)
 	add_library(fake-nvml-${variant} MODULE fake_nvml.c)
 	set_target_properties(fake-nvml-${variant} PROPERTIES

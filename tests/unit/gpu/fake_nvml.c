@@ -1,17 +1,16 @@
 /*
- * An NVML library without a GPU: no real one is in the machines that run
- * the tests.  It answers what the file named by FAKE_NVML says, read again
- * at every call, a line each:
+ * A mock NVML library, since the test machines have no GPU.  Its behaviour is
+ * controlled by the file that FAKE_NVML names, which is reread at every call.
+ * Each line is one of:
  *
- *	count 2			GPUs (default 2)
- *	result SYMBOL CODE	that function gives this result
- *	result SYMBOL/1 CODE	for GPU 1 only
- *	hang SYMBOL[/GPU]	that call does not come back
- *	xid GPU NUMBER		nvmlEventSetWait_v2 tells it, once for each
- *				such line
+ *	count N			number of GPUs (default 2)
+ *	result SYMBOL CODE	the function returns CODE
+ *	result SYMBOL/GPU CODE	the same, for one GPU only
+ *	hang SYMBOL[/GPU]	the call never returns
+ *	xid GPU NUMBER		nvmlEventSetWait_v2 reports this Xid once
  *
- * The values are made from the index of the GPU, see below.  With
- * FAKE_OLD_DRIVER it has only what drivers of the 390 series had.
+ * Metric values are constants or derived from the GPU index.  With
+ * FAKE_OLD_DRIVER, only the functions of the 390 series drivers are exported.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +55,7 @@ script(void)
 	return path != NULL ? fopen(path, "re") : NULL;
 }
 
-/* The result the script wants; hangs when it says so. */
+/* Return the scripted result for a call, or hang if the script says so. */
 static int
 result_of(const char *symbol, int gpu)
 {

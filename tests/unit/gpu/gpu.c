@@ -1,6 +1,6 @@
 /*
- * The GPU sampler against fake_nvml.c: no machine that runs the tests has
- * a GPU, so what holds here is drover's side of NVML's interface.
+ * Check the GPU sampler against fake_nvml.c.  The test machines have no GPU,
+ * so this covers only drover's side of the NVML interface.
  */
 #include <errno.h>
 #include <math.h>
@@ -31,7 +31,7 @@ script_remove(void)
 	unlink(script_path);
 }
 
-/* Renamed into place, for a thread may be reading the former one. */
+/* Replace the script by a rename, because a thread may be reading it. */
 static void
 script(const char *text)
 {
@@ -158,7 +158,7 @@ a_library_that_does_not_fit_the_driver_is_a_fault(void)
 	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, FAKE_NVML_NEW, 0,
 	    why), -EIO);
 	CU_ASSERT(strstr(why, "versions differ") != NULL);
-	/* libc is a library, and not NVML. */
+	/* libc loads successfully, but lacks the NVML symbols. */
 	CU_ASSERT_EQUAL(sampler_open(&sampler, &call, "libc.so.6", 0,
 	    why), -ENOSYS);
 	CU_ASSERT(strstr(why, "lacks nvml") != NULL);
@@ -175,7 +175,10 @@ a_lost_gpu_is_nan_and_the_others_go_on(void)
 	    0, why), 0);
 	sampler_take(&sampler, devices);
 	CU_ASSERT_FALSE(sampler_lost_any(&sampler));
-	/* The load is read before the loss is noticed, and is void too. */
+	/*
+	 * Utilization is read before the loss is noticed, and must be
+	 * discarded.
+	 */
 	script("result nvmlDeviceGetTemperature/1 15\nxid 1 79\n");
 	sampler_take(&sampler, devices);
 	CU_ASSERT(sampler_lost_any(&sampler));
@@ -239,7 +242,7 @@ gpus_that_hung_are_remembered_for_a_while(void)
 	CU_ASSERT_EQUAL(hung.until_ns, 2000 + HUNG_LEAVE_NS);
 	hung_read(&hung, directory, 2000 + HUNG_LEAVE_NS);
 	CU_ASSERT_EQUAL(hung.gpus, 0);
-	/* Written before a boot that set the clock back. */
+	/* A record from before a reboot that reset the clock is ignored. */
 	hung_read(&hung, directory, 500);
 	CU_ASSERT_EQUAL(hung.gpus, 0);
 	snprintf(path, sizeof(path), "%s/gpu.hung", directory);
@@ -248,7 +251,7 @@ gpus_that_hung_are_remembered_for_a_while(void)
 	CU_ASSERT_EQUAL(hung_add(directory, 0, 0), -ENOENT);
 }
 
-/* Until the worker has news; false after ten seconds. */
+/* Wait for the worker's next report.  Returns false after ten seconds. */
 static bool
 await_report(struct gpu_worker *worker, struct worker_report *report)
 {
@@ -281,7 +284,7 @@ a_call_that_does_not_come_back_is_noticed_and_named(void)
 		poll(NULL, 0, 10);
 	}
 	CU_ASSERT(i < 1000);
-	/* The owner can still take what there was. */
+	/* The last report must still be available. */
 	(void)worker_take(&worker, &report);
 	CU_ASSERT_EQUAL(report.devices[0].value[DEVICE_METRIC_busy], 40);
 }

@@ -1,4 +1,7 @@
-/* What the router of a service is lent, for its user may read no key. */
+/*
+ * Check that a service's router gets copies of key files that its user cannot
+ * read.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +24,7 @@ it_gets_copies_of_the_keys_for_other_servers(void)
 	struct config *config;
 	FILE *file;
 
-	/* No other can take the rights of two users. */
+	/* Only root can switch between users. */
 	if (geteuid() != 0) {
 		suite_skip("acting as another user requires root");
 		return;

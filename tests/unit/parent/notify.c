@@ -1,5 +1,6 @@
 /*
- * The words to the service manager, against a socket of our own.
+ * Check notifications to the service manager, using a socket owned by the
+ * test.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,7 +78,7 @@ the_watchdog_is_fed_twice_as_often_as_asked(void)
 	setenv("WATCHDOG_PID", pid, 1);
 	CU_ASSERT_EQUAL(notify_open(&notify), 0);
 	CU_ASSERT_EQUAL(notify.watchdog_ns, INT64_C(5000000000));
-	/* Nobody there: nothing happens. */
+	/* Sending to a missing socket is harmless. */
 	notify_send(&notify, "WATCHDOG=1\n");
 	notify_close(&notify);
 	setenv("NOTIFY_SOCKET", "/nowhere/socket", 1);

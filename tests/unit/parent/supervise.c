@@ -1,5 +1,6 @@
 /*
- * Supervision in virtual time.
+ * Check process supervision in virtual time: backoff, hang detection and
+ * stopping.
  */
 #include <string.h>
 
@@ -34,7 +35,10 @@ begin(const struct supervise_rules *with)
 	CU_ASSERT_EQUAL(process.state, DROVER_PROCESS_STATE_STARTING);
 }
 
-/* Start it when its time has come, and let it end at once. */
+/*
+ * Restart the process when due and make it exit at once.  Returns the next
+ * delay.
+ */
 static int64_t
 wait_and_end(int status)
 {
@@ -154,7 +158,7 @@ an_absent_process_is_no_restart(void)
 	CU_ASSERT_EQUAL(process.restarts, 0);
 }
 
-/* Says UP at that time, as the parent hears it. */
+/* Deliver an UP report from the process at this time. */
 static void
 says_up(int64_t now)
 {

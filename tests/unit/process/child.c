@@ -1,5 +1,5 @@
 /*
- * The process's side of the contract with the parent.
+ * Check a child process's arguments and its control channel to the parent.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +41,7 @@ other_arguments_are_refused(void)
 	    "-q"), &options), -EINVAL);
 }
 
-/* Run body in a process whose descriptor 3 is fd; its exit status. */
+/* Run body in a child with fd as descriptor 3.  Returns its exit status. */
 static int
 run_with(int fd, int (*body)(void))
 {
@@ -75,7 +75,7 @@ started_by_hand_there_is_no_parent(void)
 	int fd;
 
 	CU_ASSERT_EQUAL(run_with(-1, expect_alone), 0);
-	/* Descriptor 3 may be anything then. */
+	/* Without a parent, descriptor 3 may be an unrelated file. */
 	fd = open("/dev/null", O_RDWR);
 	CU_ASSERT_EQUAL(run_with(fd, expect_alone), 0);
 	close(fd);

@@ -1,5 +1,5 @@
 /*
- * The directories of a droverd, in a directory of the test's own.
+ * Check how droverd chooses, creates, validates and locks its directories.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -63,7 +63,7 @@ the_runtime_directory_is_the_first_that_is_named(void)
 	unsetenv("DROVER_RUNTIME_DIRECTORY");
 	CU_ASSERT_EQUAL(directory_runtime(NULL, false, path, &complaint), 0);
 	CU_ASSERT_STRING_EQUAL(path, below("drover"));
-	/* A session that has ended leaves the variable, not the place. */
+	/* After a logout, the variable may name a directory that is gone. */
 	setenv("XDG_RUNTIME_DIR", below("gone"), 1);
 	CU_ASSERT_EQUAL(directory_runtime(NULL, false, path, &complaint), 0);
 	snprintf(fallback, sizeof(fallback), "/tmp/drover-%lu",
@@ -108,7 +108,7 @@ a_directory_is_made_with_its_parents_for_us_alone(void)
 	CU_ASSERT_EQUAL(status.st_mode & 07777, 0700);
 	CU_ASSERT_EQUAL(directory_make(below("x/y/drover"), &owner,
 	    &complaint), 0);
-	/* And again, where it is. */
+	/* An existing directory is accepted. */
 	CU_ASSERT_EQUAL(directory_make(below("x/y/drover"), &owner,
 	    &complaint), 0);
 	base_remove();
@@ -144,7 +144,7 @@ a_symbolic_link_among_others_is_refused(void)
 	base_make();
 	CU_ASSERT_EQUAL(mkdir(below("real"), 0700), 0);
 	CU_ASSERT_EQUAL(symlink("real", below("link")), 0);
-	/* Nobody else can write here, so the link is ours. */
+	/* The link is trusted while only we can write to its directory. */
 	CU_ASSERT_EQUAL(directory_make(below("link"), &owner, &complaint),
 	    0);
 	CU_ASSERT_EQUAL(chmod(base, 01777), 0);
@@ -171,7 +171,10 @@ a_file_in_its_place_is_refused(void)
 	base_remove();
 }
 
-/* What a process that tries to lock the base is answered. */
+/*
+ * Try to lock the directory from another process.  Returns its error and
+ * message.
+ */
 static int
 lock_elsewhere(char *text, size_t size)
 {

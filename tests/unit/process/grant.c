@@ -1,5 +1,5 @@
 /*
- * Entries in access control lists, on files of the test's own.
+ * Check the granting of file access through POSIX ACLs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -38,7 +38,7 @@ clean(void)
 	CU_ASSERT_EQUAL(system(command), 0);
 }
 
-/* The permissions of the entry with that tag and id; -1: there is none. */
+/* Return the permissions of the ACL entry with this tag and ID, or -1. */
 static int
 permissions_of(unsigned int tag, unsigned int id)
 {
@@ -90,7 +90,7 @@ what_an_operator_granted_stays(void)
 	clean();
 }
 
-/* Without the directory of a router of its own all are one user. */
+/* Without a separate router directory, all processes run as the same user. */
 static void
 nothing_is_granted_where_the_router_has_no_user(void)
 {

@@ -1,6 +1,6 @@
 /*
- * Users and their groups, of which getgrouplist() here gives as many as a test
- * wants.
+ * Check user and group lookup.  getgrouplist() is wrapped to return any number
+ * of groups.
  */
 #include <errno.h>
 #include <grp.h>
@@ -81,7 +81,9 @@ an_unknown_user_is_an_error(void)
 	    -ENOENT);
 }
 
-/* As in a user namespace that was made without root: an error, no end. */
+/*
+ * setgroups() fails in an unprivileged user namespace; that must not be fatal.
+ */
 static void
 groups_that_cannot_be_changed_are_an_error(void)
 {

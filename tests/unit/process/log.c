@@ -1,5 +1,5 @@
 /*
- * Log lines as they arrive at the other end of standard error.
+ * Check the format, filtering and escaping of log lines on standard error.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -83,7 +83,7 @@ the_journal_gets_priorities_instead_of_time(void)
 	log_warnx("two");
 	capture_end();
 	CU_ASSERT_STRING_EQUAL(heard, "<6>gpu: one\n<4>gpu: two\n");
-	/* Another stream than the one that the variable names. */
+	/* JOURNAL_STREAM is ignored if it names a different stream. */
 	capture_begin();
 	setenv("JOURNAL_STREAM", "1:2", 1);
 	log_init("gpu", LOG_LEVEL_INFO);
