@@ -6,7 +6,7 @@ foreach(subject about authority backends conditions copies feed findings names n
 		LIBS drover-core-parts)
 endforeach()
 
-# Shared state on real files.
+# These tests keep the shared state in real files.
 add_library(core-node STATIC node.c damage.c rows.c)
 target_link_libraries(core-node PUBLIC drover-core-parts PkgConfig::CUNIT)
 foreach(subject cluster leader_tasks members provider publish report serving shared_open shared_rows
@@ -18,8 +18,8 @@ endforeach()
 drover_unit_test(core-shared_several SOURCES shared_several-test.c
 	LIBS core-node group-test)
 
-# A few points of each in a plain run, more of them in a long one, and
-# every one in a night.
+# The normal run tries a few kill points per scenario.  The nightly runs try 30
+# points and all points.
 drover_unit_test(core-shared_killed SOURCES shared_killed-test.c
 	LIBS core-node killing rules-generate)
 add_test(NAME core-shared_killed-long COMMAND test-core-shared_killed)
@@ -42,7 +42,7 @@ drover_unit_test(core-availability SOURCES availability-test.c rows.c
 	LIBS drover-core-parts)
 drover_unit_test(core-service SOURCES service-test.c rows.c
 	LIBS drover-core-parts)
-# In virtual time: door.c stands in the place of shared.c.
+# These tests run in virtual time, with door.c replacing shared.c.
 foreach(subject leader_tasks_nodes healer healer_ask tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)

@@ -1,4 +1,4 @@
-/* What nodes of other versions say of themselves is understood. */
+/* Test that hello messages are compatible with older and newer versions. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "core/publish/about.h"
 #include "tests/unit/suite.h"
 
-/* As the first release writes it. */
+/* A hello message as written by version 0.1.0. */
 static const char released[] = "{\"version\":\"0.1.0\",\"level\":3,"
     "\"server\":7,\"has_log\":true,\"address\":\"10.0.0.1:7433\","
     "\"zone\":\"east\",\"schema\":\"00000000000000ff\"}";

@@ -1,4 +1,7 @@
-/* Which member is asked for a certificate, and for the key of the authority. */
+/*
+ * Test the choice of the member that receives requests for a certificate or
+ * for the CA key.
+ */
 #include <string.h>
 
 #include "core/cluster/cluster.h"
@@ -9,7 +12,7 @@ static struct known_node n1 = { .name = "n1" }, n2 = { .name = "n2" },
 static struct known_node *nodes[] = { &n1, &n2, &n3, &n4 };
 static struct cluster cluster;
 
-/* All but n2 can sign; n3 leads. */
+/* Set up four nodes.  n3 is the leader, and all except n2 can sign. */
 static void
 begin(void)
 {

@@ -1,10 +1,13 @@
-/* Where model servers are looked for.  None of them is asked here. */
+/*
+ * Test that backend discovery lists each address only once.  No server is
+ * contacted.
+ */
 #include <stdlib.h>
 
 #include "core/sample/backends.h"
 #include "tests/unit/suite.h"
 
-/* How many places there are with that OLLAMA_HOST. */
+/* Return the number of addresses to probe with the given OLLAMA_HOST. */
 static size_t
 places(const char *ollama_host)
 {
@@ -19,7 +22,7 @@ places(const char *ollama_host)
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
 	CU_ASSERT_EQUAL_FATAL(backends_start(&backends, &loop, config), 0);
 	count = backends.count;
-	/* Before the loop runs, which would begin to ask. */
+	/* Stop before the loop runs, so that no probe is sent. */
 	backends_stop(&backends);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);

@@ -1,6 +1,7 @@
 /*
- * A cluster from its first node on: begun, joined by invitation, left.  Log,
- * rules and authority are the real ones; requests come as from other nodes.
+ * Test creating a cluster, joining it by invitation, and removing nodes.  The
+ * log, rules and certificate authority are real; the requests are submitted as
+ * if another node had forwarded them.
  */
 #include <math.h>
 #include <stdio.h>
@@ -17,7 +18,7 @@
 #include "tls/authority.h"
 #include "tls/token.h"
 
-#define JOINER	"joiner"	/* directory of the node that joins */
+#define JOINER	"joiner"	/* joining node's directory */
 #define FORMER	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" \
 	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
@@ -63,7 +64,7 @@ tell_state(const char *name, enum node_found state)
 	CU_ASSERT_EQUAL_FATAL(node_do(&node, &entry), REPLY_OK);
 }
 
-/* With an address that has a port, as others dial it. */
+/* Register a voter.  Its address has a port, so other nodes could connect. */
 static void
 register_voter(const char *name)
 {
@@ -103,7 +104,7 @@ begin(void)
 	options = (struct api_options){ .loop = &node.loop,
 		.directory = node.directory, .provider = provider_of(&core) };
 	options.provider.open = open_links;
-	/* n2 is taken for a member. */
+	/* Treat n2 as a Raft member. */
 	options.provider.trusts = NULL;
 	CU_ASSERT_EQUAL_FATAL(api_start(&core.api, &options), 0);
 	CU_ASSERT_EQUAL_FATAL(mkdir(node_file(&node, JOINER), 0700), 0);
@@ -145,7 +146,7 @@ on_performed(void *context, const void *bytes, size_t length)
 	answer = json_loadb(passed.body, passed.body_bytes, 0, NULL);
 }
 
-/* What n2 passes on of this caller; body NULL: none. */
+/* Submit a request from caller, forwarded by n2.  body may be NULL. */
 static int
 ask(const struct peer *caller, enum request_method method,
     const char *target, const char *body)
@@ -201,7 +202,7 @@ on_joined(void *context, const char *json)
 	answer = json_loads(json, 0, NULL);
 }
 
-/* The node that joins has a directory of its own for its key. */
+/* Send a join request, using the key in the JOINER directory. */
 static int
 join(const char *name, const char *secret)
 {
@@ -273,11 +274,11 @@ an_answer_that_got_lost_is_given_again(void)
 	invite("{\"uses\":1}", &token);
 	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
 	joined = json_integer_value(json_object_get(answer, "number"));
-	/* The key is the same as long as no answer was installed. */
+	/* The key does not change until a certificate has been installed. */
 	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
 	CU_ASSERT_EQUAL(json_integer_value(json_object_get(answer,
 	    "number")), joined);
-	/* Another node would be a second use. */
+	/* A different node would count as a second use of the invitation. */
 	CU_ASSERT_EQUAL(join("n3", token.secret), REPLY_SPENT_INVITATION);
 	end();
 }
@@ -300,7 +301,7 @@ a_refusal_does_not_stay_when_its_cause_is_gone(void)
 	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_DELETE, "/api/v1/nodes/n2",
 	    "{}"), REPLY_OK);
-	/* Nor does a number that is worth nothing any more. */
+	/* The number of the removed node must not be returned again either. */
 	CU_ASSERT_EQUAL(join("n2", other_token.secret), REPLY_OK);
 	CU_ASSERT_EQUAL(json_integer_value(json_object_get(answer,
 	    "number")), model_node(core.shared.model, "n2")->number);
@@ -327,7 +328,7 @@ who_is_not_invited_stays_out(void)
 	CU_ASSERT_EQUAL(join("cluster", token.secret), REPLY_BAD_NAME);
 	CU_ASSERT_EQUAL(join("n1", token.secret), REPLY_EXISTS);
 	CU_ASSERT_PTR_NULL(model_node(core.shared.model, "n2"));
-	/* What is known of it helps nobody to get in. */
+	/* The list of invitations must not reveal the hash of the secret. */
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_GET,
 	    "/api/v1/cluster/invitations", NULL), REPLY_OK);
 	CU_ASSERT_PTR_NULL(json_object_get(json_array_get(json_object_get(
@@ -351,7 +352,7 @@ a_cluster_begins_once(void)
 	end();
 }
 
-/* Asks as the node n2 itself does. */
+/* The renewal requests are made with the identity of node n2. */
 static void
 a_node_renews_its_certificate_and_no_other(void)
 {
@@ -371,7 +372,9 @@ a_node_renews_its_certificate_and_no_other(void)
 	    "/api/v1/cluster/certificate", text), REPLY_NO_NODE);
 	invite("{}", &token);
 	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
-	/* With the key that it proves in its link the leader knows it. */
+	/*
+	 * The leader waits until the node's current key is pinned in the log.
+	 */
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
 	    "/api/v1/cluster/certificate", text), REPLY_BUSY);
 	begin_entry(&entry, ENTRY_NODE_PIN, "n2");
@@ -393,7 +396,7 @@ a_node_renews_its_certificate_and_no_other(void)
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
 	    "/api/v1/cluster/certificate", "{\"request\":\"x\"}"),
 	    REPLY_BAD_FIELD);
-	/* It has no part in the log. */
+	/* n2 is not a Raft member. */
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_GET, "/api/v1/cluster/authority",
 	    NULL), REPLY_ROLE);
 	last_event = EVENTS;
@@ -460,7 +463,7 @@ who_wants_another_leader_stands_in_the_audit(void)
 	invite("{}", &token);
 	CU_ASSERT_EQUAL(join("n2", token.secret), REPLY_OK);
 	register_voter("n2");
-	/* It has no seat in truth. */
+	/* n2 is registered as a voter but is not in the Raft configuration. */
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_POST, "/api/v1/cluster/transfer",
 	    "{\"node\":\"n2\"}"), REPLY_NO_NODE);
 	act = shared_audit(&core.shared, 0);
@@ -475,7 +478,7 @@ who_wants_another_leader_stands_in_the_audit(void)
 	end();
 }
 
-/* They could not read it, not even that it is refused. */
+/* Older voters could not decode such an entry, even to reject it. */
 static void
 what_older_voters_do_not_know_stays_out_of_the_log(void)
 {
@@ -514,7 +517,7 @@ no_name_with_a_seat_is_taken_where_an_admin_gives_them(void)
 	end();
 }
 
-/* It has just become a member, say. */
+/* A node that has just become a member, for example, lacks the CA key. */
 static void
 who_cannot_sign_yet_lets_nobody_join(void)
 {

@@ -1,6 +1,6 @@
 /*
- * Conditions with dwell and hysteresis, and the events of changes, in
- * virtual time.
+ * Test conditions with dwell time and hysteresis, and the events that report
+ * their changes, in virtual time.
  */
 #include <math.h>
 #include <stdio.h>
@@ -49,7 +49,7 @@ quiet_sample(int64_t second)
 	return sample;
 }
 
-/* A sample each second from one to before another, filled in by fill. */
+/* Feed one sample for each second in [from, to).  fill may be NULL. */
 static void
 feed(struct machine_conditions *conditions, int64_t from, int64_t to,
     void (*fill)(struct sample *sample, int64_t second))

@@ -1,6 +1,7 @@
 /*
- * Which backends get a model that too few have: all nodes choose the same,
- * each for its own, with room and in another zone where there is one.
+ * Test the placement of additional model replicas.  All nodes must make the
+ * same choice independently.  The chosen backend needs free disk space, and a
+ * different zone is preferred.
  */
 #include <math.h>
 #include <stdio.h>
@@ -81,7 +82,7 @@ add_model(const char *node, const char *model)
 	    &row, NULL), 0);
 }
 
-/* That this node looks after. */
+/* Get the replicas that this node should create, and return their count. */
 static size_t
 wanted_at(const char *node, struct copy_wanted copies[COPIES_MAX])
 {
@@ -134,7 +135,7 @@ another_zone_and_room_come_first(void)
 	add_node("n4", "rack3", 1 * GIB);
 	add_model("n1", "llama3:8b");
 	CU_ASSERT_EQUAL(wanted_at("n3", copies), 1);
-	/* The same zone is better than none. */
+	/* If no other zone has space, the same zone is used. */
 	routes[0].copies = 3;
 	CU_ASSERT_EQUAL(wanted_at("n3", copies), 1);
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 1);
@@ -161,7 +162,7 @@ the_first_route_that_matches_counts(void)
 	end();
 }
 
-/* Of its only backend, which takes four at once. */
+/* Publish the load of a model on its only backend, which has four slots. */
 static void
 serve(const char *model, double in_flight, double wait_p90)
 {
@@ -195,19 +196,19 @@ one_more_while_requests_wait(void)
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 1);
 	CU_ASSERT_TRUE(copies[0].busy);
 	CU_ASSERT_EQUAL(copies[0].wanted, 2);
-	/* They do not wait, or could go to the one that there is. */
+	/* No replica is added if waits are short or a slot is still free. */
 	serve("llama3:8b", 4, 900);
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
 	serve("llama3:8b", 3, 1500);
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
-	/* As many as there may be. */
+	/* No replica is added beyond copies_max. */
 	serve("llama3:8b", 4, 1500);
 	routes[0].copies_max = 1;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
 	end();
 }
 
-/* Of fault_tolerance, each beside a route that wants more. */
+/* The fault_tolerance settings override a route that wants more replicas. */
 static void
 settings_of_all_models_bound_what_routes_say(void)
 {
@@ -230,7 +231,7 @@ settings_of_all_models_bound_what_routes_say(void)
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
 	config.fault_tolerance.enabled = true;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies), 1);
-	/* Of one that is busy there may be more, or not. */
+	/* enable_scaling controls additional replicas of a busy model. */
 	routes[0].copies = 0;
 	routes[0].copies_max = 2;
 	routes[0].ttft_ms = 1000;
@@ -257,14 +258,14 @@ a_factor_is_for_models_of_which_no_route_says_one(void)
 	tolerance->redundancy.default_factor = 3;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
 	    2);
-	/* A route may say less. */
+	/* A route may specify fewer replicas than the default factor. */
 	routes[0].model = qwen;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
 	    1);
 	routes[0].copies = 0;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
 	    2);
-	/* The other name for it. */
+	/* replication_factor is an alias for default_factor. */
 	tolerance->redundancy.default_factor = 2;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
 	    0);

@@ -1,4 +1,4 @@
-/* Harm to the files of a node. */
+/* Helpers that corrupt the files of a stopped test node. */
 #include "tests/unit/core/damage.h"
 
 #include <dirent.h>
@@ -22,7 +22,10 @@ find_snapshots(const struct node *node, glob_t *files)
 	return glob(pattern, 0, NULL, files) == 0;
 }
 
-/* Raft writes it beside the work, and ends what it began when it stops. */
+/*
+ * Raft writes snapshots in the background, and finishes one that is in
+ * progress before it stops.
+ */
 static bool
 has_snapshot(struct node *node)
 {
@@ -105,7 +108,7 @@ damage_audit(struct node *node, const char *verb, char text[DAMAGE_TEXT])
 	return found.count;
 }
 
-/* Over all but the first bytes, which say what it is. */
+/* Overwrite a file with garbage, from the given offset to its end. */
 static void
 scribble(const char *path, off_t from)
 {
@@ -156,7 +159,7 @@ damage_scribble_snapshots(const struct node *node)
 	globfree(&files);
 }
 
-/* Closed segments are FIRST-LAST, in digits of a fixed number. */
+/* Closed segments are named FIRST-LAST, with fixed-width numbers. */
 static bool
 is_segment(const char *name)
 {

@@ -98,7 +98,7 @@ apply(struct made *made)
 	door.refusal = 0;
 	if (result.reply != 0)
 		return result;
-	/* The entry has its texts in the bytes before they were moved. */
+	/* Decode again, because the strings point into the old copy. */
 	if (entry_decode(&made->entry, made->bytes, made->length) != 0 ||
 	    rules_apply(door.model, model_meta(door.model)->applied_index +
 	    1, 1, &made->entry, &changes) != 0)

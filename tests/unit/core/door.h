@@ -1,8 +1,8 @@
 /*
- * The door to the log (core/state/shared.h) for tests in virtual time: several
- * members share one model, and one of them leads.  What they propose is
- * applied by the real rules when the test says so; who leads no more by then
- * does not hear what became of it.  Link it in the place of shared.c.
+ * A replacement for core/state/shared.c, for tests in virtual time.  Several
+ * members share one model, and one of them is the leader.  Proposals are
+ * applied by the real rules when the test calls door_commit().  A member that
+ * has lost leadership by then gets REPLY_UNCONFIRMED instead of the result.
  */
 #ifndef DROVER_TESTS_DOOR_H
 #define DROVER_TESTS_DOOR_H
@@ -18,18 +18,18 @@ struct door {
 	struct cluster_state	*model;
 	struct shared	 members[DOOR_MEMBERS];
 	size_t		 leader;
-	int64_t		 now_ms;	/* of the cluster */
-	/* Not 0: what the next entry is refused with, unseen. */
+	int64_t		 now_ms;	/* cluster time */
+	/* If nonzero, reject the next entry unapplied, with this reply. */
 	int		 refusal;
-	unsigned int	 applied;	/* entries */
+	unsigned int	 applied;	/* number of entries */
 };
 
 extern struct door door;
 
-/* An empty model of that feature level, at the first second. */
+/* Create an empty model with the given feature level. */
 void	door_open(int64_t level);
 void	door_close(void);
-/* All that was proposed, in its order, and what is proposed meanwhile. */
+/* Apply all proposals in order, including those that their callbacks make. */
 void	door_commit(void);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * The faults of a node: what the detectors find of real samples, reported
- * as to any member, and compared with a model by the real rules, entry by
- * entry.
+ * Test the path from the samples of one node to its faults.  The real
+ * detectors produce findings, which are reported to a watch and turned into
+ * entries that the real rules apply.
  */
 #include <math.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ end(void)
 	model_free(model);
 }
 
-/* By the rules, as if it came from the log. */
+/* Apply an entry with the real rules, as if it came from the log. */
 static void
 apply(struct entry *entry)
 {
@@ -91,7 +91,7 @@ apply(struct entry *entry)
 	CU_ASSERT_EQUAL_FATAL(rules_commit(model, &changes), 0);
 }
 
-/* A sample a second later, with the entry that is due. */
+/* Take the next sample one second later, and apply the entry due, if any. */
 static void
 look(const struct faults_seen *seen)
 {
@@ -103,7 +103,7 @@ look(const struct faults_seen *seen)
 	sample.boottime_ns = now_ms * 1000000;
 	faults_sample(faults, &sample, seen);
 	report = faults_report(faults);
-	/* Who is new is told meanwhile, and takes nothing from the others. */
+	/* A full report for a new member must not disturb the regular one. */
 	(void)faults_report_whole(faults);
 	if (report != NULL)
 		CU_ASSERT_EQUAL(watch_take(watch, "n1", report,
@@ -112,7 +112,7 @@ look(const struct faults_seen *seen)
 		apply(&entry);
 }
 
-/* Seconds of samples as they are, with the entries that are due. */
+/* Repeat the current sample for the given number of seconds. */
 static void
 run(int seconds)
 {
@@ -150,7 +150,7 @@ a_full_disk_becomes_a_fault_and_ends(void)
 	CU_ASSERT_EQUAL(only()->class, FAULT_DISK_FULL);
 	CU_ASSERT_STRING_EQUAL(only()->target, "n1");
 	CU_ASSERT_STRING_EQUAL(only()->device, "filesystem/state");
-	/* The detector has watched it for as long as its class wants. */
+	/* The detector has already waited the dwell time of the fault class. */
 	CU_ASSERT_EQUAL(entries, 1);
 	disk.value[DEVICE_METRIC_used_share] = 50;
 	run(40);
@@ -209,8 +209,9 @@ a_start_leaves_alone_what_it_has_not_looked_at_yet(void)
 	run(60);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_OPEN);
 	/*
-	 * Another process, which has found nothing yet.  The evidence is as
-	 * young as it can be: cluster time stood still in between.
+	 * Simulate a restart, after which the detectors have no findings yet.
+	 * The evidence is as fresh as possible, because cluster time does not
+	 * advance while the process is down.
 	 */
 	run(WATCH_REFRESH_MS / SECOND_MS);
 	cluster_ms = only()->last_ms;
@@ -311,7 +312,7 @@ a_hold_silences_what_stands(void)
 	end();
 }
 
-/* Four that generate, of which the first takes so much longer. */
+/* Run four busy backends.  The first is slower by the factor longer. */
 static void
 run_beside_peers(int seconds, const char *first_model, double longer)
 {
@@ -359,7 +360,7 @@ another_model_may_be_slower(void)
 	end();
 }
 
-/* Half a percent a minute, from 60 on. */
+/* Fill the disk by half a percent per minute. */
 static void
 fill(int minutes)
 {
@@ -437,7 +438,7 @@ a_limit_that_was_reached_before_a_start_is_no_surprise(void)
 	end();
 }
 
-/* After an update of the driver, for example. */
+/* A model can fall back to the CPU after a driver update, for example. */
 static void
 a_model_that_left_the_gpu_is_told_once_all_know_of_it(void)
 {
@@ -458,7 +459,7 @@ a_model_that_left_the_gpu_is_told_once_all_know_of_it(void)
 	end();
 }
 
-/* A leader of before takes whatever is found, and older voters do not. */
+/* An older leader would propose any finding, but older voters reject it. */
 static void
 a_class_that_not_all_voters_know_is_not_reported(void)
 {
@@ -509,7 +510,10 @@ where_a_model_lay_is_known_while_it_is_not_in_memory(void)
 	end();
 }
 
-/* A copy that was wanted is there, of a model whose place is remembered. */
+/*
+ * The fault for a missing replica must clear even though the detectors still
+ * track the GPU placement of the same model.
+ */
 static void
 what_nobody_wants_any_more_ends_beside_where_it_lay(void)
 {
@@ -533,7 +537,7 @@ what_nobody_wants_any_more_ends_beside_where_it_lay(void)
 	end();
 }
 
-/* Two GB an hour, beside a model that stays as large as it is. */
+/* GPU memory use grows by 2 GB per hour while the model size is constant. */
 static void
 memory_of_a_gpu_that_is_nobodys_is_a_leak(void)
 {

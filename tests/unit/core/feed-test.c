@@ -1,6 +1,6 @@
 /*
- * The core says what it shows, step by step, keeps what is not written
- * down yet within a bound, and waits for nobody.
+ * Test the feed from the core to the recorder.  The core sends each published
+ * change, buffers a bounded amount of unwritten records, and never blocks.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ static struct feed feed;
 static uv_loop_t loop;
 static double busy;
 
-/* A recorder that hears, and says what the test wants. */
+/* A mock recorder that collects records and sends scripted replies. */
 static uv_pipe_t server, client;
 static bool accepted;
 static unsigned char heard[1 << 20];
@@ -105,7 +105,7 @@ without_a_recorder_so_much_is_kept_and_no_more(void)
 		CU_ASSERT_TRUE(feed.bytes <= FEED_BYTES_MAX);
 	}
 	CU_ASSERT_EQUAL(most, FEED_RECORDS_MAX);
-	/* What is left stands for itself. */
+	/* The remaining records must be decodable on their own. */
 	CU_ASSERT_TRUE(feed.next - feed.first > 2);
 	CU_ASSERT_EQUAL(waiting(0)->kind, FLIGHT_SCHEMA);
 	CU_ASSERT_EQUAL(waiting(1)->kind, FLIGHT_KEY);
@@ -208,7 +208,7 @@ stop_recorder(void)
 	if (accepted)
 		uv_close((uv_handle_t *)&client, NULL);
 	uv_close((uv_handle_t *)&server, NULL);
-	/* The feed notices, and begins to look for another one. */
+	/* Wait until the feed has noticed the disconnection. */
 	while (feed.link.pipe != NULL)
 		uv_run(&loop, UV_RUN_ONCE);
 }
@@ -238,7 +238,9 @@ a_recorder_that_is_new_is_told_everything(void)
 	await_records(4);
 	CU_ASSERT_EQUAL(records[3].kind, FLIGHT_STEP);
 	CU_ASSERT_EQUAL(records[3].step, records[1].step + 2);
-	/* Nothing is given up before it is on disk. */
+	/*
+	 * Records are kept until the recorder confirms that they are on disk.
+	 */
 	CU_ASSERT_TRUE(feed.next - feed.first >= 4);
 	answer.step = records[3].step;
 	say(&answer);
@@ -270,14 +272,14 @@ one_that_was_killed_is_told_what_it_lacks(void)
 	stop_recorder();
 	for (i = 0; i < 5; i++)
 		publish();
-	/* It had written the KEY and the first STEP. */
+	/* The recorder had written the KEY and the first STEP. */
 	start_recorder(instance, step + 1);
 	await_records(4);
 	CU_ASSERT_EQUAL(records[0].kind, FLIGHT_STEP);
 	CU_ASSERT_EQUAL(records[0].step, step + 2);
 	CU_ASSERT_EQUAL(records[3].step, step + 5);
 	stop_recorder();
-	/* Another core's steps are of no use to it. */
+	/* Steps from another core instance cannot be continued. */
 	start_recorder(instance + 1, step + 3);
 	await_records(2);
 	CU_ASSERT_EQUAL(records[0].kind, FLIGHT_SCHEMA);

@@ -1,6 +1,6 @@
 /*
- * Findings as bytes: what was written on one machine is the same on
- * another, whose clock says something else; what is none is refused.
+ * Test the serialization of findings.  They must survive transfer to a machine
+ * with a different clock, and malformed reports must be rejected.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -133,7 +133,7 @@ odd_names_and_texts_become_lines(void)
 	begin();
 	memset(name, 'x', sizeof(name) - 1);
 	name[sizeof(name) - 1] = '\0';
-	/* Cut in the middle of a character. */
+	/* The length limit falls inside this multibyte character. */
 	memcpy(name + 63, "\xc3\xa9", 2);
 	add_standing("n1", name, "a\tb");
 	CU_ASSERT_EQUAL(send(true, "n1"), 0);

@@ -1,6 +1,6 @@
 /*
- * The predictors of a node as the core runs them: by each setting of
- * predictive_detection, changed while it runs, and over a start.
+ * Test the predictors as the core runs them: the effect of each
+ * predictive_detection setting, changes at run time, and restarts.
  */
 #include <math.h>
 #include <stdio.h>
@@ -23,7 +23,7 @@ static struct sample sample;
 static struct sample_device gpu;
 static struct found found;
 static int now_s;
-/* Seconds since all began to go wrong: the node stalls, its GPU heats up. */
+/* Seconds since the node began to stall and its GPU began to heat up. */
 static int wrong_s;
 
 static void
@@ -106,7 +106,10 @@ stands(enum fault_class class)
 	    class == FAULT_PREDICTED_NODE_DOWN ? "" : "gpu/0") != NULL;
 }
 
-/* Of a trend or a model; of a model of levels; of one of events. */
+/*
+ * Assert which predictions are active.  memory comes from a trend or a model,
+ * heat from a model of levels, and stall from a model of events.
+ */
 static void
 expect(bool memory, bool heat, bool stall)
 {
@@ -170,7 +173,7 @@ each_kind_of_predictor_has_its_switch(void)
 	set("enable_statistical: false");
 	run(60, true);
 	expect(true, true, true);
-	/* What a model foresaw is settled without the trends, too. */
+	/* A model's prediction is resolved even when trends are disabled. */
 	run(250, true);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
 	    FAULT_PREDICTED_GPU_MEM), 1);
@@ -278,7 +281,10 @@ new_classes_wait_for_their_level(void)
 	    "\"class\":32"));
 }
 
-/* Of the bias: positive after a failure, negative after a false alarm. */
+/*
+ * Return the learned bias, which is positive after a failure and negative
+ * after a false alarm.
+ */
 static float
 learned(enum predictor_number number)
 {
@@ -329,7 +335,7 @@ a_node_learns_from_its_own_death_alone(void)
 		run(1200, false);
 		run(500, true);
 		CU_ASSERT_TRUE(stands(FAULT_PREDICTED_NODE_DOWN));
-		/* It writes nothing any more. */
+		/* Simulate a crash by preventing any further write. */
 		if (dies)
 			faults->file[0] = '\0';
 		start_in(directory);

@@ -1,7 +1,7 @@
 /*
- * A plan for a backend of a third node, while two others take turns at
- * leading: in virtual time, with messages that get lost, entries that are
- * committed and never confirmed, and one model that all of them share.
+ * Test the healing of a backend on n3 while leadership moves between n1 and
+ * n2.  Messages get lost, and entries are committed without confirmation.
+ * Time is virtual, and all nodes share one model.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 #define END_MS		600000
 #define EFFECT_MS	3000
 
-/* As an effector keeps it. */
+/* A job of the simulated effector. */
 struct job {
 	struct effector_message	message;
 	enum { ACCEPTED, STARTED, FINISHED } state;
@@ -38,18 +38,18 @@ static struct watch *watches[DOOR_MEMBERS];
 static struct job jobs[JOBS_MAX];
 static size_t job_count;
 static struct table_image nodes, backends, models;
-static struct findings findings;	/* of n3 */
-static int64_t up_ms;		/* the backend is up since then; -1 */
+static struct findings findings;	/* reported by n3 */
+static int64_t up_ms;		/* backend recovery time, or -1 */
 static int effects;
-static int failures;		/* effects that come to nothing, at first */
-static int64_t begun_ms[JOBS_MAX];	/* each effect */
-static int loss;		/* of 100 messages */
-static const char *acting;	/* the node whose effector has steps */
-static bool hangs;		/* until it is up, it listens all the same */
-static bool lost;		/* n3, with all that it served */
-static int64_t offered_ms;	/* n2 has its model from then on */
-static bool differs;		/* n1 has another state */
-/* The other one leads from the first message of this kind on. */
+static int failures;		/* initial attempts that fail */
+static int64_t begun_ms[JOBS_MAX];	/* start time of each attempt */
+static int loss;		/* percentage of messages lost */
+static const char *acting;	/* node that executes the steps */
+static bool hangs;		/* backend listens before recovery */
+static bool lost;		/* n3 and its models are gone */
+static int64_t offered_ms;	/* when the model appears on n2 */
+static bool differs;		/* n1's state has diverged */
+/* Leadership changes at the first message of this type. */
 static int change_at;
 
 static void
@@ -79,7 +79,7 @@ job_of(const struct effector_message *message)
 	return NULL;
 }
 
-/* Its begin must be in the log, and this attempt the last one. */
+/* Start a job.  Its start must be in the log, with the current token. */
 static void
 start(struct job *job)
 {
@@ -94,7 +94,7 @@ start(struct job *job)
 	begun_ms[effects++ % JOBS_MAX] = door.now_ms;
 }
 
-/* What the door.leader sends to the effector of n3. */
+/* Handle a message from the leader to the simulated effector. */
 static void
 to_effector(void *context, const char *node,
     const struct effector_message *message)
@@ -118,7 +118,7 @@ to_effector(void *context, const char *node,
 	}
 }
 
-/* It says everything again until it is answered, to whoever leads. */
+/* Resend each unanswered effector message to the current leader. */
 static void
 say_again(void)
 {
@@ -156,7 +156,7 @@ show_rows(void)
 	table_image_end(&backends, NULL, NULL);
 }
 
-/* n3 is gone, with the only backend that had the model in memory. */
+/* Publish n3 as down.  It had the only loaded replica of the model. */
 static void
 show_loss(void)
 {
@@ -242,7 +242,7 @@ is_leader(const char *node)
 	return strcmp(node, names[door.leader]) == 0;
 }
 
-/* With n3 there are three voters. */
+/* There are three voters, including n3. */
 static void
 quorum(void *context, const char *node, struct healer_quorum *quorum)
 {
@@ -250,7 +250,7 @@ quorum(void *context, const char *node, struct healer_quorum *quorum)
 	*quorum = (struct healer_quorum){ 3, 2, true, is_leader(node) };
 }
 
-/* Who hands over does not learn that it has. */
+/* Execute a leader step.  The old leader gets no result for a transfer. */
 static int
 carry_out(void *context, const struct row_step *step, char text[257])
 {
@@ -496,7 +496,7 @@ what_a_node_alone_served_is_loaded_on_another(void)
 	lose_node(0);
 }
 
-/* No person is called for what can be mended a moment later. */
+/* A fault that can be repaired a few seconds later must not be escalated. */
 static void
 another_may_have_the_model_a_moment_later(void)
 {
@@ -509,7 +509,7 @@ fault_of_disk(void)
 	return model_fault_of(door.model, FAULT_DISK_FULL, "n3", "state");
 }
 
-/* As long as it is wrong, whatever is seen of it since. */
+/* The explanation must remain when new evidence updates the fault text. */
 static void
 who_is_called_reads_what_is_wrong_and_why_it_is_not_mended(void)
 {
@@ -570,7 +570,7 @@ hold(enum hold_kind kind)
 	CU_ASSERT_EQUAL(model_put(door.model, ROW_TABLE_HOLD, row), 0);
 }
 
-/* Nothing is done for a while, as a person has it. */
+/* Assert that the fault stays escalated, without a plan, for 30 seconds. */
 static void
 stays_with_a_person(void)
 {
@@ -611,7 +611,7 @@ what_became_possible_is_done_after_all(void)
 	}
 }
 
-/* It was made before the setting, and has not begun. */
+/* The setting changes after the plan is proposed but before it starts. */
 static void
 a_plan_that_nobody_wants_any_more_is_withdrawn(void)
 {
@@ -637,7 +637,7 @@ a_plan_that_nobody_wants_any_more_is_withdrawn(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(only_fault()->text,
 	    "service_restart is false"));
 	CU_ASSERT_EQUAL(effects, 0);
-	/* And once it is wanted, it is done after all. */
+	/* When the setting is enabled again, the repair goes ahead. */
 	config->policies[0].stage = CONFIG_STAGE_AUTO;
 	switches->service_restart = true;
 	while (door.now_ms < END_MS + 1000000 && effects == 0)
@@ -737,7 +737,7 @@ a_step_is_tried_again_as_often_and_as_late_as_is_said(void)
 	CU_ASSERT_TRUE(begun_ms[2] - begun_ms[1] >= EFFECT_MS + 15000);
 	CU_ASSERT_TRUE(begun_ms[3] - begun_ms[2] < EFFECT_MS + 19000);
 	end();
-	/* By itself drover tries once more, at once. */
+	/* By default a failed step is retried once, without delay. */
 	begin(1);
 	failures = 1;
 	while (door.now_ms < END_MS + 1000000 && !is_over())

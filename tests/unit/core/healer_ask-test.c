@@ -1,4 +1,7 @@
-/* What a person asks for becomes a plan: of which model, and by its slots. */
+/*
+ * Test how an operator request becomes a plan: which model it refers to, and
+ * how many slots it affects.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,8 +42,11 @@ name_backend(const char *node, const char *name, enum drover_backend_kind kind)
 	CU_ASSERT_EQUAL_FATAL(table_image_name(&backends, key, &row, NULL), 0);
 }
 
-/* Two Ollamas have "small"; "big" is on the first alone, and "new" only on its
-   disk.  A vLLM has "own", and "both" with the second Ollama. */
+/*
+ * Two Ollama backends have "small".  Only the first has "big" (loaded) and
+ * "new" (on disk).  A vLLM backend has "own", and shares "both" with another
+ * Ollama on n2.
+ */
 static void
 begin(void)
 {
@@ -124,7 +130,7 @@ a_model_goes_by_its_own_copies(void)
 	has_slots("\"target\":4,\"ready\":6,");
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big:latest"), REPLY_OK);
 	has_slots("\"target\":4,\"ready\":4,");
-	/* Nobody serves it yet. */
+	/* No backend has loaded this model yet. */
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_LOAD, "new:latest"), REPLY_OK);
 	has_slots("\"target\":0,\"ready\":0,");
 	end();
@@ -207,7 +213,7 @@ a_model_of_vllm_is_not_copied(void)
 	end();
 }
 
-/* Not "as it was already", by what it told before. */
+/* The last report of a node that is down must not yield REPLY_UNCHANGED. */
 static void
 nothing_is_known_of_a_node_that_is_down(void)
 {

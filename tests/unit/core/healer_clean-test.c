@@ -1,4 +1,4 @@
-/* When disk.clean is offered. */
+/* Test the conditions under which the disk.clean strategy is offered. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* How plans are judged, and how they interact, in virtual time. */
+/* Test the verdicts of plans and their interaction, in virtual time. */
 #include <stdio.h>
 #include <string.h>
 

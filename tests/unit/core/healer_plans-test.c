@@ -1,6 +1,6 @@
 /*
- * Which plans the leader proposes and starts, from findings to the real rules,
- * in virtual time.  The cluster has three nodes; n1 leads.
+ * Test which plans the leader proposes and starts, from findings to the real
+ * rules, in virtual time.  The cluster has three nodes, and n1 is the leader.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /*
- * Steps that kill running work, from the leader through the step route of the
- * backend's node to an effector that does as it is told.  Time is virtual.
+ * Test the preconditions of steps that kill running work.  A step travels from
+ * the leader through the step route of the backend's node to a mock effector
+ * that executes everything.  Time is virtual.
  */
 #include <math.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@ static struct step_route route;
 static struct table_image routes;
 static struct faults *detectors;
 static struct backend_status status = { .name = "a" };
-static bool hung;	/* the model "big", with proof */
+static bool hung;	/* "big" is proven to be hung */
 static struct effector_message reply, dispatched;
 static bool has_reply;
 static int effects;
@@ -265,7 +266,9 @@ a_withdrawn_restart_is_retried_with_backoff(void)
 	find(FAULT_BACKEND_CRASH, "n2/a", "");
 	advance(300000);
 	check_withdrawn(DOUBT);
-	/* That is more than the repair budget, and far fewer than without. */
+	/*
+	 * Five plans exceed the repair budget, but are few thanks to backoff.
+	 */
 	CU_ASSERT_EQUAL(count_plans(), 5);
 	hung = true;
 	advance(60000);

@@ -1,6 +1,7 @@
 /*
- * Every combination of server, visibility, state and client in virtual time.
- * A healthy server is never reported, and an unhealthy one is reported in time.
+ * Test hang and crash detection for every combination of server, visibility,
+ * state and client, in virtual time.  A healthy server must never be reported,
+ * and an unhealthy one must be reported in time.
  */
 #include <stdio.h>
 
@@ -79,7 +80,7 @@ check_healthy(const struct scenario *scenario)
 		fail(scenario, "the model of the server is stuck", &result);
 }
 
-/* The processes show the fault, whatever the requests are. */
+/* Return whether the server's processes alone reveal the fault. */
 static bool
 is_evident(const struct scenario *scenario)
 {
@@ -110,7 +111,7 @@ check_unhealthy(const struct scenario *scenario)
 	struct scenario_result result;
 	int limit_s = REPORT_S;
 
-	/* Nobody suffers, or the length of the prompt is unknown. */
+	/* No client is affected, or the length of the prompt is unknown. */
 	if (!is_evident(scenario) && scenario->client >= BYPASSES) {
 		undecidable++;
 		return;

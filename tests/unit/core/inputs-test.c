@@ -1,4 +1,4 @@
-/* What planners were asked, as files. */
+/* Test saving, loading and pruning the files that hold planner inputs. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>

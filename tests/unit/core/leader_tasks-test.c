@@ -1,7 +1,7 @@
 /*
- * What a node handles by itself: it registers, says that it is up, raises
- * the feature level, tells what was mended, and ends its drain when, and
- * only when, nothing is known to be in flight.
+ * Test the leader tasks on a single node.  The node registers, reports that it
+ * is up, raises the feature level and reports state repairs.  Its drain
+ * finishes only when it is known that no request is in flight.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ a_node_registers_once_and_says_that_it_is_up(void)
 	CU_ASSERT_STRING_EQUAL(self->version, DROVER_VERSION);
 	CU_ASSERT_EQUAL(self->member, MEMBER_VOTER);
 	CU_ASSERT_EQUAL(self->state, NODE_UP);
-	/* The third raises the feature level of a log that begins. */
+	/* The third proposal raises the feature level of the new log. */
 	CU_ASSERT_EQUAL(node.tasks.proposals, 3);
 	CU_ASSERT_TRUE(shared_applied(node.shared) > applied);
 	applied = shared_applied(node.shared);
@@ -95,7 +95,7 @@ a_feature_level_from_before_is_raised(void)
 	begin();
 	node_settle(&node, NAN);
 	node_stop(&node);
-	/* As an older drover left it. */
+	/* Simulate a database written by an older version. */
 	CU_ASSERT_EQUAL_FATAL(sqlite3_open(node_file(&node, "state.db"),
 	    &db), SQLITE_OK);
 	CU_ASSERT_EQUAL(sqlite3_exec(db, "UPDATE meta SET feature_level = 0",
@@ -193,7 +193,7 @@ is_past_deadline(struct node *it)
 	return shared_time_ms(it->shared) > deadline;
 }
 
-/* Neither drained nor late: nobody knows which. */
+/* With an unknown request count, the drain is neither done nor late. */
 static void
 a_deadline_does_not_make_known_what_is_not(void)
 {
@@ -226,7 +226,7 @@ a_late_drain_is_told_and_still_ends(void)
 	end();
 }
 
-/* Looks, each at a time of its own. */
+/* The following tests call the drain watch directly, with explicit times. */
 static struct drain_watch watch;
 static struct row_node draining;
 
@@ -274,7 +274,7 @@ looks_with_something_in_flight_begin_anew(void)
 	CU_ASSERT_EQUAL(look(0, 16000), DRAIN_DONE);
 }
 
-/* The entry did not come through, and meanwhile something came. */
+/* The entry that ends the drain was lost, and new requests have arrived. */
 static void
 it_ends_with_what_is_in_flight_now(void)
 {
@@ -336,7 +336,7 @@ time_is_kept_while_something_waits_for_it(void)
 	meta = *model_meta(model);
 	meta.cluster_ms = 1000;
 	model_set_meta(model, &meta);
-	/* Nothing waits: a start may take all of it back. */
+	/* Nothing depends on the time, so a restart may safely lose it. */
 	CU_ASSERT_FALSE(leader_tasks_time_is_due(model,
 	    1000 + LEADER_TASKS_TIME_MS));
 	add_hold(4 * LEADER_TASKS_TIME_MS);
@@ -344,7 +344,7 @@ time_is_kept_while_something_waits_for_it(void)
 	    999 + LEADER_TASKS_TIME_MS));
 	CU_ASSERT_TRUE(leader_tasks_time_is_due(model,
 	    1000 + LEADER_TASKS_TIME_MS));
-	/* It has ended: nothing waits any more. */
+	/* The hold has expired, so nothing depends on the time any more. */
 	CU_ASSERT_FALSE(leader_tasks_time_is_due(model,
 	    4 * LEADER_TASKS_TIME_MS));
 	model_free(model);
@@ -362,7 +362,7 @@ drains_and_tokens_wait_for_time_too(void)
 	strcpy(drained->name, "n1");
 	drained->drain = DRAIN_RUNNING;
 	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_NODE, drained), 0);
-	/* Without a deadline it waits for ever. */
+	/* A drain without a deadline does not depend on the time. */
 	CU_ASSERT_FALSE(leader_tasks_time_is_due(model, LEADER_TASKS_TIME_MS));
 	drained->drain_deadline_ms = 2 * LEADER_TASKS_TIME_MS;
 	CU_ASSERT_TRUE(leader_tasks_time_is_due(model, LEADER_TASKS_TIME_MS));

@@ -1,6 +1,6 @@
 /*
- * What the leader handles for other nodes, in virtual time: they stand in
- * the shared state as they are, and their drains end.
+ * Test the leader tasks for other nodes, in virtual time.  The shared state
+ * must reflect the status of each node, and drains must finish.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,7 +36,7 @@ know(const char *name, enum node_member member)
 		.found = NODE_UP, .in_flight = 1 };
 }
 
-/* It has joined, and nothing more is known of it. */
+/* Add a node that has joined but has not been registered yet. */
 static void
 join(const char *name, enum node_member member)
 {
@@ -64,7 +64,7 @@ look(void)
 	door_commit();
 }
 
-/* A second, with all that follows at once. */
+/* Advance by one second, and run all tasks that become due. */
 static void
 tick(void)
 {
@@ -119,14 +119,14 @@ a_node_that_is_not_heard_is_told_to_be_down(void)
 	CU_ASSERT_EQUAL(state_of("n2"), NODE_DOWN);
 	CU_ASSERT_STRING_EQUAL(model_node(door.model, "n2")->state_reason,
 	    "no other hears it either");
-	/* A leader that has just begun knows nothing of it. */
+	/* A new leader has no information about the node yet. */
 	known[1].found = NODE_UNKNOWN;
 	tick();
 	CU_ASSERT_EQUAL(state_of("n2"), NODE_DOWN);
 	door_close();
 }
 
-/* It was dropped from the log because nobody hears it. */
+/* The node was removed from the Raft configuration for being unreachable. */
 static void
 a_silent_node_loses_its_part_in_the_log(void)
 {
@@ -227,7 +227,7 @@ the_drain_of_another_node_ends(void)
 	known[1].in_flight = 0;
 	tick();
 	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_RUNNING);
-	/* The same sample again is no second one. */
+	/* The same sample must not be counted twice. */
 	look();
 	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_RUNNING);
 	tick();
@@ -235,7 +235,7 @@ the_drain_of_another_node_ends(void)
 	door_close();
 }
 
-/* The class that n2 gets, which is suspect first and cut off then. */
+/* Return the fault class of n2 after it goes from suspect to cut off. */
 static enum fault_class
 class_when_cut_off(int64_t level)
 {

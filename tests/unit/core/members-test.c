@@ -1,6 +1,7 @@
 /*
- * Who has a say: by the log, by the key of the authority, and by what an
- * admin said.  Log, rules and authority are the real ones.
+ * Test which nodes are trusted as members, based on the Raft configuration,
+ * possession of the CA key, and the roles that an administrator assigned.  The
+ * log, rules and certificate authority are real.
  */
 #include <math.h>
 #include <stdio.h>
@@ -73,7 +74,7 @@ end(void)
 	node_remove(&node);
 }
 
-/* n6 had a seat, and shows that it has the key; so it says, for itself. */
+/* Connect n6, a former Raft member that proves that it has the CA key. */
 static void
 meet_former(struct known_node *known)
 {
@@ -97,15 +98,19 @@ who_kept_the_key_is_no_member(void)
 	meet_former(&known);
 	CU_ASSERT_FALSE(cluster_is_member(&cluster, &known));
 	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_SEAT));
-	/* Without the log of the others it may have got a seat since. */
+	/*
+	 * Without the log, this node cannot rule out that n6 is a member again.
+	 */
 	consensus = node.shared->consensus;
 	node.shared->consensus = NULL;
 	CU_ASSERT_TRUE(cluster_is_member(&cluster, &known));
 	node.shared->consensus = consensus;
-	/* In another epoch, too. */
+	/* The same applies if n6 is in another epoch. */
 	known.about.epoch = 1;
 	CU_ASSERT_TRUE(cluster_is_member(&cluster, &known));
-	/* There it may have been named since, and not where it is plain. */
+	/*
+	 * It may have been assigned a role there, unless it is marked as plain.
+	 */
 	put_node("n7", SEAT_MEMBER);
 	CU_ASSERT_TRUE(cluster_is_member(&cluster, &known));
 	say_seat("n6", SEAT_PLAIN);
@@ -123,7 +128,7 @@ a_free_seat_makes_no_admin_of_many(void)
 	CU_ASSERT_TRUE(cluster_trusts(&cluster, "n2"));
 	CU_ASSERT_FALSE(cluster_trusts(&cluster, "n3"));
 	CU_ASSERT_FALSE(cluster_trusts(&cluster, "n9"));
-	/* Six for five seats, of which one is taken. */
+	/* Six nodes compete for five Raft positions, one of which is taken. */
 	put_node("n4", SEAT_AUTO);
 	put_node("n5", SEAT_AUTO);
 	put_node("n6", SEAT_AUTO);
@@ -175,7 +180,7 @@ added(void *context, int status)
 	cluster.seating = false;
 }
 
-/* Up for long enough to have a seat. */
+/* Mark a node as up for long enough to become a Raft member. */
 static void
 bring_up(struct known_node *known, const char *name, uint64_t server)
 {
@@ -200,7 +205,7 @@ look_at_seats(void)
 	cluster_seats_look(&cluster);
 }
 
-/* The first is named between the two steps that give another its seat. */
+/* The first explicit role is assigned between adding n2 and promoting it. */
 static void
 who_is_being_added_gets_its_seat(void)
 {
@@ -234,7 +239,10 @@ silence_of(uint64_t server)
 	return 0;
 }
 
-/* n2 is up, and its log never answers.  A pause of this node is no proof. */
+/*
+ * n2 is up, but its Raft server never responds.  Time during which this node
+ * was paused must not count as silence.
+ */
 static void
 the_silence_of_a_log_is_counted_while_somebody_listens(void)
 {
@@ -271,7 +279,7 @@ count_events(enum event_id id)
 	return count;
 }
 
-/* n2 has no seat, and was not named for one. */
+/* n2 is not a Raft member and has not been designated as one. */
 static void
 a_free_seat_is_told_once(void)
 {
@@ -287,7 +295,9 @@ a_free_seat_is_told_once(void)
 	look_at_seats();
 	look_at_seats();
 	CU_ASSERT_EQUAL(count_events(EVENT_SEAT_FREE), 1);
-	/* Nor after another leader has told it. */
+	/*
+	 * The event is not repeated if another leader has already emitted it.
+	 */
 	cluster.lacks_names = false;
 	cluster_seats_hear(&cluster, &event);
 	look_at_seats();

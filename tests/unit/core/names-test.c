@@ -1,4 +1,4 @@
-/* What people type for a node or a backend. */
+/* Test the resolution of node and backend names that users enter. */
 #include <string.h>
 
 #include <drover/rows.h>
@@ -41,7 +41,7 @@ each_form_that_drover_writes_is_read(void)
 		const char	*given;
 		enum api_named	 kind;
 		enum reply	 reply;
-		const char	*name;		/* or what is said */
+		const char	*name;		/* or the error detail */
 	} all[] = {
 		{ "n1", API_NAMED_ANY, REPLY_OK, "n1" },
 		{ "N1", API_NAMED_NODE, REPLY_OK, "n1" },
@@ -59,7 +59,7 @@ each_form_that_drover_writes_is_read(void)
 		{ "n2/llama", API_NAMED_ANY, REPLY_NO_BACKEND, "n2/llama" },
 		{ "n9", API_NAMED_ANY, REPLY_NO_NODE, "n9" },
 		{ "n1/llama", API_NAMED_NODE, REPLY_NO_BACKEND, "n1/llama" },
-		/* Two differ from it in their case alone. */
+		/* The name is ambiguous: two nodes differ only in case. */
 		{ "GPU", API_NAMED_NODE, REPLY_NO_NODE, "GPU" },
 		{ "Gpu", API_NAMED_NODE, REPLY_OK, "Gpu" },
 		{ "N1", API_NAMED_STORE, REPLY_OK, "n1/ollama" },

@@ -1,4 +1,4 @@
-/* A node for tests. */
+/* A test node with real shared state; see node.h. */
 #include "tests/unit/core/node.h"
 
 #include <sys/stat.h>
@@ -158,7 +158,7 @@ node_stop(struct node *node)
 	shared_stop(node->shared);
 	uv_close((uv_handle_t *)&node->deadline, NULL);
 	uv_run(&node->loop, UV_RUN_DEFAULT);
-	/* Nothing of ours may be left in it. */
+	/* Closing the loop fails if a handle was leaked. */
 	if (uv_loop_close(&node->loop) != 0)
 		abort();
 	shared_free(node->shared);
@@ -210,7 +210,7 @@ node_settle(struct node *node, double in_flight)
 	uint64_t proposals;
 	int quiet = 0;
 
-	/* A drain is looked at more than once before something is said. */
+	/* A drain needs several samples before the tasks propose its end. */
 	while (quiet < 4) {
 		proposals = node->tasks.proposals;
 		node->now_ms += INTERVAL_MS;

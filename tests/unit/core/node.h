@@ -1,7 +1,7 @@
 /*
- * A node for tests: shared state in a temporary directory, with the tasks
- * that belong to it, on a loop of its own that runs only while something
- * is awaited.  The log, the rules and the store are the real ones.
+ * A test node with shared state in a temporary directory and its leader tasks.
+ * It has its own event loop, which runs only while the test waits.  The log,
+ * rules and store are real.
  */
 #ifndef DROVER_TESTS_NODE_H
 #define DROVER_TESTS_NODE_H
@@ -26,56 +26,58 @@ struct node_event {
 
 struct node {
 	char			 directory[64];
-	uint32_t		 snapshot_threshold;	/* 0: the usual one */
+	uint32_t		 snapshot_threshold;	/* 0 for the default */
 	uv_loop_t		 loop;
 	uv_timer_t		 deadline;
 	bool			 late;
 	struct shared		 own;
-	struct shared		*shared;	/* own, or that of a core */
+	struct shared		*shared;	/* &own or &core.shared */
 	struct leader_tasks		 tasks;
 	struct leader_tasks_node	 self;
-	int64_t			 now_ms;	/* of the tasks */
+	int64_t			 now_ms;	/* the tasks' clock */
 	struct event_sink	 sink;
 	struct node_event	 events[NODE_EVENTS_MAX];
-	size_t			 event_count;	/* since the start */
-	unsigned int		 changed;	/* so often, since the start */
-	/* Of the last entry proposed. */
+	size_t			 event_count;	/* since node_start() */
+	unsigned int		 changed;	/* change callbacks */
+	/* The result of the last proposal. */
 	struct rules_result	 result;
 	bool			 answered;
 };
 
-/* A fresh directory. */
+/* Initialize a node with a new temporary directory. */
 void	node_make(struct node *node);
 void	node_remove(struct node *node);
-/* DIRECTORY/name, in one of a few buffers. */
+/* Return the path of a file of the node, in one of four static buffers. */
 const char *node_file(const struct node *node, const char *name);
 bool	node_has(const struct node *node, const char *name);
-/* A file of one line; and the first line of one, "" if there is none. */
+/* Write a one-line file, or read a file's first line ("" if missing). */
 void	node_write(const struct node *node, const char *name,
 	    const char *line);
 const char *node_line(const struct node *node, const char *name);
-/* The directory becomes a copy of the other, which nobody has open. */
+/* Replace the node's directory with a copy of an unused directory. */
 void	node_copy(struct node *node, const char *directory);
 
-/* Start, and run until it is known whether there is shared state. */
+/* Start the node, and wait for the attempt to open its shared state. */
 void	node_start(struct node *node);
 void	node_stop(struct node *node);
 bool	node_is_ready(struct node *node);
-/* Run the loop until done() or for ten seconds at most. */
+/* Run the loop until done() is true or 30 s have passed.  Returns done(). */
 bool	node_await(struct node *node, bool (*done)(struct node *));
-/* Ticks, with this in flight, until the node has nothing to say. */
-/* The tasks look once, at now_ms. */
+/*
+ * node_look() runs the tasks once, at now_ms, with in_flight requests.
+ * node_settle() runs them repeatedly until they propose nothing more.
+ */
 void	node_look(struct node *node, double in_flight);
 void	node_settle(struct node *node, double in_flight);
 
 bool	node_saw(const struct node *node, enum event_id id);
-/* An entry of operator alice; the texts stay the caller's. */
+/* Initialize an entry from the user alice.  Strings are not copied. */
 void	node_begin(struct entry *entry, enum entry_kind kind,
 	    const char *request);
-/* Propose and await the answer; its reply. */
+/* Propose an entry, wait for the result, and return its reply code. */
 int	node_do(struct node *node, struct entry *entry);
 int	node_note(struct node *node, const char *text, const char *request);
-/* Drain node "n1" as alice: maintenance, no facts. */
+/* Drain node "n1" for maintenance as alice, without supplying facts. */
 int	node_drain(struct node *node, int64_t deadline_ms);
 const struct row_node *node_self(struct node *node);
 

@@ -1,4 +1,7 @@
-/* Who is told what of a fault, and when, in virtual time. */
+/*
+ * Test which fault notifications each receiver gets, and when, in virtual
+ * time.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,7 +63,10 @@ end(void)
 	model_free(model);
 }
 
-/* Is that told after so many seconds, and nothing else? */
+/*
+ * Advance the time, and return whether exactly one notice of this kind is due.
+ * NOTICE_KINDS means that none is expected.
+ */
 static bool
 tells(int seconds, enum notice_kind kind)
 {
@@ -87,7 +93,7 @@ a_fault_is_told_once_and_its_end(void)
 	end();
 }
 
-/* What is decided on goes with the same message. */
+/* The first notice waits briefly, so that it can include the decision. */
 static void
 one_message_has_the_plan_or_the_reason(void)
 {
@@ -210,7 +216,7 @@ only_what_one_wants_is_told(void)
 	end();
 }
 
-/* It did not arrive, and the fault is gone by now. */
+/* Delivery fails, and the fault is closed before the next attempt. */
 static void
 what_could_not_be_told_is_told_as_it_is_by_then(void)
 {
@@ -236,7 +242,7 @@ recall(void *context, const char *name, struct notices_told *told)
 		notices_take(told, name, *texts, 50000);
 }
 
-/* The newest first, as the audit is read. */
+/* The audit texts are listed newest first, in the order they are read. */
 static void
 who_leads_next_goes_on_from_the_audit(void)
 {

@@ -1,4 +1,4 @@
-/* Who is called for a fault, and how often. */
+/* Test that the pager command runs once each time a fault is escalated. */
 #include <stdlib.h>
 #include <string.h>
 

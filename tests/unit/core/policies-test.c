@@ -1,4 +1,4 @@
-/* Which settings keep drover from which ways to treat a fault. */
+/* Test which settings disable which healing strategies. */
 #include <stdlib.h>
 #include <string.h>
 

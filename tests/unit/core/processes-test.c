@@ -1,5 +1,6 @@
 /*
- * The processes of this droverd as rows: parsing, costs, changes.
+ * Test parsing /proc/PID/stat and measuring the resource use of droverd's
+ * processes.
  */
 #include <errno.h>
 #include <math.h>

@@ -1,6 +1,7 @@
 /*
- * What the core gives its API: acts with the facts that the rules need,
- * previews that do nothing, and a refusal for who acts on what is over.
+ * Test the API provider of the core.  Commands carry the facts that the rules
+ * need, previews change nothing, and commands based on stale state are
+ * rejected.
  */
 #include <math.h>
 #include <stdio.h>
@@ -13,7 +14,7 @@
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
 
-/* Who acts did not see a version. */
+/* The caller has not seen a preview. */
 #define NO_VERSION	(-1)
 
 static struct core core;
@@ -37,7 +38,7 @@ register_node(const char *name)
 	CU_ASSERT_EQUAL_FATAL(node_do(&node, &entry), REPLY_OK);
 }
 
-/* As the core shows it: each node with one backend. */
+/* Publish a node with one backend that has loaded the model. */
 static void
 show(const char *name, const char *model)
 {
@@ -115,7 +116,7 @@ drain(const char *name, const char *request, int64_t version)
 	return outcome.result.reply;
 }
 
-/* The version of the preview. */
+/* Preview a drain, and return the state version of the preview. */
 static int64_t
 preview(const char *name, int expected, json_t **body)
 {
@@ -127,7 +128,7 @@ preview(const char *name, int expected, json_t **body)
 	*body = provider.preview(provider.context, &entry, &result);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(*body);
 	CU_ASSERT_EQUAL(result.reply, expected);
-	/* It is no act: nothing is decided, and its request not used. */
+	/* A preview applies no entry and does not consume its request ID. */
 	CU_ASSERT_EQUAL(shared_applied(node.shared), applied);
 	CU_ASSERT_PTR_NULL(model_request(node.shared->model, "alice",
 	    "preview"));
@@ -196,7 +197,7 @@ who_saw_what_is_over_is_refused(void)
 	CU_ASSERT_EQUAL(outcome.result.need,
 	    model_meta(node.shared->model)->serving_index);
 	CU_ASSERT_EQUAL(node_self(&node)->drain, DRAIN_NONE);
-	/* Who looks again may go on. */
+	/* With a fresh preview, the drain is accepted. */
 	version = preview("n1", REPLY_OK, &body);
 	json_decref(body);
 	CU_ASSERT_EQUAL(drain("n1", "fresh", version), REPLY_OK);
@@ -219,7 +220,7 @@ what_took_no_node_away_makes_no_version_old(void)
 	end();
 }
 
-/* A version from the future is no reason to believe in facts of then. */
+/* A version from the future is treated as the current version. */
 static void
 a_version_nobody_gave_counts_as_now(void)
 {

@@ -1,4 +1,4 @@
-/* core.seg grows with what it has to show. */
+/* Test that core.seg grows with the number of published rows. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 
 #define NODES	2000
 #define FAULTS	300
-#define MODELS_MOST	147456	/* as drover-models(7) says */
+#define MODELS_MOST	147456	/* limit in drover-models(7) */
 
 static char path[64];
 static struct publisher publisher;
@@ -69,7 +69,7 @@ a_segment_grows_with_the_rows_of_any_table(void)
 		CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
 	}
 	CU_ASSERT_EQUAL_FATAL(stat(path, &status), 0);
-	/* Of a row four versions, at most, and room for as many rows. */
+	/* Allow for up to four versions of each row, plus spare capacity. */
 	CU_ASSERT_TRUE((size_t)status.st_size < 16 *
 	    (NODES * sizeof(struct drover_node_row) +
 	    FAULTS * sizeof(struct drover_fault_row)));
@@ -94,7 +94,10 @@ name_models(unsigned int count)
 	table_image_end(image, NULL, NULL);
 }
 
-/* How many different models a reader finds; rows: of the first table. */
+/*
+ * Return the number of distinct models that a reader finds.  *rows is the row
+ * count of the first model table, and *tables the number of tables.
+ */
 static unsigned int
 read_models(uint32_t *rows, uint32_t *tables)
 {
@@ -152,12 +155,12 @@ a_large_cluster_has_all_of_its_models(void)
 	name_models(20000);
 	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
 	CU_ASSERT_EQUAL(read_models(&rows, &tables), 20000);
-	/* As readers have always seen it. */
+	/* No continuation table is needed yet. */
 	CU_ASSERT_EQUAL(tables, DROVER_TABLES);
 	name_models(80000);
 	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
 	CU_ASSERT_EQUAL(read_models(&rows, &tables), 80000);
-	/* Readers of ABI 1.0 do not take a table with more leaves. */
+	/* Readers of ABI 1.0 reject a table with more leaves. */
 	CU_ASSERT_TRUE(rows <= 4096 * (2048 /
 	    sizeof(struct drover_model_row)));
 	CU_ASSERT_EQUAL(publisher_left_out(&publisher, DROVER_TABLE_MODEL),
@@ -182,7 +185,7 @@ what_has_no_room_is_counted(void)
 	end();
 }
 
-/* A limit of the size of files stands for a file system that is full. */
+/* A file size limit simulates a full file system. */
 static void
 where_there_is_no_room_what_fits_is_published(void)
 {
@@ -205,7 +208,7 @@ where_there_is_no_room_what_fits_is_published(void)
 	CU_ASSERT_TRUE(count >= 1000);
 	CU_ASSERT_EQUAL(count + left_out, 20000);
 	setrlimit(RLIMIT_FSIZE, &limit);
-	/* There is room again: that is found out after a while. */
+	/* After a few commits, the publisher notices that there is space. */
 	for (count = 0; count < 100 && left_out > 0; count++) {
 		CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
 		left_out = publisher_left_out(&publisher,

@@ -1,6 +1,6 @@
 /*
- * The configuration in force: taken, refused, kept and taken back, over
- * real files and a model of settings.
+ * Test applying, rejecting, confirming and rolling back configuration changes,
+ * with real files and a model that holds the cluster settings.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@ static struct config *config;
 static struct cluster_state *model;
 static char directory[64], file[96];
 static unsigned int changed, settled, undone, told[EVENTS];
-/* Where it would listen, and where it can by no means. */
+/* The last listen address that was prepared, and an address that must fail. */
 static char prepared[128];
 static const char *unusable;
 static int64_t revision;
@@ -118,7 +118,7 @@ unset(const char *name)
 	model_delete(model, ROW_TABLE_SETTING, &row);
 }
 
-/* As the core does it; what was told before is forgotten. */
+/* Load the configuration as the core does, and reset the event counters. */
 static void
 start(void)
 {
@@ -289,13 +289,15 @@ a_change_nobody_confirms_is_taken_back(void)
 	CU_ASSERT_EQUAL(reload.confirm_by_ns, 0);
 	CU_ASSERT_EQUAL(settled, 0);
 	CU_ASSERT_EQUAL(reload_confirm(&reload, "ann"), RELOAD_NOT_PENDING);
-	/* Nor does it come back with a restart, or with another one, */
+	/*
+	 * The unconfirmed change must not return after any number of restarts.
+	 */
 	restart();
 	CU_ASSERT_EQUAL(INTERVAL, 1000);
 	CU_ASSERT_EQUAL(told[EVENT_CONFIG_UNCONFIRMED], 1);
 	restart();
 	CU_ASSERT_EQUAL(INTERVAL, 1000);
-	/* until somebody says so. */
+	/* It takes effect only after an explicit reload. */
 	CU_ASSERT_EQUAL(run(0), RELOAD_DONE);
 	CU_ASSERT_EQUAL(INTERVAL, 60000);
 	restart();
@@ -336,7 +338,7 @@ one_change_waits_at_a_time(void)
 	end();
 }
 
-/* The process was killed while it waited. */
+/* The process is killed while the change awaits confirmation. */
 static void
 a_start_does_not_take_what_waits(void)
 {
@@ -347,7 +349,7 @@ a_start_does_not_take_what_waits(void)
 	CU_ASSERT_EQUAL(INTERVAL, 1000);
 	CU_ASSERT_STRING_EQUAL(config->api.listen, "");
 	CU_ASSERT_EQUAL(told[EVENT_CONFIG_UNCONFIRMED], 1);
-	/* A file that was edited since is what its editor wants. */
+	/* A file that has been edited since then is accepted. */
 	write_file("collect:\n  interval: 5s\n");
 	restart();
 	CU_ASSERT_EQUAL(INTERVAL, 5000);
@@ -398,7 +400,7 @@ what_a_start_needs_to_go_back_cannot_wait(void)
 	end();
 }
 
-/* Else a start would take back what was confirmed. */
+/* Otherwise a restart would roll back a confirmed change. */
 static void
 it_waits_on_while_the_confirmation_cannot_be_kept(void)
 {
@@ -439,7 +441,7 @@ what_is_kept_and_damaged_is_told(void)
 	end();
 }
 
-/* Without room to keep what was, the change is not taken at all. */
+/* A change is rejected if the previous configuration cannot be saved. */
 static void
 nothing_changes_that_could_not_be_taken_back(void)
 {
@@ -484,7 +486,7 @@ what_cannot_be_used_is_refused_and_changes_nothing(void)
 	end();
 }
 
-/* Else an address that is gone would keep all else from going back. */
+/* Otherwise one unavailable address would block the whole rollback. */
 static void
 it_goes_back_though_not_all_can_be_had(void)
 {
@@ -502,7 +504,7 @@ it_goes_back_though_not_all_can_be_had(void)
 	end();
 }
 
-/* The change is undone when nobody could say later that it was wanted. */
+/* The change is undone if its acceptance cannot be recorded on disk. */
 static void
 what_cannot_be_settled_is_prepared_back(void)
 {
@@ -529,7 +531,7 @@ settings_lie_over_the_file(void)
 	CU_ASSERT_EQUAL(changed, 1);
 	reload_settings(&reload);
 	CU_ASSERT_EQUAL(changed, 1);
-	/* Also over one that is read again, and after it is taken back. */
+	/* The setting also survives a reload and a rollback of the file. */
 	write_file(MINUTE "log:\n  level: debug\n");
 	CU_ASSERT_EQUAL(run(20), RELOAD_WAITS);
 	CU_ASSERT_EQUAL(INTERVAL, 7000);
@@ -571,7 +573,7 @@ a_setting_is_judged_before_it_is_made(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "interval"));
 	CU_ASSERT_EQUAL(reload_judge(&reload, "node.name", "n9", detail,
 	    sizeof(detail)), CONFIG_NOT_LIVE);
-	/* It takes the place of the one that is there. */
+	/* A new value replaces the existing setting. */
 	set("collect.interval", "5s");
 	CU_ASSERT_EQUAL(reload_judge(&reload, "collect.interval", "6s",
 	    detail, sizeof(detail)), CONFIG_FITS);

@@ -1,4 +1,4 @@
-/* Members that have applied the same entries: have they the same state? */
+/* Test the detection of members whose state differs after the same entries. */
 #include <stdio.h>
 
 #include "core/state/replicas.h"
@@ -6,7 +6,7 @@
 
 static struct replicas replicas;
 
-/* Here each entry has a hash that is its number. */
+/* Record entries up to index, using each entry's number as its hash. */
 static void
 apply_until(int64_t index)
 {
@@ -27,7 +27,7 @@ who_is_behind_is_no_other(void)
 	apply_until(100);
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "40"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 41, "41"));
-	/* What it is here is not known yet. */
+	/* This node has not applied these entries yet. */
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 101, "101"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 102, "102"));
 }
@@ -39,7 +39,7 @@ two_entries_in_a_row_tell(void)
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "x"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "x"));
 	CU_ASSERT_TRUE(replicas_differ(&replicas, "n2", 41, "y"));
-	/* It stays so while they are not seen at the same entry. */
+	/* The verdict holds while the two nodes cannot be compared. */
 	CU_ASSERT_TRUE(replicas_differ(&replicas, "n2", 200, "z"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n3", 41, "41"));
 }
@@ -52,7 +52,9 @@ who_begins_anew_is_looked_at_anew(void)
 	CU_ASSERT_TRUE(replicas_differ(&replicas, "n2", 41, "y"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 0, ""));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 90, "90"));
-	/* As one does that gets a seat again: the hash over nothing. */
+	/*
+	 * A node that rejoins as a member reports the hash of an empty chain.
+	 */
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 0,
 	    "0000000000000000000000"));
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 91, "91"));

@@ -1,6 +1,6 @@
 /*
- * What a node says of itself arrives as it was, difference by difference,
- * and stands beside that of others.
+ * Test that node reports are transferred correctly as deltas, and are merged
+ * with the reports of other nodes.
  */
 #include <errno.h>
 #include <math.h>
@@ -52,7 +52,7 @@ name_node(const char *name, double in_flight)
 	table_image_end(&tables[DROVER_TABLE_NODE], NULL, NULL);
 }
 
-/* What the next step comes to at the other end; 1: there is none. */
+/* Deliver the next delta and return the result, or 1 if nothing changed. */
 static int
 take_step(void)
 {
@@ -194,7 +194,7 @@ name_models(unsigned int count)
 	table_image_end(image, NULL, NULL);
 }
 
-/* More than a link takes at once, and than one table has room for. */
+/* The rows exceed both the size of one frame and the capacity of one table. */
 static void
 all_models_of_a_large_cluster_arrive(void)
 {
@@ -219,7 +219,7 @@ all_models_of_a_large_cluster_arrive(void)
 	    &publisher.tables[DROVER_TABLE_MODEL]), 100000);
 	CU_ASSERT_EQUAL(table_image_count(
 	    &publisher.tables[DROVER_TABLE_NODE]), 1);
-	/* What follows is a step as ever. */
+	/* Later changes arrive as ordinary deltas. */
 	name_node("n1", 4);
 	CU_ASSERT_EQUAL(take_step(), 0);
 	CU_ASSERT_EQUAL(node()->in_flight, 4);
@@ -228,7 +228,7 @@ all_models_of_a_large_cluster_arrive(void)
 	end();
 }
 
-/* Like the core's, but a table node with fewer columns, and another one. */
+/* A foreign schema, with a smaller node table and an unknown table. */
 static const struct segment_column other_columns[] = {
 	{ .name = "in_flight", .unit = "count", .help = "in flight",
 	    .type = DROVER_TYPE_F64, .semantics = DROVER_SEMANTICS_GAUGE,
@@ -263,7 +263,10 @@ take_other(struct flight_image *image, enum flight_kind kind)
 	free(bits.bytes);
 }
 
-/* between: what comes before the same node speaks as our version. */
+/*
+ * Receive rows in the foreign schema, call between(), then receive rows from
+ * the same node in the current schema.
+ */
 static void
 hear_another_version(void (*between)(void))
 {

@@ -1,4 +1,4 @@
-/* What members tell of each other, as different versions write it. */
+/* Test parsing and comparing the member lists of different versions. */
 #include <string.h>
 
 #include "cluster/roster.h"
@@ -50,7 +50,7 @@ a_member_is_who_has_name_number_and_key(void)
 	CU_ASSERT_TRUE(roster_has(roster, &n1, true));
 	n1.key[0] = '7';
 	CU_ASSERT_FALSE(roster_has(roster, &n1, false));
-	/* An older droverd told it. */
+	/* An older droverd sends no key for a member. */
 	CU_ASSERT_TRUE(roster_has(roster, &n2, false));
 	CU_ASSERT_FALSE(roster_has(roster, &n2, true));
 	n2.number = 10;

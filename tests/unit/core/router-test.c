@@ -1,6 +1,6 @@
 /*
- * What the core takes from a router: the rows of its segment, what becomes
- * of them when it ends, and which requests others are told of.
+ * Test how the core reads the router's segment, what happens to the rows when
+ * the router exits, and which requests are reported to other nodes.
  */
 #include <math.h>
 #include <signal.h>
@@ -69,7 +69,7 @@ put_route(uint32_t slot, const char *backend, double in_flight)
 	    0);
 }
 
-/* It came so many seconds after the first. */
+/* Publish a request that started at second at_s. */
 static void
 put_request(uint32_t slot, enum drover_request_state state, int64_t at_s)
 {
@@ -103,7 +103,7 @@ what_the_router_shows_is_counted(void)
 	tear_down();
 }
 
-/* What a router that went wrong writes must not take the core's memory. */
+/* A misbehaving router must not be able to exhaust the core's memory. */
 static void
 no_more_rows_are_taken_than_the_core_has(void)
 {
@@ -133,7 +133,7 @@ no_more_rows_are_taken_than_the_core_has(void)
 	tear_down();
 }
 
-/* By the columns of the first part it would be read past its end. */
+/* Reading such rows with the first table's columns would overrun them. */
 static void
 a_part_with_shorter_rows_is_none(void)
 {
@@ -168,7 +168,7 @@ a_part_with_shorter_rows_is_none(void)
 	tear_down();
 }
 
-/* In a process of its own, so that it can end as one does that is killed. */
+/* Publish rows from a child process, sample them, then kill the child. */
 static void
 write_and_die(void)
 {
@@ -213,7 +213,7 @@ what_a_router_had_when_it_died_is_known(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(route);
 	CU_ASSERT_TRUE(isnan(route->in_flight));
 	CU_ASSERT_EQUAL(route->requests, 7);
-	/* Told once. */
+	/* The exit is reported only once. */
 	CU_ASSERT_EQUAL(router_reader_sample(&reader, 0), 0);
 	tear_down();
 }
@@ -290,7 +290,7 @@ they_are_named_among_the_own_rows(void)
 	open_writer();
 	put_route(2, "ollama", 2);
 	put_request(5, DROVER_REQUEST_STATE_RUNNING, 1);
-	/* A client may use an id again. */
+	/* A client may reuse a request ID. */
 	put_request(55, DROVER_REQUEST_STATE_DONE, 2);
 	CU_ASSERT_EQUAL(segment_publish(writer), 0);
 	(void)router_reader_sample(&reader, 0);
@@ -363,7 +363,7 @@ what_a_late_drain_leaves_is_told_once(void)
 	tear_down();
 }
 
-/* busy NaN: a server that does not tell of its slots. */
+/* Return the requests in flight.  busy is NaN if slots are not reported. */
 static double
 in_flight(double busy, double connections, double idle, double routed)
 {

@@ -1,4 +1,4 @@
-/* Rows for the tests. */
+/* Helpers that add node, backend and model rows to table images. */
 #include "tests/unit/core/rows.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-/* Rows of a segment, as the core would show them, for the tests. */
+/* Helpers that add node, backend and model rows to table images. */
 #ifndef DROVER_TESTS_CORE_ROWS_H
 #define DROVER_TESTS_CORE_ROWS_H
 
@@ -6,7 +6,7 @@
 
 #include "core/publish/table_image.h"
 
-/* What is not known of a backend is NaN. */
+/* The value of a metric that is not known. */
 #define UNTOLD	((double)NAN)
 
 void	rows_name_node(struct table_image *image, const char *name,

@@ -1,4 +1,6 @@
-/* Files of models that rot: real ones, in virtual time. */
+/*
+ * Test the detection of corrupt model files, with real files in virtual time.
+ */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +40,7 @@ blob(void)
 	return path_of("blobs/sha256-", digits);
 }
 
-/* Rot does not change the time of a file. */
+/* Write a blob with a given mtime, because bit rot leaves it unchanged. */
 static void
 write_blob(const char *path, size_t bytes, time_t written_s)
 {
@@ -103,7 +105,10 @@ end(void)
 	scratch_remove(store);
 }
 
-/* After so long, a step a second until nothing is due; how many it took. */
+/*
+ * Advance by ms, then step once per second until nothing is due.  Returns the
+ * number of steps.
+ */
 static int
 after(int64_t ms, int64_t bytes)
 {
@@ -149,7 +154,7 @@ a_bit_that_rots_is_found_and_remembered_until_it_is_replaced(void)
 	CU_ASSERT_EQUAL(after(0, MIB), 1);
 	CU_ASSERT_TRUE(says("does not match"));
 
-	/* A repair that fails. */
+	/* Simulate a failed repair. */
 	CU_ASSERT_EQUAL(rename(blob(), path_of("aside", "")), 0);
 	after(SCRUB_DAMAGED_MS, MIB);
 	CU_ASSERT_TRUE(says("is gone"));

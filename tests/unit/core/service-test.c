@@ -1,6 +1,6 @@
 /*
- * Slots of a model over all nodes: which count, and what is left without a
- * target.
+ * Test counting the slots of a model across nodes: which backends count, and
+ * how many slots remain without a given backend.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +47,7 @@ end(void)
 	table_image_free(&routes);
 }
 
-/* With a backend "b" of four slots that has the model in memory. */
+/* Add a node whose backend "b" has four slots and has loaded "llama". */
 static void
 add_node(const char *name, enum drover_node_state state)
 {
@@ -139,7 +139,9 @@ a_node_that_is_down_is_missed_a_drained_one_is_not(void)
 	check("n1/b", 4, 4, 12);
 	put_drain("n2");
 	check("n1/b", 4, 4, 8);
-	/* Nothing is lost with what nobody uses. */
+	/*
+	 * A drained backend contributes no ready slots, so it has none to lose.
+	 */
 	put_drain("n1");
 	check("n1/b", 0, 0, 8);
 	end();
@@ -180,7 +182,7 @@ a_target_counts_without_the_model_too(void)
 	    UNTOLD, UNTOLD, UNTOLD);
 	rows_name_model(&models, "n2", "b", "llama",
 	    DROVER_MODEL_STATE_STORED);
-	/* Of one that does not tell it is one slot. */
+	/* A backend that does not report its slots counts as one slot. */
 	check("n2/b", 0, 4, 5);
 	slots = slots_of("n1/b", "");
 	CU_ASSERT_EQUAL(slots.ready, 4);
@@ -199,7 +201,9 @@ it_is_made_anew_for_another_state(void)
 	serving.shared = shared;
 	service_update(&service, &serving);
 	CU_ASSERT_EQUAL(service.node_count, 1);
-	/* Rows alone are not looked at: who names them frees it. */
+	/*
+	 * Row changes are ignored; whoever changes rows must free the service.
+	 */
 	add_node("n2", DROVER_NODE_STATE_UP);
 	service_update(&service, &serving);
 	CU_ASSERT_EQUAL(service.node_count, 1);

@@ -1,6 +1,6 @@
 /*
- * What is left when nodes go out of service: which copies count, what the
- * rules are told of it, and what a preview of a drain shows.
+ * Test what remains when nodes go out of service: which replicas count, which
+ * facts the rules receive, and what a drain preview shows.
  */
 #include <math.h>
 #include <stdio.h>
@@ -56,7 +56,7 @@ put_drain(const char *name, enum node_drain drain)
 	CU_ASSERT_EQUAL(model_put(shared, ROW_TABLE_NODE, row), 0);
 }
 
-/* A node that is up with a backend "b" that is, and this model. */
+/* Add a healthy node with a healthy backend "b".  model may be NULL. */
 static void
 add_node(const char *name, const char *model, enum drover_model_state state)
 {
@@ -104,7 +104,7 @@ a_copy_is_one_that_a_backend_answers_from(void)
 	    4, 1, 1);
 	rows_name_model(&models, "n3", "b", "llama",
 	    DROVER_MODEL_STATE_LOADED);
-	/* The backend of that name on another node does not answer here. */
+	/* n4 has no backend "b"; that of another node must not count for it. */
 	rows_name_node(&nodes, "n4", DROVER_NODE_STATE_UP, 0);
 	rows_name_model(&models, "n4", "b", "llama",
 	    DROVER_MODEL_STATE_LOADED);
@@ -161,7 +161,7 @@ targets_do_not_count_on_each_other(void)
 	end();
 }
 
-/* An entry takes lines only, and no fact may be lost for a name. */
+/* Entries reject control characters, but the fact must not be dropped. */
 static void
 a_name_that_is_no_line_is_made_one(void)
 {
@@ -273,7 +273,7 @@ a_preview_says_what_is_not_known(void)
 	end();
 }
 
-/* Connections, where the backend does not tell its slots. */
+/* If a backend reports no slots, its connections give an upper bound. */
 static void
 a_preview_says_what_is_a_bound(void)
 {

@@ -1,7 +1,7 @@
 /*
- * Parts of the limits of a key, on nodes that hear of each other late: never
- * more than the whole together, a floor for each, and the rest for who uses
- * it.
+ * Test how the limits of a key are divided among nodes whose information about
+ * each other is delayed.  The shares must never exceed the total.  Each node
+ * gets a minimum, and the rest goes to the nodes that use the key.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,16 +14,16 @@
 
 #define NODES_MAX	9
 #define SECONDS		400
-#define LATE_S		3	/* at most, until others know */
+#define LATE_S		3	/* maximum propagation delay */
 
 struct state {
 	bool	uses;
 	double	rate, percent;
 };
 
-/* What each node was at each second, for others to hear of late. */
+/* The state of each node at each second, so that others can read it late. */
 static struct state past[SECONDS + 1][NODES_MAX];
-static int used_s[NODES_MAX];	/* since when; -1: not */
+static int used_s[NODES_MAX];	/* second of first use */
 static unsigned int seed;
 
 static int
@@ -172,7 +172,10 @@ shown_share(struct table_image *keys)
 	return row == NULL ? -1 : row->share;
 }
 
-/* Three nodes: nobody uses the key, then n1 does, of which this is one. */
+/*
+ * There are three nodes.  At first the key is idle; then n1 (this node) uses
+ * it.
+ */
 static void
 tables_tell_who_uses_a_key(void)
 {
@@ -210,7 +213,7 @@ tables_tell_who_uses_a_key(void)
 	shares_fill_usage(&shares, usage);
 	CU_ASSERT_DOUBLE_EQUAL(((const struct drover_usage_row *)
 	    table_image_row(usage, "n1"))->share, 80 + 20.0 / 3, 1e-6);
-	/* n2 does as much, and has its floor so far. */
+	/* n2 now has the same request rate, but still has its minimum share. */
 	for (; second < 90; second++) {
 		name_use(usage, "n1", second * 10, 0);
 		name_use(usage, "n2", second * 10, 20.0 / 3);

@@ -1,10 +1,12 @@
 /*
- * kill -9 before each system call that changes a file, while shared state
- * is opened, appended to, applied, written into snapshots, mended and
- * restored.  At the next start nothing acknowledged is missing, the chain
- * is whole, the log alone gives the same state, and damage is told.
+ * Test crash safety by sending SIGKILL before system calls that modify files,
+ * while the shared state is opened, appended to, applied, snapshotted,
+ * repaired and restored.  After a restart, no acknowledged entry may be
+ * missing, the hash chain must be intact, replaying the log must give the same
+ * state, and any damage must be reported.
  *
- * A few points of each are tried; DROVER_KILLS=N: more, DROVER_KILLS=all.
+ * By default each scenario tries a few kill points.  Set DROVER_KILLS to a
+ * number or to "all" to try more.
  */
 #include <sys/wait.h>
 
@@ -22,7 +24,7 @@
 
 #define KILLS		4
 #define SEED		1006
-/* What is there before, and what each life adds. */
+/* Notes that exist initially, and notes that each run adds. */
 #define NOTES		4
 #define NEW_NOTES	4
 #define THRESHOLD	3
@@ -30,10 +32,10 @@
 #define RESTORED	"state.db was restored"
 
 struct scenario {
-	int	notes;			/* before */
+	int	notes;			/* initial number of notes */
 	void	(*harm)(const struct node *node);
 	bool	damaged;
-	bool	restored;		/* from BACKUP, by the child */
+	bool	restored;		/* the child restores BACKUP */
 };
 
 static struct node origin, node;
@@ -77,7 +79,7 @@ put_note(int number)
 	return node_note(&node, note, request);
 }
 
-/* All that a node does; each note that was acknowledged is reported. */
+/* Run the node in the child, writing each acknowledged note to reports. */
 static void
 live(const struct scenario *scenario, int reports)
 {
@@ -101,7 +103,7 @@ live(const struct scenario *scenario, int reports)
 	_exit(0);
 }
 
-/* The number of the last note that was acknowledged before the kill. */
+/* Run the child.  *acknowledged is set to the last note it acknowledged. */
 static enum killing_end
 run(const struct scenario *scenario, struct killing *killing,
     int *acknowledged)
@@ -129,7 +131,7 @@ run(const struct scenario *scenario, struct killing *killing,
 	return end;
 }
 
-/* Until the backup is in place for good, there is no shared state. */
+/* If the restore was interrupted, the state is unavailable; repeat it. */
 static void
 restore_again(void)
 {
@@ -154,7 +156,7 @@ expect_told(const struct scenario *scenario, bool restored)
 	}
 	node_settle(&node, 0);
 	told = damage_audit(&node, "state.mended", text);
-	/* Twice, when it was killed between telling and forgetting it. */
+	/* A kill between reporting and clearing the repair reports it twice. */
 	CU_ASSERT_TRUE(scenario->damaged ? told == 1 || told == 2 :
 	    told == 0);
 	if (restored)
@@ -163,7 +165,7 @@ expect_told(const struct scenario *scenario, bool restored)
 	CU_ASSERT_FALSE(node_has(&node, "state.mended"));
 }
 
-/* Rows and chain, from nothing but the log and its snapshots. */
+/* Assert that the log and its snapshots reproduce the rows and the chain. */
 static void
 expect_the_same_from_the_log(int notes)
 {
@@ -196,7 +198,7 @@ static void
 judge(const struct scenario *scenario, const struct killing *killing,
     int acknowledged)
 {
-	/* Whoever restored it was killed before it could say so. */
+	/* The child may have been killed before it recorded the restore. */
 	bool restored = scenario->restored && (acknowledged >
 	    scenario->notes || node_has(&node, "state.restored"));
 	size_t found;
@@ -206,12 +208,12 @@ judge(const struct scenario *scenario, const struct killing *killing,
 		restore_again();
 	expect_ready(killing);
 	found = model_count(node.shared->model, ROW_TABLE_NOTE);
-	/* The one in hand may be there; nothing more. */
+	/* Only the note in progress may exist without an acknowledgment. */
 	CU_ASSERT_TRUE(found == (size_t)acknowledged ||
 	    found == (size_t)acknowledged + 1);
 	damage_expect_notes(&node, (int)found);
 	expect_told(scenario, restored);
-	/* Asked for again, it is there once. */
+	/* Repeating that request must not create a duplicate. */
 	CU_ASSERT_EQUAL(put_note(acknowledged + 1), REPLY_OK);
 	CU_ASSERT_EQUAL(node.result.repeated,
 	    found == (size_t)acknowledged + 1);
@@ -235,7 +237,7 @@ make_origin(const struct scenario *scenario)
 		scenario->harm(&origin);
 }
 
-/* Where the i-th of so many kills falls, each in a part of its own. */
+/* Divide the points into kills ranges, and pick one from range i. */
 static int
 point(struct random *random, int i, int kills, int points)
 {
@@ -258,7 +260,7 @@ kill_at_points(const struct scenario *scenario)
 		suite_skip("cannot trace a child process");
 		goto out;
 	}
-	/* Nobody killed it. */
+	/* The first run is not killed; it counts the kill points. */
 	CU_ASSERT_EQUAL_FATAL(killing.status, 0);
 	CU_ASSERT_EQUAL(acknowledged, scenario->notes + NEW_NOTES);
 	judge(scenario, &killing, acknowledged);
@@ -268,7 +270,9 @@ kill_at_points(const struct scenario *scenario)
 		kills = points;
 	for (i = 0; i < kills; i++) {
 		killing.at = point(&random, i, kills, points);
-		/* Threads take turns as they like: some points move. */
+		/*
+		 * The points vary with thread timing, so the child may finish.
+		 */
 		if (run(scenario, &killing, &acknowledged) == KILLING_ENDED)
 			CU_ASSERT_EQUAL_FATAL(killing.status, 0);
 		judge(scenario, &killing, acknowledged);

@@ -1,6 +1,7 @@
 /*
- * Opening a node whose files were harmed while nobody looked: nothing that
- * was acknowledged is missing, nothing is guessed, and it is told.
+ * Test opening a node whose files were damaged while it was stopped.  Either
+ * every acknowledged entry is recovered and the repair is reported, or the
+ * node refuses to use the state.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -43,7 +44,7 @@ is_complete(struct node *it)
 	return !node_has(it, "cluster/log.incomplete");
 }
 
-/* Nothing is left to be told, and the log could give all of it back. */
+/* Assert that the repair is reported once and the log becomes complete. */
 static void
 expect_told(const char *what)
 {
@@ -57,7 +58,7 @@ expect_told(const char *what)
 	CU_ASSERT_TRUE(node_await(&node, is_complete));
 }
 
-/* The same again after a start, and nothing is told a second time. */
+/* Assert that a restart keeps the notes and does not repeat the report. */
 static void
 expect_the_same_again(int notes)
 {
@@ -88,7 +89,7 @@ expect_refused(void)
 	    DROVER_SEVERITY_CRITICAL);
 }
 
-/* Until somebody mends it: from one start to the next. */
+/* Assert that the state stays unavailable across several restarts. */
 static void
 expect_refused_for_good(void)
 {
@@ -193,7 +194,7 @@ a_flipped_bit_in_the_log_costs_nothing(void)
 	end();
 }
 
-/* The log could give back most of it, and that is not all of it. */
+/* The log could restore only part of the state, which is not enough. */
 static void
 a_damaged_database_and_a_flipped_bit_in_the_log_is_refused(void)
 {
@@ -236,7 +237,7 @@ a_log_that_is_gone_begins_anew_under_another_id(void)
 	end();
 }
 
-/* What began again is as good a log as the one before. */
+/* A recreated log must be as usable for recovery as the original. */
 static void
 a_log_that_began_anew_gives_the_state_back(void)
 {
@@ -279,7 +280,7 @@ both_damaged_is_refused_until_a_backup_is_restored(void)
 	end();
 }
 
-/* Says nothing as long as there is nothing: it could be any empty file. */
+/* The restore marker is not trusted unless there is a restored database. */
 static void
 a_restore_that_gave_nothing_back_is_none(void)
 {
@@ -312,7 +313,7 @@ no_database_and_no_log_is_refused_where_there_were_some(void)
 	node_remove(&node);
 }
 
-/* Of the log alone there is only what came after it. */
+/* Without the snapshot, the log holds only the entries that follow it. */
 static void
 a_damaged_snapshot_costs_a_sound_state_nothing(void)
 {
@@ -328,7 +329,7 @@ a_damaged_snapshot_costs_a_sound_state_nothing(void)
 	node_remove(&node);
 }
 
-/* It began again and has no snapshot: it lacks what was before. */
+/* A recreated log lacks the earlier entries until it has a snapshot. */
 static void
 a_log_that_is_not_complete_gives_nothing_back(void)
 {
@@ -356,7 +357,7 @@ a_log_that_is_not_complete_is_no_state(void)
 	node_remove(&node);
 }
 
-/* The process may end before there is a leader, or room, to write it. */
+/* The process may exit before it can write the report to the log. */
 static void
 what_was_mended_is_told_at_the_next_start(void)
 {
@@ -372,7 +373,7 @@ what_was_mended_is_told_at_the_next_start(void)
 	end();
 }
 
-/* An entry takes no such text, and what is to be told waits for it. */
+/* Entries reject invalid text, which would block the report forever. */
 static void
 what_was_mended_is_told_whatever_its_bytes(void)
 {

@@ -1,6 +1,6 @@
 /*
- * What of shared state stands in the segment: members, holds, notes, the
- * last acts, and the drain of a node.
+ * Test how shared state is published in the segment: members, holds, keys,
+ * notes, audit records, drains, faults, predictions and plans.
  */
 #include <inttypes.h>
 #include <math.h>
@@ -44,7 +44,7 @@ end(void)
 	node_remove(&node);
 }
 
-/* The row in that slot; fatal when there is none. */
+/* Return the row in a slot.  The test fails if the slot is empty. */
 static const void *
 row(enum drover_core_table table, size_t slot)
 {
@@ -108,7 +108,7 @@ the_member_shows_its_log(void)
 	end();
 }
 
-/* The indexes of a log that began again go on where the state is. */
+/* The indexes of a recreated log continue from the applied state. */
 static void
 the_member_counts_what_was_before_its_log(void)
 {
@@ -197,7 +197,7 @@ a_hold_shows_until_it_ends(void)
 	CU_ASSERT_EQUAL(hold->kind, DROVER_HOLD_KIND_VETO);
 	CU_ASSERT_TRUE(is_now(hold->since));
 	CU_ASSERT_TRUE(is_now(hold->until - 600 * SECOND_NS));
-	/* Of the next one only the row in the model is left. */
+	/* An expired hold stays in the model but is not published. */
 	put_hold("cluster", 50);
 	CU_ASSERT_TRUE(node_await(&node, is_over));
 	name_rows();
@@ -216,7 +216,7 @@ has_ended(struct node *it)
 	return key != NULL && key->expires_ms <= shared_time_ms(it->shared);
 }
 
-/* Routers must know whom to refuse: without a key a subject has no limits. */
+/* Routers need the expired key, because a subject without one is unlimited. */
 static void
 a_key_shows_when_it_has_ended(void)
 {
@@ -240,7 +240,7 @@ a_key_shows_when_it_has_ended(void)
 	end();
 }
 
-/* 86 characters of three bytes: the row has room for 85 of them. */
+/* The note has 86 three-byte characters, and the row holds 85. */
 static void
 a_note_is_cut_between_characters(void)
 {
@@ -324,7 +324,7 @@ the_oldest_acts_make_room_for_the_newest(void)
 	CU_ASSERT_PTR_NULL(act_of(first + 9));
 	CU_ASSERT_PTR_NOT_NULL(act_of(first + 10));
 	CU_ASSERT_PTR_NOT_NULL(act_of(shared_applied(node.shared)));
-	/* The same after a start, out of the store. */
+	/* After a restart, the same rows are loaded from the store. */
 	node_stop(&node);
 	node_start(&node);
 	name_rows();
@@ -368,7 +368,7 @@ the_row_of_a_node_shows_its_drain(void)
 	CU_ASSERT_EQUAL(shown.drain_ended, 0);
 	node_settle(&node, 0);
 	show_node(&shown, DROVER_NODE_STATE_DOWN);
-	/* It is drained, and it is down: that is worse. */
+	/* The state "down" takes precedence over "drained". */
 	CU_ASSERT_EQUAL(shown.state, DROVER_NODE_STATE_DOWN);
 	CU_ASSERT_EQUAL(shown.drain, DROVER_NODE_DRAIN_DONE);
 	CU_ASSERT_TRUE(is_now(shown.drain_ended));
@@ -402,7 +402,7 @@ a_node_is_as_bad_as_its_faults(void)
 	put_fault("n2", FAULT_STATE_OPEN);
 	show_node(&shown, DROVER_NODE_STATE_UP);
 	CU_ASSERT_EQUAL(shown.severity, DROVER_SEVERITY_INFO);
-	/* Also while a plan handles it. */
+	/* The severity also counts while a plan handles the fault. */
 	for (i = 0; i < sizeof(standing) / sizeof(standing[0]); i++) {
 		put_fault("n1", standing[i]);
 		show_node(&shown, DROVER_NODE_STATE_UP);
@@ -447,7 +447,7 @@ a_prediction_shows_its_band(void)
 	end();
 }
 
-/* An hour passed since then, and cluster time stood still in it. */
+/* Return the wall time of an hour ago.  Cluster time stood still meanwhile. */
 static int64_t
 an_hour_ago_ms(void)
 {

@@ -1,7 +1,6 @@
 /*
- * Shared state of a node that is one of several: how it gets there, what it
- * shows before it has all of it, and what becomes of it when its files are
- * harmed, which the others hold.
+ * Test shared state in a cluster of several nodes: joining, behaviour before
+ * the state has arrived, and recovery of damaged files from other nodes.
  */
 #include <errno.h>
 #include <signal.h>
@@ -21,14 +20,14 @@
 #define DEADLINE_MS	20000
 
 struct server {
-	struct node	 node;		/* its directory */
+	struct node	 node;		/* used for its directory */
 	struct cable	 cable;
 	char		 name[8];
 	struct shared	 shared;
 	unsigned int	 changed;
 	struct event_sink sink;
-	unsigned int	 holds;		/* that it told of, put or ended */
-	char		 forgotten[160];	/* why, "": not */
+	unsigned int	 holds;		/* hold events emitted */
+	char		 forgotten[160];	/* reason, or empty */
 };
 
 static struct server servers[SERVERS];
@@ -106,7 +105,7 @@ too_late(uv_timer_t *timer)
 	late = true;
 }
 
-/* Ticks go on meanwhile. */
+/* Run the loop and the periodic checks until done() or the deadline. */
 static bool
 await(bool (*done)(void))
 {
@@ -219,7 +218,7 @@ model_of(int number)
 	return shared_model(&servers[number].shared, NULL, NULL);
 }
 
-/* All that run show the same. */
+/* Return whether all running servers have the same state. */
 static bool
 is_equal(void)
 {
@@ -233,7 +232,7 @@ is_equal(void)
 	return true;
 }
 
-/* The first one has notes; all others are seated, if any. */
+/* Start the first server with some notes, then add count - 1 more voters. */
 static void
 begin(int count)
 {
@@ -297,7 +296,7 @@ who_joins_shows_nothing_before_it_has_all(void)
 	seat(1);
 	CU_ASSERT_TRUE(await(first_and_second_are_equal));
 	CU_ASSERT_EQUAL(model_count(model_of(1), ROW_TABLE_NOTE), NOTES);
-	/* Whoever looks is told that it is another model. */
+	/* The change callback must report that the model was replaced. */
 	CU_ASSERT_TRUE(servers[1].changed > 0);
 	CU_ASSERT_TRUE(await(first_and_second_are_equal));
 	CU_ASSERT_TRUE(node_has(&servers[0].node, "cluster/others"));
@@ -343,7 +342,7 @@ a_damaged_log_is_given_up_with_its_store(void)
 	CU_ASSERT_TRUE(node_has(&servers[1].node, "state.db.former.1"));
 	CU_ASSERT_TRUE(node_has(&servers[1].node, MARK_SEAT));
 	CU_ASSERT_FALSE(node_has(&servers[1].node, "cluster/log"));
-	/* Under another id it is another server. */
+	/* With a new ID, the node is a new Raft server. */
 	close_server(1);
 	open_server(1);
 	CU_ASSERT_STRING_NOT_EQUAL(node_line(&servers[1].node, "cluster/id"),
@@ -355,7 +354,7 @@ a_damaged_log_is_given_up_with_its_store(void)
 	end();
 }
 
-/* Nobody could give it back: a person has to. */
+/* No other node could supply the state, so an operator has to restore it. */
 static void
 who_is_alone_gives_up_nothing(void)
 {
@@ -398,7 +397,7 @@ time_goes_on_when_another_leads(void)
 	note(1);
 	CU_ASSERT_TRUE(await(is_equal));
 	before_ms = shared_time_ms(&servers[0].shared);
-	/* Without any entry. */
+	/* Cluster time must advance even when no entries are written. */
 	CU_ASSERT_TRUE(await(a_while_has_passed));
 	second_ms = shared_time_ms(&servers[1].shared);
 	third_ms = shared_time_ms(&servers[2].shared);
@@ -423,7 +422,7 @@ all_tell_of_a_hold(void)
 	return servers[2].holds > 0 && servers[3].holds > 0;
 }
 
-/* One was away for long, and one is new. */
+/* Old events are not emitted on a new node or after a long absence. */
 static void
 what_was_before_is_no_news(void)
 {
@@ -431,7 +430,7 @@ what_was_before_is_no_news(void)
 	close_server(2);
 	hold("n1", 100);
 	CU_ASSERT_TRUE(await(a_hold_has_ended));
-	/* With it comes the time. */
+	/* This entry carries the current cluster time. */
 	note(1);
 	news_ms = 0;
 	open_server(2);
@@ -446,7 +445,7 @@ what_was_before_is_no_news(void)
 	CU_ASSERT_TRUE(await(all_tell_of_a_hold));
 	CU_ASSERT_EQUAL(servers[2].holds, 1);
 	CU_ASSERT_EQUAL(servers[3].holds, 1);
-	/* One that was just started again missed something. */
+	/* After a brief absence, a node does emit the events that it missed. */
 	close_server(2);
 	hold("n3", 60000);
 	open_server(2);
@@ -461,7 +460,7 @@ second_leads(void)
 	return shared_leads(&servers[1].shared) && model_of(1) != NULL;
 }
 
-/* It hears no leader that could say what it missed. */
+/* The node finds no leader that could identify the entries it missed. */
 static void
 what_is_replayed_is_no_news_where_nobody_led(void)
 {
@@ -469,7 +468,7 @@ what_is_replayed_is_no_news_where_nobody_led(void)
 	hold("n1", 3600000);
 	CU_ASSERT_TRUE(await(is_equal));
 	close_server(2);
-	/* The third lacks this, and cannot lead. */
+	/* The third server lacks this entry, so it cannot become the leader. */
 	note(1);
 	CU_ASSERT_TRUE(await(is_equal));
 	close_server(0);

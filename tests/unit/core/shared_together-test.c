@@ -1,6 +1,6 @@
 /*
- * What an entry costs beside the log: a share of a transaction, and the rows
- * that it changed.
+ * Test that entries are applied in batches that share a transaction, and that
+ * only the changed rows are published.
  */
 #include <math.h>
 #include <stdio.h>
@@ -55,7 +55,7 @@ count_commit(void *context)
 	return 0;
 }
 
-/* As another process finds it. */
+/* Return the applied index as seen by a separate database connection. */
 static int64_t
 stored_index(void)
 {
@@ -101,7 +101,7 @@ entries_share_a_transaction_that_ends_before_their_answers(void)
 		shared_propose(node.shared, &entry, answered, NULL);
 	}
 	CU_ASSERT_TRUE(node_await(&node, all_answered));
-	/* One for each write of the log. */
+	/* There is one commit per log write, not one per entry. */
 	CU_ASSERT_TRUE(commits >= 1 && commits <= TOGETHER / 8);
 	end();
 }
@@ -121,7 +121,7 @@ unheard(void *context, const struct consensus_outcome *outcome)
 	(void)outcome;
 }
 
-/* As with a follower. */
+/* This is the case for every entry on a follower. */
 static void
 an_entry_that_nobody_waits_for_is_stored_too(void)
 {
@@ -158,7 +158,7 @@ compare_rows(const void *one, const void *other)
 	return memcmp(one, other, row_bytes);
 }
 
-/* As a reader finds them, in an order that is not that of their slots. */
+/* Return the published rows, sorted so that slot order does not matter. */
 static unsigned char *
 published(struct publisher *publisher, enum drover_core_table table)
 {

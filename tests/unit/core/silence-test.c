@@ -1,4 +1,4 @@
-/* How long a node must be silent, as the settings of detection say. */
+/* Test how the detection settings determine the timeout for a silent node. */
 #include <string.h>
 
 #include "config/config.h"

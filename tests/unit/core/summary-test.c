@@ -1,5 +1,5 @@
 /*
- * A node's values as sums over its backends and GPUs.
+ * Test the aggregation of backend and GPU metrics into node metrics.
  */
 #include <math.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * The kept contents of a table: stable slots, removal, and what reaches a
- * real segment.
+ * Test table images: slot stability, row removal, and writing to a real
+ * segment.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -72,7 +72,7 @@ publish(void)
 	CU_ASSERT_EQUAL(segment_publish(writer), 0);
 }
 
-/* The slot of that name in the segment, -1 when it is not there. */
+/* Return the slot of the named row in the segment, or -1 if it is absent. */
 static int
 slot_of(const char *key)
 {
@@ -196,7 +196,7 @@ a_full_table_keeps_what_it_has_and_counts_the_rest(void)
 	CU_ASSERT_EQUAL(image.left_out, 1);
 	CU_ASSERT_EQUAL(table_image_count(&image), 9);
 	CU_ASSERT_PTR_NULL(table_image_row(&image, "one more"));
-	/* Those that go make room for it. */
+	/* Removing rows frees capacity for new ones. */
 	table_image_begin(&image);
 	CU_ASSERT_EQUAL(table_image_name(&image, "one more", &row, NULL), 0);
 	CU_ASSERT_EQUAL(image.left_out, 1);
@@ -210,8 +210,10 @@ a_full_table_keeps_what_it_has_and_counts_the_rest(void)
 	table_image_free(&image);
 }
 
-/* Slots that are looked at while rows come, and then every other one goes and
-   new ones come, the last first. */
+/*
+ * Return the number of slots visited while count rows are added and then, in
+ * reverse order, every second row is replaced.
+ */
 static uint64_t
 work_for(int count)
 {

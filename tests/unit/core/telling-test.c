@@ -1,4 +1,7 @@
-/* What is more than a link takes at once arrives whole, and in its order. */
+/*
+ * Test that a report larger than a link's buffer arrives complete and in
+ * order.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +19,13 @@ static struct report report;
 static struct reported reported;
 static struct telling telling;
 static const struct telling_link the_link = { NULL, "n2", 1 };
-static size_t waiting;		/* of the link */
+static size_t waiting;		/* bytes queued on the link */
 static unsigned int frames;
 
-/* In the place of cluster/links.c: one frame is as much as may wait, until the
-   test empties the link. */
+/*
+ * Replacement for cluster/links.c.  One frame fills the link until the test
+ * empties it.
+ */
 int
 links_send(struct links *links, const char *node, uint16_t type,
     const void *bytes, size_t length)
@@ -50,7 +55,7 @@ links_waiting(const struct links *links, const char *node)
 	return waiting;
 }
 
-/* Of a length that no encoding makes short. */
+/* Make a long pseudorandom name that does not compress. */
 static void
 make_name(char name[90], uint64_t number)
 {
@@ -147,7 +152,7 @@ all_of_it_arrives_as_the_link_has_room(void)
 	telling_all_drop(&all);
 	CU_ASSERT_EQUAL(frames, 1);
 	CU_ASSERT_TRUE(reported.partial);
-	/* What changes meanwhile comes behind it. */
+	/* Changes made during the transfer are sent after it. */
 	name_rows(2);
 	step = telling_record(report_step(&report));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(step);

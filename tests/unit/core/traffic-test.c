@@ -1,6 +1,6 @@
 /*
- * What requests tell of a backend: rates, waiting requests, and how many of
- * them it fails, whatever its probes say.
+ * Test the backend metrics that are derived from routed requests: token rate,
+ * queued requests and failure rate.
  */
 #include <math.h>
 #include <stdio.h>
@@ -48,7 +48,7 @@ begin(void)
 	now_ms = 1000000;
 }
 
-/* So long after the last look. */
+/* Advance by after_ms, take a sample, and return the given metric. */
 static double
 look(int64_t after_ms, int metric)
 {
@@ -70,7 +70,7 @@ a_long_answer_is_progress_all_the_time(void)
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_tokens), 20);
 	request.tokens = 21;
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_tokens), 1);
-	/* It ended, and is counted in its route now. */
+	/* The request has finished, and its tokens now count in its route. */
 	request.state = DROVER_REQUEST_STATE_DONE;
 	routes[1].tokens = 21;
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_tokens), 0);
@@ -94,7 +94,7 @@ failures_count_for_a_while(void)
 	CU_ASSERT_EQUAL(look(0, BACKEND_METRIC_failing), 0);
 	routes[0].requests = 4;
 	routes[0].failures = 4;
-	/* Too few of them. */
+	/* Four requests are too few for a failure rate. */
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 0);
 	routes[0].requests = 8;
 	routes[0].failures = 6;
@@ -103,7 +103,7 @@ failures_count_for_a_while(void)
 	routes[0].requests = 18;
 	(void)look(TRAFFIC_WINDOW_MS, BACKEND_METRIC_failing);
 	CU_ASSERT_EQUAL(look(1, BACKEND_METRIC_failing), 0);
-	/* Another router begins with 0. */
+	/* The counters of a restarted router start from zero. */
 	routes[0].requests = 6;
 	routes[0].failures = 6;
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 0);
@@ -129,7 +129,10 @@ an_open_breaker_stands_for_what_it_saw(void)
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 100);
 	routes[0].breaker = DROVER_BREAKER_CLOSED;
 	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 0);
-	/* It generates: what fails is the model. */
+	/*
+	 * If a canary succeeds after the breaker opens, only the model is
+	 * failing.
+	 */
 	routes[0].breaker = DROVER_BREAKER_OPEN;
 	status.canary = CANARY_OUTCOME_GOOD;
 	status.canary_wall_ns = 49 * SECOND_NS;
@@ -156,7 +159,7 @@ who_waits_counts_where_there_is_no_room(void)
 	CU_ASSERT_EQUAL(status.value[BACKEND_METRIC_queued], 3);
 }
 
-/* Several callers got nonsense, again, and then one a good answer. */
+/* Several clients get garbage output, twice; then one gets a valid response. */
 static void
 nonsense_is_told_with_its_time(void)
 {
@@ -178,7 +181,9 @@ nonsense_is_told_with_its_time(void)
 	(void)look(1000, BACKEND_METRIC_failing);
 	CU_ASSERT_EQUAL(status.sense_ms, now_ms);
 	CU_ASSERT_STRING_EQUAL(traffic.nonsense_model, "");
-	/* Another router has not seen any, which is no good answer. */
+	/*
+	 * A restarted router has seen no garbage, but that proves no recovery.
+	 */
 	routes[1].requests = 9;
 	(void)look(1000, BACKEND_METRIC_failing);
 	routes[1].nonsense = 60 * SECOND_NS;

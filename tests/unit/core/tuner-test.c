@@ -1,4 +1,6 @@
-/* What the tuner tells the routers of a backend of this node. */
+/*
+ * Test the limits and affinities that the tuner publishes for local backends.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +75,7 @@ end(void)
 	scratch_remove(directory);
 }
 
-/* As the step of a trial leaves the file of that backend; kept may be NULL. */
+/* Write a backend's tuning file as a trial step would.  kept may be NULL. */
 static void
 write_file(size_t backend, const char *kept, const char *runs)
 {
@@ -91,7 +93,7 @@ write_file(size_t backend, const char *kept, const char *runs)
 	    0);
 }
 
-/* The trial of that number on n1/a is in that state, and the tuner sees it. */
+/* Set the state of a trial on n1/a, and run the tuner. */
 static void
 set_trial(int64_t id, const char *tried, enum plan_state state)
 {
@@ -106,7 +108,7 @@ set_trial(int64_t id, const char *tried, enum plan_state state)
 	tuner_look(tuner, &faults);
 }
 
-/* As the core makes the table, with a route to each of "abca" or the like. */
+/* Build the route table with one route per letter, which names its backend. */
 static void
 make_routes(const char *backends)
 {
@@ -133,7 +135,7 @@ model_has(const char *model, int limit, const char *affinity)
 	    strcmp(route->tuned_affinity, affinity) == 0;
 }
 
-/* Is that what the routers are told of n1/a? */
+/* Return whether the route to n1/a has this limit and affinity. */
 static bool
 route_has(int limit, const char *affinity)
 {
@@ -141,7 +143,7 @@ route_has(int limit, const char *affinity)
 	return model_has("m0", limit, affinity);
 }
 
-/* The undoing of the first fails, so the file goes on saying that it runs. */
+/* The first trial cannot be undone, so the file still lists its value. */
 static void
 what_was_tried_does_not_come_back_with_the_next_trial(void)
 {

@@ -1,4 +1,4 @@
-/* Baselines as the core has them: what they find, and their file. */
+/* Test the anomalies that the core's baselines find, and their saved form. */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -49,7 +49,10 @@ about(double level)
 	return level * (0.95 + rand_r(&seed) % 1000 / 10000.0);
 }
 
-/* The node and its backend are so many times as busy as ever; 0: no backend. */
+/*
+ * Run with the node's and the backend's load multiplied by node and server.
+ * If server is 0, there is no backend.
+ */
 static void
 run(int steps, double node, double server)
 {

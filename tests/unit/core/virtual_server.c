@@ -23,12 +23,12 @@ struct job {
 	enum owner	owner;
 	int		model;
 	int		begun_s;
-	int		prompt_s;	/* that remains */
-	int		output_s;	/* likewise */
+	int		prompt_s;	/* remaining */
+	int		output_s;	/* remaining */
 	double		prompt_tokens;
 	int		sent;		/* seconds of output to the client */
 	bool		held;
-	bool		cancelled;	/* but the batch has to end first */
+	bool		cancelled;	/* removed after its batch */
 };
 
 static const char *const model_names[] = { "first", "second" };
@@ -38,9 +38,9 @@ static struct world {
 	int			 now_s;
 	struct job		 jobs[JOBS_MAX];
 	size_t			 job_count;
-	int			 loaded;	/* the model, or -1 */
-	int			 loading_s;	/* that remains */
-	int			 canary_s;	/* when the last one began */
+	int			 loaded;	/* model index, or -1 */
+	int			 loading_s;	/* remaining */
+	int			 canary_s;	/* start of the last canary */
 	int			 responses;
 	bool			 wants_canary, needs_canary;
 	bool			 computed, direct_output;
@@ -260,7 +260,9 @@ server_state(void)
 	return DROVER_BACKEND_STATE_UP;
 }
 
-/* The rules of collect/backend.c and of core/sample/backends.c. */
+/*
+ * Send canaries by the rules of collect/backend.c and core/sample/backends.c.
+ */
 static void
 run_canary(void)
 {

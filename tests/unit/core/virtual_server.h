@@ -18,16 +18,19 @@ struct server_profile {
 	bool				 proxy;
 	bool				 counts_tokens;
 	bool				 counts_prompt;
-	bool				 one_process;	/* engine and HTTP */
+	/* The engine and the HTTP server share one process. */
+	bool				 one_process;
 	bool				 always_spins;
-	bool				 lists_loading;	/* as loaded */
-	bool				 recognized;	/* by its command */
+	/* It lists a model as loaded while it is still loading. */
+	bool				 lists_loading;
+	/* drover recognizes its command line. */
+	bool				 recognized;
 };
 
 enum visibility {
 	SAME_HOST,
-	CONTAINER,	/* the server behind the forwarder was found */
-	FORWARDER,	/* only the idle forwarder is seen */
+	CONTAINER,	/* the real server process is found */
+	FORWARDER,	/* only the idle forwarder is visible */
 	REMOTE,
 	VISIBILITIES
 };
@@ -67,8 +70,8 @@ struct scenario {
 
 struct scenario_result {
 	int	reported_s;	/* since the state began; -1: never */
-	int	proven_s;	/* likewise, for the proof of a hang */
-	int	responses;	/* that clients received completely */
+	int	proven_s;	/* same, until the hang is proven */
+	int	responses;	/* completed responses to clients */
 };
 
 /* Run a scenario for at most that long, or until a hang has been proven. */

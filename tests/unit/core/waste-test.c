@@ -1,6 +1,6 @@
 /*
- * When a store of models is looked at for what can be removed: in virtual
- * time, on real files.
+ * Test when the model store is scanned for removable files, with real files in
+ * virtual time.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -31,7 +31,7 @@ make(const char *name)
 	CU_ASSERT_EQUAL_FATAL(mkdir(path, 0755), 0);
 }
 
-/* Nothing refers to it, and it has been there for a long time. */
+/* Add an old blob that no manifest refers to. */
 static void
 add_old(void)
 {
@@ -48,7 +48,7 @@ add_old(void)
 	CU_ASSERT_EQUAL(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
-/* Whoever looks is another thread: until it says so. */
+/* The scan runs in another thread, so poll until it has the expected result. */
 static bool
 finds(const struct waste_disk *disk, int64_t now_ms, bool something)
 {
@@ -74,7 +74,7 @@ a_disk_that_is_found_full_is_looked_at_again(void)
 	make("manifests");
 	CU_ASSERT_TRUE_FATAL(finds(&roomy, now_ms, false));
 	add_old();
-	/* An answer holds for a while. */
+	/* The previous result is reused unless the disk is full. */
 	now_ms += WASTE_FULL_MS;
 	CU_ASSERT_TRUE(finds(&half_full, now_ms, false));
 	CU_ASSERT_TRUE(finds(&full, now_ms, true));

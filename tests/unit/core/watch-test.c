@@ -1,6 +1,6 @@
 /*
- * What several nodes have found, compared with one model by the real rules:
- * whoever leads, each of it counts once.
+ * Test how the findings of several nodes become faults through the real rules.
+ * Each finding must count once, whichever member is the leader.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -19,7 +19,9 @@
 #define NODES_MAX	2000
 #define SECOND_MS	1000
 
-/* What nodes "n0", "n1" have found, and what two members know of it. */
+/*
+ * The findings of nodes "n0", "n1" and so on, and the watches of two members.
+ */
 static struct findings nodes[NODES_MAX];
 static size_t node_count;
 static struct watch *members[MEMBERS];
@@ -37,7 +39,7 @@ name_of(size_t node)
 	return name;
 }
 
-/* The node that has another state than the others; SIZE_MAX: none. */
+/* The node whose state has diverged, or SIZE_MAX if there is none. */
 static size_t other;
 
 static bool
@@ -141,7 +143,7 @@ reach(size_t node, int64_t number)
 	findings->revision++;
 }
 
-/* By the rules, as if it came from the log. */
+/* Apply an entry with the real rules, as if it came from the log. */
 static void
 apply(size_t member, struct entry *entry, enum reply expected)
 {
@@ -164,7 +166,7 @@ apply(size_t member, struct entry *entry, enum reply expected)
 	CU_ASSERT_EQUAL_FATAL(rules_commit(model, &changes), 0);
 }
 
-/* All that the member proposes when it leads; how many entries. */
+/* Apply all that a member proposes as leader.  Returns the entry count. */
 static unsigned int
 lead(size_t member)
 {
@@ -259,11 +261,11 @@ a_limit_that_was_reached_counts_once(void)
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	CU_ASSERT_EQUAL(unforeseen(), 1);
-	/* The next leader has only what nodes still say. */
+	/* The next leader sees the same report and must not count it again. */
 	CU_ASSERT_EQUAL(lead(1), 0);
 	reach(1, 101);
 	pass(SECOND_MS);
-	/* The leader ends before it has said so. */
+	/* Leadership changes before the old leader has proposed this one. */
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(1), 1);
 	CU_ASSERT_EQUAL(lead(0), 0);
@@ -278,14 +280,14 @@ what_is_not_heard_of_is_left_alone(void)
 	find(1, FAULT_DISK_FULL, "disk");
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 1);
-	/* n1 says nothing any more. */
+	/* n1 stops reporting. */
 	pass(WATCH_REFRESH_MS + SECOND_MS);
 	CU_ASSERT_EQUAL(report(0, 0, true), 0);
 	CU_ASSERT_EQUAL(lead(0), 0);
 	CU_ASSERT_EQUAL(fault_of(1)->state, FAULT_STATE_OPEN);
 	CU_ASSERT_FALSE(watch_is_gone(members[0], model, fault_of(1),
 	    now_ms));
-	/* It comes back, and has found it again. */
+	/* n1 reports again, with the same finding. */
 	CU_ASSERT_EQUAL(report(1, 0, false), 0);
 	CU_ASSERT_EQUAL(lead(0), 1);
 	end();
@@ -309,7 +311,7 @@ a_node_that_is_down_is_a_fault(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(down_of(1));
 	CU_ASSERT_EQUAL(down_of(1)->state, FAULT_STATE_OPEN);
 	CU_ASSERT_STRING_EQUAL(down_of(1)->text, "nobody hears it");
-	/* Another leader finds the same. */
+	/* A new leader must not open the fault again. */
 	CU_ASSERT_EQUAL(lead(1), 0);
 	put_node(1, NODE_UP);
 	CU_ASSERT_EQUAL(lead(1), 0);
@@ -474,7 +476,7 @@ what_is_refused_waits(void)
 	end();
 }
 
-/* An older voter would refuse it, and have another state from then on. */
+/* An older voter would reject the entry, and its state would diverge. */
 static void
 a_fault_waits_until_all_voters_know_its_class(void)
 {
