@@ -1,4 +1,4 @@
-/* Which bytes of a stream are progress, however the stream is split. */
+/* Test which bytes of a stream count as progress, however it is split. */
 #include <string.h>
 
 #include "router/activity.h"

@@ -1,4 +1,4 @@
-/* How many of the last tokens of an answer were the same. */
+/* Test counting the identical tokens at the end of a response. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 
 static struct alike alike;
 
-/* count times the line, with that token in the place of "%". */
+/* Feed line count times, with token replacing "%".  Returns the run length. */
 static uint32_t
 say(const char *line, const char *token, int count)
 {
@@ -54,7 +54,7 @@ each_server_is_understood(void)
 		CU_ASSERT_EQUAL(say(lines[i], "a", 1), 1);
 		CU_ASSERT_EQUAL(say(lines[i], "@", 1), 1);
 		CU_ASSERT_EQUAL(say(lines[i], "@", 29), 30);
-		/* What has no token changes nothing. */
+		/* A line without a token does not change the count. */
 		CU_ASSERT_EQUAL(say(lines[i], "", 1), 30);
 		CU_ASSERT_EQUAL(say("{\"done\":%}\n", "true", 1), 30);
 		CU_ASSERT_EQUAL(say(lines[i], "\\\"", 2), 2);
@@ -62,7 +62,7 @@ each_server_is_understood(void)
 	}
 }
 
-/* Its place in the line moves with the time before it. */
+/* The token's offset varies with the length of the timestamp before it. */
 static void
 a_line_may_be_longer_than_the_last(void)
 {
@@ -74,7 +74,7 @@ a_line_may_be_longer_than_the_last(void)
 	    "\"%\"}\n", "@", 1), 4);
 }
 
-/* However it is cut, nothing else is taken for a token. */
+/* Wherever the line is split, no other text may be mistaken for a token. */
 static void
 a_token_in_two_pieces_is_left_out(void)
 {
@@ -91,7 +91,7 @@ a_token_in_two_pieces_is_left_out(void)
 	}
 }
 
-/* A role, a reason to end, usage and [DONE] are none. */
+/* The role, finish reason, usage and [DONE] are not tokens. */
 static void
 only_tokens_are_counted(void)
 {
@@ -149,12 +149,12 @@ a_whole_answer_is_known_by_its_end(void)
 	    "\"done\":true}"), 1);
 	CU_ASSERT_EQUAL(tail("{\"response\": \"@@@@@@@@@@@@@@@@@@@@@@@@\"}"),
 	    24);
-	/* Too short to tell, no text, and one that begins before. */
+	/* Too short, no text at all, and text that starts before the tail. */
 	CU_ASSERT_EQUAL(tail("{\"response\":\"yes\",\"done\":true}"), 0);
 	CU_ASSERT_EQUAL(tail("{\"models\":[\"a\",\"a\",\"a\",\"a\"]}"), 0);
 	CU_ASSERT_EQUAL(tail("!!!!!!!!!!!!!!!!!!!!!!!!\"}}],\"usage\":{}}"),
 	    24);
-	/* Numbers: tokens of Ollama, and an embedding. */
+	/* Arrays of numbers: Ollama's context tokens, and an embedding. */
 	CU_ASSERT_EQUAL(tail(",7,31,31,31,31,31,31,31,31,31,31,31,31,31,31,31,"
 	    "31,31,31,31,31],\"total_duration\":5}"), 20);
 	CU_ASSERT_EQUAL(tail("0.1,0.25,0.125,0.5,0.1,0.75],\"usage\":{}}"),

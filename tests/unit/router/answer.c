@@ -1,4 +1,4 @@
-/* Answers of backends, as they come, and the tokens that they took. */
+/* Test the incremental parsing of backend responses and their token counts. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -37,7 +37,10 @@ on_part(void *context, const char *bytes, size_t length)
 	strncat(heard->body, bytes, length);
 }
 
-/* As the connection has it, in pieces; end: it is closed behind it. */
+/*
+ * Feed text in pieces, followed by EOF if end is set.  Returns the reader's
+ * result, or 2 if the response is complete and the connection is reusable.
+ */
 static int
 hear(const char *text, size_t piece, bool end, struct heard *heard)
 {
@@ -84,7 +87,7 @@ answers_are_read_in_pieces(void)
 	}
 }
 
-/* RFC 9110, 7.6.1; Connection may come behind what it names. */
+/* See RFC 9110, 7.6.1.  Connection may follow the headers that it names. */
 static void
 headers_of_the_connection_stay_there(void)
 {
@@ -119,7 +122,7 @@ ends_are_told_from_breaks(void)
 	CU_ASSERT_EQUAL(hear("SSH-2.0-x\r\n", 9, false, &heard), -EBADMSG);
 	CU_ASSERT_EQUAL(hear("HTTP/1.1 101 Up\r\nUpgrade: x\r\n\r\n", 99,
 	    false, &heard), -EBADMSG);
-	/* What follows an answer is of no other. */
+	/* Extra bytes after a response make the connection unusable. */
 	CU_ASSERT_EQUAL(hear("HTTP/1.1 204 No\r\n\r\nHTTP/1.1 200 OK\r\n",
 	    99, false, &heard), 1);
 }
@@ -179,7 +182,7 @@ the_speed_of_a_prompt_is_read(void)
 	CU_ASSERT_EQUAL(tokens_said("{}", 2).prompt_speed, 0);
 }
 
-/* It says how long the body would be that it does not have. */
+/* Content-Length describes a body that is not sent. */
 static void
 an_answer_to_head_has_no_body(void)
 {

@@ -1,3 +1,7 @@
+/*
+ * Test the response cache: storage, eviction, expiry, which requests and
+ * responses are cacheable, and invalidation when a model changes.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +29,7 @@ key_of(unsigned int number)
 {
 	static unsigned char key[CACHE_KEY_BYTES];
 
-	/* Some share a bucket, and differ at the end alone. */
+	/* Groups of keys share a bucket and differ only in the last bytes. */
 	key[0] = (unsigned char)(number / 3);
 	memcpy(key + CACHE_KEY_BYTES - sizeof(number), &number, sizeof(number));
 	return key;
@@ -40,7 +44,7 @@ counts(void)
 	return all;
 }
 
-/* In two parts. */
+/* Store a response, adding it in two parts.  Returns whether it fit. */
 static bool
 put(unsigned int number, size_t length, int64_t now_ms)
 {
@@ -59,7 +63,7 @@ put(unsigned int number, size_t length, int64_t now_ms)
 	return fits;
 }
 
-/* Its length; 0: it is not there. */
+/* Look up and verify a response.  Returns its length, or 0 on a miss. */
 static size_t
 get(unsigned int number, int64_t age_ms, int64_t now_ms)
 {
@@ -223,7 +227,10 @@ reads_cache_control(void)
 	}
 }
 
-/* A copy of "m" for each letter, which is its digest; "-": it has none. */
+/*
+ * Return the edition of "m", given one replica per letter.  The letter is the
+ * replica's digest, and "-" means that it has none.
+ */
 static uint64_t
 edition_with(struct editions *editions, const char *digests)
 {

@@ -1,4 +1,4 @@
-/* Who is let in, from where and with what. */
+/* Test client admission by source address, API key, token and origin. */
 #include <arpa/inet.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -43,8 +43,8 @@ configure(const char *keys, const char *jwks)
 }
 
 /*
- * Key "shop" for some models, with one request a minute; subject "ann"; and
- * "eve", whose time is over.
+ * Install three keys: "shop", limited to some models and one request per
+ * minute; the token subject "ann"; and "eve", which has expired.
  */
 static void
 take_keys(void)
@@ -132,7 +132,7 @@ what_comes_through_here_is_not_from_here(void)
 	CU_ASSERT_EQUAL(admit(0), 401);
 	CU_ASSERT_STRING_EQUAL(why, "a key is needed: X-Forwarded-For says "
 	    "that a proxy passed this on, see drover-keys(7)");
-	/* Names that were bound to this address to fool a browser. */
+	/* These host names could come from a DNS rebinding attack. */
 	ask_from("127.0.0.1");
 	add("host", "evil.example.com:11435");
 	CU_ASSERT_EQUAL(admit(0), 401);
@@ -143,7 +143,7 @@ what_comes_through_here_is_not_from_here(void)
 	    "localhost nor a name of this machine, see drover-keys(7)");
 }
 
-/* What each adds by its defaults, or by the example of its manual. */
+/* Each proxy adds these headers by default or in its documented setup. */
 static void
 proxies_say_that_they_pass_on(void)
 {
@@ -173,7 +173,7 @@ proxies_say_that_they_pass_on(void)
 		CU_ASSERT_EQUAL(admit(0), 401);
 		CU_ASSERT_FALSE(exchange.caller.manages);
 	}
-	/* Those of clients of Ollama and OpenAI are none. */
+	/* The headers of Ollama and OpenAI clients do not indicate a proxy. */
 	ask_from("127.0.0.1");
 	add("host", "localhost:11435");
 	add("user-agent", "OpenAI/Python 2.8.0");
@@ -207,7 +207,7 @@ a_key_has_its_limits_everywhere(void)
 	add("x-api-key", SECRET);
 	CU_ASSERT_EQUAL(admit(60000), 0);
 	release();
-	/* One that is none is refused where none is needed, too. */
+	/* An invalid key is rejected even where no key is required. */
 	ask_from("127.0.0.1");
 	add("host", "localhost");
 	add("authorization", "Bearer " SECRET "x");
@@ -237,7 +237,7 @@ write_secret(const char *path, const char *secret)
 	fclose(file);
 }
 
-/* Of a subject, for another minute or since a while ago. */
+/* Try a token for subject that expires in ends_s seconds (may be negative). */
 static int
 admit_token(const char *subject, int ends_s, unsigned char first)
 {
@@ -276,7 +276,7 @@ subjects_of_tokens_are_callers(void)
 	CU_ASSERT_EQUAL(admit_token("ann", -60, 0), 401);
 	CU_ASSERT_STRING_EQUAL(why, "the token has expired");
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 401);
-	/* The file is changed for another secret, then damaged. */
+	/* Replace the secret in the file, then make the file invalid. */
 	write_secret(path, "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
 	CU_ASSERT_EQUAL(callers_look(callers, why), 0);
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 0);
@@ -291,7 +291,7 @@ subjects_of_tokens_are_callers(void)
 	config_free(config);
 }
 
-/* Who is locked out by a key that has ended must not come in before. */
+/* Otherwise a subject with an expired key could get in during startup. */
 static void
 nobody_has_a_key_until_they_are_known(void)
 {
@@ -309,7 +309,7 @@ nobody_has_a_key_until_they_are_known(void)
 	ask_from("203.0.113.9");
 	add("x-api-key", SECRET);
 	CU_ASSERT_EQUAL(admit(0), 503);
-	/* Who needs none is not concerned. */
+	/* Clients that need no key are not affected. */
 	ask_from("127.0.0.1");
 	CU_ASSERT_EQUAL(admit(0), 0);
 	CU_ASSERT_EQUAL(callers_take(callers, NULL, 0, 0), 0);
@@ -321,7 +321,7 @@ nobody_has_a_key_until_they_are_known(void)
 
 static struct exchange of_thread;
 
-/* Each of them has an exchange of its own. */
+/* Each thread uses its own copy of the exchange. */
 static void *
 ask_much(void *context)
 {
@@ -340,7 +340,7 @@ ask_much(void *context)
 	return NULL;
 }
 
-/* For thread sanitizers: keys come and go, and the file is read again. */
+/* Change the keys and the configuration concurrently, for ThreadSanitizer. */
 static void
 keys_change_while_others_ask(void)
 {
@@ -397,7 +397,7 @@ pages_ask_from_where_they_may(void)
 	    ORIGIN_NAMED);
 }
 
-/* As Ollama does, see AllowedOrigins() there. */
+/* This matches AllowedOrigins() in Ollama. */
 static void
 local_pages_and_apps_need_no_setting(void)
 {
@@ -428,7 +428,7 @@ is_own(const char *name, const char *end)
 	return origin_host_is_own(host, hosts_path);
 }
 
-/* Whoever is on the same network can answer for any other name. */
+/* Anyone on the local network could make another name resolve to this host. */
 static void
 only_names_of_this_machine_are_its_own(void)
 {

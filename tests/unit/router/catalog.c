@@ -1,3 +1,7 @@
+/*
+ * Test how the catalog chooses backends for listing, pulling and finding
+ * models.
+ */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +37,7 @@ add_model(struct catalog *catalog, uint32_t backend, const char *name)
 	CU_ASSERT_EQUAL(catalog_add_model(catalog, &model), 0);
 }
 
-/* a: x y; b: x y z; c: w (llama-server), z. */
+/* Node a has x and y, b has x, y and z, and c (llama-server) has z. */
 static struct catalog
 three(void)
 {
@@ -109,7 +113,7 @@ knows_who_has_a_model(void)
 	catalog_free(&catalog);
 }
 
-/* Of one that is down nothing is said: it may never come back. */
+/* A backend that is down does not count, because it may never return. */
 static void
 knows_whose_models_are_only_silent(void)
 {
@@ -172,7 +176,7 @@ finds_a_backend_by_its_name(void)
 	    &catalog.backends[1]);
 	CU_ASSERT_PTR_NULL(catalog_find(&catalog, "b/other"));
 	CU_ASSERT_PTR_NULL(catalog_find(&catalog, "bb/ollama"));
-	/* Three have that name. */
+	/* The name is ambiguous: three backends have it. */
 	CU_ASSERT_PTR_NULL(catalog_find(&catalog, "ollama"));
 	strcpy(catalog.backends[0].target.backend, "small");
 	CU_ASSERT_PTR_EQUAL(catalog_find(&catalog, "small"),
@@ -193,12 +197,14 @@ pulls_where_it_lacks_and_is_room(void)
 	strcpy(catalog.models[catalog.model_count - 1].transfer, "id");
 	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
 	    &catalog.backends[0]);
-	/* It has come, but the transfer is still shown. */
+	/* The model has arrived, but its transfer is still listed. */
 	add_model(&catalog, 0, "new");
 	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "new"),
 	    &catalog.backends[1]);
 	catalog.model_count -= 2;
-	/* Both have it: it is pulled again where is more room. */
+	/*
+	 * If both have the model, the one with more free space pulls it again.
+	 */
 	CU_ASSERT_PTR_EQUAL(catalog_roomiest(&catalog, "x"),
 	    &catalog.backends[1]);
 	catalog.backends[1].leaves = true;

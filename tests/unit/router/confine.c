@@ -1,5 +1,5 @@
 /*
- * What a router cannot do any more, in a process that is confined as one.
+ * Test that a confined router process cannot run programs or trace others.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +22,7 @@ run_program(void *refused)
 	return NULL;
 }
 
-/* An exit status: 0, all is as it should be; 77, there is no filter here. */
+/* Return an exit status: 0 on success, or 77 if seccomp is unavailable. */
 static int
 try(void)
 {
@@ -32,7 +32,7 @@ try(void)
 
 	if (confine() != 0)
 		return 77;
-	/* In threads that are made later too. */
+	/* The filter also applies to threads that are created later. */
 	if (pthread_create(&thread, NULL, run_program, &refused) != 0 ||
 	    pthread_join(thread, NULL) != 0 || !refused)
 		return 1;

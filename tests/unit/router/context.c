@@ -1,4 +1,4 @@
-/* What an Ollama is asked for, so that it need not load a model again. */
+/* Test how num_ctx is rewritten so that Ollama need not reload a model. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "patched.h"
 #include "router/context.h"
 
-/* The request as the server gets it; as it is where it is not changed. */
+/* Return the request body as the server would receive it. */
 static const char *
 asked_of(const char *body, struct context context)
 {
@@ -33,7 +33,7 @@ who_wants_less_gets_what_is_there(void)
 	    "{\"num_ctx\": 8192,\"seed\":1}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":8192}}",
 	    8192, 0), "{\"options\":{\"num_ctx\":8192}}");
-	/* It is loaded again for these. */
+	/* A larger context is passed through, and the model is reloaded. */
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":9000}}",
 	    8192, 0), "{\"options\":{\"num_ctx\":9000}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":9000}}",
@@ -42,7 +42,7 @@ who_wants_less_gets_what_is_there(void)
 	    "{\"options\":{}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"prompt\":\"a\"}", 8192, 0),
 	    "{\"prompt\":\"a\"}");
-	/* What is wrong the server explains. */
+	/* Invalid requests are passed through for the server to reject. */
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":\"many\"}}",
 	    8192, 0), "{\"options\":{\"num_ctx\":\"many\"}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":7}", 8192, 4096),

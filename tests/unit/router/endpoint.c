@@ -1,8 +1,8 @@
-/* Who may ask for what. */
+/* Test the access level that an endpoint requires. */
 #include "../suite.h"
 #include "router/endpoint.h"
 
-/* A server may show in its slots what others ask. */
+/* A server's slots may reveal the prompts of other clients. */
 static void
 slots_are_for_who_manages(void)
 {

@@ -1,3 +1,7 @@
+/*
+ * Test extracting the model, session, prompt size and other routing fields
+ * from a JSON request.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +39,7 @@ reads_the_model(void)
 	    "tiny");
 }
 
-/* It may be for the only one there is. */
+/* The request may be meant for the only model that exists. */
 static void
 takes_what_names_none(void)
 {
@@ -65,7 +69,7 @@ refuses_what_names_no_model(void)
 	"{\"model\":\"m\",\"messages\":[" INSTRUCTION "," rest "]}"
 #define ASKS(what)	"{\"role\":\"user\",\"content\":\"" what "\"}"
 
-/* All turns of a chat belong to one backend, other chats need not. */
+/* All turns of a chat should reach one backend; other chats need not. */
 static void
 knows_a_chat_by_its_beginning(void)
 {
@@ -92,7 +96,7 @@ knows_prompts_by_their_first_kilobyte(void)
 	CU_ASSERT_EQUAL(read_fields(one).prefix, read_fields(other).prefix);
 }
 
-/* Whatever their instructions are, and however long. */
+/* Chats must be distinguished even if they share a long system prompt. */
 static void
 knows_the_turns_of_a_chat(void)
 {
@@ -131,7 +135,7 @@ knows_sessions(void)
 	CU_ASSERT_EQUAL(read_fields("{\"model\":\"m\"}").session, 0);
 }
 
-/* Four bytes are a token; a picture is a thousand, whatever its size. */
+/* Four bytes count as one token, and an image of any size as a thousand. */
 static void
 estimates_the_length_of_a_prompt(void)
 {
@@ -197,7 +201,7 @@ takes_the_older_name_of_a_model(void)
 	CU_ASSERT_EQUAL(fields_model(model, "{}", 2, &why), 400);
 }
 
-/* Else a model is loaded for what is a mistake. */
+/* Otherwise a malformed request would cause a model to be loaded. */
 static void
 tells_nothing_from_a_mistake(void)
 {

@@ -1,3 +1,6 @@
+/*
+ * Test reading the model from a multipart form, and rejecting ambiguous forms.
+ */
 #include <string.h>
 
 #include "../suite.h"
@@ -62,7 +65,7 @@ reads_the_model(void)
 	CU_ASSERT_FALSE(fields.says_streams);
 }
 
-/* It may be for the only one there is. */
+/* The request may be meant for the only model that exists. */
 static void
 takes_what_names_none(void)
 {
@@ -84,7 +87,7 @@ refuses_what_is_no_model(void)
 	    END), 404);
 }
 
-/* A key may be for one model, and the server read another. */
+/* Otherwise the key could be checked for one model and another be served. */
 static void
 refuses_what_has_two_meanings(void)
 {

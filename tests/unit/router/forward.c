@@ -1,5 +1,7 @@
-/* Which answers another backend may go on with, before they begin, and which
-   it is asked to give instead. */
+/*
+ * Test which responses are kept for resumption on another backend, and what
+ * happens when a backend rejects drover's key.
+ */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +18,7 @@
 
 #define ROUTERS	8
 
-/* One of a chat that streams, of so many bytes; -1: nobody knows. */
+/* Return whether a chat response of this length (-1 if unknown) is kept. */
 static bool
 is_kept(int64_t length)
 {
@@ -43,9 +45,9 @@ an_answer_of_known_length_has_one_end(void)
 	CU_ASSERT_FALSE(is_kept(100));
 }
 
-/* Whether the router of another node asks. */
+/* Whether the request comes from the router of another node. */
 static bool from_peer;
-/* What the client gets, in the place of exchange.c. */
+/* The error sent to the client, captured by wrapping exchange_refuse(). */
 static int refused;
 static char refusal[SCHEDULE_WHY_BYTES];
 
@@ -60,7 +62,7 @@ __wrap_exchange_refuse(struct exchange *exchange, int status, const char *why)
 	snprintf(refusal, sizeof(refusal), "%s", why);
 }
 
-/* So many backends of one model, at addresses that nobody has. */
+/* Register count backends for one model.  They have no real addresses. */
 static void
 make_backends(struct dispatch *dispatch, unsigned int count)
 {
@@ -87,7 +89,7 @@ make_backends(struct dispatch *dispatch, unsigned int count)
 	CU_ASSERT_EQUAL_FATAL(dispatch_table(dispatch, &table), 0);
 }
 
-/* The backends a and b, with that key_file. */
+/* Return a configuration in which backends a and b use key_file. */
 static struct config *
 make_config(const char *key_file)
 {
@@ -105,7 +107,10 @@ make_config(const char *key_file)
 	return config;
 }
 
-/* Asks one of them, which answers with that status; how many were tried. */
+/*
+ * Dispatch a request and simulate a response with this status.  Returns the
+ * number of attempts.
+ */
 static unsigned int
 ask(struct worker *worker, int status)
 {
@@ -126,7 +131,7 @@ ask(struct worker *worker, int status)
 	refused = 0;
 	CU_ASSERT_EQUAL_FATAL(dispatch_ask(&forward), TICKET_RUNS);
 	forward_events.answer.head(&forward, &head);
-	/* What is not held back goes to the client as it is. */
+	/* Only a response that is held back as a failure needs a body. */
 	if (forward.fails) {
 		forward_events.answer.part(&forward, "{}", 2);
 		forward_events.done(&forward);
@@ -138,7 +143,7 @@ ask(struct worker *worker, int status)
 static unsigned int
 ask_with_key(const char *key_file, unsigned int backends, int status)
 {
-	/* What a router has it has until its process ends. */
+	/* A router's memory is never freed, so keep it reachable. */
 	static struct router routers[ROUTERS];
 	static size_t count;
 	static struct worker worker;
@@ -185,14 +190,16 @@ who_refuses_our_key_says_nothing_of_the_clients(void)
 	    "has for it");
 	CU_ASSERT_EQUAL(ask_with_key(path, 1, 403), 1);
 	CU_ASSERT_EQUAL(refused, 503);
-	/* It would take 503 for a want of slots. */
+	/* The other router would interpret 503 as a lack of free slots. */
 	from_peer = true;
 	CU_ASSERT_EQUAL(ask_with_key(path, 1, 401), 1);
 	CU_ASSERT_EQUAL(refused, 502);
 	from_peer = false;
-	/* The other one is tried, and not reached. */
+	/* The second backend is tried, but it is unreachable. */
 	CU_ASSERT_EQUAL(ask_with_key(path, 2, 401), 2);
-	/* Without a key of ours it is for the client to know. */
+	/*
+	 * If drover has no key for the backend, the client gets the response.
+	 */
 	CU_ASSERT_EQUAL(ask_with_key("", 2, 401), 1);
 	CU_ASSERT_EQUAL(refused, 0);
 	scratch_remove(directory);

@@ -1,4 +1,4 @@
-/* What keys allow, in virtual time. */
+/* Test the rate, token and concurrency limits of keys, in virtual time. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +20,7 @@ take(size_t count)
 	CU_ASSERT_EQUAL_FATAL(grants_take(&grants, rows, count, now_ms), 0);
 }
 
-/* Key "shop" with these limits a minute, and "bo" with none. */
+/* Install key "shop" with these limits, and key "bo" without limits. */
 static void
 begin(double requests, double tokens, double at_once)
 {
@@ -50,7 +50,7 @@ admit(void)
 	    &refusal);
 }
 
-/* So many are let in one after the other, before one is refused. */
+/* Return how many sequential requests are admitted, up to 1000. */
 static int
 admitted(void)
 {
@@ -92,7 +92,7 @@ requests_come_back_evenly(void)
 	CU_ASSERT_EQUAL(shop()->usage.refused, 3);
 }
 
-/* Less than one a minute is let in now and then, not never. */
+/* A share below one request per minute must still admit some requests. */
 static void
 a_small_part_is_a_slow_one(void)
 {
@@ -137,7 +137,7 @@ so_many_at_once(void)
 	CU_ASSERT_FALSE(admit());
 	grant_release(shop(), 0, now_ms);
 	CU_ASSERT_TRUE(admit());
-	/* A part of them is one at least. */
+	/* A node's share of the concurrency limit is at least one. */
 	rows[0].share = 10;
 	take(2);
 	CU_ASSERT_FALSE(admit());

@@ -1,17 +1,21 @@
+/* Test that the handlers remember when each model was first seen. */
 #include "../suite.h"
 #include "router/handlers.h"
 
 static void
 a_model_is_as_old_as_it_was_seen(void)
 {
-	/* It lasts as long as the router. */
+	/* The handlers are never freed, so keep them reachable. */
 	static struct handlers *handlers;
 
 	CU_ASSERT_EQUAL_FATAL(handlers_make(&handlers), 0);
 	CU_ASSERT_EQUAL(handlers_first_seen(handlers, "tiny", 100), 100);
 	CU_ASSERT_EQUAL(handlers_first_seen(handlers, "tiny", 107), 100);
 	CU_ASSERT_EQUAL(handlers_first_seen(handlers, "other", 107), 107);
-	/* Its server knows better, or the clock was set back. */
+	/*
+	 * An earlier time wins, as when the server has one or the clock went
+	 * back.
+	 */
 	CU_ASSERT_EQUAL(handlers_first_seen(handlers, "tiny", 90), 90);
 	CU_ASSERT_EQUAL(handlers_first_seen(handlers, "tiny", 108), 90);
 }

@@ -1,4 +1,4 @@
-/* What the fault backend.stuck says of a backend. */
+/* Test how the router interprets a backend.stuck fault. */
 #include "router/table_make.h"
 #include "tests/unit/suite.h"
 
@@ -10,7 +10,7 @@ only_one_that_surely_does_nothing_answers_nobody(void)
 		.state = DROVER_BACKEND_STATE_SILENT, .silent_time = 20 };
 
 	CU_ASSERT_EQUAL(table_hang(&fault, &backend), SCHEDULE_HANGS);
-	/* Nobody sees its processes: it may read a long prompt. */
+	/* If the processes are not visible, it may be reading a long prompt. */
 	fault.confidence = 90;
 	CU_ASSERT_EQUAL(table_hang(&fault, &backend), SCHEDULE_HANGS_PARTLY);
 	fault.confidence = 95;

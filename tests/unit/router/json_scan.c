@@ -1,3 +1,4 @@
+/* Test the JSON scanner with valid, ambiguous and hostile input. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +48,7 @@ takes_no_name_with_a_nul_for_another(void)
 	CU_ASSERT_PTR_NULL(value.at);
 }
 
-/* Ollama takes "MODEL" for "model", and the last of two. */
+/* Ollama matches names case-insensitively and uses the last duplicate. */
 static void
 refuses_what_parsers_read_differently(void)
 {
@@ -115,7 +116,7 @@ reads_text(void)
 	    sizeof(text)), 15);
 }
 
-/* As deep as a body can be, and as many backslashes. */
+/* Use a huge body with maximal nesting, and then one full of backslashes. */
 static void
 takes_hostile_bodies_in_its_stride(void)
 {

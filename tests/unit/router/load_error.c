@@ -1,4 +1,4 @@
-/* Classification of error responses, and of the options of a request. */
+/* Test the classification of error responses and of request options. */
 #include <string.h>
 
 #include "router/load_error.h"

@@ -1,3 +1,4 @@
+/* Test merging the model lists of several backends into one response. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +24,7 @@ read_list(enum merge_list list, unsigned int kind, const char *body)
 	return entries;
 }
 
-/* Merges what is given and takes it. */
+/* Merge the lists and release them.  The caller frees the returned text. */
 static char *
 merge(enum merge_list list, json_t **given, size_t count)
 {
@@ -89,7 +90,7 @@ makes_ollama_entries_of_a_llama_server(void)
 	free(text);
 }
 
-/* What the server has, and has loaded; it stays until the server ends. */
+/* A llama-server keeps its model loaded until it exits. */
 static void
 tells_what_a_llama_server_has_loaded(void)
 {

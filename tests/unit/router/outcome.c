@@ -1,4 +1,4 @@
-/* What answers say of the backend, in the words of real servers. */
+/* Test how responses are classified, using the output of real servers. */
 #include <stdio.h>
 #include <string.h>
 
@@ -57,7 +57,7 @@ a_long_error_is_one_though_its_end_is_cut(void)
 	CU_ASSERT_EQUAL(of_error(500, body), TICKET_FAILED);
 }
 
-/* Ollama says so of a model whose file is gone, or is no model any more. */
+/* Ollama returns these errors if a model's file is missing or corrupt. */
 static void
 another_backend_may_have_what_one_lacks(void)
 {
@@ -81,7 +81,7 @@ a_stream_has_an_end(void)
 	CU_ASSERT_EQUAL(of_stream(SAYS("a") OLLAMA "\"response\":\"\","
 	    "\"done\":true,\"done_reason\":\"stop\",\"eval_count\":3}\n"),
 	    TICKET_DONE);
-	/* As Python writes it. */
+	/* Python puts a space after the colon. */
 	CU_ASSERT_EQUAL(of_stream(SAYS("a") "{\"done\": true}\n"), TICKET_DONE);
 	CU_ASSERT_EQUAL(of_stream(CHUNK("a") "data: [DONE]\n\n"),
 	    TICKET_DONE);
@@ -90,7 +90,7 @@ a_stream_has_an_end(void)
 	CU_ASSERT_EQUAL(of_stream(CHUNK("a") CHUNK("b") CHUNK("c")),
 	    TICKET_FAILED);
 	CU_ASSERT_EQUAL(of_stream(""), TICKET_FAILED);
-	/* Its last line is longer than what is kept of it. */
+	/* The last line is longer than the tail that the router keeps. */
 	memset(tail, '1', sizeof(tail));
 	strcpy(tail + 700, "],\"total_duration\":9,\"eval_count\":2}\n");
 	CU_ASSERT_EQUAL(of_stream(tail), TICKET_DONE);
@@ -107,13 +107,15 @@ an_error_after_tokens_counts_unless_it_is_the_requests(void)
 	    "data: [DONE]\n\n"), TICKET_FAILED);
 	CU_ASSERT_EQUAL(of_stream(CHUNK("a") "data: {\"error\":{\"code\":400,"
 	    "\"message\":\"the context is full\"}}\n\n"), TICKET_NEUTRAL);
-	/* What the model says is not the server's. */
+	/* An error object inside the generated text is not a server error. */
 	CU_ASSERT_EQUAL(of_stream(SAYS("{\\\"error\\\":1}") OLLAMA
 	    "\"response\":\"\",\"done\":true}\n"), TICKET_DONE);
 }
 
-/* Each API ends its streams in its own way, and a last event with the whole
-   answer in it is longer than the tail. */
+/*
+ * Each API ends its streams differently, and a final event that contains the
+ * whole response can be longer than the tail.
+ */
 static void
 streams_for_agents_have_ends(void)
 {
@@ -131,7 +133,7 @@ streams_for_agents_have_ends(void)
 	    TICKET_FAILED);
 }
 
-/* Ollama stops a model that does so, without the usual last line. */
+/* Ollama stops such a model without sending the usual final line. */
 static void
 a_model_that_repeats_itself_is_no_failure(void)
 {

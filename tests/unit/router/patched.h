@@ -1,4 +1,4 @@
-/* A request as the server gets it, where the router changes it in place. */
+/* Helper that applies a JSON patch to a request body. */
 #ifndef DROVER_TESTS_ROUTER_PATCHED_H
 #define DROVER_TESTS_ROUTER_PATCHED_H
 
@@ -7,7 +7,10 @@
 #include "../suite.h"
 #include "router/json_scan.h"
 
-/* changed: what the function that makes patches said.  Until the next call. */
+/*
+ * Return body with the patch applied, if changed is true.  The result is valid
+ * until the next call.
+ */
 static inline const char *
 patched(const char *body, bool changed, const struct json_patch *patch)
 {

@@ -1,4 +1,4 @@
-/* Parts of a model that are passed on while it comes. */
+/* Test relaying parts of a model to other nodes while it is still arriving. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,8 +41,9 @@ extents_are_what_was_written(void)
 }
 
 /*
- * A node for each letter, of which the first is the target: it has the model,
- * gets it, waits for it, lacks it, or has it and is down.
+ * Find the holders among one node per letter; the first is the target.  A node
+ * has the model (h), is getting it (g), waits for it (w), lacks it (l), or has
+ * it but is down (d).
  */
 static void
 find(struct holders *holders, const char *nodes, uint64_t seed)
@@ -129,7 +130,7 @@ static uv_loop_t loop;
 static int drained;
 static char directory[SCRATCH_BYTES];
 
-/* With the blobs "a" and "b". */
+/* Start a spool with blob "a" of 10 bytes and blob "b" of size bytes. */
 static struct spool *
 begin_spool(json_int_t size)
 {

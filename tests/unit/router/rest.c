@@ -1,4 +1,7 @@
-/* Who ends the rest of a router goes on when the main thread has looked. */
+/*
+ * Test that the worker that wakes an idle router waits for the main thread to
+ * refresh its state, but not indefinitely.
+ */
 #include <stdatomic.h>
 
 #include "router/rest.h"
@@ -18,7 +21,7 @@ on_roused(uv_async_t *async)
 	rest_end(async->data);
 }
 
-/* With two workers that rest, and the main thread. */
+/* Make the router idle: both workers, and then the main thread. */
 static void
 begin(void)
 {

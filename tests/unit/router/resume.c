@@ -1,7 +1,7 @@
 /*
- * Answers that one backend begins and another ends: what the client gets, and
- * what the other one is asked.  That real servers go on so is shown with them:
- * process-router-resume, process-router-resume-ollama.
+ * Test resuming a response on another backend: the output to the client, and
+ * the request to the second backend.  process-router-resume and
+ * process-router-resume-ollama test the same with real servers.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +24,13 @@
 #define ASKED	"{\"messages\":[{\"role\":\"user\",\"content\":\"hi\"}]," \
 	"\"stream\":true}"
 
-/* What the client has. */
+/* The output that the client has received. */
 struct client {
 	char	text[8192];
 	size_t	length;
 };
 
-/* Bytes that come so many at a time. */
+/* Pass backend output to the client, step bytes at a time. */
 static void
 say(struct client *client, struct resume *resume, const char *bytes,
     size_t step)
@@ -52,7 +52,7 @@ say(struct client *client, struct resume *resume, const char *bytes,
 	client->text[client->length] = '\0';
 }
 
-/* NULL: nobody is. */
+/* Return the request for the next backend, or NULL if it cannot resume. */
 static char *
 ask(struct resume *resume, const char *body)
 {
@@ -101,7 +101,7 @@ two_answers_are_one(void)
 	}
 }
 
-/* Of an event the client has the line, and not what ends it. */
+/* The client has an event's data line but not the blank line after it. */
 static void
 an_event_is_ended_by_the_next_backend(void)
 {
@@ -120,7 +120,7 @@ an_event_is_ended_by_the_next_backend(void)
 	resume_free(resume);
 }
 
-/* The client has seen that of the first one, though no token yet. */
+/* The client has seen the first backend's ID, although no token yet. */
 static void
 the_id_stays(void)
 {
@@ -134,7 +134,7 @@ the_id_stays(void)
 	resume_free(resume);
 }
 
-/* The last one breaks off behind the end, which another says anew. */
+/* The first backend fails after its finish reason; the next sends another. */
 static void
 an_end_is_told_once(void)
 {
@@ -146,7 +146,9 @@ an_end_is_told_once(void)
 	asks(resume, "{\"messages\":[{\"role\":\"user\"}],\"max_tokens\":1}",
 	    "{\"messages\":[{\"role\":\"user\"},{\"role\":\"assistant\","
 	    "\"content\":\"one\"}],\"max_tokens\":1}");
-	/* It had to say one token, which is beyond the limit. */
+	/*
+	 * The second backend must generate one token, which exceeds the limit.
+	 */
 	say(&client, resume, FIRST("b") TEXT("b", " two")
 	    END("b", "9", "1"), 1000);
 	CU_ASSERT_PTR_NULL(strstr(client.text, "two"));
@@ -155,7 +157,7 @@ an_end_is_told_once(void)
 	resume_free(resume);
 }
 
-/* Without "[DONE]" behind it, and it is told all the same. */
+/* A finish reason completes the response even if "[DONE]" is missing. */
 static void
 an_answer_with_its_reason_is_whole(void)
 {
@@ -207,7 +209,7 @@ ollama_goes_on_after_an_error(void)
 	resume_free(resume);
 }
 
-/* However it is cut. */
+/* This must hold wherever the stream is split. */
 static void
 what_is_more_than_text_passes_as_it_came(void)
 {
@@ -229,7 +231,7 @@ what_is_more_than_text_passes_as_it_came(void)
 	}
 }
 
-/* After a token, with this request. */
+/* Return whether the request can be resumed after the output in begin. */
 static bool
 is_fit(const char *path, const char *begin, const char *body)
 {
@@ -294,7 +296,7 @@ only_plain_text_goes_on(void)
 	CU_ASSERT_PTR_NULL(resume_make("/v1/embeddings"));
 }
 
-/* With some text, and with none. */
+/* Assert that any server suits before the first text, and check it after. */
 static void
 must_suit(const char *path, const char *begin,
     enum drover_backend_kind server, bool suits)
@@ -309,7 +311,7 @@ must_suit(const char *path, const char *begin,
 	resume_free(resume);
 }
 
-/* One that puts the text into a template would answer it. */
+/* A server that applies a template would reply to the text, not continue it. */
 static void
 a_server_suits_that_takes_the_text_as_its_own(void)
 {
@@ -349,7 +351,7 @@ a_template_that_closes_a_message_shows(void)
 	resume_free(resume);
 }
 
-/* Each token would be copied else. */
+/* Forwarding a token must not require a copy. */
 static void
 tokens_pass_where_they_are(void)
 {

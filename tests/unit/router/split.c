@@ -1,3 +1,4 @@
+/* Test splitting an embedding request into parts and joining the responses. */
 #include <errno.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@ json(const char *text)
 	return (struct json_part){ text, strlen(text) };
 }
 
-/* It is freed. */
+/* Assert the contents of text, and free it. */
 static void
 assert_text(struct json_text *text, const char *wanted)
 {

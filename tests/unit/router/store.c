@@ -1,3 +1,7 @@
+/*
+ * Test locating model files, and the concurrency and bandwidth limits for
+ * serving them to other nodes.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -94,17 +98,17 @@ gives_a_model_to_two_at_a_time(void)
 	CU_ASSERT_TRUE(places_take(&places, "n2", "tiny", false, 1));
 	CU_ASSERT_TRUE(places_take(&places, "n3", "tiny:latest", false, 1));
 	CU_ASSERT_FALSE(places_take(&places, "n4", "tiny", false, 1));
-	/* Its own is free, and so is that of another model. */
+	/* A node keeps its own place, and each model has separate places. */
 	CU_ASSERT_TRUE(places_take(&places, "n2", "tiny", false, 2));
 	CU_ASSERT_TRUE(places_take(&places, "n4", "large", false, 2));
-	/* That of n3, which has not asked for long. */
+	/* n4 takes the place of n3, which has been inactive for too long. */
 	CU_ASSERT_TRUE(places_take(&places, "n4", "tiny", false, later));
 	CU_ASSERT_FALSE(places_take(&places, "n3", "tiny", false, later));
 	CU_ASSERT_TRUE(places_take(&places, "n3", "tiny", true, later));
 	uv_mutex_destroy(&places.mutex);
 }
 
-/* What may be sent in so many seconds, in pieces of 100 bytes. */
+/* Return the bytes that may be sent in the given time, in 100-byte pieces. */
 static uint64_t
 sent_within(struct bandwidth *bandwidth, const struct bandwidth_limits *limits,
     int64_t seconds, uint64_t others)
@@ -135,7 +139,7 @@ keeps_models_within_their_bandwidth(void)
 	uv_mutex_destroy(&bandwidth.mutex);
 }
 
-/* And yet they get a twentieth. */
+/* Model transfers still get at least 5% of the bandwidth. */
 static void
 answers_go_before_models(void)
 {

@@ -1,11 +1,11 @@
-/* What a model thinks, within the text of its answer. */
+/* Test separating <think> reasoning from the text of a response. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "../suite.h"
 #include "router/thought.h"
 
-/* Both parts of a text that comes in pieces of that size. */
+/* Split text into reasoning and answer, feeding size bytes at a time. */
 static void
 split(const char *text, size_t size, char thoughts[64], char answer[64])
 {
@@ -37,10 +37,10 @@ is_told_from_the_answer(void)
 		    "hm < </thin \n", "a <think>" },
 		{ "<think></think>a", "", "a" },
 		{ "<think>\n\n</think>\n\na", "", "a" },
-		/* It had no time for more. */
+		/* The output ends before the closing tag. */
 		{ "<think>hm</thi", "hm</thi", "" },
 		{ "<think>", "", "" },
-		/* These are none. */
+		/* These contain no reasoning. */
 		{ " <thin", "", " <thin" },
 		{ "\n a", "", "\n a" },
 		{ "a <think>b</think>", "", "a <think>b</think>" },

@@ -1,4 +1,4 @@
-/* The trace of a request, as its client and the next server see it. */
+/* Test parsing the traceparent header and inserting the router's span. */
 #include <string.h>
 
 #include "../suite.h"

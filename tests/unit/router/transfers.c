@@ -1,3 +1,4 @@
+/* Test the list of model transfers, and parsing Ollama's pull progress. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,7 +94,7 @@ forgets_the_oldest_when_there_is_no_room(void)
 	transfers_free(transfers);
 }
 
-/* A byte at a time; returns the number of lines. */
+/* Feed text one byte at a time.  Returns the number of complete lines. */
 static int
 feed(struct progress *progress, const char *text)
 {

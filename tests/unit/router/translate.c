@@ -1,12 +1,14 @@
 /*
- * What a llama-server answers, as Ollama says it.  That the words are the same
- * is shown with real clients: process-router-conformance-llama.
+ * Test translating llama-server responses into Ollama's format.
+ * process-router-conformance-llama checks the result with real clients.
  */
 #include "translation.h"
 
 #define EVENT(json)	"data: " json "\n\n"
 
-/* All that the client gets for an answer that comes in parts of that size. */
+/*
+ * Translate a response in pieces of size bytes.  The caller frees the output.
+ */
 static char *
 answer(int status, const char *events, size_t size)
 {
@@ -60,7 +62,7 @@ calls_of_tools_are_whole(void)
 	translation_free(translation);
 }
 
-/* However its bytes come; and what it thinks is kept apart. */
+/* The output must not depend on the piece size, and reasoning is separate. */
 static void
 each_part_is_a_line(void)
 {
@@ -108,7 +110,7 @@ errors_have_the_form_of_ollama(void)
 	    "\"message\":\"no \\\"x\\\"\",\"type\":\"server_error\"}}", 9);
 	CU_ASSERT_STRING_EQUAL(said, "{\"error\":\"no \\\"x\\\"\"}");
 	free(said);
-	/* The next backend does better. */
+	/* A retry on another backend succeeds. */
 	said = answer(200, "{\"data\":[{\"embedding\":[0.5,1]}],"
 	    "\"usage\":{\"prompt_tokens\":1}}", 100);
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"embeddings\":[[0.5,1]]"));
@@ -146,7 +148,7 @@ vectors_come_as_they_were_written(void)
 	translation_free(translation);
 }
 
-/* As long as before, and no longer than they are. */
+/* Shortened vectors are normalized again; others are left unchanged. */
 static void
 vectors_are_cut(void)
 {
@@ -167,7 +169,7 @@ vectors_are_cut(void)
 	translation_free(translation);
 }
 
-/* The model is loaded, whatever the server makes of nothing. */
+/* An empty request only loads the model; the server's output is discarded. */
 static void
 who_asks_nothing_has_it_loaded(void)
 {
@@ -229,14 +231,17 @@ odds_stand_beside_their_words(void)
 #define WORD	EVENT("{\"choices\":[{\"delta\":{\"content\":\"b\"}}]}")
 #define FAILURE	"{\"code\":400,\"message\":\"too long\"}"
 
-/* One object, and nothing behind it. */
+/* The client gets a single error object, with nothing after it. */
 static void
 an_error_is_the_end(void)
 {
 	static const char *const errors[] = {
 		EVENT("{\"error\":" FAILURE "}") WORD "data: [DONE]\n\n",
 		"error: " FAILURE "\n\n",
-		/* Of a long one only the begin is held. */
+		/*
+		 * This error has no terminating newline, as when it is
+		 * truncated.
+		 */
 		"data: {\"error\":" FAILURE "}",
 	};
 	char events[512], *said;
@@ -269,7 +274,7 @@ an_error_is_the_end(void)
 	}
 }
 
-/* A server that goes away has not said all that it had to say. */
+/* A response that the server did not finish must not look complete. */
 static void
 half_an_answer_is_an_error(void)
 {

@@ -1,7 +1,7 @@
 /*
- * POST /v1/messages, the API of Anthropic, for a server that has OpenAI's
- * alone.  That the answers are those of a server which has it:
- * process-router-newer.
+ * Test translating Anthropic's POST /v1/messages for a server that has only
+ * the OpenAI API.  process-router-newer compares the responses with those of a
+ * server that implements the endpoint.
  */
 #include <stdio.h>
 
@@ -48,7 +48,7 @@ blocks_become_messages(void)
 	static const char calls[] = "\"tool_calls\":["
 	    "{\"id\":\"t1\",\"type\":\"function\",\"function\":"
 	    "{\"name\":\"sum\",\"arguments\":\"{\\\"a\\\":1}\"}}]";
-	/* What a tool says follows its call at once. */
+	/* A tool result must directly follow its call. */
 	static const char end[] = "{\"role\":\"tool\","
 	    "\"tool_call_id\":\"t1\",\"content\":\"3\"},"
 	    "{\"role\":\"user\",\"content\":\"and?\"}]";
@@ -255,7 +255,9 @@ tokens_are_counted_by_reading_them(void)
 	said = answer(200, several, 11);
 	CU_ASSERT_STRING_EQUAL(said, "{\"input_tokens\":5}");
 	free(said);
-	/* It has read no more than its context holds. */
+	/*
+	 * The server's count is capped by its context, so the estimate is used.
+	 */
 	translator_free(translator);
 	estimate = 9000;
 	json_decref(ask("/v1/messages/count_tokens", "{\"messages\":["

@@ -1,6 +1,6 @@
 /*
- * What clients of Ollama ask, as a llama-server takes it, and what is refused
- * as the real Ollama refuses it.
+ * Test translating Ollama requests for a llama-server.  Invalid requests must
+ * be rejected as Ollama rejects them.
  */
 #include "translation.h"
 
@@ -46,7 +46,7 @@ refuses_what_cannot_be_said(void)
 		CU_ASSERT_PTR_NULL(ask("/api/generate", wrong[i], ""));
 }
 
-/* Each as the real one says it, but for what it quotes. */
+/* The messages match Ollama's, except that they do not quote the input. */
 static void
 refuses_wrong_types(void)
 {
@@ -108,7 +108,7 @@ refuses_wrong_types(void)
 	}
 }
 
-/* And as it reads names whatever their case. */
+/* Like Ollama, the translation ignores the case of member names. */
 static void
 takes_what_ollama_takes(void)
 {
@@ -138,7 +138,7 @@ takes_what_ollama_takes(void)
 	translation_free(translation);
 }
 
-/* By the id that a client gives them, else by the name, else in their order. */
+/* Results are matched to calls by ID, otherwise by name, otherwise by order. */
 static void
 tools_answer_calls(void)
 {

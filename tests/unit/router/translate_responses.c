@@ -1,6 +1,7 @@
 /*
- * POST /v1/responses for a server that has POST /v1/chat/completions alone.
- * That the answers are those of a server which has it: process-router-newer.
+ * Test translating POST /v1/responses for a server that has only POST
+ * /v1/chat/completions.  process-router-newer compares the responses with
+ * those of a server that implements the endpoint.
  */
 #include <stdio.h>
 
@@ -58,8 +59,10 @@ items_become_messages(void)
 	    "{\"include_usage\":true}"));
 	json_decref(request);
 	translator_free(translator);
-	/* It reads calls where there is no text alone, and joins what follows
-	   to them. */
+	/*
+	 * Ollama reads tool calls only from a message without text, and merges
+	 * the following message into it.
+	 */
 	request = request_of(body, true);
 	snprintf(wanted, sizeof(wanted), "%s{\"role\":\"assistant\","
 	    "\"content\":null,%s},{\"role\":\"assistant\","
@@ -164,7 +167,7 @@ static const char several[] = ": a comment\n"
     "{\"name\":\"sum\",\"arguments\":\"{\\\"a\\\"\"}}]}")
     DELTA("{\"tool_calls\":[{\"index\":0,\"function\":"
     "{\"arguments\":\":2}\"}}]}")
-    /* An Ollama numbers none of them. */
+    /* Ollama gives every call the index 0. */
     DELTA("{\"tool_calls\":[{\"index\":0,\"id\":\"c2\",\"function\":"
     "{\"name\":\"sum\",\"arguments\":\"{}\"}}]}")
     END("tool_calls");
@@ -206,7 +209,7 @@ events_are_in_order(void)
 		CU_ASSERT_TRUE(is(GET(events, "18", "output_index"), "3"));
 		CU_ASSERT_TRUE(is(GET(events, "18", "item", "call_id"),
 		    "\"c2\""));
-		/* The last one has all that was done. */
+		/* The last event contains all completed items. */
 		CU_ASSERT_TRUE(json_equal(GET(events, "22", "response",
 		    "output", "1"), GET(events, "12", "item")));
 		CU_ASSERT_TRUE(json_equal(GET(events, "22", "response",
@@ -241,7 +244,7 @@ comes_whole_for_who_wants_it(void)
 	    "\"{\\\"a\\\":2}\""));
 	json_decref(response);
 	free(said);
-	/* There is a message, if it says nothing. */
+	/* The response contains a message even if there is no text. */
 	said = answer(200, END("stop"), 100);
 	response = json_loads(said, 0, NULL);
 	CU_ASSERT_TRUE(is(GET(response, "output", "0", "content", "0",
@@ -272,7 +275,7 @@ errors_are_told(void)
 	    "\"code\":\"model_not_found\"}}");
 	CU_ASSERT_EQUAL(translator_status(translator), 404);
 	free(said);
-	/* Before anything was said it can still have its status. */
+	/* An error before the first output can still set the HTTP status. */
 	said = answer(200, EVENT("{\"error\":{\"code\":503,"
 	    "\"message\":\"busy\"}}"), 9);
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"busy\""));
@@ -296,7 +299,7 @@ errors_are_told(void)
 		json_decref(events);
 		free(said);
 	}
-	/* The next backend does better. */
+	/* A retry on another backend succeeds. */
 	said = answer(200, DELTA("{\"content\":\"a\"}") END("stop"), 9);
 	CU_ASSERT_PTR_NOT_NULL(strstr(said, "event: response.completed"));
 	free(said);

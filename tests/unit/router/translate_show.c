@@ -1,4 +1,4 @@
-/* About a model of a llama-server, for POST /api/show. */
+/* Test the response to POST /api/show for a model of a llama-server. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,7 +52,7 @@ tells_what_the_server_tells(void)
 	json_decref(answer);
 }
 
-/* Clients read the architecture, and end where there is none. */
+/* Some clients fail if the architecture is missing, so it is always set. */
 static void
 tells_of_one_that_says_nothing(void)
 {
@@ -65,7 +65,7 @@ tells_of_one_that_says_nothing(void)
 	json_decref(answer);
 }
 
-/* Of old it told the context elsewhere, and nothing of the template. */
+/* Old servers report the context elsewhere and lack template capabilities. */
 static void
 reads_old_servers(void)
 {

@@ -1,6 +1,5 @@
 /*
- * A translator between a client and a server, for the tests of what it makes
- * of requests and answers.
+ * Helpers for testing how a translator converts requests and responses.
  */
 #ifndef DROVER_TESTS_ROUTER_TRANSLATING_H
 #define DROVER_TESTS_ROUTER_TRANSLATING_H
@@ -23,9 +22,9 @@
 	"\"completion_tokens\":2}}") "data: [DONE]\n\n"
 
 static struct translator *translator;
-static uint32_t estimate = 7;	/* of the tokens of a prompt */
+static uint32_t estimate = 7;	/* estimated prompt tokens */
 
-/* The request for the server, or NULL with what is wrong. */
+/* Return the translated request, or NULL with the reason in *why. */
 static json_t *
 ask(const char *path, const char *body, bool ollama, const char **why)
 {
@@ -42,7 +41,7 @@ ask(const char *path, const char *body, bool ollama, const char **why)
 	return made;
 }
 
-/* Is it what that text says, whatever the order? */
+/* Return whether value equals the JSON in text, ignoring member order. */
 static bool
 is(const json_t *value, const char *text)
 {
@@ -53,7 +52,9 @@ is(const json_t *value, const char *text)
 	return same;
 }
 
-/* All that the client gets for an answer that comes in parts of that size. */
+/*
+ * Translate a response in pieces of size bytes.  The caller frees the output.
+ */
 static char *
 answer(int status, const char *events, size_t size)
 {
@@ -74,7 +75,9 @@ answer(int status, const char *events, size_t size)
 	return all;
 }
 
-/* The events of a stream, each as its data, which has the name of it. */
+/*
+ * Return the data of each event in a stream, checking that type matches name.
+ */
 static json_t *
 events_of(const char *said)
 {
@@ -96,7 +99,7 @@ events_of(const char *said)
 	return events;
 }
 
-/* Are they called that, in this order?  names: with a space behind each. */
+/* Return whether the event types match names, each followed by a space. */
 static bool
 are(const json_t *events, const char *names)
 {
@@ -114,7 +117,7 @@ are(const json_t *events, const char *names)
 	return names[0] == '\0';
 }
 
-/* Follows names, and numbers of elements; the last one is "". */
+/* Follow a path of member names and array indexes, terminated by "". */
 static const json_t *
 get(const json_t *value, const char *const *path)
 {

@@ -1,4 +1,4 @@
-/* A request that is translated, for the tests of translate.h. */
+/* Helpers for the tests of translate.h. */
 #ifndef DROVER_TESTS_ROUTER_TRANSLATION_H
 #define DROVER_TESTS_ROUTER_TRANSLATION_H
 
@@ -13,7 +13,7 @@
 
 static struct translation *translation;
 
-/* The request for the server; NULL: it was refused. */
+/* Return the translated request, or NULL if it was rejected. */
 static json_t *
 ask(const char *path, const char *body, const char *wanted_target)
 {
@@ -29,7 +29,7 @@ ask(const char *path, const char *body, const char *wanted_target)
 	return request;
 }
 
-/* Is it what that text says, whatever the order? */
+/* Return whether value equals the JSON in text, ignoring member order. */
 static bool
 is(const json_t *value, const char *text)
 {

@@ -1,7 +1,7 @@
 /*
- * What the router asks of Ollama for itself, and takes out of the answer
- * again: that it is as without the router is shown with real servers, too,
- * process-router-answers.
+ * Test that the router requests usage data from Ollama and removes it from the
+ * response again.  process-router-answers checks with real servers that the
+ * client sees no difference.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 #define LAST	"{\"choices\":[],\"usage\":{\"prompt_tokens\":6}}"
 #define EVENT(json)	"data: " json "\n\n"
 
-/* The request as the server gets it; as it is where it is not changed. */
+/* Return the request body as the server would receive it. */
 static const char *
 asked(const char *body)
 {
@@ -77,7 +77,7 @@ other_requests_stay_as_they_are(void)
 		CU_ASSERT_PTR_EQUAL(asked(requests[i]), requests[i]);
 }
 
-/* What the client gets of an answer that comes in pieces of that size. */
+/* Return the client's output for a response that arrives in pieces. */
 static const char *
 given(const char *answer, size_t piece)
 {
@@ -117,7 +117,7 @@ the_client_gets_what_it_asked_for(void)
 		CU_ASSERT_STRING_EQUAL(given(answer, piece), wanted);
 }
 
-/* Nothing is copied of what has nothing to take out. */
+/* An event without usage data is passed on without copying. */
 static void
 a_token_passes_where_it_is(void)
 {
@@ -131,7 +131,7 @@ a_token_passes_where_it_is(void)
 	usage_free(&filter);
 }
 
-/* No server makes the router hold all that it sends. */
+/* A server must not be able to make the router buffer unlimited data. */
 static void
 a_line_without_end_is_not_held(void)
 {
