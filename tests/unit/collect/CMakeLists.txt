@@ -1,4 +1,4 @@
-# tests of collect: the host
+# Tests of the host collector.
 add_library(test-collect-tree STATIC tree.c)
 target_compile_definitions(test-collect-tree PUBLIC
 	COLLECT_TREES="${CMAKE_CURRENT_SOURCE_DIR}/trees")
@@ -19,7 +19,7 @@ target_compile_definitions(test-collect-parse PRIVATE
 drover_unit_test(collect-stuck SOURCES stuck.c LIBS drover-collect)
 target_link_options(test-collect-stuck PRIVATE -Wl,--wrap=statvfs)
 
-# tests of collect: the backend watch
+# Tests of backend monitoring.
 drover_unit_test(clients SOURCES clients_test.c LIBS drover-collect)
 drover_unit_test(backend SOURCES backend_test.c mock_server.c
 	LIBS drover-collect)

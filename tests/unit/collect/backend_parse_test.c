@@ -1,4 +1,4 @@
-/* What servers say, in the shapes of their versions, and hostile ones. */
+/* Test parsing the responses of old and new servers, and hostile input. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -31,9 +31,11 @@ test_text_keeps_letters_and_loses_controls(void)
 	    "Caf\xc3\xa9 \xe6\xa8\xa1 \xf0\x9f\xa6\x99");
 	check_clean("a\x1b[31mb\r\n\tc\x7f", "a?[31mb???c?");
 	check_clean("\xc2\x9b" "31m", "?31m");
-	/* Right-to-left override, zero width, byte order mark. */
+	/* Right-to-left override, zero-width space and byte order mark. */
 	check_clean("a\xe2\x80\xae" "b\xe2\x80\x8b" "c\xef\xbb\xbf", "a?b?c?");
-	/* Overlong, surrogate, beyond Unicode, cut off, stray. */
+	/*
+	 * Invalid UTF-8: overlong, surrogate, out of range, truncated, stray.
+	 */
 	check_clean("\xc0\x80\xed\xa0\x80\xf4\x90\x80\x80\xe6\xa8\xff",
 	    "????????????");
 }
@@ -50,7 +52,7 @@ test_text_is_cut_between_characters(void)
 	CU_ASSERT_STRING_EQUAL(to, "");
 }
 
-/* "[[],[],...,0]" with that many values inside. */
+/* Return "[[],[],...,0]" with count empty arrays, not NUL-terminated. */
 static char *
 many_values(size_t count)
 {
@@ -314,10 +316,10 @@ test_a_long_request_shows_as_steady_work(void)
 	} steps[] = {
 		{ 1000, false, 0, NAN }, { 1000, true, 10, 10 },
 		{ 1000, true, 30, 20 }, { 1000, true, 60, 30 },
-		/* ended between the two questions, then seen in full */
+		/* The request finishes between the two queries of one poll. */
 		{ 1000, false, 0, 0 }, { 1070, false, 0, 10 },
 		{ 1070, false, 0, 0 },
-		/* a server that was started again */
+		/* The server has restarted. */
 		{ 5, false, 0, NAN }, { 10, false, 0, 5 },
 	};
 	struct backend_progress progress;
@@ -356,17 +358,17 @@ test_slots_alone_tell_tokens_and_requests(void)
 	backend_progress_step(&progress, 2 * S, NULL, &slots, &rates);
 	CU_ASSERT_EQUAL(rates.tokens_per_s, 50);
 	CU_ASSERT_EQUAL(rates.requests_per_s, 0);
-	/* The next request of the slot. */
+	/* The slot has started its next request. */
 	slots = slot(2, true, 20);
 	backend_progress_step(&progress, 3 * S, NULL, &slots, &rates);
 	CU_ASSERT_EQUAL(rates.tokens_per_s, 20);
 	CU_ASSERT_EQUAL(rates.requests_per_s, 1);
-	/* That one ended, and another came and went. */
+	/* That request has finished, and so has another one. */
 	slots = slot(3, false, NAN);
 	backend_progress_step(&progress, 4 * S, NULL, &slots, &rates);
 	CU_ASSERT_EQUAL(rates.requests_per_s, 2);
 	CU_ASSERT_TRUE(isnan(rates.tokens_total));
-	/* Not known this time. */
+	/* This poll returns no data. */
 	backend_progress_step(&progress, 5 * S, NULL, NULL, &rates);
 	CU_ASSERT_TRUE(isnan(rates.tokens_per_s));
 }
@@ -385,7 +387,10 @@ test_slots_not_asked_for_while_idle_are_free(void)
 	backend_progress_step(&progress, 2 * S, &metrics, NULL, &rates);
 	CU_ASSERT_EQUAL(rates.tokens_per_s, 20);
 	CU_ASSERT_EQUAL(rates.requests_per_s, 1);
-	/* Busy, but the slots did not answer: half is not known. */
+	/*
+	 * The server is busy but /slots did not respond, so the rate is
+	 * unknown.
+	 */
 	metrics = counted(60, 1);
 	backend_progress_step(&progress, 3 * S, &metrics, NULL, &rates);
 	CU_ASSERT_TRUE(isnan(rates.tokens_per_s));
@@ -420,7 +425,7 @@ test_messages_are_one_clean_line(void)
 	    DROVER_BACKEND_STATE_DOWN);
 }
 
-/* Ollama lists the runner of a model that was replaced by its former digest. */
+/* After a model is replaced, Ollama lists its runner under the old digest. */
 static void
 the_digest_of_a_model_is_that_on_the_disk(void)
 {

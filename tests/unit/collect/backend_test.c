@@ -1,4 +1,4 @@
-/* The backend watch against a scripted server. */
+/* Test backend discovery, polling and failure states against a mock server. */
 #include <errno.h>
 #include <math.h>
 #include <netdb.h>
@@ -26,7 +26,7 @@
 static sem_t lookup_gate;
 static atomic_int lookups;
 
-/* The resolver of this whole program: no name but one that hangs. */
+/* Replace the resolver.  Each lookup blocks until released, and then fails. */
 int
 getaddrinfo(const char *host, const char *port,
     const struct addrinfo *hints, struct addrinfo **list)
@@ -169,7 +169,7 @@ test_an_ollama_is_found_and_read(void)
 	CU_ASSERT_EQUAL(model(&bench, "b:7b")->memory_bytes, 5000);
 	CU_ASSERT_EQUAL(model(&bench, "a:1b")->state,
 	    DROVER_MODEL_STATE_STORED);
-	/* It tells no slots; its owner may. */
+	/* Ollama does not report its slots, but they can be configured. */
 	CU_ASSERT_TRUE(isnan(value(&bench, BACKEND_METRIC_slots_total)));
 	backend_watch_slots(bench.watch, 6);
 	AWAIT_VALUE(&bench, slots_total, 6);
@@ -254,7 +254,7 @@ test_a_server_that_wants_a_key_says_so(void)
 	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_LLAMA_SERVER);
 	CU_ASSERT_STRING_EQUAL(bench.status.message, "wants a key (401): see "
 	    "backends[].key_file in drover.conf(5)");
-	/* With another one it is asked at once. */
+	/* A new key is tried immediately. */
 	backend_watch_key(bench.watch, "wrong", 0);
 	AWAIT(&bench.loop, state(&bench) == DROVER_BACKEND_STATE_ERROR &&
 	    strcmp(bench.status.message,
@@ -308,7 +308,7 @@ test_a_server_that_never_answers_is_silent_until_it_does(void)
 	    "accepts connections, no answer to /api/version within 50 ms");
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_probe_failures), 1);
 	AWAIT(&bench.loop, value(&bench, BACKEND_METRIC_silent_time) > 0.2);
-	/* It is not plagued with new connections meanwhile. */
+	/* No new connections are opened while the probe is waiting. */
 	CU_ASSERT_EQUAL(mock_connections(bench.mock), 1);
 	mock_json(bench.mock, "/api/version", 200, VERSION);
 	AWAIT_STATE(&bench, UP);
@@ -363,7 +363,7 @@ test_endpoints_that_are_switched_off_are_gaps(void)
 	CU_ASSERT_TRUE(isnan(value(&bench, BACKEND_METRIC_slots_busy)));
 	CU_ASSERT_TRUE(isnan(value(&bench, BACKEND_METRIC_kv_used)));
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_models_loaded), 1);
-	/* They are not asked again each time. */
+	/* These endpoints are not queried in every poll. */
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/metrics"), 1);
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/v1/models"), 1);
 	bench_close(&bench);
@@ -427,7 +427,7 @@ test_a_sleeping_llama_server_is_not_woken(void)
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_models_loaded), 0);
 	CU_ASSERT_EQUAL(model(&bench, "tiny")->state,
 	    DROVER_MODEL_STATE_STORED);
-	/* Awake and idle by /metrics: it may fall asleep. */
+	/* The server is now awake, and idle according to /metrics. */
 	mock_json(bench.mock, "/metrics", 200,
 	    "llamacpp:requests_processing 0\n");
 	mock_json(bench.mock, "/props", 200, awake);
@@ -456,7 +456,7 @@ test_an_idle_llama_server_with_metrics_may_fall_asleep(void)
 	bench_close(&bench);
 }
 
-/* What the probe gets, the state it means, and a part of the message. */
+/* Assert that a response yields this state and a message containing part. */
 static void
 check_failure(enum mock_manner manner, const char *bytes, size_t length,
     enum drover_backend_state wanted, const char *part)
@@ -471,7 +471,7 @@ check_failure(enum mock_manner manner, const char *bytes, size_t length,
 	CU_ASSERT_EQUAL(state(&bench), wanted);
 	CU_ASSERT_PTR_NOT_NULL(strstr(bench.status.message, part));
 	CU_ASSERT_TRUE(isnan(value(&bench, BACKEND_METRIC_models_loaded)));
-	/* Whatever it was, it is over when the server is sound again. */
+	/* The failure clears as soon as the server responds correctly. */
 	mock_json(bench.mock, "/api/version", 200, VERSION);
 	AWAIT_STATE(&bench, UP);
 	CU_ASSERT_STRING_EQUAL(bench.status.message, "");
@@ -599,7 +599,10 @@ test_a_jump_of_the_wall_clock_changes_nothing(void)
 		    "llamacpp:tokens_predicted_total %zu\n", i * 1000);
 		mock_json(bench.mock, "/metrics", 200, metrics);
 		AWAIT_VALUE(&bench, tokens_total, (double)i * 1000);
-		/* 1000 tokens in the two intervals that it can be. */
+		/*
+		 * The 1000 tokens fall within two polls, so the rate must be
+		 * high.
+		 */
 		CU_ASSERT_FALSE(value(&bench, BACKEND_METRIC_tokens) < 100);
 		loop_clock_wall_offset_s = jumps_s[i];
 		clock_gettime(CLOCK_REALTIME, &wall);
@@ -692,7 +695,7 @@ test_each_probe_without_answer_counts_once(void)
 	script_ollama(&bench);
 	mock_script(bench.mock, "/api/version", MOCK_SILENT, "", 0);
 	bench_watch(&bench, DROVER_BACKEND_KIND_OLLAMA, 10);
-	/* Patience ends, and it is asked again on another connection. */
+	/* After each timeout, the probe is retried on a new connection. */
 	AWAIT(&bench.loop, mock_connections(bench.mock) == 3);
 	AWAIT_VALUE(&bench, probe_failures, 3);
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_probes), 3);
@@ -702,7 +705,7 @@ test_each_probe_without_answer_counts_once(void)
 	bench_close(&bench);
 }
 
-/* A resolver that hangs until it is let go. */
+/* The replaced getaddrinfo() blocks until lookup_gate is posted. */
 static void
 test_a_hanging_name_server_holds_up_nothing(void)
 {
@@ -721,11 +724,11 @@ test_a_hanging_name_server_holds_up_nothing(void)
 	    "no address of hanging.test:"));
 	/* The resolver thread may not have been scheduled yet. */
 	AWAIT(&bench.loop, atomic_load(&lookups) > 0);
-	/* All of them waited for the one lookup. */
+	/* All probes have waited for the same lookup. */
 	CU_ASSERT_EQUAL(atomic_load(&lookups), 1);
 	sem_post(&lookup_gate);
 	AWAIT(&bench.loop, atomic_load(&lookups) == 2);
-	/* Stopped while the second one hangs. */
+	/* Stop the watch while the second lookup is blocked. */
 	backend_watch_stop(bench.watch);
 	bench.watch = NULL;
 	uv_run(&bench.loop, UV_RUN_NOWAIT);

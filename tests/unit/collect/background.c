@@ -1,4 +1,4 @@
-/* Work that never returns must not hold anybody up. */
+/* Test that background work that never returns does not block the caller. */
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
@@ -13,11 +13,11 @@
 
 #define MS	INT64_C(1000000)
 
-/* A round that waits for a byte, like one stuck in the kernel. */
+/* Work whose rounds block on a pipe, as if stuck in the kernel. */
 struct stuck {
-	int	wait[2];	/* what a round reads from */
-	int	released[2];	/* where release writes to */
-	int	rounds;		/* under the lock, like takes_signals */
+	int	wait[2];	/* a round reads from this pipe */
+	int	released[2];	/* release() writes to this pipe */
+	int	rounds;		/* locked, as is takes_signals */
 	bool	takes_signals;
 };
 
@@ -88,7 +88,7 @@ test_stuck(void)
 	background_stop(background);
 	/* Both calls returned while the round was still blocked. */
 	CU_ASSERT(timed_waits_ns < 5000 * MS);
-	/* What it holds is let go once the kernel lets go of it. */
+	/* The context is released once the blocked round returns. */
 	CU_ASSERT_EQUAL(write(stuck.wait[1], "x", 1), 1);
 	CU_ASSERT_EQUAL(read(stuck.released[0], &byte, 1), 1);
 	end(&stuck);

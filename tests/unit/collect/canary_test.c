@@ -1,4 +1,7 @@
-/* Canaries against a scripted server, and what an answer to one is. */
+/*
+ * Test when canaries are sent to a mock server, and how their responses are
+ * classified.
+ */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -34,7 +37,7 @@ an_answer_is_judged_by_what_it_says(void)
 	CU_ASSERT_EQUAL(judged(SAID), CANARY_OUTCOME_GOOD);
 	CU_ASSERT_EQUAL(judged("{\"response\":\" 7\",\"eval_count\":2}"),
 	    CANARY_OUTCOME_GOOD);
-	/* Tokens that are shown as nothing, and the character 0. */
+	/* Tokens that render as empty text are valid, and so is a NUL. */
 	CU_ASSERT_EQUAL(judged("{\"response\":\"\",\"eval_count\":3}"),
 	    CANARY_OUTCOME_GOOD);
 	CU_ASSERT_EQUAL(judged("{\"response\":\"a\\u0000b\"}"),
@@ -128,7 +131,7 @@ one_that_is_up_is_asked_now_and_then(void)
 	AWAIT_OUTCOME(&bench, GOOD);
 	CU_ASSERT_TRUE(bench.status.canary_ms >= begun_ms + 30);
 	CU_ASSERT_TRUE(bench.status.canary_ms <= now_ms());
-	/* Not again at once. */
+	/* The next canary does not follow immediately. */
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, POST), 1);
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/health") > 30);
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, POST), 1);
@@ -171,7 +174,7 @@ a_canary_is_no_work_of_others(void)
 	mock_json(bench.mock, "/slots", 200, SLOTS("true"));
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/slots") > 20);
 	AWAIT(&bench.loop, is_busy(&bench, 0));
-	/* Once it is over the same is the work of somebody else. */
+	/* After the canary has finished, a busy slot counts as client work. */
 	mock_json(bench.mock, POST, 200, SAID);
 	mock_drop(bench.mock);
 	AWAIT(&bench.loop, is_busy(&bench, 1));
@@ -306,7 +309,7 @@ an_older_ollama_is_asked_with_its_usual_context(void)
 	bench_close(&bench);
 }
 
-/* It would be loaded again. */
+/* A canary would load the model again. */
 static void
 what_was_just_unloaded_is_not_asked(void)
 {
@@ -323,7 +326,7 @@ what_was_just_unloaded_is_not_asked(void)
 	backend_watch_look(bench.watch);
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > asked + 3);
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/generate"), 0);
-	/* What is in memory is asked then. */
+	/* Once the model is loaded, it does get a canary. */
 	script_ollama(&bench, "");
 	backend_watch_want_canary(bench.watch);
 	backend_watch_look(bench.watch);

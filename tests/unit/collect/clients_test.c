@@ -1,5 +1,5 @@
 /*
- * Counting the clients of servers: real sockets on the loopback.
+ * Test counting the clients of a server, with real loopback sockets.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -70,7 +70,9 @@ bound_socket(const char *text, int port)
 	fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	CU_ASSERT_TRUE_FATAL(fd >= 0);
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-	/* All addresses and one of them at once. */
+	/*
+	 * Allow binding the wildcard and a specific address to the same port.
+	 */
 	setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one));
 	CU_ASSERT_EQUAL_FATAL(bind(fd, (struct sockaddr *)&address,
 	    bytes_of(&address)), 0);
@@ -106,7 +108,9 @@ client_of(const char *text, int port)
 	return fd;
 }
 
-/* A connection and its end at the server. */
+/*
+ * Connect to a server.  pair[0] is the client's end and pair[1] the server's.
+ */
 static void
 pair_of(int server, const char *text, int port, int pair[2])
 {
@@ -135,7 +139,7 @@ counted(const char *text, int port, int own)
 	return count.connections;
 }
 
-/* The end of a connection may be under way for a moment. */
+/* Poll until the count is wanted, because closing a connection takes time. */
 static bool
 becomes(double wanted, const char *text, int port)
 {
@@ -225,7 +229,7 @@ ipv6_counts_as_well(void)
 	clients_close(clients);
 }
 
-/* As most servers do: one socket for IPv6 and IPv4. */
+/* Most servers use one dual-stack socket for IPv6 and IPv4. */
 static void
 a_server_on_all_addresses_has_the_clients_of_all_of_them(void)
 {
@@ -247,7 +251,7 @@ a_server_on_all_addresses_has_the_clients_of_all_of_them(void)
 	clients_close(clients);
 }
 
-/* A proxy before a server, say. */
+/* An example is a proxy in front of a server. */
 static void
 another_server_on_the_same_port_has_its_own_clients(void)
 {
@@ -307,7 +311,7 @@ our_own_connection_does_not_count(void)
 	clients_close(clients);
 }
 
-/* Connects to the server as a process and user of its own, and lives on. */
+/* Fork a process that runs as user and holds two connections to the server. */
 static pid_t
 router_of(int port, uid_t user)
 {
@@ -320,7 +324,10 @@ router_of(int port, uid_t user)
 	if (pid == 0) {
 		if (setresuid(user, user, user) != 0)
 			_exit(1);
-		/* As a program that was run by that user. */
+		/*
+		 * setresuid() cleared this flag; an exec would have set it
+		 * again.
+		 */
 		(void)prctl(PR_SET_DUMPABLE, 1);
 		(void)client_of("127.0.0.1", port);
 		(void)client_of("127.0.0.1", port);
@@ -362,7 +369,7 @@ the_connections_of_the_router_do_not_count(void)
 	clients_close(clients);
 }
 
-/* Of the service, which is neither root nor that of its router. */
+/* The service runs as a user that is neither root nor the router's user. */
 static void
 nor_do_those_of_a_router_with_a_user_of_its_own(void)
 {
@@ -393,7 +400,7 @@ nor_do_those_of_a_router_with_a_user_of_its_own(void)
 	clients_close(clients);
 }
 
-/* Two watches of one server: the connection of each is ours. */
+/* Two watches monitor one server, and neither counts the other's connection. */
 static void
 the_own_connections_of_all_are_left_out_from_each(void)
 {
@@ -419,7 +426,7 @@ the_own_connections_of_all_are_left_out_from_each(void)
 	clients_close(clients);
 }
 
-/* A port of a client is free for a connection to another server. */
+/* The same local port can be used for a connection to a different server. */
 static void
 a_client_with_the_port_of_our_own_connection_counts(void)
 {
@@ -451,8 +458,8 @@ a_client_with_the_port_of_our_own_connection_counts(void)
 }
 
 /*
- * As where packets are turned to a container: we are connected, and there
- * is no other end of it at the port of the server.
+ * With NAT to a container, our own connection is established, but its other
+ * end does not appear at the server's port.
  */
 static void
 a_server_that_is_not_where_we_are_connected_to_is_not_known(void)
@@ -464,7 +471,7 @@ a_server_that_is_not_where_we_are_connected_to_is_not_known(void)
 	other = server_at("127.0.0.1", 0);
 	pair_of(other, "127.0.0.1", port_of(other), own);
 	CU_ASSERT_TRUE(isnan(counted("127.0.0.1", port_of(server), own[0])));
-	/* An end that is gone is no sign of that. */
+	/* A connection that the peer has closed does not indicate NAT. */
 	close(own[1]);
 	CU_ASSERT_EQUAL(counted("127.0.0.1", port_of(server), own[0]), 0);
 	close(own[0]);
@@ -493,7 +500,7 @@ a_server_on_another_machine_is_not_known(void)
 	clients_close(clients);
 }
 
-/* It no longer listens and serves those it has to their end. */
+/* The server has stopped listening but still serves its existing clients. */
 static void
 a_server_that_ends_in_order_still_has_its_clients(void)
 {
@@ -537,7 +544,7 @@ many_servers_are_told_apart(void)
 	clients_close(clients);
 }
 
-/* Beyond what one look can ask for nothing is known, and nothing breaks. */
+/* Servers beyond the port limit of one query get an unknown count. */
 static void
 more_servers_than_one_look_takes_are_not_known(void)
 {
@@ -581,7 +588,7 @@ two_thousand_connections_are_counted(void)
 	clients_close(clients);
 }
 
-/* Its descriptors are closed behind its back; the next look has new ones. */
+/* Replace the collector's socket to make one query fail.  It must reopen it. */
 static void
 a_kernel_that_does_not_answer_is_not_known_until_it_does(void)
 {
@@ -593,7 +600,7 @@ a_kernel_that_does_not_answer_is_not_known_until_it_does(void)
 	first = dup(server);
 	close(first);
 	CU_ASSERT_EQUAL(counted("127.0.0.1", port, -1), 0);
-	/* It took the lowest free descriptor for its own. */
+	/* The collector's socket has the lowest descriptor that was free. */
 	CU_ASSERT_TRUE_FATAL(dup2(server, first) == first);
 	CU_ASSERT_TRUE(isnan(counted("127.0.0.1", port, -1)));
 	CU_ASSERT_EQUAL(counted("127.0.0.1", port, -1), 0);
@@ -601,7 +608,7 @@ a_kernel_that_does_not_answer_is_not_known_until_it_does(void)
 	clients_close(clients);
 }
 
-/* Those of that server that have been silent for so long. */
+/* Return the number of connections that have been idle for idle_ms. */
 static size_t
 idle(const struct sockaddr_storage *address, uint32_t idle_ms)
 {
@@ -612,7 +619,7 @@ idle(const struct sockaddr_storage *address, uint32_t idle_ms)
 	return count.idle;
 }
 
-/* Who waits for an answer is not idle, however long that takes. */
+/* A client that waits for a response is not idle, however long it waits. */
 static void
 a_connection_without_a_request_is_idle(void)
 {
@@ -627,7 +634,7 @@ a_connection_without_a_request_is_idle(void)
 	CU_ASSERT_EQUAL(write(asks[0], "ask", 3), 3);
 	CU_ASSERT_EQUAL(write(kept[0], "ask", 3), 3);
 	CU_ASSERT_EQUAL(read(kept[1], bytes, sizeof(bytes)), 3);
-	/* The kernel counts in ticks of its clock. */
+	/* The kernel records these times in clock ticks. */
 	usleep(20000);
 	CU_ASSERT_EQUAL(write(kept[1], "told", 4), 4);
 	CU_ASSERT_EQUAL(read(kept[0], bytes, sizeof(bytes)), 4);

@@ -1,4 +1,7 @@
-/* Devices that come, go and are given another name; where models lie. */
+/*
+ * Test devices that appear, disappear or are renamed, locating the model
+ * store, and counting CPU cores.
+ */
 #include <sys/stat.h>
 
 #include <limits.h>
@@ -13,7 +16,7 @@
 #include "tree.h"
 #include "../suite.h"
 
-#define PATIENCE	400	/* of 50 ms */
+#define PATIENCE	400	/* polls of 50 ms */
 
 static struct tree tree;
 static struct host_collector *collector;
@@ -39,7 +42,7 @@ end(void)
 	tree_close(&tree);
 }
 
-/* Calls of this thread to allocate; the linker hands them to us. */
+/* This thread's allocations, counted by the linker's --wrap functions. */
 static _Thread_local size_t allocations;
 
 void	*__real_malloc(size_t size);
@@ -76,7 +79,7 @@ put(const char *path, const char *text)
 	tree_write(&tree, path, text, strlen(text));
 }
 
-/* Sample until the device is there, or no longer there. */
+/* Sample until the device is present or absent, as given by there. */
 static bool
 wait_device(const char *name, bool there)
 {
@@ -136,7 +139,7 @@ test_new_devices(void)
 	end();
 }
 
-/* The rate of what stays is not disturbed by what goes. */
+/* Removing one device must not disturb the rates of the others. */
 static void
 test_gone_device(void)
 {
@@ -173,7 +176,7 @@ test_renamed_device(void)
 	end();
 }
 
-/* The order of /proc/net/dev is not that of the sample. */
+/* The device order in a sample is independent of that in /proc/net/dev. */
 static void
 test_stable_order(void)
 {
@@ -221,12 +224,12 @@ test_store_places(void)
 	begin("linux-6.18-vm", NULL);
 	CU_ASSERT(isnan(sample.node[NODE_METRIC_store_free]));
 	CU_ASSERT(find_device(&sample, "filesystem/models") == NULL);
-	/* A store that is made later is found. */
+	/* A store that is created later is found. */
 	put("home/someone/.ollama/models/blob", "");
 	CU_ASSERT(wait_known(NODE_METRIC_store_free, true));
 	CU_ASSERT(strstr(find_device(&sample, "filesystem/models")->label,
 	    "/home/someone/.ollama/models") != NULL);
-	/* ... and one that goes is unknown again. */
+	/* A store that is removed becomes unknown again. */
 	tree_remove(&tree, "home");
 	CU_ASSERT(wait_known(NODE_METRIC_store_free, false));
 	end();
@@ -261,7 +264,7 @@ test_store_option(void)
 	end();
 }
 
-/* lists: the threads of the core of each processor; "": it is offline. */
+/* Count cores, given the sibling list of each CPU ("" if it is offline). */
 static long
 cores_of(const char *const *lists)
 {

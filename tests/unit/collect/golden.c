@@ -1,9 +1,10 @@
 /*
- * The whole collector on golden trees.  trees/NAME/expected says what it
- * must find, one value a line: NAME VALUE; NAME growth VALUE for a rate
- * that came from this growth; NAME any for what is known but not its
- * value.  Metrics of the node come first, then each device after a line
- * [DEVICE].  What is not in the file must be NaN.
+ * Test the whole host collector against recorded /proc and /sys trees.
+ *
+ * trees/NAME/expected lists the results, one per line.  "NAME VALUE" is an
+ * exact value, "NAME growth VALUE" a rate that results from this increase, and
+ * "NAME any" any known value.  The node's metrics come first, and each device
+ * follows a "[DEVICE]" line.  Metrics that are not listed must be NaN.
  */
 #include <limits.h>
 #include <math.h>
@@ -15,12 +16,12 @@
 #include "tree.h"
 #include "../suite.h"
 
-/* What the expectations of one tree are compared with. */
+/* The state of a comparison between a sample and its expected values. */
 struct comparison {
 	const char		*tree;
 	const struct sample	*sample;
 	double			 seconds;
-	const double		*value;	/* of the node or a device */
+	const double		*value;	/* current node or device */
 	const char *const	*names;
 	size_t			 count;
 	size_t			 devices;
@@ -28,7 +29,7 @@ struct comparison {
 	int			 failures;
 };
 
-/* What other parts of drover fill in. */
+/* Metrics that are filled in by other modules. */
 static const char *const node_elsewhere[] = {
 	"gpus", "gpu_busy", "gpu_memory_used", "gpu_temperature_max",
 	"backends", "backends_up", "slots_busy", "slots_total",
@@ -56,7 +57,7 @@ is_close(double left, double right)
 	return fabs(left - right) <= 1e-6 * fmax(fabs(left), 1e-3);
 }
 
-/* What remains of the node or device must be NaN. */
+/* Check that all unlisted metrics of the node or device are NaN. */
 static void
 end_section(struct comparison *comparison, const char *what)
 {
@@ -118,7 +119,7 @@ static const char *const kind_names[] = {
 #undef WORD
 };
 
-/* Devices must come in the order of the file. */
+/* Devices must appear in the same order as in the file. */
 static void
 begin_device(struct comparison *comparison, const char *name)
 {
@@ -257,7 +258,7 @@ test_container(void)
 	finds_what_is_expected("container");
 }
 
-/* Rates need a second sample; everything else is there at once. */
+/* Rates need a second sample; other metrics are known immediately. */
 static void
 test_first_sample(void)
 {

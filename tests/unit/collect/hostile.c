@@ -1,7 +1,8 @@
 /*
- * /proc and /sys that are spoiled, unreadable or something else than they
- * should be: the metrics of that file are unknown, all others are as they
- * were, nothing waits, and when the file is well again so is the metric.
+ * Test the collector with /proc and /sys files that are corrupt, unreadable or
+ * of the wrong type.  Only the metrics from the affected file may become
+ * unknown.  Sampling must not block, and the metrics must return when the file
+ * does.
  */
 #include <sys/stat.h>
 
@@ -112,7 +113,7 @@ test_backwards(void)
 	end();
 }
 
-/* Wrapped at 2^64, and beyond what 64 bits hold. */
+/* Use counters that wrap at 2^64, and values that exceed 64 bits. */
 static void
 test_huge(void)
 {
@@ -133,7 +134,7 @@ test_huge(void)
 	end();
 }
 
-/* Put what cannot be read in the place of a file. */
+/* Replace a file with a FIFO, a directory or a symbolic link to with. */
 static void
 replace(const char *path, const char *with)
 {
@@ -197,7 +198,7 @@ test_nothing_at_all(void)
 	host_collector_close(collector);
 }
 
-/* More text than the buffer holds at first, and than it may ever hold. */
+/* The file exceeds first the initial buffer size, and then the maximum. */
 static void
 test_long_file(void)
 {
@@ -278,8 +279,8 @@ check_sample(void)
 }
 
 /*
- * Every tree again and again with some of its files spoiled, by a
- * collector that is opened on it so, and by one that was open before.
+ * Repeatedly corrupt some files of a tree.  Sample it with a collector that
+ * was opened before the damage, and with collectors opened afterwards.
  */
 static void
 spoil_tree(const char *name, struct mutation *mutation)

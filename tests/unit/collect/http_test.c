@@ -1,4 +1,4 @@
-/* Addresses, answers in pieces, and the client against a server. */
+/* Test URL parsing, incremental response parsing and the HTTP client. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,7 +60,7 @@ test_anything_but_host_and_port_is_refused(void)
 	CU_ASSERT_EQUAL(http_url_parse(&url, text), -EINVAL);
 }
 
-/* Feeds text in pieces of that many bytes; the result of the last. */
+/* Feed text in pieces of the given size, and return the last result. */
 static int
 feed(struct http_response *response, const char *text, size_t length,
     size_t piece)
@@ -71,7 +71,9 @@ feed(struct http_response *response, const char *text, size_t length,
 
 	for (at = 0; at < length && result == 0; at += bytes) {
 		bytes = length - at < piece ? length - at : piece;
-		/* Of its own size, so that a sanitizer sees the end. */
+		/*
+		 * Use an exact-size copy, so that a sanitizer detects overruns.
+		 */
 		copy = malloc(bytes);
 		memcpy(copy, text + at, bytes);
 		result = http_response_feed(response, copy, bytes);
@@ -325,7 +327,7 @@ test_a_connection_that_was_dropped_is_made_again(void)
 	get(&bench, "/a", 5000, 5000);
 	CU_ASSERT_EQUAL(bench.error, 0);
 	CU_ASSERT_EQUAL(mock_connections(bench.mock), 2);
-	/* Closed in answer to a request, and not by a fresh connection. */
+	/* A request that fails on a reused connection is retried only once. */
 	mock_script(bench.mock, "/cut", MOCK_CLOSE, "", 0);
 	get(&bench, "/cut", 5000, 5000);
 	CU_ASSERT_EQUAL(bench.error, -EPIPE);
@@ -379,7 +381,9 @@ test_an_answer_in_the_socket_counts_after_a_stall(void)
 	http_client_get(bench.client, "/a", 30, 30);
 	while (mock_asked(bench.mock, "/a") == 0)
 		uv_run(&bench.loop, UV_RUN_ONCE);
-	/* The answer is there; this process gets no time to read it. */
+	/*
+	 * The response has arrived, but this process stalls before reading it.
+	 */
 	stalled_ns = uv_hrtime();
 	while (uv_hrtime() - stalled_ns < 60000000)
 		continue;
@@ -456,7 +460,7 @@ test_names_are_looked_up_and_each_address_tried(void)
 	struct bench bench;
 	char url[64];
 
-	/* localhost may be ::1 first, where nothing listens. */
+	/* localhost may resolve to ::1 first, where nothing listens. */
 	bench_open(&bench);
 	http_client_close(bench.client);
 	snprintf(url, sizeof(url), "http://localhost:%d",
@@ -474,7 +478,7 @@ test_a_name_without_address_is_told(void)
 
 	bench_open(&bench);
 	http_client_close(bench.client);
-	/* A label of more than 63 bytes fails without asking anybody. */
+	/* A label longer than 63 bytes fails without a DNS query. */
 	bench_client(&bench, "http://aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	    "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa:80");
 	get(&bench, "/a", 10000, 10000);

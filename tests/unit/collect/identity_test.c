@@ -1,6 +1,6 @@
 /*
- * Identification of model servers.  The processes are real: each is a shell
- * that waits for input under the command line of the program that it mimics.
+ * Test the identification of model servers.  The processes are real: each is a
+ * shell that waits for input under the command line of the program it mimics.
  */
 #include <net/if.h>
 #include <netinet/in.h>
@@ -59,7 +59,7 @@ static void
 set_up(void)
 {
 	scratch_make(directory, "identity");
-	/* The shell takes the first argument for the name of its script. */
+	/* The shell treats its first argument as the name of its script. */
 	run_shell("echo read line | tee serve runner wait >", "/dev/null");
 	CU_ASSERT_EQUAL_FATAL(pipe2(input, O_CLOEXEC), 0);
 }
@@ -134,7 +134,7 @@ struct mimic {
 	const char	*child_lines[2];
 	const char	*address;	/* of its container, or NULL */
 	uint16_t	 port;		/* in the container */
-	/* If set, it listens on the host, and this is filled in. */
+	/* If set, the process listens on the host, and this is filled in. */
 	struct work_question *question;
 };
 

@@ -1,5 +1,7 @@
-/* vLLM, SGLang and others with OpenAI's API: what they are known by, and what
-   they count, in the words of their versions. */
+/*
+ * Test the detection, metrics and progress counters of different versions of
+ * vLLM, SGLang, llama-server, llama-swap and other OpenAI-compatible servers.
+ */
 #include <errno.h>
 #include <math.h>
 #include <string.h>
@@ -109,7 +111,7 @@ test_a_vllm_is_found_and_read(void)
 	CU_ASSERT_EQUAL(VALUE(&bench, tokens_total), 900);
 	CU_ASSERT_EQUAL(VALUE(&bench, models_loaded), 1);
 	CU_ASSERT_EQUAL_FATAL(bench.status.model_count, 1);
-	/* By that path it wants to be asked for it. */
+	/* vLLM expects the full path as the model name in requests. */
 	CU_ASSERT_STRING_EQUAL(bench.status.models[0].name, "/srv/llama");
 	CU_ASSERT_EQUAL(bench.status.models[0].context_tokens, 8192);
 	bench_close(&bench);
@@ -133,7 +135,9 @@ test_a_vllm_that_sleeps_has_no_model_to_ask(void)
 	    "1.0\n");
 	AWAIT(&bench.loop, VALUE(&bench, models_loaded) == 1);
 	CU_ASSERT_EQUAL(bench.status.model_count, 1);
-	/* Older ones say it elsewhere, where that was allowed. */
+	/*
+	 * Older versions report sleep only at /is_sleeping, if it is enabled.
+	 */
 	script_vllm(&bench, "");
 	mock_json(bench.mock, "/is_sleeping", 200, "{\"is_sleeping\":true}");
 	AWAIT(&bench.loop, VALUE(&bench, models_loaded) == 0);
@@ -186,7 +190,7 @@ test_a_sglang_is_found_and_read(void)
 	CU_ASSERT_EQUAL(VALUE(&bench, tokens_total), 50);
 	/* These counters move only when a request ends. */
 	CU_ASSERT_TRUE(isnan(bench.status.steps));
-	/* It would make a token each time. */
+	/* SGLang generates a token for every /health request. */
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/health"), 0);
 	bench_close(&bench);
 }
@@ -206,7 +210,7 @@ test_another_server_is_taken_where_somebody_lists_it(void)
 	CU_ASSERT_TRUE(isnan(VALUE(&bench, slots_busy)));
 	bench_close(&bench);
 
-	/* Looked for, it may be anything. */
+	/* Discovery does not accept such a server, which could be anything. */
 	bench_open(&bench);
 	mock_json(bench.mock, "/v1/models", 200, OTHER_MODELS);
 	bench_watch(&bench, true);
@@ -216,7 +220,7 @@ test_another_server_is_taken_where_somebody_lists_it(void)
 	bench_close(&bench);
 }
 
-/* Other nodes would be told that it has none. */
+/* first_round is set so that other nodes are not sent an empty model list. */
 static void
 test_one_is_up_before_its_models_are_known(void)
 {

@@ -1,6 +1,6 @@
 /*
- * Running a loop until a condition holds.  A condition that does not come
- * true within the guard fails the test; nothing waits a fixed time.
+ * Helpers that run an event loop until a condition holds.  The test fails if
+ * that takes longer than LOOP_GUARD_MS.
  */
 #ifndef DROVER_TESTS_LOOP_AWAIT_H
 #define DROVER_TESTS_LOOP_AWAIT_H
@@ -17,7 +17,7 @@ loop_guard_ring(uv_timer_t *timer)
 	*(bool *)timer->data = true;
 }
 
-/* Runs the loop once; a guard keeps it from blocking for ever. */
+/* Run the loop once.  Returns false if LOOP_GUARD_MS have passed. */
 static inline bool
 loop_turn(uv_loop_t *loop, uint64_t begun_ms)
 {

@@ -20,7 +20,7 @@ struct peer {
 	uv_tcp_t	 tcp;
 	uv_timer_t	 timer;
 	struct mock_server *mock;
-	struct script	*waiting;	/* silent so far */
+	struct script	*waiting;	/* response is withheld */
 	struct script	*dripping;
 	size_t		 dripped;
 	char		 request[2048];
@@ -323,7 +323,7 @@ mock_open(uv_loop_t *loop, const char *address, int port)
 	struct mock_server *mock = calloc(1, sizeof(*mock));
 	struct sockaddr_storage bind_to;
 
-	/* As the process of a watch must. */
+	/* Any process that runs a backend watch must ignore SIGPIPE. */
 	signal(SIGPIPE, SIG_IGN);
 	memset(&bind_to, 0, sizeof(bind_to));
 	mock->loop = loop;

@@ -1,4 +1,4 @@
-/* Spoiling text. */
+/* Deterministic random corruption of text, for parser tests. */
 #include "mutation.h"
 
 #include <string.h>

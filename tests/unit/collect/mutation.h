@@ -1,4 +1,4 @@
-/* Spoiling text, the same way in every run. */
+/* Deterministic random corruption of text, for parser tests. */
 #ifndef DROVER_TESTS_COLLECT_MUTATION_H
 #define DROVER_TESTS_COLLECT_MUTATION_H
 
@@ -6,12 +6,12 @@
 #include <stdint.h>
 
 struct mutation {
-	uint64_t	state;		/* not 0 */
+	uint64_t	state;		/* must not be 0 */
 };
 
-/* A number below the limit. */
+/* Return a pseudorandom number below limit. */
 size_t	mutation_below(struct mutation *mutation, size_t limit);
-/* Spoil the bytes in one way; returns their new length, at most room. */
+/* Apply one random mutation.  Returns the new length, at most room. */
 size_t	mutation_apply(struct mutation *mutation, char *bytes, size_t length,
 	    size_t room);
 

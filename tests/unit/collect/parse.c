@@ -1,4 +1,4 @@
-/* The parsers of the host collector, each on text made for it. */
+/* Test the parsers of the host collector with crafted and mutated input. */
 #include <sys/mman.h>
 
 #include <dirent.h>
@@ -51,7 +51,7 @@ test_numbers(void)
 	CU_ASSERT(isnan(number_of("18446744073709551616\n")));
 	CU_ASSERT(isnan(number_of("")));
 	CU_ASSERT(isnan(number_of("\n")));
-	/* What is no number takes the place of one. */
+	/* An invalid field is still consumed, so later fields stay aligned. */
 	CU_ASSERT_EQUAL(text_number(&text), 7);
 	CU_ASSERT(isnan(text_number(&text)));
 	CU_ASSERT_EQUAL(text_number(&text), 8);
@@ -75,7 +75,7 @@ test_signed_and_decimal(void)
 	CU_ASSERT_EQUAL(text_decimal(&decimals), 4);
 }
 
-/* Cut at any byte, a value is whole or unknown, never a shorter one. */
+/* Truncation at any byte must give the full value or NaN, never a prefix. */
 static void
 test_truncated(void)
 {
@@ -154,7 +154,7 @@ test_columns_by_name(void)
 	    "Tcp: RetransSegs X OutSegs\nTcp: 1 -2 3\n"), value);
 	CU_ASSERT_EQUAL(value[0], 3);
 	CU_ASSERT_EQUAL(value[1], 1);
-	/* Another order, then a column less, then no values. */
+	/* Try another order, then a missing column, then missing values. */
 	protocol_parse(&protocol, text_of(
 	    "Tcp: OutSegs RetransSegs\nTcp: 10 20\n"), value);
 	CU_ASSERT_EQUAL(value[0], 10);
@@ -220,7 +220,7 @@ test_temperatures(void)
 	CU_ASSERT(isnan(temperature_parse(text_of(""))));
 }
 
-/* A text that ends where the next page cannot be read. */
+/* A buffer that is followed by an inaccessible guard page. */
 struct edge {
 	char	*pages;
 	size_t	 size;
@@ -272,8 +272,8 @@ read_seed(const char *name, char *seed, size_t size)
 }
 
 /*
- * An overrun faults here even without a sanitizer; numbers that make no
- * sense abort in the fuzzer's function.
+ * The guard page catches overruns even without a sanitizer, and the fuzz
+ * target aborts on implausible values.
  */
 static void
 test_mutations(void)

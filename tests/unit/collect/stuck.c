@@ -1,7 +1,7 @@
 /*
- * A file system whose server died: statvfs(2) does not come back.  The
- * linker hands us the calls; those for a path in which "stuck" stands
- * wait until a byte is written.
+ * Test that the collector survives a hung file system, such as one whose
+ * server has died.  A wrapper makes statvfs(2) block for paths that contain
+ * "stuck", until the test writes a byte to a pipe.
  */
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -20,7 +20,7 @@
 
 #define MS	INT64_C(1000000)
 
-/* One that is stuck says so in entered, reads from gate, writes passed. */
+/* A blocked call writes to entered, waits on gate, then writes to passed. */
 static int entered[2];
 static int gate[2];
 static int passed[2];
@@ -43,7 +43,7 @@ __wrap_statvfs(const char *path, struct statvfs *status)
 	return __real_statvfs(path, status);
 }
 
-/* Sample until the space left for models is known, or no longer known. */
+/* Sample until the model store's free space is known or unknown, as given. */
 static bool
 wait_known(struct host_collector *collector, struct sample *sample,
     bool known)
@@ -79,13 +79,15 @@ test_stuck(void)
 	CU_ASSERT_EQUAL_FATAL(host_collector_open(&collector, &options), 0);
 	CU_ASSERT(wait_known(collector, &sample, true));
 
-	/* The last answer grows old; everything else goes on. */
+	/* The last result expires, and the other metrics are unaffected. */
 	__atomic_store_n(&stuck, true, __ATOMIC_RELEASE);
 	CU_ASSERT(wait_known(collector, &sample, false));
 	CU_ASSERT(!isnan(sample.node[NODE_METRIC_state_free]));
 	CU_ASSERT(!isnan(sample.node[NODE_METRIC_memory_total]));
 
-	/* It answers again, and hangs again when the collector closes. */
+	/*
+	 * statvfs() recovers, and hangs again before the collector is closed.
+	 */
 	CU_ASSERT_EQUAL(read(entered[0], &byte, 1), 1);
 	__atomic_store_n(&stuck, false, __ATOMIC_RELEASE);
 	CU_ASSERT_EQUAL(write(gate[1], "x", 1), 1);

@@ -1,4 +1,4 @@
-/* Golden trees. */
+/* Helpers for golden trees; see tree.h. */
 #include "tree.h"
 
 #include <sys/stat.h>
@@ -104,7 +104,7 @@ wait_since(const struct sample *sample, int64_t ns)
 	clock_nanosleep(CLOCK_BOOTTIME, TIMER_ABSTIME, &deadline, NULL);
 }
 
-/* The trees with a model store have a temperature too. */
+/* Trees that have a model store also have a temperature sensor. */
 static bool
 is_awake(const struct sample *sample, const struct tree *tree)
 {

@@ -1,4 +1,4 @@
-/* How much real processes work that hold real sockets. */
+/* Test measuring the CPU use and state of real processes that hold a socket. */
 #include <math.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -35,8 +35,8 @@ spin(void)
 }
 
 /*
- * A server that holds the socket, and a child of it that works while busy.
- * The pipe tells that both are there.
+ * Fork a server that holds the socket, with a child that spins if busy is set.
+ * Returns once both processes exist.
  */
 static pid_t
 server_with_child(int socket_fd, bool busy)
@@ -86,7 +86,7 @@ listener(uint64_t *inode)
 	return fd;
 }
 
-/* Works itself for so long, of its own time: as long as another could. */
+/* Spin for span of CPU time, so that other processes can run as long. */
 static void
 work_for(clock_t span)
 {
@@ -182,7 +182,7 @@ another_socket_begins_anew(void)
 	close(second);
 }
 
-/* The server waits for it, and answers who asks how it is. */
+/* The server waits for its stopped child but still answers health checks. */
 static void
 a_child_that_is_stopped_is_seen(void)
 {
@@ -213,7 +213,7 @@ a_child_that_is_stopped_is_seen(void)
 	CU_ASSERT_FALSE(look(&work, inode, getuid()).seen);
 }
 
-/* No command makes it go on. */
+/* kill -CONT cannot resume a traced process, so its PID is not listed. */
 static void
 a_child_in_a_debugger_is_not_named(void)
 {
@@ -236,7 +236,7 @@ a_child_in_a_debugger_is_not_named(void)
 	server_end(pid);
 }
 
-/* However many servers are silent, all processes are read once. */
+/* The process table is read once per round, however many servers need it. */
 static void
 a_round_reads_all_processes_once(void)
 {
