@@ -23,7 +23,7 @@ drover_unit_test(detect-usual SOURCES usual.c usual_node.c
 drover_unit_test(detect-usual-save SOURCES usual_save.c usual_node.c
 	LIBS detect-virtual drover-usual)
 
-# Recorded or simulated nodes, see the head of it; no test by itself.
+# A tool that replays recorded or simulated nodes, not a test; see replay.c.
 add_executable(detect-replay predictor.c replay.c)
 target_link_libraries(detect-replay PRIVATE drover-core-parts)
 set_target_properties(detect-replay PROPERTIES

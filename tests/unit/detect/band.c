@@ -1,4 +1,4 @@
-/* What is usual: median and MAD, and the peers. */
+/* Test baseline bands: the median, the MAD and the comparison with peers. */
 #include <math.h>
 #include <stdlib.h>
 
@@ -14,7 +14,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* The long way. */
+/* A simple reference implementation of the median. */
 static double
 median_of(const double *values, size_t count)
 {
@@ -40,7 +40,9 @@ median_and_mad_are_those_of_the_last_values(void)
 		random.state = seed;
 		band = (struct band){ 0 };
 		for (i = 0; i < 200; i++) {
-			/* Few values, so that many are equal. */
+			/*
+			 * Even seeds use few distinct values, to produce ties.
+			 */
 			last[i % BAND_VALUES] = seed % 2 == 0 ?
 			    (double)(random_next(&random) % 7) :
 			    (double)(float)random_normal(&random);
@@ -51,7 +53,7 @@ median_and_mad_are_those_of_the_last_values(void)
 			median = median_of(last, n);
 			for (k = 0; k < n; k++)
 				off[k] = fabs(last[k] - median);
-			/* The upper median where their number is even. */
+			/* For an even count, the MAD is the upper median. */
 			qsort(off, n, sizeof(off[0]), compare);
 			mad = off[n / 2];
 			CU_ASSERT_DOUBLE_EQUAL_FATAL(band_median(&band),

@@ -1,4 +1,4 @@
-/* The detectors of one object, from rows to findings. */
+/* Test the detectors of one object, from input rows to findings. */
 #include <errno.h>
 #include <math.h>
 #include <string.h>
@@ -96,7 +96,10 @@ two_detectors_of_one_class_are_counted(void)
 	detect_free(detect);
 }
 
-/* As droverd has it: 512 MiB are enough of a file system with room. */
+/*
+ * As in droverd, under 512 MiB free is a fault only if the disk is also nearly
+ * full by percentage.
+ */
 static void
 few_bytes_of_a_large_disk_are_too_few(void)
 {
@@ -178,7 +181,7 @@ a_prediction_is_raised_by_the_second_line_in_a_row(void)
 	}
 	CU_ASSERT_EQUAL(edge, 1);
 	CU_ASSERT_EQUAL(bad, 2);
-	/* It is there: there is nothing to foresee, whatever the line says. */
+	/* Once the limit is reached, there is nothing left to predict. */
 	values[rule->metric] = 96;
 	for (verdict = VERDICT_UNKNOWN; verdict == VERDICT_UNKNOWN; second++)
 		verdict = foresee_step(&foresee, rule, values, second * 1000);
@@ -236,7 +239,7 @@ memory_that_leaks_from_a_gpu_is_found_until_it_is_back(void)
 	}
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED,
 	    FAULT_GPU_VRAMLEAK), 1);
-	/* It stops, and has still leaked. */
+	/* The growth stops, but the memory is still leaked. */
 	for (; second < 9000; second += 5)
 		row(detect, second * 1000, bytes);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_CLEAR,
@@ -303,12 +306,12 @@ a_backend_that_hangs_is_asked_and_then_found_stuck(void)
 	detect_free(detect);
 }
 
-/* What happens to a backend, in seconds: from the first to before the last. */
+/* A scenario for one backend.  Each span is [start, end), in seconds. */
 struct queue_case {
 	int	out[2];
 	int	waits[2];
-	int	pause[2];	/* of that */
-	int	over;		/* cap.saturated is clear, once */
+	int	pause[2];	/* gap within waits */
+	int	over;		/* when cap.saturated clears */
 };
 
 enum outage { OUTAGE_DOWN, OUTAGE_STOPPED, OUTAGE_FAILING, OUTAGES };
@@ -363,11 +366,11 @@ follow_queues(const struct queue_case *one)
 static void
 the_backlog_of_an_outage_is_over_when_it_is_worked_off(void)
 {
-	/* An outage is clear after 3 s. */
+	/* An outage clears after 3 s. */
 	static const struct queue_case cases[] = {
 		{ { 10, 200 }, { 10, 260 }, { 0, 0 }, 260 },
 		{ { 10, 200 }, { 10, 200 }, { 0, 0 }, 203 },
-		/* Callers gave up, and others came. */
+		/* The clients give up, and others arrive later. */
 		{ { 10, 200 }, { 10, 260 }, { 100, 120 }, 260 },
 	};
 	size_t i;
@@ -381,7 +384,7 @@ a_queue_of_too_much_load_outlasts_a_pause(void)
 {
 	static const struct queue_case cases[] = {
 		{ { 0, 0 }, { 10, 300 }, { 200, 220 }, 330 },
-		/* The outage came of it, or was over before. */
+		/* The outage starts after the queue does, or ends before it. */
 		{ { 100, 150 }, { 10, 300 }, { 200, 220 }, 330 },
 		{ { 10, 50 }, { 100, 300 }, { 200, 220 }, 330 },
 	};

@@ -1,4 +1,4 @@
-/* The latch that every detector ends in. */
+/* Test the dwell latch that debounces the verdict of every detector. */
 #include "detect/dwell.h"
 #include "tests/unit/suite.h"
 

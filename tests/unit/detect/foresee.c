@@ -1,4 +1,4 @@
-/* What a metric's own record does to what is foreseen of it. */
+/* Test how the track record of a metric's trends affects its predictions. */
 #include <math.h>
 
 #include "detect/foresee.h"
@@ -18,7 +18,7 @@ begin(struct foresee *foresee)
 	foresee_init(foresee, rule);
 }
 
-/* Returns 1 when the line says that it comes, with a record or without. */
+/* Feed one value.  Returns 1 if the limit is predicted to be reached. */
 static int
 feed(struct foresee *foresee, int64_t second, double value)
 {
@@ -37,7 +37,7 @@ without_a_record_the_share_is_the_one_measured(void)
 	    1e-9);
 }
 
-/* A log that is cut every two hours fills no disk. */
+/* A log that is rotated every two hours never fills the disk. */
 static void
 a_saw_tooth_is_believed_less_each_time(void)
 {
@@ -100,7 +100,7 @@ only_what_comes_within_the_horizon_is_claimed(void)
 		feed(&foresee, second, 50 + 0.0005 * (double)second);
 	CU_ASSERT_TRUE(foresee.trend.line.trend);
 	CU_ASSERT_EQUAL(foresee.claim_due_ms, 0);
-	/* One at a time. */
+	/* Only one claim is open at a time. */
 	begin(&foresee);
 	for (second = 0; second < 4000; second += 10) {
 		feed(&foresee, second, 50 + 0.008 * (double)second -
@@ -112,7 +112,7 @@ only_what_comes_within_the_horizon_is_claimed(void)
 	CU_ASSERT_TRUE(due_ms > 0);
 }
 
-/* It comes sooner than claimed, and is cleared up before it was due. */
+/* The limit is reached early, and the value drops before the claim is due. */
 static void
 what_arrives_early_went_on(void)
 {
@@ -127,7 +127,7 @@ what_arrives_early_went_on(void)
 	CU_ASSERT_DOUBLE_EQUAL(foresee.turned, 0, 0);
 }
 
-/* Nobody looked when it was due: it says nothing. */
+/* A claim cannot be scored if there were no samples when it was due. */
 static void
 a_claim_that_falls_into_a_gap_counts_for_nothing(void)
 {
@@ -144,7 +144,7 @@ a_claim_that_falls_into_a_gap_counts_for_nothing(void)
 	CU_ASSERT_DOUBLE_EQUAL(foresee.went_on + foresee.turned, 0, 0);
 }
 
-/* Wandering memory: some are foreseen at first, few once it is known. */
+/* A wandering value causes some predictions at first, and few later. */
 static void
 what_wanders_is_known_for_it(void)
 {

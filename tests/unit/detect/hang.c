@@ -1,6 +1,7 @@
 /*
- * Single rules of the hang detector.  tests/unit/core/health_matrix_test.c runs
- * it against models of whole servers.
+ * Test the individual rules of the hang detector.
+ * tests/unit/core/health_matrix_test.c runs it against models of whole
+ * servers.
  */
 #include <math.h>
 #include <stdio.h>
@@ -217,7 +218,7 @@ a_hang_ends_with_output_or_with_the_engine(void)
 	CU_ASSERT_EQUAL(second(), HANG_IDLE);
 }
 
-/* Nothing tells which of the two silent models the idle engine runs. */
+/* There is no way to tell which silent model the idle engine runs. */
 static void
 an_innocent_model_is_not_blamed(void)
 {

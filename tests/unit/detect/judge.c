@@ -1,4 +1,7 @@
-/* Whether a backend does its work, on a virtual one. */
+/*
+ * Test the crash, hang, slowness and bad output verdicts for a simulated
+ * backend.
+ */
 #include <math.h>
 
 #include "tests/unit/detect/virtual.h"
@@ -6,7 +9,7 @@
 
 #define GAP_MS	30000
 
-/* A backend and the clock beside it. */
+/* A simulated backend with its judge and virtual clock. */
 struct server {
 	struct judge		judge;
 	struct judge_row	row;
@@ -87,7 +90,7 @@ an_idle_backend_is_not_stuck(void)
 	go(&server, 7200);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	CU_ASSERT_FALSE(server.judge.verdict.wants_probe);
-	/* Nor when it gets work now. */
+	/* The idle time does not count as silence when a request arrives. */
 	work(&server, 1, 0);
 	go(&server, 5);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
@@ -111,7 +114,7 @@ stuck_needs_silence_and_a_failed_canary(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
 	CU_ASSERT_DOUBLE_EQUAL(server.result[JUDGE_STUCK].value, 41, 0);
 	CU_ASSERT_TRUE(server.result[JUDGE_STUCK].confidence_ppm >= 900000);
-	/* One token is proof. */
+	/* A single token proves that it works. */
 	server.value[DETECT_BACKEND_tokens_total] += 1;
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
@@ -148,7 +151,7 @@ an_idle_one_that_fails_a_canary_is_stuck(void)
 	canary(&server, CANARY_GOOD);
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
-	/* And stays so, though nothing more comes. */
+	/* The verdict stays good, even without further activity. */
 	go(&server, 600);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_GOOD);
 }
@@ -248,7 +251,7 @@ down_and_loading_are_not_stuck(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_CRASH), VERDICT_UNKNOWN);
 }
 
-/* It is neither down nor hangs: no restart would help. */
+/* The backend is neither down nor hung, and a restart would not help. */
 static void
 refusing_the_key_is_a_fault_of_its_own(void)
 {
@@ -289,14 +292,14 @@ slow_against_its_own_past_with_as_many_slots(void)
 		CU_ASSERT_NOT_EQUAL_FATAL(verdict(&server, JUDGE_SLOW),
 		    VERDICT_BAD);
 	}
-	/* With more slots each is slower: no finding, another band. */
+	/* More busy slots are slower, but they have their own baseline. */
 	work(&server, 8, 8000 / 60.0);
 	go(&server, 60);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
 	work(&server, 2, 2000 / 60.0);
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
-	/* It does not become usual within a day. */
+	/* The slowness does not become the baseline within a day. */
 	go(&server, 20 * 3600);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
 	go(&server, 5 * 3600);
@@ -321,11 +324,11 @@ a_gpu_that_saves_power_is_not_slow(void)
 	start(&server);
 	CU_ASSERT_EQUAL(at_clock(&server, 1500, false, 30), VERDICT_GOOD);
 	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 90), VERDICT_GOOD);
-	/* That did not become usual. */
+	/* The power-saving period has not changed the baseline. */
 	CU_ASSERT_EQUAL(at_clock(&server, 1500, true, 90), VERDICT_BAD);
 	CU_ASSERT_EQUAL(at_clock(&server, 500, false, 90), VERDICT_BAD);
 	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 180), VERDICT_BAD);
-	/* It rests because the process gets no CPU. */
+	/* The GPU is idle because the process gets no CPU time. */
 	CU_ASSERT_EQUAL(at_clock(&server, 150, true, 300), VERDICT_BAD);
 	server.value[DETECT_BACKEND_requests_deferred] = 1;
 	CU_ASSERT_EQUAL(at_clock(&server, 500, true, 90), VERDICT_BAD);
@@ -347,14 +350,14 @@ a_slot_that_is_free_between_requests_is_not_slow(void)
 	server.value[DETECT_BACKEND_tpot] = 50;
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
-	/* While none ends, the router's time is that of an earlier one. */
+	/* If no request finishes, the router's time per token is stale. */
 	server.value[DETECT_BACKEND_tpot] = 20;
 	server.value[DETECT_BACKEND_requests] = 0;
 	go(&server, 1);
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
 }
 
-/* Half as much again is nothing where it always varied as much. */
+/* A 60% slowdown is normal for a backend that has always varied widely. */
 static void
 what_varies_widely_needs_more_to_be_slow(void)
 {
@@ -433,7 +436,7 @@ a_wrong_answer_is_bad_output_and_no_silence(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_BADOUTPUT), VERDICT_GOOD);
 }
 
-/* The last that is known counts, whoever got it. */
+/* The latest evidence wins, whether it comes from a canary or a client. */
 static void
 nonsense_for_several_callers_is_bad_output(void)
 {
@@ -460,7 +463,7 @@ nonsense_for_several_callers_is_bad_output(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_BADOUTPUT), VERDICT_BAD);
 }
 
-/* Its requests go through the router, which sees each token. */
+/* The backend has no metrics, but the router sees each of its tokens. */
 static void
 one_that_tells_nothing_is_slow_by_its_requests(void)
 {
@@ -479,7 +482,7 @@ one_that_tells_nothing_is_slow_by_its_requests(void)
 	CU_ASSERT_EQUAL(verdict(&server, JUDGE_SLOW), VERDICT_BAD);
 }
 
-/* It may read a long prompt: only its processes would tell. */
+/* It may be reading a long prompt, which only its processes would reveal. */
 static void
 silence_alone_is_less_than_sure(void)
 {
@@ -503,7 +506,7 @@ silence_alone_is_less_than_sure(void)
 	CU_ASSERT_EQUAL(server.result[JUDGE_STUCK].confidence_ppm, 950000);
 }
 
-/* No canary can be sent to it, before or after. */
+/* Without a loaded model, no canary can be sent to confirm the recovery. */
 static void
 one_without_a_model_works_when_it_answers(void)
 {
@@ -528,7 +531,7 @@ one_without_a_model_works_when_it_answers(void)
 	}
 }
 
-/* It was asked while its model was there, and that is gone with its engine. */
+/* The canary failed for a model that has since been unloaded. */
 static void
 a_canary_of_a_model_that_is_gone_proves_nothing(void)
 {
@@ -547,7 +550,7 @@ a_canary_of_a_model_that_is_gone_proves_nothing(void)
 	server.value[DETECT_BACKEND_models_loaded] = 1;
 	go(&server, 60);
 	CU_ASSERT_NOT_EQUAL(verdict(&server, JUDGE_STUCK), VERDICT_BAD);
-	/* What it should load, and does not, is work. */
+	/* A request that waits for a model to load counts as pending work. */
 	server.value[DETECT_BACKEND_models_loaded] = 0;
 	work(&server, 1, 0);
 	go(&server, 5);
@@ -566,7 +569,7 @@ requests_that_time_out_are_no_progress(void)
 	server.row.work_percent = 0;
 	server.value[DETECT_BACKEND_requests] = 3;
 	server.value[DETECT_BACKEND_failing] = 100;
-	/* One that answers with errors at once does not hang. */
+	/* A backend that returns errors immediately is not hung. */
 	go(&server, 30);
 	canary(&server, CANARY_FAILED);
 	go(&server, 30);

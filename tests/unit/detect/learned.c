@@ -1,4 +1,4 @@
-/* The learned predictors, through the detectors of an object. */
+/* Test the learned predictors, running them through an object's detectors. */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -9,10 +9,10 @@
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/suite.h"
 
-/* When what a test is about begins; there is history enough by then. */
+/* The time at which each scenario starts, after enough history has built up. */
 #define ONSET_S		1800
 
-/* Fills the object's values at a second after the onset, or before it. */
+/* Fill in the values at a time relative to the onset, which may be negative. */
 typedef void	course(double second);
 
 static struct foresight foresight;
@@ -67,14 +67,14 @@ run(course *fill, int until_s)
 	}
 }
 
-/* From 0 at the onset to 1 after so long. */
+/* Return a ramp that is 0 until the onset and reaches 1 after whole_s. */
 static double
 part(double second, double whole_s)
 {
 	return fmax(0, second) / whole_s;
 }
 
-/* A counter whose rate grows evenly, to that at the end. */
+/* Return a counter whose rate grows linearly, reaching rate after whole_s. */
 static double
 mounting(double second, double whole_s, double rate)
 {
@@ -114,7 +114,7 @@ decays(double second)
 	values[DETECT_DEVICE_lost] = second >= 1200;
 }
 
-/* It tells of neither slots nor cache, as Ollama. */
+/* Like Ollama, this backend reports neither slots nor cache use. */
 static void
 slows(double second)
 {
@@ -144,7 +144,7 @@ stalls(double second)
 
 static const struct {
 	course		*fill;
-	int		 fails_s;	/* about */
+	int		 fails_s;	/* approximate */
 	const char	*why;
 } failures[PREDICTORS] = {
 	[PREDICTOR_DISK_FULL] = { fills, 6000, "climbs" },
@@ -308,7 +308,7 @@ count_raised(void *user, const struct finding *finding)
 	    finding->horizon_ms > 0;
 }
 
-/* Six hours of a node that is restless, and of a seed that was not trained. */
+/* Run six hours of a noisy node, with a seed that was not used in training. */
 static void
 run_made(int seed, bool healthy, const struct finding_sink *to)
 {
@@ -344,7 +344,7 @@ healthy_nodes_are_seldom_warned_of(void)
 }
 
 struct bands {
-	struct finding	first[PREDICTORS];	/* horizon 0: none is open */
+	struct finding	first[PREDICTORS];	/* horizon 0 if none is open */
 	int		came, within;
 };
 
@@ -390,7 +390,7 @@ nine_failures_of_ten_come_within_the_first_band(void)
 	CU_ASSERT_TRUE(bands.within <= 0.97 * bands.came);
 }
 
-/* Another model is read in, which takes a few minutes. */
+/* Another model is loaded, which takes a few minutes. */
 static void
 loads_slowly(double second)
 {
@@ -412,7 +412,7 @@ a_trend_waits_while_the_model_doubts(void)
 	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
 }
 
-/* Requests mount, and their contexts take memory until all slots are busy. */
+/* Requests increase, and their contexts use memory until all slots are busy. */
 static void
 grows_with_load(double second)
 {
@@ -449,13 +449,13 @@ a_model_that_is_loaded_is_no_leak(void)
 	begin(PREDICTOR_GPU_MEM, 1000);
 	run(loads_in_a_minute, 600);
 	CU_ASSERT_EQUAL(found.count, 0);
-	/* What goes on is told a minute before it is full. */
+	/* Growth that continues is reported a minute before memory is full. */
 	begin(PREDICTOR_GPU_MEM, 1000);
 	run(leaks_as_fast, 204 - 60);
 	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
 }
 
-/* Requests come until the KV cache is full, and then wait. */
+/* Requests arrive until the KV cache is full, and then they queue. */
 static void
 is_flooded(double second)
 {
@@ -515,7 +515,7 @@ what_is_refuted_ends_and_teaches(void)
 	run(heats_a_while, 800);
 	CU_ASSERT_PTR_NOT_NULL(last(FINDING_CLEAR, PREDICTOR_GPU_THERMAL));
 	CU_ASSERT_PTR_NULL(last(FINDING_REACHED, PREDICTOR_GPU_THERMAL));
-	/* Until the horizon has passed nothing is known. */
+	/* Nothing is learned until the horizon has passed. */
 	CU_ASSERT_EQUAL(foresight.revision, 0);
 	for (i = 0; i < 10; i++) {
 		(void)boldest();
@@ -561,7 +561,7 @@ learned_weights_that_do_worse_give_way(void)
 	said = learner_predict(&learner, &learner_shipped, PREDICTOR_GPU_MEM,
 	    &claim);
 	CU_ASSERT_TRUE(said == claim.learned && said < claim.shipped / 2);
-	/* The world is as it was again. */
+	/* Now the failures do occur, as the shipped weights predict. */
 	for (i = 0; i < 100 && !learner_fell_back(&learner); i++) {
 		learner_update(&learner, &learner_shipped, PREDICTOR_GPU_MEM,
 		    &claim, true);

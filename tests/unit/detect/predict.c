@@ -1,4 +1,4 @@
-/* Predictions and how they are settled. */
+/* Test how predictions are resolved and scored. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -29,7 +29,7 @@ say(enum finding_edge edge, int64_t at_ms, int32_t probability_ppm)
 	CU_ASSERT_EQUAL(predict_finding(&predictor, &finding), 0);
 }
 
-/* Time passes as it does while drover runs. */
+/* Advance the time in steps of one minute, so that there is no gap. */
 static void
 pass(int64_t from_ms, int64_t to_ms)
 {
@@ -133,7 +133,7 @@ an_act_meanwhile_averts_and_is_not_scored(void)
 	CU_ASSERT_EQUAL(predictor.list[0].outcome, OUTCOME_AVERTED);
 	CU_ASSERT_EQUAL(accuracy->averted, 1);
 	CU_ASSERT_EQUAL(accuracy_brier_ppm(accuracy), ACCURACY_UNKNOWN);
-	/* That somebody acted makes no hit of a fault that came. */
+	/* If the fault occurs despite an intervention, it is still a hit. */
 	begin();
 	say(FINDING_RAISED, HOUR_MS, 900000);
 	predict_acted(&predictor, "alpha", "filesystem/models", HOUR_MS);
@@ -183,7 +183,7 @@ the_first_claim_is_settled_and_no_second_is_made(void)
 	CU_ASSERT_EQUAL(predictor.list[0].latest_ppm, 950000);
 	say(FINDING_REACHED, HOUR_MS + 3, 0);
 	CU_ASSERT_EQUAL(accuracy_brier_ppm(accuracy), 90000);
-	/* What stands, and is hardly likely now, is no new claim. */
+	/* An active finding with a low probability makes no new prediction. */
 	say(FINDING_STANDS, HOUR_MS + 4, 100000);
 	CU_ASSERT_EQUAL(predictor.made, 1);
 }

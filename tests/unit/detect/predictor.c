@@ -55,7 +55,7 @@ find_open(struct predictor *predictor, const struct finding *finding)
 	return NULL;
 }
 
-/* A place that is free, or that of the one that was settled first. */
+/* Return a free slot, or else that of the earliest resolved prediction. */
 static struct prediction *
 find_place(struct predictor *predictor)
 {
@@ -179,7 +179,10 @@ predict_step(struct predictor *predictor, int64_t at_ms)
 	predictor->at_ms = at_ms;
 	for (one = predictor->list; one < predictor->list + PREDICTIONS_MAX;
 	    one++) {
-		/* What is reached at the end is known a dwell later. */
+		/*
+		 * A limit reached at the horizon is reported a dwell time
+		 * later.
+		 */
 		if (one->outcome != OUTCOME_OPEN || at_ms - one->made_ms <=
 		    one->horizon_ms + PREDICTION_GRACE_MS)
 			continue;

@@ -1,4 +1,4 @@
-/* What holds for whatever comes, tried on many seeds. */
+/* Test invariants of the detectors with random input from many seeds. */
 #include <math.h>
 #include <string.h>
 
@@ -13,8 +13,8 @@
 static struct found found, again;
 
 /*
- * Beside a latch: for how long the verdict has been bad, or good, by rows
- * that lie no further apart than the gap.
+ * A reference for the latch.  It tracks how long the verdict has been bad, or
+ * good, across rows that are no further apart than the gap.
  */
 struct watch {
 	int64_t	since_ms;
@@ -109,7 +109,7 @@ values_inside_the_hysteresis_never_flap(void)
 		values_unknown(values);
 		edges = 0;
 		for (at_ms = 0; at_ms < 3600000; at_ms += 1000) {
-			/* Bad for a while, then anywhere in between. */
+			/* Start bad, then stay between the two thresholds. */
 			values[rule->limit.metric] = at_ms < 600000 ? high :
 			    low + (high - low) * (0.001 + 0.998 *
 			    random_share(&random));
@@ -154,7 +154,7 @@ anything(struct random *random)
 	}
 }
 
-/* One object through anything, and everything found collected. */
+/* Feed random rows to one object, and collect all findings. */
 static void
 throw_at(size_t object, uint64_t seed, struct found *into)
 {
@@ -197,7 +197,7 @@ throw_at(size_t object, uint64_t seed, struct found *into)
 	}
 	detect_standing(detect, &sink);
 	detect_clear(detect, row.at_ms, &sink);
-	/* The names are the detector's: keep none. */
+	/* The names belong to the detector, which is about to be freed. */
 	for (i = 0; i < FOUND_MAX && (size_t)i < into->count; i++) {
 		into->list[i].object = "";
 		into->list[i].device = "";
@@ -268,7 +268,7 @@ the_same_rows_give_the_same_findings(void)
 		}
 }
 
-/* Each prediction is settled once, and every count agrees. */
+/* Each prediction is resolved once, and the counters add up. */
 static void
 every_prediction_is_settled_once(void)
 {

@@ -1,4 +1,4 @@
-/* Growth of counters. */
+/* Test measuring the growth of counters over a time window. */
 #include <math.h>
 
 #include "detect/rate.h"
@@ -47,7 +47,7 @@ growth_of_a_gap_counts_when_it_ends(void)
 	CU_ASSERT_FALSE(rate_step(&rate, INFINITY, 2000));
 	CU_ASSERT_TRUE(rate_step(&rate, 14, 3000000));
 	CU_ASSERT_DOUBLE_EQUAL(rate_growth(&rate), 4, 0);
-	/* However long it was, at once. */
+	/* A gap of any length is handled in a single step. */
 	CU_ASSERT_TRUE(rate_step(&rate, 17, INT64_MAX / 2));
 	CU_ASSERT_DOUBLE_EQUAL(rate_growth(&rate), 3, 0);
 }

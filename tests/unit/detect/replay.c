@@ -1,16 +1,16 @@
 /*
- * The detectors over simulated or recorded nodes, fed as the core feeds them:
+ * Run the detectors on simulated or recorded nodes, as the core would:
  *
  *	detect-replay ROOT DETECT.csv PREDICT.csv FILE...
  *
- * reads ROOT/FILE, one node each: a line of names that begins with
- * "timestamp" and lines of numbers, empty where a value is missing, with
- * the columns of the table below.  Writes what was found in the form that
- * scorers of detectors and predictors read, one line for each row
- * (file,timestamp,score,alarm,kind and file,timestamp,kind,prob).  Prints
- * how the predictions settled by themselves, and, where ROOT/labels.csv
- * (file,start,end,kind,...) tells what happened when, how much of that was
- * found and what was found besides.
+ * Each ROOT/FILE is a CSV file for one node.  Its header starts with
+ * "timestamp" and uses the column names in mapped[]; missing values are empty.
+ * Detections are written as file,timestamp,score,alarm,kind and predictions as
+ * file,timestamp,kind,prob, for use by scoring tools.
+ *
+ * The program prints the accuracy of the predictions.  If ROOT/labels.csv
+ * (file,start,end,kind,...) lists the true events, it also prints how many
+ * were detected, and the number of false alarms.
  */
 #include <errno.h>
 #include <math.h>
@@ -49,7 +49,7 @@ static const struct {
 };
 #define MAPPED	(sizeof(mapped) / sizeof(mapped[0]))
 
-/* What the classes are called there. */
+/* The names of the fault classes in the CSV files. */
 static const struct {
 	enum fault_class	 number;
 	const char		*kind;
@@ -78,7 +78,10 @@ kind_of(enum fault_class number)
 }
 
 #define EVENTS_MAX	1024
-/* An alarm so long before an event is of it; one in so long is counted. */
+/*
+ * An alarm up to EARLY_S before an event belongs to that event.  At most one
+ * false alarm is counted per ALARM_EVERY_S.
+ */
 #define EARLY_S		600
 #define ALARM_EVERY_S	3600
 
@@ -88,7 +91,7 @@ struct event {
 	int64_t	start;
 	int64_t	end;
 	bool	found;
-	bool	named;		/* as what it is */
+	bool	named;		/* found with the right kind */
 };
 
 static struct event events[EVENTS_MAX];
@@ -103,12 +106,12 @@ struct node {
 	struct sample		 sample;
 	struct sample_device	 disk, gpu;
 	struct backend_status	 backend;
-	double			*value[PARTS];	/* of the four */
+	double			*value[PARTS];	/* each part's metrics */
 	double			 tokens_total;
 	struct predictor	*predictor;
-	const char		*alarm;		/* of this row; NULL */
+	const char		*alarm;		/* for this row, or NULL */
 	int64_t			 timestamp;
-	int64_t			 false_alarm;	/* when the last one was */
+	int64_t			 false_alarm;	/* time of the last one */
 };
 
 static bool
@@ -118,7 +121,7 @@ is_consequence(const struct event *event)
 	    strstr(event->kind, "_near") != NULL;
 }
 
-/* Lines that are none, such as the first, are passed over. */
+/* Read labels.csv, skipping lines that do not parse, such as the header. */
 static void
 read_events(const char *root)
 {
@@ -201,7 +204,7 @@ take(void *user, const struct finding *finding)
 			fprintf(node->predictions, "%s,%lld,%s,%.3f\n",
 			    node->file, (long long)node->timestamp, kind,
 			    finding->probability_ppm / 1e6);
-		/* Reached with no class of its own. */
+		/* This limit has no fault class, so it is the alarm. */
 		if (finding->edge == FINDING_REACHED &&
 		    finding->foreseen == FAULT_NONE)
 			node->alarm = kind;
@@ -249,7 +252,7 @@ begin(struct node *node, const char *file, struct predictor *predictor)
 	return true;
 }
 
-/* Slots are what it takes to generate so much at that pace. */
+/* Derive the busy slots from the token rate and the time per token. */
 static void
 describe_backend(struct node *node, int64_t at_ms)
 {
@@ -269,7 +272,7 @@ describe_backend(struct node *node, int64_t at_ms)
 	    DROVER_BACKEND_STATE_UNKNOWN : DROVER_BACKEND_STATE_UP;
 	if (!faults_want_canary(node->faults, status->name))
 		return;
-	/* It shares the fate of everybody else. */
+	/* A canary succeeds exactly if other requests make progress. */
 	status->canary = tokens > 0 ? CANARY_OUTCOME_GOOD :
 	    CANARY_OUTCOME_FAILED;
 	status->canary_ms = at_ms;
@@ -309,7 +312,7 @@ step(struct node *node, int64_t timestamp)
 	    node->alarm != NULL ? node->alarm : "");
 }
 
-/* Where each column goes: an index of mapped[], or -1. */
+/* Parse the header, setting each column to its index in mapped[] or -1. */
 static size_t
 read_head(char *line, int column[COLUMNS_MAX])
 {

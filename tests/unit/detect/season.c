@@ -1,4 +1,6 @@
-/* The forecast of hourly values, on series whose future is known. */
+/*
+ * Test the seasonal forecast of hourly values, on series with a known future.
+ */
 #include <math.h>
 #include <stdlib.h>
 
@@ -12,7 +14,7 @@ static double truth[HOURS], seen[NOW];
 static struct season_forecast forecast;
 static unsigned short seed[3];
 
-/* From 100 at night to 300 by day, half of it on weekends. */
+/* Values range from 100 at night to 300 by day, and halve on weekends. */
 static void
 make_weeks(double growth_a_day, double noise)
 {
@@ -26,7 +28,7 @@ make_weeks(double growth_a_day, double noise)
 	memcpy(seen, truth, sizeof(seen));
 }
 
-/* The largest of the next week. */
+/* Return the largest forecast error over the next week. */
 static double
 error_of_week(void)
 {
@@ -49,7 +51,7 @@ days_weekends_and_growth_are_followed(void)
 	make_weeks(0, 0);
 	CU_ASSERT(error_of_week() < 1e-6);
 	CU_ASSERT_DOUBLE_EQUAL(forecast.peak[SEASON_WEEK - 1].high, 300, 1e-6);
-	/* Last week would be off by 42. */
+	/* Simply repeating the last week would be off by 42. */
 	make_weeks(0.02, 0);
 	CU_ASSERT(error_of_week() < 15);
 }
@@ -79,7 +81,7 @@ a_gap_at_the_end_does_not_shift_the_pattern(void)
 	CU_ASSERT(error_of_week() < 1e-6);
 }
 
-/* It lies at 40 until so many days ago, jumps, and goes on by so much a day. */
+/* The series is 40 until days ago, then jumps and grows by slope per day. */
 static void
 make_disk(int days, double jump, double slope)
 {
@@ -125,11 +127,11 @@ it_reaches_half_as_far_as_its_history(void)
 	CU_ASSERT_EQUAL(forecast.known, SEASON_LEAST - 1);
 	CU_ASSERT_EQUAL(reach_of(SEASON_LEAST), SEASON_LEAST / 2);
 	CU_ASSERT_EQUAL(reach_of(NOW), NOW / 2);
-	/* A node that joined four days ago. */
+	/* The node joined four days ago. */
 	for (hour = 0; hour < NOW - 4 * SEASON_DAY; hour++)
 		seen[hour] = NAN;
 	CU_ASSERT_EQUAL(reach_of(NOW), 2 * SEASON_DAY);
-	/* And one of which nothing was heard for four weeks. */
+	/* The node has not reported for four weeks. */
 	for (hour = 0; hour < NOW; hour++)
 		seen[hour] = hour < 2 * SEASON_WEEK ? truth[hour] : NAN;
 	CU_ASSERT_EQUAL(reach_of(NOW), 0);
@@ -160,7 +162,7 @@ the_bands_hold_four_of_five(void)
 	CU_ASSERT(peaks >= 30);
 }
 
-/* It lies in most of the weeks that a short history can be tried on. */
+/* In a short history, the burst falls into most of the backtest windows. */
 static void
 one_burst_is_not_expected_every_week(void)
 {

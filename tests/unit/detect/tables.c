@@ -1,4 +1,4 @@
-/* The tables of faults, thresholds and trends hang together. */
+/* Test that the tables of faults, thresholds and trends are consistent. */
 #include <string.h>
 
 #include "detect/features.h"
@@ -53,7 +53,7 @@ a_threshold_has_room_between_raise_and_clear(void)
 			    limit->raise_milli)
 		if (limit->comparison == COMPARISON_RISES)
 			CU_ASSERT_TRUE(rule->over_ms > 0)
-		/* A finding is there before the fault is confirmed by it. */
+		/* The finding must be raised in time to confirm the fault. */
 		CU_ASSERT_TRUE(rule->dwell_ms >= 0);
 		CU_ASSERT_TRUE(rule->dwell_ms <=
 		    fault_kind_find(rule->number)->confirm_ms ||
@@ -93,7 +93,10 @@ every_class_can_be_found_by_something(void)
 	bool found;
 
 	for (i = 0; (kind = fault_kind_at(i)) != NULL; i++) {
-		/* The last three by whoever leads, who sees all nodes. */
+		/*
+		 * The last three are detected by the leader, which sees all
+		 * nodes.
+		 */
 		found = kind->number == FAULT_MODEL_MISSING ||
 		    kind->number == FAULT_MODEL_COPIES ||
 		    kind->number == FAULT_MODEL_OFFGPU ||

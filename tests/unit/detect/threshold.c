@@ -1,4 +1,4 @@
-/* Values against limits. */
+/* Test comparing values, means and counter growth with thresholds. */
 #include <math.h>
 
 #include "detect/threshold.h"

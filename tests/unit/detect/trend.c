@@ -1,4 +1,4 @@
-/* Where a metric is going. */
+/* Test trend estimation and the predicted time until a limit is reached. */
 #include <math.h>
 
 #include "detect/trend.h"
@@ -42,7 +42,7 @@ a_straight_line_is_found_exactly(void)
 	    1e-6);
 }
 
-/* At the nominal level: one in ten, and some for what is made of many. */
+/* The nominal false positive rate is 10%; allow for sampling error. */
 static void
 noise_alone_makes_no_trend_more_often_than_it_says(void)
 {
@@ -59,7 +59,7 @@ noise_alone_makes_no_trend_more_often_than_it_says(void)
 	CU_ASSERT_TRUE(trends >= 8);
 }
 
-/* It holds the true slope nine times in ten. */
+/* The interval should contain the true slope nine times in ten. */
 static void
 the_interval_holds_the_slope(void)
 {
@@ -85,7 +85,7 @@ a_fifth_of_wild_values_does_not_bend_it(void)
 
 	trend_init(&trend, WINDOW_MS);
 	for (second = 0; second < 700; second++)
-		/* Whole parts of it, so that means do not hide them. */
+		/* Outliers come in runs, so that averaging cannot hide them. */
 		trend_step(&trend, second / 25 % 5 == 4 ? 99 :
 		    20 + 0.01 * (double)second + 0.05 *
 		    random_normal(&random), second * 1000);
@@ -117,7 +117,7 @@ no_trend_gives_no_time(void)
 	span = trend_time_to(&trend.line, 95);
 	CU_ASSERT_TRUE(isnan(span.expected_s));
 	CU_ASSERT_DOUBLE_EQUAL(trend_probability(&trend.line, 95, 1e9), 0, 0);
-	/* Away from the limit. */
+	/* The value moves away from the limit. */
 	trend_init(&trend, WINDOW_MS);
 	feed(&trend, 90, -0.01, 0, 1, 0, 700);
 	span = trend_time_to(&trend.line, 95);
@@ -138,7 +138,7 @@ what_is_not_finite_and_what_is_old_is_passed_over(void)
 		CU_ASSERT_FALSE(trend_step(&trend, INFINITY, second * 1000));
 	}
 	CU_ASSERT_DOUBLE_EQUAL(trend.line.slope, 0.01, 1e-6);
-	/* After a night nothing of before it counts. */
+	/* After a long gap, the earlier values no longer count. */
 	for (second = 40000; second < 40150; second++)
 		trend_step(&trend, 50, second * 1000);
 	CU_ASSERT_FALSE(trend.line.known);
@@ -156,7 +156,7 @@ time_that_stands_still_makes_no_points(void)
 	CU_ASSERT_EQUAL(trend.count, 0);
 }
 
-/* A walk that turns back again and again looks like a trend for a while. */
+/* A mean-reverting random walk can look like a trend for a while. */
 static void
 residuals_that_follow_on_each_other_make_it_doubt(void)
 {

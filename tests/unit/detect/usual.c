@@ -1,4 +1,7 @@
-/* What is usual: what raises an alarm, and above all what does not. */
+/*
+ * Test the anomaly detector, especially the cases that must not raise an
+ * alarm.
+ */
 #include <errno.h>
 #include <float.h>
 #include <math.h>
@@ -13,7 +16,7 @@
 
 static struct made_node node;
 
-/* Until a Thursday, at six, when the daily metrics rise fastest. */
+/* Learn until Thursday at 06:00, when the daily metrics rise fastest. */
 static void
 learn_at(uint64_t seed, int64_t step_ms)
 {
@@ -38,7 +41,7 @@ disturb(double by)
 		node.added[i] = by;
 }
 
-/* Silence proves nothing of a detector that has gone deaf. */
+/* Check that the detector still works; otherwise silence proves nothing. */
 static void
 still_hears(int64_t step_ms)
 {

@@ -34,7 +34,7 @@ made_row(struct made_node *node, int64_t step_ms)
 	node->time_ms += step_ms;
 	daily = 50 - 30 * cos(2 * M_PI * (double)(node->time_ms %
 	    NODE_DAY_MS) / NODE_DAY_MS);
-	/* Now and then a job runs, which shows in many metrics at once. */
+	/* Occasionally a job runs, which affects many metrics at once. */
 	if (node->idle)
 		job = burst(&node->random, minutes, 180);
 	for (size_t i = 0; i < node->count; i++) {

@@ -1,4 +1,4 @@
-/* What is usual, as bytes: kept, handed on, damaged and forged. */
+/* Test saving and loading baselines, including corrupt and forged data. */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -30,7 +30,7 @@ restart(void)
 	node.usual = usual_new(node.metrics, node.count);
 }
 
-/* CRC-32 bit by bit, as a forger would put it right. */
+/* Recompute the trailing CRC-32, as a forger would. */
 static void
 seal(uint8_t *bytes, size_t size)
 {
@@ -43,7 +43,7 @@ seal(uint8_t *bytes, size_t size)
 		bytes[size - 4 + i] = (uint8_t)(~crc >> 8 * i);
 }
 
-/* From a copy of just that size, so that a sanitizer sees a read beyond. */
+/* Load from an exact-size copy, so that a sanitizer detects overruns. */
 static int
 load(const uint8_t *bytes, size_t size)
 {

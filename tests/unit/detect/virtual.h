@@ -1,6 +1,6 @@
 /*
- * A virtual cluster for the tests of detect: numbers from a seed, rows in
- * which nothing is known but what a test says, and what was found.
+ * Helpers for the detector tests: seeded random numbers, rows of unknown
+ * values, and a sink that collects findings.
  */
 #ifndef DROVER_TESTS_VIRTUAL_H
 #define DROVER_TESTS_VIRTUAL_H
@@ -16,32 +16,32 @@ struct random {
 };
 
 uint64_t random_next(struct random *random);
-/* 0 <= result < 1 */
+/* Return a uniformly distributed number in [0, 1). */
 double	random_share(struct random *random);
-/* Normal, mean 0, deviation 1. */
+/* Return a normally distributed number with mean 0 and deviation 1. */
 double	random_normal(struct random *random);
 
 #define FOUND_MAX	256
 
-/* What a sink collected; past FOUND_MAX it is counted only. */
+/* Collected findings.  Those beyond FOUND_MAX are only counted. */
 struct found {
 	struct finding	list[FOUND_MAX];
 	size_t		count;
 };
 
 void	found_take(void *user, const struct finding *finding);
-/* How often that edge of that class. */
+/* Return the number of findings with this edge and class. */
 size_t	found_count(const struct found *found, enum finding_edge edge,
 	    enum fault_class number);
-/* The last of them; NULL. */
+/* Return the last finding with this edge and class, or NULL. */
 const struct finding *found_last(const struct found *found,
 	    enum finding_edge edge, enum fault_class number);
 
-/* All NaN; room for the largest table. */
+/* VALUES_MAX fits the largest table.  values_unknown() sets all to NaN. */
 #define VALUES_MAX	128
 void	values_unknown(double values[VALUES_MAX]);
 
-/* Ends the process when it cannot be made. */
+/* Create the detectors for an object named "alpha".  Aborts on failure. */
 struct detect *make_detect(enum drover_metric_scope scope,
 	    enum drover_device_kind kind);
 
