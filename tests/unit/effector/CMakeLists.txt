@@ -1,6 +1,6 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
-# A real process with the test as its core.
+# This test acts as the core for a real drover-effector process.
 drover_unit_test(effector-process SOURCES process.c
 	LIBS drover-effector-message drover-rules)
 target_compile_definitions(test-effector-process PRIVATE

@@ -1,4 +1,7 @@
-/* What the effector keeps, reads and removes, on real files. */
+/*
+ * Test the effector's messages, journal, command parsing, hook checks and
+ * model store cleanup, with real files.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -139,7 +142,7 @@ a_journal_knows_what_began_and_how_it_ended(void)
 	    &one)), 0);
 	CU_ASSERT_EQUAL(journal_bar(&journal, "n1/a", 20), 0);
 	journal_close(&journal);
-	/* What is over is gone, but for its token. */
+	/* A forgotten job is gone, but its fencing token remains. */
 	CU_ASSERT_EQUAL_FATAL(journal_open(&journal, place), 0);
 	CU_ASSERT_EQUAL(journal.job_count, 1);
 	CU_ASSERT_EQUAL(journal_fence(&journal, "n1/a"), 20);
@@ -147,7 +150,7 @@ a_journal_knows_what_began_and_how_it_ended(void)
 	end();
 }
 
-/* Cut off at any byte it is what it was some lines before. */
+/* A journal truncated at any byte must load as an earlier state. */
 static void
 a_torn_journal_is_read_as_far_as_it_goes(void)
 {
@@ -290,7 +293,9 @@ make_store(void)
 	write_old("blobs/" A "-partial-3");
 	write_old("blobs/mine");
 	write_file("blobs/" C, "x", 0644);
-	/* As root it has the rights of the owner, which are enough. */
+	/*
+	 * When run as root, the cleanup uses the owner's rights, which suffice.
+	 */
 	if (geteuid() == 0)
 		CU_ASSERT_EQUAL(chown(path_of("blobs"), 65534, 65534), 0);
 }
@@ -313,7 +318,7 @@ only_what_nothing_refers_to_is_removed(void)
 
 	begin();
 	make_store();
-	/* It is told before anybody plans to take it away. */
+	/* A dry run reports the garbage without removing it. */
 	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
 	CU_ASSERT_EQUAL(found.files, 2);
 	CU_ASSERT_TRUE(is_there("blobs/" B));
@@ -323,7 +328,7 @@ only_what_nothing_refers_to_is_removed(void)
 	CU_ASSERT_TRUE(is_there("blobs/" A));
 	CU_ASSERT_FALSE(is_there("blobs/" B));
 	CU_ASSERT_FALSE(is_there("blobs/" A "-partial-3"));
-	/* Not ours to judge, and not old enough. */
+	/* Unknown files and recent files are kept. */
 	CU_ASSERT_TRUE(is_there("blobs/mine"));
 	CU_ASSERT_TRUE(is_there("blobs/" C));
 	end();
@@ -357,7 +362,7 @@ the_largest_unused_files_are_named(void)
 	CU_ASSERT_PTR_EQUAL(strstr(text, totals), text);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, found.largest[2].name));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, ") and 4 more"));
-	/* A name is never cut. */
+	/* A file name is never truncated. */
 	garbage_format(&found, "removed", text, 128);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, ") and 6 more"));
 	end();

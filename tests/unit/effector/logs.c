@@ -1,4 +1,4 @@
-/* Logs of units: which one a process is of, and what journalctl is asked. */
+/* Test finding the systemd unit of a process, and the journalctl arguments. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 
 static char place[SCRATCH_BYTES];
 
-/* A journalctl that prints its arguments, one a line. */
+/* Install a fake journalctl that prints its arguments, one per line. */
 static void
 begin(void)
 {
@@ -57,7 +57,9 @@ a_process_is_of_the_unit_that_systemd_runs(void)
 	    "llama.service", "llama.service", true, 1000);
 	is_of("/user.slice/user-1000.slice/user@1000.service/"
 	    "user@1001.service/x.service", "user@1001.service", true, 1000);
-	/* Groups below it are named by who runs in it. */
+	/*
+	 * The unit's own processes can name its sub-cgroups, so ignore those.
+	 */
 	is_of("/system.slice/ollama.service/ssh.service", "ollama.service",
 	    false, 0);
 	CU_ASSERT_FALSE(log_source_unit(&source, "/system.slice/"
@@ -67,7 +69,7 @@ a_process_is_of_the_unit_that_systemd_runs(void)
 	CU_ASSERT_FALSE(log_source_unit(&source, "/"));
 }
 
-/* Its last arguments, from the unit on. */
+/* Assert the trailing arguments of journalctl, which select the unit. */
 static void
 asks_for(const struct log_source *source, const char *wanted)
 {

@@ -1,7 +1,7 @@
 /*
- * A real drover-effector with the test as its core: hooks that keep their
- * contract, and those that do not; and what it knows after SIGKILL at each
- * point.
+ * Test a real drover-effector process, with the test acting as its core.  This
+ * covers hooks that follow or break their contract, and recovery after SIGKILL
+ * at each stage of a step.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@ static struct effector_message heard;
 static bool has_heard;
 static int64_t token;
 static const char *op = "gpu.reset";
-/* A busy machine may take seconds for a hook of one line. */
+/* On a busy machine, even a one-line hook can take seconds. */
 static int64_t timeout_ms = WAIT_MS;
 
 static void
@@ -63,7 +63,7 @@ launch(void)
 
 		(void)setenv("DROVER_EFFECT_LEDGER", ledger, 1);
 		(void)dup2(null, 2);
-		/* No parent: descriptor 3 is none of its. */
+		/* There is no parent link, so descriptor 3 must be closed. */
 		(void)close(3);
 		execl(EFFECTOR, "drover-effector", "-r", run, "-s", state,
 		    "-f", configuration, (char *)NULL);
@@ -125,7 +125,9 @@ end(void)
 	char command[128];
 
 	kill_effector();
-	/* A hook outlives the effector; the brackets spare the shell. */
+	/*
+	 * Hooks outlive the effector.  The brackets keep pkill off its shell.
+	 */
 	snprintf(command, sizeof(command), "pkill -KILL -f '%s/[h]ooks/'",
 	    place);
 	CU_ASSERT_TRUE(system(command) >= 0);
@@ -174,7 +176,7 @@ take(void *context, const struct effector_message *message)
 	}
 }
 
-/* Until it says that of the attempt. */
+/* Wait for a message of this type about the current attempt. */
 static void
 hear(enum effector_message_type wanted)
 {
@@ -188,8 +190,8 @@ hear(enum effector_message_type wanted)
 		CU_ASSERT_EQUAL_FATAL(poll(&slot, 1, WAIT_MS), 1);
 		got = read(core, bytes, sizeof(bytes));
 		/*
-		 * Of an effector that was killed while it made a process
-		 * the socket lives until that becomes another program.
+		 * If an effector was killed while spawning, its child keeps the
+		 * old socket open until exec, so reconnect.
 		 */
 		if (got <= 0 && reconnects++ < 3) {
 			close(core);
@@ -203,7 +205,7 @@ hear(enum effector_message_type wanted)
 	}
 }
 
-/* Lines of the ledger that have the word. */
+/* Return the number of ledger lines that contain word. */
 static int
 count(const char *word)
 {
@@ -218,7 +220,7 @@ count(const char *word)
 	return found;
 }
 
-/* The whole way; what it came to is in heard. */
+/* Run a complete step with this hook script.  The result is left in heard. */
 static void
 carry_out(const char *script)
 {
@@ -245,7 +247,7 @@ a_hook_says_how_it_ended(void)
 	CU_ASSERT_STRING_EQUAL(heard.text, "no");
 	carry_out("exit 30");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
-	/* What is not in the contract is not believed. */
+	/* An exit status outside the contract gives an unknown result. */
 	carry_out("exit 1");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
 	carry_out("kill -9 $$");
@@ -269,7 +271,9 @@ a_hook_that_does_not_end_is_ended(void)
 {
 	char script[128], command[96];
 
-	/* By its length it is known as this test's. */
+	/*
+	 * The sleep duration contains our PID, to identify the process later.
+	 */
 	begin();
 	snprintf(script, sizeof(script), "trap '' TERM; sleep 100.0%d & wait; "
 	    "sleep 100", (int)getpid());
@@ -278,7 +282,7 @@ a_hook_that_does_not_end_is_ended(void)
 	timeout_ms = WAIT_MS;
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(heard.text, "did not end"));
-	/* One that leaves something behind is not waited for. */
+	/* The effector does not wait for a hook's background processes. */
 	snprintf(script, sizeof(script), "sleep 100.0%d & echo left; exit 0",
 	    (int)getpid());
 	carry_out(script);
@@ -304,7 +308,7 @@ nothing_begins_before_it_may(void)
 	hear(EFFECTOR_BEGIN);
 	CU_ASSERT_EQUAL(count("start"), 0);
 	say(EFFECTOR_REFUSED);
-	/* What was refused is not begun, whatever comes late. */
+	/* A refused step must not start, whatever messages arrive late. */
 	say(EFFECTOR_BEGUN);
 	say(EFFECTOR_DISPATCH);
 	hear(EFFECTOR_RESULT);
@@ -330,8 +334,10 @@ an_older_token_is_refused(void)
 	end();
 }
 
-/* Of the rules, of the core, of its own start, and none at all; a hook of
-   that name changes nothing. */
+/*
+ * Refuse operations that belong to the rules, the core or the effector's own
+ * startup, and unknown ones, even if a hook of that name exists.
+ */
 static void
 only_operations_of_an_effector_are_done(void)
 {
@@ -396,7 +402,9 @@ static void
 killed_in_the_middle_it_does_not_know(void)
 {
 	begin();
-	/* It stands still until it is killed, and has no child to leave. */
+	/*
+	 * The hook stops itself, so that it leaves no child when it is killed.
+	 */
 	hook("kill -STOP $$; exit 0");
 	write_file("hooks/gpu.reset.probe", "#!/bin/sh\nexit 20\n", 0700);
 	token++;
@@ -408,7 +416,7 @@ killed_in_the_middle_it_does_not_know(void)
 	again();
 	hear(EFFECTOR_RESULT);
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
-	/* The probe is asked, and the effect is not begun again. */
+	/* The probe runs, and the hook is not started again. */
 	say(EFFECTOR_PROBE);
 	hear(EFFECTOR_PROBED);
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_REFUSED);
