@@ -1,8 +1,9 @@
-# Acts that are asked for until they are acknowledged, and the file of those
-# that were.  Who sources this has act METHOD PATH BODY, which prints the
-# answer.
+# Functions that retry operator commands until they are acknowledged, and record
+# the acknowledgements in a file.  The caller must define "act METHOD PATH
+# BODY", which prints the response.
 
-# number_of ANSWER, index_of ANSWER: without a program for each.
+# number_of RESPONSE, index_of RESPONSE: print the reply code or the log index.
+# They avoid the cost of starting jq.
 number_of() {
 	[[ $1 =~ \"reply\":\{\"number\":([0-9]+) ]] && echo "${BASH_REMATCH[1]}"
 }
@@ -10,10 +11,10 @@ index_of() {
 	[[ $1 =~ \"index\":([0-9]+) ]] && echo "${BASH_REMATCH[1]}"
 }
 
-# client FILE NAME: notes and holds, one after the other, each asked for
-# with the same request id until it is acknowledged, until the file
-# $work/stop is there.  FILE gets "request index" of each; a refusal ends
-# it with 1.  $tries counts how often it asked.
+# client FILE NAME: create notes and holds until $work/stop exists.  Each
+# command is retried with the same request id until it is acknowledged, and then
+# "REQUEST INDEX" is appended to FILE.  Returns 1 if a command is rejected.
+# $tries counts the attempts.
 client() {
 	local i=0 request body path answer number
 	tries=0
@@ -43,14 +44,15 @@ client() {
 	done
 }
 
-# is_answered PATH BODY: the response, left in $again, asks for no retry.
+# is_answered PATH BODY: post a command and succeed if it needs no retry.  The
+# response is left in $again.
 is_answered() {
 	again=$(act POST "$@") &&
 	    [[ ! $(number_of "$again") =~ ^(500[1-6]|5010)?$ ]]
 }
 
-# ask_again FILE: the newest acts in it are still remembered by their id:
-# asked for again each is repeated, and nothing comes of it.
+# ask_again FILE: resend the newest notes in FILE.  Each must be recognized as a
+# duplicate by its request id and return its original log index.
 ask_again() {
 	local request index again body
 	tail -n 60 "$1" >"$work/newest"

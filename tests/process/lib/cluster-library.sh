@@ -1,16 +1,18 @@
-# What the tests of several nodes share, after library.sh: nodes n1, n2 ...
-# on loopback, each a droverd of its own below $work, and ways to ask them.
+# Functions for tests with several nodes.  Source this file after library.sh.
+# The nodes n1, n2 and so on each run a droverd on loopback, in a subdirectory
+# of $work.
 
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
 export LC_ALL=C.UTF-8
 . "$tests/lib/acts-library.sh"
 
-# A port for each node.
+# Reserve the ports of the nodes.
 take_ports
 
-# Where a node is reached, and what a command is run with to be there: all
-# are on loopback, unless a test lays a network, see network-library.sh.
+# address_of NODE prints a node's address, and place_of NODE prints the command
+# prefix that runs a program on its host.  All nodes use loopback unless the
+# test sources network-library.sh.
 address_of() {
 	echo "127.0.0.1:$((port_base + ${1#n}))"
 }
@@ -19,9 +21,10 @@ place_of() {
 	    echo "nsenter --net=/proc/$(cat "$work/$1/place")/ns/net"
 }
 
-# configure NODE [LINE...]: its file, which ends with the section cluster;
-# lines go on in that, and may begin others.  $router_lines, $node_lines and
-# $collect_lines go into the sections of these names.
+# configure NODE [LINE...]: write a node's configuration file.  The LINEs are
+# appended to the last section, "cluster", and may start other sections.
+# $router_lines, $node_lines and $collect_lines are added to the sections with
+# those names.
 configure() {
 	local node=$1 address listen='' peers=''
 	address=$(address_of "$1")
@@ -53,13 +56,13 @@ configure() {
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$work/$node/drover.conf"
 }
 
-# router_of NODE [PLACE]: where its router answers, of at most four nodes.  A
-# test that wants routers sets routers=yes.
+# router_of NODE [PLACE]: print the address of a node's router.  There are ports
+# for four nodes.  Routers are enabled only if the test sets routers=yes.
 router_of() {
 	echo "127.0.0.1:$((port_base + ${2:-4} + ${1#n}))"
 }
 
-# run_node NODE: its output goes on in NODE.log from start to start.
+# run_node NODE: start a node's droverd and append its output to NODE.log.
 run_node() {
 	# shellcheck disable=SC2046
 	$(place_of "$1") "$bin/droverd" -r "$work/$1/run" -s "$work/$1/state" \
@@ -92,7 +95,8 @@ ask() {
 	    "$@" "http://drover/api/v1/$path"
 }
 
-# act METHOD PATH BODY: of one of $nodes after the other, for $patience s.
+# act METHOD PATH BODY: send a request to one of $nodes, with a timeout of
+# $patience seconds.  Each retry goes to the next node.
 patience=10
 act() {
 	local all
@@ -101,7 +105,7 @@ act() {
 	    $patience "$@"
 }
 
-# has NODE PATH FILTER: the answer is so that jq says true.
+# has NODE PATH FILTER: succeed if the jq filter is true for the response.
 has() {
 	local shown
 	shown=$(ask "$1" "$2") && jq -e "$3" >/dev/null <<<"$shown"
@@ -114,7 +118,7 @@ ended() {
 	[ -z "$line" ] || [ "$line" = Z ]
 }
 
-# Everything of that node at once, as a power cut does.
+# Kill all processes of a node at once, like a power failure.
 kill_node() {
 	local pid family
 	pid=$(pid_of_node "$1")
@@ -126,11 +130,11 @@ kill_node() {
 	done
 }
 
-# kill_core NODE: droverd starts another.
+# kill_core NODE: kill a node's core.  droverd restarts it.
 kill_core() {
 	local core
 	core=$(pgrep -P "$(pid_of_node "$1")" -x drover-core) || return 0
-	# It may have ended by itself just now.
+	# The core may have just exited.
 	kill -KILL "$core" 2>/dev/null || true
 	await 30 "the core of $1 is gone" ended "$core"
 }
@@ -140,13 +144,14 @@ stop_node() {
 	await 30 "$1 ends" ended "$(pid_of_node "$1")"
 }
 
-# Which node leads, as NODE knows it: one that stands still says so as before.
+# Print the leader according to NODE.  A stalled former leader is still listed
+# as a leader, so pick the one with the highest term.
 leader() {
 	ask "$1" cluster/status | jq -r \
 	    '[.members[] | select(.role == "leader")] | max_by(.term).name // ""'
 }
 
-# await_leader NODE: until it knows who leads, which is in $leading then.
+# await_leader NODE: wait until NODE knows the leader, and set $leading.
 see_leader() {
 	leading=$(leader "$1")
 	[ -n "$leading" ]
@@ -155,7 +160,7 @@ await_leader() {
 	await 20 "$1 knows who leads" see_leader "$1"
 }
 
-# found_cluster: n1 begins the cluster "test".
+# found_cluster: start n1 and create the cluster "test".
 found_cluster() {
 	configure n1 "$@"
 	run_node n1
@@ -167,8 +172,8 @@ found_cluster() {
 	    '.members[0].certificate > 0'
 }
 
-# three_voters [LINE...]: n1, n2 and n3 are a cluster, and each knows that
-# all of them vote.
+# three_voters [LINE...]: form a cluster of n1, n2 and n3, and wait until each
+# of them sees three voters.
 three_voters() {
 	local node
 	found_cluster "$@"
@@ -180,7 +185,7 @@ three_voters() {
 	done
 }
 
-# invite NODE [OPTION...]: a token that this node gives.
+# invite NODE [OPTION...]: print a join token issued by NODE.
 invite() {
 	local node=$1
 	shift
@@ -188,15 +193,16 @@ invite() {
 	    grep -o 'drover1\.[A-Za-z0-9_-]*' | head -n 1
 }
 
-# join NODE TOKEN: what it says is in join.out.
+# join NODE TOKEN: run "droverd join" with its output in join.out.
 join() {
 	# shellcheck disable=SC2046
 	$(place_of "$1") "$bin/droverd" join -s "$work/$1/state" -f "$work/$1/drover.conf" \
 	    "$2" >"$work/join.out" 2>&1
 }
 
-# join_node NODE [LINE...]: with a token that n1 gives.  Where seat is --plain
-# it has no part in the log, for which its core would begin anew.
+# join_node NODE [LINE...]: join with a token from n1 and start the node.  With
+# seat=--plain it does not become a Raft member, which avoids a restart of its
+# core.
 join_node() {
 	local node=$1
 	shift
@@ -208,12 +214,12 @@ $(cat "$work/invite.err" "$work/join.out")"
 	await 20 "n1 sees $node" is_up n1 "$node"
 }
 
-# is_up NODE OTHER: as NODE sees it.
+# is_up NODE OTHER: succeed if NODE sees OTHER as up.
 is_up() {
 	has "$1" nodes ".nodes[] | select(.name == \"$2\") | .state == \"up\""
 }
 
-# await_keys COUNT: so many nodes there are, and the log knows the key of each.
+# await_keys COUNT: wait until COUNT nodes have registered their keys.
 known_by_keys() {
 	has n1 nodes ".nodes | length == $1 and all(.key != \"\")"
 }
@@ -221,13 +227,15 @@ await_keys() {
 	await 30 "nodes are known by their keys" known_by_keys "$1"
 }
 
-# recertify NODE DIRECTORY SECONDS: another certificate for it, while it is
-# stopped, by the authority there; below 0: until so long ago.
+# recertify NODE DIRECTORY SECONDS: give a stopped node a new certificate from
+# the CA in DIRECTORY, valid for SECONDS.  A negative value gives a certificate
+# that expired that long ago.
 recertify() {
 	"$DROVER_BUILD/tests/recertify" "$work/$1/state/cluster" "$2" "$3" ||
 	    fail "no certificate for $1"
 }
-# is_good_for NODE SECONDS: its certificate.
+# is_good_for NODE SECONDS: succeed if the node's certificate stays valid for
+# more than SECONDS.
 is_good_for() {
 	local end
 	end=$(openssl x509 -noout -enddate \
@@ -241,20 +249,22 @@ members() {
 	    "[.members[] | select(.kind == \"$2\")] | length == $3"
 }
 
-# start_client NAME: acts by way of all of $nodes, in NAME.acked.
+# start_client NAME: send commands through all of $nodes in the background, and
+# record the acknowledgements in NAME.acked.
 start_client() {
 	client "$work/$1.acked" "$1" 2>"$work/$1.log" &
 	clients="${clients:-} $!"
 	started="$started $!"
 }
 
-# more_acked COUNT: than there were when $before was set.
+# more_acked COUNT: succeed if COUNT more commands have been acknowledged since
+# $before was set.
 more_acked() {
 	[ "$(cat "$work"/*.acked 2>/dev/null | wc -l)" -ge \
 	    $((before + $1)) ]
 }
 
-# acts_go_on SECONDS
+# acts_go_on SECONDS: wait until 20 more commands are acknowledged.
 acts_go_on() {
 	before=$(cat "$work"/*.acked 2>/dev/null | wc -l)
 	await "$1" "acts are acknowledged" more_acked 20
@@ -269,8 +279,9 @@ stop_clients() {
 	cat "$work"/?.acked >"$work/acked"
 }
 
-# check_members NODE...: those that have the log have the same, and in it
-# what was acknowledged.  Who was away may have to catch up first.
+# check_members NODE...: check that the members have identical logs that contain
+# every acknowledged command.  A member that was offline is given time to catch
+# up.
 check_members() {
 	local node directories=
 	for node; do

@@ -1,22 +1,24 @@
-# The same calls by real clients directly and through drover; after real.sh.
+# Functions that compare the results of real client libraries with and without
+# drover.  Source this file after real.sh.
 
-# An Ollama for the calls below.  One that gives several answers at once: who
-# leaves in the middle of an answer may take a place with him until the model is
-# unloaded, and with a single one it would answer nobody (its issue 17131).
+# Start an Ollama with several slots.  A client that disconnects in mid-response
+# can leak a slot until the model is unloaded (Ollama issue 17131), which would
+# block a server with a single slot.
 ollama_start() {
 	real_start ollama 0 OLLAMA_NUM_PARALLEL=4
 	real_models vectors
 }
 
-# calls NAME URL ollama|openai: the results are in NAME.txt.
+# calls NAME URL ollama|openai: run the client calls and write the results to
+# NAME.txt.
 calls() {
 	(cd "$stand_in" && exec ./node "$DROVER_SOURCE/tests/real/conformance.mjs" \
 	    "$2" "$3") >"$work/$1.txt" 2>"$work/$1.log" ||
 	    fail "the calls of $1 ended"
 }
 
-# take_key NODE URL...: for what is managed on all nodes, once these routers
-# know it; after cluster-library.sh.
+# take_key NODE URL...: export a key that may manage models on all nodes, and
+# wait until the routers at the URLs accept it.  Needs cluster-library.sh.
 take_key() {
 	local node=$1 url
 	shift
@@ -29,14 +31,14 @@ take_key() {
 	done
 }
 
-# What tests/real/answers.open has a reason for, and the id of a request, which
-# the client of Anthropic shows with an error.
+# Remove the differences that tests/real/answers.open explains, and the request
+# id that Anthropic's client includes in errors.
 but_for_words() {
 	sed "s/\\\\\"none\\\\\" not found, try pulling it first/'none' not found/
 	    s/([^ ,]*, path: /(path: /" "$1"
 }
 
-# same NAME: as directly.
+# same NAME: fail unless the results equal those of the direct calls.
 same() {
 	[ "$(wc -l <"$work/direct.txt")" -ge 8 ] || fail 'too few calls'
 	diff <(but_for_words "$work/direct.txt") \
@@ -46,7 +48,7 @@ same() {
 	    fail "$1 does not answer as the server does"
 }
 
-# How many generations the Ollama at real_port has ended.
+# Print the number of generate requests that the Ollama at $real_port has ended.
 ended_requests() {
 	grep -c 'POST *"/api/generate"' "$work/server-$real_port.log" || true
 }

@@ -1,5 +1,5 @@
-# What the tests of the console share, after library.sh: a tmux of their
-# own with drover in it, looking at the segment of console-writer.
+# Functions for the console tests.  Source this file after library.sh.  The
+# console runs in a private tmux and displays the segment of console-writer.
 
 command -v tmux >/dev/null || skip "tmux is not installed"
 drover=$bin/drover
@@ -14,7 +14,7 @@ mux() {
 }
 
 cleanup_test() {
-	# What it showed when it went wrong.
+	# Show the screen if the test failed.
 	if [ "${status:-0}" -ne 0 ]; then
 		screen >&2 || true
 	fi
@@ -27,8 +27,9 @@ start_writer() {
 	await 30 "a segment" test -e "$segments/core.seg"
 }
 
-# open_console WIDTH HEIGHT [ARGUMENT...]: from a shell, whose last line
-# says how drover ended; $place says where it looks.
+# open_console WIDTH HEIGHT [ARGUMENT...]: start the console from a shell that
+# prints its exit status afterwards.  $place holds the options that select the
+# data source.
 open_console() {
 	local size="-x $1 -y $2"
 	shift 2
@@ -46,12 +47,12 @@ keys() {
 	mux send-keys "$@"
 }
 
-# see PATTERN: it comes to the screen.
+# see PATTERN: wait until PATTERN appears on the screen.
 see() {
 	await 30 "on the screen: $1" output_has "$1" screen
 }
 
-# Its process id, as the shell's only child.
+# Print the console's process id.  It is the only child of the shell.
 console_pid() {
 	pgrep -P "$(mux display-message -p '#{pane_pid}')" -x drover
 }

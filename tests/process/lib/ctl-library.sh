@@ -1,5 +1,6 @@
-# What the tests of droverctl share, after library.sh: a directory with a
-# socket in it, and answers of our own behind it (answer-server.c).
+# Functions for the droverctl tests.  Source this file after library.sh.
+# answer-server.c serves canned responses on the socket in the runtime
+# directory.
 
 ctl=$bin/droverctl
 run=$work/run
@@ -16,7 +17,7 @@ start_server() {
 	await 30 "a server that is ready" grep -q '^ready' "$work/server.log"
 }
 
-# raw PATH: the bytes of standard input are the answer.
+# raw PATH: use standard input, unchanged, as the response for PATH.
 raw() {
 	mkdir -p "$work/answers/$(dirname "$1")"
 	cat >"$work/answers/$1.new"
@@ -29,7 +30,8 @@ answer() {
 	    "$2" 'Content-Length: ' "${#3}" "$3" | raw "$1"
 }
 
-# ends STATUS COMMAND...: output in $work/out, complaints in $work/err.
+# ends STATUS COMMAND...: require that exit status.  Standard output is saved in
+# $work/out and standard error in $work/err.
 ends() {
 	local wanted=$1 status=0
 	shift
@@ -43,7 +45,7 @@ has() {
 	    fail "no '$1' in: $(cat "$work/out")"
 }
 
-# complains PATTERN: in one line.
+# complains PATTERN: require a one-line error message that matches.
 complains() {
 	[ "$(wc -l <"$work/err")" -eq 1 ] && grep -q -- "$1" "$work/err" ||
 	    fail "not one line with '$1': $(cat "$work/err")"

@@ -1,6 +1,6 @@
-# What the tests of the one door for state share, after library.sh: a
-# droverd of their own on the directories $run and $state, acts on its
-# socket, and ways to kill it.
+# Functions for the tests of state changes on a single node.  Source this file
+# after library.sh.  They run a droverd in $run and $state, send commands to its
+# socket, and kill it in various ways.
 
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
@@ -13,8 +13,7 @@ export LC_ALL=C.UTF-8
 printf 'collect:\n  interval: 100ms\nlog:\n  level: info\n' >"$conf"
 printf 'backend:\n  probe_interval: 200ms\n' >>"$conf"
 
-# Options of droverd beside those; its output goes on in droverd.log from
-# start to start.
+# Extra options for droverd.  Its output is appended to droverd.log.
 options=
 start_droverd() {
 	# shellcheck disable=SC2086
@@ -24,7 +23,7 @@ start_droverd() {
 	started="$started $droverd"
 }
 
-# ask PATH [CURL OPTION...]: the answer; fails without one.
+# ask PATH [CURL OPTION...]: print the response, or fail if there is none.
 ask() {
 	local path=$1
 	shift
@@ -41,7 +40,8 @@ act() {
 	api_request "$run/core.sock" 70 "$@"
 }
 
-# replies NUMBER METHOD PATH BODY: it does; the answer is left in $answer.
+# replies NUMBER METHOD PATH BODY: succeed if the reply code is NUMBER.  The
+# response is left in $answer.
 replies() {
 	local wanted=$1
 	shift
@@ -54,7 +54,7 @@ must() {
 	replies "$@" || fail "$2 $3 $4: wanted $1, got $answer"
 }
 
-# has PATH FILTER: the answer is so that jq says true.
+# has PATH FILTER: succeed if the jq filter is true for the response.
 has() {
 	local shown
 	shown=$(ask "$1") && jq -e "$2" >/dev/null <<<"$shown"
@@ -64,7 +64,7 @@ ready() {
 	has cluster/status '.state != null'
 }
 
-# Of the first node, once it is registered.
+# Succeed once the first node is registered.
 registered() {
 	has cluster/status '.state.nodes == 1'
 }
@@ -74,7 +74,7 @@ pid_of() {
 	    '.tables.process[] | select(.name == $name) | .pid'
 }
 
-# ended PID: nothing of it runs; a zombie is not running.
+# ended PID: succeed if the process has exited or is a zombie.
 ended() {
 	local line
 	line=$(sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' \
@@ -82,7 +82,7 @@ ended() {
 	[ -z "$line" ] || [ "$line" = Z ]
 }
 
-# The processes below droverd, and itself.
+# Print the process ids of droverd and its children.
 family() {
 	echo "$droverd"
 	cat "/proc/$droverd/task/$droverd/children" 2>/dev/null || true
@@ -95,7 +95,7 @@ kill_core() {
 	await 30 "the core is gone" ended "$core"
 }
 
-# The parent alone; what it left behind has to end by itself.
+# Kill only the parent.  Its children must exit by themselves.
 kill_parent() {
 	local pid left
 	left=$(family)
@@ -127,7 +127,7 @@ restart_in_order() {
 	start_droverd
 }
 
-# events KIND: how many are kept.
+# events KIND: print the number of stored events of that kind.
 events() {
 	ask 'events?limit=1000' |
 	    jq --arg kind "$1" '[.events[] | select(.kind == $kind)] | length'
@@ -136,7 +136,7 @@ has_event() {
 	[ "$(events "$1")" -gt 0 ]
 }
 
-# The whole audit into the file, out of a backup that is checked.
+# Make a backup, verify it, and write its audit log to the given file.
 take_audit() {
 	ask backup -o "$work/backup.db"
 	"$DROVER_BUILD/tests/state-audit" "$work/backup.db" >"$1" ||
@@ -144,8 +144,8 @@ take_audit() {
 	rm -f "$work/backup.db"*
 }
 
-# check_acknowledged FILE: each act in it stands in the audit, at its
-# index, and once; asked for again it is repeated, and nothing comes of it.
+# check_acknowledged FILE: check that each command in FILE appears in the audit
+# log exactly once, at its index, and that resending it has no effect.
 check_acknowledged() {
 	take_audit "$work/audit.tsv"
 	awk -F '\t' '

@@ -1,5 +1,6 @@
-# Faults and plans of a real droverd over real backends; sourced after
-# library.sh.  In $work lie run, state, ledger and drover.conf.
+# Functions for tests of faults and plans with a real droverd and real backends.
+# Source this file after library.sh.  $work contains run, state, ledger and
+# drover.conf.
 . "$tests/lib/real.sh"
 set -o pipefail
 command -v jq >/dev/null || skip "jq is not here"
@@ -20,9 +21,9 @@ finish() {
 	await 30 "it ends" gone "$droverd"
 }
 
-# backend NAME: $work/NAME starts a real llama-server, on a port that was free
-# just now and is in port_NAME.  While broken-NAME is there it ends at once;
-# where that is a FIFO, once something is written to it.
+# backend NAME: write the script $work/NAME, which starts a real llama-server on
+# the free port $port_NAME.  While broken-NAME exists, the script exits at once
+# or, if that file is a FIFO, after reading a line from it.
 backend() {
 	local port
 	[ -n "${real:-}" ] || real_install
@@ -49,21 +50,23 @@ crash() {
 	signal_backend KILL "$1"
 }
 
-# backend_is STATE [NAME]: of the one of that name, or the first.
+# backend_is STATE [NAME]: check the state of the named or the first backend.
 backend_is() {
 	"$ctl" -j backends | jq -e --arg state "$1" --arg name "${2:-}" \
 	    '[.backends[] | select($name == "" or .name == $name)][0] |
 	    .state == $state' >/dev/null
 }
 
-# fault CLASS FILTER [TARGET]: the one of that class is so.
+# fault CLASS FILTER [TARGET]: succeed if there is exactly one such fault and it
+# matches the filter.
 fault() {
 	"$ctl" -j faults | jq -e --arg class "$1" --arg target "${3:-}" \
 	    "[.faults[] | select(.class == \$class and (\$target == \"\" or
 	    .target == \$target))] | length == 1 and (.[0] | $2)" >/dev/null
 }
 
-# plan FILTER [CLASS [TARGET]]: the newest one is so, also if it has ended.
+# plan FILTER [CLASS [TARGET]]: succeed if the newest such plan, including
+# finished ones, matches the filter.
 plan() {
 	"$ctl" -j plans --ended | jq -e --arg class "${2:-}" \
 	    --arg target "${3:-}" \
@@ -75,7 +78,7 @@ newest() {
 	"$ctl" -j plans --ended | jq '.plans[-1].id'
 }
 
-# check ...: held against the invariants from outside.
+# check ...: verify the invariants with drovercheck.
 check() {
 	"$DROVER_SOURCE/tests/check/drovercheck" "$work/state/state.db" \
 	    "$work/ledger" "$@" >"$work/check.log" ||

@@ -1,7 +1,8 @@
-# What the tests of the history share; sourced after library.sh, with the
-# directories in $run and $state.
+# Functions for the history tests.  Source this file after library.sh, and set
+# $run and $state to the directories.
 
-# history_conf [LINE...]: a fast node without a backend, and these lines.
+# history_conf [LINE...]: configure a node that samples quickly and has no
+# backend, and append the LINEs.
 history_conf() {
 	cat >"$work/drover.conf" <<-END
 	node:
@@ -15,18 +16,19 @@ history_conf() {
 	END
 	printf '%s\n' "$@" >>"$work/drover.conf"
 }
-# A line for each step that is recorded.
+# Print one line for each recorded step.
 steps() {
 	"$DROVER_BUILD/tests/flight-steps" "$state/flight"
 }
-# has_steps COUNT: and has as many in the end.
+# has_steps COUNT: succeed if at least COUNT steps are recorded.
 has_steps() {
 	[ "$(steps | wc -l)" -ge "$1" ]
 }
 version() {
 	"$bin/droverstat" -d "$run" -j | jq .segment.version
 }
-# shown_on VERSION COUNT: so many more than that version.
+# shown_on VERSION COUNT: succeed if the segment is at least COUNT versions past
+# VERSION.
 shown_on() {
 	[ "$(version)" -ge $(($1 + $2)) ]
 }

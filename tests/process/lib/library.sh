@@ -1,13 +1,13 @@
-# What the process and terminal tests share; sourced by each of them with
-# the directory of the programs in $1.  A test runs in a directory of its
-# own, awaits conditions and leaves no process behind.
+# Common functions for the process and terminal tests.  Each test sources this
+# file with the program directory in $1.  A test runs in its own directory,
+# waits for conditions instead of sleeping, and leaves no process behind.
 
 set -eu
 bin=$(cd "$1" && pwd)
 tests=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 work=$(mktemp -d)
 started=
-# In the environment of all that a test starts, and of what that starts.
+# This variable marks every process that descends from the test.
 export DROVER_TEST_DIRECTORY=$work
 
 # kill_marked NAME=VALUE: kill every process with that in its environment.  This
@@ -16,7 +16,7 @@ export DROVER_TEST_DIRECTORY=$work
 kill_marked() {
 	local found pid
 	for _ in 1 2 3 4 5; do
-		# Some end while it reads, which is an error.
+		# grep fails if a process exits during the scan.
 		found=$(env -u DROVER_TEST_DIRECTORY grep -lzxF "$1" \
 		    /proc/[0-9]*/environ 2>/dev/null) || true
 		[ -n "$found" ] || return 0
@@ -48,7 +48,7 @@ cleanup() {
 	# After Ctrl-C nobody reads the output, and a second signal may follow.
 	set +e
 	trap '' PIPE TERM
-	# set -e and signals end a test without a word.
+	# set -e and signals would terminate the test without a message.
 	[[ $last_command = exit* ]] || [ "$status" -eq 0 ] ||
 	    echo "FAIL: status $status of: $last_command" >&2
 	# The id of a process that has exited may belong to another test by now.
@@ -77,8 +77,8 @@ cleanup() {
 }
 trap cleanup EXIT
 trap 'exit 1' INT HUP
-# Its time is over: what it waited for ends as well.  In await() nothing is
-# heard, so this is said where timeout(1) would say it.
+# Handle the test's timeout.  await() discards stderr, so write the message to
+# the stderr of timeout(1).
 too_late() {
 	[ ! -w "/proc/$PPID/fd/2" ] || exec 2>>"/proc/$PPID/fd/2"
 	echo "FAIL: too late, at: $1" >&2
@@ -154,12 +154,13 @@ not_applicable() {
 	exit 77
 }
 
-# start NAME COMMAND...: in the background, output to NAME.log, pid in
-# $last.
+# start NAME COMMAND...: run a command in the background.  Its output goes to
+# NAME.log and its process id to $last.
 start() {
 	local name=$1
 	shift
-	# Now, and not by the child: an await would read what the last one said.
+	# Truncate the log now, or an await could match the previous run's
+	# output.
 	: >"$work/$name.log"
 	"$@" >"$work/$name.log" 2>&1 &
 	last=$!
@@ -175,7 +176,8 @@ pause_since() {
 	sleep "0.$ms"
 }
 
-# await SECONDS WHAT COMMAND...: until the command succeeds.
+# await SECONDS WHAT COMMAND...: retry the command until it succeeds.  On
+# timeout, fail the test with the description WHAT.
 await() {
 	local seconds=$1 what=$2 end looked
 	shift 2
@@ -187,8 +189,9 @@ await() {
 	done
 }
 
-# finds OPTION... PATTERN: grep -q for pipes.  That leaves at the first match,
-# and with pipefail the writer that it cuts off makes the answer false.
+# finds OPTION... PATTERN: a replacement for grep -q in pipelines.  grep -q
+# exits at the first match, and with pipefail the writer's SIGPIPE would fail
+# the pipeline.
 finds() {
 	grep "$@" >/dev/null
 }
@@ -204,8 +207,8 @@ gone() {
 	! kill -0 "$1" 2>/dev/null
 }
 
-# take_ports: sets port_base to the first of sixteen ports that no other test
-# has meanwhile, below those that the kernel gives away.
+# take_ports: reserve 16 consecutive ports below the ephemeral range for this
+# test, and set port_base to the first.
 take_ports() {
 	local place i slot first=$((SRANDOM % 1250))
 	place=${TMPDIR:-/tmp}/drover-test-ports.$UID
@@ -213,7 +216,7 @@ take_ports() {
 	for i in $(seq 0 1249); do
 		slot=$(((first + i) % 1250))
 		port_base=$((10000 + slot * 16))
-		# Those of Ollama and of the router, where nothing says others.
+		# Skip the default ports of Ollama and the router.
 		[ $((11434 / 16)) -ne $((port_base / 16)) ] || continue
 		exec {port_lock}>"$place/$slot"
 		! flock -n "$port_lock" || return 0
@@ -222,8 +225,8 @@ take_ports() {
 	fail "all ports for tests are taken, see $place"
 }
 
-# free_port: one that no other test has until this one ends, between those of
-# take_ports and those that the kernel gives away.
+# free_port: reserve one port until this test exits, and print it.  It lies
+# between the range of take_ports and the ephemeral range.
 free_port() {
 	local place port
 	place=${TMPDIR:-/tmp}/drover-test-ports.$UID
@@ -231,7 +234,7 @@ free_port() {
 	(
 		flock 9
 		for _ in $(seq 1000); do
-			# Not 30000, where an SGLang is looked for.
+			# Skip 30000, which backend discovery probes for SGLang.
 			port=$((30001 + SRANDOM % 2767))
 			[ ! -e "$place/port-$port" ] || continue
 			! grep -qs "^[^:]*:[^:]*:$(printf %04X $port) " \

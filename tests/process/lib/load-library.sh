@@ -1,5 +1,5 @@
-# Mock backends and load for the tests of the router, after library.sh; see
-# tests/load.
+# Mock backends and load generators (see tests/load) for the router tests.
+# Source this file after library.sh.
 
 command -v jq >/dev/null || skip "jq is not here"
 command -v curl >/dev/null || skip "curl is not here"
@@ -7,8 +7,9 @@ load_tools=$DROVER_BUILD/tests
 
 [ -n "${port_base:-}" ] || take_ports
 
-# mock NAME PORT [OPTION...]: a backend of four characters, pid in $last;
-# what becomes of its requests stands in NAME.seen.
+# mock NAME PORT [OPTION...]: start a mock backend and set $last to its process
+# id.  NAME must have four characters.  The backend records its requests in
+# NAME.seen.
 mock() {
 	local name=$1 port=$2
 	shift 2
@@ -19,14 +20,14 @@ mock() {
 	await 30 "$name listens" curl -sf "127.0.0.1:$port/mock"
 }
 
-# behave PORT MANNER: from now on; the manners stand in tests/load/mock.h.
+# behave PORT BEHAVIOUR: switch a mock to a behaviour from tests/load/mock.h.
 behave() {
 	curl -sSf "127.0.0.1:$1/mock/$2" >/dev/null 2>&1 ||
 	    [ "$2" = crash ] || fail "the backend at $1 does not become $2"
 }
 
-# load NAME OPTION... PORT: figures in NAME.json, a line a request in
-# NAME.asked.
+# load NAME OPTION... PORT: run a load.  The statistics go to NAME.json, and one
+# line for each request goes to NAME.asked.
 load() {
 	local name=$1
 	shift
@@ -78,7 +79,7 @@ await_requests() {
 	    $(($(total_seen) + $1))
 }
 
-# seen NAME: how many requests of the load that backend has had.
+# seen NAME: print how many load requests the backend has received.
 seen() {
 	grep -c ' got [1-9]' "$work/$1.seen" || true
 }
@@ -88,15 +89,16 @@ has_seen() {
 	[ "$(seen "$1")" -ge "$2" ]
 }
 
-# has_had NAME COUNT: so many since it last became what behave said.
+# has_had NAME COUNT: succeed if the backend has received COUNT requests since
+# the last call of behave.
 has_had() {
 	awk -v count="$2" '$2 == "became" { had = 0 }
 	    $2 == "got" && $3 > 0 { had++ }
 	    END { exit had < count }' "$work/$1.seen"
 }
 
-# await_load NAME...: each of these backends is given some more; one that was
-# slow once is passed over for 30 s.
+# await_load NAME...: wait until each backend has received more requests.  The
+# router avoids a backend for 30 s after a slow response.
 await_load() {
 	local name
 	for name; do
@@ -105,7 +107,8 @@ await_load() {
 	done
 }
 
-# reaches NAME HOST:PORT: of some requests to that router.
+# reaches NAME HOST:PORT: send a few requests to that router, and succeed if
+# backend NAME receives any of them.
 reaches() {
 	local before
 	before=$(seen "$1")
@@ -113,14 +116,14 @@ reaches() {
 	[ "$(seen "$1")" -gt "$before" ]
 }
 
-# expect NAME FILTER: of the figures.
+# expect NAME FILTER: fail unless the statistics of a load match the jq filter.
 expect() {
 	jq -e "$2" "$work/$1.json" >/dev/null ||
 	    fail "$1: not $2: $(cat "$work/$1.json")"
 }
 
-# three_routers: nodes n1, n2 and n3, each with a router, and a mock backend of
-# its own, b001 to b003; after cluster-library.sh, with routers=yes.
+# three_routers: start n1, n2 and n3, each with a router and a mock backend
+# (b001 to b003).  Needs cluster-library.sh and routers=yes.
 backend_port() {
 	echo $((port_base + 11 + $1))
 }
@@ -138,11 +141,12 @@ three_routers() {
 	join_node n3 "$(backend_lines 3)"
 }
 
-# The router of one droverd before mock backends.
+# A single droverd that routes to mock backends.
 router_port=$port_base
 
-# launch_router BACKENDS [LINE...]: with so many backends b001, b002 ... at
-# the ports behind port_base, 15 at most; the lines go on in the section router.
+# launch_router BACKENDS [LINE...]: start up to 15 backends, named b001, b002
+# and so on, on the ports after port_base, and a router for them.  The LINEs are
+# appended to the "router" section.
 launch_router() {
 	local count=$1 i
 	shift
@@ -171,11 +175,12 @@ launch_router() {
 	start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 	    -f "$work/drover.conf"
 	droverd=$last
-	# tls: -s where it speaks TLS.
+	# The test sets tls=-s if the router uses TLS.
 	await 30 "the router answers" answers "$router_port" ${tls:-}
 }
 
-# answers PORT [OPTION...]: one request, whole; or as many as are wanted.
+# answers PORT [OPTION...]: succeed if all requests get a complete response.
+# One request is sent unless the options say otherwise.
 answers() {
 	local port=$1
 	shift
@@ -187,8 +192,8 @@ router_pid() {
 	pgrep -P "$droverd" -x drover-router | head -n 1
 }
 
-# Of all requests of a load, whose ids begin with 1000 or above, none was
-# answered by two backends; which was given to whom stands in given.
+# Check that no load request (id 1000 or above) was completed by two backends.
+# The assignments of requests to backends are left in $work/given.
 check_answered_once() {
 	local twice file
 	twice=$(cat "$work"/*.seen | awk '$2 == "ended" && $3 >= 1000 {
@@ -200,11 +205,12 @@ check_answered_once() {
 	done | sort -n >"$work/given"
 }
 
-# check_once NAME: of all requests of a load none was answered by two backends,
-# and none was given to another once its client had a byte.
+# check_once NAME: check that no request was completed by two backends, or
+# retried after its client had received a byte.
 check_once() {
 	check_answered_once
-	# The client knows whose bytes it got; whoever got it last, sent them.
+	# The client's bytes must come from the last backend that got the
+	# request.
 	awk 'NR == FNR { last[$2] = $3; next }
 	    $4 != "????" && $4 != last[$1] { print "request " $1 ": bytes of " \
 	    $4 ", and then it was given to " last[$1] }' "$work/given" \
@@ -212,10 +218,11 @@ check_once() {
 	[ ! -s "$work/given.twice" ] || fail "$(head -n 3 "$work/given.twice")"
 }
 
-# check_hedged NAME: the same with router.hedging, where two backends may have
-# a request at once, and the second may be told of it a moment too late.
-# The arrival times come from the kernel, so a stalled backend does not change
-# the order.  The tolerance covers the resolution of the kernel's clock.
+# check_hedged NAME: like check_once, for router.hedging.  Two backends may have
+# a request at once, and the second may receive it slightly after the client's
+# first byte.  The arrival times come from the kernel, so a stalled backend does
+# not change the order.  The tolerance covers the resolution of the kernel's
+# clock.
 check_hedged() {
 	check_answered_once
 	awk 'NR == FNR { first[$1] = $6; backend[$1] = $4; next }

@@ -1,11 +1,11 @@
-# Nodes with an Ollama each, of which n1 has the model "padded"; sourced after
-# real.sh and cluster-library.sh.
+# Nodes with one Ollama each.  Only n1 has the model "padded".  Source this file
+# after real.sh and cluster-library.sh.
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 declare -A url_of
 
-# More nodes than cluster-library.sh has ports for.
+# These tests have more nodes than cluster-library.sh has ports for.
 bases=("$port_base")
 for _ in 1 2; do
 	take_ports
@@ -18,19 +18,20 @@ router_of() {
 	echo "127.0.0.1:$((bases[${2:-4} / 4] + ${1#n}))"
 }
 
-# ollama_of NODE: without the internet.
+# ollama_of NODE: start the node's Ollama without internet access.
 ollama_of() {
 	real_start ollama 0 "OLLAMA_MODELS=$work/$1-models" \
 	    HTTPS_PROXY=http://127.0.0.1:9
 	url_of[$1]=$real_url
 }
 
-# blob_at NODE: the file of the weights.
+# blob_at NODE: print the path of the weights file.
 blob_at() {
 	echo "$work/$1-models/blobs/${digest/:/-}"
 }
 
-# make_padded MEGABYTES: tiny, with noise behind it.  Sets blob, digest, size.
+# make_padded MEGABYTES: create the model by padding "tiny" with random bytes.
+# Sets blob, digest and size.
 make_padded() {
 	local names=$work/n1-models/manifests/registry.ollama.ai/library
 	size=$(($1 * 1000000))
@@ -51,8 +52,8 @@ knows_padded() {
 	curl -sS "http://$(router_of "$1")/api/tags" | grep -q padded:latest
 }
 
-# models_cluster MEGABYTES FIRST OTHERS NODE...: these join n1.  FIRST is its
-# transfers.bandwidth, OTHERS theirs.
+# models_cluster MEGABYTES FIRST OTHERS NODE...: start n1 and join the NODEs to
+# it.  FIRST is transfers.bandwidth on n1, and OTHERS is its value on the rest.
 models_cluster() {
 	local node limit=('transfers:' "  bandwidth: $2")
 	ollama_of n1
@@ -75,13 +76,15 @@ models_cluster() {
 	done
 }
 
-# given NODE: how often all of it has left the node.
+# given NODE: print the blob bytes that the node has sent, as a multiple of the
+# model size.
 given() {
 	jq -s "map(select(.path // \"\" | startswith(\"/api/v1/store/blobs\")) |
 	    .sent_bytes) | add // 0 | . / $size" "$work/$1/state/access.log"
 }
 
-# gave_at_least TIMES NODE...: all of them together.
+# gave_at_least TIMES NODE...: succeed if the nodes together have sent the model
+# at least that many times.
 gave_at_least() {
 	local node times=$1
 	shift

@@ -1,6 +1,6 @@
-# What the tests of the parent share: droverd with stand-in in the place
-# of its processes (tests/process/helpers/stand-in.c says what that can
-# do), in the runtime directory $work/run.  Sourced after library.sh.
+# Functions for the tests of the droverd parent process.  Source this file after
+# library.sh.  The children are replaced by helpers/stand-in.c, and the runtime
+# directory is $work/run.
 
 run=$work/run
 libexec=$work/libexec
@@ -9,7 +9,7 @@ for name in core router effector recorder gpu; do
 	cp "$DROVER_BUILD/tests/programs/stand-in" "$libexec/drover-$name"
 done
 
-# No configuration, no directory and no service manager of this session.
+# Ignore the caller's configuration, directories and service manager.
 unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
     XDG_STATE_HOME NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID JOURNAL_STREAM
 export HOME="$work"
@@ -20,7 +20,7 @@ start_droverd() {
 	droverd=$last
 }
 
-# does NAME WORD...: what stand-in in its place shall do from now on.
+# does NAME WORD...: set the behaviour of the stand-in for child NAME.
 does() {
 	local name=$1
 	shift
@@ -28,7 +28,8 @@ does() {
 	echo "$*" >"$run/$name.do"
 }
 
-# heard PATTERN: the core heard it; logged PATTERN: droverd logged it.
+# heard PATTERN, logged PATTERN: search the core's notifications or droverd's
+# log.
 heard() {
 	grep -q -- "$1" "$run/core.heard"
 }
@@ -45,7 +46,7 @@ pid_of() {
 	cat "$run/$1.pid" 2>/dev/null
 }
 
-# runs_anew NAME PID: it runs, and not as that process.
+# runs_anew NAME PID: succeed if NAME is running with an id other than PID.
 runs_anew() {
 	local pid
 	pid=$(pid_of "$1")

@@ -1,4 +1,5 @@
-# Nodes with a real Ollama each, and models that are wanted; after library.sh.
+# Nodes with one real Ollama each, for placement tests.  Source this file after
+# library.sh.
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -7,8 +8,8 @@ routers=yes
 real_install
 declare -A url_of
 
-# node_with_ollama NODE LABELS [LINE...]: n1 begins the cluster, and others
-# join it.  Its Ollama has no internet.
+# node_with_ollama NODE LABELS [LINE...]: start a node and an Ollama without
+# internet access.  n1 creates the cluster, and other nodes join it.
 node_with_ollama() {
 	local node=$1 begin=(join_node "$1")
 	# shellcheck disable=SC2034
@@ -28,7 +29,7 @@ await_placement() {
 	    '.state.feature_level >= 13'
 }
 
-# holds NODE MODEL: its Ollama says that it has the model in memory.
+# holds NODE MODEL: succeed if the node's Ollama reports the model as loaded.
 holds() {
 	curl -sS "${url_of[$1]}/api/ps" |
 	    jq -e ".models | any(.name == \"$2:latest\")" >/dev/null
@@ -38,12 +39,13 @@ lacks() {
 	    jq -e ".models | all(.name != \"$2:latest\")" >/dev/null
 }
 
-# placed NODE FILTER: the one model that is wanted is so, as NODE is told.
+# placed NODE FILTER: succeed if the first placement, as NODE reports it,
+# matches the filter.
 placed() {
 	has "$1" placements ".placements[0] | $2"
 }
 
-# is_quiet NODE: no plan waits or acts, and no fault of placement stands.
+# is_quiet NODE: succeed if there is no open plan and no active placement fault.
 is_quiet() {
 	has "$1" plans '.plans | length == 0' &&
 	    has "$1" faults '.faults | all(.state == "resolved" or

@@ -1,15 +1,15 @@
-# Model servers for a test script; sourced after library.sh.
+# Model servers for test scripts.  Source this file after library.sh.
 #
-# The real Ollama and llama-server are for everything that they can be made to
-# do; the stand-in (tests/real/server.mjs) is for the rest: nonsense, work that
-# answers nothing, downloads.
+# Tests use the real Ollama and llama-server wherever possible.  The stand-in
+# (tests/real/server.mjs) covers the rest: garbage output, work without output,
+# and downloads.
 #
-# They have one thread each: several would wait for each other in loops, which
-# takes seconds a token where tests share the processors.  Ollama ends an
-# answer, without an end, that repeats one token; a penalty that grows with each
-# use of a token keeps tiny from it.
+# Each server has one thread.  Several threads would spin waiting for each
+# other, which costs seconds per token when tests share the CPUs.  Ollama aborts
+# a response that keeps repeating one token, so the tiny model gets a frequency
+# penalty.
 
-# Fetch the real ones, or skip the test with the reason.
+# Install the real servers, or skip the test.
 real_install() {
 	real=$("$DROVER_SOURCE/tests/real/install" servers) || skip "$real"
 }
@@ -18,12 +18,12 @@ answers_at() {
 	curl -fs --noproxy '*' --max-time 2 "$1" >"$work/answers.log" 2>&1
 }
 
-# real_command KIND PORT [ARGUMENT...]: the script $work/KIND-PORT starts that
-# server in its place, with the models that real_models gave it.
+# real_command KIND PORT [ARGUMENT...]: write the script $work/KIND-PORT, which
+# executes that server.  An Ollama has the models created by real_models.
 real_command() {
 	local kind=$1 port=$2 alias='--alias tiny'
 	shift 2
-	# A second one would be another name of the same.
+	# A second --alias would add a name instead of replacing the first.
 	[[ " $* " != *' --alias '* ]] || alias=
 	case $kind in
 	ollama)
@@ -48,11 +48,11 @@ real_command() {
 	chmod +x "$work/$kind-$port"
 }
 
-# real_start KIND PORT [ARGUMENT...]: PORT 0 is one that is free.  Arguments
-# are options of llama-server, or settings of Ollama as NAME=VALUE.  Sets
-# real_pid, real_port, real_url; what it says is in $work/server-PORT.log.
-# Every Ollama of a test has tiny, and the same models as the others, unless
-# it is given OLLAMA_MODELS of its own.
+# real_start KIND PORT [ARGUMENT...]: start a server.  PORT 0 selects a free
+# port.  The arguments are llama-server options, or NAME=VALUE settings for
+# Ollama.  Sets real_pid, real_port and real_url, and logs to server-PORT.log.
+# Every Ollama has the model tiny.  All Ollamas of a test share their models
+# unless OLLAMA_MODELS is given.
 real_start() {
 	local kind=$1 port=$2
 	shift 2
@@ -72,8 +72,8 @@ real_start() {
 	fi
 }
 
-# real_several DIRECTORY [OPTION...]: a llama-server that starts another for each
-# model there.  Sets real_url.
+# real_several DIRECTORY [OPTION...]: start a llama-server in router mode, which
+# runs a child server for each model in DIRECTORY.  Sets real_url.
 real_several() {
 	real_port=$(free_port)
 	real_url=http://127.0.0.1:$real_port
@@ -83,19 +83,19 @@ real_several() {
 	await 60 "llama-server to be ready" answers_at "$real_url/health"
 }
 
-# real_end: every server of this test ends, with what it has started: those
-# that drover started are no children of ours.
+# real_end: kill all servers of this test and their descendants, including
+# servers that drover started, which are not our children.
 real_end() {
 	kill_marked "DROVER_TEST=$work"
 }
 
-# What a model needs in its template to be given tools.
+# Ollama accepts tools only for a model whose template uses them.
 with_tools='TEMPLATE """{{ .Tools }}{{ range .Messages }}{{ .Role }}: {{ .Content }}
 {{ range .ToolCalls }}{"name": "{{ .Function.Name }}",
 "arguments": {{ .Function.Arguments }}}{{ end }}{{ end }}"""'
 
-# real_models MODEL...: the Ollama at real_url gets them: tiny, vectors, large,
-# and tools, which is tiny with a template for them.
+# real_models MODEL...: create models in the Ollama at $real_url.  They are
+# tiny, vectors, large and tools, which is tiny with a template for tool calls.
 real_models() {
 	local model
 	for model in "$@"; do
@@ -114,18 +114,18 @@ real_models() {
 	done
 }
 
-# real_has MODEL: the Ollama at real_url has it.
+# real_has MODEL: succeed if the Ollama at $real_url has the model.
 real_has() {
 	output_has "\"name\":\"$1:latest\"" curl -sS --noproxy '*' \
 	    "$real_url/api/tags"
 }
 
-# real_post PATH JSON: the answer.
+# real_post PATH JSON: post to the server and print the response.
 real_post() {
 	curl -sS --noproxy '*' --max-time 120 "$real_url$1" -d "$2"
 }
 
-# Fetch what the stand-in needs, or skip the test with the reason.
+# Install the dependencies of the stand-in, or skip the test.
 stand_in_install() {
 	stand_in=$("$DROVER_SOURCE/tests/real/install") || skip "$stand_in"
 }

@@ -1,11 +1,12 @@
-# What the tests of the router share: a droverd of one node, and its router at
-# $router.  Sourced after library.sh, and after real.sh for a model server.
+# Functions for router tests with a single node, whose router is at $router.
+# Source this file after library.sh, and after real.sh if a real server is used.
 
 unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
     XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
 export HOME="${HOME:-/}"
 
-# router_run [LINE...]: a droverd; the lines go on in the section router.
+# router_run [LINE...]: start droverd.  The LINEs are appended to the "router"
+# section.
 router_run() {
 	router_port=$(free_port)
 	router=http://127.0.0.1:$router_port
@@ -18,8 +19,8 @@ router_run() {
 	droverd=$last
 }
 
-# router_start KIND [ARGUMENT...]: a real backend of that kind, with what
-# real_start takes, and a droverd that has it.
+# router_start KIND [ARGUMENT...]: start a real backend (see real_start) and a
+# droverd that routes to it.
 router_start() {
 	local kind=$1
 	shift
@@ -32,7 +33,7 @@ model_answers() {
 	generate 1 | grep -q '"done":true'
 }
 
-# generate TOKENS [CURL OPTION...]: an answer in lines.
+# generate TOKENS [CURL OPTION...]: print a streaming response.
 generate() {
 	local tokens=$1
 	shift
@@ -41,7 +42,7 @@ generate() {
 	    \"options\": {\"num_predict\": $tokens}}"
 }
 
-# pid_of NAME: of the process that runs now.
+# pid_of NAME: print the current process id of a child of droverd.
 pid_of() {
 	grep -o "$1: up, process [0-9]*" "$work/droverd.log" |
 	    tail -n 1 | grep -o '[0-9]*$'

@@ -1,5 +1,6 @@
-# What the tests of droverstat share, after library.sh: a writer whose
-# values are known (stat-writer.c), told what to do through a pipe.
+# Functions for the droverstat tests.  Source this file after library.sh.
+# stat-writer.c writes a segment with known values and reads commands from a
+# FIFO.
 
 stat=$bin/droverstat
 segment=$work/core.seg
@@ -7,7 +8,8 @@ export DROVER_RUNTIME_DIRECTORY=$work
 unset XDG_RUNTIME_DIR || true
 export LC_ALL=C.UTF-8
 
-# start_writer: a new segment under the same name; its pid in $writer.
+# start_writer: start a writer, which replaces the segment.  Sets $writer to its
+# process id.
 start_writer() {
 	rm -f "$work/commands"
 	mkfifo "$work/commands"
@@ -23,14 +25,15 @@ answered() {
 	[ "$(grep -c '^ok' "$work/writer.log")" -ge "$answers" ]
 }
 
-# tell COMMAND: the writer did it.
+# tell COMMAND: send a command to the writer and wait until it is done.
 tell() {
 	answers=$((answers + 1))
 	echo "$*" >&3
 	await 30 "an answer to $*" answered
 }
 
-# ends STATUS COMMAND...: output in $work/out, complaints in $work/err.
+# ends STATUS COMMAND...: require that exit status.  Standard output is saved in
+# $work/out and standard error in $work/err.
 ends() {
 	local wanted=$1 status=0
 	shift
@@ -44,7 +47,8 @@ has() {
 	    fail "no '$1' in: $(cat "$work/out")"
 }
 
-# complains PATTERN: in one line, and prints nothing else.
+# complains PATTERN: require a one-line error message that matches, and no other
+# output.
 complains() {
 	[ "$(wc -l <"$work/err")" -eq 1 ] && [ ! -s "$work/out" ] &&
 	    grep -q -- "$1" "$work/err" ||

@@ -1,4 +1,5 @@
-# Backends that are tuned, with windows as short as can be; after library.sh.
+# Functions for the tuning tests, which use the shortest possible measurement
+# windows.  Source this file after library.sh.
 . "$tests/lib/cluster-library.sh"
 
 # shellcheck disable=SC2034 # for cluster-library.sh
@@ -10,34 +11,36 @@ tuning=('policies:' '  - name: tune' '    class: tune.*' '    stage: auto'
     '  predictive_detection: {prediction_interval: 10s}'
     '  config_adaptation: {interval: 100s}')
 
-# entry NAME PORT COMMAND [KNOBS]: one of backends, of $kind.
+# entry NAME PORT COMMAND [KNOBS]: print an entry for the "backends" section.
+# $kind selects the type of server.
 entry() {
 	printf '  - {name: %s, url: "http://127.0.0.1:%s", kind: %s, ' "$1" "$2" \
 	    "${kind:-llama-server}"
 	printf 'command: "%s", tune: "%s"}' "$3" "${4:-}"
 }
 
-# trial FILTER: the first trial, which is in $work/trial then, is so.
+# trial FILTER: succeed if the first trial matches the filter, and save it in
+# $work/trial.
 trial() {
 	{ ask n1 plans; ask n1 'plans?ended=yes'; } | jq -se "[.[].plans[] |
 	    select(.class == \"tune.trial\")] | min_by(.id) |
 	    select(. != null) | select($1)" >"$work/trial"
 }
 
-# slots_are PORT COUNT: as the server says.
+# slots_are PORT COUNT: succeed if the server reports COUNT slots.
 slots_are() {
 	curl -fsS --noproxy '*' --max-time 5 "http://127.0.0.1:$1/slots" |
 	    jq -e "length == $2"
 }
 
-# route_is FILTER: that to the backend "tuned", as n1 shows it.
+# route_is FILTER: succeed if n1's route to the backend "tuned" matches.
 route_is() {
 	"$bin/droverstat" -d "$work/n1/run" -j -t route | jq -e \
 	    ".tables.route[] | select(.backend == \"tuned\") | $1" >/dev/null
 }
 
-# mock_trio KNOBS OPTION...: three mocks with two slots and those options, that
-# drover did not start.  "tuned" is of n2, which has no log.
+# mock_trio KNOBS OPTION...: start three mocks with two slots each, outside
+# drover's control.  The backend "tuned" belongs to n2, a non-member node.
 mock_trio() {
 	local knobs=$1 name lines=()
 	shift
@@ -64,7 +67,7 @@ reaches_tuned() {
 	    -d '{"model": "mock", "prompt": "a", "max_tokens": 8}'
 }
 
-# mock_load CLIENTS [GAP_MS]: they ask n1 until end_mock_load.
+# mock_load CLIENTS [GAP_MS]: send requests to n1 until end_mock_load.
 mock_load() {
 	local router
 	router=$(router_of n1)
@@ -75,7 +78,8 @@ mock_load() {
 	load=$last
 }
 
-# No request was lost.  The last line may be cut.
+# Stop the load and check that no request failed.  The last line of its output
+# may be incomplete.
 end_mock_load() {
 	kill "$load"
 	head -n -1 "$work/answers" >"$work/whole"
@@ -83,8 +87,8 @@ end_mock_load() {
 	! grep -v ' answered ' "$work/whole" || fail 'requests were lost'
 }
 
-# real_pair KNOBS: n1 starts two llama-servers, and tunes the one at $port.
-# Clients ask until await_answers.
+# real_pair KNOBS: let n1 start two llama-servers and tune the one at $port.
+# Clients send requests until await_answers.
 real_pair() {
 	local peer server
 	real_install
@@ -97,7 +101,7 @@ real_pair() {
 	ask_pair
 }
 
-# ollama_pair KNOBS: the same of two Ollamas, which have one store.
+# ollama_pair KNOBS: like real_pair, with two Ollamas that share their models.
 ollama_pair() {
 	local peer each
 	real_install
@@ -113,12 +117,13 @@ ollama_pair() {
 		real_has tiny || real_models tiny
 		real_post /api/generate '{"model": "tiny"}' >/dev/null
 	done
-	# More than a router gives two Ollamas before it knows their slots, and
-	# answers that take longer than to ask again: requests wait.
+	# Make requests queue up.  Use more clients than the router admits to
+	# two Ollamas with unknown slot counts, and responses that take longer
+	# than starting the next request.
 	tokens=64 ask_pair e f g h i j k l
 }
 
-# ask_pair [NAME...]: four clients, and those.
+# ask_pair [NAME...]: start four clients, and one more for each NAME.
 ask_pair() {
 	local name
 	await 60 'both to serve' has n1 models \
@@ -148,7 +153,8 @@ has_answered_since() {
 	[ "$(answers_of_tuned)" -gt $(($1 + 40)) ]
 }
 
-# await_answers: the tuned one serves again, and no request was lost.
+# await_answers: wait until the tuned backend serves again, stop the clients,
+# and check that no request failed.
 await_answers() {
 	await 60 'it to serve again' has_answered_since "$(answers_of_tuned)"
 	rm "$work/asking"
@@ -158,7 +164,8 @@ await_answers() {
 	    fail "requests were lost: $(sort "$work"/?.answers | uniq -c)"
 }
 
-# command_of NODE BACKEND: of the process that drover has started.
+# command_of NODE BACKEND: print the command line of a backend that drover
+# started.
 command_of() {
 	local pid
 	read -r pid _ <"$work/$1/state/effector/children/$2"
