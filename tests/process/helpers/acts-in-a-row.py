@@ -1,6 +1,8 @@
-"""Acts through each of some members, while others come without a pause.
+"""Check that a member stores a command before it acknowledges it.
 
 Usage: acts-in-a-row.py NODE-DIRECTORY...
+
+Other clients send commands continuously during the check.
 """
 import http.client
 import json

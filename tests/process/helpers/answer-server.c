@@ -1,14 +1,13 @@
 /*
- * Answers requests on a UNIX socket with the bytes of files, right or
- * wrong, for the tests of what a client does with them:
+ * Serve canned responses, valid or not, on a UNIX socket to test clients.
  *
  *	answer-server SOCKET DIRECTORY
  *
- * GET /a/b?c is answered with DIRECTORY/a/b, head and body, and the
- * connection is closed; with since=N in the query it is DIRECTORY/a/b@N.
- * Without such a file the connection is closed at once.  A file
- * named "hang" is sent, and then nothing more until the client goes away.
- * Each request is told on standard output, "ready" before the first.
+ * The response to GET /a/b?c is the file DIRECTORY/a/b, which includes the
+ * header.  With since=N in the query, it is DIRECTORY/a/b@N.  The connection
+ * is closed after the file, or at once if the file is missing.  After a file
+ * named "hang", it stays open until the client disconnects.  The server prints
+ * "ready" and then one line for each request.
  */
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -35,7 +34,7 @@ listen_on(const char *path)
 	return listener;
 }
 
-/* The head of one request; -1 when there is none. */
+/* Read the header of one request.  Returns -1 on failure. */
 static int
 read_head(int client, char *head, size_t size)
 {

@@ -1,8 +1,8 @@
 /*
- * api-idle SOCKET COUNT: opens COUNT connections to the API, has one
- * answer on each, and leaves them idle; then goes on until it is told
- * that there are too many.  Prints how many there were of each kind, and
- * how long an answer took with all of them open.
+ * api-idle SOCKET COUNT: open COUNT connections to the API, send one request
+ * on each, and leave them idle.  Then open more until the server rejects one.
+ * Prints the connection counts and the response time with and without the idle
+ * connections.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ dial(const char *path)
 	return descriptor;
 }
 
-/* The HTTP status of one answer, 0: there was none. */
+/* Send a request.  Returns the HTTP status, or 0 if there was no response. */
 static int
 ask(int descriptor)
 {
@@ -99,7 +99,7 @@ main(int argc, char **argv)
 	printf("beyond %d\nrefused_with %d\n", i - 1, status);
 	printf("first_answers %d\n", ask(first));
 	fflush(stdout);
-	/* The caller looks at the core while they are open. */
+	/* Keep the connections open while the caller inspects the core. */
 	pause();
 	return 0;
 }

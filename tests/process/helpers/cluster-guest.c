@@ -1,10 +1,11 @@
 /*
- * cluster-guest DIRECTORY NAME ADDRESS [NODE NUMBER | renew]: with the
- * certificate of a node (its STATE/cluster) links with the member NAME, and
- * says what only members may, and asks what only operators may.  Prints the
- * reply to each request.  NODE and NUMBER: with a certificate for that node,
- * which is made here by the key of the authority.  renew: asks for another
- * certificate alone, as droverd 0.1.0 does, for another key, and installs it.
+ * cluster-guest DIRECTORY NAME ADDRESS [NODE NUMBER | renew]
+ *
+ * Connect to the member NAME with the node certificate in DIRECTORY (a node's
+ * STATE/cluster).  Send messages reserved for members and requests reserved
+ * for operators, and print each reply code.  With NODE and NUMBER, first sign
+ * a certificate for that identity with the CA key.  With "renew", only request
+ * and install a certificate for a new key, as droverd 0.1.0 does.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -27,9 +28,11 @@
 static struct links *links;
 static unsigned int answers, asked = 3;
 static bool imitates;
-static const char *renewed;		/* the directory; NULL: none is */
+static const char *renewed; /* the directory, or NULL if not renewing */
 
-/* A later log than any, of who leads. */
+/*
+ * Build a hello that claims a very late log epoch, or version 0.1.0 to renew.
+ */
 static char *
 make_hello(void)
 {
@@ -59,7 +62,7 @@ order(const char *node)
 		say(node, MESSAGE_EFFECT, line);
 }
 
-/* The same bytes as core/cluster/pass.c sends, with number in front. */
+/* Send a numbered request in the format of core/cluster/pass.c. */
 static void
 ask(const char *node, unsigned char number, enum request_method method,
     const char *target, json_t *body)
@@ -77,7 +80,7 @@ ask(const char *node, unsigned char number, enum request_method method,
 	json_decref(body);
 }
 
-/* For a key of its own where there is no certificate yet. */
+/* Delete the certificate, so that the signing request is for a new key. */
 static int
 request_anew(const char *directory, char request[PEM_BYTES],
     char detail[TLS_DETAIL_BYTES])

@@ -1,7 +1,7 @@
 /*
- * console-writer DIRECTORY: writes core.seg with the cluster of the console
- * tests, once a second, until it is told to stop.  SIGUSR1 adds an event,
- * SIGTERM closes the segment in order.
+ * console-writer DIRECTORY: publish the cluster of the console tests in
+ * core.seg once per second.  SIGUSR1 adds an event, and SIGTERM closes the
+ * segment cleanly.
  */
 #include <signal.h>
 #include <stdio.h>

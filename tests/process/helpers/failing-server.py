@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""A llama-server with the model small that fails while it answers.
+"""A mock llama-server with the model "small" that fails during a response.
 
-failing-server.py PORT_FILE: a prompt with "first" gets an error and nothing
-else, one with "late" a word and then an error, one with "half" a word and then
-an end that is none, one with "cut" a word and then the end of the connection;
-any other is answered.
+Usage: failing-server.py PORT_FILE
+
+A word in the prompt selects the failure: "first" sends only an error, "late" a
+token and then an error, "half" a token without a finish reason, and "cut" a
+token before closing the connection.  Other prompts succeed.
 """
 import http.server
 import json

@@ -1,6 +1,6 @@
 /*
- * Prints "INSTANCE STEP VERSION" of every record of the flight log in
- * argv[1]; exits with 2 where a stretch of it is damaged.
+ * Print "INSTANCE STEP VERSION" for every record of the flight log in argv[1].
+ * Exits with status 2 if part of the log is damaged.
  */
 #include <inttypes.h>
 #include <stdio.h>

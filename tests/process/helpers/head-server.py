@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""An Ollama with two models that shows what a router passes on.
+"""A mock Ollama with two models that records what a router forwards.
 
-head-server.py PORT_FILE SEEN: the head of each POST goes to SEEN.  An answer
-has a header of the connection alone, X-Hop, and one for the client, X-End.
+Usage: head-server.py PORT_FILE SEEN
+
+Each POST is appended to SEEN with its headers.  A response has the hop-by-hop
+header X-Hop and the end-to-end header X-End.
 """
 import http.server
 import json

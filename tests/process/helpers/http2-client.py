@@ -1,7 +1,10 @@
-"""http2-client.py http|https PORT WHAT [ARGUMENT...]: a client of HTTP/2 that
-does what good ones do not, or seldom, and says in lines what it sees of it.
-Headers that it sends are literals (RFC 7541, 6.2.2), of those that come only
-the status is read."""
+"""An HTTP/2 client that behaves unusually and prints the server's reaction.
+
+Usage: http2-client.py http|https PORT WHAT [ARGUMENT...]
+
+It sends headers as literals (RFC 7541, section 6.2.2), and decodes only the
+status of a response.
+"""
 import socket
 import ssl
 import struct
@@ -14,7 +17,7 @@ STATUS = {8: 200, 9: 204, 11: 304, 12: 400, 13: 404, 14: 500}
 
 
 def text(value):
-    """A string of HPACK, without Huffman's code."""
+    """Encode an HPACK string without Huffman coding."""
     data = value.encode("latin-1")
     if len(data) < 127:
         return bytes([len(data)]) + data
@@ -72,7 +75,7 @@ class Client:
         return stream
 
     def read(self):
-        """The next frame, or None: the connection is closed."""
+        """Return the next frame, or None if the connection is closed."""
         head = self.stream.read(9)
         if len(head) < 9:
             return None
@@ -83,7 +86,7 @@ class Client:
         return kind, flags, stream, payload
 
     def until(self, *kinds):
-        """The next frame of one of these kinds."""
+        """Return the next frame of one of the given types."""
         while True:
             frame = self.read()
             if frame is None or frame[0] in kinds:
@@ -91,7 +94,7 @@ class Client:
 
 
 def digits(data):
-    """Three of them, in Huffman's code (RFC 7541, appendix B)."""
+    """Decode three Huffman-coded digits (RFC 7541, appendix B)."""
     bits = "".join(f"{byte:08b}" for byte in data)
     found = ""
     while len(found) < 3:
@@ -103,7 +106,7 @@ def digits(data):
 
 
 def status(payload):
-    """Indexed, or a literal with the name of :status; None: as one before."""
+    """Decode :status.  Return None if it refers to the dynamic table."""
     while payload[0] >> 5 == 1:
         payload = payload[1:]
     if payload[0] & 128:
@@ -116,7 +119,7 @@ def number(payload, at=0):
 
 
 def cancel(server):
-    """One that is answered for a long time, and left after its first part."""
+    """Cancel a long response after its first frame."""
     client = Client(server)
     stream = client.generate("load 1 30000 20")
     client.until(DATA)
@@ -126,7 +129,7 @@ def cancel(server):
 
 
 def stall(server, size):
-    """Nothing is taken beyond that window, until a line comes; then all."""
+    """Stall at the given window size until a line is read from stdin."""
     client = Client(server, int(size))
     stream = client.generate("load 1 200000 0")
     got = 0
@@ -155,7 +158,7 @@ def stall(server, size):
 
 
 def reset(server, count):
-    """Many requests, none of which is waited for."""
+    """Open and immediately reset many streams."""
     client = Client(server)
     try:
         for _ in range(int(count)):
@@ -168,8 +171,9 @@ def reset(server, count):
 
 
 def crowd(server, count):
-    """So many at once: how many are refused, and whether those that wait for a
-    slot are told their place."""
+    """Send many requests at once.  Print how many were refused and whether
+    queued requests received their position.
+    """
     client = Client(server)
     # One write, so that no response can end before the last request is sent.
     client.batch = []
@@ -192,7 +196,7 @@ def crowd(server, count):
 
 
 def large(server, size):
-    """A head of that size, and one that is none."""
+    """Send a header of the given size, and then a malformed one."""
     client = Client(server)
     client.ask("GET", "/api/version", long="x" * int(size))
     frame = client.until(HEADERS, GOAWAY, RST_STREAM)
@@ -205,7 +209,7 @@ def large(server, size):
 
 
 def idle(server):
-    """One that has nothing more to ask."""
+    """Stay idle after one request."""
     client = Client(server)
     client.ask("GET", "/api/version")
     frame = client.until(GOAWAY)
@@ -214,7 +218,7 @@ def idle(server):
 
 
 def stay(server):
-    """One that runs while the router asks the client to leave."""
+    """Keep a stream open while the router sends GOAWAY."""
     client = Client(server, 1 << 30)
     client.send(WINDOW, 0, 0, struct.pack("!I", 1 << 30))
     # Ten minutes, unless the test tells the backend to hurry.

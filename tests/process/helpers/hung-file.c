@@ -1,6 +1,6 @@
 /*
- * To be preloaded: whoever looks at the file HUNG_FILE waits for ever, as for
- * a file server that is gone.
+ * A library for LD_PRELOAD.  It makes stat(2) of the file HUNG_FILE block
+ * forever, as it would on an unreachable file server.
  */
 #include <fcntl.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /*
- * join-server DIRECTORY ANSWER [ADDRESS ...]: the node n1 of a new cluster
- * "prod", which lets nodes in.  DIRECTORY gets its authority.  It prints a
- * token with the addresses given and, last, its own, then answers each that
- * comes, until it is killed:
+ * join-server DIRECTORY ANSWER [ADDRESS ...]: mock the node n1 of a new
+ * cluster "prod", with its CA in DIRECTORY.  Prints a token that lists the
+ * given addresses followed by its own, and then handles join requests until it
+ * is killed.  ANSWER is one of:
  *
- *	admit	who has the secret gets a certificate
- *	busy	asks to come again
- *	silent	says nothing
+ *	admit	issue a certificate if the secret is correct
+ *	busy	tell the client to retry
+ *	silent	never respond
  */
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -187,7 +187,7 @@ main(int argc, char **argv)
 	print_token(argv + 3, argc - 3, own);
 	for (;;) {
 		descriptor = accept(listener, NULL, NULL);
-		/* The peer waits for an answer that does not come. */
+		/* Leave the connection open without responding. */
 		if (strcmp(argv[2], "silent") == 0)
 			continue;
 		ssl = SSL_new(context);

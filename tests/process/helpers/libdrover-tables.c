@@ -1,6 +1,7 @@
 /*
- * The tables that are installed beside libdrover, as programs of others read
- * them since 3fbd3e9: what a table says more stands in macros of its own.
+ * Use the tables that are installed with libdrover as external programs have
+ * done since commit 3fbd3e9.  Later additions to a table must use new macros,
+ * so that this file keeps compiling.
  */
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-/* A program of C++ that reads the faults of a droverd. */
+/* Check that a C++ program can use libdrover and its fault rows. */
 #include <cstdio>
 #include <cstring>
 

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Ollamas with as many models as are wanted, each on a port of its own.
+"""Mock Ollamas with any number of models, each on its own port.
 
-models-server.py PORTS COUNT...: the server with the number I, from 1 on, has
-the models mI-1 to mI-COUNT; their ports go to the file PORTS, one a line.
-COUNT@PORT is one at that port.
-Each answers in two lines, with its own number; asked for "trouble", it ends
-the connection.  While the file PORTS.unloadable exists, m1-1 cannot be loaded,
-and each attempt adds a line to that file.
+Usage: models-server.py PORTS COUNT...
+
+Server I, counted from 1, has the models mI-1 to mI-COUNT.  COUNT@PORT selects a
+port.  The ports are written to the file PORTS, one per line.  A response has
+two lines and contains the server's number.  The prompt "trouble" closes the
+connection.  While the file PORTS.unloadable exists, m1-1 cannot be loaded, and
+each attempt adds a line to that file.
 """
 import http.server
 import json
@@ -74,7 +75,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Server(http.server.ThreadingHTTPServer):
     def handle_error(self, request, client_address):
-        # Who asks may leave at any time: a core that begins anew does.
+        # A client may disconnect at any time, as a restarting core does.
         if not isinstance(sys.exc_info()[1], ConnectionError):
             super().handle_error(request, client_address)
 

@@ -1,6 +1,6 @@
 /*
- * notify-listener PATH: the service manager's end of sd_notify(3).  What
- * arrives at the socket PATH goes to standard output, a line each.
+ * notify-listener PATH: receive sd_notify(3) messages on the socket PATH, like
+ * a service manager, and print each on its own line.
  */
 #include <stdio.h>
 #include <string.h>

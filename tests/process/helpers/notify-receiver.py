@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A receiver of notices: notify-receiver.py PORT_FILE SEEN.
+"""A webhook receiver.  Usage: notify-receiver.py PORT_FILE SEEN
 
-Each body goes to SEEN, a line each, after the path.  While SEEN.closed is
-there, each is refused.
+The path and body of each request are appended to SEEN as one line.  While
+SEEN.closed exists, requests are rejected.
 """
 import http.server
 import os

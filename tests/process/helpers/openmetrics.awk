@@ -1,7 +1,7 @@
-# Reads OpenMetrics 1.0 text and complains of what is not: the metadata
-# before the samples and once, families in one piece, units that end the
-# name, sample names that go with the type, labels and escapes, numbers,
-# no series twice, and one # EOF as the last line.
+# Validate OpenMetrics 1.0 text.  Metadata must appear once and before its
+# samples, families must be contiguous, a unit must be the suffix of the name,
+# and sample names must match the type.  Labels, escapes and numbers must be
+# well formed, no series may repeat, and the last line must be "# EOF".
 function complain(what)
 {
 	print FILENAME ":" FNR ": " what ": " $0
@@ -22,7 +22,7 @@ function base_name(sample,    name)
 	return ""
 }
 
-# Takes one label off rest; returns its name, "" when it is no label.
+# Remove one label from the start of rest.  Returns its name, or "" if invalid.
 function take_label(    name)
 {
 	if (!match(rest, /^[a-zA-Z_][a-zA-Z0-9_]*="/))
@@ -87,7 +87,7 @@ function sample(    name, series, value)
 		complain("number")
 	value = substr(rest, 2) + 0
 	if (name ~ /_bucket$/ && type[current] == "histogram") {
-		# Of one series they come from the lowest bound up.
+		# The buckets of a series are in ascending order.
 		sub(/,?le="[^"]*"/, "", series)
 		if (series == last_series && value < last_value)
 			complain("a bucket with less than the one before")

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""A collector that takes OTLP/HTTP in JSON, and checks it by the protocol.
+"""A mock collector that validates OTLP/HTTP requests in JSON.
 
-otlp-server.py PORT_FILE SEEN [HEADER]: each span and log record goes to SEEN
-as a line, with the resource that it is of; what breaks the rules of
-opentelemetry-proto as {"wrong": ...}.  HEADER, as "x-token: a", must come with
-each request.  While the file SEEN.status is there its word is the answer.
+Usage: otlp-server.py PORT_FILE SEEN [HEADER]
+
+Each span and log record is appended to SEEN as one line, with its resource.  A
+request that violates opentelemetry-proto is recorded as {"wrong": ...}.
+HEADER, such as "x-token: a", is required on every request.  While the file
+SEEN.status exists, its content is used as the response status.
 """
 import http.server
 import json
@@ -25,7 +27,7 @@ def check(holds, what):
 
 
 def attributes(listed):
-    """A dictionary; each name once, each value of one known type."""
+    """Return attributes as a dict.  Require unique keys and known types."""
     found = {}
     for attribute in listed:
         check(set(attribute) == {"key", "value"}, attribute)
@@ -55,7 +57,7 @@ def check_log(record):
 
 
 def records(path, body):
-    """What is in a request, as it goes to SEEN."""
+    """Yield the records of a request in the format of SEEN."""
     resources, scopes, items = KINDS[path]
     check(set(body) == {resources}, body)
     for resource in body[resources]:

@@ -1,5 +1,5 @@
-# The commands of drover in the examples of a page, a line each: without prompts
-# and without what they are piped into.
+# Print the drover commands in the examples of a manual page, one per line,
+# without the shell prompt and the rest of the pipeline.
 /^\.Bd -literal/ {
 	shown = 1
 	next

@@ -1,5 +1,6 @@
-# For promtool test rules: what each alert of the example is for makes it
-# fire, under the names that its text shows, and a sound cluster makes none.
+# Tests for "promtool test rules".  Each example alert must fire on its
+# condition with the right labels and text, and none may fire on a healthy
+# cluster.
 rule_files:
   - ../../../examples/prometheus-rules.yaml
 evaluation_interval: 1m
@@ -35,7 +36,7 @@ tests:
       - series: drover_queue_failures_total{job="drover", instance="n1",
           node="n1", model="tiny"}
         values: 0+4x30
-      # Slow once, and not asked since.
+      # This route was slow once and has had no requests since.
       - series: drover_route_ttft_p90_seconds{job="drover", instance="n1",
           node="n1", backend="ollama", model="tiny"}
         values: 30x30

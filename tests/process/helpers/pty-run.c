@@ -1,8 +1,8 @@
 /*
- * pty-run [--vanish MS] [--seconds N] -- COMMAND...: runs a command on a
- * terminal of its own of 80 by 24, counts what it writes, and at the end
- * prints one line: the bytes, the CPU time and the status.  With --vanish
- * the terminal goes away after so long, without a signal to the command.
+ * pty-run [--vanish MS] [--seconds N] -- COMMAND...: run a command on a new
+ * 80x24 terminal, and print the number of bytes that it wrote and its CPU
+ * time.  With --vanish, close the terminal after MS milliseconds with SIGHUP
+ * ignored, and print the command's exit status instead.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +29,7 @@ clock_ms(void)
 	return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* CPU time of the process so far. */
+/* Return the CPU time that the process has used, in seconds. */
 static double
 cpu_s(pid_t pid)
 {
@@ -42,7 +42,7 @@ cpu_s(pid_t pid)
 	return (double)used.tv_sec + (double)used.tv_nsec / 1e9;
 }
 
-/* Take what it writes, until a time; returns the bytes. */
+/* Discard output until the deadline.  Returns the number of bytes read. */
 static long
 drain(int terminal, long until_ms)
 {

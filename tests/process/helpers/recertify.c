@@ -1,8 +1,8 @@
 /*
- * recertify DIRECTORY AUTHORITY SECONDS: gives the node of a STATE/cluster
- * another certificate for the key that it has, by the authority of another
- * directory, which is made where there is none; good for so long, or, below 0,
- * until so long ago.
+ * recertify DIRECTORY AUTHORITY SECONDS: issue a new certificate for the
+ * existing key in DIRECTORY (a node's STATE/cluster).  It is signed by the CA
+ * in the directory AUTHORITY, which is created if necessary, and is valid for
+ * SECONDS.  A negative value gives a certificate that expired that long ago.
  */
 #include <errno.h>
 #include <stdio.h>

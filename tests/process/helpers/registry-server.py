@@ -1,7 +1,7 @@
-"""A registry for Ollama: registry-server.py PORT-FILE MODELS.
+"""A mock Ollama registry.  Usage: registry-server.py PORT-FILE MODELS
 
-It has what the Ollama with the directory MODELS has, below its own address.
-The model "broken" is an error with a long page, and so is what is pushed.
+It serves the model tiny from the Ollama model directory MODELS.  The model
+"broken" and all pushes fail with a long error page.
 """
 import http.server
 import os
@@ -12,7 +12,7 @@ PAGE = "<html>\n" + "the registry is out of order \u00e4 " * 300 + "</html>\n"
 
 
 class Registry(http.server.BaseHTTPRequestHandler):
-    """Manifests as they are, and blobs from a second address, in ranges."""
+    """Serve manifests, and redirect to a second host name for blobs."""
 
     def log_message(self, format, *args):
         del format, args

@@ -1,11 +1,11 @@
 /*
- * A process of droverd that does as a test says, in the place of
- * drover-core or drover-gpu (it goes by the name it is called by).
+ * A replacement for a child of droverd, such as drover-core.  The name under
+ * which it is run selects the child.
  *
- * RUNTIME/NAME.do holds one word: up (or no such file), exit CODE,
- * absent, stubborn (ignores SIGTERM), silent (never ready), leaver (leaves
- * a process behind in a session of its own), hang.
- * It writes RUNTIME/NAME.pid, and a line for everything it hears to
+ * RUNTIME/NAME.do selects the behaviour: up (the default), exit CODE, absent,
+ * stubborn (ignore SIGTERM), silent (never report ready), leaver (leave a
+ * process behind in a new session) or hang.  It writes its process id to
+ * RUNTIME/NAME.pid, and logs status messages and signals to
  * RUNTIME/NAME.heard.
  */
 #include <errno.h>
@@ -78,7 +78,7 @@ write_pid(const char *suffix)
 	fclose(file);
 }
 
-/* A process in a session of its own, without a tie to anybody. */
+/* Start an orphan process in its own session. */
 static void
 leave_one(void)
 {
@@ -163,7 +163,7 @@ main(int argc, char **argv)
 	if (child_attach(&attended) != 0 || !attended)
 		return 1;
 	write_pid("pid");
-	/* Before it says that it is ready, so that no signal is lost. */
+	/* Block signals before reporting ready, so that none is lost. */
 	sigaddset(&set, SIGTERM);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	begin();

@@ -1,13 +1,13 @@
 /*
- * stat-writer FILE: a writer of core.seg for the tests of droverstat, with
- * values that the tests know.  It takes commands on standard input, a line
- * each, and answers "ok" to each when it is done:
+ * stat-writer FILE: write a core.seg with known values for the droverstat
+ * tests.  It reads one command per line from standard input and prints "ok"
+ * when the command is done:
  *
  *	event TEXT	append an event
- *	flood COUNT	append so many events
- *	audit		publish acts whose ring has begun again
- *	tick		publish the node again with cpu_busy one larger
- *	close		mark the segment closed and end
+ *	flood COUNT	append COUNT events
+ *	audit		publish audit rows whose ring has wrapped around
+ *	tick		increment the node's cpu_busy and publish it
+ *	close		mark the segment closed and exit
  */
 #include <math.h>
 #include <poll.h>
@@ -31,7 +31,7 @@ fail(const char *what, int error)
 	exit(1);
 }
 
-/* All reals of a row from offset on absent. */
+/* Set all real columns of a row to NaN, starting with the given one. */
 #define ABSENT(row, first)						\
 	absent(&(row)->first, (char *)((row) + 1))
 
@@ -84,7 +84,7 @@ put_device(struct segment_writer *writer, uint32_t slot, const char *name,
 		fail("device", error);
 }
 
-/* A name that would clear the screen, and bytes that are not UTF-8. */
+/* Use a name with a clear-screen sequence and invalid UTF-8. */
 static void
 put_model(struct segment_writer *writer)
 {

@@ -1,7 +1,7 @@
 /*
- * state-audit FILE: holds a backup or a copy of state.db to all its checks,
- * reckons the chain of the audit again, and prints the audit, the oldest
- * first, tab-separated: id, n, verb, reply, actor, object, request, note.
+ * state-audit FILE: verify a backup or a copy of state.db, including the hash
+ * chain of its audit log.  Prints the audit log, oldest entry first, with the
+ * tab-separated fields id, n, verb, reply, actor, object, request and note.
  */
 #include <inttypes.h>
 #include <stdio.h>

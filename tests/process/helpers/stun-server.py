@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""A STUN server that sees everybody at 203.0.113.7 (RFC 8489, 14.2).
+"""A STUN server that maps every client to 203.0.113.7 (RFC 8489, 14.2).
 
-usage: stun-server.py FILE; the file gets its port on 127.0.0.1.
+Usage: stun-server.py FILE.  It listens on 127.0.0.1 and writes its port to
+FILE.
 """
 import socket
 import struct

@@ -1,6 +1,8 @@
-"""websocket.py PORT TARGET [MESSAGE...]: a WebSocket that says these messages
-and prints what comes, one line each, until it is closed.  Line "closed CODE",
-or "refused STATUS" where there was none."""
+"""A WebSocket client.  Usage: websocket.py PORT TARGET [MESSAGE...]
+
+It sends the messages and prints each received message on one line.  The last
+line is "closed CODE", or "refused STATUS" if the upgrade failed.
+"""
 import base64
 import os
 import socket
