@@ -1,12 +1,12 @@
 #!/bin/bash
-# Who had a node read its configuration again, and who had another authority
-# sign, stands in the audit of each member, whichever node was asked; also when
-# nobody led at that moment.
+# Configuration reloads, rekeying and leadership transfers appear with their
+# caller in the audit log of every member.  This holds whichever node received
+# the command, and also if there was no leader at the time.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
 
-# Who follows goes on to follow, though the leader stands still for a moment.
+# A brief stall of the leader must not cause an election.
 three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
 await_keys 4
@@ -14,7 +14,7 @@ await_leader n1
 followers=$(echo "$nodes" | tr ' ' '\n' | grep -vx "$leading")
 user=$(id -un)
 
-# stands VERB FILTER: an act in the audit of each member.
+# stands VERB FILTER: succeed if every member has such an audit entry.
 stands() {
 	local node
 	for node in $nodes; do
@@ -54,11 +54,11 @@ await 30 "who had another node lead stands there" stands cluster.transfer \
     ".object == \"node/$other\" and .actor == \"$user\" and
     (.origin | endswith(\"at $asked\"))"
 
-# Nobody leads while it is read again, on SIGHUP too.
+# Reload with SIGHUP while there is no leader.
 for node in $nodes; do
 	[ "$node" = "$asked" ] || stop_node "$node"
 done
-# The last of them may have handed over to it.
+# The last node to stop may have transferred leadership to this one.
 await 30 "nobody leads" has "$asked" cluster/status \
     'all(.members[]; .role != "leader")'
 change "$asked" 400ms

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The first commands after a cluster has begun: its core begins anew for that,
-# and nobody who asks it meanwhile loses a secret.  Each round is a cluster of
-# its own, on a node that has many servers to look at.
+# The core restarts after "cluster init".  A client that requests a token during
+# the restart must not lose its secret.  Each round creates a new cluster on a
+# node that has many backends to probe.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -14,9 +14,9 @@ servers() {
 	done
 }
 
-# ask_again NUMBER VERB...: until the end of asking, the ids of the secrets that
-# it is told go to told.NUMBER; who finds no droverd has none, nor who has
-# asked for more than are kept while the others stood still.
+# ask_again NUMBER VERB...: request secrets until $work/enough exists, and
+# append their ids to told.NUMBER.  Two failures are allowed: droverd is not
+# running, or the limit on stored tokens was reached while the test was stalled.
 ask_again() {
 	local number=$1 status
 	shift
@@ -37,7 +37,7 @@ told() {
 	cat "$work"/told.* 2>/dev/null | sort
 }
 
-# begin_asking VERB...: three ask at once, until end_asking.
+# begin_asking VERB...: run three clients until end_asking.
 begin_asking() {
 	local i
 	rm -f "$work"/told.* "$work/enough"
@@ -48,7 +48,8 @@ begin_asking() {
 		started="$started $!"
 	done
 }
-# end_asking WHEN PATH FILTER: the ids that the state has of them.
+# end_asking WHEN PATH FILTER: stop the clients, and compare the ids that they
+# received with those in the state.
 end_asking() {
 	local asker
 	touch "$work/enough"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A member that was removed recovers what it has as a cluster of its own, and a
-# node takes over its log.  When that node meets the members again, these keep
-# theirs: the later recovery is none of their history.
+# A removed member is force-recovered as its own cluster, and another node
+# adopts its log.  When that node meets the original members, they must keep
+# their log, because the later recovery is not part of their history.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -20,7 +20,8 @@ forgets() {
 for node in n1 n2; do
 	await 20 "$node has it" forgets $node
 done
-# Only now: one alone may never hear that the removal holds.
+# Stop them only now.  A lone member might never learn that the removal
+# committed.
 stop_node n1
 stop_node n2
 
@@ -36,10 +37,10 @@ for node in n1 n2; do
 	ctl n3 cluster remove $node --force $node >/dev/null ||
 	    fail "$node stays"
 done
-# n4 was offered the log of n3, and the key, when nobody else was heard.
+# Pretend that n4 accepted the log and CA key of n3 while the others were down.
 cp -p "$work"/n3/state/cluster/{epoch,ca.key} "$work/n4/state/cluster/"
 touch "$work/n4/state/cluster/seat"
-# With its seat there n4 would know n1 and n2 no more, before it says anything.
+# As a member of n3's cluster, n4 would forget n1 and n2 before contacting them.
 stop_node n3
 run_node n1
 run_node n2

@@ -1,12 +1,12 @@
 #!/bin/bash
-# The wall clocks of a cluster jump by an hour, that of the leader too: acts
-# go on, nobody is taken for dead, and the time of the cluster goes on as it did.
+# The wall clocks of the leader and a follower jump by an hour.  Commands still
+# succeed, no node is marked down, and cluster time does not jump.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
 find_faketime
-# Only once they have settled: libfaketime may hang in a process that is
-# started anew.
+# Preload libfaketime only after the nodes have settled, because it can hang in
+# a process that restarts.
 place_of() {
 	[ ! -e "$work/settled" ] || echo env "LD_PRELOAD=$preload" FAKETIME_NO_CACHE=1 \
 	    "FAKETIME_TIMESTAMP_FILE=$work/$1.offset" DONT_FAKE_MONOTONIC=1
@@ -16,7 +16,7 @@ for node in $nodes; do
 	echo +0 >"$work/$node.offset"
 done
 
-# Far less than a jump, and more than a busy machine holds up the leader.
+# The timeout is far below a jump, but above any stall on a busy machine.
 three_voters '  election_timeout: 10s'
 touch "$work/settled"
 for node in $nodes; do
@@ -30,7 +30,7 @@ start_client b
 acts_go_on 60
 await_leader n2
 follower=$(tr ' ' '\n' <<<"$nodes" | grep -vx "$leading" | head -n 1)
-# A node that took its time to start again was missed rightly.
+# Ignore earlier events: a node that restarted slowly was rightly marked down.
 declare -A since
 for node in $nodes; do
 	since[$node]=$(ask "$node" 'events?limit=1000' | jq .next)
@@ -39,12 +39,14 @@ done
 cluster_ms() {
 	ask n2 cluster/status | jq .state.cluster_ms
 }
-# moved_from MS: to $now.  Acts are acknowledged before n2 has them.
+# moved_from MS: set $now to the cluster time, and succeed if it differs from
+# MS.  Commands are acknowledged before n2 has applied them.
 moved_from() {
 	now=$(cluster_ms)
 	[ "$now" -ne "$1" ]
 }
-# set_offset NODE SECONDS: it is read at any time, and so never half written.
+# set_offset NODE SECONDS: replace the file atomically, because it can be read
+# at any time.
 set_offset() {
 	echo "$2" >"$work/offset"
 	mv "$work/offset" "$work/$1.offset"
@@ -98,9 +100,10 @@ for node in $nodes; do
 done
 check_members $nodes
 
-# Months ahead for a moment: one that starts then gets a certificate of that
-# clock, and is trusted when it is right again.
-# clocks SECONDS NODE...
+# A node that starts while the clocks are months ahead gets a certificate with
+# that date.  It must still be trusted after the clocks are corrected.
+#
+# clocks SECONDS NODE...: set the clock offset of these nodes.
 clocks() {
 	local node offset=$1
 	shift
@@ -134,6 +137,6 @@ await 60 "$follower has one of the right clock" grep -q \
     'has a new certificate' "$work/$follower.log"
 check_members $nodes
 
-# Whoever is late by a year joins all the same.
+# A node whose clock is a year behind can still join.
 echo -31536000 >"$work/n4.offset"
 seat=--plain join_node n4

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A node of a cluster loses the end of its log, has a byte of it flipped, or
-# loses everything: it gets back what the others have, and never counts as
-# the one that it was.
+# A member loses the end of its log, has a corrupt byte in it, or loses all its
+# files.  It recovers the state from the other members, and does not keep its
+# Raft identity if it has lost acknowledged entries.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -13,8 +13,8 @@ acts_go_on 90
 id_of() {
 	cat "$work/$1/state/cluster/id"
 }
-# damage NODE BYTES COMMAND...: of the segment that it wrote last, the command
-# gets the file and where, so many bytes before the end of the entries.
+# damage NODE BYTES COMMAND...: run COMMAND with two more arguments: the newest
+# log segment, and the offset BYTES before the end of its entries.
 damage() {
 	local node=$1 before=$2 file end
 	shift 2
@@ -31,14 +31,14 @@ damage() {
 tear() {
 	dd if=/dev/zero of="$1" bs=1 seek="$2" count=4096 conv=notrunc 2>/dev/null
 }
-# Any byte that is simply put there may be the one that was there.
+# Invert the byte.  A fixed value could equal the original.
 flip() {
 	local byte
 	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
 	printf %b "\\0$(printf %o $((byte ^ 255)))" |
 	    dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
 }
-# It has entries that came after its loss, and votes.
+# Succeed if the node has applied entry $index and sees three voters.
 whole() {
 	has "$1" cluster/status ".state.applied_index >= $index" &&
 	    members "$1" voter 3
@@ -51,7 +51,8 @@ came_back() {
 	index=$(ask n1 cluster/status | jq .state.applied_index)
 	await 90 "$1 votes after $2" whole "$1"
 }
-# One that the others brought up to date by a snapshot has no entries yet.
+# A node that caught up from a snapshot has no log entries yet, so wait for
+# some.
 kill_with_entries() {
 	local index
 	index=$(ask n1 cluster/status | jq .state.applied_index)
@@ -60,14 +61,15 @@ kill_with_entries() {
 	kill_node "$1"
 }
 
-# Torn in the last entry, as by a power cut: what was applied is beyond it,
-# or it is not and the leader sends it once more.
+# Tear the last entry, like a power failure.  Either the state already includes
+# it, or the leader sends it again.
 kill_with_entries n3
 acts_go_on 90
 damage n3 60 tear
 came_back n3 'a torn log'
 
-# Far from the end: acknowledged entries are gone, and so is the server.
+# Corruption far from the end loses acknowledged entries, so the node must give
+# up its Raft identity.
 kill_with_entries n3
 former=$(id_of n3)
 damage n3 3000 flip
@@ -76,7 +78,7 @@ came_back n3 'a flipped byte'
 ls "$work"/n3/state/state.db.former* >/dev/null || fail "nothing was kept"
 grep -q 'log.damaged.*given up' "$work/n3.log" || fail "it was not told"
 
-# All gone: a token brings it back, once it is known to be down.
+# A wiped node can rejoin with a token once it is marked down.
 kill_node n2
 rm -rf "$work/n2/state"
 rejoined() {
@@ -85,7 +87,7 @@ rejoined() {
 await 60 "n2 joins again" rejoined
 came_back n2 'a wiped node'
 
-# Its state, and the snapshot that would have given it back.
+# Destroy both the state and the snapshot that could restore it.
 kill_with_entries n2
 snapshot=$(ls "$work"/n2/state/cluster/log/snapshot-*[0-9] | tail -n 1)
 dd if=/dev/zero of="$snapshot" bs=4096 seek=1 count=4 conv=notrunc 2>/dev/null

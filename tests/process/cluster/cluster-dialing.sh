@@ -1,14 +1,15 @@
 #!/bin/bash
-# Nodes that only dial out get no seat in the log: two of them cannot reach
-# each other.  One that had a seat before keeps it until it is replaced.
+# Nodes that accept no connections do not become Raft members, because two of
+# them could not reach each other.  An existing member keeps its role until it
+# is replaced.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# only_dials NODE: from its next start on.
+# only_dials NODE: disable the cluster listener from the next start on.
 only_dials() {
 	sed -i 's/^  listen: "127.*/  listen: ""/' "$work/$1/drover.conf"
 }
-# kinds FILTER: what the members of the log are, by name.
+# kinds FILTER: apply the filter to an object that maps members to their roles.
 kinds() {
 	has n1 cluster/status "[.members[] | {key: .name, value: .kind}] |
 	    from_entries | $1"
@@ -25,7 +26,7 @@ run_node n3
 await 20 "n3 is back" is_up n1 n3
 await 20 "n3 has no address" jq -e '.members[] | select(.name == "n3") |
     .address == ""' "$work/n1/state/cluster/roster.json"
-# Its own log tells it.
+# The role comes from the Raft log.
 await 10 "n3 keeps its vote" kinds '.n3 == "voter"'
 
 join_node n4
@@ -34,7 +35,7 @@ await 60 "n4 votes for n3, which has no seat" kinds \
     and (.n3 // "plain") == "plain"'
 kinds '(.n5 // "plain") == "plain"' || fail "n5 has a seat"
 await 20 "n3 gives up its log" test -e "$work/n3/state/cluster/log.former.1"
-# Its core does that as it begins anew, before it listens.
+# The core discards the log while it restarts, before it listens again.
 await_leader n3
 ctl n3 note n3 "by way of a member" >"$work/out" 2>&1 ||
     fail "n3 cannot act: $(cat "$work/out")"

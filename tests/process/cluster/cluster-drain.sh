@@ -1,11 +1,11 @@
 #!/bin/bash
-# A drain of several nodes goes one zone at a time, and the leader goes on
-# with it by itself.
+# A drain of several nodes handles one zone at a time, and the leader advances
+# it without the client.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/cluster-library.sh"
 
 found_cluster
-# One that got a seat meanwhile would begin anew, and show an empty state.
+# A node that became a member would restart and briefly show an empty state.
 for node in n2 n3; do
 	seat=--plain join_node "$node"
 	ctl n1 account put "$(id -un)@$node" operator >/dev/null ||
@@ -18,7 +18,7 @@ has n1 nodes '[.nodes[] | select(.drain == "drained" and
     .drain_reason == "new kernel")] | length == 3' ||
     fail "not all are drained: $(ctl n1 nodes)"
 
-# The audit has one after the other: each begins when the last has ended.
+# The audit log shows that each drain starts after the previous one has ended.
 order=$(ask n1 'audit?limit=100' | jq -r '[.audit[] | select(.reply < 3000 and
     (.verb | startswith("drain.") or . == "node.drain"))] | reverse |
     map(.verb + " " + (.new | split(" by")[0])) | join(", ")')

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Nodes whose certificates have expired, or were signed by another authority,
-# are known by their keys all the same: they come back, and get new ones.
+# Nodes whose certificates have expired or come from another CA are still
+# recognized by their keys.  They reconnect and get new certificates.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -10,7 +10,7 @@ seat=--plain join_node n4
 await_keys 4
 keys=$(ask n1 nodes | jq -c '[.nodes[].key] | sort')
 
-# Longer off than certificates are good for: all but n1.
+# All nodes except n1 were offline until their certificates expired.
 for node in n2 n3 n4; do
 	stop_node "$node"
 	recertify "$node" "$work/n1/state/cluster" -60
@@ -25,8 +25,7 @@ done
 await_leader n2
 ctl n2 note n3 "back again" >/dev/null || fail "the cluster takes no acts"
 
-# The leader does not have the key of the authority, as one that has just got
-# its seat.
+# The leader lacks the CA key, as a new member would.
 for node in n1 n2 n3; do
 	await 30 "$node can sign" test -e "$work/$node/state/cluster/ca.key"
 done
@@ -37,7 +36,7 @@ rm -f "$work/$leading/state/cluster/ca.key"
 run_node n4
 await 30 "another member signs for n4" is_good_for n4 86400
 
-# By an authority that nobody knows.
+# The certificate comes from an unknown CA.
 stop_node n4
 recertify n4 "$work/foreign" 864000
 run_node n4

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Fifteen nodes on one machine, of which seven are killed at once, the leader
-# among them: the rest goes on and says of each node what it is.  What a node
-# costs is printed.
+# Run fifteen nodes and kill seven at once, including the leader.  The others
+# keep working and report the state of every node correctly.  Also prints the
+# memory and CPU use per node.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -14,7 +14,7 @@ for number in $(seq 2 15); do
 done
 await 180 "three vote" members n1 voter 3
 await 180 "two stand by" members n1 standby 2
-# On a plain node the same user is another caller, and only looks.
+# Use members only.  On a non-member, the same user has read-only access.
 with_log() {
 	ask n1 cluster/status | jq -r '[.members[] |
 	    select(.kind == "voter" or .kind == "standby") | .name] | join(" ")'
@@ -25,7 +25,8 @@ start_client b
 nodes=$all
 acts_go_on 60
 
-# cost: KiB and ticks of all cores, and how many there are.
+# cost: print the mean and maximum RSS of the cores in KiB, their total CPU
+# ticks, and their number.
 cost() {
 	local node core
 	for node in $nodes; do
@@ -39,13 +40,13 @@ cost() {
 read -r mean most before_ticks count <<<"$(cost)"
 begin=$SECONDS
 acts_go_on 60
-sleep 10	# the measured time itself, not a wait
+sleep 10	# the measurement period
 read -r mean most ticks count <<<"$(cost)"
 echo "$count cores: memory $mean KiB, at most $most;" \
     "CPU $(((ticks - before_ticks) * 1000 / (SECONDS - begin) / \
     $(getconf CLK_TCK) / count)) thousandths each, with acts"
 
-# One voter and one standby stay out of it, so that a majority is left.
+# Kill only the leader and non-members, so that a quorum remains.
 await_leader n1
 former=$leading
 kinds=$(ask n1 cluster/status)
@@ -62,7 +63,7 @@ for node in $dead; do
 done
 acts_go_on 90
 
-# verdicts NODE: the dead are down and all others up, as it sees them.
+# verdicts NODE: succeed if NODE sees the killed nodes down and all others up.
 verdicts() {
 	local wanted
 	wanted=$(for node in $all; do
@@ -85,7 +86,7 @@ for node in $all; do
 	await 120 "$node sees all of them again" verdicts "$node"
 done
 stop_clients
-# Who has the log now, its state with it.
+# Check the nodes that are members now.
 nodes=$(with_log)
 ask_again "$work/acked"
 check_members $nodes

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Two of three voters were given up, and the third went on without them.  They
-# come back together, with the log of before: they must not go on with that as
-# a majority of their own.  DROVER_ROUNDS says how many times.
+# One of three voters is force-recovered without the other two.  When those
+# return with their old log, they must not form a quorum of their own.
+# DROVER_ROUNDS sets the number of rounds.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -10,12 +10,12 @@ rounds=${DROVER_ROUNDS:-2}
 three_voters
 await 30 "n3 has the key of the cluster" test -f "$work/n3/state/cluster/ca.key"
 
-# vote_all NODE: it sees that all three vote, and who leads.
+# vote_all NODE: succeed if NODE sees three voters and a leader.
 vote_all() {
 	members "$1" voter 3 && see_leader "$1"
 }
 
-# round LEFT OTHER OTHER: the first goes on alone.
+# round SURVIVOR OTHER OTHER together|apart
 round() {
 	local left=$1
 	rm -f "$work/stop"
@@ -36,7 +36,8 @@ round() {
 	run_node "$2"
 	[ "$4" = together ] || await 60 "$2 is back" vote_none "$2"
 	run_node "$3"
-	# By their log of before they vote, until they have given it up.
+	# They are voters in their old log until they discard it, so ask the
+	# survivor.
 	await 90 "$left has them vote" members "$left" voter 3
 	await 90 "$2 votes again" vote_all "$2"
 	await 90 "$3 votes again" vote_all "$3"
@@ -45,19 +46,20 @@ round() {
 	nodes='n1 n2 n3'
 	check_members $nodes
 }
-# It has given up its log, or has that of the others.
+# Succeed once the node lists any members.
 vote_none() {
 	has "$1" cluster/status '.members | length > 0'
 }
 
-# One that was upgraded since tells no epoch, and belongs to the others.
+# Remove the epoch, as on a node upgraded from a release that had none.  It must
+# still be accepted as a member.
 upgraded() {
 	stop_node "$1"
 	rm "$work/$1/state/cluster/epoch"
 	: >"$work/$1.log"
 	run_node "$1"
 }
-# With the epoch its core begins anew, and answers nobody meanwhile.
+# The core restarts when it receives the epoch, and is unavailable meanwhile.
 has_epoch() {
 	[ -f "$work/$1/state/cluster/epoch" ] &&
 	    [ "$(grep -c 'core\.start' "$work/$1.log")" -ge 2 ]
@@ -71,7 +73,7 @@ for i in $(seq "$rounds"); do
 	esac
 done
 
-# Two at once: the third cannot lead without them.
+# Upgrade two at once, so that the third has no quorum without them.
 id=$(cat "$work/n1/state/cluster/id" "$work/n2/state/cluster/id")
 upgraded n1
 upgraded n2

@@ -1,9 +1,9 @@
 #!/bin/bash
-# The disk of a node is full, then that of the leader: the cluster goes on
-# taking acts, and the node has all of them once there is room again.
+# The disk of a follower fills up, and then that of the leader.  The cluster
+# keeps accepting commands, and the node catches up when space is freed.
 . "$(dirname "$0")/../lib/library.sh"
 
-# File systems of its own need a name space, or root.
+# Mounting file systems needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		rmdir "$work"
@@ -31,7 +31,7 @@ start_client a
 start_client b
 acts_go_on 60
 
-# What is given back is taken again, until nothing more fits.
+# Fill the disk, including any space that was freed since the last call.
 fill() {
 	dd if=/dev/zero of="$work/$1/state/ballast" bs=4k oflag=append \
 	    conv=notrunc 2>/dev/null || true
@@ -56,12 +56,13 @@ relieve() {
 	await 60 "$1 has what it missed" caught_up "$1"
 }
 
-# On a busy machine another may have been elected by now.
+# On a busy machine, leadership may have moved.
 n1_leads() {
 	[ "$(leader n2)" = n1 ] || ctl n2 cluster transfer n1
 }
 await 30 "n1 leads" n1_leads
-# A start asks for room at once, not when megabytes have come.
+# Restart the core, which allocates space at once and not only after megabytes
+# of new entries.
 for node in n3 n1; do
 	fill "$node"
 	kill_core "$node"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node that has no part in the log says that it stops, as members do, and is
-# taken at its word.
+# A non-member node announces a clean shutdown as members do, and is marked down
+# with that reason.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who has taken over a node without a part in the log speaks for that node
-# alone: members keep their log, nothing is carried out, nothing is given away.
+# A compromised non-member node can act only as itself.  It cannot make members
+# discard their log, run an operation or disclose secrets.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -17,7 +17,7 @@ for node in $nodes; do
 	    fail "no answers of $node: $(cat "$work"/guest.*)"
 	! grep -qs 'node.reboot' "$work/$node/state/effector/journal" ||
 	    fail "$node takes orders of n4"
-	# 4043 ROLE, three times.
+	# All three requests get the reply 4043 ROLE.
 	[ "$(grep -c ': 4043$' "$work/guest.out")" -eq 3 ] ||
 	    fail "$node gives more than it should: $(cat "$work/guest.out")"
 done
@@ -29,7 +29,7 @@ done
 has n1 accounts '.accounts == []' || fail "there is an account now"
 ctl n2 note n3 'as ever' >/dev/null || fail "the cluster takes no acts"
 
-# Nor does one get the seat of a voter that is down, by its name.
+# A non-member cannot replace a voter that is down by joining under its name.
 stop_node n3
 await 40 "n3 is down" has n1 nodes \
     '.nodes[] | select(.name == "n3") | .state == "down"'
@@ -41,11 +41,11 @@ grep -q 'seat in the log: remove it first' "$work/join.out" ||
 run_node n3
 await 30 "n3 is back" is_up n1 n3
 
-# n3 was stolen, and with it the key of the authority: it can sign for any
-# node, and prove the key of none.
+# n3 is stolen with the CA key.  It can sign a certificate for any node, but
+# does not have that node's private key.
 run_node n4
 await_keys 4
-# Those that it was told as it joined have none; and by now it listens.
+# The roster from the join has no keys.  Once it has them, n4 is also listening.
 await 30 "n4 knows the key of n2" jq -e '.members[] | select(.name == "n2") |
     .key | length > 0' "$work/n4/state/cluster/roster.json"
 await 30 "n3 can sign" test -e "$work/n3/state/cluster/ca.key"

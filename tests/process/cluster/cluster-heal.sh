@@ -1,7 +1,7 @@
 #!/bin/bash
-# A backend of one node crashes, the plan is approved on another, and the
-# leader, a third, is killed while the plan acts: it is finished, and each
-# step is done once.
+# A backend crashes on one node, the plan is approved on another, and the
+# leader, a third node, is killed while the plan runs.  The plan must complete
+# with each step executed once.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -18,14 +18,14 @@ cd "$stand_in" && exec ./node "$DROVER_SOURCE/tests/real/server.mjs" \
     tiny.gguf llama-server $real_port
 END
 chmod +x "$work/llama"
-# Who leads goes on to lead, though it stands still for a moment.
+# A brief stall of the leader must not cause an election.
 policy='  election_timeout: 5s
 policies:
   - name: crashes
     class: backend.crash
     allow: backend.restart'
 
-# plan NODE FILTER: the newest one for its crash, as that node has it.
+# plan NODE FILTER: check the newest plan for the crash, as NODE sees it.
 plan() {
 	ctl "$1" -j plans --ended | jq -e "[.plans[] |
 	    select(.target == \"n2/llama\" and
@@ -49,7 +49,7 @@ await 120 "the backend has no fault" has n3 faults 'all(.faults[];
 [ "$(leader n3)" = n1 ] || ctl n3 cluster transfer n1 >/dev/null ||
     fail "n1 does not lead"
 
-# The plan acts for as long as the next one is held.
+# The plan keeps running while this file delays the backend's start.
 touch "$work/held"
 kill -KILL "$(cat "$work/llama.pid")"
 await 60 "a plan is proposed" plan n3 \

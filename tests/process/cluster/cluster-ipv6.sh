@@ -1,6 +1,6 @@
 #!/bin/bash
-# Machines that have IPv6 alone, and nothing about it in any configuration: a
-# cluster begins, others join it with its token, and have their links.
+# On IPv6-only hosts without any address configuration, a cluster can be created
+# and other nodes can join and connect.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 time_scale 4

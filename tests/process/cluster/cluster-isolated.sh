@@ -1,7 +1,7 @@
 #!/bin/bash
-# A node that the leader does not hear is cut off while another member hears
-# it, down when it has died, and cut off when its link failed before it fell
-# silent.
+# A node that the leader cannot reach is reported as isolated if another member
+# reaches it or if its interface dropped packets beforehand.  If it has died, it
+# is reported as down.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 command -v python3 >/dev/null || skip "python3 is not here"
@@ -13,7 +13,8 @@ await 60 "all voters know node.isolated" has n1 cluster/status \
     '.state.feature_level >= 14'
 await_leader n1
 
-# is_only CLASS TEXT: of the two classes, that one stands for n4.
+# is_only CLASS TEXT: succeed if n4 has only that one of the faults node.down
+# and node.isolated.
 is_only() {
 	has "$leading" faults "[.faults[] | select(.node == \"n4\" and
 	    (.class == \"node.down\" or .class == \"node.isolated\") and
@@ -25,7 +26,8 @@ was_never() {
 	has "$leading" faults \
 	    "all(.faults[]; .node != \"n4\" or .class != \"$1\")"
 }
-# drops_are NODE COMPARISON: of the interface of n4, which tells each member.
+# drops_are NODE COMPARISON: check the drop counter of n4's interface, as NODE
+# sees it.  n4 reports it to every member.
 drops_are() {
 	"$bin/droverstat" -d "$work/$1/run" -1 -j -t device |
 	    jq -e ".tables.device[] | select(.node == \"n4\" and
@@ -51,7 +53,7 @@ echo "its link loses packets, and then all"
 restore_link n4 "$leading"
 run_node n4
 await 90 "n4 is back" is_up "$leading" n4
-# Frames of a type that nobody takes count as dropped.
+# Frames with an unknown EtherType count as dropped.
 drop_frames() {
 	python3 - <<-END
 	import socket

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Nodes of a cluster are killed again and again, the leader, its core, all of
-# them at once, while acts come in by way of each: what was acknowledged
-# stands once, and every node has the same in the end.
+# Repeatedly kill nodes and cores, including the leader and all nodes at once,
+# while clients send commands through every node.  Each acknowledged command
+# must be applied once, and all nodes must end with the same state.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -11,7 +11,7 @@ start_client a
 start_client b
 start_client c
 
-# Who it is, as most of them say, is in $leads then.
+# Set $leads to the leader that most nodes report.
 one_leads() {
 	leads=$(for node in $nodes; do leader "$node"; done |
 	    sort | uniq -c | sort -rn | awk 'NF == 2 { print $2; exit }')
@@ -20,7 +20,7 @@ one_leads() {
 other_than() {
 	tr ' ' '\n' <<<"$nodes" | grep -vx "$1" | shuf -n 1
 }
-# Who leads, or another node than that.
+# Print the leader if $1 is "leader", and another node otherwise.
 pick() {
 	local leads
 	await 60 "somebody leads" one_leads
@@ -38,7 +38,7 @@ for what in leader core-of-leader other core-of-other all leader two \
 	leader|other)
 		node=$(pick $what)
 		kill_node "$node"
-		# The other two go on without it.
+		# The other two nodes keep working.
 		acts_go_on 60
 		run_node "$node" ;;
 	core-of-*)
@@ -65,7 +65,7 @@ for what in leader core-of-leader other core-of-other all leader two \
 done
 acts_go_on 90
 stop_clients
-# n1 is asked, and acts go on without it: it may be the one that just began.
+# ask_again uses n1, which may have just started, so wait for it.
 await 60 "n1 reaches who leads" has n1 policies '.reply.number == 1000'
 # shellcheck disable=SC2034 # of act, in the library
 patience=30

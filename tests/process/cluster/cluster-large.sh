@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node without a log backs up the whole state, however large: what is longer
-# than a frame comes in parts, while acts go on.
+# A non-member node can back up a state that is larger than one frame.  The
+# backup is transferred in parts.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -8,7 +8,8 @@ found_cluster
 seat=--plain join_node n2
 ctl n1 account put "$(id -un)@n2" admin >/dev/null || fail "no account"
 
-# An account that is changed again and again: the audit keeps each reason.
+# Grow the state by changing one account many times.  The audit log stores the
+# reason of each change.
 reason=$(printf 'x%.0s' {1..500})
 for i in $(seq 9000); do
 	printf '%s\n' "unix-socket = $work/n1/run/core.sock" \
@@ -24,7 +25,7 @@ ctl n1 backup "$work/n1.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
 size=$(stat -c %s "$work/n1.db")
 [ "$size" -gt $((5 << 20)) ] || fail "a state of $size bytes is not large"
 ctl n2 backup "$work/n2.db" >"$work/out" 2>&1 || fail "$(cat "$work/out")"
-# Of the same entry they are the same.
+# Backups taken at the same log index are identical.
 same() {
 	ctl n1 backup "$work/n1.db" --overwrite &&
 	    ctl n2 backup "$work/n2.db" --overwrite &&

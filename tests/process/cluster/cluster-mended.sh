@@ -1,22 +1,22 @@
 #!/bin/bash
-# The state of a node that does not lead is damaged, then gone, and the others
-# give it back: the audit says so, and an event on that node, though it never
-# leads.
+# A follower's state is damaged or deleted, and is restored from the other
+# members.  The audit log and an event on that node report the repair, although
+# the node never becomes the leader.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
 
-# n1 leads on, also where it stalls for some seconds.
+# n1 must remain the leader even if it stalls for a few seconds.
 three_voters '  election_timeout: 5s'
 [ "$(leader n1)" = n1 ] || fail "n1 does not lead"
 
-# written WHAT: in the audit, once, by n3 about itself.
+# written TEXT: succeed if n3 has recorded the repair in the audit log once.
 written() {
 	has n1 'audit?limit=100' "[.audit[] | select(.verb == \"state.mended\"
 	    and .object == \"node/n3\" and .actor == \"drover/n3\" and
 	    (.note | contains(\"$1\")))] | length == 1"
 }
-# told EVENT TEXT: on n3, since it runs again.
+# told EVENT TEXT: succeed if n3 has logged the event since its restart.
 told() {
 	"$bin/droverstat" -d "$work/n3/run" -e | grep " n3 .*$1 .*$2"
 }
@@ -31,7 +31,7 @@ comes_back() {
 	await 10 "n3 knows that it is written down" is_settled
 }
 
-# What is in the file when it was closed in order.
+# Stop cleanly, so that the WAL does not mask the damage.
 stop_node n3
 printf 'scribble scribble scribble' | dd of="$work/n3/state/state.db" bs=1 \
     seek=8192 conv=notrunc 2>/dev/null
@@ -43,7 +43,7 @@ kill_node n3
 rm "$work"/n3/state/state.db "$work"/n3/state/state.db-*
 comes_back "state.db was gone" "by drover/n3: state.db was gone"
 
-# The same once more is another act.
+# An identical second repair gets its own audit entry.
 kill_node n3
 rm "$work"/n3/state/state.db "$work"/n3/state/state.db-*
 run_node n3

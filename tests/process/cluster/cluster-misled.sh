@@ -1,14 +1,14 @@
 #!/bin/bash
-# A member that was removed goes on as a cluster of its own, and is the first
-# to answer a plain node that was off meanwhile: that one finds back to the
-# members as soon as they are heard, and brings nothing along from there.
+# A removed member continues as its own cluster, and is the first to reach a
+# non-member that was offline during the removal.  The non-member must return to
+# the real cluster as soon as it can, and bring no state with it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
 three_voters
 seat=--plain join_node n4
 await_keys 4
-# knows NODE OTHER: when it is started again, too.
+# knows NODE OTHER: succeed if OTHER is in the stored roster of NODE.
 knows() {
 	grep -q "\"$2\"" "$work/$1/state/cluster/roster.json"
 }
@@ -31,7 +31,7 @@ stop_node n2
 run_node n3
 await 20 "n3 leads" has n3 cluster/status \
     'any(.members[]; .name == "n3" and .role == "leader")'
-# Before that the rules let no second voter go.
+# Until then, the rules refuse to remove a second voter.
 await 20 "n3 is the only voter for the rules too" has n3 nodes \
     '[.nodes[] | select(.role == "voter") | .name] == ["n3"]'
 for node in n1 n2; do
@@ -40,7 +40,7 @@ for node in n1 n2; do
 done
 run_node n4
 await 30 "n4 believes n3" is_up n4 n3
-# With the log of n3 it would belong to that alone.
+# If n4 accepted the log of n3, it would be bound to that cluster.
 ctl n3 cluster seat n4 auto >/dev/null || fail "n3 knows no n4"
 await 40 "n3 offers its log" grep -q 'too few members' "$work/n3.log"
 
@@ -53,7 +53,7 @@ ctl n4 note n4 "back again" >/dev/null || fail "no note"
 await 10 "the members have it" has n1 notes \
     'any(.notes[]; .text == "back again")'
 
-# Of the epoch of n3 it says nothing when it gets the log.
+# n4 must not announce the epoch of n3 when it becomes a member.
 ctl n1 cluster seat n4 auto >/dev/null || fail "n4 gets no seat"
 await 60 "n4 votes" members n1 voter 3
 await 20 "n4 has the log" members n4 voter 3

@@ -1,11 +1,11 @@
 #!/bin/bash
-# A machine gets another address, and a node is given another one by its
-# configuration: the others learn it, and who joins, while no droverd starts
-# anew.
+# One host changes its address, and another node is configured with a new
+# address.  Other nodes and new join tokens pick up both changes without a
+# restart.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 
-# Where a node is reached it finds out itself.
+# Let the node detect its own address.
 unconfigured() {
 	configure "$1"
 	sed -i '/^  address:/d; s/^  listen: "10.*/  listen: "0.0.0.0:7433"/' \
@@ -33,12 +33,12 @@ cores() {
 }
 before=$(cores)
 
-# knows NODE OTHER ADDRESS: for its next start, too.
+# knows NODE OTHER ADDRESS: succeed if the stored roster has that address.
 knows() {
 	jq -e ".members[] | select(.name == \"$2\") | .address == \"$3:7433\"" \
 	    "$work/$1/state/cluster/roster.json"
 }
-# tells NODE ADDRESS...: a token that it gives has these addresses.
+# tells NODE ADDRESS...: succeed if a token from NODE contains these addresses.
 tells() {
 	local text node=$1 address
 	shift
@@ -58,7 +58,7 @@ for node in n1 n2 n3; do
 	await 30 "$node knows where n2 is" knows "$node" n2 10.77.0.12
 done
 await 20 "n1 sees n2" is_up n1 n2
-# Nobody finds it there.
+# Other nodes could not reach n2 at the address of docker0.
 ! grep 'reached at 172.17' "$work/n2.log" || fail "n2 was at docker0"
 tells n1 10.77.0.1: 10.77.0.12: || fail "a token has the former address"
 

@@ -1,15 +1,15 @@
 #!/bin/bash
-# What a node says of itself wins it no seat that another has; and where nodes
-# were named for the seats, no other gets a free one, or is admin.
+# A node cannot displace a member by what it reports about itself.  Once members
+# are named explicitly, no other node gets a vacant Raft role or admin rights.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# kind_of NODE: in the log, as n1 knows it.
+# kind_of NODE: print the node's Raft role according to n1.
 kind_of() {
 	ask n1 cluster/status | jq -r --arg node "$1" \
 	    '[.members[] | select(.name == $node) | .kind][0] // "plain"'
 }
-# is_refused NODE: an act that only an admin may do.
+# is_refused NODE: succeed if an admin command is refused on NODE.
 is_refused() {
 	! ctl "$1" account put eve admin >"$work/out" 2>&1 &&
 	    grep -q '4043' "$work/out"
@@ -30,7 +30,7 @@ await 40 "the zone of n3 is told" has n1 events 'any(.events[];
 [ "$(kind_of n3)" = plain ] || fail "n3 has the seat of another"
 is_refused n3 || fail "root on n3 is admin: $(cat "$work/out")"
 
-# With the first all are named that have a seat.
+# Naming the first member also names all current members.
 ctl n3 cluster seat n1 member >"$work/out" 2>&1 && fail "n3 names n1"
 ctl n1 cluster seat n1 member >"$work/out" ||
     fail "n1 is not named: $(cat "$work/out")"
@@ -45,7 +45,7 @@ ctl n1 cluster | grep -qF "$free" || fail "not shown: $(ctl n1 cluster)"
 join_node n4 "${few[@]}"
 is_refused n4 || fail "root on n4 is admin: $(cat "$work/out")"
 ctl n1 cluster seat n4 member >"$work/out" || fail "n4 is not named"
-# n3 is up for longer.
+# n3 has been up longer, but was not named.
 await 60 "n4 stands by" members n1 standby 1
 [ "$(kind_of n4) $(kind_of n3)" = 'standby plain' ] ||
     fail "another has the seat: $(ctl n1 cluster)"

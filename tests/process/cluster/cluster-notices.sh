@@ -1,6 +1,6 @@
 #!/bin/bash
-# What somebody tried who may not, and who has a copy of the state or the key of
-# the authority: events tell it, once a minute each, and the audit has the acts.
+# Refused commands, backups and transfers of the CA key are recorded in the
+# audit log, and raise at most one event per minute each.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -11,7 +11,7 @@ ctl n1 account put ann operator >"$work/put" || fail "no account"
 token=$(ctl n1 account token ann --expires 1h 2>"$work/advice") ||
     fail "no token: $(cat "$work/advice")"
 
-# told KIND PATTERN: how many events of that kind, of all nodes, say so.
+# told KIND PATTERN: count the matching events on all nodes.
 told() {
 	local node
 	for node in $nodes; do
@@ -29,7 +29,7 @@ for node in $nodes; do
 	    '.tokens | length == 1'
 done
 
-# Whichever node is asked.
+# Every node refuses the command.
 for node in $nodes $nodes; do
 	[ "$(ask "$node" accounts/bo -X PUT -H "Authorization: Bearer $token" \
 	    -H 'Content-Type: application/json' -d '{"role": "admin"}' |
@@ -39,7 +39,7 @@ refusal='^ann \\(.*\\) asked for account.put bo, which needs the role admin$'
 await 10 'the refusal to be told' is_told api.refused "$refusal"
 refused='[.audit[] | select(.verb == "account.put" and .reply == 4043 and
     .actor == "ann" and .object == "account/bo")] | length'
-# It is written down after the answer.
+# The audit entry is written after the response.
 await 20 'the refusal to stand in the audit' has n2 audit "$refused >= 1"
 has n2 audit "$refused <= 3" || fail "the audit: $(ask n2 audit)"
 has n1 accounts '[.accounts[].name] == ["ann"]' || fail "there are others"
@@ -50,10 +50,10 @@ for _ in 1 2; do
 done
 await 10 'the backup to be told' is_told backup.taken '^[^ ]+ \\(uid [0-9]+\\)$'
 [ "$(told backup.taken .)" = 1 ] || fail "it is told each time"
-# A member asks for it each ten seconds.
+# A member requests the key every ten seconds.
 await 30 'who has the key to be told' is_told authority.given '^drover/n[23]$'
 
-# Also by a node that does not lead.
+# The entries also reach the followers.
 for node in $nodes; do
 	await 10 "the backup stands in the audit of $node" has "$node" audit \
 	    "any(.audit[]; .verb == \"backup.taken\" and

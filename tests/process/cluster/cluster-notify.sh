@@ -1,11 +1,12 @@
 #!/bin/bash
-# A backend dies: who is to be told hears it once, whoever leads; what could not
-# be told is told later; and that nobody leads is told by who is left.
+# When a backend dies, each receiver is notified once, even across a leader
+# change.  A failed notification is retried, and the surviving node reports the
+# loss of the leader.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
 start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/seen"
-# Its port is free for minutes, and must not be given to another meanwhile.
+# Use a reserved port, because it stays unused for minutes during the test.
 start models python3 "$tests/helpers/models-server.py" "$work/ports" \
     "1@$((port_base + 12))"
 models=$last
@@ -19,7 +20,7 @@ notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
     "  - name: program"
     "    command: sh -c 'cat >>$work/program; echo >>$work/program'"
     "    delay: 1s" "fault_tolerance:" "  self_healing:" "    enabled: false")
-# What is on its way when a stall brings another leader is told twice.
+# A leader change caused by a stall would duplicate a notification in flight.
 patient='  election_timeout: 5s'
 found_cluster "$patient" "backends:" "  - name: only" \
     "    url: http://127.0.0.1:$(cat "$work/ports")" "${notify[@]}"
@@ -31,7 +32,7 @@ for node in $nodes; do
 	await 60 "$node sees three voters" members "$node" voter 3
 done
 
-# heard PATH FILTER: how many such notices came.
+# heard PATH FILTER: count the matching notifications.
 heard() {
 	sed -n "s|^/$1 ||p" "$work/seen" | jq -s "map(select($2)) | length"
 }
@@ -45,16 +46,16 @@ came night '.what == "test"' || fail "no test came"
 ! ctl n1 notify test nobody >"$work/out" 2>&1 || fail "a test went to nobody"
 grep -q 4038 "$work/out" || fail "nobody is there: $(cat "$work/out")"
 
-# One message, though there are two faults: the second comes of the first.
+# There are two faults, but only the root cause is reported.
 kill -KILL "$models"
 await 60 "a message" came night '.what == "open" and .target == "n1/only"'
 await 10 "one in a chat" came chat '.text | startswith("critical: backend.")'
 await 10 "what a program reads" grep -q '"what":"open"' "$work/program"
-# That is written down after it has arrived, and needs a majority.
+# The audit entry is written after delivery, and needs a quorum.
 await 20 "the audit has the message" has n1 audit 'any(.audit[];
     .verb == "notice.sent" and .new == "night: open")'
 
-# Two of three are gone.
+# Stop two of the three voters.
 for node in n2 n3; do
 	stop_node "$node"
 done
@@ -67,8 +68,8 @@ await 60 "that somebody does" came night '.class == "leader.none" and
 [ "$(heard night '.class == "leader.none"')" = 2 ] ||
     fail "told twice: $(cat "$work/seen")"
 
-# Who leads next knows what was told.  Nobody is there for the end of it, which
-# a node that has just begun finds after two minutes.
+# The next leader knows what was already sent.  The receiver is unavailable when
+# the fault ends, which a freshly started node detects after two minutes.
 await_leader n1
 before=$leading
 touch "$work/seen.closed"
@@ -82,7 +83,7 @@ start models python3 "$tests/helpers/models-server.py" "$work/again" \
 await 150 "that it cannot be told" has "$leading" notify \
     'any(.notify[]; .name == "night" and (.problem | test("503")))'
 rm "$work/seen.closed"
-# What could not be told may have been of another fault, and sooner.
+# The failed delivery may have been an earlier one, for another fault.
 await 180 "that it is over" came night '.class == "backend.crash" and
     .what == "over"'
 [ "$(heard night '.class == "backend.crash" and .what == "open"')" = 1 ] || fail "told twice: $(cat "$work/seen")"

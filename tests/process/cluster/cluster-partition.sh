@@ -1,8 +1,8 @@
 #!/bin/bash
-# A network in which packets are lost without a word: the leader is cut off,
-# then one link between two nodes, then every tenth packet is lost.  Acts go on
-# where there is a majority, and there alone; nobody is taken for dead who is
-# heard by another; and in the end all have the same.
+# Drop packets silently: isolate the leader, then cut one link between two
+# nodes, then lose 10% of all packets.  Only the majority accepts commands, a
+# node that another member can reach is not marked down, and all nodes end with
+# the same state.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 time_scale 4
@@ -10,7 +10,7 @@ time_scale 4
 nodes='n1 n2 n3'
 add_hosts $nodes
 
-# A cut brings another leader, and no stall of some seconds.
+# A partition must cause an election, but a stall of a few seconds must not.
 three_voters '  election_timeout: 5s'
 # shellcheck disable=SC2034 # of act, in the library
 patience=2
@@ -60,7 +60,7 @@ deaths() {
 	ask "$leading" 'events?limit=1000' |
 	    jq '[.events[] | select(.kind == "node.down")] | length'
 }
-# Their link has ended before, and may not be dialed again yet.
+# Their link went down earlier and may not be reconnected yet.
 await 40 "$1 hears $2" has "$1" cluster/status \
     ".members[] | select(.name == \"$2\") | .role != \"stopped\""
 ends() {
@@ -84,7 +84,7 @@ acts_go_on 120
 drop_packets
 stop_clients
 [ "$(deaths)" -eq "$dead" ] || fail "one is taken for dead that is heard"
-# Each is asked for once, and of n1, whose links may have been lost.
+# ask_again uses n1, whose links may have been lost, so wait for it.
 await 60 "n1 reaches who leads" has n1 policies '.reply.number == 1000'
 # shellcheck disable=SC2034
 patience=30

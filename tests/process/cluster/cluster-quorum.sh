@@ -1,11 +1,11 @@
 #!/bin/bash
-# Two of three voters die: the third says that nobody leads, shows what it
-# hears itself and refuses acts, until one of them is back.  A node without
-# the log that hears no member shows nothing of the others as if it were so.
+# When two of three voters die, the third reports that there is no leader, shows
+# its local view and refuses commands until one returns.  A non-member that
+# reaches no member shows the other nodes as unknown.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# tells NODE KIND COUNT: so many events.
+# tells NODE KIND COUNT: succeed if NODE has COUNT events of that kind.
 tells() {
 	has "$1" events "[.events[] | select(.kind == \"$2\")] |
 	    length == $3"

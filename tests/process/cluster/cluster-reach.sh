@@ -1,10 +1,10 @@
 #!/bin/bash
-# A node that cannot reach the leader asks another member, which passes on.
+# A node that cannot reach the leader sends its requests through another member.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
 
-# n1 is to lead on, also where it stalls for some seconds.
+# n1 must remain the leader even if it stalls for a few seconds.
 three_voters '  election_timeout: 5s'
 configure n4
 sed -i 's/^  listen: "127.*/  listen: ""/' "$work/n4/drover.conf"
@@ -13,17 +13,18 @@ join n4 "$(invite n1 --plain)" ||
 run_node n4
 await 20 "n1 sees n4" is_up n1 n4
 
-# Nobody is at that address: n1 dials the others, and n4 cannot be dialed.
+# Nothing listens at this address.  n1 connects to the other members, but n4
+# accepts no connections.
 stop_node n1
 sed -i 's/^  address: .*/  address: 127.0.0.77/' "$work/n1/drover.conf"
 run_node n1
 await 30 "n1 is back" members n1 voter 3
-# For a moment n2 may show what n1 said before it stopped: that it leads.
+# n2 may briefly still show n1 as the leader from before the restart.
 await 40 "n1 leads" ctl n2 cluster transfer n1
-# It would keep the link that it has.
+# n4 must store the new address before it restarts and loses its link.
 await 20 "n4 knows where n1 is now" grep -q '127.0.0.77' \
     "$work/n4/state/cluster/roster.json"
-# Others may still tell it where n1 was found before: then once more.
+# Other nodes may still give n4 the old address of n1.  If so, try again.
 is_cut_off() {
 	stop_node n4
 	: >"$work/n4.log"
@@ -40,13 +41,13 @@ ctl n4 note n4 "by another way" >"$work/out" 2>&1 ||
 await 10 "the audit has the way" has n2 audit 'any(.audit[];
     .verb == "note.put" and (.origin | test(" at n4 at n[23]$")))'
 
-# Its certificate ends soon: another member gives it the next one.
+# When n4's certificate is about to expire, another member renews it.
 stop_node n4
 recertify n4 "$work/n1/state/cluster" 864000
 run_node n4
 await 30 "n4 has a new certificate" is_good_for n4 2592000
 
-# The same of a droverd that asks for another key each time.
+# Renewal also works for a droverd that requests a new key each time.
 key_of_n4() {
 	ask n2 nodes | jq -r '.nodes[] | select(.name == "n4") | .key'
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two of three voters are lost for good: the third goes on with all that it
-# had, once a person says so, and others can join it.
+# When two of three voters are lost permanently, an operator can force the third
+# to continue with all its data, and other nodes can join it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 set -o pipefail
@@ -39,7 +39,7 @@ await 20 "n3 is the only voter for the rules too" has n3 audit \
 ctl n3 cluster remove n1 --force n1 >/dev/null || fail "n1 stays"
 ctl n3 cluster remove n2 --force n2 >/dev/null || fail "n2 stays"
 
-# Another in the place of those that are lost.
+# Add a replacement for the lost nodes.
 configure n4
 line=$(ctl n3 cluster token 2>/dev/null)
 "$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
@@ -48,8 +48,8 @@ run_node n4
 await 40 "n4 has the log" has n4 notes 'any(.notes[]; .text == "before")'
 await 40 "n4 stands by" members n3 standby 1
 
-# One that was taken out comes back with the log of before: it says what became
-# of it, and joins like any other.
+# A removed node returns with its old log.  It reports its removal and can join
+# like a new node.
 says_so() {
 	ctl n1 cluster | finds 'n1 was removed from the cluster; "droverd join"'
 }

@@ -1,15 +1,15 @@
 #!/bin/bash
-# Another authority signs for the nodes, and no link ends for long; a node that
-# was off meanwhile comes back, and new ones join.
+# Replacing the CA does not interrupt the cluster.  A node that was offline
+# during the change reconnects, and new nodes can join.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# Who leads does so to the end, also where it stalls for some seconds.
+# The leader must not change even if it stalls for a few seconds.
 three_voters '  election_timeout: 5s'
 seat=--plain join_node n4
 await_keys 4
 
-# The key is lost, and one node is off.
+# The CA key is lost, and one node is offline.
 stop_node n3
 rm -f "$work"/n[123]/state/cluster/ca.key
 former=$(cat "$work/n1/state/cluster/ca.crt")
@@ -38,12 +38,13 @@ for node in n1 n2 n3; do
 	await 40 "$node can sign" test -e "$work/$node/state/cluster/ca.key"
 done
 
-# What stands in the audit is done once: also where it is asked for again, or
-# failed at first.
+# A committed rekey is executed exactly once, even if the request is repeated or
+# the first attempt fails.
 fingerprint() {
 	openssl x509 -noout -fingerprint -in "$work/$1/state/cluster/ca.crt"
 }
-# other_than FINGERPRINT: all have that of the leader, and it is another one.
+# other_than FINGERPRINT: succeed if all nodes have the leader's CA and it
+# differs from FINGERPRINT.
 other_than() {
 	local node
 	for node in n1 n2 n3 n4; do
@@ -73,7 +74,7 @@ has n1 'audit?object=cluster/test' \
     '[.audit[] | select(.verb == "cluster.rekey")] | length == 3' ||
     fail "the audit: $(ask n1 'audit?object=cluster/test')"
 
-# One that was removed before knows the members still, by their keys.
+# A node that was removed before the rekey still recognizes the members' keys.
 ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
 ctl n1 cluster rekey >"$work/rekey.out" 2>&1 ||
     fail "not without n4: $(cat "$work/rekey.out")"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node that was removed and runs on says so to whoever looks at it there, and
-# what to do: a voter as well as a plain one, also after a restart.
+# A removed node that keeps running reports its removal and how to rejoin.  This
+# holds for voters and non-members, and also after a restart.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -18,7 +18,8 @@ says_so() {
 	    "$work/out" && has "$1" nodes ".nodes[] | select(.name == \"$1\") |
 	    .severity == \"major\""
 }
-# Who was off then lets it in by what it knew, until it has heard of it.
+# A member that was offline during the removal accepts the node only until it
+# learns of the removal.
 late=$(echo "$nodes" | tr ' ' '\n' | grep -vx -e "$leading" -e "$removed" |
     head -n 1)
 has_let_go() {
@@ -30,7 +31,7 @@ stop_node "$late"
 ctl "$leading" cluster remove n4 --force n4 >/dev/null || fail "n4 stays"
 : >"$work/$late.log"
 run_node "$late"
-# It counts as up for two seconds after it has stopped.
+# A node is still shown as up for two seconds after it has stopped.
 await 30 "$late hears the voters" members "$late" voter 3
 await 30 "$late is back" is_up "$leading" "$late"
 await 20 "$late to let n4 go" has_let_go
@@ -45,7 +46,7 @@ for node in "$removed" n4; do
 	run_node "$node"
 	await 30 "$node says so again" says_so "$node"
 done
-# What drover-deployment(7) has a script ask, so that such a node joins again.
+# Test the condition that the script in drover-deployment(7) uses to rejoin.
 asked=$(sed -n 's/^ *\(droverstat .*removed\); then$/\1/p' \
     "$DROVER_SOURCE/man/drover-deployment.7")
 [ -n "$asked" ] || fail "the page asks nothing"
@@ -69,8 +70,8 @@ for node in "$removed" n4; do
 	! says_so "$node" || fail "$node still says that it was removed"
 done
 
-# One that has just stopped counts as up, and that is waited for: with one
-# refusal in the audit, and not one for each time that it asks.
+# A node that has just stopped still counts as up, so its join is retried.  The
+# audit log must get one refusal, not one for each attempt.
 joins() {
 	ask "$leading" audit | jq '[.audit[] | select(.verb == "node.join" and
 	    .object == "node/n4")] | length'

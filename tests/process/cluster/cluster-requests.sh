@@ -1,6 +1,6 @@
 #!/bin/bash
-# Each node of a cluster takes every request: acts reach the leader, with
-# who asked for them, also while the leader changes.
+# Every node accepts every request.  Commands are forwarded to the leader with
+# the caller's identity, even during a leader change.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -9,7 +9,7 @@ set -o pipefail
 found_cluster
 join_node n2
 join_node n3
-# n4 has no part in the log.
+# n4 is a non-member node.
 configure n4
 line=$(ctl n1 cluster token --plain -r "a spare one" 2>/dev/null)
 "$bin/droverd" join -s "$work/n4/state" -f "$work/n4/drover.conf" \
@@ -21,7 +21,7 @@ for node in n1 n2 n3; do
 	await 60 "$node sees three voters" members "$node" voter 3
 done
 
-# Done by the leader, for who asked elsewhere, who finds it there.
+# A forwarded command is visible on the node that received it once it returns.
 for node in n1 n2 n3 n4; do
 	ctl "$node" note "$node" "by $node" >/dev/null || fail "$node: no note"
 	has "$node" notes "any(.notes[]; .text == \"by $node\")" ||
@@ -31,12 +31,12 @@ done
 has n1 audit 'any(.audit[]; .verb == "note.put" and
     (.origin | endswith(" at n4")))' || fail "the audit has no n4"
 
-# A follower shows entries that come in a row only now and then; what it has
-# answered is in its store all the same.
+# A follower publishes consecutive entries in batches, but must store each one
+# before it acknowledges it.
 python3 "$tests/helpers/acts-in-a-row.py" "$work/n1" "$work/n2" "$work/n3" ||
     fail "an act was answered before it was stored"
 
-# An account of the cluster counts on a node that has none.
+# Cluster accounts also work on a node that does not store them.
 ctl n3 account put ann viewer >/dev/null
 token=$(ctl n3 account token ann --expires 1h 2>/dev/null)
 as_ann() {
@@ -48,7 +48,7 @@ as_ann() {
 ctl n3 account revoke "$(cut -d- -f2 <<<"$token")" >/dev/null
 [ "$(as_ann nodes)" = 4041 ] || fail "a token outlives its end"
 
-# What nodes ask each other is nobody else's.
+# Clients cannot use the routes that are reserved for nodes.
 for path in authority join certificate caller; do
 	method=POST
 	[ "$path" != authority ] || method=GET
@@ -56,8 +56,8 @@ for path in authority join certificate caller; do
 	    >/dev/null || fail "cluster/$path is open"
 done
 
-# Another leader, by choice and by force: no request fails.
-# A transfer is abandoned if n2 stalls for one election timeout.  With a longer
+# No request fails when leadership is transferred or the leader is killed.  A
+# transfer is abandoned if n2 stalls for one election timeout.  With a longer
 # timeout, cluster-audit.sh checks that the first attempt succeeds.
 await 30 "n2 leads" output_has '^n2 is the leader$' ctl n3 cluster transfer n2
 ctl n3 cluster transfer n2 | finds -x 'n2 is the leader' || fail "n2 leads already"
@@ -69,7 +69,7 @@ ctl n3 note n3 "afterwards" >/dev/null || fail "n3: no note"
 has n3 notes '[.notes[] | select(.text == "while it changes")] |
     length == 1' || fail "not once: $(ctl n3 notes)"
 
-# Out for good, and only on purpose.
+# Removal is permanent, and needs --force for a node that is in service.
 ! ctl n3 cluster remove n4 2>"$work/err" || fail "it needs no name"
 grep -q '3030 IN_SERVICE' "$work/err" || fail "$(cat "$work/err")"
 ctl n3 cluster remove n4 --force n4 -r "sold" >/dev/null || fail "it stays"

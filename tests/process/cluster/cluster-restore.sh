@@ -1,7 +1,7 @@
 #!/bin/bash
-# All members of a cluster are lost: a backup begins it again on one node,
-# under another authority, and the nodes that knew the former one come back, as
-# drover-backup(7) says it: one command after the other, and none has to wait.
+# After all members are lost, the cluster is restored from a backup on one node,
+# with a new CA, and the other nodes rejoin.  The commands in drover-backup(7)
+# must work in sequence without waiting between them.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -11,14 +11,14 @@ await_keys 3
 ctl n1 hold cluster --for 1h -r "is kept" >"$work/hold.out" || fail "hold"
 ctl n1 backup "$work/test.db" >"$work/backup.out" || fail "backup"
 
-# Stop droverd on all members.  n1 is one of them, and leaves first.
+# Stop droverd on all members, and let n1 leave the cluster.
 for node in $nodes; do
 	stop_node "$node"
 done
 "$bin/droverd" leave -s "$work/n1/state" >"$work/leave.out" 2>&1 ||
     fail "n1 does not leave: $(cat "$work/leave.out")"
 
-# Restore the backup, start droverd, and begin the cluster again.
+# Restore the backup, start droverd, and initialize the cluster again.
 ctl n1 restore "$work/test.db" --state-directory "$work/n1/state" --yes \
     >"$work/restore.out" 2>&1 || fail "restore: $(cat "$work/restore.out")"
 run_node n1
@@ -32,7 +32,7 @@ ctl n1 cluster init other >"$work/other.out" 2>&1 &&
 ctl n1 cluster init test >"$work/init.out" 2>&1 ||
     fail "it does not begin again: $(cat "$work/init.out")"
 
-# Have each of the others leave and join.
+# Let each of the other nodes leave and join.
 for node in n2 n3; do
 	token=$(invite n1)
 	[ -n "$token" ] || fail "no token: $(cat "$work/invite.err")"
@@ -46,7 +46,7 @@ for node in $nodes; do
 	await 60 "$node sees three voters" members "$node" voter 3
 	await 20 "$node has the hold" has "$node" holds '.holds | length == 1'
 done
-# Who has joined is not what the leader found of the node before.
+# The leader must not apply a node's old liveness state after it has rejoined.
 has n1 'audit?limit=1000' '[.audit[] | select(.object == "node/n3")] |
     (map(select(.verb == "node.join"))[0].id) as $joined |
     all(.[]; .id < $joined or .verb != "node.state" or .new != "down")' ||

@@ -1,9 +1,10 @@
 #!/bin/bash
-# A voter is up, but its log does not run, as there is no room for it: the
-# standby takes its seat, so that one more voter can be lost.
+# A voter is up, but Raft cannot run on it because its disk is full.  The
+# standby must replace it, so that the cluster survives the loss of another
+# voter.
 . "$(dirname "$0")/../lib/library.sh"
 
-# A file system of its own needs a name space, or root.
+# Mounting a file system needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		rmdir "$work"
@@ -21,7 +22,7 @@ mount -t tmpfs -o size=64m,mode=0700 none "$work/n3/state" ||
 
 three_voters
 join_node n4
-# is_kind NODE OTHER KIND: as NODE sees it.
+# is_kind NODE OTHER KIND: check the Raft role of OTHER as NODE sees it.
 is_kind() {
 	has "$1" cluster/status \
 	    ".members[] | select(.name == \"$2\") | .kind == \"$3\""
@@ -38,7 +39,7 @@ rests() {
 	    '.members[] | select(.name == "n3") | .problem != ""'
 }
 await 30 "the log of n3 does not run" rests
-# It is suspect while its next core is slow to start.
+# n3 is suspect while its core restarts.
 await 20 "n3 is up" is_up n1 n3
 is_replaced() {
 	has n1 cluster/status '[.members[] | select(.kind == "voter") | .name] |
@@ -60,7 +61,7 @@ noted() {
 }
 await 20 "two of three voters decide" noted
 
-# With room it has the log again.
+# n3 catches up when space is freed.
 rm "$work/n3/state/ballast"
 is_back() {
 	has n3 notes 'any(.notes[]; .text == "without n2 and n3")'

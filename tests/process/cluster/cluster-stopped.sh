@@ -1,7 +1,7 @@
 #!/bin/bash
-# The core of the leader stands still for ten seconds, and goes on: another
-# leads meanwhile, nobody takes the node for dead, and what the former leader
-# believed when it woke up changes nothing.
+# The leader's core is stopped for ten seconds.  Another node takes over, the
+# stopped node is not marked down, and its stale leadership has no effect when
+# it continues.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -16,7 +16,7 @@ acts_go_on 60
 state_of() {
 	ask "$1" nodes | jq -r ".nodes[] | select(.name == \"$2\") | .state"
 }
-# As long as there is a link, the row of the sleeper says that it leads, too.
+# While its link is up, the stopped node is also still listed as a leader.
 another_leads() {
 	has n2 cluster/status \
 	    'any(.members[]; .name != "n1" and .role == "leader")'
@@ -24,10 +24,11 @@ another_leads() {
 is_suspect() {
 	[ "$(state_of n2 n1)" = suspect ] && [ "$(state_of n3 n1)" = suspect ]
 }
-# A stall may have brought another leader, and makes a transfer fail.
+# A stall may have changed the leader, and can make a transfer fail.
 await 30 "n1 leads at first" ctl n2 cluster transfer n1
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
-# Its last word is that of a leader: the socket takes more than it answers.
+# Queue a command on the stopped core's socket.  The core reads it while it
+# still believes that it is the leader.
 late() {
 	ask n1 notes --max-time 40 -X POST -H 'Content-Type: application/json' \
 	    -d '{"object":"n1","text":"late","request":"late"}' \
@@ -65,7 +66,7 @@ for round in 1 2; do
 done
 stop_clients
 
-# What was asked of the sleeper was done once, or not at all.
+# The command sent to the stopped core was applied at most once.
 number=$(number_of "$(cat "$work/late")")
 found=$(ask n2 notes | jq '[.notes[] | select(.text == "late")] | length')
 [ "$found" -eq "$([ "$number" = 1000 ] && echo 1 || echo 0)" ] ||

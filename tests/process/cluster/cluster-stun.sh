@@ -1,6 +1,7 @@
 #!/bin/bash
-# A node that is given no address is known where a STUN server sees it, with
-# the port that it listens at, also to members that hear of it later.
+# A node without a configured address registers the address that a STUN server
+# reports, with its listening port.  The address survives a restart of the
+# leader.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 

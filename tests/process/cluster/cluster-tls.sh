@@ -1,8 +1,7 @@
 #!/bin/bash
-# Who has no business in a cluster comes to its port: garbage, nobody's
-# certificate, another authority's, one that is over, that of a node which was
-# removed, the idle and the many.  None is let in, nothing is left of them, and
-# the cluster goes on.
+# Unauthorized clients connect to the cluster port: garbage, no certificate, a
+# foreign CA, an expired certificate, a removed node, and many idle connections.
+# All are rejected, no resources leak, and the cluster keeps working.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
@@ -18,7 +17,8 @@ ca=$work/n1/state/cluster
 core=$(pgrep -P "$(pid_of_node n1)" -x drover-core)
 await 40 "n2 stands by" members n1 standby 1
 
-# certify FILE NAME DAYS CA: for the name, as "URI:drover://test/NAME".
+# certify FILE NAME WHEN CA: issue a one-day certificate for
+# "URI:drover://test/NAME".  WHEN is "now" or a libfaketime offset.
 certify() {
 	openssl ecparam -name prime256v1 -genkey -noout -out "$1.key" &&
 	    openssl req -new -key "$1.key" -subj "/serialNumber=1" \
@@ -38,7 +38,7 @@ faketime_or_now() {
 	fi
 }
 
-# come [OPTION...]: what the port says to a client of TLS.
+# come [OPTION...]: connect with TLS and save the output in client.out.
 come() {
 	timeout 20 openssl s_client -connect "127.0.0.1:$port" -ign_eof \
 	    -tls1_3 "$@" </dev/null >"$work/client.out" 2>&1 || true
@@ -46,7 +46,7 @@ come() {
 refusals() {
 	grep -c "was not let in: .*$1" "$work/n1.log" || true
 }
-# turned_away WHY COMMAND...: it is refused for that, and for nothing else.
+# turned_away REASON COMMAND...: require a rejection with that reason.
 turned_away() {
 	local why=$1 before
 	shift
@@ -92,11 +92,11 @@ all_of_them() {
 certify "$work/old" n2 -10d "$ca" ||
     fail "no old certificate: $(cat "$work/openssl.log")"
 
-# The certificate of a node that is in the cluster, and then is not.
+# Use the certificate of a node that has been removed.
 ctl n1 cluster remove n3 --force n3 -r 'no more' >/dev/null || fail "remove"
 turned_away "n3 was removed" come -cert "$work/n3/state/cluster/node.pem"
 
-# What the first of each costs is kept; more of them cost no more.
+# The first rejection of each kind may allocate memory, but later ones must not.
 all_of_them
 descriptors() {
 	find "/proc/$core/fd" -mindepth 1 | wc -l

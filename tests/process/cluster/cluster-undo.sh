@@ -1,6 +1,6 @@
 #!/bin/bash
-# A recovery is taken back, as drover-quorum-lost(7) says: the voters that were
-# thought to be lost go on with all that there was.
+# Undo a forced recovery as drover-quorum-lost(7) describes.  The voters that
+# were presumed lost continue with all data.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 time_scale 4
@@ -34,7 +34,8 @@ for node in $nodes; do
 done
 for node in $nodes; do
 	await 40 "$node sees three voters" members "$node" voter 3
-	# n1 may lead before its state is whole, and takes no act then.
+	# n1 may become the leader before its state is rebuilt, and refuses
+	# commands until then.
 	await 20 "$node has its state" has "$node" notes '.reply.number == 1000'
 done
 await_leader n2

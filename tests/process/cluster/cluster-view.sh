@@ -1,6 +1,7 @@
 #!/bin/bash
-# The member that tells a plain node of the cluster is back before that has
-# missed it: it is asked again, and not waited for until it counts as silent.
+# The member that sends a non-member its view of the cluster restarts before the
+# non-member notices.  The non-member must subscribe again at once, and not only
+# after the timeout.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 

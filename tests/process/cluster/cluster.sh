@@ -1,11 +1,11 @@
 #!/bin/bash
-# Nodes become one cluster: two of three can vote, any of them shows all and
-# takes acts, which are done once; tokens let in whom they should, and who is
-# removed stays away until it has another one.
+# Nodes form a cluster.  Any node shows the whole cluster and accepts commands,
+# which are applied once.  Only valid tokens admit a node, and a removed node
+# stays out until it joins with a new token.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# refused TEXT TOKEN: in one line, and n9 is what it was.
+# refused TEXT TOKEN: joining n9 must fail with a one-line message.
 refused() {
 	local status=0
 	join n9 "$2" || status=$?
@@ -15,7 +15,7 @@ refused() {
 	    fail "not said in one line, $1: $(cat "$work/join.out")"
 }
 
-# So long that nobody is elected for want of a leader.
+# The timeout is long enough that no election is started by it.
 patient='  election_timeout: 20s'
 found_cluster "$patient"
 join_node n2 "$patient"
@@ -42,14 +42,14 @@ for node in n1 n2 n3; do
 	await 60 "$node sees three voters" members "$node" voter 3
 done
 
-# One that has nothing of the log.
+# Add a non-member node.
 configure n4 "$patient"
 join n4 "$(invite n3 --plain)" || fail "n4 does not join"
 run_node n4
 nodes='n1 n2 n3 n4'
 await 20 "n1 sees n4" is_up n1 n4
 
-# Whoever is root there is nobody elsewhere, until an account says so.
+# The administrator of a non-member needs an account to act on other nodes.
 me=$(id -un)
 ctl n4 note n4 'at home' >/dev/null || fail "no note on n4 itself"
 ctl n4 note n3 'from abroad' 2>"$work/n4.err" && fail "n4 has a say in n3"
@@ -81,10 +81,10 @@ for node in $nodes; do
 	    length == 1" || fail "who noted it at $node: $(ctl n4 audit)"
 done
 
-# Removed, it has no part in the cluster, and comes back by a token alone.
+# A removed node is locked out, and can only return with a new token.
 ctl n1 account put "$me@n4" admin >/dev/null || fail "account put"
 ctl n4 key put theirs >/dev/null 2>&1 || fail "n4 makes no key"
-# What is left is told as n2 has it, and that follows the leader.
+# n2 lists the leftovers from its own state, which lags behind the leader's.
 await 20 "n2 has the key" has n2 keys 'any(.keys[]; .name == "theirs")'
 ctl n2 cluster remove n4 --force n4 -r 'no more' >/dev/null \
     2>"$work/left.err" || fail "remove"
@@ -112,7 +112,7 @@ ctl n4 note n3 'from within' >/dev/null 2>&1 &&
 ctl n1 account put "$me@n4" admin >/dev/null || fail "account put again"
 ctl n4 note n3 'from within' >/dev/null || fail "n4 is back, and takes nothing"
 
-# Who leads ends in order: another leads at once, and no act is lost.
+# A leader that stops cleanly hands over at once, and no command is lost.
 start_client a
 start_client b
 acts_go_on 60

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Two clusters of one node each, and each is a peer of the other: what the one
-# cannot take the other answers, and what came from it stays there.  The other
-# one is cut off, silent and killed, and back: no request hangs.
+# Two single-node clusters are peers of each other.  Each forwards the requests
+# that it cannot serve, and never forwards a request twice.  No request hangs
+# when the peer is unreachable, stopped or killed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
@@ -14,7 +14,8 @@ ctl() {
 	"$bin/droverctl" -d "$work/$cluster/run" "$@"
 }
 
-# launch CLUSTER PORT PEER URL [LINE...]: the lines go on in the section router.
+# launch CLUSTER PORT PEER URL [LINE...]: start a cluster.  The LINEs are
+# appended to the "router" section.
 launch() {
 	local name=$1 port=$2 peer=$3 url=$4
 	shift 4
@@ -32,7 +33,7 @@ launch() {
 	    -r "$work/$name/run" -s "$work/$name/state"
 }
 
-# Europe speaks TLS.
+# The cluster europe uses TLS.
 url_of() {
 	if [ "$1" = $europe ]; then
 		echo "https://localhost:$1"
@@ -40,8 +41,8 @@ url_of() {
 		echo "http://127.0.0.1:$1"
 	fi
 }
-# generate PORT MODEL TOKENS [CURL OPTION...]: the head and the answer, a token
-# each tenth of a second.
+# generate PORT MODEL TOKENS [CURL OPTION...]: print the header and body of a
+# response with ten tokens per second.
 generate() {
 	local port=$1 model=$2 tokens=$3
 	shift 3
@@ -61,9 +62,9 @@ refused() {
 	generate "$1" "$2" 3 >"$work/answer" &&
 	    grep -q "^HTTP/[0-9.]* $3" "$work/answer"
 }
-# peer FILTER: of the row that asia has of europe.
+# peer FILTER: check asia's table row for europe.
 peer() {
-	# Of nothing jq says that it is so.
+	# Reject empty output, which jq would treat as success.
 	"$bin/droverstat" -d "$work/asia/run" -1 -j -t peer \
 	    >"$work/rows" 2>&1 && [ -s "$work/rows" ] &&
 	    jq -e "[.. | objects | select(.name? == \"europe\")][0] | $1" \
@@ -90,19 +91,19 @@ launch asia $asia europe "$(url_of $europe)" backends: '  - name: b001' \
     '  - name: b004' "    url: http://127.0.0.1:$((port_base + 5))"
 launch_europe
 
-# Without its key it is of no use, and says why.
+# Without a key, the peer is unusable and the reason is shown.
 await 60 "europe to refuse asia" peer '.state == "error" and
     (.message | test("refuses the key"))'
 put_key() {
 	ctl europe key put asia >"$work/asia/key" 2>"$work/advice"
 }
 await 30 "a key" put_key
-# rename HOST HOST: in the address that asia has of europe.
+# rename OLD NEW: change the host name in asia's URL for europe.
 rename() {
 	sed -i "s|https://$1:|https://$2:|" "$work/asia/drover.conf"
 	ctl asia config reload >/dev/null || fail "no reload"
 }
-# Nor does it get a key or a prompt where its certificate has another name.
+# A peer whose certificate has the wrong name receives neither key nor prompts.
 rename localhost 127.0.0.1
 await 30 "a wrong name to be refused" peer '.state == "down" and
     (.url | test("127.0.0.1"))'
@@ -113,7 +114,7 @@ grep -Eq '^ *europe .* up ' "$work/peers" || fail "$(cat "$work/peers")"
 ctl asia -j peers | jq -e '[.. | objects | select(.name? == "europe")][0] |
     .models == 2' >/dev/null || fail "$(ctl asia -j peers)"
 
-# What asia does not have.
+# Request a model that asia lacks.
 await 30 "europe to answer for asia" answered_by asia/@europe $asia other
 is_logged() {
 	jq -es 'any(.[]; .node == "asia" and .backend == "@europe" and
@@ -123,16 +124,16 @@ is_logged() {
 await 30 "it to be in the access log" is_logged
 await 30 "it to be counted" peer '.requests >= 1 and .failures == 0 and
     .limit == 2'
-# A client of OpenAI too.
+# The OpenAI API is forwarded too.
 curl -sS --max-time 20 "http://127.0.0.1:$asia/v1/chat/completions" -d '{
     "model": "other", "messages": [{"role": "user",
     "content": "load 2 3 10"}]}' | jq -e '.choices[0]' >/dev/null ||
     fail "no answer in the API of OpenAI"
-# Each would ask the other for ever.
+# An unknown model must not cause a forwarding loop.
 refused $asia none 404 || fail "a model that nobody has: $(cat "$work/answer")"
 
-# What it has is answered there while it can; then two more at once go to
-# europe, and the next waits for whichever is free first.
+# The local backend is used while it has a free slot.  Then up to two requests
+# go to europe, and the rest wait for whichever is free first.
 answered_by asia/b001 $asia mock || fail "not answered here: $(cat "$work/answer")"
 before=$(seen b002)
 # Keep the only local slot busy until a request has overflowed to europe.
@@ -154,7 +155,7 @@ done
     fail "not all were answered: $(cat "$work"/at.*)"
 await 30 "nothing to run" peer '.in_flight == 0'
 
-# What came from another cluster goes to none, neither back nor on.
+# A request from another cluster is never forwarded again.
 key="Authorization: Bearer $(cat "$work/asia/key")"
 await 30 "asia to answer for europe" answered_by europe/@asia $europe lonely \
     -H "$key"
@@ -162,20 +163,20 @@ await 30 "asia to answer for europe" answered_by europe/@asia $europe lonely \
     grep -q '^HTTP/[0-9.]* 404' "$work/answer" ||
     fail "it goes on: $(cat "$work/answer")"
 
-# All of europe stands still, in the middle of an answer: that is broken off, and
-# what only europe has is refused.
+# Stop all of europe in mid-response.  That response is aborted, and requests
+# for models that only europe has are refused.
 signal_europe() {
 	# shellcheck disable=SC2046 # a list
 	kill "$1" "$droverd" $(pgrep -P "$droverd")
 }
-# begin_long: an answer of a minute, from europe.
+# begin_long: start a one-minute response from europe.
 begin_long() {
 	rm -f "$work/cut"
 	generate $asia other 600 >"$work/cut" 2>"$work/cut.why" &
 	cut=$!
 	await 30 "an answer to begin" grep -q '"done":false' "$work/cut"
 }
-# Status 18 of curl(1): more was to come.
+# curl(1) exits with status 18 if the transfer is incomplete.
 must_be_cut() {
 	local status=0
 	wait $cut || status=$?
@@ -192,7 +193,7 @@ answered_by asia/b001 $asia mock || fail "asia suffers: $(cat "$work/answer")"
 signal_europe -CONT
 await 30 "europe to go on" answered_by asia/@europe $asia other
 
-# Killed, with requests there: those that cannot be answered are refused.
+# Kill europe with a request in flight.  Requests that need it are refused.
 begin_long
 signal_europe -KILL
 must_be_cut

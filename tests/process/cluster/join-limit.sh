@@ -1,6 +1,7 @@
 #!/bin/bash
-# Who has no valid token does not fill log and audit by asking again and again:
-# one refusal from an address goes there, and after some nobody listens.
+# Repeated joins with an invalid token cannot flood the Raft log or the audit
+# log.  One refusal per address is recorded, and after several the address is
+# blocked.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -14,7 +15,7 @@ revoked=$(invite n1)
 ctl n1 cluster revoke "$(sed -n 's/.*cluster revoke \([0-9a-f]*\) .*/\1/p' \
     "$work/invite.err")" >"$work/revoked"
 
-# refused WORDS: n3 with the token that was revoked.
+# refused TEXT: joining n3 with the revoked token must fail with TEXT.
 refused() {
 	! join n3 "$revoked" || fail 'it joins with a token that was revoked'
 	grep -q "$1" "$work/join.out" || fail "not '$1': $(cat "$work/join.out")"
@@ -24,7 +25,7 @@ refused() {
 entries() {
 	cat "$work"/n1/state/cluster/log/* | grep -ao uninvited | wc -l
 }
-# rows: of the audit that tell of joins.
+# rows: count the audit entries for joins.
 rows() {
 	ask n1 audit | jq '[.audit[] | select(.verb == "node.join")] | length'
 }
@@ -40,7 +41,7 @@ done
 [ "$(entries)" = "$before" ] || fail "the log grows: $before, $(entries)"
 [ "$(rows)" = 1 ] || fail "the audit: $(ask n1 audit)"
 
-# Who corrects a mistake need not wait, until it was one too often.
+# A valid token is accepted at once until the limit is exceeded.
 join n2 "$token" || fail "the valid one is refused: $(cat "$work/join.out")"
 refused 'the invitation is not valid'
 has n1 events '[.events[] | select(.kind == "api.guesses")] | length == 1' ||

@@ -1,6 +1,5 @@
 #!/bin/bash
-# A node that was a cluster of its own joins another, and is refused where
-# it cannot.
+# A standalone node can join a cluster, and a failed join leaves it unchanged.
 . "$(dirname "$0")/../lib/library.sh"
 unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
     XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM
@@ -8,7 +7,7 @@ export HOME="$work"
 state=$work/state
 printf 'node:\n  name: n4\n' >"$work/drover.conf"
 
-# serve NAME ANSWER [ADDRESS ...]: a cluster; its token is in $token.
+# serve NAME ANSWER [ADDRESS ...]: start a mock cluster and set $token.
 serve() {
 	local name=$1
 	shift
@@ -27,7 +26,7 @@ expect() {
 	grep -q -- "$pattern" "$work/out.log" || fail "no '$pattern': $*"
 }
 
-# What it has of its own: a log and a state with an entry.
+# Give the node its own log and state.
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" -s "$state"
 droverd=$last
 await 20 'a state' [ -f "$state/cluster/id" ]
@@ -42,7 +41,7 @@ expect 64 'requires an invitation token'
 expect 64 'invalid token' drover-ann-secret
 expect 64 'incomplete or corrupt' drover1.AAAA
 
-# Nobody answers, and each is named with its reason.
+# If all addresses fail, each is listed with its reason.
 mv "$work/prod.log" "$work/token"
 serve busy busy 127.0.0.1:1
 expect 1 'cannot join through any member' "$token"
@@ -53,7 +52,7 @@ grep -q ':[0-9]*: the cluster has no leader just now' "$work/out.log" ||
 [ "$(cat "$state/cluster/id")" = "$id" ] && [ -f "$state/state.db" ] ||
     fail 'the node is not what it was'
 
-# The second address takes it.
+# The join succeeds through the second address.
 expect 64 'No such file' --token-file "$work/nothing"
 expect 0 '^n4 has joined the cluster prod; start droverd$' \
     --token-file - < <(echo "n4# droverd join $(cat "$work/token")")
@@ -67,11 +66,12 @@ grep -q '"name":"n1"' "$state/cluster/roster.json" || fail 'no roster'
 openssl verify -CAfile "$state/cluster/ca.crt" "$state/cluster/node.pem" \
     >"$work/verify.log" || fail 'the certificate'
 
-# The cluster may have removed it, and let it in anew; another does not.
+# The node can rejoin the same cluster, which may have removed it, but cannot
+# join a different one.
 expect 0 '^n4 has joined the cluster prod' "$(cat "$work/token")"
 expect 1 'already in cluster prod as n4' "$(cat "$work/busy.log")"
 
-# It leaves, and is alone.
+# After leaving, the node is standalone.
 "$bin/droverd" leave -f "$work/drover.conf" -s "$state" >"$work/out.log" ||
     fail "it does not leave: $(cat "$work/out.log")"
 grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
@@ -81,7 +81,7 @@ grep -q '^n4 has left its cluster' "$work/out.log" || fail 'not said so'
     fail 'it leaves twice'
 grep -q 'not in a cluster' "$work/out.log" || fail 'not said why'
 
-# While it asks, no droverd starts there.
+# droverd cannot start during a join.
 state=$work/other
 serve silent silent
 start asking "$bin/droverd" join -f "$work/drover.conf" -s "$state" "$token"
@@ -95,7 +95,7 @@ timeout 10 "$bin/droverd" -r "$work/run" -s "$state" >"$work/out.log" 2>&1 ||
 [ "$got" -eq 75 ] || fail "status $got of a droverd that starts meanwhile"
 kill -KILL "$asking"
 
-# As a service: the files are of its user.
+# With --service, the files belong to the service user.
 [ "$(id -u)" -eq 0 ] && id nobody >"$work/id.log" 2>&1 ||
     skip "only root can act as the user nobody"
 chmod 0755 "$work"

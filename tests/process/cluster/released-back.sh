@@ -1,6 +1,6 @@
 #!/bin/bash
-# Nodes are upgraded, and go back to the released version: it takes what this
-# one has stored, and those that ran on understand them again.
+# Nodes are upgraded and then downgraded to the released version.  The release
+# must read the data that this version stored, and work with the other nodes.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -22,7 +22,7 @@ act_everywhere
 administer n1
 # Release 0.1.0 does not know this setting.
 succeed new n1 config set scrub.interval 8d -r "of this version"
-# Who begins is told of the cluster by the leader.
+# A starting non-member gets its view of the cluster from the leader.
 change n4 old
 show_everywhere
 change n1 old

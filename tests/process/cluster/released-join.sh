@@ -1,6 +1,7 @@
 #!/bin/bash
-# Nodes join a cluster that the other version leads, get its state and vote; a
-# backend of either version is healed by a plan of the other.
+# Nodes join a cluster whose leader runs the other version, receive its state
+# and become voters.  A leader of either version can heal a backend on a node of
+# the other.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -12,7 +13,7 @@ policies:
     class: backend.crash
     allow: backend.restart"
 
-# with_command NODE: the lines for a backend that it starts itself.
+# with_command NODE: print the configuration of a backend that drover starts.
 with_command() {
 	local port
 	port=$(free_port)
@@ -35,7 +36,7 @@ enter() {
 	    "any(.members[]; .name == \"$1\" and .snapshot_index > 0)"
 }
 
-# plan NODE FILTER: the newest one for the crash of its backend.
+# plan NODE FILTER: check the newest plan for the crash of NODE's backend.
 plan() {
 	old ctl n1 -j plans --ended | jq -e "[.plans[] |
 	    select(.target == \"$1/own\" and .strategy == \"backend.restart\")

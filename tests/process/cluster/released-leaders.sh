@@ -1,7 +1,7 @@
 #!/bin/bash
-# Voters of the released version and of this one, at each mix and under a leader
-# of each: acts succeed through all, nobody stands for election at rest, and a
-# leader that is killed is replaced.
+# Test each mix of released and current voters, under a leader of each version.
+# Commands succeed through every node, an idle cluster holds no elections, and a
+# killed leader is replaced.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -19,7 +19,7 @@ terms() {
 		ask "$node" cluster/status | jq -c '[.members[].term] | max'
 	done
 }
-# For some times the longest silence that a voter puts up with.
+# Stay idle for several election timeouts, and check that the term is unchanged.
 rest() {
 	local before
 	before=$(terms)
@@ -41,7 +41,8 @@ lose_leader() {
 	come_back "$1"
 }
 
-# under NODE OTHER: all of that while it leads; the other is another version.
+# under NODE OTHER: run all checks with NODE as the leader.  OTHER runs the
+# other version.
 under() {
 	say "$1 leads"
 	lead "$1"
