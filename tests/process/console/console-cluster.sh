@@ -1,21 +1,21 @@
 #!/bin/bash
-# The console on a cluster of three: all of it on each node, who leads, a
-# node that goes down, the past of them all, and acts that go to whoever
-# can do them.
+# The console on a three-node cluster shows all nodes, the leader, a node that
+# goes down and the cluster's history.  Its commands are forwarded to the
+# leader.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/console-library.sh"
 time_scale 4
 
 cluster_port=$port_base
-# Who leads does so on, also where it stalls for some seconds.
+# The leader must not change even if it stalls for a few seconds.
 patient='  election_timeout: 5s'
 found_cluster "$patient"
 join_node n2 "$patient" "api:" "  listen: \"127.0.0.1:$((cluster_port + 12))\""
 join_node n3 "$patient"
 await 60 "three voters" members n1 voter 3
 
-# From n3, which does not lead.
+# Run the console on n3, a follower.
 # shellcheck disable=SC2034 # of console, in the library
 place="-d $work/n3/run"
 open_console 80 24
@@ -26,12 +26,13 @@ keys 8
 see '^n1 is the leader; 3/3 voters reachable, 2 needed'
 see 'n3 .*○ voter .*same .*here'
 
-# What an act did may be shown before its answer, and keys do nothing till then.
+# A command's effect may appear before its response, and keys are ignored until
+# the response arrives.
 is_answered() {
 	! output_has '^Esc stop waiting' screen
 }
 
-# Another leads, by a key; what is asked here is passed on.
+# Transfer leadership with a key.  The commands are forwarded.
 keys '/n2' Enter L
 see '^:cluster transfer n2'
 keys Enter
@@ -52,7 +53,7 @@ see 'Enter give a reason'
 keys Enter Enter
 see '^▸ n1 .*● up'
 
-# One goes down: it stands first, with the reason.
+# A node that is down is listed first, with the reason.
 before=$(date -u +%H:%M:%S)
 kill_node n1
 await 30 "n1 is down" output_has '^. n1 .*✗ down' screen
@@ -63,7 +64,7 @@ see '^down since .*no contact for'
 keys Enter
 see ' n1  ✗ down .*as of'
 
-# The past of the whole cluster, as n3 recorded it.
+# Replay the history of the whole cluster as n3 recorded it.
 keys 1 b "$before" Enter
 see '3 nodes: \(3 up\|2 up 1 drain\) .*REPLAY'
 keys .
@@ -71,7 +72,7 @@ see '3 nodes: 2 up 1 down .*LIVE'
 keys q
 see '^ended: 0'
 
-# The same over TLS, from a node that one is not on.
+# A remote console over TLS shows the same.
 ctl n2 account put alice operator >"$work/made" || fail "no account"
 ctl n2 -j account token alice --expires 1d | jq -r .token >"$work/token"
 chmod 600 "$work/token"

@@ -1,13 +1,13 @@
 #!/bin/bash
-# The first screen has a row for another cluster.  Enter shows that one's
-# screens, where acts are asked for with the account that one has there; its end
-# leads back.
+# The first screen has a row for a peer cluster.  Enter opens that cluster's
+# console, whose commands use the user's account there.  Quitting it returns to
+# the local cluster.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 command -v jq >/dev/null || skip "jq is not here"
 take_ports
 
-# launch NAME [LINE...]: a droverd of one node.
+# launch NAME [LINE...]: start a single-node droverd.
 launch() {
 	local name=$1
 	shift
@@ -42,7 +42,7 @@ see 'near: its router is responding'
 keys d
 see 'no node is selected'
 
-# Without an account there: where its token belongs.
+# Without a token, the console says where to store one.
 keys Enter
 see "^! europe: no token; store it in $work/config"
 mkdir -p "$work/config/drover"
@@ -72,7 +72,7 @@ is_drained() {
 }
 await 30 "far is drained" is_drained
 
-# Stopped, both of them give the terminal back.
+# Suspending the nested console returns the terminal to the shell.
 keys Escape C-z
 see 'Stopped'
 keys fg Enter

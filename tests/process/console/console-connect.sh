@@ -1,6 +1,7 @@
 #!/bin/bash
-# The console of another host, over TLS with a token: what it shows, whose
-# name acts go by, what it says when the host is silent, gone and back.
+# The console connects to another host with TLS and a token.  Check what it
+# shows, which account its commands use, and how it reports a host that hangs,
+# stops and returns.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -39,13 +40,13 @@ start_droverd() {
 is() {
 	[ "$(ctl -j node far | jq -r .node.drain)" = "$1" ]
 }
-# token ACCOUNT: a new one of it, into the file.
+# token ACCOUNT: write a new token for the account to $work/token.
 token() {
 	ctl -j account token "$1" --expires 1d >"$work/made" ||
 	    fail "no token"
 	(umask 077 && jq -r .token "$work/made" >"$work/token")
 }
-# once ARGUMENT...: one screen, without a terminal.
+# once ARGUMENT...: print one screen without a terminal.
 once() {
 	"$drover" --once "$@" >"$work/once" 2>&1
 }
@@ -56,7 +57,7 @@ place="-c localhost:$port --ca $ca --token-file $work/token"
 ctl account put alice operator >"$work/made" || fail "no account"
 token alice
 
-# Where it is not to be trusted, or misused, one line says so.
+# An untrusted host or a usage error is reported in one line.
 status=0; once -c "localhost:$port" --token-file "$work/token" || status=$?
 [ "$status" -eq 1 ] || fail "a stranger is trusted: $status"
 grep -q '^drover: localhost:.*certificate is not trusted.*--ca' \
@@ -94,10 +95,10 @@ see '^drained by alice since .*: from afar'
 keys Escape 7
 see 'alice .*node.drain .*node/far'
 
-# Its past too, out of its own flight log; nothing in it can be acted on.
+# Replay uses the remote flight log, and commands are disabled during it.
 keys '['
 see 'REPLAY .*by 10s\|the flight log begins'
-# In the past a time is counted from what is shown.
+# During replay, a relative time counts from the displayed time, so go live.
 keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
 await 20 "the drain is in the flight log" output_has 'node.drain' \
@@ -113,10 +114,10 @@ keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
 keys 7
 
-# A silent host: how old is what is seen, and that it goes on.
+# While the host hangs, the console shows the age of its data and stays usable.
 core=$(ctl -j processes | jq -e '.processes[] | select(.name == "core").pid')
 kill -STOP "$core"
-# That stands there for five seconds.
+# This message is shown for five seconds.
 see '^! no response yet'
 see 'LOST seen [0-9]*s ago$'
 keys 1
@@ -124,7 +125,7 @@ see '^\[1 Nodes\]'
 kill -CONT "$core"
 see 'LIVE [0-9-]* [0-9:]*Z$'
 
-# One that is gone, and comes back.
+# The host stops and returns.
 kill -TERM "$droverd"
 await 10 "the end of droverd" gone "$droverd"
 see 'LOST seen [0-9]*s ago$'
@@ -142,7 +143,7 @@ keys 6
 see 'core.start\|process/core'
 keys 1
 
-# A token that is taken away, and one that takes its place.
+# The token is revoked and replaced.
 id=$(jq -r .id "$work/made")
 ctl account revoke "$id" >"$work/revoked" || fail "not revoked"
 see '^! 4041 '

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Draining, from the console, the node of the last ready copy of a model on
-# a real llama-server: the preview shows the model, its slots and what is
-# in flight, it is refused unless the name is typed, and what is left is
-# counted down on the screen.
+# From the console, drain the node with the last ready replica of a model, on a
+# real llama-server.  The preview shows the model, its slots and the requests in
+# flight.  The drain requires the node's name, and the screen counts down the
+# remaining requests.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 . "$tests/lib/real.sh"
@@ -13,7 +13,7 @@ mkdir -m 700 "$work/daemon"
 ctl() {
 	"$bin/droverctl" -d "$segments" "$@"
 }
-# shows CONDITION: of the backend, as jq has it.
+# shows CONDITION: succeed if the jq condition holds for the first backend.
 shows() {
 	ctl -j backends | jq "first(.backends[] | $1)" | grep -q true
 }
@@ -24,7 +24,7 @@ drain_is() {
 	[ "$(ctl -j node n1 | jq -r .node.drain)" = "$1" ]
 }
 
-# An answer goes on until its caller leaves, and no canary takes a slot.
+# A response runs until its client disconnects, and no canary uses a slot.
 real_start llama-server 0 --context-shift
 cat >"$work/drover.conf" <<END
 node:

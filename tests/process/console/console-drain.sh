@@ -1,7 +1,7 @@
 #!/bin/bash
-# Draining from the console, against a real droverd: preview, reason, the
-# typed name where a limit breaks, undraining, a hold; what cannot be done
-# is told, and nothing makes the console wait.
+# Drain a node from the console with a real droverd: the preview, the reason,
+# the confirmation when a limit is violated, undrain, and a hold.  Errors are
+# reported, and the console never blocks.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -18,7 +18,7 @@ END
 ctl() {
 	"$bin/droverctl" -d "$segments" "$@"
 }
-# is STATE: n1 is, as droverctl has it.
+# is STATE: check the drain state of n1 with droverctl.
 is() {
 	[ "$(ctl -j node n1 | jq -r .node.drain)" = "$1" ]
 }
@@ -47,7 +47,7 @@ core=$(core_pid)
 open_console 80 24
 see '^▸ n1 .*● up'
 
-# A preview; what it would break is said; leaving it does nothing.
+# The preview lists the violated limits, and cancelling it changes nothing.
 keys d
 see '^── drain n1: preview'
 see '^ nodes  *n1  up, in service, 0 in flight'
@@ -58,7 +58,7 @@ keys Escape
 see '^── events'
 is "in service" >/dev/null || fail "drained by a look"
 
-# The reason must be one; then the name, since a limit breaks.
+# A reason is required, and so is the node's name because a limit is violated.
 keys d
 see 'Enter give a reason'
 keys Enter
@@ -83,7 +83,7 @@ see '^▸ n1 .*▽ drained'
 see '^drained by .* since .*: new kernel'
 audit_has node.drain "new kernel" >/dev/null || fail "not in the audit"
 
-# Who did it is seen where it is undone; with a reason or without.
+# Undrain shows who drained the node, and its reason is optional.
 keys Enter
 see '\[Node\]'
 keys u
@@ -96,7 +96,7 @@ see '^n1 is back in service (entry'
 await 10 "n1 in service" is "in service"
 keys Escape
 
-# By command, with a deadline, all on one line.
+# Drain from the command line, with a deadline.
 keys ':drain n1 --deadline 30m -r "two words"' Enter
 see '^ deadline 30m'
 see 'Enter confirm'
@@ -110,7 +110,7 @@ see 'Enter confirm'
 keys Enter
 see '^n1 is back in service'
 
-# A hold, from its key.
+# Create a hold with its key.
 keys H
 see '^:hold n1 --for 1h'
 keys Enter
@@ -125,15 +125,15 @@ keys 7
 see 'hold.put .*n1\|hold/'
 keys 1
 
-# No such node: it goes no further.
+# An unknown node is rejected at the preview.
 keys ':drain n9' Enter
 see '^ would be  *! refused: 4021 there is no such node: n9'
 keys Enter
 see '^! this would be refused: 4021'
 keys Escape
 
-# A core that is stuck: the wait is counted, the console goes on, and what
-# was looked at is given up at once.
+# While the core hangs, the console shows the waiting time and stays usable.  A
+# preview can be cancelled at once.
 kill -STOP "$core"
 keys d
 see 'requesting a preview, [1-9]'
@@ -146,7 +146,8 @@ kill -CONT "$core"
 keys d
 see '^ violates  *! last node in service'
 
-# What was sent is not taken back: its answer comes after all.
+# A command that was already sent cannot be cancelled, and its result is shown
+# when it arrives.
 keys Enter
 see '^reason:'
 keys 'a slow answer' Enter
@@ -167,14 +168,15 @@ see '^reason:'
 keys Enter
 see '^n1 is back in service'
 
-# Without droverd nothing can be asked, and nothing was done.
+# Without droverd, the command fails and has no effect.
 keys d
 see 'Enter give a reason'
 keys Enter
 see '^reason:'
 keys 'too late now' Enter
 see 'type n1'
-# The core first: droverd would kill one that is slow to close its segment.
+# Stop the core first.  droverd would kill it if it were slow to close its
+# segment.
 kill -STOP "$droverd"
 kill -TERM "$core"
 see 'CLOSED at'

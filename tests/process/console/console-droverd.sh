@@ -1,5 +1,6 @@
 #!/bin/bash
-# The console on this machine, with a droverd of its own.
+# The console works with a local droverd, including across a restart of the
+# core.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -15,7 +16,7 @@ backend:
 END
 start droverd "$bin/droverd" -f "$work/drover.conf"
 droverd=$last
-# The node is shown before anybody answers for its log.
+# The node is displayed before the API can serve its log, so wait for the API.
 answers() {
 	"$bin/droverctl" -d "$segments" nodes
 }
@@ -24,7 +25,7 @@ await 20 "droverd answers" answers
 open_console 80 24
 see '^drover  .*1 node: 1 up'
 see '^▸ here .*● up'
-# What has nothing to unfold any more shows its log, which goes on.
+# Expanding a row without further details shows its log and follows it.
 keys l l
 see ' core\[[0-9]*\]: core.start'
 kill -HUP "$droverd"
@@ -36,13 +37,13 @@ see 'load 1m'
 keys /processes Enter
 see 'core .*● up'
 
-# The core is killed: the parent starts it again, and the console goes on.
+# The parent restarts a killed core, and the console keeps running.
 pkill -KILL -P "$droverd" drover-core
 started_twice() {
 	[ "$(grep -c 'core\.start' "$work/droverd.log")" -eq 2 ]
 }
 await 10 "another core" started_twice
-# Its segment is a new one; what happened before is still on the screen.
+# The new core has a new segment, but the earlier events stay on the screen.
 twice() {
 	[ "$(screen | grep -c 'process/core droverd')" -eq 2 ]
 }
@@ -50,7 +51,7 @@ keys 6
 see 'LIVE'
 await 10 "both starts on the screen" twice
 
-# One that is still starting would be killed before it can close.
+# A core that is still starting would be killed before it closes its segment.
 await 20 "the other core answers" answers
 # Stop the core first.  droverd would kill a core that is stalled during
 # shutdown, before it has closed its segment.

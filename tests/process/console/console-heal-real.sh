@@ -1,9 +1,9 @@
 #!/bin/bash
-# An Ollama that is killed, one that hangs, and a disk that is full: each is
-# seen on the first screen, with the plan that would help, and approved from
-# there by keys that the screen names.  Needs root for a small disk.
+# Ollama crashes, Ollama hangs, and a disk fills up.  The first screen shows
+# each fault with its plan, and the keys that it names approve the plan.  Needs
+# root to mount a small file system.
 
-# In mounts of its own, before anything is made that would be left.
+# Enter a mount namespace before creating anything that would need cleanup.
 [ "$(id -u)" -eq 0 ] || { echo "SKIP: needs root, to mount a small disk"
     exit 77; }
 [ -n "${DROVER_MOUNTS:-}" ] || exec env DROVER_MOUNTS=1 unshare -m "$0" "$@"
@@ -13,7 +13,7 @@
 time_scale 4
 real_install
 
-# A store of models: one that is referred to, and rubbish of long ago.
+# Create a model store with one referenced blob and one old orphan.
 mkdir "$work/models"
 mount -t tmpfs -o size=32m none "$work/models" || skip "cannot mount"
 cleanup_test() {
@@ -60,10 +60,10 @@ await 60 "the model is in memory" eval '"$ctl" -j models |
 # shellcheck disable=SC2034 # of console, in the library
 place="-d $work/run"
 open_console 100 24
-# An Ollama that was slow to start is a fault for a while.
+# A slow start of Ollama raises a fault for a while.
 await 60 "all is well" output_has '^drover  ● ok  1 node: 1 up' screen
 
-# approve CLASS STRATEGY: with what the screen says.
+# approve CLASS STRATEGY: approve the plan with the keys that the screen names.
 approve() {
 	await 90 "$1 is proposed for" output_has "^?P.* $2 of .*awaits approval" \
 	    screen

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node that is lost, and then the majority: the first screen says which,
-# what comes of it, and leads to the page that says what to do.
+# A node is lost, and then the quorum.  The first screen shows each failure and
+# its consequences, and opens the matching runbook.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/console-library.sh"
@@ -18,7 +18,7 @@ await 60 "all is well" output_has '^drover test  ● ok  3 nodes: 3 up ' screen
 
 kill_node n2
 await 30 "n2 is down" output_has '^▸ n2 .*✗ down  *!major' screen
-# The fault needs a leader, and that may have been n2.
+# Raising the fault needs a leader, and n2 may have been the leader.
 await 30 "its fault" output_has \
     '^!F.* node.down of n2 .*m drover-node-down' screen
 see '^drover test  !major  .*1 down'
@@ -28,7 +28,7 @@ see '^ DROVER-NODE-DOWN(7)'
 keys q
 see '^\[1 Nodes\]'
 
-# Before it is removed, what becomes of the voters.
+# The preview of a removal shows its effect on the voters.
 keys X
 see '^── cluster remove n2'
 see '^ voters  *3 -> 2: no standby is available'

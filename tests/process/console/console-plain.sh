@@ -1,5 +1,6 @@
 #!/bin/bash
-# Plain text: one screen, changes in sequence, an image, and bad input.
+# Test the console's plain text modes: a single screen, a stream of changes, an
+# image file, and invalid input.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -20,10 +21,10 @@ start_writer
 ends 0 "$drover" -d "$segments" --once --wait 30
 grep -q '^\[1 Nodes\]' "$work/out" || fail "no screen"
 grep -q '● up' "$work/out" || fail "no UTF-8"
-# Without a terminal it is the same.
+# Without a terminal, it behaves as with --once.
 ends 0 "$drover" -d "$segments"
 grep -q '^\[1 Nodes\]' "$work/out" || fail "no screen without a terminal"
-# No line is wider than asked for, no control character comes out.
+# The output respects COLUMNS and has no control characters.
 COLUMNS=60 ends 0 "$drover" -d "$segments" --once
 [ "$(wc -L <"$work/out")" -le 60 ] || fail "too wide"
 if LC_ALL=C grep -q '[[:cntrl:]]' "$work/out"; then
@@ -34,11 +35,12 @@ if LC_ALL=C grep -q '[^ -~]' "$work/out"; then
 	fail "more than ASCII in the C locale"
 fi
 
-# Changes, line by line; nothing is said twice.
+# --plain prints only the lines that changed.
 start plain "$drover" -d "$segments" --plain --screen events
 plain=$last
 await 10 "the screen" grep -q '\[6 Events\]' "$work/plain.log"
-# An event of the same second as its like is no new line: there are more.
+# An identical event in the same second adds no new line, so keep sending
+# events.
 before=$(grep -c 'core began' "$work/plain.log")
 says_more() {
 	kill -USR1 "$writer"
@@ -50,14 +52,14 @@ await 20 "a new line" says_more
 kill -INT "$plain"
 await 10 "the end" gone "$plain"
 
-# An image.
+# Display an image file.
 "$bin/droverstat" -d "$segments" -w "$work/image" >"$work/image.log" 2>&1 ||
     fail "no image: $(cat "$work/image.log")"
 kill -KILL "$writer"
 ends 0 "$drover" --image "$work/image" --once
 grep -q 'IMAGE$' "$work/out" || fail "the image is not shown"
 
-# Bad input, one line each.
+# Invalid input is rejected with a message.
 head -c 100 "$work/image" >"$work/short"
 ends 1 "$drover" --image "$work/short" --once
 ends 1 "$drover" --image "$work/none" --once

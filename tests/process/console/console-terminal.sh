@@ -1,5 +1,5 @@
 #!/bin/bash
-# The terminal changes its size, is taken away for a while, and for good.
+# The console handles resizing, suspension and the loss of its terminal.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -17,7 +17,8 @@ see '^\[1 Nodes\]'
 mux resize-window -x 80 -y 24
 see '^── events'
 
-# Suspended, the shell has its terminal back; resumed, the screen is whole.
+# Suspending restores the shell's terminal modes, and resuming redraws the
+# screen.
 pid=$(console_pid)
 keys C-z
 see 'Stopped'
@@ -29,8 +30,7 @@ see '^\[1 Nodes\]'
 keys 6
 see '\[6 Events\]'
 
-# Stopped from elsewhere, with no time to tidy up: the shell takes the
-# terminal, and gives it back.
+# SIGSTOP gives the console no chance to clean up, but it still recovers.
 kill -STOP "$pid"
 see 'Stopped'
 kill -CONT "$pid"
@@ -39,11 +39,11 @@ see '\[6 Events\]'
 keys 1
 see '^\[1 Nodes\]'
 
-# The terminal is lost: it ends at once and does not spin.
+# When the terminal is lost, the console exits instead of spinning.
 mux kill-server
 await 30 "the end of the console" gone "$pid"
 
-# Likewise when nobody sends it a hang-up: only the terminal goes.
+# It also exits if the terminal closes without a SIGHUP.
 LC_ALL=C.UTF-8 TERM=xterm-256color start lost setsid \
     "$DROVER_BUILD/tests/pty-run" --vanish 1500 -- \
     "$drover" -d "$segments"

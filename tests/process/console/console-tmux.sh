@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every screen of the console, used in tmux as an operator would.
+# Use every screen of the console in tmux, as an operator would.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -9,9 +9,9 @@ see '^drover  !critical  6 nodes: 3 up 1 down 1 suspect 1 drain'
 see 'LIVE [0-9-]* [0-9:]*Z$'
 see '^\[1 Nodes\]'
 
-# What needs a look stands first.
+# Nodes with problems are listed first.
 see '^▸ n10 .*✗ down'
-# In, and back.
+# Open a node and return.
 keys j
 see '^▸ n03 '
 see '^── n03 '
@@ -21,7 +21,7 @@ see 'llama .*● up'
 keys Escape
 see '^\[1 Nodes\]'
 
-# A filter, a search.
+# Filter the rows.
 keys '\' qwen Enter
 see 'filter .qwen$'
 await 10 "only n05" bash -c "! tmux -S '$work/tmux' capture-pane -p |
@@ -29,19 +29,19 @@ await 10 "only n05" bash -c "! tmux -S '$work/tmux' capture-pane -p |
 keys Escape
 see '^. n02'
 
-# The order, by command, with completion.
+# Sort with a command, using completion.
 keys :sort Space mem Tab used Enter
 see 'MEM'
 keys Home
 see '^▸ n03'
 
-# Columns.
+# Select columns.
 keys C
 see 'columns: Space toggles'
 keys Down Down Down Space Escape
 see '^\[1 Nodes\]'
 
-# Events, and the procedure of one.
+# Show the events and open the runbook of one.
 keys 6
 see '\[6 Events\]'
 keys /refused Enter
@@ -54,7 +54,7 @@ keys Escape
 keys Escape
 see '\[6 Events\]'
 
-# A link is followed, and left.
+# Follow a link and return.
 keys : 'man drover(7)' Enter
 see '^ *DROVER(7)'
 keys l Enter
@@ -62,7 +62,8 @@ see '^ *DROVER[D_-].*([0-9])\|^ *DROVER([0-9])\|^ *DROVERD(8)'
 keys Escape
 see '^ *DROVER(7)'
 
-# A model whose breaker is open, why, and one of its requests.
+# Show a model with an open circuit breaker, the reason, and one of its
+# requests.
 keys 9
 see 'llama3:70b .*✗ 2 open'
 see 'open since .*: 3 connections were refused'
@@ -80,7 +81,7 @@ see '^KEYS'
 keys End
 see '^SYMBOLS'
 
-# A new event is pointed out, wherever one is, and a screen is kept.
+# A new event is flagged on any screen, and a screen can be saved to a file.
 pointed_out() {
 	kill -USR1 "$writer"
 	output_has '6 \(Events \)\?!' screen
@@ -91,7 +92,7 @@ keys ":dump $work/kept" Enter
 see 'saved to'
 grep -q '^\[1 Nodes\]' "$work/kept" || fail "the dump is no screen"
 
-# Nonsense is told and does no harm.
+# An unknown command is reported and has no effect.
 keys :frobnicate Enter
 see '! no such command'
 
@@ -99,6 +100,6 @@ keys q
 see '^ended: 0'
 see '^shell>'
 
-# What was chosen is remembered.
+# The sort order is saved.
 grep -q '^sort memory_used down$' "$XDG_STATE_HOME/drover/console" ||
     fail "the order is forgotten"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The writer waits, is stopped, killed, closed and comes back: the console
-# says so and goes on by itself.
+# The segment's writer is missing, stopped, killed, closed and restarted.  The
+# console reports each state and recovers by itself.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -30,9 +30,9 @@ see '^. n02'
 
 start_writer
 see 'LIVE'
-# Another one takes over while this one is still looked at.
+# A new writer takes over while the old segment is still displayed.
 kill -KILL "$writer"
-# It has the lock of the segment until it is gone.
+# The old writer holds the segment's lock until it has exited.
 wait "$writer" 2>/dev/null || true
 start_writer
 see 'LIVE'

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Acts by droverctl on a real droverd, as an operator does them: with
-# reasons, previews and waiting, over a crash, and back from a backup.
+# Run droverctl's commands against a real droverd as an operator would, with
+# reasons, previews and waiting, across a crash, and after a restore from
+# backup.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/ctl-library.sh"
 set -o pipefail
@@ -31,7 +32,7 @@ chmod 0700 "$run"
 sample_each 200ms
 launch
 
-# A reason, or nothing is done.
+# A reason is required.
 ends 64 "$ctl" drain n1
 complains '-r text is missing'
 ends 4 "$ctl" drain n1 -r x
@@ -39,7 +40,7 @@ complains '4006 NO_REASON'
 ends 4 "$ctl" drain n2 -r "new fans"
 complains 'no such node: n2'
 
-# A look at it does nothing.
+# A preview changes nothing.
 ends 0 "$ctl" drain -p n1
 has '^n1 *up *in service *0$'
 has '^no models are affected$'
@@ -49,7 +50,7 @@ ends 0 "$ctl" -j node n1
 jq -e '.node.drain == "in service"' "$work/out" >/dev/null ||
     fail "a preview drained it"
 
-# Drained, and who, when and why stands everywhere, over a crash too.
+# The actor and the reason of a drain are shown, and survive a crash.
 ends 0 "$ctl" drain n1 -r "new fans" -w
 has "^node n1 is draining: 'new fans' (entry [0-9]*)$"
 grep -q 'n1: drained, 0 in flight' "$work/err" ||
@@ -66,9 +67,9 @@ shown
 ends 0 "$ctl" audit --object node/n1 --actor "$me"
 has "^[0-9]* .*$me .* node.drain node/n1 .* draining by $me: new fans$"
 
-# Who waits outlives droverd, and hears of one that ends it meanwhile.
+# A waiting drain survives a restart of droverd and notices an undrain.
 ends 0 "$ctl" undrain n1
-# A drain needs two samples to end.
+# A drain needs two samples to finish, so a long interval keeps it running.
 sample_each 1m
 ends 0 "$ctl" config reload
 waits() {
@@ -101,7 +102,7 @@ grep -q 'timed out waiting' "$work/err" || fail "nobody says that it drains on"
 sample_each 200ms
 ends 0 "$ctl" config reload
 
-# The same again under one id is done once.
+# A command that is repeated with the same request id is applied once.
 ends 0 "$ctl" undrain n1 -r "fans are in" --request twice
 has 'back in service'
 ends 0 "$ctl" undrain n1 -r "fans are in" --request twice
@@ -109,18 +110,18 @@ has 'already applied by an earlier request'
 [ "$("$ctl" audit --object node/n1 | grep -c "fans are in")" = 1 ] ||
     fail "it stands in the audit twice"
 
-# An answer that got lost: the core is stopped, killed, and another starts.
+# The response is lost because the core is stopped, killed and restarted.
 core() {
 	"$ctl" -j processes | jq -e '.processes[] |
 	    select(.name == "core") | .pid'
 }
-# A core shows its processes from its second sample on.
+# A core lists its processes from its second sample on.
 await 10 "the core is shown" core
 pid=$(core)
 kill -STOP "$pid"
 start lost "$ctl" -t 30 note n1 "the answer got lost"
 lost=$last
-# What nobody has read counts in the Send-Q of its sender.
+# Unread data appears in the sender's Send-Q.
 is_sent() {
 	ss -Hxp | awk -v who="pid=$lost," '
 	    index($0, who) && $4 > 0 { found = 1 } END { exit !found }'
@@ -133,7 +134,7 @@ grep -q '^note [0-9]* on n1' "$work/lost.log" || fail "no word of the note"
     select(.text == "the answer got lost")] | length')" = 1 ] ||
     fail "a lost answer: $("$ctl" notes)"
 
-# Nobody answers any more: it says that it does not know, and what to do.
+# On a timeout, droverctl says that the result is unknown and how to retry.
 await 10 "the other core is shown" core
 pid=$(core)
 kill -STOP "$pid"
@@ -195,7 +196,7 @@ ends 3 "$ctl" config reload
 ends 0 "$ctl" config confirm
 ends 3 "$ctl" config confirm
 
-# Names of what is there are completed.
+# Completion offers the names of existing objects.
 completed() {
 	bash -c '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
 	    _droverctl; printf "%s\n" "${COMPREPLY[@]}"' \
@@ -207,7 +208,7 @@ for words in 'drain n1 n' 'models --node n' '-j node n' 'hold n'; do
 done
 [ "$(completed account remove '')" = ann ] || fail "no account is offered"
 
-# All pages of the audit, one line an act.
+# The audit command reads all pages and prints one line per entry.
 all=$("$ctl" -j cluster | jq .state.applied_index)
 for i in $(seq 12); do
 	"$ctl" note n1 "note $i" >/dev/null
@@ -223,7 +224,7 @@ cp "$work/all" "$work/out"
 jq -es 'map(.id) | . == (sort | reverse)' "$work/out" >/dev/null ||
     fail "the audit is not in order"
 
-# A backup, checked; never over a file.
+# A backup is verified and does not overwrite a file by default.
 ends 0 "$ctl" backup "$work/backup"
 has 'verified backup'
 [ "$(stat -c %a "$work/backup")" = 600 ] || fail "others can read a backup"
@@ -236,8 +237,8 @@ jq -e ".file == \"$work/backup\" and .acts > 12" "$work/out" >/dev/null ||
 [ "$(ls "$work"/backup* | wc -l)" = 1 ] || fail "it left $(ls "$work")"
 ends 0 "$ctl" note n1 "after the backup"
 
-# Not under a droverd that runs, also not under one that cannot open its
-# state, or has lost it.
+# Restore is refused while droverd runs, even if it cannot open or has lost its
+# state.
 put_back() {
 	"$ctl" restore "$work/backup" --state-directory "$work/state" -y
 }
@@ -259,8 +260,8 @@ runs_without() {
 }
 ends 69 put_back
 complains 'stop it first'
-# The core first: droverd would kill one that is slow to end, and then the WAL
-# of the database covers what is poked into it.
+# Stop the core first.  droverd would kill it if it were slow to exit, and the
+# remaining WAL would mask the changes made to the database below.
 pid=$(core)
 kill -STOP "$droverd"
 kill -TERM "$pid"
@@ -268,7 +269,7 @@ await 30 "the core ends" output_has '^Z' ps -o state= -p "$pid"
 kill -TERM "$droverd"
 kill -CONT "$droverd"
 await 10 "it ends" gone "$droverd"
-# That of a newer drover; one that is damaged, without a log.
+# Fake the database of a newer version, and then a damaged one without a log.
 poke() {
 	dd of="$work/state/state.db" bs=1 seek="$1" conv=notrunc 2>/dev/null
 }
@@ -279,7 +280,7 @@ printf '\0\0\0\1' | poke 60
 rm -r "$work/state/cluster/log"
 runs_without '5007 STATE_DAMAGED'
 
-# Not from what is none, and then it is.
+# Invalid restores are refused, and a valid one succeeds.
 ends 64 "$ctl" restore "$work/backup" --state-directory "$work/nothing" -y
 ends 3 "$ctl" restore "$work/backup" --state-directory "$work/state"
 complains 'requires --yes'
@@ -287,7 +288,7 @@ head -c 8000 "$work/backup" >"$work/torn"
 ends 4 "$ctl" restore "$work/torn" --state-directory "$work/state" -y
 complains 'not a valid backup'
 if have_root; then
-	# For the user that droverd runs as.
+	# The restored files belong to the owner of the state directory.
 	mkdir -m 0700 "$work/other"
 	chown 65534:65534 "$work/other"
 	ends 0 "$ctl" restore "$work/backup" \
@@ -313,7 +314,7 @@ launch
 ends 0 "$ctl" notes
 has 'it goes on'
 
-# A person at a terminal is shown what moves, and asked.
+# On a terminal, droverctl shows a preview and asks for confirmation.
 tmux() {
 	command tmux -S "$work/tmux" "$@"
 }

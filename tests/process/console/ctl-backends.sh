@@ -1,7 +1,6 @@
 #!/bin/bash
-# What an operator asks for on a backend is done by a plan: it is started where
-# it is down, restarted, and loads and unloads models; each time it is shown
-# first, and stands in the audit.
+# Operator commands for a backend run as plans: start, restart, and loading and
+# unloading a model.  They can be previewed and are recorded in the audit log.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -11,7 +10,7 @@ cleanup_test() {
 	pkill -KILL -f "server.mjs tiny.gguf ollama ${real_port:-none}" || true
 }
 
-# One that drover cannot start again.
+# This backend has no command, so drover cannot restart it.
 start models python3 "$tests/helpers/models-server.py" "$work/ports" 1
 await 30 "another server" test -e "$work/ports"
 stand_in_start ollama 0
@@ -35,7 +34,7 @@ await 60 "it is up" is up
 await 20 "all know such plans" has n1 cluster/status \
     '.state.feature_level >= 10'
 
-# said STATUS VERB...: what droverctl prints.
+# said STATUS VERB...: run droverctl, require that status and save the output.
 said() {
 	local status=0 wanted=$1
 	shift
@@ -46,7 +45,7 @@ said() {
 shows() {
 	grep -q -- "$1" "$work/said" || fail "no $1: $(cat "$work/said")"
 }
-# The newest plan has ended so.
+# Succeed if the newest plan has that strategy and has succeeded.
 ended() {
 	ctl n1 -j plans --ended | jq -e ".plans[-1] | .strategy == \"$1\" and
 	    .state == \"succeeded\" and .fault == .id" >/dev/null
@@ -76,7 +75,7 @@ loaded() {
 	    .state == \"$1\""
 }
 await 10 "it is in memory" loaded loaded
-# Nobody else serves it.
+# No other backend serves the model.
 said 3 unload n1/one tiny:latest -r "make room"
 shows '3001.*--force n1/one to override'
 said 0 unload n1/one tiny -r "make room" --force n1/one
@@ -94,7 +93,7 @@ shows '3031.*drover.conf'
 said 4 restart n1/one -r "no"
 shows 4006
 
-# Drover only looks on: a person starts it.
+# The policy only observes, so an operator has to start the backend.
 kill -KILL "$(pid)"
 await 30 "it is down" is down
 said 0 start n1/one -r "it was killed"

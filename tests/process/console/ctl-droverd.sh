@@ -1,5 +1,5 @@
-# Every verb against a real droverd, and what droverctl says when the core
-# is stuck, is killed, and when droverd has ended.
+# Run every read-only verb against a real droverd, and check what droverctl
+# reports when the core hangs, the core is killed, or droverd has exited.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/ctl-library.sh"
 
@@ -13,7 +13,7 @@ droverd=$last
 await 20 "a node" output_has '^n1 ' "$ctl" nodes
 await 20 "its processes" output_has '^core .*up' "$ctl" processes
 
-# For people.
+# Text output.
 ends 0 "$ctl" status
 has '^droverd core is alive, pid [0-9]'
 has '^n1 .*up'
@@ -45,7 +45,7 @@ ends 0 "$ctl" image "$work/image"
 "$bin/droverstat" -i "$work/image" -j |
     jq -e '.tables.node[0].name == "n1"' >/dev/null || fail "not an image"
 
-# For programs.
+# JSON output.
 for verb in status nodes backends models processes devices config version; do
 	ends 0 "$ctl" -j "$verb"
 	jq -e '.reply.number == 1000' "$work/out" >/dev/null ||
@@ -59,7 +59,7 @@ jq -e .sequence "$work/out" >/dev/null || fail "events that are not lines"
 ends 4 "$ctl" api delete nodes
 jq -e '.reply.number == 4027' "$work/out" >/dev/null || fail "not 4027"
 
-# Stuck, then killed: who follows goes on.
+# "events -f" survives a core that hangs and is then killed.
 core=$("$ctl" -j processes | jq '.processes[] | select(.name=="core").pid')
 start follow "$ctl" events -f
 following=$last

@@ -1,9 +1,9 @@
-# Whatever is wrong, droverctl says it in one line and ends with a status
-# that a script can tell apart.
+# droverctl reports every error in one line, with an exit status that identifies
+# the kind of error.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/ctl-library.sh"
 
-# The command line.
+# Usage errors.
 ends 64 "$ctl"
 complains 'no verb was given'
 ends 64 "$ctl" dance
@@ -29,7 +29,7 @@ has 'GET /api/v1/image'
 ends 64 "$ctl" help dance
 complains 'no such verb'
 
-# Nobody there.
+# droverd is not running.
 ends 69 "$ctl" nodes
 complains 'core.sock: no such socket; start droverd'
 ends 69 "$ctl" -d "$work/nowhere" nodes
@@ -51,7 +51,7 @@ complains 'longer than 107 bytes'
 
 start_server
 
-# A socket, then a directory, of which this user may make no use.
+# The user has no permission for the socket, and then for the directory.
 as_another=
 if [ "$(id -u)" -eq 0 ]; then
 	as_another="setpriv --reuid 65534 --regid 65534 --clear-groups"
@@ -69,7 +69,7 @@ if $as_another "$ctl" -V >/dev/null 2>&1; then
 	complains 'Permission denied'
 	chmod 0700 "$run"
 fi
-# The place of the service, closed to who is not in its group.
+# The service's runtime directory is closed to users outside its group.
 if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
     unshare -m true 2>/dev/null; then
 	# outside PROGRAM...
@@ -87,12 +87,12 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
 		outside "$bin"/$program
 		complains 'only group daemon has access; run usermod -aG daemon'
 	done
-	# Programs of others wait for a segment as long as there is none.
+	# libdrover reports a missing segment, so that its users keep waiting.
 	outside "$DROVER_BUILD/tests/example-nodes"
 	complains 'core.seg: No such file'
 fi
 
-# Answers that are none.
+# Invalid responses.
 ends 76 "$ctl" nodes
 complains 'closed without a response'
 printf 'SSH-2.0-mole\r\n' | raw api/v1/nodes
@@ -115,7 +115,7 @@ printf 'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{' | raw api/v1/hang
 ends 75 "$ctl" -t 0.2 api get hang
 complains 'no complete response within 0.2 s'
 
-# Refusals: the first digit of the reply is the status.
+# For a refusal, the exit status is the first digit of the reply code.
 rm "$work/answers/api/v1/nodes"
 for number in 3001 4021 5003; do
 	answer api/v1/nodes/n1 409 "{\"reply\":{\"number\":$number,
@@ -128,7 +128,7 @@ for number in 3001 4021 5003; do
 	has "\"number\":$number"
 done
 
-# Names are encoded, requests stay one line.
+# Names are percent-encoded and cannot break the request line.
 ends 76 "$ctl" node '../a b%'
 grep -qx 'GET /api/v1/nodes/..%2Fa%20b%25' "$work/server.log" ||
     fail "not encoded: $(cat "$work/server.log")"
@@ -137,7 +137,7 @@ complains 'invalid path'
 ends 64 "$ctl" api 'GET /' a
 complains 'invalid method'
 
-# An image comes whole or not at all.
+# An image is saved completely or not at all.
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab' | raw api/v1/image
 echo old >"$work/image"
 ends 76 "$ctl" image "$work/image"
@@ -154,7 +154,7 @@ answer api/v1/image 503 '{"reply":{"number":5003,"text":"t","detail":""}}'
 ends 5 "$ctl" image "$work/image"
 [ "$(cat "$work/image")" = abcd ] || fail "a refusal became the image"
 
-# Output that cannot be written.
+# The output cannot be written.
 rm -r "$work/answers/api/v1/nodes"
 answer api/v1/nodes 200 '{"reply":{"number":1000},"nodes":[]}'
 ends 74 bash -c '"$0" -j nodes >/dev/full' "$ctl"

@@ -1,9 +1,9 @@
-# Who follows the events sees each once, outlives a core that is gone, and
-# begins anew with a new segment.
+# "droverctl events -f" prints each event once, survives the loss of the core,
+# and starts from the beginning of a new segment.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/ctl-library.sh"
 
-# page INSTANCE SINCE NEXT SEQUENCE...: the answer to since=SINCE.
+# page INSTANCE SINCE NEXT SEQUENCE...: set the response for since=SINCE.
 page() {
 	local instance=$1 since=$2 next=$3 events='' sequence
 	shift 3
@@ -49,8 +49,7 @@ wait "$following" 2>/dev/null || true
 [ "$(grep -c 'it 1$' "$work/follow.log")" -eq 2 ] || fail "not from its start"
 [ "$(grep -c 'waiting' "$work/follow.log")" -eq 1 ] || fail "said twice"
 
-# A log that always has a new line is asked for once a second, not as often as
-# it answers.
+# A log that always has a new line is polled only once per second.
 answer api/v1/logs/n1 200 '{"reply":{"number":1000},"source":"log",
 "node":"n1","backend":"","lines":["busy"],"cursor":"file-1-1"}'
 begun=$(date +%s%N)

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The logs of droverd and of backends: from a file that the configuration
-# names, from the journal, from what the server writes to; on this node and on
-# another; followed; and only for who may read them.
+# "droverctl logs" reads the logs of droverd and of backends from a configured
+# file, the journal or the server's output, on any node.  It can follow them,
+# and requires the right role.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -9,7 +9,7 @@ start models python3 "$tests/helpers/models-server.py" "$work/ports" 1 1 1
 await 30 "model servers" test -e "$work/ports"
 mapfile -t ports <"$work/ports"
 
-# The journal of a unit, of which each entry has its number as its place.
+# Mock journalctl.  The cursor of an entry is its line number.
 mkdir "$work/path"
 cat >"$work/path/journalctl" <<'END'
 #!/bin/bash
@@ -45,7 +45,7 @@ found_cluster "backends:" \
     "    unit: fake.service" \
     "  - name: other" "    url: http://127.0.0.1:${ports[2]}"
 join_node n2
-# For the log of the cluster its core begins anew.
+# The core of n2 restarts when it becomes a member.
 await 60 "n2 stands by" members n2 standby 1
 
 # logs NODE NAME [OPTION...]
@@ -73,7 +73,7 @@ logs n2 n1/other -j | jq -e --arg log "$work/models.log" \
     '.source == $log and .node == "n1" and .backend == "other"' >/dev/null ||
     fail "whence: $(logs n2 n1/other -j)"
 
-# Followed from another node: each line once, also over a new file.
+# Following from another node prints each line once, even across log rotation.
 start file "$bin/droverctl" -d "$work/n2/run" logs n1/named -l 1 -f
 start unit "$bin/droverctl" -d "$work/n2/run" logs n1/unit -l 1 -f
 await 10 "the last line" grep -q 'and no end' "$work/file.log"
@@ -82,7 +82,7 @@ printf ' is no line\nanother\n' >>"$work/named"
 printf 'entry 4\nentry 5\n' >>"$work/journal"
 await 10 "what follows" grep -qx 'another' "$work/file.log"
 await 10 "what follows" grep -qx 'entry 5' "$work/unit.log"
-# In one step: who finds no file says so.
+# Replace the file atomically, because a missing file would be reported.
 ln "$work/named" "$work/named.1"
 echo "a new file" >"$work/new"
 mv "$work/new" "$work/named"
@@ -100,8 +100,9 @@ mv "$work/named.3" "$work/named"
 await 10 "what the next one says" grep -qx 'the server is back' \
     "$work/file.log"
 
-# More at once than an answer holds: each line once for who follows, and else
-# the newest ones.  A journal never shows half an entry.
+# When there are more lines than fit in a response, -f prints each line once,
+# and a plain request prints the newest.  The journal is replaced atomically
+# because a real one never shows a partial entry.
 cp "$work/journal" "$work/new"
 seq -f 'long %.0f' 600 | sed "s/\$/ $(printf '%01000d' 0)/" >>"$work/new"
 mv "$work/new" "$work/journal"
@@ -124,10 +125,10 @@ rm "$work/named"
 ln -s /etc/hostname "$work/named"
 refused n2 n1/named 4036
 
-# Prompts may stand in them.
+# Viewers cannot read logs, which may contain prompts.
 ctl n1 account put ann viewer >/dev/null
 token=$(ctl n1 account token ann --expires 1h 2>/dev/null)
-# as_ann NODE PATH NUMBER: she is answered so.
+# as_ann NODE PATH NUMBER: succeed if ann's request gets that reply code.
 as_ann() {
 	[ "$(ask "$1" "$2" -H "Authorization: Bearer $token" |
 	    jq .reply.number)" = "$3" ]
@@ -137,7 +138,7 @@ for node in n1 n2; do
 	as_ann $node logs/n1 4043 || fail "$node: a viewer reads logs"
 done
 
-# Who follows the log of a node that is removed is told so.
+# Following the log of a node ends with a message when the node is removed.
 start removed "$bin/droverctl" -d "$work/n1/run" logs n2 -f
 following=$last
 await 10 "the log of n2" grep -q ' core\[' "$work/removed.log"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# The log of a droverd that rests, looked at and made that of an only voter.
+# "droverctl cluster recover" inspects the log of a stopped droverd, and can
+# make that node the only voter.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/ctl-library.sh"
 set -o pipefail
@@ -28,7 +29,7 @@ complains 'stop it first'
 kill -TERM "$droverd"
 await 10 "it ends" gone "$droverd"
 
-# To look changes nothing.
+# Inspecting the log changes nothing.
 ends 0 recover
 has '^n1 has the log up to entry [0-9]* of term [0-9]*$'
 has '^  voter    n1$'
@@ -37,7 +38,7 @@ jq -e '.node == "n1" and .recovered == false and
     .servers == [{"node": "n1", "seat": "voter"}]' "$work/out" >/dev/null ||
     fail "no JSON of it: $(cat "$work/out")"
 
-# Only with the name, typed out, and --yes.
+# Recovery requires both the node's name and --yes.
 ends 0 "$ctl" cluster recover n1 --state-directory "$work/state"
 has '^n1 has the log up to entry'
 complains 'nothing was done; add --yes to make n1 the only voter'
@@ -54,7 +55,7 @@ has '^n1 is now the only voter'
     fail "the log as it was is not kept"
 [ -z "$(find "$work/state" ! -user "$(id -u)")" ] || fail "another's files"
 
-# It goes on with all that it had, and the audit says who did it.
+# The node keeps all its data, and the audit log records who recovered it.
 launch
 ends 0 "$ctl" notes
 has 'before'
@@ -66,7 +67,7 @@ ends 0 "$ctl" note n1 "after"
 kill -TERM "$droverd"
 await 10 "it ends" gone "$droverd"
 
-# After a restore the log begins again, and entries are counted on.
+# After a restore, the log starts again but the entry numbers continue.
 launch
 ends 0 "$ctl" backup "$work/backup.db"
 kill -TERM "$droverd"
@@ -82,7 +83,7 @@ noted=$(jq -e .index "$work/out")
 member() {
 	"$ctl" -j cluster | jq ".members[0].$1"
 }
-# A busy core answers an act before its row shows it.
+# A busy core acknowledges a command before its member row shows the entry.
 shows_note() {
 	[ "$(member last_index)" -ge "$noted" ]
 }
@@ -102,7 +103,7 @@ has "^n1 has the log up to entry $last of term"
 ends 0 recover -j
 jq -e ".last_index == $last and .log_base == $base" "$work/out" >/dev/null ||
     fail "other numbers than $last and $base: $(cat "$work/out")"
-# As a power cut leaves it: what it has is not all in one file.
+# The copy is like the state after a power failure, with data still in the WAL.
 [ -s "$work/copy/state.db-wal" ] || fail "the copy is that of one that ended"
 ends 0 "$ctl" cluster recover --state-directory "$work/copy"
 has "^n1 has the log up to entry $last of term"

@@ -1,10 +1,10 @@
 #!/bin/bash
-# drover-detect reads a table however it was saved, or says what is wrong.
+# drover-detect reads a table in any common format, or explains what is wrong.
 . "$(dirname "$0")/../lib/library.sh"
 cd "$work" || fail "no $work"
 
-# Three days from 2026-01-12, a row each five minutes; at 02:00 on the last
-# the load is far too high for a quarter of an hour.
+# Generate three days from 2026-01-12 with a row every five minutes.  On the
+# last day, the load is far too high from 02:00 to 02:15.
 awk 'BEGIN {
 	print "time,load,bytes,sent_total"
 	for (i = 0; i < 864; i++) {
@@ -36,12 +36,13 @@ output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv || fail "--bar"
 output_has ': 2 metrics' detect -x 'LO*' plain.csv || fail "--exclude"
 output_has '^not enough data' detect <(head -n 100 plain.csv) || fail "short"
 
-# same WHAT [OPTION ...]: the table on the standard input gives those scores.
+# same WHAT [OPTION ...]: the table on standard input must produce the reference
+# scores.
 same() {
 	detect -s "${@:2}" 2>said | cmp -s - scores || fail "$1: $(cat said)"
 }
 
-# dated FORMAT [ZONE]: the table with its times written so.
+# dated FORMAT [ZONE]: print the table with timestamps in that format.
 dated() {
 	tail -n +2 plain.csv | sed 's/,.*//; s/^/@/' |
 	    LC_ALL=C TZ=${2:-UTC} date -f - "+$1" | sed '1i time' |

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Each command that a page shows is taken as it stands there: verbs, options,
-# columns and arguments exist.  What it is about may not be here.
+# Every command in the manual pages must be accepted as written: its verb,
+# options, columns and arguments must exist.  The objects that it names need not
+# exist.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -12,8 +13,8 @@ mkdir drover try
 for page in "$DROVER_BUILD"/man/man[178]/*.[178]; do
 	awk -f "$tests/helpers/page-commands.awk" "$page"
 done | sed 's|^[^:]*/||' | sort -u >"$work/commands"
-# Other hosts are not there, words in capitals stand for something, and one is
-# what another prints.
+# Skip commands for other hosts, commands with placeholders in capitals, and one
+# line that is sample output.
 grep -vE 'droverctl -c |[ =][A-Z]{3}|makes it worthless' "$work/commands" \
     >"$work/runnable"
 [ "$(wc -l <"$work/runnable")" -gt 100 ] || fail "the pages show none"
@@ -22,7 +23,7 @@ misused=64
 wrong=0
 while IFS= read -r line; do
 	status=0
-	# What follows something never ends by itself.
+	# Commands that follow a stream never exit by themselves.
 	timeout 2 bash -c "${line#*: }" >"$work/out" 2>&1 </dev/null ||
 	    status=$?
 	if [ "$status" -eq "$misused" ]; then

@@ -1,5 +1,5 @@
-# Following: a line an interval, events as they come and those that were
-# lost, a change to the segment of a new writer, a quiet end.
+# droverstat in follow mode prints one line per interval, prints new and lost
+# events, switches to the segment of a new writer, and exits quietly.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/stat-library.sh"
 
@@ -12,7 +12,7 @@ ends 0 "$stat" -j 0.1 3
 [ "$(jq -s length "$work/out")" -eq 3 ] || fail "not three documents"
 [ "$(wc -l <"$work/out")" -eq 3 ] || fail "not a document a line"
 
-# Slots are used again; what is shown last is the newest all the same.
+# Audit rows are sorted by number even after their slots are reused.
 tell audit
 ends 0 "$stat" -t audit -c id,n
 [ "$(awk '/^ *[0-9]/ { printf "%s.%s ", $1, $2 }' "$work/out")" = \
@@ -37,7 +37,7 @@ kill -CONT "$last"
 await 10 "how many were lost" \
     grep -q '^[0-9]* events were lost' "$work/events.log"
 
-# The writer dies; another takes its place.
+# The writer dies and is replaced.
 kill -KILL "$writer"
 wait "$writer" 2>/dev/null || true
 await 10 "DEAD" grep -q '^DEAD since' "$work/follow.log"
@@ -50,14 +50,14 @@ tell event third
 await 10 "an event of the new writer" grep -q ' third$' "$work/events.log"
 [ -d "/proc/$follow" ] || fail "it ended"
 
-# A second writer is refused; one that ended in order is superseded.
+# A writer that closed its segment cleanly is replaced too.
 tell close
 await 10 "CLOSED" grep -q '^CLOSED since' "$work/follow.log"
 start_writer
 await 10 "ALIVE twice" \
     sh -c "[ \$(grep -c '^ALIVE again' '$work/follow.log') -eq 2 ]"
 
-# The reader of the output goes: quiet, at once.
+# droverstat exits at once and quietly when its output pipe is closed.
 (set +o pipefail; "$stat" 0.1 2>"$work/err" | head -n 2 >"$work/out")
 [ ! -s "$work/err" ] || fail "not quiet: $(cat "$work/err")"
 ends 0 sh -c "\"$stat\" 3600 2>&1 | head -n 1"

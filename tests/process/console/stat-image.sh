@@ -1,4 +1,5 @@
-# An image reads as the live segment did; JSON follows its own schema.
+# An image gives the same output as the live segment, and the JSON output
+# matches its schema.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/stat-library.sh"
 
@@ -25,13 +26,14 @@ ends 0 "$stat" -i "$work/image" -j
 jq -S .tables "$work/out" | cmp - "$work/live"
 "$stat" -w - | "$stat" -j -i - | jq -S .tables | cmp - "$work/live"
 
-# Saved over a former one, whole; a place that cannot be written is told.
+# Saving replaces an existing image atomically, and reports an unwritable path.
 ends 0 "$stat" -w "$work/image"
 ends 1 "$stat" -w "$work/none/image"
 complains "$work/none/image\": No such file"
 [ -z "$(find "$work" -name '*.tmp')" ] || fail "a temporary file stays"
 
-# Absent is null, never zero; text is escaped, bytes that are not UTF-8 go.
+# Missing values are null, not zero.  Text is escaped, and invalid UTF-8 is not
+# passed on.
 ends 0 "$stat" -j
 [ "$(jq .tables.node[0].cpu_user "$work/out")" = null ] || fail "not null"
 [ "$(jq .tables.node[0].cpus "$work/out")" = null ] || fail "not null"
@@ -47,7 +49,7 @@ if LC_ALL=C grep -q "$(printf '\033')" "$work/out"; then
 fi
 [ "$(wc -l <"$work/out")" -eq 2 ] || fail "a name broke a line"
 
-# What the schema requires is there, with the type it says.
+# All fields that the schema requires are present and have the right type.
 ends 0 "$stat" -j --schema
 cp "$work/out" "$work/schema"
 ends 0 "$stat" -j

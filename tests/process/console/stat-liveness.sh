@@ -1,5 +1,5 @@
-# droverstat tells the state of the writer and goes on showing its last
-# values: alive, hung, dead after kill -9, closed, and none at all.
+# droverstat reports the writer's state (alive, hung, dead, closed or missing)
+# and keeps showing its last values.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/stat-library.sh"
 
@@ -41,7 +41,7 @@ tell close
 ends 5 "$stat"
 has '^CLOSED since'
 
-# Not a segment; a truncated one; one of no permission.
+# Try a file that is not a segment, a truncated one and an unreadable one.
 echo nonsense >"$work/core.seg.odd"
 ends 7 "$stat" -S "$work/core.seg.odd"
 complains "not a valid segment"

@@ -1,6 +1,6 @@
-# The OpenMetrics text is sound by the rules of openmetrics.awk, which
-# refuses what is not.  The text of Prometheus has the same samples; promtool
-# must agree where it is there.
+# The OpenMetrics output passes openmetrics.awk, which must reject invalid
+# input.  The Prometheus output has the same samples, and passes promtool if
+# that is installed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/stat-library.sh"
 
@@ -26,7 +26,7 @@ if grep -q -e 'cpu_user' -e 'device="disk/sda".*busy' -e NaN "$work/om"; then
 	fail "a sample of what is absent"
 fi
 
-# The checker itself fails on what is wrong.
+# The checker must detect errors.
 broken() {
 	sed "$1" "$work/om" >"$work/broken"
 	cmp -s "$work/om" "$work/broken" && fail "$1 changes nothing"
@@ -42,7 +42,7 @@ broken 's/\\"test/"test/'
 broken 's/device="disk\/sdc",node/device="disk\/sdb",node/'
 broken '/^# TYPE drover_node_load1 /d'
 
-# The older text: the same samples, and nothing that its readers refuse.
+# The Prometheus format has the same samples and no OpenMetrics-only syntax.
 ends 0 "$stat" -p "$work/drover.prom"
 [ ! -s "$work/out" ] || fail "-p prints as well: $(cat "$work/out")"
 [ "$(stat -c %a "$work/drover.prom")" = "$(printf %o $((0644 & ~0$(umask))))" ] ||
@@ -80,7 +80,7 @@ ends 0 "$stat" -p - -t node
 has '^# TYPE drover_node_context_switches_total counter$'
 has '^# TYPE drover_node_info gauge$'
 
-# The file is changed in one piece, and stays as it was where it cannot be.
+# The file is replaced atomically, and a failed write is reported.
 exec 4<"$work/drover.prom"
 ends 0 "$stat" -p "$work/drover.prom" -t device
 samples /dev/fd/4 | cmp -s - "$work/om.samples" ||

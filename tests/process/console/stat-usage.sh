@@ -1,5 +1,5 @@
-# What is wrong on the command line is told in one line, status 64; the
-# options of each program are those of its completion.
+# A usage error is reported in one line with status 64, and the shell completion
+# of each program matches its options.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/stat-library.sh"
 
@@ -30,7 +30,7 @@ ends 0 "$stat" -h
 has '^usage: droverstat'
 ends 0 "$stat" -V
 
-# completed PROGRAM WORD...: what bash offers for the last word.
+# completed PROGRAM WORD...: print the completions of the last word.
 completed() {
 	local program=$1
 	bash -c '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
@@ -51,7 +51,7 @@ completed droverctl -j help st | grep -qx status || fail "verbs to help"
 (cd "$work" && completed droverctl image some.i | grep -qx some.image) ||
     fail "files of a verb"
 [ -z "$(completed droverctl models no)" ] || fail "a second verb"
-# offers WORDS PROGRAM WORD...: these, in any order, and no other.
+# offers WORDS PROGRAM WORD...: require exactly these completions, in any order.
 offers() {
 	local words=$1
 	shift
@@ -65,14 +65,14 @@ offers '--overwrite' droverctl backup --o
 offers '' droverctl nodes --o
 offers '--node' droverctl -t 3 models --n
 offers '--reason --replace --request' droverctl drain n1 --re
-# The argument of an option is no verb, and what follows it is.
+# An option's argument is not mistaken for the verb that follows it.
 offers 'model models' droverctl -c nodes mod
 offers 'operator' droverctl account put ann o
 offers 'maintenance' droverctl hold --kind m
 offers 'node.name' droverctl config get node.n
 offers 'collect.interval' droverctl config set collect.i
 offers '' droverctl config set node.n
-# The table of options is what the program takes, no more and no less.
+# The completion lists exactly the options that --help shows.
 for program in drover droverctl droverd droverstat; do
 	[ -x "$bin/$program" ] || continue
 	"$bin/$program" --help |
