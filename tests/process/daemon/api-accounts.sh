@@ -1,6 +1,6 @@
 #!/bin/bash
-# A token is shown once, to whom it is made for: neither it nor its hash
-# is in anything that drover shows afterwards.
+# A token is shown once, when it is created.  Neither the token nor its hash
+# appears in any later output.
 . "$(dirname "$0")/../lib/library.sh"
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
@@ -15,7 +15,7 @@ must() {
 	answer=$(ask "$@")
 	[ "$(jq .reply.number <<<"$answer")" = 1000 ] || fail "$*: $answer"
 }
-# Entries are taken when it leads.
+# Commands are accepted once the node is the leader.
 leads() {
 	ask GET cluster/status | jq '.members[0].role == "leader"' | grep -q true
 }
@@ -31,7 +31,7 @@ token=$(jq -r .token <<<"$answer")
 id=$(jq -r .id <<<"$answer")
 [[ $token =~ ^drover-$id-[0-9a-f]{64}$ ]] || fail "no token: $answer"
 
-# Asked for again with the same id, it is the same token, not shown.
+# A repeated request returns the same token id, without the secret.
 must POST accounts/bo/tokens "$body"
 [ "$(jq -r '.id, .repeated, .token' <<<"$answer")" = "$id
 true

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The management API of a real droverd, as curl sees it.
+# Test the management API of a real droverd with curl.
 . "$(dirname "$0")/../lib/library.sh"
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
@@ -29,7 +29,7 @@ await 15 "the API answers" answers
 [ "$(ask version | jq -r .caller.role)" = admin ] ||
     fail "the user of the daemon is not admin"
 
-# The same names and kinds of values as droverstat has.
+# The API uses the same tables and columns as droverstat.
 await 10 "the processes are shown" \
     bash -c "curl -sS --unix-socket $work/run/core.sock \
 	http://d/api/v1/processes | jq -e '.processes | length >= 2'"
@@ -38,7 +38,7 @@ await 10 "the state is shown" bash -c "curl -sS --unix-socket \
     jq -e '.tables.audit | length > 0'"
 shape='.tables | with_entries(select(.value | length > 0)) |
     map_values(.[0] | to_entries | map(.key))'
-# A table may get its first row between the two.
+# A table may get its first row between the two reads, so retry.
 same_shape() {
 	ask status | jq -S "$shape" >"$work/api.shape"
 	"$bin/droverstat" -d "$work/run" -j |
@@ -56,21 +56,21 @@ name=$(ask nodes | jq -r '.nodes[0].name')
 [ "$(number nodes -X DELETE)" = 4027 ] || fail "DELETE of the nodes"
 [ "$(number nothing)" = 4020 ] || fail "nothing is a resource"
 
-# The configuration in force, which loads again as it is.
+# The API returns the active configuration in a form that can be loaded again.
 ask config | jq -r .text >"$work/again.conf"
 [ "$(ask config | jq -r .path)" = "$work/drover.conf" ] ||
     fail "the path of the configuration is not told"
 grep -q 'interval: 100ms' "$work/again.conf" || fail "not in force"
 "$bin/droverd" -n -f "$work/again.conf" || fail "it does not load again"
 
-# The image is what droverstat reads.
+# droverstat can read the image.
 ask image -o "$work/image"
 [ "$("$bin/droverstat" -i "$work/image" -j |
     jq -r '.tables.node[0].name')" = "$name" ] ||
     fail "droverstat does not read the image"
 
-# An event comes to who waits for it.  Others may come before it, of a process
-# that starts or of a busy machine; an answer without any is wrong.
+# A long poll returns when an event occurs.  Unrelated events may come first,
+# but an empty response is an error.
 wait_for_reload() {
 	local next=$1 came
 	while came=$(ask "events?since=$next&wait=60") &&
@@ -88,7 +88,7 @@ kill -HUP "$droverd"
 await 15 "the event comes" gone "$last"
 wait "$last" || fail "who waits is not told of the reload"
 
-# A core that is killed leaves its socket; the next one replaces it.
+# A killed core leaves its socket behind, and the next core replaces it.
 core=$(ask processes | jq '.processes[] | select(.name == "core") | .pid')
 kill -KILL "$core"
 other() {
@@ -100,7 +100,7 @@ other() {
 }
 await 20 "the next core answers" other
 
-# Others are told apart where this test may be somebody else.
+# Check the access of other users, if the test can switch users.
 if have_root && have setpriv; then
 	chmod 0711 "$work" && chmod 0711 "$work/run"
 	chmod 0666 "$work/run/core.sock"

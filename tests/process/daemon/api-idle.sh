@@ -1,11 +1,11 @@
 #!/bin/bash
-# 5,000 idle connections to the API cost the core little, one too many is
-# told so, and those that were there are served on.
+# 5,000 idle API connections cost the core little memory.  A connection over the
+# limit is rejected, and the existing ones keep working.
 . "$(dirname "$0")/../lib/library.sh"
 [ "$(ulimit -H -n)" = unlimited ] || [ "$(ulimit -H -n)" -ge 9000 ] ||
     skip "no more than $(ulimit -H -n) open files are allowed"
 
-# That the core raises the soft limit by itself is part of the test.
+# The core must raise the soft limit by itself.
 ulimit -S -n 1024
 mkdir "$work/run" "$work/state"
 start core "$bin/drover-core" -r "$work/run" -s "$work/state"
@@ -31,7 +31,7 @@ value() {
 [ "$(value first_answers)" = 200 ] || fail "the first is not served on"
 echo "$(value us_alone) us an answer alone, $(value us_among_them) us" \
     "among 5000; $(value beyond) connections: $((after - before)) KiB"
-# A megabyte for a hundred of them would be a leak, or a buffer kept.
+# 10 KiB per connection would indicate a leak or a retained buffer.
 [ $((after - before)) -lt $(($(value beyond) * 10)) ] ||
     fail "$((after - before)) KiB for $(value beyond) connections"
 kill -TERM "$core"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A key is made once and its secret shown then; limits change without it,
-# and core.seg tells the routers.
+# An API key's secret is shown only when the key is created.  Its limits can be
+# changed without a new secret, and are published to the routers in core.seg.
 . "$(dirname "$0")/../lib/library.sh"
 command -v jq >/dev/null || skip "jq is not here"
 
@@ -10,7 +10,7 @@ ctl() {
 knows_keys() {
 	ctl -j cluster 2>&1 | grep -q '"feature_level": *\([6-9]\|[1-9][0-9]\)'
 }
-# published JQ: of the rows of the table key.
+# published FILTER: apply the jq filter to the rows of the key table.
 published() {
 	[ "$("$bin/droverstat" -d "$work/run" -j |
 	    jq "[.tables.key[]] | $1")" = true ]

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A request that comes and goes between two looks has used the server: it is
-# asked what it has done, and not taken to be at rest.
+# A request that starts and ends between two probes still counts as activity, so
+# the server's token counters are read.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# droverd watches a real llama-server and a real Ollama at once: what
-# droverstat shows of them follows what happens to them.
+# droverd monitors a real llama-server and a real Ollama together, and
+# droverstat reflects their state.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
@@ -9,13 +9,13 @@ real_install
 export DROVER_RUNTIME_DIRECTORY=$work/run
 mkdir -m 0700 "$work/run" "$work/state"
 
-# shows BACKEND CONDITION: of its row in the segment, as jq has it.
+# shows BACKEND CONDITION: check the backend's row with a jq condition.
 shows() {
 	"$bin/droverstat" -j | jq -e ".tables.backend[] |
 	    select(.name == \"$1\") | $2" | grep -q true
 }
 
-# loaded MODEL: the segment has it as loaded.
+# loaded MODEL: succeed if the segment shows the model as loaded.
 loaded() {
 	"$bin/droverstat" -j | jq -e ".tables.model[] |
 	    select(.name == \"$1\") | .state == \"loaded\"" | grep -q true
@@ -30,11 +30,13 @@ core_pid() {
 	    select(.name == "core") | .pid'
 }
 
-# stop_and_go_on NAME PID: a process of its own that hangs for a while.
+# stop_and_go_on NAME PID: stop a server, wait until it is reported as silent,
+# and let it continue.
 stop_and_go_on() {
 	kill -STOP "$2"
 	await 20 "$1 to be silent" shows "$1" '.state == "silent"'
-	# A probe may be late before the process was seen stopped twice.
+	# A probe may time out before two samples have shown the process as
+	# stopped.
 	await 20 "the reason for the silence of $1" \
 	    shows "$1" '.message | startswith("a server process is stopped")'
 	await 30 "the time of its silence" shows "$1" '.silent_time > 1'
@@ -66,8 +68,9 @@ await 60 "the llama-server" shows big \
 await 20 "the Ollama" shows small \
     '.state == "up" and .kind == "ollama" and .models_stored == 1'
 
-# A server at rest is asked rarely: it has to be busy until it is seen.
-# Short answers, as it makes less than ten tokens a second on a busy machine.
+# An idle server is rarely probed, so keep it busy until that is noticed.  Use
+# short responses: on a busy machine it produces fewer than ten tokens per
+# second.
 real_url=$llama_url
 : >"$work/generated.log"
 while [ ! -e "$work/seen" ]; do
@@ -79,7 +82,8 @@ generate_pid=$!
 await 60 "tokens per second" shows big '.tokens > 0 and .slots_busy == 1'
 touch "$work/seen"
 wait "$generate_pid" || fail "llama-server did not answer"
-# At rest nobody asks for the last ones: that would keep a server awake.
+# The last tokens may go uncounted, because polling would keep an idle server
+# awake.
 await 20 "rest after some tokens" \
     shows big '.tokens_total > 0 and .tokens == 0 and .slots_busy == 0'
 
@@ -98,7 +102,7 @@ await 20 "a killed server to be down" shows big '.state == "down"'
 await 20 "the event" happened backend.down big
 shows small '.state == "up"' || fail "the other one is not up any more"
 
-# A write to a server that has just closed its connection must not end it.
+# SIGPIPE from a write to a closed connection must not kill the core.
 core=$(core_pid)
 kill -PIPE "$core"
 real_port=${llama_url##*:}

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Without a list the servers of one node are found at their usual ports, each
-# with its own name; another program there is no server, and is left in peace.
-# In a network of its own, where those ports are free.
+# Without configured backends, servers are discovered on their default ports and
+# get distinct names.  An unrelated program on such a port is ignored and rarely
+# probed.  The test uses a private network, where those ports are free.
 . "$(dirname "$0")/../lib/library.sh"
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	unshare -rn true 2>/dev/null || skip "no name space for a network here"
@@ -29,7 +29,7 @@ stand_in one vllm 8000 mistral
 stand_in two vllm 8080 llama sesame
 printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' 'router:' \
     '  listen: ""' '  peers: ""' >"$work/drover.conf"
-# Some web service.
+# Start an unrelated web server.
 mkdir "$work/files"
 start other python3 -u -m http.server -b 127.0.0.1 -d "$work/files" 30000
 await 20 "the other program to listen" grep -q ^Serving "$work/other.log"
@@ -42,11 +42,11 @@ await 30 "two servers, one of which wants a key" has_names \
 "$bin/droverstat" -1 -d "$work/run" -j -t backend |
     grep -q 'wants a key (401)' || fail "what is missing is not said"
 
-# Each look is three questions at most.
+# Each round of discovery sends at most three requests.
 await 30 "questions to the other program" grep -q 'GET /api' "$work/other.log"
 await 30 "another look" eval \
     '[ "$(grep -c "GET /api" "$work/other.log")" -gt 1 ]'
-# From the start, as the first look may be written down seconds late.
+# Measure from the start, because the first probe may be logged seconds late.
 at=$(sed -n 's/.*\[\(.*\)\] "GET \/api.*/\1/p' "$work/other.log" | sed -n 2p)
 after=$(($(date -d "${at//\// }" +%s) - began))
 [ "$after" -ge 8 ] || fail "it is asked too often: again after $after s"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A real llama-server that wants a key: without the right one it is an error
-# and gets no requests; with it probes, clients and repairs are answered, and
-# the key is nowhere to be read.
+# Use a real llama-server that requires an API key.  Without the right key, it
+# is in the error state and gets no requests.  With the key, probes, client
+# requests and repairs work, and the key is not disclosed anywhere.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -26,7 +26,7 @@ run_with() {
 	    "    command: $work/llama-server-$real_port" "$@"
 }
 
-# Whoever has no key is told so, and no client is sent there.
+# A missing key is reported, and no request is routed to the backend.
 router_run '  queue_time: 1s' 'backends:' '  - name: tiny' \
     "    url: $real_url" "    command: $work/llama-server-$real_port"
 await 20 "why it is no use" backend_says 'wants a key (401)'
@@ -39,10 +39,10 @@ generate 1 >"$work/refused.log" || fail "no response from the router"
 kill -TERM "$droverd"
 wait "$droverd" || fail "the end was $?"
 
-# A file that is not there is told, and no reason not to begin; another key is
-# no better.  Once the file has the right one it counts with the next reload.
+# A missing key file is reported but does not prevent the start, and a wrong key
+# is reported too.  The right key takes effect at the next reload.
 run_with "    key_file: $work/key"
-# The segment of the former droverd says the first half too.
+# Match the whole message, because the previous segment has its first half.
 await 20 "why it is no use" backend_says \
     'wants a key (401), and its key_file is not read'
 grep -q 'key_file: .* cannot be read' "$work/droverd.log" ||
@@ -56,18 +56,18 @@ await 20 "an answer for a client" model_answers
 backend_says '"state": *"up"' || fail "it is not up"
 backend_says '"version": *"b[0-9]' || fail "/props was not read"
 
-# The key of the client is its own affair.
+# The client's own key is not forwarded.
 generate 1 -H 'Authorization: Bearer another' | grep -q '"done":true' ||
     fail "the key of a client reached the backend"
 
-# Where it is restarted, a token proves that it works.
+# A restart uses the key to verify that the server generates a token.
 timeout 60 "$bin/drover-effector" --act "$work/state" "$work/drover.conf" \
     backend.restart n1 1.1.1 5 n1/tiny '' 0 >"$work/effect.log" 2>&1 ||
     fail "backend.restart: $(cat "$work/effect.log")"
 grep -q 'it generates' "$work/effect.log" || fail "$(cat "$work/effect.log")"
 await 20 "an answer after the restart" model_answers
 
-# Neither in a segment, a log, a state nor an answer.
+# The key must not appear in a segment, a log, the state or a response.
 "$bin/droverctl" -d "$work/run" config >"$work/config.log" ||
     fail "config: $?"
 ! grep -rlF -- "$key" "$work/run" "$work/state" "$work/config.log" \

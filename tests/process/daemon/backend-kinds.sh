@@ -1,14 +1,14 @@
 #!/bin/bash
-# A vLLM, a SGLang and a llama-server on one node, each with its own name:
-# watched by what each of them tells, and asked for its models.  For the first
-# two openai-server.py stands in.
+# vLLM, SGLang and llama-server run on one node.  Each is identified, monitored
+# through its own API, and gets the requests for its models.  openai-server.py
+# mocks the first two.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not installed"
 real_install
 
-# stand_in NAME KIND MODEL [KEY] [OPTION...]: sets port.
+# stand_in NAME KIND MODEL [KEY] [OPTION...]: start a mock and set $port.
 stand_in() {
 	start "$1" python3 "$tests/helpers/openai-server.py" "$2" 0 "${@:3}"
 	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
@@ -18,7 +18,7 @@ shows() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t backend | jq -e \
 	    ".tables.backend[] | select(.name == \"$1\") | $2" | grep -q true
 }
-# complete MODEL PROMPT: through the router.
+# complete MODEL PROMPT: request a completion through the router.
 complete() {
 	curl -sS --noproxy '*' --max-time 60 "$router/v1/completions" \
 	    -H 'Content-Type: application/json' -d "{\"model\": \"$1\",
@@ -49,18 +49,18 @@ await 30 "the SGLang" shows second '.state == "up" and .kind == "sglang" and
 await 30 "the other vLLM" shows third '.state == "up" and .kind == "vllm"'
 await 30 "the llama-server" shows small '.kind == "llama-server"'
 
-# Each model is asked where it is.
+# Each request is routed to the backend that has the model.
 for model in /srv/llama qwen mistral tiny; do
 	await 30 "an answer of $model" answers "$model"
 done
 
-# And the log says by what.
+# The access log records the type of server.
 for server in vllm sglang llama-server; do
 	await 30 "a request to $server in the access log" \
 	    grep -q "\"server\":\"$server\"" "$work/state/access.log"
 done
 
-# What a request does is seen while it runs.
+# A running request is visible in the backend's row.
 while :; do
 	complete qwen "4 s" >"$work/slow.log"
 	grep -q '"completion_tokens"' "$work/slow.log" || exit 1
@@ -72,7 +72,7 @@ await 30 "its slot and its tokens" shows second \
 touch "$work/seen"
 wait "$slow" || fail "$(cat "$work/slow.log")"
 
-# One that sleeps is not asked, and serves again once it is woken.
+# A sleeping vLLM gets no requests, and serves again after it is woken.
 curl -sS --noproxy '*' -X POST "http://127.0.0.1:$three/sleep"
 complete mistral "2 s" >"$work/before.log" &
 wait $!

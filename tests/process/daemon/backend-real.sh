@@ -1,12 +1,12 @@
 #!/bin/bash
-# A real llama-server and a real Ollama are seen up, generating, silent while
-# they are stopped, up again, and down when they were killed.
+# A real llama-server and a real Ollama are reported as up, generating, silent
+# while stopped, up again, and down after they are killed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
 real_install
 
-# The last line is what is so now.
+# The last line of the log is the current state.
 shows() {
 	tail -n 1 "$work/watch.log" | grep -q -- "$1"
 }
@@ -20,13 +20,14 @@ watch() {
 	watch_pid=$last
 }
 
-# generate PATH JSON: in the background.
+# generate PATH JSON: send a request in the background.
 generate() {
 	real_post "$1" "$2" >"$work/generated.log" 2>&1 &
 	generate_pid=$!
 }
 
-# One more answer, of which $answers counts; a whole one may pass unseen.
+# Send one more request and count it in $answers.  A whole response may pass
+# between two probes.
 seen_at_work() {
 	answers=$((answers + 1))
 	real_post /completion '{"prompt":"on we go","n_predict":250}' \
@@ -46,7 +47,7 @@ stop_and_go_on() {
 kill_and_restart() {
 	kill -KILL "$real_pid"
 	await 20 "a killed server to be down" shows "state=down"
-	# The first question after the end may still be reset.
+	# The first probe after the kill may still get a reset.
 	await 20 "the reason" shows "refuses connections"
 	real_start "$1" "$real_port"
 	await 60 "the new server to be up" shows "state=up kind=$1"

@@ -1,10 +1,11 @@
 #!/bin/bash
-# systemd ends the model servers that droverd has started with the service, and
-# they are started with it again; one that somebody ended in between is not.
+# systemd stops the model servers that droverd started together with the
+# service, and droverd starts them again with the service.  A server that was
+# stopped during the same run of the service is not restarted.
 . "$(dirname "$0")/../lib/library.sh"
 command -v ss >/dev/null || skip "ss is not here"
 
-# It is free much of the time, and whoever listens there is killed.
+# Reserve the port.  It is often unused, and whatever listens on it is killed.
 take_ports
 port=$port_base
 cat >"$work/server" <<END
@@ -33,16 +34,16 @@ looks() {
 has_looked() {
 	! looks
 }
-# service RUN: droverd as in that run of its unit, until its effector is there.
+# service RUN: start droverd with that INVOCATION_ID and wait for its effector.
 service() {
 	start "$1" env INVOCATION_ID="$1" "$bin/droverd" -r "$work/run" \
 	    -s "$work/state" -f "$work/drover.conf"
 	await 10 "the effector is up" grep -q 'effector: up' "$work/$1.log"
 }
-# Everything of it ends, and its server if there is one.
+# Stop droverd and its server, as systemd would.
 end_service() {
 	local pid
-	# A server listens before it is written down in which run it began.
+	# The server listens before the effector records which run started it.
 	await 20 "the start is over" has_looked
 	pid=$(server)
 	[ -z "$pid" ] || kill -KILL "$pid"
@@ -60,12 +61,12 @@ end_service
 service second
 await 20 "it is started with the service again" is_there
 end_service
-# The same run: droverd alone was started anew.
+# The same INVOCATION_ID means that only droverd was restarted.
 service second
 await 20 "droverd answers" "$bin/droverctl" -d "$work/run" version
 await 10 "it has looked for what to start" has_looked
 is_gone || fail "it was started against somebody's will"
 
-# Where there was nothing to start there is nothing to tell.
+# Nothing was started, so nothing is logged.
 ! grep -q 'backend.start' "$work/second.log" ||
     fail "it did nothing: $(grep backend.start "$work/second.log")"

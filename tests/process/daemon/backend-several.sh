@@ -1,6 +1,6 @@
 #!/bin/bash
-# A real llama-server with several models, of which one at a time is in memory:
-# drover shows which, has none loaded by looking, and answers for each.
+# A real llama-server has several models and loads one at a time.  drover shows
+# which one is loaded, loads none by probing, and routes requests for each.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -18,12 +18,12 @@ start server "$real/bin/llama-server" --offline --host 127.0.0.1 \
 real_url=http://127.0.0.1:$port
 await 60 "llama-server to be ready" answers_at "$real_url/health"
 
-# shows TABLE CONDITION: a row of it is so.
+# shows TABLE CONDITION: succeed if a row of the table matches.
 shows() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t "$1" | jq -e \
 	    ".tables.$1[] | select($2)" | grep -q .
 }
-# Which the server itself says are loaded.
+# Print the models that the server itself reports as loaded.
 loaded() {
 	curl -sS --noproxy '*' "$real_url/v1/models" | jq -r '.data[] |
 	    select(.status.value == "loaded") | .id'
@@ -46,7 +46,7 @@ shows model '.name == "one" and .state == "stored"' || fail "one is not stored"
 for model in one 'three of a kind' two; do
 	await 30 "an answer of $model" answers "$model"
 	[ "$(loaded)" = "$model" ] || fail "$(loaded) is loaded, not $model"
-	# Until it is seen at work.
+	# Keep the server busy until that is noticed.
 	rm -f "$work/seen"
 	while [ ! -e "$work/seen" ]; do
 		complete "$model" 250 >"$work/long.log"

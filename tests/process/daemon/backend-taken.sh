@@ -4,11 +4,11 @@
 . "$(dirname "$0")/../lib/library.sh"
 command -v ss >/dev/null || skip "ss is not here"
 
-# It is free much of the time, and whoever listens there is killed.
+# Reserve the port.  It is often unused, and whatever listens on it is killed.
 take_ports
 port=$port_base
 mkdir -p "$work/state"
-# One that answers as an Ollama, as the command starts it.
+# The backend's command starts a mock Ollama.
 cat >"$work/server" <<END
 #!/bin/sh
 exec python3 "$tests/helpers/models-server.py" "$work/ports" 1@$port
@@ -33,14 +33,15 @@ server() {
 listens() {
 	[ -n "$(server)" ]
 }
-# Of whoever serves there now.
+# Kill whichever process listens on the port.
 end() {
 	local pid
 	pid=$(server)
 	kill -KILL "$pid"
 	await 10 "$pid ends" is_free
 }
-# Its last thread may have the port when no process is named for that any more.
+# A process's last thread may still hold the port after ss has stopped naming
+# it.
 is_free() {
 	[ -z "$(ss -Hltn "sport = :$port")" ]
 }
@@ -48,7 +49,7 @@ gone_from() {
 	[ "$(server)" != "$1" ]
 }
 
-# With the program of the command, python3, and a page for each question.
+# The other program also runs under python3, and responds to every probe.
 mkdir "$work/pages" "$work/pages/v1"
 echo ok >"$work/pages/health"
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
@@ -58,7 +59,7 @@ effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
     backend.restart
 ! gone "$stranger" || fail "the stranger was ended"
 [ "$(server)" = "$stranger" ] || fail "it does not serve"
-# Nor one that came while the server that drover had started was down.
+# Nor is a program stopped that took the port after drover's own server exited.
 end
 effect 0 "it answers" backend.restart
 effect 0 "it answers" backend.restart
@@ -101,7 +102,7 @@ for program in "$work/llama-server" perl; do
 	end
 done
 
-# The whole of drover: the fault says who has the port.
+# With a complete droverd, the fault names the process that holds the port.
 printf '%s\n' 'router:' '  listen: ""' 'backend:' '  discover: false' \
     'policies:' '  - name: all' '    class: "*"' '    stage: auto' \
     'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
@@ -112,7 +113,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 droverd=$last
 await 30 "the backend is up" output_has ' up ' "$bin/droverctl" \
     -d "$work/run" backends
-# Or it might start the server again before the stranger is there.
+# Stop the core, or it might restart the server before the port is taken.
 core=$(pgrep -P "$droverd" -x drover-core)
 kill -STOP "$core"
 end

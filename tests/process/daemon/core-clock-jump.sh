@@ -1,6 +1,6 @@
 #!/bin/bash
-# The wall clock of a running core jumps back an hour: it says so, and goes
-# on sampling every second.
+# When the wall clock jumps back an hour, the core reports it and keeps sampling
+# every second.
 . "$(dirname "$0")/../lib/library.sh"
 
 find_faketime
@@ -13,13 +13,13 @@ start core env LD_PRELOAD="$preload" FAKETIME_NO_CACHE=1 \
 stat() {
 	"$bin/droverstat" -d "$work/run" "$@"
 }
-# The segment is there before the first sample, from which the clock jumps.
+# The segment exists before the first sample, which is needed to detect a jump.
 has_sampled() {
 	stat -j | jq -e '.tables.node[0].sampled'
 }
 await 20 "the core publishes" has_sampled
 
-# It is read at any moment.
+# Replace the file atomically, because it can be read at any time.
 echo -3600 >"$work/offset.new"
 mv "$work/offset.new" "$work/offset"
 await 10 "the jump is told" grep -q 'clock.jump.*-3600' "$work/core.log"

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Reading the configuration again on a real droverd: the difference, what is
-# to be confirmed, what nobody confirmed, and settings over the file.
+# Reload the configuration of a real droverd.  Check the reported changes,
+# confirmation, rollback without confirmation, and settings that override the
+# file.
 . "$(dirname "$0")/../lib/library.sh"
 set -o pipefail
 command -v curl >/dev/null || skip "curl is not here"
@@ -30,7 +31,7 @@ told() {
 	ask 'events?limit=1000' | jq -e --arg kind "$1" \
 	    '.events[] | select(.kind == $kind)'
 }
-# The audit has an act on this node with that text, by that actor.
+# Succeed if the audit log has a reload with that text by that actor.
 recorded() {
 	ask 'audit?limit=100' | jq -e --arg after "$1" --arg actor "$2" \
 	    '.audit[] | select(.verb == "config.reload" and
@@ -54,7 +55,7 @@ mkdir -m 0700 "$work/run" "$work/state"
 configure 'collect:' '  interval: 150ms'
 launch
 
-# A look at it, then it.
+# Preview a reload, and then apply it.
 configure 'collect:' '  interval: 250ms' 'node:' '  name: other'
 act POST config/reload '{"preview":true}' | jq -e '.reply.number == 1003 and
     .changed == 2 and .for_restart == 1 and (.changes[] | select(.path ==
@@ -81,7 +82,7 @@ jq -e '.reply.number == 4011 and .errors[0].line == 2 and
     fail "a bad file: $(cat "$work/out")"
 in_force 260ms || fail "a bad file changed something"
 
-# Confirmed in time.
+# The change is confirmed in time.
 configure 'collect:' '  interval: 300ms'
 [ "$(number POST config/confirm)" = 3016 ] || fail "nothing waits"
 act POST config/reload '{"confirm_seconds":60}' >"$work/out"
@@ -93,7 +94,7 @@ ask config | jq -e '.confirm_by > 0' >/dev/null || fail "it is not shown"
 ask config | jq -e '.confirm_by == null' >/dev/null || fail "still shown"
 in_force 300ms || fail "the confirmed change is not in force"
 
-# Not confirmed in time.
+# The change is not confirmed in time.
 configure 'collect:' '  interval: 350ms'
 [ "$(number POST config/reload '{"confirm_seconds":0.3}')" = 1002 ] ||
     fail "reload to be confirmed"
@@ -101,7 +102,7 @@ await 10 "it is taken back" in_force 300ms
 await 10 "that is told" told config.unconfirmed
 await 10 "the audit has it" recorded "the change was not confirmed" drover/
 
-# Nor by a core or a droverd that was killed while it waited.
+# An unconfirmed change is also rolled back if the core or droverd is killed.
 [ "$(number POST config/reload '{"confirm_seconds":600}')" = 1002 ] ||
     fail "reload to be confirmed"
 in_force 350ms || fail "the change is not in force"
@@ -121,7 +122,7 @@ told config.unconfirmed >/dev/null || fail "a start does not say so"
 kill -HUP "$droverd"
 await 10 "asked for, it is taken" in_force 350ms
 
-# A setting holds over the file, for all nodes, over restarts.
+# A cluster-wide setting overrides the file and survives a restart.
 [ "$(number PUT config/collect.interval '{"value":"soon"}')" = 4002 ] ||
     fail "a value that is none"
 [ "$(number PUT config/node.name '{"value":"x"}')" = 3018 ] ||

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Files of the state that are torn, scribbled on or gone at a start: what
-# the others have is given back, what was damaged is kept under another
-# name, and the events and the audit say so.
+# State files are truncated, corrupt or missing at startup.  They are rebuilt
+# from the remaining files, the damaged ones are kept under another name, and
+# events and the audit log report the repair.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/door-library.sh"
 
@@ -15,13 +15,13 @@ begin() {
 	start_droverd
 	await 20 "the state is there" registered
 }
-# In the audit, by droverd itself.
+# Succeed if the audit log records the repair once.
 mended() {
 	has 'audit?limit=100' "[.audit[] | select(.verb == \"state.mended\" and
 	    (.note | contains(\"$1\")))] | length == 1"
 }
-# droverd kills a core that is slow to end, and then the WAL of the database
-# covers what is scribbled on it.
+# Stop the core first.  droverd would kill it if it were slow to exit, and the
+# remaining WAL would mask the damage to the database.
 stop_closed() {
 	local core
 	core=$(pgrep -P "$droverd" -x drover-core)
@@ -39,7 +39,7 @@ log_file() {
 begin
 note first
 
-# The database, scribbled on in the middle: the log gives it back.
+# A corrupt database is rebuilt from the log.
 stop_closed
 printf 'scribble scribble scribble' |
     dd of="$state/state.db" bs=1 seek=8192 conv=notrunc 2>/dev/null
@@ -52,15 +52,15 @@ await 10 "the audit has it" mended "state.db was damaged"
 ls "$state"/state.db.damaged* >/dev/null || fail "the file is not kept"
 note second
 
-# The database, gone.
+# So is a missing database.
 stop_closed
 rm "$state"/state.db*
 begin
 has_note first && has_note second || fail "a state that is gone"
 await 10 "the audit has it" mended "state.db was gone"
 
-# The end of the log, torn off in the middle of an entry: that entry was
-# not acknowledged by a log that ends there, or the state has it.
+# The log is truncated inside its last entry.  Such an entry either was never
+# acknowledged or is already in the database.
 note third
 stop_closed
 file=$(ls "$state"/cluster/log/0* "$state"/cluster/log/open-* 2>/dev/null |
@@ -74,7 +74,7 @@ for text in first second third; do
 done
 note fourth
 
-# The log, gone: another begins behind the state.
+# A missing log is replaced by one that continues from the database.
 stop_closed
 rm -r "$state/cluster/log"
 begin
@@ -87,7 +87,7 @@ kill_everything
 await 20 "the state is there" registered
 has_note fifth || fail "fifth is lost"
 
-# Both: nothing is made up, acts are refused, the node is shown.
+# If both are lost, commands are refused, but the node is still monitored.
 stop_closed
 printf 'scribble' | dd of="$state/state.db" bs=1 seek=4100 \
     conv=notrunc 2>/dev/null

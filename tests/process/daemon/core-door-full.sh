@@ -1,10 +1,10 @@
 #!/bin/bash
-# The disk of the state fills up: acts are refused with a number, nothing
-# that was acknowledged is lost, the node is still shown, and acts go on
-# when there is room again; also when the core is killed meanwhile.
+# When the state's disk is full, commands are refused with a reply code, no
+# acknowledged command is lost, and the node is still monitored.  Commands
+# succeed again when space is freed, even if the core was killed meanwhile.
 . "$(dirname "$0")/../lib/library.sh"
 
-# A file system of its own needs a name space, or root.
+# Mounting a file system needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
@@ -33,14 +33,14 @@ acked() {
 more_acked() {
 	[ "$(acked)" -ge $((before + 20)) ]
 }
-# Notes of a kilobyte until no more is taken.
+# Write notes of about a kilobyte until one is refused.
 big=$(head -c 900 /dev/zero | tr '\0' x)
 refused() {
 	fill
 	answer=$(act POST notes "{\"object\":\"disk\",\"text\":\"$big\"}")
 	[ "$(number_of "$answer")" = 5005 ]
 }
-# What a restart gives back is taken again.
+# Fill the disk, including any space that a restart has freed.
 fill() {
 	dd if=/dev/zero of="$state/ballast" bs=4k oflag=append conv=notrunc \
 	    2>/dev/null || true
@@ -57,13 +57,13 @@ await 10 "it is told" has_event log.full
 has nodes '.nodes | length == 1' || fail "the node is not shown any more"
 at_full=$(acked)
 
-# Killed while it is full: it starts, shows the node, and tells why not.
+# A core that starts on the full disk shows the node and reports the problem.
 kill_everything
 await 30 "it answers again" has health '.reply.number == 1000'
 has nodes '.nodes | length == 1' || fail "no node after a start"
 
-# It could not be opened, or has no room: what has told of neither before
-# there is room has nothing to take back.
+# Wait until it has noticed the full disk, or there would be no recovery to
+# report.
 await 30 "it finds no room again" has cluster/status \
     '.state == null or .members[0].disk_full == "yes"'
 rm "$state/ballast"

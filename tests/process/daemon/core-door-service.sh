@@ -1,3 +1,3 @@
 #!/bin/bash
-# The same of the service, whose processes run as another user.
+# Run core-door.sh in service mode, where the children run as another user.
 exec bash "$(dirname "$0")/core-door.sh" "$1" --service

@@ -1,8 +1,8 @@
 #!/bin/bash
-# What was acknowledged stands: droverd, its core, or all of it is killed
-# again and again while acts come in, and after each start every one of
-# them is there, none twice, the drain and the holds as they were.
-# With --service the processes run as another user, under root.
+# Acknowledged commands are durable.  The core, the parent or both are killed
+# repeatedly while commands arrive.  After each restart, every acknowledged
+# command is present exactly once, and the drain and the hold are unchanged.
+# With --service, the children of a root droverd run as another user.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/door-library.sh"
 
@@ -12,7 +12,7 @@ if [ "${2:-}" = --service ]; then
 	chmod 0755 "$work"
 	mkdir -m 0755 "$work/libexec"
 	cp "$bin/drover-core" "$bin/drover-gpu" "$work/libexec"
-	# start_droverd takes them.
+	# start_droverd uses these options.
 	# shellcheck disable=SC2034
 	options="--service --user nobody --libexec-directory $work/libexec"
 fi
@@ -41,8 +41,8 @@ clients=
 start_client a
 start_client b
 
-# The drain as it was given: who, why, until when.  Cluster time stands
-# still while nobody keeps it, so the deadline may only move by that.
+# Check the drain's actor, reason and deadline.  Cluster time stops while no
+# core runs, so the deadline may move by at most that time.
 drain_stands() {
 	local slack=$((($(date +%s) - begin + 2) * 1000000000))
 	has "nodes/$node" ".node | .state == \"drain\" and
@@ -88,7 +88,7 @@ check_acknowledged "$work/acked"
 [ "$(ask notes | jq '.notes | length')" -eq \
     "$(grep -c note.put "$work/audit.tsv")" ] || fail "other notes than said"
 
-# The audit says who and why; the segment what is.
+# The audit log has the actor and the reason, and the segment has the state.
 act=$(ask 'audit?limit=1000' |
     jq -c ".audit[] | select(.request == \"drain-1\")")
 [ -n "$act" ] || act=$(ask "audit?object=node/$node" |
@@ -103,14 +103,14 @@ must 1000 POST "nodes/$node/drain" "$drain"
 grep -q 'kernel update' "$work/node" ||
     fail "the segment does not show the drain: $(cat "$work/node")"
 
-# Nothing is in flight here: the drain ends by itself, and is told once.
+# Nothing is in flight, so the drain finishes by itself and is reported once.
 node_drained() {
 	has "nodes/$node" '.node | .drain == "drained" and .drain_ended > 0'
 }
 await 20 "the drain ends" node_drained
 [ "$(events node.drain)" -le 1 ] || fail "the drain is told again"
 
-# Back in service, for good.
+# An undrain and a release are durable too.
 must 1000 POST "nodes/$node/undrain" '{"reason":"done"}'
 must 1000 DELETE "holds/$hold" '{"reason":"done"}'
 kill_everything

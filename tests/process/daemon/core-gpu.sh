@@ -1,6 +1,6 @@
 #!/bin/bash
-# GPUs as operators see them, through gpu process and core, against an NVML
-# library made for the tests: no real GPU is here.
+# GPU data passes from the gpu process through the core to droverstat.  The test
+# uses a mock NVML library, not a real GPU.
 . "$(dirname "$0")/../lib/library.sh"
 
 export FAKE_NVML="$work/script"
@@ -25,25 +25,26 @@ await 10 "values of gpu/1" json "$gpu | .temperature > 0"
 json '.tables.node[0].gpu_memory_used > 0' >/dev/null ||
 	fail 'no memory in use on the node'
 
-# An error of the driver: one line among the events, and one only.
+# A driver error produces exactly one event.
 echo 'xid 1 79' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 10 'the Xid' output_has 'gpu.xid.*Xid 79' events
 : >"$FAKE_NVML"
 
-# The gpu process dies: its GPUs stay, without values, and come back.
+# When the gpu process dies, its GPUs stay listed without values until it
+# returns.
 kill -STOP "$last"
 pkill -KILL -P "$last" -x drover-gpu
 await 15 'the values are gone' json "$gpu | .temperature == null"
 json '.tables.node[0].gpus == 0' >/dev/null || fail 'GPUs that do not answer'
 kill -CONT "$last"
 await 15 'the GPUs are back' json "$gpu | .temperature > 0"
-# Other devices of this machine come and go.
+# Match only GPUs, because other devices of this machine may disappear.
 if output_has 'device.gone.*gpu/' events; then
 	fail 'a GPU was called gone'
 fi
 
-# One GPU hangs: the process is replaced and leaves that one alone.
+# When one GPU hangs, the process is replaced and skips that GPU.
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 30 'the hung GPU is left alone' json '.tables.device[] |
@@ -52,7 +53,7 @@ await 15 'the other one is sampled' json "$gpu | .temperature > 0"
 json '.tables.node[0].gpus == 1' >/dev/null || fail 'not one GPU answers'
 : >"$FAKE_NVML"
 
-# The core dies: what it told is told, and not told twice.
+# After a restart of the core, earlier events are kept and not repeated.
 pkill -KILL -P "$last" -x drover-core
 starts() {
 	[ "$(events | grep -c core.start)" -eq 2 ]

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A core that is stopped shows as HUNG to its readers, is killed by the
-# parent when it has given no sign of life for half a minute, and the next
-# one says so.
+# Readers see a stopped core as HUNG.  The parent kills it after 30 s without a
+# heartbeat and starts a new one.
 . "$(dirname "$0")/../lib/library.sh"
 
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state"
@@ -18,9 +17,9 @@ told() {
 await 30 "the core publishes" shown
 first=$(core)
 
-# Only a core that gave a sign of life is expected to give more.
-# It sends one every five seconds.  Count its samples, one per second, because
-# wall-clock time also passes while the core is stalled.
+# The parent expects heartbeats only after the first one, and the core sends one
+# every five seconds.  Count its samples, one per second, because wall-clock
+# time also passes while the core is stalled.
 has_run_long_enough() {
 	"$bin/droverstat" -d "$work/run" -j -t node |
 	    grep -o '"sampled":[^,}]*' >>"$work/samples"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# kill -9 of the core: what it showed stays readable and says DEAD; the
-# next core takes over the file and the events told so far.
+# After kill -9 of the core, its segment stays readable and is marked DEAD.  The
+# next core takes over the file and keeps the earlier events.
 . "$(dirname "$0")/../lib/library.sh"
 
 mkdir "$work/run" "$work/state"
@@ -30,7 +30,7 @@ started_twice() {
 }
 await 15 "two starts are among the events" started_twice
 
-# A second core beside a living one is refused, and harms nothing.
+# A second core is refused and does not disturb the running one.
 if "$bin/drover-core" -r "$work/run" -s "$work/state" \
     2>"$work/third.log"; then
 	fail "a second core on the same directory was not refused"

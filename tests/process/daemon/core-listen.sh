@@ -1,12 +1,12 @@
 #!/bin/bash
-# A wrong address of the API over TLS shuts nobody out for longer than the
-# time that there is to confirm it, whatever happens to the processes.
+# A wrong api.listen address locks clients out only until the confirmation
+# timeout, even if droverd is killed meanwhile.
 . "$(dirname "$0")/../lib/library.sh"
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
 command -v python3 >/dev/null || skip "python3 is not here"
 
-# They lie unused for seconds, so none that the kernel gives to others.
+# These ports stay unused for seconds, so they must not be ephemeral ports.
 take_ports
 right=$port_base wrong=$((port_base + 1)) taken=$((port_base + 2))
 configure() {
@@ -29,7 +29,8 @@ silent() {
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-# ends STATUS PATTERN ARGUMENTS...: droverctl ends so, and says so.
+# ends STATUS PATTERN ARGUMENTS...: require that exit status and output from
+# droverctl.
 ends() {
 	local wanted=$1 pattern=$2 status=0
 	shift 2
@@ -47,7 +48,7 @@ mkdir -m 0700 "$work/run" "$work/state"
 configure "$right"
 launch
 
-# Nobody can reach it there: it comes back by itself.
+# An unconfirmed change is rolled back automatically.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 1s
 await 10 "it has moved" grep -q "the API listens at 127.0.0.1:$wrong" \
@@ -56,7 +57,7 @@ await 10 "the former address answers again" answers "$right"
 silent "$wrong" || fail "the new address answers still"
 await 10 "that is told" told config.unconfirmed 'taken back'
 
-# Nor does it stay when the node is lost meanwhile.
+# It is also rolled back if droverd is killed before the confirmation.
 ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '^# in force until .* unless it is confirmed' config
 silent "$right" || fail "the former address answers too"
@@ -67,7 +68,7 @@ launch
 silent "$wrong" || fail "a start took what was not confirmed"
 told config.unconfirmed 'was not confirmed' || fail "a start does not say so"
 
-# One that cannot be used is refused, and nothing changes.
+# An unusable address is refused, and nothing changes.
 start holder python3 -c 'import signal, socket, sys
 s = socket.socket()
 s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -85,7 +86,7 @@ ends 4 'drover.conf:2:11: api.listen: .*allowed: ADDRESS:PORT' config reload
 answers "$right" >/dev/null || fail "it listens no longer"
 ends 3 'of one node' config set api.listen 127.0.0.1:1
 
-# Confirmed, it stays.
+# A confirmed change survives a restart.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 10m
 ends 0 '' config confirm
@@ -93,7 +94,7 @@ kill -KILL "$droverd"
 await 10 "it is gone" gone "$droverd"
 right=$wrong
 launch
-# And without an address it listens nowhere.
+# Without an address, the API does not listen on TCP.
 printf 'log:\n  level: debug\n' >"$work/drover.conf"
 kill -HUP "$droverd"
 await 10 "it listens no longer" silent "$right"

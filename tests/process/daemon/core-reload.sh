@@ -1,6 +1,6 @@
 #!/bin/bash
-# SIGHUP: live parameters are taken over, what needs a restart is said, and
-# a file with errors changes nothing.
+# SIGHUP applies live parameters and reports those that need a restart.  A file
+# with errors changes nothing.
 . "$(dirname "$0")/../lib/library.sh"
 
 configure() {
@@ -15,7 +15,7 @@ mkdir "$work/run" "$work/state"
 start core "$bin/drover-core" -r "$work/run" -s "$work/state" \
     -f "$work/drover.conf"
 core=$last
-# The segment is there before SIGHUP is caught.
+# The segment exists before the SIGHUP handler is installed.
 await 30 "the core has begun" told core.start
 await 10 "the core publishes" "$bin/droverstat" -d "$work/run" -1
 sampled() {

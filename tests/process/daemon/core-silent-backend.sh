@@ -1,6 +1,6 @@
 #!/bin/bash
-# A backend that accepts and never answers, one that refuses, and the core
-# between them: sampling does not wait for either, and both are named.
+# One backend accepts connections but never responds, and another refuses them.
+# Both are reported, and neither delays sampling.
 . "$(dirname "$0")/../lib/library.sh"
 
 cat >"$work/silent.py" <<'END'

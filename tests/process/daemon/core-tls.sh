@@ -1,5 +1,5 @@
 #!/bin/bash
-# A real droverd over TLS, as curl and droverctl of another host see it.
+# Test the API of a real droverd over TLS, with curl and a remote droverctl.
 . "$(dirname "$0")/../lib/library.sh"
 command -v curl >/dev/null || skip "curl is not here"
 command -v jq >/dev/null || skip "jq is not here"
@@ -25,7 +25,7 @@ number() {
 	ask "$@" | jq -r .reply.number
 }
 json='Content-Type: application/json'
-# token ACCOUNT SECONDS: a new token of it.
+# token ACCOUNT SECONDS: print a new token for the account.
 token() {
 	local_ask "accounts/$1/tokens" -X POST -H "$json" -d \
 	    '{"reason":"the test needs it","expires_seconds":'"$2"'}' |
@@ -54,7 +54,7 @@ await 15 "the state is there" \
     bash -c "curl -sS --unix-socket $work/run/core.sock \
 	http://d/api/v1/cluster/status | jq -e '.state.nodes == 1'"
 
-# It has all names of the machine.
+# The certificate covers the machine's host name and all its addresses.
 for address in $(hostname -I); do
 	openssl x509 -in "$ca" -noout -checkip "$address" |
 	    grep -q 'does match' || fail "no $address in its certificate"
@@ -62,7 +62,7 @@ done
 openssl x509 -in "$ca" -noout -checkhost "$(hostname)" |
     grep -q 'does match' || fail "no $(hostname) in its certificate"
 
-# Without a token: what anybody may see, and no more.
+# Without a token, only public resources are available.
 [ "$(number "" version)" = 1000 ] || fail "version without a token"
 [ "$(number "" nodes)" = 4040 ] || fail "the nodes without a token"
 [ "$(number drover-none-none nodes)" = 4041 ] || fail "a made-up token"
@@ -86,7 +86,7 @@ admin=$(token admin-one 3600)
 short=$(token viewer-one 1)
 name=$(ask "$viewer" nodes | jq -re '.nodes[0].name')
 
-# A role does what it may, under its own name, and no more.
+# Each role has only its own rights, and commands are audited under the account.
 drain='{"reason":"a look at its fans","preview":true}'
 [ "$(number "$viewer" "nodes/$name/drain" -X POST -H "$json" \
     -d "$drain")" = 4043 ] || fail "a viewer drains"
@@ -108,7 +108,7 @@ ask "$viewer" "audit?limit=5" | jq -e '.audit[0] | .actor ==
 ! ask "$admin" accounts | grep -q "${admin##*-}" ||
     fail "a secret is shown"
 
-# Time and revocation end a token, at once.
+# Expiry, revocation and role changes take effect at once.
 await 10 "a token expires" is 4042 number "$short" nodes
 id=$(echo "$viewer" | cut -d- -f2)
 ask "$admin" "tokens/$id" -X DELETE -H "$json" \
@@ -120,14 +120,14 @@ ask "$admin" "accounts/operator-one" -X PUT -H "$json" -d \
 [ "$(number "$operator" "nodes/$name/drain" -X POST -H "$json" \
     -d "$drain")" = 4043 ] || fail "a role that was taken away"
 
-# The same over droverctl, with the token in a file.
+# droverctl works with a token file.
 (umask 077 && echo "$admin" >"$work/token")
 "$bin/droverctl" --connect "localhost:$port" --ca "$ca" \
     --token-file "$work/token" nodes >"$work/out" ||
     fail "droverctl over TLS"
 grep -q "$name" "$work/out" || fail "no $name in: $(cat "$work/out")"
 
-# Guessing is told, and slows down who does it.
+# Repeated invalid tokens raise an event.
 for i in 1 2 3 4 5 6; do
 	[ "$(number "drover-x-$i" nodes)" = 4041 ] || fail "guess $i"
 done
@@ -135,7 +135,7 @@ await 10 "the guesses are told" bash -c "curl -sS --unix-socket \
     $work/run/core.sock http://d/api/v1/events?limit=1000 |
     jq -e '.events[] | select(.kind == \"api.guesses\")'"
 
-# A certificate that was replaced is shown to who comes next.
+# New connections get a replaced certificate.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
     -days 2 -subj /CN=replaced -addext subjectAltName=DNS:localhost \
     -keyout "$work/new.key" -out "$work/new.crt" 2>"$work/openssl.log"
@@ -150,7 +150,7 @@ shown() {
 await 10 "the new certificate" output_has replaced shown
 ca=$work/new.crt
 [ "$(number "$admin" nodes)" = 1000 ] || fail "under the new certificate"
-# One that is broken is not taken, and said so.
+# An invalid certificate is reported and not used.
 echo broken >"$work/new.crt.broken"
 configure "  certificate: $work/new.crt.broken
   key: $work/new.key
@@ -161,14 +161,14 @@ await 10 "the broken certificate is told" bash -c "curl -sS --unix-socket \
     jq -e '.events[] | select(.kind == \"api.unavailable\")'"
 [ "$(number "$admin" nodes)" = 1000 ] || fail "after a broken certificate"
 
-# Who says nothing does not keep others out.
+# A silent connection does not block others, and is closed.
 exec 3<>"/dev/tcp/127.0.0.1/$port"
 [ "$(number "$admin" nodes)" = 1000 ] || fail "beside a silent one"
 read -r -t 10 -u 3 line && fail "a silent one heard: $line"
 [ $? -lt 128 ] || fail "a silent one is not ended"
 exec 3>&-
 
-# A bound port is told in one line, and the node goes on without TLS.
+# If the port is in use, that is logged and the node runs without the TLS API.
 mkdir -m 0700 "$work/run2" "$work/state2"
 configure ""
 start second "$bin/droverd" -r "$work/run2" -s "$work/state2" \

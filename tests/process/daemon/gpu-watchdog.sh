@@ -1,6 +1,6 @@
 #!/bin/bash
-# drover-gpu under droverd, against an NVML library made for the tests: no
-# real GPU is here (tests/unit/gpu/fake_nvml.c).
+# droverd supervises drover-gpu through driver failures.  The test uses a mock
+# NVML library (tests/unit/gpu/fake_nvml.c), not a real GPU.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -13,13 +13,13 @@ collect:
   interval: 100ms
 END
 
-# No driver: absent, no file, no process.
+# Without a driver, the process is absent and there is no segment.
 echo 'result nvmlInit_v2 9' >"$FAKE_NVML"
 start_droverd -f "$work/gpu.conf"
 await 10 'gpu absent' heard 'told gpu state 6 pid 0 .*not loaded'
 [ ! -e "$run/gpu.seg" ] || fail 'gpu.seg without a GPU'
 
-# The driver comes: up.
+# The process starts once the driver is available.
 : >"$FAKE_NVML"
 kill -HUP "$droverd"
 await 10 'gpu up' heard 'told gpu state 2'
@@ -27,15 +27,15 @@ await 10 'the log' logged '2 GPUs, driver 550.00'
 [ -s "$run/gpu.seg" ] || fail 'no gpu.seg'
 [ "$(stat -c %a "$run/gpu.seg")" = 640 ] || fail 'mode of gpu.seg'
 
-# One falls off the bus: said, and the process goes on.
+# A GPU that falls off the bus is reported, and the process keeps running.
 old=$(pgrep -P "$droverd" -x drover-gpu)
 printf 'xid 1 79\nresult nvmlDeviceGetTemperature/1 15\n' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 10 'the Xid' logged 'gpu/1: Xid 79'
 await 10 'the loss' logged 'gpu/1: GPU is lost'
 
-# A call that does not come back: noticed, named, replaced.  The core may
-# hear of it only when the process has ended, if that is quick enough.
+# A hung NVML call is reported by name, and the process is replaced.  If the
+# process exits quickly, the core may only learn of the hang after the exit.
 echo 'hang nvmlDeviceGetPowerUsage/0' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 await 20 'the hang' heard \
@@ -47,7 +47,7 @@ mv "$work/new" "$FAKE_NVML"
 await 20 'gpu up again' logged 'gpu: up.*'
 await 20 'gpu up again' heard 'told gpu state 2 pid .*has not returned'
 
-# A stuck driver must not hold up the end either.
+# A hung driver must not delay the shutdown.
 echo 'hang nvmlDeviceGetName' >"$work/new"
 mv "$work/new" "$FAKE_NVML"
 stop_parent

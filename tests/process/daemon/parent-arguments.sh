@@ -1,5 +1,5 @@
 #!/bin/bash
-# The arguments of droverd, -n and -nv, and a configuration that is wrong.
+# Test the arguments of droverd, -n and -nv, and an invalid configuration.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -33,15 +33,15 @@ expect 1 'bad.conf:2:' -n -f "$work/bad.conf"
 expect 1 'bad.conf:3:' -n -f "$work/bad.conf"
 expect 1 'No such file' -n -f "$work/none.conf"
 
-# The normal form is its own normal form.
+# Normalizing the normalized configuration changes nothing.
 "$bin/droverd" -nv -f "$work/good.conf" >"$work/normal.conf"
 grep -q 'interval: 2s' "$work/normal.conf" || fail 'the value is lost'
 "$bin/droverd" -nv -f "$work/normal.conf" >"$work/again.conf"
-# Which values are defaults is all that may differ: a comment.
+# Only the comments that mark default values may differ.
 diff <(sed 's/ *#.*//' "$work/normal.conf") \
     <(sed 's/ *#.*//' "$work/again.conf") || fail 'the round trip'
 
-# A wrong configuration at the start, and at SIGHUP.
+# An invalid configuration is refused at startup and on SIGHUP.
 expect 78 'bad.conf:2:' -f "$work/bad.conf" -r "$run" -s "$work/state"
 cp "$work/good.conf" "$work/live.conf"
 start_droverd -f "$work/live.conf"

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A directory that will not do is refused with one line that says why.
+# droverd refuses an unusable directory with a one-line explanation.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
-# refused STATUS PATTERN COMMAND...: one line, and that exit status.
+# refused STATUS PATTERN COMMAND...: require that status and one matching line.
 refused() {
 	local status=$1 pattern=$2 got=0
 	shift 2
@@ -19,7 +19,7 @@ try() {
 	timeout 10 "$bin/droverd" --libexec-directory "$libexec" "$@"
 }
 
-# A second droverd on either directory, by whatever name.
+# A second droverd cannot use either directory, even through a symbolic link.
 start_droverd
 await 10 'the first droverd' all_up
 refused 75 "another droverd (process $droverd) is already using $run" \
@@ -43,7 +43,7 @@ as_nobody() {
 
 mkdir -m 0700 "$work/closed"
 if have_root; then
-	# Where nobody may look for the programs.
+	# Put the programs where the user nobody can run them.
 	cp "$bin/droverd" "$work"
 	chmod 0755 "$work" "$libexec" "$work/droverd"
 	refused 73 "cannot create directory $work/closed/run: Perm" \
@@ -59,8 +59,9 @@ if have_root; then
 		refused 73 'No space left on device' \
 		    try -r "$work/full" -s "$work/s"
 
-		# No room for the segment: the core says so, droverd goes
-		# on, and with room there is a segment.
+		# Without space for the segment, the core reports the error and
+		# droverd keeps running.  The segment appears once there is
+		# space.
 		mount -o remount,size=128k "$work/full"
 		start real "$bin/droverd" -v -r "$work/full" -s "$work/s"
 		await 30 'the complaint' grep -q \

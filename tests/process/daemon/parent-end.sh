@@ -1,5 +1,5 @@
 #!/bin/bash
-# Nothing is left when droverd ends, however it ends.
+# No process is left behind, however droverd exits.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -33,19 +33,19 @@ ended "$gpu" || fail 'the stubborn one is left'
 logged 'gpu: did not exit, killing' || fail 'not said'
 rm -f "$run"/*
 
-# droverd itself stands still for longer than that, as on a busy machine.
+# The shutdown also succeeds if droverd itself stalls beyond the deadline.
 does gpu stubborn
 start_droverd
 await 10 'the processes up' all_up
 kill -TERM "$droverd"
 await 10 'it to end' logged 'SIGTERM from process .*, shutting down'
 kill -STOP "$droverd" 2>/dev/null || true
-sleep 2		# how long it stands
+sleep 2		# the length of the stall
 kill -CONT "$droverd" 2>/dev/null || true
 wait "$droverd" || fail "ended with status $? after a stall"
 rm -f "$run"/*
 
-# A stopped one as well.
+# A stopped child is killed too.
 start_droverd -f "$work/patient.conf"
 await 10 'the processes up' all_up
 core=$(pid_of core)
@@ -54,7 +54,7 @@ stop_parent
 ended "$core" || fail 'the stopped one is left'
 rm -f "$run"/*
 
-# What a process leaves behind goes with it, even in another session.
+# Descendants of a child are killed, even in another session.
 does gpu leaver
 start_droverd -f "$work/patient.conf"
 await 10 'the processes up' all_up
@@ -65,8 +65,8 @@ stop_parent
 ended "$left" || fail 'what gpu left behind is left'
 rm -f "$run"/*
 
-# Ctrl-C twice does not wait.  After one the router has an hour, so that droverd
-# is there for the second.
+# A second Ctrl-C exits without waiting.  The router gets an hour after the
+# first, so droverd is still running for the second.
 does core stubborn
 does router stubborn
 start_droverd -f "$work/patient.conf"
@@ -79,7 +79,8 @@ await 10 'the end without waiting' ended "$droverd"
 wait "$droverd" || fail "ended with status $?"
 rm -f "$run"/*
 
-# kill -9 of the parent: no orphans, not even a stopped or stubborn one.
+# kill -9 of the parent leaves no orphans, even if they are stopped or ignore
+# SIGTERM.
 does gpu stubborn
 start_droverd
 await 10 'the processes up' all_up
@@ -89,7 +90,7 @@ kill -KILL "$droverd"
 await 10 'the core gone with its parent' ended "$core"
 await 10 'gpu gone with its parent' ended "$gpu"
 
-# And the directory is free for the next one.
+# The next droverd can use the directory.
 rm -f "$run"/*.do "$run"/*.heard
 start_droverd -f "$work/patient.conf"
 await 10 'the next droverd' all_up

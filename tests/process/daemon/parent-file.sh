@@ -1,6 +1,6 @@
 #!/bin/bash
-# droverd begins without a configuration; one that is written later is in force
-# after a reload, also what the parent does with it.
+# droverd starts without a configuration file.  A file that is created later
+# takes effect at a reload, including the settings that the parent applies.
 . "$(dirname "$0")/../lib/library.sh"
 command -v jq >/dev/null || skip "jq is not here"
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What droverd says to a service manager.
+# Test the notifications that droverd sends to the service manager.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -14,11 +14,11 @@ watchdog_times() {
 	[ "$(grep -c WATCHDOG=1 "$work/notify.log")" -ge "$1" ]
 }
 
-# Not ready before the core is.
+# droverd is not ready until the core is.
 does core silent
 does gpu absent
-# The socket holds some ten messages, and more are lost: signs of life must not
-# fill it while the listener waits for a processor.
+# The socket buffers about ten messages and drops the rest.  Watchdog messages
+# must not fill it while the listener waits for a CPU.
 export NOTIFY_SOCKET="$work/socket" WATCHDOG_USEC=3000000
 start_droverd
 await 10 'a status' said 'STATUS=core starting, router up, effector up, recorder up, gpu absent (.*nothing'
@@ -32,7 +32,7 @@ await 10 'ready' said READY=1
 await 10 'the status' said 'STATUS=core up, router up, effector up, recorder up, gpu absent'
 await 10 'signs of life' watchdog_times 3
 
-# The processes must not speak for the service.
+# Children must not be able to send notifications for the service.
 tr '\0' '\n' <"/proc/$(pid_of core)/environ" |
     grep -E 'NOTIFY_SOCKET|WATCHDOG' && fail 'inherited by the core'
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Processes that die are started again, and the core hears about it.
+# droverd restarts children that die, and informs the core.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -7,7 +7,7 @@ start_droverd
 await 10 'the processes up' all_up
 heard "told parent state 2 pid $droverd" || fail 'parent not told'
 
-# Each process, killed, comes back and says how it ended.
+# A killed child is restarted, and the cause of its exit is reported.
 for name in gpu core; do
 	old=$(pid_of $name)
 	kill -KILL "$old"
@@ -16,7 +16,7 @@ for name in gpu core; do
 	    heard "told $name state 2 pid .* restarts 1 .*signal 9 (SIGKILL)"
 done
 
-# A core that comes back is told about everything again.
+# A restarted core receives the status of all processes again.
 await 10 'gpu told to the new core' heard_times 2 \
     'told gpu state 2 pid .* restarts 1'
 await 10 'the parent told to the new core' heard_times 2 'told parent'
@@ -27,13 +27,13 @@ for name in core gpu; do
 	await 10 "$name to hear SIGHUP" grep -q 'signal 1' "$run/$name.heard"
 done
 
-# A process that refuses its configuration is not started again fast ...
+# A child that rejects its configuration gets the longest back-off.
 does gpu exit 78
 kill -KILL "$(pid_of gpu)"
 await 10 'the refusal' heard 'told gpu state 3 .*exit 78: configuration'
 logged 'gpu: exit 78.*again in [23][0-9]\.' ||
     fail 'not the longest back-off'
-# ... but at once after a SIGHUP.
+# SIGHUP cancels the back-off.
 does gpu up
 starts=$(grep -c 'gpu: starting' "$work/droverd.log")
 kill -HUP "$droverd"
@@ -46,7 +46,7 @@ await 10 'the recorder to restart' runs_anew recorder "$old"
     fail 'SIGHUP did not cancel the back-off'
 await 10 'gpu up after SIGHUP' heard 'told gpu state 2 pid .*exit 78'
 
-# Nothing to do on this machine is no fault, and said once.
+# A child with no work on this machine is not a failure, and is logged once.
 does gpu absent
 kill -KILL "$(pid_of gpu)"
 await 10 'gpu absent' heard 'told gpu state 6 pid 0 .*nothing here'
@@ -55,7 +55,7 @@ await 10 'a second look' heard_times 2 'told gpu state 6'
 [ "$(grep -c 'gpu: absent' "$work/droverd.log")" -eq 1 ] ||
     fail 'absent was said more than once'
 
-# A process that cannot be run says so.
+# A program that cannot be executed is reported.
 does gpu up
 rm "$libexec/drover-gpu"
 kill -HUP "$droverd"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A model server at rest is left at rest: with droverd an Ollama unloads its
-# model, and a llama-server falls asleep, just when they do without it; both are
-# asked hardly anything meanwhile.
+# droverd does not keep idle model servers awake.  Ollama unloads its model, and
+# llama-server goes to sleep, at the same time as without droverd.  Both get
+# very few probes meanwhile.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -23,7 +23,7 @@ ask_llama() {
 	real_post /completion '{"prompt":"a b c","n_predict":3}' >/dev/null
 }
 
-# Without a question: its runner has ended.
+# Check for the runner's exit, because a request would disturb the server.
 ollama_rests() {
 	! pgrep -P "$real_pid" -f 'runner --model'
 }
@@ -37,16 +37,16 @@ llama_rests() {
 	[ "$(times_asleep)" -gt "$slept" ]
 }
 
-# rests SERVER: if not, it was still awake at $awake.
+# rests SERVER: succeed if it is asleep, and otherwise set $awake to now.
 rests() {
 	local now
 	now=$(now_ms)
 	"$1_rests" || { awake=$now; false; }
 }
 
-# rest_ms SERVER: from the end of a request until it rests, as LEAST-MOST, for
-# this script may stand still at either end.  The first request loads the model,
-# so that the second is short.
+# rest_ms SERVER: print the time from the end of a request until the server
+# sleeps, as MIN-MAX, because this script may stall at either end.  The first
+# request loads the model, so that the second is short.
 rest_ms() {
 	local sent answered awake
 	"ask_$1"
@@ -116,7 +116,7 @@ for attempt in 1 2 3; do
 	await 30 "droverd to exit" gone "$droverd"
 	rm -rf "$work/run" "$work/state"
 done
-# One question in ten seconds, and three once after it has unloaded.
+# Allow one probe every ten seconds, plus three after the model is unloaded.
 [ $(($(asked) - before)) -le $(((SECONDS - since) / 10 + 4)) ] ||
     fail "Ollama was asked $(($(asked) - before)) times while it rested"
 await 30 "that it sleeps is shown" eval '"$bin/droverstat" -j |

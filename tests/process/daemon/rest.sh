@@ -1,7 +1,7 @@
 #!/bin/bash
-# A droverd at rest has none of the libraries that it needs only now and then,
-# and its router does not sweep; both are back when they are needed.  A library
-# that cannot be loaded is told of, and costs no row.
+# An idle droverd has no rarely used libraries loaded, and its router slows its
+# sweep timer.  Both return on demand.  A library that cannot be loaded is
+# reported, and no samples are lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v curl >/dev/null || skip "curl is not here"
@@ -41,7 +41,7 @@ for name in core router effector recorder; do
 done
 ! grep /libcrypto "/proc/$(pid_of effector)/maps" || fail "the effector has it"
 
-# sweeps_every 'SECONDS, NANOSECONDS': the timer of the only worker.
+# sweeps_every 'SECONDS, NANOSECONDS': check the timer of the only worker.
 sweeps_every() {
 	grep -qsxF "it_interval: ($1)" "/proc/$(pid_of router)"/fdinfo/*
 }
@@ -54,7 +54,8 @@ curl -fsS --max-time 30 "$router/api/tags" | finds '"models"' ||
     fail "no answer after the rest"
 await 30 "the access log" grep -q /api/tags "$work/state/access.log"
 
-# An effect asks with libcurl: here the router, for want of a model server.
+# The effector loads libcurl on demand.  The router stands in for a model
+# server.
 printf '%s\n' 'node:' '  name: n1' 'backends:' '  - name: b' \
     "    url: $router" >"$work/effect.conf"
 probe() {
@@ -63,7 +64,7 @@ probe() {
 }
 output_has 'it does not have tiny' probe || fail "no question: $(probe 2>&1)"
 
-# Where it is built with GnuTLS it has another name, and no other calls.
+# The GnuTLS build of libcurl has another file name but the same interface.
 libcurl=$(ldd "$bin/drover-exporter" | awk '$1 ~ /^libcurl/ { print $3 }')
 : >"$work/broken/libcurl.so.4"
 ln -s "$libcurl" "$work/broken/libcurl-gnutls.so.4"

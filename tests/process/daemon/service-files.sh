@@ -1,11 +1,11 @@
 #!/bin/bash
-# The unit, the user and the directories as systemd's own tools see them.
+# systemd's own tools accept the unit, sysusers and tmpfiles files.
 . "$(dirname "$0")/../lib/library.sh"
 
 packaging=$DROVER_SOURCE/packaging
 command -v systemd-analyze >/dev/null || skip 'no systemd-analyze here'
 
-# The programs at the place that the unit names, for the verification.
+# The verification needs the program to exist at the path in the unit.
 root=$work/root
 mkdir -p "$root/usr/sbin"
 sed "s|@droverd@|$bin/droverd|" "$packaging/droverd.service.in" \
@@ -15,7 +15,7 @@ systemd-analyze verify --man=no "$work/droverd.service" \
 grep -q droverd.service "$work/verify.log" &&
     fail "systemd-analyze: $(grep droverd.service "$work/verify.log")"
 
-# The user and the directories, made in a root of the test's own.
+# Create the users and directories in a private root.
 mkdir -p "$root/etc" "$root/run" "$root/var/lib"
 if [ "$(id -u)" -ne 0 ]; then
 	echo 'SKIP: sysusers and tmpfiles need root'

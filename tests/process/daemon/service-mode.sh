@@ -1,5 +1,5 @@
 #!/bin/bash
-# As a service droverd keeps root and its processes run as another user.
+# In service mode, droverd stays root and its children run as another user.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -8,7 +8,7 @@ user=nobody
 uid=$(id -u $user 2>/dev/null) || skip "no user $user here"
 gid=$(id -g $user)
 
-# Where that user can run the programs, as if installed.
+# Put the programs where that user can run them.
 chmod 0755 "$work" "$libexec"
 cp "$bin/drover-gpu" "$libexec/drover-gpu"
 cp "$DROVER_BUILD/tests/libfake-nvml-new.so" "$work/fake.so"
@@ -54,16 +54,15 @@ for pid in "$core" "$gpu"; do
 	done
 done
 
-# Nothing but standard descriptors, the tie to the parent and its own.
-# (The core is stand-in, whose own is one signalfd, and a file while it notes
-# what it hears.)
+# A child has only the standard descriptors, the socket to the parent and its
+# own.  The stand-in core has one signalfd, and briefly opens its log file.
 has_no_others() {
 	(cd "/proc/$core/fd" && echo *) >"$work/descriptors.log"
 	[ "$(<"$work/descriptors.log")" = '0 1 2 3 4' ]
 }
 await 10 'no other descriptors' has_no_others
 
-# The directories let the writers write and the group read.
+# The service user can write to the directories, and its group can read them.
 for directory in "$run" "$work/state"; do
 	[ "$(stat -c '%u %g %a' "$directory")" = "$uid $gid 750" ] ||
 	    fail "$directory: $(stat -c '%u %g %a' "$directory")"
@@ -71,7 +70,7 @@ done
 [ "$(stat -c '%u %g %a' "$run/gpu.seg")" = "$uid $gid 640" ] ||
     fail "gpu.seg: $(stat -c '%u %g %a' "$run/gpu.seg")"
 
-# Restarts keep the user, and the death of root ends all.
+# A restarted child has the same user, and all children exit with the parent.
 kill -KILL "$core"
 await 10 'the core again' runs_anew core "$core"
 core=$(pid_of core)
@@ -80,13 +79,13 @@ kill -KILL "$droverd"
 await 10 'the core gone with its parent' ended "$core"
 await 10 'gpu gone with its parent' ended "$gpu"
 
-# The directories are good for the next start.
+# The directories can be reused at the next start.
 rm -f "$run"/core.heard
 start_droverd --service --user $user -f "$work/gpu.conf"
 await 10 'the next service' all_up
 stop_parent
 
-# A directory that is root's own is not given away.
+# A directory that belongs to root is not handed over to the service user.
 mkdir -m 0755 "$work/roots"
 got=0
 "$bin/droverd" --service --user $user -r "$work/roots" -s "$work/state" \
@@ -94,7 +93,7 @@ got=0
 [ "$got" -eq 73 ] || fail "status $got on a directory of root"
 [ "$(stat -c %u "$work/roots")" -eq 0 ] || fail 'it was given away'
 
-# The real core as that user: it publishes, and the group could read it.
+# The real core also runs as that user, and its segment is group-readable.
 cp "$bin/drover-core" "$libexec/drover-core"
 chmod 0755 "$libexec/drover-core"
 real=$work/real

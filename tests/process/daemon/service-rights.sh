@@ -1,7 +1,7 @@
 #!/bin/bash
-# What the unit leaves of root is enough: for a router with its own user, for
-# a model server of another user that is found, ended and started again, and
-# for a hook that resets a GPU.
+# The capabilities that the unit grants are sufficient to run the router as its
+# own user, to find and restart another user's model server, and to run a hook
+# that resets a GPU.
 . "$(dirname "$0")/../lib/library.sh"
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
@@ -20,7 +20,7 @@ mkdir -m 0755 "$work/libexec" "$work/hooks"
 install -m 0755 "$bin"/drover-{core,router,effector,recorder,rrd,gpu} \
     "$work/libexec"
 
-# A model server as far as an effector looks: it accepts.
+# For the effector, any process that accepts connections is a model server.
 port=$(free_port)
 cat >"$work/server" <<END
 #!/bin/sh
@@ -58,7 +58,7 @@ router=$(sed -n 's/.*router: up, process //p' "$work/droverd.log")
 [ "$(ps -o user= -p "$router")" = daemon ] ||
     fail "the router: $(ps -o user= -p "$router")"
 
-# effect OPERATION: what it says.
+# effect OPERATION: run the operation and print its output.
 effect() {
 	limited "$work/libexec/drover-effector" --act "$work/state" \
 	    "$work/drover.conf" "$1" n1 1.1.1 5 n1/one gpu/0 0 2>&1 || true
@@ -66,7 +66,7 @@ effect() {
 server() {
 	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
 }
-# It is found by its port alone.
+# Without its record, the server must be found by its port.
 former=$(server)
 rm "$work/state/effector/children/one"
 start restart effect backend.restart
@@ -77,15 +77,16 @@ another_serves() {
 await 20 'another in its place' another_serves
 await 20 'the record of it' test -e "$work/state/effector/children/one"
 
-# CAP_SYS_ADMIN is number 21; the driver asks for it.
+# The driver requires CAP_SYS_ADMIN, which is bit 21.
 got=$(effect gpu.reset)
 [ $((0x${got#rights } >> 21 & 1)) -eq 1 ] || fail "a hook has $got"
 
-# Without the rights to look into it, as in a container, it serves on too.
+# Without the capabilities to inspect the server, as in a container, droverd
+# leaves it running.
 kill -TERM "$droverd"
 wait "$droverd" || fail "the end was $?"
 kill -KILL "$(server)"
-# None is started while its port is held.
+# No server is started while the port is in use.
 none_serves() {
 	! another_serves
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A backend that ends right after it was started is started again without a
-# wait of minutes, and what is in the way until then says how it ends.
+# A backend that exits right after its start can be started again without
+# waiting for minutes.  While the earlier plan blocks that, the error says how
+# to end the plan.
 . "$(dirname "$0")/../lib/library.sh"
 command -v ss >/dev/null || skip "ss is not here"
 
@@ -20,7 +21,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-# end: the server, when it is up.
+# end: wait until the server is up, and kill it.
 end() {
 	await 30 "the backend is up" output_has ' up ' ctl backends
 	kill -KILL "$(ss -Hltnp "sport = :$port" |
@@ -31,7 +32,8 @@ end() {
 end
 ctl start n1/one -r 'it died' >"$work/first" || fail "$(cat "$work/first")"
 id=$(sed -n 's/^plan \([0-9]*\) .*/\1/p' "$work/first")
-# An end before the step has seen it answer would fail the plan at once.
+# If the server exited before the step saw it respond, the plan would fail at
+# once.
 await 30 "the plan has acted" output_has "^$id .*verifying" ctl plans
 end
 rc=0
