@@ -1,7 +1,7 @@
 #!/bin/bash
-# A drain of a node with a real llama-server and a real Ollama: what is in
-# flight is known from its slots and its connections, and the drain ends
-# when that is zero and not before.
+# Drain a node with a real llama-server and a real Ollama.  Requests in flight
+# are counted from slots and connections, and the drain finishes only when none
+# is left.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
@@ -11,13 +11,13 @@ export HOME="$work" DROVER_RUNTIME_DIRECTORY="$work/run" LC_ALL=C.UTF-8
 unset XDG_RUNTIME_DIR XDG_STATE_HOME XDG_CONFIG_HOME || true
 mkdir -m 0700 "$work/run" "$work/state"
 
-# shows TABLE NAME CONDITION: of its row in the segment, as jq has it.
+# shows TABLE NAME CONDITION: check a row of the segment with a jq condition.
 shows() {
 	"$bin/droverstat" -j | jq -e ".tables.$1[] |
 	    select(.name == \"$2\") | $3" | grep -q true
 }
 
-# How often a drain has ended.
+# Print the number of finished drains.
 ends() {
 	"$bin/droverstat" -e | grep -c -- node.drained || true
 }
@@ -99,7 +99,7 @@ await 20 "the Ollama" shows backend small \
     '.state == "up" and .in_flight == 0 and .slots_total == null'
 await 20 "nothing in flight on the node" shows node n1 '.in_flight == 0'
 
-# The last copy of a model goes only when the name is typed out.
+# Draining the last replica of a model requires typing the node's name.
 drain_at_terminal() {
 	printf '%s\n' "$1" | script -qec \
 	    "$bin/droverctl drain n1 -r 'new memory'" /dev/null \

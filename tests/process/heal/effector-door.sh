@@ -1,5 +1,5 @@
 #!/bin/bash
-# Only the core of its droverd and root may tell an effector anything.
+# The effector accepts commands only from its core's user and from root.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -13,10 +13,10 @@ socket=$run/effector.sock
 [ "$(stat -c '%U %a' "$socket")" = 'nobody 600' ] ||
     fail "$(stat -c '%U %a' "$socket")"
 
-# As if the file system had let everybody in.
+# Remove the protection of the file permissions.
 chmod 0755 "$run"
 chmod 0666 "$socket"
-# told USER: what it answers to a step that it refuses.
+# told USER: send an invalid step as USER and print the response.
 told() {
 	timeout 30 python3 - "$socket" "$(id -u "$1")" <<-'END'
 	import json, os, socket, sys

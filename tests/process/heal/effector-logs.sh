@@ -1,6 +1,7 @@
 #!/bin/bash
-# Whose log the effector reads where nothing names one: what the server writes
-# to, if its own user may read that, and never that of who listens for it.
+# If no log is configured, the effector reads the file that the server writes
+# to, provided that the server's user can read it.  It never reads a proxy's
+# log.
 . "$(dirname "$0")/../lib/library.sh"
 
 command -v jq >/dev/null || skip "jq is not here"
@@ -15,7 +16,7 @@ port=$(free_port)
 printf '%s\n' 'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
     >"$work/drover.conf"
 
-# listen NAME FILE FLAGS: user daemon listens, with FILE as his output.
+# listen NAME FILE FLAGS: listen as the user daemon, with FILE as the output.
 listen() {
 	start listener python3 -c 'import os, signal, socket, sys
 port, name, path, flags = sys.argv[1:]
@@ -35,7 +36,7 @@ signal.pause()' "$port" "$@"
 runs_as_daemon() {
 	grep -q '^Uid:[[:space:]]*1[[:space:]]' "/proc/$listener/status"
 }
-# answers FILTER: what the effector says of the log is so.
+# answers FILTER: check the effector's response, and stop the listener.
 answers() {
 	echo '{"backend":"one","url":"","limit":9,"after":""}' |
 	    "$bin/drover-effector" --log "$work" "$work/drover.conf" \
@@ -49,10 +50,10 @@ listen server "$work/open" O_WRONLY
 answers '.lines == ["for everybody"]'
 listen server "$work/secret" O_PATH
 answers '.problem | test("name its unit or its log")'
-# He may write there, and not read.
+# The user can write to the file but cannot read it.
 listen server "$work/secret" O_WRONLY
 answers '.problem | test("name its unit or its log")'
-# What he was given to read is not what he writes.
+# A file that is open only for reading is not the server's output.
 listen server "$work/open" O_RDONLY
 answers '.problem | test("name its unit or its log")'
 listen nginx "$work/open" O_WRONLY

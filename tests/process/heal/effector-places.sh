@@ -1,6 +1,7 @@
 #!/bin/bash
-# The effector of a service is root, its state directory is not: wherever the
-# user of the service leads it, it writes only where root alone can.
+# In service mode the effector runs as root, but the state directory belongs to
+# the service user.  The effector must write only to directories that root
+# controls, whatever links that user creates.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/parent-library.sh"
 
@@ -10,7 +11,7 @@ id -u $user >/dev/null 2>&1 || skip "no user $user here"
 chmod 0755 "$work" "$libexec"
 install -m 0755 "$bin/drover-effector" "$libexec/drover-effector"
 
-# A backend that says who it is, and listens.
+# This backend prints a line and listens.
 port=$(free_port)
 cat >"$work/server" <<END
 #!/bin/sh
@@ -29,13 +30,14 @@ run_service() {
 	await 10 'the effector up' logged 'effector: up'
 	await 20 'its backends seen to' has_looked
 }
-# What starts the backends has ended; where all run it says nothing.
+# Succeed once the helper that starts backends has exited.  It logs nothing if
+# all of them are already running.
 has_looked() {
 	! pgrep -f "^drover-effector --act $work/state " >/dev/null
 }
 
-# As user nobody would have it: links to where only root can write, and what a
-# droverd of that user knew.
+# Set up what the user nobody could have left: links to a directory of root, and
+# the journal of a droverd that ran as that user.
 state=$work/state
 mkdir -m 0750 "$state"
 mkdir -m 0700 "$state/effector"
@@ -70,13 +72,13 @@ test -s "$state/effector/children/one" || fail 'no record of the backend'
 logged 'effector can be written by others: set aside as effector.former.1' ||
     fail 'not said'
 
-# What stands there is root's now; it stays, and is used again.
+# The directory now belongs to root, so it is kept and reused.
 kill -TERM "$droverd"
 wait "$droverd"
 run_service
 logged 'set aside' && fail 'its own directory was set aside'
 
-# Exchanged while it runs.
+# Replace the directory while the effector runs.
 mv "$state/effector" "$state/moved"
 ln -s "$work/roots" "$state/effector"
 kill -TERM "$droverd"

@@ -1,13 +1,13 @@
 #!/bin/bash
-# Who runs a model server that the effector of a service starts: whom the
-# configuration names, else who ran it before, and never root by itself.
+# The effector starts a model server as the configured user, or else as the user
+# who last ran it.  It never chooses root by itself.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
 [ "$(id -u)" -eq 0 ] || skip 'service mode needs root'
 id -u nobody daemon >/dev/null 2>&1 || skip 'no users nobody and daemon here'
 real_install
-# Where other users can run it.
+# Put the server where other users can run it.
 chmod 0755 "$work"
 cp -al "$real/llama.cpp" "$work/llama" 2>/dev/null ||
     cp -a "$real/llama.cpp" "$work/llama"
@@ -28,7 +28,7 @@ configure() {
 	    "    url: http://127.0.0.1:$port" "    command: $work/server" \
 	    "$@" >"$work/drover.conf"
 }
-# The state directory is that of a service.
+# In service mode, the state directory belongs to the service user.
 mkdir "$work/state"
 chown nobody "$work/state"
 # effect CODE OPERATION
@@ -54,7 +54,7 @@ said() {
 	grep -q "$1" "$work/effect.log" || fail "$(cat "$work/effect.log")"
 }
 
-# Whoever listens there while it is down is not who runs it.
+# The owner of another process on the port is not taken for the server's user.
 configure
 start stranger setpriv --reuid daemon --regid daemon --clear-groups \
     perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(Listen => 5,
@@ -68,7 +68,7 @@ effect 0 backend.start
 kill -KILL "$stranger"
 await 10 'the end of the stranger' gone "$stranger"
 
-# An older droverd had started it as root.
+# An older droverd started the server as root.
 start server "$work/server"
 await 60 'a server of root' server_answers
 runs_as root
@@ -79,7 +79,7 @@ effect 0 backend.restart
 runs_as $usual
 said "one: nothing says who runs it, .* user $usual, and not as root"
 
-# Whom the configuration names, root as well.
+# The configured user is used, even if it is root.
 configure '    user: daemon'
 effect 0 backend.restart
 runs_as daemon
@@ -88,26 +88,26 @@ tr '\0' '\n' <"/proc/$(server)/environ" | grep -qx 'USER=daemon' ||
 configure '    user: root'
 effect 0 backend.restart
 runs_as root
-# What the effector alone needs: CAP_SYS_PTRACE, CAP_SYS_ADMIN, CAP_SETPCAP.
+# CAP_SYS_PTRACE, CAP_SYS_ADMIN and CAP_SETPCAP are only for the effector.
 bounds=$(sed -n 's/^CapBnd:[[:space:]]*//p' "/proc/$(server)/status")
 [ $((0x$bounds & (1 << 19 | 1 << 21 | 1 << 8))) -eq 0 ] ||
     fail "a server of root may have $bounds"
 
-# Who ran it when it was seen last, though it has ended since.
+# The last known user is used, even after the server has exited.
 kill -KILL "$(server)"
 configure
 effect 0 backend.restart
 runs_as daemon
 ! grep -q 'nothing says' "$work/effect.log" || fail 'it was known'
 
-# A user that there is not is refused before anything is started.
+# The configuration check rejects an unknown user.
 configure '    user: drover-no-such-user'
 ! "$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 ||
     fail 'no such user, and no complaint'
 grep -q 'drover.conf:5:11: backends\[0\].user: there is no user' \
     "$work/check.log" || fail "$(cat "$work/check.log")"
 
-# Who is not root starts it as himself, or not at all.
+# An unprivileged effector cannot start a server as another user.
 mkdir -m 0755 "$work/own"
 install -m 0755 "$bin/drover-effector" "$work/own"
 chown -R daemon "$work/own"

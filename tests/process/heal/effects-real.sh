@@ -1,7 +1,7 @@
 #!/bin/bash
-# What the effector does itself, on the real servers: models are loaded and
-# unloaded, a runner that hangs is ended, a restart is proven by a token, and
-# ends what the former server left and nobody else's.
+# Test the effector's built-in operations on real servers.  It loads and unloads
+# models, kills a hung runner, and verifies a restart by generating a token.  A
+# restart kills the leftovers of the previous server and no other process.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 command -v jq >/dev/null || skip "jq is not here"
@@ -12,7 +12,7 @@ cleanup_test() {
 	real_end
 }
 
-# effect CODE TEXT OPERATION [ARGUMENT]: it ends with that code, and says so.
+# effect CODE TEXT OPERATION [ARGUMENT]: require that exit status and output.
 effect() {
 	local code=$1 text=$2 rc=0
 	PATH=$work/path:$PATH timeout 60 "$bin/drover-effector" --act \
@@ -21,7 +21,7 @@ effect() {
 	[ "$rc" -eq "$code" ] && grep -q "$text" "$work/effect.out" ||
 	    fail "$3 ${4:-}: $rc, $(cat "$work/effect.out")"
 }
-# configure LINE...: of the backend at real_url.
+# configure LINE...: configure the backend at $real_url with these extra lines.
 configure() {
 	printf 'backends:\n  - name: one\n    url: %s\n' "$real_url" \
 	    >"$work/drover.conf"
@@ -29,13 +29,13 @@ configure() {
 		printf '    %s\n' "$line" >>"$work/drover.conf"
 	done
 }
-# loaded MODEL FILTER: it is in the memory of the Ollama, and is so.
+# loaded MODEL FILTER: succeed if Ollama has the model loaded and it matches.
 loaded() {
 	curl -fs --noproxy '*' -m 30 "$real_url/api/ps" | jq -e \
 	    --arg model "$1" "[.models[] | select(.name == \$model)][0] |
 	    . != null and ($2)" >/dev/null
 }
-# runner MODEL: the process that computes for it in the server at real_port.
+# runner MODEL: print the process id of the model's runner for $real_port.
 runner() {
 	local blob
 	blob=$(real_post /api/show "{\"model\":\"$1\"}" |
@@ -48,15 +48,16 @@ runner() {
 serves_at() {
 	ss -Hltnp "sport = :$1" | sed -n 's/.*pid=\([0-9]*\).*/\1/p'
 }
-# kill_server PORT: one that is still dying would be ended with its runner,
-# which then is nothing that it left.
+# kill_server PORT: kill a server and wait for its exit.  A server that is still
+# exiting would be stopped along with its runner, which then would not count as
+# a leftover.
 kill_server() {
 	local pid
 	pid=$(serves_at "$1")
 	kill -KILL "$pid"
 	await 20 "the end of the server at $1" gone "$pid"
 }
-# is_asked RUNNER: something lies unread at its port.
+# is_asked RUNNER: succeed if the runner's port has unread data.
 is_asked() {
 	local port
 	port=$(tr '\0' ' ' <"/proc/$1/cmdline" |
@@ -72,7 +73,8 @@ for name in ollama old-ollama; do
 	real_models vectors
 	configure "models: vectors:latest"
 
-	# The configuration wants one in memory; the other goes as ever.
+	# The configured model is pinned in memory, and the other one expires as
+	# usual.
 	effect 0 "tiny:latest is in memory, and generates" model.load \
 	    tiny:latest
 	effect 0 "in memory" model.load vectors:latest
@@ -83,8 +85,8 @@ for name in ollama old-ollama; do
 	effect 20 "does not have none" model.load none:latest
 	effect 0 "gave .* MiB back" model.unload vectors:latest
 
-	# One that hangs lets go for no request: its runner is ended, and the
-	# server goes on.
+	# A hung runner does not unload on request.  It is killed, and the
+	# server keeps running.
 	hung=$(runner tiny:latest)
 	kill -STOP "$hung"
 	real_post /api/generate "$short" \
@@ -95,7 +97,8 @@ for name in ollama old-ollama; do
 	await 20 "the end of the runner" gone "$hung"
 	effect 0 "generates" model.load tiny:latest
 
-	# Killed, it leaves its runner; so does another, which is not ours.
+	# A killed server leaves its runner behind.  So does an unrelated
+	# server.
 	one_port=$real_port one_url=$real_url left=$(runner tiny:latest)
 	real_start ollama 0
 	real_post /api/generate "$short" \
@@ -111,7 +114,8 @@ for name in ollama old-ollama; do
 	kill -0 "$others" || fail "the runner of another server was ended"
 	loaded tiny:latest true || fail "tiny is not in memory"
 
-	# Of one that drover started it knows the whole session.
+	# For a server that drover started, the leftovers are found by their
+	# session.
 	left=$(runner tiny:latest)
 	kill -STOP "$left"
 	kill_server "$one_port"
@@ -119,13 +123,14 @@ for name in ollama old-ollama; do
 	    backend.restart tiny:latest
 	await 20 "what it left is gone" gone "$left"
 
-	# It hangs: what was in memory is not asked of it, but named.
+	# A hung server cannot list its models, so they are passed as an
+	# argument.
 	kill -STOP "$(serves_at "$one_port")" "$(runner tiny:latest)"
 	effect 0 "it generates with 1 model" backend.restart tiny:latest
 	kill -KILL "$(runner tiny:latest)" "$others" "$(serves_at "$one_port")"
 done
 
-# A unit that does not stop is killed before systemd would do that.
+# A unit that does not stop is killed before systemd's own timeout.
 cat >"$work/path/systemctl" <<END
 #!/bin/sh
 echo "\$*" >>"$work/systemctl"
@@ -144,8 +149,8 @@ grep -q -- "kill -s KILL -- ollama.service" "$work/systemctl" ||
     fail "$(cat "$work/systemctl")"
 kill -KILL "$(serves_at "$one_port")"
 
-# A llama-server answers that it lives before it has read its model; one for
-# embeddings makes no token, and says so.
+# llama-server responds before it has loaded its model.  An embedding server
+# cannot generate a token, so a response is enough.
 real_start llama-server 0
 configure "command: $work/llama-server-$real_port"
 effect 0 "it generates" backend.restart

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A fault that is called wrong ends, and comes back with "fault right".
+# A fault that is marked wrong is cleared, and returns after "fault right".
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-# stands COUNT: of faults of the backend, at whose port nothing listens.
+# stands COUNT: succeed if the backend, which is down, has COUNT active faults.
 stands() {
 	has n1 faults "[.faults[] | select(.class == \"backend.crash\" and
 	    .state != \"cleared\" and .state != \"suspected\")] | length == $1"
@@ -18,7 +18,8 @@ await 60 'its priority' has n1 faults \
     'any(.faults[]; .target == "n1/gone" and .priority > 0)'
 await 60 'all to know of bars' has n1 cluster/status \
     '.state.feature_level >= 14'
-# New detectors are given two minutes to find it again; a bar does not wait.
+# Restarted detectors get two minutes to confirm a fault, but a raised threshold
+# applies at once.
 kill_core n1
 await 60 'the next core' stands 1
 fault=$(ask n1 faults | jq '.faults[] | select(.class == "backend.crash").id')

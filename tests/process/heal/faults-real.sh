@@ -1,13 +1,13 @@
 #!/bin/bash
-# Faults from their first symptom to their end: a real llama-server that is
-# killed and started again, and over a crash of droverd.
+# Follow a fault from its first symptom until it clears.  A real llama-server is
+# killed and restarted, and the fault survives a crash of droverd.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 
 real_install
 real_start llama-server 0
 port=$real_port
-# What is done about faults is for plans-real.
+# Disable healing, which plans-real.sh tests.
 cat >"$work/drover.conf" <<END
 node:
   name: n1
@@ -34,12 +34,12 @@ crash_id() {
 launch
 await 30 "the backend is up" backend_is up
 await 30 "the log is read" "$ctl" faults
-# Others may use up the memory of this machine, or its disk.
+# Other programs may exhaust this machine's memory or disk.
 "$ctl" -j faults | jq -e '.faults |
     all(.class | test("node.mem$|disk.full$"))' >/dev/null ||
     fail "wrong from the beginning: $("$ctl" faults)"
 
-# It dies: suspected, then open, and nothing else comes of it.
+# When the server dies, the fault is suspected and then open.
 kill -KILL "$real_pid"
 await 20 "it is suspected" fault backend.crash '.state == "suspected" or
     .state == "open"'
@@ -49,14 +49,14 @@ id=$(crash_id)
 await 20 "the segment shows it" output_has "^ *$id  open .*backend.crash" \
     "$bin/droverstat" -t fault
 
-# It comes back: the fault is cleared by who finds it well.
+# When the server returns, the detector clears the fault.
 real_start llama-server "$port"
 await 30 "the backend is up" backend_is up
 await 60 "it is cleared" fault backend.crash '.state == "cleared"'
 "$ctl" audit --object "fault/$id" | finds 'open -> cleared' ||
     fail "the audit: $("$ctl" audit --object "fault/$id")"
 
-# It dies again within ten minutes: the same one, which flaps.
+# A second crash within ten minutes reopens the same fault and counts as a flap.
 kill -KILL "$real_pid"
 await 20 "the same again" fault backend.crash '.state == "open" and
     .flaps == 1 and .id == '"$id"
@@ -70,7 +70,7 @@ await 10 "nothing is wrong with the node" severity info
 await 20 "it is open again" fault backend.crash '.state == "open"'
 await 10 "something is wrong with the node" severity critical
 
-# An operator has seen it, and it stands over a crash of everything.
+# An acknowledged fault survives a crash of all processes.
 "$ctl" acknowledge "$id" -r "on my way" >/dev/null || fail "acknowledge"
 left=$(cat "/proc/$droverd/task/$droverd/children")
 # shellcheck disable=SC2086

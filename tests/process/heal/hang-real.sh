@@ -1,11 +1,13 @@
 #!/bin/bash
-# A real model server that hangs is found, whoever asks it, and one that works
-# on a long prompt is left alone.
+# A hung real model server is detected whatever its clients do, and a server
+# that is processing a long prompt is left alone.
+#
 # Usage: hang-real.sh PROGRAMS [-s SERVERS] [-f FAULTS] [-c CALLERS] [-n TRIALS]
-#	SERVERS	ollama old-ollama llama-server
-#	FAULTS	stop (the server) runner (the engine, stopped) wait (a deadlock)
-#		loop (without end) prompt (a long one: no fault)
-#	CALLERS	retry, leave (after 4 s, and try again), none
+#	SERVERS	ollama, old-ollama, llama-server
+#	FAULTS	stop (stop the server), runner (stop the engine),
+#		wait (deadlock), loop (endless loop),
+#		prompt (a long prompt, which is not a fault)
+#	CALLERS	retry, leave (give up after 4 s and retry), none
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -30,7 +32,7 @@ mkdir -m 0700 "$work/run" "$work/state"
 
 cleanup_test() {
 	[ -z "${engine:-}" ] || kill -KILL "$engine" 2>/dev/null || true
-	# What was started by those that are gone.
+	# Kill the runners of servers that have exited.
 	pkill -KILL -f "$work/ollama-models" || true
 }
 
@@ -38,7 +40,7 @@ now_ms() {
 	echo $(($(date +%s%N) / 1000000))
 }
 
-# ask SECONDS TOKENS [PROMPT]: gives up after so many seconds.
+# ask SECONDS TOKENS [PROMPT]: send a request with that timeout.
 ask() {
 	printf '{"model":"%s","prompt":"%s","options":{"num_predict":%s}}' \
 	    "$model" "${3:-a b c}" "$2" |
@@ -46,7 +48,7 @@ ask() {
 	    -d @- 2>/dev/null
 }
 
-# Asks until there is a file quiet.
+# Send requests until $work/quiet exists.
 call() {
 	until [ -e "$work/quiet" ]; do
 		case $1 in
@@ -77,9 +79,9 @@ up() {
 	"$bin/droverctl" -j backends | jq -e '.backends[0].state == "up"'
 }
 
-# What is made to hang must compute: so a longer answer is on its way.
-# inject FAULT CALLER: the caller starts after that answer, so that the two do
-# not compete for the only slot.
+# inject FAULT CALLER: inject a fault.  A deadlock or a loop needs a computing
+# engine, so a long response is started first.  The caller starts after that
+# response, so that the two do not compete for the only slot.
 inject() {
 	if [ "$1" = wait ] || [ "$1" = loop ]; then
 		rm -f "$work/answer.log"
@@ -132,8 +134,8 @@ end() {
 	wait 2>/dev/null || true
 }
 
-# The server reads 4,000 tokens on one thread, which takes minutes, and is
-# answered: nothing is found all the while.
+# The server processes 4,000 prompt tokens on one thread, which takes minutes.
+# It must respond, and no fault may be raised meanwhile.
 long_prompt() {
 	local begun
 	begin "$1"

@@ -1,12 +1,12 @@
 #!/bin/bash
-# A fault becomes a plan: proposed, rejected, approved, carried out and
-# verified; rolled back by itself when it does not help; over kills of the
-# core and of the effector; with all of it in the audit.
+# A fault leads to a plan, which is proposed, rejected or approved, executed and
+# verified.  A plan that does not help is rolled back automatically, and a plan
+# survives kills of the core and the effector.  The audit log records all of it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 time_scale 4
 
-# The backend that drover runs itself.
+# drover starts this backend itself.
 backend llama
 cleanup_test() {
 	crash llama || true
@@ -35,7 +35,7 @@ policies:
     class: backend.crash
     allow: backend.restart
 END
-# A busy machine may have plans of its own.
+# A busy machine may cause unrelated plans.
 crash_plan() {
 	plan "$1" backend.crash
 }
@@ -65,14 +65,14 @@ await 10 "a guard shows" eval '"$bin/droverstat" -t plan -c guards |
 "$ctl" release "$("$ctl" -j holds | jq '.holds[0].id')" >/dev/null ||
     fail release
 
-# Nothing is done before somebody says so; not by another hash.
+# Nothing runs before approval, and an approval with the wrong hash is refused.
 "$ctl" approve "$id" --hash 00 2>"$work/hash.log" && fail "approved a 00"
 grep -q 3022 "$work/hash.log" || fail "$(cat "$work/hash.log")"
 "$ctl" reject "$id" 2>/dev/null && fail "rejected without a reason"
 [ -e "$work/ledger" ] && [ -s "$work/ledger" ] &&
     fail "it acted: $(cat "$work/ledger")"
 
-# What would come of it, and nothing of that is so.
+# A simulation shows the outcome and changes nothing.
 "$ctl" simulate --plan "$id" --approve | finds '^outcome: done; nothing' ||
     fail "$("$ctl" simulate --plan "$id" --approve)"
 "$ctl" simulate --plan "$id" --approve --outcome worse | finds \
@@ -86,7 +86,7 @@ crash_plan '.state == "proposed"' || fail "$("$ctl" plans)"
 echo "plan.approve plan/$id" >>"$work/acked"
 await 60 "it helped" crash_plan '.state == "succeeded" and .verdict == "helped"'
 fault backend.crash '.state == "resolved"' || fail "$("$ctl" faults)"
-# It is silent for a moment whenever a probe is late.
+# The backend is briefly silent whenever a probe is late.
 await 10 "the backend is up" backend_is up
 "$ctl" -j arms | jq -e '.arms[] | select(.strategy == "backend.restart" and
     .class == "backend.crash") | .tried == 1 and .helped == 1' >/dev/null ||
@@ -95,7 +95,7 @@ await 10 "the backend is up" backend_is up
     fail "not once: $(cat "$work/ledger")"
 await 20 "it is in the segment" output_has succeeded "$bin/droverstat" -t plan
 
-# What it was decided on can be asked again; and by which policy.
+# The decision can be replayed from its recorded input.
 "$ctl" why "$id" | finds 'make the same decision' ||
     fail "$("$ctl" why "$id")"
 "$ctl" -j why "$id" | jq -e '.now.same and
@@ -106,7 +106,7 @@ fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
     fail "$("$ctl" why "F$fault" 2>&1)"
 "$ctl" why 1 2>/dev/null && fail "why of no plan"
 "$ctl" why ../state.db 2>/dev/null && fail "why of another file"
-# As under another leader, which has not kept it.
+# Hide the recorded input, which a different leader would not have.
 mv "$work/state/inputs" "$work/inputs"
 for name in "$id" "F$fault"; do
 	output=$("$ctl" why "$name" 2>&1) && fail "why without its input"
@@ -116,7 +116,7 @@ mv "$work/inputs" "$work/state/inputs"
 "$ctl" policy | finds '^crashes applies to: backend.crash$' ||
     fail "$("$ctl" policy)"
 
-# One that does not help undoes itself, and a person is called.
+# A plan that does not help is rolled back, and the fault is escalated.
 touch "$work/broken-llama"
 crash llama
 proposed
@@ -128,12 +128,12 @@ await 30 "it is rolled back" crash_plan '.state == "rolled-back"'
 await 20 "the fault is escalated" fault backend.crash '.state == "escalated"'
 await 20 "a person was told" grep -q 'fault .* escalated' "$work/told"
 
-# Put right by hand it is cleared by who finds it well.
+# After a manual repair, the detector clears the fault.
 rm "$work/broken-llama"
 start backend "$work/llama"
 await 60 "it is cleared" fault backend.crash '.state == "cleared"'
 
-# Rejected, with its reason.
+# A rejection is recorded with its reason.
 kill -KILL "$last"
 crash llama || true
 proposed
@@ -144,13 +144,13 @@ crash_plan '.state == "rejected"' || fail "$("$ctl" plans --ended)"
     fail "$("$ctl" audit --object "plan/$id")"
 finish
 
-# Held against the invariants, by who can tell a breach.
+# Check the invariants, and check that the checker detects violations.
 check --acked "$work/acked" --ended
 "$DROVER_SOURCE/tests/check/mutants" "$work/state/state.db" "$work/ledger" \
     >"$work/mutants.log" || fail "$(cat "$work/mutants.log")"
 
-# The core and the effector are killed while a plan acts: it goes on, and
-# no step begins twice.
+# Kill the effector and the core while a plan runs.  The plan continues, and no
+# step starts twice.
 sed -i 's/    allow: backend.restart/&\n    stage: auto/' "$work/drover.conf"
 rm -rf "$work/state" "$work/ledger"
 mkdir -m 0700 "$work/state"
@@ -165,8 +165,8 @@ for who in drover-effector drover-core; do
 	await 100 "the plan ends well" crash_plan '.state == "succeeded"'
 	await 60 "the backend is up" backend_is up
 done
-# One that is stopped has no work that could be seen to fail: a canary tells,
-# and killing it is what brings it back.
+# A stopped server has no requests that could fail.  A canary detects it, and a
+# restart repairs it.
 sed -i 's/class: backend.crash/class: "backend.*"/' "$work/drover.conf"
 "$ctl" config reload >"$work/reload.log"
 signal_backend STOP llama

@@ -1,7 +1,7 @@
 #!/bin/bash
-# With service_restart false a backend that crashed is not restarted, though
-# the policy would have it done at once: a person is called, and told why.  An
-# operator can restart it, and so does drover once it may.
+# With service_restart set to false, a crashed backend is not restarted, even
+# under an automatic policy.  The fault is escalated with the reason.  An
+# operator can restart the backend, and drover does once the setting is enabled.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 time_scale 4

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two faults at once on a node, the second while the plan of the first is
-# rolled back; and people who decide on one plan at the same moment.
+# Test two simultaneous faults on one node, one of whose plans is rolled back,
+# and operators who decide on the same plan at the same moment.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 time_scale 4
@@ -36,7 +36,7 @@ launch
 await 60 "a is up" backend_is up a
 await 60 "b is up" backend_is up b
 
-# b dies while the plan for a is under way, and that one is undone.
+# b dies while the plan for a is running, and that plan is rolled back.
 mkfifo "$work/broken-a"
 crash a
 await 60 "a plan acts for a" plan '.state == "running"' backend.crash n1/a
@@ -53,7 +53,8 @@ await 20 "a person is called for a" fault backend.crash \
 fault backend.crash '.state == "resolved"' n1/b || fail "$("$ctl" faults)"
 backend_is up b || fail "b is not up"
 
-# Two say yes at once: one of them did.  One says yes and one no: either.
+# Of two simultaneous approvals, one takes effect.  With an approval and a
+# rejection, either may win.
 rm "$work/broken-a"
 start backend-a "$work/a"
 await 60 "a is well" fault backend.crash '.state == "cleared"' n1/a
@@ -92,7 +93,7 @@ one=$!
 decide reject other &
 wait "$one" $!
 case $(cat "$work/one.rc" "$work/other.rc" | tr '\n' ' ') in
-"0 0 ")	# Approved, and rejected before it started.
+"0 0 ")	# Approved, then rejected before it started.
 	plan '.state == "rejected"' backend.crash n1/a ||
 	    fail "both: $("$ctl" plans --ended)" ;;
 "0 "*)	await 60 "it helps" plan '.state == "succeeded"' \

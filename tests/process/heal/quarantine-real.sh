@@ -1,7 +1,7 @@
 #!/bin/bash
-# One of two Ollamas is stopped, and all that drover can do is to put it in
-# quarantine.  There it stays, also once drover knows how to restart it, until a
-# person has it restarted, as drover-backend-stuck(7) says.
+# One of two Ollamas is stopped, and the only available strategy is quarantine.
+# It stays quarantined, even after a restart command is configured, until an
+# operator restarts it as drover-backend-stuck(7) describes.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/healing-library.sh"
 real_install
@@ -12,7 +12,7 @@ cleanup_test() {
 real_start ollama 0
 one=$real_pid one_port=$real_port one_url=$real_url
 real_start ollama 0
-# configure TEXT: with that behind the backend "one".
+# configure TEXT: write the configuration with TEXT after the backend "one".
 configure() {
 	cat >"$work/drover.conf" <<-END
 	node:

@@ -1,9 +1,9 @@
 #!/bin/bash
-# Repairs that are not what they say, and one that is: a hook that lies, a
-# disk of models that is full, a long prompt that is left alone.  Needs root
-# for a small disk.
+# A long prompt causes no repair, a hook that falsely reports success is
+# detected, and a full model store is cleaned.  Needs root to mount a small file
+# system.
 
-# In mounts of its own, before anything is made that would be left.
+# Enter a mount namespace before creating anything that would need cleanup.
 [ "$(id -u)" -eq 0 ] || { echo "SKIP: needs root, to mount a small disk"
     exit 77; }
 [ -n "${DROVER_MOUNTS:-}" ] || exec env DROVER_MOUNTS=1 unshare -m "$0" "$@"
@@ -11,7 +11,7 @@
 . "$(dirname "$0")/../lib/healing-library.sh"
 mkdir -m 0700 "$work/hooks"
 
-# A store of models: one that is referred to, and rubbish of long ago.
+# Create a model store with one referenced blob.
 mkdir "$work/models"
 mount -t tmpfs -o size=32m none "$work/models" || skip "cannot mount"
 cleanup_test() {
@@ -25,7 +25,7 @@ printf '{"config":{"digest":"sha256:%s"},"layers":[]}' "$used" \
 head -c 1000000 /dev/zero >"$work/models/blobs/sha256-$used"
 touch -d '3 days ago' "$work/models/blobs/sha256-$used"
 
-# The hook says that it restarted it, and has not.
+# The hook reports success without restarting anything.
 cat >"$work/hooks/backend.restart" <<END
 #!/bin/sh
 echo restarted
@@ -57,7 +57,8 @@ END
 launch
 await 60 "the backend is up" backend_is up
 
-# A long prompt: it works, and answers nobody.  It is no fault to mend.
+# A server that is busy with a long prompt responds to nothing, but needs no
+# repair.
 kill -WINCH "$real_pid"
 await 30 "it is silent" backend_is silent
 await 60 "it goes on by itself" backend_is up
@@ -65,7 +66,7 @@ await 60 "it goes on by itself" backend_is up
     select(.strategy != "watch")] | length == 0' >/dev/null ||
     fail "a long prompt was treated: $("$ctl" plans --ended)"
 
-# The lie is found out: it did not help, and a person is called.
+# Verification finds that the hook had no effect, and the fault is escalated.
 kill -KILL "$real_pid"
 await 120 "the hook is not believed" plan \
     '.verdict == "no-effect" and .state == "rolled-back"' backend.crash
@@ -73,7 +74,7 @@ await 120 "the hook is not believed" plan \
     fail "$("$ctl" plan "$(newest)")"
 await 30 "a person is called" fault backend.crash '.state == "escalated"'
 
-# The disk runs full: what nothing refers to goes.
+# When the disk fills up, the unreferenced blob is removed.
 head -c 31000000 /dev/zero >"$work/models/blobs/sha256-$rubbish"
 touch -d '3 days ago' "$work/models/blobs/sha256-$rubbish"
 await 90 "the disk is cleaned" plan '.state == "succeeded"' disk.full

@@ -17,7 +17,7 @@ slow() {
 	    select(.class == "backend.slow") | .target'
 }
 
-# Whoever asks it asks again, until there is a file quiet.
+# Send requests until $work/quiet exists.
 call() {
 	until [ -e "$work/quiet" ]; do
 		curl -sS --noproxy '*' "$1/completion" -d '{"prompt":"on we go",

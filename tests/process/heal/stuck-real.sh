@@ -1,8 +1,8 @@
 #!/bin/bash
-# The only Ollama is stopped, as by a debugger, and drover does not know how to
-# start it.  Who asks is told soon, in the form of the API that was asked, and
-# the fault says what a person can do.  Once drover knows how to restart it
-# there is a plan for it after all.
+# The only Ollama is stopped, as by a debugger, and drover has no command to
+# restart it.  Clients get a prompt error in the format of their API, and the
+# fault says what an operator can do.  Once a command is configured, a plan is
+# proposed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/healing-library.sh"
 real_install
@@ -26,7 +26,7 @@ backends:
 END
 launch
 
-# ask PATH JSON: the status; the head and the body are in $work.
+# ask PATH JSON: print the status, and save the header and the body in $work.
 ask() {
 	curl -sS --noproxy '*' -m 60 -D "$work/head" -o "$work/body" \
 	    -w '%{http_code}' "http://127.0.0.1:$router$1" -d "$2"
@@ -37,7 +37,8 @@ chat='{"model":"tiny","max_tokens":3,
 answers() {
 	[ "$(ask /api/generate "$generate")" = 200 ]
 }
-# refused PATH JSON FILTER: soon, and with the reason there in the body.
+# refused PATH JSON FILTER: require a 503 with Retry-After, and the reason at
+# FILTER in the body.
 refused() {
 	[ "$(ask "$1" "$2")" = 503 ] || fail "$1: $(cat "$work/head")"
 	grep -qi '^Retry-After: [1-9]' "$work/head" ||
@@ -50,7 +51,7 @@ await 60 "an answer" answers
 kill -STOP "$server"
 refused /api/generate "$generate" .error
 refused /v1/chat/completions "$chat" .error.message
-# Who is told that a model is gone pulls it.
+# A 404 would make a client pull the model.
 refused /api/show '{"model":"tiny"}' .error
 
 await 60 "a person is called" fault backend.stuck '.state == "escalated"'
@@ -65,7 +66,7 @@ finish
 launch
 await 60 "there is a plan" plan \
     '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
-# A busy machine has faults and plans of its own.
+# A busy machine may cause unrelated faults and plans.
 id=$("$ctl" -j plans |
     jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
 "$ctl" approve "$id" >/dev/null || fail "it cannot be approved"

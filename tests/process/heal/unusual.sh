@@ -1,6 +1,7 @@
 #!/bin/bash
-# What is usual is learned from the series of a version that did not know it,
-# outlives a restart, and comes to the machine that takes the place of its node.
+# A node's baseline is learned from time series that an earlier version
+# recorded.  It survives a restart, and is passed to a machine that replaces the
+# node.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -13,7 +14,7 @@ knows_from() {
 	    "what is usual is known, from $1" "$work/n2.log"
 }
 
-# Twelve hours, up to now.
+# Create twelve hours of history that end now.
 series=$work/n2/state/rrd/n2/node.rrd
 now=$(($(date +%s) / 60 * 60))
 mkdir -p "${series%/*}"
