@@ -1,12 +1,11 @@
 #!/bin/bash
-# The entry for the backports is made from the one that serves the
-# release, with its mirror, components, key and options, and from no
-# other.
+# The APT backports entry is derived only from the entry for the release, and
+# keeps its mirror, components, key and options.
 . "$(dirname "$0")/../lib/library.sh"
 tools=$tests/../../tools
 
-# expect WHAT SCRIPT: the output for the text on standard input is that on
-# descriptor 3.
+# expect WHAT SCRIPT: run the awk script on standard input, and compare its
+# output with descriptor 3.
 expect() {
 	awk -v suite=bookworm -f "$tools/$2.awk" >"$work/got" 3<&-
 	diff -u - "$work/got" <&3 || fail "$1"

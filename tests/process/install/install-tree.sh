@@ -1,6 +1,6 @@
 #!/bin/bash
-# The installed tree, in a DESTDIR: what it holds, and that it runs from
-# there with its own library and processes.
+# Install into a DESTDIR.  Check that all files are present, and that drover
+# runs from there with the installed library and programs.
 . "$(dirname "$0")/../lib/library.sh"
 
 destination=$work/destination
@@ -9,7 +9,7 @@ DESTDIR=$destination cmake --install "$DROVER_BUILD" >"$work/install.log" ||
 prefix=$destination$(sed -n 's/^CMAKE_INSTALL_PREFIX:[A-Z]*=//p' \
     "$DROVER_BUILD/CMakeCache.txt")
 
-# Each PATTERN below the prefix is there.
+# Each pattern must match a file under the prefix.
 for pattern in bin/drover bin/droverctl bin/droverstat sbin/droverd \
     'libexec/drover/drover*core*' 'libexec/drover/drover*gpu*' \
     libexec/drover/drover-rrd \
@@ -25,14 +25,14 @@ for pattern in bin/drover bin/droverctl bin/droverstat sbin/droverd \
 	    fail "not installed: $pattern"
 done
 
-# Every page of the tree, written or made from the tables.
+# Every manual page is installed, including the generated ones.
 for page in "$DROVER_SOURCE"/man/*.[1-8] "$DROVER_SOURCE"/man/*.[1-8].in; do
 	page=$(basename "${page%.in}")
 	[ -f "$prefix/share/man/man${page##*.}/$page" ] ||
 	    fail "not installed: $page"
 done
 
-# No file names the build tree or the tree of the sources.
+# No installed file refers to the build or source tree.
 named=$(grep -rlF -e "$DROVER_BUILD" -e "$DROVER_SOURCE/" "$prefix" || :)
 [ -z "$named" ] || fail "names the build: $named"
 

@@ -1,7 +1,6 @@
 #!/bin/sh
-# libdrover as a third party meets it: installed somewhere, found through
-# pkg-config, compiled against with warnings as errors, linked to the shared
-# and to the static library.
+# Use libdrover as a third party would: install it, find it with pkg-config,
+# compile with -Werror, and link with both the shared and the static library.
 set -eu
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -10,7 +9,7 @@ mv "$scratch/at first" "$scratch/installed"
 PKG_CONFIG_PATH=$(dirname "$(find "$scratch/installed" -name libdrover.pc)")
 export PKG_CONFIG_PATH
 
-# expect PROGRAM: it runs, and tells what it misses.
+# expect PROGRAM: the program must run and report the missing segment.
 expect() {
 	if "$1" "$scratch/none" 2>"$scratch/said"; then
 		echo "$1: no error without a segment"
@@ -29,7 +28,7 @@ compile() {
 	cc -std=c11 -Wall -Wextra -Werror "$source" -o "$@"
 }
 
-# What pkg-config prints is words to be split.
+# The output of pkg-config must be split into words.
 # shellcheck disable=SC2046
 compile examples/nodes.c "$scratch/shared" \
 	$(pkg-config --cflags --libs libdrover)

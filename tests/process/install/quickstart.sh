@@ -1,7 +1,7 @@
 #!/bin/bash
-# quickstart, however it is left, leaves nothing behind; and a second one
-# is another console on the droverd that runs.  It works on a copy of the
-# tree, since it builds there.
+# quickstart leaves nothing behind, however it exits, and a second quickstart
+# opens another console on the running droverd.  The test uses a copy of the
+# tree, because quickstart builds in it.
 . "$(dirname "$0")/../lib/library.sh"
 
 command -v tmux >/dev/null || skip "tmux is not here"
@@ -24,7 +24,7 @@ cleanup_test() {
 	done
 }
 
-# The processes that run a program of this tree.
+# Print the ids of the processes that run a program from the copied tree.
 ours() {
 	for link in /proc/[0-9]*/exe; do
 		case $(readlink "$link" 2>/dev/null) in
@@ -41,8 +41,8 @@ nothing_left() {
 	none_runs && [ ! -e "$XDG_RUNTIME_DIR/drover" ]
 }
 
-# The script outlives what it stops, and tmux the script: the next session
-# would find its name taken, or its server ending.
+# tmux exits after quickstart, which exits after its processes.  Wait for tmux,
+# or the next session could find its name in use or its server exiting.
 await_no_tmux() {
 	await 30 "the end of tmux" output_has \
 	    'no server running\|error connecting' tmux -S "$socket" has-session
@@ -53,7 +53,7 @@ screen_has() {
 	    grep -q -- "$1"
 }
 
-# begin NAME [OPTION...]: a quickstart in a terminal.
+# begin NAME [OPTION...]: start quickstart in a tmux session.
 begin() {
 	local name=$1
 	shift
@@ -62,7 +62,7 @@ begin() {
 	    "exec $tree/quickstart $* 2>$work/$name.log"
 }
 
-# open NAME: the same, until its console shows the node.
+# open NAME: start quickstart and wait until its console shows the node.
 open() {
 	begin "$1"
 	await 60 "the console shows this node" \
@@ -73,7 +73,7 @@ script_pid() {
 	tmux -S "$socket" display-message -p -t "$1" '#{pane_pid}'
 }
 
-# The first builds; without a terminal it is one screen.
+# The first run builds the tree.  Without a terminal, it prints one screen.
 "$tree/quickstart" --once >"$work/once" 2>"$work/once.log" </dev/null ||
     fail "quickstart --once: exit $?"
 grep -q "$(hostname | cut -c1-8)" "$work/once" ||
@@ -103,7 +103,7 @@ kill -KILL "$(script_pid one)"
 await 30 "a killed quickstart leaves no process" none_runs
 rm -rf "$XDG_RUNTIME_DIR/drover"
 
-# Ctrl-Z gives the shell back, and fg the console.
+# Ctrl-Z returns to the shell, and fg returns to the console.
 await_no_tmux
 tmux -S "$socket" -f /dev/null new-session -d -s shell -x 80 -y 24 \
     "bash --norc -i"
@@ -133,7 +133,7 @@ await 30 "the second ends" one_is_left
 tmux -S "$socket" send-keys -t one q
 await 30 "the first stops everything" nothing_left
 
-# Several nodes on this machine are a cluster, as long as one looks at it.
+# --cluster runs several local nodes for as long as the console is open.
 "$tree/quickstart" --cluster 3 --once >"$work/three" 2>"$work/three.log" \
     </dev/null || fail "quickstart --cluster 3: exit $?"
 grep -q '3 nodes: 3 up ' "$work/three" || fail "not three: $(cat "$work/three")"
@@ -155,7 +155,7 @@ for wrong in "--cluster 1" "--cluster" "--cluster 3 -f /dev/null"; do
 	[ "$status" -eq 64 ] || fail "$wrong: exit $status"
 done
 
-# A port or a directory that it may not use: a line, and exit 1.
+# An unusable runtime directory is refused with a message.
 mkdir "$XDG_RUNTIME_DIR/drover"
 chmod 0777 "$XDG_RUNTIME_DIR/drover"
 ! "$tree/quickstart" --once >"$work/refused" 2>&1 </dev/null ||

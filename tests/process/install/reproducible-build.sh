@@ -1,5 +1,5 @@
 #!/bin/bash
-# The same sources give the same bytes, wherever they are built.
+# The same sources build to identical files in different directories.
 . "$(dirname "$0")/../lib/library.sh"
 
 # The first build compiles through an empty ccache, and the second without one.

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Requests wait for a model that one of two real Ollamas has and fills: after a
-# minute the other one is to fetch it, by a plan that somebody approves.
+# Requests queue for a model that only one of two real Ollamas has.  After a
+# minute, a plan to pull the model to the other Ollama is proposed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -25,7 +25,7 @@ ask() {
 }
 await 30 'the router to answer' output_has '"eval_count":1' ask 1
 
-# rows VERB FILTER: one of them is so.
+# rows VERB FILTER: succeed if any row that the verb lists matches.
 rows() {
 	"$bin/droverctl" -d "$work/run" -j "$1" |
 	    jq -e "any(.$1[]; $2)" >/dev/null

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A model should be on two backends and is on one, a real Ollama: the other
-# fetches it, by a plan, and the fault is over when it has it.  The other is a
-# program of ours: a real one would ask the registry in the internet.
+# A model should be on two backends, but only one, a real Ollama, has it.  A
+# plan pulls it to the other backend, which resolves the fault.  That backend is
+# a stand-in, because a real Ollama would contact the registry on the internet.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 

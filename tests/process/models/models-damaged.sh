@@ -1,7 +1,7 @@
 #!/bin/bash
-# A byte of a model changes on the disk of a real Ollama, which does not notice:
-# a plan fetches the file from the other node, and the model is what it was.
-# Where nobody has the file, all stays as it is and a person is called.
+# A model file of a real Ollama is corrupted without Ollama noticing.  A plan
+# fetches the file from another node and restores the model.  If no node has the
+# file, nothing is changed and the fault is escalated.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
 time_scale 4
@@ -13,7 +13,7 @@ collect_lines="  model_store: $work/n1-models" node_with_ollama n1 one \
 store=$work/n2-models
 collect_lines="  model_store: $store" seat=--plain node_with_ollama n2 two \
     "${settings[@]}"
-# Here tiny has the same weights, and is another model.
+# On n2, tiny has the same weights but a different manifest.
 real_post /api/create '{"model": "tiny", "from": "tiny", "system": "Be brief"}' |
     tail -n 1 | grep -q success || fail 'no system prompt'
 await_placement 2
@@ -22,7 +22,7 @@ await 60 'n2 to know who else has it' has n2 models '.models | any(.name ==
 manifest=$store/manifests/registry.ollama.ai/library/tiny/latest
 cp "$manifest" "$work/manifest"
 
-# rot FILE: its size and time stay.
+# rot FILE: corrupt a file without changing its size or modification time.
 rot() {
 	touch -r "$1" "$work/time"
 	printf '\125\252' | dd of="$1" bs=1 seek=$(($(stat -c %s "$1") - 2)) \

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A model that only a llama-server has, as a file, comes to the Ollama of
-# another node without the internet.
+# A model that exists only as a file of a llama-server is copied to the Ollama
+# of another node, without internet access.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -42,13 +42,13 @@ pull() {
 	curl -sSN --max-time 100 "http://$(router_of n2)/api/pull" \
 	    -d "{\"model\": \"$1\"}" >"$work/pull.log"
 }
-# is_made_of MODEL FILE: the Ollama has it so.
+# is_made_of MODEL FILE: succeed if Ollama's model uses that file as its blob.
 is_made_of() {
 	output_has "blobs/sha256-$(sha256sum <"$2" | cut -c 1-64)" \
 	    real_post /api/show "{\"model\": \"$1\"}"
 }
 
-# One that is silent for a moment is waited for.
+# The pull waits for a source that is briefly silent.
 kill -STOP "$one"
 await 60 'n2 to know that it is silent' has n2 backends \
     '.backends | any(.name == "one" and .state == "silent")'
@@ -65,8 +65,8 @@ output_has '"done":true' real_post /api/generate '{"model": "own",
     fail 'it does not generate'
 ! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
 
-# A file that has changed is another model, also while the Ollama has the one
-# that was removed in memory.
+# A changed file is a different model, even while Ollama still has the deleted
+# one in memory.
 curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
     -H 'Drover-Backend: n2/ollama' -d '{"model": "own"}'
 cp "$real/vectors.gguf" "$work/new.gguf"
@@ -74,7 +74,7 @@ mv "$work/new.gguf" "$work/own.gguf"
 pull own
 is_made_of own "$real/vectors.gguf" || fail 'it is the model of before'
 
-# What a backend names is given only where it is a model.
+# A path that a backend reports is served only if the file is a model.
 curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
     -H 'Drover-Backend: n2/ollama' -d '{"model": "own"}'
 echo secret >"$work/new.gguf"
@@ -91,8 +91,9 @@ grep -q '"error":"the Ollama makes no model of the file' "$work/pull.log" &&
     fail 'a broken file is not told, or pulled twice'
 ! output_has 127.0.0.1 curl -sS "$real_url/api/tags" || fail 'a name is left'
 
-# One of several, which is not loaded for that, by a plan: that a llama-server
-# beside the Ollama has the name is neither a source nor the end.
+# A plan copies one model of a multi-model server without loading it.  A
+# llama-server on the target node with the same model name counts neither as a
+# source nor as the finished copy.
 await 60 'all to know such plans' has n1 cluster/status \
     '.state.feature_level >= 11'
 await 60 'n1 to know the models of n2' has n1 backends \

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A model that the Ollama of one node has comes to that of another from there,
-# without the internet: by a pull that is like any other.
+# An ordinary pull copies a model from the Ollama of one node to that of
+# another, without internet access.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -13,7 +13,7 @@ real_models large
 at_first=$real_url
 found_cluster 'transfers:' '  bandwidth: 0B' \
     'backends:' '  - name: ollama' "    url: $at_first"
-# Nothing but this machine is reached.
+# The proxy setting blocks internet access.
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models" \
     HTTPS_PROXY=http://127.0.0.1:9
 at_second=$real_url
@@ -21,7 +21,8 @@ real_post /api/copy '{"source": "tiny", "destination": "own"}'
 join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
 await_keys 2
 
-# pull NODE MODEL: what the client is told is in $work/pull.
+# pull NODE MODEL: pull through the node's router, with the response in
+# $work/pull.
 pull() {
 	curl -sSN --max-time 200 "http://$(router_of "$1")/api/pull" \
 	    -d "{\"model\": \"$2\"}" >"$work/pull"
@@ -32,11 +33,12 @@ is_whole() {
 knows() {
 	curl -sS "http://$(router_of "$1")/api/tags" | grep -q "$2:latest"
 }
-# A router that does not know yet of its own Ollama sends a pull to the other.
+# A router that has not yet seen its own Ollama would send the pull to the
+# other.
 knows_both() {
 	knows n2 large && knows n2 own
 }
-# digest URL MODEL: of the manifest.
+# digest URL MODEL: print the digest of the model's manifest.
 digest() {
 	curl -sS "$1/api/tags" | jq -r ".models[] |
 	    select(.name == \"$2:latest\").digest"
@@ -53,14 +55,14 @@ grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
     fail 'it is another model there'
 no_name_is_left || fail "a name is left: $(cat "$work/tags")"
 
-# The node that gives it is killed, and comes back.
+# The sending node is killed and returns.
 remove() {
 	curl -sSf -X DELETE "http://$(router_of n2)/api/delete" \
 	    -H 'Drover-Backend: n2/ollama' -d "{\"model\": \"$1\"}" ||
 	    fail "$1 is not removed"
 	rm -f "$work/pull"
 }
-# At $slow it takes minutes, so that a kill comes in the middle.
+# At this rate the transfer takes minutes, so a kill always interrupts it.
 slow=3MB
 set_bandwidth() {
 	sed -i "s/bandwidth: .*/bandwidth: $1/" "$work/n1/drover.conf"
@@ -82,7 +84,7 @@ wait "$client" && is_whole ||
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'it is another model there'
 
-# So is the node that gets it: who asks again gets the rest.
+# The receiving node is killed, and a new pull resumes the transfer.
 give_at $slow
 remove large
 pull n2 large 2>"$work/cut" &
@@ -97,7 +99,7 @@ pull n2 large
 is_whole || fail "it does not go on: $(tail -n 5 "$work/pull")"
 await 30 'no temporary name to be there' no_name_is_left
 
-# An operator has it copied, which goes on by itself when the node comes back.
+# A copy that an operator requested resumes by itself when the node returns.
 remove large
 is_gone() {
 	"$bin/droverstat" -1 -d "$work/n1/run" -j -t model | jq -e '[
@@ -124,11 +126,11 @@ ctl n1 model copy large n2 -r again >"$work/copy" 2>&1 ||
     fail "$(cat "$work/copy")"
 ! ctl n1 model copy none n2 -r 'what is it?' >"$work/copy" 2>&1 ||
     fail 'a copy of nothing'
-# A step that does not find the model at its end would fetch it again.
+# Wait for the plan, whose step would fetch the model again if it were deleted.
 await 60 'the plan to have acted' has n1 plans \
     '.plans | all(.state != "running")'
 
-# What was damaged is refused, and not even named.
+# A corrupt model is rejected and is not listed.
 remove large
 blob=$(find "$work/first-models/blobs" -size +100M)
 printf damaged | dd of="$blob" bs=1 seek=300000000 conv=notrunc 2>"$work/dd"

@@ -1,14 +1,14 @@
 #!/bin/bash
-# A node passes on a model while it gets it.  Nodes that give it and nodes that
-# get it are killed in the middle: it goes on, and what arrives is whole.  What
-# is damaged arrives nowhere.
+# A node forwards a model while it is still receiving it.  Transfers resume and
+# complete when senders and receivers are killed, and no node accepts a corrupt
+# file.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/models-library.sh"
 
 real_install
-# So slow that nothing ends before n1 is let go faster.
+# No transfer finishes until the bandwidth of n1 is raised.
 models_cluster 60 400kB 0B n2 n3 n4
 
 download() {
@@ -21,7 +21,8 @@ download() {
 transfer() {
 	has "$1" transfers ".transfers[] | select(.id == \"$round-$1\") | $2"
 }
-# flows NODE [OTHER]: as that one is told.
+# flows NODE [OTHER]: succeed if OTHER, or NODE itself, sees data arriving at
+# NODE.
 flows() {
 	has "${2:-$1}" transfers ".transfers | any(.id == \"$round-$1\" and
 	    .state == \"running\" and .done > 0)"
@@ -33,7 +34,7 @@ arrives() {
 	await 120 "$1 to have it" transfer "$1" '.state == "done"'
 	lists "$1" && cmp "$blob" "$(blob_at "$1")" || fail "not whole at $1"
 }
-# pull NODE: in the background; sets client.
+# pull NODE: start a pull in the background and set $client.
 pull() {
 	curl -sSN "http://$(router_of "$1")/api/pull" -d '{"model": "padded"}' \
 	    -H "X-Request-Id: $round-$1" -H "Drover-Backend: $1/ollama" \
@@ -41,7 +42,8 @@ pull() {
 	client=$!
 }
 
-# These two have the places of n1, and the third gets it of one of them.
+# n2 and n3 occupy the upload slots of n1, so n4 gets the model from one of
+# them.
 begin_all() {
 	for node in n2 n3; do
 		download $node
@@ -75,7 +77,7 @@ done
 wait "$client"
 grep -q 'digest mismatch' "$work/n4.pull" || fail "$(<"$work/n4.pull")"
 
-# Another router of n1 has given no places.
+# Restart the router of n1, so that all its upload slots are free.
 round=sound
 mv "$work/sound" "$blob"
 set_bandwidth 400kB
@@ -86,13 +88,12 @@ await 60 'the router of n1 to end' ended "$former"
 await 60 'the next one' knows_padded n1
 begin_all
 
-# Another router takes up a download.
+# A replacement router resumes a download.
 kill -USR2 "$(pid_of_node "$other")"
 await 60 "the next router of $other to go on" \
     grep -q 'the download of padded goes on' "$work/$other.log"
 
-# Who passes it on is killed and stays away; who has it is killed and comes
-# back.
+# Kill the forwarding node and leave it down.  Kill the origin and restart it.
 kill_node "$giver"
 kill_node n1
 set_bandwidth 0B
@@ -102,7 +103,7 @@ wait "$client" && tail -n 1 "$work/n4.pull" | grep -q success ||
     fail "the client is not told: $(grep -v completed "$work/n4.pull")"
 arrives "$other"
 
-# The first of these was getting it, too.
+# The forwarding node was also receiving the model, and must resume that.
 ! lists "$giver" || fail "$giver names what is not whole"
 run_node "$giver"
 arrives "$giver"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# What only a model server's own words tell: a model that should be in the
-# memory of a real Ollama and is not, and nonsense instead of tokens, which
-# needs a program of ours.
+# Test faults that only a server's responses reveal: a model that should be
+# loaded in a real Ollama but is not, and garbage output, which needs the
+# stand-in.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 time_scale 4
@@ -34,13 +34,14 @@ routes:
 END
 launch
 
-# plan_for CLASS: its number.  A busy machine may have plans of its own.
+# plan_for CLASS: print the plan's id.  A busy machine may cause unrelated
+# plans.
 plan_for() {
 	"$ctl" -j plans | jq --arg class "$1" \
 	    'first(.plans[] | select(.class == $class)).id'
 }
 
-# Ollama has it on disk and loads it for the first who asks.
+# Ollama has the model on disk, and would load it only on the first request.
 await 60 "the model is missing" fault model.missing '.state == "planned" and
     .target == "n1/ollama" and .device == "tiny:latest"'
 await 10 "it is proposed to load it" plan '.state == "proposed" and
@@ -56,8 +57,8 @@ models_are() {
 	"$ctl" -j models | jq -e "any(.models[]; $1)" >/dev/null
 }
 
-# talk COMMAND...: three callers ask in turn, so that each of them reaches
-# both servers.
+# talk COMMAND...: send one request from each of three addresses, so that each
+# client reaches both servers in turn, and then run COMMAND.
 talk() {
 	local address
 	for address in 127.0.0.1 127.0.0.2 127.0.0.3; do
@@ -70,8 +71,8 @@ talk() {
 	"$@"
 }
 
-# Good answers first, then others.  Nobody asks it any more once that is known:
-# a canary tells that it is well.
+# The stand-in gives valid output first, and then garbage.  Once that is
+# detected it gets no more requests, so only a canary can clear the fault.
 real_url=$mad_url
 real_post /api/generate '{"model": "tiny", "prompt": "a", "stream": false}' \
     >"$work/generated.log"

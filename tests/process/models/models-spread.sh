@@ -1,6 +1,6 @@
 #!/bin/bash
-# Three nodes want a model that one has: it goes from there twice at most, and
-# the third gets it of the others.
+# Three nodes fetch a model that one node has.  The origin sends it at most
+# twice, and the third node gets it from the other two.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -8,7 +8,7 @@
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 real_install
-# ollama_of NODE: without the internet.
+# ollama_of NODE: start the node's Ollama without internet access.
 declare -A url_of
 ollama_of() {
 	real_start ollama 0 "OLLAMA_MODELS=$work/$1-models" \
@@ -18,8 +18,8 @@ ollama_of() {
 ollama_of n1
 real_models large
 found_cluster 'backends:' '  - name: ollama' "    url: ${url_of[n1]}"
-# A core that gets the log begins anew, and until it is back its router does not
-# learn who else gets the model.
+# Use non-members.  A core restarts when it becomes a member, and meanwhile its
+# router would not learn about other transfers of the model.
 for node in n2 n3 n4; do
 	ollama_of "$node"
 	seat=--plain join_node "$node" 'backends:' '  - name: ollama' \
@@ -44,14 +44,15 @@ for node in n2 n3 n4; do
 	    fail "$node does not have it: $(cat "$work/copy")"
 done
 
-# given NODE: how often all of it has left the node.
+# given NODE: print the blob bytes that the node has sent, as a multiple of the
+# model size.
 size=$(stat -c %s "$real/large.gguf")
 given() {
 	jq -s "map(select(.path | startswith(\"/api/v1/store/blobs\")) |
 	    .sent_bytes) | add // 0 | . / $size" \
 	    "$work/$1/state/access.log"
 }
-# more_from NODE TIMES: by a tenth at least.
+# more_from NODE TIMES: succeed if that multiple exceeds TIMES by more than 0.1.
 more_from() {
 	awk "BEGIN { exit !($(given "$1") > $2 + 0.1) }"
 }
@@ -61,8 +62,9 @@ for node in n1 n2 n3 n4; do
 	    fail "$node gave it $(given "$node") times"
 done
 
-# Who is alone in wanting it gets parts of it from several at once.  The router
-# answers the removal by a newer table than is awaited here.
+# A single receiver fetches parts from several nodes at once.  The router
+# handles the deletion with a table that is at least as new as the one awaited
+# here.
 await 60 'the plans to have acted' has n1 plans \
     '.plans | all(.state != "running")'
 await 30 'n4 to know that all have it' has n4 models \

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Requests wait for a model: it gets another copy by itself, which answers; and
-# the first goes while requests go on coming, of which none is lost.
+# When requests queue for a model, a second replica is added automatically and
+# serves them.  The first replica is then removed under load without losing a
+# request.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
 
@@ -15,7 +16,7 @@ await 60 'the model to be seen' has n1 models '.models | any(.name ==
 ctl n1 model want own 1-2 --idle 5s >/dev/null
 await 90 'the first copy' placed n1 '.ready == ["n1/ollama"]'
 
-# client NAME TOKENS PAUSE: one request after the other, while NAME.on is there.
+# client NAME TOKENS PAUSE: send requests one at a time while NAME.on exists.
 client() {
 	touch "$work/$1.on"
 	while [ -e "$work/$1.on" ]; do
@@ -34,7 +35,7 @@ await 120 'a second copy' placed n1 '.ready | length == 2'
 await 60 'it to answer' grep -q '^200 n2/ollama' "$work"/?.answers
 rm "$work"/?.on
 
-# The router of n1 would go on sending them to its own backend.
+# The router of n1 would keep sending these requests to its local backend.
 start few client few 20 0
 ctl n1 model want own 1 --labels two >/dev/null
 has_left() {

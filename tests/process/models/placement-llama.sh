@@ -1,6 +1,6 @@
 #!/bin/bash
-# Copies of a model on real llama-servers with several models: a server for it
-# is started where its file is, moves for a drain, and ends when it is idle.
+# Test placement on real multi-model llama-servers.  A model's server is started
+# where its file is, moves for a drain, and stops when it is idle.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
 time_scale 4
@@ -24,7 +24,8 @@ node_with_files n1 Wanted other
 seat=--plain node_with_files n2 Wanted other
 await_placement 2
 
-# runs_on NODE...: the servers themselves say so, and of no other model.
+# runs_on NODE...: succeed if the servers report the model as loaded on exactly
+# these nodes, and no other model.
 runs_on() {
 	local node
 	[ "$(for node in n1 n2; do

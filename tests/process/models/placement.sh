@@ -1,6 +1,6 @@
 #!/bin/bash
-# A model that is wanted comes to the nodes with its labels, by plans; it moves
-# before its node is drained, and comes back when its node is lost.
+# Plans place a wanted model on the nodes with the right labels.  The model
+# moves before its node is drained, and is placed again when its node is lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
 time_scale 4
@@ -28,10 +28,12 @@ refused 'no copies of that model are wanted' unwant own
 ctl n2 model want own:latest 1 --labels fast,huge --idle 2s >/dev/null
 await 90 'a fault that says why' has n1 faults '.faults | any(.class ==
     "placement.unmet" and .state != "suspected" and (.text | test("labels")))'
-# A new leader has the fault at once, and its own findings a tick later.
+# A new leader inherits the fault at once, but has its own findings a tick
+# later.
 await 30 'the list to say so' output_has 'own cannot be placed' ctl n3 placements
 
-# approve CLASS NODE OPERATION...: the plan that waits has these steps.
+# approve CLASS NODE OPERATION...: approve the proposed plan, which must have
+# these steps, and wait until it succeeds.
 waits() {
 	has "$asked" plans ".plans | any(.class == \"placement.$1\" and
 	    .node == \"$2\" and .state == \"proposed\")"
@@ -49,7 +51,7 @@ approve() {
 }
 asked=n1
 
-# It comes from the neighbour, and stays whoever asks it.
+# The model is pulled from another node, and requests do not unpin it.
 ctl n1 model want OWN 1 --labels new >/dev/null
 approve short n2 model.pull model.keep model.unload
 curl -sSf "http://$(router_of n3)/api/generate" -d '{"model": "Own",
@@ -60,12 +62,12 @@ await 60 'all to be well' is_quiet n1
 placed n1 '.ready == ["n2/ollama"] and .idle_ms == 2000' ||
     fail "$(ctl n1 placements)"
 
-# No other node could take it: a drain would not wait for that.
+# No other node is eligible, so a drain would not wait for a move.
 ctl n1 -j drain n2 --preview | jq -e '.preview.models[] |
     select(.name == "Own:latest") | .moves == false' >/dev/null ||
     fail "$(ctl n1 drain n2 --preview)"
 
-# The node serves until the model is ready on another.
+# The node keeps serving until the model is ready on another node.
 ctl n1 model want own 1 --labels fast >/dev/null
 output_has 'moved first' ctl n1 drain n2 --preview ||
     fail "$(ctl n1 drain n2 --preview)"
@@ -86,13 +88,13 @@ await 60 'n2 to let it go' has n1 models '.models | any(.name == "Own:latest"
     and .node == "n2" and .state == "stored")'
 ctl n1 undrain n2 >/dev/null
 
-# The node that has it, and leads, is lost: the next leader knows what is wanted.
+# The leader, which has the model, is lost.  The next leader places it again.
 ctl n1 cluster transfer n3 >/dev/null || true
 kill_node n3
 approve short n2 model.keep model.unload
 holds n2 Own || fail 'n2 does not hold it'
 
-# None is wanted: the last copy goes.
+# With a count of zero, the last replica is unloaded.
 ctl n1 model want own 0 >/dev/null
 approve idle n2 model.unload model.load
 lacks n2 Own || fail 'n2 holds it still'

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who speaks to an RPC server runs code there: its user is not root, nor is
-# what carries its bytes, and that lets in the user of the llama-server alone.
+# A client of an RPC server can run code on it.  Neither the server nor the
+# relay may run as root, and the relay accepts only the llama-server's user.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -25,7 +25,8 @@ join_node n2 'rpc:' '  head: n1' "  port: $((port_base + 4))" \
 log=$work/n1/state/backends/big.log
 await 60 'the group to start' grep -q '^rpc ' "$log"
 
-# users_below NODE NAME: of what that child of the effector has started.
+# users_below NODE NAME: print the users of the processes that this child of the
+# effector has started.
 users_below() {
 	ps -o user= --ppid \
 	    "$(cut -d' ' -f1 "$work/$1/state/effector/children/$2")" | xargs

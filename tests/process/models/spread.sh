@@ -1,8 +1,8 @@
 #!/bin/bash
-# A model on three machines: the group starts when every member answers, and
-# fails and drains as one.  The packaged llama.cpp has no RPC backend, so
-# tests/real/rpc.py makes its connections, unless DROVER_RPC names a directory
-# with a llama-server and an rpc-server that have one.
+# Spread a model over three hosts.  The group starts when every member responds,
+# and fails and drains as a unit.  The packaged llama.cpp has no RPC backend, so
+# tests/real/rpc.py imitates its connections, unless DROVER_RPC names a
+# directory with a llama-server and an rpc-server that support RPC.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 . "$tests/lib/real.sh"
@@ -26,18 +26,18 @@ with_rpc="$rpc_server $real/bin/llama-server"
 if [ -n "${DROVER_RPC:-}" ]; then
 	rpc_server=$DROVER_RPC/rpc-server
 	with_rpc=$DROVER_RPC/llama-server
-	# Over RPC it aborts when it shifts its context.
+	# With RPC, llama-server aborts when it shifts its context.
 	options="$options -c 16384"
 fi
 # member NODE HEAD
 member() {
 	join_node "$1" 'rpc:' "  head: $2" "  command: $rpc_server"
 }
-# backend NAME FILTER: as n1 shows it.
+# backend NAME FILTER: check the backend as n1 shows it.
 backend() {
 	has n1 backends ".backends[] | select(.name == \"$1\") | $2"
 }
-# waits_for TEXT: and no llama-server runs meanwhile.
+# waits_for TEXT: succeed if the group waits for TEXT and no llama-server runs.
 waits_for() {
 	backend big ".state == \"down\" and
 	    (.message | startswith(\"waits for $1\"))" &&
@@ -87,7 +87,7 @@ on_host n2 ss -Htln 'sport = 50052' | grep -q ' 127.0.0.1:50052 ' ||
     http://127.0.0.1:11435/api/v1/rpc)" = 404 ] ||
     fail 'a client is not refused at the RPC server'
 
-# The last copy of a model lies on n3 too.  Its drain waits for the request.
+# n3 holds part of the model's last replica, so its drain waits for the request.
 ! ctl n1 drain n3 -r kernel --yes >"$work/drain" 2>&1 ||
     fail "a part of the only copy is drained: $(cat "$work/drain")"
 grep -q "big-$$" "$work/drain" || fail "not named: $(cat "$work/drain")"
@@ -108,7 +108,8 @@ await 60 'n3 to be drained' has n1 nodes/n3 '.node.drain == "drained"'
 ctl n1 undrain n3 >/dev/null
 await 60 'an answer after the drain' answers n2
 
-# While nothing is asked, as well: the RPC server ends, the machine is gone.
+# The loss of an RPC server or of a host is also detected while the group is
+# idle.
 log=$work/n1/state/backends/big.log
 kill -KILL "$(rpc_server_of n2)"
 await 60 'the end of an RPC server to be seen' grep -q \

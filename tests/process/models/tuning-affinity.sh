@@ -1,6 +1,6 @@
 #!/bin/bash
-# Slots are free, and the mock has no cache: less affinity is shown to the
-# routers while it is tried, gains nothing, and is undone.
+# With free slots and a mock that has no cache, a trial of lower affinity is
+# published to the routers, gains nothing, and is rolled back.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/tuning-library.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Two real llama-servers with their defaults are each given one processor, as in
-# a container, and take threads for the whole machine all the same: fewer are
-# kept, first by one and then by its peer, and no request is lost.
+# Two real llama-servers are each confined to one CPU, as in a container, but
+# start threads for the whole machine.  A lower thread count is kept, first on
+# one and then on its peer, and no request is lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/tuning-library.sh"
@@ -19,7 +19,7 @@ found_cluster "${tuning[@]}" 'backends:' \
     "$(entry twin "$peer" "taskset -c 1 $server $peer" threads)"
 tokens=32 ask_pair
 
-# has_kept COUNT: backends.
+# has_kept COUNT: succeed if COUNT backends have kept a new thread count.
 has_kept() {
 	has n1 'plans?ended=yes' "[.plans[] | select(.state == \"succeeded\" and
 	    (.end_reason | test(\"^threads=[0-9]+ is kept\"))) | .target] |

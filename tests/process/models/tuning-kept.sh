@@ -1,7 +1,8 @@
 #!/bin/bash
-# Requests wait, and a backend on another node than the leader's does twice as
-# much with two slots: that is kept, also over a restart, until it is rolled
-# back.  The mock takes the same time for a token whatever the machine does.
+# Requests queue, and a backend on a node other than the leader doubles its
+# throughput with two slots.  The value is kept, also across a restart, until it
+# is rolled back.  The mock's time per token does not depend on the machine's
+# load.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/tuning-library.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A backend that drover cannot start makes twice the tokens with one request as
-# with the two that it has slots for.  That limit is kept while it serves on,
-# also over a restart of its core, until it is rolled back.
+# A backend that drover cannot start produces twice as many tokens with one
+# request as with two.  The lower limit is applied without interrupting it,
+# survives a restart of its core, and can be rolled back.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/tuning-library.sh"
 

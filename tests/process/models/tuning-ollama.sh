@@ -1,12 +1,12 @@
 #!/bin/bash
-# A real Ollama runs its model with the slots that are tried, and without them
-# after a rollback, and no request is lost.  What was kept of its other knobs
-# reaches the model too.
+# A real Ollama runs its model with the slot count of a trial, and with the
+# original count after a rollback.  No request is lost.  Kept values of other
+# parameters also reach the model.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/tuning-library.sh"
 
-# loaded_with PATTERN: as it told its runner, the last time.
+# loaded_with PATTERN: match the options that Ollama last gave its runner.
 loaded_with() {
 	grep -a 'Operation:commit' "$work/n1/state/backends/tuned.log" |
 	    tail -n 1 | tee "$work/loaded" | finds -- "$1"

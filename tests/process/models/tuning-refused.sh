@@ -1,7 +1,7 @@
 #!/bin/bash
-# A real llama-server does not start with a value, for the heads of the model are
-# too small for q8_0: it runs as before, no request is lost, and nobody is
-# called.
+# A real llama-server fails to start with a trial value, because the model's
+# attention heads are too small for q8_0.  It returns to its old settings, no
+# request is lost, and nothing is escalated.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/tuning-library.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The core that leads dies while a real llama-server runs with a value that is
-# tried: the next one has that undone, and no request is lost.
+# The leader's core dies while a real llama-server runs with a trial value.  The
+# next core rolls the trial back, and no request is lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/tuning-library.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# How full the cluster will be, from RRD files of four weeks that rrdtool
-# wrote: through droverctl, over TLS, and on the screen.
+# Test capacity forecasts from four weeks of RRD files made with rrdtool,
+# through droverctl, over TLS and in the console.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -10,7 +10,7 @@ take_ports
 state=$work/daemon
 mkdir -m 700 "$state"
 mkdir "$work/models"
-# The recorder is to leave the files as they are made here.
+# The recorder must not modify the files that the test creates.
 cat >"$work/drover.conf" <<END
 node:
   name: here
@@ -31,8 +31,8 @@ ctl() {
 	"$bin/droverctl" -d "$segments" "$@"
 }
 hour=$((EPOCHSECONDS / 3600))
-# series NODE FROM TO: from so many days ago until so many.  Its requests peak
-# at 30/s each day; its disk is as full as it is, and gains 12 % in a day.
+# series NODE FROM TO: create history from FROM to TO days ago.  Requests peak
+# at 30/s each day, and disk use grows by 12% per day up to its current value.
 series() {
 	local file=$state/rrd/$1/node.rrd
 	mkdir -p "$state/rrd/$1"
@@ -48,7 +48,8 @@ series() {
 		}
 	}' | xargs rrdtool update "$file"
 }
-# holds FILTER [OPTION...]: of the answer; row(NAME) is that resource.
+# holds FILTER [OPTION...]: check the forecast with a jq filter, in which
+# row(NAME) selects a resource.
 holds() {
 	local filter=$1
 	shift
@@ -75,14 +76,14 @@ await 60 "the link to the series" test -L "$segments/rrd"
 
 free=$(ctl -j node here | jq .node.store_free_share)
 
-# With too little history it says so, and forecasts no more than it can.
+# A short history is reported, and limits how far the forecast reaches.
 holds 'all(.resources[]; .peak == null) and .nodes_unrecorded == 1'
 says '^0 h of history; .* at least 3 d, and a 7 d forecast needs 14 d$'
 series here 6 0
 holds 'row("requests") | .ahead_seconds <= 3 * 86400 and (.peak | near(30))'
 says '^6 d of history: the forecast covers .*; a 7 d forecast needs 14 d$'
 
-# Whatever it holds, the disk is full within eight days.
+# Whatever its current use, the disk is full within eight days.
 series here 28 0
 holds 'row("slots") | (.peak | near(3)) and .ahead_seconds == 7 * 86400'
 holds '.first | .resource == "disk" and .node == "here" and
@@ -95,8 +96,8 @@ says '^first limit: disk of here, ' --in 10d
 says '^recommended: [0-9.]* [MGT]iB more disk on here' --in 10d
 says '^requests  *all .* 30\(\.0\)\?/s '
 
-# Requests of a node that has left count for their time; a damaged file does
-# not stop the rest.
+# The requests of a former node count for the time that it existed, and a
+# corrupt file does not affect the others.
 series former 28 2
 mkdir "$state/rrd/broken"
 head -c 5000 "$state/rrd/here/node.rrd" >"$state/rrd/broken/node.rrd"
@@ -109,7 +110,7 @@ says '4002 .*up to 42 days' --in 43d
 says '4021 .*nobody' --node nobody
 says 'soon' --in soon
 
-# Several at once are answered one after the other.
+# Concurrent requests each get their own response.
 askers=
 for i in 1 2 3 4; do
 	ctl -j capacity --in "${i}d" >"$work/answer$i" &
@@ -121,7 +122,7 @@ done
 [ "$(jq -sc 'map(.in_seconds / 86400)' "$work"/answer[1-4])" = '[1,2,3,4]' ] ||
     fail "answers were mixed up"
 
-# A viewer on another host, and the screen there.
+# A remote viewer gets the forecast with droverctl and in the console.
 await 60 "an account" ctl account put alice viewer
 (umask 077 && ctl -j account token alice --expires 1d | jq -r .token \
     >"$work/token")

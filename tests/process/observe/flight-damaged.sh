@@ -1,6 +1,6 @@
 #!/bin/bash
-# A spot of a file of the flight log is overwritten: what lies before and behind
-# it is read, and the damage is an event, once.
+# Part of a flight log file is overwritten.  The records before and after it
+# stay readable, and the damage raises one event.
 . "$(dirname "$0")/../lib/library.sh"
 export DROVER_RUNTIME_DIRECTORY=$work/run
 mkdir -m 0700 "$work/run" "$work/state"
@@ -27,7 +27,7 @@ end() {
 run a
 end
 run ab
-# A time that is in no other file.
+# Only the second file contains this time.
 past=$(date -u +%FT%TZ)
 end
 file=$(find "$work/state/flight" -name '*.flight' | sort | tail -n 1)
@@ -35,8 +35,8 @@ dd if=/dev/zero of="$file" bs=1024 seek=10 count=2 conv=notrunc 2>/dev/null
 run abc
 "$bin/droverstat" -A "$past" -t node -c name >"$work/node.log" 2>&1 ||
     fail "the past is lost: $(cat "$work/node.log")"
-# A recorder that has no file of its own at its first check takes the one before
-# this, and comes to this one a minute later.
+# If the recorder has not created its own file by its first check, it checks the
+# previous file first and this one a minute later.
 await 80 "the damage is told" output_has \
     "store.trouble.*${file##*/} is partly corrupt" \
     "$bin/droverstat" -e

@@ -1,9 +1,9 @@
 #!/bin/bash
-# The disk of the history fills up, and then cannot be written at all: the
-# node is shown all the while, it is told, and recording goes on by itself.
+# The history's disk fills up, and later becomes read-only.  Monitoring
+# continues, the problem is reported, and recording resumes by itself.
 . "$(dirname "$0")/../lib/library.sh"
 
-# A file system of its own needs a name space, or root.
+# Mounting a file system needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rm true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rm bash "$0" "$@"
@@ -22,13 +22,13 @@ cleanup_test() {
 history_conf "store:" "  series: off"
 start droverd "$bin/droverd" -f "$work/drover.conf"
 droverd=$last
-# told KIND COUNT: so many such events are there.
+# told KIND COUNT: succeed if there are at least COUNT such events.
 told() {
 	[ "$("$bin/droverstat" -d "$run" -e | grep -c "$1")" -ge "$2" ]
 }
 await 30 "steps are recorded" has_steps 10
 
-# Full to the last byte: what was written so far stays.
+# Fill the disk completely.  Existing records must be kept.
 before=$(steps | wc -l)
 full() {
 	dd if=/dev/zero of="$state/ballast" bs=4k oflag=append conv=notrunc \
@@ -44,7 +44,7 @@ rm "$state/ballast"
 await 20 "it is told that it goes on" told store.mended 1
 await 20 "recording goes on" has_steps $((before + 20))
 
-# A file system that can only be read, for a recorder that is started on it.
+# Restart the recorder on a read-only file system.
 mount --bind "$state/flight" "$state/flight" &&
     mount -o remount,bind,ro "$state/flight" || fail "no read-only mount"
 pkill -KILL -P "$droverd" -x drover-recorder || fail "no recorder to kill"
@@ -54,7 +54,7 @@ await 20 "it is told again" told store.trouble 2
 shown=$(version)
 await 10 "the node is shown on" shown_on "$shown" 10
 before=$(steps | wc -l)
-# The recorder may be trying to make a file there just now.
+# Unmount lazily, because the recorder may be creating a file there.
 umount -l "$state/flight"
 await 20 "it is told that it goes on again" told store.mended 2
 await 20 "recording goes on again" has_steps $((before + 20))

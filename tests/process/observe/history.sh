@@ -1,6 +1,6 @@
 #!/bin/bash
-# What was shown is recorded, whoever is killed meanwhile: step by step
-# without a gap, and any moment comes back as it was.
+# The flight log records every published step without gaps, whichever process is
+# killed, and any recorded moment can be reproduced exactly.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/console-library.sh"
 
@@ -10,7 +10,7 @@ state=$work/daemon
 history_conf
 start droverd "$bin/droverd" -f "$work/drover.conf"
 droverd=$last
-# From each instance only the step before is missing, nowhere one between.
+# Succeed if the steps of each core instance are consecutive.
 no_gap() {
 	steps | awk '$1 == instance && $2 != step + 1 {
 		print "after step " step " comes " $2; bad = 1 }
@@ -21,12 +21,13 @@ await 30 "steps are recorded" has_steps 20
 [ "$(readlink "$run/flight")" = "$state/flight" ] ||
     fail "no link to the flight log beside the segments"
 
-# The recorder is killed, again and again: the next one goes on where it
-# was, and the core had kept what was missing.
+# Kill the recorder repeatedly.  Each new one resumes from the steps that the
+# core has buffered.
 for round in 1 2 3; do
 	pkill -KILL -P "$droverd" -x drover-recorder ||
 	    fail "no recorder to kill"
-	# Only now: the steps that are awaited are to be those of the next one.
+	# Count only after the kill, so that the awaited steps come from the new
+	# recorder.
 	before=$(steps | wc -l)
 	await 20 "recording goes on after kill $round" \
 	    has_steps $((before + 20))
@@ -34,7 +35,7 @@ done
 no_gap || fail "steps are missing after kills of the recorder"
 [ "$(steps | cut -d' ' -f1 | uniq | wc -l)" -eq 1 ] ||
     fail "the core was not the same all along"
-# It stands still for longer than a step: the core goes on meanwhile.
+# The core keeps publishing while the recorder is stopped.
 recorder=$(pgrep -P "$droverd" -x drover-recorder)
 shown=$(version)
 kill -STOP "$recorder"
@@ -44,7 +45,7 @@ more=$(($(steps | wc -l) + 25))
 await 20 "recording goes on" has_steps "$more"
 no_gap || fail "steps are missing after a pause of the recorder"
 
-# The core is killed: another instance, no gap in either.
+# A killed core is followed by a new instance, and neither has a gap.
 pkill -KILL -P "$droverd" -x drover-core || fail "no core to kill"
 two_instances() {
 	[ "$(steps | cut -d' ' -f1 | uniq | wc -l)" -eq 2 ]
@@ -52,8 +53,7 @@ two_instances() {
 await 20 "the next core is recorded" two_instances
 no_gap || fail "steps are missing after a kill of the core"
 
-# A moment comes back bit for bit: an image taken live, and the record of
-# the same version.
+# A live snapshot and the record of the same version must be identical.
 same_moment() {
 	local version time
 	"$bin/droverstat" -d "$run" -j >"$work/live.json" || return 1
@@ -80,14 +80,14 @@ output_has 'the flight log starts at' \
     "$bin/droverstat" -d "$run" --at 3d ||
     fail "it is not said how far the flight log goes back"
 
-# The series: flushed on request, read by somebody else, drawn.
+# The time series can be flushed on request, read independently, and graphed.
 flushed() {
 	"$bin/droverctl" -d "$run" store flush &&
 	    [ "$("$DROVER_SOURCE/tests/check/rrdrows" \
 	    "$run/rrd/here/node.rrd" | grep -c ' cpu_busy ')" -ge 2 ]
 }
 await 40 "rows of the series" flushed
-# Whatever reads RRD files reads these.
+# rrdtool can read the files.
 if have rrdtool; then
 	rrd=$run/rrd/here/node.rrd
 	rrdtool info "$rrd" | grep -q '^step = 10$' || fail "rrdtool info"
@@ -112,7 +112,7 @@ head -n 1 "$work/values.csv" | grep -q '^time,"here:cpu_busy",' ||
 "$bin/drovergraph" -d "$run" -s -5min -o "$work/a.png" cpu_busy ||
     fail "no picture: exit $?"
 [ "$(head -c 4 "$work/a.png" | tail -c 3)" = PNG ] || fail "no PNG"
-# What is counted in another unit has an axis too.
+# A metric with a second unit gets its own axis.
 png_width() {
 	od -An -j 16 -N 4 -t u4 --endian=big "$1" | tr -d ' '
 }
@@ -137,7 +137,7 @@ for wrong in '-s yesterdayish' 'cpu' '-o a.gif load1' '-w 0 load1' \
 	    fail "drovergraph $wrong: exit $status: $(cat "$work/err")"
 done
 
-# On the screen: back, said so, nothing to be acted on; and a graph.
+# The console marks a replay, disables commands during it, and draws graphs.
 open_console 100 30
 see 'LIVE'
 keys '['
@@ -157,11 +157,11 @@ see '^ended: 0'
 
 kill -TERM "$droverd"
 await 10 "the end of droverd" gone "$droverd"
-# What was recorded can be read without any of it.
+# The flight log can be read while droverd is not running.
 "$bin/droverstat" -d "$run" --at 1s -t process | grep -q '^core ' ||
     fail "the past needs a droverd that runs"
 
-# A tail that was torn off is told, and recording goes on behind it.
+# A truncated file is reported, and recording continues.
 newest=$(find "$state/flight" -name '*.flight' | sort | tail -n 1)
 truncate -s -5 "$newest"
 before=$(steps | wc -l)

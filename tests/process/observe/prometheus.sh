@@ -1,8 +1,8 @@
 #!/bin/bash
-# The examples for Prometheus and Grafana, with the real programs: promtool
-# takes the alerts, a Prometheus gets all that they and the dashboard name from
-# the routers, and the same through node_exporter from a file, and sees when a
-# node is down and when nobody leads.
+# Test the Prometheus and Grafana examples with the real programs.  promtool
+# accepts the alerts.  Prometheus gets every metric that the alerts and the
+# dashboard use, both from the routers and through node_exporter, and alerts
+# when a node is down or there is no leader.
 . "$(dirname "$0")/../lib/library.sh"
 exporter=$(command -v prometheus-node-exporter node_exporter | head -n 1) ||
     true
@@ -59,7 +59,7 @@ start prometheus prometheus --config.file="$work/prometheus.yaml" \
     --storage.tsdb.path="$work/tsdb" \
     --web.listen-address="127.0.0.1:$prometheus_port"
 
-# query EXPRESSION FILTER: of its result.
+# query EXPRESSION FILTER: check the result of a query with a jq filter.
 query() {
 	curl -sS "127.0.0.1:$prometheus_port/api/v1/query" \
 	    --data-urlencode "query=$1" >"$work/answer" &&
@@ -71,13 +71,14 @@ await 60 "all to be scraped" query 'sum(up) == 4' 'length == 1'
 query 'max_over_time(node_textfile_scrape_error[5m])' '.[0].value[1] == "0"' ||
     fail "node_exporter refuses the file: $(cat "$work/exporter.log")"
 
-# alerts NAME FILTER: its labels; that it lasts is left to promtool.
+# alerts NAME FILTER: check the labels of the pending or firing alerts with that
+# name.  promtool tests their durations.
 alerts() {
 	curl -sS "127.0.0.1:$prometheus_port/api/v1/alerts" >"$work/answer" &&
 	    jq -e "[.data.alerts[].labels | select(.alertname == \"$1\")] |
 	    $2" "$work/answer" >/dev/null
 }
-# An expression may be sound, and fail with what it is given.
+# A valid expression can still fail on real data.
 rules_work() {
 	curl -sS "127.0.0.1:$prometheus_port/api/v1/rules" >"$work/answer" &&
 	    jq -e '[.data.groups[].rules[].health] |
@@ -95,7 +96,7 @@ load asked -c 4 -t 4 -k 4 "$(router_of n1 | sed 's/.*://')"
 await_leader n1
 [ "$leading" = n1 ] || ctl n1 cluster transfer n1 || fail "n1 does not lead"
 kill_node n3
-# By the leader alone, for n3 tells nothing.
+# Only the leader reports this, because n3 exports nothing.
 await 60 "the alert that n3 is down" alerts DroverNodeDown \
     'length == 1 and .[0].node == "n3"'
 await 30 "the alert that its droverd is silent" alerts DroverSilent \
@@ -103,7 +104,8 @@ await 30 "the alert that its droverd is silent" alerts DroverSilent \
 await 20 "the fault and its plan" query \
     'drover_plan_info{job="drover"} and on (node) drover_fault_info' \
     'length > 0'
-# gives EXPRESSION: the file is of one moment, and n1 may have lagged then.
+# gives EXPRESSION: succeed if the query has a result.  Otherwise rewrite the
+# file, which n1 may have written while it was lagging.
 gives() {
 	# This runs for every metric and panel, so it avoids the cost of jq.
 	curl -sS "127.0.0.1:$prometheus_port/api/v1/query" \
@@ -115,7 +117,7 @@ await 30 "the file to be read again" gives 'drover_plan_info{job="node"}'
 
 rules_work || fail "a rule fails: $(cat "$work/answer")"
 
-# What is named is there, in both ways.
+# Every metric that the examples use is available from both sources.
 for name in $(grep -oh 'drover_[a-z0-9_]*' "$rules" "$dashboard" | sort -u); do
 	for job in drover node; do
 		await 30 "$job to have $name" gives "$name{job=\"$job\"}"
@@ -130,7 +132,7 @@ while read -r expression; do
 	    cat "$work/answer")"
 done <"$work/expressions"
 
-# Both at once: one after the other, n1 would go on alone.
+# Kill both at once.  With a pause between them, n1 would continue alone.
 run_node n3
 await 60 "three voters again" members n1 voter 3
 kill_node n2

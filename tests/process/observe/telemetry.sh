@@ -1,8 +1,7 @@
 #!/bin/bash
-# Each request is a span and each event a log record of OpenTelemetry, within
-# the trace of the client, without a word of what was asked; and a collector
-# that is away, or refuses, delays them, is told once, and costs nobody else
-# anything.
+# Each request is exported as an OpenTelemetry span in the client's trace, and
+# each event as a log record, without any prompt text.  A collector outage only
+# delays the export and is reported once.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not here"
@@ -29,18 +28,17 @@ ask() {
 answers() {
 	[ "$(ask first)" = 200 ]
 }
-# span_of ID: the span of that request, as it came.
+# span_of ID: print the received span of that request.
 span_of() {
 	jq -sec --arg id "$1" '.[] | select(
 	    .spans.attributes["drover.request.id"] == $id)' "$work/seen"
 }
-# event_seen KIND: a log record of it came.
+# event_seen KIND: succeed if a log record for that event was received.
 event_seen() {
 	jq -se --arg kind "$1" 'any(.logRecords.eventName == $kind)' \
 	    "$work/seen"
 }
-# told KIND: how often of traces, in the events of the node; logs have troubles
-# of their own.
+# told KIND: count the events of that kind about traces.  Logs have their own.
 told() {
 	"$bin/droverstat" -d "$work/run" -e | grep -c " $1 .*traces: " || true
 }
@@ -52,7 +50,8 @@ exporter_runs() {
 	[ -n "$(exporters)" ]
 }
 
-# Off: no process, and the trace of the client is passed on as it is.
+# With telemetry off, no exporter runs and the client's trace header is
+# forwarded unchanged.
 trace=0af7651916cd43dd8448eb211c80319c
 parent=b7ad6b7169203331
 router_run "${backends[@]}"
@@ -63,12 +62,12 @@ grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked" ||
     fail "another trace: $(<"$work/asked")"
 [ -z "$(exporters)" ] || fail "an exporter that nobody asked for"
 
-# A reload turns it on.
+# A reload enables telemetry.
 printf '%s\n' 'telemetry:' "  headers: $work/headers" \
     "  endpoint: http://127.0.0.1:$(<"$work/collector.port")" \
     >>"$work/drover.conf"
 kill -HUP "$droverd"
-# It begins with what is logged from then on.
+# The exporter starts at the current end of the log.
 await 30 "the exporter" test -s "$work/state/telemetry.place"
 own_span() {
 	: >"$work/asked"
@@ -78,7 +77,7 @@ own_span() {
 await 10 "a span of the router" own_span
 span=$(sed -n "s/^traceparent: 00-$trace-\(.*\)-01.*/\1/Ip" "$work/asked" |
     tail -n 1)
-# Those that were asked before the router had reloaded have the same id.
+# Requests sent before the router reloaded have the same request id.
 traced_span() {
 	span_of traced | jq -ec --arg span "$span" \
 	    'select(.spans.spanId == $span)'
@@ -102,15 +101,15 @@ traced_span | jq -e --arg trace $trace --arg parent $parent \
     .["service.instance.id"] == "n1")' >/dev/null ||
     fail "span $span: $(span_of traced)"
 await 10 "an event" event_seen core.start
-# Who wants no traces gets none; who has no trace begins one.
+# An unsampled trace gets no span, and a request without a trace starts one.
 ask unwanted -H "traceparent: 00-$trace-$parent-00" >/dev/null
 ask root >/dev/null
 await 10 "a span without a parent" span_of root
 span_of root | jq -e '.spans.parentSpanId == null' >/dev/null || fail "a parent"
 ! span_of unwanted || fail "a span that its client did not want"
 
-# The collector is away for a while: one event, and nothing is lost, not by a
-# new exporter either.
+# A collector outage raises one event and loses nothing, even if the exporter
+# restarts.
 echo 503 >"$work/seen.status"
 ask away >/dev/null
 trouble_told() {
@@ -125,7 +124,7 @@ for id in away later; do
 	[ "$(span_of $id | wc -l)" = 1 ] || fail "$id came twice"
 done
 
-# What it refuses for good is not sent again, and told.
+# Data that the collector rejects permanently is dropped, and that is reported.
 echo 'X-Token: wrong' >"$work/headers"
 ask refused >/dev/null
 refusal_told() {
@@ -144,7 +143,7 @@ await 20 "the end of the trouble" is_well
 ! grep '"wrong"' "$work/seen" || fail "it is not as the protocol has it"
 ! grep -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
     fail "a prompt or a token"
-# It ends with droverd, and when a reload turns it off.
+# The exporter exits when a reload disables it, and when droverd exits.
 none_runs() {
 	[ -z "$(exporters)" ]
 }
