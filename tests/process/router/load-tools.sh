@@ -1,13 +1,13 @@
 #!/bin/bash
-# Load sees what a backend does to its clients, each fault as what it is:
-# no test of the router is worth more than that.
+# The load generator classifies each kind of mock backend failure correctly.
+# All other router tests depend on that.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
 port=$((port_base + 1))
 mock b001 $port
 
-# sees MANNER OUTCOME [OPTION...]: all requests have that outcome.
+# sees BEHAVIOUR OUTCOME [OPTION...]: all requests must have that outcome.
 sees() {
 	local manner=$1 outcome=$2
 	shift 2
@@ -59,7 +59,7 @@ awk '$4 == "/stopped" && $1 - $5 > 200000' "$work/b001.seen" | finds . ||
     fail "wrong arrival time: $(grep /stopped "$work/b001.seen")"
 
 behave $port crash
-# Its connections may be closed before its port is.
+# The backend's connections may close before its listening socket does.
 await 10 'the backend to end' gone "$last"
 load unreached -r 100 -n 5 $port
 expect unreached '.unreached == 5'

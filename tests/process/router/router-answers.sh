@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a real Ollama, new and old, and a real llama-server answer is what
-# drover answers for them, also to requests that are wrong.
+# drover gives the same responses as a real Ollama, new or old, and a real
+# llama-server, including for invalid requests.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -9,7 +9,7 @@ real_install
 real_start llama-server 0 --alias llama
 llama=$real_url
 
-# compare NAME=URL...: the servers that drover has.
+# compare NAME=URL...: start a router and compare it with these servers.
 compare() {
 	router_run 'backends:' '  - name: llama' "    url: $llama" \
 	    '  - name: ollama' "    url: $real_url"
@@ -23,7 +23,7 @@ compare() {
 	    fail 'drover does not answer as the server does'
 	kill -TERM "$droverd"
 	wait "$droverd" || fail "droverd ended with status $?"
-	# The next one knows nothing of the servers of this one.
+	# The next router must not remember these backends.
 	rm -rf "$work/run" "$work/state"
 }
 
@@ -31,7 +31,7 @@ real_start ollama 0
 real_models vectors tools
 compare "ollama=$real_url" "new-ollama=$real_url" "llama-server=$llama"
 
-# Versions told the same mistakes in other ways.
+# Older versions report the same errors differently.
 # shellcheck disable=SC2034 # for real.sh
 real_ollama=$real/bin/old-ollama
 real_start ollama 0

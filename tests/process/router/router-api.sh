@@ -1,11 +1,12 @@
 #!/bin/bash
-# The management API through the router: nobody is let in for being on this
-# machine, a token of an account is, and so is a session until it ends.
+# The management API through the router requires a token or a session, even for
+# clients on the same machine.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not here"
 
-# ask METHOD PATH [TOKEN [BODY]]: the answer in $answer, its number in $number
+# ask METHOD PATH [TOKEN [BODY]]: set $answer to the response and $number to its
+# reply code.
 ask() {
 	answer=$(curl -sS --max-time 20 -X "$1" -D "$work/head" \
 	    ${3:+-H "Authorization: Bearer $3"} \
@@ -20,7 +21,7 @@ gives() {
 must_give() {
 	gives "$@" || fail "$*: $answer"
 }
-# The owner of droverd, on its own socket.
+# Send a request as the owner of droverd, through its socket.
 owns() {
 	answer=$(curl -sS --max-time 20 --unix-socket "$work/run/core.sock" \
 	    -X "$1" -H "Content-Type: application/json" -d "$3" \
@@ -37,7 +38,7 @@ grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
 must_give 1000 GET version
 [ "$(jq -r .caller.role <<<"$answer")" = none ] || fail "a role: $answer"
 
-# Who has no token is told so before the core has read its state.
+# The check above can pass before the core has loaded its state, so wait.
 await 30 "an account" owns PUT accounts/ann '{"role": "operator"}'
 must_own POST accounts/ann/tokens '{"expires_seconds": 600}'
 token=$(jq -r .token <<<"$answer")
@@ -51,7 +52,7 @@ must_give 4043 PUT accounts/bo "$token" '{"role": "admin"}'
 [ "$(curl -sS --max-time 10 -I "$router/api/v1/health" | head -n 1 |
     cut -d ' ' -f 2)" = 200 ] || fail "HEAD is not answered"
 
-# A session is worth what its token is, and no longer than that.
+# A session has the rights of its token, and ends when the token is revoked.
 must_give 4041 POST auth/login "" '{"account": "bo", "token": "'"$token"'"}'
 must_give 4040 POST auth/login "" '{"account": "ann"}'
 must_give 1000 POST auth/login "" '{"account": "ann", "token": "'"$token"'"}'
@@ -66,11 +67,11 @@ session=$(jq -r .token <<<"$answer")
 must_own DELETE "tokens/$id" ''
 must_give 4041 GET holds "$session"
 
-# Without a core there is an answer too.
+# The router responds with an error if there is no core.
 core=$(pid_of core)
 kill -STOP "$last"
 kill -KILL "$core"
-# Its socket takes connections until its last thread has ended.
+# The core's socket accepts connections until its last thread has exited.
 is_dead() {
 	[ "$(grep -cE '^(State:.Z|Threads:.1$)' "/proc/$core/status")" = 2 ]
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A request for many embeddings is split over the backends that have the model,
-# and its answer is the one that a backend gives alone.
+# A request for many embeddings is split across the backends that have the
+# model, and the merged response equals that of a single backend.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -10,14 +10,14 @@ put_key() {
 	secret=$("$bin/droverctl" -d "$work/run" key put "$@" \
 	    2>"$work/advice") && [ -n "$secret" ]
 }
-# shown TABLE FILTER: jq says true of its rows.
+# shown TABLE FILTER: apply the jq filter to the rows of the table.
 shown() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t "$1" | jq -e ".tables.$1 | $2"
 }
 lists() {
 	curl -fsS --max-time 30 -H "X-Api-Key: $secret" "$router/v1/models"
 }
-# request MODEL COUNT [MEMBERS]: no two of its inputs are alike.
+# request MODEL COUNT [MEMBERS]: print a request with COUNT distinct inputs.
 request() {
 	jq -nc "{model: \"$1\", input: [range($2) | \"on we go \" * (. % 3 + 1) +
 	    tostring], ${3:-}}"
@@ -38,8 +38,8 @@ logged() {
 	    (.[0] | $2)" "$work/state/access.log" >/dev/null ||
 	    fail "$1 is not logged as $2: $(grep -F "$1" "$work/state/access.log")"
 }
-# The tokens, and each vector with its index.  A server rounds in other ways
-# with other inputs beside one.
+# Compare the token count and each vector.  Allow a tolerance, because a
+# server's rounding depends on the other inputs in its batch.
 is_like_direct() {
 	python3 - "$work/direct" "$work/answer" <<-'END' ||
 	import array, base64, json, sys
@@ -65,7 +65,8 @@ is_like_direct() {
 	END
 	    fail "$1: another answer: $(head -c 300 "$work/answer")"
 }
-# is_split ID PARTS PATH JSON URL [PATH]: as the server there answers.
+# is_split ID PARTS PATH JSON URL [PATH]: the request must be split into PARTS
+# and get the same response as from the server at URL.
 is_split() {
 	curl -sS --max-time 120 -o "$work/direct" "$5${6:-$3}" -d "$4"
 	(ask "$1" "$3" "$4")
@@ -80,7 +81,7 @@ by_both() {
 }
 
 real_install
-# With what it has kept of other texts it would give other vectors.
+# With the prompt cache, the vectors would depend on earlier inputs.
 options=(--alias llama --embeddings --pooling mean -np 1 --no-cache-prompt)
 real_start llama-server 0 "${options[@]}"
 llama1=$real_url pid1=$real_pid
@@ -116,10 +117,10 @@ is_split translated 3 /api/embed "$(request llama 11)" "$llama1" /v1/embeddings
 by_both translated llama
 is_split tokens '' /v1/embeddings \
     '{"model": "llama", "input": [5, 6, 7, 8, 9, 10]}' "$llama1"
-# Those eight, and the list of models.
+# Expect the eight requests above and the one for the model list.
 await 60 'each to be counted once' shown usage '.[0].requests == 9'
 
-# What one part is refused for is the answer.
+# If one part is rejected, its error is the response.
 (ask refused /v1/embeddings "$(request llama 12 |
     jq -c '.input[9] = "on we go " * 4000')")
 jq -e '.error.message and .data == null' "$work/answer" >/dev/null &&
@@ -127,7 +128,7 @@ jq -e '.error.message and .data == null' "$work/answer" >/dev/null &&
     fail "no error: $(head -c 300 "$work/answer")"
 logged refused '.status >= 400'
 
-# running COUNT: parts are at backends.
+# running COUNT: succeed if COUNT parts are in flight.
 running() {
 	shown route "map(select(.model == \"llama\").in_flight) | add == $1"
 }
@@ -141,7 +142,7 @@ logged leaves '.state == "cancelled"'
 await 60 'the parts to end' running 0
 kill -CONT "$pid1" "$pid2"
 
-# A backend dies with a part, which the other one answers.
+# When a backend dies with a part in flight, the other backend serves that part.
 is_shared() {
 	count=$((count + 1))
 	(ask "try$count" /v1/embeddings "$(request llama 8 "user: \"$count\"")")

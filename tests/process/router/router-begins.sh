@@ -1,6 +1,7 @@
 #!/bin/bash
-# The router is killed just when a new core has begun: until both know the
-# models again requests wait, and nobody is told that there are none.
+# The router is killed just after a new core has started.  Requests must wait
+# until both know the models again, and none may be told that its model is
+# missing.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 

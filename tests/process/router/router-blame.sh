@@ -1,16 +1,15 @@
 #!/bin/bash
-# In front of a real Ollama and a real llama-server one client sends requests
-# that are wrong in all the ways that they answer with a status from 500 on,
-# and others, while another client sends good ones.  The good ones are all
-# answered, and nothing is thought to be ill, or restarted, though drover may.
-# DROVER_SECONDS: how long, 12 unless it is set.
+# One client sends invalid requests to a real Ollama and a real llama-server,
+# most of which get a 5xx status, while another client sends valid ones.  All
+# valid requests succeed, and no backend is blamed or restarted, although the
+# policy would allow it.  DROVER_SECONDS sets the duration (default 12).
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 command -v jq >/dev/null || skip "jq is not here"
 real_install
 take_ports
 llama=$port_base
-# What drover has started outlives it.
+# Servers that drover started outlive it.
 cleanup_test() {
 	local pid
 	for pid in $(pgrep -x ollama); do
@@ -23,7 +22,7 @@ ctl=$bin/droverctl
 export DROVER_RUNTIME_DIRECTORY=$work/run
 seconds=${DROVER_SECONDS:-12}
 
-# drover runs both itself, so that it could start them again.
+# Let drover start both servers, so that it could restart them.
 real_start ollama $((port_base + 1))
 real_models tiny vectors
 kill "$real_pid"
@@ -60,7 +59,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 
-# post PATH JSON: the status; the answer is in $work/answer of this process.
+# post PATH JSON: print the status, and save the response in a per-process file.
 post() {
 	curl -sS --noproxy '*' --max-time 60 -o "$work/answer.$BASHPID" \
 	    -w '%{http_code}\n' "http://127.0.0.1:$router$1" -d "$2"
@@ -89,8 +88,9 @@ cat >"$work/wrong" <<END
 /api/generate	{"model":"tiny","prompt":"a","images":["!!"]}
 /v1/embeddings	{"model":"tiny","input":{"a":1}}
 END
-# Twice a second, and after each tenth one leaves before it has an answer.  Not
-# of the Ollama: after that 0.24 may hang, also without a router.
+# Send two invalid requests per second, and abandon a stream after every tenth.
+# The stream does not go to Ollama, because 0.24 may hang after a disconnect
+# even without a router.
 wrong() {
 	local path body i=0
 	while read -r path body; do
@@ -123,7 +123,7 @@ wait $!
 "$bin/droverstat" -j -t route | jq -e '.tables.route | length >= 2 and
     all(.failures == 0 and .breaker == "closed")' >/dev/null ||
     fail "a backend is blamed: $("$bin/droverstat" -t route)"
-# has_none faults|plans: but for those of the machine that the test runs on.
+# has_none faults|plans: ignore those that concern the test machine itself.
 has_none() {
 	"$ctl" -j "$1" | jq -e --arg rows "$1" '.[$rows] | all(.class |
 	    test("^(node|disk|net|gpu|predicted)[.]"))' >/dev/null

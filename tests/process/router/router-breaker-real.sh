@@ -1,8 +1,7 @@
 #!/bin/bash
-# The file of a model is damaged, and then gone, on one of two real Ollamas,
-# whose probes are as good as ever: soon all requests go to the other, until the
-# file is whole again, and a request that is sent as a trial shows it.  No
-# client gets an error of it.
+# A model file on one of two real Ollamas is corrupted, and later deleted, while
+# the probes still succeed.  All requests go to the other Ollama until the file
+# is restored and a trial request succeeds.  No client sees an error.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -14,13 +13,13 @@ good=$real_url
 real_start ollama 0 "OLLAMA_MODELS=$work/other-models"
 blob=$(find "$work/other-models/blobs" -size +100k)
 cp "$blob" "$work/whole"
-# In turns until a breaker is open: else the one that has loaded the model gets
-# all requests, before the other has failed often enough.
+# Use round-robin until a breaker opens.  Otherwise the backend with the loaded
+# model would get all requests before the other had failed often enough.
 router_run 'backends:' '  - name: good' "    url: $good" \
     '  - name: bad' "    url: $real_url" \
     'routes:' '  - model: tiny' '    policy: round-robin'
 
-# asked FIRST LAST: so many requests, each like no other, and their statuses.
+# asked FIRST LAST: send distinct requests and print their statuses.
 asked() {
 	local i
 	for i in $(seq "$1" "$2"); do
@@ -29,22 +28,23 @@ asked() {
 		    \"prompt\": \"$i times\", \"options\": {\"num_predict\": 2}}"
 	done
 }
-# shown TABLE FILTER: of the rows of that table.
+# shown TABLE FILTER: succeed if a row of the table matches.
 shown() {
 	"$bin/droverstat" -d "$work/run" -j -t "$1" |
 	    jq -e "[.tables.$1[] | select($2)] | length > 0" >/dev/null
 }
-# As the router knows it.
+# Succeed once both backends are up and the router has a route to each.
 both_are_up() {
 	! shown backend '.state != "up"' && shown route '.backend == "bad"' &&
 	    shown route '.backend == "good"'
 }
-# is BREAKER: after some more requests.
+# is STATE: send five more requests and check the state of the breaker.
 is() {
 	asked $((count += 5)) $((count + 4)) >>"$work/statuses"
 	shown route ".backend == \"bad\" and .breaker == \"$1\""
 }
-# without COMMAND...: what it does to the file.
+# without COMMAND...: damage the file with COMMAND, and check the failure and
+# the recovery.
 without() {
 	"$@"
 	await 60 'its breaker to open' is open

@@ -1,8 +1,8 @@
 #!/bin/bash
-# A backend whose probes are fine fails all its requests: its breaker opens,
-# others answer, and it is a fault with a plan.  Once a canary shows that it
-# generates, it gets requests again, and the fault ends.  router-breaker-real
-# has what a real server can be made to fail.
+# A backend passes its probes but fails all requests.  Its circuit breaker
+# opens, another backend serves the requests, and a fault and a plan are raised.
+# Once a canary succeeds, the backend gets requests again and the fault clears.
+# router-breaker-real.sh covers the failures that a real server can produce.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -18,7 +18,7 @@ configure n1 'backends:' '  - name: good' "    url: http://127.0.0.1:$one" \
 run_node n1
 at_n1=$(router_of n1)
 
-# shown TABLE FILTER: of the rows of that table.
+# shown TABLE FILTER: succeed if a row of the table matches.
 shown() {
 	"$bin/droverstat" -d "$work/n1/run" -j -t "$1" |
 	    jq -e "[.tables.$1[] | select($2)] | length > 0" >/dev/null
@@ -35,7 +35,7 @@ await 60 'the fault' shown fault '.target == "n1/bad" and
 await_requests 300
 stop_load fails
 expect fails '.answered + .failed == .asked and .failed <= .asked / 10'
-# The log tells the way of a request that another backend answered.
+# The log shows both attempts of a request that moved to another backend.
 moved=$(grep -o '[^ ]*: bad on n1 answers with an error' "$work/n1.log" |
     head -n 1)
 for line in 'goes to bad on n1, attempt 1' 'goes to good on n1, attempt 2'; do
@@ -49,7 +49,7 @@ await 60 'requests to reach it again' reaches b002 "$at_n1"
 await 40 'the fault to end' shown fault '.target == "n1/bad" and
     (.state == "cleared" or .state == "resolved" or .state == "closed")'
 
-# The router is killed while it answers: what it had is named.
+# When the router is killed, an event names the requests that were cut off.
 "$load_tools/open-load" -i 5000 -c 1 -n 1 -k 2000 -g 100 "${at_n1#*:}" \
     >"$work/cut.json" &
 load=$!

@@ -1,6 +1,7 @@
 #!/bin/bash
-# What has one answer, and was asked before, is answered from memory: to who
-# asked it, while the model is the same, and only where it was whole.
+# A repeated deterministic request is served from the response cache.  An entry
+# is valid only for the same client and an unchanged model, and incomplete
+# responses are not cached.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -20,8 +21,8 @@ header() {
 logged() {
 	grep -F "\"id\":\"r$count\"" "$work/state/access.log"
 }
-# ask PATH JSON [CURL OPTION...]: sets got to "STATUS RESULT".  An answer is
-# kept before it is logged.
+# ask PATH JSON [CURL OPTION...]: set $got to "STATUS RESULT".  A response is
+# cached before it is logged, so wait for the log after a miss.
 count=0
 ask() {
 	local path=$1 json=$2
@@ -33,7 +34,7 @@ ask() {
 	got="$got $(header drover-cache)"
 	[ "$got" != '200 miss' ] || await 60 "r$count to be logged" logged
 }
-# is 'STATUS RESULT', with what ask takes.
+# is 'STATUS RESULT' ASK-ARGUMENT...: require that result.
 is() {
 	local wanted=$1
 	shift
@@ -47,7 +48,7 @@ gets() {
 	ask "$@"
 	[ "$got" = "$wanted" ]
 }
-# is_kept, with what ask takes: the second answer is the first.
+# is_kept ASK-ARGUMENT...: require a miss and then an identical hit.
 is_kept() {
 	local type
 	is '200 miss' "$@"
@@ -85,8 +86,8 @@ first=$secret
 for model in llama vectors tiny common plain; do
 	await 60 "$model" has $model
 done
-# That list is what the servers say; nothing is kept of a model before the core
-# has told the router of it.
+# The model list comes from the servers, but a model's responses are cached only
+# after the core has published it to the router.
 all_are_routed() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t route |
 	    jq -e '.tables.route | length == 5'
@@ -95,7 +96,7 @@ await 60 'a route for each' all_are_routed
 
 chat='"messages": [{"role": "user", "content": "on we go"}]'
 cold='"options": {"temperature": 0, "num_predict": 4}'
-# Of llama the first and the last two are translated.
+# For llama, the first and the last two requests are translated.
 for model in tiny llama; do
 	for stream in true false; do
 		json="\"model\": \"$model\", \"stream\": $stream"
@@ -112,7 +113,7 @@ is_kept /completion '{"model": "llama", "prompt": "a", "n_predict": 4,
     "seed": 1, "stream": true}'
 is_kept /api/embed '{"model": "vectors", "input": "on we go"}'
 is_kept /embedding '{"model": "vectors", "content": "on we go"}'
-# One that is sent in pieces, also in HTTP/2.
+# A long response is sent in several parts, with HTTP/1.1 and HTTP/2.
 many="{\"model\": \"vectors\", \"input\": $(seq 150 | jq -Rsc 'split("\n")[:-1]')}"
 is_kept /v1/embeddings "$many"
 [ "$(wc -c <"$work/answer")" -gt 140000 ] || fail 'that was no long answer'
@@ -135,7 +136,7 @@ is '200 bypass' /api/generate '{"model": "tiny", "prompt": "on",
 is '200 bypass' /api/generate "{\"model\": \"tiny\", $cold}"
 is '200 bypass' /api/generate "$(asking tiny)" -H 'Cache-Control: no-store'
 is_kept /api/generate "$(asking tiny)"
-# Each answer has its time in it.
+# Each response contains a timestamp, so a refreshed entry differs.
 is '200 miss' /api/generate "$(asking tiny)" -H 'Cache-Control: no-cache'
 mv "$work/answer" "$work/first"
 is '200 hit' /api/generate "$(asking tiny)"
@@ -144,7 +145,8 @@ for _ in 1 2; do
 	is '400 miss' /v1/chat/completions '{"model": "llama", "seed": 1}'
 done
 
-# Others get it where that is allowed, and they may ask the model at all.
+# Other keys get the entry only if the cache is shared and they may use the
+# model.
 is_kept /api/generate "$(asking common)"
 put_key second
 await 60 'the second key' has tiny
@@ -157,7 +159,8 @@ put_key rare --requests 1
 await 60 'the limit to hold' gets '429 ' /api/generate "$(asking common)"
 secret=$first
 
-# Another model of that name: made through the router, and behind its back.
+# Replacing a model invalidates its entries, whether or not the router is
+# involved.
 is '200 ' /api/create '{"model": "common", "from": "tiny", "system": "one",
     "stream": false}'
 is '200 miss' /api/generate "$(asking common)"
@@ -167,7 +170,7 @@ real_post /api/create '{"model": "tiny", "from": "plain", "system": "two",
 await 120 'the other tiny to answer' gets '200 miss' /api/generate \
     "$(asking tiny)"
 
-# What breaks off is not kept.
+# An interrupted response is not cached.
 answers=$(metric 'answers{node="n1"')
 : >"$work/cut"
 count=$((count + 1))

@@ -1,10 +1,9 @@
 #!/bin/bash
-# A long night of three nodes: their backends go wrong, are killed and get
-# well, cores and routers are killed, nodes are drained, all at random, and
-# requests keep coming to each of them, some of clients that read slowly or
-# leave in the middle of an answer.  DROVER_CAMPAIGN_SECONDS says how long,
-# DROVER_CAMPAIGN_ACTS what may happen, DROVER_CAMPAIGN_SEED what does; with an
-# odd one a second backend is asked where the first is late.
+# A long randomized test of three nodes under load, including clients that read
+# slowly or disconnect.  Backends fail, crash and recover, cores and routers are
+# killed, and nodes are drained.  DROVER_CAMPAIGN_SECONDS sets the duration,
+# DROVER_CAMPAIGN_ACTS the possible events and DROVER_CAMPAIGN_SEED the random
+# seed.  An odd seed enables hedging.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -48,7 +47,7 @@ pick() {
 	shift $((RANDOM % $#))
 	echo "$1"
 }
-# kill_process NODE NAME: the parent starts another.
+# kill_process NODE NAME: kill a child of droverd, which restarts it.
 kill_process() {
 	local pid
 	pid=$(pgrep -P "$(pid_of_node "$1")" -x "$2" | head -n 1)
@@ -84,12 +83,12 @@ for pid in $under; do
 	wait "$pid" || fail "the load ended"
 done
 
-# When what went wrong, between the acts that it may have come from.
+# Merge the failures and the injected events into one timeline.
 awk '$2 != "answered" && $2 != "refused" {
 	count[sprintf("%d %s %d at n%d", $7 / 1e6, $2, $3, $1 / 1e6)]++
 } END { for (what in count) print what, count[what] }' "$work"/n?.asked |
     cat - "$work/acts" | sort -n >"$work/story.log"
-# What the routers know of those that should not be.
+# Collect the access log entries of requests with unexpected outcomes.
 awk '$2 != "answered" && $2 != "refused" && $2 != "cut" && $2 != "lost" {
 	print "\"load-" $1 "\"" }' "$work"/n?.asked | head -n 20 >"$work/odd"
 cat "$work"/n?/state/access.log | grep -F -f "$work/odd" >"$work/odd.log" ||
@@ -100,7 +99,7 @@ for i in 1 2 3; do
 	$check n$i
 	expect n$i '.twice + .wrong + .less + .mute + .stray + .silent == 0'
 	expect n$i '.unreached == 0'
-	# What is killed takes with it what it has.
+	# A killed process loses its requests in flight.
 	expect n$i ".lost + .cut + .broken <= $broke + 30 * $kills"
 	expect n$i '.answered > 0.8 * .asked'
 	expect reader$i '.twice + .wrong + .less + .mute + .stray == 0'

@@ -1,13 +1,13 @@
 #!/bin/bash
-# Backends go wrong one after the other, each in its own way, while requests
-# keep coming at their pace: each is answered whole, or with an error, once.
+# Backends fail one after another, each in a different way, under a constant
+# request rate.  Each request gets exactly one complete response or an error.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
 manners='fail busy limit garbage early broken hang slow load leak crash'
 # Long enough that a stalled, healthy backend is not timed out.
 launch_router 13 'silence_time: 4s'
-# For a minute, and on until each has gone wrong.
+# Run for a minute, and continue until every backend has failed.
 loads() {
 	local round=0 seconds=62
 	until [ $round -gt 0 ] && [ -e "$work/enough" ]; do
@@ -21,8 +21,8 @@ loads &
 under=$!
 started="$started $under"
 
-# One that was slow or sent no byte for 2 s, by its manner or as the machine is
-# busy, may be given nothing for 30 s.
+# A backend that was slow or silent for 2 s, on purpose or because the machine
+# is busy, may get no requests for 30 s.
 i=0
 for manner in $manners; do
 	i=$((i + 1))
@@ -30,7 +30,7 @@ for manner in $manners; do
 	behave $((port_base + i)) "$manner"
 	case $manner in
 	crash)	;;
-	# One that hangs or is slow is soon given nothing more.
+	# The router soon avoids a backend that hangs or is slow.
 	hang | slow) await 50 "a request at $name" has_had "$name" 1 ;;
 	*)	await 50 "requests at $name" has_had "$name" 3 ;;
 	esac
@@ -53,6 +53,6 @@ broke=$(cat "$work"/*.seen | grep -c ' broke ')
 expect chaos '.asked > 1000'
 expect chaos '.twice + .wrong + .less + .mute + .stray == 0'
 expect chaos '.lost + .silent + .unreached == 0'
-# What had begun when its backend ended is all that may be cut.
+# Only responses that had started when their backend failed may be cut off.
 expect chaos ".broken + .cut <= $broke + $crashed"
 expect chaos '.answered > 0.9 * .asked'

@@ -1,10 +1,10 @@
 #!/bin/bash
-# The management API through the router from another machine, which is a
-# network name space here: the token of an account goes over TLS alone, and
-# router.api: false ends all of it.
+# Use the management API through the router from another host, which is a
+# network namespace here.  Account tokens are accepted only over TLS, and
+# "router.api: false" disables the API.
 . "$(dirname "$0")/../lib/library.sh"
 
-# A network of its own needs a name space, or root.
+# A private network needs a user namespace or root.
 if [ "${DROVER_UNSHARED:-}" != yes ]; then
 	if unshare -rn true 2>/dev/null; then
 		exec env DROVER_UNSHARED=yes unshare -rn bash "$0" "$@"
@@ -32,13 +32,14 @@ await 20 "another machine" apart
 } 2>"$work/network" || skip "no network here: $(cat "$work/network")"
 
 port=$(free_port)
-# configure [LINE...]: of the section router.
+# configure [LINE...]: the LINEs are appended to the "router" section.
 configure() {
 	printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' \
 	    'backend:' '  discover: false' 'router:' \
 	    "  listen: \"0.0.0.0:$port\"" '  peers: ""' "$@" >"$work/drover.conf"
 }
-# gives STATUS WORDS PATH [CURL-ARGUMENT...]: of $scheme, asked $from.
+# gives STATUS WORDS PATH [CURL-ARGUMENT...]: send a request with $scheme from
+# the host $from, and check the response.
 from=there scheme=http
 here() {
 	"$@"
@@ -52,7 +53,7 @@ gives() {
 must_give() {
 	gives "$@" || fail "$from, $*: $(cat "$work/answer")"
 }
-# asks STATUS WORDS: all that takes the token of an account.
+# asks STATUS WORDS: check both ways of presenting an account token.
 asks() {
 	must_give "$1" "$2" /api/v1/holds -H "Authorization: Bearer $token"
 	must_give "$1" "$2" /api/v1/auth/login -H 'Content-Type: application/json' \

@@ -1,6 +1,7 @@
 #!/bin/bash
-# The client of OpenAI gets the same from a llama-server directly and through
-# drover, and clients of Ollama the like of what an Ollama with that model says.
+# The OpenAI client gets the same results from a llama-server directly and
+# through drover.  Ollama clients get results equivalent to those of an Ollama
+# with that model.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -8,7 +9,7 @@
 
 stand_in_install
 real_install
-# It takes no requests of Ollama.
+# llama-server does not implement the Ollama API.
 model_answers() {
 	curl -fsS --max-time 20 "$router/v1/completions" \
 	    -d '{"model": "tiny", "prompt": "a", "max_tokens": 1}'
@@ -36,7 +37,7 @@ await 30 'the other model' output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
 calls translated "$router" generation
 
-# How long all that took is scraped.
+# The latency histograms include these requests.
 knows_times() {
 	curl -fsS "$router/metrics" >"$work/metrics" &&
 	    awk -f "$tests/helpers/openmetrics.awk" "$work/metrics" >"$work/awk.log" &&

@@ -1,8 +1,8 @@
 #!/bin/bash
-# The clients of Ollama and OpenAI get the same from a real Ollama directly and
-# through each of three nodes, of which one has it: streams, vectors, errors,
-# and models that come and go.  A request that is broken off in the middle ends
-# on the server too.
+# The Ollama and OpenAI client libraries get the same results from a real Ollama
+# directly and through each of three nodes, only one of which has that backend.
+# This covers streams, embeddings, errors and model management.  A request that
+# the client abandons is also cancelled on the server.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/conformance-library.sh"

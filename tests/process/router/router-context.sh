@@ -1,7 +1,7 @@
 #!/bin/bash
-# Clients that want contexts of different lengths make an Ollama load its model
-# once for each that is longer than before, and only once where a route says
-# what all get.
+# When clients request different context lengths, Ollama reloads its model only
+# for a longer one.  If a route sets the context length, the model is loaded
+# once.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -25,8 +25,9 @@ shows_context() {
 	    select(.state == \"loaded\") | .context == $1"
 }
 
-# await_context TOKENS: the router hears of what is loaded from the core, and
-# has heard of it when it knows a key that was made afterwards.
+# await_context TOKENS: wait until the router knows the loaded context length.
+# The core publishes both, so it does once it knows a key that was created
+# afterwards.
 keys=0
 await_context() {
 	await 30 "a context of $1" shows_context "$1"
@@ -42,7 +43,8 @@ put_key() {
 
 real_start ollama 0 OLLAMA_CONTEXT_LENGTH=4096
 router_run 'backends:' '  - name: tiny' "    url: $real_url"
-# Not by an answer: from that the router may learn what is usual.
+# Do not wait with a request, from which the router could learn the default
+# length.
 await 30 "the router to know the backend" output_has '"tiny:latest"' \
     curl -sS "$router/api/tags"
 ask ', "num_ctx": 8192'
@@ -52,12 +54,13 @@ for context in 2048 4096 512 8192 1024 3000; do
 	ask ", \"num_ctx\": $context"
 done
 [ "$(loads)" = "$before" ] || fail "loaded $(loads) times"
-# What is usual for the server is seen when somebody who says none gets it.
+# A request without num_ctx reveals the server's default length.
 ask ''
 await_context 4096
 ask ', "num_ctx": 8192'
 await_context 8192
-# The router looks at that now and then, and may have missed it.
+# The router samples the loaded length only periodically, and may have missed
+# it.
 nobody_has_it_loaded() {
 	before=$(loads)
 	for context in '' ', "num_ctx": 8192' '' ', "num_ctx": 6000' ''; do

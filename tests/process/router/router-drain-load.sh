@@ -1,6 +1,6 @@
 #!/bin/bash
-# Three nodes under load, and one of them is drained: what it has begun it
-# ends, nothing new comes to it, and not one request is cut or lost.
+# Drain one of three nodes under load.  It completes its running requests and
+# gets no new ones, and no request is cut off or lost.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -19,7 +19,7 @@ drain_state() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .drain == \"$2\""
 }
 
-# Answers of a second and more, to n1 and to the node that is drained.
+# Send requests that take over a second, to n1 and to the node being drained.
 start_load first -i 10000 -r 8 -k 60 -g 20 $((port_base + 5))
 start_load second -i 50000 -r 3 -k 60 -g 20 $((port_base + 6))
 await_load b001 b002 b003
@@ -30,7 +30,7 @@ before=$(seen b002)
 await_requests 30
 [ "$(seen b002)" -le "$before" ] || fail "n2 is given requests when drained"
 ctl n1 undrain n2 >/dev/null || fail "no undrain"
-# If it was slow at last, it may be given nothing for 30 s.
+# If its last response was slow, the backend may get no requests for 30 s.
 await 50 "requests at b002 again" has_seen b002 $((before + 3))
 for name in first second; do
 	stop_load $name

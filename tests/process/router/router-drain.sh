@@ -1,7 +1,7 @@
 #!/bin/bash
-# A node is drained while its Ollama answers: no stream is cut, nothing new
-# reaches it, and the drain ends when the last answer has.  What is left at a
-# deadline is named.
+# Drain a node while its Ollama is streaming.  No stream is cut off, no new
+# request reaches the node, and the drain finishes with the last response.
+# Requests that remain at the deadline are listed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -9,7 +9,7 @@
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 real_install
-# One that has its model in memory, or the router waits for the other.
+# Load the model first, or the router would wait for the other backend.
 start_warm() {
 	real_start ollama 0 OLLAMA_NUM_PARALLEL=4
 	real_post /api/generate '{"model": "tiny"}' >"$work/loaded.log"
@@ -20,18 +20,19 @@ start_warm
 join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 at_n1=http://$(router_of n1)
 
-# generate PROMPT TOKENS: is it answered whole?
+# generate PROMPT TOKENS: succeed if the response is complete.
 generate() {
 	curl -sSN --max-time 300 "$at_n1/api/generate" -d "{
 	    \"model\": \"tiny\", \"prompt\": \"$1\",
 	    \"options\": {\"num_predict\": $2}}" | tail -n 1 |
 	    grep -q "\"eval_count\":$2,"
 }
-# Requests that n1 has given to that node, and that have ended.
+# Count the successful requests that n1 has routed to that node.
 given_to() {
 	grep -c "\"status\":200.*\"node\":\"$1\"" "$work/n1/state/access.log"
 }
-# reaches NODE: of some requests at once, each of another who asks.
+# reaches NODE: send several distinct requests at once, and succeed if any of
+# them reaches NODE.
 reaches() {
 	local before i pids=
 	before=$(given_to "$1")
@@ -43,7 +44,7 @@ reaches() {
 	wait $pids
 	[ "$(given_to "$1")" -gt "$before" ]
 }
-# client NAME: asks until it is told to stop; a line for each answer.
+# client NAME: send requests until $work/stop exists, and log one line for each.
 client() {
 	local count=0
 	until [ -e "$work/stop" ]; do
@@ -79,7 +80,7 @@ await 60 'n1 to answer alone' more_answers
 touch "$work/stop"
 # shellcheck disable=SC2086
 wait $clients
-# By when they came: a request is logged a while after its end.
+# Compare arrival times, because a request is logged some time after it ends.
 jq -se --arg drained "$drained" 'any(.node == "n2") and
     all(.node != "n2" or .time <= $drained)' "$work/n1/state/access.log" \
     >/dev/null || fail 'a drained node got requests'
@@ -88,14 +89,14 @@ jq -se --arg drained "$drained" 'any(.node == "n2") and
 ctl n1 undrain n2 >/dev/null || fail 'no undrain'
 await 60 'requests to reach n2 again' reaches n2
 
-# A stream that is longer than its node has time.
-# A busy machine may not know yet that n2 is ready.
+# Run a stream that outlasts the drain's deadline.  Retry the drain of n1,
+# because on a busy machine n2 may not be known as ready yet.
 await 20 'n1 to be drained' ctl n1 drain n1 -r 'all to n2' --wait -y
 generate 'on we go' 3000 &
 late=$!
 await 20 'a stream on n2' has n1 nodes \
     '.nodes[] | select(.name == "n2") | .in_flight == 1'
-# Its row follows that count by a second, and the deadline does not wait.
+# The request table lags the count by a second, and the deadline does not wait.
 await 20 'the stream to be shown' has n1 requests \
     'any(.requests[]; .backend_node == "n2" and .state == "running")'
 ctl n1 undrain n1 >/dev/null || fail 'no undrain of n1'

@@ -1,10 +1,10 @@
 #!/bin/bash
-# Files for browsers, none of them outside their directory, and metrics for
-# who scrapes them, with the core and without it.
+# The router serves static files only from within their directory, and serves
+# metrics whether or not the core is running.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 
-# status PATH [CURL OPTION...]: the path goes out as it is written.
+# status PATH [CURL OPTION...]: request the path without normalizing it.
 status() {
 	curl -sS --max-time 10 --path-as-is -o "$work/answer" \
 	    -D "$work/head" -w '%{http_code}' "${@:2}" "$router$1"
@@ -50,7 +50,7 @@ for path in /none /ui /ui/ /.env /ui/.git/config /link /outer/secret /pipe \
 done
 [ "$(status /none -X POST)" = 404 ] || fail "a file that can be written to"
 
-# As droverstat -o, but without rows that come and go all the time.
+# The metrics match droverstat -o, except for short-lived rows.
 scrape() {
 	status /metrics >/dev/null
 	awk -f "$tests/helpers/openmetrics.awk" "$work/answer" >"$work/awk.log"
@@ -62,7 +62,7 @@ knows_router() {
 await 30 "something to show" curl -sSf "$router/metrics"
 must_give 200 /metrics
 has_head 'Content-Type: application/openmetrics-text'
-# Prometheus, and one that knows the older text alone.
+# Try the Accept header of Prometheus, and that of a text-only scraper.
 must_give 200 /metrics -H 'Accept: application/openmetrics-text;version=1.0.0;'`
     `'q=0.5,text/plain;version=0.0.4;q=0.2,*/*;q=0.1'
 has_head 'Content-Type: application/openmetrics-text'
@@ -72,7 +72,7 @@ grep -q -e '^# UNIT' -e '^# EOF' -e ' stateset$' "$work/answer" &&
     fail "the older text has what is new"
 await 30 "what the router has" knows_router
 grep -q '^drover_request_' "$work/answer" && fail "a series for each request"
-# The router shows that without a core that is up, too.
+# The router serves its own metrics without a core.
 await 30 "the core" pid_of core
 kill -STOP "$last"
 kill -KILL "$(pid_of core)"

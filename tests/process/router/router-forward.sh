@@ -1,7 +1,7 @@
 #!/bin/bash
-# Requests go through the router to a real Ollama and come back as they
-# are made: also while the core is killed, while the router is replaced, and
-# right after it is killed.
+# The router streams responses from a real Ollama as they are generated, also
+# while the core is killed, while the router is replaced, and right after the
+# router is killed.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -12,13 +12,13 @@ real_start ollama 0 OLLAMA_NUM_PARALLEL=2
 router_run '  stop_time: 1h' 'backends:' '  - name: tiny' "    url: $real_url"
 await 30 "the router to answer for the backend" model_answers
 
-# The answer is that of the server.
+# The client gets the server's complete response.
 generate 500 >"$work/long" || fail 'a stream was cut'
 [ "$(wc -l <"$work/long")" -eq 501 ] || fail 'not 500 tokens and an end'
 tail -n 1 "$work/long" | grep -q '"eval_count":500' || fail 'no end'
 
-# Each token comes when it is made, and who goes away after the first stops
-# what is generated for him.
+# Tokens are relayed at once, and a client that disconnects cancels the
+# generation.
 slot_is_free() {
 	jq -se 'any(.state == "cancelled" and .tokens < 3900)' \
 	    "$work/state/access.log" &&
@@ -29,7 +29,7 @@ leave "$router" slot_is_free
 grep -q '"done":false' "$work/left" || fail 'no first token'
 model_answers || fail 'no answer after one that was left'
 
-# The core is killed while an answer runs, and nobody notices.
+# Killing the core does not affect running or new requests.
 generate 300 >"$work/coreless" &
 stream=$!
 await 20 'the first tokens' [ -s "$work/coreless" ]
@@ -53,7 +53,7 @@ until [ $asked -ge 5 ] && backend_is_shown; do
 	asked=$((asked + 1))
 done
 
-# Another router takes over: the answer that runs is finished by the former.
+# When the router is replaced, the old one finishes its running response.
 generate 1500 >"$work/replaced" &
 stream=$!
 await 20 'the first tokens' [ -s "$work/replaced" ]
@@ -71,8 +71,8 @@ wait $stream || fail 'a stream was cut by a replacement'
 tail -n 1 "$work/replaced" | grep -q '"eval_count":1500' || fail 'no end'
 await 30 'the former router to leave' gone "$old"
 
-# Killed, it is back at once, and who connects meanwhile waits.  The core is
-# stopped to show that the new router does not wait for it.
+# A killed router restarts at once, and new connections wait for it.  The core
+# is stopped to show that the new router does not depend on it.
 old=$(pid_of router)
 core=$(pid_of core)
 kill -STOP "$core"

@@ -1,20 +1,20 @@
 #!/bin/bash
-# Two real backends with one model, under the load of clients that wait for 30
-# seconds.  One is frozen: a server, and the runner of an Ollama, whose server
-# goes on answering.  No request is lost, and from 5 s on none is sent there,
-# until it goes on.  What has no other backend waits for it.
-# DROVER_SECONDS: how long it stands still, 20 unless it is set.
+# Two real backends serve one model to clients with a 30 s timeout.  One backend
+# is frozen: first the whole server, then only Ollama's runner, so that the
+# server still responds.  No request is lost, and after 5 s none is sent to that
+# backend until it continues.  A request without another backend waits for it.
+# DROVER_SECONDS sets the length of the freeze (default 20).
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 command -v jq >/dev/null || skip "jq is not here"
 real_install
-# The runner of an Ollama that was killed.
+# A killed Ollama leaves its runner behind.
 cleanup_test() {
 	pkill -KILL -f "runner --model $work/" || true
 }
 seconds=${DROVER_SECONDS:-20}
 
-# Each has the model loaded.
+# Start an Ollama and load the model.
 begin() {
 	real_start ollama 0
 	real_post /api/generate '{"model": "tiny", "keep_alive": -1}' |
@@ -49,7 +49,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
 
-# ask: which backend answers, or the status.
+# ask: print the backend that responded, or the error status.
 ask() {
 	curl -sS --noproxy '*' --max-time 30 -D - -o "$work/answer.$BASHPID" \
 	    "http://127.0.0.1:$router/api/generate" -d "{
@@ -58,15 +58,15 @@ ask() {
 	    awk 'NR == 1 && $2 != 200 { print $2 }
 	    /^Drover-Backend/ { print $2 }'
 }
-# Of ten requests.
+# Succeed if the backend serves one of ten requests.
 reaches() {
 	for _ in 1 2 3 4 5 6 7 8 9 10; do
 		[ "$(ask)" != "n1/$1" ] || return 0
 	done
 	return 1
 }
-# given NAME: requests that it was given so far.  The router logs that at once;
-# the core shows it seconds later.
+# given NAME: count the requests sent to the backend.  Use the router's log,
+# because the core shows them seconds later.
 given() {
 	grep -c ": goes to $1 on n1, attempt" "$work/droverd.log" || true
 }
@@ -85,8 +85,8 @@ settle_time() {
 	    "$work/state/access.log"
 }
 
-# frozen WHAT COMMAND...: while the process whose number that prints stands
-# still.
+# frozen WHAT COMMAND...: run the test while the process whose id COMMAND prints
+# is stopped.
 frozen() {
 	local what=$1 pid at_five end clients=
 	shift
@@ -118,7 +118,8 @@ $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 	wait $clients
 	kill -CONT "$pid"
 	await 150 "$what: requests to reach it again" reaches one
-	# Whoever has had a part of the answer cannot be helped.
+	# A request cannot be retried once its client has received part of the
+	# response.
 	! grep -v 'with [1-9][0-9]* bytes received' "$work/lost" ||
 	    fail "$what: lost: $(cat "$work/lost")"
 	! grep -v '^n1/' "$work/answers" || fail "$what: some were refused"
@@ -128,7 +129,8 @@ $at_five, then $(given one): $("$bin/droverstat" -d "$work/run" -t route)"
 frozen "a server" echo "$server"
 frozen "a runner" pgrep -n -P "$server"
 
-# Without another one requests go there still, and wait: for 5 s at least.
+# With no other backend, requests still go to the frozen one and wait at least 5
+# s.
 is() {
 	"$bin/droverstat" -d "$work/run" -j -t backend | jq -e --arg name "$1" \
 	    --arg state "$2" '.tables.backend[] |

@@ -1,6 +1,7 @@
 #!/bin/bash
-# The headers that clients look at: what the router answers itself has the type
-# that a real Ollama and a real llama-server say, and the ids that SDKs show.
+# Responses that the router generates have the same content type as those of a
+# real Ollama and llama-server, and carry the request id headers that SDKs
+# display.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -14,7 +15,8 @@ router_run 'backends:' '  - name: llama' "    url: $llama" \
 await 30 'the one' output_has '"llama:latest"' curl -sS "$router/api/tags"
 await 30 'the other' output_has '"tiny:latest"' curl -sS "$router/api/tags"
 
-# type_of URL METHOD PATH [BODY]: and the whole head in $work/head.
+# type_of URL METHOD PATH [BODY]: print the content type, and save the header in
+# $work/head.
 type_of() {
 	curl -sS --max-time 30 -o "$work/answer" -D "$work/head" \
 	    -w '%{content_type}' -X "$2" "$1$3" ${4:+-d "$4"}
@@ -39,7 +41,7 @@ same_type "$real_url" POST /v1/chat/completions 'no JSON'
 same_type "$llama" GET /v1/models
 same_type "$llama" POST /v1/chat/completions 'no JSON'
 
-# has HEADER: the last answer.
+# has HEADER: require the header in the last response.
 has() {
 	grep -qi "^$1" "$work/head" || fail "no $1: $(cat "$work/head")"
 }
@@ -52,7 +54,7 @@ for path in /v1/chat/completions /v1/messages; do
 		[ "$path" != /v1/messages ] || has 'Request-Id: [!-~]'
 	done
 done
-# An SDK would ask again, for nothing.
+# Without X-Should-Retry, an SDK would retry this error in vain.
 code=$(type_of "$router" POST /infill '{"model": "tiny", "input_prefix": "a"}')
 has 'HTTP/1.1 501'
 has 'X-Should-Retry: false'

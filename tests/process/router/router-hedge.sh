@@ -1,11 +1,12 @@
 #!/bin/bash
-# One of two backends has stopped generating, and nothing else shows it yet:
-# with router.hedging the other is asked as well, and nobody waits for the
-# first; each request is answered once.
+# One of two backends has stopped generating, and that is not detected yet.
+# With router.hedging, the request is also sent to the other backend, so the
+# client does not wait for the first.  Each request gets one response.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
-# In turns: else one that happened to be slower might get neither of two.
+# Use round-robin, or a backend that happened to be slower might get neither
+# request.
 launch_router 2 'hedging: true
 routes:
   - model: mock
@@ -13,8 +14,8 @@ routes:
 for name in b001 b002; do
 	await 30 "requests to reach $name" reaches $name 127.0.0.1:$router_port
 done
-# What is unusual shows once enough is known.  A hundred requests earn the two
-# hedges that can be saved, unless one of them is late, and spends one.
+# Hedging needs a latency baseline.  A hundred requests earn the maximum budget
+# of two hedges, unless one of them is late and uses a hedge.
 given() {
 	echo $(($(seen b001) + $(seen b002)))
 }
@@ -35,5 +36,5 @@ is_hedged() {
 await 30 'the log to say so' is_hedged
 check_hedged late
 
-# It is let go at once.
+# The request to the slow backend is cancelled.
 await 30 'the first to be let go' grep -q ' left 100[01] ' "$work/b001.seen"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# What HTTP asks of a proxy: streams that another proxy passes on at once, a
-# head that is refused before its body is read, reasons that a program can
-# read, and headers that stay on their connection.
+# The router behaves as an HTTP proxy should.  It disables buffering in other
+# proxies, rejects a request before reading its body, gives machine-readable
+# reasons, and does not forward hop-by-hop headers.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not here"
@@ -9,14 +9,14 @@ command -v jq >/dev/null || skip "jq is not here"
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-# head_has PATTERN: of the last answer.
+# head_has PATTERN: require a matching header in the last response.
 head_has() {
 	grep -qi -- "$1" "$work/head" || fail "no $1: $(<"$work/head")"
 }
 head_lacks() {
 	! grep -qi -- "$1" "$work/head" || fail "$1: $(<"$work/head")"
 }
-# ask PATH [CURL OPTION...]: its status in $status, the body in answer.
+# ask PATH [CURL OPTION...]: set $status, and save the body in $work/answer.
 ask() {
 	local path=$1
 	shift
@@ -30,8 +30,8 @@ gives() {
 must_give() {
 	gives "$@" || fail "$*: $(cat "$work/head" "$work/answer")"
 }
-# send BYTES: on one connection, as printf makes them; what is answered until
-# the router closes it, or has been silent for $patience seconds.
+# send BYTES: send a printf format on one connection.  Print the response until
+# the router closes the connection or $patience seconds have passed.
 send() {
 	exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 	# shellcheck disable=SC2059
@@ -42,7 +42,7 @@ send() {
 
 start server python3 "$tests/helpers/head-server.py" "$work/port" "$work/seen"
 await 30 "a server" test -s "$work/port"
-# set_keys WORD: for whom there must be one.
+# run MODE: start a router with that value of router.keys.
 run() {
 	router_run "  keys: $1" 'backends:' '  - name: tiny' \
 	    "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: ollama'
@@ -51,12 +51,12 @@ generates='{"model": "small", "prompt": "a"}'
 run auto
 await 20 "an answer" gives 200 /api/generate -d "$generates"
 
-# nginx keeps a stream back until 4 or 8 KiB are there, unless it is told.
+# Without this header, nginx buffers 4 or 8 KiB of a stream.
 head_has '^X-Accel-Buffering: no'
 must_give 200 /api/version
 head_lacks '^X-Accel-Buffering'
 
-# What is said of one connection is not for the next, either way.
+# Hop-by-hop headers are not forwarded in either direction.
 must_give 200 /api/generate -d "$generates" -H 'X-Own: 1' -H 'X-Far: 1' \
     -H 'Connection: x-own, keep-alive'
 head_lacks '^X-Hop:'
@@ -65,7 +65,7 @@ tail -n 20 "$work/seen" >"$work/last"
 grep -qi '^X-Far: 1' "$work/last" || fail "no X-Far: $(<"$work/last")"
 ! grep -qi '^X-Own:' "$work/last" || fail "X-Own went on: $(<"$work/last")"
 
-# The reason, for people and for programs.
+# Errors give the reason in both a header and the body.
 must_give 405 /api/chat
 head_has $'^Allow: POST\r$'
 must_give 405 /api/version -X DELETE
@@ -80,7 +80,7 @@ wait "$droverd" || fail "droverd ended with status $?"
 run always
 await 20 "the router to ask for a key" gives 401 /api/tags
 
-# Nobody waits for the body of a request that its head has decided.
+# A request that fails on its header is rejected without waiting for its body.
 post='POST /api/generate HTTP/1.1\r\nHost: [::1]\r\n'
 send "${post}Content-Length: 100000\r\nExpect: 100-continue\r\n\r\n" \
     >"$work/refused"
@@ -91,26 +91,27 @@ head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
     fail "its chunks are waited for: $(<"$work/refused")"
 grep -q '^Connection: close' "$work/refused" ||
     fail "the rest of its chunks may be taken for a request"
-# Nor where the core has to say whose token it is.
+# That also holds if the core has to check the token.
 await 20 "the core" gives 200 /api/v1/version
 send "POST /api/create HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
 Authorization: Bearer drover-0-0\r\nExpect: 100-continue\r\n\r\n" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 401' ||
     fail "a body for a wrong token: $(<"$work/refused")"
-# The management API is anybody's to ask, but takes no large body.
+# Anyone may send a request to the management API, but not with a large body.
 send "POST /api/v1/notes HTTP/1.1\r\nHost: [::1]\r\nContent-Length: 100000\r\n\
 Expect: 100-continue\r\n\r\n" >"$work/refused"
 head -n 1 "$work/refused" | grep -q '^HTTP/1.1 413' ||
     fail "a large body for the core: $(<"$work/refused")"
-# A small one is read away, and the next request is a request.
+# A small body is discarded, and the next request on the connection is served.
 send "${post}Content-Length: 40\r\n\r\n$(printf 'GET /%035d' 0)GET / \
 HTTP/1.1\r\nHost: [::1]\r\nConnection: close\r\n\r\n" >"$work/both"
 [ "$(grep -o 'HTTP/1.1 [0-9]*' "$work/both" | xargs)" = \
     'HTTP/1.1 401 HTTP/1.1 200' ] || fail "$(<"$work/both")"
-# Who sends a large one for longer, and reads then, finds his answer.  A pause
-# of a second ends the connection, so no process is started in the middle.
-# A stall can cause such a pause as well, so the upload is tried three times.  A
-# router that stops reading early fails every time.
+# A client that keeps sending a large body and then reads still gets the
+# response.  A pause of one second closes the connection, so no process is
+# started during the upload.  A stall can cause such a pause as well, so the
+# upload is tried three times.  A router that stops reading early fails every
+# time.
 upload() {
 	python3 - "$(printf '%b' "${post}Content-Length: 9000000")" <<'END'
 import sys, time
@@ -129,7 +130,7 @@ done
 head -n 1 <&3 | grep -q '^HTTP/1.1 401' || fail "no answer after a large body"
 exec 3<&- 3>&-
 
-# A key is shown what it is for.
+# A key sees only the models that it may use.
 put_key() {
 	secret=$(ctl key put shop --models 'small*' 2>"$work/advice") &&
 	    [ -n "$secret" ]

@@ -1,12 +1,12 @@
 #!/bin/bash
-# Clients of HTTP/2, over TLS and plain: many requests of one connection, each
-# with its own pace and its own end, as if it had a connection to itself.
+# Test HTTP/2 with and without TLS.  Each request on a connection has its own
+# flow control and lifetime, as if it had its own connection.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
 curl --version | grep -q '^Features:.* HTTP2' || skip "curl has no HTTP/2"
 
-# As many may wait as would run within queue_time, and some answers are long.
+# The queue admits what can run within queue_time, and some responses are long.
 launch_router 2 "request_size: 4MiB" "idle_time: 3s" "queue_time: 1h"
 router=http://127.0.0.1:$router_port
 log=$work/state/access.log
@@ -14,7 +14,8 @@ has_logged() {
 	grep -q "$1" "$log"
 }
 
-# ask PATH [CURL OPTION...]: status and protocol in $told, the body in answer.
+# ask PATH [CURL OPTION...]: set $told to the status and HTTP version, and save
+# the body in $work/answer.
 ask() {
 	local path=$1
 	shift
@@ -28,7 +29,7 @@ must_tell() {
 generates() {
 	echo "{\"model\": \"mock\", \"stream\": $1, \"prompt\": \"load $2\"}"
 }
-# client WHAT [ARGUMENT...]: what it says.
+# client WHAT [ARGUMENT...]: run a scenario of http2-client.py.
 client() {
 	timeout 60 python3 "$tests/helpers/http2-client.py" "${router%%:*}" \
 	    "$router_port" "$@"
@@ -55,7 +56,7 @@ await 30 "a line of the log" has_logged '"http":"2","method":"POST"'
 grep -q '"http":"2".*"path":"/api/generate".*"tokens":20,' "$log" ||
     fail "not counted: $(<"$log")"
 
-# Bodies that are longer than a window, with and without a length.
+# Send bodies larger than the flow control window, with and without a length.
 head -c 3000000 /dev/zero | tr '\0' x >"$work/long"
 {
 	printf '{"model": "mock", "stream": false, "prompt": "load 7 1 0 '
@@ -70,7 +71,7 @@ must_tell "413 2" /api/show --http2-prior-knowledge -d "@$work/longer"
 must_tell "413 2" /api/show --http2-prior-knowledge -X POST \
     -T - <"$work/longer"
 
-# A client that leaves one request leaves it alone.
+# Cancelling one stream does not affect the connection.
 has_left() {
 	cat "$work"/b00?.seen | grep -q ' left '
 }
@@ -80,7 +81,7 @@ await 30 "a cancelled request" has_logged '"http":"2".*"state":"cancelled"'
 
 must_say "goaway 0 last 1 closed" idle
 
-# Whoever does not read stops its backend, and no other.
+# A client that does not read stalls only its own backend request.
 tokens() {
 	local port sum=0
 	for port in $((port_base + 1)) $((port_base + 2)); do
@@ -91,7 +92,7 @@ tokens() {
 stands() {
 	local before
 	before=$(tokens)
-	sleep 0.3	# that nothing moves takes time to see, and is no wait
+	sleep 0.3	# the interval in which nothing may move
 	[ "$(tokens)" = "$before" ]
 }
 before=$(tokens)
@@ -107,14 +108,14 @@ echo go >&4
 wait $stalled || fail "the client ended with $?"
 grep -q whole "$work/stalled" || fail "not whole: $(<"$work/stalled")"
 
-# Another configuration, or another router: what runs is answered, and what
-# comes next is for another connection.
+# After a reload or a router replacement, running streams complete and the
+# client is told to use a new connection.
 all_behave() {
 	behave $((port_base + 1)) "$1"
 	behave $((port_base + 2)) "$1"
 }
 stays() {
-	# The one before has said the same.
+	# The previous client printed the same lines.
 	: >"$work/stays"
 	all_behave good
 	client stay >>"$work/stays" &
@@ -144,12 +145,12 @@ sed -i "s|^router:\$|&\\n  certificate: $work/router.crt\\n  key: $work/router.k
 kill -HUP "$droverd"
 await_goaway
 
-# Over TLS the client says whether it can.
+# Over TLS, the protocol is negotiated with ALPN.
 router=https://127.0.0.1:$router_port
 must_tell "200 2" /api/version -k --http2
 must_tell "200 1.1" /api/version -k --http1.1
 must_tell "200 2" /api/generate -k --http2 -d "$(generates true '5 20 10')"
-# Fifty at once on one connection.
+# Send fifty concurrent requests on one connection.
 options=(-sS -Z --parallel-max 50)
 for i in $(seq 50); do
 	options+=(-k --http2 -o "$work/many.$i"
@@ -160,13 +161,13 @@ curl "${options[@]}" || fail "curl ended with $?"
 lacks=$(grep -L '"done":true' "$work"/many.*) || true
 [ -z "$lacks" ] || fail "not whole: $lacks: $(tail -n 3 "$log")"
 
-# What a client may not do, or not as often.
+# Check the limits on streams, header size and resets.
 must_say "answered 100 refused 20 told" crowd 120
 must_say "$(printf 'large 431\nsplit refused\nthen 200')" large 40000
 must_say "goaway 11" reset 2000
 must_tell "200 2" /api/version -k --http2
 
-# It can be switched off.
+# HTTP/2 can be disabled.
 sed -i 's/^router:$/&\n  http2: false/' "$work/drover.conf"
 kill -HUP "$droverd"
 is_off() {

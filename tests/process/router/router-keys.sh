@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who may ask the router, which has a real Ollama: with keys, from web pages,
-# and how often.
+# Test the router's access control in front of a real Ollama: API keys, CORS and
+# rate limits.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -9,7 +9,7 @@ command -v jq >/dev/null || skip "jq is not here"
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-# status [CURL OPTION...]: of a request that every key is for.
+# status [CURL OPTION...]: print the status of a request that any key may make.
 status() {
 	curl -sS --max-time 10 -o "$work/answer" -D "$work/head" \
 	    -w '%{http_code}' "$@" "$router/api/tags"
@@ -36,7 +36,7 @@ grep -qi '^WWW-Authenticate: Bearer' "$work/head" || fail "no challenge"
 await 20 "it to know that there are no keys" \
     gives 401 -H 'Authorization: Bearer drover-key-0-0'
 
-# Two requests a minute, and a third one too many.
+# The key allows two requests per minute, so the third is refused.
 await 20 "a key" put_key shop --requests 2
 await 30 "the router to know it" gives 200 -H "Authorization: Bearer $secret"
 must_give 200 -H "X-Api-Key: $secret"
@@ -48,8 +48,8 @@ used() {
 }
 await 30 "what it had to be shown" used
 
-# The examples of drover-keys(7), with the model and the address of this test,
-# and a short answer.
+# Run the examples of drover-keys(7), adapted to this test's model and address
+# and to a short response.
 example() {
 	sed -n "/^$1/,/^\.Ed/p" "$DROVER_SOURCE/man/drover-keys.7" |
 	    sed '/^\.Ed/,$d; s/\\e$/\\/; s/llama3\*/tiny/
@@ -63,7 +63,7 @@ example_answers() {
 eval "$(example key=)" 2>"$work/advice" || fail "no key: $(<"$work/advice")"
 await 30 "an answer to: $(example 'curl http')" example_answers
 
-# Models are managed by keys that are for it, and by operators.
+# Managing models requires a key with --manage or an operator's token.
 delete_gives() {
 	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
 	    -X DELETE -H "Authorization: Bearer $2" "$router/api/delete" \
@@ -72,7 +72,7 @@ delete_gives() {
 must_delete() {
 	delete_gives "$@" || fail "not $1: $(cat "$work/answer")"
 }
-# token ACCOUNT ROLE: one for it.
+# token ACCOUNT ROLE: create the account and print a token for it.
 token() {
 	ctl account put "$1" "$2" >"$work/shown" 2>&1 &&
 	    ctl account token "$1" --expires 1h 2>"$work/advice"
@@ -88,7 +88,7 @@ ctl key put deploy --no-manage >"$work/shown" || fail "no change back"
 await 30 "that to be taken back" delete_gives 403 "$secret"
 must_delete 404 "$(token ann operator)"
 
-# generates MODEL: with that key.
+# generates MODEL: send a request with the current key.
 generates() {
 	curl -sS --max-time 30 "$router/api/generate" \
 	    -H "Authorization: Bearer $secret" -d "{\"model\": \"$1\",
@@ -98,7 +98,7 @@ await 20 "an answer for a key" output_has '"eval_count":2' generates tiny
 must_delete 403 "$(token bo viewer)"
 must_delete 401 drover-0-0
 
-# What a model is made of must be allowed, too, and be one.
+# The source of a new model must be allowed too, and must be unambiguous.
 creates() {
 	curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
 	    -H "Authorization: Bearer $secret" "$router/api/create" -d "$1"
@@ -114,14 +114,14 @@ await 30 "the router to know it" is_held
 await 30 "a model that is not for it to be refused" \
     output_has 'error' generates tiny
 
-# Revoked, it is worth nothing at once.
+# A revocation takes effect at once.
 ctl key revoke shop >"$work/shown" || fail "not revoked"
 # The router must know of the revocation by the time it knows a later key.
 put_key later || fail "no key: $(cat "$work/advice")"
 await 30 "the router to know the later key" gives 200 -H "X-Api-Key: $secret"
 must_give 401 -H "X-Api-Key: $shop"
 
-# A page may ask from where the file says, and from nowhere else.
+# Web pages may send requests only from the configured origins.
 must_give 403 -H 'Origin: https://evil.example'
 must_give 401 -H 'Origin: https://shop.example'
 grep -qi '^Access-Control-Allow-Origin: https://shop.example' "$work/head" ||
@@ -135,8 +135,8 @@ grep -qi '^Access-Control-Allow-Headers: authorization, content-type' \
     "$work/head" || fail "no leave for a page: $(cat "$work/head")"
 grep -qi '^Vary: Origin' "$work/head" || fail "a cache may mix origins up"
 
-# What Ollama itself lets in, and as it says that, but not to manage the
-# cluster.
+# The origins that Ollama allows by default get the same CORS response, but
+# cannot use the management API.
 preflight() {
 	curl -sS --max-time 10 -X OPTIONS -D "$work/head" -o /dev/null \
 	    -w '%{http_code}' -H "Origin: $1" \

@@ -1,13 +1,14 @@
 #!/bin/bash
-# The core is killed, and requests go on as if nothing were; the router is
-# killed and replaced, and nobody who comes meanwhile is refused.
+# Killing the core does not affect requests.  Killing or replacing the router
+# refuses no new connection.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
 launch_router 3
 first_id=0
 
-# under_load NAME COMMAND...: while requests come; figures in NAME.json.
+# under_load NAME COMMAND...: run COMMAND under load.  The statistics go to
+# NAME.json.
 under_load() {
 	local name=$1
 	shift
@@ -33,11 +34,12 @@ kill_core() {
 under_load core kill_core
 expect core '.answered == .asked'
 
-# Until another answers, in ms; what the old one had ends with it.
+# Kill the router and print the time until the next one responds.  Its requests
+# in flight are lost.
 kill_router() {
 	local began router
 	router=$(router_pid)
-	# How much it has depends on who was slow just now: so it is counted.
+	# Count the open connections, whose number depends on recent delays.
 	kill -STOP "$router"
 	had=$(awk -v port="$(printf ':%04X$' "$router_port")" \
 	    '$2 ~ port && $4 == "01"' /proc/net/tcp | wc -l)
@@ -48,10 +50,10 @@ kill_router() {
 	[ "$(router_pid)" != "$router" ] || fail "it is the same router"
 }
 under_load router kill_router
-# The kernel may leave some connections out of a list that changes.
+# /proc/net/tcp may omit some connections while the list changes.
 expect router ".cut + .lost < $had + 10"
 
-# Another in its place: it takes over, and the old one ends what it has.
+# On a replacement, the old router finishes its requests.
 replace_router() {
 	local router
 	router=$(router_pid)

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A key that one node is given counts on all: together their routers let in
-# what it may send, whether one of them is asked or all, until it is revoked.
+# A key's rate limit applies to the whole cluster.  Together the routers admit
+# the allowed rate, whether one or all of them get the requests, until the key
+# is revoked.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -8,8 +9,8 @@
 routers=yes
 nodes='n1 n2 n3'
 
-# request NODE COUNT [CURL OPTION...]: so many, one after the other: 200 says
-# that one was let in, 429 that it was too many.
+# request NODE COUNT [CURL OPTION...]: send COUNT requests in sequence and print
+# their statuses: 200 if admitted, 429 if over the limit.
 request() {
 	local node=$1 count=$2
 	shift 2
@@ -25,24 +26,25 @@ put_key() {
 	    [ -n "$secret" ]
 }
 
-# More than it may, from now on.
+# Send requests above the limit from now on.
 keep_asking() {
 	request "$1" 100000 --rate 25/s >"$work/$1.asked" &
 	started="$started $!"
 }
-# parts FILTER: those of its limits that routers may give away, as a list.
+# parts FILTER: apply the filter to the routers' shares of the key's limit.
 parts() {
 	has n3 keys "[.usage[] | select(.key == \"shop\")] | $1"
 }
-# until_refused NODE LINE: how many it let in before its first refusal behind
-# that line.
+# until_refused NODE LINE: print how many requests NODE admitted before its
+# first refusal after that line of its results.
 until_refused() {
 	awk -v line="$2" '$0 == 200 { count++ }
 	    $0 == 429 && NR > line { found = 1; exit }
 	    END { print count + 0; exit !found }' "$work/$1.asked"
 }
-# run_dry NODE...: until each refuses a request that is sent from now on, and
-# so has nothing saved up; how many they let in before is in $let_in.
+# run_dry NODE...: wait until each node refuses a new request, which shows that
+# its burst allowance is used up.  Sets $let_in to the total admitted before
+# that.
 run_dry() {
 	local node
 	local -A sent
@@ -59,8 +61,9 @@ run_dry() {
 now_ms() {
 	echo $((${EPOCHREALTIME/[.,]/} / 1000))
 }
-# within WHAT NODE...: for some seconds it has what it may, 10 a second, and no
-# more.  From refusal to refusal, for a client that was slow catches up.
+# within WHAT NODE...: check for a few seconds that the nodes admit about 10
+# requests per second.  Measure from refusal to refusal, because a stalled
+# client catches up.
 within() {
 	local what=$1 before began least=3000 most more
 	shift
@@ -87,12 +90,12 @@ for node in $nodes; do
 	await 20 "$node to know it" gives 200 "$node"
 done
 
-# One is asked: it is given nearly all of it.
+# If only one router gets requests, it gets nearly the whole limit.
 keep_asking n1
 await 20 'n1 to have most of it' parts 'any(.node == "n1" and .share > 80)'
 within 'one of three' n1
 
-# All are: each has its part, and none too many.
+# If all do, each gets a share and the total stays within the limit.
 keep_asking n2
 keep_asking n3
 await 20 'all to have their part' parts 'length == 3 and all(.share > 20)'

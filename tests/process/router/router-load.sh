@@ -1,6 +1,6 @@
 #!/bin/bash
-# Clients that give up while an Ollama loads its model: the load goes on, and
-# the next one finds the model there.
+# When clients give up while Ollama is loading their model, the load continues,
+# and a later client finds the model loaded.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -14,7 +14,7 @@ loaded() {
 	output_has '"name":"large:latest"' curl -sS "$real_url/api/ps"
 }
 
-# What the core says, and the router goes by.
+# Check the model's state in the core, which the router relies on.
 is_known_as() {
 	"$bin/droverstat" -d "$work/run" -j | jq -e ".tables.model[] |
 	    select(.name == \"large:latest\").state == \"$1\""
@@ -27,7 +27,7 @@ leaves() {
 	    >>"$work/answers.txt" 2>&1 || fail "it was answered"
 }
 
-# One after the other gives up, as long as it is not there.
+# Send a request that gives up early, until the model is loaded.
 impatient() {
 	loaded || { leaves 0.1 "$1"; false; }
 }
@@ -38,7 +38,7 @@ for whole in '' ', "stream": false'; do
 	! loaded || fail "it is loaded already"
 	await 60 "the model is loaded for impatient clients" \
 	    impatient "$whole"
-	# It generates for nobody.
+	# The abandoned requests must not keep generating.
 	await 20 "nothing is left in flight" output_has '^0$' eval \
 	    '"$bin/droverstat" -d "$work/run" -j |
 	    jq "[.tables.route[].in_flight] | add // 0"'

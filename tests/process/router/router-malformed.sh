@@ -1,15 +1,16 @@
 #!/bin/bash
-# Whatever could be read in two ways is refused: requests that hide another
-# one, and heads that are no HTTP.  The backend behind the router never sees
-# the hidden one, nor anything of what was refused.
+# The router rejects ambiguous and malformed requests, including request
+# smuggling attempts.  The backend sees neither a smuggled request nor any part
+# of a rejected one.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
 launch_router 1 'idle_time: 1h'
 router=$(router_pid)
 
-# send BYTES: to the router, as printf makes them; its answer.  They go line by
-# line, and SIGPIPE ends the shell that writes when the router has closed.
+# send BYTES: send a printf format to the router and print the response.  It is
+# written line by line, so the writing subshell gets SIGPIPE if the router has
+# closed the connection.
 send() {
 	exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 	# shellcheck disable=SC2059
@@ -18,9 +19,9 @@ send() {
 	exec 3<&- 3>&-
 }
 
-# A request that is begun and never ended has its time, too.
-# The head's timeout must be the shorter one: an incomplete body that was sent
-# earlier must still be pending when the head is dropped.
+# An incomplete request times out.  The head's timeout must be the shorter one:
+# an incomplete body that was sent earlier must still be pending when the head
+# is dropped.
 (
 	exec 4<>"/dev/tcp/127.0.0.1/$router_port"
 	printf '%s\r\n' 'POST /api/chat HTTP/1.1' 'Host: [::1]' \
@@ -32,7 +33,7 @@ send() {
 ) &
 slow=$!
 
-# Who asks on and on, and takes no answer, is not listened to for ever.
+# The router stops reading from a client that never reads its responses.
 (
 	exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 	timeout 5 head -c 200000000 < <(yes $'GET / HTTP/1.1\r\nHost: x\r\n\r') \
@@ -42,8 +43,8 @@ slow=$!
 deaf=$!
 
 asked=0
-# refused WHAT BYTES: answered with an error of the client, or not at all,
-# and the connection is closed.
+# refused WHAT BYTES: the request must get an error or no response, and must not
+# reach the backend.
 refused() {
 	local answer
 	asked=$((asked + 1))
@@ -57,7 +58,7 @@ refused() {
 	return 0
 }
 
-# Prompt 666 is the one that is looked for.
+# The checks look for request id 666 in the backend's log.
 body='{"model":"mock","prompt":"load 666 1 0"}'
 length=${#body}
 post='POST /api/generate HTTP/1.1\r\nHost: [::1]\r\n'
@@ -67,7 +68,8 @@ chunked='Transfer-Encoding: chunked\r\n'
 counted="Content-Length: $length\r\n"
 end='\r\n'
 
-# The same, sound: it is answered, so that the others fail for their fault.
+# The valid forms succeed, which shows that the others fail because of their
+# defect.
 patience=20
 send "$post${counted}Connection: close\r\n$end$body" >"$work/sound.out"
 grep -q '^HTTP/1.1 200' "$work/sound.out" || fail "$(cat "$work/sound.out")"
@@ -78,10 +80,10 @@ send "$post${chunked}Connection: close\r\n${end}\
 grep -q '^HTTP/1.1 200' "$work/sound.out" || fail "$(cat "$work/sound.out")"
 [ "$(grep -c ' got 666 ' "$work/b001.seen")" = 3 ] || fail "not seen thrice"
 unset patience
-# In place: the backend has it open.
+# Truncate in place, because the backend has the file open.
 : >"$work/b001.seen"
 
-# Two lengths.
+# Conflicting or invalid lengths.
 refused "length, then chunks" \
     "$post$counted$chunked$end$chunk$hidden"
 refused "chunks, then length" \
@@ -96,7 +98,7 @@ for value in +$length -1 0x28 '4 0' '' 99999999999999999999 "$length," \
 	refused "length $value" "${post}Content-Length: $value\r\n$end$body"
 done
 
-# Encodings that one reads as chunked and another does not.
+# Encodings that only some parsers treat as chunked.
 for value in xchunked 'chunked, identity' identity 'gzip, chunked' \
     'chunked, chunked' 'chunked\x0b' '\x0bchunked' '"chunked"' 'chunked;q=1' \
     'chunk' 'cow' ''; do
@@ -108,7 +110,7 @@ refused "two encodings" \
 refused "chunks of HTTP/1.0" \
     "POST /api/generate HTTP/1.0\r\nHost: [::1]\r\n$chunked$end$chunk$hidden"
 
-# Lines that one ends where another goes on.
+# Header lines that parsers may split differently.
 refused "a blank before the colon" \
     "${post}Transfer-Encoding : chunked\r\n$end$chunk$hidden"
 refused "a tab before the colon" \
@@ -135,7 +137,7 @@ refused "no colon" "${post}Hello\r\n$counted$end$body"
 refused "no name" "${post}: b\r\n$counted$end$body"
 refused "a name of two words" "${post}X A: b\r\n$counted$end$body"
 
-# Where to.
+# Invalid hosts and targets.
 refused "two hosts" "${post}Host: y\r\n$counted$end$body"
 refused "no host" "POST /api/generate HTTP/1.1\r\n$counted$end$body"
 for value in 'x/y' 'a@b' 'x y' 'x,y' 'x?y' 'x#y'; do
@@ -151,7 +153,7 @@ for target in http://other/api/generate //other/api/generate other:80 '*' \
 done
 refused "CONNECT" "CONNECT other:80 HTTP/1.1\r\nHost: other:80\r\n$end$hidden"
 
-# The first line.
+# Invalid request lines.
 for line in 'POST  /api/generate HTTP/1.1' 'POST /api/generate  HTTP/1.1' \
     'POST\t/api/generate\tHTTP/1.1' 'post /api/generate HTTP/1.1' \
     'PO ST /api/generate HTTP/1.1' 'POST /api/generate HTTP/1.2' \
@@ -161,9 +163,9 @@ for line in 'POST  /api/generate HTTP/1.1' 'POST /api/generate  HTTP/1.1' \
     'POST /api/generate?a b HTTP/1.1' 'POST /api/generate\x01 HTTP/1.1'; do
 	refused "$line" "$line\r\nHost: [::1]\r\n$counted$end$body"
 done
-# HTTP/2 begins at the first empty line of its preface, where the router may say
-# its settings; when the rest is wrong it ends the connection.  It must do so
-# before an earlier, incomplete head times out.
+# HTTP/2 starts at the first empty line of its preface, so the router may send
+# its settings then.  If the rest is wrong, it must close the connection before
+# an earlier, incomplete head times out.
 exec 4<>"/dev/tcp/127.0.0.1/$router_port"
 printf 'GET / HTTP/1.1\r\nX-A' >&4
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
@@ -174,7 +176,7 @@ printf 'PRI * HTTP/2.0\r\n\r\n' >&3
 timeout 60 cat <&3 >/dev/null 2>&1 || true
 ! read -r -t 0 -u 4 || fail "a wrong preface of HTTP/2 may stay"
 exec 3<&- 4<&-
-# In one piece, as cat writes it, it gets no answer.
+# An invalid preface that arrives in one write gets no response.
 printf 'PRI * HTTP/2.0\r\n\r\nSN\r\n\r\n' >"$work/preface"
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 cat "$work/preface" >&3
@@ -183,7 +185,7 @@ exec 3<&-
 [ ! -s "$work/preface.out" ] || fail "a wrong preface of HTTP/2 is answered"
 refused "TLS" '\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00\r\n\r\n'
 
-# Chunks.
+# Invalid chunks.
 for size in '28 ' ' 28' 0x28 -1 +28 '' g 28\\n 10000000000000028 \
     28_ '28;\n' '28\r' 2\ 8; do
 	refused "chunk of $size" \
@@ -197,7 +199,7 @@ refused "a length in a trailer" \
 refused "LF alone after a chunk" \
     "$post$chunked${end}28\r\n$body\n0\r\n\r\n$hidden"
 
-# Too much of it.
+# Oversized requests.
 long=$(printf '%070000d' 0)
 refused "a long header" "${post}X-A: $long\r\n$counted$end$body"
 refused "a long target" \
@@ -207,7 +209,8 @@ refused "many headers" \
     sed 's/\\r/\\r\\n/g')$counted$end$body"
 refused "an expectation" "${post}Expect: 200-ok\r\n$counted$end$body"
 
-# Two sound requests at once are two, and the second is no backend's.
+# Two pipelined valid requests get two responses, and the router handles the
+# second itself.
 patience=20 send \
     "$post$counted$end$body${hidden%"$end"}Connection: close\r\n$end" \
     >"$work/both.out"

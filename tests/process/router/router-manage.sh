@@ -1,6 +1,6 @@
 #!/bin/bash
-# Who has taken over a node without a part in the log manages no models of
-# others with it.  Its users do, with a key, which a member checks.
+# A compromised non-member node cannot manage the models of other nodes.  Its
+# users can, with a key that a member verifies.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -32,13 +32,15 @@ answers() {
 must() {
 	answers "$@" || fail "$*: $(cat "$work/answer")"
 }
-# by_n2 STATUS METHOD PATH BODY [CURL OPTION...]: a user of n2.
+# by_n2 STATUS METHOD PATH BODY [CURL OPTION...]: send a request to the router
+# of n2.
 by_n2() {
 	answers "$1" -X "$2" "http://$(router_of n2)$3" -d "$4" "${@:5}"
 }
 key=(-H "Authorization: Bearer $secret")
 copy='{"source": "tiny", "destination": "shop-1"}'
-# Everywhere is where the router knows of it, which follows its core.
+# A copy reaches only the backends that the router knows, which lags behind its
+# core.
 await 30 'n2 to know both models' has n2 models \
     '[.models[] | select(.name == "tiny:latest")] | length == 2'
 for node in n1 n2; do
@@ -56,7 +58,7 @@ by_n2 403 DELETE /api/delete '{"model": "shop-1"}' ||
     fail "without a key: $(cat "$work/answer")"
 
 
-# So do operators, with the token of their account.
+# Operators can manage models with their account token.
 ctl n1 account put ann operator >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
 ctl n1 account put bo viewer >"$work/shown" 2>&1 || fail "$(<"$work/shown")"
 ann=$(ctl n1 account token ann --expires 1h 2>"$work/advice")
@@ -66,7 +68,7 @@ await 20 'an operator to be known at n2' by_n2 200 POST /api/copy \
 by_n2 403 DELETE /api/delete '{"model": "ann"}' -H "Authorization: Bearer $bo" ||
     fail "a viewer removes models: $(cat "$work/answer")"
 
-# What root there can send.
+# Send what root on n2 could send with the node's certificate.
 as_node=(-k --no-alpn --cert "$work/n2/state/cluster/node.pem"
     -H 'Drover-Node: n1' -H 'Drover-Backend: ollama')
 at_n1=https://$(router_of n1 8)
@@ -93,7 +95,8 @@ by_n2 200 DELETE /api/delete '{"model": "shop-1"}' "${key[@]}" ||
 for real_url in "$at_first" "$at_second"; do
 	! real_has shop-1 || fail "still at $real_url"
 done
-# Counted where it was asked, and nowhere else; and all of it is over.
+# Requests are counted only on the node that received them, and none is left in
+# flight.
 await 10 'the requests of the key' has n1 keys '.usage | map(select(
     .key == "deploy")) | length == 1 and .[0].node == "n2" and
     .[0].requests >= 3 and .[0].in_flight == 0'

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Models of two nodes, managed through a third: a model comes to the backend
-# that lacks it, is shown on its way, can be cancelled, copied and removed
-# everywhere.  The backends are programs of ours: a real Ollama would ask the
-# registry in the internet.
+# Manage the models of two nodes through a third.  A pull goes to the backend
+# that lacks the model, shows its progress and can be cancelled.  Copy and
+# delete apply to all backends.  The backends are stand-ins, because a real
+# Ollama would contact the registry on the internet.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/conformance-library.sh"
@@ -24,8 +24,8 @@ join_node n3
 at_n1=http://$(router_of n1)
 at_n3=http://$(router_of n3)
 
-# post PATH BODY [CURL OPTION...]: at n3, which has no backend, with the key if
-# there is one.
+# post PATH BODY [CURL OPTION...]: post to n3, which has no backend, with the
+# key if one is set.
 post() {
 	local path=$1 body=$2
 	shift 2
@@ -33,23 +33,23 @@ post() {
 	    "$@" "$at_n3$path" -d "$body"
 }
 
-# names URL: of all models, each once.
+# names URL: print the sorted names of all models.
 names() {
 	curl -fsS "$1/api/tags" | jq -r '[.models[].name] | sort | join(" ")'
 }
 
-# row ID FILTER: of the table transfer, as n3 knows it.
+# row ID FILTER: check a transfer as n3 sees it.
 row() {
 	has n3 "transfers/$1" ".transfers[0] | $2"
 }
 
-# running MODEL: the id of its transfer.
+# running MODEL: print the id of the model's running transfer.
 running() {
 	ask n3 transfers | jq -r "[.transfers[] | select(.model == \"$1\" and
 	    .state == \"running\")][0].id // empty" | grep .
 }
 
-# refused URL KEY ID: this key is not for the model of that transfer.
+# refused URL KEY ID: succeed if the key may not cancel that transfer.
 refused() {
 	local status
 	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
@@ -65,7 +65,8 @@ both_known() {
 await 60 'n3 to know both backends' both_known
 [ "$(names "$at_n3")" = tiny:latest ] || fail "not once: $(names "$at_n3")"
 
-# Without a key those on this machine manage what is on this node alone.
+# Without a key, local clients can manage only the models of their own node.
+#
 # must_give STATUS WORDS URL PATH BODY [CURL OPTION...]
 must_give() {
 	local status
@@ -100,7 +101,8 @@ calls direct "$first" registry
 calls n3 "$at_n3" registry
 same n3
 
-# To the one that is named, and then to the other, for that lacks it.
+# A pull goes to the named backend, and the next one to the backend that lacks
+# the model.
 post /api/pull '{"model": "new", "stream": false}' \
     -H 'Drover-Backend: n2/two' | grep -q success || fail 'no pull to n2'
 [ "$(names "$second")" = 'new:latest tiny:latest' ] || fail 'not at n2'
@@ -109,7 +111,7 @@ post /api/pull '{"model": "new", "stream": false}' | grep -q success ||
     fail 'no second pull'
 [ "$(names "$first")" = 'new:latest tiny:latest' ] || fail 'not at n1'
 
-# Wherever it is.
+# Copy and delete apply to every backend that has the model.
 post /api/copy '{"source": "new", "destination": "other"}' -f ||
     fail 'no copy'
 post /api/delete '{"model": "new"}' -f -X DELETE || fail 'not deleted'
@@ -118,7 +120,8 @@ for url in "$first" "$second" "$at_n3"; do
 	    fail "$url has $(names "$url")"
 done
 
-# Of use at once: the routers of the backends may know them later than n3.
+# A copy is usable at once, even if its node's router learns of it later than
+# n3.
 for i in $(seq 20); do
 	post /api/copy "{\"source\": \"other\", \"destination\": \"copy$i\"}" -f
 	status=$(post /api/generate "{\"model\": \"copy$i\", \"prompt\": \"a\"}" \
@@ -127,7 +130,7 @@ for i in $(seq 20); do
 	post /api/delete "{\"model\": \"copy$i\"}" -f -X DELETE
 done
 
-# Before the pull below, which takes only ten seconds.
+# Create the key first, because the pull below takes only ten seconds.
 other=$(ctl n1 key put other --manage --models 'shop-*' 2>"$work/advice") ||
     fail "no key: $(cat "$work/advice")"
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
@@ -135,13 +138,13 @@ for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 	    "$url/api/tags"
 done
 
-# Shown on its way, and cancelled from another node.
+# A transfer shows its progress and can be cancelled from another node.
 post /api/pull '{"model": "endless"}' >"$work/slow" &
 slow=$!
 await 20 'the transfer to be shown' running endless
 id=$(running endless)
 await 20 'its progress' row "$id" '.done > 0 and .done < .size'
-# A key for other models does not end it, at the node where it runs either.
+# A key for other models cannot cancel it, even on the node where it runs.
 for url in "$at_n1" "http://$(router_of n2)" "$at_n3"; do
 	await 20 "the key to be refused at $url" refused "$url" "$other" "$id"
 done
@@ -154,7 +157,7 @@ await 10 'it to be shown as cancelled' row "$id" '.state == "cancelled"'
 post /api/v1/transfers/none/cancel '{}' | grep -q 'no such transfer' ||
     fail 'cancelled what is not there'
 
-# leave_pull BODY COMMAND...: its client leaves once that says it has begun.
+# leave_pull BODY COMMAND...: start a pull and disconnect once COMMAND succeeds.
 leave_pull() {
 	start left curl -sSN -H "X-Api-Key: $DROVER_KEY" "$at_n3/api/pull" \
 	    -d "$1"
@@ -162,7 +165,7 @@ leave_pull() {
 	kill "$last" 2>/dev/null || true
 }
 
-# Who watches it and leaves ends it; who waits for the end does not.
+# A disconnect cancels a streaming pull, but not a non-streaming one.
 leave_pull '{"model": "endless-watched"}' grep -q pulling "$work/left.log"
 await 10 'the pull to end with who watched it' has n3 transfers \
     '.transfers[] | select(.model == "endless-watched") | .state == "cancelled"'

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A llama-server with one model answers whatever name a request has, or none:
-# so does the router, where that server is all there is.  With a second one a
-# name is needed.
+# A llama-server with one model accepts any model name, or none.  So does the
+# router if that is its only backend.  With a second backend, the name is
+# required.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -27,7 +27,8 @@ real_start llama-server 0
 first=$real_url
 router_run 'backends:' '  - name: tiny' "    url: $first"
 await 20 "droverd to listen" listens
-# Also the first one, before the router knows any model.
+# This includes the first request, which arrives before the router knows any
+# model.
 for body in "{$talk}" "{\"model\": \"\", $talk}" \
     "{\"model\": \"gpt-4o\", $talk}" "{\"model\": null, $talk}"; do
 	[ "$(status "$first/v1/chat/completions" "$body")" = 200 ] ||
@@ -44,7 +45,7 @@ kill "$droverd"
 wait "$droverd" || true
 router_run 'backends:' '  - name: tiny' "    url: $first" \
     '  - name: other' "    url: $real_url"
-# The new one first: the other may be known from the former core.
+# Wait for the new model first.  The other may be known from the previous core.
 for model in other tiny; do
 	await 30 "the model $model" gives 200 /v1/chat/completions \
 	    "{\"model\": \"$model\", $talk}"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A model that was just made on the Ollama of another node is served at once,
-# too, though that node has not told of it.
+# A model that was just created on another node's Ollama is served at once,
+# before that node has published it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -12,7 +12,7 @@ real_start ollama 0
 found_cluster
 join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 
-# status PATH BODY: of n1, which has no backend.
+# status PATH BODY: print the status from n1, which has no backend.
 status() {
 	curl -sS --max-time 60 -o "$work/answer.json" -w '%{http_code}' \
 	    "http://$(router_of n1)$1" -d "$2"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A model that was just made on an Ollama is served at once, though the list
-# of one at rest is read only now and then; and one that nobody has is 404.
+# A model that was just created on an Ollama is served at once, although an idle
+# server's model list is rarely read.  An unknown model gets a 404.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -9,7 +9,7 @@ command -v jq >/dev/null || skip "jq is not installed"
 real_install
 real_start ollama 0
 
-# A request that came before the router knew any model has waited.
+# A request that arrives before the router knows any model waits.
 early_waits() {
 	"$bin/droverstat" -d "$work/run" -j -t request |
 	    jq -e 'any(.tables.request[]; .state == "waiting")'
@@ -38,7 +38,8 @@ for name in one two three; do
 	    \"options\": {\"num_predict\": 2}, \"stream\": false}")
 	[ "$code" = 200 ] || fail "$name: $code $(cat "$work/answer.json")"
 done
-# What the Ollama says is enough: the core need not have seen it.
+# The router asks Ollama directly, and does not need the core to have seen the
+# model.
 core=$(pid_of core)
 real_post /api/copy '{"source": "tiny", "destination": "unseen"}'
 kill -STOP "$core"
@@ -52,7 +53,7 @@ code=$(status /v1/chat/completions '{"model": "four", "max_tokens": 2,
     "messages": [{"role": "user", "content": "a"}]}')
 [ "$code" = 200 ] || fail "over /v1: $code $(cat "$work/answer.json")"
 
-# So it is shown, copied and removed.
+# Show, copy and delete also find a new model.
 real_post /api/copy '{"source": "tiny", "destination": "five"}'
 code=$(status /api/show '{"model": "five"}')
 [ "$code" = 200 ] || fail "to show it: $code $(cat "$work/answer.json")"
@@ -73,7 +74,7 @@ code=$(status /api/chat '{"model": "nobody",
 grep -q 'model \\"nobody\\" not found' "$work/answer.json" ||
     fail "$(cat "$work/answer.json")"
 
-# The first one of an Ollama is listed, too, before the core sees it.
+# An Ollama's first model is listed before the core has seen it.
 kill "$droverd"
 wait "$droverd" || true
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
@@ -83,7 +84,8 @@ lists() {
 	curl -sS --max-time 10 "$router/api/tags" >"$work/tags" &&
 	    [ "$(jq -r '.models | map(.name) | join(" ")' "$work/tags")" = "$1" ]
 }
-# The list first: until then the router may go by the former core.
+# Wait for the empty list first.  Until then the router may use the previous
+# core's data.
 await 30 "an empty list" lists ''
 await 30 "the router to know the Ollama" curl -fsS "$router/health"
 await 30 "an empty list of the Ollama" lists ''

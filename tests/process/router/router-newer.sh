@@ -1,11 +1,12 @@
 #!/bin/bash
-# Newer clients, which ask /v1/responses and /v1/messages, get from an Ollama
-# that has neither what one that has them says, but for the words.
+# Clients of /v1/responses and /v1/messages get the same responses through
+# drover from an old Ollama as directly from a new one, except for the generated
+# text.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 
-# answers NAME URL: in NAME.txt.
+# answers NAME URL: run the requests and write the results to NAME.txt.
 answers() {
 	python3 "$DROVER_SOURCE/tests/real/newer.py" "$2" >"$work/$1.txt" ||
 	    fail "the requests of $1 ended"
@@ -26,7 +27,8 @@ answers drover "$router"
 diff "$work/direct.txt" "$work/drover.txt" >"$work/difference.log" ||
     fail 'drover does not answer as a new Ollama does'
 
-# count WORDS: the tokens of a chat in which a tool was called with those.
+# count TEXT: print the token count of a chat with a tool call that has TEXT as
+# its argument.
 count() {
 	curl -sS --max-time 60 "$router/v1/messages/count_tokens" -d '{
 	    "model": "tools", "messages": [{"role": "user", "content": "a"},
@@ -40,7 +42,7 @@ few=$(count abcd) && many=$(count abcdefghijkl) || fail 'tokens are not counted'
 [ "$((many - few))" = 8 ] ||
     fail "the model does not see what it called: $few and $many tokens"
 
-# refuses PATH JSON FIELD: which the reason names.
+# refuses PATH JSON FIELD: the error message must name FIELD.
 refuses() {
 	curl -sS "$router$1" -d "$2" >"$work/refused"
 	jq -er .error.message "$work/refused" | grep -q "^$3" ||
@@ -52,7 +54,7 @@ refuses /v1/messages '{"model": "tiny", "max_tokens": 1, "messages": [
     {"role": "user", "content": [{"type": "search_result"}]}]}' \
     messages.content.type
 
-# In the middle of an answer its server dies.
+# The server dies in mid-response.
 for path in responses messages; do
 	curl -sSN --max-time 60 "$router/v1/$path" -d '{"model": "tiny",
 	    "stream": true, "max_tokens": 12000, "input": "a",

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A backend of one node answers requests that came to another: through the
-# routers of both, which know each other by the cluster's certificates.
+# A request to one node is served by another node's backend.  The two routers
+# authenticate each other with the cluster's certificates.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -10,13 +10,13 @@ routers=yes
 port=$((port_base + 15))
 mock b001 $port -s 8
 found_cluster
-# With a seat its core would begin anew after ten seconds, amid the checks.
+# As a member, n2 would restart its core after ten seconds, during the checks.
 seat=--plain join_node n2 'backends:' '  - name: mock' \
     "    url: http://127.0.0.1:$port"
 
 at_n1=$(router_of n1)
 
-# generate [CURL OPTION...]: at n1, which has no backend.
+# generate [CURL OPTION...]: send a request to n1, which has no backend.
 generate() {
 	curl -sSN --max-time 20 "$@" "http://$at_n1/api/generate" \
 	    -d '{"model": "mock", "prompt": "#1 "}'
@@ -27,7 +27,7 @@ answered() {
 }
 await 60 'n1 to give requests to n2' answered
 
-# By the name that the management API has for it.
+# The same path also works under /api/v1.
 curl -sSN --max-time 20 "http://$at_n1/api/v1/generate" \
     -d '{"model": "mock", "prompt": "#1 "}' >"$work/alias"
 grep -q '"done":true' "$work/alias" || fail "/api/v1: $(cat "$work/alias")"
@@ -36,8 +36,9 @@ id=$(generate -i | sed -n 's/^X-Request-Id: \(.*\)\r$/\1/p')
 load nodes -c 8 -n 1000 -t 100 -T 30 -k 20 "${at_n1#*:}"
 expect nodes '.answered == 1000'
 
-# Out of every table: the log of the node that it came to still has it.  A table
-# may show it as running for seconds after its end; only the log has its trace.
+# A request that has left all tables is still in the access log of the node that
+# received it.  A table may show it as running for seconds after it has ended,
+# so wait for the trace, which only the log has.
 from_log() {
 	ctl n2 trace "$id" >"$work/traced.log" 2>&1 &&
 	    grep -q '^  trace  ' "$work/traced.log"
@@ -45,14 +46,14 @@ from_log() {
 await 30 "the log of n1 to tell of $id" from_log
 grep -q "^$id  done, HTTP 200" "$work/traced.log" || fail "not done"
 
-# Who has no certificate of the cluster is given nothing.
+# A client without a cluster certificate is rejected.
 peers=$(router_of n2 8)
 ! curl -sSk --max-time 5 "https://$peers/api/version" >"$work/stranger" 2>&1 ||
     fail "a stranger was answered: $(cat "$work/stranger")"
 
-# The router of another node has what that node may ask, and no more: not the
-# other paths of a backend.
-# by_n1 METHOD PATH: of the backend of n2, as the router of n1 does.
+# Another node's router may use only the permitted paths of a backend.
+#
+# by_n1 METHOD PATH: send a request to n2's backend as n1's router would.
 by_n1() {
 	curl -sSk --no-alpn --max-time 10 --cert "$work/n1/state/cluster/node.pem" \
 	    -H 'Drover-Node: n2' -H 'Drover-Backend: mock' -X "$1" \
@@ -69,8 +70,8 @@ must_be 405 POST /slots
 must_be 404 GET /api/v1/version
 must_be 405 PUT /api/tags
 
-# A node that is down gives no metrics: the leader has its state and its fault,
-# and none of the numbers that it last had.
+# For a node that is down, the leader exports its state and its fault, but none
+# of its last measurements.
 has_metric() {
 	curl -sS --max-time 10 "http://$at_n1/metrics" >"$work/metrics" &&
 	    grep -q "$1" "$work/metrics"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A model that says one token again and again: one caller may have asked for
-# that, two make a fault, whether their answers stream or come whole, and good
-# answers clear it.  Canaries are off, so the answers alone tell.
+# A model repeats one token.  One client may have requested that, but two
+# clients raise a fault, with or without streaming.  Valid responses clear the
+# fault.  Canaries are disabled, so only the responses count.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 command -v jq >/dev/null || skip "jq is not here"
@@ -9,8 +9,7 @@ stand_in_install
 export DROVER_RUNTIME_DIRECTORY=$work/run
 mkdir -m 0700 "$work/run" "$work/state"
 
-# ask ADDRESS [PATH JSON]: as a client with that address, an answer of 40
-# tokens.
+# ask ADDRESS [PATH JSON]: request 40 tokens from that client address.
 ask() {
 	curl -sSN --noproxy '*' --max-time 30 --interface "$1" \
 	    "$router${2:-/api/generate}" -d "${3:-$stream}" \
@@ -19,7 +18,7 @@ ask() {
 stream='{"model": "tiny", "prompt": "a b c", "options": {"num_predict": 40}}'
 whole='{"model": "tiny", "prompt": "a b c", "max_tokens": 40}'
 
-# fault STATE: that is there, in a state that matches.
+# fault STATE: succeed if the fault exists in a matching state.
 fault() {
 	"$bin/droverctl" -j faults | jq -e --arg state "$1" 'any(.faults[];
 	    .class == "backend.badoutput" and (.state | test($state)))' \
@@ -30,7 +29,7 @@ nonsense() {
 	"$bin/droverstat" -j -t route | jq -e \
 	    'any(.tables.route[]; .nonsense > 0)' >"$work/route.log"
 }
-# What the tiny model says may end with a token twice.
+# Valid output of the tiny model may also end with a repeated token.
 good() {
 	ask 127.0.0.1 "$@"
 	! nonsense
@@ -56,7 +55,7 @@ END
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 droverd=$last
-# In a shell of its own: ask ends it as long as nobody listens.
+# Use a subshell, because ask exits the shell while the router is not listening.
 await 60 "an answer" eval '(ask 127.0.0.1) && grep -q "\"done\":true" \
     "$work/answer.log"'
 for each in stream whole; do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A client of HTTP/1.0 knows the end of an answer by that of the connection: one
-# that was cut off in the middle is told by a reset, and not taken for whole.
+# An HTTP/1.0 response ends when the connection closes.  A truncated response
+# must therefore end with a reset, so that it does not look complete.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 launch_router 1

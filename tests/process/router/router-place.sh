@@ -1,13 +1,14 @@
 #!/bin/bash
-# Who waits for a slot can see how many go before it, and so can operators.
+# Clients and operators can see a waiting request's position in the queue.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 . "$tests/lib/router-library.sh"
 
 ctl=$bin/droverctl
 export DROVER_RUNTIME_DIRECTORY=$work/run
-# A real server holds a slot only while it is stopped, and then those that wait
-# are refused after some ten seconds, for it hangs.
+# Use a mock.  A real server holds a slot reliably only while it is stopped, and
+# then it counts as hung and queued requests are refused after about ten
+# seconds.
 mock b001 "$port_base" -m tiny:latest
 router_run '  queue_time: 100s' 'backends:' '  - name: one' \
     "    url: http://127.0.0.1:$port_base" '    slots: 1'
@@ -18,7 +19,7 @@ table() {
 }
 await 20 "its one slot is known" table route .limit ' == [1]'
 
-# ask NAME TOKENS: in the background; ten of them come in a second.
+# ask NAME TOKENS: start a request in the background, at ten tokens per second.
 ask() {
 	curl -sSN --max-time 100 -D "$work/$1.head" -H 'Drover-Queue: 1' \
 	    -H "X-Request-Id: $1" -o "$work/$1.answer" \
@@ -26,7 +27,8 @@ ask() {
 	    -d "{\"model\": \"tiny\", \"prompt\": \"load 1 $2 100\"}" &
 }
 
-# told NAME PLACE: the last that it heard.
+# told NAME PLACE: succeed if PLACE is the last position that the client
+# received.
 told() {
 	[ "$(grep -i '^drover-queue:' "$work/$1.head" | tail -n 1 |
 	    tr -dc 0-9)" = "$2" ]
@@ -45,7 +47,7 @@ for name in second third; do
 done
 await 10 "the second is next" told second 0
 await 10 "the third is behind it" told third 1
-# Its row may be from before it had a place.
+# The request's row may date from before it had a position.
 is_placed() {
 	"$ctl" queues >"$work/queues.log" && grep -Eq \
 	    '^third .* waiting .*127\.0\.0\.1 +[0-9.]+ +1 ' "$work/queues.log"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A real Ollama pulls from a registry of ours, and pushes to it: what it says
-# of that, and of errors, comes through the router as it is.
+# A real Ollama pulls from and pushes to a mock registry.  Its progress and
+# errors pass through the router unchanged.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -18,8 +18,8 @@ router_run 'backends:' '  - name: ollama' "    url: $real_url"
 await 30 "the router to answer for the backend" model_answers
 curl -sS -X DELETE "$real_url/api/delete" -d '{"model": "tiny"}'
 
-# ask URL PATH MODEL [MEMBER]: status, type and answer, without what differs
-# each time: how far a layer is, and how often that is said.
+# ask URL PATH MODEL [MEMBER]: print the status, content type and response,
+# without the progress values and repeated lines that vary between runs.
 ask() {
 	curl -sS --max-time 100 -o "$work/answer" \
 	    -w '%{http_code} %{content_type}\n' "$1$2" \

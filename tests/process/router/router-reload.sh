@@ -1,12 +1,12 @@
 #!/bin/bash
-# The ports of the router belong to one droverd alone, can be changed while it
-# runs, and are taken as soon as they are free; no stream is cut by any of it.
+# A router's port belongs to one droverd, can be changed at run time, and is
+# bound as soon as it is free.  None of this interrupts a stream.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 . "$tests/lib/router-library.sh"
 
-# configure NAME PORT [WORKERS]: at one stroke, for a process may still be about
-# to read the former file.
+# configure NAME PORT [WORKERS]: replace the file atomically, because a process
+# may be about to read it.
 configure() {
 	cat >"$work/next.conf" <<-EOF
 	node:
@@ -31,7 +31,7 @@ run() {
 	    -s "$work/$1.state"
 }
 
-# serves PORT NODE: that node answers there.
+# serves PORT NODE: succeed if that node responds on the port.
 serves() {
 	curl -sSi --max-time 20 "http://127.0.0.1:$1/api/version" |
 	    grep -qi "^x-request-id: $2-"
@@ -49,7 +49,7 @@ run n1
 first=$last
 await 20 'n1 to answer' generates $one
 
-# Another droverd does not share its port, and has it once it is free.
+# A second droverd does not share the port, but binds it once it is free.
 configure n2 $one
 run n2
 second=$last
@@ -59,8 +59,8 @@ for _ in 1 2 3 4 5 6 7 8; do
 	serves $one n1 || fail 'not n1 alone has its port'
 done
 
-# n1 moves while it answers.
-# Each client sends a second request after its stream is complete.
+# n1 changes its port while it is streaming.  Each client sends a second request
+# after its stream is complete.
 start_streams moved 1000 2 -n 4 $one
 for id in 1000 1001; do
 	await 20 'requests in flight' grep -q " began $id " "$work/b001.seen"
@@ -75,7 +75,7 @@ behave "$port_base" good
 expect moved '.cut == 0 and .lost == 0 and .answered >= 2'
 generates $two || fail 'n1 has lost its backend'
 
-# One thread takes over what many had.
+# One worker can take over from many.
 ups() {
 	[ "$(grep -c 'router: up' "$work/n1.log")" -ge "$1" ]
 }
@@ -89,7 +89,7 @@ kill -HUP "$first"
 await 20 'one thread' ups $((before + 2))
 generates $two || fail 'one thread does not answer'
 
-# An end does not wait for a router that was replaced.
+# A shutdown does not wait for the streams of a replaced router.
 start_streams left 900000000 1 $two
 await 20 'another request' grep -q ' began 900000000 ' "$work/b001.seen"
 former=$(sed -n 's/.*router: up, process //p' "$work/n1.log" | tail -n 1)

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A router that takes the place of another counts the requests that the other
-# one still has: together they give a backend no more than it has slots.
+# A replacement router counts the requests that the old one still has in flight.
+# Together they do not exceed a backend's slots.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
@@ -32,7 +32,7 @@ running() {
 is_replaced() {
 	[ "$(grep -c 'router: up' "$work/droverd.log")" = 2 ]
 }
-# knows COUNT: as the newest router says.
+# knows COUNT: succeed if the newest router shows COUNT requests in flight.
 knows() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq -e "[.tables.route[].in_flight] | max == $1"
@@ -62,7 +62,7 @@ most=$(awk '$3 >= 1000 && $2 == "got" && ++count > most { most = count }
     END { print most }' "$work/b001.seen")
 [ "$most" = 3 ] || fail "$most at once, of 3 slots"
 
-# They leave nothing behind.
+# The old router's segment is removed.
 left() {
 	[ -z "$(find "$work/run" -name 'router.*.seg')" ]
 }

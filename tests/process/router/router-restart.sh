@@ -1,6 +1,6 @@
 #!/bin/bash
-# The core of a node ends and starts again: the other nodes go on sending
-# requests to its backends, which never stopped.
+# While a node's core restarts, other nodes keep sending requests to its
+# backends.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -8,12 +8,13 @@
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 mock b002 "$(backend_port 2)" -s 8 -m far
-# A core that takes five seconds to begin again would be a node that is down.
+# With the default timeout, a restart that took five seconds would mark the node
+# down.
 patient=('detection:' '  timeout: 60s')
 found_cluster "${patient[@]}"
 join_node n2 "$(backend_lines 2)" "${patient[@]}"
 
-# What n1 answers about the model of n2.
+# Print the status of a request to n1 for the model of n2.
 far() {
 	curl -s -o "$work/far.log" -w '%{http_code}' "$(router_of n1)/api/generate" \
 	    -d '{"model": "far", "prompt": "on", "options": {"num_predict": 1}}'
@@ -37,10 +38,10 @@ await_load b002
 for _ in 1 2 3; do
 	started_cores=$(cores)
 	linked=$(links)
-	# It may have ended by itself just now, to take its part in the log.
+	# The core may have just exited by itself to become a member.
 	pkill -KILL -P "$(pid_of_node n2)" -x drover-core || true
 	await 60 'the new core of n2 to link with n1' is_back
-	# What it finds comes with its next looks.
+	# Keep the load running while the new core probes its backends.
 	await_requests 100
 done
 stop_load far

@@ -1,8 +1,8 @@
 #!/bin/bash
-# The runner of a real Ollama is killed within a chat, and then the server
-# itself: another Ollama goes on, and the text and its numbers are those of an
-# answer that was not broken off.  Where the template of a model closes each
-# message nobody can go on, and the client gets the error of the first.
+# Kill a real Ollama's runner during a chat, and then the server itself.
+# Another Ollama resumes the response, and the text and token counts equal those
+# of an uninterrupted one.  If the model's template closes every message, the
+# response cannot be resumed and the client gets the original error.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -16,8 +16,8 @@ for i in 0 1; do
 	pids[i]=$real_pid
 	backends+=("  - name: b$i" "    url: $real_url")
 done
-# create MODEL END: END is behind each message that is not the user's.  It is a
-# large one, so that there is time to break off its answer.
+# create MODEL END: create a model whose template adds END after each non-user
+# message.  It is large, so that there is time to interrupt a response.
 create() {
 	printf 'FROM %s\nPARAMETER num_thread 1\nTEMPLATE """%s"""\n' \
 	    "$real/large.gguf" "{{ range .Messages }}{{ .Content }}{{
@@ -31,7 +31,7 @@ create open ''
 create closed ' the end'
 router_run "${backends[@]}"
 
-# No token comes twice within 25: Ollama ends an answer that repeats itself.
+# Avoid repeated tokens, because Ollama aborts a response that repeats itself.
 rules='"temperature": 0, "presence_penalty": 100, "repeat_last_n": 25'
 # ask MODEL
 ask() {
@@ -46,7 +46,7 @@ ask_openai() {
 	    \"stream\": true, \"stream_options\": {\"include_usage\": true},
 	    \"messages\": [{\"role\": \"user\", \"content\": \"on we go\"}]}"
 }
-# What is another each time is left out.
+# Print only the fields that are the same in every run.
 seen() {
 	sed -n 's/^data: //; /^{/p' "$1" | jq -c '[.message.content,
 	    .choices[0].delta.content, .choices[0].finish_reason, .done_reason,
@@ -55,7 +55,7 @@ seen() {
 has_lines() {
 	[ "$(grep -c content "$work/answer")" -ge "$1" ]
 }
-# broken HOW COMMAND...: what the command asks, while its backend is ended.
+# broken runner|server COMMAND...: kill the backend during COMMAND's request.
 broken() {
 	local how=$1 i
 	shift
@@ -68,7 +68,7 @@ broken() {
 		    "$work/head")
 		pkill -STOP -P "${pids[i]}"
 		has_lines 40 || break
-		# Too late to be sure that there is something to break off.
+		# The response is nearly complete, so try again.
 		pkill -CONT -P "${pids[i]}"
 		wait "$asks" || true
 	done

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Three real llama-servers answer chats and completions under steady load, and
-# one after the other is killed: each client gets the text that it would have
-# got, each token once, and numbers that are those of the whole.
-# DROVER_RESUME_KILLS says how many; 50 are worth a night.
+# Three real llama-servers serve chats and completions under load, and are
+# killed in turn.  Each client gets the same text as without the kill, each
+# token once, and the token counts of the whole response.  DROVER_RESUME_KILLS
+# sets the number of kills; 50 suits a nightly run.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -12,7 +12,7 @@ real_install
 kills=${DROVER_RESUME_KILLS:-3}
 clients=4
 
-# The template of a real model ends with a token of its own.
+# The template of a real model ends with a separate token.
 end='--chat-template "{% for m in messages %}{{ m.content }}
 {% endfor %}"'
 backends=('backends:')
@@ -24,10 +24,10 @@ for i in 0 1 2; do
 done
 router_run "${backends[@]}"
 
-# rules I: what a model without sense says would depend on the last bit of its
-# numbers, and those on who else is served.  So each client has an order of the
-# letters, as tokens with a blank before them, and gets the first one that is
-# not among the last 25 tokens.
+# rules I: print sampling options that make the output deterministic.  A random
+# model's output depends on rounding, which depends on the other requests in the
+# batch.  So each client has its own ranking of the letters, as tokens with a
+# leading space, and gets the first that is not among the last 25 tokens.
 rules() {
 	jq -nc --argjson step $((2 * $1 + 1)) '{stream: true, temperature: 0,
 	    ignore_eos: true, presence_penalty: 100000, repeat_last_n: 25,
@@ -38,7 +38,7 @@ for i in $(seq "$clients"); do
 	client_rules[i]=$(rules "$i")
 done
 
-# ask URL I TOKENS: what a client gets.
+# ask URL I TOKENS: print the response for client I.
 ask() {
 	local same=${client_rules[$2]:1:-1}
 	if [ $(($2 % 2)) = 0 ]; then
@@ -52,7 +52,7 @@ ask() {
 		    \"prompt\": \"on we go, $2\"}"
 	fi
 }
-# Each token in a line, how it ended, and the numbers.
+# Print each token, the finish reason and the token counts, one per line.
 tokens() {
 	grep -v '^data: \[DONE\]' "$1" | sed -n 's/^data: //p' | jq -c '
 	    (.choices[0] | (.delta.content // .text // empty), .finish_reason //
@@ -70,7 +70,7 @@ for i in $(seq "$clients"); do
 done
 await 30 'the router to answer' output_has DONE ask "$router" 1 1
 
-# Until there is a file quiet.
+# Send requests until $work/quiet exists.
 client() {
 	local n=0
 	until [ -e "$work/quiet" ]; do
@@ -89,7 +89,8 @@ for i in $(seq "$clients"); do
 	under="${under:-} $last"
 done
 
-# Of an answer that each backend breaks off nobody goes on for ever.
+# A response is not resumed indefinitely, so let every client finish one before
+# all backends have been killed again.
 has_more() {
 	[ "$(cat "$work/count$1")" -gt "$2" ]
 }
@@ -107,11 +108,11 @@ has_work() {
 resumed() {
 	grep -c '"resumed":' "$work/state/access.log"
 }
-# Who is to go on with an answer must be in use at the router.
+# A backend can resume a response only if the router is already using it.
 for one in 0 1 2; do
 	await 60 "work of b$one" has_work "${ports[one]}"
 done
-# An answer may end before the kill: then there are some more.
+# A response may end before the kill, so allow a few extra kills.
 killed=0
 while [ $killed -lt "$kills" ] ||
     { [ "$(resumed)" = 0 ] && [ $killed -lt $((kills + 6)) ]; }; do

@@ -1,24 +1,25 @@
 #!/bin/bash
-# A backend that can do more is given more, also while no answer ends; and a
-# router that takes the place of another knows what was found out.
+# The concurrency limit of a backend with spare capacity grows, even while no
+# response finishes.  A replacement router inherits the learned limit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
-# Of the only backend; 0 where nothing is told.
+# Print the limit of the only backend, or 0 if none is shown.
 limit() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq '[.tables.route[].limit] | max // 0 | floor'
 }
 
-# is_idle_after FILTER: of its count of requests.  The core shows a router a
-# moment late, and goes on showing one that has left.
+# is_idle_after FILTER: succeed if the route is idle and its request count
+# matches.  The core shows a new router with a delay, and keeps showing the old
+# one meanwhile.
 is_idle_after() {
 	"$bin/droverstat" -d "$work/run" -j |
 	    jq -e ".tables.route[] | .in_flight == 0 and (.requests | $1)"
 }
 
-# keeps_limit SIGNAL PID REQUESTS: another router comes, is given so many, by
-# which it is told from the others, and has the same.
+# keeps_limit SIGNAL PID REQUESTS: replace the router and check that the limit
+# is unchanged.  The number of requests sent to the new router identifies it.
 keeps_limit() {
 	local before old
 	before=$(limit)

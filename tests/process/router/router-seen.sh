@@ -1,13 +1,13 @@
 #!/bin/bash
-# What operators see of requests, in the console and with droverctl: where one
-# went and why, and a backend that fails its requests, with since when.
+# The console and droverctl show where a request was routed and why, and which
+# backend is failing its requests and since when.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
 ctl() {
 	"$bin/droverctl" -d "$work/run" "$@"
 }
-# screen NAME PATTERN: does it show that?
+# screen NAME PATTERN: succeed if that screen matches.
 screen() {
 	COLUMNS=100 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
 	    --screen "$1" >"$work/screen" && grep -q "$2" "$work/screen"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The table in drover-router(7): what each kind of server answers behind drover,
-# itself or translated, and what it cannot.  A vLLM runs nowhere without a GPU:
-# openai-server.py stands in.
+# Verify the table in drover-router(7), which lists the paths that each kind of
+# server supports directly, through translation or not at all.  vLLM needs a
+# GPU, so openai-server.py mocks it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -25,7 +25,8 @@ for model in tiny vectors llama llama-vectors mistral; do
 	    curl -sS "$router/api/tags"
 done
 
-# One body for all: each path takes out of it what it knows.
+# Print a body that suits every server.  Each ignores the fields that it does
+# not know.
 said='[{"role": "user", "content": "hello"}]'
 body_for() {
 	case $1 in
@@ -42,13 +43,13 @@ body_for() {
 	esac
 }
 
-# cell PATH SERVER WORD: what the table says of them is so.
+# cell PATH SERVER WORD: verify one cell of the table.
 cell() {
 	local path=$1 model=$2 word=$3 status wanted=200
 	case $path in
 	*/embed*|/v1/rerank)	model=${model/%llama/llama-vectors}
 				model=${model/%tiny/vectors} ;;
-	/infill)		# The tiny model has no tokens for it.
+	/infill)		# The tiny model has no infill tokens.
 				[ "$model" != llama ] || wanted=501 ;;
 	esac
 	[ "$word" != refused ] || wanted=501
@@ -57,7 +58,7 @@ cell() {
 	    \"stream\": false}")
 	[ "$status" = "$wanted" ] ||
 	    fail "$path by $model: $status $(head -c 300 "$work/answer")"
-	# Whose words they are tells whether the server was asked.
+	# Check whether the request reached the server.
 	if [ "$word" = refused ]; then
 		grep -q 'no server that has the model' "$work/answer" ||
 		    fail "$path by $model: $(cat "$work/answer")"

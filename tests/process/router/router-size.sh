@@ -1,8 +1,8 @@
 #!/bin/bash
-# Every model gets its requests, however many there are: more than one table
-# of core.seg has room for, than a link takes at once, and than a thousand of
-# one server; also through a node without a log, which is told of them.  A
-# server that has too many is named.
+# Every model is routable, however many there are: more than fit in one table of
+# core.seg or in one link message, and more than a thousand per server.  This
+# also holds through a non-member node.  A server with too many models is
+# reported.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -22,7 +22,7 @@ found_cluster "${backends[@]}"
 seat=--plain
 join_node n2
 
-# answers NODE MODEL SERVER: the right one.
+# answers NODE MODEL SERVER: succeed if the expected server responds.
 answers() {
 	curl -sS --max-time 30 "http://$(router_of "$1")/api/generate" \
 	    -d "{\"model\": \"$2\", \"prompt\": \"x\"}" |
@@ -38,7 +38,7 @@ for node in n1 n2; do
 	done
 done
 
-# Nothing stands still under the word LIVE: what is shown is new.
+# The core must still publish new versions of the segment.
 export DROVER_RUNTIME_DIRECTORY=$work/n1/run
 version() {
 	"$bin/droverstat" -j | jq .segment.version
@@ -64,7 +64,7 @@ tags() {
 }
 await 60 "all models in the list" tags
 
-# Of so many routes not all are shown, but those with trouble are.
+# Not all routes fit in the table, but those with problems are shown.
 is_open() {
 	curl -sS --max-time 30 "http://$(router_of n1)/api/generate" \
 	    -d '{"model": "m3-7999", "prompt": "trouble"}'

@@ -1,10 +1,11 @@
 #!/bin/bash
-# droverd ends when the router has finished its streams, within the time that
-# it is given for that; an idle connection keeps nobody waiting.
+# droverd exits when the router has finished its streams, or after stop_time.
+# An idle connection does not delay the exit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
-# begun NAME: the stream has, since its log was emptied; a canary begins too.
+# begun NAME: succeed if the test's stream has started.  Match its id, because
+# canaries are logged too.
 begun() {
 	grep -q ' began 1000 ' "$work/$1.seen"
 }
@@ -38,7 +39,7 @@ expect finished '.answered == 1 and .cut == 0'
 await_exit
 exec 3<&- 3>&-
 
-# What takes longer is cut off, and droverd ends in order.
+# A stream that outlasts stop_time is cut off, and droverd exits cleanly.
 behave $((port_base + 1)) good
 sed -i 's/stop_time: 1h/stop_time: 1s/' "$work/drover.conf"
 start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \

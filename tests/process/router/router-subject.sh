@@ -1,6 +1,6 @@
 #!/bin/bash
-# A subject of tokens is locked out by the end of his key: at a node outside of
-# the log too, and also where that one begins while no member is reached.
+# A JWT subject is locked out when its key expires.  This also holds on a
+# non-member node, even if that node starts while no member is reachable.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -16,7 +16,7 @@ base64url() {
 printf '{"keys":[{"kty":"oct","alg":"HS256","k":"%s"}]}' \
     "$(printf %s $secret | base64url)" >"$work/jwks.json"
 
-# token SUBJECT: for an hour.
+# token SUBJECT: print a JWT that is valid for an hour.
 token() {
 	local text
 	text=$(printf '{"alg":"HS256"}' | base64url).$(printf \
@@ -25,7 +25,7 @@ token() {
 	echo "$text.$(printf %s "$text" |
 	    openssl dgst -sha256 -hmac $secret -binary | base64url)"
 }
-# gives STATUS SUBJECT: at n2.
+# gives STATUS SUBJECT: check the status of a request to n2.
 gives() {
 	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
 	    -H "Authorization: Bearer $(token "$2")" \
@@ -42,8 +42,8 @@ await 30 "her to be locked out" gives 401 eve
 grep -q 'your key has expired' "$work/answer" || fail "$(<"$work/answer")"
 gives 200 bo || fail "bo: $(<"$work/answer")"
 
-# Its core alone begins anew: the router knows the keys still, also when it has
-# seen that there is another core.
+# If only the core restarts, the router keeps the keys, even after it has
+# noticed the new core.
 kill_node n1
 kill_core n2
 await 30 "another core" has n2 version .reply

@@ -1,11 +1,11 @@
 #!/bin/bash
-# Clients over TLS: 1.3 alone, or 1.2 too, ALPN, and a certificate that is
-# replaced while requests run, which none of them notices.
+# Test TLS for clients: 1.3 by default, optionally 1.2, ALPN, and replacing the
+# certificate without disturbing running requests.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 command -v openssl >/dev/null || skip "openssl is not here"
 
-# certify NAME [DATE]: a certificate of that name in the place of the other.
+# certify NAME [DATE]: replace the router's certificate with one for NAME.
 certify() {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
 	    -nodes -days 2 -subj "/CN=$1" -keyout "$work/new.key" \
@@ -15,7 +15,7 @@ certify() {
 	mv "$work/new.crt" "$work/router.crt"
 }
 
-# shake OPTION...: a handshake, as openssl tells of it.
+# shake OPTION...: perform a handshake and save openssl's output.
 shake() {
 	timeout 10 openssl s_client -connect "127.0.0.1:$router_port" "$@" \
 	    </dev/null >"$work/shake.out" 2>&1
@@ -31,7 +31,7 @@ grep -q 'TLSv1.3' "$work/shake.out" || fail "not TLS 1.3"
 for version in tls1 tls1_1 tls1_2; do
 	shake -$version -cipher 'ALL:@SECLEVEL=0' && fail "it speaks $version"
 done
-# Older clients, where the file says so; and of their ciphers the good ones.
+# TLS 1.2 can be enabled, with strong ciphers only.
 sed -i 's/^router:$/&\n  tls_version: 1.2/' "$work/drover.conf"
 kill -HUP "$droverd"
 await 20 "TLS 1.2" shake -tls1_2
@@ -55,7 +55,7 @@ speaks_1_3_alone() {
 }
 await 20 "TLS 1.3 alone again" speaks_1_3_alone
 
-# chooses OFFERED CHOSEN: of these protocols.
+# chooses OFFERED CHOSEN: succeed if ALPN selects CHOSEN.
 chooses() {
 	shake -alpn "$1" && grep -q "ALPN protocol: $2" "$work/shake.out"
 }
@@ -67,12 +67,12 @@ curl -s --max-time 5 "http://127.0.0.1:$router_port/api/version" |
 curl -sk --max-time 20 "https://127.0.0.1:$router_port/api/version" |
     grep -q version || fail "curl gets no answer"
 
-# Who never begins the handshake does not stay.
+# A connection that never starts its handshake is closed.
 exec 3<>"/dev/tcp/127.0.0.1/$router_port"
 timeout 15 cat <&3 >/dev/null || fail "a connection without a handshake stays"
 exec 3<&- 3>&-
 
-# has_certificate NAME: whoever connects now sees it.
+# has_certificate NAME: succeed if a new connection gets that certificate.
 has_certificate() {
 	shake && grep -q "subject=.*CN *= *$1" "$work/shake.out"
 }
@@ -85,7 +85,7 @@ for name in second third; do
 	kill -HUP "$droverd"
 	await 20 "the certificate is the $name" has_certificate $name
 done
-# Each name has its own certificate, and any other that of the router.
+# SNI selects an additional certificate, and other names get the router's own.
 mkdir "$work/other"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -days 2 -subj /CN=other -addext subjectAltName=DNS:*.other.example \
@@ -100,7 +100,7 @@ await 20 "the other name has its certificate" is_named a.other.example other
 is_named b.example third || fail "another name has not that of the router"
 is_named other.example third || fail "a name that it does not have"
 
-# One that is none changes nothing.
+# An invalid certificate file is ignored.
 echo none >"$work/router.crt"
 kill -HUP "$droverd"
 has_enough_load() {
@@ -116,7 +116,7 @@ expect long '.answered == .asked and .asked > 50'
 expect short '.answered == .asked and .asked > 200'
 cat "$work/long.json" "$work/short.json"
 
-# A router that begins with such a file answers nobody, rather than plain.
+# A router that starts with an invalid file does not fall back to plain HTTP.
 former=$(router_pid)
 kill -KILL "$former"
 begins_anew() {
@@ -129,7 +129,7 @@ code=$(curl -s --max-time 10 -o "$work/plain" -w '%{http_code}' \
 certify fourth
 await 20 "the certificate is the fourth" has_certificate fourth
 
-# Files that were made long ago, and are put in their place now.
+# A replacement is noticed even if the new files have an old timestamp.
 for name in fifth sixth; do
 	certify $name 2001-01-01
 	await 10 "the certificate is the $name" has_certificate $name

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A client of Ollama learns of an error of a llama-server as Ollama tells it: by
-# the status while nothing was said, else by one last line.
+# An Ollama client gets a llama-server's error in Ollama's format: as the HTTP
+# status before any output, and otherwise as a final line.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 
@@ -9,14 +9,15 @@ await 30 "a server" test -s "$work/port"
 router_run 'backends:' '  - name: small' \
     "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: llama-server'
 
-# ask PROMPT STREAM: the status, the type and the answer.
+# ask PROMPT STREAM: print the status, the content type and the body.
 ask() {
 	curl -sS --noproxy '*' --max-time 20 -o "$work/answer" \
 	    -w '%{http_code} %{content_type}\n' "$router/api/generate" \
 	    -d "{\"model\": \"small\", \"prompt\": \"$1\", \"stream\": $2}"
 	cat "$work/answer"
 }
-# must_say PROMPT STREAM TEXT: the text is all, but for names and times.
+# must_say PROMPT STREAM TEXT: require exactly TEXT, ignoring the model name and
+# timestamps.
 must_say() {
 	local got
 	got=$(ask "$1" "$2" | sed 's/"model":"small","created_at":"[^"]*",//')
@@ -36,7 +37,8 @@ $word
 $error"
 must_say late false "500 application/json
 $error"
-# Its breaker opens after several in a row.
+# Send a successful request, because consecutive failures would open the
+# breaker.
 ask good true >/dev/null
 must_say half true "200 application/x-ndjson
 $word

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Clients of Ollama get from a llama-server, through drover, the like of what the
-# real Ollama answers with the same models, also to requests that are wrong; and
-# the program ollama does its work there.
+# Through drover, Ollama clients get responses from a llama-server that are
+# equivalent to those of a real Ollama, including for invalid requests.  The
+# ollama command line client works too.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -21,12 +21,12 @@ python3 "$DROVER_SOURCE/tests/real/answers.py" --like \
     "$DROVER_SOURCE/tests/real/translated.open" "$router" \
     "ollama=$real_url" || fail 'drover does not answer as Ollama does'
 
-# ollama WORD...: the program, with drover for its server.
+# ollama WORD...: run the ollama client against drover.
 ollama() {
 	HOME="$work" OLLAMA_HOST="$router" timeout 30 "$real/bin/ollama" \
 	    "$@" </dev/null >"$work/ollama.log" 2>&1
 }
-# says PATTERN: the program has said it.
+# says PATTERN: require a match in its output.
 says() {
 	grep -qE "$1" "$work/ollama.log" || fail "ollama does not say $1"
 }

@@ -1,7 +1,6 @@
 #!/bin/bash
-# A prompt of many megabytes in the API of Ollama, for a model that only a
-# llama-server has: while it is translated, others are answered at once, and
-# their backend is not taken for one that fails.
+# A multi-megabyte Ollama request is translated for a llama-server.  Other
+# requests are served meanwhile, and their backend is not marked as failing.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
@@ -32,7 +31,7 @@ start droverd "$bin/droverd" -r "$work/run" -s "$work/state" \
 droverd=$last
 await 30 "the router answers" answers "$router_port"
 
-# ask_large FILE: its status.
+# ask_large FILE: post the file and print the status.
 ask_large() {
 	curl -sS --max-time 120 -o "$work/large.answer" -w '%{http_code}' \
 	    -H 'Content-Type: application/json' --data-binary "@$1" \

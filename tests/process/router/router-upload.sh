@@ -1,6 +1,6 @@
 #!/bin/bash
-# A part of a model may be of any size: it goes to the Ollama as it comes, also
-# to that of another node, no faster than that takes it, and no router holds it.
+# A blob upload of any size is streamed to Ollama, also on another node, at the
+# rate that Ollama accepts.  No router buffers it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/cluster-library.sh"
@@ -14,7 +14,7 @@ found_cluster 'backends:' '  - name: ollama' "    url: $first"
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models"
 join_node n2 'backends:' '  - name: ollama' "    url: $real_url"
 await_keys 2
-# For the port of the peers n1 gets another router, and that one is measured.
+# n1 replaces its router to open the peer port.  Measure the new router.
 await 30 "the first router of n1 to leave" \
     grep -q 'router: old process .* has exited' "$work/n1.log"
 secret=$(ctl n1 key put deploy --manage 2>"$work/advice") ||
@@ -31,7 +31,7 @@ routers_are_small() {
 	done
 }
 
-# As a user makes a model on his node.
+# Create a model through the local router, as a user would.
 tags() {
 	curl -sS --max-time 10 "http://$(router_of n1)/api/tags"
 }
@@ -43,7 +43,8 @@ HOME="$work" OLLAMA_HOST=$(router_of n1) "$real/bin/ollama" create heavy \
 output_has '"heavy:latest"' curl -sS "$first/api/tags" || fail "no such model"
 routers_are_small
 
-# put FILE DIGEST [CURL OPTION...]: through n2 to n1; its status.
+# put FILE DIGEST [CURL OPTION...]: upload through n2 to n1 and print the
+# status.
 put() {
 	curl -sS --max-time 100 -o "$work/answer" -w '%{http_code}' \
 	    -H "Authorization: Bearer $secret" -H 'Drover-Backend: n1/ollama' \
@@ -70,7 +71,7 @@ done
 code=$(put "$work/part" "$(digest_of "$work/Modelfile")")
 [ "$code" = 400 ] || fail "of another digest: $code $(cat "$work/answer")"
 
-# While the Ollama takes nothing, the client is not asked for more.
+# While Ollama reads nothing, the routers stop reading from the client.
 position() {
 	awk '$1 == "pos:" && $2 > most { most = $2 } END { print most + 0 }' \
 	    "/proc/$upload/fdinfo"/*
@@ -78,7 +79,7 @@ position() {
 stands_still() {
 	local former
 	former=$(position)
-	sleep 0.3	# that nothing moves takes time to see, and is no wait
+	sleep 0.3	# the interval in which nothing may move
 	[ "$former" -gt 0 ] && [ "$(position)" = "$former" ]
 }
 cat "$file" "$work/part" >"$work/whole"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Tokens are counted as the servers count them, whether or not the client asks
-# for that, so that nobody gets past the limit of a key.
+# The router counts tokens as the servers do, whether or not the client requests
+# usage data, so that no client can evade its key's token limit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -12,7 +12,7 @@ ctl() {
 put_key() {
 	secret=$(ctl key put "$@" 2>"$work/advice") && [ -n "$secret" ]
 }
-# ask URL PATH JSON [CURL OPTION...]: an answer of $most tokens.
+# ask URL PATH JSON [CURL OPTION...]: request up to $most tokens.
 most=4
 streams=true
 ask() {
@@ -21,13 +21,13 @@ ask() {
 	curl -sSN --noproxy '*' --max-time 60 "$url/v1/$path" "$@" -d "{
 	    \"stream\": $streams, \"temperature\": 0, \"max_tokens\": $most, $json}"
 }
-# usage_of, with what ask takes: "PROMPT GENERATED", as the server counts.
+# usage_of ASK-ARGUMENT...: print the server's counts as "PROMPT GENERATED".
 usage_of() {
 	ask "$@" | sed -n 's/^data: {/{/p' |
 	    jq -r 'select(.usage.total_tokens > 0) |
 	    "\(.usage.prompt_tokens) \(.usage.completion_tokens)"'
 }
-# counted ID: the same of the request with that id, as the router has.
+# counted ID: print the router's counts for that request.
 counted() {
 	jq -r --arg id "$1" 'select(.id == $id) |
 	    "\(.prompt_tokens) \(.tokens)"' "$work/state/access.log"
@@ -35,7 +35,7 @@ counted() {
 is_counted() {
 	[ "$(counted "$1")" = "$2" ]
 }
-# gives STATUS: to a request of that key, which takes no tokens.
+# gives STATUS: check the status of a request with that key that uses no tokens.
 gives() {
 	[ "$(curl -sS --max-time 10 -o "$work/answer" -w '%{http_code}' \
 	    -H "X-Api-Key: $secret" "$router/api/tags")" = "$1" ]
@@ -79,8 +79,8 @@ for row in "llama $llama chat/completions $chat" \
 	    is_counted "$model-$path" "$wanted"
 done
 
-# One long text is more than this key may send in a minute, also where the
-# server says less: of one prompt alone, or nothing.
+# One long prompt exceeds the key's limit per minute, even if the server reports
+# only one of several prompts, or nothing.
 limits() {
 	local name=$1
 	shift
@@ -97,12 +97,12 @@ limits prompts completions "$several"
 streams=false
 limits whole completions "$several"
 streams=true
-# One answer is within the limit, and two are beyond it for half a minute.
+# One choice is within the limit, but two exceed it for half a minute.
 most=30
 limits answers completions '"model": "llama", "prompt": "a", "n": 2'
 
-# Who leaves in the middle has used the prompt all the same, which is longer
-# than any answer here.
+# A client that disconnects is still charged for its prompt, which here is
+# longer than any response.
 put_key leaves --tokens 600 || fail "no key: $(<"$work/advice")"
 await 20 "the router to know it" gives 200
 most=500

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The router of a service has a user of its own.  It answers, logs, serves the
-# API and TLS as before, and whoever takes it over gets at nothing else.
+# In service mode the router has its own user.  Routing, logging, the API and
+# TLS still work, and a compromised router has access to nothing else.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 
@@ -21,7 +21,7 @@ install -m 0755 "$bin"/drover-{core,router,effector,recorder,rrd,gpu} \
 run=$work/run
 state=$work/state
 
-# Keys that the service alone can read, as is the configuration.
+# Only the service user can read these keys and the configuration.
 mkdir -m 0700 "$work/keys"
 certificate() {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
@@ -57,7 +57,7 @@ configure() {
 }
 configure
 
-# What it is run by, if anything.
+# An optional command prefix for droverd.
 by=()
 start_service() {
 	start droverd "${by[@]}" "$bin/droverd" -v --service --user $user "$@" \
@@ -83,7 +83,7 @@ model_answers() {
 	    "prompt": "on we go", "options": {"num_predict": 4}}' |
 	    grep -q '"done":true'
 }
-# shows PORT NAME: whose certificate is shown there.
+# shows PORT NAME: succeed if the certificate on that port has that name.
 shows() {
 	openssl s_client -alpn drover/1,http/1.1 -connect "127.0.0.1:$1" \
 	    </dev/null 2>/dev/null | openssl x509 -noout -subject |
@@ -98,10 +98,11 @@ logs_more() {
 serves() {
 	await 30 "the router to answer $1" model_answers
 	await 30 "entries in the access log $1" logs_more "$(entries)"
-	# Through inner.sock; without an account nobody is told much.
+	# This goes through inner.sock.  Without an account, only a reply code
+	# is returned.
 	await 30 "the API behind the router $1" output_has '"reply"' \
 	    ask "https://127.0.0.1:$port/api/v1/nodes"
-	# The core sees what the router does.
+	# The core can read the router's segment.
 	await 30 "requests in core.seg $1" output_has tiny \
 	    "$bin/droverstat" -1 -d "$run" -t route
 	await 30 "the times of answers $1" output_has \
@@ -109,7 +110,7 @@ serves() {
 	    ask "https://127.0.0.1:$port/metrics"
 }
 
-# As a released droverd left it: all is the service's.
+# Start as a released droverd did, with everything owned by the service user.
 start_service --router-user $user
 serves 'as the service'
 await 30 "a router of $user" is_run_by router $user
@@ -127,7 +128,7 @@ grep -q '^Seccomp:[[:space:]]*2$' "/proc/$(pid_of router)/status" ||
 shows "$port" first.example || fail 'not that certificate'
 grep -q sesame "$run/lent/drover.conf" && fail 'it is told commands'
 
-# To the routers of other nodes it proves to be of the cluster.
+# The router presents the cluster certificate to other routers.
 former=$(pid_of router)
 core=$(pid_of core)
 "$bin/droverctl" -d "$run" cluster init farm >"$work/init.log" 2>&1 ||
@@ -138,7 +139,7 @@ has_another_core() {
 }
 await 30 'the core to begin anew, in a cluster' has_another_core
 
-# For that port it was replaced, and the former one ends.
+# The router was replaced to open that port, and the old one exits.
 only_one() {
 	[ "$(find "$run/router" -name '*.seg' | wc -l)" -eq 1 ]
 }
@@ -147,7 +148,7 @@ await 20 'its segment gone' only_one
 await 20 'the segment of the next' "$bin/droverstat" -1 -d "$run" -S router \
     -t route
 
-# What there is for who runs as the router, beside its descriptors.
+# List the files and sockets that the router's user can open.
 find "$run" "$state" "$work/keys" ! -type d ! -type l >"$work/all"
 python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
 	import os, socket, sys
@@ -180,12 +181,12 @@ printf '%s\n' 'connects run/inner.sock' 'reads run/core.seg' \
 diff "$work/expected" "$work/reached" >"$work/reach.log" ||
     fail 'it reaches more, or less, than it should'
 
-# Models on their way need a place on the disk of the state.
+# Downloads need a directory on the state's file system.
 setpriv --reuid $other --regid "$(id -g $other)" --clear-groups \
     touch "$run/lent/downloads/made" && rm "$state/downloads/made" ||
     fail 'it has no place for downloads'
 
-# What it writes may be cut off under the core, which reads it.
+# The core survives if the router's segment is truncated while it is mapped.
 core=$(pid_of core)
 router=$(pid_of router)
 await 10 'the core to read it' grep -q 'router.seg$' "/proc/$core/maps"
@@ -200,7 +201,7 @@ await 20 'the core to look once more' is_sampled_after \
 grep -q 'core: killed' "$work/droverd.log" && fail 'the router ended the core'
 kill -KILL "$router"
 
-# A new certificate and a new configuration are taken over.
+# The router gets a new certificate and a new configuration.
 certificate second.example
 await 30 'the new certificate' shows "$port" second.example
 configure '  queue_time: 7s'
@@ -210,7 +211,7 @@ await 10 'the configuration read' grep -q 'configuration reloaded' \
 grep -q 'queue_time: 7s' "$run/lent/drover.conf" || fail 'not handed on'
 serves 'after a reload'
 
-# Another router beside it, and another core.
+# Replace the router, and then the core.
 former=$(pid_of router)
 kill -USR2 "$droverd"
 await 20 'the former router gone' gone "$former"
@@ -219,12 +220,12 @@ serves 'after it was replaced'
 kill -KILL "$(pid_of core)"
 serves 'with another core'
 
-# The access log is turned over by who may.
+# The parent rotates the access log, since the router cannot.
 truncate -s 64M "$state/access.log"
 await 10 'the former access log' test -e "$state/access.log.1"
 serves 'after the access log was turned over'
 [ "$(stat -c %U "$state/access.log")" = $user ] || fail 'not its log'
-# Removed, and the router sees it before there is another.
+# The access log is deleted, and the router notices before it is recreated.
 logs_nowhere() {
 	! find "/proc/$1/fd" -lname '*/access.log*' | grep -q .
 }
@@ -237,7 +238,7 @@ serves 'after the access log was removed'
 kill -TERM "$droverd"
 wait "$droverd" || fail "the end was $?"
 
-# Its configuration could not be written for a while.
+# The router's copy of the configuration cannot be written for a while.
 rm "$run/lent/drover.conf"
 mkdir "$run/lent/drover.conf.new"
 start_service --router-user $other
@@ -248,14 +249,14 @@ serves 'once its configuration could be written'
 kill -TERM "$droverd"
 wait "$droverd" || fail "the end was $?"
 
-# The certificate is on a file server that is gone: the last copy is good.
+# The certificate's file server hangs, so the last copy is used.
 install -m 0755 "$DROVER_BUILD/tests/programs/libhung-file.so" "$work"
 by=(env LD_PRELOAD="$work/libhung-file.so" HUNG_FILE="$work/keys/api.crt")
 start_service --router-user $other
 serves 'while its certificate cannot be read'
 by=()
 
-# A process that stands still ends with its parent too.
+# A stopped child is also killed when its parent dies.
 await 30 'an effector' pid_of effector
 effector=$(pid_of effector)
 kill -STOP "$effector"
@@ -265,7 +266,7 @@ has_ended() {
 }
 await 10 'the end of the effector' has_ended "$effector"
 
-# Back to what it was, where there is no such user any more.
+# The service can go back to running without a separate router user.
 start_service --router-user $user
 serves 'as the service again'
 kill -TERM "$droverd"

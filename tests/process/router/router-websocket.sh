@@ -1,5 +1,5 @@
 #!/bin/bash
-# A WebSocket tells who may see the state what changes in it.
+# A WebSocket sends state changes to authorized clients.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not here"
@@ -11,11 +11,11 @@ own() {
 has_state() {
 	own PUT accounts/ann '{"role": "viewer"}' | grep -q '"number": *100[01]'
 }
-# listen NAME TARGET [MESSAGE...]: what comes goes to NAME.log
+# listen NAME TARGET [MESSAGE...]: start a client that logs to NAME.log.
 listen() {
 	start "$1" python3 "$tests/helpers/websocket.py" "$router_port" "${@:2}"
 }
-# told NAME JQ: a message of which that holds
+# told NAME FILTER: succeed if a received message matches the jq filter.
 told() {
 	[ "$(jq -s "any(.[]; $2)" <"$work/$1.log" 2>/dev/null)" = true ]
 }
@@ -45,12 +45,13 @@ await 10 "all nodes" told all '.type == "node_update" and .data.complete and
 await 10 "what changes" told all '.type == "metrics_update" and
     (.data.complete | not) and .data.rows[0].name == "n1"'
 
-# A drain is told, in a message that has what changed alone.
+# A drain is sent as an update that contains only the changes.
 own POST nodes/n1/drain '{"reason": "new fans"}' >/dev/null
 await 10 "the drain" told all '.type == "node_update" and
     (.data.complete | not) and .data.rows[0].drain_reason == "new fans"'
 
-# Whoever did not ask is told nothing, and a router that leaves says so.
+# A client without subscriptions gets no updates, and an exiting router sends a
+# close frame.
 await 30 "a welcome for the other" told quiet '.type == "welcome"'
 [ "$(jq -r .type <"$work/quiet.log")" = welcome ] ||
     fail "too much: $(cat "$work/quiet.log")"
