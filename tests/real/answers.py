@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
-"""answers.py [--like] TABLE OPEN DROVER NAME=URL...
+"""Compare the responses of drover with those of real servers.
 
-Sends each request of the table to the server that it names, and to drover,
-and writes what differs in status, type or body, but for times and ids.  Exit
-status 1: something does that is not in OPEN, a file of lines "NAME: reason",
-in which a NAME may be a pattern as the shell has them; or there is no answer.
+Usage: answers.py [--like] TABLE OPEN DROVER NAME=URL...
 
---like: behind drover is another server than the one it is compared with.  Of
-what they generate only the form counts, and of what they say of a model what
-MODEL has.
+Sends each request in TABLE to the server that it names and to drover, and
+prints any difference in status, content type or body, ignoring times and ids.
+OPEN lists known differences as lines "NAME: reason", where NAME may be a shell
+pattern.  Exits with status 1 if there is another difference or no response.
 
-A line of the table: NAME | SERVER | METHOD PATH | BODY; <WORD*N> in the body
-stands for so many words.  A body that begins with --x is a form, whose lines
-end with \\r\\n.  # begins a comment.
+With --like, drover's backend is a different kind of server.  Only the structure
+of generated output is compared, and only the model properties listed in MODEL.
+
+Each line of TABLE is "NAME | SERVER | METHOD PATH | BODY".  In a body, <WORD*N>
+repeats WORD N times.  A body that starts with --x is a multipart form whose
+lines end with \\r\\n.  Lines that start with # are comments.
 """
 import fnmatch
 import json
@@ -25,12 +26,12 @@ PASSING = {"created_at", "created", "modified_at", "expires_at", "id",
            "completed_at", "item_id", "request_id",
            "total_duration", "load_duration", "prompt_eval_duration",
            "eval_duration", "system_fingerprint", "timings",
-           # What an earlier request has left in the cache of prompts.
+           # These depend on what earlier requests left in the prompt cache.
            "prompt_tokens_details", "tokens_cached", "id_slot",
            "input_tokens", "input_tokens_details", "cache_read_input_tokens"}
-# Texts in which Ollama has the parameters in another order each time.
+# Ollama lists the parameters in these texts in random order.
 MIXED = {"modelfile", "parameters"}
-# Of another server: generated, counted by its own tokenizer, or of its file.
+# Fields that depend on the server's generation, tokenizer or model file.
 GENERATED = {"response", "content", "token", "logprob", "bytes"}
 OWN = {"context", "prompt_eval_count", "eval_count", "digest", "size",
        "modelfile", "parameters", "template", "tensors", "details"}
@@ -40,19 +41,19 @@ direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def plain(value):
-    """The value without what is another each time."""
+    """Return the value without the fields that vary between runs."""
     if isinstance(value, dict):
         return {key: sorted(part.split("\n"))
                 if key in MIXED and isinstance(part, str) else plain(part)
                 for key, part in value.items() if key not in PASSING}
     if isinstance(value, list):
         return [plain(part) for part in value]
-    # The same sum in another order.
+    # Floating-point sums depend on their order.
     return round(value, 3) if isinstance(value, float) else value
 
 
 def form(value, key=None):
-    """What another server that does the same says, too."""
+    """Return the part of the value that equivalent servers have in common."""
     if isinstance(value, dict):
         return {name: form(part, name) for name, part in sorted(value.items())
                 if name not in OWN and (key != "model_info" or name in MODEL)}
@@ -85,7 +86,7 @@ def ask(url, method, path, body, like):
     except urllib.error.HTTPError as error:
         answer = error
     except OSError as error:
-        # Not even equal to another one.
+        # The URL makes this differ from the other side's failure.
         return f"no answer from {url}: {error}"
     with answer:
         text = answer.read().decode("utf8", "replace").strip()

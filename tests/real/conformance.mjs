@@ -1,13 +1,15 @@
-// The same calls as clients make them, with the results in a form that is
-// equal where the answers are:
+// Make calls with the official client libraries, and print the results in a
+// form that can be compared between servers.
 //
 //	node conformance.mjs URL ollama|openai|generation|registry
 //
-// openai: without what Ollama alone has; generation: the form of what Ollama
-// generates, and a llama-server can; registry: what a real Ollama would ask in the
-// internet, for the one of server.mjs.  A line for each call: its name and what came of it,
-// or the error that the client has made of the answer.  DROVER_KEY is the key
-// that is shown.
+// "ollama" makes all calls, and "openai" omits those that only Ollama supports.
+// "generation" prints only the structure of the Ollama calls that a
+// llama-server can also serve.  "registry" makes the calls that need a model
+// registry, and is meant for server.mjs.
+//
+// Each output line has the name of a call and its result or the client's error.
+// DROVER_KEY is the API key to send.
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createRequire } from "node:module";
@@ -28,16 +30,16 @@ const openai = new OpenAI({ baseURL: url + "/v1", apiKey,
 	maxRetries: 0 });
 const anthropic = new Anthropic({ baseURL: url, apiKey, maxRetries: 0 });
 
-// What is another each time, and what a list says of other models.
+// Fields that vary between runs.
 const passing = new Set(["created_at", "created", "total_duration",
 	"load_duration", "prompt_eval_duration", "eval_duration", "expires_at",
 	"request_id", "_request_id", "timings", "prompt_tokens_details",
 	"completed_at", "item_id", "modelfile",
-	// What an earlier request has left in the cache of prompts.
+	// These depend on what earlier requests left in the prompt cache.
 	"input_tokens", "input_tokens_details", "cache_read_input_tokens"]);
 const isOwn = (key, value) => passing.has(key) ||
 	(key === "id" && /cmpl|^(resp|msg|fc|rs|req)_/.test(value));
-// Two servers have words of their own, and Ollama alone says what it read.
+// Only Ollama returns the context, and prompt token counts vary by server.
 const isOfServer = (key) => api === "generation" &&
 	(key === "context" || key === "prompt_eval_count");
 const isNumbers = (value) => Array.isArray(value) && value.length > 0 &&
@@ -54,7 +56,7 @@ const messages = [{ role: "system", content: "Be brief." }, { role: "user",
 const long = "All work and no play. ".repeat(30000);
 const image = randomBytes(3 << 20).toString("base64");
 
-// Ollama puts those of one second in no order.
+// Ollama lists models with the same timestamp in random order.
 const byName = (one, other) => one.name.localeCompare(other.name);
 const byId = (one, other) => one.id.localeCompare(other.id);
 async function collect(stream) {
@@ -63,7 +65,7 @@ async function collect(stream) {
 		parts.push(part);
 	return parts;
 }
-// Goes away after three parts, in the middle of thousands.
+// Abort a long stream after three chunks.
 async function abort(stream, stop) {
 	let count = 0;
 	try {
@@ -85,13 +87,13 @@ const whole = async (response) => {
 		line.startsWith("{") ? JSON.parse(line) : line)];
 };
 
-// What ended last is first, which changes within milliseconds.
+// Sort by name, because Ollama's order by last use changes within milliseconds.
 async function inMemory() {
 	const { models } = await ollama.ps();
 	return { models: models.sort(byName) };
 }
 
-// It goes a moment after the answer that says so.
+// A model is unloaded shortly after the response that announces it.
 async function withoutIt() {
 	for (const end = Date.now() + 5000; ; await sleep(50)) {
 		const { models } = await ollama.ps();
@@ -255,7 +257,7 @@ const calls = api === "generation" ? generation :
 	api === "registry" ? registryCalls : { ...openaiCalls, ...agentCalls,
 	...(api !== "ollama" ? {} : {
 		...ollamaCalls, ...openaiErrors, ...changingCalls }) };
-// Which call it is that gets no answer, before the test as a whole ends.
+// Time out each call, so that the output shows which one hung.
 const limited = (call) => Promise.race([call(),
 	once(AbortSignal.timeout(LIMIT_MS), "abort").then(() => {
 		throw new Error(`no end within ${LIMIT_MS / 1000} s`);
@@ -272,5 +274,5 @@ for (const [name, call] of Object.entries(calls)) {
 	}
 	console.log(`${name}: ${plain(result)}`);
 }
-// Also where one still waits.
+// Exit even if a call is still pending.
 process.exit();

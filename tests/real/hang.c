@@ -1,13 +1,14 @@
 /*
- * hang PID loop|wait: makes the thread of a model server that computes do so no
- * more, as a faulty driver or a lock that is never released would:
+ * hang PID loop|wait: hang the compute thread of a model server, as a faulty
+ * driver or a deadlock would.
  *
- *	loop	it runs in a circle, and the process is as busy as before
- *	wait	it sleeps for ever, and the process does nothing
+ *	loop	the thread spins, so the process stays busy
+ *	wait	the thread sleeps forever, so the process is idle
  *
- * The others go on, so the process still listens and answers.  It is the one
- * that uses a processor from now on: that a thread runs tells nothing on a busy
- * machine, where all that have woken wait for their turn.
+ * The other threads keep running, so the server still responds.  The compute
+ * thread is identified by the CPU time that it uses from now on.  Being
+ * runnable is not enough, because on a busy machine every woken thread waits
+ * in that state.
  */
 #include <sys/ptrace.h>
 #include <sys/types.h>
@@ -31,21 +32,21 @@
 #define THREADS_MAX	256
 #define LOOK_MS		20
 #define LOOKS_MAX	3000
-/* Of a processor: no thread that answers questions takes as much. */
+/* CPU time that identifies the compute thread.  No HTTP thread uses as much. */
 #define USED_MS		200
 
-/* jmp to itself; and pause(2), over and over. */
+/* A jump to itself, and an endless loop around pause(2). */
 static const unsigned char loop_code[CODE_BYTES] = { 0xeb, 0xfe };
 static const unsigned char wait_code[CODE_BYTES] = { 0xb8, 0x22, 0, 0, 0, 0x0f,
 	0x05, 0xeb, 0xf7 };
 
-/* What each thread had used when it was first seen. */
+/* The CPU time of each thread when it was first seen. */
 static struct {
 	int	thread;
 	long	used_ms;
 } seen[THREADS_MAX];
 
-/* In its own code, by proc(5); -1: it does not run. */
+/* Return the thread's user CPU time in ms, or -1 if it is not runnable. */
 static long
 used_ms(int pid, int thread)
 {
@@ -87,7 +88,7 @@ computes(int pid, int thread)
 	return false;
 }
 
-/* 0: none does. */
+/* Return the id of the compute thread, or 0 if there is none. */
 static int
 find_thread(int pid)
 {
@@ -109,8 +110,10 @@ find_thread(int pid)
 	return thread;
 }
 
-/* Where the program began: no thread comes there again, so its code may be
-   written over.  0: not known. */
+/*
+ * Return the program's entry point, or 0 if it is unknown.  No thread executes
+ * that code again, so it can be overwritten.
+ */
 static unsigned long
 entry_of(int pid)
 {
@@ -144,7 +147,7 @@ write_code(int thread, unsigned long address, const unsigned char *code)
 	return true;
 }
 
-/* False: it is in a system call just now, and goes on. */
+/* Redirect the thread to the code.  Fails if it is in a system call. */
 static bool
 hang(int pid, int thread, const unsigned char *code)
 {
@@ -157,7 +160,7 @@ hang(int pid, int thread, const unsigned char *code)
 	    ptrace(PTRACE_INTERRUPT, thread, NULL, NULL) != 0 ||
 	    waitpid(thread, &status, __WALL) != thread || !WIFSTOPPED(status))
 		return false;
-	/* A signal may have stopped it first, which it is to get. */
+	/* If a signal stopped the thread first, deliver it on detach. */
 	signal = status >> 16 == 0 ? WSTOPSIG(status) : 0;
 	if (ptrace(PTRACE_GETREGS, thread, NULL, &registers) == 0 &&
 	    (long long)registers.orig_rax < 0) {

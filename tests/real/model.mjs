@@ -1,13 +1,13 @@
-// Writes a model of random weights: node model.mjs FILE [KIND]
+// Write a model with random weights.  Usage: node model.mjs FILE [KIND]
 //
-//	tiny	answers at once; what there is without a KIND
-//	vectors	the same, for embeddings alone
-//	large	half a gigabyte: loading it, and a long prompt, take their time
+//	tiny	responds at once (the default)
+//	vectors	the same size, for embeddings only
+//	large	half a gigabyte, so that loading and long prompts take time
 //
-// GGUF version 3, architecture llama, a vocabulary of bytes and letters.
-// What it says is noise, but each token of it is truly computed.  It says
-// letters only, and does not end by itself: half a character, or an end
-// that comes early, would be answered in other ways.
+// The file is GGUF version 3, with the llama architecture and a vocabulary of
+// bytes and letters.  The output is noise, but every token is really computed.
+// The model produces only letters and never stops by itself, because servers
+// respond differently to a partial character or an early end.
 import { closeSync, openSync, writeSync } from "node:fs";
 
 const [file, kind = "tiny"] = process.argv.slice(2);
@@ -80,7 +80,7 @@ const entries = [
 	["tokenizer.ggml.unknown_token_id", U32, 0],
 	["tokenizer.chat_template", STRING,
 		"{% for m in messages %}{{ m.content }} {% endfor %}"],
-	/* The mean of all tokens. */
+	/* Use mean pooling. */
 	...(kind === "vectors" ? [["llama.pooling_type", U32, 1]] : []),
 ];
 
@@ -120,8 +120,8 @@ for (const [name, shape] of tensors) {
 }
 put(Buffer.alloc(aligned(length) - length));
 
-// A generator of our own, so that every machine gets the same model.  Most
-// weights of a large one are those of its first again: only time matters.
+// Use a fixed generator, so that every machine gets the same model.  The large
+// model reuses the weights of its first block, because only its speed matters.
 let seed = 20;
 function random() {
 	seed = (seed * 1103515245 + 12345) % 2147483648;
@@ -141,7 +141,7 @@ function weights(shape, isNorm) {
 	return values;
 }
 
-// What is no letter is as unlikely as it can be.
+// Make all tokens other than letters as unlikely as possible.
 function letters(values) {
 	const said = new Float32Array(values);
 	vocabulary.forEach(([, type], row) => {

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""newer.py URL
+"""Send requests to /v1/responses and /v1/messages.  Usage: newer.py URL
 
-Asks what newer clients ask, /v1/responses and /v1/messages, and writes the
-answers without what is another each time: ids, times, words and how many
-tokens they are.  What is left is equal where two servers answer alike.
+Prints the responses without ids, times, generated text and token counts, so
+that the output is equal for servers that behave alike.
 """
 import itertools
 import json
@@ -17,7 +16,7 @@ WORDS = {"text", "delta", "message"}
 TOKENS = {"input_tokens", "output_tokens", "total_tokens"}
 direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
-# So it calls the tool, whatever it would say: its template knows the form.
+# This schema forces output that the model's template parses as a tool call.
 CALL = {"type": "object", "additionalProperties": False,
         "required": ["name", "arguments"], "properties": {
             "name": {"const": "look"},
@@ -89,7 +88,7 @@ def plain(value, name=None):
 
 
 def events_of(text):
-    """Each as its name and data; pieces of one text count as one."""
+    """Yield the name and normalized data of each event."""
     numbers = []
     for block in text.strip().split("\n\n"):
         name, data = block.split("\n")

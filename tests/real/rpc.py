@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""What a llama.cpp with the RPC backend does on the network, since the packaged
-one has none.
+"""Imitate the network behaviour of llama.cpp's RPC backend.
+
+The packaged llama.cpp is built without it.
 
 rpc.py --host HOST --port PORT
-    as rpc-server: one client at a time, who gets back each message
+    Act as rpc-server: serve one client at a time and echo each message.
 rpc.py LLAMA-SERVER WORD... --rpc HOST:PORT,...
-    as llama-server: connects twice to each, sends weights, keeps the second
-    connection, and becomes that llama-server
+    Act as llama-server: connect twice to each address, send weights, keep the
+    second connection open, and execute LLAMA-SERVER.
 """
 import os
 import socket

@@ -1,17 +1,17 @@
-// A real model server for tests: llama.cpp in process, behind the HTTP
-// interfaces of Ollama or of llama-server.
+// A stand-in model server for tests.  It runs llama.cpp in process, behind the
+// HTTP API of Ollama or llama-server.
 //
 //	node server.mjs MODEL.gguf ollama|llama-server [PORT [SLOTS]]
 //
-// On SIGUSR2 it generates nonsense, on another sense again: what a model
-// says whose numbers have become NaN.  On SIGWINCH it works for 25 seconds
-// and answers nothing, not even /health: a long prompt.
+// SIGUSR2 toggles garbage output, like that of a model whose values have become
+// NaN.  SIGWINCH makes it compute for 25 seconds without responding, even to
+// /health, as during a long prompt.
 //
-// Writes "listening PORT" once it accepts.  Like the servers it stands
-// for, Ollama loads its model with the first request, and llama-server
-// answers 503 until its model is loaded.  Errors are told as they tell them.
-// With a temperature of 0 the same prompt is always answered alike.  Writes
-// "left N" when a client went away after N tokens.
+// It prints "listening PORT" when it accepts connections, and "left N" when a
+// client disconnects after N tokens.  Like the real servers, it loads the model
+// on the first request as Ollama, and returns 503 until the model is loaded as
+// llama-server.  Errors have the real formats.  At temperature 0, the output is
+// deterministic.
 import { createServer } from "node:http";
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -20,13 +20,13 @@ import { Store, fullName } from "./store.mjs";
 
 const [file, kind, port = "0", slotCount = "2"] = process.argv.slice(2);
 const CONTEXT = 4096, NAME = kind === "ollama" ? "tiny:latest" : "tiny";
-// Resolved from the working directory: the packages lie in a cache.
+// Resolve packages from the working directory, which is the install cache.
 const require = createRequire(process.cwd() + "/");
 const { getLlama } = await import(pathToFileURL(
 	require.resolve("node-llama-cpp")).href);
 
 let model, loading, expires = 0, task = 0, nonsense = false;
-let resident = false;	// as far as anybody is told
+let resident = false;	// whether /api/ps lists the model
 process.on("SIGUSR2", () => { nonsense = !nonsense; });
 process.on("SIGWINCH", () => {
 	for (const end = Date.now() + 25000; Date.now() < end;)
@@ -63,8 +63,8 @@ async function take() {
 	}
 }
 
-// Calls each(text) for each token; the counters move as those of
-// llama-server do: at the end of the request.
+// Call each(text) for every token.  As in llama-server, the count of generated
+// tokens is updated at the end of the request.
 async function generate(prompt, options, each, gone) {
 	const slot = await take();
 	resident = true;
@@ -94,7 +94,7 @@ async function generate(prompt, options, each, gone) {
 	}
 }
 
-// Vectors of texts, one after the other.
+// Compute embeddings, one request at a time.
 let embedder, embedding = Promise.resolve();
 async function embed(texts) {
 	await (loading ??= load());
@@ -120,7 +120,7 @@ const json = (response, status, value) => response.writeHead(status,
 	{ "content-type": "application/json" }).end(JSON.stringify(value));
 const types = { 400: "invalid_request_error", 404: "not_found_error",
 	503: "unavailable_error" };
-// As llama-server, as Ollama under /v1, and as Ollama does.
+// Send an error in the format of llama-server, of Ollama's /v1 or of Ollama.
 function failed(response, path, code, message) {
 	const type = types[code] ?? "api_error";
 	if (kind !== "ollama")
@@ -136,7 +136,7 @@ const words = (content) => Array.isArray(content) ?
 	content;
 const text = (messages) => messages.map((m) => words(m.content)).join(" ");
 
-// Lines of progress, or what they come to.
+// Stream the progress lines, or send only the last one.
 async function tell(response, body, steps) {
 	let last;
 	response.setHeader("content-type", typeOf(body));
@@ -279,7 +279,7 @@ const llamaServer = {
 		default_generation_settings: { n_ctx: CONTEXT } }),
 	"GET /slots": (r) => json(r, 200, slots.map((slot) => ({ id: slot.id,
 		n_ctx: CONTEXT, speculative: false, is_processing: slot.busy,
-		// That of the last request stays.
+		// An idle slot still shows its last request.
 		...(slot.task < 0 ? {} : { id_task: slot.task, next_token: [{
 			has_next_token: slot.busy,
 			n_decoded: slot.decoded }] }) }))),
@@ -332,7 +332,7 @@ function parse(path, bytes) {
 	return body;
 }
 
-// Wrong ones are told with 500, too.
+// Ollama reports some invalid options with status 500.
 function checkOptions(body) {
 	const { num_predict: count = 0 } = body.options ?? {};
 	const refuse = (status, message) => {

@@ -1,7 +1,7 @@
-// The models that the pretended Ollama has: they can be pulled, copied,
-// built, removed, and are all the same file.  Pulling takes as long as the
-// name says: "slow..." some ten seconds; "endless..." until it is cancelled;
-// "missing..." is nowhere.
+// The model store of the Ollama stand-in.  Models can be pulled, copied,
+// created and deleted, and all use the same file.  The name selects the
+// behaviour of a pull: "slow..." takes ten seconds, "endless..." runs until it
+// is cancelled, and "missing..." does not exist.
 import { createHash } from "node:crypto";
 
 const fail = (status, message) => Object.assign(new Error(message),
@@ -46,7 +46,7 @@ export class Store {
 				`"${digest}", got "${found}"`);
 		this.blobs.add(digest);
 	}
-	// Each step is a line of progress.
+	// Yield one progress line per step.
 	async *pull({ model, name }) {
 		const { size, digest } = this.common, wanted = model || name;
 		const layer = { status: "pulling " + digest.slice(0, 12),

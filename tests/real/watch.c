@@ -1,6 +1,6 @@
 /*
- * watch URL: watches one backend and writes a line whenever something
- * about it has changed.  For the tests with a real model server.
+ * watch URL: monitor one backend and print a line whenever its status changes.
+ * Used by the tests with real model servers.
  */
 #include <signal.h>
 #include <stdio.h>
