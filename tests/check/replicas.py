@@ -1,12 +1,12 @@
-"""What the nodes of one cluster have, held against each other."""
+"""Compare the replicated state of the nodes of one cluster."""
 import collections
 import pathlib
 import re
 import sqlite3
 import time
 
-DONE = 3000			# replies from here on are refusals
-# What none but the leader proposes, in its own name.
+DONE = 3000			# reply codes from here on are refusals
+# Only the leader proposes these entries, under its own name.
 DUTIES = "('node.register', 'node.state')"
 
 
@@ -15,7 +15,7 @@ class Replica:
         self.name = pathlib.Path(directory).parent.name
         self.base = sqlite3.connect(f"file:{directory}/state.db?mode=ro",
                                     uri=True)
-        # All of it is read at one moment.
+        # Read everything from one snapshot.
         self.base.execute("BEGIN")
         self.index = self.value("SELECT applied_index FROM meta")
 
@@ -24,7 +24,7 @@ class Replica:
 
 
 def open_at_one_index(directories, seconds):
-    """The last entry takes a heartbeat to come to every node."""
+    """Open the replicas, waiting for the last entry to reach all of them."""
     until = time.monotonic() + seconds
     while True:
         replicas = [Replica(one) for one in directories]
@@ -37,7 +37,7 @@ def open_at_one_index(directories, seconds):
 
 
 def leaders(base):
-    """The names of those that led in each term."""
+    """Return the names of the leaders of each term."""
     found = collections.defaultdict(set)
     for term, actor in base.execute(
             f"SELECT term, actor FROM audit WHERE verb IN {DUTIES}"):
@@ -52,7 +52,7 @@ def i4_one_leader(replica):
 
 
 def i5_equal(replicas):
-    """The chain is over all entries and over what came of each."""
+    """Check that all replicas are intact and have identical contents."""
     first = replicas[0]
     lines = set(first.base.iterdump())
     for one in replicas:
@@ -68,7 +68,7 @@ def i5_equal(replicas):
 
 
 def i6_acked(replica, acked):
-    """Lines "REQUEST INDEX" of acts that were answered with success."""
+    """Check that each acknowledged command appears once, at its index."""
     at = collections.defaultdict(list)
     for request, index in replica.base.execute(
             "SELECT DISTINCT request, id FROM audit WHERE request <> '' "
@@ -82,7 +82,7 @@ def i6_acked(replica, acked):
 
 
 def check(directories, acked, seconds=5):
-    """(breaches, what was looked at)"""
+    """Return the list of violations and a summary of what was checked."""
     replicas = open_at_one_index(directories, seconds)
     breaches = list(i5_equal(replicas)) + list(i4_one_leader(replicas[0]))
     if acked is not None:

@@ -1,8 +1,7 @@
 #!/bin/bash
-# What the detectors find is a function of what they are given: the library
-# calls nothing that reads a clock, draws a number or reaches the outside;
-# it may calculate with floating-point numbers, and none leaves it in a
-# finding or an accuracy.
+# Check that the detectors are pure.  The library must not read a clock, draw
+# random numbers or do I/O.  It may use floating point internally, but not in
+# findings or accuracy records.
 set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at detect

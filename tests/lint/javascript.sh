@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every JavaScript file is clean for the recommended rules of ESLint.
+# Check every JavaScript file with the recommended rules of ESLint.
 set -u
 eslint=$(tests/real/install eslint) || { echo "SKIP: $eslint"; exit 77; }
 mapfile -t files < <(tests/lint/files '*.js' '*.mjs' '*.cjs')

@@ -1,12 +1,12 @@
-# What the tests share that rooms are pure: what a room calls and keeps can be
-# seen in its library.
+# Functions for the checks that a module is pure.  They inspect the calls and
+# the variables in the module's static library.
 
 fail() {
 	echo "FAIL: $*"
 	exit 1
 }
 
-# look_at ROOM
+# look_at MODULE: select the module to check.
 look_at() {
 	room=$1
 	library=$DROVER_BUILD/daemon/$room/libdrover-$room.a
@@ -14,8 +14,8 @@ look_at() {
 	[ -f "$library" ] || fail "no $library"
 }
 
-# calls_only EXPRESSION: what no object of the library defines is called from
-# outside; $called has it.
+# calls_only EXPRESSION: every external symbol that the library uses must match.
+# The symbols are left in $called.
 calls_only() {
 	local strange
 	called=$(nm "$library" | awk '
@@ -31,8 +31,7 @@ calls_only() {
 	[ -z "$strange" ] || fail "$room calls: $strange"
 }
 
-# Nothing is kept between two calls but in what the caller owns.  A sanitizer
-# has variables of its own.
+# The library must have no static variables, except those of a sanitizer.
 keeps_nothing() {
 	local kept
 	kept=$(size -A "$library" | awk '
@@ -42,7 +41,7 @@ keeps_nothing() {
 	    fail "$kept bytes of variables in the library"
 }
 
-# has_no EXPRESSION FILE...: no such word in these files.
+# has_no EXPRESSION FILE...: the files must not contain a matching word.
 has_no() {
 	local found
 	found=$(grep -nwE "$@" 2>&1)

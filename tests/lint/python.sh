@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every Python file is clean for flake8.
+# Check every Python file with flake8.
 set -u
 command -v flake8 >/dev/null || { echo "SKIP: flake8 is not here"; exit 77; }
 files=()

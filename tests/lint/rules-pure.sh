@@ -1,7 +1,6 @@
 #!/bin/bash
-# What the rules decide is a function of their arguments: the library
-# calls nothing that reads a clock, draws a number or reaches the outside,
-# and has no floating-point number in it.
+# Check that the rules are pure.  The library must not read a clock, draw random
+# numbers, do I/O or use floating point.
 set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at rules
@@ -9,7 +8,7 @@ look_at rules
 allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|str(r?chr|cmp|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"
-# What the other pure room knows.
+# These functions belong to the detect module, which is also pure.
 allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"

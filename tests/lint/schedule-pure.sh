@@ -1,7 +1,6 @@
 #!/bin/bash
-# Where a request goes is a function of what the schedule is told: it calls
-# nothing that reads a clock, draws a number or reaches the outside, and
-# keeps nothing but in what the caller owns.
+# Check that the scheduler is pure.  The library must not read a clock, draw
+# random numbers, do I/O or have static variables.
 set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at schedule

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Every shell script is clean for shellcheck.  Left out: variables that a
-# sourced file sets (2154), patterns kept in variables (2254, 2206), words
-# that a command prints (2046), and what is sourced (1091).
+# Check every shell script with shellcheck.  The excluded warnings concern
+# variables set by a sourced file (2154), patterns in variables (2254, 2206),
+# word splitting of command output (2046), and sourced files (1091).
 set -u
 command -v shellcheck >/dev/null ||
     { echo "SKIP: shellcheck is not here"; exit 77; }

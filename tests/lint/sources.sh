@@ -1,7 +1,6 @@
 #!/bin/bash
-# Every header stands alone, has a guard, and no floor of the house
-# includes a higher one, nor a module of a large folder.  No two structures
-# have one tag.
+# Check that every header compiles alone and has an include guard, that no layer
+# or module includes a higher one, and that struct tags are unique.
 set -u
 failures=0
 : "${CC:=cc}"
@@ -14,8 +13,7 @@ breach()
 	failures=$((failures + 1))
 }
 
-# Rooms from the lowest floor up, as in the top CMakeLists.txt.
-# Sets floor.
+# Set $floor to the layer of a file.  The order follows the top CMakeLists.txt.
 floor_of()
 {
 	case $1 in
@@ -34,8 +32,8 @@ floor_of()
 	esac
 }
 
-# Modules of the large folders, the lowest first.  What lies in the folder
-# itself is above them all.
+# The modules of the large directories, lowest first.  Files directly in such a
+# directory rank above all its modules.
 modules="\
 daemon/core publish sample state serving heal notify cluster
 console/ui draw data status state view input"

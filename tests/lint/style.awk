@@ -1,14 +1,14 @@
-# Eighty columns, tabs, no trailing space, functions of at most 120 lines
-# (a table or a switch may take it there), files of at most 800.  Prints
-# each breach as FILE:LINE: what.
+# Check for at most 80 columns, tab indentation, no trailing space, functions of
+# at most 120 lines and files of at most 800.  Prints each violation as
+# "FILE:LINE: message".
 function breach(line, what)
 {
 	print FILENAME ":" line ": " what
 	breaches++
 }
 
-# The columns that a line takes with tabs of eight; bytes that continue a
-# UTF-8 character take none.
+# Return the width of a line with eight-column tabs.  UTF-8 continuation bytes
+# have no width.
 function columns(text,   i, c, n)
 {
 	if (text !~ /\t/ && length(text) <= 80)

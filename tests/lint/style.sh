@@ -1,5 +1,5 @@
 #!/bin/bash
-# The measurable part of the style, for every C file and header.
+# Check the formatting rules of style.awk for every C file and header.
 set -u
 mapfile -t files < <(tests/lint/files '*.c' '*.h' '*.def')
 [ ${#files[@]} -gt 0 ] || { echo "FAIL: found no C files"; exit 1; }

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Every table is used by code, and every parameter of the configuration is
-# read somewhere outside its room, or said to be idle.
+# Check that every table is included by some code, and that every configuration
+# parameter is either read outside the config module or marked as IDLE.
 set -u
 failures=0
 parameters=0
@@ -28,7 +28,7 @@ is_idle()
 while read -r kind section name; do
 	parameters=$((parameters + 1))
 	if [ "$kind" = LIST_PARAMETER ]; then
-		# By index, or through a pointer to a member of the list.
+		# Match access by index or through a pointer to a list element.
 		pattern="\(${section}\[[^]]*\]\.\|\(entry\|backend\)->\)"
 		pattern="$pattern$name\(_ms\|_bytes\)\?\>"
 	else

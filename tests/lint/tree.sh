@@ -1,14 +1,14 @@
 #!/bin/bash
-# Nothing of the machine where the tree is worked on stands in it: not
-# the paths where it lies, not the hosts that packages come from.  Both are
-# read off this machine, so that the lint holds wherever it runs.
+# Check that the tree contains no details of the development machine: its local
+# paths or the hosts of its package registries.  Both are read from the current
+# machine, so the check works anywhere.
 set -u
 export LC_ALL=C
 failures=0
 mapfile -t files < <(tests/lint/files)
 [ ${#files[@]} -gt 0 ] || { echo "FAIL: found no files"; exit 1; }
 
-# refuse PATTERN WHY: a basic regular expression that no file may hold.
+# refuse PATTERN REASON: no file may match the extended regular expression.
 refuse()
 {
 	local found
@@ -19,8 +19,8 @@ refuse()
 	failures=$((failures + 1))
 }
 
-# The first two parts of the path of this tree and of the home directory,
-# where they are not places that every machine has.
+# Print the paths, or their top directories, of this tree and of the home
+# directory, except for locations that every machine has.
 private_paths()
 {
 	local path
