@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What stands around the text, and after it around the number of tokens. */
+/* The text around a token and around the token count that follows it. */
 struct frame {
 	const char	*before;
-	const char	*between;	/* NULL: no number */
+	const char	*between;	/* NULL if there is no count */
 	const char	*after;
 };
 
@@ -16,7 +16,7 @@ struct answer_form {
 	const char	*path;
 	const char	*stream_type;
 	const char	*ask;		/* before the prompt */
-	const char	*asked;		/* after it */
+	const char	*asked;		/* after the prompt */
 	struct frame	 token;
 	struct frame	 end;
 	struct frame	 whole;
@@ -97,7 +97,7 @@ put(char *to, size_t at, const char *text)
 	return at + length;
 }
 
-/* SplitMix64 (Steele, Lea, Flood 2014): its finisher is enough here. */
+/* The finalizer of SplitMix64 (Steele, Lea and Flood, 2014). */
 static uint32_t
 scatter(uint64_t id, uint32_t index)
 {
@@ -171,7 +171,7 @@ answer_read(struct answer *answer, const char *body)
 	answer->id = 0;
 	answer->tokens = 8;
 	answer->gap_ms = 0;
-	/* Ollama streams unless it is told not to, OpenAI if it is told to. */
+	/* Ollama streams by default, and the OpenAI API does not. */
 	answer->stream = strcmp(answer->form->stream_type,
 	    "text/event-stream") == 0 ?
 	    strstr(body, "\"stream\":true") != NULL ||

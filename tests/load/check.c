@@ -19,7 +19,7 @@ check_begin(struct check *check)
 	next_part(check);
 }
 
-/* The first part says who answers; the others must be of the same. */
+/* Take the backend's name from the first part.  Later parts must match it. */
 static void
 learn_backend(struct check *check, char byte)
 {
@@ -27,7 +27,7 @@ learn_backend(struct check *check, char byte)
 	check->part[check->at] = byte;
 }
 
-/* From here on it is not what it should be. */
+/* Classify the bytes from the first mismatch on. */
 static enum check_state
 judge(const char *bytes, size_t length)
 {

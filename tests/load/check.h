@@ -1,6 +1,6 @@
 /*
- * Whether the body of an answer is, byte for byte, what a mock backend
- * makes of its request: answer.h.
+ * Verify a response body byte for byte against what a mock backend should send
+ * for the request; see answer.h.
  */
 #ifndef DROVER_LOAD_CHECK_H
 #define DROVER_LOAD_CHECK_H
@@ -8,14 +8,14 @@
 #include "load/answer.h"
 
 enum check_state {
-	CHECK_GOOD,		/* so far */
-	CHECK_ERROR,		/* an error was told instead of the rest */
-	CHECK_WRONG,		/* something else came */
-	CHECK_TWICE		/* more came than there is */
+	CHECK_GOOD,		/* correct so far */
+	CHECK_ERROR,		/* an error replaced the rest */
+	CHECK_WRONG,		/* unexpected bytes */
+	CHECK_TWICE		/* data after the end */
 };
 
 struct check {
-	struct answer		answer;	/* backend: who says the first part */
+	struct answer		answer;	/* the first part sets backend */
 	uint32_t		next;
 	char			part[ANSWER_PART_BYTES];
 	size_t			part_bytes;
@@ -23,10 +23,10 @@ struct check {
 	enum check_state	state;
 };
 
-/* The answer must be set but for its backend. */
+/* Start a check.  All of check->answer except the backend must be set. */
 void	check_begin(struct check *check);
 void	check_take(struct check *check, const char *bytes, size_t length);
-/* All of it came. */
+/* Return true if the complete response has been received. */
 bool	check_is_whole(const struct check *check);
 
 #endif

@@ -7,7 +7,7 @@
 #define SLOW_TIMES	20
 /* MANNER_hurry applies to responses of at least this many tokens. */
 #define LONG_TOKENS	1000
-/* What is sent before others get their turn. */
+/* The most that is sent to one client before others are served. */
 #define BURST_BYTES	65536
 #define BUFFER_BYTES	16384
 
@@ -83,7 +83,7 @@ generate_stop(struct client *client)
 		mock->leaked += client->manner == MANNER_leak;
 		run_next(mock);
 	}
-	/* A client that went away; what is over has told so already. */
+	/* A finished response was already logged, so this is a disconnect. */
 	if (client->answer.form != NULL)
 		mock_log(client, "left");
 }
@@ -132,7 +132,7 @@ put_chunk(char *to, size_t size, const char *part, size_t length)
 	return (size_t)snprintf(to, size, "%zx\r\n%s\r\n", length, part);
 }
 
-/* Apply the manners that change the format.  Returns the new length. */
+/* Apply the behaviours that change the format.  Returns the new length. */
 static size_t
 change_format(enum manner manner, char part[ANSWER_PART_BYTES], size_t length)
 {
@@ -146,7 +146,7 @@ change_format(enum manner manner, char part[ANSWER_PART_BYTES], size_t length)
 	return length;
 }
 
-/* The next part as it goes over the wire. */
+/* Write the next part with its HTTP framing. */
 static size_t
 put_part(struct client *client, char *to, size_t size)
 {
@@ -176,7 +176,7 @@ put_part(struct client *client, char *to, size_t size)
 	return count + put_chunk(to + count, size - count, "", 0);
 }
 
-/* Part where it breaks off, at the latest. */
+/* Return the part at which a broken response is cut off. */
 static uint32_t
 last_part(const struct client *client)
 {
@@ -185,7 +185,7 @@ last_part(const struct client *client)
 	return client->answer.stream ? client->answer.tokens / 2 + 1 : 1;
 }
 
-/* As many parts as fit, or the one that is due. */
+/* Write the part that is due or, without a gap, as many as fit. */
 static size_t
 put_parts(struct client *client, char *to, size_t size)
 {
@@ -218,12 +218,15 @@ go_on(struct client *client)
 	if (client->mock->manner == MANNER_hurry &&
 	    client->answer.tokens >= LONG_TOKENS)
 		client->answer.gap_ms = 0;
-	/* Whoever reads slowly is waited for: generate_drained(). */
+	/* For a slow reader, generate_drained() continues later. */
 	while (uv_stream_get_write_queue_size(stream) == 0 &&
 	    client->state == CLIENT_RUNS) {
 		length = put_parts(client, buffer, sizeof(buffer));
 		breaks = client->next >= last_part(client);
-		/* What is no stream lacks its last byte then. */
+		/*
+		 * A broken response omits its last byte, even without
+		 * streaming.
+		 */
 		client_send(client, buffer, length - breaks);
 		sent += length;
 		if (breaks) {

@@ -12,7 +12,7 @@
 
 struct question {
 	const char	*path;
-	bool		 llama_server;	/* who answers it */
+	bool		 llama_server;	/* which servers have the path */
 	bool		 ollama;
 	void		(*put)(const struct mock *mock, char *body,
 			    size_t size);
@@ -72,7 +72,7 @@ put_props(const struct mock *mock, char *body, size_t size)
 	    "{\"n_ctx\":%d}}", mock->slots, CONTEXT);
 }
 
-/* As many as fit; those that run come first. */
+/* List as many slots as fit, the busy ones first. */
 static void
 put_slots(const struct mock *mock, char *body, size_t size)
 {
@@ -87,7 +87,7 @@ put_slots(const struct mock *mock, char *body, size_t size)
 	snprintf(body + length, size - length, "]");
 }
 
-/* What came and what it did, for the tests alone. */
+/* Write the mock's counters, which only the tests request. */
 static void
 put_counts(const struct mock *mock, char *body, size_t size)
 {
@@ -112,7 +112,7 @@ static const char *const manners[] = {
 #undef MANNER
 };
 
-/* Which is meant; MANNER_COUNT: none. */
+/* Return the behaviour with that name, or MANNER_COUNT. */
 static enum manner
 find_manner(const char *name)
 {

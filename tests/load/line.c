@@ -41,7 +41,7 @@ line_close(struct line *line)
 	uv_close((uv_handle_t *)&line->patience, on_closed);
 }
 
-/* The request is over; the connection goes on where it can. */
+/* Finish the request, and keep the connection if it can be reused. */
 static void
 line_done(struct line *line, enum outcome outcome, bool keeps)
 {
@@ -107,7 +107,7 @@ judge(const struct line *line)
 	return check_is_whole(&line->check) ? OUTCOME_answered : OUTCOME_less;
 }
 
-/* What comes after it is an answer to nothing. */
+/* Pause the parser, so that any further bytes are detected as stray. */
 static int
 on_complete(llhttp_t *parser)
 {
@@ -126,7 +126,7 @@ line_broke(struct line *line)
 		switch (llhttp_finish(&line->parser)) {
 		case HPE_OK:
 			break;
-		case HPE_PAUSED:	/* the end was to end it */
+		case HPE_PAUSED:	/* the body ends at EOF */
 			outcome = judge(line);
 			break;
 		default:
@@ -137,7 +137,7 @@ line_broke(struct line *line)
 	line_close(line);
 }
 
-/* Bytes, 0 at the end, -EAGAIN, or another error. */
+/* Returns the byte count, 0 at EOF, -EAGAIN or another negative error. */
 static ssize_t
 line_read(struct line *line, char *bytes, size_t size)
 {
@@ -248,7 +248,7 @@ read_answer(struct line *line)
 	} while (!line->closes && (line->tls != NULL || (size_t)got == size));
 }
 
-/* 1: done; 0: more must come. */
+/* Returns 1 when the handshake is done, 0 if it must continue, or -EPROTO. */
 static int
 shake_hands(struct line *line)
 {
@@ -292,7 +292,7 @@ on_event(uv_poll_t *poll, int status, int events)
 		line->connected = true;
 		events = UV_WRITABLE;
 	} else if (status != 0) {
-		line_broke(line);	/* libuv looks at it no more */
+		line_broke(line);	/* libuv has stopped polling */
 		return;
 	}
 	if ((events & UV_WRITABLE) != 0 && line->sent < line->request_bytes)

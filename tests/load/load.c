@@ -1,27 +1,28 @@
 /*
- * open-load [OPTION...] PORT: sends requests for generations to 127.0.0.1 and
- * prints one JSON object with what became of them.  Either -r or -c:
+ * open-load [OPTION...] PORT: send generation requests to 127.0.0.1 and print
+ * their outcomes as one JSON object.  Either -r or -c is required.
  *
- *	-r RATE		so many requests a second, whatever comes back
- *	-c CLIENTS	so many at once, each sends its next after an answer
- *	-t SECONDS	begins none after that; 5, or no limit with -n or -e
+ *	-r RATE		requests per second, regardless of the responses
+ *	-c CLIENTS	concurrent clients, each with one request at a time
+ *	-t SECONDS	start no requests after this time (default 5, or no
+ *			limit with -n or -e)
  *	-e FILE		start no more requests once FILE exists
- *	-n COUNT	begins no more than that
- *	-p PATH		/api/generate, and those that answer.c knows
- *	-m MODEL	mock
- *	-k TOKENS	of an answer; 8
- *	-g GAP_MS	between its tokens; 0
- *	-w		the whole answer at once, no stream
- *	-f BYTES	more prompt
- *	-1		one request a connection
- *	-b BYTES	read each answer that slowly, a second
- *	-s		TLS
- *	-H HEADER	"Name: value", also sent
- *	-T SECONDS	of silence that are too many; 10
- *	-L		leave then, though something came
- *	-i ID		of the first request, which others follow; 1
- *	-o FILE		a line a request: ID OUTCOME STATUS BACKEND, when it
- *			began, its first byte, and its end, in us
+ *	-n COUNT	start at most COUNT requests
+ *	-p PATH		a path from answer.c (default /api/generate)
+ *	-m MODEL	the model (default mock)
+ *	-k TOKENS	tokens per response (default 8)
+ *	-g GAP_MS	time between tokens (default 0)
+ *	-w		request non-streaming responses
+ *	-f BYTES	pad the prompt
+ *	-1		send one request per connection
+ *	-b BYTES	read each response at this many bytes per second
+ *	-s		use TLS
+ *	-H HEADER	add the header "Name: value"
+ *	-T SECONDS	inactivity timeout (default 10)
+ *	-L		apply -T to the whole request
+ *	-i ID		id of the first request (default 1)
+ *	-o FILE		log ID, OUTCOME, STATUS, BACKEND and the times of the
+ *			start, first byte and end, in us, for each request
  */
 #include "load/load.h"
 
@@ -37,9 +38,9 @@
 
 #include "bench/samples.h"
 
-#define SLOW_ROUNDS	10	/* a second */
+#define SLOW_ROUNDS	10	/* per second */
 
-/* Some of all times, evenly. */
+/* An evenly spaced sample of all latencies. */
 struct series {
 	struct samples	samples;
 	uint64_t	seen;
@@ -47,22 +48,22 @@ struct series {
 };
 
 struct run {
-	struct load	 load;		/* first: see load_done() */
+	struct load	 load;		/* must be first; see load_done() */
 	uv_timer_t	 pace;
 	uv_timer_t	 slow;
 	uv_prepare_t	 prepare;
 	FILE		*log;
-	double		 rate;		/* 0: by clients */
+	double		 rate;		/* 0 if -c is used */
 	unsigned int	 clients;
 	double		 seconds;
-	uint64_t	 count;		/* at most */
+	uint64_t	 count;		/* request limit */
 	uint64_t	 first_id;
 	const char	*stop_file;
 
 	double		 began_us;
 	double		 ended_us;
 	uint64_t	 asked;
-	uint64_t	 due;		/* to be asked now */
+	uint64_t	 due;		/* requests to start now */
 	uint64_t	 running;
 	uint64_t	 stray;
 	uint64_t	 outcomes[OUTCOME_COUNT];
@@ -215,7 +216,7 @@ open_log(struct run *run, const char *path)
 	}
 }
 
-/* Those of one request; false: it is none of them. */
+/* Apply an option that describes the request.  Returns false for others. */
 static bool
 read_request_option(struct load *load, int option)
 {

@@ -1,7 +1,7 @@
 /*
- * Open-loop load: requests at their times, whatever comes back, and what
- * became of each.  load.c has the program, its pace and its figures, line.c
- * the connections.
+ * An open-loop load generator.  It sends requests on schedule, regardless of
+ * the responses, and records the outcome of each.  load.c contains the
+ * options, pacing and statistics, and line.c the connections.
  */
 #ifndef DROVER_LOAD_LOAD_H
 #define DROVER_LOAD_LOAD_H
@@ -14,7 +14,7 @@
 
 #include "load/check.h"
 
-/* OUTCOME(name, help): of a request; all but the first two are faults. */
+/* OUTCOME(name, help): request outcomes.  All but the first two are faults. */
 #define OUTCOMES \
 	OUTCOME(answered, "whole, and each byte as it must be") \
 	OUTCOME(refused, "429 or 503, and an error that says so") \
@@ -40,23 +40,23 @@ TAILQ_HEAD(lines, line);
 
 struct load {
 	uv_loop_t		 loop;
-	struct lines		 lines;		/* all */
-	struct lines		 idle;		/* of them */
-	/* What is asked. */
+	struct lines		 lines;		/* all connections */
+	struct lines		 idle;		/* the idle ones */
+	/* The request to send. */
 	struct sockaddr_in	 address;
-	SSL_CTX			*tls;		/* NULL: plain */
+	SSL_CTX			*tls;		/* NULL without TLS */
 	const char		*path;
 	const char		*model;
-	const char		*headers;	/* more of them, or "" */
+	const char		*headers;	/* extra headers, or "" */
 	struct answer		 answer;	/* tokens, gap, stream */
-	size_t			 filler;	/* bytes of prompt */
-	bool			 keeps;		/* connections */
-	size_t			 slow_bytes;	/* read in 100 ms; 0: all */
-	uint64_t		 patience_ms;	/* without a byte */
-	bool			 leaves;	/* then, whatever came */
+	size_t			 filler;	/* prompt padding, in bytes */
+	bool			 keeps;		/* reuse connections */
+	size_t			 slow_bytes;	/* per 100 ms; 0: no limit */
+	uint64_t		 patience_ms;	/* inactivity timeout */
+	bool			 leaves;	/* time out despite activity */
 };
 
-/* A connection, and the request that is on it. */
+/* A connection and its current request. */
 struct line {
 	uv_poll_t		 poll;
 	uv_timer_t		 patience;
@@ -67,31 +67,31 @@ struct line {
 	int			 socket;
 	SSL			*tls;
 	bool			 connected;
-	bool			 asks;		/* has a request */
+	bool			 asks;		/* a request is in flight */
 	bool			 closes;
-	bool			 paused;	/* slow: until the next round */
+	bool			 paused;	/* slow reader is waiting */
 	char			*request;
 	size_t			 request_bytes;
 	size_t			 sent;
 	llhttp_t		 parser;
-	char			 error[256];	/* body of another status */
+	char			 error[256];	/* body of an error response */
 	size_t			 error_bytes;
 	struct check		 check;
 	double			 began_us;
-	double			 first_us;	/* 0: no byte yet */
+	double			 first_us;	/* first byte, or 0 */
 };
 
-/* Sends a request with that id, on an idle connection or a new one. */
+/* Send a request with that id, on an idle connection or a new one. */
 void	line_ask(struct load *load, uint64_t id);
-/* Those that wait for their next round read on. */
+/* Resume the slow readers that are waiting for their next round. */
 void	lines_go_on(struct load *load);
-/* What still runs ends so. */
+/* Close all connections, and give running requests that outcome. */
 void	lines_end(struct load *load, enum outcome outcome);
 
-/* A request is over; the line may be used or closed by now. */
+/* Record a finished request.  The connection may already be closing. */
 void	load_done(struct load *load, const struct line *line,
 	    enum outcome outcome);
-/* An answer to nothing. */
+/* Record bytes that belong to no request. */
 void	load_stray(struct load *load);
 
 #endif

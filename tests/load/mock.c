@@ -1,11 +1,12 @@
 /*
- * mock-backend [-l] [-k ollama|llama-server] [-n NAME] [-m MODEL]
- *     [-s SLOTS] [-p PORTS] PORT
+ * mock-backend [-l] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
+ * [-u USEFUL] [-p PORTS] PORT
  *
- * See mock.h.  NAME has four characters.  -p: it listens at so many ports
- * from PORT on, and is that many backends to whoever counts them.  -l: what
- * becomes of each request is told on standard output, a line at once, so
- * that it is there whenever the process is killed.
+ * See mock.h.  NAME must have four characters.  -u slows all requests down
+ * when more than USEFUL run at once.  -p listens on that many ports, starting
+ * at PORT, to imitate several backends.  -l logs the progress of each request
+ * to standard output, unbuffered, so that the log is complete if the process
+ * is killed.
  */
 #include "load/mock.h"
 
@@ -79,7 +80,7 @@ client_close(struct client *client)
 	uv_close((uv_handle_t *)&client->timer, on_closed);
 }
 
-/* Once all of the answer is out. */
+/* Close a connection without keep-alive once the response has been sent. */
 static void
 close_unless_kept(struct client *client)
 {
@@ -117,7 +118,7 @@ client_send(struct client *client, const char *bytes, size_t length)
 	if (uv_stream_get_write_queue_size(stream) == 0)
 		sent = uv_try_write(stream, &buffer, 1);
 	if (sent < 0)
-		sent = 0;	/* what is wrong shows in the write below */
+		sent = 0;	/* uv_write() below reports the error */
 	if ((size_t)sent == length)
 		return;
 	length -= (size_t)sent;
@@ -192,8 +193,8 @@ on_body(llhttp_t *parser, const char *bytes, size_t length)
 }
 
 /*
- * Nobody sends a backend a second request before the answer to the first:
- * one that comes so is what smuggling looks like.
+ * The router never pipelines requests, so one that arrives before the previous
+ * response is complete indicates request smuggling.
  */
 static int
 on_request(llhttp_t *parser)

@@ -1,10 +1,10 @@
 /*
- * A mock backend: the HTTP interface of Ollama or of llama-server without
- * a model behind it, driven by timers, for thousands of streams at once, and
- * able to go wrong in the ways that real ones do.
+ * A mock backend with the HTTP API of Ollama or llama-server and no model.  It
+ * is driven by timers, handles thousands of streams at once, and can imitate
+ * the failures of real servers.
  *
- * mock.c has the program and its connections, generate.c the generations,
- * inform.c everything else that it is asked.
+ * mock.c contains the options and connections, generate.c the generation
+ * requests, and inform.c all other requests.
  */
 #ifndef DROVER_LOAD_MOCK_H
 #define DROVER_LOAD_MOCK_H
@@ -16,9 +16,9 @@
 #include "load/answer.h"
 
 #define MOCK_PATH_BYTES	128
-#define MOCK_BODY_BYTES	2048	/* kept of a request; the rest is read */
+#define MOCK_BODY_BYTES	2048	/* the rest is discarded */
 
-/* MANNER(name, help): GET /mock/NAME makes it behave so from now on. */
+/* MANNER(name, help): behaviours.  GET /mock/NAME switches to one. */
 #define MANNERS \
 	MANNER(good, "as it should") \
 	MANNER(crash, "ends at once, with all its connections") \
@@ -50,16 +50,16 @@ TAILQ_HEAD(clients, client);
 
 struct mock {
 	uv_loop_t	 loop;
-	struct clients	 waiting;	/* for a slot */
+	struct clients	 waiting;	/* waiting for a slot */
 	const char	*name;
 	const char	*model;
 	int		 ports;
 	bool		 llama_server;
 	bool		 logs;
 	enum manner	 manner;
-	uint64_t	 ready_ms;	/* when its model is loaded */
+	uint64_t	 ready_ms;	/* when the model is loaded */
 	unsigned int	 slots;
-	unsigned int	 useful;	/* more at once thrash; 0: any */
+	unsigned int	 useful;	/* thrash above this; 0: never */
 	unsigned int	 running;
 	unsigned int	 leaked;
 	uint64_t	 requests;
@@ -68,8 +68,8 @@ struct mock {
 
 enum client_state {
 	CLIENT_READS,
-	CLIENT_WAITS,		/* for a slot */
-	CLIENT_RUNS,		/* has one */
+	CLIENT_WAITS,		/* waiting for a slot */
+	CLIENT_RUNS,		/* holding a slot */
 	CLIENT_HANGS,
 	CLIENT_CLOSES
 };
@@ -80,23 +80,23 @@ struct client {
 	struct mock		*mock;
 	TAILQ_ENTRY(client)	 entry;
 	enum client_state	 state;
-	unsigned int		 handles;	/* open */
+	unsigned int		 handles;	/* open libuv handles */
 	llhttp_t		 parser;
-	bool			 keeps;		/* the connection */
+	bool			 keeps;		/* keep-alive */
 	char			 path[MOCK_PATH_BYTES];
 	size_t			 path_bytes;
 	char			 body[MOCK_BODY_BYTES];
 	size_t			 body_bytes;
 	struct answer		 answer;
-	uint32_t		 next;		/* part of the answer */
-	enum manner		 manner;	/* when it was asked */
+	uint32_t		 next;		/* index of the next part */
+	enum manner		 manner;	/* behaviour at arrival */
 };
 
-/* Bytes are copied; when they are gone generate_drained() is called. */
+/* Send a copy of the bytes.  A delayed write calls generate_drained(). */
 void	client_send(struct client *client, const char *bytes, size_t length);
-/* A whole answer of JSON, and on to the next request. */
+/* Send a complete JSON response and finish the request. */
 void	client_answer(struct client *client, int status, const char *body);
-/* The answer is out: the next request may come. */
+/* Finish the request, so that the next one can be read. */
 void	client_done(struct client *client);
 void	client_close(struct client *client);
 /*
@@ -108,12 +108,12 @@ void	mock_log(const struct client *client, const char *what);
 
 void	generate(struct client *client);
 void	generate_drained(struct client *client);
-/* The client is gone, or the answer is over. */
+/* Release the request's slot after a disconnect or the end of the response. */
 void	generate_stop(struct client *client);
 
-/* Whatever is not generated. */
+/* Handle a request that is not for generation. */
 void	inform(struct client *client);
-/* llama-server answers nothing else while it loads its model. */
+/* Send 503 and return true if the mock is a llama-server that is loading. */
 bool	refuse_loading(struct client *client);
 
 #endif

@@ -1,5 +1,5 @@
-# The replicated state in a simulated cluster: some seeds with every test, and
-# many in a night.
+# Simulate a cluster and its replicated state.  A few seeds run with every test
+# run, and many more run nightly.
 add_library(sim-world STATIC client.c copy.c healing.c host.c link.c server.c
 	world.c)
 target_link_libraries(sim-world PUBLIC drover-cluster drover-detect

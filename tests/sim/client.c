@@ -1,4 +1,4 @@
-/* Operators who leave notes. */
+/* Simulated operators who create notes. */
 #include "tests/sim/client.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@
 struct client {
 	int	number;
 	int	tries;
-	bool	waits;		/* for the answer to the last try */
+	bool	waits;		/* the last attempt is pending */
 	bool	done;
 };
 
@@ -84,7 +84,7 @@ ask(struct client *client, int number)
 		client->done = true;
 }
 
-/* The leader, where it knows one; an answer can be lost with its server. */
+/* Send to a random server if it is the leader, and schedule the next try. */
 static void
 try_again(void *context)
 {

@@ -1,7 +1,7 @@
 /*
- * Operators who leave notes: each asks one server after the other, with the
- * same request id, until one says that it is done.  What was said to be
- * done must be there, and once.
+ * Simulated operators who create notes.  Each retries with the same request id
+ * until a server acknowledges it.  Every acknowledged note must exist exactly
+ * once.
  */
 #ifndef DROVER_TESTS_SIM_CLIENT_H
 #define DROVER_TESTS_SIM_CLIENT_H
@@ -15,23 +15,23 @@
 
 enum mutant {
 	MUTANT_NONE,
-	MUTANT_HASTY_ANSWER,	/* an act is done when it was proposed */
-	MUTANT_HASTY_STEP,	/* and so is the begin of a step */
-	MUTANT_NEW_REQUEST,	/* who asks again does not say so */
+	MUTANT_HASTY_ANSWER,	/* acknowledge a command before it commits */
+	MUTANT_HASTY_STEP,	/* run a step before its begin commits */
+	MUTANT_NEW_REQUEST,	/* retry with a new request id */
 	MUTANTS
 };
 
 void	clients_begin(enum mutant mutant);
 void	client_ask(void);
-/* All that was asked for is done. */
+/* Return true if every command has been acknowledged. */
 bool	clients_are_done(void);
 uint32_t clients_acknowledged(void);
-/* Against what the servers have in the end. */
+/* Check the acknowledged commands against the final state. */
 void	clients_check(const struct cluster_state *model);
 
 /*
- * Proposes it on that server, with cluster time and request filled in;
- * done as of consensus_propose().
+ * Fill in the entry's times and propose it on that server.  The callback is as
+ * for consensus_propose().
  */
 int	propose(int number, struct entry *entry, consensus_done *done,
 	    void *context);

@@ -1,4 +1,4 @@
-/* What the engine hands over, in memory of its own. */
+/* Deep copies of the Raft engine's data. */
 #include "tests/sim/copy.h"
 
 #include <stdlib.h>

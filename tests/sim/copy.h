@@ -1,6 +1,6 @@
 /*
- * What the engine hands over, in memory of its own, to be freed with
- * raft_free().  Without memory the process ends.
+ * Deep copies of the Raft engine's data, to be freed with raft_free().  All
+ * functions abort if memory runs out.
  */
 #ifndef DROVER_TESTS_SIM_COPY_H
 #define DROVER_TESTS_SIM_COPY_H
@@ -12,12 +12,12 @@
 void	*copy_bytes(const void *bytes, size_t length);
 void	copy_configuration(const struct raft_configuration *from,
 	    struct raft_configuration *to);
-/* In one batch, as the engine wants what was read or received. */
+/* Copy entries into one batch, as the engine expects for its input. */
 struct raft_entry *copy_entries(const struct raft_entry *entries,
 	    unsigned int count);
-/* With one buffer. */
+/* Copy a snapshot into a single buffer. */
 struct raft_snapshot *copy_snapshot(const struct raft_snapshot *from);
-/* One of copy_snapshot(), or NULL. */
+/* Free a result of copy_snapshot().  NULL is allowed. */
 void	free_snapshot(struct raft_snapshot *snapshot);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * How long three voters are without a leader when theirs dies, in the time of
- * the simulated world: the median of many, against the election timeout.
+ * Measure in simulated time how long three voters have no leader after theirs
+ * dies, and compare the median with the election timeout.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #define SETTLE_MS	5000
 #define NEVER_MS	60000
 
-/* -1: none. */
+/* Return the leader, or -1 if there is none. */
 static int
 leader(void)
 {
@@ -83,8 +83,8 @@ is_within(const char *what, bool links_end, int64_t most_ms)
 }
 
 /*
- * Of two timers between one and two timeouts the first has the median 1.29,
- * the second 1.71.  Ticks, messages and writes add up to 0.4 here.
+ * With two timers drawn from one to two timeouts, the median is 1.29 timeouts
+ * for the earlier and 1.71 for the later.  Ticks, messages and writes add 0.4.
  */
 int
 main(void)

@@ -1,4 +1,4 @@
-/* A plan, leaders that carry it out, and an effector. */
+/* A simulated plan, the leaders that execute it, and an effector. */
 #include "tests/sim/healing.h"
 
 #include <stdio.h>
@@ -13,11 +13,11 @@
 
 #define JOBS		64
 #define LINK_MS		100
-#define LOSS		10	/* one in so many */
+#define LOSS		10	/* one message in LOSS is lost */
 
 enum what { DISPATCH, PROBE, BEGUN, REFUSED, TAKEN, BEGIN, RESULT, PROBED };
 
-/* Between a server and the effector. */
+/* A message between a server and the effector. */
 struct letter {
 	enum what	what;
 	int		server;
@@ -25,14 +25,14 @@ struct letter {
 };
 
 struct job {
-	struct letter	letter;		/* that it came with */
+	struct letter	letter;		/* the dispatch message */
 	bool		took_effect;
-	bool		over;		/* nobody waits for it */
+	bool		over;		/* abandoned */
 };
 
 static struct job jobs[JOBS];
 static int job_count, effects;
-static int64_t fence;			/* nothing older begins any more */
+static int64_t fence;			/* tokens up to this are rejected */
 static int64_t requests;
 static enum mutant mutant;
 
@@ -166,7 +166,7 @@ ignore(void *context, const struct consensus_outcome *outcome)
 	(void)outcome;
 }
 
-/* Only what is in the log counts. */
+/* Reply to the effector only once the entry has been committed. */
 static void
 decided(void *context, const struct consensus_outcome *outcome)
 {
@@ -278,7 +278,7 @@ make_plan(int server, const struct row_fault *fault)
 	(void)propose(server, &entry, ignore, NULL);
 }
 
-/* NULL: there is none yet. */
+/* Return the first row of a table, or NULL if it is empty. */
 static const void *
 first_of(const struct cluster_state *model, enum row_table table)
 {

@@ -1,8 +1,8 @@
 /*
- * A plan carried out by whoever leads, and an effector that acts on what it
- * is told, over links that lose messages: each step takes effect once, and
- * only after its begin stands in the log.  What an effector does right is
- * tried in tests/unit/rules/plan_protocol.c; this one never crashes.
+ * The leader executes a plan through an effector, over links that lose
+ * messages.  Each step must take effect once, and only after its begin entry
+ * has been committed.  This effector never crashes;
+ * tests/unit/rules/plan_protocol.c tests the effector's side of the protocol.
  */
 #ifndef DROVER_TESTS_SIM_HEALING_H
 #define DROVER_TESTS_SIM_HEALING_H
@@ -10,9 +10,9 @@
 #include "tests/sim/client.h"
 
 void	healing_begin(enum mutant mutant);
-/* The plan has come to an end. */
+/* Return true if the plan has finished. */
 bool	healing_is_over(const struct cluster_state *model);
-/* Against the log. */
+/* Check the effects against the log. */
 void	healing_check(void);
 int	healing_effects(void);
 

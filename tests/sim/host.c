@@ -1,4 +1,4 @@
-/* Processes of the engine, and their disks. */
+/* Simulated processes of the Raft engine, and their disks. */
 #include "tests/sim/host.h"
 
 #include <sys/queue.h>
@@ -14,14 +14,15 @@
 
 enum work_kind { WORK_APPEND, WORK_TRUNCATE, WORK_PUT, WORK_GET };
 
-/* Something that the disk is asked for; one after the other. */
+/* A queued disk operation. */
 struct work {
 	enum work_kind			 kind;
-	raft_index			 index;		/* to truncate at */
+	raft_index			 index;		/* where to truncate */
 	const struct raft_entry		*entries;
-	unsigned int			 count;		/* or trailing */
+	/* Entries, or trailing entries. */
+	unsigned int			 count;
 	const struct raft_snapshot	*snapshot;
-	void				*request;	/* of the engine */
+	void				*request; /* the engine's request */
 	TAILQ_ENTRY(work)		 next;
 };
 
@@ -36,7 +37,7 @@ struct host {
 	unsigned int		 room;
 	struct raft_snapshot	*snapshot;
 	/* The process. */
-	struct raft_io		*io;		/* NULL: none runs */
+	struct raft_io		*io;		/* NULL if not running */
 	uint64_t		 life;
 	raft_id			 id;
 	char			 address[16];
@@ -44,8 +45,8 @@ struct host {
 	raft_io_recv_cb		 receive;
 	unsigned int		 tick_ms;
 	TAILQ_HEAD(, work)	 works;
-	int64_t			 idle_ms;	/* when the disk is done */
-	uint32_t		 operations;	/* left; 0: any number */
+	int64_t			 idle_ms;	/* when the disk becomes idle */
+	uint32_t		 operations;	/* until the crash; 0: none */
 	bool			 doomed;
 	void			(*dies)(int number);
 	uint32_t		 disk_ms;
@@ -65,7 +66,7 @@ host_of(struct raft_io *io)
 	return *(struct host **)io->impl;
 }
 
-/* False: it did not come to that any more. */
+/* Count one operation.  Returns false if the process has died. */
 static bool
 operate(struct host *host)
 {
@@ -78,7 +79,7 @@ operate(struct host *host)
 	return false;
 }
 
-/* Entries from index on, or those before it, are gone. */
+/* Remove the entries from index on. */
 static void
 drop_from(struct host *host, raft_index index)
 {
@@ -125,14 +126,14 @@ keep_snapshot(struct host *host, const struct work *work)
 	free_snapshot(host->snapshot);
 	host->snapshot = copy_snapshot(snapshot);
 	if (work->count == 0) {
-		drop_from(host, 0);	/* it is from another server */
+		drop_from(host, 0);	/* installed from the leader */
 		host->start = snapshot->index + 1;
 	} else if (snapshot->index > work->count) {
 		drop_before(host, snapshot->index - work->count + 1);
 	}
 }
 
-/* What it leaves on the disk. */
+/* Apply an operation to the disk. */
 static void
 carry_out(struct host *host, const struct work *work)
 {
@@ -373,7 +374,7 @@ io_bootstrap(struct raft_io *io, const struct raft_configuration *all)
 	return 0;
 }
 
-/* The process is gone; some of what it had asked for is done. */
+/* The process has exited.  Complete a random prefix of its pending writes. */
 static void
 io_close(struct raft_io *io, raft_io_close_cb done)
 {

@@ -1,7 +1,7 @@
 /*
- * Hosts for the engine (struct raft_io) in the simulated world, with links
- * between them and a disk each, which does one thing after the other.  A
- * crash leaves it as it is, with some of what was being written.
+ * Simulated hosts for the Raft engine (struct raft_io).  Each has links to the
+ * others and a disk that handles one operation at a time.  After a crash, the
+ * disk keeps its data and some of the pending writes.
  */
 #ifndef DROVER_TESTS_SIM_HOST_H
 #define DROVER_TESTS_SIM_HOST_H
@@ -16,18 +16,18 @@
 void	host_begin(void);
 void	host_end(void);
 
-/* A raft_io for raft_init(); its impl is freed with raft_free(). */
+/* Set up a raft_io for raft_init().  Free its impl with raft_free(). */
 void	host_make_io(int number, struct raft_io *io);
 /*
- * The process ends after so many more writes and messages: from then on
- * nothing of it reaches disk or links.  dies is called at that point.
+ * Kill the process after that many more writes and messages, and call dies().
+ * From then on, nothing from it reaches the disk or the links.
  */
 void	host_doom(int number, uint32_t operations, void (*dies)(int number));
 void	host_wipe(int number);
-/* Writes wait until there is room again. */
+/* Fill or free the disk.  Writes wait while it is full. */
 void	host_fill(int number, bool full);
 
-/* A write takes so long at most. */
+/* Set the maximum duration of a write. */
 void	host_slow(int number, uint32_t disk_ms);
 
 #endif

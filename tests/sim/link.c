@@ -1,4 +1,4 @@
-/* Links between hosts. */
+/* Simulated links between hosts. */
 #include "tests/sim/link.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 struct parcel {
 	int			 from;
 	int			 to;
-	uint64_t		 cuts;		/* there were when it left */
+	uint64_t		 cuts; /* the link's cut count when sent */
 	link_arrive		*arrive;
 	struct raft_message	 message;
 };
@@ -66,7 +66,7 @@ is_due(void *context)
 		free_message(&parcel->message);
 }
 
-/* All that the sender frees. */
+/* Copy everything that the sender will free. */
 static void
 pack(struct raft_message *message)
 {

@@ -1,6 +1,6 @@
 /*
- * Links between hosts.  They keep the order, as streams do; when one is
- * cut, what is on its way is lost.
+ * Simulated links between hosts.  Like TCP streams, they preserve order.
+ * Cutting a link loses the messages in transit.
  */
 #ifndef DROVER_TESTS_SIM_LINK_H
 #define DROVER_TESTS_SIM_LINK_H
@@ -12,14 +12,14 @@
 
 #define HOSTS	5
 
-/* Takes the message over, or returns false. */
+/* Deliver a message and take ownership of it, or return false. */
 typedef bool	link_arrive(int from, int to, struct raft_message *message);
 
 void	links_begin(void);
 void	link_cut(int one, int other, bool cut);
-/* A message from there takes so long at most. */
+/* Set the maximum delay of a message from that host. */
 void	link_slow(int from, uint32_t ms);
-/* Copies the message.  False: it is cut. */
+/* Send a copy of the message.  Returns false if the link is cut. */
 bool	link_send(int from, int to, const struct raft_message *message,
 	    link_arrive *arrive);
 

@@ -17,10 +17,10 @@ struct server servers[HOSTS];
 
 static uint64_t ids;
 static int breach_count;
-/* By the index of the entry. */
+/* Both arrays are indexed by log index. */
 static struct act acts[INDEXES];
 static unsigned char chains[INDEXES][DIGEST_BYTES];
-/* Snapshots hold the number of a model in here. */
+/* A snapshot contains only an index into this array. */
 static struct cluster_state *images[IMAGES];
 static int image_count;
 static uint64_t leaders[TERMS];
@@ -54,7 +54,7 @@ applied(void *context)
 	return (uint64_t)model_meta(server->model)->applied_index;
 }
 
-/* The first one says how it is; all others must say the same. */
+/* Record the first result for this index, and compare later ones with it. */
 static void
 compare(const struct server *server, const struct entry *entry)
 {
@@ -90,7 +90,7 @@ apply(void *context, const struct consensus_entry *given,
 	result->length = sizeof(server->changes.result);
 	if (rules_commit(server->model, &server->changes) != 0)
 		abort();
-	/* A process that died has applied nothing more. */
+	/* Ignore what a process applies after its simulated crash. */
 	if (server->kept == NULL)
 		compare(server, &entry);
 	return 0;
@@ -190,7 +190,7 @@ make_consensus(struct server *server)
 	if (consensus_make_engine(consensus, &options, &complaint) != 0)
 		abort();
 	raft_seed(&consensus->raft, world_below(UINT32_MAX));
-	/* Thousands of lines a seed; one seed is being looked at. */
+	/* A trace has thousands of lines per seed, so it is optional. */
 	server->tracer = (struct raft_tracer) { server, 2, print_trace };
 	consensus->raft.tracer = getenv("DROVER_TRACE") != NULL ?
 	    &server->tracer : NULL;
@@ -224,7 +224,7 @@ server_fill(int number, bool full)
 		servers[number].consensus->disk.starved = full;
 }
 
-/* What its disk has; now and then not the last of it, or nothing. */
+/* Restore the model after a crash.  Sometimes it is stale or lost. */
 static void
 recall(struct server *server)
 {
@@ -246,7 +246,7 @@ bury(struct server *server)
 	recall(server);
 }
 
-/* As the engine does between two turns of a loop. */
+/* Run the completion callbacks, as the engine does between loop iterations. */
 static void
 answer(struct raft *raft)
 {
@@ -298,7 +298,7 @@ servers_settle(void)
 			answer(&servers[i].consensus->raft);
 			check_leader(&servers[i]);
 		}
-		/* It may have died of the answers. */
+		/* The callbacks may have caused the crash. */
 		if (servers[i].kept != NULL)
 			bury(&servers[i]);
 	}

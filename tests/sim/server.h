@@ -1,10 +1,10 @@
 /*
- * Servers of the simulated cluster: the log as drover runs it
- * (daemon/cluster) over a simulated host, with the rules and the model as
- * its machine.  The model is what the disk of a server has of the state.
+ * Servers of the simulated cluster.  Each runs drover's consensus code
+ * (daemon/cluster) on a simulated host, with the rules as its state machine.
+ * The model represents the state database.
  *
- * Whatever a server applies is compared with what others applied at the same
- * place of the log: breach() counts what must never happen.
+ * The result of each applied entry is compared with that of other servers at
+ * the same index.  breach() counts the violations.
  */
 #ifndef DROVER_TESTS_SIM_SERVER_H
 #define DROVER_TESTS_SIM_SERVER_H
@@ -18,45 +18,45 @@
 #include "tests/sim/host.h"
 
 struct server {
-	int			 number;	/* of its host */
+	int			 number;	/* the host's number */
 	uint64_t		 id;
 	char			 address[16];
-	struct consensus	*consensus;	/* NULL: not running */
+	struct consensus	*consensus;	/* NULL if not running */
 	struct cluster_state		*model;
-	struct cluster_state		*kept;	/* as it was when it died */
+	struct cluster_state		*kept;	/* the model at the crash */
 	struct changes		 changes;
-	int			 image;		/* of its last snapshot */
+	int			 image;		/* index of the last snapshot */
 	struct raft_tracer	 tracer;
 };
 
-/* What an index of the log came to, as the first server applied it. */
+/* The result of a log entry on the first server that applied it. */
 struct act {
 	int64_t		index;
 	int		kind;
 	int		reply;
-	int64_t		token;		/* of a step */
+	int64_t		token;		/* for step entries */
 };
 
 extern struct server servers[HOSTS];
 
-/* Starts the first count of them as one cluster of voters. */
+/* Start the first count servers as a cluster of voters. */
 void	servers_begin(int count);
 void	servers_end(void);
 
 void	server_start(int number);
-/* After so many more operations of its host, 0 at once. */
+/* Crash the server after that many more operations, or at once if 0. */
 void	server_crash(int number, uint32_t operations);
-/* Its disk has no room, or some again. */
+/* Fill or free the server's disk. */
 void	server_fill(int number, bool full);
-/* An empty server under an id of its own, that waits to be added. */
+/* Replace a server with an empty one that has a new id. */
 void	server_renew(int number);
 bool	server_leads(int number);
-/* Answers what has ended, and buries who has died: after each step. */
+/* Run completion callbacks and clean up dead servers.  Call after each step. */
 void	servers_settle(void);
-/* Both have applied the same, and all that one has in its log. */
+/* Return true if both have applied all of one's log and have equal state. */
 bool	servers_are_equal(int one, int other);
 
-/* Newest first; NULL past the last. */
+/* Return the result of the entry at that index, or NULL if it has none. */
 const struct act *server_act(int64_t index);
 
 void	breach(const char *what, int64_t number);

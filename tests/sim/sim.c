@@ -1,17 +1,19 @@
 /*
- * The replicated state in a simulated cluster: for each seed up to five
- * servers.  Their links break and slow down, their disks fill up, their
- * processes die at any write or message and come back, now and then without
- * their state, and some are removed and replaced by others; while operators
- * act and a plan is carried out.  At each place of the log all must come to
- * the same, what was acknowledged must be there and once, and no step may
- * act twice; in the end all must be done and all be equal.
+ * Test the replicated state in a simulated cluster of up to five servers per
+ * seed.  Links break and slow down, disks fill up, and processes crash at any
+ * write or message and restart, sometimes without their state.  Some servers
+ * are removed and replaced.  Meanwhile, operators send commands and a plan
+ * runs.
+ *
+ * All servers must have the same state at each log index, each acknowledged
+ * command must be applied once, and no step may take effect twice.  In the
+ * end, all work must be finished and all members must be equal.
  *
  *	test-sim [MUTANT [FIRST [LAST]]]
  *
- * Prints what it found, and how to see it again; with DROVER_TRACE set also
- * all that the engine says.  With the number of a mutant of client.h it
- * succeeds when a seed shows it.
+ * Prints any violation and the command that reproduces it.  DROVER_TRACE
+ * enables the engine's trace.  With the number of a mutant from client.h, the
+ * test succeeds if some seed detects the mutant.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@
 
 static uint64_t seed;
 static uint32_t acknowledged, effects, changes, crashes;
-/* How a change of the servers that is under way ends. */
+/* Whether a membership change is in progress. */
 static bool changing;
 
 static void
@@ -40,7 +42,7 @@ changed(void *context, int status)
 	changes += status == 0;
 }
 
-/* Of the latest term; -1: none. */
+/* Return the leader with the highest term, or -1 if there is none. */
 static int
 leader(void)
 {
@@ -83,7 +85,7 @@ voters_of(int leads)
 	return status.voters;
 }
 
-/* A server goes one seat up, or out where enough others vote. */
+/* Promote a random server, or remove a voter if enough others remain. */
 static void
 change_servers(void)
 {
@@ -144,7 +146,7 @@ kill_or_start(int number)
 	crashes++;
 }
 
-/* Who was removed comes back as another. */
+/* Replace a removed server with a new one. */
 static void
 replace(int number)
 {
@@ -212,7 +214,7 @@ step(void)
 	servers_settle();
 }
 
-/* Whoever gets the log has all of it, and it says the same to all. */
+/* Return true if all voters and standbys have the leader's state. */
 static bool
 are_equal(int leads)
 {
@@ -254,7 +256,7 @@ trouble(void)
 	}
 }
 
-/* Everybody who has a seat runs, and nothing is in the way any more. */
+/* End all faults, restart all servers, and run until all work is done. */
 static void
 settle(void)
 {
@@ -295,7 +297,7 @@ run(enum mutant mutant)
 	servers_end();
 }
 
-/* The engine ends the process where it finds itself wrong. */
+/* Print the seed if an assertion of the engine fails. */
 static void
 aborted(int number)
 {

@@ -1,4 +1,4 @@
-/* Time and chance. */
+/* Simulated time and randomness. */
 #include "tests/sim/world.h"
 
 #include <stdio.h>
@@ -10,7 +10,7 @@
 
 struct due {
 	int64_t		 at_ms;
-	uint64_t	 order;		/* of what is due at once */
+	uint64_t	 order;		/* breaks ties */
 	world_event	*event;
 	void		*context;
 };
@@ -18,7 +18,7 @@ struct due {
 static struct random chance;
 static int64_t now_ms;
 static uint64_t orders;
-static struct due heap[EVENTS];		/* the next one is the first */
+static struct due heap[EVENTS];		/* a min-heap */
 static size_t count;
 static bool ending;
 

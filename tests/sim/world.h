@@ -1,7 +1,7 @@
 /*
- * A world in which nothing happens by itself: its clock jumps from one
- * thing that is due to the next, and its chances come from a seed, so that
- * the same seed is the same world.  There is one at a time.
+ * A deterministic discrete-event simulation.  The clock jumps from one event
+ * to the next, and all randomness comes from a seed.  Only one simulation
+ * exists at a time.
  */
 #ifndef DROVER_TESTS_SIM_WORLD_H
 #define DROVER_TESTS_SIM_WORLD_H
@@ -12,21 +12,21 @@
 typedef void	world_event(void *context);
 
 void	world_begin(uint64_t seed);
-/* All that is still due happens, and nothing comes to that. */
+/* Run the remaining events without accepting new ones. */
 void	world_end(void);
 
 int64_t	world_ms(void);
 /* 0 <= result < limit */
 uint32_t world_below(uint32_t limit);
-/* One in so many times. */
+/* Return true with a probability of 1/times. */
 bool	world_one_in(uint32_t times);
 
 /*
- * In so many ms, after all that is due by then already.  context was
- * allocated with malloc() and is freed after the event, or without it.
+ * Schedule an event in ms milliseconds, after any others for the same time.
+ * context must come from malloc(), and is freed whether or not the event runs.
  */
 void	world_after(int64_t ms, world_event *event, void *context);
-/* What is due next.  False: nothing is. */
+/* Run the next event.  Returns false if there is none. */
 bool	world_step(void);
 
 #endif
