@@ -1,7 +1,7 @@
-# drover_fuzzer(NAME SOURCES ... LIBS ...) makes the program fuzz-NAME and
-# a test that reads the seeds in NAME/ and then fuzzes for
-# DROVER_FUZZ_SECONDS.  With DROVER_FUZZ off (any compiler) the seeds are
-# still run through the same function, by replay.c.
+# drover_fuzzer(NAME SOURCES ... LIBS ...) builds the program fuzz-NAME, and
+# adds a test that reads the seeds in NAME/ and then fuzzes for
+# DROVER_FUZZ_SECONDS.  If DROVER_FUZZ is off, replay.c runs only the seeds,
+# which works with any compiler.
 set(DROVER_FUZZ_SECONDS 10 CACHE STRING "how long each fuzzer runs in a test")
 add_custom_target(fuzzers)
 

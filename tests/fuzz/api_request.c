@@ -1,8 +1,7 @@
 /*
- * The way of a request: bytes of a connection, cut into pieces, through
- * the scan, the parser and the table of resources.  The first byte of the
- * input chooses the size of the pieces.  However the bytes are cut, they
- * mean the same.
+ * Fuzz the management API's request scanner, parser and routing table.  The
+ * first input byte selects the size of the pieces in which the rest arrives.
+ * The result must not depend on that size.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +29,7 @@ scan(const char *bytes, size_t size, size_t piece,
 
 	while (head == 0 && seen < size) {
 		seen = size - seen < piece ? size : seen + piece;
-		/* Of its own size, so that a sanitizer sees its end. */
+		/* Use an exact-size copy, so that ASan detects overruns. */
 		copy = malloc(seen);
 		require(copy != NULL);
 		memcpy(copy, bytes, seen);
@@ -43,7 +42,7 @@ scan(const char *bytes, size_t size, size_t piece,
 	return head;
 }
 
-/* What was let through has one reading. */
+/* An accepted request must be unambiguous. */
 static void
 check_read(const char *bytes, size_t length, const struct api_request *request)
 {

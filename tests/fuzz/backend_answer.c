@@ -1,8 +1,7 @@
 /*
- * The way of an answer: bytes of a connection, cut into pieces, through
- * the HTTP parser; the body, or where there is none the bytes themselves,
- * through each parser of what a model server says.  The first byte of the
- * input chooses the size of the pieces.
+ * Fuzz the HTTP response parser and all parsers for model server responses.
+ * The first input byte selects the size of the pieces in which the rest
+ * arrives.  If there is no valid HTTP body, the raw bytes are parsed instead.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -23,7 +22,7 @@ require(int condition)
 		abort();
 }
 
-/* Ends, and holds nothing that a terminal would obey. */
+/* The text must be terminated and free of control characters. */
 static void
 check_text(const char *text, size_t size)
 {
@@ -169,7 +168,7 @@ receive(struct http_response *response, const uint8_t *data, size_t size,
 
 	for (at = 0; at < size && result == 0; at += bytes) {
 		bytes = size - at < piece ? size - at : piece;
-		/* Of its own size, so that a sanitizer sees its end. */
+		/* Use an exact-size copy, so that ASan detects overruns. */
 		copy = malloc(bytes);
 		require(copy != NULL);
 		memcpy(copy, data + at, bytes);

@@ -1,7 +1,7 @@
 /*
- * Every parser of the host collector on one text.  Whatever the text, a
- * parser stays inside it and gives numbers that make sense or NaN; the
- * protocol parser remembers the line of names, so it is asked twice.
+ * Run every parser of the host collector on the same text.  A parser must stay
+ * within the text and return plausible numbers or NaN.  The protocol parser
+ * caches its header line, so it is run twice.
  */
 #include <math.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
- * Any text is either a configuration, whose normal form then loads as the
- * same, or refused with complaints of one printable line each.  So it is
- * with the text as a setting over a configuration.
+ * Fuzz the configuration parser.  Either the text loads and its normal form
+ * loads identically, or it is rejected with printable one-line errors.  The
+ * same holds when the text is used as the value of a setting.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +44,7 @@ check_round_trip(const struct config *config)
 	free(text);
 }
 
-/* The first byte says which parameter the others are set to. */
+/* The first byte selects a parameter, and the rest is its value. */
 static void
 check_setting(struct config *config, const uint8_t *data, size_t size)
 {
@@ -79,7 +79,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct config *config;
 	char *text = malloc(size);
 
-	/* A copy of just this size lets the sanitizer see the end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	if (text == NULL && size > 0)
 		abort();
 	if (size > 0)

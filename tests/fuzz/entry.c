@@ -1,6 +1,6 @@
 /*
- * Any bytes are an entry, whose encoding is those bytes, or refused; and
- * an entry can be applied, whatever it says.
+ * Fuzz the log entry decoder.  An accepted entry must encode to the same
+ * bytes, and applying it must succeed whatever it contains.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,7 @@ check_apply(const struct entry *entry)
 	struct changes changes = { 0 };
 	int64_t index;
 
-	/* The second time it is a repetition. */
+	/* The second application must be detected as a duplicate. */
 	for (index = 1; index <= 2; index++) {
 		if (model == NULL ||
 		    rules_apply(model, index, 1, entry, &changes) != 0 ||
@@ -45,7 +45,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct entry entry;
 	unsigned char *copy = malloc(size + 1);
 
-	/* A copy of just this size lets the sanitizer see the end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	if (copy == NULL)
 		abort();
 	if (size > 0)

@@ -1,6 +1,6 @@
 /*
- * Bodies of requests: of all that is JSON, the router reads the model that
- * another parser reads, or refuses it; the same for every cut of the body.
+ * Fuzz the router's request body scanner.  For valid JSON, it must either
+ * reject the body or find the same model name as an independent parser.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@ require(int condition)
 		abort();
 }
 
-/* What Ollama takes for "model": any case, the last of several. */
+/* Find "model" as Ollama does: ignore case and use the last match. */
 static const json_t *
 model_of(json_t *object)
 {
@@ -42,7 +42,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char *body;
 	int status;
 
-	/* Of its own size, so that a sanitizer sees its end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	body = malloc(size + (size == 0));
 	require(body != NULL);
 	if (size > 0)
@@ -54,7 +54,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	object = json_loadb(body, size, JSON_ALLOW_NUL, NULL);
 	if (json_is_object(object) && status == 0) {
 		model = model_of(object);
-		/* Where none is named no other parser finds one. */
+		/*
+		 * If the router finds no model, neither may the other parser.
+		 */
 		if (fields.model[0] == '\0')
 			require(model == NULL || json_is_null(model) ||
 			    (json_is_string(model) &&

@@ -1,6 +1,6 @@
 /*
- * Any bytes are the findings of a node, which written again are the same
- * and can be compared with shared state, or refused.
+ * Fuzz the parser for a node's findings.  Accepted findings must survive a
+ * round trip, and can be compared with the shared state.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +51,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct findings findings;
 	bool whole;
 
-	/* A copy of just this size lets the sanitizer see the end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	if (copy == NULL)
 		abort();
 	if (size > 0)

@@ -1,15 +1,16 @@
 /*
- * A flight log and headers of RRD files that lie.  The first letter of an
- * input says what follows it:
+ * Fuzz the readers for flight logs and RRD headers.  The first input byte
+ * selects the meaning of the rest:
  *
- *	p	the payload of a record, applied to an image that has rows
- *	e	edits of a sound file of the flight log, as in segment.c; its
- *		sums are wrong then, and what is behind them has to cope
- *	f	a file of the flight log
- *	r	an RRD file, h edits of a sound header of one
- *	u	an .undo file beside an RRD file
+ *	p	a record payload, applied to an image that has rows
+ *	e	edits to a valid flight log file, as in segment.c; they
+ *		invalidate its checksums
+ *	f	a flight log file
+ *	r	an RRD file
+ *	h	edits to a valid RRD header
+ *	u	an .undo file next to an RRD file
  *
- * The sound ones are made here, so that no seed grows old.
+ * The valid files are generated here, so that the seeds do not become stale.
  */
 #include <fcntl.h>
 #include <limits.h>
@@ -29,7 +30,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #define EDIT_BYTES	10
-#define HEADER_BYTES	584	/* of so small an RRD file */
+#define HEADER_BYTES	584	/* for this minimal RRD file */
 #define NAME		"00000001-0000000000001.flight"
 
 static char directory[] = "/tmp/fuzz-flight.XXXXXX";
@@ -83,7 +84,7 @@ fill(uint32_t nodes)
 	}
 }
 
-/* A KEY and a few STEPs, as the log writes them. */
+/* Write a valid flight log file with a few records. */
 static void
 make_sound(void)
 {
@@ -124,7 +125,7 @@ put_number(size_t offset, uint64_t number)
 	memcpy(header + offset, &number, sizeof(number));
 }
 
-/* Of version 0003: counts, a name, an archive; see series_header.c. */
+/* Write a valid version 0003 header; see series_header.c. */
 static void
 make_header(void)
 {
@@ -196,7 +197,7 @@ read_file(const void *bytes, size_t length)
 	flight_reader_close(reader);
 }
 
-/* A copy of what is sound, to be freed, with the edits made. */
+/* Return an edited copy of the valid data.  The caller must free it. */
 static unsigned char *
 edited(const unsigned char *whole, size_t length, const uint8_t *edits,
     size_t size)

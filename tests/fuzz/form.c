@@ -1,6 +1,6 @@
 /*
- * Bodies of requests that bring a file: what the router takes for the model
- * stands in the body as the whole value of a part.
+ * Fuzz the multipart form parser.  The model name that it finds must be the
+ * complete value of one part.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char *body;
 	int length, status;
 
-	/* Of its own size, so that a sanitizer sees its end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	body = malloc(size + (size == 0));
 	require(body != NULL);
 	if (size > 0)

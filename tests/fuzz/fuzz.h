@@ -1,4 +1,4 @@
-/* What a fuzzer of tests/fuzz defines: see libFuzzer's documentation. */
+/* The entry point that each fuzzer defines; see libFuzzer's documentation. */
 #ifndef DROVER_TESTS_FUZZ_H
 #define DROVER_TESTS_FUZZ_H
 

@@ -1,8 +1,9 @@
 /*
- * The head of a request of HTTP/2 becomes one of HTTP/1.1: it is refused, or it
- * is one request with no more headers than came.  Input: a byte for how long it
- * may be, then names and values, which end with \1 and \2.  The same bytes are
- * read as the head of an answer, too.
+ * Fuzz the conversion of HTTP/2 request headers to HTTP/1.1.  They must either
+ * be rejected or become a single request with no injected headers.  The first
+ * input byte selects the size limit, and is followed by names and values
+ * terminated by \1 and \2.  The same bytes are also parsed as a response
+ * header.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +21,7 @@ require(int condition)
 		abort();
 }
 
-/* The text up to that byte, which is taken off the input; false: the end. */
+/* Consume the input up to the given byte.  Returns false if there is none. */
 static bool
 next_text(const char **at, const char *end, int last, struct http2_text *text)
 {

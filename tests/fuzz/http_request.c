@@ -1,8 +1,7 @@
 /*
- * The way of a request: bytes of a connection, cut into
- * pieces, through the scan, the parser, the path and the chunks of its body.
- * The first byte of the input chooses the size of the pieces.  However the
- * bytes are cut, they mean the same.
+ * Fuzz the HTTP request scanner and the parsers for headers, paths and chunked
+ * bodies.  The first input byte selects the size of the pieces in which the
+ * rest arrives.  The result must not depend on that size.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +17,7 @@ require(int condition)
 		abort();
 }
 
-/* Of its own size, so that a sanitizer sees its end. */
+/* Make an exact-size copy, so that ASan detects overruns. */
 static char *
 copy_of(const char *bytes, size_t size)
 {
@@ -49,7 +48,7 @@ scan(const char *bytes, size_t size, size_t piece,
 	return head;
 }
 
-/* The sum and the length of what the chunks hold; -1: they are not sound. */
+/* Return a checksum of the decoded chunks, or -1 if they are invalid. */
 static long
 sum_chunks(const char *bytes, size_t size, size_t piece)
 {
@@ -72,7 +71,7 @@ sum_chunks(const char *bytes, size_t size, size_t piece)
 	return used < 0 ? -1 : sum;
 }
 
-/* What was let through has one reading. */
+/* An accepted request must be unambiguous. */
 static void
 check(const struct http_request *request)
 {

@@ -1,6 +1,6 @@
 /*
- * Any bytes are a token that is refused, or a set of keys; and with a
- * signature that is right, any claims are.
+ * Fuzz the JWT code.  The input is used as a key set, as a token, and as the
+ * claims of a correctly signed token.  No expired token may be accepted.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
- * What comes over a link: any bytes are frames or refused, and mean the
- * same however they are cut.  The first byte of the input chooses the size
- * of the pieces.
+ * Fuzz the frame decoder of cluster links.  The first input byte selects the
+ * size of the pieces in which the rest arrives.  The result must not depend on
+ * that size.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "cluster/link_frame.h"
 #include "fuzz.h"
 
-/* What was read, in short. */
+/* A summary of the decoded frames. */
 struct reading {
 	int		error;
 	size_t		frames;
@@ -44,7 +44,7 @@ read_pieces(const uint8_t *data, size_t size, size_t piece)
 
 	for (at = 0; at < size && reading.error == 0; at += now) {
 		now = size - at < piece ? size - at : piece;
-		/* Of its own size, so that a sanitizer sees its end. */
+		/* Use an exact-size copy, so that ASan detects overruns. */
 		copy = malloc(now);
 		if (copy == NULL)
 			abort();

@@ -1,6 +1,6 @@
 /*
- * Any bytes are a request or an answer of another node, or refused; what is
- * a request is one again when it is passed on.
+ * Fuzz the decoders for requests and responses that nodes forward to each
+ * other.  An accepted request must survive being forwarded again.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ check_again(const struct api_request *request, const struct peer *caller,
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	/* A copy of just this size lets the sanitizer see the end. */
+	/* Use an exact-size copy, so that ASan detects overruns. */
 	unsigned char *copy = malloc(size > 0 ? size : 1);
 	struct passed_answer answer;
 	struct route_match match;

@@ -1,8 +1,7 @@
 /*
- * Stands in for libFuzzer where it is not built: runs every file of the
- * directories named on the command line through the fuzzer's function
- * once.  The seeds, and every input that once broke something, are kept
- * as tests by it, with any compiler.
+ * A replacement for libFuzzer that runs the fuzzer once on every file in the
+ * given directories.  This makes the seeds, including inputs that once caused
+ * a failure, regression tests for any compiler.
  */
 #include <sys/stat.h>
 
@@ -13,7 +12,7 @@
 
 #include "fuzz.h"
 
-/* In a block of exactly its size, so that a sanitizer sees an overrun. */
+/* Read the file into an exact-size buffer, so that ASan detects overruns. */
 static int
 replay_file(const char *directory, const char *name)
 {

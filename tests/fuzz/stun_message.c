@@ -1,6 +1,7 @@
 /*
- * Any bytes are an answer to a binding request, or none; what is one gives
- * an address of IPv4 or IPv6.  The id is that of the seeds, of RFC 5769.
+ * Fuzz the parser for STUN binding responses.  An accepted response must yield
+ * an IPv4 or IPv6 address.  The transaction id is that of the seeds, from RFC
+ * 5769.
  */
 #include <errno.h>
 #include <stdlib.h>

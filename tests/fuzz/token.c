@@ -1,6 +1,6 @@
 /*
- * Any word is a token, whose word is that one, or refused; and so is one
- * that holds any bytes behind a sum that is right.
+ * Fuzz the join token decoder, with the raw input and with the input wrapped
+ * in a valid checksum.  An accepted token must encode to the same text.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +21,7 @@ check(const char *word)
 		abort();
 }
 
-/* The word that the bytes make, with the first of their sum. */
+/* Encode the bytes as a token with a valid checksum. */
 static char *
 seal(const uint8_t *data, size_t size)
 {

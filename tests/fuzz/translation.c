@@ -1,8 +1,9 @@
 /*
- * What clients of Ollama ask of a llama-server, and what that answers: the
- * client gets JSON, of which only the last is an end or an error.  Vectors go
- * on as they are written.  The first byte says which path, the first line is
- * the request, the rest the answer.
+ * Fuzz the translation between Ollama clients and llama-server.  The client
+ * must get JSON objects, of which only the last is final or an error.
+ * Embeddings are passed through unchecked.  The first input byte selects the
+ * path, the rest of the first line is the request, and the remainder is the
+ * response.
  */
 #include <stdbool.h>
 #include <stdlib.h>
@@ -20,7 +21,7 @@ require(bool condition)
 		abort();
 }
 
-/* Whether that object is the last. */
+/* Return true if the object is final or an error. */
 static bool
 ends(const char *line, size_t length)
 {

@@ -1,8 +1,9 @@
 /*
- * Requests of clients and answers of servers between two APIs.  The first line
- * is the path, the second the body of the request, the rest what the server
- * answers.  The client gets as much however the bytes of the answer come; all
- * that it gets is JSON, and a stream ends as it should.
+ * Fuzz the translation of /v1/responses and /v1/messages.  The first input
+ * line is the path, the second the request body, and the rest the server's
+ * response.  The client's output must be valid JSON, a stream must end
+ * properly, and the output's length must not depend on how the response is
+ * split.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,7 @@ require(int condition)
 		abort();
 }
 
-/* In a block of its own size, so that a sanitizer sees its end. */
+/* Make an exact-size copy, so that ASan detects overruns. */
 static char *
 copy_of(const char *bytes, size_t length)
 {
@@ -31,7 +32,7 @@ copy_of(const char *bytes, size_t length)
 	return copy;
 }
 
-/* Each event is its name and its data, which has the name, too. */
+/* Each event's name must equal the type in its data. */
 static void
 check_events(const char *said, size_t length)
 {
@@ -61,8 +62,7 @@ check_events(const char *said, size_t length)
 	json_decref(event);
 }
 
-/* How much there is for the client, if the answer comes in parts of that
-   size. */
+/* Translate the response in pieces of that size.  Returns the output length. */
 static size_t
 answer(struct translator *translator, int status, const char *bytes,
     size_t length, size_t size)
