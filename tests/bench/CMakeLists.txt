@@ -1,7 +1,7 @@
-# drover_bench(NAME SOURCES ... LIBS ...) makes the program bench-NAME; it
-# prints one JSON object a line: name, value, unit, peer, ratio.  Without
-# arguments it measures properly; with --smoke it runs each measurement
-# once, for a second or less, so that tests/run can tell that it works.
+# drover_bench(NAME SOURCES ... LIBS ...) builds the program bench-NAME.  A
+# benchmark prints one JSON object per line, with name, value, unit, peer (the
+# baseline) and ratio.  With --smoke, it runs each measurement once for at most
+# about a second, so that tests/run can check that it works.
 function(drover_bench name)
 	cmake_parse_arguments(BENCH "" "" "SOURCES;LIBS" ${ARGN})
 	add_executable(bench-${name} ${BENCH_SOURCES})
@@ -11,7 +11,7 @@ function(drover_bench name)
 	drover_bench_smoke(${name} ${CMAKE_BINARY_DIR}/bench/bench-${name})
 endfunction()
 
-# The same for a script: drover_bench_script(NAME) registers NAME.sh.
+# drover_bench_script(NAME) registers the script NAME.sh in the same way.
 function(drover_bench_script name)
 	drover_bench_smoke(${name} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
 endfunction()
@@ -39,14 +39,14 @@ add_library(bench-llmsim-rows STATIC llmsim.c)
 target_link_libraries(bench-llmsim-rows PUBLIC drover-detect)
 drover_bench(usual SOURCES usual.c ../unit/detect/usual_node.c
 	LIBS detect-virtual drover-usual)
-# No measure of time, so it runs with the other tests.
+# This measures no times, so it can run with the other tests.
 add_test(NAME detect-data
 	COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/detect-data.sh --check)
 set_tests_properties(detect-data PROPERTIES
 	TIMEOUT 240 LABELS process SKIP_RETURN_CODE 77
 	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")
 target_sources(bench-llmsim-rows PRIVATE llmsim_made.c)
-# The trainer of the predictors too; for llmsim.sh.
+# Used by llmsim.sh.  It also trains the predictors.
 add_executable(bench-llmsim llmsim_main.c llmsim_train.c)
 target_link_libraries(bench-llmsim PRIVATE bench-llmsim-rows)
 set_target_properties(bench-llmsim PROPERTIES
@@ -66,7 +66,7 @@ drover_bench(size SOURCES size.c LIBS drover-core-parts
 drover_bench(suspicion SOURCES suspicion.c LIBS drover-cluster)
 drover_bench(links SOURCES links.c wire.c LIBS drover-cluster)
 drover_bench(door SOURCES door.c etcd.c samples.c LIBS PkgConfig::SQLITE)
-# Plain nodes in one process, for nodes.sh.
+# Simulates non-member nodes in one process, for nodes.sh.
 add_executable(bench-nodes nodes.c)
 target_link_libraries(bench-nodes PRIVATE drover-core-parts)
 set_target_properties(bench-nodes PROPERTIES
@@ -78,7 +78,7 @@ drover_bench_script(heal)
 drover_bench_script(models)
 drover_bench_script(tuning)
 drover_bench_script(console)
-# The floor of router.sh.
+# The lower bound for router.sh.
 add_executable(relay relay.c)
 target_link_libraries(relay PRIVATE PkgConfig::SSL)
 set_target_properties(relay PROPERTIES

@@ -1,7 +1,7 @@
 /*
- * What an answer of the API costs its caller, over one kept connection,
- * against a process that does no more than read the same request and
- * write the same bytes back, in the same run.  One JSON object a line.
+ * Measure the latency of the management API on a persistent connection.  The
+ * baseline is a process that only reads the same request and writes the same
+ * response.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -64,7 +64,7 @@ write_nodes(struct publisher *publisher)
 	publisher_heartbeat(publisher);
 }
 
-/* Runs until it is killed. */
+/* Serve the API until the process is killed. */
 static void
 serve(int ready)
 {
@@ -113,7 +113,7 @@ write_exactly(int descriptor, const char *bytes, size_t length)
 	}
 }
 
-/* The same bytes, by a process that looks at none of them. */
+/* Start the baseline server, which sends a fixed response without parsing. */
 static int
 echo_start(size_t request, const char *answer, size_t length)
 {
@@ -148,7 +148,7 @@ api_connect(void)
 	return descriptor;
 }
 
-/* The whole answer to one request; its length. */
+/* Send a request and read the complete response.  Returns its length. */
 static size_t
 ask(int descriptor, const char *request, char *answer, size_t size)
 {
@@ -179,7 +179,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* Microseconds for one question and its answer, the median of rounds. */
+/* Return the median time per request over all rounds, in microseconds. */
 static double
 measure(int descriptor, const char *request, int count)
 {

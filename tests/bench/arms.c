@@ -1,17 +1,14 @@
 /*
- * What choosing by what was learned is worth: the simulation of healing.md
- * 3.9, with the planner and the arms of the rules.  A backend is stuck 300
- * times; a remedy that fails is not tried again for the same fault, and
- * when all have failed a person comes.  Mean seconds to heal in the last
- * 150 faults of many runs, of four who choose:
+ * Measure the benefit of learning strategy statistics, with the real planner.
+ * A backend gets stuck 300 times.  A strategy that fails is not retried for
+ * the same fault, and an operator steps in when all have failed.  The result
+ * is the mean repair time of the last 150 faults, over many runs, for four
+ * policies:
  *
- *	static	by what the table says, as a ladder
- *	greedy	by the mean of what was learned
- *	ts-low	as drover does
- *	oracle	by what is true, in the best order of all
- *
- * The chances are those with which the ladder and the oracle come out as
- * in the design.  One JSON object a line.
+ *	static	a fixed escalation order from the strategy table
+ *	greedy	the best learned mean
+ *	ts-low	drover's planner
+ *	oracle	the best order for the true probabilities
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +32,7 @@ static const enum strategy_number offered[ARMS] = { STRATEGY_WATCH,
 
 struct scenario {
 	const char	*name;
-	double		 chance[ARMS];	/* in the first half */
+	double		 chance[ARMS];	/* success rate in the first half */
 	double		 later[ARMS];
 };
 
@@ -99,7 +96,9 @@ begin(struct world *world, enum who who, int run)
 		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
 }
 
-/* What it takes with these arms, a bit each, the gentlest first. */
+/*
+ * Return the expected repair time for a bit set of strategies, tried in order.
+ */
 static double
 expected_s(const double *chance, unsigned int arms)
 {
@@ -127,7 +126,7 @@ best_arms(const double *chance)
 	return best;
 }
 
-/* The next by its mean; what failed and what is gentler is not. */
+/* Choose the best mean among the strategies stronger than any that failed. */
 static int
 by_mean(const struct world *world, unsigned int failed)
 {
@@ -162,7 +161,7 @@ by_truth(const struct world *world, unsigned int failed)
 	return -1;
 }
 
-/* The planner sees the plans that failed for this fault. */
+/* Ask the planner, which sees the plans that have failed for this fault. */
 static int
 by_planner(struct world *world, int tries)
 {
@@ -174,7 +173,7 @@ by_planner(struct world *world, int tries)
 		.allow = "watch backend.restart model.unload+restart" } };
 	int i;
 
-	/* Each try is another draw. */
+	/* Make each attempt use a different random draw. */
 	world->fault.flaps = tries;
 	if (planner_make(&asked, &plan) != 0)
 		return -1;
@@ -225,7 +224,7 @@ forget_failures(struct world *world)
 	world->fault.id++;
 }
 
-/* Seconds until it is healed. */
+/* Repair one fault.  Returns the time that it took, in seconds. */
 static double
 heal(struct world *world)
 {

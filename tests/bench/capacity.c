@@ -1,6 +1,7 @@
 /*
- * What a forecast of seven days costs, by the number of nodes.  They share
- * one file of twelve weeks, so it is read from memory; none has a GPU.
+ * Measure the cost of a seven-day forecast for different numbers of nodes.
+ * The nodes have no GPU and share one twelve-week file, which is therefore
+ * cached.
  */
 #include <stdio.h>
 #include <stdlib.h>

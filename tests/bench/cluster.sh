@@ -1,9 +1,10 @@
 #!/bin/bash
-# Three droverd on one disk against three etcd there: acts one after the
-# other and 64 at once; how long nobody can act when the leader is killed,
-# both with elections after 0.5 s, and when drover's is stopped in order.
-# Each line is of the round with the median ratio.
-# Usage: cluster.sh [--smoke]; the programs are taken from PATH.
+# Compare three droverd nodes with three etcd members on the same disk.
+# Measures sequential and 64 concurrent commands, the outage after the leader is
+# killed (with 0.5 s election timeouts), and the outage after drover's leader
+# stops cleanly.  Each result is from the round with the median ratio.
+#
+# Usage: cluster.sh [--smoke].  The programs are taken from PATH.
 set -u
 for needed in jq etcd; do
 	command -v $needed >/dev/null || { echo "SKIP: no $needed"; exit 77; }
@@ -16,7 +17,7 @@ program=${DROVER_BUILD:-$source/build/test}/bench/bench-door
 rounds=9
 [ "${2:-}" != --smoke ] || rounds=1
 
-# As droverd comes, not as tests want it.
+# Use droverd's default interval and log level, not those of the tests.
 eval "as_tests_$(declare -f configure)"
 configure() {
 	as_tests_configure "$@"
@@ -28,7 +29,8 @@ line() {
 	printf '{"name":"%s","value":%s,"unit":"ms","peer":%s,"ratio":%s}\n' \
 	    "$@"
 }
-# ms_until CHECK COMMAND...: from before the command until the check holds.
+# ms_until CHECK COMMAND...: print the time from the start of COMMAND until
+# CHECK succeeds.
 ms_until() {
 	local begin check=$1
 	shift
@@ -37,7 +39,7 @@ ms_until() {
 	until $check; do :; done
 	echo $((($(date +%s%N) - begin) / 1000000))
 }
-# What was passed on to a dead leader is not waited for, by either client.
+# Neither client waits for a request that was forwarded to a dead leader.
 patience=0.1
 
 acts() {
@@ -51,14 +53,15 @@ all_follow() {
 	    select(.role == "leader" or .role == "follows")] | length == 3' &&
 	    acts
 }
-# In $leading, and another in $asked.
+# Set $leading to the leader and $asked to another node.
 find_leading() {
 	await 60 "all three are there" all_follow
 	await_leader "$asked"
 	asked=n3
 	[ "$leading" != n3 ] || asked=n2
 }
-# lose_leader SIGNAL: in $ms how long nobody could act.
+# lose_leader SIGNAL: signal the leader, and set $ms to the length of the
+# outage.
 lose_leader() {
 	local pid family=
 	find_leading
@@ -72,7 +75,7 @@ lose_leader() {
 	    '.state.nodes == 3'
 }
 
-# etcd_url MEMBER [3 for its peers]
+# etcd_url MEMBER [3]: print the client URL or, with 3, the peer URL.
 etcd_url() {
 	echo "http://127.0.0.1:$((port_base + 4 + $1 + ${2:-0}))"
 }

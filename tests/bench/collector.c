@@ -1,8 +1,7 @@
 /*
- * What a sample of the host costs: microseconds, against the bare
- * pread(2) of the same descriptors in the same run, and against the CPU
- * time a scrape of prometheus-node-exporter takes, where it is installed.
- * One JSON object a line.
+ * Measure the CPU time of one host sample.  The baselines are plain pread(2)
+ * calls on the same descriptors and, if it is installed, a scrape of
+ * prometheus-node-exporter.
  */
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -29,7 +28,7 @@
 #define FILES_MAX	512
 #define EXPORTER	"prometheus-node-exporter"
 
-/* A kept descriptor and the reads that its whole text takes. */
+/* An open descriptor and the reads needed to get its whole contents. */
 struct file {
 	int	fd;
 	int	reads;
@@ -40,7 +39,7 @@ static struct file files[FILES_MAX];
 static size_t file_count;
 static char buffer[1 << 20];
 
-/* With --smoke only that it works is of interest. */
+/* --smoke reduces these. */
 static int rounds = ROUNDS_MAX;
 static int scrapes = 20;
 static unsigned int idle_ms = 4000;
@@ -78,7 +77,7 @@ report(const char *name, double value, const char *unit, const char *peer,
 	    ratio);
 }
 
-/* What the background reads is not part of a sample. */
+/* Exclude the files that are read in the background. */
 static int
 is_of_the_sample(const char *path)
 {
@@ -108,7 +107,7 @@ add_file(int fd)
 		file_count++;
 }
 
-/* The descriptors the collector keeps, from /proc/self/fd. */
+/* Find the collector's open descriptors in /proc/self/fd. */
 static void
 find_files(void)
 {
@@ -147,8 +146,8 @@ read_files(void)
 }
 
 /*
- * Sample and floor take turns, so that whatever else the machine does
- * falls on both.
+ * Alternate the sample and the baseline, so that other load affects both
+ * alike.
  */
 static void
 measure(struct host_collector *collector, struct sample *sample,
@@ -186,7 +185,7 @@ count_values(const struct sample *sample)
 	return count;
 }
 
-/* A free port of the loopback. */
+/* Return a free loopback port. */
 static int
 free_port(void)
 {
@@ -246,7 +245,7 @@ scrape(int port)
 	return total > 10000 ? 0 : -1;
 }
 
-/* CPU time of a process that runs, from its own clock. */
+/* Return the CPU time of a running process, in microseconds. */
 static double
 process_us(pid_t pid)
 {
@@ -278,7 +277,7 @@ measure_exporter(void)
 	return cost;
 }
 
-/* CPU time a second of what runs beside the samples. */
+/* Return the CPU time of the background work, in microseconds per second. */
 static double
 measure_background(void)
 {
@@ -290,7 +289,9 @@ measure_background(void)
 	return (clock_us(CLOCK_PROCESS_CPUTIME_ID) - start) / idle_ms * 1e3;
 }
 
-/* What in_flight of a server costs that does not tell its slots. */
+/*
+ * Measure counting the connections of a server that does not report its slots.
+ */
 static void
 report_clients(void)
 {

@@ -49,7 +49,7 @@ listen_somewhere(struct sockaddr_storage *address)
 	return fd;
 }
 
-/* Both ends of each; how many there are. */
+/* Open connections and store both ends of each.  Returns how many succeeded. */
 static int
 connect_all(int server, const struct sockaddr_storage *address, int *ends,
     int count)
@@ -82,7 +82,7 @@ read_file(const char *path)
 		close(file);
 }
 
-/* In turns, so that whatever else the machine does falls on both. */
+/* Alternate the two methods, so that other load affects both alike. */
 static struct clients_cost
 take_turns(struct clients *clients, const struct sockaddr_storage *address,
     int connections, int rounds)

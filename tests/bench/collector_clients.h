@@ -1,11 +1,11 @@
-/* What it costs to know how many connections a model server has. */
+/* Measure the cost of counting a model server's connections. */
 #ifndef DROVER_BENCH_COLLECTOR_CLIENTS_H
 #define DROVER_BENCH_COLLECTOR_CLIENTS_H
 
-/* Of one look, in CPU time of this thread; NaN: not to be had here. */
+/* Thread CPU time per count, or NaN if it cannot be measured. */
 struct clients_cost {
 	double	look_us;	/* clients_count() */
-	double	read_us;	/* /proc/net/tcp and tcp6, read to the end */
+	double	read_us;	/* reading /proc/net/tcp and tcp6 */
 };
 
 struct clients_cost clients_measure(int connections, int rounds);

@@ -1,6 +1,6 @@
 /*
- * What reading and checking a configuration costs, against libyaml's bare
- * parse of the same text in the same run.  One JSON object a line.
+ * Measure loading and validating a configuration.  The baseline is a plain
+ * libyaml parse of the same text.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +62,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* The median of many rounds. */
+/* Return the median time of the rounds, in microseconds. */
 static double
 measure(void (*work)(const char *, size_t), const char *text, size_t length,
     int rounds)
@@ -90,7 +90,7 @@ report(const char *name, const char *text, size_t length, int rounds)
 	    "\"ratio\": %.2f}\n", name, ours, ours / bare);
 }
 
-/* Every parameter and as many backends. */
+/* Return a configuration with every parameter and that many backends. */
 static char *
 whole_file(int backends, size_t *size)
 {
@@ -120,7 +120,7 @@ static struct reload reload;
 static char *other;
 static size_t other_size;
 
-/* Turn by turn with another text, so that each reload has a change. */
+/* Alternate between two texts, so that every reload has a change. */
 static void
 read_again(const char *text, size_t length)
 {
@@ -156,7 +156,7 @@ nothing(void *context)
 	(void)context;
 }
 
-/* From the call until the live parameters are in force. */
+/* Measure a reload until the live parameters are in effect. */
 static void
 report_reload(const char *text, size_t length, int rounds)
 {

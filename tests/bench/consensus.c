@@ -1,16 +1,15 @@
 /*
- * Commands of 200 B through the log of a cluster of one: one after the
- * other, and 64 outstanding.  Peers in the same run, turn by turn:
+ * Measure 200-byte commands through the Raft log of a single node,
+ * sequentially and with 64 outstanding.  The baselines run in alternation with
+ * it:
  *
- *	disk	the same bytes appended to a file in the same directory
- *		and fdatasync()ed, one command each time
- *	etcd	a single etcd on the loopback, values of the same size
- *		through its JSON gateway over connections kept open, 1 or
- *		64 (its price includes HTTP, as who uses it has to pay it);
- *		left out, and said on stderr, where there is no etcd
+ *	disk	append each command to a file in the same directory and
+ *		call fdatasync()
+ *	etcd	put values of the same size into a single etcd, see etcd.h;
+ *		skipped with a message if etcd is not installed
  *
- * The ratio of a time is value/peer, of a throughput peer/value: smaller
- * is better in both.  Arguments: [--smoke] [DIRECTORY], default TMPDIR.
+ * The ratio is value/peer for times and peer/value for throughputs, so smaller
+ * is always better.  Arguments: [--smoke] [DIRECTORY], by default TMPDIR.
  */
 #include <fcntl.h>
 #include <stdbool.h>
@@ -48,7 +47,7 @@ die(const char *what)
 	exit(1);
 }
 
-/* The machine: counts. */
+/* The state machine only records the last index. */
 static uint64_t
 machine_applied(void *context)
 {
@@ -160,7 +159,7 @@ one_after_the_other(uint32_t count)
 	}
 }
 
-/* Commands a second. */
+/* Returns the throughput in commands per second. */
 static double
 many_at_a_time(uint32_t count)
 {

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The console at 1 Hz on a terminal of 80 by 24: bytes a frame and CPU, on
-# the Nodes and the Node screen, against htop with the same interval in the
-# same run.  What the terminal emulator does is nobody's here.
+# Measure the bytes per frame and the CPU use of several console screens, at 1
+# Hz on an 80x24 terminal.  The baseline is htop at the same rate.  The cost of
+# the terminal emulator is not included.
 set -eu
 seconds=20
 [ "${1:-}" = --smoke ] && seconds=1
@@ -34,7 +34,8 @@ for _ in $(seq 100); do
 	sleep 0.1
 done
 
-# measure COMMAND...: bytes and seconds of CPU, each a second.
+# measure COMMAND...: print the output in bytes per second and the CPU
+# percentage.
 measure() {
 	"$tests/pty-run" --seconds "$seconds" -- "$@" |
 	    awk -v s="$seconds" '{ printf "%.1f %.4f\n", $1 / s, $2 / s * 100 }'

@@ -1,8 +1,9 @@
 #!/bin/bash
-# What a droverd at rest costs, with all its processes: alone, and as the
-# dearest of a cluster of five.  rest.py says how it is counted.
-# Usage: daemon.sh [--smoke] [-v] [alone|five]; -v: by process and file.  The
-# programs are taken from PATH.
+# Measure the resource use of an idle droverd with all its processes, alone and
+# as the most expensive node of a cluster of five.  rest.py explains the method.
+#
+# Usage: daemon.sh [--smoke] [-v] [alone|five].  -v gives details by process and
+# file.  The programs are taken from PATH.
 set -u
 command -v python3 >/dev/null || { echo "SKIP: no python3"; exit 77; }
 source=$(cd "$(dirname "$0")/../.." && pwd)
@@ -23,12 +24,12 @@ set -- "$(dirname "$(command -v droverd)")"
 measure() {
 	local name=$1
 	shift
-	sleep "$settle"	# what is done once after a start is not rest
+	sleep "$settle"	# let the startup work finish
 	"$source/tests/bench/rest.py" $verbose "$name" "$seconds" "$@"
 }
 
-# With the intervals of a node that nobody has configured, and a router; it
-# does not look for the model servers that the machine may have.
+# Use the default intervals and a router, but do not discover any model servers
+# that run on this machine.
 configure() {
 	mkdir -p "$work/$1"
 	cat >"$work/$1/drover.conf" <<-END

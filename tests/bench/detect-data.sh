@@ -1,13 +1,15 @@
 #!/bin/bash
 # detect-data.sh [--half 1|2] [SET ...] | --check
 #
-# Feeds labelled public series to drover-detect, and prints what score.py
-# says of its scores and alarms.  Sets: NAB SMD ASD JS2 JS3; all when none is
-# named.  --half takes every other file of each, from the first or the second.
-# --check takes a small part and fails if a figure is below its floor.
+# Run drover-detect on labelled public time series, and evaluate its scores and
+# alarms with score.py.  The sets are NAB, SMD, ASD, JS2 and JS3, by default
+# all.  --half uses every second file of each set, starting with the first or
+# the second.  --check uses a small subset and fails if a result is outside its
+# limits.
 #
-# DROVER_DATA	holds score.py and detect/; ../shared/data beside the tree
-# DROVER_BUILD	the build tree; build/test
+# DROVER_DATA is the directory with score.py and detect/ (default
+# ../shared/data, relative to the tree).  DROVER_BUILD is the build tree
+# (default build/test).
 set -euo pipefail
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 data=${DROVER_DATA:-$tree/../shared/data}

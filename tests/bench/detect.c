@@ -1,7 +1,7 @@
 /*
- * What detectors cost: time for a value, or for a row of all values of an
- * object, and bytes for a metric, or an object, against a bare exponential
- * mean over the same values in the same run.  One JSON object a line.
+ * Measure the time and memory that the detectors need, per value and per
+ * object.  The baseline is a plain exponential moving average of the same
+ * values.
  */
 #include <math.h>
 #include <stdio.h>
@@ -43,7 +43,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* What step(state) takes for each of VALUES values, median of rounds. */
+/* Return the median time of step() per value, in nanoseconds. */
 static double
 measure(void (*step)(void *state, double value, int64_t at_ms), void *state,
     int repeat)
@@ -62,7 +62,7 @@ measure(void (*step)(void *state, double value, int64_t at_ms), void *state,
 	return took[ROUNDS / 2];
 }
 
-/* Of a time that is not constant, as every mean of samples has it. */
+/* The baseline handles irregular intervals, as the detectors must. */
 static void
 mean_step(void *state, double value, int64_t now_ms)
 {
@@ -131,7 +131,7 @@ ignore(void *user, const struct finding *finding)
 	kept = (double)finding->value_milli;
 }
 
-/* A row of an object, all its detectors at work. */
+/* Run all detectors of an object on one row. */
 static void
 object_value(void *state, double value, int64_t now_ms)
 {

@@ -1,11 +1,13 @@
 /*
- * bench-wear KIND HORIZON_S FILE...: drover's trend (detect/foresee.h) on
- * machines that run until they fail, one a file, in the format of score.py.
+ * bench-wear KIND HORIZON_S FILE...: run drover's trend predictor
+ * (detect/foresee.h) on run-to-failure data, with one machine per file, and
+ * print the predictions in the format of score.py.
  *
- * A trend follows one share to its limit, and these files have neither.  So
- * their columns are made one share of wear: 0 where machines begin, 100 where
- * they fail, each column weighed by how much it moves against its scatter.
- * Each fifth of the files is scaled by the others.  droverd has no such step.
+ * The predictor follows one percentage towards a limit, and these files have
+ * neither.  Their columns are therefore combined into a wear index that is 0
+ * for a new machine and 100 at failure, with each column weighted by its
+ * change relative to its variance.  The weights for each fifth of the files
+ * come from the other files.  droverd has no such step.
  */
 #include <err.h>
 #include <math.h>
@@ -19,18 +21,18 @@
 #define COLUMNS_MAX	128
 #define LIMIT		100
 
-/* A time, and the values; what is missing is NaN. */
+/* One row of a file.  Missing values are NaN. */
 struct wear_row {
 	double	at_s;
 	double	value[COLUMNS_MAX];
 };
 
-/* Of one column, over the files that are learned from. */
+/* The statistics of one column over the training files. */
 struct wear_column {
 	double	count;
-	double	first;		/* sums of the first rows, */
-	double	last;		/* the last ones, */
-	double	squares;	/* and of the squares of these */
+	double	first;		/* sum over the first rows */
+	double	last;		/* sum over the last rows */
+	double	squares;	/* sum of squares of the last rows */
 };
 
 static FILE *
@@ -46,7 +48,7 @@ open_rows(const char *path)
 	return in;
 }
 
-/* False: the end; then row is as it was. */
+/* Read the next row.  At the end, returns false and leaves row unchanged. */
 static bool
 read_row(FILE *in, struct wear_row *row)
 {
@@ -94,7 +96,7 @@ learn(struct wear_column *columns, const char *path)
 	}
 }
 
-/* NaN: no column tells of it. */
+/* Return the wear index, or NaN if no column is usable. */
 static double
 wear_of(const struct wear_column *column, const struct wear_row *row)
 {
@@ -106,7 +108,9 @@ wear_of(const struct wear_column *column, const struct wear_row *row)
 		last = column->last / column->count;
 		variance = column->squares / column->count - last * last;
 		way = last - first;
-		/* Of a constant, the variance is what rounding leaves. */
+		/*
+		 * Skip constant columns, whose variance is only rounding error.
+		 */
 		if (!(variance > 1e-12 * last * last) || isnan(row->value[i]))
 			continue;
 		sum += (row->value[i] - first) * way / variance;
@@ -147,7 +151,7 @@ int
 main(int argc, char **argv)
 {
 	static struct wear_column columns[FOLDS][COLUMNS_MAX];
-	/* The probabilities are those of droverd's trends. */
+	/* Use the probabilities of droverd's own trend rules. */
 	struct trend_rule rule = *trend_rule_at(0);
 	long horizon_s = argc > 3 ? strtol(argv[2], NULL, 10) : 0;
 	int i, fold;

@@ -1,19 +1,19 @@
 /*
- * Acts through the one door: a request on the UNIX socket of a drover-core,
- * an entry in its log, the rules, the state on disk, the answer.  One after
- * the other, and 64 outstanding over as many connections.  Peers in the
- * same run, turn by turn, on the same disk:
+ * Measure commands end to end: the request on drover-core's UNIX socket, the
+ * log entry, the rules, the state database and the response.  Commands are
+ * sent sequentially and over 64 connections at once.  The baselines run in
+ * alternation with it, on the same disk:
  *
- *	sqlite	rows of the same size, one transaction each, WAL with
- *		synchronous=FULL: what a program of its own would do
- *	etcd	see etcd.h; left out, and said on stderr, where there is none
+ *	sqlite	rows of the same size, one per transaction, in WAL mode
+ *		with synchronous=FULL
+ *	etcd	see etcd.h; skipped with a message if it is not installed
  *
- * The ratio of a time is value/peer, of a throughput peer/value: smaller
- * is better in both.  Each line is of the round with the median ratio.
- * Arguments: [--smoke] [DIRECTORY], default TMPDIR.
+ * The ratio is value/peer for times and peer/value for throughputs, so smaller
+ * is always better.  Each result is from the round with the median ratio.
+ * Arguments: [--smoke] [DIRECTORY], by default TMPDIR.
  *
- * With --cluster RUNTIME_DIRECTORY of the droverd that leads three of them:
- * through that one, and against three etcd on the same disk.
+ * With --cluster RUNTIME_DIRECTORY, commands go to that running leader of
+ * three nodes, and the baseline is a three-member etcd on the same disk.
  */
 #include <poll.h>
 #include <signal.h>
@@ -36,7 +36,7 @@
 #define OUTSTANDING	64
 #define ROUNDS		7
 #define ANSWER_BYTES	8192
-/* About what an act leaves: its audit, its request id, its account. */
+/* Roughly what a command stores: an audit row, a request id and an account. */
 #define ROW_BYTES	600
 
 enum figure { P50, P99, RATE, FIGURES };
@@ -44,7 +44,7 @@ enum side { DOOR, SQLITE, ETCD, SIDES };
 
 static double measured[ROUNDS][SIDES][FIGURES];
 static char directory[256];
-static char runtime[300];	/* of the core that is asked */
+static char runtime[300];	/* the core's runtime directory */
 static bool clustered;
 static struct samples samples;
 static sqlite3 *db;
@@ -94,7 +94,7 @@ dial(void)
 	return -1;
 }
 
-/* Each turns the role of its account, so that each changes something. */
+/* Toggle an account's role, so that every command changes the state. */
 static void
 act_send(int peer, int account)
 {
@@ -114,7 +114,7 @@ act_send(int peer, int account)
 		die("the core does not take a request");
 }
 
-/* The number of the reply. */
+/* Read a response.  Returns its reply code, or 0 on failure. */
 static int
 act_receive(int peer)
 {
@@ -135,7 +135,7 @@ act_receive(int peer)
 	return number == NULL ? 0 : atoi(number + 14);
 }
 
-/* A connection to a core that takes acts. */
+/* Wait until the core accepts commands, and return the connection. */
 static int
 await_core(pid_t child)
 {

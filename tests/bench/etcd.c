@@ -13,7 +13,7 @@
 
 #include "etcd.h"
 
-/* Of member i its clients are at ETCD_PORT + 2 * i, its peers behind. */
+/* Member i serves clients on ETCD_PORT + 2 * i, and peers on the next port. */
 #define ETCD_PORT	23791
 #define TRIALS		20
 
@@ -88,7 +88,7 @@ put_send(int peer)
 	return write(peer, request, (size_t)length) == length;
 }
 
-/* Whether the answer is 200; it is one small object. */
+/* Read a response, which is one small object.  Returns true for status 200. */
 static bool
 put_receive(int peer)
 {
@@ -113,7 +113,7 @@ put(int peer)
 	return put_send(peer) && put_receive(peer);
 }
 
-/* A connection to an etcd that answers, or -1. */
+/* Wait until etcd responds.  Returns a connection, or -1. */
 static int
 await(pid_t child)
 {
@@ -134,7 +134,6 @@ await(pid_t child)
 	return -1;
 }
 
-/* Commands a second, over as many connections as there are outstanding. */
 double
 etcd_put_many(uint32_t count, int outstanding)
 {
@@ -173,7 +172,9 @@ etcd_put_many(uint32_t count, int outstanding)
 	return count / took;
 }
 
-/* Of some values; others pass them on to the leader first. */
+/*
+ * Time a few puts.  Followers are slower, because they forward to the leader.
+ */
 static double
 time_of(int peer)
 {

@@ -1,8 +1,8 @@
 /*
- * The peer of whatever acknowledges what is on disk: one etcd on the
- * loopback, or three that are a cluster; values of 200 B through the JSON
- * gateway of the member that takes them fastest, which is the leader, over
- * connections kept open.  Its price includes HTTP: who uses it has to pay it.
+ * etcd as a baseline for durable writes, with one or three members on
+ * loopback.  Values of 200 bytes are sent over persistent connections to the
+ * JSON gateway of the fastest member, which is the leader.  The cost includes
+ * HTTP, as it does for real users.
  */
 #ifndef DROVER_BENCH_ETCD_H
 #define DROVER_BENCH_ETCD_H
@@ -19,15 +19,18 @@
 struct etcd {
 	pid_t	children[ETCD_MEMBERS_MAX];
 	int	members;
-	int	peer;		/* -1: there is no etcd here */
+	int	peer;		/* connection, or -1 without etcd */
 };
 
-/* Its files go below directory; false: there is none.  To be stopped. */
+/*
+ * Start etcd with its data under directory.  Returns false if it is not
+ * available.  Call etcd_stop() in either case.
+ */
 bool	etcd_start(struct etcd *server, const char *directory, int members);
 void	etcd_stop(struct etcd *server);
-/* One value, acknowledged. */
+/* Put one value and wait for the acknowledgement. */
 bool	etcd_put(struct etcd *server);
-/* Values a second, over as many connections as are outstanding. */
+/* Put values over that many connections.  Returns values per second. */
 double	etcd_put_many(uint32_t count, int outstanding);
 
 #endif

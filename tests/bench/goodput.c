@@ -11,10 +11,10 @@
 #include "schedule/schedule.h"
 
 #define STEP_MS		10
-#define LOOK_MS		250	/* as often as the router does */
-#define REQUESTS_MAX	8192	/* at once */
-#define PATIENCE_MS	60000	/* for the first token */
-#define BURST_MS	1000	/* all come within it */
+#define LOOK_MS		250	/* the router's update interval */
+#define REQUESTS_MAX	8192	/* concurrent requests */
+#define PATIENCE_MS	60000	/* timeout for the first token */
+#define BURST_MS	1000	/* duration of a burst */
 
 struct request {
 	struct ticket	ticket;
@@ -22,18 +22,18 @@ struct request {
 	double		prompt_left_ms, tokens_left;
 	unsigned int	tokens;
 	unsigned int	backend;
-	uint64_t	turn;		/* in which the server takes it */
+	uint64_t	turn;		/* position in the server's queue */
 	bool		used, runs, served;
 };
 
 struct cluster {
 	const struct goodput_scene *scene;
-	struct schedule	*schedule;	/* NULL: none is asked */
+	struct schedule	*schedule;	/* NULL for the baselines */
 	enum goodput_way way;
 	struct request	*requests;
-	unsigned int	top;		/* none is used from there on */
-	unsigned int	busy[GOODPUT_BACKENDS_MAX];	/* given */
-	unsigned int	served[GOODPUT_BACKENDS_MAX];	/* of them */
+	unsigned int	top;		/* no request from here on is used */
+	unsigned int	busy[GOODPUT_BACKENDS_MAX];	/* assigned */
+	unsigned int	served[GOODPUT_BACKENDS_MAX];	/* in a slot */
 	unsigned int	limit;
 	unsigned int	turn, come;
 	uint64_t	taken;
@@ -68,7 +68,7 @@ is_changed(const struct cluster *cluster)
 	    cluster->now_ms < 3 * quarter_ms;
 }
 
-/* Grows with the batch, and steeply where memory no longer holds it. */
+/* The time per token grows with the batch, steeply once it exceeds memory. */
 static double
 tpot_ms(const struct cluster *cluster, unsigned int batch)
 {
@@ -99,7 +99,10 @@ make_schedule(struct cluster *cluster)
 		abort();
 }
 
-/* What a router of another node says of a limit is not doubted. */
+/*
+ * To fix the limit, make the backends remote: the scheduler trusts their
+ * limits.
+ */
 static void
 take_table(struct cluster *cluster)
 {
@@ -134,7 +137,7 @@ take_table(struct cluster *cluster)
 		abort();
 }
 
-/* A server takes those that wait in it in their order. */
+/* Give a free slot to the server's oldest queued request. */
 static void
 serve(struct cluster *cluster, unsigned int backend)
 {
@@ -165,7 +168,7 @@ run(struct cluster *cluster, struct request *request, unsigned int backend)
 	serve(cluster, backend);
 }
 
-/* Those that a router has seen: whole ones. */
+/* Return the number of complete tokens, which is what a router sees. */
 static unsigned int
 made(const struct request *request)
 {
@@ -191,7 +194,7 @@ leave(struct cluster *cluster, struct request *request,
 	request->used = false;
 }
 
-/* What the schedule said of it. */
+/* Carry out the scheduler's decision for a request. */
 static void
 follow(struct cluster *cluster, struct request *request)
 {
@@ -270,7 +273,7 @@ judge(struct cluster *cluster, const struct request *request)
 		cluster->bad++;
 }
 
-/* A prompt is read with what the others leave; then come tokens. */
+/* Process the prompt, slowed by the other streams, and then generate tokens. */
 static void
 work(struct cluster *cluster, struct request *request)
 {
@@ -322,7 +325,7 @@ step(struct cluster *cluster)
 		follow(cluster, ticket->context);
 }
 
-/* In a second, for all; the middle half of the time it is too much. */
+/* Return the total arrival rate per second.  The middle half is overloaded. */
 static double
 rate(const struct cluster *cluster)
 {

@@ -1,7 +1,7 @@
 /*
- * Model servers in virtual time, more requests than they can answer for half
- * of it, and who gets an answer that is worth something: its first token, and
- * each next one, in the time that callers of such a server expect.
+ * Simulate model servers in virtual time, overloaded for half of the run, and
+ * measure goodput: responses whose time to first token and time per token are
+ * within the scenario's targets.
  */
 #ifndef DROVER_BENCH_GOODPUT_H
 #define DROVER_BENCH_GOODPUT_H
@@ -12,34 +12,38 @@
 #define GOODPUT_BACKENDS_MAX	24
 
 enum goodput_way {
-	GOODPUT_AUTO,			/* the schedule, as it is by default */
-	GOODPUT_FIXED,			/* it, with a limit that is given */
-	GOODPUT_ROUND_ROBIN,		/* the others know no limits */
+	GOODPUT_AUTO,			/* the default scheduler */
+	GOODPUT_FIXED,			/* the scheduler with a fixed limit */
+	GOODPUT_ROUND_ROBIN,		/* this and the next have no limits */
 	GOODPUT_LEAST_CONNECTIONS
 };
 
-/* What becomes of a scene in its third quarter. */
+/* How a scenario changes during its third quarter. */
 enum goodput_change {
 	GOODPUT_STAYS,
-	GOODPUT_SLOWER,		/* all takes three times as long */
-	GOODPUT_LONGER		/* answers are eight times as long */
+	GOODPUT_SLOWER,		/* everything takes three times as long */
+	GOODPUT_LONGER		/* responses are eight times as long */
 };
 
 struct goodput_scene {
 	const char	*name;
 	unsigned int	 backends;
 	bool		 two_models;
-	/* A token takes alone_ms, and each_ms more for each stream beside;
-	   beyond so many at once far more. */
+	/*
+	 * A token takes alone_ms, plus each_ms for each other stream.  With
+	 * more than "useful" streams, it takes much longer.
+	 */
 	double		 alone_ms, each_ms;
 	unsigned int	 useful;
-	unsigned int	 slots;		/* of the server, others wait in it */
-	bool		 told;		/* it tells them */
-	double		 tokens, spread; /* of an answer: median, sigma */
+	unsigned int	 slots; /* further requests queue in the server */
+	bool		 told;		/* the server reports its slots */
+	double		 tokens, spread; /* response length: median, sigma */
 	double		 prompt;
-	bool		 whole;		/* answers come whole */
-	/* Requests a second for each backend, outside and in the middle; or so
-	   many in all, at once. */
+	bool		 whole;		/* responses are not streamed */
+	/*
+	 * Requests per second and backend, outside and during the overload.  If
+	 * burst is set, that many requests arrive at once instead.
+	 */
 	double		 calm, overload;
 	unsigned int	 burst;
 	int64_t		 duration_ms;
@@ -49,14 +53,16 @@ struct goodput_scene {
 };
 
 struct goodput {
-	double	per_s;		/* good answers */
-	double	bad_per_s;	/* too slow, or the caller gave up */
+	double	per_s;		/* good responses */
+	double	bad_per_s;	/* too slow, or the client gave up */
 	double	refused_per_s;
 	double	tpot_p95_ms;
-	double	limit;		/* of the first backend, at the end */
+	double	limit;		/* final limit of the first backend */
 };
 
-/* limit: of GOODPUT_FIXED.  Ends the process when memory is short. */
+/*
+ * Run a scenario.  limit applies to GOODPUT_FIXED.  Aborts if memory runs out.
+ */
 struct goodput goodput_run(const struct goodput_scene *scene,
 	    enum goodput_way way, unsigned int limit, uint64_t seed);
 

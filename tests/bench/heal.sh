@@ -1,27 +1,29 @@
 #!/bin/bash
-# How long a model server is of no use after a fault, until it generates sense
-# again: with nobody who heals, with a naive watchdog (restart when the server
-# has not answered three times, a second apart), and with drover by itself,
-# where the question goes through its router; "approved" counts from the moment
-# in which somebody lets drover do it.  The limit is to restart it at once.  Of
-# a long prompt, which is no fault: whether it was restarted, which
-# it must not be.
+# Measure how long a model server is unusable after a fault, until it generates
+# valid output again.  The modes are no healing, a naive watchdog that restarts
+# the server after three failed probes one second apart, and drover in automatic
+# mode, with requests through its router.  The mode "approved" measures from the
+# operator's approval.  The lower bound is an immediate restart.  A long prompt
+# is not a fault and must not cause a restart.
+#
 #	kill	the server is killed
-#	stop	it is stopped: it accepts, and answers nothing
-#	runner	the process that computes for an Ollama is stopped
-#	babble	it answers with nonsense
-#	prompt	it works for 25 s and answers nothing
-# The real Ollama and llama-server have the first three, the stand-in the
-# others: no real one can be made to do them.
-# Usage: heal.sh [--smoke]; the programs are taken from PATH.  HEAL_TRIALS,
-# HEAL_FAULTS, HEAL_MODES and HEAL_SERVERS choose among it; HEAL_MODEL is tiny,
-# or large, which takes seconds to load.
+#	stop	the server is stopped, so it accepts but does not respond
+#	runner	Ollama's runner is stopped
+#	babble	the server generates garbage
+#	prompt	the server computes for 25 s without responding
+#
+# The first three use the real Ollama and llama-server.  The others use the
+# stand-in, because a real server cannot be made to produce them.
+#
+# Usage: heal.sh [--smoke].  The programs are taken from PATH.  HEAL_TRIALS,
+# HEAL_FAULTS, HEAL_MODES and HEAL_SERVERS select what is run.  HEAL_MODEL is
+# tiny or large, which takes seconds to load.
 set -euo pipefail
 trials=${HEAL_TRIALS:-10}
 faults=${HEAL_FAULTS:-kill stop runner babble prompt}
 modes=${HEAL_MODES:-off naive drover}
 servers=${HEAL_SERVERS:-llama-server ollama old-ollama stand-in}
-# That nobody heals takes a minute to see.
+# Skip the mode "off", which takes a minute.
 [ "${1:-}" != --smoke ] ||
     { trials=1; faults="kill"; modes="naive drover"; servers="ollama"; }
 model=${HEAL_MODEL:-tiny}
@@ -47,7 +49,7 @@ trap finish EXIT
 now_ms() {
 	echo $(($(date +%s%N) / 1000000))
 }
-# The process that listens there.
+# Print the id of the process that listens on the server's port.
 pid() {
 	ss -Hltnp "sport = :$port" | sed -n 's/.*pid=\([0-9]*\).*/\1/p' |
 	    head -n 1
@@ -75,7 +77,7 @@ has_fault() {
 	esac
 }
 
-# Eight tokens that are not all the same.
+# Succeed if the server generates eight tokens that are not garbage.
 sense() {
 	curl -fs --noproxy '*' -m "$patience" "$base/v1/completions" -d \
 	    "{\"model\":\"$model\",\"prompt\":\"1 2 3\",\"max_tokens\":8}" \
@@ -86,7 +88,7 @@ sense() {
 answers() {
 	curl -fs --noproxy '*' -m 1 "$direct/v1/models" >/dev/null 2>&1
 }
-# until_ms COMMAND...: how long it took until it was so, at most cap_ms.
+# until_ms COMMAND...: print the time until COMMAND succeeds, at most cap_ms.
 until_ms() {
 	local begin
 	begin=$(now_ms)
@@ -96,7 +98,7 @@ until_ms() {
 	done
 	echo $(($(now_ms) - begin))
 }
-# One line: seconds away in the mean, and how many came back.
+# Print the mean outage in seconds and the number of recoveries.
 report() {
 	awk -v name="$1" -v sum="$2" -v limit="$3" -v back="$4" \
 	    -v trials="$trials" -v most="$5" 'BEGIN {
@@ -120,7 +122,7 @@ write_backend() {
 		    --host 127.0.0.1 --port $port -m '$real/$model.gguf' \
 		    --alias $model -c 8192 -np 2" ;;
 	*)
-		# Whose client leaves while it loads, begins anew.
+		# Ollama restarts a load if its client disconnects.
 		[ "$model" = tiny ] || patience=30
 		command="HOME='$directory' OLLAMA_MODELS='$directory/models' \
 		    OLLAMA_HOST=127.0.0.1:$port OLLAMA_NO_CLOUD=1 \
@@ -171,7 +173,7 @@ configure() {
 healer_off() {
 	:
 }
-# It looks once a second and waits for nothing: that is what it is.
+# The naive watchdog probes once per second, even if the server is busy.
 healer_naive() {
 	(
 		misses=0
@@ -189,7 +191,8 @@ healer_naive() {
 	) &
 	healer=$!
 }
-# A history of each its own: three tries within an hour are enough for it.
+# Each trial gets a fresh state, because drover tries only three repairs per
+# hour.
 up() {
 	droverctl -j backends | jq -e '.backends[0].state == "up"'
 }
@@ -213,7 +216,7 @@ approve() {
 	droverctl approve "$(droverctl -j plans | jq '.plans[-1].id')" \
 	    -r measured >/dev/null
 }
-# What it took beside the restart and the loading, which the step is.
+# Print the total duration of the last plan's steps.
 step_ms() {
 	droverctl -j plan "$(droverctl -j plans --ended | jq '.plans[-1].id')" |
 	    jq '[.steps[] | select(.end_ms > .begin_ms) |

@@ -1,12 +1,12 @@
 /*
- * What it costs to keep a value, for 1, 50 and 500 nodes: flight log with
- * a sync each step, and the series behind it; against librrd with one data
- * source a file and with 60 of them, updated each step, and against SQLite
- * with a row for each value, in the same run.  And what it costs to go back
- * to a moment of seven days.  One JSON object a line.
+ * Measure the cost of storing a value, for 1, 50 and 500 nodes, in the flight
+ * log (synced at each step) and in the time series.  The baselines are librrd
+ * with 1 and with 60 data sources per file, updated at each step, and SQLite
+ * with one row per value.  Also measures the time to load a moment from a
+ * seven-day flight log.
  *
- * CPU time counts, of all threads; the bytes are those that the kernel
- * wrote, or would have, for this process.
+ * CPU time includes all threads.  The byte count is what the kernel wrote, or
+ * would have written, for this process.
  */
 #include <inttypes.h>
 #include <stdbool.h>
@@ -32,11 +32,11 @@
 #define STEP_NS		(10 * SECOND_NS)
 #define METRICS		60
 #define FILES_A_WEEK	168
-#define WARM		14	/* steps, more than a minute of them */
+#define WARM		14	/* warm-up steps, over a minute */
 
 struct figures {
-	double	us;		/* CPU time of a value */
-	double	bytes;		/* written of a value */
+	double	us;		/* CPU time per value */
+	double	bytes;		/* bytes written per value */
 };
 
 static char directory[] = "/tmp/bench-history-XXXXXX";
@@ -116,7 +116,7 @@ open_flight(void)
 	return log;
 }
 
-/* The records are made before the clock runs: that is the core's part. */
+/* Encode the records before the measurement, since the core does that work. */
 static struct flight_record **
 make_records(struct moments *moments, int steps, double *encode_us)
 {
@@ -149,7 +149,10 @@ measure_ours(uint32_t nodes, int steps, bool with_series)
 	must(flight_log_schema(log, moments.now.schema,
 	    moments.now.schema_bytes) == 0, "schema");
 	for (i = 0; i < steps; i++) {
-		/* Files are made once, in the first minutes of two years. */
+		/*
+		 * Exclude the creation of files, which happens once in two
+		 * years.
+		 */
 		if (i == WARM) {
 			if (set != NULL)
 				(void)series_flush(set, NULL);
@@ -164,7 +167,7 @@ measure_ours(uint32_t nodes, int steps, bool with_series)
 			series_take(set, flight_log_image(log));
 		free(records[i]);
 	}
-	/* What the last batches would cost is theirs too. */
+	/* Include the cost of the final flush. */
 	if (set != NULL)
 		series_close(set);
 	start = seconds_of(CLOCK_PROCESS_CPUTIME_ID) - start;
@@ -195,7 +198,7 @@ make_rrd(const char *path, int sources)
 	    arguments) == 0, "rrd_create");
 }
 
-/* A value of node 0 as the moments have it. */
+/* Return a metric of node 0. */
 static double
 value_of(const struct moments *moments, int metric)
 {
@@ -205,7 +208,7 @@ value_of(const struct moments *moments, int metric)
 	return (&row->cpu_busy)[metric];
 }
 
-/* files of sources each: 60 of one, or one of 60. */
+/* Measure librrd with that many files and data sources per file. */
 static struct figures
 measure_librrd(int files, int sources, int steps)
 {
@@ -316,7 +319,9 @@ report(const char *name, uint32_t nodes, const char *unit, double value,
 static void
 compare(uint32_t nodes, int steps)
 {
-	/* What a value costs them does not depend on how many nodes it is. */
+	/*
+	 * The baselines' cost per value does not depend on the number of nodes.
+	 */
 	int few = steps < 120 ? steps : 120;
 	struct figures flight = measure_ours(nodes, steps, false);
 	struct figures both = measure_ours(nodes, steps, true);
@@ -337,7 +342,7 @@ compare(uint32_t nodes, int steps)
 	    "librrd, 60 values a file", wide.bytes);
 }
 
-/* The same hour under the names of a week. */
+/* Link one hour's files under the names of a whole week. */
 static void
 make_week(int64_t hour_ns)
 {
@@ -365,7 +370,9 @@ make_week(int64_t hour_ns)
 	flight_files_free(&files);
 }
 
-/* Opening the log, finding the moment, making the image: all of it. */
+/*
+ * Return the time in ms to open the log, seek to a moment and build its image.
+ */
 static double
 time_image(int64_t wall_ns)
 {

@@ -1,12 +1,14 @@
 /*
- * bench-kinds [-a] DIRECTORY FILE...: which fault an operator is shown first,
- * for each row of simulated nodes (llmsim.h), in the format of score.py.
+ * bench-kinds [-a] DIRECTORY FILE...: for each row of the simulated nodes (see
+ * llmsim.h), print the fault that an operator would see first, in the format
+ * of score.py.
  *
- * A row goes the way of a sample: the detectors of the node, its report, the
- * leader's suspicion and watch, entries, apply, causes, the console's order.
- * No plan acts.  The files tell how many heartbeats the leader missed; those
- * are taken to be the last of the interval.  A node whose rows go on
- * meanwhile is heard by two other members, or with -a by nobody.
+ * Each row takes the path of a real sample: the node's detectors, its report,
+ * the leader's failure detector and fault watch, the rules, cause correlation,
+ * and the console's sort order.  No plan runs.  The files give the number of
+ * heartbeats that the leader missed, which are assumed to be the last of the
+ * interval.  A node that keeps producing rows meanwhile is reachable by two
+ * other members or, with -a, by none.
  */
 #include <err.h>
 #include <inttypes.h>
@@ -28,13 +30,14 @@
 
 #define NODE		"node"
 #define WITNESSES	2
-/* Of the simulator. */
+/* The simulator's sample and heartbeat intervals. */
 #define INTERVAL_MS	10000
 #define BEAT_MS		1000
 
 /*
- * Other classes are no alarm: predictions have a benchmark of their own.  That
- * of GPU memory counts, since no class stands for a GPU that is full.
+ * Only these classes count as alarms, because predictions have their own
+ * benchmark.  The GPU memory prediction is included, since no fault class
+ * means that a GPU is full.
  */
 static const struct {
 	enum fault_class	 class;
@@ -59,17 +62,17 @@ static const struct {
 	{ FAULT_NODE_DOWN, "node_death" },
 };
 
-/* The console's; its header and those of the rules do not go together. */
+/* From the console, whose header conflicts with those of the rules. */
 int	fault_compare(const struct drover_fault_row *a,
 	    const struct drover_fault_row *b);
 
-/* One node and the leader that looks at it. */
+/* One node and the leader that monitors it. */
 struct kinds_run {
-	struct faults		*faults;	/* NULL: the node is dead */
+	struct faults		*faults; /* NULL while the node is dead */
 	struct backend_status	 backend;
-	double			 prompt_s;	/* that one takes at most */
+	double			 prompt_s;	/* upper bound for one prompt */
 	struct suspicions	 suspicions;
-	int			 node;		/* its number there */
+	int			 node; /* the node's index in suspicions */
 	bool			 alone;
 	struct watch		*watch;
 	struct cluster_state	*model;
@@ -163,7 +166,9 @@ end(struct kinds_run *run)
 	model_free(run->model);
 }
 
-/* Heartbeats up to the time of the row.  Was the last one heard? */
+/*
+ * Simulate heartbeats up to the row.  Returns true if its report gets through.
+ */
 static bool
 beat(struct kinds_run *run, const struct llmsim_row *row)
 {
@@ -214,8 +219,8 @@ start_node(struct kinds_run *run)
 }
 
 /*
- * The files lack the length of prompts.  None takes longer than the time to
- * the first token did when there was no queue.
+ * The files have no prompt lengths.  Use the last time to first token without
+ * a queue as the upper bound for a prompt.
  */
 static struct hang_task
 task_of(struct kinds_run *run, const double *value)
@@ -256,7 +261,7 @@ sample_node(struct kinds_run *run, const struct llmsim_row *row)
 	backend->work_percent = gpu.value[DEVICE_METRIC_busy];
 	task = task_of(run, backend->value);
 	backend->hang = &hang;
-	/* A canary fares as the requests do. */
+	/* A canary succeeds if requests are producing tokens. */
 	if (faults_want_canary(run->faults, backend->name)) {
 		backend->canary = backend->value[BACKEND_METRIC_tokens] > 0 ?
 		    CANARY_OUTCOME_GOOD : CANARY_OUTCOME_FAILED;
@@ -319,7 +324,7 @@ kind_of(int64_t class)
 	return NULL;
 }
 
-/* What the console is given of it, as far as its order goes. */
+/* Build the fields of the console's row that determine its sort order. */
 static struct drover_fault_row
 shown(const struct kinds_run *run, const struct row_fault *fault)
 {
@@ -333,7 +338,7 @@ shown(const struct kinds_run *run, const struct row_fault *fault)
 		.priority = (double)priority_of(&weighed) / 1000 };
 }
 
-/* NULL: no fault is open. */
+/* Return the open fault that the console lists first, or NULL. */
 static const struct row_fault *
 first_fault(const struct kinds_run *run)
 {

@@ -1,9 +1,11 @@
 #!/bin/bash
-# kinds.sh [-a] [-c] [-p all|even|odd|COUNT] [DATA]: how many faults of
-# simulated nodes are found, how many are named rightly, and how many false
-# alarms there are.  DATA, or $DROVER_DATA, holds score.py and llmsim, packed
-# or not.  -p: every other file, or the first so many; -a: see kinds.c; -c:
-# fail below the floors.
+# kinds.sh [-a] [-c] [-p all|even|odd|COUNT] [DATA]
+#
+# Report how many faults of the simulated nodes are detected and classified
+# correctly, and the number of false alarms.  DATA, or $DROVER_DATA, contains
+# score.py and llmsim, packed or unpacked.  -p selects every second file or the
+# first COUNT files.  -a is passed to kinds.c.  -c fails if a result is outside
+# its limits.
 set -euo pipefail
 
 build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}

@@ -1,9 +1,7 @@
 /*
- * What a member pays for 2000 links: CPU time of its process for each beat
- * that comes and goes, for each message of 300 bytes that is answered by
- * one like it, and for each node that connects; against a process that
- * answers the same bytes over plain TCP, in the same run.  One JSON object
- * a line.
+ * Measure a member's CPU time for 2000 links: per heartbeat exchange, per
+ * 300-byte request and response, and per connection.  The baseline is a
+ * process that echoes the same bytes over plain TCP.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -26,13 +24,13 @@
 #define NODES		2000
 #define MESSAGE_BYTES	300
 #define BEAT_BYTES	(LINK_HEAD_BYTES + 24)
-/* Of each node. */
+/* The message rate per node. */
 #define MESSAGES_A_SECOND	2
 #define TICK_MS		10
 
 struct node {
 	struct links	*links;
-	uv_tcp_t	 tcp;		/* of the peer */
+	uv_tcp_t	 tcp;		/* for the baseline */
 	uv_connect_t	 connect;
 	bool		 up;
 };
@@ -60,7 +58,7 @@ path_of(char *path, size_t size, const char *name)
 	snprintf(path, size, "%s/%s", directory, name);
 }
 
-/* A certificate for a node, in a directory of its own. */
+/* Create a node's certificate in its own directory. */
 static void
 certify(const char *name)
 {
@@ -148,7 +146,7 @@ start(struct links **links, const char *name, bool serves)
 	require(links_start(links, &options, detail) == 0, detail);
 }
 
-/* The member, until it is killed. */
+/* Run the member until it is killed. */
 static void
 serve_links(const char *address, int ready)
 {
@@ -190,7 +188,7 @@ on_connection(uv_stream_t *listener, int status)
 	uv_read_start((uv_stream_t *)tcp, on_allocate, on_echo);
 }
 
-/* The peer: what came goes back as it is. */
+/* Run the baseline echo server. */
 static void
 serve_plain(const char *address, int ready)
 {
@@ -213,7 +211,7 @@ spawn(void (*serve)(const char *, int), char address[ADDRESS_BYTES])
 	char byte;
 	pid_t pid;
 
-	/* It binds it itself: free a moment ago. */
+	/* Find a free port for the child to bind. */
 	require(bind(listener, (struct sockaddr *)&free_one,
 	    length) == 0 && getsockname(listener,
 	    (struct sockaddr *)&free_one, &length) == 0 &&
@@ -234,7 +232,7 @@ spawn(void (*serve)(const char *, int), char address[ADDRESS_BYTES])
 	return pid;
 }
 
-/* Microseconds of CPU time that the process has had. */
+/* Return the process's CPU time in microseconds. */
 static double
 cpu_us(pid_t pid)
 {
@@ -253,7 +251,7 @@ connection_of(struct node *node)
 	    &peer_find(node->links, "member")->link->stream.uv.tcp;
 }
 
-/* Of all connections, both ways. */
+/* Return the bytes sent and received on all connections. */
 static uint64_t
 count_bytes(void)
 {
@@ -269,9 +267,9 @@ count_bytes(void)
 	return bytes;
 }
 
-/* So many nodes a second, one after the other, send so many bytes. */
+/* The nodes take turns to send messages of one size at a fixed total rate. */
 struct traffic {
-	size_t		bytes;		/* with the head of a frame */
+	size_t		bytes;		/* including the frame header */
 	unsigned int	a_second;
 	uint64_t	begun_ms;
 	uint64_t	sent;
@@ -327,7 +325,7 @@ struct cost {
 	double	bytes;
 };
 
-/* What each node costs in a second of this traffic; bytes 0: of none. */
+/* Return the cost per node and second.  If bytes is 0, no messages are sent. */
 static struct cost
 measure(pid_t server, size_t bytes, unsigned int a_second)
 {
@@ -354,7 +352,7 @@ measure(pid_t server, size_t bytes, unsigned int a_second)
 	return cost;
 }
 
-/* The first answer says that the server has the connection. */
+/* The first echo shows that the server has accepted the connection. */
 static void
 on_echoed(uv_stream_t *stream, ssize_t got, const uv_buf_t *buffer)
 {
@@ -378,7 +376,7 @@ on_connected(uv_connect_t *connect, int status)
 	send_one(tcp->data, BEAT_BYTES);
 }
 
-/* All nodes connect; CPU time for each. */
+/* Connect all nodes.  Returns the server's CPU time per connection. */
 static double
 connect_all(pid_t server, const char *address, bool plain)
 {
@@ -437,7 +435,7 @@ struct costs {
 	struct cost	message;
 };
 
-/* Beats come by themselves from links, and are traffic of the peer. */
+/* Links send their own heartbeats.  For the baseline, they are simulated. */
 static struct costs
 measure_all(bool plain)
 {
@@ -477,7 +475,7 @@ main(int argc, char **argv)
 		count = 10;
 		seconds = 1;
 	}
-	/* In memory where there is some: 2000 nodes sync their files. */
+	/* Prefer a tmpfs, because 2000 nodes sync their files. */
 	strcpy(directory, access("/dev/shm", W_OK) == 0 ?
 	    "/dev/shm/drover-bench-XXXXXX" : "/tmp/drover-bench-XXXXXX");
 	require(mkdtemp(directory) != NULL &&

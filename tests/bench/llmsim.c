@@ -14,8 +14,8 @@ _Static_assert((int)DETECT_NODE_METRICS >= (int)DETECT_DEVICE_METRICS &&
 
 enum reading {
 	READ_GAUGE,
-	READ_REST,	/* of 100 % */
-	READ_RATE	/* a second, of what drover has as a counter */
+	READ_REST,	/* 100% minus the value */
+	READ_RATE	/* per second; drover uses a counter */
 };
 
 #define NODE(metric)	LLMSIM_NODE, DETECT_NODE_##metric
@@ -48,7 +48,7 @@ static const struct {
 	{ "net_tx_mb", NIC(out), READ_GAUGE, MEGA },
 	{ "net_err_rate", NIC(in_errors), READ_RATE, 1 },
 	{ "net_drop_rate", NIC(in_drops), READ_RATE, 1 },
-	/* Down and up again. */
+	/* A flap is two carrier changes. */
 	{ "link_flaps", NIC(carrier_changes), READ_GAUGE, 2 },
 	{ "gpu_util", GPU(busy), READ_GAUGE, 1 },
 	{ "gpu_mem_pct", GPU(used_share), READ_GAUGE, 1 },
@@ -74,7 +74,7 @@ struct llmsim {
 	FILE			*in;
 	char			*line;
 	size_t			 room;
-	/* Columns by their place in the file; COLUMNS_MAX: it has none. */
+	/* Column indexes in the file, or COLUMNS_MAX if missing. */
 	size_t			 column[MAPPED];
 	size_t			 round_trip;
 	size_t			 missed;
@@ -82,7 +82,7 @@ struct llmsim {
 	struct llmsim_row	 row;
 };
 
-/* Cuts the next line at its commas.  How many fields; 0: the end. */
+/* Split the next line at commas.  Returns the field count, or 0 at the end. */
 static size_t
 read_fields(struct llmsim *sim, char *field[COLUMNS_MAX])
 {

@@ -1,13 +1,13 @@
 /*
- * A simulated node (one CSV file of the set llmsim), row by row as droverd
- * would have measured it: drover's metrics in drover's units, counters where
- * it has counters, NaN for what the simulator lacks.  A column for which
- * drover collects nothing is left out: fans, the temperature of a GPU's
- * memory, the 99th percentile of TTFT, the skew of the clock, descriptors.
+ * Read a simulated node (one CSV file of the llmsim data set) row by row, as
+ * droverd would have measured it: drover's metrics and units, counters where
+ * drover uses counters, and NaN for what the simulator lacks.  Columns that
+ * drover does not collect are ignored: fans, GPU memory temperature, the 99th
+ * percentile of TTFT, clock skew and descriptors.
  *
- * Three things that droverd reads directly are derived here.  A GPU without
- * clock and power is lost.  A link that moves no byte has no carrier.  Busy
- * slots are what it takes to generate the tokens at their pace (Little's law).
+ * Three values that droverd reads directly are derived here.  A GPU with no
+ * clock and no power is lost.  A link with no traffic has no carrier.  Busy
+ * slots follow from the token rate and the time per token (Little's law).
  */
 #ifndef DROVER_BENCH_LLMSIM_H
 #define DROVER_BENCH_LLMSIM_H
@@ -28,33 +28,38 @@ enum llmsim_part {
 };
 
 struct llmsim_row {
-	int64_t	at_ms;			/* the file's, since the epoch */
-	/* False: the node is dead, all is NaN, and no detector is run.  Its
-	   counters begin anew afterwards. */
+	int64_t	at_ms;			/* UNIX time from the file */
+	/*
+	 * False while the node is dead.  All values are then NaN, no detector
+	 * runs, and the counters restart afterwards.
+	 */
 	bool	runs;
-	/* Of its heartbeats, as another node sees them. */
+	/* The node's heartbeats, as another node sees them. */
 	double	round_trip_ms;
-	double	beats_missed;		/* since the row before */
-	/* By the table of metrics of each scope; the node's is longest. */
+	double	beats_missed;		/* since the previous row */
+	/* Indexed by the metrics of each scope.  The node has the most. */
 	double	value[LLMSIM_PARTS][DETECT_NODE_METRICS];
 };
 
 struct llmsim;
 
-/* 0, or a negative errno; -EINVAL: the first column is not "timestamp". */
+/*
+ * Open a file.  Returns 0 or a negative errno, which is -EINVAL if the first
+ * column is not "timestamp".
+ */
 int	llmsim_open(struct llmsim **sim, const char *path);
-/* The next row, until the next call; NULL: there is no more. */
+/* Return the next row, valid until the next call, or NULL at the end. */
 const struct llmsim_row *llmsim_next(struct llmsim *sim);
 void	llmsim_close(struct llmsim *sim);
 
 const struct detect_subject *llmsim_subject(enum llmsim_part part);
-/* What the node itself knows of it: nothing while its link is down. */
+/* Return the round-trip time that the node measures, or NaN without a link. */
 double	llmsim_round_trip_ms(const struct llmsim_row *row);
-/* What detect_step() takes of a part; it points into row. */
+/* Return the input of detect_step() for one part.  It points into row. */
 struct detect_row llmsim_detect_row(const struct llmsim_row *row,
 	    enum llmsim_part part);
 
-/* The detectors of one node, fed in the order in which the core feeds them. */
+/* The detectors of one node, run in the same order as in the core. */
 struct llmsim_node {
 	struct detect		*detect[LLMSIM_PARTS];
 	enum judge_canary	 canary;
@@ -62,9 +67,12 @@ struct llmsim_node {
 	bool			 wants_canary;
 };
 
-/* -ENOMEM; then there is nothing to end. */
+/* Create the detectors.  Returns 0, or -ENOMEM with nothing to clean up. */
 int	llmsim_node_begin(struct llmsim_node *node);
-/* A canary that is wanted ends with the next row, as its requests do. */
+/*
+ * Run the detectors on a row.  A requested canary completes with the next row,
+ * and succeeds if that row has tokens.
+ */
 void	llmsim_node_step(struct llmsim_node *node,
 	    const struct llmsim_row *row, const struct finding_sink *sink);
 void	llmsim_node_end(struct llmsim_node *node);

@@ -1,9 +1,11 @@
 #!/bin/bash
-# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends|wear] [DATA]: how
-# many failures of simulated nodes are foreseen, and how many warnings are
-# false.  DATA, or $DROVER_DATA, holds score.py and llmsim, packed or not.  -w:
-# what predicts, see llmsim_main.c; wear takes the set cmapss instead, see
-# detect_wear.c.  -n: the first so many files; -c: fail below the floors.
+# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends|wear] [DATA]
+#
+# Report how many failures of the simulated nodes are predicted, and the number
+# of false warnings.  DATA, or $DROVER_DATA, contains score.py and llmsim,
+# packed or unpacked.  -w selects the predictor, see llmsim_main.c; "wear" uses
+# the cmapss data set instead, see detect_wear.c.  -n uses only the first COUNT
+# files.  -c fails if a result is below its minimum.
 set -euo pipefail
 
 build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}

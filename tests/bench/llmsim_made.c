@@ -9,7 +9,7 @@ struct making {
 	uint64_t		 random;
 	bool			 healthy;
 	struct llmsim_row	*rows;
-	double			 work[ROWS];	/* of the GPU, 0 to 1 */
+	double			 work[ROWS];	/* GPU load, 0 to 1 */
 };
 
 /* SplitMix64 (Steele, Lea and Flood 2014). */
@@ -29,7 +29,7 @@ between(struct making *making, double low, double high)
 	return llmsim_between(&making->random, low, high);
 }
 
-/* As likely from low to twice that as from half of high to high. */
+/* Return a log-uniform random number from low to high. */
 static double
 scale(struct making *making, double low, double high)
 {
@@ -42,7 +42,7 @@ chance(struct making *making, double probability)
 	return between(making, 0, 1) < probability;
 }
 
-/* About normal, with a deviation of 1. */
+/* Return an approximately normal random number with standard deviation 1. */
 static double
 noise(struct making *making)
 {
@@ -54,7 +54,7 @@ noise(struct making *making)
 	return sum;
 }
 
-/* A level that is left every mean_s or so, for another within move_s. */
+/* Generate a level that changes about every mean_s, taking up to move_s. */
 static void
 make_levels(struct making *making, double *level, double low, double high,
     double mean_s, double move_s)
@@ -75,7 +75,9 @@ make_levels(struct making *making, double *level, double low, double high,
 	}
 }
 
-/* From 0 to 1 and a little on, in about a horizon; else all 0. */
+/*
+ * Generate a ramp from 0 to just above 1 over about one horizon, or all zeros.
+ */
 static void
 make_decay(struct making *making, double *part, double horizon_s)
 {
@@ -90,7 +92,7 @@ make_decay(struct making *making, double *part, double horizon_s)
 		    pow((i - begin) / rows, power) : 0;
 }
 
-/* A share that is in use, and may leak until it is all. */
+/* Generate a usage percentage that may leak until it reaches 100. */
 static void
 make_use(struct making *making, enum llmsim_part part, size_t metric,
     double horizon_s, double swing)
@@ -146,8 +148,9 @@ make_gpu(struct making *making)
 }
 
 /*
- * Batches slow each token; long prompts come now and then.  It fails by
- * getting slower, or by getting more requests than it has slots.
+ * Generate a backend.  Batching slows each token, and long prompts occur
+ * occasionally.  It fails by slowing down or by getting more requests than it
+ * has slots.
  */
 static void
 make_backend(struct making *making)
@@ -187,7 +190,7 @@ make_backend(struct making *making)
 	}
 }
 
-/* Other programs come and go: for the CPUs, and for the disks. */
+/* Generate the varying CPU and disk load of other programs. */
 static void
 make_host(struct making *making)
 {

@@ -1,22 +1,21 @@
 /*
- * Nodes that are made up, for the trainer of the predictors.  They have what
- * real machines do all day without failing and the recorded simulator lacks:
- * models that are loaded, builds, downloads, a GPU that heats up with its
- * load, stray errors, bursts of requests, peers that hiccup.  Between these
- * come leaks, failures of cooling and slow answers, in more shapes and paces
- * than it has.
+ * Synthetic nodes for training the predictors.  They include normal activity
+ * that the recorded simulator lacks: model loads, builds, downloads, GPUs that
+ * heat up under load, stray errors, request bursts and briefly slow peers.
+ * Leaks, cooling failures and slowdowns occur in between, with more varied
+ * shapes and speeds than in the simulator.
  */
 #ifndef DROVER_BENCH_LLMSIM_MADE_H
 #define DROVER_BENCH_LLMSIM_MADE_H
 
 #include "tests/bench/llmsim.h"
 
-#define LLMSIM_MADE_ROWS	2160	/* of ten seconds */
+#define LLMSIM_MADE_ROWS	2160	/* ten seconds each */
 
-/* The same seed gives the same rows.  healthy: nothing fails. */
+/* Generate a node's rows from a seed.  If healthy is set, nothing fails. */
 void	llmsim_make(uint64_t seed, bool healthy,
 	    struct llmsim_row rows[LLMSIM_MADE_ROWS]);
-/* From low to high; state begins as any number. */
+/* Return a uniform random number from low to high.  Any initial state works. */
 double	llmsim_between(uint64_t *state, double low, double high);
 
 #endif

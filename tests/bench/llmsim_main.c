@@ -1,18 +1,18 @@
 /*
- * The predictors on simulated nodes, one a file (llmsim.h):
+ * Run the predictors on simulated nodes, one per file (see llmsim.h):
  *
- *	bench-llmsim train FILE...	prints daemon/detect/weights.def
- *	bench-llmsim shipped FILE...	predicts as droverd does
- *	bench-llmsim unseen FILE...	the same, but each fifth of the files
- *					with weights trained on the others
- *	bench-llmsim models FILE...	as unseen, without the trends
- *	bench-llmsim trends FILE...	without the models
+ *	bench-llmsim train FILE...	print daemon/detect/weights.def
+ *	bench-llmsim shipped FILE...	predict as droverd does
+ *	bench-llmsim unseen FILE...	predict each fifth of the files with
+ *					weights trained on the others
+ *	bench-llmsim models FILE...	like unseen, without the trends
+ *	bench-llmsim trends FILE...	predict without the models
  *
- * Predictions are printed as file,timestamp,kind,prob,eta_s: what stands, and
- * so is told to a person, with its probability, and 0 once it stands no more.
- * Each node begins with nothing learned.  One that dies loses all but what the
- * core keeps in its file.  On stderr goes how often a failure came within the
- * band of its first prediction.
+ * The output columns are file,timestamp,kind,prob,eta_s.  An active prediction
+ * is printed with its probability, and with 0 when it ends.  Each node starts
+ * with nothing learned, and one that dies keeps only what the core saves to
+ * disk.  The number of failures that fell within the time range of their first
+ * prediction is printed to stderr.
  */
 #include <err.h>
 #include <errno.h>
@@ -25,7 +25,7 @@
 
 #define FOLDS	5
 
-/* What the set calls the failures. */
+/* The data set's names for the failures. */
 static const char *const kinds[PREDICTORS] = {
 	[PREDICTOR_DISK_FULL] = "disk_full",
 	[PREDICTOR_NODE_MEM] = "host_oom",
@@ -37,12 +37,12 @@ static const char *const kinds[PREDICTORS] = {
 	[PREDICTOR_NODE_DOWN] = "node_death",
 };
 
-/* Of one class. */
+/* The current prediction of one class. */
 struct foreseen {
-	int32_t	ppm;		/* the highest that stands, */
+	int32_t	ppm;		/* highest active probability */
 	int32_t	printed_ppm;
-	double	eta_s;		/* and the middle of its band */
-	/* The band that was told first; 0: nothing is open. */
+	double	eta_s;		/* middle of its time range */
+	/* The first reported range.  due_ms is 0 if there is none. */
 	int64_t	soonest_ms;
 	int64_t	latest_ms;
 	int64_t	due_ms;
@@ -89,7 +89,7 @@ take(void *user, const struct finding *finding)
 	    1000;
 }
 
-/* Until the next call. */
+/* Read all rows of a file.  They are valid until the next call. */
 static const struct llmsim_row *
 read_node(const char *path, size_t *count)
 {

@@ -11,9 +11,9 @@
 #define VARIANTS	4
 #define MADE_NODES	120
 #define GAP_MS		90000
-/* How often a variant lacks a metric that it can do without. */
+/* The probability that a variant lacks an optional metric. */
 #define LACKS		0.3
-/* Against the weights' squares; an example of one minute weighs 1. */
+/* The L2 penalty.  An example that covers one minute has weight 1. */
 #define RIDGE		2.0
 #define ROUNDS		30
 #define BAND		0.9
@@ -33,12 +33,12 @@ static struct examples {
 	size_t		 room;
 } examples[PREDICTORS];
 
-/* One way to see a node. */
+/* A transformation of a node's data. */
 struct variant {
-	double	stretch;	/* of its time */
-	double	gain;		/* of its counters of errors */
+	double	stretch;	/* time factor */
+	double	gain;		/* factor for error counters */
 	bool	lacks[LLMSIM_PARTS][DETECT_NODE_METRICS];
-	bool	alone;		/* it has no heartbeats */
+	bool	alone;		/* no heartbeats */
 };
 
 static const struct {
@@ -86,8 +86,10 @@ add_example(struct examples *to)
 	return &to->list[to->count++];
 }
 
-/* The examples of one class and node, of which those from open on have no
-   outcome yet. */
+/*
+ * The labelling state of one class and node.  Examples from index open on have
+ * no outcome yet.
+ */
 struct labelling {
 	struct features	features;
 	size_t		open;
@@ -153,7 +155,7 @@ add_variant(const struct llmsim_row *rows, size_t count, int fold,
 	int k;
 
 	for (k = 0; k < PREDICTORS; k++) {
-		/* The shortest stop of a node is a gap at any pace. */
+		/* Even the shortest outage must be a gap at any speed. */
 		features_init(&labelling[k].features, k,
 		    llround(GAP_MS * variant->stretch / 3));
 		labelling[k].open = examples[k].count;
@@ -188,7 +190,7 @@ draw_variant(struct variant *variant, uint64_t *random, bool stretched)
 	for (i = 0; i < VARIED; i++)
 		variant->lacks[varied[i].part][varied[i].metric] =
 		    llmsim_between(random, 0, 1) < LACKS && !varied[i].needed;
-	/* An Ollama without a GPU may tell of none of these. */
+	/* An Ollama without a GPU may report none of these. */
 	if (variant->lacks[LLMSIM_BACKEND][DETECT_BACKEND_kv_used] &&
 	    llmsim_between(random, 0, 1) < 0.5) {
 		variant->lacks[LLMSIM_BACKEND][DETECT_BACKEND_in_flight] = true;
@@ -223,7 +225,9 @@ train_add_made(void)
 	}
 }
 
-/* A regression of one class: logistic, or linear of the lead's logarithm. */
+/*
+ * A regression for one class: logistic, or linear in the log of the lead time.
+ */
 struct regression {
 	enum predictor_number	predictor;
 	int			without;
@@ -242,7 +246,9 @@ takes(const struct regression *fit, const struct example *one)
 	    (!fit->of_lead || one->lead_ms > 0);
 }
 
-/* What the weights say less what came; *slope: of the first by the sum. */
+/*
+ * Return the residual, and set *slope to the derivative of the link function.
+ */
 static double
 error_of(const struct regression *fit, const struct example *one,
     double *slope)
@@ -290,8 +296,9 @@ expand(struct regression *fit)
 }
 
 /*
- * A step of Newton's, solved one weight after the other so that each keeps
- * its sign.  What makes a failure likelier makes it sooner.  How far it went.
+ * Take one Newton step, solved by coordinate descent so that each weight keeps
+ * its sign.  A feature that makes a failure more likely must also make it
+ * earlier.  Returns the largest component of the step.
  */
 static double
 descend(struct regression *fit)
@@ -319,7 +326,7 @@ descend(struct regression *fit)
 	return longest;
 }
 
-/* Rounded as they are printed, which hides the last bits of libm. */
+/* Round the weights as they are printed, which hides libm's rounding errors. */
 static void
 solve(struct regression *fit, float *weights)
 {
@@ -345,7 +352,7 @@ is_told(const struct learner_weights *weights, const struct regression *fit,
 	    FORESIGHT_THRESHOLD;
 }
 
-/* In hundredths: the least that all but so many are within. */
+/* Return the smallest bound that at most "beyond" errors exceed. */
 static float
 bound_of(const unsigned int bin[BINS + 1], unsigned int beyond)
 {
@@ -358,8 +365,9 @@ bound_of(const unsigned int bin[BINS + 1], unsigned int beyond)
 }
 
 /*
- * By the moment at which each failure is first told, whose band is the one that
- * is kept.  The many moments after it are surer, and would make it too narrow.
+ * Fit the time range to the first prediction of each failure, because that
+ * range is the one that is kept.  Later predictions are more accurate and
+ * would make it too narrow.
  */
 static void
 fit_band(const struct regression *fit, struct learner_weights *weights)

@@ -1,7 +1,7 @@
 /*
- * The trainer of the shipped weights.  It sees rows through the features of
- * the core (detect/features.h), and a failure is what the core takes for one:
- * it reads no labels.  The same rows give the same weights.
+ * Train the shipped predictor weights.  The trainer uses the core's features
+ * (detect/features.h) and the core's definition of a failure, and reads no
+ * labels.  Training is deterministic.
  */
 #ifndef DROVER_BENCH_LLMSIM_TRAIN_H
 #define DROVER_BENCH_LLMSIM_TRAIN_H
@@ -11,20 +11,20 @@
 #include "detect/learner.h"
 #include "tests/bench/llmsim.h"
 
-/* Of nodes that are never left out. */
+/* The fold of nodes that are never held out. */
 #define TRAIN_NO_FOLD	(-1)
 
 /*
- * A recorded node, as it is and at other paces, with other rates of errors
- * and without some metrics, so that no weight relies on one simulator's ways.
+ * Add a recorded node, along with variants that have other speeds, other error
+ * rates and missing metrics, so that the weights do not overfit one simulator.
  */
 void	train_add(const struct llmsim_row *rows, size_t count, uint64_t seed,
 	    int fold);
-/* The nodes of llmsim_made.h. */
+/* Add the synthetic nodes of llmsim_made.h. */
 void	train_add_made(void);
-/* Of all that was added but one fold, or TRAIN_NO_FOLD. */
+/* Fit the weights to all folds except one, or to all with TRAIN_NO_FOLD. */
 void	train_fit(struct learner_weights *weights, int without);
-/* As daemon/detect/weights.def. */
+/* Print the weights in the format of daemon/detect/weights.def. */
 void	train_print(const struct learner_weights *weights, FILE *out);
 
 #endif

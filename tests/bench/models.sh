@@ -1,14 +1,18 @@
 #!/bin/bash
-# One model goes from the Ollama of one node to those of several others, all on
-# this machine, and all ask for it at once.
-#	models_floor	all of these Ollamas are handed the file at once, without
-#			drover: they write it and check it
-#	models_copy	through drover; both against one cp of it
-#	models_given	how often it has left the node that gave most
-# With MODELS_BANDWIDTH, in MB a second, that is transfers.bandwidth of each
-# node, and the copy is compared with one transfer at that speed.
-# Usage: models.sh [--smoke]; the programs are taken from PATH.  MODELS_NODES is
-# the number of those that get it, MODELS_MB its size.
+# Copy one model from one node's Ollama to several others at once, all on this
+# machine.
+#
+#	models_floor  upload the file to all Ollamas without drover, so that
+#		      they only write and verify it
+#	models_copy   pull it through drover
+#	models_given  how many times the busiest node sent the model
+#
+# The baseline of the first two is one cp of the file.  MODELS_BANDWIDTH sets
+# transfers.bandwidth on each node, in MB/s, and the baseline is then one
+# transfer at that rate.
+#
+# Usage: models.sh [--smoke].  The programs are taken from PATH.  MODELS_NODES
+# is the number of receivers, and MODELS_MB is the model's size.
 set -u
 source=$(cd "$(dirname "$0")/../.." && pwd)
 count=${MODELS_NODES:-8} megabytes=${MODELS_MB:-200}
@@ -35,7 +39,7 @@ took_ms() {
 	"$@" >&2
 	echo $((($(date +%s%N) - begin) / 1000000 + 1))
 }
-# for_all COMMAND: with each node that gets it, at once.
+# for_all COMMAND: run COMMAND for all receivers in parallel.
 for_all() {
 	local node pid pids=
 	for node in $receivers; do

@@ -1,8 +1,7 @@
 /*
- * Plain nodes for a real droverd: each joins by the token, links itself, and
- * reports the rows of a machine once a second, as a core does.  One process
- * stands for all of them, until it is killed; it says "up" once all are
- * linked.
+ * Simulate many non-member nodes for a real droverd.  Each joins with the
+ * token, connects, and reports its rows once per second like a core.  The
+ * program prints "up" when all are connected, and runs until it is killed.
  *
  *	bench-nodes TOKEN DIRECTORY COUNT
  */
@@ -153,7 +152,7 @@ link_node(struct node *node, const char *directory, const char *member)
 	free(hello);
 }
 
-/* A machine with as much to say as most: half of its values change. */
+/* Generate a typical sample, in which half of the values change. */
 static void
 sample(const char *name, unsigned int second)
 {
@@ -189,7 +188,7 @@ send_record(struct node *node, const struct flight_record *record)
 	    MESSAGE_ROWS, record, record->bytes) == 0;
 }
 
-/* All of them by its own name; what changes is the same for everybody. */
+/* Send all rows, under the node's own name.  Later deltas are shared by all. */
 static void
 tell_all(struct node *node, unsigned int second)
 {
@@ -210,7 +209,10 @@ tell(unsigned int second)
 	struct flight_record *step;
 	unsigned int i;
 
-	/* The name is that of the last one before, so it does not change. */
+	/*
+	 * Use the same name in both samples, so that the delta does not include
+	 * it.
+	 */
 	sample("template", second - 1);
 	require(report_take(&report, tables, 0) == 0, "report");
 	free(report_step(&report));
@@ -247,7 +249,7 @@ start_all(const char *directory)
 		snprintf(nodes[i].name, sizeof(nodes[i].name), "p%d-%u",
 		    (int)getpid(), i);
 		join(directory, nodes[i].name, context);
-		/* Who has joined is soon expected to be heard. */
+		/* The leader expects a heartbeat soon after the join. */
 		link_node(&nodes[i], directory, "n1");
 		uv_run(&loop, UV_RUN_NOWAIT);
 	}
@@ -265,7 +267,7 @@ main(int argc, char **argv)
 	    "TOKEN DIRECTORY COUNT");
 	count = (unsigned int)atoi(argv[3]);
 	nodes = calloc(count, sizeof(*nodes));
-	/* A link may end while something is written to it. */
+	/* A link may be closed during a write. */
 	signal(SIGPIPE, SIG_IGN);
 	uv_loop_init(&loop);
 	for (table = 0; table < DROVER_TABLES; table++)

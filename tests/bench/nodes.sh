@@ -1,8 +1,9 @@
 #!/bin/bash
-# What one leader pays for many plain nodes, simulated in one other process:
-# CPU time against one CPU (goal: a quarter of one for 2000), memory, bytes,
-# and how long it takes until nodes that vanish are down.
-# Usage: nodes.sh [--smoke]; the programs are taken from PATH.
+# Measure a leader's CPU time and memory with many non-member nodes, which
+# another process simulates, and the time until killed nodes are marked down.
+# The goal is a quarter of a CPU for 2000 nodes.
+#
+# Usage: nodes.sh [--smoke].  The programs are taken from PATH.
 set -eu
 count=2000
 seconds=30
@@ -75,7 +76,7 @@ token=$(ctl cluster token --uses $((count + vanish)) --expires 1h \
     2>/dev/null | grep -o 'drover1.*')
 mkdir "$directory/plain"
 program=${DROVER_BUILD:-build/test}/bench/bench-nodes
-# start COUNT NAME: nodes of one process, in $last.
+# start COUNT NAME: start a process with COUNT nodes and set $last.
 start() {
 	"$program" "$token" "$directory/plain" "$1" >"$directory/$2" 2>&1 &
 	last=$!
@@ -92,7 +93,7 @@ await all_known
 before=$(ticks core)
 router_before=$(ticks router)
 begin=$(date +%s%N)
-sleep "$seconds"	# the measured time itself, not a wait
+sleep "$seconds"	# the measurement period
 ended=$(date +%s%N)
 after=$(ticks core)
 router_after=$(ticks router)
@@ -102,7 +103,7 @@ kill -KILL "$vanishing"
 await down $((false_verdicts + vanish))
 found=$(date +%s%N)
 memory=$(awk '/^Pss:/ { print $2 }' "/proc/$(process core)/smaps_rollup")
-# share TICKS: of one CPU.
+# share TICKS: print the fraction of one CPU.
 share() {
 	awk -v t="$1" -v n=$((ended - begin)) -v h="$(getconf CLK_TCK)" \
 	    'BEGIN { print t / h / (n / 1e9) }'

@@ -1,13 +1,12 @@
 /*
- * What placement is worth, simulated: six nodes of four slots with memory for
- * three models each, and ten models.  They are asked for by Zipf's law, and
- * every ten minutes another is the first.  Goodput is
- * the requests that get a slot within ten seconds; the peer is the best fixed
- * placement that trying finds for the same requests.
+ * Measure the benefit of placement in a simulation of ten models on six nodes,
+ * each with four slots and memory for three models.  Demand follows Zipf's
+ * law, and the most popular model changes every ten minutes.  Goodput is the
+ * number of requests that get a slot within ten seconds.  The baseline is the
+ * best fixed placement that a random search finds for the same requests.
  *
- * Moves are those of plan/placement.c, and take the time that plans do.  Only
- * they bring a model to a node: the router, which has one loaded where it is
- * stored, is left out.  One JSON object a line.
+ * The moves come from plan/placement.c and take as long as real plans.  Only
+ * they load models; on-demand loading by the router is not simulated.
  */
 #include <math.h>
 #include <stdio.h>
@@ -31,7 +30,7 @@
 #define PATIENCE_MS	10000
 #define LOAD_MS		15000
 #define UNLOAD_MS	2000
-/* From a fault to its first step, and from the last to the end of its plan. */
+/* The delays before the first step of a plan and after the last. */
 #define PLAN_MS		1000
 #define VERIFY_MS	5000
 #define REQUESTS_MAX	32768
@@ -42,9 +41,9 @@
 struct scene {
 	const char	*name;
 	size_t		 least;
-	double		 skew;		/* the power in Zipf's law */
-	double		 use;		/* of all slots */
-	int64_t		 lost_ms;	/* when node 0 goes; 0: never */
+	double		 skew;		/* the Zipf exponent */
+	double		 use;		/* demand / total slots */
+	int64_t		 lost_ms;	/* when node 0 fails; 0: never */
 };
 
 static const struct scene scenes[] = {
@@ -64,7 +63,7 @@ struct layout {
 };
 
 struct node {
-	int64_t			busy_ms[SLOTS];		/* until */
+	int64_t			busy_ms[SLOTS]; /* when each slot is free */
 	size_t			busy_with[SLOTS];
 	enum placement_kind	acting;
 	size_t			model;
@@ -78,18 +77,19 @@ struct world {
 	struct placement_history histories[MODELS];
 	enum placement_kind	 proposed[NODES][MODELS];
 	int64_t			 proposed_ms[NODES][MODELS];
-	/* Of the two faults that a copy can be. */
+	/* For placement.idle and placement.short. */
 	struct flap		 flaps[NODES][MODELS][2];
 	int64_t			 ended_ms[NODES][MODELS][2];	/* 0: never */
-	size_t			 next[MODELS];	/* the first unserved */
+	size_t			 next[MODELS];	/* first unserved request */
 	double			 came[MODELS];
-	int64_t			 bare_ms[MODELS];	/* asked, and no copy */
+	/* Time with demand but no replica. */
+	int64_t			 bare_ms[MODELS];
 	int64_t			 worst_ms;
 	int64_t			 now_ms;
 	size_t			 served, moves;
 };
 
-/* Of each model, in the order of their times. */
+/* The requests for each model, in order of arrival. */
 static struct request requests[MODELS][REQUESTS_MAX];
 static size_t request_count[MODELS];
 
@@ -128,7 +128,7 @@ is_up(const struct world *world, size_t node)
 	    world->now_ms < world->scene->lost_ms;
 }
 
-/* model MODELS: of all. */
+/* Count a node's requests for one model, or for all if model is MODELS. */
 static double
 in_flight(const struct world *world, size_t node, size_t model)
 {
@@ -153,7 +153,7 @@ waiting(const struct world *world, size_t model)
 	return i - world->next[model];
 }
 
-/* That has the model and most slots free; NODES: none has one. */
+/* Return the node with the model and the most free slots, or NODES. */
 static size_t
 freest(const struct world *world, size_t model)
 {
@@ -172,7 +172,7 @@ freest(const struct world *world, size_t model)
 	return best;
 }
 
-/* The one that waits for longest of those that can begin; false: none. */
+/* Start the oldest request that can run.  Returns false if there is none. */
 static bool
 serve_one(struct world *world)
 {
@@ -216,7 +216,7 @@ serve(struct world *world)
 		for (copies = node = 0; node < NODES; node++)
 			copies += world->layout.loaded[node][model] &&
 			    is_up(world, node);
-		/* Also when who asked has given up. */
+		/* Keep counting after the client has given up. */
 		if (copies > 0)
 			world->bare_ms[model] = 0;
 		else if (world->bare_ms[model] > 0 || waiting(world, model) > 0)
@@ -226,8 +226,10 @@ serve(struct world *world)
 	}
 }
 
-/* One plan on a node, and one that takes away in the cluster: guard G2; none
-   for what comes and goes: G8. */
+/*
+ * Start a plan if the guards allow it.  G2 permits one plan per node and one
+ * removal in the cluster, and G8 blocks flapping faults.
+ */
 static void
 begin_plan(struct world *world, const struct placement_move *move)
 {
@@ -356,7 +358,7 @@ run(const struct scene *scene, const struct layout *layout, bool placed)
 	return world;
 }
 
-/* A model of a node gives way to another, and that stays where it helps. */
+/* Hill-climb by replacing one model on a node.  Returns the best goodput. */
 static size_t
 best_fixed(const struct scene *scene, struct draw *draw, int tries)
 {

@@ -1,9 +1,9 @@
 /*
- * relay [-c FILE] PORT BACKEND COUNT: the least that a proxy can do.  Each
- * connection to 127.0.0.1:PORT gets one to the next of COUNT ports from BACKEND
- * on, and what comes at one end is written at the other, unread.  What this
- * takes is the floor for whatever uses epoll, read and write.  With the
- * certificate and key of FILE who connects speaks TLS.
+ * relay [-c FILE] PORT BACKEND COUNT: a minimal proxy.  Each connection to
+ * 127.0.0.1:PORT is relayed, without parsing, to the next of COUNT ports that
+ * start at BACKEND.  Its cost is the lower bound for any proxy that uses
+ * epoll, read and write.  With -c, clients use TLS with the certificate and
+ * key in FILE.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -21,9 +21,9 @@
 #define ENDS_MAX	65536
 #define EVENTS_MAX	1024
 
-/* By their descriptors. */
+/* Indexed by descriptor. */
 static struct end {
-	int	 other;		/* 0: closed */
+	int	 other;		/* peer descriptor; 0 if closed */
 	SSL	*ssl;
 } ends[ENDS_MAX];
 
@@ -66,7 +66,7 @@ end(int fd)
 	close(fd);
 }
 
-/* It has something to read, or has had before its number was another's. */
+/* Relay pending data.  The event may be stale if the descriptor was reused. */
 static void
 pass(int fd)
 {
@@ -119,7 +119,7 @@ begin(int listener)
 	}
 	watch(client);
 	watch(server);
-	/* What came with the end of the handshake. */
+	/* Relay data that arrived with the end of the handshake. */
 	if (context != NULL && SSL_has_pending(ends[client].ssl))
 		pass(client);
 }
@@ -163,7 +163,7 @@ main(int argc, char **argv)
 		errx(2, "usage: relay [-c file] port backend count");
 	backend = atoi(argv[2]);
 	backends = atoi(argv[3]);
-	/* Two processes, as the others have two threads. */
+	/* Use two processes, because the other proxies use two threads. */
 	if (fork() == 0)
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
 	loop = epoll_create1(0);

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""What processes cost over a while, for daemon.sh.
+"""Measure the resource use of processes over a period, for daemon.sh.
 
-rest.py [-v] NAME SECONDS MIB PERCENT PID...: each PID is a droverd, with all
-below it; the figures are those of the dearest, against these goals (0: none).
+Usage: rest.py [-v] NAME SECONDS MIB PERCENT PID...
 
-Memory is what no file holds, and each page of a file that any of the
-processes has, once.  PSS would depend on who else maps a library.
+Each PID is a droverd and includes its descendants.  The highest values are
+reported, relative to the goals MIB and PERCENT (0 means no goal).
+
+Memory is anonymous memory plus each resident file page, counted once.  PSS
+would depend on which other programs map the same libraries.
 """
 import collections
 import glob
@@ -39,7 +41,7 @@ def name_of(pid):
 
 
 def work(droverd):
-    """Nanoseconds on a processor, and times that it slept, by thread."""
+    """Return the CPU time in ns and the sleep count of each thread."""
     found = {}
     for pid in family(droverd):
         for task in glob.glob(f"/proc/{pid}/task/*"):
@@ -53,7 +55,7 @@ def work(droverd):
 
 
 def pages(pid):
-    """(whose, which) of each page of a file that the process has."""
+    """Yield (path, page id) for each resident file page of the process."""
     with open(f"/proc/{pid}/pagemap", "rb", buffering=0) as pagemap:
         for line in read(f"/proc/{pid}/maps").splitlines():
             span, _, offset, _, inode, *path = line.split()
@@ -73,7 +75,7 @@ def memory(droverd):
         try:
             found.update(pages(pid))
         except OSError:
-            pass  # it has ended
+            pass  # the process has exited
         for line in read(f"/proc/{pid}/smaps_rollup").splitlines():
             if line.startswith(("Anonymous:", "Swap:")):
                 private[f"private of {name_of(pid)}"] += (
@@ -94,7 +96,7 @@ def main(arguments):
     name, *numbers = arguments[verbose:]
     seconds, mib, percent = map(float, numbers[:3])
     before = {pid: work(pid) for pid in map(int, numbers[3:])}
-    time.sleep(seconds)  # the measured time itself, not a wait
+    time.sleep(seconds)  # the measurement period
     after = {pid: work(pid) for pid in before}
     nodes = []
     for pid in before:

@@ -1,13 +1,13 @@
 #!/bin/bash
-# The router against nginx and haproxy, before the same mock backend, in one
-# run: all of them take turns, so that what else the machine does meets each
-# alike, and the median of the rounds counts.  CPU time is that of the
-# proxy's own processes; each of them writes an access log.  Of a droverd it is
-# that of the router; what the others take, which watch the backends whether
-# anybody asks or not, is a figure of its own.  relay.c shows what a proxy takes
-# at least.
-# Usage: router.sh [--smoke | DIRECTORY]; the programs are taken from PATH.
-# DIRECTORY has those of another build of drover, which is a peer then, too.
+# Compare the router with nginx and HAProxy in front of the same mock backend.
+# The proxies take turns, so that other load affects them alike, and the median
+# of the rounds is reported.  CPU time covers the proxy's own processes, and
+# each proxy writes an access log.  For drover, that is the router; the other
+# processes, which monitor the backends regardless of load, are reported
+# separately.  relay.c gives the lower bound.
+#
+# Usage: router.sh [--smoke | DIRECTORY].  The programs are taken from PATH.
+# DIRECTORY contains another build of drover to compare with.
 set -eu
 rounds=5 seconds=2 streams=500 rate=250
 proxies="nginx haproxy relay drover" other=
@@ -67,17 +67,16 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -days 2 -subj /CN=localhost -keyout "$directory/key.pem" \
     -out "$directory/certificate.pem" 2>/dev/null
 cat "$directory/certificate.pem" "$directory/key.pem" >"$directory/both.pem"
-# What this machine wants of TLS may be another thing than what clients offer:
-# all of them do it as OpenSSL does by itself.
+# Ignore this machine's TLS policy, so that all programs use OpenSSL's defaults.
 export OPENSSL_CONF=/dev/null
 
-# each_backend LINE: for each of them; "&" in it is the port.
+# each_backend LINE: print LINE for each backend, with "&" replaced by its port.
 each_backend() {
 	seq "$backend" $((backend + backends - 1)) | sed "s|.*|$1|"
 }
 
-# start_nginx NAME PORT [LINE]: one that listens there, with that in its
-# listen directive and behind it.
+# start_nginx NAME PORT [LINE]: start nginx.  LINE is appended to its listen
+# directive.
 start_nginx() {
 	mkdir "$directory/$1"
 	cat >"$directory/$1.conf" <<END
@@ -111,7 +110,8 @@ END
 	    -g 'daemon off;'
 }
 
-# start_haproxy NAME PORT [OPTIONS]: the same, of its bind.
+# start_haproxy NAME PORT [OPTIONS]: start HAProxy.  OPTIONS are appended to its
+# bind line.
 start_haproxy() {
 	cat >"$directory/$1.conf" <<END
 global
@@ -136,7 +136,8 @@ END
 	run "$1" haproxy -db -f "$directory/$1.conf"
 }
 
-# start_drover NAME PORT [LINE...]: a droverd whose router listens there.
+# start_drover NAME PORT [LINE...]: start a droverd whose router listens on
+# PORT.
 start_drover() {
 	local name=$1 port=$2
 	shift 2
@@ -151,8 +152,8 @@ start_drover() {
 			printf '    url: http://127.0.0.1:%s\n' \
 			    $((backend + i - 1))
 		done
-		# As the others do it.  Slow is what is measured here, not a
-		# reason to give less.
+		# Use round-robin like the other proxies, and keep slow
+		# responses from lowering the concurrency limit.
 		printf 'routes:\n  - policy: round-robin\n'
 		printf '    tpot: 10s\n    ttft: 1m\n'
 		printf 'router:\n  peers: ""\n  listen: 127.0.0.1:%s\n' \
@@ -196,7 +197,7 @@ for kind in plain secure; do
 	done
 done
 
-# The processes of a proxy; rest: those of a droverd but for its router.
+# Print a proxy's process ids.  "rest" means droverd without its router.
 processes() {
 	local pid=${pids[$1.$2]}
 	echo "$pid" $(cat "/proc/$pid/task/$pid/children") |
@@ -222,7 +223,8 @@ keep() {
 	echo "$1 $2 $3" >>"$directory/values"
 }
 
-# load PROXY plain|secure OPTION...: figures in $figures, CPU time in $cpu.
+# load PROXY plain|secure OPTION...: set $figures to the statistics and $cpu to
+# the proxy's CPU time.
 load() {
 	local proxy=$1 kind=$2 before=0
 	shift 2
@@ -245,8 +247,8 @@ figure_of_backend() {
 	curl -sS "127.0.0.1:$backend/mock" | jq "$1"
 }
 
-# Prints how many streams run: all, or those that do after a while, for on a
-# slow machine a limit of the router may hold some back.
+# Wait for all streams and print how many are running.  On a slow machine, the
+# router's limit may hold some back.
 await_streams() {
 	local tries=100 running=0
 	while [ "$running" -lt "$streams" ] && [ "$tries" -gt 0 ]; do
@@ -261,8 +263,8 @@ none_runs() {
 	[ "$(figure_of_backend .running)" -eq 0 ]
 }
 
-# Many streams at once: what each of their tokens takes, and what each of them
-# adds to the memory of a proxy that has had none before.
+# With many concurrent streams, measure the CPU time per token and, in the first
+# round, the memory per stream.
 streams() {
 	local proxy=$1 kind=$2 before made idle_kb running
 	local -n ports=$kind
@@ -274,7 +276,7 @@ streams() {
 	running=$(await_streams)
 	before=$(cpu_us "$proxy" "$kind")
 	made=$(figure_of_backend .tokens)
-	sleep "$seconds"	# the measured time itself, not a wait
+	sleep "$seconds"	# the measurement period
 	made=$(($(figure_of_backend .tokens) - made))
 	keep "$kind.cpu_per_token" "$proxy" "$(awk -v made="$made" \
 	    -v us=$(($(cpu_us "$proxy" "$kind") - before)) \
@@ -288,14 +290,14 @@ streams() {
 	await none_runs
 }
 
-# Answers of many megabytes for clients that read slowly.
+# Measure the memory for slow readers of multi-megabyte responses.
 slow_reader() {
 	local proxy=$1 kind=$2 before
 	local -n ports=$kind
 	before=$(memory_kb "$proxy" "$kind")
 	"$tools/open-load" -c 4 -n 4 -k 200000 -b 100000 -t 1 \
 	    "${ports[$proxy]}" >/dev/null &
-	sleep "$seconds"	# they have what they can have
+	sleep "$seconds"	# let the buffers fill
 	keep "$kind.memory_of_slow_reader" "$proxy" \
 	    "$((($(memory_kb "$proxy" "$kind") - before) * 1024 / 4))"
 	kill $!
@@ -329,7 +331,7 @@ round() {
 	done
 }
 
-# The median of each measure, and that of drover against each other.
+# Print the median of each measurement, and drover's ratio to each other proxy.
 print() {
 	sort -k 1,2 -k 3,3g "$directory/values" | awk '
 	function end() {
@@ -379,7 +381,7 @@ for _ in $(seq "$rounds"); do
 	round plain
 	round secure
 done
-# Last: it leaves memory behind.
+# Run this last, because the proxies keep the memory.
 for proxy in ${proxies/relay}; do
 	slow_reader "$proxy" plain
 done

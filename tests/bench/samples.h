@@ -1,4 +1,4 @@
-/* How long each of many took, and what is typical of them. */
+/* Collect durations and compute their percentiles. */
 #ifndef DROVER_BENCH_SAMPLES_H
 #define DROVER_BENCH_SAMPLES_H
 
@@ -11,9 +11,9 @@ struct samples {
 	uint32_t	count;
 };
 
-/* Of a clock that does not step. */
+/* Return the monotonic time in microseconds. */
 double	samples_now_us(void);
-/* Those past the last place are left out. */
+/* Add a sample.  Samples beyond SAMPLES_MAX are dropped. */
 void	samples_keep(struct samples *samples, double us);
 double	samples_percentile(struct samples *samples, double share);
 

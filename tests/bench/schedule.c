@@ -1,8 +1,8 @@
 /*
- * What a decision of the schedule costs with a thousand backends that have
- * twenty models each, against a bare look for the least busy of them; and
- * what its limits are worth, against the same servers with the right one and
- * without, see goodput.h.  One JSON object a line.
+ * Measure the cost of a scheduling decision with 1000 backends of 20 models
+ * each, against a plain scan for the least busy backend.  Also measure the
+ * goodput of the adaptive limits, against the best fixed limit and against no
+ * limit; see goodput.h.
  */
 #include <malloc.h>
 #include <math.h>
@@ -18,7 +18,7 @@
 #define BACKENDS	1000
 #define MODELS		20
 #define TICKETS		26000	/* 24000 have a slot */
-#define SEEDS		20	/* the best of ten limits is else one of luck */
+#define SEEDS		20	/* fewer would favour a lucky limit */
 
 static struct schedule_backend backends[BACKENDS];
 static struct schedule_model models[BACKENDS * MODELS];
@@ -44,7 +44,7 @@ print(const char *name, double value, const char *unit, const char *peer,
 	    ratio);
 }
 
-/* One in ten is here; of each model three in ten are loaded. */
+/* One backend in ten is local, and three models in ten are loaded. */
 static struct schedule *
 make(void)
 {
@@ -92,7 +92,7 @@ ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket_ask(schedule, ticket, now_ms);
 }
 
-/* One ends and another comes, while there are so many. */
+/* Return the time to end one request and start another, with count requests. */
 static double
 measure_requests(struct schedule *schedule, size_t count, size_t rounds)
 {
@@ -118,7 +118,7 @@ measure_requests(struct schedule *schedule, size_t count, size_t rounds)
 	return start;
 }
 
-/* The least one can do: a counter for each backend that has the model. */
+/* The baseline: scan one counter per backend. */
 static double
 measure_bare(size_t rounds)
 {
@@ -165,7 +165,7 @@ costs(size_t rounds)
 
 #define GPU	.alone_ms = 23.4, .each_ms = 2.4
 
-/* With the time for a token that is wanted, 60 ms, and a quarter more. */
+/* The limit per token is the target of 60 ms plus a quarter. */
 static const struct goodput_scene scenes[] = {
 	{ "short waits", 1, GPU, .useful = 12, .tokens = 130, .spread = 0.8,
 	    .prompt = 300, .calm = 0.9, .overload = 1.7,
@@ -204,7 +204,7 @@ static const struct goodput_scene scenes[] = {
 	    .spread = 0.6, .prompt = 300, .calm = 0.2, .overload = 0.6,
 	    .duration_ms = 1200000, .queue_ms = 10000, .good_ttft_ms = 10000,
 	    .good_tpot_ms = 75 },
-	/* There half as much again as alone is fine. */
+	/* On a CPU, 1.5 times the unloaded time per token is the target. */
 	{ "a CPU", 1, .alone_ms = 60, .each_ms = 45, .tokens = 100,
 	    .spread = 0.6, .prompt = 100, .calm = 0.1, .overload = 0.25,
 	    .duration_ms = 2400000, .queue_ms = 10000, .good_ttft_ms = 10000,
@@ -231,7 +231,7 @@ static const struct goodput_scene scenes[] = {
 	    .prompt = 500, .whole = true, .calm = 3, .overload = 12,
 	    .duration_ms = 600000, .queue_ms = 4000, .good_ttft_ms = 4000,
 	    .good_tpot_ms = 60 },
-	/* Beyond 9 of them a token takes longer than is wanted. */
+	/* With more than 9 streams, a token exceeds the target. */
 	{ "two models, no knee", 1, true, .alone_ms = 30, .each_ms = 3.75,
 	    .tokens = 300, .spread = 0.8, .prompt = 1000, .calm = 0.25,
 	    .overload = 0.9, .duration_ms = 1200000, .queue_ms = 5000,
@@ -250,7 +250,7 @@ mean_of_seeds(const struct goodput_scene *scene, enum goodput_way way,
 	return sum;
 }
 
-/* Of one that nobody knows before. */
+/* Return the goodput of the best fixed limit, chosen in hindsight. */
 static double
 with_right_limit(const struct goodput_scene *scene, unsigned int seeds)
 {

@@ -1,6 +1,6 @@
 /*
- * What the console does each second with a cluster of 2000 nodes, against
- * one percent of a core: it takes in the values, and draws a screen.
+ * Measure the console's work per second for a cluster of 2000 nodes: updating
+ * its values and drawing a screen.  The goal is one percent of a core.
  */
 #include <locale.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "tests/unit/ui/cluster.h"
 
 #define NODES		2000
-#define GOAL_MS		10.0	/* a second */
+#define GOAL_MS		10.0	/* per second */
 
 static double
 now_ms(void)

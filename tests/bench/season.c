@@ -1,11 +1,12 @@
 /*
- * bench-season [-d DAYS] [FILE ...]: the forecast of drover-capacity(7)
- * against "the same as last week", DAYS ahead, 7 when not given.
+ * bench-season [-d DAYS] [FILE ...]: compare the forecast of
+ * drover-capacity(7) with "the same as last week", DAYS ahead (default 7).
  *
- * A file is CSV with a heading: UNIX time, then a series a column.  Each is
- * made into hourly means, and forecast from every day on which two weeks lie
- * behind and DAYS ahead.  Ratios are of mean absolute errors, the geometric
- * mean over the series.  Without a file the series is made here.
+ * A file is CSV with a header, UNIX time in the first column and one series in
+ * each other column.  Each series is reduced to hourly means, and forecast
+ * from every day that has two weeks before it and DAYS after it.  The results
+ * are ratios of mean absolute errors, as a geometric mean over the series.
+ * Without a file, a synthetic series is used.
  */
 #include <math.h>
 #include <stdbool.h>
@@ -49,7 +50,7 @@ holds(const struct season_band *band, double value)
 	return value >= band->low && value <= band->high;
 }
 
-/* Hours that either side lacks count for neither. */
+/* Skip hours in which the actual value or the baseline is missing. */
 static void
 compare(const double *next, const struct season_forecast *forecast,
     struct season_errors *errors)
@@ -80,7 +81,7 @@ compare(const double *next, const struct season_forecast *forecast,
 	errors->peaks_above += highest > peak->high;
 }
 
-/* So that a series that one side has exactly does not decide alone. */
+/* Clamp the ratio, so that one perfectly predicted series cannot dominate. */
 static double
 log_ratio(double error, double peer)
 {
@@ -104,7 +105,7 @@ score_series(const double *values, size_t count, struct season_score *score)
 		seconds += now_s() - begin;
 		compare(values + origin, &forecast, &errors);
 	}
-	/* A constant is no test. */
+	/* Skip constant series. */
 	if (errors.peak_peer == 0 || errors.hourly_peer == 0)
 		return;
 	score->series++;
@@ -154,7 +155,7 @@ score_file(FILE *file, struct season_score *score)
 	}
 }
 
-/* Working days, growth and noise. */
+/* Score a synthetic series with working days, growth and noise. */
 static void
 score_made(struct season_score *score)
 {

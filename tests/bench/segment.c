@@ -1,10 +1,10 @@
 /*
- * The segment: publishing, reading whole, looking up, refreshing, attaching.
- * 2000 rows of 512 B.  Then how the core names rows for it: twice as many may
- * cost little more than twice as much.  Each figure is the median of batches;
- * its peer is measured in the same run, batch by batch in turn, on the same
- * bytes.  One JSON object a line; ratio is value/peer, for speeds of reading
- * peer/value (1 is the speed of memcpy).
+ * Measure segment operations on 2000 rows of 512 bytes: publishing, reading
+ * the whole table, lookups, cache refreshes and attaching.  Also check that
+ * naming twice as many rows in the core costs little more than twice as much.
+ * Each result is the median of several batches, which alternate with those of
+ * the baseline on the same data.  The ratio is value/peer, except for read
+ * speed, where it is peer/value and 1 means as fast as memcpy.
  */
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -65,9 +65,9 @@ struct subject {
 	void		(*run)(uint32_t);
 	void		(*peer)(uint32_t);
 	uint32_t	 argument;
-	uint32_t	 repeat;	/* in a batch */
-	double		 scale;		/* of ns to the unit */
-	int		 speed;		/* ratio as speed */
+	uint32_t	 repeat;	/* runs per batch */
+	double		 scale;		/* ns per unit */
+	int		 speed;		/* invert the ratio */
 };
 
 static double
@@ -128,7 +128,7 @@ publish(uint32_t count)
 		abort();
 }
 
-/* The limit: the same rows changed and copied, with no reader in mind. */
+/* The baseline: change and copy the same rows without synchronization. */
 static void
 copy_rows(uint32_t count)
 {
@@ -240,7 +240,7 @@ map_only(uint32_t argument)
 	close(file);
 }
 
-/* As when a node joins that has many models. */
+/* Name new rows, as when a node with many models joins. */
 static void
 name_new(uint32_t count)
 {

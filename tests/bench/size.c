@@ -1,9 +1,9 @@
 /*
- * What a large cluster costs each second: twice the models, backends or nodes
- * are to cost at most 2.2 times as much.  The core puts the rows of all nodes
- * together, publishes them and tells them on; a router takes them over; and
- * who asks for a list of all models has those found that have them.  One JSON
- * object a line; ratio: against half of them.
+ * Measure how the work per second scales.  Doubling the models, backends or
+ * nodes should cost at most 2.2 times as much.  The parts are the core
+ * merging, publishing and forwarding the rows of all nodes, the router loading
+ * them, and the choice of backends for a model list.  The ratio is relative to
+ * half the size.
  */
 #include <math.h>
 #include <stdio.h>
@@ -24,13 +24,13 @@
 
 struct size {
 	unsigned int	nodes;
-	unsigned int	backends;	/* of a node */
-	unsigned int	models;		/* of a backend */
+	unsigned int	backends;	/* per node */
+	unsigned int	models;		/* per backend */
 };
 
 static struct size size;
 static struct table_image tables[DROVER_TABLES];
-static struct report *reports;		/* of each node */
+static struct report *reports;		/* one per node */
 static struct report view;
 static struct publisher publisher;
 static char path[64];
@@ -61,7 +61,7 @@ make_model(struct drover_model_row *row, unsigned int node,
     unsigned int backend, unsigned int model)
 {
 	memset(row, 0, sizeof(*row));
-	/* Half of them are everywhere. */
+	/* Half of the models exist on every backend. */
 	snprintf(row->name, sizeof(row->name), "model%u-%u:8b",
 	    model % 2 == 0 ? 0 : node * size.backends + backend, model);
 	snprintf(row->backend, sizeof(row->backend), "ollama%u", backend);
@@ -72,7 +72,7 @@ make_model(struct drover_model_row *row, unsigned int node,
 	row->memory = row->memory_gpu = row->context = NAN;
 }
 
-/* What is sampled is another each time. */
+/* Set the node's row, whose sampled values change every second. */
 static void
 name_node(unsigned int node, double cpu)
 {
@@ -149,7 +149,7 @@ end_core(void)
 		table_image_free(&tables[i]);
 }
 
-/* A second of the core of a member. */
+/* Do one second's work of a member's core. */
 static void
 show_all(void)
 {
@@ -231,7 +231,7 @@ end_router(void)
 	free(offered);
 }
 
-/* After each version of core.seg. */
+/* Do the router's work for a new version of core.seg. */
 static void
 take_table(void)
 {
@@ -249,7 +249,7 @@ take_table(void)
 	require(catalog_build(&catalog, &rows) == 0);
 }
 
-/* For a list of all models. */
+/* Choose the backends to query for a list of all models. */
 static void
 choose_backends(void)
 {
@@ -270,7 +270,7 @@ static const struct part {
 };
 #define PARTS	(sizeof(parts) / sizeof(parts[0]))
 
-/* The shortest of some rounds; the first makes what the others have. */
+/* Return the shortest time of several rounds, after one warm-up round. */
 static double
 measure(void (*run)(void))
 {

@@ -1,8 +1,7 @@
 /*
- * What an applied entry costs: decided, stored in a transaction of its
- * own, taken into the model; against SQLite alone, which stores the same
- * rows in transactions of the same shape in the same run.  One JSON object
- * a line.
+ * Measure the cost of applying a log entry: the rules, its own transaction,
+ * and the model update.  The baseline is SQLite storing the same rows in the
+ * same transactions.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +24,7 @@ static struct changes recorded[ENTRIES_MAX];
 static double took_us[ENTRIES_MAX];
 
 struct figures {
-	double	rate;			/* entries a second */
+	double	rate;			/* entries per second */
 	double	p50_us;
 	double	p99_us;
 };
@@ -96,7 +95,7 @@ figures_of(int entries)
 	return figures;
 }
 
-/* The rows of each entry, for SQLite alone to write. */
+/* Record the row changes of each entry for the baseline. */
 static void
 record(int entries)
 {
@@ -134,7 +133,9 @@ measure_bare(int entries)
 	return figures_of(entries);
 }
 
-/* batch 0: nothing on disk; 1: a transaction for each entry. */
+/*
+ * batch is the number of entries per transaction.  With 0, nothing is stored.
+ */
 static struct figures
 measure_applied(int entries, int batch)
 {
@@ -168,7 +169,7 @@ measure_applied(int entries, int batch)
 	return figures_of(entries);
 }
 
-/* Opening with all its checks, in us, and SQLite's check of the same. */
+/* Time state_open() with its checks, and SQLite's integrity check, in us. */
 static void
 measure_open(double *ours, double *bare)
 {
@@ -225,7 +226,7 @@ main(int argc, char **argv)
 		return 1;
 	snprintf(path, sizeof(path), "%s/state", directory);
 	record(entries);
-	/* In turn, so that what else the machine does hits all alike. */
+	/* Alternate the variants, so that other load affects them alike. */
 	for (i = 0; i < rounds; i++) {
 		keep_best(&bare, measure_bare(entries));
 		keep_best(&applied, measure_applied(entries, 1));

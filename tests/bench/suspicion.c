@@ -1,7 +1,7 @@
 /*
- * What it costs to suspect: something heard of each of 2000 nodes three
- * times a second, and a look at all of them every half second, as a share of
- * a core, against the hundredth that it may take.  One JSON object a line.
+ * Measure the failure detector with 2000 nodes, three messages per node and
+ * second, and a check of all nodes every half second.  The goal is one percent
+ * of a core.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 
 #define NODES		2000
 #define TICK_MS		500
-/* Two heartbeats and a report, in a second. */
+/* Two heartbeats and one report per second. */
 #define HEARD		3
 #define GOAL_PERCENT	1.0
 

@@ -1,8 +1,7 @@
 /*
- * What an answer of the API over TLS costs its caller, on a connection that
- * is kept and on a new one each time, against a process that does no more
- * than speak TLS with the same certificate and write the same bytes, in the
- * same run.  One JSON object a line.
+ * Measure the latency of the management API over TLS, on a persistent
+ * connection and with a new connection per request.  The baseline is a process
+ * that only sends the same response over TLS with the same certificate.
  */
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -44,7 +43,7 @@ path_of(char *path, size_t size, const char *name)
 	snprintf(path, size, "%s/%s", directory, name);
 }
 
-/* A socket that listens at a free port. */
+/* Return a socket that listens on a free port. */
 static int
 listen_anywhere(int *port)
 {
@@ -61,7 +60,7 @@ listen_anywhere(int *port)
 	return listener;
 }
 
-/* The API, until it is killed. */
+/* Serve the API until the process is killed. */
 static void
 serve_api(int port, int ready)
 {
@@ -100,7 +99,7 @@ echo(SSL *ssl, const char *answer, size_t length)
 			return;
 }
 
-/* The peer: one connection at a time, until it is killed. */
+/* Run the baseline server, one connection at a time, until it is killed. */
 static void
 serve_echo(int listener, const char *answer, size_t length)
 {
@@ -157,7 +156,7 @@ hang_up(SSL *ssl)
 	close(descriptor);
 }
 
-/* The whole answer, which one record holds; its length. */
+/* Send a request and read the one-record response.  Returns its length. */
 static size_t
 ask(SSL *ssl, char answer[ANSWER_BYTES])
 {
@@ -177,7 +176,7 @@ compare(const void *left, const void *right)
 	return (a > b) - (a < b);
 }
 
-/* Microseconds an answer, the median of rounds. */
+/* Return the median time per request over all rounds, in microseconds. */
 static double
 measure(int port, int count, int kept)
 {
@@ -247,7 +246,7 @@ main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	strcpy(directory, "/tmp/drover-bench-XXXXXX");
 	require(mkdtemp(directory) != NULL && pipe(ready) == 0, "directory");
-	/* The API binds it itself: free a moment ago. */
+	/* Find a free port for the API to bind. */
 	close(listen_anywhere(&port));
 	api = fork();
 	if (api == 0)

@@ -1,35 +1,38 @@
 #!/bin/bash
-# What the knobs are worth on a real llama-server that is given nothing but its
-# model: tuning_LOAD is the goodput, in tokens of whole answers a second, against
-# that of its defaults; lower is the lower 95 % bound of the ratio.
+# Measure the benefit of tuning on a real llama-server with default options.
+# tuning_LOAD is the goodput, in tokens of complete responses per second,
+# relative to the defaults.  "lower" is the lower 95% confidence bound of the
+# ratio.
 #
-# For each load the values of knobs.def are walked as the tuner does, a step at a
-# time, but by six rounds each, and without droverd.  What that ends with is then
-# measured anew beside the defaults, in pairs that take turns in going first; no
-# round is left out.  In a round all clients ask at once.
+# For each load, the values in knobs.def are tried one step at a time as the
+# tuner does, but with six rounds per step and without droverd.  The result is
+# then measured again next to the defaults, in pairs of alternating order, and
+# no round is discarded.  In a round, all clients send a request at once.
 #
-# The loads, and why the defaults might serve them badly:
-#	chat		short requests, more than there are slots
-#	agents		the same with a prompt that all share
-#	documents	prompts that are read once
-#	crowd		more people than slots, who wait for the first token: only
-#			answers within the defaults of routes[].ttft and tpot count
-#	conversations	more histories than slots to keep them
-#	beside		chat, while other work keeps half of the processors busy
-#	confined	chat, with half of the processors, as in a container
-#	second		chat, while a second llama-server works without a pause
-# A round in which no answer counts is taken for one with a single such answer.
+# The loads are:
+#	chat	       short requests, more than there are slots
+#	agents	       the same with a shared prompt
+#	documents      long prompts that are used once
+#	crowd	       more clients than slots; only responses within the
+#		       default routes[].ttft and tpot count
+#	conversations  more chat histories than slots to cache them
+#	beside	       chat, while other work uses half of the CPUs
+#	confined       chat on half of the CPUs, as in a container
+#	second	       chat, while a second llama-server is busy
 #
-# Usage: tuning.sh [--smoke]; the programs are taken from PATH.  TUNING_LOADS are
-# those that are run, TUNING_KNOBS those that are walked, TUNING_PAIRS is from 2
-# to 10, TUNING_MODEL a GGUF file in the place of one of 17 million random
-# weights.  TUNING_GIVEN are options for both sides: on a busy machine several
-# threads only wait for each other.  TUNING_SERVER is a llama-server in the place
-# of that of the tests, which is built without vector instructions.
+# A round in which no response counts is scored as if one did.
+#
+# Usage: tuning.sh [--smoke].  The programs are taken from PATH.  TUNING_LOADS
+# and TUNING_KNOBS select the loads and parameters, and TUNING_PAIRS is from 2
+# to 10.  TUNING_MODEL is a GGUF file to use instead of a model with 17 million
+# random weights.  TUNING_GIVEN adds options to both sides, for example one
+# thread on a busy machine.  TUNING_SERVER replaces the tests' llama-server,
+# which is built without vector instructions.
 set -u
 source=$(cd "$(dirname "$0")/../.." && pwd)
-# Name, clients; tokens of the prompt that all share, of the history of each, of
-# what is new, of an answer; and what else holds.
+# Each load has a name, the number of clients, the token counts of the shared
+# prompt, the history, the new input and the response, and an optional
+# condition.
 loads=('chat 16 0 0 4 12' 'agents 12 128 0 4 8' 'documents 4 0 0 64 4'
     'crowd 12 0 0 8 64 objective' 'conversations 8 0 192 4 8'
     'beside 4 0 0 4 12 neighbours' 'confined 4 0 0 4 12 confined'
@@ -55,7 +58,7 @@ is_settled() {
 	gone "$last" || answers_at "http://127.0.0.1:$port/health"
 }
 
-# serve OPTION...: sets port and last; false: it does not start so.
+# serve OPTION...: start a server and set port and last.  Fails if it exits.
 serve() {
 	port=$(free_port)
 	# shellcheck disable=SC2086
@@ -63,7 +66,7 @@ serve() {
 	    -m "$model" ${TUNING_GIVEN:-} "$@"
 	await 600 'llama-server to serve or to end' is_settled
 	! gone "$last" || return 1
-	# The first round reads the model, and the prompts that stay.
+	# The first round loads the model and caches the shared prompts.
 	answer=1 round "$port" >/dev/null
 }
 
@@ -76,8 +79,8 @@ letters() {
 	tr -dc '[:lower:]' </dev/urandom | head -c "$1"
 }
 
-# round PORT: its goodput.  Each letter is a token.  What a server did not spend
-# on the tokens of an answer has passed before the first.
+# round PORT: run one round and print its goodput.  Each letter is one token.
+# The time to first token is the total time minus the generation time.
 round() {
 	local asks=() begin end i took
 	rm -f "$work"/answer.*
@@ -100,7 +103,7 @@ round() {
 	    ([length, 1] | max) * $answer / (${end/,/.} - ${begin/,/.})"
 }
 
-# score PORT: of a step, the geometric mean of its rounds.
+# score PORT: print the geometric mean of the rounds of one step.
 score() {
 	for _ in $(seq "$rounds"); do
 		round "$1"
@@ -124,7 +127,7 @@ start_second() {
 	neighbours=("$last" "${neighbours[@]}")
 }
 
-# The options for the values that are set.
+# Print the server options for the current values.
 options() {
 	local knob
 	for knob in "${!value[@]}"; do
@@ -133,13 +136,13 @@ options() {
 	done
 }
 
-# field_of KNOB N: of its row in knobs.def, cut at the quotes.
+# field_of KNOB N: print field N of the row in knobs.def, split at quotes.
 field_of() {
 	grep -A1 "^KNOB([A-Z]*, \"$1\"" "$source/include/drover/tables/knobs.def" |
 	    tr -d '\n' | cut -d '"' -f "$2"
 }
 
-# beyond KNOB cat|tac: its values above, or below, the default.
+# beyond KNOB cat|tac: print the values above (cat) or below (tac) the default.
 beyond() {
 	local usual
 	case $1 in
@@ -152,7 +155,7 @@ beyond() {
 	    sed "0,/^$usual\$/d"
 }
 
-# walk KNOB cat|tac: as long as a step gains 2 %; false: none did.
+# walk KNOB cat|tac: keep stepping while each step gains 2%.  Fails if none did.
 walk() {
 	local next kept='' got
 	for next in $(beyond "$1" "$2"); do
@@ -183,7 +186,7 @@ measure() {
 	done
 }
 
-# Student's t for 97.5 %, by degrees of freedom, of the logarithms.
+# The bound uses Student's t distribution (97.5%) on the log ratios.
 report() {
 	jq -sc --arg name "tuning_$name" --arg options "$(options)" '
 	    def mean: add / length; def short: . * 100 | round / 100;

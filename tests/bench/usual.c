@@ -1,7 +1,6 @@
 /*
- * What it costs to know what is usual: processor time and bytes for one
- * metric of an idle node, against the goals of 1 us and 4 KB.  One JSON
- * object a line.
+ * Measure the CPU time and memory of the anomaly baseline for one metric of an
+ * idle node.  The goals are 1 us and 4 KB.
  */
 #include <stdio.h>
 #include <string.h>
@@ -29,7 +28,7 @@ print(const char *name, double value, const char *unit, double goal)
 	    value / goal);
 }
 
-/* For one metric of one row; making the rows is not counted. */
+/* Return the time per metric and row, excluding the generation of the rows. */
 static double
 step_ns(struct made_node *node, int64_t step_ms, int rounds)
 {

@@ -1,4 +1,4 @@
-/* By itself, as the C library's header of TCP is older than the kernel's. */
+/* This has its own file because it needs the kernel's newer struct tcp_info. */
 #include "wire.h"
 
 #include <linux/tcp.h>

@@ -1,10 +1,10 @@
-/* What a connection has cost on the wire, without the heads of TCP. */
+/* Count the bytes transferred on a connection, without TCP headers. */
 #ifndef DROVER_BENCH_WIRE_H
 #define DROVER_BENCH_WIRE_H
 
 #include <stdint.h>
 
-/* Bytes of a TCP socket, both ways; 0: the kernel does not tell. */
+/* Return the bytes sent and received on a TCP socket, or 0 if unknown. */
 uint64_t	wire_bytes(int descriptor);
 
 #endif
