@@ -1,9 +1,9 @@
-# A Debian that has nothing but apt and sudo, for tests that install into it.
-# mmdebstrap makes it from the apt sources of this machine, and each test
-# unpacks its own copy from a cache.  Everything in it runs in a mount and a
-# process namespace, so no mount or process is left when the copy is removed.
+# A minimal Debian root with only apt and sudo, for installation tests.
+# mmdebstrap builds it from this machine's apt sources, and each test unpacks
+# its own copy from a cache.  Everything in it runs in a mount and a PID
+# namespace, so no mount or process is left when the copy is removed.
 #
-# The script that includes this file defines inside(), which is the test, and
+# The script that sources this file defines inside(), which is the test, and
 # inputs(), which prints everything that its result depends on.
 # shellcheck shell=bash
 set -eu
@@ -29,7 +29,7 @@ skip()
 	exit 77
 }
 
-# Inside: the namespaces are made, $1 is the root.
+# Run a command in $root.  Call this only inside the namespaces.
 in_root()
 {
 	chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin \

@@ -1,7 +1,7 @@
 #!/bin/bash
-# bare-package.sh: the Debian packages, built here, in a Debian that has
-# nothing but apt: installed, upgraded with what drover knows, removed, and
-# purged without a trace.
+# Build the Debian packages and test them in a minimal Debian root.  They must
+# install, keep drover's state across an upgrade and a removal, and leave
+# nothing behind when purged.
 . "$(dirname "$0")/bare-library.sh"
 
 inputs()
@@ -11,7 +11,7 @@ inputs()
 	package_versions build package root
 }
 
-# The same as a later version.
+# Repackage a .deb with a higher version number.
 make_later()
 {
 	local later=$work/later
@@ -39,7 +39,7 @@ prepare()
 	say "$(basename "$package") is made, after $SECONDS s"
 }
 
-# There is no service manager: what the unit starts is started by hand.
+# The root has no service manager, so start droverd directly.
 start_daemon()
 {
 	in_root droverd --service >>"$root/droverd.log" 2>&1 &

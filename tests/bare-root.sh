@@ -1,7 +1,7 @@
 #!/bin/bash
-# bare-root.sh: both commands in a Debian that has nothing but apt and
-# sudo, as an ordinary user, so that nothing installed by hand on the
-# machine where drover is worked on hides a missing package.
+# Run quickstart and tests/run as an ordinary user in a Debian root that has
+# only apt and sudo.  Packages that were installed by hand on the development
+# machine then cannot hide a missing dependency.
 . "$(dirname "$0")/bare-library.sh"
 user=newcomer
 
@@ -52,8 +52,8 @@ make_user()
 	in_root chown -R visitor: /home/visitor/drover
 }
 
-# The user's processes, but for su and this script's own; one that has ended
-# and waits for the machine's init does not run.
+# Fail if the user still has a process, other than a zombie, or a runtime
+# directory.
 assert_nothing_runs()
 {
 	local status uid
@@ -70,7 +70,7 @@ assert_nothing_runs()
 	    fail "left behind after $1: /tmp/drover-$uid"
 }
 
-# Whoever may not install is told so, and told what to do.
+# A user who cannot install packages is told what to do.
 check_without_sudo()
 {
 	local output status=0
@@ -117,7 +117,7 @@ check_tests()
 	tail -n 1 "$root/home/$user/tests" |
 	    grep -qE '^[1-9][0-9]* passed, 0 failed' ||
 	    fail "the closing line is $(tail -n 1 "$root/home/$user/tests")"
-	# The plain form would be read as this run's own total.
+	# Prefix the line, or it would be mistaken for this run's own total.
 	say "inside: $(tail -n 1 "$root/home/$user/tests")"
 	assert_nothing_runs "tests/run --quick"
 }

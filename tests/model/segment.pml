@@ -1,26 +1,27 @@
 /*
- * The protocol of the segment, for spin(1): one writer that may die at any
- * store, one reader, blocks that are used again.
+ * A spin(1) model of the segment protocol, with one writer that may die at any
+ * store, one reader, and blocks that are reused.
  *
- * Spin steps are sequentially consistent; the weaker order of real
- * processors is put in by hand.  Stores between two fences of the writer
- * are made in every order, and so are loads between two fences of the
- * reader (but for an address that must be known first).  A mutant that
- * leaves a fence out therefore has its stores or loads on both sides mixed,
- * whether or not the processor at hand would do so.
+ * Spin is sequentially consistent, so the weaker ordering of real CPUs is
+ * modelled explicitly.  The writer's stores between two fences happen in every
+ * order, and so do the reader's loads, except where a load provides an
+ * address.  A mutant that omits a fence therefore mixes the accesses on both
+ * sides of it, whether or not the current CPU would.
  *
- * A version is a root block that names leaves A (words 0 and 1) and B (word
- * 0); every transaction replaces all three blocks, and writes its version
- * into every word.
+ * A version is a root block that points to the leaves A (words 0 and 1) and B
+ * (word 0).  Every transaction replaces all three blocks and writes its
+ * version into every word.
  *
- * MUTANT 0  the protocol as it is
- *	  1  reader: version from the root block, not from the root word
- *	  2  writer: no fence after storing the horizon
- *	  3  reader: no fence before loading the horizon
- *	  4  writer: root stored without release
- *	  5  reader: horizon not looked at
- *	  6  writer: replaced blocks tagged with the version before
- *	  7  writer: replaced blocks queued before the root is stored
+ * The values of MUTANT are:
+ *
+ *	0  the real protocol
+ *	1  reader: takes the version from the root block, not the root word
+ *	2  writer: no fence after storing the horizon
+ *	3  reader: no fence before loading the horizon
+ *	4  writer: stores the root without release ordering
+ *	5  reader: ignores the horizon
+ *	6  writer: tags replaced blocks with the previous version
+ *	7  writer: queues replaced blocks before storing the root
  */
 #ifndef MUTANT
 #define MUTANT	0
@@ -28,7 +29,7 @@
 
 #define LEAVES		5
 #define ROOTS		3
-#define VERSIONS	4	/* the last one published */
+#define VERSIONS	4	/* the last version to publish */
 #define IN_USE		255
 
 /* The segment. */
@@ -41,9 +42,9 @@ byte block_b[ROOTS];
 byte word0[LEAVES];
 byte word1[LEAVES];
 
-/* The writer's own. */
+/* The writer's private state. */
 byte version = 1;
-byte last_leaf[LEAVES];		/* version that used it last, or IN_USE */
+byte last_leaf[LEAVES];		/* last version to use it, or IN_USE */
 byte last_root[ROOTS];
 
 #if MUTANT == 6
@@ -93,8 +94,9 @@ inline raise(needed)
 }
 
 /*
- * Each store waits for what a fence puts before it: those into a block for
- * the horizon that warns of them, the root for everything.
+ * The guards model the fences.  A store into a block waits until the horizon
+ * has been raised for that block, and the store of the root waits for all
+ * others.
  */
 proctype writer()
 {
@@ -162,8 +164,8 @@ proctype writer()
 }
 
 /*
- * Wherever the writer is, and so wherever it may be killed: what the root
- * names is whole, and a reader will find it valid.
+ * At any point of the writer, and so wherever it is killed, the root must
+ * refer to a complete version that a reader accepts.
  */
 proctype survivor()
 {
@@ -207,7 +209,7 @@ proctype reader()
 		od;
 		atomic {
 #if MUTANT == 1
-			/* Not even of one version, let alone of v. */
+			/* Only require that the words come from one version. */
 			assert(h > bv || (x0 == x1 && x1 == y0))
 #elif MUTANT == 5
 			assert(x0 == v && x1 == v && y0 == v)
@@ -218,7 +220,7 @@ proctype reader()
 	od
 }
 
-/* Version 1 stands: root 0, leaves 0 and 1. */
+/* Start with version 1 in root 0 and leaves 0 and 1. */
 init
 {
 	atomic {
