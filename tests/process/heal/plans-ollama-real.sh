@@ -1,8 +1,8 @@
 #!/bin/bash
-# A real Ollama dies.  Where the configuration does not name it drover plans
-# nothing that it cannot do, and says what would let it; where it knows how, the
-# model is in memory again before the first request comes, and none is refused
-# while it is seen whether it helped.
+# Check healing when a real Ollama dies.  If the backend is not in the
+# configuration, drover plans no repair that it cannot perform, and says what to
+# configure.  If the backend has a command, the restart reloads the model before
+# the first request, and no request is refused during verification.
 . "$(dirname "$0")/../lib/library.sh"
 . "$(dirname "$0")/../lib/healing-library.sh"
 real_install
@@ -31,11 +31,11 @@ policies:
   - name: by-itself
     stage: auto
 END
-# Found where Ollama itself would listen.
+# Discovery finds the server through OLLAMA_HOST.
 export OLLAMA_HOST=127.0.0.1:$real_port
 launch
 await 30 "it is found" repair unlisted
-# Backends are shown before the log is read.
+# Backends are shown before the shared state is loaded.
 await 30 "the state is ready" eval '"$ctl" -j cluster |
     jq -e ".state.feature_level >= 5"'
 "$ctl" simulate --inject backend.crash@n1/ollama --approve \
@@ -51,7 +51,7 @@ await 180 "a person is called" fault backend.crash '.state == "escalated"'
 "$ctl" audit >"$work/audit"
 grep -q 'see drover-backend-down(7); .*drover.conf(5)' "$work/audit" ||
     fail "it does not say what would help: $(cat "$work/audit")"
-# A hook may know what to do with its models.
+# Hooks change which repairs are available.
 mkdir "$work/hooks"
 touch "$work/hooks/model.load"
 await 10 "the hook is seen" repair none
@@ -61,7 +61,7 @@ rm -r "$work/hooks"
 finish
 unset OLLAMA_HOST
 
-# The same, and drover knows how.
+# Repeat with a configured restart command.
 rm -rf "$work/state"
 mkdir -m 0700 "$work/state"
 cat >>"$work/drover.conf" <<END
@@ -75,7 +75,7 @@ launch
 await 60 "drover starts it" backend_is up
 await 10 "it says how" repair command
 real_post /api/generate "$short" >"$work/first.log"
-# A server at rest is asked every 10 s.
+# An idle server is probed every 10 s.
 await 40 "the model is in memory" eval '"$ctl" -j models |
     jq -e ".models[] | select(.state == \"loaded\")"'
 kill -KILL "$(server)"
@@ -89,7 +89,7 @@ id=$("$ctl" -j plans --ended |
 "$ctl" -j plan "$id" | jq -e 'any(.steps[]; .operation == "release" and
     .state == "done")' >/dev/null ||
     fail "it is held back: $("$ctl" plan "$id")"
-# The row of the backend follows the state of the plan.
+# The backend's row lags behind the state of the plan.
 await 10 "it is shown so" eval '"$ctl" -j backends |
     jq -e ".backends[0].quarantined == \"no\""'
 await 60 "it helped" plan '.state == "succeeded"' backend.crash
