@@ -24,7 +24,7 @@ struct example {
 	float	weight;
 	int	fold;
 	int64_t	at_ms;
-	int64_t	lead_ms;	/* to the failure; 0: none in the horizon */
+	int64_t	lead_ms;	/* time to failure; 0: none in the horizon */
 };
 
 static struct examples {

@@ -60,7 +60,7 @@ while read -r header; do
 	breach "$header: no guard DROVER_..._H"
 done <"$scratch/unguarded"
 
-# shellcheck disable=SC2046 # What pkg-config prints is words to be split.
+# shellcheck disable=SC2046 # Split the output of pkg-config into words.
 tests/lint/files '*.h' | xargs -n 16 -P "$(nproc)" "$CC" -std=c11 \
     -D_GNU_SOURCE -DDROVER_OWN_SOURCE -I. -Iinclude -Idaemon -Ishm -Itests \
     -Iconsole/ui -Iconsole/ctl -Iconsole/verb -Iconsole/stat -Itext \

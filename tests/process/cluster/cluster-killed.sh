@@ -67,7 +67,7 @@ acts_go_on 90
 stop_clients
 # ask_again uses n1, which may have just started, so wait for it.
 await 60 "n1 reaches who leads" has n1 policies '.reply.number == 1000'
-# shellcheck disable=SC2034 # of act, in the library
+# shellcheck disable=SC2034 # for act in cluster-library.sh
 patience=30
 ask_again "$work/acked"
 check_members $nodes

@@ -12,7 +12,7 @@ add_hosts $nodes
 
 # A partition must cause an election, but a stall of a few seconds must not.
 three_voters '  election_timeout: 5s'
-# shellcheck disable=SC2034 # of act, in the library
+# shellcheck disable=SC2034 # for act in cluster-library.sh
 patience=2
 start_client a
 start_client b

@@ -13,7 +13,7 @@ await_keys 4
 stop_node n3
 rm -f "$work"/n[123]/state/cluster/ca.key
 former=$(cat "$work/n1/state/cluster/ca.crt")
-# shellcheck disable=SC2034	# of the client
+# shellcheck disable=SC2034	# for the client
 nodes='n1 n2'
 start_client a
 invited=$(invite n1 --plain --uses 2)

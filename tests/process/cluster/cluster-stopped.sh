@@ -7,7 +7,7 @@
 time_scale 4
 
 three_voters
-# shellcheck disable=SC2034 # of act, in the library
+# shellcheck disable=SC2034 # for act in cluster-library.sh
 patience=1
 start_client a
 start_client b
@@ -76,7 +76,7 @@ for node in n2 n3; do
 	has $node 'events?limit=1000' '[.events[] | select(.kind == "node.down")]
 	    == []' || fail "a death on $node: $(ctl $node events)"
 done
-# shellcheck disable=SC2034 # here each is asked for once
+# shellcheck disable=SC2034 # each request is now sent only once
 patience=30
 ask_again "$work/acked"
 check_members $nodes

@@ -16,7 +16,7 @@ join_node n3 "$patient"
 await 60 "three voters" members n1 voter 3
 
 # Run the console on n3, a follower.
-# shellcheck disable=SC2034 # of console, in the library
+# shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/n3/run"
 open_console 80 24
 see '^drover test  ● ok  3 nodes: 3 up '

@@ -31,7 +31,7 @@ await 30 "europe to answer near" output_has '^ *europe .* up ' \
     "$bin/droverctl" -d "$work/near/run" peers
 export XDG_CONFIG_HOME=$work/config
 
-# shellcheck disable=SC2034 # of the console, in the library
+# shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/near/run"
 open_console 80 24
 see '^▸ near .*● up'

@@ -57,7 +57,7 @@ real_post /api/generate \
     >"$work/first.log"
 await 60 "the model is in memory" eval '"$ctl" -j models |
     jq -e ".models[] | select(.state == \"loaded\")"'
-# shellcheck disable=SC2034 # of console, in the library
+# shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/run"
 open_console 100 24
 # A slow start of Ollama raises a fault for a while.

@@ -11,7 +11,7 @@ join_node n2
 join_node n3
 await 120 "three voters" members n1 voter 3
 await 60 "n3 knows of them" members n3 voter 3
-# shellcheck disable=SC2034 # of console, in the library
+# shellcheck disable=SC2034 # for console-library.sh
 place="-d $work/n3/run"
 open_console 80 24
 await 60 "all is well" output_has '^drover test  ● ok  3 nodes: 3 up ' screen

@@ -74,7 +74,7 @@ if [ -n "$as_another" ] && $as_another "$ctl" -V >/dev/null 2>&1 &&
     unshare -m true 2>/dev/null; then
 	# outside PROGRAM...
 	outside() {
-		# shellcheck disable=SC2016	# of the inner shell
+		# shellcheck disable=SC2016	# the inner shell expands it
 		if unshare -m env -u DROVER_RUNTIME_DIRECTORY sh -c '
 		    mount -t tmpfs drover /run && mkdir -m 0750 /run/drover &&
 		    chgrp daemon /run/drover && exec "$@"' sh \

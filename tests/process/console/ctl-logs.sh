@@ -22,7 +22,7 @@ for word; do
 	esac
 done
 [ "$unit" = fake.service ] || exit 1
-# As it is at one moment: more may come meanwhile.
+# Read one snapshot, because the journal may grow.
 mapfile -t entries <"$DROVER_TEST_DIRECTORY/journal"
 count=${#entries[@]}
 [ "$after" -gt 0 ] || after=$((count > lines ? count - lines : 0))

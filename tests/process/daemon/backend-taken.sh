@@ -117,7 +117,7 @@ await 30 "the backend is up" output_has ' up ' "$bin/droverctl" \
 core=$(pgrep -P "$droverd" -x drover-core)
 kill -STOP "$core"
 end
-# shellcheck disable=SC2016 # it is Perl
+# shellcheck disable=SC2016 # Perl code
 start stranger perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(
     Listen => 5, LocalAddr => "127.0.0.1:$ARGV[0]", ReuseAddr => 1) or die;
     while (my $c = $s->accept) { close $c }' "$port"

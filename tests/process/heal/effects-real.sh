@@ -66,7 +66,7 @@ is_asked() {
 }
 
 for name in ollama old-ollama; do
-	# shellcheck disable=SC2034 # of real.sh
+	# shellcheck disable=SC2034 # for real.sh
 	real_ollama=$real/bin/$name
 	rm -f "$work/tiny"
 	real_start ollama 0

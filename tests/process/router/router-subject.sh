@@ -6,7 +6,7 @@
 
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
-# shellcheck disable=SC2034 # the same
+# shellcheck disable=SC2034 # for cluster-library.sh
 router_lines="  jwks: $work/jwks.json
   audience: drover"
 secret=0123456789abcdef0123456789abcdef
