@@ -17,7 +17,7 @@ about_write(const struct about *about)
 	json_t *object;
 	char *text;
 
-	/* JSON has no room for 64 bits everywhere. */
+	/* Use hex strings: not every JSON parser preserves 64-bit integers. */
 	snprintf(schema, sizeof(schema), "%016" PRIx64, about->schema);
 	snprintf(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
 	object = json_pack("{s:s, s:I, s:I, s:b, s:s, s:s, s:s, s:s, s:s, "
@@ -32,7 +32,7 @@ about_write(const struct about *about)
 	return text;
 }
 
-/* What is not there stays as it is. */
+/* Copy a string member.  If it is missing, text is left unchanged. */
 static int
 take_text(const json_t *object, const char *name, char *text, size_t room)
 {

@@ -1,8 +1,8 @@
 /*
- * What a core says of its node when a link begins: it stays so until the
- * core ends.  As JSON: members that are not known are skipped, and those that
- * are missing are 0 or "", so that each version can say more or less than
- * another.
+ * The description that a core sends of its node when a link is established.
+ * It does not change while the core runs.  It is encoded as JSON.  Unknown
+ * members are ignored and missing ones default to 0 or "", so that versions
+ * with different members can work together.
  */
 #ifndef DROVER_CORE_ABOUT_H
 #define DROVER_CORE_ABOUT_H
@@ -15,25 +15,31 @@
 #define ABOUT_RECOVERIES_BYTES	96
 
 struct about {
-	char		version[33];	/* of its droverd */
-	int64_t		level;		/* the highest that it knows */
-	uint64_t	server;		/* its id in the log */
-	bool		has_log;	/* open, or being opened */
-	char		address[129];	/* HOST:PORT; "": it only dials */
+	char		version[33];	/* droverd version */
+	int64_t		level;		/* highest supported feature level */
+	uint64_t	server;		/* Raft server id */
+	bool		has_log;	/* Raft log is open or opening */
+	char		address[129];	/* HOST:PORT; "" if not listening */
 	char		zone[65];
-	uint64_t	schema;		/* hash of that of its rows */
-	uint64_t	epoch;		/* of its log: cluster/epoch.c */
-	bool		tells_epoch;	/* read: it does */
-	/* The numbers of those that recovered it, one after the other. */
+	uint64_t	schema;		/* hash of its row schema */
+	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
+	bool		tells_epoch;	/* on input: epoch was present */
+	/* Numbers of the nodes that recovered the log, in order. */
 	char		recoveries[ABOUT_RECOVERIES_BYTES];
-	/* That it has the key of the authority, as members do: see
-	   cluster/members.c; "": it has not, or is an older one. */
+	/*
+	 * Proof that the node holds the key of the certificate authority, as
+	 * Raft members do; see cluster/members.c.  Empty if the node lacks the
+	 * key or runs an older version.
+	 */
 	char		proof[AUTHORITY_PROOF_BYTES];
 };
 
-/* To be freed; NULL: no memory. */
+/*
+ * Encode as JSON.  The caller frees the result.  Returns NULL if out of
+ * memory.
+ */
 char	*about_write(const struct about *about);
-/* -EPROTO: it is no such text. */
+/* Parse the JSON text.  Returns 0, or -EPROTO if the text is invalid. */
 int	about_read(struct about *about, const char *text);
 
 #endif

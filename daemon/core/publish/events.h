@@ -1,5 +1,5 @@
 /*
- * The kinds of events, made from tables/events.def.
+ * Event kinds, generated from tables/events.def.
  */
 #ifndef DROVER_CORE_EVENTS_H
 #define DROVER_CORE_EVENTS_H
@@ -22,8 +22,9 @@ struct event_kind {
 const struct event_kind	*event_kind(enum event_id id);
 
 /*
- * Where events go: object is "nic/eth0", "backend/ollama" ...; text is one
- * line for a person.  Both are copied.
+ * A receiver of events. object is a name such as "nic/eth0" or
+ * "backend/ollama", and text is one human-readable line.  The receiver copies
+ * both.
  */
 struct event_sink {
 	void	(*emit)(void *context, enum event_id id, const char *object,

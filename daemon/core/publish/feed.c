@@ -12,9 +12,9 @@
 #include "store/flight_codec.h"
 
 #define RETRY_MS	250
-/* Copies that wait for a recorder that reads slowly. */
+/* Limit on the bytes buffered in the pipe for a slow recorder. */
 #define IN_PIPE_MAX	(4u << 20)
-/* Events that go with one record; the others go with the next. */
+/* Maximum number of events per record.  The rest go into the next record. */
 #define EVENTS_MAX	256
 
 static struct flight_record **
@@ -36,7 +36,7 @@ drop_first(struct feed *feed)
 		feed->sent = feed->first;
 }
 
-/* What follows is a KEY. */
+/* Discard the queue, so that the next record is a KEY. */
 static void
 begin_anew(struct feed *feed)
 {
@@ -82,8 +82,8 @@ keep(struct feed *feed, struct flight_record *record)
 }
 
 /*
- * The recorder goes on where it was when what it lacks is still here; else
- * it is told everything.
+ * Resume from the recorder's last step if all later records are still queued.
+ * Otherwise, start again with a KEY.
  */
 static void
 take_hello(struct feed *feed, const struct recorder_answer *answer)
@@ -125,7 +125,7 @@ take_answer(struct feed *feed, const struct recorder_answer *answer)
 		drop_first(feed);
 }
 
-/* What was sent, and is not on disk, is sent to the next one. */
+/* After reconnecting, resend the records that were not confirmed on disk. */
 static void
 down(void *context)
 {
@@ -223,7 +223,7 @@ attach(struct feed *feed)
 	return error;
 }
 
-/* The image that was said last keeps the events for a KEY to come. */
+/* Read new events, and store them in the image for use in a later KEY. */
 static size_t
 take_events(struct feed *feed, struct drover_event *events)
 {
@@ -235,7 +235,7 @@ take_events(struct feed *feed, struct drover_event *events)
 	return count;
 }
 
-/* The two images change places; both know the events. */
+/* Swap the two images, after adding the new events to the older one too. */
 static void
 now_is_before(struct feed *feed, const struct drover_event *events,
     size_t count)

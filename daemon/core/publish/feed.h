@@ -1,8 +1,8 @@
 /*
- * What the core shows, on its way to the recorder: a record for each
- * version of core.seg, kept until the recorder has it on disk, within a
- * bound.  The core never waits: what does not fit is dropped as a whole,
- * told once, and followed by a KEY.
+ * Sends the contents of core.seg to the recorder, one record per version of
+ * the segment.  Records stay in a bounded queue until the recorder has written
+ * them to disk.  The core never blocks: on overflow, it drops the whole queue,
+ * logs one warning and continues with a KEY record.
  */
 #ifndef DROVER_CORE_FEED_H
 #define DROVER_CORE_FEED_H
@@ -20,31 +20,37 @@
 #define FEED_RECORDS_MAX	4096
 #define FEED_BYTES_MAX		(16u << 20)
 
-/* What the recorder says of the store, or of what is sent to a collector; error
-   0: it is well again. */
+/*
+ * Called when the recorder reports the status of the store or of the telemetry
+ * export.  An error of 0 means that the problem has cleared.
+ */
 typedef void	feed_told(void *context, enum recorder_answer_kind kind,
 		    int error, const char *text);
 
 struct feed {
 	struct pipe_link	 link;
-	bool			 greeted;	/* the recorder said HELLO */
-	bool			 behind;	/* that was told */
+	bool			 greeted;	/* the recorder has sent
+						   HELLO */
+	bool			 behind;	/* an overflow has been
+						   logged */
 	feed_told		*told;
 	void			*context;
 	unsigned char		 answer[sizeof(struct recorder_answer)];
 	size_t			 answer_bytes;
 
 	char			 segment_path[PATH_MAX];
-	struct drover_segment	*segment;	/* core.seg, as others see it */
+	struct drover_segment	*segment;	/* core.seg, attached as a
+						   reader */
 	struct drover_event_cursor cursor;
 	struct flight_image	 before;
 	struct flight_image	 now;
-	bool			 known;		/* before is what was said */
+	bool			 known;		/* before matches the last
+						   record */
 	uint64_t		 step;
 	struct bits_writer	 bits;
 
-	struct flight_record	*records[FEED_RECORDS_MAX]; /* a ring */
-	uint64_t		 first;		/* counted from 0 */
+	struct flight_record	*records[FEED_RECORDS_MAX]; /* ring buffer */
+	uint64_t		 first;		/* counts from 0; never wraps */
 	uint64_t		 next;
 	uint64_t		 sent;
 	size_t			 bytes;
@@ -52,10 +58,10 @@ struct feed {
 
 void	feed_start(struct feed *feed, uv_loop_t *loop,
 	    const char *runtime_directory, feed_told *told, void *context);
-/* The loop has to run until nothing is left in it. */
+/* Stop the feed.  The caller must run the loop until all handles are closed. */
 void	feed_stop(struct feed *feed);
 void	feed_free(struct feed *feed);
-/* core.seg has a new version, or is a new file. */
+/* Record a new version of core.seg.  The file may have been replaced. */
 void	feed_published(struct feed *feed);
 
 #endif

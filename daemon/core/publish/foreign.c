@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Of an own column, where the other schema has it. */
+/* The position of a local column in the remote schema. */
 struct source {
 	uint32_t	offset;
-	uint32_t	width;		/* 0: it has none */
+	uint32_t	width;		/* 0 if the column is missing */
 };
 
 struct foreign {
@@ -88,7 +88,7 @@ foreign_free(struct foreign *foreign)
 	free(foreign);
 }
 
-/* A text that is longer there is cut, and stays one. */
+/* Copy one column.  A longer remote string is truncated and terminated. */
 static void
 copy_column(const struct flight_column *column, const struct source *source,
     const unsigned char *from, unsigned char *to)
@@ -128,7 +128,10 @@ translate_table(const struct foreign *foreign, uint32_t number,
 	int error;
 
 	if (foreign->tables[number] < 0) {
-		/* Whoever told of them before had it. */
+		/*
+		 * Clear any rows left by a previous sender that had this
+		 * table.
+		 */
 		if (own->used > 0)
 			memset(flight_row(own, 0), 0,
 			    (size_t)own->used * own->row_bytes);

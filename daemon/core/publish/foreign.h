@@ -1,7 +1,8 @@
 /*
- * The rows of a node whose droverd is another version, with other tables or
- * columns: they are kept as they come, and translated by name.  What it does
- * not have is NaN, 0 or ""; what only it has is left out.
+ * Translates the rows of a node that runs a droverd version with a different
+ * schema.  The rows are stored as received, and tables and columns are matched
+ * by name.  Columns that the remote node lacks become NaN, 0 or ""; columns
+ * that only the remote node has are ignored.
  */
 #ifndef DROVER_CORE_FOREIGN_H
 #define DROVER_CORE_FOREIGN_H
@@ -14,15 +15,17 @@
 struct foreign;
 
 /*
- * schema: as that node has it; like: an image of the own one, which outlives
- * it.  NULL: no memory, or no schema.
+ * Create a translator for the remote node's schema. like is an image with the
+ * local schema, and must outlive the translator.  Returns NULL if out of
+ * memory or if the schema is invalid.
  */
 struct foreign *foreign_new(const void *schema, size_t bytes,
 	    const struct flight_image *like);
 void	foreign_free(struct foreign *foreign);
 /*
- * Applies a record of that node; rows, of the own schema, become what it
- * has now.  Errors of flight_record_apply(), -ENOMEM.
+ * Apply a record from the remote node, and store the node's current rows in
+ * rows, which has the local schema.  Returns 0, -ENOMEM or an error from
+ * flight_record_apply().
  */
 int	foreign_apply(struct foreign *foreign,
 	    const struct flight_record *record, struct flight_image *rows);

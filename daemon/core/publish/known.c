@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* Where the name is, or belongs. */
+/* Return the index of the name, or the index at which to insert it. */
 static size_t
 place_of(const struct known *known, const char *name)
 {

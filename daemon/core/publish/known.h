@@ -1,7 +1,6 @@
 /*
- * The other nodes of the cluster, as this one knows them: what each said of
- * itself, its rows, and whether there is a link.  In the order of their
- * names.
+ * The other nodes of the cluster, sorted by name.  Each entry holds the node's
+ * description, its rows and the state of the link to it.
  */
 #ifndef DROVER_CORE_KNOWN_H
 #define DROVER_CORE_KNOWN_H
@@ -18,37 +17,44 @@ struct known_node {
 	char		 name[65];
 	struct about	 about;
 	struct reported	 rows;
-	int		 suspicion;	/* its number there; -1: none */
-	enum drover_node_state found;	/* by this node */
-	char		 reason[200];	/* for that */
-	int64_t		 number;	/* that it had then: it may rejoin */
-	struct telling	 telling;	/* of the rows of this node */
-	struct telling	 viewing;	/* of the whole cluster */
+	int		 suspicion;	/* failure detector index, or -1 */
+	enum drover_node_state found;	/* state as seen by this node */
+	char		 reason[200];	/* reason for that state */
+	int64_t		 number;	/* node number at that time; the node
+					   may rejoin */
+	struct telling	 telling;	/* queue for this node's rows */
+	struct telling	 viewing;	/* queue for the cluster's rows */
 	bool		 linked;
-	bool		 proven;	/* a member: cluster/members.c */
-	char		 key[65];	/* cluster/tasks.c: that it proves */
-	int64_t		 authority_s;	/* cluster/authority.c; 0 */
-	struct json_t	*roster;	/* that it tells; NULL: none */
-	bool		 told;		/* it has all that was reported */
-	bool		 views;		/* it wants the whole cluster, */
-	bool		 viewed;	/* and has it */
-	int64_t		 asked_ms;	/* for all of its rows again */
-	int64_t		 strange_ms;	/* cluster/epoch.c; 0 */
-	bool		 defied;	/* cluster/epoch.c: that was told */
-	bool		 zone_told;	/* cluster/seats.c: that it has few */
-	char		 failed[256];	/* why it has no link; told last */
+	bool		 proven;	/* proved to be a Raft member; see
+					   cluster/members.c */
+	char		 key[65];	/* key of its certificate; see
+					   cluster/tasks.c */
+	int64_t		 authority_s;	/* start of its CA's validity, or 0;
+					   see cluster/authority.c */
+	struct json_t	*roster;	/* roster that it sent, or NULL */
+	bool		 told;		/* is up to date with our report */
+	bool		 views;		/* subscribes to the cluster view */
+	bool		 viewed;	/* is up to date with that view */
+	int64_t		 asked_ms;	/* time of last resync request */
+	int64_t		 strange_ms;	/* first seen with an earlier epoch,
+					   or 0; see cluster/epoch.c */
+	bool		 defied;	/* epoch conflict has been reported;
+					   see cluster/epoch.c */
+	bool		 zone_told;	/* seat.zone was reported for it; see
+					   cluster/seats.c */
+	char		 failed[256];	/* last reported link error */
 };
 
 struct known {
 	struct known_node	**nodes;
 	size_t			  count;
 	size_t			  room;
-	const struct flight_image *like;	/* for their rows */
+	const struct flight_image *like;	/* schema for their rows */
 };
 
 void	known_free(struct known *known);
 struct known_node *known_find(const struct known *known, const char *name);
-/* The one that there is, or a new one.  NULL: no memory. */
+/* Find or create the entry for a node.  Returns NULL if out of memory. */
 struct known_node *known_add(struct known *known, const char *name);
 void	known_forget(struct known *known, const char *name);
 

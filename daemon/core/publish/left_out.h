@@ -1,6 +1,7 @@
 /*
- * Rows that core.seg has no room for, for a table is full, or the file system
- * is: told when that begins and when it is over, not at each sample.
+ * Reports rows that are omitted from core.seg because a table or the file
+ * system is full.  One event is emitted when the condition starts, and one
+ * when it ends.
  */
 #ifndef DROVER_CORE_LEFT_OUT_H
 #define DROVER_CORE_LEFT_OUT_H
@@ -10,12 +11,13 @@
 #include "core/publish/events.h"
 #include "core/publish/publish.h"
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct left_out {
-	uint32_t	told;		/* a bit for each table */
+	uint32_t	told;		/* bit mask of tables reported as
+					   full */
 };
 
-/* After each commit; own: the tables of this node alone. */
+/* Check for omitted rows after each commit. own holds the local tables. */
 void	left_out_look(struct left_out *left_out,
 	    const struct publisher *publisher, const struct table_image *own,
 	    const struct event_sink *sink);

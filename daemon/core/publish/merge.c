@@ -47,8 +47,8 @@ merge_end(struct publisher *publisher)
 }
 
 /*
- * What stands in a slot is the same object as long as the slot was not
- * filled again.
+ * A row's identity is its node, slot and generation.  The generation changes
+ * when the slot is reused.
  */
 static int
 add_row(struct table_image *image, const char *node, uint32_t slot,
@@ -61,7 +61,7 @@ add_row(struct table_image *image, const char *node, uint32_t slot,
 	return table_image_name(image, key, row, NULL);
 }
 
-/* Of the rows that another node shows, another one was there. */
+/* Recompute "here", which the sender set from its own point of view. */
 static void
 mark_here(const struct publisher *publisher, enum drover_core_table table,
     void *row)
@@ -72,7 +72,7 @@ mark_here(const struct publisher *publisher, enum drover_core_table table,
 		node->here = strcmp(node->name, publisher->node) == 0;
 }
 
-/* base: the number of its first slot. */
+/* Add the rows of one table. base is the number of its first slot. */
 static int
 add_table(struct publisher *publisher, enum drover_core_table id,
     const char *node, const struct flight_table *table, uint32_t base,
@@ -97,7 +97,7 @@ add_table(struct publisher *publisher, enum drover_core_table id,
 	return error;
 }
 
-/* All of its rows, where there are tables for more of them, too. */
+/* Add all rows of a table, including those in its overflow tables. */
 static int
 add_tables(struct publisher *publisher, enum drover_core_table id,
     const char *node, const struct flight_image *rows, merge_look *look,

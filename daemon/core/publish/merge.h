@@ -1,8 +1,7 @@
 /*
- * The rows of all nodes in core.seg: each node has its own, slot by slot,
- * in an image (report.h); here they come together.
- *
- *	merge_begin(), merge_add() for each node, merge_end()
+ * Merges the rows of all nodes into core.seg.  Each node's rows are held in a
+ * separate image; see report.h.  Call merge_begin(), then merge_add() for each
+ * node, then merge_end().
  */
 #ifndef DROVER_CORE_MERGE_H
 #define DROVER_CORE_MERGE_H
@@ -11,22 +10,22 @@
 #include "store/flight_image.h"
 
 /*
- * Looks at a copy of the row before it is shown, and may change it; false:
- * it is not shown.
+ * A filter that may modify a copy of each row before it is published.  Returns
+ * false to omit the row.
  */
 typedef bool	merge_look(void *context, enum drover_core_table table,
 		    void *row);
 
 void	merge_begin(struct publisher *publisher);
 /*
- * Names the rows of the node.  look may be NULL.  -ENOMEM; what finds no
- * room in a table is left out.
+ * Add the rows of one node. look may be NULL.  Rows that do not fit in their
+ * table are omitted.  Returns 0 or -ENOMEM.
  */
 int	merge_add(struct publisher *publisher, const char *node,
 	    const struct flight_image *rows, merge_look *look,
 	    void *context);
 void	merge_end(struct publisher *publisher);
-/* The other tables, which are of no node alone, as they stand there. */
+/* Copy the cluster-wide tables, which belong to no single node, from rows. */
 int	merge_shared(struct publisher *publisher,
 	    const struct flight_image *rows);
 

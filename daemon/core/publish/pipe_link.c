@@ -16,7 +16,10 @@ pipe_closed(uv_handle_t *handle)
 	free(handle);
 }
 
-/* Another one is looked for. */
+/*
+ * Close the connection.  The retry timer reconnects unless the link is
+ * stopping.
+ */
 static void
 drop(struct pipe_link *link)
 {

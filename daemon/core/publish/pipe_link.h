@@ -1,7 +1,7 @@
 /*
- * The core's end of the socket of another process of this droverd:
- * connects, connects again when that one was started again, and never
- * blocks.  What is sent while there is no connection is dropped.
+ * A non-blocking connection from the core to the socket of another droverd
+ * process.  It reconnects when that process restarts.  Data sent while
+ * disconnected is dropped.
  */
 #ifndef DROVER_CORE_PIPE_LINK_H
 #define DROVER_CORE_PIPE_LINK_H
@@ -14,14 +14,14 @@
 #include <uv.h>
 
 struct pipe_link_calls {
-	/* Bytes came; false: they are nonsense, and the connection ends. */
+	/* Handle received bytes.  Returns false to close the connection. */
 	bool	(*heard)(void *context, const char *bytes, size_t length);
-	void	(*down)(void *context);		/* NULL: nobody has to know */
+	void	(*down)(void *context);		/* may be NULL */
 };
 
 struct pipe_link {
 	uv_loop_t			*loop;
-	uv_pipe_t			*pipe;		/* NULL: none */
+	uv_pipe_t			*pipe;		/* NULL if closed */
 	uv_connect_t			 connecting;
 	uv_timer_t			 retry;
 	const struct pipe_link_calls	*calls;
@@ -31,16 +31,18 @@ struct pipe_link {
 	bool				 stopping;
 };
 
-/* The socket is DIRECTORY/NAME. */
+/* Start connecting to the socket DIRECTORY/NAME. */
 void	pipe_link_start(struct pipe_link *link, uv_loop_t *loop,
 	    const char *directory, const char *name, uint64_t retry_ms,
 	    const struct pipe_link_calls *calls, void *context);
-/* The loop has to run until nothing is left in it. */
+/*
+ * Close the link.  The caller must run the loop until all handles are closed.
+ */
 void	pipe_link_stop(struct pipe_link *link);
-/* The bytes are copied. */
+/* Queue a copy of the bytes for sending. */
 void	pipe_link_send(struct pipe_link *link, const void *bytes,
 	    size_t length);
-/* Bytes that were sent and not taken yet. */
+/* Return the number of bytes that are queued but not yet written. */
 size_t	pipe_link_waiting(const struct pipe_link *link);
 
 #endif

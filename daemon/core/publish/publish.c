@@ -10,12 +10,11 @@
 #include "process/grant.h"
 
 /*
- * Room for a first segment of one machine; it doubles when that is not
- * enough, so a small node does not pay for a large cluster.
+ * The first segment is sized for a single machine and doubles when full, so
+ * that a small node does not use the memory needed for a large cluster.
  */
-#define ROWS_FIRST	8	/* of the others */
-/* A segment that could not be made as large as it should be is tried again
-   after so many commits. */
+#define ROWS_FIRST	8	/* for tables not listed in rows_first */
+/* Commits to wait before trying again to create a full-size segment. */
 #define CUT_COMMITS	60
 static const uint32_t rows_first[DROVER_TABLES] = {
 	[DROVER_TABLE_NODE] = 16,
@@ -44,7 +43,10 @@ rows_wanted(const struct publisher *publisher, uint32_t table)
 	return rows;
 }
 
-/* For the rows there are, and twice the former where that was too small. */
+/*
+ * Return the pool size for the current rows.  If that is no larger than the
+ * pool that just filled up, double the pool, unless a slot limit applies.
+ */
 static size_t
 pool_bytes(const struct publisher *publisher,
     const struct segment_schema *schema)
@@ -67,7 +69,10 @@ pool_bytes(const struct publisher *publisher,
 	    publisher->most != UINT32_MAX ? bytes : 2 * publisher->pool_bytes;
 }
 
-/* Few clusters need the tables that their readers would have to know. */
+/*
+ * Use the wide schema only when necessary, because readers must know about its
+ * overflow tables and few clusters need them.
+ */
 static const struct segment_schema *
 schema_for(const struct publisher *publisher)
 {
@@ -95,8 +100,8 @@ carry_events(struct publisher *publisher,
 }
 
 /*
- * The events of the segment that stood here go into the new one: what a
- * crashed core had told is still told.
+ * Create the segment and copy the events of the previous one into it, so that
+ * the events of a crashed core are not lost.
  */
 static int
 make_segment(struct publisher *publisher)
@@ -258,7 +263,7 @@ lacks_room(int error)
 	return error == -ENOSPC || error == -EDQUOT || error == -EFBIG;
 }
 
-/* Fewer rows of the longest tables; false: there are hardly any. */
+/* Lower the slot limit per table.  Returns false if too few slots remain. */
 static bool
 cut(struct publisher *publisher)
 {
@@ -275,7 +280,7 @@ cut(struct publisher *publisher)
 	return publisher->most >= ROWS_FIRST;
 }
 
-/* Where the file system has no room for all, what fits is published. */
+/* If the file system is too full for all rows, publish as many as fit. */
 int
 publisher_commit(struct publisher *publisher)
 {

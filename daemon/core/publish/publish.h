@@ -1,8 +1,7 @@
 /*
- * core.seg: what the core shows, and the only way in which it shows it.
- * Rows are named table by table between publish_begin() and
- * publish_commit(); the segment is replaced by a larger one when it is
- * full.
+ * The writer of core.seg, through which the core publishes all of its state.
+ * Callers update the table images and then call publisher_commit().  A full
+ * segment is replaced by a larger one.
  */
 #ifndef DROVER_CORE_PUBLISH_H
 #define DROVER_CORE_PUBLISH_H
@@ -20,38 +19,44 @@ struct publisher {
 	struct table_image	 tables[DROVER_TABLES];
 	char			 path[PATH_MAX];
 	char			 node[64];
-	size_t			 pool_bytes;	/* of the segment there is */
-	uint32_t		 most;		/* slots of a table that it has
-						   room for; UINT32_MAX: all */
-	unsigned int		 cut_commits;	/* until more is tried */
+	size_t			 pool_bytes;	/* size of the current pool */
+	uint32_t		 most;		/* slot limit per table;
+						   UINT32_MAX if unlimited */
+	unsigned int		 cut_commits;	/* commits until the limit is
+						   lifted */
 	int64_t			 carried_ns;	/* newest event carried over */
 };
 
-/* node is the name that events carry.  Errors as segment_create(). */
+/*
+ * Create the segment. node is the node name recorded in events.  Returns 0 or
+ * an error from segment_create().
+ */
 int	publisher_open(struct publisher *publisher, const char *path,
 	    const char *node);
 void	publisher_close(struct publisher *publisher);
 
 struct table_image *publisher_table(struct publisher *publisher,
 	    enum drover_core_table table);
-/* Everything named so far becomes visible at once. */
+/* Publish all table images atomically.  Returns 0 or a negative errno. */
 int	publisher_commit(struct publisher *publisher);
-/* The same, of the rows that were named or forgotten since. */
+/*
+ * Like publisher_commit(), but write only the rows set or removed since then.
+ */
 int	publisher_commit_touched(struct publisher *publisher);
-/* Rows that are not in it for want of room. */
+/* Return the number of rows of the table that did not fit in the segment. */
 uint32_t publisher_left_out(const struct publisher *publisher,
 	    enum drover_core_table table);
 void	publisher_heartbeat(struct publisher *publisher);
-/* Appends to the event ring at once; event is what it became. */
+/* Append an event to the ring immediately, and store a copy in *event. */
 void	publisher_event(struct publisher *publisher, enum event_id id,
 	    const char *object, const char *text, int64_t wall_ns,
 	    struct drover_event *event);
-/* Appends what another node told, as it is. */
+/* Append an event from another node, unchanged. */
 void	publisher_foreign(struct publisher *publisher,
 	    struct drover_event *event);
 /*
- * Appends an event of another process of this node, unless a former core
- * has shown it already.  True when it was appended.
+ * Append an event from another process on this node, unless a previous core
+ * has already published it.  Returns true if the event was appended.
  */
 bool	publisher_relay(struct publisher *publisher,
 	    const struct drover_event *event);

@@ -7,7 +7,7 @@
 #include "shm/schema.h"
 #include "store/flight_codec.h"
 
-#define STEP_FIRST	1000	/* more than there are parts */
+#define STEP_FIRST	1000	/* exceeds the number of parts */
 
 static int
 init_image(struct flight_image *image)
@@ -27,12 +27,12 @@ init_image(struct flight_image *image)
 int
 report_init(struct report *report)
 {
-	/* Its schema serves all of them, as long as the process lives. */
+	/* All reports share this schema for the life of the process. */
 	static struct flight_image wide;
 	int error;
 
 	memset(report, 0, sizeof(*report));
-	/* Parts are steps, too. */
+	/* Parts use the step numbers below the current one. */
 	report->step = STEP_FIRST;
 	error = wide.schema == NULL ? init_image(&wide) : 0;
 	if (error != 0)
@@ -66,7 +66,7 @@ take_row(struct flight_table *table, uint32_t slot,
 	memcpy(row, &header, sizeof(header));
 }
 
-/* Its rows from first on, as many as a table has. */
+/* Copy as many rows as one segment table holds, starting at slot first. */
 static int
 take_table(struct flight_table *table, const struct table_image *from,
     size_t first)
@@ -120,7 +120,10 @@ say_table(struct flight_table *said, const struct flight_table *now)
 	said->used = now->used;
 }
 
-/* All of it, or nothing: who hears it has to know the same. */
+/*
+ * Mark the current rows as sent.  This is all or nothing, because the sender's
+ * copy must match the receiver's.
+ */
 static int
 say(struct report *report)
 {
@@ -163,10 +166,10 @@ report_step(struct report *report)
 }
 
 /*
- * What a link takes at once does not have room for all rows of a very large
- * cluster: a KEY has the first, and STEPs that follow it the others.
+ * The rows of a very large cluster do not fit in one record.  They are split
+ * into a KEY with the first rows, followed by STEPs with the rest.
  */
-#define PART_BYTES	((uint64_t)3 << 20)	/* before they are encoded */
+#define PART_BYTES	((uint64_t)3 << 20)	/* size before encoding */
 
 static uint64_t
 table_bytes(const struct flight_table *table)
@@ -185,7 +188,10 @@ fits_at_once(struct report *report)
 	return fits;
 }
 
-/* Older ones show each part for itself: as long as one will do, it is one. */
+/*
+ * Older versions publish each part as it arrives, so use a single record
+ * whenever the rows fit in one.
+ */
 uint32_t
 report_parts(struct report *report)
 {
@@ -204,7 +210,7 @@ report_parts(struct report *report)
 	return report->parts;
 }
 
-/* What was said, as if it ended after so many bytes of rows. */
+/* Return a shallow copy of the sent image, truncated to bytes of row data. */
 static struct flight_image
 begin_of(const struct report *report, uint64_t bytes)
 {
@@ -223,7 +229,7 @@ begin_of(const struct report *report, uint64_t bytes)
 	return image;
 }
 
-/* What leads from one of them to the next. */
+/* Encode the difference between two images as a STEP. */
 static struct flight_record *
 make_step(struct report *report, const struct flight_image *before,
     const struct flight_image *now, uint64_t step)

@@ -1,13 +1,12 @@
 /*
- * What a node says of itself to the members of its cluster: its own rows
- * of core.seg, as the difference to what it said before (the records of
- * store/flight_record.h).  A member keeps them for each node, and shows
- * them beside its own: merge.h.
+ * Reports carry a node's own core.seg rows to the Raft members, encoded as
+ * differences in the format of store/flight_record.h.  A member stores the
+ * rows of each node and publishes them with its own; see merge.h.
  *
- * A KEY stands for itself and goes to who was not there before; a STEP
- * leads on from the record before it.  To a node of another version the
- * SCHEMA goes first (foreign.h).  Records go over a link that keeps
- * their order and loses none; a STEP that does not follow is refused.
+ * A KEY record is self-contained and is sent to new receivers.  A STEP record
+ * is relative to the previous record.  A node with a different schema is first
+ * sent a SCHEMA record; see foreign.h.  The link must be ordered and lossless,
+ * and a STEP that is out of sequence is rejected.
  */
 #ifndef DROVER_CORE_REPORT_H
 #define DROVER_CORE_REPORT_H
@@ -22,66 +21,72 @@
 #include "store/flight_image.h"
 #include "store/flight_record.h"
 
-/* What a link takes at once: the whole cluster comes in one, too. */
+/* Maximum size of one record on a link, including one for the whole cluster. */
 #define REPORT_BYTES_MAX	(4u << 20)
 
-/* The side that says. */
+/* The sender's state. */
 struct report {
 	struct flight_image	now;
 	struct flight_image	said;
 	struct bits_writer	bits;
 	uint64_t		step;
-	uint32_t		parts;		/* as of parts_step; 0 */
+	uint32_t		parts;		/* cached count for
+						   parts_step, or 0 */
 	uint64_t		parts_step;
 };
 
-/* -ENOMEM. */
+/* Initialize the sender.  Returns 0 or -ENOMEM. */
 int	report_init(struct report *report);
 void	report_free(struct report *report);
 /*
- * now becomes the rows of these DROVER_TABLES tables, slot by slot, as of
- * that UNIX time.  -ENOMEM.
+ * Copy the DROVER_TABLES tables into report->now, preserving slot numbers.
+ * wall_ns is the UNIX time of the snapshot.  Returns 0 or -ENOMEM.
  */
 int	report_take(struct report *report, const struct table_image *tables,
 	    int64_t wall_ns);
 /*
- * What leads from what was said to now, which is said then.  NULL: nothing
- * changed, or no memory: then the next one says it.  Free with free().
+ * Encode the changes since the last step, and mark them as sent.  The caller
+ * frees the record with free().  Returns NULL if nothing changed or if out of
+ * memory; in the latter case, the next step includes the changes.
  */
 struct flight_record *report_step(struct report *report);
 /*
- * All that was said by the last step, in so many records, one after the other:
- * most often one.  NULL: no memory.
+ * Encode all rows as of the last step. report_parts() returns the number of
+ * records needed, which is usually one. report_part() returns one of these
+ * records, or NULL if out of memory.
  */
 uint32_t report_parts(struct report *report);
 struct flight_record *report_part(struct report *report, uint32_t part);
-/* What its rows consist of. */
+/* Return a SCHEMA record that describes the rows. */
 struct flight_record *report_schema(const struct report *report);
 /*
- * The last word to who was told the schema: an empty one, which is refused,
- * and the former is forgotten with it.  Version 0.1.0 lacks reported_begin(),
- * and would read by our schema what one of its own version says next.
+ * Return an empty SCHEMA record, to be sent last to a node that was sent our
+ * schema.  The receiver rejects the record, and in doing so forgets the
+ * previous schema.  Version 0.1.0 lacks reported_begin(), and would otherwise
+ * use our schema to decode later records from a node of its own version.
  */
 struct flight_record *report_farewell(void);
 
-/* The side that hears, of one node. */
+/* The receiver's state for one node. */
 struct reported {
 	struct flight_image	rows;
-	struct foreign		*foreign;	/* NULL: of our version */
-	uint64_t		step;		/* 0: nothing yet */
-	bool			 partial;	/* the rest is on its way */
+	struct foreign		*foreign;	/* NULL if the schemas match */
+	uint64_t		step;		/* 0 before the first record */
+	bool			 partial;	/* more parts will follow */
 };
 
-/* like: an image of the core's schema, which outlives it. */
+/* Initialize the receiver. like has the core's schema and must outlive it. */
 void	reported_init(struct reported *reported,
 	    const struct flight_image *like);
 void	reported_free(struct reported *reported);
-/* Who speaks may be another version from now on: it says all again, and first
-   what its rows consist of, where that differs. */
+/*
+ * Reset the receiver, because the sender's version may have changed.  The
+ * sender then resends all rows, preceded by its schema if that differs.
+ */
 void	reported_begin(struct reported *reported);
 /*
- * Takes one record.  -EBADMSG: damaged, or not what follows; the node is
- * to say everything again.  -ENOMEM.
+ * Apply one record.  Returns 0, -ENOMEM, or -EBADMSG if the record is corrupt
+ * or out of sequence, in which case the node must resend all rows.
  */
 int	reported_take(struct reported *reported, const void *bytes,
 	    size_t length);

@@ -2,7 +2,7 @@
 
 #include "core/publish/summary.h"
 
-/* Sum and maximum over what is known; NaN while nothing is. */
+/* Sums and maxima ignore NaN values, and are NaN until a value is known. */
 static void
 add(double *sum, double value)
 {
@@ -46,7 +46,7 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 	sample->node[NODE_METRIC_gpu_temperature_max] = hottest;
 }
 
-/* Unlike the others: unknown as soon as one of them is. */
+/* Unlike the other sums, this one is NaN if any backend's value is NaN. */
 static double
 sum_in_flight(const struct backend_status *statuses, size_t count)
 {

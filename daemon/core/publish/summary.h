@@ -1,5 +1,5 @@
 /*
- * The values of a node that are sums over its backends and GPUs.
+ * Node metrics that are aggregated from the node's backends and GPUs.
  */
 #ifndef DROVER_CORE_SUMMARY_H
 #define DROVER_CORE_SUMMARY_H
@@ -9,15 +9,15 @@
 #include "collect/backend.h"
 #include "collect/sample.h"
 
-/* Fills the GPU metrics of sample->node. */
+/* Fill in the GPU metrics of sample->node. */
 void	summary_of_gpus(struct sample *sample,
 	    const struct sample_device *gpus, size_t count);
-/* Fills the backend metrics of sample->node. */
+/* Fill in the backend metrics of sample->node. */
 void	summary_of_backends(struct sample *sample,
 	    const struct backend_status *statuses, size_t count);
 /*
- * The loaded model of the backend that generates most, NULL when none is
- * loaded.
+ * Return a loaded model of the backend with the highest token rate, or NULL if
+ * no model is loaded.
  */
 const char *summary_model(const struct backend_status *statuses,
 	    size_t count);

@@ -77,8 +77,8 @@ slot_holds(struct table_image *image, size_t slot, const char *key)
 }
 
 /*
- * Rows are named in nearly the same order every time, so the slot after
- * the last one is looked at first.
+ * Rows are set in nearly the same order every time, so try the slot after the
+ * previous match first.
  */
 static struct table_image_row *
 find(struct table_image *image, const char *key)
@@ -241,7 +241,7 @@ table_image_end(struct table_image *image,
 		if (gone != NULL)
 			gone(context, row->row);
 		free_slot(image, slot);
-		/* It has a place the next time. */
+		/* An omitted row can use this slot next time. */
 		if (image->left_out > 0)
 			image->left_out--;
 	}
@@ -259,7 +259,7 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 	slot %= image->rows_max;
 	error = row != NULL ? segment_put(writer, table, slot, row) :
 	    segment_remove(writer, table, slot);
-	/* It has no such table. */
+	/* The segment does not have this overflow table. */
 	if (error == -EINVAL && part > 0)
 		return row != NULL ? -ENOSPC : 0;
 	return error;

@@ -1,10 +1,10 @@
 /*
- * The wanted contents of one table of the segment: rows by key, each in a
- * slot of its own for as long as it lives.  Between table_image_begin()
- * and table_image_end() the caller names every row there should be; rows
- * that were not named are removed.  At other times single rows may be named
- * and forgotten.  The image outlives the segment: it can be written again,
- * as a whole, into a larger one.
+ * The desired contents of one segment table.  Rows are identified by key, and
+ * each keeps its slot for its lifetime.  Between table_image_begin() and
+ * table_image_end(), the caller sets every row that should exist, and all
+ * other rows are removed.  At other times, single rows may be set or removed.
+ * The image outlives the segment, so it can be written in full to a larger
+ * one.
  */
 #ifndef DROVER_CORE_TABLE_IMAGE_H
 #define DROVER_CORE_TABLE_IMAGE_H
@@ -17,28 +17,35 @@
 
 #define TABLE_IMAGE_KEY_BYTES	232
 
-/* The key comes last: most of them end in the cache line of the others. */
+/*
+ * The key is last, so that most keys share a cache line with the other fields.
+ */
 struct table_image_row {
-	unsigned char	*row;		/* row_bytes, NULL: slot is free */
-	uint32_t	 filled;	/* times that the slot was taken */
-	uint32_t	 next;		/* of its bucket: slot + 1, 0: none */
+	unsigned char	*row;		/* row_bytes; NULL if the slot is
+					   free */
+	uint32_t	 filled;	/* number of times the slot was used */
+	uint32_t	 next;		/* hash chain: slot + 1, or 0 at the
+					   end */
 	bool		 named;
 	char		 key[TABLE_IMAGE_KEY_BYTES];
 };
 
 struct table_image {
-	struct table_image_row	*rows;	/* by slot */
+	struct table_image_row	*rows;	/* indexed by slot */
 	size_t			 slots;
-	uint32_t		*buckets; /* as many as slots: slot + 1, or 0 */
-	size_t			 next;	/* where the next key is expected */
-	size_t			 taken;	/* no slot before it is free */
-	uint64_t		 looked; /* at slots, ever: what rows cost */
+	uint32_t		*buckets; /* one per slot: slot + 1, or 0 */
+	size_t			 next;	/* expected slot of the next key */
+	size_t			 taken;	/* all lower slots are in use */
+	uint64_t		 looked; /* total slot visits, a measure of
+					    cost */
 	size_t			 row_bytes;
 	uint32_t		 table;
-	uint32_t		 rows_max; /* of a table of the segment */
-	uint32_t		 slots_max; /* of all that it may fill */
-	uint32_t		 left_out; /* have no room, also next time */
-	/* Slots from, and before, which were named or freed; none: 0 and 0. */
+	uint32_t		 rows_max; /* capacity of one segment table */
+	uint32_t		 slots_max; /* capacity including overflow
+					       tables */
+	uint32_t		 left_out; /* rows that will not fit next
+					      time either */
+	/* Half-open range of slots that were set or freed; both 0 if none. */
 	size_t			 touched_from, touched_to;
 };
 
@@ -48,37 +55,38 @@ void	table_image_free(struct table_image *image);
 
 void	table_image_begin(struct table_image *image);
 /*
- * row is copied; its header must be zero.  *fresh, when not NULL, says
- * whether the key was not there before.  A new row that a full table has no
- * room for is counted in left_out, and no error.  -ENOMEM.
+ * Insert or update a row.  The row is copied, and its header must be zero.  If
+ * fresh is not NULL, *fresh is set to whether the key is new.  A new row that
+ * does not fit is counted in left_out and is not an error.  Returns 0 or
+ * -ENOMEM.
  */
 int	table_image_name(struct table_image *image, const char *key,
 	    const void *row, bool *fresh);
-/* There need not be such a row. */
+/* Remove the row with this key, if there is one. */
 void	table_image_forget(struct table_image *image, const char *key);
-/* The row kept under that key, NULL when there is none. */
+/* Return the row with this key, or NULL if there is none. */
 const void *table_image_row(struct table_image *image, const char *key);
 /*
- * Frees the slots that were not named, calling gone (may be NULL) with the
- * last contents of each.
+ * Remove the rows that were not set since table_image_begin().  If gone is not
+ * NULL, it is called with the last contents of each.
  */
 void	table_image_end(struct table_image *image,
 	    void (*gone)(void *context, const void *row), void *context);
 
 /*
- * Hand the image to the writer, which leaves alone what it has already;
- * returns what segment_put() returns.  -ENOSPC also where the segment is not
- * a wide one, and has to be.  Slots from most on are left alone.
+ * Write the slots below most to the segment; the writer skips unchanged rows.
+ * Returns the result of segment_put(), or -ENOSPC if the rows need the wide
+ * schema and the segment does not have it.
  */
 int	table_image_write(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);
-/* The same for the slots that were touched since table_image_written(). */
+/* Like table_image_write(), for slots changed since table_image_written(). */
 int	table_image_write_touched(const struct table_image *image,
 	    struct segment_writer *writer, uint32_t most);
 void	table_image_written(struct table_image *image);
-/* Slots up to and including the last filled one. */
+/* Return the number of slots up to and including the last one in use. */
 uint32_t table_image_used(const struct table_image *image);
-/* Rows in use. */
+/* Return the number of rows. */
 uint32_t table_image_count(const struct table_image *image);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* With the next part this stays far below what would end the link. */
+/* Low enough that one more part stays well below the link's buffer limit. */
 #define WAITING_BYTES	(LINKS_WAITING_BYTES_MAX / 4)
 
 struct telling_record *
@@ -130,7 +130,7 @@ telling_step(struct telling *telling, const struct telling_link *link,
 			return error;
 		error = 0;
 	}
-	/* The last part may be on its way yet. */
+	/* The link may still be busy with the last part, so queue the step. */
 	if (step != NULL)
 		error = add(telling, step);
 	if (error != 0)

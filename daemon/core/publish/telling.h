@@ -1,8 +1,9 @@
 /*
- * What a node is told of rows, in records of report.h.  All rows of a very
- * large cluster are more than a link should have waiting: their next part goes
- * when there is room, and what changes meanwhile follows them.  Without parts
- * nothing waits here: who reads too slowly gets all rows again, later.
+ * The queue of report records (see report.h) for one node.  The rows of a very
+ * large cluster exceed what a link should buffer, so they are sent in parts as
+ * the link drains, followed by the changes made in the meantime.  Otherwise
+ * nothing is queued here, and a node that reads too slowly is later sent all
+ * rows again.
  */
 #ifndef DROVER_CORE_TELLING_H
 #define DROVER_CORE_TELLING_H
@@ -15,17 +16,20 @@
 
 #define TELLING_RECORDS	256
 
-/* One record, for as many nodes as it goes to. */
+/* A reference-counted record, shared by all nodes that it is sent to. */
 struct telling_record {
 	struct flight_record	*record;
 	unsigned int		 holders;
 };
 
-/* Held once.  NULL: record is, which it takes, or there is no memory. */
+/*
+ * Take ownership of record and wrap it with one reference.  Returns NULL if
+ * record is NULL or if out of memory.
+ */
 struct telling_record *telling_record(struct flight_record *record);
 void	telling_drop(struct telling_record *record);
 
-/* All rows, as they were said last; zeros: not made yet. */
+/* The records for all rows as of the last step; zeroed until they are built. */
 struct telling_all {
 	struct telling_record	*parts[TELLING_RECORDS];
 	uint32_t		 count;
@@ -33,26 +37,27 @@ struct telling_all {
 
 void	telling_all_drop(struct telling_all *all);
 
-/* On its way to one node; zeros: nothing is. */
+/* The records queued for one node; a zeroed structure is an empty queue. */
 struct telling {
-	struct telling_record	*records[TELLING_RECORDS];	/* a ring */
-	size_t			 first;		/* counted from 0 */
+	/* Ring buffer. */
+	struct telling_record	*records[TELLING_RECORDS];
+	size_t			 first;		/* counts from 0; never wraps */
 	size_t			 next;
 };
 
 struct telling_link {
 	struct links	*links;
 	const char	*node;
-	uint16_t	 type;		/* of the frames */
+	uint16_t	 type;		/* frame type */
 };
 
 void	telling_clear(struct telling *telling);
-/* Begins again with all rows; all is made when it is needed. */
+/* Clear the queue and start sending all rows. all is built on first use. */
 int	telling_begin(struct telling *telling, const struct telling_link *link,
 	    struct report *report, struct telling_all *all);
 /*
- * The next step, or NULL: there is none, and what waits goes on.  An error:
- * the node has to be told all rows again.
+ * Send or queue the next step.  If step is NULL, only continue sending the
+ * queued records.  After an error, the node must be sent all rows again.
  */
 int	telling_step(struct telling *telling, const struct telling_link *link,
 	    struct telling_record *step);
