@@ -34,7 +34,7 @@ about_write(const struct about *about)
 
 /* Copy a string member.  If it is missing, text is left unchanged. */
 static int
-take_text(const json_t *object, const char *name, char *text, size_t room)
+parse_string(const json_t *object, const char *name, char *text, size_t room)
 {
 	const json_t *member = json_object_get(object, name);
 	const char *value = json_string_value(member);
@@ -49,7 +49,7 @@ take_text(const json_t *object, const char *name, char *text, size_t room)
 }
 
 static int
-take(struct about *about, const json_t *object)
+parse_about(struct about *about, const json_t *object)
 {
 	json_int_t level = 0, server = 0;
 	char schema[24] = "", epoch[24] = "";
@@ -58,18 +58,18 @@ take(struct about *about, const json_t *object)
 	if (json_unpack((json_t *)object, "{s?I, s?I, s?b}", "level", &level,
 	    "server", &server, "has_log", &has_log) != 0 || level < 0 ||
 	    server < 0 ||
-	    take_text(object, "version", about->version,
+	    parse_string(object, "version", about->version,
 	    sizeof(about->version)) != 0 ||
-	    take_text(object, "address", about->address,
+	    parse_string(object, "address", about->address,
 	    sizeof(about->address)) != 0 ||
-	    take_text(object, "zone", about->zone,
+	    parse_string(object, "zone", about->zone,
 	    sizeof(about->zone)) != 0 ||
-	    take_text(object, "proof", about->proof,
+	    parse_string(object, "proof", about->proof,
 	    sizeof(about->proof)) != 0 ||
-	    take_text(object, "recoveries", about->recoveries,
+	    parse_string(object, "recoveries", about->recoveries,
 	    sizeof(about->recoveries)) != 0 ||
-	    take_text(object, "schema", schema, sizeof(schema)) != 0 ||
-	    take_text(object, "epoch", epoch, sizeof(epoch)) != 0)
+	    parse_string(object, "schema", schema, sizeof(schema)) != 0 ||
+	    parse_string(object, "epoch", epoch, sizeof(epoch)) != 0)
 		return -EPROTO;
 	about->level = level;
 	about->server = (uint64_t)server;
@@ -87,7 +87,7 @@ about_read(struct about *about, const char *text)
 	int error;
 
 	memset(about, 0, sizeof(*about));
-	error = json_is_object(object) ? take(about, object) : -EPROTO;
+	error = json_is_object(object) ? parse_about(about, object) : -EPROTO;
 	json_decref(object);
 	if (error != 0)
 		memset(about, 0, sizeof(*about));

@@ -18,7 +18,7 @@
 #define EVENTS_MAX	256
 
 static struct flight_record **
-slot(struct feed *feed, uint64_t number)
+record_slot(struct feed *feed, uint64_t number)
 {
 	return &feed->records[number % FEED_RECORDS_MAX];
 }
@@ -26,7 +26,7 @@ slot(struct feed *feed, uint64_t number)
 static void
 drop_first(struct feed *feed)
 {
-	struct flight_record **record = slot(feed, feed->first);
+	struct flight_record **record = record_slot(feed, feed->first);
 
 	feed->bytes -= (*record)->bytes;
 	free(*record);
@@ -38,7 +38,7 @@ drop_first(struct feed *feed)
 
 /* Discard the queue, so that the next record is a KEY. */
 static void
-begin_anew(struct feed *feed)
+reset_queue(struct feed *feed)
 {
 	while (feed->first < feed->next)
 		drop_first(feed);
@@ -54,16 +54,16 @@ send_waiting(struct feed *feed)
 		return;
 	for (; feed->sent < feed->next &&
 	    pipe_link_waiting(&feed->link) < IN_PIPE_MAX; feed->sent++) {
-		record = *slot(feed, feed->sent);
+		record = *record_slot(feed, feed->sent);
 		pipe_link_send(&feed->link, record, record->bytes);
 	}
 }
 
 static void
-keep(struct feed *feed, struct flight_record *record)
+queue_record(struct feed *feed, struct flight_record *record)
 {
 	if (record == NULL) {
-		begin_anew(feed);
+		reset_queue(feed);
 		return;
 	}
 	if (feed->next - feed->first == FEED_RECORDS_MAX ||
@@ -73,11 +73,11 @@ keep(struct feed *feed, struct flight_record *record)
 			    " steps will be missing from the flight log",
 			    feed->next - feed->first + 1);
 		feed->behind = true;
-		begin_anew(feed);
+		reset_queue(feed);
 		free(record);
 		return;
 	}
-	*slot(feed, feed->next++) = record;
+	*record_slot(feed, feed->next++) = record;
 	feed->bytes += record->bytes;
 }
 
@@ -86,19 +86,19 @@ keep(struct feed *feed, struct flight_record *record)
  * Otherwise, start again with a KEY.
  */
 static void
-take_hello(struct feed *feed, const struct recorder_answer *answer)
+handle_hello(struct feed *feed, const struct recorder_answer *answer)
 {
 	bool same = feed->known &&
 	    answer->instance == feed->before.moment.instance;
 
 	while (same && feed->first < feed->next &&
-	    (*slot(feed, feed->first))->step <= answer->step)
+	    (*record_slot(feed, feed->first))->step <= answer->step)
 		drop_first(feed);
 	if (!same || answer->step > feed->step ||
 	    (feed->first < feed->next ?
-	    (*slot(feed, feed->first))->step != answer->step + 1 :
+	    (*record_slot(feed, feed->first))->step != answer->step + 1 :
 	    feed->step != answer->step))
-		begin_anew(feed);
+		reset_queue(feed);
 	feed->sent = feed->first;
 	feed->greeted = true;
 	if (!feed->known)
@@ -107,10 +107,10 @@ take_hello(struct feed *feed, const struct recorder_answer *answer)
 }
 
 static void
-take_answer(struct feed *feed, const struct recorder_answer *answer)
+handle_response(struct feed *feed, const struct recorder_answer *answer)
 {
 	if (answer->kind == RECORDER_HELLO) {
-		take_hello(feed, answer);
+		handle_hello(feed, answer);
 		return;
 	}
 	if (answer->kind == RECORDER_TOLD ||
@@ -121,13 +121,13 @@ take_answer(struct feed *feed, const struct recorder_answer *answer)
 		return;
 	feed->behind = false;
 	while (feed->first < feed->sent &&
-	    (*slot(feed, feed->first))->step <= answer->step)
+	    (*record_slot(feed, feed->first))->step <= answer->step)
 		drop_first(feed);
 }
 
 /* After reconnecting, resend the records that were not confirmed on disk. */
 static void
-down(void *context)
+handle_disconnect(void *context)
 {
 	struct feed *feed = context;
 
@@ -137,7 +137,7 @@ down(void *context)
 }
 
 static bool
-heard(void *context, const char *bytes, size_t length)
+handle_input(void *context, const char *bytes, size_t length)
 {
 	struct feed *feed = context;
 	struct recorder_answer answer;
@@ -152,14 +152,14 @@ heard(void *context, const char *bytes, size_t length)
 		answer.text[sizeof(answer.text) - 1] = '\0';
 		if (answer.magic != RECORDER_MAGIC)
 			return false;
-		take_answer(feed, &answer);
+		handle_response(feed, &answer);
 	}
 	return true;
 }
 
 static const struct pipe_link_calls calls = {
-	.heard = heard,
-	.down = down,
+	.heard = handle_input,
+	.down = handle_disconnect,
 };
 
 void
@@ -186,7 +186,7 @@ feed_free(struct feed *feed)
 {
 	if (feed->link.loop == NULL)
 		return;
-	begin_anew(feed);
+	reset_queue(feed);
 	drover_segment_detach(feed->segment);
 	flight_image_free(&feed->before);
 	flight_image_free(&feed->now);
@@ -195,7 +195,7 @@ feed_free(struct feed *feed)
 }
 
 static int
-attach(struct feed *feed)
+attach_segment(struct feed *feed)
 {
 	const void *schema;
 	size_t bytes;
@@ -225,7 +225,7 @@ attach(struct feed *feed)
 
 /* Read new events, and store them in the image for use in a later KEY. */
 static size_t
-take_events(struct feed *feed, struct drover_event *events)
+read_events(struct feed *feed, struct drover_event *events)
 {
 	size_t count = 0;
 
@@ -237,7 +237,7 @@ take_events(struct feed *feed, struct drover_event *events)
 
 /* Swap the two images, after adding the new events to the older one too. */
 static void
-now_is_before(struct feed *feed, const struct drover_event *events,
+swap_images(struct feed *feed, const struct drover_event *events,
     size_t count)
 {
 	struct flight_image image = feed->before;
@@ -251,29 +251,29 @@ now_is_before(struct feed *feed, const struct drover_event *events,
 }
 
 static void
-keep_key(struct feed *feed)
+queue_key(struct feed *feed)
 {
-	begin_anew(feed);
-	keep(feed, flight_record_make(FLIGHT_SCHEMA, &feed->now.moment,
+	reset_queue(feed);
+	queue_record(feed, flight_record_make(FLIGHT_SCHEMA, &feed->now.moment,
 	    feed->step, feed->now.schema, feed->now.schema_bytes));
-	keep(feed, flight_record_key(&feed->now, ++feed->step,
+	queue_record(feed, flight_record_key(&feed->now, ++feed->step,
 	    &feed->bits));
 }
 
 static bool
-keep_step(struct feed *feed, const struct drover_event *events, size_t count)
+queue_step(struct feed *feed, const struct drover_event *events, size_t count)
 {
 	bool changed;
 
 	feed->bits.used = 0;
 	if (flight_encode(&feed->before, &feed->now, events, count,
 	    &feed->bits, &changed) != 0) {
-		begin_anew(feed);
+		reset_queue(feed);
 		return false;
 	}
 	if (!changed)
 		return false;
-	keep(feed, flight_record_make(FLIGHT_STEP, &feed->now.moment,
+	queue_record(feed, flight_record_make(FLIGHT_STEP, &feed->now.moment,
 	    ++feed->step, feed->bits.bytes, feed->bits.used));
 	return feed->first < feed->next;
 }
@@ -285,16 +285,16 @@ feed_published(struct feed *feed)
 	size_t count;
 
 	if (feed->link.loop == NULL || feed->link.stopping ||
-	    attach(feed) != 0 ||
+	    attach_segment(feed) != 0 ||
 	    flight_image_take(&feed->now, feed->segment,
 	    clock_ns(CLOCK_REALTIME)) != 0)
 		return;
-	count = take_events(feed, events);
+	count = read_events(feed, events);
 	if (!feed->known) {
-		keep_key(feed);
-		now_is_before(feed, events, count);
-	} else if (keep_step(feed, events, count)) {
-		now_is_before(feed, events, count);
+		queue_key(feed);
+		swap_images(feed, events, count);
+	} else if (queue_step(feed, events, count)) {
+		swap_images(feed, events, count);
 	}
 	send_waiting(feed);
 }

@@ -8,7 +8,7 @@
 
 /* Return the index of the name, or the index at which to insert it. */
 static size_t
-place_of(const struct known *known, const char *name)
+find_index(const struct known *known, const char *name)
 {
 	size_t low = 0, high = known->count, middle;
 
@@ -25,14 +25,14 @@ place_of(const struct known *known, const char *name)
 struct known_node *
 known_find(const struct known *known, const char *name)
 {
-	size_t i = place_of(known, name);
+	size_t i = find_index(known, name);
 
 	return i < known->count && strcmp(known->nodes[i]->name, name) == 0 ?
 	    known->nodes[i] : NULL;
 }
 
 static int
-make_room(struct known *known)
+reserve_entry(struct known *known)
 {
 	size_t room = known->room == 0 ? 8 : 2 * known->room;
 	struct known_node **more;
@@ -55,13 +55,13 @@ known_add(struct known *known, const char *name)
 
 	if (node != NULL)
 		return node;
-	node = make_room(known) == 0 ? calloc(1, sizeof(*node)) : NULL;
+	node = reserve_entry(known) == 0 ? calloc(1, sizeof(*node)) : NULL;
 	if (node == NULL)
 		return NULL;
 	snprintf(node->name, sizeof(node->name), "%.64s", name);
 	node->suspicion = -1;
 	reported_init(&node->rows, known->like);
-	i = place_of(known, name);
+	i = find_index(known, name);
 	memmove(&known->nodes[i + 1], &known->nodes[i],
 	    (known->count - i) * sizeof(struct known_node *));
 	known->nodes[i] = node;
@@ -83,7 +83,7 @@ void
 known_forget(struct known *known, const char *name)
 {
 	struct known_node *node = known_find(known, name);
-	size_t i = place_of(known, name);
+	size_t i = find_index(known, name);
 
 	if (node == NULL)
 		return;

@@ -7,7 +7,7 @@
 static_assert(DROVER_TABLES <= 32, "each table has a bit");
 
 static void
-tell(const struct event_sink *sink, uint32_t table, uint32_t count)
+report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
 {
 	char object[48];
 
@@ -34,6 +34,6 @@ left_out_look(struct left_out *left_out, const struct publisher *publisher,
 		if ((count > 0) == ((left_out->told & bit) != 0))
 			continue;
 		left_out->told ^= bit;
-		tell(sink, table, count);
+		report_table(sink, table, count);
 	}
 }

@@ -21,7 +21,7 @@ pipe_closed(uv_handle_t *handle)
  * stopping.
  */
 static void
-drop(struct pipe_link *link)
+drop_connection(struct pipe_link *link)
 {
 	if (link->pipe != NULL)
 		uv_close((uv_handle_t *)link->pipe, pipe_closed);
@@ -34,7 +34,7 @@ drop(struct pipe_link *link)
 }
 
 static void
-came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+handle_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct pipe_link *link = stream->data;
 
@@ -42,23 +42,23 @@ came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 		return;
 	if (length < 0 || !link->calls->heard(link->context, buffer->base,
 	    (size_t)length))
-		drop(link);
+		drop_connection(link);
 }
 
 static void
-connected(uv_connect_t *request, int status)
+handle_connect(uv_connect_t *request, int status)
 {
 	struct pipe_link *link = request->data;
 
 	if (request->handle != (uv_stream_t *)link->pipe)
 		return;
 	if (status != 0) {
-		drop(link);
+		drop_connection(link);
 		return;
 	}
 	link->up = true;
 	uv_timer_stop(&link->retry);
-	uv_read_start((uv_stream_t *)link->pipe, read_room, came);
+	uv_read_start((uv_stream_t *)link->pipe, read_room, handle_read);
 }
 
 static void
@@ -75,7 +75,7 @@ retry_fired(uv_timer_t *timer)
 	link->pipe->data = link;
 	link->connecting.data = link;
 	uv_pipe_connect(&link->connecting, link->pipe, link->path,
-	    connected);
+	    handle_connect);
 }
 
 void
@@ -100,12 +100,12 @@ pipe_link_stop(struct pipe_link *link)
 	if (link->loop == NULL || link->stopping)
 		return;
 	link->stopping = true;
-	drop(link);
+	drop_connection(link);
 	uv_close((uv_handle_t *)&link->retry, NULL);
 }
 
 static void
-written(uv_write_t *request, int status)
+handle_write(uv_write_t *request, int status)
 {
 	(void)status;
 	free(request->data);
@@ -126,7 +126,7 @@ pipe_link_send(struct pipe_link *link, const void *bytes, size_t length)
 	writing->request.data = writing;
 	buffer = uv_buf_init((char *)writing->bytes, (unsigned int)length);
 	if (uv_write(&writing->request, (uv_stream_t *)link->pipe, &buffer,
-	    1, written) != 0)
+	    1, handle_write) != 0)
 		free(writing);
 }
 

@@ -127,7 +127,7 @@ make_segment(struct publisher *publisher)
 }
 
 static int
-name_metric(struct table_image *image, enum drover_metric_scope scope,
+add_metric(struct table_image *image, enum drover_metric_scope scope,
     enum drover_semantics semantics, unsigned int key, const char *name,
     const char *unit, const char *title, const char *help)
 {
@@ -147,7 +147,7 @@ name_metric(struct table_image *image, enum drover_metric_scope scope,
 }
 
 static int
-name_metrics(struct table_image *image)
+add_metrics(struct table_image *image)
 {
 	static const struct {
 		const char		*name, *unit, *title, *help;
@@ -179,7 +179,7 @@ name_metrics(struct table_image *image)
 	table_image_begin(image);
 	for (i = 0; error == 0 &&
 	    i < sizeof(metrics) / sizeof(metrics[0]); i++)
-		error = name_metric(image, metrics[i].scope,
+		error = add_metric(image, metrics[i].scope,
 		    metrics[i].semantics, metrics[i].key, metrics[i].name,
 		    metrics[i].unit, metrics[i].title, metrics[i].help);
 	table_image_end(image, NULL, NULL);
@@ -200,7 +200,7 @@ publisher_open(struct publisher *publisher, const char *path,
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_init(&publisher->tables[table], table,
 		    &segment_core_schema.tables[table]);
-	error = name_metrics(&publisher->tables[DROVER_TABLE_METRIC]);
+	error = add_metrics(&publisher->tables[DROVER_TABLE_METRIC]);
 	if (error == 0)
 		error = make_segment(publisher);
 	if (error != 0)
@@ -258,14 +258,14 @@ replace_segment(struct publisher *publisher)
 }
 
 static bool
-lacks_room(int error)
+is_out_of_space(int error)
 {
 	return error == -ENOSPC || error == -EDQUOT || error == -EFBIG;
 }
 
 /* Lower the slot limit per table.  Returns false if too few slots remain. */
 static bool
-cut(struct publisher *publisher)
+lower_slot_limit(struct publisher *publisher)
 {
 	uint32_t table, used, longest = 0;
 
@@ -295,7 +295,7 @@ publisher_commit(struct publisher *publisher)
 	publisher->most = UINT32_MAX;
 	do
 		error = replace_segment(publisher);
-	while (lacks_room(error) && cut(publisher));
+	while (is_out_of_space(error) && lower_slot_limit(publisher));
 	return error;
 }
 

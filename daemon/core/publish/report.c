@@ -52,7 +52,7 @@ report_free(struct report *report)
 }
 
 static void
-take_row(struct flight_table *table, uint32_t slot,
+copy_row(struct flight_table *table, uint32_t slot,
     const struct table_image_row *from)
 {
 	struct drover_row_header header = { .generation = from->filled };
@@ -68,7 +68,7 @@ take_row(struct flight_table *table, uint32_t slot,
 
 /* Copy as many rows as one segment table holds, starting at slot first. */
 static int
-take_table(struct flight_table *table, const struct table_image *from,
+copy_table(struct flight_table *table, const struct table_image *from,
     size_t first)
 {
 	uint32_t used = 0, slot;
@@ -83,7 +83,7 @@ take_table(struct flight_table *table, const struct table_image *from,
 	if (error != 0)
 		return error;
 	for (slot = 0; slot < used; slot++)
-		take_row(table, slot, &from->rows[first + slot]);
+		copy_row(table, slot, &from->rows[first + slot]);
 	if (table->used > used)
 		memset(flight_row(table, used), 0,
 		    (size_t)(table->used - used) * table->row_bytes);
@@ -101,7 +101,7 @@ report_take(struct report *report, const struct table_image *tables,
 	for (i = 0; i < DROVER_TABLES; i++)
 		for (part = 0; error == 0 && part < segment_tables_of(i);
 		    part++)
-			error = take_table(&report->now.tables[
+			error = copy_table(&report->now.tables[
 			    segment_table_part(i, part)], &tables[i],
 			    (size_t)part * tables[i].rows_max);
 	report->now.moment.wall_ns = wall_ns;
@@ -109,7 +109,7 @@ report_take(struct report *report, const struct table_image *tables,
 }
 
 static void
-say_table(struct flight_table *said, const struct flight_table *now)
+mark_table_sent(struct flight_table *said, const struct flight_table *now)
 {
 	if (said->used > now->used)
 		memset(flight_row(said, now->used), 0,
@@ -125,7 +125,7 @@ say_table(struct flight_table *said, const struct flight_table *now)
  * copy must match the receiver's.
  */
 static int
-say(struct report *report)
+mark_sent(struct report *report)
 {
 	uint32_t i;
 	int error = 0;
@@ -136,7 +136,8 @@ say(struct report *report)
 	if (error != 0)
 		return error;
 	for (i = 0; i < report->now.table_count; i++)
-		say_table(&report->said.tables[i], &report->now.tables[i]);
+		mark_table_sent(&report->said.tables[i],
+		    &report->now.tables[i]);
 	report->said.moment = report->now.moment;
 	return 0;
 }
@@ -157,7 +158,7 @@ report_step(struct report *report)
 		return NULL;
 	record = flight_record_make(FLIGHT_STEP, &report->now.moment,
 	    report->step + 1, report->bits.bytes, report->bits.used);
-	if (record == NULL || say(report) != 0) {
+	if (record == NULL || mark_sent(report) != 0) {
 		free(record);
 		return NULL;
 	}
@@ -212,7 +213,7 @@ report_parts(struct report *report)
 
 /* Return a shallow copy of the sent image, truncated to bytes of row data. */
 static struct flight_image
-begin_of(const struct report *report, uint64_t bytes)
+image_prefix(const struct report *report, uint64_t bytes)
 {
 	struct flight_image image = report->said;
 	struct flight_table *table;
@@ -250,9 +251,9 @@ struct flight_record *
 report_part(struct report *report, uint32_t part)
 {
 	uint32_t left = report_parts(report) - 1 - part;
-	struct flight_image before = begin_of(report, part * PART_BYTES);
+	struct flight_image before = image_prefix(report, part * PART_BYTES);
 	struct flight_image now = left == 0 ? report->said :
-	    begin_of(report, (part + 1) * PART_BYTES);
+	    image_prefix(report, (part + 1) * PART_BYTES);
 	struct flight_record *record;
 
 	record = part == 0 ? flight_record_key(&now, report->step - left,
@@ -303,7 +304,7 @@ reported_free(struct reported *reported)
 
 /* From here on it speaks of these tables. */
 static int
-take_schema(struct reported *reported, const struct flight_record *record)
+apply_schema(struct reported *reported, const struct flight_record *record)
 {
 	reported_begin(reported);
 	reported->foreign = foreign_new(flight_payload(record),
@@ -322,7 +323,7 @@ reported_take(struct reported *reported, const void *bytes, size_t length)
 	    record->bytes != length)
 		return -EBADMSG;
 	if (record->kind == FLIGHT_SCHEMA)
-		return take_schema(reported, record);
+		return apply_schema(reported, record);
 	if (record->kind == FLIGHT_STEP && (reported->step == 0 ||
 	    record->step != reported->step + 1))
 		return -EBADMSG;

@@ -4,7 +4,7 @@
 
 /* Sums and maxima ignore NaN values, and are NaN until a value is known. */
 static void
-add(double *sum, double value)
+add_to_sum(double *sum, double value)
 {
 	if (isnan(value))
 		return;
@@ -12,7 +12,7 @@ add(double *sum, double value)
 }
 
 static void
-raise_to(double *maximum, double value)
+update_maximum(double *maximum, double value)
 {
 	if (isnan(value))
 		return;
@@ -34,10 +34,10 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 		value = gpus[i].value;
 		if (!isnan(value[DEVICE_METRIC_busy]))
 			answering++;
-		add(&busy, value[DEVICE_METRIC_busy]);
-		add(&used, value[DEVICE_METRIC_used]);
-		add(&total, value[DEVICE_METRIC_size]);
-		raise_to(&hottest, value[DEVICE_METRIC_temperature]);
+		add_to_sum(&busy, value[DEVICE_METRIC_busy]);
+		add_to_sum(&used, value[DEVICE_METRIC_used]);
+		add_to_sum(&total, value[DEVICE_METRIC_size]);
+		update_maximum(&hottest, value[DEVICE_METRIC_temperature]);
 	}
 	sample->node[NODE_METRIC_gpus] = count == 0 ? NAN :
 	    (double)answering;
@@ -61,16 +61,17 @@ sum_in_flight(const struct backend_status *statuses, size_t count)
 static void
 add_backend(double *node, const double *value)
 {
-	add(&node[NODE_METRIC_slots_busy],
+	add_to_sum(&node[NODE_METRIC_slots_busy],
 	    value[BACKEND_METRIC_slots_busy]);
-	add(&node[NODE_METRIC_slots_total],
+	add_to_sum(&node[NODE_METRIC_slots_total],
 	    value[BACKEND_METRIC_slots_total]);
-	add(&node[NODE_METRIC_requests_deferred],
+	add_to_sum(&node[NODE_METRIC_requests_deferred],
 	    value[BACKEND_METRIC_requests_deferred]);
-	add(&node[NODE_METRIC_requests], value[BACKEND_METRIC_requests]);
-	add(&node[NODE_METRIC_tokens], value[BACKEND_METRIC_tokens]);
-	raise_to(&node[NODE_METRIC_ttft], value[BACKEND_METRIC_ttft]);
-	raise_to(&node[NODE_METRIC_kv_used], value[BACKEND_METRIC_kv_used]);
+	add_to_sum(&node[NODE_METRIC_requests], value[BACKEND_METRIC_requests]);
+	add_to_sum(&node[NODE_METRIC_tokens], value[BACKEND_METRIC_tokens]);
+	update_maximum(&node[NODE_METRIC_ttft], value[BACKEND_METRIC_ttft]);
+	update_maximum(&node[NODE_METRIC_kv_used],
+	    value[BACKEND_METRIC_kv_used]);
 }
 
 void

@@ -81,7 +81,7 @@ slot_holds(struct table_image *image, size_t slot, const char *key)
  * previous match first.
  */
 static struct table_image_row *
-find(struct table_image *image, const char *key)
+find_row(struct table_image *image, const char *key)
 {
 	size_t slot = image->next;
 	uint32_t link;
@@ -107,13 +107,13 @@ table_image_row(struct table_image *image, const char *key)
 	size_t next;
 
 	next = image->next;
-	row = find(image, key);
+	row = find_row(image, key);
 	image->next = next;
 	return row == NULL ? NULL : row->row;
 }
 
 static int
-grow(struct table_image *image)
+grow_slots(struct table_image *image)
 {
 	struct table_image_row *rows;
 	uint32_t *buckets;
@@ -144,7 +144,7 @@ grow(struct table_image *image)
 }
 
 static int
-take_slot(struct table_image *image, const char *key,
+allocate_slot(struct table_image *image, const char *key,
     struct table_image_row **taken)
 {
 	struct table_image_row *row;
@@ -157,7 +157,7 @@ take_slot(struct table_image *image, const char *key,
 			break;
 	}
 	image->taken = slot;
-	if (slot == image->slots && (error = grow(image)) != 0)
+	if (slot == image->slots && (error = grow_slots(image)) != 0)
 		return error;
 	row = &image->rows[slot];
 	row->row = calloc(1, image->row_bytes);
@@ -173,7 +173,7 @@ take_slot(struct table_image *image, const char *key,
 }
 
 static void
-touch(struct table_image *image, size_t slot)
+mark_dirty(struct table_image *image, size_t slot)
 {
 	if (image->touched_to == 0 || slot < image->touched_from)
 		image->touched_from = slot;
@@ -188,11 +188,11 @@ table_image_name(struct table_image *image, const char *key,
 	struct table_image_row *kept;
 	int error;
 
-	kept = find(image, key);
+	kept = find_row(image, key);
 	if (fresh != NULL)
 		*fresh = kept == NULL;
 	if (kept == NULL) {
-		error = take_slot(image, key, &kept);
+		error = allocate_slot(image, key, &kept);
 		if (error == -ENOSPC)
 			image->left_out++;
 		if (error != 0)
@@ -200,7 +200,7 @@ table_image_name(struct table_image *image, const char *key,
 	}
 	memcpy(kept->row, row, image->row_bytes);
 	kept->named = true;
-	touch(image, (size_t)(kept - image->rows));
+	mark_dirty(image, (size_t)(kept - image->rows));
 	return 0;
 }
 
@@ -215,13 +215,13 @@ free_slot(struct table_image *image, size_t slot)
 	free(row->row);
 	row->row = NULL;
 	row->key[0] = '\0';
-	touch(image, slot);
+	mark_dirty(image, slot);
 }
 
 void
 table_image_forget(struct table_image *image, const char *key)
 {
-	const struct table_image_row *row = find(image, key);
+	const struct table_image_row *row = find_row(image, key);
 
 	if (row != NULL)
 		free_slot(image, (size_t)(row - image->rows));

@@ -37,7 +37,7 @@ telling_all_drop(struct telling_all *all)
 }
 
 static int
-make_all(struct telling_all *all, struct report *report)
+build_all_parts(struct telling_all *all, struct report *report)
 {
 	uint32_t parts = report_parts(report);
 
@@ -66,7 +66,7 @@ telling_clear(struct telling *telling)
 }
 
 static int
-add(struct telling *telling, struct telling_record *record)
+queue_record(struct telling *telling, struct telling_record *record)
 {
 	if (telling->next - telling->first == TELLING_RECORDS)
 		return -ENOBUFS;
@@ -76,7 +76,7 @@ add(struct telling *telling, struct telling_record *record)
 }
 
 static int
-go_on(struct telling *telling, const struct telling_link *link)
+send_queued(struct telling *telling, const struct telling_link *link)
 {
 	struct telling_record *next;
 	int error = 0;
@@ -94,7 +94,8 @@ go_on(struct telling *telling, const struct telling_link *link)
 }
 
 static int
-offer(const struct telling_link *link, const struct telling_record *record)
+offer_record(const struct telling_link *link,
+    const struct telling_record *record)
 {
 	return links_offer(link->links, link->node, link->type,
 	    record->record, record->record->bytes);
@@ -108,14 +109,14 @@ telling_begin(struct telling *telling, const struct telling_link *link,
 	int error;
 
 	telling_clear(telling);
-	error = make_all(all, report);
+	error = build_all_parts(all, report);
 	if (error == 0)
-		error = offer(link, all->parts[0]);
+		error = offer_record(link, all->parts[0]);
 	for (part = 1; error == 0 && part < all->count; part++)
-		error = add(telling, all->parts[part]);
+		error = queue_record(telling, all->parts[part]);
 	if (error != 0)
 		telling_clear(telling);
-	return error != 0 ? error : go_on(telling, link);
+	return error != 0 ? error : send_queued(telling, link);
 }
 
 int
@@ -125,15 +126,15 @@ telling_step(struct telling *telling, const struct telling_link *link,
 	int error = 0;
 
 	if (telling->first == telling->next) {
-		error = step == NULL ? 0 : offer(link, step);
+		error = step == NULL ? 0 : offer_record(link, step);
 		if (error != -ENOBUFS)
 			return error;
 		error = 0;
 	}
 	/* The link may still be busy with the last part, so queue the step. */
 	if (step != NULL)
-		error = add(telling, step);
+		error = queue_record(telling, step);
 	if (error != 0)
 		telling_clear(telling);
-	return error != 0 ? error : go_on(telling, link);
+	return error != 0 ? error : send_queued(telling, link);
 }
