@@ -69,7 +69,7 @@ queue_record(struct feed *feed, struct flight_record *record)
 	if (feed->next - feed->first == FEED_RECORDS_MAX ||
 	    feed->bytes + record->bytes > FEED_BYTES_MAX) {
 		if (!feed->behind)
-			log_warnx("the recorder is behind: %" PRIu64
+			log_warnx("the recorder is falling behind: %" PRIu64
 			    " steps will be missing from the flight log",
 			    feed->next - feed->first + 1);
 		feed->behind = true;

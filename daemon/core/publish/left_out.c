@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static_assert(DROVER_TABLES <= 32, "each table has a bit");
+static_assert(DROVER_TABLES <= 32, "the mask needs one bit per table");
 
 static void
 report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
@@ -15,10 +15,10 @@ report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
 	    segment_core_schema.tables[table].name);
 	if (count > 0)
 		event_emit(sink, EVENT_TABLE_FULL, object, "%" PRIu32
-		    " rows have no room in core.seg and are left out", count);
+		    " rows do not fit in core.seg and are omitted", count);
 	else
 		event_emit(sink, EVENT_TABLE_RELIEVED, object,
-		    "all rows have room again");
+		    "all rows fit in core.seg again");
 }
 
 void
