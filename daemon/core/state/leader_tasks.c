@@ -24,7 +24,7 @@ leader_tasks_init(struct leader_tasks *tasks, struct shared *shared,
 	tasks->context = context;
 }
 
-/* Others are seen to meanwhile. */
+/* Skip the node for a while, so that it does not starve the other nodes. */
 static void
 pause_node(struct leader_tasks *tasks)
 {
@@ -54,7 +54,9 @@ done(void *context, const struct rules_result *result)
 
 	tasks->busy = false;
 	if (!reply_is_done(result->reply)) {
-		/* The next tick tries again; a full disk is told as such. */
+		/*
+		 * The next tick retries.  A full disk is reported separately.
+		 */
 		log_debug("%s: %d %s", tasks->about, result->reply,
 		    reply_find(result->reply)->text);
 		if (result->reply < 5000 &&
@@ -63,15 +65,15 @@ done(void *context, const struct rules_result *result)
 	} else if (tasks->mending) {
 		shared_mended_told(tasks->shared);
 	}
-	/* What has changed nothing is not done again at once. */
+	/* Do not immediately repeat an entry that changed nothing. */
 	if (result->reply == REPLY_OK && tasks->soon != NULL)
 		tasks->soon(tasks->context);
 	tasks->mending = false;
 }
 
 /*
- * Each is a request of its own: what is asked for again after a failure is
- * decided again.
+ * Give each proposal a new request id, so that a retry after a failure is
+ * evaluated again instead of being treated as a duplicate.
  */
 static void
 propose(struct leader_tasks *tasks, struct entry *entry)
@@ -164,12 +166,14 @@ drain_watch_look(struct drain_watch *watch, const struct row_node *node,
 			.looked_ms = now_ms };
 	if (node->drain != DRAIN_RUNNING && node->drain != DRAIN_LATE)
 		return DRAIN_NONE;
-	/* The first look after the drain began counts too early. */
+	/* Ignore the first sample, which may predate the drain. */
 	if (now_ms - watch->looked_ms >= interval_ms) {
 		watch->looked_ms = now_ms;
 		watch->zero_seen = in_flight == 0 ? watch->zero_seen + 1 : 0;
 	}
-	/* What was seen may be over when the entry did not come through. */
+	/*
+	 * If an earlier proposal failed, new requests may have arrived since.
+	 */
 	if (watch->zero_seen >= SEEN_ZERO_NEEDED && in_flight == 0)
 		return DRAIN_DONE;
 	if (node->drain == DRAIN_RUNNING && !isnan(in_flight) &&
@@ -194,7 +198,7 @@ tell_drain(struct leader_tasks *tasks, const struct leader_tasks_drain *drain,
 	propose_on_node(tasks, &entry, drain->node);
 }
 
-/* The one of that node, or one whose drain is over; NULL: all are in use. */
+/* Find or allocate the node's drain slot.  Returns NULL if all are in use. */
 static struct leader_tasks_drain *
 drain_of(struct leader_tasks *tasks, const char *node)
 {
@@ -212,7 +216,7 @@ drain_of(struct leader_tasks *tasks, const char *node)
 	return free_one;
 }
 
-/* What was looked at before says nothing new. */
+/* Check a drain, once per sample.  Returns true if an entry was proposed. */
 static bool
 see_to_drain(struct leader_tasks *tasks, const struct leader_tasks_node *node,
     const struct row_node *row, int64_t interval_ms)
@@ -292,7 +296,10 @@ is_as_registered(const struct leader_tasks_node *node,
 	    row->member == (int64_t)node->member;
 }
 
-/* Who signs certificates can make another for it, and not for this key. */
+/*
+ * Return true if the node's key should be pinned.  A holder of the CA key can
+ * issue another certificate for the node, but cannot prove the pinned key.
+ */
 static bool
 is_to_be_pinned(const struct leader_tasks *tasks,
     const struct cluster_state *model,
@@ -305,14 +312,14 @@ is_to_be_pinned(const struct leader_tasks *tasks,
 	    row->number == 0)
 		return false;
 	pin = model_pin(model, node->name);
-	/* After a restore the leader itself may have another one. */
+	/* After a restore, the leader itself may have a different key. */
 	return pin == NULL || (strcmp(node->name, tasks->node) == 0 &&
 	    strcmp(pin->key, node->key) != 0);
 }
 
 /*
- * A node that is silent stands there as it last said; but what part it has
- * in the log the leader knows itself, and the rules count on that.
+ * A node that has not described itself keeps its registered values.  Its Raft
+ * role is still updated, because the leader knows it and the rules rely on it.
  */
 static struct leader_tasks_node
 as_it_said(const struct leader_tasks_node *node, const struct row_node *row)
@@ -328,7 +335,7 @@ as_it_said(const struct leader_tasks_node *node, const struct row_node *row)
 	return said;
 }
 
-/* True: an entry about that node is on its way. */
+/* Run the tasks for one node.  Returns true if an entry was proposed. */
 static bool
 see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
     const struct leader_tasks_node *node, int64_t interval_ms)
@@ -336,7 +343,10 @@ see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	const struct row_node *row = model_node(model, node->name);
 	struct leader_tasks_node said = as_it_said(node, row);
 
-	/* Others join, and are not there because they say so. */
+	/*
+	 * Other nodes are added only by joining, never by describing
+	 * themselves.
+	 */
 	if ((row == NULL && strcmp(node->name, tasks->node) != 0) ||
 	    is_paused(tasks, node->name))
 		return false;
@@ -353,7 +363,9 @@ see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	return true;
 }
 
-/* What every voter knows; 0: of one of them nothing is known. */
+/*
+ * Return the lowest feature level of all Raft members, or 0 if one is unknown.
+ */
 static int64_t
 lowest_level(const struct leader_tasks_node *nodes, size_t count)
 {
@@ -392,7 +404,7 @@ leader_tasks_tick(struct leader_tasks *tasks,
 	int64_t level = lowest_level(nodes, count);
 	size_t i;
 
-	/* In between it is a sample from before a drain, perhaps. */
+	/* Between samples, the values may predate the start of a drain. */
 	tasks->sampled = now_ms != tasks->now_ms;
 	tasks->now_ms = now_ms;
 	if (model == NULL || tasks->busy || !shared_leads(tasks->shared))
@@ -406,6 +418,6 @@ leader_tasks_tick(struct leader_tasks *tasks,
 	else if (tasks->shared->mended[0] != '\0')
 		tell_mended(tasks);
 	else if (leader_tasks_time_is_due(model, shared_time_ms(tasks->shared)))
-		/* It changes nothing but the time. */
+		/* This entry only advances the cluster time. */
 		register_node(tasks, find(nodes, count, tasks->node));
 }

@@ -1,10 +1,12 @@
 /*
- * What the leader handles by itself, for every node: that it stands in the
- * shared state as it says, and is told to be up, suspect or down as it was
- * found; that a drain ends when nothing is in flight any more; and that the
- * feature level is what all voters know, what was mended stands in the audit,
- * and no start takes much of the time back that has passed.  Looked at after
- * each tick and entry; one entry at a time is on its way.
+ * Housekeeping that the leader does for the whole cluster.  It registers each
+ * node as the node describes itself, records whether the node is up, suspect
+ * or down, and ends a drain when no requests are in flight.  It also raises
+ * the feature level to what all voters support, records repairs in the audit
+ * log, and limits how much cluster time a restart can lose.
+ *
+ * The tasks run after each tick and each entry.  At most one proposal is
+ * outstanding at a time.
  */
 #ifndef DROVER_CORE_LEADER_TASKS_H
 #define DROVER_CORE_LEADER_TASKS_H
@@ -14,43 +16,48 @@
 
 #include "core/state/shared.h"
 
-/* Cluster time that a start may take back, where something waits for it. */
+/* Maximum cluster time that a restart may lose while a deadline is pending. */
 #define LEADER_TASKS_TIME_MS	60000
 
-/* Drains that are watched at once; others wait. */
+/* Maximum number of drains watched at once.  Further drains wait for a slot. */
 #define LEADER_TASKS_DRAINS_MAX	64
-/* After a refusal another node is left alone for so long. */
+/* How long to skip another node after an entry about it was rejected. */
 #define LEADER_TASKS_PAUSE_MS		60000
 #define LEADER_TASKS_PAUSED_MAX	16
 
-/* A drain as it is watched. */
+/* The progress of one drain. */
 struct drain_watch {
-	int64_t	index;		/* of the drain watched; 0: none */
-	int64_t	zero_seen;	/* looks in a row with nothing in flight */
-	int64_t	looked_ms;	/* of the last look that counted */
+	int64_t	index;		/* log index of the drain; 0 if none */
+	int64_t	zero_seen;	/* consecutive samples with no requests in
+				   flight */
+	int64_t	looked_ms;	/* time of the last counted sample */
 };
 
-/* A node as it says of itself, and as it was found. */
+/* A node's description of itself, and its observed state. */
 struct leader_tasks_node {
 	const char		*name;
 	const char		*address;
 	const char		*version;
 	const char		*zone;
-	uint64_t		 server;	/* its id in the log */
-	int64_t			 level;		/* the highest that it knows */
-	const char		*key;		/* that it proved; "": not
-						   known */
-	enum node_member	 member;	/* in the log, just now */
-	bool			 says;		/* else it did not, yet */
-	enum node_found		 found;		/* UNKNOWN: not yet */
-	const char		*reason;	/* for that */
-	double			 in_flight;	/* NaN: not known */
-	int64_t			 sampled_ns;	/* when that was so */
+	uint64_t		 server;	/* Raft server id */
+	int64_t			 level;		/* highest supported feature
+						   level */
+	const char		*key;		/* verified key; "" if
+						   unknown */
+	enum node_member	 member;	/* current Raft role */
+	bool			 says;		/* its description has been
+						   received */
+	enum node_found		 found;		/* NODE_UNKNOWN until
+						   determined */
+	const char		*reason;	/* reason for that state */
+	double			 in_flight;	/* NaN if unknown */
+	int64_t			 sampled_ns;	/* when in_flight was sampled */
 };
 
 struct leader_tasks_drain {
 	char			 node[65];
-	int64_t			 sampled_ns;	/* of the last look */
+	int64_t			 sampled_ns;	/* time of the last sample
+						   used */
 	struct drain_watch	 watch;
 };
 
@@ -61,43 +68,48 @@ struct leader_tasks_paused {
 
 struct leader_tasks {
 	struct shared		*shared;
-	const char		*node;		/* this one */
-	/* Asks for the next look in the next turn of the loop; or NULL. */
+	const char		*node;		/* name of this node */
+	/* Schedule another run in the next loop iteration.  May be NULL. */
 	void			(*soon)(void *context);
 	void			*context;
 	struct leader_tasks_drain	 drains[LEADER_TASKS_DRAINS_MAX];
 	struct leader_tasks_paused	 paused[LEADER_TASKS_PAUSED_MAX];
 	size_t			 paused_next;
-	char			 about[65];	/* whose entry it is */
-	int64_t			 now_ms;	/* of the last sample */
-	bool			 sampled;	/* it is another one */
+	char			 about[65];	/* target of the last
+						   proposal */
+	int64_t			 now_ms;	/* time of the last sample */
+	bool			 sampled;	/* this run has a new sample */
 	uint64_t		 proposals;
-	bool			 busy;		/* one is on its way */
-	bool			 mending;	/* it tells what was mended */
+	bool			 busy;		/* a proposal is outstanding */
+	bool			 mending;	/* that proposal records a
+						   repair */
 };
 
 void	leader_tasks_init(struct leader_tasks *tasks, struct shared *shared,
 	    const char *node, void (*soon)(void *context), void *context);
 /*
- * nodes: all of which anything is known, this one too.  Two looks at what
- * is in flight count as two when they are interval_ms apart.  now_ms: of the
- * last sample; drains are looked at once with each.
+ * Run the tasks. nodes lists all known nodes, including this one. now_ms is
+ * the time of the last sample, and drains are checked once per sample.  Two
+ * samples of in-flight requests count separately only if they are at least
+ * interval_ms apart.
  */
 void	leader_tasks_tick(struct leader_tasks *tasks,
 	    const struct leader_tasks_node *nodes, size_t count,
 	    int64_t now_ms, int64_t interval_ms);
 
 /*
- * Cluster time goes on from the last entry at a start.  Is that long ago,
- * and does a hold, a deadline or a token end at a time that is still to
- * come?  Does no I/O.
+ * Return true if an entry should be proposed only to record the time.  After a
+ * restart, cluster time resumes from the last entry.  This matters if that
+ * entry is old and a hold, drain deadline or token has yet to expire.  Does no
+ * I/O.
  */
 bool	leader_tasks_time_is_due(const struct cluster_state *model,
 	    int64_t cluster_ms);
 
 /*
- * The look of a drain: what it comes to, DRAIN_NONE for nothing yet.
- * Does no I/O; now_ms is any clock that does not step, cluster_ms cluster time.
+ * Update a drain with one sample.  Returns its new state, or DRAIN_NONE if
+ * there is no change. now_ms is from any monotonic clock, and cluster_ms is
+ * the cluster time.  Does no I/O.
  */
 enum node_drain drain_watch_look(struct drain_watch *watch,
 	    const struct row_node *node, double in_flight, int64_t now_ms,

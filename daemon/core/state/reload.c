@@ -32,7 +32,7 @@ reload_load(const char *path, const char *directory,
 	return error;
 }
 
-/* "drover.conf:2:11: ...": an event has little room. */
+/* Strip the directory from "/etc/drover.conf:2:11: ...", to fit in an event. */
 static const char *
 without_directory(const char *complaint)
 {
@@ -128,8 +128,9 @@ note_change(const struct config_change *change, void *context)
 }
 
 /*
- * A start looks for what is kept in the state directory of the file, and
- * the parent takes both from the file alone.
+ * Return true if the change can be made subject to confirmation.  At startup,
+ * the saved text is located through the directories named in the file, and the
+ * parent process reads both of them from the file alone.
  */
 static bool
 can_wait(const struct reload_text *text, struct reload_report *report)
@@ -151,7 +152,7 @@ can_wait(const struct reload_text *text, struct reload_report *report)
 	return complaints.error == 0;
 }
 
-/* False: all is as before, and the errors of the report say why. */
+/* Returns false on failure, with nothing changed and the errors in report. */
 static bool
 prepare(const struct reload *reload, const struct reload_text *text,
     const struct config *config, struct reload_report *report)
@@ -182,7 +183,7 @@ log_change(const struct config_change *change)
 		    change->old_text, change->new_text, when);
 }
 
-/* Takes the live parameters of config, which is freed. */
+/* Apply the live parameters of config, and free it. */
 static void
 put_in_force(struct reload *reload, struct config *config,
     struct reload_report *report)
@@ -207,7 +208,7 @@ refused(const struct reload *reload, const struct config_errors *errors)
 	    without_directory(errors->errors[0].text) : "out of memory");
 }
 
-/* The text is the one in force from now on. */
+/* Move text into taken, making it the active text. */
 static void
 take_text(struct reload_text *taken, struct reload_text *text)
 {
@@ -224,19 +225,19 @@ stop_waiting(struct reload *reload)
 	reload_text_free(&reload->former);
 }
 
-/* What was in force before the change that waits is in force again. */
+/* Restore the configuration that was active before the pending change. */
 static enum reload_end
 go_back(struct reload *reload, struct reload_report *report)
 {
 	struct config *config;
 
-	/* It was in force: it has no errors of its own. */
+	/* This text was active before, so it is valid. */
 	(void)reload_make(reload, &reload->former, &config, &report->errors);
 	if (config == NULL) {
 		log_errors(&report->errors);
 		return RELOAD_FAILED;
 	}
-	/* What is not to be had any more does not keep the rest waiting. */
+	/* Roll back the rest even if a resource is no longer available. */
 	if (!prepare(reload, &reload->former, config, report))
 		refused(reload, &report->errors);
 	else
@@ -261,13 +262,13 @@ on_deadline(uv_timer_t *timer)
 		    reload->who);
 		reload->options.undone(reload->options.context);
 	} else {
-		/* No memory just now. */
+		/* Out of memory; retry shortly. */
 		uv_timer_start(timer, on_deadline, 1000, 0);
 	}
 	reload_report_free(&report);
 }
 
-/* What is in force now is kept first: a crash may follow at any time. */
+/* Save the active text first, because the process may crash at any time. */
 static enum reload_end
 begin_waiting(struct reload *reload, const struct reload_text *text,
     const struct config *config, int64_t confirm_ms,
@@ -374,7 +375,7 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 		reload_text_free(&text);
 		return RELOAD_REFUSED;
 	}
-	/* Of settings alone, which are left out. */
+	/* Any remaining errors concern cluster settings, which are ignored. */
 	log_errors(&report->errors);
 	config_errors_free(&report->errors);
 	config_difference(reload->options.config, config, note_change,
@@ -401,7 +402,7 @@ reload_confirm(struct reload *reload, const char *who)
 {
 	if (reload->confirm_by_ns == 0)
 		return RELOAD_NOT_PENDING;
-	/* Else a start would still take the one before. */
+	/* Remove the saved text, or a restart would use it. */
 	if (reload_text_settle(reload->options.directory) != 0)
 		return RELOAD_FAILED;
 	stop_waiting(reload);
@@ -428,7 +429,7 @@ reload_rollback(struct reload *reload, const char *who,
 }
 
 /*
- * Revisions only grow: whatever is set or unset changes one of the two.
+ * Revisions only increase, so every set or unset changes the count or the sum.
  */
 static void
 measure_settings(const struct cluster_state *model, int64_t *count,
@@ -455,7 +456,7 @@ reload_settings(struct reload *reload)
 	int64_t count, sum;
 
 	measure_settings(model, &count, &sum);
-	/* While there is no state, what it said last holds. */
+	/* While the shared state is unavailable, keep the last settings. */
 	if (model == NULL || (count == reload->settings_count &&
 	    sum == reload->settings_sum))
 		return;

@@ -1,18 +1,17 @@
 /*
- * The configuration in force: the text of the file that was taken last,
- * with the settings of the cluster over it.  It changes by one path,
- * whoever asks (SIGHUP, or an operator): the whole file is read and
- * checked, the difference is found, the live parameters are taken over.
- * A file with errors changes nothing.
+ * The active configuration consists of the last accepted file, overridden by
+ * the cluster settings.  SIGHUP and operator commands reload it in the same
+ * way: the whole file is read and validated, and the changed live parameters
+ * are applied.  A file with errors changes nothing.
  *
- * A change may have to be confirmed within a time; else the former text is
- * in force again.  From the change until it is confirmed the former text
- * stands in DIRECTORY/config.confirmed, under the digest of the file that
- * was not confirmed yet: a start takes it in the place of just that file.
- * So a change that cut off whoever made it does not come back with the
- * next start, until the file is edited, or read again on purpose.
+ * A change can require confirmation, and is rolled back if that does not
+ * arrive in time.  Until it is confirmed, the previous text is saved in
+ * DIRECTORY/config.confirmed with the digest of the unconfirmed file.  At
+ * startup, the saved text is used if the file still has that digest.  A change
+ * that locked the operator out therefore does not return after a restart,
+ * unless the file is edited or explicitly reloaded.
  *
- * Everything belongs to the loop's thread.
+ * All functions must be called from the event loop thread.
  */
 #ifndef DROVER_CORE_RELOAD_H
 #define DROVER_CORE_RELOAD_H
@@ -29,43 +28,48 @@
 #define RELOAD_KEPT_NAME	"config.confirmed"
 #define RELOAD_DETAIL_BYTES	256
 
-/* What a start found in the place of the file. */
+/* The state of the saved configuration at startup. */
 enum reload_kept {
 	RELOAD_KEPT_NOTHING,
-	RELOAD_KEPT_TAKEN,	/* the former text: it is the text */
-	RELOAD_KEPT_EDITED,	/* one that was kept for another file */
-	RELOAD_KEPT_DAMAGED	/* nobody can say what it was */
+	RELOAD_KEPT_TAKEN,	/* used in place of the file */
+	RELOAD_KEPT_EDITED,	/* saved for a different file */
+	RELOAD_KEPT_DAMAGED	/* unreadable or corrupt */
 };
 
-/* A text that was read, and where from. */
+/* A configuration text and its origin. */
 struct reload_text {
 	char			*text;
 	size_t			 length;
-	char			 path[CONFIG_PATH_BYTES]; /* "": defaults */
+	char			 path[CONFIG_PATH_BYTES]; /* "" for defaults */
 	enum reload_kept	 kept;
 };
 
 struct reload_options {
 	uv_loop_t		*loop;
-	struct config		*config;	/* in force; changed in place */
-	const char		*path;		/* of -f, or NULL */
-	const char		*directory;	/* of the state */
+	struct config		*config;	/* active; modified in place */
+	const char		*path;		/* argument of -f, or NULL */
+	const char		*directory;	/* state directory */
 	const struct event_sink	*sink;
-	/* Settings are taken from there; NULL: there are none yet. */
+	/*
+	 * Return the state with the cluster settings, or NULL if unavailable.
+	 */
 	const struct cluster_state	*(*model)(void *context);
 	/*
-	 * What can fail of putting config in force is done now, before it
-	 * is; NULL: nothing can.  0, or a negative errno with one line in
-	 * detail: all is as before.
+	 * Do the parts of applying config that can fail, before it becomes
+	 * active.  Returns 0, or a negative errno with a one-line message in
+	 * detail and nothing changed.  May be NULL.
 	 */
 	int			(*prepare)(void *context,
 				    const struct config *config,
 				    char detail[RELOAD_DETAIL_BYTES]);
-	/* Live parameters have changed. */
+	/* Called after live parameters have changed. */
 	void			(*changed)(void *context);
-	/* The file as it is may be taken by the other processes too. */
+	/* Called when the other processes may load the current file too. */
 	void			(*settled)(void *context);
-	/* A change that was not confirmed in time was taken back. */
+	/*
+	 * Called after an unconfirmed change has timed out and been rolled
+	 * back.
+	 */
 	void			(*undone)(void *context);
 	void			*context;
 };
@@ -73,56 +77,65 @@ struct reload_options {
 struct reload {
 	struct reload_options	 options;
 	uv_timer_t		 deadline;
-	struct reload_text	 taken;		/* in force */
-	struct reload_text	 former;	/* while a change waits */
-	int64_t			 confirm_by_ns;	/* UNIX time; 0: none waits */
-	char			 who[65];	/* made the change that waits */
-	enum reload_kept	 found;		/* at the start */
-	int64_t			 settings_count; /* of those in force */
+	struct reload_text	 taken;		/* active text */
+	struct reload_text	 former;	/* previous text, while a
+						   change is pending */
+	int64_t			 confirm_by_ns;	/* UNIX time; 0 if none
+						   pending */
+	char			 who[65];	/* author of the pending
+						   change */
+	enum reload_kept	 found;		/* result at startup */
+	int64_t			 settings_count; /* number of applied
+						    settings */
 	int64_t			 settings_sum;
 };
 
-/* What a reload found, or did.  Zeroed before its first use. */
+/* The result of a reload.  Must be zeroed before first use. */
 struct reload_report {
 	struct config_change	*changes;
 	size_t			 count;
 	size_t			 for_restart;
 	struct config_errors	 errors;
-	int64_t			 apply_us;	/* to take it over */
-	int64_t			 confirm_by_ns;	/* 0: it need not be */
+	int64_t			 apply_us;	/* time taken to apply */
+	int64_t			 confirm_by_ns;	/* 0 if no confirmation is
+						   required */
 };
 
 enum reload_end {
 	RELOAD_DONE,
 	RELOAD_UNCHANGED,
-	RELOAD_WAITS,		/* in force until it must be confirmed */
-	RELOAD_PENDING,		/* another one waits: nothing was done */
-	RELOAD_REFUSED,		/* errors in the file, or it cannot be used */
-	RELOAD_NOT_PENDING,	/* nothing waits */
-	RELOAD_FAILED		/* no memory, or no room on the disk */
+	RELOAD_WAITS,		/* applied, but must be confirmed */
+	RELOAD_PENDING,		/* not applied: another change is pending */
+	RELOAD_REFUSED,		/* the file is invalid or unusable */
+	RELOAD_NOT_PENDING,	/* no change is pending */
+	RELOAD_FAILED		/* out of memory or disk space */
 };
 
 /*
- * At the start: the file, or the text that is kept in its place.  0, with
- * *config the caller's and text to be given to reload_start(), or what
- * config_load() returns.
+ * Load the file at startup, or the saved text that replaces it.  On success,
+ * returns 0; the caller owns *config and passes text to reload_start().
+ * Otherwise returns an error as config_load() does.
  */
 int	reload_load(const char *path, const char *directory,
 	    struct reload_text *text, struct config **config,
 	    struct config_errors *errors);
 void	reload_text_free(struct reload_text *text);
 
-/* Takes text over.  Strings and config stay the caller's and in place. */
+/*
+ * Take ownership of text.  The caller keeps the strings and the config in
+ * options, which must remain valid.
+ */
 void	reload_start(struct reload *reload,
 	    const struct reload_options *options, struct reload_text *text);
-/* Once the loop has run, reload_free(). */
+/* Stop the timer.  Run the loop afterwards, and then call reload_free(). */
 void	reload_stop(struct reload *reload);
 void	reload_free(struct reload *reload);
 
 /*
- * Reads the file again.  confirm_ms 0: it need not be confirmed; preview:
- * find the difference and do nothing.  who is for the event.  A change of
- * what is needed to find the former text again cannot wait.
+ * Reload the file.  If confirm_ms is not 0, the change must be confirmed
+ * within that time.  With preview, only report the differences. who is named
+ * in the event.  Changes to the parameters that locate the saved text cannot
+ * be made subject to confirmation.
  */
 enum reload_end reload_run(struct reload *reload, bool preview,
 	    int64_t confirm_ms, const char *who,
@@ -132,11 +145,11 @@ enum reload_end reload_rollback(struct reload *reload, const char *who,
 	    struct reload_report *report);
 void	reload_report_free(struct reload_report *report);
 
-/* The settings of the model may have changed. */
+/* Apply the cluster settings if they have changed. */
 void	reload_settings(struct reload *reload);
 /*
- * Would this value do for this parameter, beside the file and the other
- * settings?  detail gets one line where it would not.
+ * Check whether a value is valid for a parameter, given the file and the other
+ * settings.  If it is not, detail receives a one-line message.
  */
 enum config_fit reload_judge(const struct reload *reload, const char *name,
 	    const char *value, char *detail, size_t size);

@@ -17,8 +17,8 @@ by_revision(const void *left, const void *right)
 }
 
 /*
- * The settings of the model in the order in which they were made, with
- * room for one more.  NULL: no memory.
+ * Return the cluster settings in revision order, in an array with one spare
+ * element.  The caller frees it.  Returns NULL if out of memory.
  */
 static struct config_setting *
 settings_of(const struct cluster_state *model, size_t *count)
@@ -94,7 +94,7 @@ reload_judge(const struct reload *reload, const char *name,
 	    reload_text_name(&reload->taken), reload->taken.text,
 	    reload->taken.length, &errors) != 0)
 		goto out;
-	/* In the place of the one that it replaces. */
+	/* Remove the setting that the new one replaces. */
 	for (i = 0; i < count && strcmp(settings[i].path, name) != 0; i++)
 		continue;
 	if (i < count)

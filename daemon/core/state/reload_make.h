@@ -1,6 +1,5 @@
 /*
- * What a text of the configuration comes to, with the settings of the
- * cluster over it: see reload.h.
+ * Builds a configuration from its text and the cluster settings; see reload.h.
  */
 #ifndef DROVER_CORE_RELOAD_MAKE_H
 #define DROVER_CORE_RELOAD_MAKE_H
@@ -8,13 +7,14 @@
 #include "core/state/reload.h"
 
 /*
- * What config_load_text() returns.  Settings that do not fit are left out,
- * and errors says so; *config NULL: the text itself has errors.
+ * Build the configuration.  Invalid cluster settings are ignored and listed in
+ * errors. *config is NULL if the text itself is invalid or memory runs out.
+ * Returns 0 or an error as config_load_text() does.
  */
 int	reload_make(const struct reload *reload,
 	    const struct reload_text *text, struct config **config,
 	    struct config_errors *errors);
-/* NULL: there is none yet. */
+/* Return the shared state, or NULL if it is not available yet. */
 const struct cluster_state *reload_model(const struct reload *reload);
 
 #endif

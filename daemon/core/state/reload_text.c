@@ -10,7 +10,9 @@
 #include "rules/digest.h"
 #include "store/durable.h"
 
-/* The first line of what is kept; a comment to who reads it as a file. */
+/*
+ * The first line of the saved file.  It is a comment in configuration syntax.
+ */
 #define HEAD	"# in force until a file with this digest is confirmed: "
 #define HEAD_BYTES	(sizeof(HEAD) - 1 + DIGEST_TEXT)
 #define KEPT_BYTES_MAX	(HEAD_BYTES + CONFIG_FILE_BYTES_MAX)
@@ -34,7 +36,7 @@ reload_text_free(struct reload_text *text)
 	memset(text, 0, sizeof(*text));
 }
 
-/* What was read has room for the largest file; this is kept for long. */
+/* The read buffer has the maximum file size, but the text is long-lived. */
 static int
 shrink(struct reload_text *text)
 {
@@ -62,7 +64,7 @@ reload_text_read(const char *path, struct reload_text *text,
 	return error == 0 ? shrink(text) : error;
 }
 
-/* HEAD, the digest in hexadecimal, and the end of the line. */
+/* Build the first line: HEAD, the digest in hexadecimal, and a newline. */
 static int
 make_head(const struct reload_text *refused, char head[HEAD_BYTES + 1])
 {
@@ -92,7 +94,7 @@ reload_text_keep(const char *directory, const struct reload_text *text,
 	return error == 0 ? durable_write(path, 0600, pieces, 2) : error;
 }
 
-/* All of a file that has room for one more byte; -ENOENT: there is none. */
+/* Read the whole saved file.  Returns -ENOENT if it does not exist. */
 static int
 read_kept(const char *path, struct reload_text *kept)
 {

@@ -16,7 +16,7 @@ replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 	snprintf(last->chain, sizeof(last->chain), "%s", chain);
 }
 
-/* The one of that node, or one that is free; NULL: there are too many. */
+/* Find or allocate the member's slot.  Returns NULL if all are in use. */
 static struct replica_state *
 member_of(struct replicas *replicas, const char *node)
 {
@@ -34,7 +34,9 @@ member_of(struct replicas *replicas, const char *node)
 	return NULL;
 }
 
-/* NULL: it is not known; before the first entry there is nothing to know. */
+/*
+ * Return this node's hash at the index, or NULL if the index is 0 or not kept.
+ */
 static const struct replica_point *
 point_at(const struct replicas *replicas, int64_t index)
 {
@@ -55,7 +57,7 @@ replicas_differ(struct replicas *replicas, const char *node, int64_t index,
 
 	if (member == NULL)
 		return false;
-	/* It began again, with nothing. */
+	/* The member has restarted with an empty state. */
 	if (index < member->index)
 		member->odd = 0;
 	here = index == member->index ? NULL : point_at(replicas, index);

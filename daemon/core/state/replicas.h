@@ -1,8 +1,8 @@
 /*
- * Have all members of the log the same state?  Each says the hash over all
- * entries that it has applied, and up to which.  Here is kept what it was on
- * this node after the last ones, for they are hardly ever at the same entry
- * at the same time.
+ * Detects Raft members whose state has diverged.  Each member reports its last
+ * applied index and a hash over all entries up to that index.  Members are
+ * rarely at the same index at the same time, so this node keeps its own hashes
+ * for the most recent entries.
  */
 #ifndef DROVER_CORE_REPLICAS_H
 #define DROVER_CORE_REPLICAS_H
@@ -21,27 +21,27 @@ struct replica_point {
 
 struct replica_state {
 	char		node[65];
-	int64_t		index;		/* that it said last */
-	unsigned int	odd;		/* entries in a row, as compared */
+	int64_t		index;		/* last reported index */
+	unsigned int	odd;		/* consecutive mismatches */
 };
 
-/* One alone may have been damaged on the way. */
+/* A single mismatch may be due to corruption in transit. */
 #define REPLICAS_ODD		2
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct replicas {
-	struct replica_point	kept[REPLICAS_KEPT];	/* a ring */
+	struct replica_point	kept[REPLICAS_KEPT];	/* ring buffer */
 	size_t			next;
 	struct replica_state		members[REPLICAS_MEMBERS_MAX];
 };
 
-/* As it is on this node. */
+/* Record this node's hash at an index. */
 void	replicas_note(struct replicas *replicas, int64_t index,
 	    const char *chain);
 /*
- * What another member says: has it another state?  So it is when it was
- * another after two entries in a row at which both were seen; what is once
- * another stays so, for each hash is made of the one before.
+ * Record another member's hash.  Returns true if its state has diverged, that
+ * is, if two consecutive comparisons failed.  A real divergence persists,
+ * because each hash includes the previous one.
  */
 bool	replicas_differ(struct replicas *replicas, const char *node,
 	    int64_t index, const char *chain);

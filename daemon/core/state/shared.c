@@ -1,4 +1,4 @@
-/* What others do with the shared state: ask, propose, try out. */
+/* The public interface of the shared state: queries, proposals and previews. */
 #include "core/state/shared_marks.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include "rules/kind.h"
 #include "shm/clock.h"
 
-/* A leader is heard several times in it. */
+/* Long enough for several heartbeats from the leader. */
 #define CONTACT_MS	2000
 
 struct shared_proposal {
@@ -161,9 +161,10 @@ watch_disk(struct shared *shared, bool starved)
 }
 
 /*
- * Its row stays until another hold is put: nothing is applied for it.  Who was
- * away gets the time of the others with their entries, and then what ended long
- * ago is no news.
+ * Emit events for expired holds.  No entry is applied when a hold expires; its
+ * row remains until the next hold is added.  After an absence, cluster time
+ * jumps forward with the missed entries, and holds that expired long ago are
+ * not reported.
  */
 static void
 watch_holds(struct shared *shared, const struct consensus_status *status)
@@ -193,14 +194,16 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 	shared->watched_ms = now_ms;
 }
 
-/* What is lost here can be had from them, at the next start too. */
+/*
+ * Record on disk whether other voters exist from which data can be recovered.
+ */
 static void
 watch_others(struct shared *shared, const struct consensus_status *status)
 {
 	bool others = status->voters >
 	    (status->seat == CONSENSUS_SEAT_VOTER);
 
-	/* Before it was added it knows of none. */
+	/* A node that has not been added yet knows of no voters. */
 	if (others == shared->others || status->voters == 0)
 		return;
 	shared->others = others;
@@ -223,8 +226,9 @@ caught_up(void *context, int status)
 }
 
 /*
- * All that a leader who was just heard had said to be committed.  Who leads
- * itself does not know how much that is, before an entry of its own term is.
+ * A follower has caught up when it has applied the commit index that the
+ * leader recently reported.  A leader does not know the commit index until an
+ * entry of its own term is committed, so it waits for a barrier.
  */
 static void
 watch_catching_up(struct shared *shared,
@@ -286,7 +290,7 @@ answer(shared_done *done, void *context, enum reply reply, const char *what)
 	done(context, &result);
 }
 
-/* Why the log did not take it, or may not have taken it. */
+/* Map the error of a failed or unconfirmed proposal to a reply code. */
 static enum reply
 reply_of(struct shared *shared, int error)
 {
@@ -323,7 +327,10 @@ proposed(void *context, const struct consensus_outcome *outcome)
 		answer(proposal->done, proposal->context,
 		    reply_of(proposal->shared, outcome->status), "");
 	} else {
-		/* A log that is lost is made up for by the store. */
+		/*
+		 * Commit before replying, so that the store can stand in for a
+		 * lost log.
+		 */
 		shared_commit(proposal->shared);
 		memcpy(&result, outcome->result->bytes, sizeof(result));
 		proposal->done(proposal->context, &result);
@@ -331,7 +338,7 @@ proposed(void *context, const struct consensus_outcome *outcome)
 	free(proposal);
 }
 
-/* A voter that does not know the kind could not go on with the log. */
+/* A voter that does not know the entry kind could not apply the log further. */
 static bool
 is_too_new(const struct shared *shared, const struct entry *entry)
 {

@@ -1,43 +1,43 @@
 /*
- * Shared state on this node: the replicated log, the rules that decide on
- * its entries, the store that keeps what they decided, and the model that
- * everything reads.  The one door: shared_propose().
+ * The shared state on this node.  It consists of the replicated log, the rules
+ * that evaluate its entries, the store that persists the results, and the
+ * in-memory model that other code reads.  All changes go through
+ * shared_propose():
  *
- *	shared_propose() -> log -> rules_apply() -> store -> model -> changed()
+ *   shared_propose() -> log -> rules_apply() -> store -> model -> changed()
  *
- * Entries that are applied together share a transaction of the store.  It
- * ends before the first of them is answered or shown (shared_commit()), and
- * after SHARED_COMMIT_MS in any case.  Events do not wait for that: a node
- * that is killed in between tells them again.
+ * Entries that are applied together share one store transaction.  It is
+ * committed before any of them is acknowledged or published (see
+ * shared_commit()), and at the latest after SHARED_COMMIT_MS.  Events do not
+ * wait for the commit, so a node that is killed before it emits them again.
  *
- * STATE/state.db is the store, STATE/cluster the log and the id of this
- * server in it.  Damage that is found when they are opened:
+ * STATE/state.db is the store.  STATE/cluster holds the log and this node's
+ * Raft server id.  Damage found while opening them is handled as follows:
  *
- *	store damaged or gone,		the file is renamed, the log gives
- *	log sound			all of it back
- *	log damaged, too short or gone,	for a cluster of one the log is
- *	store sound			renamed, and another begins behind
- *					what the store has applied
- *	both				nothing is guessed: there is no shared
- *					state until a backup is restored; the
- *					file state.lost says so from one start
- *					to the next
+ *  - If the store is damaged or missing and the log is valid, the store is
+ *    renamed and rebuilt from the log.
+ *  - If the log of a single-node cluster is damaged, too short or missing and
+ *    the store is valid, the log is renamed.  A new log starts after the last
+ *    entry that the store has applied.
+ *  - If both are damaged, the shared state is unavailable until a backup is
+ *    restored.  The file state.lost records this across restarts.
  *
- * A log that began again takes a snapshot with its first entry; until that
- * is there the file cluster/log.incomplete says that it could not give the
- * store back.  Each is an event, and an entry of the audit once there is a
- * log again, which the file state.mended remembers.  What can pass (a full
- * disk, another process that still ends) is tried again every few seconds;
- * nothing here stops the node from showing what it sees.  A log that fails
- * while it is in use ends the process with CHILD_EXIT_LOG.
+ * A new log takes a snapshot with its first entry.  Until then, the file
+ * cluster/log.incomplete records that the log cannot rebuild the store.  Each
+ * case emits an event, and is written to the audit log once a log is
+ * available; the file state.mended holds the text until then.  Transient
+ * errors, such as a full disk or a previous process that is still exiting, are
+ * retried every few seconds.  None of this stops the node from monitoring.  If
+ * the log fails while in use, the process exits with CHILD_EXIT_LOG.
  *
- * Where others have the log too, which the file cluster/others says, a log
- * that is damaged is given up with its store: this server would not be the
- * one that it was.  Both are kept under other names, and it asks to be added
- * again, under another id (shared_forget.c).  A store alone is given back,
- * by the log and by the leader, and shown when it has caught up.
+ * The file cluster/others records that other nodes replicate the log.  In that
+ * case, a damaged log is abandoned together with its store, because a server
+ * that has lost entries must not keep its identity.  Both are renamed, and the
+ * node asks to be added again under a new id; see shared_forget.c.  If only
+ * the store is lost, it is rebuilt from the log and the leader, and is
+ * published once it has caught up.
  *
- * Everything belongs to the loop's thread.
+ * All functions must be called from the event loop thread.
  */
 #ifndef DROVER_CORE_SHARED_H
 #define DROVER_CORE_SHARED_H
@@ -53,17 +53,17 @@
 #include "rules/apply.h"
 #include "store/state.h"
 
-/* What is kept of the audit for the segment. */
+/* Number of audit rows kept in memory for the segment. */
 #define SHARED_AUDIT_ROWS	240
-/* So long what the others decided while this node was away is news. */
+/* Entries missed during an absence emit events only if newer than this. */
 #define SHARED_NEWS_MS		60000
 #define SHARED_COMMIT_MS	20
 
 enum shared_phase {
 	SHARED_CLOSED,
 	SHARED_OPENING,
-	SHARED_WAITING,		/* to try again */
-	SHARED_FAILED,		/* until somebody mends it */
+	SHARED_WAITING,		/* will be retried */
+	SHARED_FAILED,		/* needs repair by an operator */
 	SHARED_READY,
 	SHARED_CLOSING
 };
@@ -72,61 +72,79 @@ struct shared {
 	enum shared_phase	 phase;
 	uv_loop_t		*loop;
 	uv_timer_t		 retry;
-	uv_timer_t		 commit;	/* runs while one is due */
+	uv_timer_t		 commit;	/* active while a commit is
+						   pending */
 	const char		*directory;	/* the state directory */
 	const char		*node;		/* name of this node */
 	const struct event_sink	*sink;
 	const struct event_sink	*applied_sink;
 	uint32_t		 snapshot_threshold;
-	/* Something was applied: the model is another. */
+	/* Called after the model has changed. */
 	void			(*changed)(void *context);
 	/*
-	 * Before that, of each row that comes or goes, among them those of
-	 * the audit that is kept; with NULL: any may have.  May be NULL.
+	 * Called before changed() for each row that is added or removed,
+	 * including the audit rows in memory.  A NULL change means that any
+	 * row may have changed.  May be NULL.
 	 */
 	void			(*row_changed)(void *context,
 				    const struct row_change *change);
-	/* What was here is given up: the process is to begin again. */
+	/*
+	 * Called when the local state is abandoned.  The process must restart.
+	 */
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
-	/* Of a cluster with others, before shared_open(); else NULL. */
+	/* Set before shared_open() in a multi-node cluster; otherwise NULL. */
 	struct raft_uv_transport *transport;
 	uint32_t		 election_timeout_ms;
 	int64_t			 news_ms;	/* SHARED_NEWS_MS */
-	bool			 joins;		/* it waits to be added */
-	bool			 others;	/* have the log as well */
-	/* The leader still sends what is missing: nothing is shown yet. */
+	bool			 joins;		/* waiting to be added */
+	bool			 others;	/* other nodes replicate the
+						   log */
+	/* Missing entries are still arriving, so the model is not exposed. */
 	bool			 catching_up;
-	bool			 confirming;	/* that it leads with all */
-	/* Why there is none, for callers. */
+	bool			 confirming;	/* a leader barrier is
+						   pending */
+	/* The reason why the state is unavailable, for callers. */
 	enum reply		 why;
 	char			 detail[160];
-	char			 failure[160];	/* of the log being closed */
-	/* To be said in the audit, "" if nothing. */
+	char			 failure[160];	/* why the log is being
+						   closed */
+	/* Repairs to be written to the audit log; "" if none. */
 	char			 mended[513];
 	struct state		*state;
 	struct cluster_state		*model;
 	struct consensus	*consensus;
-	struct changes		 changes;	/* of the entry applied last */
+	struct changes		 changes;	/* made by the last applied
+						   entry */
 	bool			 replaying;
 	bool			 uncommitted;	/* a transaction is open */
-	bool			 mending;	/* the log is to be set aside */
-	bool			 state_lost;	/* it was damaged, or gone */
-	bool			 log_short;	/* and files of the log too */
-	bool			 starved;	/* as last told */
-	int64_t			 watched_ms;	/* cluster time of that */
-	uint64_t		 missed_index;	/* all until then is applied */
-	/* The log does not have all: it began again, without a snapshot yet. */
+	bool			 mending;	/* the log must be set aside */
+	bool			 state_lost;	/* the store was damaged or
+						   missing */
+	bool			 log_short;	/* log files were lost as
+						   well */
+	bool			 starved;	/* disk full, as last
+						   reported */
+	int64_t			 watched_ms;	/* cluster time of the last
+						   check for expired holds */
+	uint64_t		 missed_index;	/* missed entries are applied
+						   up to this index */
+	/*
+	 * The log was restarted and has no snapshot yet, so it is incomplete.
+	 */
 	bool			 incomplete;
-	/* The last acts, a ring; count is of all that were ever put. */
+	/*
+	 * Ring buffer of recent audit rows. audit_count counts all insertions.
+	 */
 	struct row_audit	*audit;
 	uint64_t		 audit_count;
 	/*
-	 * When another authority was asked for last, by the clock of who led
-	 * then; 0: never, or longer ago than the audit kept.
+	 * Time of the last request for a new certificate authority, by the
+	 * wall clock of the leader at that time. 0 if there was none, or if it
+	 * is older than the audit rows in memory.
 	 */
 	int64_t			 rekeyed_ms;
-	int64_t			 rekeyed_at_ms;	/* the same in cluster time */
+	int64_t			 rekeyed_at_ms;	/* the same, in cluster time */
 };
 
 struct shared_options {
@@ -134,91 +152,103 @@ struct shared_options {
 	const char		*directory;
 	const char		*node;
 	const struct event_sink	*sink;
-	/* Of what was applied, which every member tells; NULL: the same. */
+	/*
+	 * Receives the events of applied entries, which every member emits.
+	 * If NULL, sink is used.
+	 */
 	const struct event_sink	*applied_sink;
 	void			(*changed)(void *context);
 	void			(*row_changed)(void *context,
 				    const struct row_change *change);
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
-	uint32_t		 snapshot_threshold;	/* 0: the usual one */
+	uint32_t		 snapshot_threshold;	/* 0 for the default */
 };
 
-/* The strings stay the caller's and in place.  Nothing is read yet. */
+/*
+ * Initialize without reading any files.  The caller keeps the strings, which
+ * must remain valid.  Returns 0 or -ENOMEM.
+ */
 int	shared_start(struct shared *shared,
 	    const struct shared_options *options);
 /*
- * The id of this server in the log, which is made where there is none.
- * 0 or a negative errno.
+ * Get this node's Raft server id, creating one if necessary.  Returns 0 or a
+ * negative errno.
  */
 int	shared_identify(struct shared *shared, uint64_t *id);
 /*
- * Reads store and log, before this returns where both are sound; else it
- * goes on from the loop.  It is ready when model() is not NULL.
+ * Open the store and the log.  If both are valid, this completes before
+ * returning; otherwise it continues from the event loop.  The state is ready
+ * when shared_model() does not return NULL.
  */
 void	shared_open(struct shared *shared);
-/* The loop has to run until nothing is left in it; then shared_free(). */
+/* Start closing.  Run the loop until it is empty, then call shared_free(). */
 void	shared_stop(struct shared *shared);
 void	shared_free(struct shared *shared);
 
-/* NULL while there is none; then *why and *detail say why. */
+/* Return the model, or NULL with the reason in *why and *detail. */
 const struct cluster_state *shared_model(const struct shared *shared,
 	    enum reply *why, const char **detail);
 bool	shared_leads(const struct shared *shared);
-/* Cluster time; 0 while there is no shared state. */
+/* Return the cluster time, or 0 if the shared state is not open. */
 int64_t	shared_time_ms(const struct shared *shared);
-/* Wall time of this node, UNIX ns, at a cluster time. */
+/* Convert a cluster time to this node's wall time, in UNIX nanoseconds. */
 int64_t	shared_wall_ns(const struct shared *shared, int64_t cluster_ms);
-/* Index of the last entry applied, as the model counts. */
+/* Return the index of the last applied entry, in the model's numbering. */
 int64_t	shared_applied(const struct shared *shared);
 /*
- * Once a tick: tells of a disk that became full, or has room again, and of
- * holds that ended by themselves.
+ * Call once per tick.  Reports expired holds, and a disk that has filled up or
+ * has free space again.
  */
 void	shared_watch(struct shared *shared);
 /*
- * What was applied is in the store when this returns, or the process ends
- * as it does for a log that fails.
+ * Commit the applied entries to the store.  On failure, the process exits as
+ * it does when the log fails.
  */
 void	shared_commit(struct shared *shared);
-/* How bad it is that there is no shared state, or that it takes no acts. */
+/* Return the severity of an unavailable or read-only shared state. */
 enum drover_severity shared_severity(const struct shared *shared);
-/* Row i of the audit kept, 0 the newest; NULL past the last. */
+/*
+ * Return audit row i, where 0 is the newest, or NULL if there is no such row.
+ */
 const struct row_audit *shared_audit(const struct shared *shared,
 	    uint64_t i);
 
 typedef void	shared_done(void *context, const struct rules_result *result);
 
 /*
- * Proposes the entry, of which version and times are filled in here.  done
- * is called exactly once, perhaps before this returns, with what the rules
- * decided, or a reply from 5000 on: then it may still come, unless it is
- * NOT_LEADER, NO_LEADER, NO_ROOM, BUSY or what model() would say.
+ * Propose an entry, after filling in its version and timestamps. done is
+ * called exactly once, possibly before this function returns, with the result
+ * of the rules or with a reply code of 5000 or above.  After such a code the
+ * entry may still be applied, unless the code is NOT_LEADER, NO_LEADER,
+ * NO_ROOM, BUSY or a reason given by shared_model().
  */
 void	shared_propose(struct shared *shared, struct entry *entry,
 	    shared_done *done, void *context);
-/* What the entry would come to just now; changes nothing.  changes begin as
-   zero, and the caller frees them. */
+/*
+ * Evaluate an entry against the current state without applying it.  The caller
+ * zeroes changes beforehand and frees it afterwards.
+ */
 int	shared_preview(struct shared *shared, struct entry *entry,
 	    struct changes *changes);
 
 /*
- * shared_forget.c: what was here gets other names, before it is opened or
- * when it is closed; then there is neither a log nor an id.
+ * shared_forget.c: rename the store and the log, and remove the server id.
+ * They must not be open.
  */
 int	shared_forget(struct shared *shared, const char *why);
-/* shared_marks.c: what was mended stands in the audit now. */
+/* shared_marks.c: clear the repair text once it is in the audit log. */
 void	shared_mended_told(struct shared *shared);
-/* shared_open.c: a snapshot was written. */
+/* shared_open.c: mark the log as complete after a snapshot was written. */
 void	shared_log_is_complete(struct shared *shared);
-/* Ends the process with CHILD_EXIT_LOG. */
+/* Log the text and exit with CHILD_EXIT_LOG. */
 _Noreturn void shared_fail(const char *text);
-/* The store has all that there is, also what it had lost. */
+/* Mark the store as caught up, including any entries that it had lost. */
 void	shared_is_whole(struct shared *shared);
-/* shared_machine.c: what the log drives. */
+/* shared_machine.c: the state machine that the log drives. */
 extern const struct consensus_machine shared_machine;
 int	shared_load(struct shared *shared);
-/* The model is another, and not by one entry. */
+/* Notify the callbacks that the whole model may have changed. */
 void	shared_all_changed(struct shared *shared);
 
 #endif

@@ -1,4 +1,6 @@
-/* Giving up what a node has of the shared state, without losing it. */
+/*
+ * Abandons this node's copy of the shared state, keeping the files as backups.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +36,7 @@ shared_forget(struct shared *shared, const char *why)
 		    strerror(-error));
 		return error;
 	}
-	/* The id goes last: until then all this is done again. */
+	/* Remove the id last, so that an interrupted attempt is repeated. */
 	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
 		mark_clear(shared, marks[i]);
 	log_warnx("%s: %s%s%s are kept", why, aside, aside[0] != '\0' &&

@@ -1,6 +1,6 @@
 /*
- * What the log drives: entry by entry through the rules into the store and
- * the model, snapshots out of the store and back.
+ * The replicated state machine.  It applies each entry through the rules to
+ * the store and the model, and creates and restores snapshots of the store.
  */
 #include <assert.h>
 #include <errno.h>
@@ -17,7 +17,10 @@
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
     "a result fits into what the log hands back");
 
-/* What an act that was done is told as; others are told by their cause. */
+/*
+ * The event for each kind of applied entry.  Other kinds are reported
+ * elsewhere.
+ */
 static const struct told {
 	enum entry_kind	kind;
 	enum event_id	event;
@@ -102,7 +105,7 @@ tell_drain_end(struct shared *shared, const struct entry *entry,
 		    (long long)(left == NULL ? 0 : left->value));
 }
 
-/* How it was found itself a node does not need to be told. */
+/* Report a node's new state, except on that node itself. */
 static void
 tell_state(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
@@ -119,7 +122,10 @@ tell_state(struct shared *shared, const struct entry *entry,
 		    entry_text(entry, ARGUMENT_REASON));
 }
 
-/* "standby at 192.0.2.1:7433, ..." came of "plain at 192.0.2.1:7433, ...". */
+/*
+ * Report a change of Raft role.  The role is the first word of the audit
+ * values, as in "standby at 192.0.2.1:7433, ...".
+ */
 static void
 tell_seat(struct shared *shared, const struct row_audit *row)
 {
@@ -131,7 +137,7 @@ tell_seat(struct shared *shared, const struct row_audit *row)
 		    (int)was, row->old);
 }
 
-/* What it became, where that is one word: "5s", "operator". */
+/* Return a short form of the new value, such as "5s" or "operator". */
 static const char *
 became(const struct entry *entry, const struct row_audit *row)
 {
@@ -153,7 +159,9 @@ became(const struct entry *entry, const struct row_audit *row)
 	}
 }
 
-/* What was on a node that is removed, or another now, ends with it. */
+/*
+ * Return true for rows that are side effects of removing or replacing a node.
+ */
 static bool
 is_aftermath(const struct entry *entry, const struct row_audit *row)
 {
@@ -163,8 +171,8 @@ is_aftermath(const struct entry *entry, const struct row_audit *row)
 }
 
 /*
- * The leader wrote down what this node had told it.  Of what it still reads
- * again, or catches up with, the same may have happened before.
+ * Clear the repair text once the leader has logged it.  Ignore entries during
+ * replay and catch-up, which may describe an identical earlier repair.
  */
 static void
 note_mended(struct shared *shared, const struct entry *entry)
@@ -177,7 +185,10 @@ note_mended(struct shared *shared, const struct entry *entry)
 		shared_mended_told(shared);
 }
 
-/* "by alice: kernel update", "5s, by alice: the disk is slow". */
+/*
+ * Emit the event for an audit row, such as "by alice: kernel update" or "5s,
+ * by alice: the disk is slow".
+ */
 static void
 tell_act(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
@@ -203,9 +214,9 @@ tell_act(struct shared *shared, const struct entry *entry,
 }
 
 /*
- * What is read again from the log was told when it came.  What the others
- * decided while this node was away is news after a restart, and none to one
- * that is new, or was away for long.
+ * Return true if the entry should emit events.  Replayed entries emitted
+ * theirs when first applied.  Missed entries are reported after a short
+ * restart, but not on a node that is new or was absent for a long time.
  */
 static bool
 is_news(const struct shared *shared, const struct entry *entry,
@@ -217,7 +228,10 @@ is_news(const struct shared *shared, const struct entry *entry,
 	if (shared->replaying)
 		return false;
 	consensus_status(shared->consensus, &status);
-	/* Who leads with a state that was lost has heard of nothing missed. */
+	/*
+	 * A leader that is rebuilding a lost store has no missed_index to go
+	 * by.
+	 */
 	if (shared->catching_up && status.role == CONSENSUS_LEADER)
 		return false;
 	return index > status.missed_index || (!shared->catching_up &&
@@ -269,8 +283,9 @@ commit_due(uv_timer_t *timer)
 }
 
 /*
- * While the log is opened an error is outlived, and the model must not be
- * ahead of the store then: each entry has a transaction of its own.
+ * Write the changes to the store.  An error while the log is being opened is
+ * not fatal, and must not leave the model ahead of the store, so each entry
+ * then has its own transaction.
  */
 static int
 store(struct shared *shared)
@@ -341,7 +356,7 @@ load_audit_row(void *context, const struct row_audit *row)
 	struct shared *shared = context;
 
 	note_rekey(shared, row);
-	/* They come newest first. */
+	/* The rows arrive newest first. */
 	shared->audit[SHARED_AUDIT_ROWS - ++shared->audit_count] = *row;
 	return 0;
 }
@@ -393,7 +408,7 @@ restore(void *context, const void *bytes, size_t length, uint64_t index)
 		error = shared_load(shared);
 	if (error == 0 && applied(shared) != index)
 		error = -EUCLEAN;
-	/* The leader sent it, in the place of many entries. */
+	/* The leader sent this snapshot in place of many entries. */
 	if (error == 0 && !shared->replaying)
 		shared_all_changed(shared);
 	return error;

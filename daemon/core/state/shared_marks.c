@@ -94,11 +94,13 @@ void
 mended_note(struct shared *shared, const char *text)
 {
 	add(shared, text);
-	/* Without it, only this process can tell. */
+	/*
+	 * If the write fails, the text survives only as long as this process.
+	 */
 	(void)mark_write(shared, MENDED, shared->mended);
 }
 
-/* otherwise: where the file is there and empty. */
+/* Append the first line of a file, or the given default if it is empty. */
 static void
 load_line(struct shared *shared, const char *name, const char *otherwise)
 {

@@ -1,7 +1,7 @@
 /*
- * What a node must know at its next start too, in files of the state
- * directory: some say it by being there, one holds what is still to be
- * told in the audit.
+ * Marker files in the state directory, which preserve facts across restarts.
+ * Most are significant only by their presence.  One holds the text that has
+ * yet to be written to the audit log.
  */
 #ifndef DROVER_CORE_SHARED_MARKS_H
 #define DROVER_CORE_SHARED_MARKS_H
@@ -11,49 +11,55 @@
 
 #include "core/state/shared.h"
 
-/* The state was damaged or gone, and is not given back yet. */
+/* The store was damaged or missing, and has not been rebuilt yet. */
 #define MARK_LOST		"state.lost"
-/* A backup was put in the place of the state; holds a line that says so. */
+/* The store was restored from a backup.  Holds a one-line description. */
 #define MARK_RESTORED		"state.restored"
-/* The log could not give all of the state back. */
+/* The log is not sufficient to rebuild the store. */
 #define MARK_INCOMPLETE		"cluster/log.incomplete"
 
-/* Others have what this log has. */
+/* Other nodes replicate this log. */
 #define MARK_OTHERS		"cluster/others"
-/* The id of this server in the log. */
+/* This node's Raft server id. */
 #define MARK_ID			"cluster/id"
-/* Of which history the log is: cluster/epoch.c; also written by droverctl. */
+/* The log's epoch; see cluster/epoch.c. droverctl also writes this file. */
 #define MARK_EPOCH		"cluster/epoch"
-/* This node was asked to have the log of its cluster, */
+/* This node was asked to become a Raft member. */
 #define MARK_SEAT		"cluster/seat"
-/* or to have it no more. */
+/* This node was asked to stop being a Raft member. */
 #define MARK_DISMISSED		"cluster/dismissed"
-/* and that for a log that was recovered elsewhere. */
+/* This node gave up its log in favor of one that was recovered elsewhere. */
 #define MARK_YIELDED		"cluster/yielded"
-/* The key of the authority of the cluster, which members alone have. */
+/*
+ * The key of the cluster's certificate authority.  Only Raft members have it.
+ */
 #define MARK_AUTHORITY		"cluster/ca.key"
 
 void	mark_path(const struct shared *shared, const char *name,
 	    char path[PATH_MAX]);
-/* Also of any other file of the state directory. */
+/*
+ * Return true if the marker, or any other file in the state directory, exists.
+ */
 bool	mark_is_there(const struct shared *shared, const char *name);
-/* 0 or a negative errno; it is on disk then. */
+/* Create the marker and sync it to disk.  Returns 0 or a negative errno. */
 int	mark_set(const struct shared *shared, const char *name);
 void	mark_clear(const struct shared *shared, const char *name);
-/* Whole or not at all; in the place of one that is there. */
+/* Atomically create or replace the marker with the given text. */
 int	mark_write(const struct shared *shared, const char *name,
 	    const char *text);
-/* As much of it as text takes. */
+/* Read the marker into text, truncating it to fit. */
 int	mark_read(const struct shared *shared, const char *name, char *text,
 	    size_t size);
 
 /*
- * Adds to what goes into the audit as soon as there is a log to write it
- * in.  It is kept on disk where that has room; told once, however often it
- * is added.
+ * Append to the repair text, which is written to the audit log as soon as a
+ * log is available.  The text is saved on disk if possible.  Duplicates are
+ * ignored.
  */
 void	mended_note(struct shared *shared, const char *text);
-/* What a former process could not tell; what it restored. */
+/*
+ * Load the repair text left by a previous process, and the note of a restore.
+ */
 void	mended_load(struct shared *shared);
 void	mended_note_restored(struct shared *shared);
 

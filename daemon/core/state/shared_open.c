@@ -1,11 +1,11 @@
 /*
- * Opening store and log, and what is done about damage that shows then.
+ * Opens the store and the log, and handles any damage found in them.
  *
- *	OPENING --both sound--> READY
- *	   |  ^
- *	   |  +-- the log, closed again, set aside; the store rebased
- *	   +--what can pass--> WAITING --after a while--> OPENING
- *	   +--nothing to go by--> FAILED
+ *   OPENING --both valid--> READY
+ *      |  ^
+ *      |  +-- log closed and set aside, store rebased
+ *      +--transient error--> WAITING --after a delay--> OPENING
+ *      +--unrecoverable error--> FAILED
  */
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -26,7 +26,7 @@
 #define RETRY_MS	5000
 #define NOT_ALL		"the state is lost, and the log does not have all of it"
 #define ID_DIGITS	16
-/* More than the WAL of the state takes before it begins again. */
+/* More than the size that the store's WAL reaches before it is reset. */
 #define ROOM_BYTES	((uint64_t)8 << 20)
 
 static const char *
@@ -39,7 +39,10 @@ base_name(const char *path)
 
 static void	retried(uv_timer_t *timer);
 
-/* Told once, not every few seconds. */
+/*
+ * Record why the state is unavailable.  Emit an event only if the reason is
+ * new.
+ */
 static void
 tell_unavailable(struct shared *shared, enum reply why, const char *detail)
 {
@@ -50,7 +53,10 @@ tell_unavailable(struct shared *shared, enum reply why, const char *detail)
 	snprintf(shared->detail, sizeof(shared->detail), "%s", detail);
 	if (!news)
 		return;
-	/* There is no more to it than room: told as that, and its end too. */
+	/*
+	 * Report a lack of space as a full disk, so that its end is reported
+	 * too.
+	 */
 	if (why == REPLY_NO_ROOM)
 		shared->starved = true;
 	event_emit(shared->sink, why == REPLY_NO_ROOM ? EVENT_LOG_FULL :
@@ -72,7 +78,7 @@ give_up(struct shared *shared, enum reply why, const char *detail)
 	shared->phase = SHARED_FAILED;
 }
 
-/* What passes by itself, or by somebody's making room, is waited for. */
+/* Retry errors that may clear by themselves or when space is freed. */
 static void
 complain(struct shared *shared, int error, const char *detail)
 {
@@ -107,10 +113,11 @@ tell_state_damaged(struct shared *shared, const struct state_report *report)
 }
 
 /*
- * From here until the log has given everything back, a state that is empty
- * is not one that is new.  It was made before the id of the server: where
- * that is without it, it is gone, or was set aside by a process that got
- * no further.  Who joins has the id first, and the log last.
+ * Detect a missing store and mark it as lost, so that an empty store is not
+ * mistaken for a new one until the log has rebuilt it.  The store is created
+ * before the server id, so an id without a store means that the store was
+ * deleted, or was set aside by a process that then died.  A joining node is
+ * the exception: it creates the id first and the log last.
  */
 static int
 look_for_state(struct shared *shared)
@@ -158,7 +165,10 @@ open_state(struct shared *shared)
 	if (error == 0)
 		error = shared_load(shared);
 	if (error == 0) {
-		/* What was restored is a state again, unless it is none. */
+		/*
+		 * A restored backup replaces the lost store, unless it is
+		 * empty.
+		 */
 		if (mark_is_there(shared, MARK_RESTORED) &&
 		    model_meta(shared->model)->applied_index > 0)
 			mark_clear(shared, MARK_LOST);
@@ -198,11 +208,14 @@ make_id(struct shared *shared, uint64_t *id)
 		*id &= INT64_MAX;
 	} while (*id == 0);
 	snprintf(text, sizeof(text), "%016" PRIx64 "\n", *id);
-	/* Never half written: a server without it cannot open its log. */
+	/* Write atomically: the log cannot be opened without a valid id. */
 	return mark_write(shared, MARK_ID, text);
 }
 
-/* Made before the log, and never again while that is there. */
+/*
+ * The id is created before the log, and is never replaced while the log
+ * exists.
+ */
 int
 shared_identify(struct shared *shared, uint64_t *id)
 {
@@ -226,7 +239,9 @@ shared_fail(const char *text)
 	_exit(CHILD_EXIT_LOG);
 }
 
-/* Called from within the engine, which cannot be left in any other way. */
+/*
+ * Called from within the Raft engine, which offers no way to return an error.
+ */
 static void
 log_failed(void *context, const char *text)
 {
@@ -241,8 +256,9 @@ notice(void *context, const char *text)
 
 	log_warnx("%s", text);
 	/*
-	 * What a crash tears off is no damage; whole files are.  Where the
-	 * state is lost nobody else knows whether it was more.
+	 * A tail torn by a crash is not damage, but files that were set aside
+	 * are.  If the store is lost too, there is no way to tell how much is
+	 * missing, so every notice is recorded.
 	 */
 	if (shared->phase != SHARED_OPENING)
 		return;
@@ -277,8 +293,8 @@ tell_log_set_aside(struct shared *shared, const char *why, const char *aside)
 }
 
 /*
- * The store has all that was acknowledged, and nobody else has anything:
- * another log begins behind it, under another id.
+ * Replace the log of a single-node cluster.  The store holds every
+ * acknowledged entry, so a new log starts after it, under a new server id.
  */
 static int
 set_log_aside(struct shared *shared, const char *why)
@@ -308,7 +324,10 @@ set_log_aside(struct shared *shared, const char *why)
 	return 0;
 }
 
-/* Others have it all, and whoever lost a part is another server. */
+/*
+ * Abandon the store and the log.  The other members have all the data, and a
+ * server that has lost entries must rejoin under a new id.
+ */
 static void
 give_up_all(struct shared *shared, const char *why)
 {
@@ -325,7 +344,7 @@ give_up_all(struct shared *shared, const char *why)
 	    mark_set(shared, MARK_SEAT) != 0)
 		give_up(shared, REPLY_STATE_DAMAGED, why);
 	else {
-		/* Whose log it was does not count for one that is empty. */
+		/* The old epoch does not apply to an empty log. */
 		mark_clear(shared, MARK_EPOCH);
 		shared->forgotten(shared->context, why);
 	}
@@ -362,8 +381,9 @@ log_closed(void *context)
 }
 
 /*
- * Of a snapshot or an entry that is no good, -EBADMSG, a state that is sound
- * may lack what it says: only others can make up for that.
+ * Return true if the error means that the log must be replaced.  After an
+ * invalid snapshot or entry (-EBADMSG), even a valid store may lack its
+ * contents, which only other members can supply.
  */
 static bool
 is_damage(const struct shared *shared, int error)
@@ -389,7 +409,10 @@ log_refused(struct shared *shared, int error,
 		complain(shared, error, shared->failure);
 }
 
-/* With the next entry, which the audit of what happened is. */
+/*
+ * Take a snapshot with the next entry, which is the audit record of the
+ * repair.
+ */
 static void
 snapshot_soon(struct shared *shared)
 {
@@ -431,7 +454,7 @@ ready(struct shared *shared)
 	shared->why = REPLY_OK;
 	shared->watched_ms = shared_time_ms(shared);
 	shared->detail[0] = '\0';
-	/* The log alone does not know what of it is committed. */
+	/* The local log alone does not show which entries are committed. */
 	shared->catching_up = !shared_leads(shared) &&
 	    (shared->state_lost || meta->applied_index == 0);
 	if (!shared->catching_up)
@@ -444,7 +467,7 @@ ready(struct shared *shared)
 	shared_all_changed(shared);
 }
 
-/* Replays what the log has into a state that was lost. */
+/* Open and start the log.  This replays its entries if the store was lost. */
 static int
 start_log(struct shared *shared, const struct consensus_options *options,
     struct consensus_text *complaint)
@@ -463,7 +486,7 @@ start_log(struct shared *shared, const struct consensus_options *options,
 	shared->replaying = false;
 	if (error != 0 || !shared->log_short)
 		return error;
-	/* Files that it had are set aside: at the next start too. */
+	/* Log files were set aside.  Remember that for the next start. */
 	error = mark_set(shared, MARK_INCOMPLETE);
 	snprintf(complaint->text, sizeof(complaint->text), "%s",
 	    error != 0 ? strerror(-error) : NOT_ALL);
@@ -503,7 +526,7 @@ open_log(struct shared *shared)
 		log_refused(shared, error, &complaint);
 }
 
-/* Whoever joins gets everything from them. */
+/* A joining node receives everything from other members, so they must exist. */
 static void
 look_for_others(struct shared *shared)
 {
@@ -513,8 +536,8 @@ look_for_others(struct shared *shared)
 }
 
 /*
- * What others acknowledged has to be applied here, and a log that cannot do
- * that ends the process: it is not opened before there is room.
+ * Entries committed by other members must be applied here, and failure to do
+ * so is fatal.  Do not open the log until there is enough free space.
  */
 static bool
 has_room(const struct shared *shared)

@@ -1,5 +1,5 @@
 /*
- * What drover itself proposes, rather than an operator.
+ * Proposals made by drover itself rather than by an operator.
  */
 #ifndef DROVER_CORE_SHARED_OWN_H
 #define DROVER_CORE_SHARED_OWN_H
@@ -7,8 +7,8 @@
 #include "core/state/shared.h"
 
 /*
- * shared_propose() of this node, out of what is known now: the caller and
- * what it measured are filled in here.
+ * Like shared_propose(), with this node as the system caller.  The entry's
+ * facts are marked as measured at the current index and time.
  */
 void	shared_propose_own(struct shared *shared, const char *node,
 	    struct entry *entry, shared_done *done, void *context);

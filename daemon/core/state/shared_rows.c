@@ -15,7 +15,10 @@
 #include "rules/prediction.h"
 #include "rules/target.h"
 
-/* It is believed, also while a plan handles it, and nobody has silenced it. */
+/*
+ * Return true if the fault is confirmed and not silenced, even if a plan is
+ * handling it.
+ */
 static bool
 stands(const struct row_fault *fault)
 {
@@ -40,7 +43,7 @@ faults_severity(const struct cluster_state *model, const char *node)
 	return (unsigned int)worst;
 }
 
-/* What a node said of itself last is nothing that is open on it now. */
+/* The severity last reported by a node that is down is stale, so ignore it. */
 static void
 fill_severity(struct drover_node_row *row, const struct row_node *node,
     const struct cluster_state *model)
@@ -66,7 +69,10 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 		return;
 	row->role = (uint8_t)node->member;
 	row->joined = node->number;
-	/* What it says of itself proves nothing. */
+	/*
+	 * Show the pinned key, because the key that a node reports is
+	 * unverified.
+	 */
 	COPY(row->key, pin == NULL ? "" : pin->key);
 	row->state_since = shared_wall_ns(shared, node->state_ms);
 	COPY(row->state_reason, node->state_reason);
@@ -169,9 +175,11 @@ shared_member_name(struct table_image *image, const struct shared *shared,
 	row.voters = row.outstanding = row.appends = NAN;
 	row.append_last = row.append_mean = row.append_longest = NAN;
 	row.latency = row.lag = NAN;
-	/* Until the log says that it has a seat in it. */
+	/* Default until the shared state gives this node a Raft role. */
 	row.kind = DROVER_MEMBER_KIND_PLAIN;
-	/* As it was told: an event comes with each change. */
+	/*
+	 * Use the last reported value, so that the row agrees with the events.
+	 */
 	row.disk_full = shared->starved;
 	row.log_size = log_bytes;
 	row.state_size = state_bytes;
@@ -193,7 +201,7 @@ name_hold(struct table_image *image, const char *key,
 	const struct row_hold *hold = kept;
 	struct drover_hold_row row;
 
-	/* Those that ended stay until another is put. */
+	/* Expired holds remain in the model until the next hold is added. */
 	if (hold->until_ms <= shared_time_ms(shared)) {
 		table_image_forget(image, key);
 		return 0;
@@ -226,7 +234,7 @@ name_note(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* One without an end lasts as long as the prediction. */
+/* Fill in the predicted time range.  An open range ends with the prediction. */
 static void
 put_band(struct drover_prediction_row *row, const char *text)
 {
@@ -308,8 +316,9 @@ name_accuracy(struct table_image *image, const char *key,
 }
 
 /*
- * Those that have ended too: a subject of tokens for whom a router knows no
- * key is let in without limits.  share is filled in afterwards: shares.h.
+ * Expired keys are published too, because a router admits a token subject
+ * without limits if it knows no key for it. share is filled in later; see
+ * shares.h.
  */
 static int
 name_key(struct table_image *image, const char *name,
@@ -358,7 +367,7 @@ name_act(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* Tables of the segment that have one row for one of the model. */
+/* Segment tables that have one row for each row of a model table. */
 static const struct mirror {
 	enum row_table		 from;
 	enum drover_core_table	 to;
@@ -376,7 +385,7 @@ static const struct mirror {
 };
 #define MIRRORS	(sizeof(mirrors) / sizeof(mirrors[0]))
 
-/* The key of a row is its first column; of an act the second too. */
+/* A row's key is its first column.  Audit rows also use the second column. */
 static void
 key_of(enum row_table table, const void *row, char key[TABLE_IMAGE_KEY_BYTES])
 {
@@ -393,7 +402,7 @@ key_of(enum row_table table, const void *row, char key[TABLE_IMAGE_KEY_BYTES])
 		    *(const int64_t *)row);
 }
 
-/* The oldest acts go first, so that there is room for the newest. */
+/* Return row i of a table.  Audit rows are returned oldest first. */
 static const void *
 row_at(const struct shared *shared, enum row_table table, size_t i)
 {

@@ -1,6 +1,6 @@
 /*
- * From shared state to the rows of core.seg: this member of the log,
- * holds, notes, the last acts, and what of a node row comes from it.
+ * Converts the shared state to rows of core.seg: this node's member row,
+ * holds, notes, recent audit rows, and the shared fields of node rows.
  */
 #ifndef DROVER_CORE_SHARED_ROWS_H
 #define DROVER_CORE_SHARED_ROWS_H
@@ -13,31 +13,34 @@ struct drover_member_row;
 struct drover_node_row;
 
 /*
- * What the others know of the node: its part in the log, since when it is
- * as it is and why, how bad its faults are, its drain, and its state where
- * it is drained.
+ * Fill in the fields of a node row that come from the shared state: the Raft
+ * role, the time and reason of the last state change, the severity of its
+ * faults, and its drain.  The state of a drained node is changed to DRAIN.
  */
 void	row_of_drain(struct drover_node_row *row,
 	    const struct shared *shared);
-/* What plans hold the backend back from. */
+/* Fill in the quarantine and the limit that plans have put on a backend. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);
-/* What each entry changes of this member; there is shared state. */
+/*
+ * Fill in the member fields that change with each entry.  The state must be
+ * open.
+ */
 void	row_of_log(struct drover_member_row *row, const struct shared *shared);
 /*
- * The row of this node in the table member; log_bytes and state_bytes as
- * they were measured last.
+ * Set this node's row in the member table. log_bytes and state_bytes are the
+ * most recently measured sizes.
  */
 int	shared_member_name(struct table_image *image,
 	    const struct shared *shared, double log_bytes,
 	    double state_bytes);
 /*
- * Names the rows of all other tables that show shared state.  -ENOMEM; a
- * table that is full shows what fits.
+ * Set the rows of all other tables that mirror the shared state.  Rows that do
+ * not fit are omitted.  Returns 0 or -ENOMEM.
  */
 int	shared_rows_name(struct publisher *publisher,
 	    const struct shared *shared);
-/* The same for one row of the model, where one of those tables shows it. */
+/* Like shared_rows_name(), for one changed row of the model. */
 int	shared_rows_change(struct publisher *publisher,
 	    const struct shared *shared, const struct row_change *change);
 
