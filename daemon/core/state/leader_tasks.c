@@ -48,7 +48,7 @@ is_paused(const struct leader_tasks *tasks, const char *node)
 }
 
 static void
-done(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	struct leader_tasks *tasks = context;
 
@@ -76,7 +76,7 @@ done(void *context, const struct rules_result *result)
  * evaluated again instead of being treated as a duplicate.
  */
 static void
-propose(struct leader_tasks *tasks, struct entry *entry)
+propose_entry(struct leader_tasks *tasks, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
@@ -85,7 +85,8 @@ propose(struct leader_tasks *tasks, struct entry *entry)
 	    ++tasks->proposals);
 	entry->request = request;
 	tasks->busy = true;
-	shared_propose_own(tasks->shared, tasks->node, entry, done, tasks);
+	shared_propose_own(tasks->shared, tasks->node, entry, proposal_done,
+	    tasks);
 }
 
 static void
@@ -94,7 +95,7 @@ propose_on_node(struct leader_tasks *tasks, struct entry *entry,
 {
 	snprintf(tasks->about, sizeof(tasks->about), "%s", node);
 	(void)entry_add_target(entry, tasks->about);
-	propose(tasks, entry);
+	propose_entry(tasks, entry);
 }
 
 static void
@@ -105,7 +106,7 @@ raise_level(struct leader_tasks *tasks, int64_t level)
 	(void)entry_add_number(&entry, ARGUMENT_LEVEL, level);
 	(void)entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", level);
 	tasks->about[0] = '\0';
-	propose(tasks, &entry);
+	propose_entry(tasks, &entry);
 }
 
 static void
@@ -136,7 +137,7 @@ pin_node(struct leader_tasks *tasks, const struct leader_tasks_node *node,
 }
 
 static void
-tell_state(struct leader_tasks *tasks, const struct leader_tasks_node *node)
+propose_state(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 {
 	struct entry entry = { .kind = ENTRY_NODE_STATE };
 
@@ -146,7 +147,7 @@ tell_state(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 }
 
 static void
-tell_mended(struct leader_tasks *tasks)
+propose_repair(struct leader_tasks *tasks)
 {
 	struct entry entry = { .kind = ENTRY_STATE_MENDED };
 
@@ -184,7 +185,8 @@ drain_watch_look(struct drain_watch *watch, const struct row_node *node,
 }
 
 static void
-tell_drain(struct leader_tasks *tasks, const struct leader_tasks_drain *drain,
+propose_drain_end(struct leader_tasks *tasks,
+    const struct leader_tasks_drain *drain,
     enum node_drain end, double in_flight)
 {
 	struct entry entry = { .kind = ENTRY_DRAIN_END };
@@ -200,7 +202,7 @@ tell_drain(struct leader_tasks *tasks, const struct leader_tasks_drain *drain,
 
 /* Find or allocate the node's drain slot.  Returns NULL if all are in use. */
 static struct leader_tasks_drain *
-drain_of(struct leader_tasks *tasks, const char *node)
+get_drain(struct leader_tasks *tasks, const char *node)
 {
 	struct leader_tasks_drain *free_one = NULL;
 	size_t i;
@@ -218,11 +220,11 @@ drain_of(struct leader_tasks *tasks, const char *node)
 
 /* Check a drain, once per sample.  Returns true if an entry was proposed. */
 static bool
-see_to_drain(struct leader_tasks *tasks, const struct leader_tasks_node *node,
+check_drain(struct leader_tasks *tasks, const struct leader_tasks_node *node,
     const struct row_node *row, int64_t interval_ms)
 {
 	struct leader_tasks_drain *drain = row->drain == DRAIN_NONE ? NULL :
-	    drain_of(tasks, node->name);
+	    get_drain(tasks, node->name);
 	enum node_drain end;
 
 	if (drain == NULL || (drain->watch.index == row->drain_index &&
@@ -233,7 +235,7 @@ see_to_drain(struct leader_tasks *tasks, const struct leader_tasks_node *node,
 	    tasks->now_ms, shared_time_ms(tasks->shared), interval_ms);
 	if (end == DRAIN_NONE)
 		return false;
-	tell_drain(tasks, drain, end, node->in_flight);
+	propose_drain_end(tasks, drain, end, node->in_flight);
 	return true;
 }
 
@@ -252,7 +254,7 @@ forget_drains(struct leader_tasks *tasks, const struct cluster_state *model)
 }
 
 static bool
-waits_for_time(const struct cluster_state *model, int64_t cluster_ms)
+has_pending_deadline(const struct cluster_state *model, int64_t cluster_ms)
 {
 	const struct row_hold *hold;
 	const struct row_token *token;
@@ -282,11 +284,11 @@ bool
 leader_tasks_time_is_due(const struct cluster_state *model, int64_t cluster_ms)
 {
 	return cluster_ms - model_meta(model)->cluster_ms >=
-	    LEADER_TASKS_TIME_MS && waits_for_time(model, cluster_ms);
+	    LEADER_TASKS_TIME_MS && has_pending_deadline(model, cluster_ms);
 }
 
 static bool
-is_as_registered(const struct leader_tasks_node *node,
+matches_registration(const struct leader_tasks_node *node,
     const struct row_node *row)
 {
 	return strcmp(row->address, node->address) == 0 &&
@@ -301,7 +303,7 @@ is_as_registered(const struct leader_tasks_node *node,
  * issue another certificate for the node, but cannot prove the pinned key.
  */
 static bool
-is_to_be_pinned(const struct leader_tasks *tasks,
+needs_pin(const struct leader_tasks *tasks,
     const struct cluster_state *model,
     const struct leader_tasks_node *node, const struct row_node *row)
 {
@@ -322,7 +324,7 @@ is_to_be_pinned(const struct leader_tasks *tasks,
  * role is still updated, because the leader knows it and the rules rely on it.
  */
 static struct leader_tasks_node
-as_it_said(const struct leader_tasks_node *node, const struct row_node *row)
+describe_node(const struct leader_tasks_node *node, const struct row_node *row)
 {
 	struct leader_tasks_node said = *node;
 
@@ -337,11 +339,11 @@ as_it_said(const struct leader_tasks_node *node, const struct row_node *row)
 
 /* Run the tasks for one node.  Returns true if an entry was proposed. */
 static bool
-see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
+check_node(struct leader_tasks *tasks, const struct cluster_state *model,
     const struct leader_tasks_node *node, int64_t interval_ms)
 {
 	const struct row_node *row = model_node(model, node->name);
-	struct leader_tasks_node said = as_it_said(node, row);
+	struct leader_tasks_node said = describe_node(node, row);
 
 	/*
 	 * Other nodes are added only by joining, never by describing
@@ -350,16 +352,16 @@ see_to_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	if ((row == NULL && strcmp(node->name, tasks->node) != 0) ||
 	    is_paused(tasks, node->name))
 		return false;
-	if (row == NULL || !is_as_registered(&said, row))
+	if (row == NULL || !matches_registration(&said, row))
 		register_node(tasks, &said);
 	else if (node->found != NODE_UNKNOWN &&
 	    absence_is_news(model, row, node->found, node->reason))
-		tell_state(tasks, node);
-	else if (is_to_be_pinned(tasks, model, node, row))
+		propose_state(tasks, node);
+	else if (needs_pin(tasks, model, node, row))
 		pin_node(tasks, node, row->number);
 	else
 		return node->says && tasks->sampled &&
-		    see_to_drain(tasks, node, row, interval_ms);
+		    check_drain(tasks, node, row, interval_ms);
 	return true;
 }
 
@@ -384,7 +386,7 @@ lowest_level(const struct leader_tasks_node *nodes, size_t count)
 }
 
 static const struct leader_tasks_node *
-find(const struct leader_tasks_node *nodes, size_t count, const char *name)
+find_node(const struct leader_tasks_node *nodes, size_t count, const char *name)
 {
 	size_t i;
 
@@ -411,13 +413,13 @@ leader_tasks_tick(struct leader_tasks *tasks,
 		return;
 	forget_drains(tasks, model);
 	for (i = 0; i < count; i++)
-		if (see_to_node(tasks, model, &nodes[i], interval_ms))
+		if (check_node(tasks, model, &nodes[i], interval_ms))
 			return;
 	if (model_meta(model)->feature_level < level)
 		raise_level(tasks, level);
 	else if (tasks->shared->mended[0] != '\0')
-		tell_mended(tasks);
+		propose_repair(tasks);
 	else if (leader_tasks_time_is_due(model, shared_time_ms(tasks->shared)))
 		/* This entry only advances the cluster time. */
-		register_node(tasks, find(nodes, count, tasks->node));
+		register_node(tasks, find_node(nodes, count, tasks->node));
 }

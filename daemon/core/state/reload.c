@@ -46,7 +46,7 @@ without_directory(const char *complaint)
 }
 
 static void
-tell_found(const struct reload *reload)
+report_saved_config(const struct reload *reload)
 {
 	const struct event_sink *sink = reload->options.sink;
 	const char *name = without_directory(
@@ -75,7 +75,7 @@ reload_start(struct reload *reload, const struct reload_options *options,
 	memset(text, 0, sizeof(*text));
 	uv_timer_init(options->loop, &reload->deadline);
 	reload->deadline.data = reload;
-	tell_found(reload);
+	report_saved_config(reload);
 	if (reload->found != RELOAD_KEPT_TAKEN)
 		(void)reload_text_settle(options->directory);
 }
@@ -112,7 +112,7 @@ log_errors(const struct config_errors *errors)
 }
 
 static void
-note_change(const struct config_change *change, void *context)
+record_change(const struct config_change *change, void *context)
 {
 	struct reload_report *report = context;
 	struct config_change *more;
@@ -133,7 +133,8 @@ note_change(const struct config_change *change, void *context)
  * parent process reads both of them from the file alone.
  */
 static bool
-can_wait(const struct reload_text *text, struct reload_report *report)
+can_await_confirmation(const struct reload_text *text,
+    struct reload_report *report)
 {
 	static const char *const found_by[] = { "node.runtime_directory",
 	    "node.state_directory" };
@@ -154,7 +155,7 @@ can_wait(const struct reload_text *text, struct reload_report *report)
 
 /* Returns false on failure, with nothing changed and the errors in report. */
 static bool
-prepare(const struct reload *reload, const struct reload_text *text,
+prepare_config(const struct reload *reload, const struct reload_text *text,
     const struct config *config, struct reload_report *report)
 {
 	struct complaints complaints = { .file = reload_text_name(text),
@@ -185,7 +186,7 @@ log_change(const struct config_change *change)
 
 /* Apply the live parameters of config, and free it. */
 static void
-put_in_force(struct reload *reload, struct config *config,
+apply_config(struct reload *reload, struct config *config,
     struct reload_report *report)
 {
 	int64_t begun_ns = clock_ns(CLOCK_MONOTONIC);
@@ -200,7 +201,8 @@ put_in_force(struct reload *reload, struct config *config,
 }
 
 static void
-refused(const struct reload *reload, const struct config_errors *errors)
+report_rejection(const struct reload *reload,
+    const struct config_errors *errors)
 {
 	log_errors(errors);
 	event_emit(reload->options.sink, EVENT_CONFIG_REFUSED, OBJECT,
@@ -210,7 +212,7 @@ refused(const struct reload *reload, const struct config_errors *errors)
 
 /* Move text into taken, making it the active text. */
 static void
-take_text(struct reload_text *taken, struct reload_text *text)
+move_text(struct reload_text *taken, struct reload_text *text)
 {
 	reload_text_free(taken);
 	*taken = *text;
@@ -227,7 +229,7 @@ stop_waiting(struct reload *reload)
 
 /* Restore the configuration that was active before the pending change. */
 static enum reload_end
-go_back(struct reload *reload, struct reload_report *report)
+roll_back(struct reload *reload, struct reload_report *report)
 {
 	struct config *config;
 
@@ -238,14 +240,14 @@ go_back(struct reload *reload, struct reload_report *report)
 		return RELOAD_FAILED;
 	}
 	/* Roll back the rest even if a resource is no longer available. */
-	if (!prepare(reload, &reload->former, config, report))
-		refused(reload, &report->errors);
+	if (!prepare_config(reload, &reload->former, config, report))
+		report_rejection(reload, &report->errors);
 	else
 		log_errors(&report->errors);
-	config_difference(reload->options.config, config, note_change,
+	config_difference(reload->options.config, config, record_change,
 	    report);
-	put_in_force(reload, config, report);
-	take_text(&reload->taken, &reload->former);
+	apply_config(reload, config, report);
+	move_text(&reload->taken, &reload->former);
 	stop_waiting(reload);
 	return RELOAD_DONE;
 }
@@ -256,7 +258,7 @@ on_deadline(uv_timer_t *timer)
 	struct reload *reload = timer->data;
 	struct reload_report report = { 0 };
 
-	if (go_back(reload, &report) == RELOAD_DONE) {
+	if (roll_back(reload, &report) == RELOAD_DONE) {
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
 		    OBJECT, "%zu change(s) by %.24s taken back", report.count,
 		    reload->who);
@@ -270,7 +272,7 @@ on_deadline(uv_timer_t *timer)
 
 /* Save the active text first, because the process may crash at any time. */
 static enum reload_end
-begin_waiting(struct reload *reload, const struct reload_text *text,
+await_confirmation(struct reload *reload, const struct reload_text *text,
     const struct config *config, int64_t confirm_ms,
     struct reload_report *report)
 {
@@ -282,7 +284,7 @@ begin_waiting(struct reload *reload, const struct reload_text *text,
 		    RELOAD_KEPT_NAME, strerror(-error));
 		return RELOAD_FAILED;
 	}
-	if (!prepare(reload, text, config, report)) {
+	if (!prepare_config(reload, text, config, report)) {
 		(void)reload_text_settle(reload->options.directory);
 		return RELOAD_REFUSED;
 	}
@@ -297,34 +299,35 @@ begin_waiting(struct reload *reload, const struct reload_text *text,
 }
 
 static enum reload_end
-take_at_once(const struct reload *reload, const struct reload_text *text,
+prepare_immediate(const struct reload *reload, const struct reload_text *text,
     const struct config *config, struct reload_report *report)
 {
-	if (!prepare(reload, text, config, report))
+	if (!prepare_config(reload, text, config, report))
 		return RELOAD_REFUSED;
 	if (reload_text_settle(reload->options.directory) == 0)
 		return report->count > 0 ? RELOAD_DONE : RELOAD_UNCHANGED;
-	(void)prepare(reload, &reload->taken, reload->options.config, report);
+	(void)prepare_config(reload, &reload->taken, reload->options.config,
+	    report);
 	return RELOAD_FAILED;
 }
 
 static enum reload_end
-take_over(struct reload *reload, struct reload_text *text,
+apply_reload(struct reload *reload, struct reload_text *text,
     struct config *config, int64_t confirm_ms, const char *who,
     struct reload_report *report)
 {
 	enum reload_end end = confirm_ms > 0 && report->count > 0 ?
-	    begin_waiting(reload, text, config, confirm_ms, report) :
-	    take_at_once(reload, text, config, report);
+	    await_confirmation(reload, text, config, confirm_ms, report) :
+	    prepare_immediate(reload, text, config, report);
 
 	if (end == RELOAD_REFUSED)
-		refused(reload, &report->errors);
+		report_rejection(reload, &report->errors);
 	if (end == RELOAD_REFUSED || end == RELOAD_FAILED) {
 		config_free(config);
 		return end;
 	}
-	take_text(&reload->taken, text);
-	put_in_force(reload, config, report);
+	move_text(&reload->taken, text);
+	apply_config(reload, config, report);
 	if (end == RELOAD_WAITS)
 		snprintf(reload->who, sizeof(reload->who), "%s", who);
 	else
@@ -333,7 +336,7 @@ take_over(struct reload *reload, struct reload_text *text,
 }
 
 static void
-tell_run(const struct reload *reload, enum reload_end end,
+report_reload(const struct reload *reload, enum reload_end end,
     int64_t confirm_ms, const char *who, const struct reload_report *report)
 {
 	if (end == RELOAD_WAITS)
@@ -371,27 +374,27 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 		(void)reload_make(reload, &text, &config, &report->errors);
 	if (config == NULL) {
 		if (!preview)
-			refused(reload, &report->errors);
+			report_rejection(reload, &report->errors);
 		reload_text_free(&text);
 		return RELOAD_REFUSED;
 	}
 	/* Any remaining errors concern cluster settings, which are ignored. */
 	log_errors(&report->errors);
 	config_errors_free(&report->errors);
-	config_difference(reload->options.config, config, note_change,
+	config_difference(reload->options.config, config, record_change,
 	    report);
-	if (confirm_ms > 0 && !can_wait(&text, report)) {
+	if (confirm_ms > 0 && !can_await_confirmation(&text, report)) {
 		if (!preview)
-			refused(reload, &report->errors);
+			report_rejection(reload, &report->errors);
 		config_free(config);
 		end = RELOAD_REFUSED;
 	} else if (preview) {
 		config_free(config);
 		end = report->count > 0 ? RELOAD_DONE : RELOAD_UNCHANGED;
 	} else {
-		end = take_over(reload, &text, config, confirm_ms, who,
+		end = apply_reload(reload, &text, config, confirm_ms, who,
 		    report);
-		tell_run(reload, end, confirm_ms, who, report);
+		report_reload(reload, end, confirm_ms, who, report);
 	}
 	reload_text_free(&text);
 	return end;
@@ -420,7 +423,7 @@ reload_rollback(struct reload *reload, const char *who,
 
 	if (reload->confirm_by_ns == 0)
 		return RELOAD_NOT_PENDING;
-	end = go_back(reload, report);
+	end = roll_back(reload, report);
 	if (end == RELOAD_DONE)
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
 		    OBJECT, "%zu change(s) by %.24s taken back by %.24s",
@@ -462,15 +465,15 @@ reload_settings(struct reload *reload)
 		return;
 	(void)reload_make(reload, &reload->taken, &config, &report.errors);
 	if (config != NULL)
-		(void)prepare(reload, &reload->taken, config, &report);
+		(void)prepare_config(reload, &reload->taken, config, &report);
 	if (report.errors.count > 0)
-		refused(reload, &report.errors);
+		report_rejection(reload, &report.errors);
 	if (config != NULL) {
 		reload->settings_count = count;
 		reload->settings_sum = sum;
 		config_difference(reload->options.config, config,
-		    note_change, &report);
-		put_in_force(reload, config, &report);
+		    record_change, &report);
+		apply_config(reload, config, &report);
 	}
 	reload_report_free(&report);
 }

@@ -7,7 +7,7 @@
 #include "core/state/reload_text.h"
 
 static int
-by_revision(const void *left, const void *right)
+compare_revisions(const void *left, const void *right)
 {
 	const struct row_setting *a = *(const struct row_setting *const *)left;
 	const struct row_setting *b =
@@ -21,7 +21,7 @@ by_revision(const void *left, const void *right)
  * element.  The caller frees it.  Returns NULL if out of memory.
  */
 static struct config_setting *
-settings_of(const struct cluster_state *model, size_t *count)
+collect_settings(const struct cluster_state *model, size_t *count)
 {
 	size_t rows = model == NULL ? 0 : model_count(model,
 	    ROW_TABLE_SETTING), i;
@@ -38,7 +38,7 @@ settings_of(const struct cluster_state *model, size_t *count)
 	}
 	for (i = 0; i < rows; i++)
 		ordered[i] = model_at(model, ROW_TABLE_SETTING, i);
-	qsort(ordered, rows, sizeof(*ordered), by_revision);
+	qsort(ordered, rows, sizeof(*ordered), compare_revisions);
 	for (i = 0; i < rows; i++)
 		settings[i] = (struct config_setting){
 			.path = ordered[i]->name,
@@ -67,7 +67,7 @@ reload_make(const struct reload *reload, const struct reload_text *text,
 
 	if (error != 0)
 		return error;
-	settings = settings_of(reload_model(reload), &count);
+	settings = collect_settings(reload_model(reload), &count);
 	error = settings == NULL ? -ENOMEM :
 	    config_override(*config, settings, count, errors);
 	free(settings);
@@ -89,7 +89,7 @@ reload_judge(const struct reload *reload, const char *name,
 	size_t count, i;
 
 	snprintf(detail, size, "no memory");
-	settings = settings_of(reload_model(reload), &count);
+	settings = collect_settings(reload_model(reload), &count);
 	if (settings == NULL || config_load_text(&config,
 	    reload_text_name(&reload->taken), reload->taken.text,
 	    reload->taken.length, &errors) != 0)

@@ -125,7 +125,7 @@ has_head(const struct reload_text *kept)
 }
 
 static int
-take_kept(struct reload_text *text, struct reload_text *kept)
+use_saved_text(struct reload_text *text, struct reload_text *kept)
 {
 	free(text->text);
 	text->text = kept->text;
@@ -155,7 +155,7 @@ reload_text_restore(const char *directory, struct reload_text *text)
 		    RELOAD_KEPT_TAKEN : RELOAD_KEPT_EDITED;
 	}
 	if (error == 0 && text->kept == RELOAD_KEPT_TAKEN)
-		error = take_kept(text, &kept);
+		error = use_saved_text(text, &kept);
 	free(kept.text);
 	return error == -ENOMEM ? error : 0;
 }

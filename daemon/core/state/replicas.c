@@ -18,7 +18,7 @@ replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 
 /* Find or allocate the member's slot.  Returns NULL if all are in use. */
 static struct replica_state *
-member_of(struct replicas *replicas, const char *node)
+get_member(struct replicas *replicas, const char *node)
 {
 	struct replica_state *member;
 	size_t i;
@@ -38,7 +38,7 @@ member_of(struct replicas *replicas, const char *node)
  * Return this node's hash at the index, or NULL if the index is 0 or not kept.
  */
 static const struct replica_point *
-point_at(const struct replicas *replicas, int64_t index)
+find_point(const struct replicas *replicas, int64_t index)
 {
 	size_t i;
 
@@ -52,7 +52,7 @@ bool
 replicas_differ(struct replicas *replicas, const char *node, int64_t index,
     const char *chain)
 {
-	struct replica_state *member = member_of(replicas, node);
+	struct replica_state *member = get_member(replicas, node);
 	const struct replica_point *here;
 
 	if (member == NULL)
@@ -60,7 +60,7 @@ replicas_differ(struct replicas *replicas, const char *node, int64_t index,
 	/* The member has restarted with an empty state. */
 	if (index < member->index)
 		member->odd = 0;
-	here = index == member->index ? NULL : point_at(replicas, index);
+	here = index == member->index ? NULL : find_point(replicas, index);
 	if (here != NULL)
 		member->odd = strcmp(here->chain, chain) == 0 ? 0 :
 		    member->odd + 1;

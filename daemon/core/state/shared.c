@@ -47,7 +47,7 @@ shared_start(struct shared *shared, const struct shared_options *options)
 }
 
 static void
-stopped(void *context)
+handle_closed(void *context)
 {
 	struct shared *shared = context;
 
@@ -69,7 +69,7 @@ shared_stop(struct shared *shared)
 	shared->phase = SHARED_CLOSING;
 	shared->why = REPLY_STARTING;
 	if (shared->consensus != NULL && !closing)
-		consensus_close(shared->consensus, stopped, shared);
+		consensus_close(shared->consensus, handle_closed, shared);
 }
 
 void
@@ -214,7 +214,7 @@ watch_others(struct shared *shared, const struct consensus_status *status)
 }
 
 static void
-caught_up(void *context, int status)
+finish_catching_up(void *context, int status)
 {
 	struct shared *shared = context;
 
@@ -238,13 +238,13 @@ watch_catching_up(struct shared *shared,
 		return;
 	if (status->role == CONSENSUS_LEADER) {
 		shared->confirming = true;
-		if (consensus_barrier(shared->consensus, caught_up,
+		if (consensus_barrier(shared->consensus, finish_catching_up,
 		    shared) != 0)
 			shared->confirming = false;
 	} else if (status->leader_commit > 0 &&
 	    status->contact_ms <= CONTACT_MS &&
 	    status->applied_index >= status->leader_commit) {
-		caught_up(shared, 0);
+		finish_catching_up(shared, 0);
 	}
 }
 
@@ -274,7 +274,7 @@ shared_severity(const struct shared *shared)
 }
 
 static void
-fill_in(const struct shared *shared, struct entry *entry)
+stamp_entry(const struct shared *shared, struct entry *entry)
 {
 	entry->version = ENTRY_VERSION;
 	entry->cluster_ms = shared_time_ms(shared);
@@ -282,7 +282,7 @@ fill_in(const struct shared *shared, struct entry *entry)
 }
 
 static void
-answer(shared_done *done, void *context, enum reply reply, const char *what)
+send_reply(shared_done *done, void *context, enum reply reply, const char *what)
 {
 	struct rules_result result = { .reply = (int)reply };
 
@@ -292,7 +292,7 @@ answer(shared_done *done, void *context, enum reply reply, const char *what)
 
 /* Map the error of a failed or unconfirmed proposal to a reply code. */
 static enum reply
-reply_of(struct shared *shared, int error)
+error_to_reply(struct shared *shared, int error)
 {
 	struct consensus_status status;
 
@@ -318,14 +318,14 @@ reply_of(struct shared *shared, int error)
 }
 
 static void
-proposed(void *context, const struct consensus_outcome *outcome)
+proposal_done(void *context, const struct consensus_outcome *outcome)
 {
 	struct shared_proposal *proposal = context;
 	struct rules_result result;
 
 	if (outcome->status != 0) {
-		answer(proposal->done, proposal->context,
-		    reply_of(proposal->shared, outcome->status), "");
+		send_reply(proposal->done, proposal->context,
+		    error_to_reply(proposal->shared, outcome->status), "");
 	} else {
 		/*
 		 * Commit before replying, so that the store can stand in for a
@@ -358,29 +358,29 @@ shared_propose(struct shared *shared, struct entry *entry,
 	int error;
 
 	if (shared->phase != SHARED_READY) {
-		answer(done, context, shared->why, shared->detail);
+		send_reply(done, context, shared->why, shared->detail);
 		return;
 	}
 	if (is_too_new(shared, entry)) {
-		answer(done, context, REPLY_LEVEL_TOO_LOW,
+		send_reply(done, context, REPLY_LEVEL_TOO_LOW,
 		    kind_find(entry->kind)->name);
 		return;
 	}
-	fill_in(shared, entry);
+	stamp_entry(shared, entry);
 	proposal = malloc(sizeof(*proposal));
 	if (proposal == NULL) {
-		answer(done, context, REPLY_BUSY, "no memory");
+		send_reply(done, context, REPLY_BUSY, "no memory");
 		return;
 	}
 	*proposal = (struct shared_proposal){ shared, done, context };
 	error = entry_encode(entry, bytes, sizeof(bytes), &length);
 	if (error == 0)
 		error = consensus_propose(shared->consensus, bytes, length,
-		    proposed, proposal);
+		    proposal_done, proposal);
 	if (error == 0)
 		return;
 	free(proposal);
-	answer(done, context, reply_of(shared, error == -ENOSPC &&
+	send_reply(done, context, error_to_reply(shared, error == -ENOSPC &&
 	    length == 0 ? -EMSGSIZE : error), "");
 }
 
@@ -397,7 +397,7 @@ shared_preview(struct shared *shared, struct entry *entry,
 	result->reply = (int)shared->why;
 	if (shared->phase != SHARED_READY)
 		return 0;
-	fill_in(shared, entry);
+	stamp_entry(shared, entry);
 	result->reply = REPLY_BAD_ENTRY;
 	if (entry_encode(entry, bytes, sizeof(bytes), &length) != 0 ||
 	    entry_decode(&decoded, bytes, length) != 0)

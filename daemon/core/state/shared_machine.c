@@ -42,7 +42,7 @@ static const struct told {
 };
 
 static uint64_t
-applied(void *context)
+get_applied_index(void *context)
 {
 	const struct shared *shared = context;
 	const struct model_meta *meta = model_meta(shared->model);
@@ -63,7 +63,7 @@ note_rekey(struct shared *shared, const struct row_audit *row)
 }
 
 static void
-tell_row(struct shared *shared, const struct row_change *change)
+notify_row_change(struct shared *shared, const struct row_change *change)
 {
 	if (shared->row_changed != NULL && !shared->replaying)
 		shared->row_changed(shared->context, change);
@@ -72,7 +72,7 @@ tell_row(struct shared *shared, const struct row_change *change)
 void
 shared_all_changed(struct shared *shared)
 {
-	tell_row(shared, NULL);
+	notify_row_change(shared, NULL);
 	shared->changed(shared->context);
 }
 
@@ -84,13 +84,13 @@ keep_audit(struct shared *shared, const struct row_audit *row)
 
 	note_rekey(shared, row);
 	if (shared->audit_count++ >= SHARED_AUDIT_ROWS)
-		tell_row(shared, &(struct row_change){ .put = false,
+		notify_row_change(shared, &(struct row_change){ .put = false,
 		    .table = ROW_TABLE_AUDIT, .row = kept });
 	*kept = *row;
 }
 
 static void
-tell_drain_end(struct shared *shared, const struct entry *entry,
+report_drain_end(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
 {
 	const struct entry_fact *left = entry_fact(entry, FACT_IN_FLIGHT,
@@ -107,7 +107,7 @@ tell_drain_end(struct shared *shared, const struct entry *entry,
 
 /* Report a node's new state, except on that node itself. */
 static void
-tell_state(struct shared *shared, const struct entry *entry,
+report_node_state(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
 {
 	static const enum event_id events[] = {
@@ -127,7 +127,7 @@ tell_state(struct shared *shared, const struct entry *entry,
  * values, as in "standby at 192.0.2.1:7433, ...".
  */
 static void
-tell_seat(struct shared *shared, const struct row_audit *row)
+report_role_change(struct shared *shared, const struct row_audit *row)
 {
 	size_t was = strcspn(row->old, " ,"), is = strcspn(row->new, " ,");
 
@@ -139,7 +139,7 @@ tell_seat(struct shared *shared, const struct row_audit *row)
 
 /* Return a short form of the new value, such as "5s" or "operator". */
 static const char *
-became(const struct entry *entry, const struct row_audit *row)
+describe_new_value(const struct entry *entry, const struct row_audit *row)
 {
 	switch (entry->kind) {
 	case ENTRY_HOLD_PUT:
@@ -163,7 +163,7 @@ became(const struct entry *entry, const struct row_audit *row)
  * Return true for rows that are side effects of removing or replacing a node.
  */
 static bool
-is_aftermath(const struct entry *entry, const struct row_audit *row)
+is_side_effect(const struct entry *entry, const struct row_audit *row)
 {
 	return (entry->kind == ENTRY_NODE_JOIN ||
 	    entry->kind == ENTRY_NODE_REMOVE) &&
@@ -175,7 +175,7 @@ is_aftermath(const struct entry *entry, const struct row_audit *row)
  * replay and catch-up, which may describe an identical earlier repair.
  */
 static void
-note_mended(struct shared *shared, const struct entry *entry)
+check_repair_logged(struct shared *shared, const struct entry *entry)
 {
 	if (entry->kind == ENTRY_STATE_MENDED && !shared->replaying &&
 	    !shared->catching_up &&
@@ -190,21 +190,21 @@ note_mended(struct shared *shared, const struct entry *entry)
  * by alice: the disk is slow".
  */
 static void
-tell_act(struct shared *shared, const struct entry *entry,
+report_action(struct shared *shared, const struct entry *entry,
     const struct row_audit *row)
 {
-	const char *state = became(entry, row);
+	const char *state = describe_new_value(entry, row);
 	size_t i;
 
 	if (entry->kind == ENTRY_DRAIN_END)
-		tell_drain_end(shared, entry, row);
+		report_drain_end(shared, entry, row);
 	if (entry->kind == ENTRY_NODE_STATE)
-		tell_state(shared, entry, row);
+		report_node_state(shared, entry, row);
 	if (entry->kind == ENTRY_NODE_REGISTER)
-		tell_seat(shared, row);
+		report_role_change(shared, row);
 	for (i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
 		if (told[i].kind != (enum entry_kind)entry->kind ||
-		    is_aftermath(entry, row))
+		    is_side_effect(entry, row))
 			continue;
 		event_emit(shared->applied_sink, told[i].event, row->object,
 		    "%s%sby %s%s%s", state, state[0] != '\0' ? ", " : "",
@@ -219,7 +219,7 @@ tell_act(struct shared *shared, const struct entry *entry,
  * restart, but not on a node that is new or was absent for a long time.
  */
 static bool
-is_news(const struct shared *shared, const struct entry *entry,
+should_report(const struct shared *shared, const struct entry *entry,
     uint64_t index)
 {
 	int64_t age_ms = clock_ms(CLOCK_REALTIME) - entry->wall_ms;
@@ -239,11 +239,11 @@ is_news(const struct shared *shared, const struct entry *entry,
 }
 
 static void
-tell(struct shared *shared, const struct entry *entry, uint64_t index)
+report_entry(struct shared *shared, const struct entry *entry, uint64_t index)
 {
 	const struct changes *changes = &shared->changes;
 	const struct row_audit *row;
-	bool news = is_news(shared, entry, index);
+	bool news = should_report(shared, entry, index);
 	size_t i;
 
 	for (i = 0; i < changes->count; i++) {
@@ -251,11 +251,11 @@ tell(struct shared *shared, const struct entry *entry, uint64_t index)
 		    changes->list[i].row : NULL;
 		if (row != NULL)
 			keep_audit(shared, row);
-		tell_row(shared, &changes->list[i]);
+		notify_row_change(shared, &changes->list[i]);
 		if (row != NULL && news && reply_is_done((int)row->reply))
-			tell_act(shared, entry, row);
+			report_action(shared, entry, row);
 	}
-	note_mended(shared, entry);
+	check_repair_logged(shared, entry);
 }
 
 void
@@ -272,7 +272,7 @@ shared_commit(struct shared *shared)
 	if (error == 0)
 		return;
 	snprintf(text, sizeof(text), "cannot apply entry %" PRIu64 ": %s",
-	    applied(shared), strerror(-error));
+	    get_applied_index(shared), strerror(-error));
 	shared_fail(text);
 }
 
@@ -288,7 +288,7 @@ commit_due(uv_timer_t *timer)
  * then has its own transaction.
  */
 static int
-store(struct shared *shared)
+store_changes(struct shared *shared)
 {
 	int error;
 
@@ -304,7 +304,7 @@ store(struct shared *shared)
 }
 
 static int
-apply(void *context, const struct consensus_entry *given,
+apply_entry(void *context, const struct consensus_entry *given,
     struct consensus_result *result)
 {
 	struct shared *shared = context;
@@ -317,13 +317,13 @@ apply(void *context, const struct consensus_entry *given,
 		error = rules_apply(shared->model, index,
 		    (int64_t)given->term, &entry, &shared->changes);
 	if (error == 0)
-		error = store(shared);
+		error = store_changes(shared);
 	if (error != 0)
 		return error;
 	memcpy(result->bytes, &shared->changes.result,
 	    sizeof(shared->changes.result));
 	result->length = sizeof(shared->changes.result);
-	tell(shared, &entry, given->index);
+	report_entry(shared, &entry, given->index);
 	error = rules_commit(shared->model, &shared->changes);
 	if (error == 0 && !shared->replaying)
 		shared->changed(shared->context);
@@ -331,7 +331,7 @@ apply(void *context, const struct consensus_entry *given,
 }
 
 static int
-snapshot(void *context, const void **bytes, size_t *length)
+create_snapshot(void *context, const void **bytes, size_t *length)
 {
 	struct shared *shared = context;
 	void *image;
@@ -344,7 +344,7 @@ snapshot(void *context, const void **bytes, size_t *length)
 }
 
 static void
-release(void *context, const void *bytes)
+free_snapshot(void *context, const void *bytes)
 {
 	(void)context;
 	free((void *)bytes);
@@ -396,7 +396,8 @@ shared_load(struct shared *shared)
 }
 
 static int
-restore(void *context, const void *bytes, size_t length, uint64_t index)
+restore_snapshot(void *context, const void *bytes, size_t length,
+    uint64_t index)
 {
 	struct shared *shared = context;
 	struct state_report report;
@@ -406,7 +407,7 @@ restore(void *context, const void *bytes, size_t length, uint64_t index)
 	error = state_restore_snapshot(shared->state, bytes, length, &report);
 	if (error == 0)
 		error = shared_load(shared);
-	if (error == 0 && applied(shared) != index)
+	if (error == 0 && get_applied_index(shared) != index)
 		error = -EUCLEAN;
 	/* The leader sent this snapshot in place of many entries. */
 	if (error == 0 && !shared->replaying)
@@ -415,9 +416,9 @@ restore(void *context, const void *bytes, size_t length, uint64_t index)
 }
 
 const struct consensus_machine shared_machine = {
-	.applied = applied,
-	.apply = apply,
-	.snapshot = snapshot,
-	.release = release,
-	.restore = restore,
+	.applied = get_applied_index,
+	.apply = apply_entry,
+	.snapshot = create_snapshot,
+	.release = free_snapshot,
+	.restore = restore_snapshot,
 };

@@ -79,7 +79,7 @@ mark_read(const struct shared *shared, const char *name, char *text,
 }
 
 static void
-add(struct shared *shared, const char *text)
+append_repair(struct shared *shared, const char *text)
 {
 	size_t used = strlen(shared->mended);
 
@@ -93,7 +93,7 @@ add(struct shared *shared, const char *text)
 void
 mended_note(struct shared *shared, const char *text)
 {
-	add(shared, text);
+	append_repair(shared, text);
 	/*
 	 * If the write fails, the text survives only as long as this process.
 	 */
@@ -110,7 +110,7 @@ load_line(struct shared *shared, const char *name, const char *otherwise)
 		return;
 	line[strcspn(line, "\n")] = '\0';
 	line_make(line);
-	add(shared, line[0] != '\0' ? line : otherwise);
+	append_repair(shared, line[0] != '\0' ? line : otherwise);
 }
 
 void

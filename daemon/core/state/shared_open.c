@@ -37,14 +37,14 @@ base_name(const char *path)
 	return slash == NULL ? path : slash + 1;
 }
 
-static void	retried(uv_timer_t *timer);
+static void	retry_open(uv_timer_t *timer);
 
 /*
  * Record why the state is unavailable.  Emit an event only if the reason is
  * new.
  */
 static void
-tell_unavailable(struct shared *shared, enum reply why, const char *detail)
+report_unavailable(struct shared *shared, enum reply why, const char *detail)
 {
 	bool news = shared->why != why ||
 	    strcmp(shared->detail, detail) != 0;
@@ -64,28 +64,28 @@ tell_unavailable(struct shared *shared, enum reply why, const char *detail)
 }
 
 static void
-await_better(struct shared *shared, enum reply why, const char *detail)
+schedule_retry(struct shared *shared, enum reply why, const char *detail)
 {
-	tell_unavailable(shared, why, detail);
+	report_unavailable(shared, why, detail);
 	shared->phase = SHARED_WAITING;
-	uv_timer_start(&shared->retry, retried, RETRY_MS, 0);
+	uv_timer_start(&shared->retry, retry_open, RETRY_MS, 0);
 }
 
 static void
-give_up(struct shared *shared, enum reply why, const char *detail)
+fail_permanently(struct shared *shared, enum reply why, const char *detail)
 {
-	tell_unavailable(shared, why, detail);
+	report_unavailable(shared, why, detail);
 	shared->phase = SHARED_FAILED;
 }
 
 /* Retry errors that may clear by themselves or when space is freed. */
 static void
-complain(struct shared *shared, int error, const char *detail)
+handle_open_error(struct shared *shared, int error, const char *detail)
 {
 	if (error == -ENOTSUP)
-		give_up(shared, REPLY_UNKNOWN_KIND, detail);
+		fail_permanently(shared, REPLY_UNKNOWN_KIND, detail);
 	else
-		await_better(shared, error == -ENOSPC ? REPLY_NO_ROOM :
+		schedule_retry(shared, error == -ENOSPC ? REPLY_NO_ROOM :
 		    error == -EUCLEAN ? REPLY_STATE_DAMAGED : REPLY_FAILED,
 		    detail);
 }
@@ -100,7 +100,7 @@ make_directory(struct shared *shared)
 }
 
 static void
-tell_state_damaged(struct shared *shared, const struct state_report *report)
+report_store_damaged(struct shared *shared, const struct state_report *report)
 {
 	char text[320];
 
@@ -120,7 +120,7 @@ tell_state_damaged(struct shared *shared, const struct state_report *report)
  * the exception: it creates the id first and the log last.
  */
 static int
-look_for_state(struct shared *shared)
+check_store_exists(struct shared *shared)
 {
 	static const char text[] = "state.db was gone";
 
@@ -141,13 +141,13 @@ open_file(struct shared *shared, struct state_report *report)
 	int error;
 
 	memset(report, 0, sizeof(*report));
-	error = look_for_state(shared);
+	error = check_store_exists(shared);
 	mark_path(shared, "state.db", path);
 	if (error == 0)
 		error = state_open(&shared->state, path, report);
 	if (error != -EUCLEAN || report->aside[0] == '\0')
 		return error;
-	tell_state_damaged(shared, report);
+	report_store_damaged(shared, report);
 	error = mark_set(shared, MARK_LOST);
 	return error == 0 ? state_open(&shared->state, path, report) : error;
 }
@@ -181,7 +181,7 @@ open_state(struct shared *shared)
 	    error == -EBUSY ? "another process has it" :
 	    error == -ENOTSUP ? "a newer drover wrote it" :
 	    report.why[0] != '\0' ? report.why : strerror(-error));
-	complain(shared, error, detail);
+	handle_open_error(shared, error, detail);
 	return error;
 }
 
@@ -250,7 +250,7 @@ log_failed(void *context, const char *text)
 }
 
 static void
-notice(void *context, const char *text)
+handle_notice(void *context, const char *text)
 {
 	struct shared *shared = context;
 
@@ -273,7 +273,7 @@ notice(void *context, const char *text)
 }
 
 static void
-tell_log_set_aside(struct shared *shared, const char *why, const char *aside)
+report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 {
 	char text[400];
 
@@ -316,11 +316,11 @@ set_log_aside(struct shared *shared, const char *why)
 	if (error == 0)
 		error = shared_load(shared);
 	if (error != 0) {
-		complain(shared, error, complaint.text[0] != '\0' ?
+		handle_open_error(shared, error, complaint.text[0] != '\0' ?
 		    complaint.text : strerror(-error));
 		return error;
 	}
-	tell_log_set_aside(shared, why, aside);
+	report_log_set_aside(shared, why, aside);
 	return 0;
 }
 
@@ -329,7 +329,7 @@ set_log_aside(struct shared *shared, const char *why)
  * server that has lost entries must rejoin under a new id.
  */
 static void
-give_up_all(struct shared *shared, const char *why)
+abandon_replica(struct shared *shared, const char *why)
 {
 	char text[256];
 
@@ -342,7 +342,7 @@ give_up_all(struct shared *shared, const char *why)
 	shared->state = NULL;
 	if (shared_forget(shared, why) != 0 ||
 	    mark_set(shared, MARK_SEAT) != 0)
-		give_up(shared, REPLY_STATE_DAMAGED, why);
+		fail_permanently(shared, REPLY_STATE_DAMAGED, why);
 	else {
 		/* The old epoch does not apply to an empty log. */
 		mark_clear(shared, MARK_EPOCH);
@@ -351,17 +351,17 @@ give_up_all(struct shared *shared, const char *why)
 }
 
 static void
-mend(struct shared *shared)
+repair_log(struct shared *shared)
 {
 	char why[160];
 
 	snprintf(why, sizeof(why), "%s", shared->failure);
 	shared->mending = false;
 	if (shared->others && shared->transport != NULL)
-		give_up_all(shared, why);
+		abandon_replica(shared, why);
 	else if (shared->state_lost || shared->others ||
 	    model_meta(shared->model)->applied_index == 0)
-		give_up(shared, REPLY_STATE_DAMAGED, why);
+		fail_permanently(shared, REPLY_STATE_DAMAGED, why);
 	else if (set_log_aside(shared, why) == 0)
 		shared_open(shared);
 }
@@ -375,9 +375,9 @@ log_closed(void *context)
 	if (shared->phase == SHARED_CLOSING)
 		shared->phase = SHARED_CLOSED;
 	else if (shared->mending)
-		mend(shared);
+		repair_log(shared);
 	else
-		complain(shared, -EIO, shared->failure);
+		handle_open_error(shared, -EIO, shared->failure);
 }
 
 /*
@@ -394,7 +394,7 @@ is_damage(const struct shared *shared, int error)
 }
 
 static void
-log_refused(struct shared *shared, int error,
+handle_log_error(struct shared *shared, int error,
     const struct consensus_text *complaint)
 {
 	log_warnx("%s", complaint->text);
@@ -404,9 +404,9 @@ log_refused(struct shared *shared, int error,
 	if (shared->consensus != NULL)
 		consensus_close(shared->consensus, log_closed, shared);
 	else if (shared->mending)
-		mend(shared);
+		repair_log(shared);
 	else
-		complain(shared, error, shared->failure);
+		handle_open_error(shared, error, shared->failure);
 }
 
 /*
@@ -414,7 +414,7 @@ log_refused(struct shared *shared, int error,
  * repair.
  */
 static void
-snapshot_soon(struct shared *shared)
+schedule_snapshot(struct shared *shared)
 {
 	char text[64];
 
@@ -446,7 +446,7 @@ shared_is_whole(struct shared *shared)
 }
 
 static void
-ready(struct shared *shared)
+become_ready(struct shared *shared)
 {
 	const struct model_meta *meta = model_meta(shared->model);
 
@@ -460,7 +460,7 @@ ready(struct shared *shared)
 	if (!shared->catching_up)
 		shared_is_whole(shared);
 	mended_note_restored(shared);
-	snapshot_soon(shared);
+	schedule_snapshot(shared);
 	log_info("shared state: entry %" PRId64 ", %zu node(s), %zu hold(s)",
 	    meta->applied_index, model_count(shared->model, ROW_TABLE_NODE),
 	    model_count(shared->model, ROW_TABLE_HOLD));
@@ -472,7 +472,7 @@ static int
 start_log(struct shared *shared, const struct consensus_options *options,
     struct consensus_text *complaint)
 {
-	struct consensus_watch watch = { shared, log_failed, notice };
+	struct consensus_watch watch = { shared, log_failed, handle_notice };
 	struct consensus_machine machine = shared_machine;
 	int error;
 
@@ -510,7 +510,7 @@ open_log(struct shared *shared)
 	options.directory = directory;
 	if (shared->state_lost && mark_is_there(shared, MARK_INCOMPLETE)) {
 		snprintf(shared->failure, sizeof(shared->failure), NOT_ALL);
-		mend(shared);
+		repair_log(shared);
 		return;
 	}
 	error = shared_identify(shared, &options.id);
@@ -521,14 +521,14 @@ open_log(struct shared *shared)
 	else
 		error = start_log(shared, &options, &complaint);
 	if (error == 0)
-		ready(shared);
+		become_ready(shared);
 	else
-		log_refused(shared, error, &complaint);
+		handle_log_error(shared, error, &complaint);
 }
 
 /* A joining node receives everything from other members, so they must exist. */
 static void
-look_for_others(struct shared *shared)
+check_other_members(struct shared *shared)
 {
 	if (shared->joins && !mark_is_there(shared, "cluster/log"))
 		(void)mark_set(shared, MARK_OTHERS);
@@ -540,7 +540,7 @@ look_for_others(struct shared *shared)
  * so is fatal.  Do not open the log until there is enough free space.
  */
 static bool
-has_room(const struct shared *shared)
+has_free_space(const struct shared *shared)
 {
 	struct statvfs disk;
 
@@ -560,22 +560,23 @@ shared_open(struct shared *shared)
 	if (error != 0) {
 		snprintf(detail, sizeof(detail), "%.100s/cluster: %s",
 		    shared->directory, strerror(-error));
-		complain(shared, error, detail);
+		handle_open_error(shared, error, detail);
 		return;
 	}
-	if (!has_room(shared)) {
-		complain(shared, -ENOSPC, "less than 8 MiB are free for what "
+	if (!has_free_space(shared)) {
+		handle_open_error(shared, -ENOSPC,
+		    "less than 8 MiB are free for what "
 		    "the others have");
 		return;
 	}
 	mended_load(shared);
-	look_for_others(shared);
+	check_other_members(shared);
 	if (open_state(shared) == 0)
 		open_log(shared);
 }
 
 static void
-retried(uv_timer_t *timer)
+retry_open(uv_timer_t *timer)
 {
 	shared_open(timer->data);
 }

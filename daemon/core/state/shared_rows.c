@@ -20,7 +20,7 @@
  * handling it.
  */
 static bool
-stands(const struct row_fault *fault)
+is_active(const struct row_fault *fault)
 {
 	return fault->state == FAULT_STATE_ESCALATED ||
 	    (fault->state >= FAULT_STATE_OPEN &&
@@ -36,7 +36,7 @@ faults_severity(const struct cluster_state *model, const char *node)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (stands(fault) && fault->severity > worst &&
+		if (is_active(fault) && fault->severity > worst &&
 		    strcmp(fault->node, node) == 0)
 			worst = fault->severity;
 	}
@@ -195,7 +195,7 @@ shared_member_name(struct table_image *image, const struct shared *shared,
 }
 
 static int
-name_hold(struct table_image *image, const char *key,
+set_hold_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
 	const struct row_hold *hold = kept;
@@ -218,7 +218,7 @@ name_hold(struct table_image *image, const char *key,
 }
 
 static int
-name_note(struct table_image *image, const char *key,
+set_note_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
 	const struct row_note *note = kept;
@@ -236,7 +236,7 @@ name_note(struct table_image *image, const char *key,
 
 /* Fill in the predicted time range.  An open range ends with the prediction. */
 static void
-put_band(struct drover_prediction_row *row, const char *text)
+fill_time_band(struct drover_prediction_row *row, const char *text)
 {
 	struct trend_span span;
 
@@ -252,7 +252,7 @@ put_band(struct drover_prediction_row *row, const char *text)
 }
 
 static int
-name_prediction(struct table_image *image, const char *key,
+set_prediction_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
 	const struct row_prediction *prediction = kept;
@@ -278,18 +278,18 @@ name_prediction(struct table_image *image, const char *key,
 	row.due = MS_TO_NS(prediction->made_wall_ms +
 	    prediction->horizon_ms);
 	row.settled = MS_TO_NS(prediction->settled_wall_ms);
-	put_band(&row, prediction->text);
+	fill_time_band(&row, prediction->text);
 	return table_image_name(image, key, &row, NULL);
 }
 
 static double
-share_of(int32_t ppm, double whole)
+scale_ppm(int32_t ppm, double whole)
 {
 	return ppm == ACCURACY_UNKNOWN ? NAN : whole * ppm / 1000000;
 }
 
 static int
-name_accuracy(struct table_image *image, const char *key,
+set_accuracy_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *counted)
 {
 	const struct row_accuracy *kept = counted;
@@ -306,10 +306,10 @@ name_accuracy(struct table_image *image, const char *key,
 	row.averted = kept->averted;
 	row.voids = kept->voids;
 	row.unforeseen = kept->unforeseen;
-	row.precision = share_of(accuracy_precision_ppm(&accuracy), 100);
-	row.recall = share_of(accuracy_recall_ppm(&accuracy), 100);
-	row.brier = share_of(accuracy_brier_ppm(&accuracy), 1);
-	row.reference = share_of(accuracy_reference_ppm(&accuracy), 1);
+	row.precision = scale_ppm(accuracy_precision_ppm(&accuracy), 100);
+	row.recall = scale_ppm(accuracy_recall_ppm(&accuracy), 100);
+	row.brier = scale_ppm(accuracy_brier_ppm(&accuracy), 1);
+	row.reference = scale_ppm(accuracy_reference_ppm(&accuracy), 1);
 	row.lead = kept->hits == 0 ? NAN :
 	    (double)kept->lead_ms / 1000 / (double)kept->hits;
 	return table_image_name(image, key, &row, NULL);
@@ -321,7 +321,7 @@ name_accuracy(struct table_image *image, const char *key,
  * shares.h.
  */
 static int
-name_key(struct table_image *image, const char *name,
+set_key_row(struct table_image *image, const char *name,
     const struct shared *shared, const void *kept)
 {
 	const struct row_key *key = kept;
@@ -343,7 +343,7 @@ name_key(struct table_image *image, const char *name,
 }
 
 static int
-name_act(struct table_image *image, const char *key,
+set_audit_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
 	const struct row_audit *act = kept;
@@ -376,18 +376,19 @@ static const struct mirror {
 				    const struct shared *shared,
 				    const void *kept);
 } mirrors[] = {
-	{ ROW_TABLE_HOLD, DROVER_TABLE_HOLD, name_hold },
-	{ ROW_TABLE_NOTE, DROVER_TABLE_NOTE, name_note },
-	{ ROW_TABLE_PREDICTION, DROVER_TABLE_PREDICTION, name_prediction },
-	{ ROW_TABLE_ACCURACY, DROVER_TABLE_ACCURACY, name_accuracy },
-	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, name_key },
-	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, name_act },
+	{ ROW_TABLE_HOLD, DROVER_TABLE_HOLD, set_hold_row },
+	{ ROW_TABLE_NOTE, DROVER_TABLE_NOTE, set_note_row },
+	{ ROW_TABLE_PREDICTION, DROVER_TABLE_PREDICTION, set_prediction_row },
+	{ ROW_TABLE_ACCURACY, DROVER_TABLE_ACCURACY, set_accuracy_row },
+	{ ROW_TABLE_KEY, DROVER_TABLE_KEY, set_key_row },
+	{ ROW_TABLE_AUDIT, DROVER_TABLE_AUDIT, set_audit_row },
 };
 #define MIRRORS	(sizeof(mirrors) / sizeof(mirrors[0]))
 
 /* A row's key is its first column.  Audit rows also use the second column. */
 static void
-key_of(enum row_table table, const void *row, char key[TABLE_IMAGE_KEY_BYTES])
+format_key(enum row_table table, const void *row,
+    char key[TABLE_IMAGE_KEY_BYTES])
 {
 	const struct row_audit *act = row;
 
@@ -418,7 +419,7 @@ row_at(const struct shared *shared, enum row_table table, size_t i)
 }
 
 static int
-name_all(struct table_image *image, const struct shared *shared,
+set_all_rows(struct table_image *image, const struct shared *shared,
     const struct mirror *mirror)
 {
 	char key[TABLE_IMAGE_KEY_BYTES];
@@ -429,7 +430,7 @@ name_all(struct table_image *image, const struct shared *shared,
 	table_image_begin(image);
 	for (i = 0; error == 0 &&
 	    (row = row_at(shared, mirror->from, i)) != NULL; i++) {
-		key_of(mirror->from, row, key);
+		format_key(mirror->from, row, key);
 		error = mirror->name(image, key, shared, row);
 	}
 	table_image_end(image, NULL, NULL);
@@ -445,7 +446,7 @@ shared_rows_name(struct publisher *publisher, const struct shared *shared)
 	if (shared_model(shared, NULL, NULL) == NULL)
 		return 0;
 	for (i = 0; error == 0 && i < MIRRORS; i++)
-		error = name_all(publisher_table(publisher, mirrors[i].to),
+		error = set_all_rows(publisher_table(publisher, mirrors[i].to),
 		    shared, &mirrors[i]);
 	return error;
 }
@@ -464,7 +465,7 @@ shared_rows_change(struct publisher *publisher, const struct shared *shared,
 	    shared_model(shared, NULL, NULL) == NULL)
 		return 0;
 	image = publisher_table(publisher, mirror->to);
-	key_of(change->table, change->row, key);
+	format_key(change->table, change->row, key);
 	if (change->put)
 		return mirror->name(image, key, shared, change->row);
 	table_image_forget(image, key);
