@@ -54,14 +54,14 @@ report_saved_config(const struct reload *reload)
 
 	if (reload->found == RELOAD_KEPT_TAKEN)
 		event_emit(sink, EVENT_CONFIG_UNCONFIRMED, OBJECT,
-		    "%.30s was not confirmed: the one before is in force",
+		    "%.30s was not confirmed; using previous configuration",
 		    name);
 	else if (reload->found == RELOAD_KEPT_EDITED)
 		event_emit(sink, EVENT_CONFIG_RELOAD, OBJECT,
-		    "%.30s was edited after what was not confirmed", name);
+		    "%.30s was edited after an unconfirmed change", name);
 	else if (reload->found == RELOAD_KEPT_DAMAGED)
 		event_emit(sink, EVENT_CONFIG_UNCONFIRMED, OBJECT,
-		    "%.30s is in force: the one before it is damaged", name);
+		    "using %.30s: the previous configuration is damaged", name);
 }
 
 void
@@ -145,10 +145,11 @@ can_await_confirmation(const struct reload_text *text,
 	for (i = 0; i < report->count; i++)
 		for (j = 0; j < sizeof(found_by) / sizeof(found_by[0]); j++)
 			if (strcmp(report->changes[i].path, found_by[j]) == 0)
-				complain(&complaints, NULL, "%s cannot wait "
-				    "to be confirmed: a start needs it to "
-				    "find the one before; allowed: a reload "
-				    "without a time to confirm it",
+				complain(&complaints, NULL,
+				    "cannot change %s with a confirmation "
+				    "timeout: it is needed at startup to find "
+				    "the previous configuration; reload "
+				    "without a timeout",
 				    found_by[j]);
 	return complaints.error == 0;
 }
@@ -174,14 +175,15 @@ prepare_config(const struct reload *reload, const struct reload_text *text,
 static void
 log_change(const struct config_change *change)
 {
-	const char *when = change->live ? "" : " (from the next restart on)";
+	const char *when = change->live ? "" :
+	    " (takes effect after a restart)";
 
 	if (change->secret)
 		log_info("configuration: %s has changed%s", change->path,
 		    when);
 	else
-		log_info("configuration: %s was %s, is %s%s", change->path,
-		    change->old_text, change->new_text, when);
+		log_info("configuration: %s changed from %s to %s%s",
+		    change->path, change->old_text, change->new_text, when);
 }
 
 /* Apply the live parameters of config, and free it. */
@@ -260,7 +262,7 @@ on_deadline(uv_timer_t *timer)
 
 	if (roll_back(reload, &report) == RELOAD_DONE) {
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
-		    OBJECT, "%zu change(s) by %.24s taken back", report.count,
+		    OBJECT, "%zu change(s) by %.24s rolled back", report.count,
 		    reload->who);
 		reload->options.undone(reload->options.context);
 	} else {
@@ -347,12 +349,13 @@ report_reload(const struct reload *reload, enum reload_end end,
 		    (long long)((confirm_ms + 999) / 1000));
 	else if (end == RELOAD_DONE || end == RELOAD_UNCHANGED)
 		event_emit(reload->options.sink, EVENT_CONFIG_RELOAD, OBJECT,
-		    "%zu change(s) by %.24s in %lld us, %zu for a restart",
+		    "%zu change(s) by %.24s in %lld us, %zu pending restart",
 		    report->count, who, (long long)report->apply_us,
 		    report->for_restart);
 	else if (end == RELOAD_FAILED)
 		event_emit(reload->options.sink, EVENT_CONFIG_REFUSED, OBJECT,
-		    "by %.24s: no room to keep what is in force", who);
+		    "reload by %.24s failed: cannot save configuration state",
+		    who);
 }
 
 enum reload_end
@@ -366,7 +369,7 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 	if (reload->confirm_by_ns != 0 && !preview) {
 		report->confirm_by_ns = reload->confirm_by_ns;
 		event_emit(reload->options.sink, EVENT_CONFIG_REFUSED, OBJECT,
-		    "a change by %.24s waits to be confirmed", reload->who);
+		    "a change by %.24s is awaiting confirmation", reload->who);
 		return RELOAD_PENDING;
 	}
 	if (reload_text_read(reload->options.path, &text,
@@ -410,7 +413,7 @@ reload_confirm(struct reload *reload, const char *who)
 		return RELOAD_FAILED;
 	stop_waiting(reload);
 	event_emit(reload->options.sink, EVENT_CONFIG_CONFIRMED, OBJECT,
-	    "the change by %.24s, by %.24s", reload->who, who);
+	    "change by %.24s confirmed by %.24s", reload->who, who);
 	reload->options.settled(reload->options.context);
 	return RELOAD_DONE;
 }
@@ -426,7 +429,7 @@ reload_rollback(struct reload *reload, const char *who,
 	end = roll_back(reload, report);
 	if (end == RELOAD_DONE)
 		event_emit(reload->options.sink, EVENT_CONFIG_UNCONFIRMED,
-		    OBJECT, "%zu change(s) by %.24s taken back by %.24s",
+		    OBJECT, "%zu change(s) by %.24s rolled back by %.24s",
 		    report->count, reload->who, who);
 	return end;
 }

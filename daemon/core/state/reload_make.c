@@ -88,7 +88,7 @@ reload_judge(const struct reload *reload, const char *name,
 	enum config_fit fit = CONFIG_UNFIT;
 	size_t count, i;
 
-	snprintf(detail, size, "no memory");
+	snprintf(detail, size, "out of memory");
 	settings = collect_settings(reload_model(reload), &count);
 	if (settings == NULL || config_load_text(&config,
 	    reload_text_name(&reload->taken), reload->taken.text,

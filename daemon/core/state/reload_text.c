@@ -147,7 +147,7 @@ reload_text_restore(const char *directory, struct reload_text *text)
 	if (error == -ENOENT)
 		return 0;
 	if (error != 0 && error != -ENOMEM)
-		log_warnx("%s: %s", path, strerror(-error));
+		log_warnx("cannot read %s: %s", path, strerror(-error));
 	text->kept = RELOAD_KEPT_DAMAGED;
 	if (error == 0 && has_head(&kept)) {
 		error = make_head(text, head);
@@ -172,7 +172,7 @@ reload_text_settle(const char *directory)
 	else
 		error = durable_sync_name(path);
 	if (error != 0)
-		log_warnx("%s: cannot be removed: %s", path,
+		log_warnx("cannot remove %s: %s", path,
 		    strerror(-error));
 	return error;
 }

@@ -94,7 +94,7 @@ shared_model(const struct shared *shared, enum reply *why,
 	if (why != NULL)
 		*why = is_partial ? REPLY_STARTING : shared->why;
 	if (detail != NULL)
-		*detail = is_partial ? "the leader has not sent it all yet" :
+		*detail = is_partial ? "still catching up with the leader" :
 		    shared->detail;
 	return NULL;
 }
@@ -154,10 +154,10 @@ watch_disk(struct shared *shared, bool starved)
 	shared->starved = starved;
 	if (starved)
 		event_emit(shared->sink, EVENT_LOG_FULL, "log",
-		    "no room for entries in %.60s", shared->directory);
+		    "no space for log entries in %.60s", shared->directory);
 	else
 		event_emit(shared->sink, EVENT_LOG_RELIEVED, "log",
-		    "there is room for entries again");
+		    "disk space is available for log entries again");
 }
 
 /*
@@ -188,7 +188,7 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 			continue;
 		snprintf(object, sizeof(object), "hold/%" PRId64, hold->id);
 		event_emit(shared->applied_sink, EVENT_HOLD_END, object,
-		    "its time is over: %.30s by %.30s", hold->scope,
+		    "expired: %.30s by %.30s", hold->scope,
 		    hold->who);
 	}
 	shared->watched_ms = now_ms;
@@ -369,7 +369,7 @@ shared_propose(struct shared *shared, struct entry *entry,
 	stamp_entry(shared, entry);
 	proposal = malloc(sizeof(*proposal));
 	if (proposal == NULL) {
-		send_reply(done, context, REPLY_BUSY, "no memory");
+		send_reply(done, context, REPLY_BUSY, "out of memory");
 		return;
 	}
 	*proposal = (struct shared_proposal){ shared, done, context };

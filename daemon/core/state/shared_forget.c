@@ -31,7 +31,7 @@ shared_forget(struct shared *shared, const char *why)
 		error = consensus_set_aside(path, "former", log,
 		    &complaint);
 	if (error != 0) {
-		log_warnx("what was here cannot be set aside: %s",
+		log_warnx("cannot set aside the local state and log: %s",
 		    complaint.text[0] != '\0' ? complaint.text :
 		    strerror(-error));
 		return error;
@@ -39,7 +39,7 @@ shared_forget(struct shared *shared, const char *why)
 	/* Remove the id last, so that an interrupted attempt is repeated. */
 	for (i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
 		mark_clear(shared, marks[i]);
-	log_warnx("%s: %s%s%s are kept", why, aside, aside[0] != '\0' &&
+	log_warnx("%s; old files kept: %s%s%s", why, aside, aside[0] != '\0' &&
 	    log[0] != '\0' ? " and " : "", log);
 	return 0;
 }

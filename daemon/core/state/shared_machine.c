@@ -15,7 +15,7 @@
 #include "shm/clock.h"
 
 _Static_assert(sizeof(struct rules_result) <= CONSENSUS_RESULT_BYTES,
-    "a result fits into what the log hands back");
+    "a rules result must fit in a consensus result");
 
 /*
  * The event for each kind of applied entry.  Other kinds are reported
@@ -98,10 +98,10 @@ report_drain_end(struct shared *shared, const struct entry *entry,
 
 	if (entry_number(entry, ARGUMENT_END, 0) == DRAIN_DONE)
 		event_emit(shared->applied_sink, EVENT_NODE_DRAINED,
-		    row->object, "nothing in flight any more");
+		    row->object, "no requests in flight");
 	else
 		event_emit(shared->applied_sink, EVENT_DRAIN_LATE, row->object,
-		    "%lld in flight at its deadline",
+		    "%lld request(s) still in flight at the deadline",
 		    (long long)(left == NULL ? 0 : left->value));
 }
 
@@ -133,7 +133,7 @@ report_role_change(struct shared *shared, const struct row_audit *row)
 
 	if (was > 0 && (was != is || strncmp(row->old, row->new, is) != 0))
 		event_emit(shared->applied_sink, EVENT_SEAT_CHANGE,
-		    row->object, "%.*s, and was %.*s", (int)is, row->new,
+		    row->object, "now %.*s, was %.*s", (int)is, row->new,
 		    (int)was, row->old);
 }
 
@@ -149,11 +149,11 @@ describe_new_value(const struct entry *entry, const struct row_audit *row)
 	case ENTRY_TOKEN_PUT:
 		return row->new;
 	case ENTRY_CONFIG_UNSET:
-		return "as in the file";
+		return "reset to the file's value";
 	case ENTRY_ACCOUNT_REMOVE:
 	case ENTRY_TOKEN_REVOKE:
 	case ENTRY_HOLD_RELEASE:
-		return "no more";
+		return "removed";
 	default:
 		return "";
 	}

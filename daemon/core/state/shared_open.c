@@ -178,8 +178,8 @@ open_state(struct shared *shared)
 	state_close(shared->state);
 	shared->state = NULL;
 	snprintf(detail, sizeof(detail), "state.db: %.120s",
-	    error == -EBUSY ? "another process has it" :
-	    error == -ENOTSUP ? "a newer drover wrote it" :
+	    error == -EBUSY ? "in use by another process" :
+	    error == -ENOTSUP ? "written by a newer version of drover" :
 	    report.why[0] != '\0' ? report.why : strerror(-error));
 	handle_open_error(shared, error, detail);
 	return error;
@@ -233,8 +233,8 @@ shared_fail(const char *text)
 {
 	char line[96];
 
-	log_warnx("the log failed, ending: %s", text);
-	snprintf(line, sizeof(line), "the log: %.80s", text);
+	log_warnx("replicated log failed, exiting: %s", text);
+	snprintf(line, sizeof(line), "log failed: %.80s", text);
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, line);
 	_exit(CHILD_EXIT_LOG);
 }
@@ -287,8 +287,8 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 		return;
 	mended_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
-	    "%.30s; another begins behind entry %" PRId64,
-	    aside[0] != '\0' ? base_name(aside) : "there is none",
+	    "%.30s; new log starts after entry %" PRId64,
+	    aside[0] != '\0' ? base_name(aside) : "log is missing",
 	    model_meta(shared->model)->log_base);
 }
 
@@ -337,7 +337,7 @@ abandon_replica(struct shared *shared, const char *why)
 	    "have it: %.160s", why);
 	mended_note(shared, text);
 	event_emit(shared->sink, EVENT_LOG_DAMAGED, "log",
-	    "given up, the others have it: %.45s", why);
+	    "local log abandoned, will resync: %.45s", why);
 	state_close(shared->state);
 	shared->state = NULL;
 	if (shared_forget(shared, why) != 0 ||
@@ -558,15 +558,16 @@ shared_open(struct shared *shared)
 	shared->phase = SHARED_OPENING;
 	error = make_directory(shared);
 	if (error != 0) {
-		snprintf(detail, sizeof(detail), "%.100s/cluster: %s",
+		snprintf(detail, sizeof(detail),
+		    "cannot create %.100s/cluster: %s",
 		    shared->directory, strerror(-error));
 		handle_open_error(shared, error, detail);
 		return;
 	}
 	if (!has_free_space(shared)) {
 		handle_open_error(shared, -ENOSPC,
-		    "less than 8 MiB are free for what "
-		    "the others have");
+		    "cannot open the replicated log: less than 8 MiB of free "
+		    "disk space");
 		return;
 	}
 	mended_load(shared);

@@ -76,7 +76,7 @@ damage n3 3000 flip
 came_back n3 'a flipped byte'
 [ "$(id_of n3)" != "$former" ] || fail "n3 is who it was, without its log"
 ls "$work"/n3/state/state.db.former* >/dev/null || fail "nothing was kept"
-grep -q 'log.damaged.*given up' "$work/n3.log" || fail "it was not told"
+grep -q 'log.damaged.*abandoned' "$work/n3.log" || fail "it was not told"
 
 # A wiped node can rejoin with a token once it is marked down.
 kill_node n2

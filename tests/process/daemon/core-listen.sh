@@ -55,7 +55,7 @@ await 10 "it has moved" grep -q "the API listens at 127.0.0.1:$wrong" \
     "$work/droverd.log"
 await 10 "the former address answers again" answers "$right"
 silent "$wrong" || fail "the new address answers still"
-await 10 "that is told" told config.unconfirmed 'taken back'
+await 10 "that is told" told config.unconfirmed 'rolled back'
 
 # It is also rolled back if droverd is killed before the confirmation.
 ends 0 'rolled back at' config reload --confirm-within 10m

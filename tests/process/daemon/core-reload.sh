@@ -28,9 +28,10 @@ moved() {
 
 configure 'collect:' '  interval: 200ms' 'node:' '  name: other'
 kill -HUP "$core"
-await 10 "the change is told" told 'collect.interval was .*1m.*200ms'
+await 10 "the change is told" \
+    told 'collect.interval changed from .*1m.*200ms'
 await 10 "the report of a change that needs a restart" \
-    told 'node.name.*from the next restart on'
+    told 'node.name.*takes effect after a restart'
 before=$(sampled)
 await 15 "the new interval is in force" moved
 

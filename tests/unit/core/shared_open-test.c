@@ -399,7 +399,7 @@ a_database_that_another_has_is_waited_for(void)
 	CU_ASSERT_EQUAL(node.shared->phase, SHARED_WAITING);
 	CU_ASSERT_PTR_NULL(shared_model(node.shared, &why, &detail));
 	CU_ASSERT_EQUAL(why, REPLY_FAILED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "another process has it"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "in use by another process"));
 	state_close(other);
 	CU_ASSERT_TRUE(node_await(&node, node_is_ready));
 	damage_expect_notes(&node, NOTES);
@@ -424,7 +424,7 @@ a_database_of_a_newer_drover_is_left_alone(void)
 	CU_ASSERT_EQUAL(node.shared->phase, SHARED_FAILED);
 	CU_ASSERT_PTR_NULL(shared_model(node.shared, &why, &detail));
 	CU_ASSERT_EQUAL(why, REPLY_UNKNOWN_KIND);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "newer drover"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "newer version"));
 	CU_ASSERT_FALSE(node_has(&node, "state.db.damaged.1"));
 	end();
 }

@@ -292,7 +292,7 @@ who_joins_shows_nothing_before_it_has_all(void)
 	open_server(1);
 	CU_ASSERT_PTR_NULL(shared_model(&servers[1].shared, &why, &detail));
 	CU_ASSERT_EQUAL(why, REPLY_STARTING);
-	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "has not sent"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "catching up"));
 	seat(1);
 	CU_ASSERT_TRUE(await(first_and_second_are_equal));
 	CU_ASSERT_EQUAL(model_count(model_of(1), ROW_TABLE_NOTE), NOTES);
