@@ -1,8 +1,8 @@
 /*
- * Where others reach this node, as its configuration and its machine say.
- * Without a word in the configuration it is the address that the machine has
- * for the other members.  While it has none for them, its network being down,
- * say, the node stays where it was.
+ * Determines the address at which other nodes reach this one.  Unless an
+ * address is configured, it is the local address of the route to the other
+ * members.  If there is no such route, for example because the network is
+ * down, the node keeps its previous address.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,9 +27,10 @@ is_host_of(const char *host, const char *address)
 }
 
 /*
- * before: where it is now, or "", which becomes where it was when the roster
- * was written.  host "": there is no way to any member.  False: there is no
- * other.
+ * Store in host the local address of a route to another member, or "" if there
+ * is no route. before is the current address; if it is empty, it is set to
+ * this node's address in the roster.  Returns false if there are no other
+ * members.
  */
 static bool
 find_among(const json_t *members, const char *self,
@@ -52,7 +53,7 @@ find_among(const json_t *members, const char *self,
 			snprintf(before, CLUSTER_ADDRESS_BYTES, "%.128s",
 			    address);
 		others = others || strcmp(name, self) != 0;
-		/* To some it may have another way. */
+		/* Routes may differ by member; prefer the current address. */
 		if (strcmp(name, self) != 0 && listener_own(address, own) &&
 		    (host[0] == '\0' || is_host_of(own, before)))
 			strcpy(host, own);
@@ -91,7 +92,7 @@ is_any(const char *listen)
 	    strncmp(listen, ANY_IPV6, strlen(ANY_IPV6)) == 0;
 }
 
-/* "192.0.2.1:7433" and "[2001:db8::1]:7433" name their port. */
+/* Return true for addresses like "192.0.2.1:7433" and "[2001:db8::1]:7433". */
 static bool
 has_port(const char *given)
 {
@@ -127,7 +128,7 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 {
 	const char *listen = cluster->config->cluster.listen;
 
-	/* Any address of IPv6 takes IPv4 too. */
+	/* The IPv6 wildcard address also accepts IPv4 connections. */
 	if (strncmp(listen, ANY_IPV4, strlen(ANY_IPV4)) == 0 &&
 	    cluster->about.address[0] == '[')
 		snprintf(address, size, ANY_IPV6 "%s",

@@ -1,7 +1,8 @@
 /*
- * Another authority for a cluster that goes on: its key was stolen, or is lost.
- * Whoever has a later one than others tells them, and they ask it for a
- * certificate of that.  Meanwhile nodes know each other by their keys.
+ * Replaces the certificate authority of a running cluster, after its key was
+ * stolen or lost.  A node with a newer authority announces it, and the other
+ * nodes request a new certificate from that node.  In the meantime, nodes
+ * authenticate each other by their pinned keys.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,9 +15,11 @@
 #include "process/log.h"
 #include "rules/kind.h"
 
-/* A word of MESSAGE_SEAT, which older ones pass over. */
+/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
 #define AUTHORITY	"authority "
-/* Whoever was asked for another authority has made it by then. */
+/*
+ * Time allowed for a requested authority to be created before the leader acts.
+ */
 #define DUE_MS		5000
 #define DUE_AGAIN_MS	30000
 
@@ -30,7 +33,7 @@ cluster_authority_load(struct cluster *cluster)
 	cluster->signed_anew = authority_has_signed(path);
 }
 
-/* Who cannot sign has nothing to offer. */
+/* Only a node that can sign certificates announces its authority. */
 void
 cluster_authority_tell(const struct cluster *cluster, const char *node)
 {
@@ -72,7 +75,11 @@ has(const struct cluster *cluster, const struct known_node *node, bool later)
 	    node->authority_s == cluster->authority_s);
 }
 
-/* Who leads has a state to answer by; after a refusal the next one is asked. */
+/*
+ * Choose a linked node whose authority is newer (if later is set) or the same
+ * as ours.  Prefer the leader, which is sure to have the shared state.  After
+ * each refusal, try the next node.
+ */
 static const struct known_node *
 choose(const struct cluster *cluster, bool later)
 {
@@ -96,7 +103,10 @@ choose(const struct cluster *cluster, bool later)
 const struct known_node *
 cluster_authority_later(const struct cluster *cluster)
 {
-	/* A single one may have been removed, and have made its own. */
+	/*
+	 * A lone node may have been removed and have created its own
+	 * authority.
+	 */
 	return cluster_roster_is_sure(cluster) ? choose(cluster, true) : NULL;
 }
 
@@ -106,7 +116,7 @@ cluster_authority_holder(const struct cluster *cluster)
 	return choose(cluster, false);
 }
 
-/* A droverd that believes one authority alone. */
+/* Return true for droverd versions that trust only a single authority. */
 static bool
 is_older(const char *version)
 {
@@ -116,7 +126,10 @@ is_older(const char *version)
 	    (major == 0 && minor < 3);
 }
 
-/* Who would be cut off: it is not known by its key, or believes no key. */
+/*
+ * Find a node that a new authority would cut off, because its key is not
+ * pinned or its version does not support pinned keys.
+ */
 static const struct row_node *
 find_lost(const struct cluster *cluster)
 {
@@ -210,7 +223,10 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	return REPLY_OK;
 }
 
-/* One that somebody could join with, of an authority that was given up. */
+/*
+ * Return true for a usable invitation that was issued under a former
+ * authority.
+ */
 static bool
 is_former(const struct shared *shared, const struct row_invitation *row)
 {
@@ -238,7 +254,7 @@ ended(void *context, const struct rules_result *result)
 		    reply_find(result->reply)->text);
 }
 
-/* From the last on: one that ends at once moves those behind it. */
+/* Iterate backwards, because an immediate revocation shifts the later rows. */
 static void
 end_former(struct cluster *cluster)
 {
@@ -266,9 +282,10 @@ end_former(struct cluster *cluster)
 }
 
 /*
- * The log says that another authority was asked for, but making it failed, or
- * the leader ended before that: it is made now, so that the audit is right, and
- * what was left of the invitations of the former one ends.
+ * The log may record a request for a new authority that was never created,
+ * because of an error or because the leader exited.  Create it now, so that
+ * the audit log is accurate, and revoke the remaining invitations of the
+ * former one.
  */
 void
 cluster_authority_look(struct cluster *cluster)

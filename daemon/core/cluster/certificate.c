@@ -1,8 +1,8 @@
 /*
- * The certificate of this node is renewed when two thirds of its time are
- * over, or when it is of a clock that was ahead; and a member that does not
- * have the key of the authority asks for it: then the cluster can lose any
- * other member.
+ * Renews this node's certificate after two thirds of its lifetime, or if it
+ * was issued by a clock that was ahead.  Also fetches the key of the
+ * certificate authority on members that lack it, so that the cluster survives
+ * the loss of any other member.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,14 +22,16 @@
 
 #define LOOK_MS		10000
 #define REISSUE_MS	1000
-/* What did not work is tried again then. */
+/* Delay before retrying after a failure. */
 #define RETRY_MS	600000
 #define BEGIN_MS	60000
-/* A clock that moves so far may well move back. */
+/* A clock that jumps by this much may well jump back. */
 #define JUMP_S		3600
-/* What is of so much later is of another clock. */
+/* A certificate valid for this much too long indicates a clock mismatch. */
 #define AHEAD_S		86400
-/* It is asked for with a month to go: a refusal is told after half of it. */
+/*
+ * Renewal starts a month before expiry.  Report refusals after half that time.
+ */
 #define URGENT_S	(15 * 86400)
 
 static void
@@ -41,7 +43,10 @@ tell(struct cluster *cluster, const char *what, const char *detail)
 	    "node/certificate", "%.78s", detail);
 }
 
-/* Member name of the answer; NULL: it was refused.  Free it. */
+/*
+ * Return a copy of a string member of the response, or NULL if the request was
+ * refused.  The caller frees it.
+ */
 static char *
 take(const void *bytes, size_t length, const char *name)
 {
@@ -67,8 +72,10 @@ left_s(const struct cluster *cluster)
 	return cluster->expires_s - (int64_t)time(NULL);
 }
 
-/* More than there ever is: the clock here is late, or that of who made it was
-   ahead. */
+/*
+ * Return true if the remaining lifetime exceeds the maximum, which means that
+ * the local clock is behind or the issuer's clock was ahead.
+ */
 static bool
 is_of_another_clock(const struct cluster *cluster)
 {
@@ -96,7 +103,7 @@ cluster_certificate_use(struct cluster *cluster)
 	cluster_authority_load(cluster);
 	if (cluster->authority_s == former_s)
 		return;
-	/* The key of it is the next that is asked for. */
+	/* The authority has changed, so request its key at the next check. */
 	cluster->certified_ms = 0;
 	cluster_members_doubt(cluster);
 	cluster_members_prove(cluster);
@@ -112,8 +119,10 @@ refused(struct cluster *cluster, enum reply reply, const void *bytes,
 	if (cluster->links == NULL || cluster->removed ||
 	    left_s(cluster) > URGENT_S)
 		return;
-	/* Links are still made, and members that begin too may lack state or
-	   key. */
+	/*
+	 * Just after startup, links are still being established, and other
+	 * members that are starting may not have the state or the key yet.
+	 */
 	if (uv_now(cluster->loop) < cluster->begun_ms + BEGIN_MS) {
 		cluster->certified_ms -= LOOK_MS - REISSUE_MS;
 		return;
@@ -147,7 +156,7 @@ certificate_came(void *context, enum reply reply, const void *bytes,
 	if (authority_renewed(path, certificate, authority, detail) != 0) {
 		tell(cluster, "the new certificate", detail);
 	} else {
-		/* That of the former one signs nothing any more. */
+		/* The key of the former authority is no longer of use. */
 		if (authority != NULL)
 			mark_clear(cluster->shared, MARK_AUTHORITY);
 		cluster_certificate_use(cluster);
@@ -156,7 +165,7 @@ certificate_came(void *context, enum reply reply, const void *bytes,
 	free(authority);
 }
 
-/* whom NULL: any member. */
+/* Send the request to whom, or to any member if whom is NULL. */
 static void
 ask(struct cluster *cluster, const struct known_node *whom,
     enum request_method method, const char *target, const json_t *body,
@@ -184,8 +193,10 @@ ask_for_certificate(struct cluster *cluster)
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES], request[PEM_BYTES];
 	json_t *body;
 
-	/* Others may not have the key yet, or that of a former authority.  An
-	   older droverd does not tell. */
+	/*
+	 * Prefer a node that has announced our authority, because others may
+	 * lack its key or have a former one.  Older versions announce nothing.
+	 */
 	if (whom == NULL)
 		whom = cluster_authority_holder(cluster);
 	mark_path(cluster->shared, "cluster", path);
@@ -214,7 +225,7 @@ key_came(void *context, enum reply reply, const void *bytes, size_t length)
 		return;
 	mark_path(cluster->shared, "cluster", path);
 	error = authority_install_key(path, key, detail);
-	/* Who was asked may have the former one still. */
+	/* The node that answered may still have the former key. */
 	if (error != 0 && error != -EKEYREJECTED)
 		tell(cluster, "the key of the authority", detail);
 	if (error == 0) {
@@ -232,7 +243,7 @@ ask_for_key(struct cluster *cluster)
 	    "/api/v1/cluster/authority", NULL, key_came);
 }
 
-/* Has the clock been set lately?  Then nobody knows whether it is right. */
+/* Return true if the clock was set recently and so cannot be trusted. */
 static bool
 has_jumped(struct cluster *cluster, int64_t now_ms)
 {
@@ -249,8 +260,10 @@ has_jumped(struct cluster *cluster, int64_t now_ms)
 	    now_ms - cluster->jumped_ms < RETRY_MS;
 }
 
-/* Who has the key of the authority, and the state, asks nobody, unless it may
-   be the clock here that is wrong. */
+/*
+ * A node with the authority's key and the shared state signs its own
+ * certificate, unless its clock may be wrong or a newer authority exists.
+ */
 static void
 renew(struct cluster *cluster)
 {
@@ -281,7 +294,7 @@ cluster_certificate_look(struct cluster *cluster)
 	    (is_reissued ? REISSUE_MS : LOOK_MS))
 		return;
 	cluster->certified_ms = now_ms;
-	/* One that has expired is of no more use. */
+	/* Wait for the clock to settle, unless the certificate has expired. */
 	if (has_jumped(cluster, now_ms) && left_s(cluster) > 0)
 		return;
 	if (left_s(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||

@@ -18,7 +18,7 @@
 #define LOOK_MS		500
 #define ANSWERED_MS_MAX	2000
 
-/* Who asked for it is answered before. */
+/* Pending responses are sent before the core exits. */
 void
 cluster_begin_anew(struct cluster *cluster, const char *why)
 {
@@ -39,9 +39,10 @@ is_of_cluster(const struct cluster *cluster, const struct identity *identity)
 }
 
 /*
- * Who was removed has no row, or one that another joined by; an entry that
- * is not applied here yet removes nobody.  Without the model the roster says
- * who the members are, and others are not let in.
+ * Decide whether to accept a peer.  A removed node has no row, or its name now
+ * belongs to a node with another number.  A node whose join entry has not been
+ * applied here yet is refused, but not as removed.  Without the model, only
+ * nodes in the roster are accepted.
  */
 static bool
 admit(void *context, const struct identity *identity,
@@ -56,7 +57,7 @@ admit(void *context, const struct identity *identity,
 	    identity->node, cluster->identity.cluster);
 	if (!is_of_cluster(cluster, identity))
 		return false;
-	/* A log that is still empty knows nobody, and must be fed. */
+	/* An empty log lists no nodes, but must accept links to be filled. */
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
 		return cluster_roster_has(cluster, identity);
 	row = model_node(model, identity->node);
@@ -91,7 +92,7 @@ knows(void *context, const struct identity *identity)
 		return cluster_roster_knows(cluster, identity);
 	row = model_node(model, identity->node);
 	pin = model_pin(model, identity->node);
-	/* The key before was given up, perhaps because it was stolen. */
+	/* Accept only the current key, because an earlier one may be stolen. */
 	return row != NULL && row->number == (int64_t)identity->number &&
 	    pin != NULL && strcmp(pin->key, identity->key) == 0;
 }
@@ -123,7 +124,7 @@ up(void *context, const char *name, uint64_t server, const char *hello)
 	cluster_usual_ask(cluster, node);
 }
 
-/* What a peer has said comes behind its name. */
+/* A reason sent by the peer is prefixed with the peer's name. */
 static bool
 is_goodbye(const struct known_node *node, const char *why)
 {
@@ -153,7 +154,7 @@ down(void *context, const char *name, const char *why)
 	struct known_node *node = known_find(&cluster->known, name);
 
 	log_info("the link with %s ended: %s", name, why);
-	/* One that was removed is forgotten by now. */
+	/* The entry of a removed node has already been deleted. */
 	if (node != NULL)
 		unlink_node(cluster, node, why);
 	if (cluster->shared->consensus != NULL)
@@ -179,7 +180,9 @@ refused(void *context, const char *address, const char *why)
 	log_debug("%s was not let in: %s", address, why);
 }
 
-/* It is dialed again and again; what is new is told. */
+/*
+ * Connection attempts repeat, so log a failure only if its reason has changed.
+ */
 static void
 failed(void *context, const char *name, const char *why)
 {
@@ -193,7 +196,7 @@ failed(void *context, const char *name, const char *why)
 	log_info("no link with %s: %s", name, why);
 }
 
-/* Texts come without a NUL, and are short. */
+/* Handle a text message.  These are short and are not NUL-terminated. */
 static void
 hear_text(struct cluster *cluster, struct known_node *node,
     enum cluster_message type, const void *bytes, size_t length)
@@ -230,7 +233,7 @@ hear_text(struct cluster *cluster, struct known_node *node,
 	free(text);
 }
 
-/* Rows are read in place, and so must lie as they do in memory. */
+/* Rows are read in place, so copy the record to aligned memory. */
 static void
 hear_record(struct cluster *cluster, struct known_node *node,
     enum cluster_message type, const void *bytes, size_t length)
@@ -372,7 +375,10 @@ start_timer(struct cluster *cluster)
 	uv_timer_start(&cluster->timer, fired, LOOK_MS, LOOK_MS);
 }
 
-/* Who has a seat may speak for it; who has none yet is told by any. */
+/*
+ * Return true if the node may send Raft messages as this server.  A node with
+ * an empty Raft configuration accepts them from any node of its epoch.
+ */
 static bool
 speaks(void *context, const char *node, uint64_t server)
 {
@@ -396,7 +402,7 @@ reaches(void *context, const char *node)
 	return cluster_epoch_shares(context, node);
 }
 
-/* What the log needs to have peers. */
+/* Give the log the transport and settings that it needs to reach its peers. */
 static void
 lend_transport(struct cluster *cluster)
 {
@@ -445,7 +451,10 @@ cluster_start(struct cluster *cluster)
 	struct tls_peer self;
 	int error;
 
-	/* What a core before this one has asked may be answered to this one. */
+	/*
+	 * Start at a random number, because responses to a previous core's
+	 * requests may still arrive.
+	 */
 	if (getrandom(&cluster->request_count,
 	    sizeof(cluster->request_count), GRND_NONBLOCK) < 0)
 		cluster->request_count = uv_hrtime();
@@ -458,7 +467,9 @@ cluster_start(struct cluster *cluster)
 		log_warnx("%s", detail);
 	cluster_authority_load(cluster);
 	error = authority_node(path, &self, detail);
-	/* What it says of itself depends on that. */
+	/*
+	 * Abandon the log first, because the node's description depends on it.
+	 */
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {
 		if (!mark_is_there(cluster->shared, MARK_YIELDED))
 			mark_clear(cluster->shared, MARK_AUTHORITY);
@@ -487,7 +498,7 @@ cluster_has_log(const struct cluster *cluster)
 	return !cluster_is_joined(cluster) || cluster->about.has_log;
 }
 
-/* So that nobody waits for this node to answer again. */
+/* Close the links explicitly, so that peers do not wait for a timeout. */
 void
 cluster_say_goodbye(struct cluster *cluster)
 {

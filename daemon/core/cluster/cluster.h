@@ -1,31 +1,31 @@
 /*
- * This node in its cluster: its links with the others, what it tells them
- * and what they tell it.  A node without STATE/cluster/node.pem is a
- * cluster of its own, and opens no port.
+ * This node's membership in its cluster: its links to the other nodes, and the
+ * messages exchanged over them.  A node without STATE/cluster/node.pem is a
+ * single-node cluster and opens no port.
  *
- *	cluster.c		begin, links that come and go, messages
- *	tell.c		what this node says of itself, to members
- *	pass.c		requests that another node answers
- *	parts.c		long answers to them
- *	verdicts.c	who is up, suspect, down
- *	rosters.c	who the members are, and where
- *	address.c	where this node is reached
- *	outer.c		where it is seen from outside, and that it moved
- *	leader.c	who leads, and that nobody does
- *	members.c	who has a say, and in what
- *	seats.c		the leader seats voters and standbys
- *	steps.c		steps of plans that it carries out itself
- *	view.c		the whole cluster, for nodes without a log
- *	join.c		who joins, and where
- *	tasks.c	the leader handles all nodes
- *	certificate.c	what proves who this node is
- *	authority.c	another authority, while the cluster goes on
- *	epoch.c		of which history the log is
- *	mended.c	what was repaired here gets into the audit
- *	usual.c		members keep what each node has learned
+ *   cluster.c       startup, link events and message dispatch
+ *   tell.c          reports from this node to the members
+ *   pass.c          requests forwarded to another node
+ *   parts.c         long responses to those requests
+ *   verdicts.c      failure detection: up, suspect or down
+ *   rosters.c       the list of members and their addresses
+ *   address.c       this node's address
+ *   outer.c         its external address, and address changes
+ *   leader.c        changes and loss of the leader
+ *   members.c       which nodes have the authority of a Raft member
+ *   seats.c         assignment of voters and standbys by the leader
+ *   steps.c         plan steps that the leader runs itself
+ *   view.c          the cluster view, also for non-member nodes
+ *   join.c          join requests
+ *   tasks.c         input for the leader's housekeeping tasks
+ *   certificate.c   renewal of this node's certificate
+ *   authority.c     replacement of the certificate authority
+ *   epoch.c         log epochs after a recovery
+ *   mended.c        audit records for local repairs
+ *   usual.c         copies of each node's baselines on the members
  *
- * What a node is in its cluster is settled when its core starts: where that
- * changes, the core ends in order and the parent starts another.
+ * Whether a node has the log is fixed when its core starts.  To change that,
+ * the core exits cleanly and the parent process starts a new one.
  */
 #ifndef DROVER_CORE_CLUSTER_H
 #define DROVER_CORE_CLUSTER_H
@@ -58,175 +58,209 @@ struct raft_uv_transport;
 
 #define CLUSTER_ADDRESS_BYTES	129
 #define CLUSTER_REMOVAL_BYTES	128
-/* A leader that was heard within that time leads. */
+/* A leader is considered alive if it was heard from within this time. */
 #define CLUSTER_LED_MS		5000
-/* Why a link ends that says good-bye. */
+/*
+ * The reason sent when a link is closed on shutdown.  Peers compare this text.
+ */
 #define CLUSTER_GOODBYE		"droverd stops"
-/* What is said to a node that is in the cluster no more. */
+/* Sent to a node that has been removed.  Peers search for this text. */
 #define CLUSTER_REMOVED		"was removed from the cluster"
 
-/* Frames of the core on a link, from LINK_FREE on; never renumber one. */
+/* The core's frame types, starting at LINK_FREE.  Never renumber them. */
 enum cluster_message {
-	MESSAGE_ROWS = 16,	/* a record of report.h */
-	MESSAGE_ROWS_ANEW,	/* "": say all of them again */
+	MESSAGE_ROWS = 16,	/* a record; see report.h */
+	MESSAGE_ROWS_ANEW,	/* empty; requests all rows again */
 	MESSAGE_EVENT,		/* JSON */
-	MESSAGE_FINDINGS,	/* core/heal/findings.h */
-	MESSAGE_EFFECT,		/* a line of effector/message.h */
-	MESSAGE_REQUEST,	/* a number, and a request of api/passed.h */
-	MESSAGE_ANSWER,		/* its number, and the answer */
-	MESSAGE_ASK,		/* the name of a node: do you hear it? */
-	MESSAGE_HEARD,		/* ms ago, or -1, and the name */
-	MESSAGE_ROSTER,		/* JSON: the members */
-	MESSAGE_SEAT,		/* "log": open one; "none": give it up */
-	MESSAGE_VIEW_WANT,	/* "1": tell me the whole cluster; "0" */
-	MESSAGE_VIEW,		/* a record of report.h */
-	MESSAGE_ADDRESS,	/* where the node is reached now */
-	MESSAGE_ANSWER_PART,	/* a number, and what comes before the rest */
-	MESSAGE_USUAL_KEEP,	/* detect/baselines.h: of who sends it */
-	MESSAGE_USUAL_WANT,	/* "": give back what you keep for me */
-	MESSAGE_USUAL		/* that */
+	MESSAGE_FINDINGS,	/* see core/heal/findings.h */
+	MESSAGE_EFFECT,		/* a line; see effector/message.h */
+	MESSAGE_REQUEST,	/* request number and request; see
+				   api/passed.h */
+	MESSAGE_ANSWER,		/* request number and response */
+	MESSAGE_ASK,		/* name of a node; asks when it was last
+				   heard */
+	MESSAGE_HEARD,		/* age in ms or -1, and the node name */
+	MESSAGE_ROSTER,		/* JSON list of members */
+	MESSAGE_SEAT,		/* "log": open a log; "none": abandon it */
+	MESSAGE_VIEW_WANT,	/* "1" subscribes to the cluster view; "0"
+				   unsubscribes */
+	MESSAGE_VIEW,		/* a record; see report.h */
+	MESSAGE_ADDRESS,	/* the sender's current address */
+	MESSAGE_ANSWER_PART,	/* request number and a non-final part */
+	MESSAGE_USUAL_KEEP,	/* the sender's baselines; see
+				   detect/baselines.h */
+	MESSAGE_USUAL_WANT,	/* empty; requests the sender's stored
+				   baselines */
+	MESSAGE_USUAL		/* the response to that request */
 };
 
-/* A request that was passed on and has no answer yet. */
+/* A forwarded request that is awaiting its response. */
 struct cluster_request;
 
 struct cluster {
-	/* What it works with, set before cluster_start(); it outlives this. */
+	/* Set before cluster_start().  These objects outlive the cluster. */
 	uv_loop_t			*loop;
-	const char			*name;		/* of this node */
+	const char			*name;		/* name of this node */
 	const struct config		*config;
 	struct shared			*shared;
 	struct publisher		*publisher;
-	struct report			*report;	/* of its rows */
+	struct report			*report;	/* this node's rows */
 	const struct sample		*sample;
 	struct replicas			*replicas;
 	struct leader_tasks		*tasks;
 	struct step_route		*route;
-	struct faults			*faults;	/* NULL: no memory */
-	struct watch			*watch;		/* NULL: likewise */
-	struct unusual			*unusual;	/* NULL: none */
+	struct faults			*faults;	/* NULL if out of
+							   memory */
+	struct watch			*watch;		/* NULL if out of
+							   memory */
+	struct unusual			*unusual;	/* may be NULL */
 	struct event_sink		*sink;
-	struct event_sink		*applied_sink;	/* of entries */
-	struct api			*api;		/* NULL: not served */
-	bool				 shown;	/* core.seg, once at least */
-	bool				 knows;	/* what the backends have */
-	/* Ends the core, once who asked is answered, or at ends_ms. */
+	struct event_sink		*applied_sink;	/* for applied
+							   entries */
+	struct api			*api;		/* NULL if not served */
+	bool				 shown;	/* core.seg was published */
+	bool				 knows;	/* backend inventory is known */
+	/* Stop the core once pending responses are sent, or at ends_ms. */
 	void				(*end)(void *context);
 	void				*context;
 
-	struct links			*links;	/* NULL: it is alone */
+	struct links			*links;	/* NULL if not in a cluster */
 	struct raft_uv_transport	*transport;
 	struct identity			 identity;
-	int64_t				 expires_s;	/* its certificate */
-	struct about			 about;	/* this node */
+	int64_t				 expires_s;	/* certificate expiry */
+	struct about			 about;	/* describes this node */
 	struct known			 known;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
-	uint64_t			 due_ms;	/* of the timer */
-	char				 leader[65];	/* "": none known */
-	bool				 anew;	/* the core ends for that, */
-	uint64_t			 ends_ms;	/* at the latest then */
+	uint64_t			 due_ms;	/* when the timer is
+							   due */
+	char				 leader[65];	/* "" if unknown */
+	bool				 anew;	/* a restart is pending */
+	uint64_t			 ends_ms;	/* deadline for the
+							   restart */
 
 	/* outer.c */
-	uint64_t			 moved_ms;	/* last look */
-	unsigned int			 moved;		/* looks that found */
+	uint64_t			 moved_ms;	/* time of the last
+							   check */
+	unsigned int			 moved;		/* checks that saw it */
 	char				 moving[CLUSTER_ADDRESS_BYTES];
 	char				 listening[CLUSTER_ADDRESS_BYTES];
 
 	/* certificate.c */
-	bool				 certifying;	/* one is asked for */
-	int64_t				 certified_ms;	/* last look */
-	int64_t				 jumped_ms;	/* the clock, last; 0 */
-	int64_t				 clock_offset_s; /* to the time since
-							    the boot */
-	int64_t				 authority_s;	/* good from then on */
-	bool				 signed_anew;	/* by that one */
-	unsigned int			 refusals;	/* in a row */
-	uint64_t			 owed_ms;	/* makes another; 0 */
+	bool				 certifying;	/* a request is
+							   pending */
+	int64_t				 certified_ms;	/* time of the last
+							   check */
+	int64_t				 jumped_ms;	/* last clock jump,
+							   or 0 */
+	int64_t				 clock_offset_s; /* wall time minus
+							    uptime */
+	int64_t				 authority_s;	/* start of CA
+							   validity */
+	bool				 signed_anew;	/* signed by the
+							   current CA */
+	unsigned int			 refusals;	/* consecutive
+							   refusals */
+	uint64_t			 owed_ms;	/* when to renew the
+							   CA, or 0 */
 
 	/* epoch.c */
-	uint64_t			 begun_ms; /* first look; 0 */
-	bool				 settled; /* the members were heard */
+	uint64_t			 begun_ms; /* time of first check, or
+						      0 */
+	bool				 settled; /* all members were tried */
 
 	struct cluster_request		*requests;
 	uint64_t			 request_count;
 	size_t				 parts_bytes;	/* parts.c */
 
 	/* mended.c */
-	uint64_t			 mended_ms; /* told again then */
+	uint64_t			 mended_ms; /* time of the next
+						       resend */
 
 	/* seats.c */
-	bool				 seating; /* one is under way */
+	bool				 seating; /* a change is in progress */
 	bool				 compacted;
-	char				 seating_why[192]; /* told last */
-	bool				 lacks_names;	/* that was told */
+	char				 seating_why[192]; /* last logged
+							      reason */
+	bool				 lacks_names;	/* seat.free was
+							   reported */
 	int64_t				 seated_ms;
 	struct cluster_silence {
 		uint64_t	server;
-		int64_t		ms;	/* 0: it answers */
+		int64_t		ms;	/* 0 if it responds */
 	}				 silences[CONSENSUS_SERVERS_MAX];
 
 	/* leader.c */
-	char				 led[65];	/* who was told last */
-	int64_t				 led_ms;	/* somebody did */
+	char				 led[65];	/* last reported
+							   leader */
+	int64_t				 led_ms;	/* last time with a
+							   leader */
 	int64_t				 leaderless_wall_ms;
-	bool				 leaderless;	/* and that was told */
-	bool				 removed;	/* that was told */
+	bool				 leaderless;	/* no leader;
+							   reported */
+	bool				 removed;	/* removed; reported */
 
 	/* rosters.c */
-	struct discovery		*discovery;	/* NULL: none */
-	bool				 waits;		/* that was told */
+	struct discovery		*discovery;	/* NULL if not in use */
+	bool				 waits;		/* the wait was
+							   logged */
 	uint64_t			 discovered_ms;
-	char				*told;		/* roster as a text */
-	bool				 tells;		/* the log has it */
-	struct json_t			*roster;	/* NULL: none yet */
-	struct json_t			*kept;		/* on the disk */
-	uint64_t			 unopposed_ms;	/* since then */
-	uint64_t			 new_until_ms;	/* it has just joined */
+	char				*told;		/* the roster as JSON
+							   text */
+	bool				 tells;		/* it comes from the
+							   log */
+	struct json_t			*roster;	/* NULL until known */
+	struct json_t			*kept;		/* the roster on disk */
+	uint64_t			 unopposed_ms;	/* undisputed since
+							   then */
+	uint64_t			 new_until_ms;	/* trusted after a
+							   join */
 
 	/* view.c */
-	struct report			 view;	/* what is told, on a member */
-	unsigned int			 views;	/* versions that there were */
-	struct reported			 whole;	/* what was told, elsewhere */
-	char				 viewing[65];	/* who tells it */
-	int64_t				 viewed_ms;	/* asked for it */
+	struct report			 view;	/* view sent by a member */
+	unsigned int			 views;	/* count of versions */
+	struct reported			 whole;	/* view from a member */
+	char				 viewing[65];	/* name of that
+							   member */
+	int64_t				 viewed_ms;	/* last request or
+							   record */
 };
 
 /*
- * Begins the links, where the node is in a cluster.  0 also when that fails:
- * it is told, and the node shows what it sees.
+ * Start the links if the node is in a cluster.  A failure is reported, and the
+ * node continues to monitor itself.
  */
 void	cluster_start(struct cluster *cluster);
-/* The log is closed by then; the loop has to run once more. */
+/* Stop the links.  Close the log first, and run the loop once afterwards. */
 void	cluster_stop(struct cluster *cluster);
 void	cluster_free(struct cluster *cluster);
 void	cluster_say_goodbye(struct cluster *cluster);
-/* Does this node have the shared state, or is to have it? */
+/* Return true if this node has the shared state or is about to receive it. */
 bool	cluster_has_log(const struct cluster *cluster);
 
-/* Is it in a cluster with others, or may be? */
+/* Return true if this node has joined a cluster and can link to other nodes. */
 static inline bool
 cluster_is_joined(const struct cluster *cluster)
 {
 	return cluster->links != NULL;
 }
-/* The core is to end and start again, for this reason. */
+/* Request a restart of the core for the given reason. */
 void	cluster_begin_anew(struct cluster *cluster, const char *why);
 
 /*
- * tell.c: once a tick, after report_take(); findings of
- * faults_report(), or NULL.
+ * tell.c: send this node's report.  Call once per tick, after report_take().
+ * findings is the result of faults_report(), or NULL.
  */
 void	cluster_tell(struct cluster *cluster, const char *findings);
 void	cluster_hear_findings(struct cluster *cluster,
 	    struct known_node *node, const void *bytes, size_t length);
-/* To those that view the whole cluster here, and to members too. */
+/* Send an event to the view's subscribers, and optionally to the members. */
 void	cluster_tell_event(struct cluster *cluster,
 	    const struct drover_event *event, bool members);
 void	cluster_tell_all(struct cluster *cluster, struct known_node *node);
 void	cluster_tell_schema(struct cluster *cluster,
 	    const struct known_node *node, enum cluster_message type);
-/* Takes that back, before the link ends. */
+/* Withdraw the schema before the link is closed; see report_farewell(). */
 void	cluster_tell_farewell(struct cluster *cluster,
 	    const struct known_node *node);
 void	cluster_hear_rows(struct cluster *cluster, struct known_node *node,
@@ -234,7 +268,7 @@ void	cluster_hear_rows(struct cluster *cluster, struct known_node *node,
 void	cluster_hear_event(struct cluster *cluster, struct known_node *node,
 	    const void *bytes, size_t length);
 
-/* pass.c: as struct api_provider has them. */
+/* pass.c: implementations of the callbacks in struct api_provider. */
 bool	cluster_answers(const struct cluster *cluster, enum api_scope scope);
 void	cluster_pass(struct cluster *cluster, enum api_scope scope,
 	    const void *bytes, size_t length, api_passed *done, void *context);
@@ -245,29 +279,30 @@ void	cluster_hear_request(struct cluster *cluster,
 void	cluster_hear_answer(struct cluster *cluster,
 	    struct known_node *node, bool whole, const void *bytes,
 	    size_t length);
-/* The number, as any machine reads it, in front of the bytes. */
+/* Send the bytes, preceded by the number in little-endian byte order. */
 int	cluster_send_numbered(struct cluster *cluster, const char *node,
 	    enum cluster_message type, uint64_t number, const void *bytes,
 	    size_t length);
 /*
- * Those whose time is over, and those to that node, with which the link
- * ended; "": to all; NULL: to none.
+ * Fail the requests that have timed out, and those sent to node, whose link
+ * has closed.  An empty name matches all nodes, and NULL matches none.
  */
 void	cluster_give_up_requests(struct cluster *cluster, const char *node);
 
-/* parts.c: an answer of any length, which is copied. */
+/* parts.c: send a response of any length.  The bytes are copied. */
 void	cluster_send_parts(struct cluster *cluster, const char *node,
 	    uint64_t number, const void *bytes, size_t length);
 
-/* A step on its way to a node, NULL: to who leads. */
+/* Send a step message to a node, or to the leader if node is NULL. */
 void	cluster_pass_step(struct cluster *cluster, const char *node,
 	    const void *bytes, size_t length);
 
 /* verdicts.c */
 /*
- * How long a node is silent at least before it is down, the longest that
- * somebody has set; 0: nobody has.  Heartbeats are the checks that detection
- * of drover.conf(5) speaks of, and come more often.
+ * Return the minimum time for which a node must be silent to be declared down.
+ * This is the longest time implied by the detection settings that differ from
+ * their defaults, or 0 if none do.  The checks that drover.conf(5) describes
+ * under detection are heartbeats, which are sent more often.
  */
 int64_t	cluster_silence_ms(const struct config *config);
 void	cluster_look(struct cluster *cluster, int64_t late_ms);
@@ -285,80 +320,92 @@ void	cluster_roster_look(struct cluster *cluster);
 void	cluster_hear_roster(struct cluster *cluster,
 	    struct known_node *node, const char *text);
 /*
- * Does the log say who the members are, or most of those that this node knew
- * before, or one for ten minutes without another that says otherwise?
+ * Return true if the roster can be trusted.  That is the case if it comes from
+ * the log, if most previously known members confirm it, if it has been
+ * undisputed for ten minutes, or if this node has just joined.
  */
 bool	cluster_roster_is_sure(const struct cluster *cluster);
-/* The same, where the leader wants something; says once that it waits. */
+/*
+ * Like cluster_roster_is_sure(), for a leader's command.  Logs the wait once.
+ */
 bool	cluster_obeys(struct cluster *cluster);
-/* Is it a member, as far as this node was told? */
+/* Return true if the roster lists this identity, or if there is no roster. */
 bool	cluster_roster_has(const struct cluster *cluster,
 	    const struct identity *identity);
-/* And by that very key? */
+/* Return true if the roster lists this identity with the same key. */
 bool	cluster_roster_knows(const struct cluster *cluster,
 	    const struct identity *identity);
 
 /* outer.c */
 void	cluster_outer_look(struct cluster *cluster);
-/* Again, to one whose link began before it moved. */
+/* Send the current address, in case the link predates an address change. */
 void	cluster_address_tell(const struct cluster *cluster,
 	    const char *node);
 void	cluster_hear_address(struct known_node *node, const char *text);
 
 /* members.c */
-/* Says in the hello that this node is a member, once it can prove it. */
+/* Add the proof of membership to the hello, if this node has the CA key. */
 void	cluster_members_prove(struct cluster *cluster);
-/* Does that node say it, and prove it?  There is a link with it. */
+/* Verify the proof of membership of a node that has just linked. */
 void	cluster_members_meet(struct cluster *cluster,
 	    struct known_node *node);
-/* The same of all again: another authority tells who can prove it. */
+/* Verify all proofs again after the certificate authority has changed. */
 void	cluster_members_doubt(struct cluster *cluster);
-/* Does it take part in the log, as far as this node can know? */
+/* Return true if the node is a Raft member, as far as this node knows. */
 bool	cluster_is_member(const struct cluster *cluster,
 	    const struct known_node *node);
-/* Has it a say in that?  Frames of others are dropped. */
+/*
+ * Return true if the node may send this frame type.  Other frames are dropped.
+ */
 bool	cluster_may_say(const struct cluster *cluster,
 	    const struct known_node *node, enum cluster_message type);
-/* As struct api_provider has it: is the node a member, or becomes one by
-   itself? */
+/*
+ * The struct api_provider callback.  Returns true if the node is a Raft member
+ * or will become one automatically.
+ */
 bool	cluster_trusts(struct cluster *cluster, const char *node);
 
-/* leader.c: after cluster_roster_look(). */
+/* leader.c: check for a change of leader.  Call after cluster_roster_look(). */
 void	cluster_leader_look(struct cluster *cluster);
 /* Count the voters, and those that are connected; 0 if they are not known. */
 void	cluster_count_voters(const struct cluster *cluster, int *reachable,
 	    int *voters);
-/* Since when nobody leads, UNIX time, and text why; 0: somebody does, or
-   another node that is heard is to tell of it. */
+/*
+ * Store the UNIX time since which there has been no leader, and the reason.
+ * *since_ms is 0 if there is a leader, or if another reachable node is
+ * responsible for reporting the loss.
+ */
 void	cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 	    char text[257]);
 /*
- * Was this node removed?  So most members say that answer it; line gets that,
- * and what to do.
+ * Return true if most responding members say that this node was removed. line
+ * then receives a message with the remedy.
  */
 bool	cluster_is_removed(struct cluster *cluster,
 	    char line[CLUSTER_REMOVAL_BYTES]);
 
-/* seats.c: on the leader; for the guards of plans there. */
+/* seats.c: describe the quorum for the guards of plans.  Leader only. */
 void	cluster_quorum(const struct cluster *cluster, const char *node,
 	    struct healer_quorum *quorum);
 void	cluster_seats_look(struct cluster *cluster);
-/* An event of another member: what it told as the leader is not told again. */
+/* Note another member's event, to avoid repeating advice that it has given. */
 void	cluster_seats_hear(struct cluster *cluster,
 	    const struct drover_event *event);
-/* It is to give up its log and its state. */
+/* Order a node to abandon its log and its state. */
 void	cluster_dismiss(struct cluster *cluster, const char *node);
 void	cluster_hear_seat(struct cluster *cluster,
 	    const struct known_node *node, const char *word);
-/* The same of this node's own accord.  False: that cannot be written down. */
+/*
+ * Abandon the log and restart.  Returns false if the marker cannot be written.
+ */
 bool	cluster_leave_seat(struct cluster *cluster);
 
-/* steps.c: on the leader; as the healer has it. */
+/* steps.c: run a plan step on behalf of the healer.  Leader only. */
 int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	    char text[257]);
 
 /* usual.c */
-/* Of one that has just been linked. */
+/* Request this node's stored baselines from a node that has just linked. */
 void	cluster_usual_ask(const struct cluster *cluster,
 	    const struct known_node *node);
 void	cluster_usual_look(struct cluster *cluster);
@@ -366,71 +413,98 @@ void	cluster_hear_usual(struct cluster *cluster,
 	    const struct known_node *node, enum cluster_message type,
 	    const void *bytes, size_t length);
 
-/* tasks.c: once a tick, on the leader. */
+/* tasks.c: run the leader's tasks.  Call once per tick. */
 void	cluster_tasks(struct cluster *cluster);
 
 /* certificate.c */
 void	cluster_certificate_look(struct cluster *cluster);
-/* The one that is installed now. */
+/* Start using the certificate that is installed on disk. */
 void	cluster_certificate_use(struct cluster *cluster);
 
 /* authority.c */
 /*
- * A member that has the key of the authority signs its own certificate: the
- * first node when the cluster begins, or at its next start if it did not
- * come to that.  0, or a negative errno with one line in detail; -ENOENT:
- * this node is in no cluster.
+ * Sign this node's own certificate with the authority's key.  The first node
+ * does this when the cluster is created, or at its next start if it was
+ * interrupted.  Returns 0, or a negative errno with a one-line message in
+ * detail; -ENOENT means that this node is not in a cluster.
  */
 int	cluster_certify_self(struct shared *shared,
 	    char detail[TLS_DETAIL_BYTES]);
 void	cluster_authority_load(struct cluster *cluster);
-/* Since when that of this node is good, to one that is linked, or to all. */
+/*
+ * Announce the start time of this node's authority to one or all linked nodes.
+ */
 void	cluster_authority_tell(const struct cluster *cluster,
 	    const char *node);
 void	cluster_authority_tell_all(const struct cluster *cluster);
-/* A word of MESSAGE_SEAT.  True: it was about that. */
+/* Handle a MESSAGE_SEAT text.  Returns true if it announced an authority. */
 bool	cluster_authority_hear(struct known_node *node, const char *word);
-/* Who can sign by the one that this node believes, another one after each
-   refusal; NULL: not known. */
+/*
+ * Return a node that can sign with this node's authority, or NULL if none is
+ * known.  The choice changes after each refusal.
+ */
 const struct known_node *cluster_authority_holder(
 	    const struct cluster *cluster);
-/* Who has a later one than this node; NULL: nobody. */
+/* Return a node with a newer authority than this node's, or NULL. */
 const struct known_node *cluster_authority_later(
 	    const struct cluster *cluster);
-/* As the provider of the API has it. */
+/*
+ * Replace the certificate authority.  This is the struct api_provider
+ * callback.
+ */
 enum reply cluster_authority_renew(struct cluster *cluster,
 	    enum api_rekey how, char text[API_OPEN_BYTES]);
-/* On the leader: one that the log asks for, and that there is not; and the end
-   of invitations of the one before. */
+/*
+ * On the leader, create an authority that the log requests but that does not
+ * exist yet, and revoke the invitations of the previous one.
+ */
 void	cluster_authority_look(struct cluster *cluster);
 
 /* epoch.c */
 void	cluster_epoch_load(struct cluster *cluster);
-/* The node gives this one its log.  False: that cannot be written down. */
+/*
+ * Adopt the epoch of the node that supplies the log.  Returns false if the
+ * epoch cannot be saved.
+ */
 bool	cluster_epoch_follow(struct cluster *cluster,
 	    const struct known_node *node);
-/* Tells those of an earlier one what becomes of their log. */
+/* Tell the nodes of an earlier epoch whether to keep or abandon their log. */
 void	cluster_epoch_look(struct cluster *cluster);
-/* A word of MESSAGE_SEAT.  True: it is seen to, or not for this node. */
+/*
+ * Handle a MESSAGE_SEAT text.  Returns true if it was handled or must be
+ * ignored.
+ */
 bool	cluster_epoch_hear(struct cluster *cluster,
 	    struct known_node *node, const char *word);
-/* Adds to what a node is told that was removed, and what it hears then. */
+/* Append this node's epoch to the refusal that is sent to a removed node. */
 void	cluster_epoch_say(const struct cluster *cluster, char *text,
 	    size_t size);
-/* Has it a log of a later one?  Then it does not take that of this node. */
+/*
+ * Return true if the node has a log of a later epoch, and so will not accept
+ * this node's log.
+ */
 bool	cluster_epoch_is_later(const struct cluster *cluster,
 	    const char *name);
-/* Is it of the epoch for which this node gave up its log? */
+/*
+ * Return true if the node is in the epoch for which this node gave up its log.
+ */
 bool	cluster_epoch_is_awaited(const struct cluster *cluster,
 	    const struct known_node *node);
-/* Has each member of before been heard, or does it not answer? */
+/*
+ * Return true once every known member has either linked or failed to respond.
+ */
 bool	cluster_is_settled(struct cluster *cluster);
-/* Are its log and that of this node one?  Not before all had time to say. */
+/*
+ * Return true if the node's log has the same history as this node's.  Within
+ * one epoch, this is false until all members have had time to respond.
+ */
 bool	cluster_epoch_shares(struct cluster *cluster, const char *name);
 
-/* mended.c: once a look. */
+/*
+ * mended.c: send the repair text to the leader.  Call at each periodic check.
+ */
 void	cluster_mended_look(struct cluster *cluster);
-/* A word of MESSAGE_SEAT.  True: it was about that. */
+/* Handle a MESSAGE_SEAT text.  Returns true if it described a repair. */
 bool	cluster_mended_hear(struct cluster *cluster,
 	    const struct known_node *node, const char *word);
 
@@ -441,21 +515,23 @@ void	cluster_hear_view_want(struct cluster *cluster,
 	    struct known_node *node, const char *word);
 void	cluster_hear_view(struct cluster *cluster, struct known_node *node,
 	    const void *bytes, size_t length);
-/* Of what a member shows to a node without a log; -1: none does. */
+/* Return the age of the view from a member, or -1 if no member supplies one. */
 int64_t	cluster_view_age_ms(const struct cluster *cluster);
-/* Names the rows of all nodes, and without a log those that are shared. */
+/* Merge the rows of all nodes.  Without a log, copy the shared tables too. */
 int	cluster_merge(struct cluster *cluster);
-/* There is a new version of core.seg. */
+/* Send a new version of core.seg to the subscribers. */
 void	cluster_view_tell(struct cluster *cluster);
 
-/* join.c: somebody with an invitation wants to be a node. */
+/* join.c: handle a join request from the holder of an invitation. */
 void	cluster_hear_joining(void *cluster, uint64_t joiner,
 	    const char *address, const char *json);
 
-/* address.c: where others reach this node, "HOST:PORT"; "": it only
-   dials. */
+/*
+ * address.c: get the "HOST:PORT" at which other nodes reach this one, or "" if
+ * it makes only outgoing connections.
+ */
 void	cluster_address(struct cluster *cluster, char *address, size_t size);
-/* Where it listens for them; "": nowhere. */
+/* Get the address to listen on, or "" if this node does not listen. */
 void	cluster_listen(const struct cluster *cluster, char *address,
 	    size_t size);
 

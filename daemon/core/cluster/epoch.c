@@ -1,17 +1,18 @@
 /*
- * Of which history the log is.  "droverctl cluster recover" begins another
- * one for those that are left.  Whoever comes back with the log of before
- * gives it up, and joins again: two majorities would go on with half of it
- * each.
+ * An epoch identifies the history of the log.  "droverctl cluster recover"
+ * starts a new epoch for the surviving nodes.  A node that returns with the
+ * old log must abandon it and join again; otherwise two majorities could
+ * continue independently.
  *
- * The later epoch judges, and by its log: a server that has a seat there is
- * of the same history, and only has to be told its epoch.  Any other is to
- * give up its log, as the leader says at once, and who follows it after a
- * while.  Until it has heard, a member does not speak to others of its own
- * epoch.  A droverd that tells no epoch is an older one, and taken as it is.
+ * The later epoch decides, based on its own log.  A server in its Raft
+ * configuration shares its history and only needs to be told the epoch.  Any
+ * other server must abandon its log; the leader orders this immediately, and a
+ * follower does so after a delay.  A member does not exchange Raft messages
+ * within its own epoch until it has heard from the other members.  An older
+ * droverd reports no epoch and is accepted as it is.
  *
- * That of a node which was removed before it recovered is no later one for
- * those that removed it.
+ * If a node was removed before it ran a recovery, the nodes that removed it do
+ * not treat its epoch as later.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,18 +25,22 @@
 #include "core/state/shared_marks.h"
 #include "process/log.h"
 
-/* A member that starts waits so long for the others: one may know better. */
+/* How long a starting member waits for others, which may have a later epoch. */
 #define SETTLE_MS	3000
-/* One without a seat here is strange for so long; only who leads says so at
-   once. */
+/*
+ * How long a follower waits before it orders an unknown server to abandon its
+ * log.  The leader does not wait.
+ */
 #define STRANGE_MS	10000
-/* Behind CLUSTER_REMOVED: of who refuses the link, and says no hello. */
+/*
+ * Follows CLUSTER_REMOVED, because a node that refuses a link sends no hello.
+ */
 #define IN_EPOCH	" in epoch "
-/* A word of MESSAGE_SEAT, which older ones pass over. */
+/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(ABOUT_RECOVERIES_BYTES + 24)
 
-/* "EPOCH NUMBER ...", as droverctl writes it too. */
+/* Parse "EPOCH NUMBER ...". droverctl writes the same format. */
 static void
 read_epoch(const char *text, struct about *about)
 {
@@ -64,7 +69,7 @@ cluster_epoch_load(struct cluster *cluster)
 		read_epoch(text, &cluster->about);
 }
 
-/* For the next start. */
+/* Save the epoch for the next start. */
 static bool
 keep(const struct cluster *cluster, const struct about *about)
 {
@@ -86,8 +91,8 @@ take_number(const char **list)
 }
 
 /*
- * Was the node removed here that made the first recovery which this log does
- * not know?  It can recover what it has, but for itself alone.
+ * Return true if the first recovery that this log does not know was run by a
+ * node that has been removed here.  Such a recovery applies only to that node.
  */
 static bool
 is_foreign(const struct cluster *cluster, const struct about *other)
@@ -102,7 +107,7 @@ is_foreign(const struct cluster *cluster, const struct about *other)
 	do
 		number = take_number(&list);
 	while (number != 0 && number == take_number(&own));
-	/* 0: not told.  Who joined later is not known here yet. */
+	/* 0 means not reported.  A higher number may have joined since. */
 	if (model == NULL || number == 0 || number > shared_applied(shared))
 		return false;
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
@@ -114,8 +119,9 @@ is_foreign(const struct cluster *cluster, const struct about *other)
 }
 
 /*
- * The key of the authority stays: the others may have lost it.  Who has been
- * removed the log tells, once it is open.
+ * Abandon the log in favor of a later epoch.  Keep the authority's key,
+ * because the other nodes may have lost it.  Wait until the log is open,
+ * because only the log shows which nodes were removed.
  */
 static void
 yield(struct cluster *cluster, const char *name, const struct about *later)
@@ -129,7 +135,7 @@ yield(struct cluster *cluster, const char *name, const struct about *later)
 		(void)keep(cluster, later);
 }
 
-/* Has the node a seat in the log here? */
+/* Return true if the node is in the local Raft configuration. */
 static bool
 is_seated(const struct cluster *cluster, const struct known_node *node)
 {
@@ -144,7 +150,10 @@ is_seated(const struct cluster *cluster, const struct known_node *node)
 	return false;
 }
 
-/* Below 0: it has the log of an earlier epoch, above 0 of a later one. */
+/*
+ * Return a negative value if the node's log is from an earlier epoch, a
+ * positive value if it is from a later one, and otherwise 0.
+ */
 static int
 compare(const struct cluster *cluster, const struct known_node *node)
 {
@@ -180,7 +189,7 @@ cluster_epoch_follow(struct cluster *cluster, const struct known_node *node)
 	return keep(cluster, &node->about);
 }
 
-/* Who only follows may not have heard yet that it got a seat. */
+/* A follower may not have learned yet that the node was added, so it waits. */
 static bool
 is_sure(const struct cluster *cluster, struct known_node *node)
 {
@@ -206,7 +215,7 @@ judge(struct cluster *cluster, struct known_node *node)
 	    strlen(text));
 }
 
-/* It may have been taken along by the one that was removed. */
+/* Warn once about a node that may have followed a removed node's recovery. */
 static void
 defy(struct known_node *node)
 {
@@ -249,7 +258,7 @@ cluster_epoch_say(const struct cluster *cluster, char *text, size_t size)
 		snprintf(text + length, size - length, IN_EPOCH "%s", epoch);
 }
 
-/* It refuses the link, as of a node that was removed there. */
+/* Check whether the node refused the link because a later epoch removed us. */
 static void
 look_at_refusal(struct cluster *cluster, const struct known_node *node)
 {
@@ -265,7 +274,7 @@ look_at_refusal(struct cluster *cluster, const struct known_node *node)
 		yield(cluster, node->name, &later);
 }
 
-/* An older droverd wrote down the epoch alone. */
+/* Older versions saved only the epoch, so copy the recoveries from a peer. */
 static void
 learn_recoveries(struct cluster *cluster, const struct known_node *node)
 {
@@ -330,7 +339,9 @@ cluster_is_settled(struct cluster *cluster)
 	return cluster->settled;
 }
 
-/* One that it is linked with may have to say that it gives up its log. */
+/*
+ * Return true if a linked node of a later epoch may order us to drop the log.
+ */
 static bool
 is_in_doubt(const struct cluster *cluster)
 {
@@ -351,7 +362,7 @@ cluster_epoch_shares(struct cluster *cluster, const char *name)
 
 	if (node == NULL)
 		return false;
-	/* Who is later knows whether it has use for this one. */
+	/* The node with the later epoch decides whether to accept the other. */
 	if (order != 0)
 		return order > 0 || is_seated(cluster, node);
 	return !node->about.tells_epoch ||

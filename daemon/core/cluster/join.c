@@ -1,4 +1,4 @@
-/* Nodes that join. */
+/* Passes join requests from the links to the API. */
 #include <stdlib.h>
 
 #include "core/cluster/cluster.h"

@@ -1,6 +1,6 @@
 /*
- * Who leads, told when it changes; and that nobody does, which an operator
- * has to know: nothing shared can be changed then.
+ * Reports changes of the leader, and the absence of a leader.  Without a
+ * leader, the shared state cannot be changed.
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 /* An election takes a second or two, and may fail once. */
 #define NOBODY_MS	10000
 
-/* Voters that are heard, this one among them. */
+/* Count all voters and those that are reachable, including this node. */
 static void
 count_voters(const struct cluster *cluster, int *heard, int *voters)
 {
@@ -67,7 +67,7 @@ set_leaderless(struct cluster *cluster)
 	    ((int64_t)uv_now(cluster->loop) - cluster->led_ms);
 }
 
-/* Why there is no link with one of those that are dialed; "": not known. */
+/* Return the error of the first failed link, or "" if there is none. */
 static const char *
 find_why(const struct cluster *cluster)
 {
@@ -89,7 +89,7 @@ describe(const struct cluster *cluster, char text[257])
 	int heard, voters;
 
 	count_voters(cluster, &heard, &voters);
-	/* Without a log that runs it does not know them. */
+	/* The voters are unknown unless the log is running. */
 	if (voters == 0)
 		snprintf(text, 257, "no member is heard%s%.90s",
 		    why[0] != '\0' ? ": " : "", why);
@@ -153,14 +153,16 @@ tell_cut_off(struct cluster *cluster)
 	const char *why = find_why(cluster);
 
 	set_leaderless(cluster);
-	/* That it was removed is told already. */
+	/* A removal has already been reported. */
 	if (!cluster->removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
 		    "node/cluster", "no member is heard%s%.90s",
 		    why[0] != '\0' ? ": " : "", why);
 }
 
-/* Without a log all that is known of the cluster is what a member tells. */
+/*
+ * A node without the log is cut off when no member supplies the cluster view.
+ */
 static void
 look_for_member(struct cluster *cluster, int64_t now_ms)
 {
@@ -188,7 +190,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 		node = cluster->known.nodes[i];
 		linked += node->linked && cluster_is_member(cluster, node);
 	}
-	/* One of them may have been removed itself. */
+	/* A member that refuses the link may itself have been removed. */
 	if (refused <= linked || !cluster_is_settled(cluster))
 		return false;
 	snprintf(line, CLUSTER_REMOVAL_BYTES, "%.64s " CLUSTER_REMOVED
@@ -220,7 +222,7 @@ cluster_leader_look(struct cluster *cluster)
 		look_for_member(cluster, now_ms);
 		return;
 	}
-	/* Who has an empty log waits for the first entries. */
+	/* A node with an empty log is still waiting for its first entries. */
 	if (model_count(model, ROW_TABLE_NODE) == 0)
 		return;
 	if (cluster->leader[0] != '\0') {

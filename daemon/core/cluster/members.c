@@ -1,10 +1,11 @@
 /*
- * Who takes part in the log, and so has a say in what others do.  A node that
- * has no part in it speaks for itself alone, whoever is root there.
+ * Determines which nodes are Raft members, and may therefore give orders to
+ * other nodes.  A non-member node speaks only for itself, even if its root
+ * account is compromised.
  *
- * The log says who does.  One that is old, of a node that comes back, may not
- * know those that got a seat since: they prove it by the key of the authority,
- * which members alone have.
+ * The log lists the members.  The outdated log of a returning node may lack
+ * members that were added since.  They prove their membership with the key of
+ * the certificate authority, which only members have.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -80,7 +81,10 @@ servers_of(const struct cluster *cluster,
 	    CONSENSUS_SERVERS_MAX);
 }
 
-/* Has it all that the leader had written when this node heard it first? */
+/*
+ * Return true if all entries missed before contact with the leader are
+ * applied.
+ */
 static bool
 has_whole_log(const struct cluster *cluster)
 {
@@ -94,10 +98,11 @@ has_whole_log(const struct cluster *cluster)
 }
 
 /*
- * By the key of the authority.  Who had a seat may have kept it: it counts
- * only where the log may not know who got one since, or of who comes from
- * another epoch, see epoch.c.  Such a log does not know either who was named
- * for one since: it bars only who was said to be plain.
+ * Return true if the node's proof with the authority's key is acceptable.  A
+ * former member may have kept the key, so the proof counts only if the local
+ * log may be outdated, or if the node is from another epoch (see epoch.c).
+ * Such a log may also lack recent nominations, so it excludes only the nodes
+ * that are explicitly set to plain.
  */
 static bool
 proves_seat(const struct cluster *cluster, const struct known_node *node,
@@ -122,7 +127,7 @@ cluster_is_member(const struct cluster *cluster,
 	if (model == NULL)
 		return cluster->roster == NULL ||
 		    roster_address(cluster->roster, node->name) != NULL;
-	/* Then it was let in as one. */
+	/* With an empty log, only nodes in the roster were accepted. */
 	if (model_count(model, ROW_TABLE_NODE) == 0)
 		return true;
 	for (i = 0; i < count; i++)

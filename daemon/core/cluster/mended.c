@@ -1,7 +1,7 @@
 /*
- * What happened to the disk of a member belongs into the audit, where only
- * the leader can write it.  The member tells it, again and again, until it
- * has applied the entry: the leader may change, or have no room.
+ * Repairs to a member's files belong in the audit log, which only the leader
+ * can write.  The member resends the text until it has applied the entry,
+ * because the leader may change or run out of disk space.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 
-/* A word of MESSAGE_SEAT, which older ones pass over. */
+/* A MESSAGE_SEAT keyword.  Older versions ignore it. */
 #define MENDED		"mended "
 #define AGAIN_MS	10000
 

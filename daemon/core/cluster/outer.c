@@ -1,7 +1,7 @@
 /*
- * Where this node is reached changes: its machine moves, or its configuration
- * says so.  One that is given no address, behind NAT, is reached where a STUN
- * server sees it; its port is taken to be forwarded as it is.
+ * Tracks changes of this node's address, caused by a move or a configuration
+ * change.  A node behind NAT with no configured address uses the address that
+ * a STUN server sees, and assumes that its port is forwarded unchanged.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +12,12 @@
 #include "process/log.h"
 
 #define LOOK_MS		2000
-/* An address that is renewed may be gone for a moment. */
+/*
+ * Checks needed to accept a change.  An address may vanish briefly on renewal.
+ */
 #define LOOKS		3
 
-/* False: nobody has seen it, or it has no port. */
+/* Returns false if the external address is unknown or the node has no port. */
 static bool
 find_outer(const struct cluster *cluster, char address[ADDRESS_BYTES])
 {
@@ -56,7 +58,7 @@ tell(struct cluster *cluster)
 			    cluster->known.nodes[i]->name);
 }
 
-/* There is no IPv4 any more.  What listens for IPv6 takes both. */
+/* Switch to IPv6 after IPv4 is lost.  An IPv6 socket accepts both families. */
 static void
 listen_again(struct cluster *cluster)
 {
@@ -71,7 +73,9 @@ listen_again(struct cluster *cluster)
 		log_warnx("links with other nodes: %s", detail);
 }
 
-/* Has the node been there for some looks? */
+/*
+ * Return true once the new address has been seen in LOOKS consecutive checks.
+ */
 static bool
 has_moved(struct cluster *cluster, const char *address)
 {

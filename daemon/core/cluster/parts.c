@@ -1,7 +1,7 @@
 /*
- * An answer that is longer than a frame goes in parts, of which few wait on
- * the link at any time: the log and the heartbeats come in between.  Who asks
- * has said that it puts them together.
+ * Sends a response that is longer than a frame in parts.  Only a few parts are
+ * queued on the link at a time, so that log entries and heartbeats are not
+ * delayed.  The requester has indicated that it can reassemble them.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -13,7 +13,9 @@
 #define PART_BYTES	((size_t)64 << 10)
 #define WAITING_BYTES	(2 * PART_BYTES)
 #define AGAIN_MS	2
-/* Of all that wait for slow readers. */
+/*
+ * Limit on the total size of the responses that are waiting for slow readers.
+ */
 #define BYTES_MAX	((size_t)512 << 20)
 
 struct parts {
@@ -48,7 +50,7 @@ send_part(struct parts *parts)
 	return error;
 }
 
-/* Over when all is sent, or when its link is. */
+/* Continue until everything is sent or the link closes. */
 static void
 send_parts(uv_timer_t *timer)
 {
@@ -72,7 +74,7 @@ cluster_send_parts(struct cluster *cluster, const char *node,
 	struct parts *parts = cluster->parts_bytes + length > BYTES_MAX ?
 	    NULL : malloc(sizeof(*parts) + length);
 
-	/* Who asks waits no longer than for any answer that is lost. */
+	/* The requester times out, as it does for any lost response. */
 	if (parts == NULL)
 		return;
 	cluster->parts_bytes += length;

@@ -1,6 +1,6 @@
 /*
- * Requests that another node answers: a number and the bytes go there, the
- * number and the answer come back.
+ * Forwards API requests to another node.  Each request carries a number, which
+ * is returned with the response.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,11 +10,11 @@
 #include "core/cluster/cluster.h"
 
 #define ANSWER_MS	15000
-/* Who led until now may have the answer on its way. */
+/* Grace period for a response that the former leader may already have sent. */
 #define FORMER_MS	500
 #define NUMBER_BYTES	sizeof(uint64_t)
 
-/* With its number and its head. */
+/* The extra 1024 bytes are for the request number and the header. */
 _Static_assert(PASSED_ANSWER_BYTES_MAX + 1024 <= LINK_PAYLOAD_BYTES_MAX,
     "a frame takes an answer");
 
@@ -23,26 +23,29 @@ struct cluster_request {
 	uint64_t		 number;
 	uint64_t		 until_ms;
 	char			 node[65];
-	bool			 leads;		/* asked as who does */
-	unsigned char		*came;		/* parts of the answer */
+	bool			 leads;		/* sent to the node as leader */
+	unsigned char		*came;		/* response parts received */
 	size_t			 came_bytes;
 	api_passed		*done;
 	void			*context;
 };
 
-/* Who asked, for when the answer is there. */
+/* The origin of a request from another node, kept for the response. */
 struct passed_act {
 	struct cluster	*cluster;
 	char		 node[65];
 	uint64_t	 number;
-	int64_t		 applied;	/* when it asked */
+	int64_t		 applied;	/* applied index on arrival */
 };
 
 bool
 cluster_answers(const struct cluster *cluster, enum api_scope scope)
 {
 
-	/* The core that begins again takes the act: it is sent again there. */
+	/*
+	 * A restarting core takes no commands; they are resent to the next
+	 * one.
+	 */
 	if (cluster->anew && scope == API_SCOPE_LEADER)
 		return false;
 	if (!cluster_is_joined(cluster))
@@ -51,8 +54,11 @@ cluster_answers(const struct cluster *cluster, enum api_scope scope)
 	    cluster->about.has_log;
 }
 
-/* Who leads; else any member, which passes on to the leader what a node without
-   a log asks of it, and never to another one. */
+/*
+ * Choose the leader if it is linked, and otherwise any member.  A member
+ * forwards leader requests from non-member nodes, but only to the leader and
+ * never to another member.
+ */
 static const struct known_node *
 whom_to_ask(const struct cluster *cluster, enum api_scope scope)
 {
@@ -92,7 +98,7 @@ cluster_send_numbered(struct cluster *cluster, const char *node,
 	return error;
 }
 
-/* False: it is too short to have one. */
+/* Consume the request number.  Returns false if the message is too short. */
 static bool
 take_number(const void **bytes, size_t *length, uint64_t *number)
 {
@@ -136,7 +142,7 @@ ask(struct cluster *cluster, const struct known_node *node, bool leads,
 	cluster->requests = request;
 }
 
-/* The log knows it before the next look. */
+/* Raft learns of a new leader before the next periodic check does. */
 static bool
 has_new_leader(const struct cluster *cluster)
 {
@@ -174,7 +180,7 @@ cluster_pass_to(struct cluster *cluster, const char *name, const void *bytes,
 	    length, done, done_context);
 }
 
-/* What is told may ask for more: it is out of the list by then. */
+/* Unlink the request first, because the callback may send new requests. */
 static void
 finish(struct cluster_request **at, enum reply reply, const void *bytes,
     size_t length)
@@ -187,7 +193,7 @@ finish(struct cluster_request **at, enum reply reply, const void *bytes,
 	free(request);
 }
 
-/* False: there is no memory for it, or it has no end. */
+/* Returns false if out of memory or if the response is too long. */
 static bool
 add_part(struct cluster_request *request, const void *bytes, size_t length)
 {
@@ -228,8 +234,10 @@ cluster_hear_answer(struct cluster *cluster, struct known_node *node,
 		request->until_ms = uv_now(cluster->loop) + ANSWER_MS;
 }
 
-/* One that is frozen answers nothing, and another leads meanwhile: who asked
-   can ask that one the same. */
+/*
+ * Return true if the request went to a leader that has been replaced.  A
+ * frozen leader never responds, and the caller can retry with the new one.
+ */
 static bool
 leads_no_more(const struct cluster *cluster,
     const struct cluster_request *request, uint64_t now_ms)
@@ -239,7 +247,9 @@ leads_no_more(const struct cluster *cluster,
 	    request->until_ms + FORMER_MS <= now_ms + ANSWER_MS;
 }
 
-/* One whose time is over, or whose node is gone; NULL: none. */
+/*
+ * Find a request that timed out or whose node is gone.  Returns NULL if none.
+ */
 static struct cluster_request **
 find_hopeless(struct cluster *cluster, const char *node, uint64_t now_ms)
 {
@@ -275,7 +285,7 @@ performed(void *context, const void *bytes, size_t length)
 	else if (cluster->links != NULL)
 		(void)cluster_send_numbered(cluster, performing->node,
 		    MESSAGE_ANSWER, performing->number, bytes, length);
-	/* That node passes the answer on when it has the entry itself. */
+	/* The requesting node replies only after it has applied the entry. */
 	if (shared_applied(cluster->shared) > performing->applied)
 		consensus_tell_commit(cluster->shared->consensus);
 	free(performing);

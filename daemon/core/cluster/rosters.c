@@ -1,12 +1,14 @@
 /*
- * Who the members are and where they are reached: as the shared state has
- * it, told to nodes without it, and kept by all of them for the next start.
+ * The roster lists the Raft members and their addresses.  Members derive it
+ * from the shared state and send it to non-member nodes.  Every node saves it
+ * for the next start.
  *
- * A node without the log asks whom it knew when it stopped, and one of those
- * may have been removed since, and may go on with its log of before, or as a
- * cluster of its own.  So no single one has the others forgotten: of two
- * rosters that one counts which more of the kept members tell, and it is kept
- * once most of them do.  Until then the kept ones are dialed and let in too.
+ * A non-member node contacts the members that it knew when it stopped.  One of
+ * them may since have been removed, and may be running with its old log or as
+ * a cluster of its own.  A single node therefore cannot make the others be
+ * forgotten.  Of two rosters, the one reported by more of the saved members is
+ * used, and it is saved once a majority of them report it.  Until then, the
+ * saved members are dialed and accepted too.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,12 +24,17 @@
 #define ROSTER		"cluster/roster.json"
 #define ROSTER_BYTES	16384
 #define USUAL_PORT	"7433"
-/* What is found changes. */
+/* Interval at which discovered addresses are refreshed. */
 #define DISCOVER_MS	5000
-/* Most of the kept members may be gone for good: then it is kept that none of
-   them has said anything else for so long. */
+/*
+ * Most saved members may be gone permanently.  A roster is therefore also
+ * saved after none of them has disputed it for this long.
+ */
 #define UNOPPOSED_MS	3600000
-/* Until then what it says is shown, and it gives this node nothing to do. */
+/*
+ * For this long, an unconfirmed roster is displayed but its leader is not
+ * obeyed.
+ */
 #define UNSURE_MS	600000
 
 void
@@ -54,7 +61,7 @@ cluster_discover(struct cluster *cluster)
 		    strerror(-error));
 }
 
-/* As it said itself, then where it was found. */
+/* Dial a member at its announced addresses first, then at discovered ones. */
 static void
 want(struct cluster *cluster, const char *name)
 {
@@ -96,8 +103,8 @@ want_all(struct cluster *cluster, const json_t *roster)
 }
 
 /*
- * Members that left are dialed no more.  A node without a log has links with
- * members alone, and learns here which of them was removed.
+ * Stop dialing former members.  A non-member node links only to members, so it
+ * also closes its links to them.
  */
 static void
 unwant_others(struct cluster *cluster)
@@ -125,7 +132,7 @@ see_to_links(struct cluster *cluster)
 	unwant_others(cluster);
 }
 
-/* From now on this one counts; text is taken over. */
+/* Make this the current roster.  Takes ownership of text. */
 static void
 use(struct cluster *cluster, char *text)
 {
@@ -166,7 +173,7 @@ cluster_roster_load(struct cluster *cluster)
 		return;
 	use(cluster, strdup(text));
 	cluster->kept = json_incref(cluster->roster);
-	/* That is from who let this node in: it knew nobody before. */
+	/* Index 0 marks the roster received on joining, which has no rival. */
 	if (roster_index(cluster->roster) == 0)
 		cluster->new_until_ms = uv_now(cluster->loop) +
 		    UNSURE_MS;
@@ -181,7 +188,9 @@ cluster_roster_free(struct cluster *cluster)
 	json_decref(cluster->kept);
 }
 
-/* Is it one of the kept members, and no other by its name? */
+/*
+ * Return true if the node is a saved member, and not another of the same name.
+ */
 static bool
 is_kept(const struct cluster *cluster, const struct known_node *node)
 {
@@ -198,7 +207,7 @@ is_kept(const struct cluster *cluster, const struct known_node *node)
 	return roster_has(cluster->kept, &identity, false);
 }
 
-/* How many of the kept members tell the same members? */
+/* Count the saved members that report the same set of members as roster. */
 static size_t
 count_tellers(const struct cluster *cluster, const json_t *roster)
 {
@@ -221,8 +230,9 @@ are_most(const struct cluster *cluster, size_t tellers)
 }
 
 /*
- * A member that still reads the log knows those of long ago.  Whoever leads
- * is right, also when a backup took the log back.
+ * Return true if the node's roster should replace the current one.  A member
+ * that is still replaying its log has an outdated roster.  The leader's roster
+ * wins even with a lower index, which can result from restoring a backup.
  */
 static bool
 is_news(const struct cluster *cluster, const struct known_node *node)
@@ -243,7 +253,7 @@ cluster_hear_roster(struct cluster *cluster, struct known_node *node,
 {
 	json_t *roster = roster_read(text);
 
-	/* A member has it from the log. */
+	/* A member derives the roster from its own log. */
 	if (roster == NULL || shared_model(cluster->shared, NULL,
 	    NULL) != NULL) {
 		json_decref(roster);
@@ -265,8 +275,8 @@ is_unopposed(const struct cluster *cluster, uint64_t span_ms)
 }
 
 /*
- * Those that told the roster that counts may be gone, and others may have been
- * heard before that.
+ * Reconsider the roster, because the nodes that reported it may be gone, and a
+ * different one may have been received earlier.
  */
 static void
 look_without_log(struct cluster *cluster)
@@ -319,7 +329,7 @@ cluster_obeys(struct cluster *cluster)
 	return sure;
 }
 
-/* NULL: no memory. */
+/* Build the roster as JSON text.  Returns NULL if out of memory. */
 static char *
 make(struct cluster *cluster, const struct cluster_state *model, int64_t index)
 {
@@ -363,7 +373,7 @@ cluster_roster_knows(const struct cluster *cluster,
 	    roster_has(cluster->kept, identity, true);
 }
 
-/* What was only heard, or read from the disk, may be old. */
+/* Send only a roster derived from the log; any other may be outdated. */
 void
 cluster_roster_tell(struct cluster *cluster, const char *node)
 {
@@ -383,7 +393,7 @@ tell_all(struct cluster *cluster)
 			    cluster->known.nodes[i]->name);
 }
 
-/* Who is found elsewhere now is dialed there too. */
+/* Dial members at newly discovered addresses too. */
 static void
 discover_again(struct cluster *cluster)
 {
@@ -415,7 +425,7 @@ cluster_roster_look(struct cluster *cluster)
 	consensus_status(shared->consensus, &status);
 	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
 	    status.leader_id == 0 ? "" : status.leader_address);
-	/* The same members and leader are no news, whatever was applied. */
+	/* Compare at the old index, so that only members and leader count. */
 	text = make(cluster, model, roster_index(cluster->roster));
 	if (text == NULL || (cluster->tells && cluster->told != NULL &&
 	    strcmp(text, cluster->told) == 0)) {

@@ -1,7 +1,7 @@
 /*
- * The leader seats voters and standbys, one change at a time, as
- * rules/raft_role.h finds it right.  Who is to have the log opens an empty one
- * first, and who is to have none gives it up last.
+ * The leader assigns voters and standbys, one change at a time, as decided by
+ * rules/raft_role.h.  A new member opens an empty log before it is added, and
+ * a departing member abandons its log after it is removed.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -22,7 +22,7 @@ struct seats {
 	size_t			server_count;
 	struct role_node	*nodes;
 	size_t			count;
-	bool			closed;	/* to who was not named */
+	bool			closed;	/* only nominated nodes may join */
 };
 
 static const struct consensus_server *
@@ -47,7 +47,7 @@ changed(void *context, int status)
 		    strerror(-status));
 }
 
-/* What consensus_*() returned for a change that was asked for. */
+/* Handle the return value of a consensus_*() call that starts a change. */
 static void
 begun(struct cluster *cluster, int error)
 {
@@ -79,7 +79,10 @@ compacted(void *context, int status)
 	cluster->compacted = status == 0;
 }
 
-/* Spares get nothing of the log: one is made a standby at once. */
+/*
+ * Take the next step in adding a node.  Spares receive no log entries, so a
+ * spare is made a standby immediately.
+ */
 static void
 add(struct cluster *cluster, const struct seats *seats, const char *name)
 {
@@ -92,7 +95,7 @@ add(struct cluster *cluster, const struct seats *seats, const char *name)
 	if (!node->about.has_log)
 		send_seat(cluster, name, "log");
 	else if (server == NULL && !cluster_epoch_shares(cluster, name))
-		/* It gives up what it has. */
+		/* It must first abandon its own log. */
 		return;
 	else if (server != NULL)
 		begun(cluster, consensus_assign(consensus, server->id,
@@ -105,7 +108,7 @@ add(struct cluster *cluster, const struct seats *seats, const char *name)
 		    name, changed, cluster));
 }
 
-/* What takes more than one look is told once. */
+/* Log the reason once, even if the change takes several checks. */
 static void
 tell(struct cluster *cluster, const struct role_change *change)
 {
@@ -160,7 +163,7 @@ member_of(const struct consensus_server *server)
 	    MEMBER_STANDBY;
 }
 
-/* An older droverd, which does not know what stands in the log now. */
+/* Return true if the node's version is too old for the log's feature level. */
 static bool
 cannot_read(const struct cluster *cluster, const char *name)
 {
@@ -170,7 +173,7 @@ cannot_read(const struct cluster *cluster, const char *name)
 	    model_meta(cluster->shared->model)->feature_level;
 }
 
-/* What it said last is newer than its row. */
+/* The description from a live link is more recent than the node's row. */
 static bool
 only_dials(const struct cluster *cluster, const struct row_node *row)
 {
@@ -183,7 +186,9 @@ only_dials(const struct cluster *cluster, const struct row_node *row)
 	    node->about.address[0] == '\0' : row->address[0] == '\0';
 }
 
-/* Who has a seat, or is just getting it, keeps it when others are named. */
+/*
+ * A current or incoming member keeps its role when other nodes are nominated.
+ */
 static bool
 is_barred(struct cluster *cluster, const struct seats *seats,
     const struct row_node *row, const struct consensus_server *server)
@@ -205,9 +210,11 @@ silence_ms(const struct cluster *cluster, const struct consensus_server *server)
 }
 
 /*
- * A node can be up while its log does not run: its disk may be full.  What
- * counts is the time in which this leader listened: to one that has just been
- * elected, or goes on after a pause, all have been silent for long.
+ * Track how long each server has not responded to Raft messages.  A node can
+ * be up while its log is not running, for example if its disk is full.  Only
+ * the time for which this leader was listening counts, because all servers
+ * appear silent to a leader that was just elected or has resumed after a
+ * pause.
  */
 static void
 note_silences(struct cluster *cluster, const struct seats *seats,
@@ -220,7 +227,7 @@ note_silences(struct cluster *cluster, const struct seats *seats,
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
 		now[i].server = server->id;
-		/* A spare is sent nothing that it could answer. */
+		/* A spare is sent nothing to respond to. */
 		if (server->seat != CONSENSUS_SEAT_SPARE &&
 		    server->answered_ms > REACHABLE_MS)
 			now[i].ms = silence_ms(cluster, server) + passed_ms;
@@ -252,7 +259,7 @@ fill(struct cluster *cluster, const struct seats *seats,
 		.leads = here };
 }
 
-/* It may not go on as the server that had them: it comes back as another. */
+/* A server that lost acknowledged entries must rejoin under a new id. */
 static void
 give_up_short(struct cluster *cluster, const struct known_node *node,
     const struct consensus_server *server)
@@ -266,8 +273,8 @@ give_up_short(struct cluster *cluster, const struct known_node *node,
 }
 
 /*
- * A server that came back under another id, or whose node was removed, can
- * only be in the way.  True: there was one.
+ * Remove a server whose node was removed or has returned under another id.
+ * Returns true if there was one.
  */
 static bool
 remove_stale(struct cluster *cluster, const struct seats *seats,
@@ -296,7 +303,7 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
 	return false;
 }
 
-/* They need no log, unless they may still be added. */
+/* Order non-members to abandon their logs, unless they may still be added. */
 static void
 dismiss_others(struct cluster *cluster, const struct seats *seats,
     const struct role_change *change)
@@ -322,7 +329,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 	}
 }
 
-/* Of each node once. */
+/* Give this advice once per node. */
 static void
 advise_zone(const struct cluster *cluster, const char *name, const char *why)
 {
@@ -337,7 +344,7 @@ advise_zone(const struct cluster *cluster, const char *name, const char *why)
 	    "droverctl cluster seat %s member # %s", name, why);
 }
 
-/* Once, until it is over. */
+/* Give this advice once each time the condition arises. */
 static void
 advise_names(struct cluster *cluster, const struct cluster_state *model)
 {
@@ -427,7 +434,7 @@ cluster_seats_look(struct cluster *cluster)
 		look(cluster, &seats, model);
 }
 
-/* A voter counts as reachable that has answered the leader of late. */
+/* A voter is reachable if it has recently responded to the leader. */
 void
 cluster_quorum(const struct cluster *cluster, const char *node,
     struct healer_quorum *quorum)
@@ -469,7 +476,7 @@ cluster_leave_seat(struct cluster *cluster)
 	return true;
 }
 
-/* Who has no seat any more may not hear who leads. */
+/* A server that was removed may no longer hear from the leader. */
 static bool
 is_led_by_another(const struct cluster *cluster, const char *name)
 {
@@ -483,8 +490,9 @@ is_led_by_another(const struct cluster *cluster, const char *name)
 }
 
 /*
- * Who leads gives a log, and takes it away.  With it comes all that it says:
- * one that was removed, and has one of its own, could take this node along.
+ * The leader orders a node to open or abandon a log.  Opening one means
+ * trusting everything that the sender says, so the roster must be confirmed
+ * first.  Otherwise a removed node with its own log could take over this node.
  */
 void
 cluster_hear_seat(struct cluster *cluster, const struct known_node *node,

@@ -1,7 +1,7 @@
 /*
- * Steps of plans that the core of whoever leads carries out.  Each is asked
- * for until it is done, by the next leader too: so it looks at what there is,
- * and remembers nothing.
+ * Plan steps that the leader's core runs itself.  Each step is called
+ * repeatedly until it is done, possibly by a later leader, so it keeps no
+ * state and acts only on the current situation.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "core/publish/publish.h"
 #include "rules/plan.h"
 
-/* Not done yet. */
+/* The step has not finished. */
 #define GOES_ON	(-1)
 
 static void
@@ -21,7 +21,7 @@ transferred(void *context, int status)
 	(void)status;
 }
 
-/* Once another leads, that one says so. */
+/* Transfer the leadership.  The new leader reports the step as done. */
 static int
 hand_over(struct cluster *cluster, const struct row_step *step, char text[257])
 {
@@ -56,8 +56,8 @@ member_row(struct cluster *cluster, const char *name)
 }
 
 /*
- * It gives up log and state; who has none is seated again where it is
- * needed, and gets those of the others.
+ * Order the node to abandon its log and state.  It is then added again if
+ * needed, and receives both from the other members.
  */
 static int
 repair(struct cluster *cluster, const struct row_step *step, char text[257])

@@ -1,4 +1,4 @@
-/* What the tasks of the leader are told of each node. */
+/* Collects the information about each node that the leader's tasks need. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,7 @@ as_it_says(const char *name, const struct about *about)
 		.level = about->level };
 }
 
-/* The row of a node about itself; NULL: it has not said any yet. */
+/* Return the node's own node row, or NULL if it has not reported one yet. */
 static const struct drover_node_row *
 reported_row(const struct known_node *node)
 {
@@ -45,7 +45,10 @@ reported_row(const struct known_node *node)
 	    (const void *)flight_row(table, 0);
 }
 
-/* Of who has joined again under the name of another nothing is found yet. */
+/*
+ * The state of a node that has rejoined under an existing name is not known
+ * yet.
+ */
 static enum node_found
 found(const struct known_node *node, const struct row_node *row)
 {
@@ -63,7 +66,7 @@ found(const struct known_node *node, const struct row_node *row)
 	}
 }
 
-/* Of a node that is not known by any yet; "": it need not be known. */
+/* Return the key to pin for a node that has none yet, and otherwise "". */
 static const char *
 key_of(const struct cluster *cluster, struct known_node *node,
     const struct row_node *row)
@@ -72,7 +75,7 @@ key_of(const struct cluster *cluster, struct known_node *node,
 	struct link_status status;
 
 	node->key[0] = '\0';
-	/* The machine that had the name before may still be linked. */
+	/* The previous machine with this name may still be linked. */
 	if (row != NULL &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_PINS &&
 	    model_pin(model, node->name) == NULL &&
@@ -82,7 +85,7 @@ key_of(const struct cluster *cluster, struct known_node *node,
 	return node->key;
 }
 
-/* The drain of a member waits for the requests of its group, too. */
+/* Draining a node also waits for the requests of its backend group. */
 static double
 group_requests(const struct cluster *cluster, const char *name)
 {

@@ -1,4 +1,4 @@
-/* What this node says of itself to the members, and hears of others. */
+/* Sends this node's rows, findings and events, and receives those of others. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +11,11 @@
 #include "core/heal/faults.h"
 #include "core/publish/publish.h"
 
-/* Rows are asked for again this often at most. */
+/* Minimum interval between requests to resend all rows. */
 #define ANEW_MS		5000
-/* A backend that answers so late is told of without what it has. */
+/*
+ * After this long, report without waiting for the inventory of slow backends.
+ */
 #define NEWS_MS		5000
 
 static void
@@ -25,7 +27,7 @@ tell_findings(struct cluster *cluster, const struct known_node *node,
 		    MESSAGE_FINDINGS, findings, strlen(findings));
 }
 
-/* To a droverd of another version, before the first rows. */
+/* Send the schema before the first rows if the peer's schema differs. */
 void
 cluster_tell_schema(struct cluster *cluster, const struct known_node *node,
     enum cluster_message type)
@@ -65,8 +67,10 @@ link_to(const struct cluster *cluster, const struct known_node *node)
 		MESSAGE_ROWS };
 }
 
-/* Others keep what this node said before its core started again, and the
-   routers there go on by that, until there is as much again. */
+/*
+ * Return true once this node's report is complete enough to send.  Until then,
+ * the other nodes and their routers use the report from before the restart.
+ */
 static bool
 has_news(const struct cluster *cluster)
 {
@@ -117,7 +121,7 @@ cluster_tell(struct cluster *cluster, const char *findings)
 	telling_drop(step);
 }
 
-/* At most once in a while: what is on its way would be asked for too. */
+/* Rate-limit the requests, because records already in transit also fail. */
 static void
 ask_anew(struct cluster *cluster, struct known_node *node)
 {
@@ -216,7 +220,10 @@ cluster_hear_event(struct cluster *cluster, struct known_node *node,
 	    take_text(object, "text", event.text, sizeof(event.text))) {
 		event.time_ns = time_ns;
 		event.severity = (enum drover_severity)severity;
-		/* Members speak for others where there is no log. */
+		/*
+		 * Only non-member nodes accept events relayed for another
+		 * node.
+		 */
 		if (cluster->about.has_log)
 			snprintf(event.node, sizeof(event.node), "%.63s",
 			    node->name);

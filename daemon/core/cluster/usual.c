@@ -1,6 +1,6 @@
 /*
- * What a node has learned is usual outlives its machine: the members keep a
- * copy, and give it to who has that name and knows nothing yet.
+ * Members keep a copy of each node's baselines, so that they survive the loss
+ * of its machine.  They return the copy to a node of that name that has none.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "process/log.h"
 #include "store/usual_file.h"
 
-/* The nodes of a cluster that has begun at once do not all send at once. */
+/* Random spread, so that nodes started together do not all send at once. */
 #define SHARE_SPREAD_MS	3600000
 
 void

@@ -1,6 +1,7 @@
 /*
- * Which nodes are up, suspect or down, as this member hears them; what the
- * leader finds stands in the shared state, by its tasks.
+ * Failure detection: decides whether each node is up, suspect or down, as seen
+ * from this member.  The leader's tasks write its verdicts to the shared
+ * state.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ state_of(int64_t found)
 	}
 }
 
-/* What the former leader found is gone on from. */
+/* Start watching a node, continuing from the state that the log records. */
 static void
 begin_to_watch(struct cluster *cluster, const struct row_node *row)
 {
@@ -38,7 +39,7 @@ begin_to_watch(struct cluster *cluster, const struct row_node *row)
 	if (node == NULL || (node->suspicion >= 0 &&
 	    node->number == row->number))
 		return;
-	/* What was heard of the one before says nothing of who joined since. */
+	/* The history of a previous node with this name does not apply. */
 	if (node->suspicion >= 0)
 		suspicion_remove(&cluster->suspicions, node->suspicion);
 	node->suspicion = suspicion_add(&cluster->suspicions, row->name,
@@ -53,8 +54,10 @@ begin_to_watch(struct cluster *cluster, const struct row_node *row)
 	    row->state_reason);
 }
 
-/* It was let in before this node knew.  Who joined later is not known here
-   yet. */
+/*
+ * Return true if a removed node linked before its removal was applied here.  A
+ * node whose number is above the applied index may simply have joined since.
+ */
 static bool
 slipped_in(const struct cluster *cluster, const struct known_node *node)
 {
@@ -66,7 +69,7 @@ slipped_in(const struct cluster *cluster, const struct known_node *node)
 	    (int64_t)status.number <= shared_applied(cluster->shared);
 }
 
-/* Of those that were removed nothing is to be found any more. */
+/* Stop watching removed nodes and delete their entries. */
 static void
 forget_removed(struct cluster *cluster, const struct cluster_state *model)
 {
@@ -144,7 +147,7 @@ carry_out(struct cluster *cluster, const struct suspicion_decision *decision)
 	log_info("%s: %s", node->name, node->reason);
 }
 
-/* A droverd that stands still is no node that is down. */
+/* A node is not down if its machine responds and only droverd is stalled. */
 static void
 ask_machines(struct cluster *cluster, int64_t now_ms)
 {

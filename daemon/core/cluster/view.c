@@ -1,6 +1,6 @@
 /*
- * The whole cluster as one sees it here: the rows that the nodes report, or,
- * without a log, what a member shows.
+ * Builds this node's view of the whole cluster, from the rows that the nodes
+ * report or, on a node without the log, from the view of a member.
  */
 #include <math.h>
 #include <stdio.h>
@@ -15,17 +15,19 @@
 #include "core/sample/router_rows.h"
 #include "core/state/shared_rows.h"
 
-/* A member that tells nothing for so long is left for another. */
+/* Switch to another member if the current one sends nothing for this long. */
 #define SILENT_MS	30000
-/* A part of what it tells follows the one before sooner than that. */
+/* Maximum expected delay between two parts of a view. */
 #define PART_MS		5000
 /*
- * All views together grow with the square of the nodes: for each so many
- * there is one second more between two of them.
+ * The total traffic for views grows with the square of the node count, so the
+ * interval between views grows by one second for every VIEW_NODES nodes.
  */
 #define VIEW_NODES	100
 
-/* Does a member tell what there is?  It does until this node has the log. */
+/*
+ * Return true if the view comes from a member, as it does without a local log.
+ */
 static bool
 is_told(const struct cluster *cluster)
 {
@@ -33,7 +35,7 @@ is_told(const struct cluster *cluster)
 	    cluster->shared, NULL, NULL) == NULL;
 }
 
-/* What was measured is not so any more. */
+/* Clear the metrics, which are stale. */
 static void
 forget_values(struct drover_node_row *row)
 {
@@ -44,8 +46,8 @@ forget_values(struct drover_node_row *row)
 }
 
 /*
- * What becomes of nodes the leader writes down.  NULL: one does; else it is
- * as this member finds it.
+ * Return this member's own verdict on a node.  Returns NULL if there is a
+ * leader, because its verdict in the shared state then applies.
  */
 static const struct known_node *
 found_here(const struct cluster *cluster, const char *name)
@@ -92,8 +94,8 @@ look_at_node(const struct cluster *cluster, struct drover_node_row *row)
 }
 
 /*
- * What others need to know of a member, and it cannot say itself.  False:
- * the node is none.
+ * Fill in the fields that a member cannot report about itself.  Returns false
+ * if the node is not a member.
  */
 static bool
 look_at_member(const struct cluster *cluster, struct drover_member_row *row)
@@ -108,10 +110,10 @@ look_at_member(const struct cluster *cluster, struct drover_member_row *row)
 
 	if (node != NULL && !node->about.has_log)
 		return false;
-	/* One whose log does not run does not know its seat. */
+	/* A member whose log is not running does not know its Raft role. */
 	if (shared != NULL)
 		row->kind = (uint8_t)shared->member;
-	/* What it said last is not so any more. */
+	/* Without a link, the last report is stale. */
 	if (node != NULL && !node->linked) {
 		row->role = DROVER_MEMBER_ROLE_STOPPED;
 		row->leader[0] = '\0';
@@ -129,7 +131,7 @@ look_at_member(const struct cluster *cluster, struct drover_member_row *row)
 	return true;
 }
 
-/* The node that a row is of. */
+/* Return the name of the node that a row belongs to. */
 static const char *
 node_of(enum drover_core_table table, const void *row)
 {
@@ -152,7 +154,7 @@ node_of(enum drover_core_table table, const void *row)
 	}
 }
 
-/* What it did is over when its node is down. */
+/* Router rows describe activity, which ends when their node is down. */
 static bool
 is_of_router(enum drover_core_table table)
 {
@@ -175,7 +177,7 @@ look_at_backend(const struct cluster *cluster,
 		row->state = DROVER_BACKEND_STATE_UNKNOWN;
 }
 
-/* Of a node that is down its backends and models tell what it served. */
+/* Keep the backends and models of a down node, to show what it served. */
 static bool
 look(void *context, enum drover_core_table table, void *row)
 {
@@ -196,13 +198,13 @@ look(void *context, enum drover_core_table table, void *row)
 	}
 }
 
-/* Rows as a node has sent them. */
+/* The context for filtering the rows that a node has sent. */
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
 };
 
-/* Nobody speaks for another node: requests would go where it says. */
+/* Drop rows about other nodes, which would let the sender redirect requests. */
 static bool
 look_at_reported(void *context, enum drover_core_table table, void *row)
 {
@@ -212,7 +214,7 @@ look_at_reported(void *context, enum drover_core_table table, void *row)
 	    look((void *)(uintptr_t)reported->cluster, table, row);
 }
 
-/* One that has not said anything since this core began. */
+/* Add a row for a node that has not reported since this core started. */
 static int
 name_silent(struct cluster *cluster, const struct row_node *node)
 {
@@ -265,7 +267,9 @@ merge_reported(struct cluster *cluster)
 	return error;
 }
 
-/* Of what nobody tells any more, no more is known than that it was there. */
+/*
+ * Mark a row's state as unknown, because no member supplies the view any more.
+ */
 static void
 look_at_untold(enum drover_core_table table, void *row)
 {
@@ -286,7 +290,10 @@ look_at_untold(enum drover_core_table table, void *row)
 	}
 }
 
-/* What this node says of itself is newer. */
+/*
+ * Filter a member's view.  Rows about this node are dropped, because the local
+ * ones are newer.
+ */
 static bool
 look_at_told(void *context, enum drover_core_table table, void *row)
 {
@@ -301,8 +308,8 @@ look_at_told(void *context, enum drover_core_table table, void *row)
 }
 
 /*
- * What a member shows of this node, or of its backend of that name; NULL:
- * nothing yet.
+ * Return the row that the member's view has for this node, or for its backend
+ * with the given name.  Returns NULL if there is none yet.
  */
 static const void *
 shown_elsewhere(const struct cluster *cluster, enum drover_core_table id,
@@ -337,7 +344,10 @@ look_at_own_backend(const struct cluster *cluster,
 	row->allowed = shown->allowed;
 }
 
-/* False: it is none.  One that was removed from the cluster says so here. */
+/*
+ * Complete this node's member row.  Returns false if the node is not a member.
+ * A node that was removed from the cluster keeps the row, to show the removal.
+ */
 static bool
 look_at_own_member(struct cluster *cluster, struct drover_member_row *row)
 {
@@ -351,7 +361,7 @@ look_at_own_member(struct cluster *cluster, struct drover_member_row *row)
 	return true;
 }
 
-/* Whether it is drained the members know alone. */
+/* Complete this node's rows.  Only the members know whether it is drained. */
 static bool
 look_at_own(void *context, enum drover_core_table table, void *row)
 {
@@ -390,7 +400,9 @@ look_at_own(void *context, enum drover_core_table table, void *row)
 	return true;
 }
 
-/* The next part of all that there is will be here soon. */
+/*
+ * Return true if a full view is partly received and the rest is expected soon.
+ */
 static bool
 is_half_told(const struct cluster *cluster)
 {
@@ -404,7 +416,7 @@ cluster_merge(struct cluster *cluster)
 {
 	int error;
 
-	/* What was shown stays until there is as much again. */
+	/* Keep the published rows until the new view is complete. */
 	if (cluster->shown && is_told(cluster) && is_half_told(cluster))
 		return 0;
 	merge_begin(cluster->publisher);
@@ -420,7 +432,7 @@ cluster_merge(struct cluster *cluster)
 	return error;
 }
 
-/* Parts of all that there is do not wait for the next time. */
+/* Send queued parts of a full view without waiting for the next interval. */
 static void
 tell_waiting(struct cluster *cluster)
 {
@@ -477,7 +489,7 @@ void
 cluster_hear_view_want(struct cluster *cluster, struct known_node *node,
     const char *word)
 {
-	/* Who is told itself would only pass on what it hears. */
+	/* A node that receives its own view from a member does not relay it. */
 	node->views = strcmp(word, "1") == 0 && !is_told(cluster);
 	node->viewed = false;
 	telling_clear(&node->viewing);
@@ -489,7 +501,7 @@ cluster_hear_view(struct cluster *cluster, struct known_node *node,
 {
 	if (strcmp(node->name, cluster->viewing) != 0)
 		return;
-	/* What does not follow is asked for as a whole. */
+	/* After an invalid record, the whole view is requested again. */
 	cluster->viewed_ms = (int64_t)uv_now(cluster->loop);
 	if (reported_take(&cluster->whole, bytes, length) != 0)
 		cluster->viewing[0] = '\0';
@@ -509,7 +521,7 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 	    strlen(word));
 }
 
-/* One that is back between two looks has forgotten that it was asked. */
+/* A member that reconnected between two checks has lost the subscription. */
 void
 cluster_view_meet(struct cluster *cluster, const char *name)
 {
@@ -519,7 +531,7 @@ cluster_view_meet(struct cluster *cluster, const char *name)
 	want_view(cluster, name, "1");
 }
 
-/* The leader, or the next member after the one that told nothing. */
+/* Choose the leader, or the next member after the one that sent nothing. */
 static const struct known_node *
 choose(const struct cluster *cluster, const char *former)
 {
