@@ -33,7 +33,7 @@ is_host_of(const char *host, const char *address)
  * members.
  */
 static bool
-find_among(const json_t *members, const char *self,
+find_route_to_members(const json_t *members, const char *self,
     char before[CLUSTER_ADDRESS_BYTES], char host[LISTENER_HOST_BYTES])
 {
 	const char *name, *address;
@@ -73,7 +73,7 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 	    "cluster/roster.json", text, sizeof(text)) == 0)
 		roster = roster_read(text);
 	snprintf(before, sizeof(before), "%s", cluster->about.address);
-	if (!find_among(json_object_get(roster, "members"),
+	if (!find_route_to_members(json_object_get(roster, "members"),
 	    cluster->name, before, host) && !listener_own_any(host))
 		host[0] = '\0';
 	json_decref(roster);
@@ -86,7 +86,7 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 }
 
 static bool
-is_any(const char *listen)
+is_wildcard(const char *listen)
 {
 	return strncmp(listen, ANY_IPV4, strlen(ANY_IPV4)) == 0 ||
 	    strncmp(listen, ANY_IPV6, strlen(ANY_IPV6)) == 0;
@@ -116,7 +116,7 @@ cluster_address(struct cluster *cluster, char *address, size_t size)
 	else if (given[0] != '\0')
 		snprintf(found, sizeof(found), strchr(given, ':') != NULL &&
 		    given[0] != '[' ? "[%s]%s" : "%s%s", given, port);
-	else if (!is_any(listen))
+	else if (!is_wildcard(listen))
 		snprintf(found, sizeof(found), "%s", listen);
 	else
 		find_address(cluster, port, found, sizeof(found));

@@ -68,7 +68,8 @@ cluster_authority_hear(struct known_node *node, const char *word)
 }
 
 static bool
-has(const struct cluster *cluster, const struct known_node *node, bool later)
+has_authority(const struct cluster *cluster, const struct known_node *node,
+    bool later)
 {
 	return node->linked && (later ?
 	    node->authority_s > cluster->authority_s :
@@ -81,21 +82,22 @@ has(const struct cluster *cluster, const struct known_node *node, bool later)
  * each refusal, try the next node.
  */
 static const struct known_node *
-choose(const struct cluster *cluster, bool later)
+choose_signer(const struct cluster *cluster, bool later)
 {
 	const struct known *known = &cluster->known;
 	const struct known_node *leader = known_find(known, cluster->leader);
 	size_t i, count = 0, which;
 
 	if (cluster->refusals == 0 && leader != NULL &&
-	    has(cluster, leader, later))
+	    has_authority(cluster, leader, later))
 		return leader;
 	for (i = 0; i < known->count; i++)
-		count += has(cluster, known->nodes[i], later);
+		count += has_authority(cluster, known->nodes[i], later);
 	if (count == 0)
 		return NULL;
 	which = cluster->refusals % count;
-	for (i = 0; !has(cluster, known->nodes[i], later) || which-- > 0; i++)
+	for (i = 0; !has_authority(cluster, known->nodes[i], later) ||
+	    which-- > 0; i++)
 		continue;
 	return known->nodes[i];
 }
@@ -107,13 +109,14 @@ cluster_authority_later(const struct cluster *cluster)
 	 * A lone node may have been removed and have created its own
 	 * authority.
 	 */
-	return cluster_roster_is_sure(cluster) ? choose(cluster, true) : NULL;
+	return cluster_roster_is_sure(cluster) ? choose_signer(cluster, true) :
+	    NULL;
 }
 
 const struct known_node *
 cluster_authority_holder(const struct cluster *cluster)
 {
-	return choose(cluster, false);
+	return choose_signer(cluster, false);
 }
 
 /* Return true for droverd versions that trust only a single authority. */
@@ -131,7 +134,7 @@ is_older(const char *version)
  * pinned or its version does not support pinned keys.
  */
 static const struct row_node *
-find_lost(const struct cluster *cluster)
+find_incompatible_node(const struct cluster *cluster)
 {
 	const struct cluster_state *model = cluster->shared->model;
 	const struct row_node *node;
@@ -178,7 +181,7 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 }
 
 static bool
-is_due(const struct cluster *cluster)
+is_renewal_due(const struct cluster *cluster)
 {
 	return authority_is_before(cluster->authority_s,
 	    cluster->shared->rekeyed_ms / 1000) &&
@@ -196,7 +199,7 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	snprintf(text, API_OPEN_BYTES, "this node is in no cluster");
 	if (!cluster_is_joined(cluster) || cluster->shared->model == NULL)
 		return REPLY_NO_CLUSTER;
-	lost = find_lost(cluster);
+	lost = find_incompatible_node(cluster);
 	if (lost != NULL) {
 		snprintf(text, API_OPEN_BYTES, "%.64s has to be upgraded and "
 		    "started first, or removed", lost->name);
@@ -206,7 +209,8 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	if (model_meta(cluster->shared->model)->feature_level <
 	    MODEL_FEATURE_REKEY)
 		return REPLY_LEVEL_TOO_LOW;
-	if (how == API_REKEY_TRY || (how == API_REKEY_DUE && !is_due(cluster)))
+	if (how == API_REKEY_TRY || (how == API_REKEY_DUE &&
+	    !is_renewal_due(cluster)))
 		return REPLY_OK;
 	mark_path(cluster->shared, "cluster", path);
 	error = authority_renew(path, cluster->identity.cluster,
@@ -228,25 +232,26 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
  * authority.
  */
 static bool
-is_former(const struct shared *shared, const struct row_invitation *row)
+is_stale_invitation(const struct shared *shared,
+    const struct row_invitation *row)
 {
 	return row->uses > 0 && row->expires_ms > shared_time_ms(shared) &&
 	    row->made_ms <= shared->rekeyed_at_ms;
 }
 
 static size_t
-count_former(const struct shared *shared)
+count_stale_invitations(const struct shared *shared)
 {
 	size_t i, count = 0;
 
 	for (i = 0; i < model_count(shared->model, ROW_TABLE_INVITATION); i++)
-		count += is_former(shared, model_at(shared->model,
+		count += is_stale_invitation(shared, model_at(shared->model,
 		    ROW_TABLE_INVITATION, i));
 	return count;
 }
 
 static void
-ended(void *context, const struct rules_result *result)
+revocation_done(void *context, const struct rules_result *result)
 {
 	(void)context;
 	if (!reply_is_done(result->reply))
@@ -256,7 +261,7 @@ ended(void *context, const struct rules_result *result)
 
 /* Iterate backwards, because an immediate revocation shifts the later rows. */
 static void
-end_former(struct cluster *cluster)
+revoke_stale_invitations(struct cluster *cluster)
 {
 	struct shared *shared = cluster->shared;
 	const struct row_invitation *row;
@@ -268,7 +273,7 @@ end_former(struct cluster *cluster)
 			.request = request };
 
 		row = model_at(shared->model, ROW_TABLE_INVITATION, i);
-		if (!is_former(shared, row))
+		if (!is_stale_invitation(shared, row))
 			continue;
 		snprintf(id, sizeof(id), "%s", row->id);
 		snprintf(request, sizeof(request), "%" PRId64 ".%.40s",
@@ -276,8 +281,8 @@ end_former(struct cluster *cluster)
 		(void)entry_add_target(&entry, id);
 		(void)entry_add_text(&entry, ARGUMENT_REASON,
 		    "another authority signs for the nodes");
-		shared_propose_own(shared, cluster->name, &entry, ended,
-		    NULL);
+		shared_propose_own(shared, cluster->name, &entry,
+		    revocation_done, NULL);
 	}
 }
 
@@ -293,8 +298,8 @@ cluster_authority_look(struct cluster *cluster)
 	uint64_t now_ms = uv_now(cluster->loop);
 	char text[API_OPEN_BYTES];
 
-	if (!shared_leads(cluster->shared) || (!is_due(cluster) &&
-	    count_former(cluster->shared) == 0)) {
+	if (!shared_leads(cluster->shared) || (!is_renewal_due(cluster) &&
+	    count_stale_invitations(cluster->shared) == 0)) {
 		cluster->owed_ms = 0;
 		return;
 	}
@@ -303,8 +308,8 @@ cluster_authority_look(struct cluster *cluster)
 	if (now_ms < cluster->owed_ms)
 		return;
 	cluster->owed_ms = now_ms + DUE_AGAIN_MS;
-	end_former(cluster);
-	if (is_due(cluster) && cluster_authority_renew(cluster, API_REKEY_DUE,
-	    text) != REPLY_OK)
+	revoke_stale_invitations(cluster);
+	if (is_renewal_due(cluster) && cluster_authority_renew(cluster,
+	    API_REKEY_DUE, text) != REPLY_OK)
 		log_warnx("another authority: %s", text);
 }

@@ -35,7 +35,7 @@
 #define URGENT_S	(15 * 86400)
 
 static void
-tell(struct cluster *cluster, const char *what, const char *detail)
+report_failure(struct cluster *cluster, const char *what, const char *detail)
 {
 	cluster->certified_ms += RETRY_MS;
 	log_warnx("%s: %s", what, detail);
@@ -48,7 +48,7 @@ tell(struct cluster *cluster, const char *what, const char *detail)
  * refused.  The caller frees it.
  */
 static char *
-take(const void *bytes, size_t length, const char *name)
+get_response_string(const void *bytes, size_t length, const char *name)
 {
 	struct passed_answer answer;
 	json_t *body = NULL;
@@ -67,7 +67,7 @@ take(const void *bytes, size_t length, const char *name)
 }
 
 static int64_t
-left_s(const struct cluster *cluster)
+seconds_left(const struct cluster *cluster)
 {
 	return cluster->expires_s - (int64_t)time(NULL);
 }
@@ -77,9 +77,9 @@ left_s(const struct cluster *cluster)
  * the local clock is behind or the issuer's clock was ahead.
  */
 static bool
-is_of_another_clock(const struct cluster *cluster)
+has_clock_mismatch(const struct cluster *cluster)
 {
-	return left_s(cluster) > API_CERTIFICATE_S + AHEAD_S;
+	return seconds_left(cluster) > API_CERTIFICATE_S + AHEAD_S;
 }
 
 void
@@ -92,12 +92,12 @@ cluster_certificate_use(struct cluster *cluster)
 	mark_path(cluster->shared, "cluster", directory);
 	if (authority_node(directory, &self, detail) != 0 ||
 	    links_renew(cluster->links, detail) != 0) {
-		tell(cluster, "the new certificate", detail);
+		report_failure(cluster, "the new certificate", detail);
 		return;
 	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
-	if (is_of_another_clock(cluster))
+	if (has_clock_mismatch(cluster))
 		cluster->certified_ms += RETRY_MS;
 	log_info("this node has a new certificate");
 	cluster_authority_load(cluster);
@@ -111,13 +111,13 @@ cluster_certificate_use(struct cluster *cluster)
 }
 
 static void
-refused(struct cluster *cluster, enum reply reply, const void *bytes,
+handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
     size_t length)
 {
 	struct passed_answer answer;
 
 	if (cluster->links == NULL || cluster->removed ||
-	    left_s(cluster) > URGENT_S)
+	    seconds_left(cluster) > URGENT_S)
 		return;
 	/*
 	 * Just after startup, links are still being established, and other
@@ -130,31 +130,31 @@ refused(struct cluster *cluster, enum reply reply, const void *bytes,
 	if (reply == REPLY_OK &&
 	    passed_answer_decode(bytes, length, &answer) == 0)
 		reply = (enum reply)answer.reply;
-	tell(cluster, "no new certificate", reply_find(reply)->text);
+	report_failure(cluster, "no new certificate", reply_find(reply)->text);
 }
 
 static void
-certificate_came(void *context, enum reply reply, const void *bytes,
+handle_certificate(void *context, enum reply reply, const void *bytes,
     size_t length)
 {
 	struct cluster *cluster = context;
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	char *certificate = reply == REPLY_OK ?
-	    take(bytes, length, "certificate") : NULL;
+	    get_response_string(bytes, length, "certificate") : NULL;
 	char *authority;
 
 	cluster->certifying = false;
 	cluster->refusals = certificate == NULL ? cluster->refusals + 1 : 0;
 	if (certificate == NULL || cluster->links == NULL) {
-		refused(cluster, reply, bytes, length);
+		handle_refusal(cluster, reply, bytes, length);
 		free(certificate);
 		return;
 	}
 	mark_path(cluster->shared, "cluster", path);
 	authority = cluster_authority_later(cluster) == NULL ? NULL :
-	    take(bytes, length, "authority");
+	    get_response_string(bytes, length, "authority");
 	if (authority_renewed(path, certificate, authority, detail) != 0) {
-		tell(cluster, "the new certificate", detail);
+		report_failure(cluster, "the new certificate", detail);
 	} else {
 		/* The key of the former authority is no longer of use. */
 		if (authority != NULL)
@@ -167,7 +167,7 @@ certificate_came(void *context, enum reply reply, const void *bytes,
 
 /* Send the request to whom, or to any member if whom is NULL. */
 static void
-ask(struct cluster *cluster, const struct known_node *whom,
+send_request(struct cluster *cluster, const struct known_node *whom,
     enum request_method method, const char *target, const json_t *body,
     api_passed *came)
 {
@@ -187,7 +187,7 @@ ask(struct cluster *cluster, const struct known_node *whom,
 }
 
 static void
-ask_for_certificate(struct cluster *cluster)
+request_certificate(struct cluster *cluster)
 {
 	const struct known_node *whom = cluster_authority_later(cluster);
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES], request[PEM_BYTES];
@@ -201,22 +201,23 @@ ask_for_certificate(struct cluster *cluster)
 		whom = cluster_authority_holder(cluster);
 	mark_path(cluster->shared, "cluster", path);
 	if (authority_request(path, request, detail) != 0) {
-		tell(cluster, "asking for a certificate", detail);
+		report_failure(cluster, "asking for a certificate", detail);
 		return;
 	}
 	body = json_pack("{s:s}", "request", request);
 	if (body != NULL)
-		ask(cluster, whom, REQUEST_POST,
-		    "/api/v1/cluster/certificate", body, certificate_came);
+		send_request(cluster, whom, REQUEST_POST,
+		    "/api/v1/cluster/certificate", body, handle_certificate);
 	json_decref(body);
 }
 
 static void
-key_came(void *context, enum reply reply, const void *bytes, size_t length)
+handle_key(void *context, enum reply reply, const void *bytes, size_t length)
 {
 	struct cluster *cluster = context;
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
-	char *key = reply == REPLY_OK ? take(bytes, length, "key") : NULL;
+	char *key = reply == REPLY_OK ? get_response_string(bytes, length,
+	    "key") : NULL;
 	int error;
 
 	cluster->certifying = false;
@@ -227,7 +228,7 @@ key_came(void *context, enum reply reply, const void *bytes, size_t length)
 	error = authority_install_key(path, key, detail);
 	/* The node that answered may still have the former key. */
 	if (error != 0 && error != -EKEYREJECTED)
-		tell(cluster, "the key of the authority", detail);
+		report_failure(cluster, "the key of the authority", detail);
 	if (error == 0) {
 		cluster_members_prove(cluster);
 		cluster_authority_tell_all(cluster);
@@ -237,15 +238,15 @@ key_came(void *context, enum reply reply, const void *bytes, size_t length)
 }
 
 static void
-ask_for_key(struct cluster *cluster)
+request_key(struct cluster *cluster)
 {
-	ask(cluster, cluster_authority_holder(cluster), REQUEST_GET,
-	    "/api/v1/cluster/authority", NULL, key_came);
+	send_request(cluster, cluster_authority_holder(cluster), REQUEST_GET,
+	    "/api/v1/cluster/authority", NULL, handle_key);
 }
 
 /* Return true if the clock was set recently and so cannot be trusted. */
 static bool
-has_jumped(struct cluster *cluster, int64_t now_ms)
+clock_has_jumped(struct cluster *cluster, int64_t now_ms)
 {
 	int64_t offset_s = (int64_t)time(NULL) -
 	    clock_ms(CLOCK_BOOTTIME) / 1000;
@@ -265,17 +266,17 @@ has_jumped(struct cluster *cluster, int64_t now_ms)
  * certificate, unless its clock may be wrong or a newer authority exists.
  */
 static void
-renew(struct cluster *cluster)
+renew_certificate(struct cluster *cluster)
 {
 	char detail[TLS_DETAIL_BYTES];
 
-	if (is_of_another_clock(cluster) ||
+	if (has_clock_mismatch(cluster) ||
 	    cluster_authority_later(cluster) != NULL ||
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY) ||
 	    shared_model(cluster->shared, NULL, NULL) == NULL)
-		ask_for_certificate(cluster);
+		request_certificate(cluster);
 	else if (cluster_certify_self(cluster->shared, detail) != 0)
-		tell(cluster, "the new certificate", detail);
+		report_failure(cluster, "the new certificate", detail);
 	else
 		cluster_certificate_use(cluster);
 }
@@ -295,13 +296,13 @@ cluster_certificate_look(struct cluster *cluster)
 		return;
 	cluster->certified_ms = now_ms;
 	/* Wait for the clock to settle, unless the certificate has expired. */
-	if (has_jumped(cluster, now_ms) && left_s(cluster) > 0)
+	if (clock_has_jumped(cluster, now_ms) && seconds_left(cluster) > 0)
 		return;
-	if (left_s(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||
+	if (seconds_left(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||
 	    !cluster->signed_anew ||
-	    is_of_another_clock(cluster))
-		renew(cluster);
+	    has_clock_mismatch(cluster))
+		renew_certificate(cluster);
 	else if (row != NULL && row->member != MEMBER_PLAIN &&
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY))
-		ask_for_key(cluster);
+		request_key(cluster);
 }

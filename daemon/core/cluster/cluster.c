@@ -32,7 +32,7 @@ cluster_begin_anew(struct cluster *cluster, const char *why)
 }
 
 static bool
-is_of_cluster(const struct cluster *cluster, const struct identity *identity)
+is_cluster_peer(const struct cluster *cluster, const struct identity *identity)
 {
 	return strcmp(identity->cluster, cluster->identity.cluster) == 0 &&
 	    strcmp(identity->node, cluster->identity.node) != 0;
@@ -45,7 +45,7 @@ is_of_cluster(const struct cluster *cluster, const struct identity *identity)
  * nodes in the roster are accepted.
  */
 static bool
-admit(void *context, const struct identity *identity,
+admit_peer(void *context, const struct identity *identity,
     char detail[LINKS_DETAIL_BYTES])
 {
 	struct cluster *cluster = context;
@@ -55,7 +55,7 @@ admit(void *context, const struct identity *identity,
 
 	snprintf(detail, LINKS_DETAIL_BYTES, "%.64s is not a node of %.64s",
 	    identity->node, cluster->identity.cluster);
-	if (!is_of_cluster(cluster, identity))
+	if (!is_cluster_peer(cluster, identity))
 		return false;
 	/* An empty log lists no nodes, but must accept links to be filled. */
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
@@ -78,7 +78,7 @@ admit(void *context, const struct identity *identity,
 }
 
 static bool
-knows(void *context, const struct identity *identity)
+is_pinned_peer(void *context, const struct identity *identity)
 {
 	struct cluster *cluster = context;
 	const struct cluster_state *model = shared_model(cluster->shared, NULL,
@@ -86,7 +86,7 @@ knows(void *context, const struct identity *identity)
 	const struct row_node *row;
 	const struct row_pin *pin;
 
-	if (!is_of_cluster(cluster, identity))
+	if (!is_cluster_peer(cluster, identity))
 		return false;
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
 		return cluster_roster_knows(cluster, identity);
@@ -98,7 +98,8 @@ knows(void *context, const struct identity *identity)
 }
 
 static void
-up(void *context, const char *name, uint64_t server, const char *hello)
+handle_link_up(void *context, const char *name, uint64_t server,
+    const char *hello)
 {
 	struct cluster *cluster = context;
 	struct known_node *node = known_add(&cluster->known, name);
@@ -148,7 +149,7 @@ unlink_node(struct cluster *cluster, struct known_node *node, const char *why)
 }
 
 static void
-down(void *context, const char *name, const char *why)
+handle_link_down(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
 	struct known_node *node = known_find(&cluster->known, name);
@@ -163,7 +164,7 @@ down(void *context, const char *name, const char *why)
 }
 
 static void
-heard(void *context, const char *name)
+handle_heartbeat(void *context, const char *name)
 {
 	struct cluster *cluster = context;
 	struct known_node *node = known_find(&cluster->known, name);
@@ -174,7 +175,7 @@ heard(void *context, const char *name)
 }
 
 static void
-refused(void *context, const char *address, const char *why)
+handle_link_refused(void *context, const char *address, const char *why)
 {
 	(void)context;
 	log_debug("%s was not let in: %s", address, why);
@@ -184,7 +185,7 @@ refused(void *context, const char *address, const char *why)
  * Connection attempts repeat, so log a failure only if its reason has changed.
  */
 static void
-failed(void *context, const char *name, const char *why)
+handle_link_failed(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
 	struct known_node *node = known_add(&cluster->known, name);
@@ -198,7 +199,7 @@ failed(void *context, const char *name, const char *why)
 
 /* Handle a text message.  These are short and are not NUL-terminated. */
 static void
-hear_text(struct cluster *cluster, struct known_node *node,
+handle_text(struct cluster *cluster, struct known_node *node,
     enum cluster_message type, const void *bytes, size_t length)
 {
 	char *text = strndup(bytes, length);
@@ -235,7 +236,7 @@ hear_text(struct cluster *cluster, struct known_node *node,
 
 /* Rows are read in place, so copy the record to aligned memory. */
 static void
-hear_record(struct cluster *cluster, struct known_node *node,
+handle_record(struct cluster *cluster, struct known_node *node,
     enum cluster_message type, const void *bytes, size_t length)
 {
 	void *aligned = length > REPORT_BYTES_MAX ? NULL : malloc(length + 1);
@@ -251,7 +252,7 @@ hear_record(struct cluster *cluster, struct known_node *node,
 }
 
 static void
-came(void *context, const char *name, uint16_t type, const void *bytes,
+handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
     size_t length)
 {
 	struct cluster *cluster = context;
@@ -262,7 +263,7 @@ came(void *context, const char *name, uint16_t type, const void *bytes,
 	switch ((enum cluster_message)type) {
 	case MESSAGE_ROWS:
 	case MESSAGE_VIEW:
-		hear_record(cluster, node, type, bytes, length);
+		handle_record(cluster, node, type, bytes, length);
 		break;
 	case MESSAGE_ROWS_ANEW:
 		cluster_tell_all(cluster, node);
@@ -292,12 +293,12 @@ came(void *context, const char *name, uint16_t type, const void *bytes,
 		cluster_hear_usual(cluster, node, type, bytes, length);
 		break;
 	default:
-		hear_text(cluster, node, type, bytes, length);
+		handle_text(cluster, node, type, bytes, length);
 	}
 }
 
 static void
-fired(uv_timer_t *timer)
+run_periodic_checks(uv_timer_t *timer)
 {
 	struct cluster *cluster = timer->data;
 	uint64_t now_ms = uv_now(timer->loop);
@@ -319,7 +320,7 @@ fired(uv_timer_t *timer)
 }
 
 static void
-describe(struct cluster *cluster)
+describe_self(struct cluster *cluster)
 {
 	struct about *about = &cluster->about;
 
@@ -344,10 +345,12 @@ start_links(struct cluster *cluster, const char *directory,
 		.loop = cluster->loop, .directory = directory,
 		.server = cluster->about.server,
 		.heartbeat_ms = (uint32_t)cluster->config->cluster.heartbeat_ms,
-		.events = { .context = cluster, .admit = admit,
-		    .knows = knows, .up = up, .down = down, .heard = heard,
-		    .came = came, .joining = cluster_hear_joining,
-		    .refused = refused, .failed = failed } };
+		.events = { .context = cluster, .admit = admit_peer,
+		    .knows = is_pinned_peer, .up = handle_link_up,
+		    .down = handle_link_down, .heard = handle_heartbeat,
+		    .came = handle_frame, .joining = cluster_hear_joining,
+		    .refused = handle_link_refused,
+		    .failed = handle_link_failed } };
 	char *hello;
 	int error;
 
@@ -372,7 +375,7 @@ start_timer(struct cluster *cluster)
 	cluster->timer.data = cluster;
 	cluster->due_ms = uv_now(cluster->loop) + LOOK_MS;
 	cluster->led_ms = (int64_t)uv_now(cluster->loop);
-	uv_timer_start(&cluster->timer, fired, LOOK_MS, LOOK_MS);
+	uv_timer_start(&cluster->timer, run_periodic_checks, LOOK_MS, LOOK_MS);
 }
 
 /*
@@ -380,7 +383,7 @@ start_timer(struct cluster *cluster)
  * an empty Raft configuration accepts them from any node of its epoch.
  */
 static bool
-speaks(void *context, const char *node, uint64_t server)
+may_speak_for(void *context, const char *node, uint64_t server)
 {
 	struct cluster *cluster = context;
 	struct consensus *consensus = cluster->shared->consensus;
@@ -397,16 +400,17 @@ speaks(void *context, const char *node, uint64_t server)
 }
 
 static bool
-reaches(void *context, const char *node)
+may_send_to(void *context, const char *node)
 {
 	return cluster_epoch_shares(context, node);
 }
 
 /* Give the log the transport and settings that it needs to reach its peers. */
 static void
-lend_transport(struct cluster *cluster)
+attach_transport(struct cluster *cluster)
 {
-	const struct transport_options options = { cluster, speaks, reaches };
+	const struct transport_options options = { cluster, may_speak_for,
+	    may_send_to };
 	struct shared *shared = cluster->shared;
 
 	if (!cluster->about.has_log)
@@ -419,7 +423,7 @@ lend_transport(struct cluster *cluster)
 }
 
 static void
-begin(struct cluster *cluster, const char *directory)
+start_networking(struct cluster *cluster, const char *directory)
 {
 	char detail[LINKS_DETAIL_BYTES];
 	int error = shared_identify(cluster->shared, &cluster->about.server);
@@ -438,7 +442,7 @@ begin(struct cluster *cluster, const char *directory)
 	}
 	if (cluster->links == NULL)
 		return;
-	lend_transport(cluster);
+	attach_transport(cluster);
 	cluster_discover(cluster);
 	cluster_roster_load(cluster);
 	start_timer(cluster);
@@ -476,7 +480,7 @@ cluster_start(struct cluster *cluster)
 		if (shared_forget(cluster->shared, "no seat in the log") == 0)
 			mark_clear(cluster->shared, MARK_YIELDED);
 	}
-	describe(cluster);
+	describe_self(cluster);
 	if (error == -ENOENT)
 		return;
 	if (error != 0) {
@@ -489,7 +493,7 @@ cluster_start(struct cluster *cluster)
 	cluster->expires_s = self.expires_s;
 	snprintf(cluster->suspicions.name, sizeof(cluster->suspicions.name),
 	    "%s", cluster->name);
-	begin(cluster, path);
+	start_networking(cluster, path);
 }
 
 bool

@@ -71,7 +71,7 @@ cluster_epoch_load(struct cluster *cluster)
 
 /* Save the epoch for the next start. */
 static bool
-keep(const struct cluster *cluster, const struct about *about)
+save_epoch(const struct cluster *cluster, const struct about *about)
 {
 	char text[EPOCH_BYTES + 1];
 
@@ -81,7 +81,7 @@ keep(const struct cluster *cluster, const struct about *about)
 }
 
 static int64_t
-take_number(const char **list)
+parse_number(const char **list)
 {
 	char *end;
 	int64_t number = strtoll(*list, &end, 10);
@@ -105,8 +105,8 @@ is_foreign(const struct cluster *cluster, const struct about *other)
 	size_t i;
 
 	do
-		number = take_number(&list);
-	while (number != 0 && number == take_number(&own));
+		number = parse_number(&list);
+	while (number != 0 && number == parse_number(&own));
 	/* 0 means not reported.  A higher number may have joined since. */
 	if (model == NULL || number == 0 || number > shared_applied(shared))
 		return false;
@@ -124,7 +124,8 @@ is_foreign(const struct cluster *cluster, const struct about *other)
  * because only the log shows which nodes were removed.
  */
 static void
-yield(struct cluster *cluster, const char *name, const struct about *later)
+yield_to_epoch(struct cluster *cluster, const char *name,
+    const struct about *later)
 {
 	if (cluster->anew || cluster->shared->phase == SHARED_OPENING)
 		return;
@@ -132,12 +133,13 @@ yield(struct cluster *cluster, const char *name, const struct about *later)
 	    "node gives up its own", name);
 	if (mark_set(cluster->shared, MARK_YIELDED) == 0 &&
 	    cluster_leave_seat(cluster))
-		(void)keep(cluster, later);
+		(void)save_epoch(cluster, later);
 }
 
 /* Return true if the node is in the local Raft configuration. */
 static bool
-is_seated(const struct cluster *cluster, const struct known_node *node)
+is_in_configuration(const struct cluster *cluster,
+    const struct known_node *node)
 {
 	struct consensus *consensus = cluster->shared->consensus;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
@@ -155,7 +157,7 @@ is_seated(const struct cluster *cluster, const struct known_node *node)
  * positive value if it is from a later one, and otherwise 0.
  */
 static int
-compare(const struct cluster *cluster, const struct known_node *node)
+compare_epochs(const struct cluster *cluster, const struct known_node *node)
 {
 	const struct about *own = &cluster->about, *other = &node->about;
 
@@ -186,12 +188,12 @@ cluster_epoch_is_awaited(const struct cluster *cluster,
 bool
 cluster_epoch_follow(struct cluster *cluster, const struct known_node *node)
 {
-	return keep(cluster, &node->about);
+	return save_epoch(cluster, &node->about);
 }
 
 /* A follower may not have learned yet that the node was added, so it waits. */
 static bool
-is_sure(const struct cluster *cluster, struct known_node *node)
+may_dismiss(const struct cluster *cluster, struct known_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
@@ -202,14 +204,14 @@ is_sure(const struct cluster *cluster, struct known_node *node)
 }
 
 static void
-judge(struct cluster *cluster, struct known_node *node)
+send_verdict(struct cluster *cluster, struct known_node *node)
 {
 	char text[32] = "none";
 
-	if (is_seated(cluster, node))
+	if (is_in_configuration(cluster, node))
 		snprintf(text, sizeof(text), EPOCH "%016" PRIx64,
 		    cluster->about.epoch);
-	else if (!is_sure(cluster, node))
+	else if (!may_dismiss(cluster, node))
 		return;
 	(void)links_send(cluster->links, node->name, MESSAGE_SEAT, text,
 	    strlen(text));
@@ -217,7 +219,7 @@ judge(struct cluster *cluster, struct known_node *node)
 
 /* Warn once about a node that may have followed a removed node's recovery. */
 static void
-defy(struct known_node *node)
+warn_foreign_epoch(struct known_node *node)
 {
 	if (!node->defied)
 		log_warnx("%s has the log of a node that was removed, and "
@@ -231,20 +233,20 @@ bool
 cluster_epoch_hear(struct cluster *cluster, struct known_node *node,
     const char *word)
 {
-	int order = compare(cluster, node);
+	int order = compare_epochs(cluster, node);
 
 	if (strncmp(word, EPOCH, strlen(EPOCH)) == 0) {
-		if (order > 0 && keep(cluster, &node->about))
+		if (order > 0 && save_epoch(cluster, &node->about))
 			cluster_begin_anew(cluster,
 			    "its log is that of a recovered cluster");
 		return true;
 	}
 	if (order > 0 && strcmp(word, "none") == 0)
-		yield(cluster, node->name, &node->about);
+		yield_to_epoch(cluster, node->name, &node->about);
 	else if (order < 0 && strcmp(word, "none") == 0 &&
 	    cluster_epoch_is_later(cluster, node->name))
-		defy(node);
-	return order > 0 || (order < 0 && !is_seated(cluster, node));
+		warn_foreign_epoch(node);
+	return order > 0 || (order < 0 && !is_in_configuration(cluster, node));
 }
 
 void
@@ -260,7 +262,7 @@ cluster_epoch_say(const struct cluster *cluster, char *text, size_t size)
 
 /* Check whether the node refused the link because a later epoch removed us. */
 static void
-look_at_refusal(struct cluster *cluster, const struct known_node *node)
+check_refusal(struct cluster *cluster, const struct known_node *node)
 {
 	const char *said = strstr(node->failed, CLUSTER_REMOVED IN_EPOCH);
 	struct about later = { .epoch = 0 };
@@ -271,7 +273,7 @@ look_at_refusal(struct cluster *cluster, const struct known_node *node)
 	read_epoch(said + strlen(CLUSTER_REMOVED IN_EPOCH), &later);
 	if (later.epoch > cluster->about.epoch &&
 	    !is_foreign(cluster, &later))
-		yield(cluster, node->name, &later);
+		yield_to_epoch(cluster, node->name, &later);
 }
 
 /* Older versions saved only the epoch, so copy the recoveries from a peer. */
@@ -287,7 +289,7 @@ learn_recoveries(struct cluster *cluster, const struct known_node *node)
 		return;
 	memcpy(own->recoveries, node->about.recoveries,
 	    sizeof(own->recoveries));
-	(void)keep(cluster, own);
+	(void)save_epoch(cluster, own);
 }
 
 void
@@ -300,9 +302,9 @@ cluster_epoch_look(struct cluster *cluster)
 		cluster->begun_ms = uv_now(cluster->loop);
 	for (i = 0; i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
-		if (node->linked && compare(cluster, node) < 0)
-			judge(cluster, node);
-		look_at_refusal(cluster, node);
+		if (node->linked && compare_epochs(cluster, node) < 0)
+			send_verdict(cluster, node);
+		check_refusal(cluster, node);
 		if (node->linked)
 			learn_recoveries(cluster, node);
 	}
@@ -349,7 +351,7 @@ is_in_doubt(const struct cluster *cluster)
 
 	for (i = 0; i < cluster->known.count; i++)
 		if (cluster->known.nodes[i]->linked &&
-		    compare(cluster, cluster->known.nodes[i]) > 0)
+		    compare_epochs(cluster, cluster->known.nodes[i]) > 0)
 			return true;
 	return false;
 }
@@ -358,13 +360,13 @@ bool
 cluster_epoch_shares(struct cluster *cluster, const char *name)
 {
 	const struct known_node *node = known_find(&cluster->known, name);
-	int order = node == NULL ? 0 : compare(cluster, node);
+	int order = node == NULL ? 0 : compare_epochs(cluster, node);
 
 	if (node == NULL)
 		return false;
 	/* The node with the later epoch decides whether to accept the other. */
 	if (order != 0)
-		return order > 0 || is_seated(cluster, node);
+		return order > 0 || is_in_configuration(cluster, node);
 	return !node->about.tells_epoch ||
 	    (cluster_is_settled(cluster) && !is_in_doubt(cluster));
 }

@@ -9,7 +9,7 @@ struct joining {
 };
 
 static void
-joined(void *context, const char *json)
+send_join_response(void *context, const char *json)
 {
 	struct joining *joining = context;
 
@@ -30,8 +30,9 @@ cluster_hear_joining(void *context, uint64_t joiner, const char *address,
 		return;
 	*joining = (struct joining){ cluster, joiner };
 	if (cluster->api == NULL || api_join(cluster->api,
-	    address, json, joined, joining) != 0)
-		joined(joining, "{\"reply\":{\"number\":5003,\"name\":"
+	    address, json, send_join_response, joining) != 0)
+		send_join_response(joining,
+		    "{\"reply\":{\"number\":5003,\"name\":"
 		    "\"STARTING\",\"text\":\"the state is still being "
 		    "read\",\"detail\":\"\"}}");
 }

@@ -69,7 +69,7 @@ set_leaderless(struct cluster *cluster)
 
 /* Return the error of the first failed link, or "" if there is none. */
 static const char *
-find_why(const struct cluster *cluster)
+find_link_error(const struct cluster *cluster)
 {
 	const struct known_node *node;
 	size_t i;
@@ -83,9 +83,9 @@ find_why(const struct cluster *cluster)
 }
 
 static void
-describe(const struct cluster *cluster, char text[257])
+describe_quorum(const struct cluster *cluster, char text[257])
 {
-	const char *why = find_why(cluster);
+	const char *why = find_link_error(cluster);
 	int heard, voters;
 
 	count_voters(cluster, &heard, &voters);
@@ -114,17 +114,17 @@ cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 		if (node->linked && strcmp(node->name, cluster->name) < 0)
 			return;
 	}
-	describe(cluster, text);
+	describe_quorum(cluster, text);
 	*since_ms = (int64_t)time(NULL) * 1000 - ((int64_t)uv_now(
 	    cluster->loop) - cluster->led_ms);
 }
 
 static void
-tell_nobody(struct cluster *cluster)
+report_no_leader(struct cluster *cluster)
 {
 	char object[80], text[257];
 
-	describe(cluster, text);
+	describe_quorum(cluster, text);
 	snprintf(object, sizeof(object), "cluster/%.64s",
 	    cluster->identity.cluster);
 	event_emit(cluster->applied_sink, EVENT_LEADER_NONE, object, "%s",
@@ -134,7 +134,7 @@ tell_nobody(struct cluster *cluster)
 }
 
 static void
-tell_leader(struct cluster *cluster)
+report_leader(struct cluster *cluster)
 {
 	char object[80];
 
@@ -148,9 +148,9 @@ tell_leader(struct cluster *cluster)
 }
 
 static void
-tell_cut_off(struct cluster *cluster)
+report_cut_off(struct cluster *cluster)
 {
-	const char *why = find_why(cluster);
+	const char *why = find_link_error(cluster);
 
 	set_leaderless(cluster);
 	/* A removal has already been reported. */
@@ -164,14 +164,14 @@ tell_cut_off(struct cluster *cluster)
  * A node without the log is cut off when no member supplies the cluster view.
  */
 static void
-look_for_member(struct cluster *cluster, int64_t now_ms)
+check_member_contact(struct cluster *cluster, int64_t now_ms)
 {
 	if (cluster->viewing[0] != '\0') {
 		cluster->led_ms = now_ms;
 		cluster->leaderless = false;
 	} else if (!cluster->leaderless &&
 	    now_ms - cluster->led_ms >= NOBODY_MS) {
-		tell_cut_off(cluster);
+		report_cut_off(cluster);
 	}
 }
 
@@ -199,7 +199,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 }
 
 static void
-look_for_removal(struct cluster *cluster)
+check_removal(struct cluster *cluster)
 {
 	char line[CLUSTER_REMOVAL_BYTES];
 	bool removed = cluster_is_removed(cluster, line);
@@ -217,9 +217,9 @@ cluster_leader_look(struct cluster *cluster)
 	    NULL, NULL);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
-	look_for_removal(cluster);
+	check_removal(cluster);
 	if (model == NULL) {
-		look_for_member(cluster, now_ms);
+		check_member_contact(cluster, now_ms);
 		return;
 	}
 	/* A node with an empty log is still waiting for its first entries. */
@@ -228,9 +228,9 @@ cluster_leader_look(struct cluster *cluster)
 	if (cluster->leader[0] != '\0') {
 		cluster->led_ms = now_ms;
 		if (strcmp(cluster->leader, cluster->led) != 0)
-			tell_leader(cluster);
+			report_leader(cluster);
 	} else if (!cluster->leaderless &&
 	    now_ms - cluster->led_ms >= NOBODY_MS) {
-		tell_nobody(cluster);
+		report_no_leader(cluster);
 	}
 }

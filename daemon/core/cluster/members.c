@@ -72,7 +72,7 @@ cluster_members_doubt(struct cluster *cluster)
 }
 
 static size_t
-servers_of(const struct cluster *cluster,
+get_servers(const struct cluster *cluster,
     struct consensus_server servers[CONSENSUS_SERVERS_MAX])
 {
 	struct consensus *consensus = cluster->shared->consensus;
@@ -105,7 +105,7 @@ has_whole_log(const struct cluster *cluster)
  * that are explicitly set to plain.
  */
 static bool
-proves_seat(const struct cluster *cluster, const struct known_node *node,
+proves_membership(const struct cluster *cluster, const struct known_node *node,
     const struct row_node *row)
 {
 	if (!node->proven || (node->about.epoch == cluster->about.epoch &&
@@ -122,7 +122,7 @@ cluster_is_member(const struct cluster *cluster,
 	    NULL);
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
 	const struct row_node *row;
-	size_t i, count = servers_of(cluster, servers);
+	size_t i, count = get_servers(cluster, servers);
 
 	if (model == NULL)
 		return cluster->roster == NULL ||
@@ -136,7 +136,7 @@ cluster_is_member(const struct cluster *cluster,
 	row = model_node(model, node->name);
 	if (row != NULL && row->member != MEMBER_PLAIN)
 		return row->seat != SEAT_PLAIN;
-	return proves_seat(cluster, node, row);
+	return proves_membership(cluster, node, row);
 }
 
 bool
@@ -162,7 +162,7 @@ cluster_trusts(struct cluster *cluster, const char *name)
 	    name);
 	const struct row_node *node;
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	size_t i, count = servers_of(cluster, servers);
+	size_t i, count = get_servers(cluster, servers);
 
 	if (model == NULL)
 		return known != NULL && cluster_is_member(cluster,

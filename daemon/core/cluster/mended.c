@@ -34,7 +34,7 @@ cluster_mended_look(struct cluster *cluster)
 }
 
 static void
-written(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	(void)context;
 	if (!reply_is_done(result->reply))
@@ -61,7 +61,7 @@ cluster_mended_hear(struct cluster *cluster, const struct known_node *node,
 	entry.request = request;
 	(void)entry_add_target(&entry, node->name);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, text);
-	shared_propose_own(cluster->shared, node->name, &entry, written,
+	shared_propose_own(cluster->shared, node->name, &entry, proposal_done,
 	    NULL);
 	return true;
 }

@@ -19,7 +19,8 @@
 
 /* Returns false if the external address is unknown or the node has no port. */
 static bool
-find_outer(const struct cluster *cluster, char address[ADDRESS_BYTES])
+find_external_address(const struct cluster *cluster,
+    char address[ADDRESS_BYTES])
 {
 	const char *port = strrchr(cluster->config->cluster.listen, ':');
 	char ipv4[ADDRESS_BYTES], ipv6[ADDRESS_BYTES];
@@ -44,7 +45,7 @@ cluster_address_tell(const struct cluster *cluster, const char *node)
 }
 
 static void
-tell(struct cluster *cluster)
+announce_address(struct cluster *cluster)
 {
 	char *hello = about_write(&cluster->about);
 	size_t i;
@@ -97,7 +98,7 @@ cluster_outer_look(struct cluster *cluster)
 	cluster->moved_ms = now_ms;
 	if (cluster->discovery == NULL ||
 	    cluster->config->node.address[0] != '\0' ||
-	    !find_outer(cluster, address))
+	    !find_external_address(cluster, address))
 		cluster_address(cluster, address, sizeof(address));
 	if (!has_moved(cluster, address))
 		return;
@@ -105,7 +106,7 @@ cluster_outer_look(struct cluster *cluster)
 	snprintf(cluster->about.address, sizeof(cluster->about.address),
 	    "%s", address);
 	listen_again(cluster);
-	tell(cluster);
+	announce_address(cluster);
 }
 
 void

@@ -60,7 +60,7 @@ cluster_answers(const struct cluster *cluster, enum api_scope scope)
  * never to another member.
  */
 static const struct known_node *
-whom_to_ask(const struct cluster *cluster, enum api_scope scope)
+choose_target(const struct cluster *cluster, enum api_scope scope)
 {
 	const struct known_node *node = known_find(&cluster->known,
 	    cluster->leader);
@@ -100,7 +100,7 @@ cluster_send_numbered(struct cluster *cluster, const char *node,
 
 /* Consume the request number.  Returns false if the message is too short. */
 static bool
-take_number(const void **bytes, size_t *length, uint64_t *number)
+parse_number(const void **bytes, size_t *length, uint64_t *number)
 {
 	const unsigned char *from = *bytes;
 	size_t i;
@@ -115,7 +115,7 @@ take_number(const void **bytes, size_t *length, uint64_t *number)
 }
 
 static void
-ask(struct cluster *cluster, const struct known_node *node, bool leads,
+send_request(struct cluster *cluster, const struct known_node *node, bool leads,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
 	struct cluster_request *request = node == NULL ? NULL :
@@ -164,8 +164,8 @@ cluster_pass(struct cluster *cluster, enum api_scope scope, const void *bytes,
 
 	if (leads && has_new_leader(cluster))
 		cluster_roster_look(cluster);
-	ask(cluster, leads && cluster->anew ? NULL :
-	    whom_to_ask(cluster, scope), leads, bytes, length, done,
+	send_request(cluster, leads && cluster->anew ? NULL :
+	    choose_target(cluster, scope), leads, bytes, length, done,
 	    done_context);
 }
 
@@ -176,13 +176,13 @@ cluster_pass_to(struct cluster *cluster, const char *name, const void *bytes,
 	const struct known_node *node = known_find(&cluster->known,
 	    name);
 
-	ask(cluster, node != NULL && node->linked ? node : NULL, false, bytes,
-	    length, done, done_context);
+	send_request(cluster, node != NULL && node->linked ? node : NULL, false,
+	    bytes, length, done, done_context);
 }
 
 /* Unlink the request first, because the callback may send new requests. */
 static void
-finish(struct cluster_request **at, enum reply reply, const void *bytes,
+finish_request(struct cluster_request **at, enum reply reply, const void *bytes,
     size_t length)
 {
 	struct cluster_request *request = *at;
@@ -216,7 +216,7 @@ cluster_hear_answer(struct cluster *cluster, struct known_node *node,
 	struct cluster_request **at = &cluster->requests, *request;
 	uint64_t number;
 
-	if (!take_number(&bytes, &length, &number))
+	if (!parse_number(&bytes, &length, &number))
 		return;
 	while (*at != NULL && ((*at)->number != number ||
 	    strcmp((*at)->node, node->name) != 0))
@@ -225,11 +225,12 @@ cluster_hear_answer(struct cluster *cluster, struct known_node *node,
 	if (request == NULL)
 		return;
 	if (whole && request->came == NULL)
-		finish(at, REPLY_OK, bytes, length);
+		finish_request(at, REPLY_OK, bytes, length);
 	else if (!add_part(request, bytes, length))
-		finish(at, REPLY_BUSY, NULL, 0);
+		finish_request(at, REPLY_BUSY, NULL, 0);
 	else if (whole)
-		finish(at, REPLY_OK, request->came, request->came_bytes);
+		finish_request(at, REPLY_OK, request->came,
+		    request->came_bytes);
 	else
 		request->until_ms = uv_now(cluster->loop) + ANSWER_MS;
 }
@@ -239,7 +240,7 @@ cluster_hear_answer(struct cluster *cluster, struct known_node *node,
  * frozen leader never responds, and the caller can retry with the new one.
  */
 static bool
-leads_no_more(const struct cluster *cluster,
+leader_was_replaced(const struct cluster *cluster,
     const struct cluster_request *request, uint64_t now_ms)
 {
 	return request->leads && cluster->leader[0] != '\0' &&
@@ -251,14 +252,14 @@ leads_no_more(const struct cluster *cluster,
  * Find a request that timed out or whose node is gone.  Returns NULL if none.
  */
 static struct cluster_request **
-find_hopeless(struct cluster *cluster, const char *node, uint64_t now_ms)
+find_failed_request(struct cluster *cluster, const char *node, uint64_t now_ms)
 {
 	struct cluster_request **at;
 
 	for (at = &cluster->requests; *at != NULL; at = &(*at)->next)
 		if ((*at)->until_ms <= now_ms || (node != NULL &&
 		    (node[0] == '\0' || strcmp((*at)->node, node) == 0)) ||
-		    leads_no_more(cluster, *at, now_ms))
+		    leader_was_replaced(cluster, *at, now_ms))
 			return at;
 	return NULL;
 }
@@ -269,12 +270,12 @@ cluster_give_up_requests(struct cluster *cluster, const char *node)
 	uint64_t now_ms = uv_now(cluster->loop);
 	struct cluster_request **at;
 
-	while ((at = find_hopeless(cluster, node, now_ms)) != NULL)
-		finish(at, REPLY_UNCONFIRMED, NULL, 0);
+	while ((at = find_failed_request(cluster, node, now_ms)) != NULL)
+		finish_request(at, REPLY_UNCONFIRMED, NULL, 0);
 }
 
 static void
-performed(void *context, const void *bytes, size_t length)
+send_response(void *context, const void *bytes, size_t length)
 {
 	struct passed_act *performing = context;
 	struct cluster *cluster = performing->cluster;
@@ -298,7 +299,7 @@ cluster_hear_request(struct cluster *cluster, struct known_node *node,
 	struct passed_act *performing = calloc(1, sizeof(*performing));
 
 	if (performing == NULL || cluster->api == NULL ||
-	    !take_number(&bytes, &length, &performing->number)) {
+	    !parse_number(&bytes, &length, &performing->number)) {
 		free(performing);
 		return;
 	}
@@ -306,7 +307,7 @@ cluster_hear_request(struct cluster *cluster, struct known_node *node,
 	performing->applied = shared_applied(cluster->shared);
 	memcpy(performing->node, node->name, sizeof(performing->node));
 	if (api_perform(cluster->api, node->name, bytes, length,
-	    performed, performing) != 0)
+	    send_response, performing) != 0)
 		free(performing);
 }
 

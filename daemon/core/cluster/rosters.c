@@ -63,7 +63,7 @@ cluster_discover(struct cluster *cluster)
 
 /* Dial a member at its announced addresses first, then at discovered ones. */
 static void
-want(struct cluster *cluster, const char *name)
+dial_member(struct cluster *cluster, const char *name)
 {
 	const json_t *const rosters[] = { cluster->roster, cluster->kept };
 	char found[LINKS_ADDRESSES_MAX][ADDRESS_BYTES];
@@ -89,7 +89,7 @@ want(struct cluster *cluster, const char *name)
 }
 
 static void
-want_all(struct cluster *cluster, const json_t *roster)
+dial_members(struct cluster *cluster, const json_t *roster)
 {
 	const json_t *member;
 	const char *name;
@@ -98,7 +98,7 @@ want_all(struct cluster *cluster, const json_t *roster)
 	json_array_foreach(json_object_get(roster, "members"), i, member) {
 		name = json_string_value(json_object_get(member, "name"));
 		if (name != NULL)
-			want(cluster, name);
+			dial_member(cluster, name);
 	}
 }
 
@@ -107,7 +107,7 @@ want_all(struct cluster *cluster, const json_t *roster)
  * also closes its links to them.
  */
 static void
-unwant_others(struct cluster *cluster)
+drop_former_members(struct cluster *cluster)
 {
 	const struct known_node *node;
 	size_t i;
@@ -125,16 +125,16 @@ unwant_others(struct cluster *cluster)
 }
 
 static void
-see_to_links(struct cluster *cluster)
+update_links(struct cluster *cluster)
 {
-	want_all(cluster, cluster->roster);
-	want_all(cluster, cluster->kept);
-	unwant_others(cluster);
+	dial_members(cluster, cluster->roster);
+	dial_members(cluster, cluster->kept);
+	drop_former_members(cluster);
 }
 
 /* Make this the current roster.  Takes ownership of text. */
 static void
-use(struct cluster *cluster, char *text)
+use_roster(struct cluster *cluster, char *text)
 {
 	json_t *roster = text == NULL ? NULL : roster_read(text);
 
@@ -153,7 +153,7 @@ use(struct cluster *cluster, char *text)
 }
 
 static void
-keep(struct cluster *cluster)
+save_roster(struct cluster *cluster)
 {
 	if (json_equal(cluster->kept, cluster->roster))
 		return;
@@ -171,13 +171,13 @@ cluster_roster_load(struct cluster *cluster)
 	if (mark_read(cluster->shared, ROSTER, text,
 	    sizeof(text)) != 0)
 		return;
-	use(cluster, strdup(text));
+	use_roster(cluster, strdup(text));
 	cluster->kept = json_incref(cluster->roster);
 	/* Index 0 marks the roster received on joining, which has no rival. */
 	if (roster_index(cluster->roster) == 0)
 		cluster->new_until_ms = uv_now(cluster->loop) +
 		    UNSURE_MS;
-	see_to_links(cluster);
+	update_links(cluster);
 }
 
 void
@@ -192,7 +192,7 @@ cluster_roster_free(struct cluster *cluster)
  * Return true if the node is a saved member, and not another of the same name.
  */
 static bool
-is_kept(const struct cluster *cluster, const struct known_node *node)
+is_saved_member(const struct cluster *cluster, const struct known_node *node)
 {
 	struct identity identity = { .number = 0 };
 	struct link_status status;
@@ -209,7 +209,7 @@ is_kept(const struct cluster *cluster, const struct known_node *node)
 
 /* Count the saved members that report the same set of members as roster. */
 static size_t
-count_tellers(const struct cluster *cluster, const json_t *roster)
+count_supporters(const struct cluster *cluster, const json_t *roster)
 {
 	const struct known_node *node;
 	size_t i, count = 0;
@@ -218,13 +218,13 @@ count_tellers(const struct cluster *cluster, const json_t *roster)
 		node = cluster->known.nodes[i];
 		count += node->linked && node->roster != NULL &&
 		    roster_agrees(node->roster, roster) &&
-		    is_kept(cluster, node);
+		    is_saved_member(cluster, node);
 	}
 	return count;
 }
 
 static bool
-are_most(const struct cluster *cluster, size_t tellers)
+is_majority(const struct cluster *cluster, size_t tellers)
 {
 	return 2 * tellers > roster_count(cluster->kept);
 }
@@ -235,13 +235,13 @@ are_most(const struct cluster *cluster, size_t tellers)
  * wins even with a lower index, which can result from restoring a backup.
  */
 static bool
-is_news(const struct cluster *cluster, const struct known_node *node)
+is_better_roster(const struct cluster *cluster, const struct known_node *node)
 {
-	size_t now = count_tellers(cluster, cluster->roster);
-	size_t then = count_tellers(cluster, node->roster);
+	size_t now = count_supporters(cluster, cluster->roster);
+	size_t then = count_supporters(cluster, node->roster);
 
 	if (!roster_agrees(node->roster, cluster->roster) && now != then &&
-	    (now > 0 || are_most(cluster, then)))
+	    (now > 0 || is_majority(cluster, then)))
 		return then > now;
 	return roster_index(node->roster) >= roster_index(cluster->roster) ||
 	    strcmp(roster_leader(node->roster), node->name) == 0;
@@ -261,11 +261,11 @@ cluster_hear_roster(struct cluster *cluster, struct known_node *node,
 	}
 	json_decref(node->roster);
 	node->roster = roster;
-	if (is_news(cluster, node))
-		use(cluster, json_dumps(roster, JSON_COMPACT));
-	if (are_most(cluster, count_tellers(cluster, cluster->roster)))
-		keep(cluster);
-	see_to_links(cluster);
+	if (is_better_roster(cluster, node))
+		use_roster(cluster, json_dumps(roster, JSON_COMPACT));
+	if (is_majority(cluster, count_supporters(cluster, cluster->roster)))
+		save_roster(cluster);
+	update_links(cluster);
 }
 
 static bool
@@ -279,7 +279,7 @@ is_unopposed(const struct cluster *cluster, uint64_t span_ms)
  * different one may have been received earlier.
  */
 static void
-look_without_log(struct cluster *cluster)
+review_roster(struct cluster *cluster)
 {
 	const struct known_node *node, *news = NULL;
 	bool told = false, opposed = false;
@@ -293,18 +293,18 @@ look_without_log(struct cluster *cluster)
 			told = true;
 			continue;
 		}
-		if (is_news(cluster, node))
+		if (is_better_roster(cluster, node))
 			news = node;
-		opposed = opposed || is_kept(cluster, node);
+		opposed = opposed || is_saved_member(cluster, node);
 	}
 	if (!told && news != NULL) {
-		use(cluster, json_dumps(news->roster, JSON_COMPACT));
-		see_to_links(cluster);
+		use_roster(cluster, json_dumps(news->roster, JSON_COMPACT));
+		update_links(cluster);
 	}
 	if (!told || opposed)
 		cluster->unopposed_ms = uv_now(cluster->loop);
 	else if (is_unopposed(cluster, UNOPPOSED_MS))
-		keep(cluster);
+		save_roster(cluster);
 }
 
 bool
@@ -312,7 +312,7 @@ cluster_roster_is_sure(const struct cluster *cluster)
 {
 	return shared_model(cluster->shared, NULL, NULL) != NULL ||
 	    uv_now(cluster->loop) < cluster->new_until_ms ||
-	    are_most(cluster, count_tellers(cluster, cluster->roster)) ||
+	    is_majority(cluster, count_supporters(cluster, cluster->roster)) ||
 	    is_unopposed(cluster, UNSURE_MS);
 }
 
@@ -331,7 +331,8 @@ cluster_obeys(struct cluster *cluster)
 
 /* Build the roster as JSON text.  Returns NULL if out of memory. */
 static char *
-make(struct cluster *cluster, const struct cluster_state *model, int64_t index)
+build_roster(struct cluster *cluster, const struct cluster_state *model,
+    int64_t index)
 {
 	json_t *members = json_array(), *object;
 	const struct row_node *node;
@@ -383,7 +384,7 @@ cluster_roster_tell(struct cluster *cluster, const char *node)
 }
 
 static void
-tell_all(struct cluster *cluster)
+broadcast_roster(struct cluster *cluster)
 {
 	size_t i;
 
@@ -395,7 +396,7 @@ tell_all(struct cluster *cluster)
 
 /* Dial members at newly discovered addresses too. */
 static void
-discover_again(struct cluster *cluster)
+refresh_discovery(struct cluster *cluster)
 {
 	uint64_t now_ms = uv_now(cluster->loop);
 	char problem[FINDER_TEXT_BYTES];
@@ -406,7 +407,7 @@ discover_again(struct cluster *cluster)
 	cluster->discovered_ms = now_ms;
 	while (discovery_problem(cluster->discovery, problem))
 		log_warnx("finding other nodes: %s", problem);
-	see_to_links(cluster);
+	update_links(cluster);
 }
 
 void
@@ -417,28 +418,28 @@ cluster_roster_look(struct cluster *cluster)
 	struct consensus_status status;
 	char *text;
 
-	discover_again(cluster);
+	refresh_discovery(cluster);
 	if (model == NULL)
-		look_without_log(cluster);
+		review_roster(cluster);
 	if (model == NULL || model_count(model, ROW_TABLE_NODE) == 0)
 		return;
 	consensus_status(shared->consensus, &status);
 	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
 	    status.leader_id == 0 ? "" : status.leader_address);
 	/* Compare at the old index, so that only members and leader count. */
-	text = make(cluster, model, roster_index(cluster->roster));
+	text = build_roster(cluster, model, roster_index(cluster->roster));
 	if (text == NULL || (cluster->tells && cluster->told != NULL &&
 	    strcmp(text, cluster->told) == 0)) {
 		free(text);
 		return;
 	}
 	free(text);
-	text = make(cluster, model, shared_applied(shared));
+	text = build_roster(cluster, model, shared_applied(shared));
 	if (text == NULL)
 		return;
-	use(cluster, text);
-	keep(cluster);
-	see_to_links(cluster);
+	use_roster(cluster, text);
+	save_roster(cluster);
+	update_links(cluster);
 	cluster->tells = true;
-	tell_all(cluster);
+	broadcast_roster(cluster);
 }

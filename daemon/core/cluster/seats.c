@@ -26,7 +26,7 @@ struct seats {
 };
 
 static const struct consensus_server *
-server_of(const struct seats *seats, const char *name)
+find_server(const struct seats *seats, const char *name)
 {
 	size_t i;
 
@@ -37,7 +37,7 @@ server_of(const struct seats *seats, const char *name)
 }
 
 static void
-changed(void *context, int status)
+change_done(void *context, int status)
 {
 	struct cluster *cluster = context;
 
@@ -49,7 +49,7 @@ changed(void *context, int status)
 
 /* Handle the return value of a consensus_*() call that starts a change. */
 static void
-begun(struct cluster *cluster, int error)
+check_change_started(struct cluster *cluster, int error)
 {
 	cluster->seating = error == 0;
 	if (error != 0 && error != -EBUSY)
@@ -71,7 +71,7 @@ cluster_dismiss(struct cluster *cluster, const char *node)
 }
 
 static void
-compacted(void *context, int status)
+compaction_done(void *context, int status)
 {
 	struct cluster *cluster = context;
 
@@ -84,11 +84,11 @@ compacted(void *context, int status)
  * spare is made a standby immediately.
  */
 static void
-add(struct cluster *cluster, const struct seats *seats, const char *name)
+add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 {
 	struct consensus *consensus = cluster->shared->consensus;
 	const struct known_node *node = known_find(&cluster->known, name);
-	const struct consensus_server *server = server_of(seats, name);
+	const struct consensus_server *server = find_server(seats, name);
 
 	if (node == NULL || !node->linked)
 		return;
@@ -98,19 +98,19 @@ add(struct cluster *cluster, const struct seats *seats, const char *name)
 		/* It must first abandon its own log. */
 		return;
 	else if (server != NULL)
-		begun(cluster, consensus_assign(consensus, server->id,
-		    CONSENSUS_SEAT_STANDBY, changed, cluster));
+		check_change_started(cluster, consensus_assign(consensus,
+		    server->id, CONSENSUS_SEAT_STANDBY, change_done, cluster));
 	else if (seats->server_count == 1 && !cluster->compacted)
-		begun(cluster, consensus_compact(consensus, compacted,
-		    cluster));
+		check_change_started(cluster, consensus_compact(consensus,
+		    compaction_done, cluster));
 	else
-		begun(cluster, consensus_add(consensus, node->about.server,
-		    name, changed, cluster));
+		check_change_started(cluster, consensus_add(consensus,
+		    node->about.server, name, change_done, cluster));
 }
 
 /* Log the reason once, even if the change takes several checks. */
 static void
-tell(struct cluster *cluster, const struct role_change *change)
+log_change(struct cluster *cluster, const struct role_change *change)
 {
 	if (strcmp(cluster->seating_why, change->why) == 0)
 		return;
@@ -120,34 +120,34 @@ tell(struct cluster *cluster, const struct role_change *change)
 }
 
 static void
-act(struct cluster *cluster, const struct seats *seats,
+apply_change(struct cluster *cluster, const struct seats *seats,
     const struct role_change *change)
 {
 	struct consensus *consensus = cluster->shared->consensus;
 	const char *name = seats->nodes[change->node].name;
-	const struct consensus_server *server = server_of(seats, name);
+	const struct consensus_server *server = find_server(seats, name);
 	uint64_t id = server == NULL ? 0 : server->id;
 
-	tell(cluster, change);
+	log_change(cluster, change);
 	switch (change->act) {
 	case ROLE_ACT_ADD:
-		add(cluster, seats, name);
+		add_member(cluster, seats, name);
 		break;
 	case ROLE_ACT_PROMOTE:
-		begun(cluster, consensus_assign(consensus, id,
-		    CONSENSUS_SEAT_VOTER, changed, cluster));
+		check_change_started(cluster, consensus_assign(consensus, id,
+		    CONSENSUS_SEAT_VOTER, change_done, cluster));
 		break;
 	case ROLE_ACT_DEMOTE:
-		begun(cluster, consensus_assign(consensus, id,
-		    CONSENSUS_SEAT_STANDBY, changed, cluster));
+		check_change_started(cluster, consensus_assign(consensus, id,
+		    CONSENSUS_SEAT_STANDBY, change_done, cluster));
 		break;
 	case ROLE_ACT_TRANSFER:
-		begun(cluster, consensus_transfer(consensus, id, changed,
-		    cluster));
+		check_change_started(cluster, consensus_transfer(consensus, id,
+		    change_done, cluster));
 		break;
 	case ROLE_ACT_DROP:
-		begun(cluster, consensus_remove(consensus, id, changed,
-		    cluster));
+		check_change_started(cluster, consensus_remove(consensus, id,
+		    change_done, cluster));
 		break;
 	case ROLE_ACT_KEEP:
 		break;
@@ -155,7 +155,7 @@ act(struct cluster *cluster, const struct seats *seats,
 }
 
 static enum node_member
-member_of(const struct consensus_server *server)
+get_member_kind(const struct consensus_server *server)
 {
 	if (server == NULL || server->seat == CONSENSUS_SEAT_SPARE)
 		return MEMBER_PLAIN;
@@ -165,7 +165,7 @@ member_of(const struct consensus_server *server)
 
 /* Return true if the node's version is too old for the log's feature level. */
 static bool
-cannot_read(const struct cluster *cluster, const char *name)
+is_too_old(const struct cluster *cluster, const char *name)
 {
 	const struct known_node *node = known_find(&cluster->known, name);
 
@@ -193,7 +193,7 @@ static bool
 is_barred(struct cluster *cluster, const struct seats *seats,
     const struct row_node *row, const struct consensus_server *server)
 {
-	return row->seat == SEAT_PLAIN || cannot_read(cluster, row->name) ||
+	return row->seat == SEAT_PLAIN || is_too_old(cluster, row->name) ||
 	    (row->seat == SEAT_AUTO && seats->closed && server == NULL) ||
 	    (server == NULL && cluster_epoch_is_later(cluster, row->name));
 }
@@ -217,7 +217,7 @@ silence_ms(const struct cluster *cluster, const struct consensus_server *server)
  * pause.
  */
 static void
-note_silences(struct cluster *cluster, const struct seats *seats,
+update_silences(struct cluster *cluster, const struct seats *seats,
     int64_t passed_ms)
 {
 	struct cluster_silence now[CONSENSUS_SERVERS_MAX] = { { 0 } };
@@ -236,17 +236,17 @@ note_silences(struct cluster *cluster, const struct seats *seats,
 }
 
 static void
-fill(struct cluster *cluster, const struct seats *seats,
+fill_role_node(struct cluster *cluster, const struct seats *seats,
     const struct row_node *row, struct role_node *node)
 {
-	const struct consensus_server *server = server_of(seats, row->name);
+	const struct consensus_server *server = find_server(seats, row->name);
 	int64_t since_ms = shared_time_ms(cluster->shared) - row->state_ms;
 	int64_t silent_ms = silence_ms(cluster, server);
 	bool here = strcmp(row->name, cluster->name) == 0;
 	bool silent = row->state == NODE_UP && silent_ms > 0;
 
 	*node = (struct role_node){ .name = row->name, .zone = row->zone,
-		.member = member_of(server),
+		.member = get_member_kind(server),
 		.up = row->state == NODE_UP && !silent,
 		.since_ms = silent ? silent_ms : since_ms, .silent = silent,
 		.barred = is_barred(cluster, seats, row, server),
@@ -261,7 +261,7 @@ fill(struct cluster *cluster, const struct seats *seats,
 
 /* A server that lost acknowledged entries must rejoin under a new id. */
 static void
-give_up_short(struct cluster *cluster, const struct known_node *node,
+dismiss_if_entries_lost(struct cluster *cluster, const struct known_node *node,
     const struct consensus_server *server)
 {
 	if (!server->lost_entries || node == NULL || !node->linked ||
@@ -287,7 +287,7 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
 		node = known_find(&cluster->known, server->address);
-		give_up_short(cluster, node, server);
+		dismiss_if_entries_lost(cluster, node, server);
 		if (strcmp(server->address, cluster->name) == 0 ||
 		    (model_node(model, server->address) != NULL &&
 		    (node == NULL || !node->linked ||
@@ -295,8 +295,8 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
 			continue;
 		log_info("seats of the log: %s has no use for its seat",
 		    server->address);
-		begun(cluster, consensus_remove(
-		    cluster->shared->consensus, server->id, changed,
+		check_change_started(cluster, consensus_remove(
+		    cluster->shared->consensus, server->id, change_done,
 		    cluster));
 		return true;
 	}
@@ -322,7 +322,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 		node = cluster->known.nodes[i];
 		row = model_node(model, node->name);
 		if (node->linked && node->about.has_log &&
-		    server_of(seats, node->name) == NULL && (full ||
+		    find_server(seats, node->name) == NULL && (full ||
 		    (row != NULL && (!role_is_open_to(model, row) ||
 		    only_dials(cluster, row)))))
 			send_seat(cluster, node->name, "none");
@@ -378,7 +378,7 @@ cluster_seats_hear(struct cluster *cluster, const struct drover_event *event)
 }
 
 static void
-look(struct cluster *cluster, struct seats *seats,
+review_roles(struct cluster *cluster, struct seats *seats,
     const struct cluster_state *model)
 {
 	const struct config *config = cluster->config;
@@ -393,18 +393,18 @@ look(struct cluster *cluster, struct seats *seats,
 	if (seats->nodes == NULL)
 		return;
 	for (i = 0; i < seats->count; i++)
-		fill(cluster, seats, model_at(model, ROW_TABLE_NODE, i),
-		    &seats->nodes[i]);
+		fill_role_node(cluster, seats, model_at(model, ROW_TABLE_NODE,
+		    i), &seats->nodes[i]);
 	asked.nodes = seats->nodes;
 	asked.count = seats->count;
 	change = role_next(&asked);
 	if (change.act != ROLE_ACT_KEEP)
-		act(cluster, seats, &change);
+		apply_change(cluster, seats, &change);
 	else if (change.node != ROLE_NOBODY)
 		advise_zone(cluster, seats->nodes[change.node].name,
 		    change.why);
 	else if (change.why[0] != '\0')
-		tell(cluster, &change);
+		log_change(cluster, &change);
 	dismiss_others(cluster, seats, &change);
 	advise_names(cluster, model);
 	free(seats->nodes);
@@ -428,10 +428,10 @@ cluster_seats_look(struct cluster *cluster)
 	cluster->seated_ms = now_ms;
 	seats.server_count = consensus_servers(shared->consensus,
 	    seats.servers, CONSENSUS_SERVERS_MAX);
-	note_silences(cluster, &seats, passed_ms < 2 * LOOK_MS ? passed_ms :
+	update_silences(cluster, &seats, passed_ms < 2 * LOOK_MS ? passed_ms :
 	    2 * LOOK_MS);
 	if (!cluster->seating && !remove_stale(cluster, &seats, model))
-		look(cluster, &seats, model);
+		review_roles(cluster, &seats, model);
 }
 
 /* A voter is reachable if it has recently responded to the leader. */

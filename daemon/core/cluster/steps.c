@@ -15,7 +15,7 @@
 #define GOES_ON	(-1)
 
 static void
-transferred(void *context, int status)
+transfer_done(void *context, int status)
 {
 	(void)context;
 	(void)status;
@@ -23,7 +23,8 @@ transferred(void *context, int status)
 
 /* Transfer the leadership.  The new leader reports the step as done. */
 static int
-hand_over(struct cluster *cluster, const struct row_step *step, char text[257])
+transfer_leadership(struct cluster *cluster, const struct row_step *step,
+    char text[257])
 {
 	int error;
 
@@ -31,7 +32,7 @@ hand_over(struct cluster *cluster, const struct row_step *step, char text[257])
 		snprintf(text, 257, "%s leads", cluster->name);
 		return STEP_CODE_DONE;
 	}
-	error = consensus_transfer(cluster->shared->consensus, 0, transferred,
+	error = consensus_transfer(cluster->shared->consensus, 0, transfer_done,
 	    NULL);
 	if (error == 0 || error == -EALREADY || error == -EBUSY)
 		return GOES_ON;
@@ -40,7 +41,7 @@ hand_over(struct cluster *cluster, const struct row_step *step, char text[257])
 }
 
 static const struct drover_member_row *
-member_row(struct cluster *cluster, const char *name)
+find_member_row(struct cluster *cluster, const char *name)
 {
 	const struct table_image *image = publisher_table(cluster->publisher,
 	    DROVER_TABLE_MEMBER);
@@ -60,11 +61,13 @@ member_row(struct cluster *cluster, const char *name)
  * needed, and receives both from the other members.
  */
 static int
-repair(struct cluster *cluster, const struct row_step *step, char text[257])
+repair_replica(struct cluster *cluster, const struct row_step *step,
+    char text[257])
 {
 	const struct known_node *node = known_find(&cluster->known,
 	    step->target);
-	const struct drover_member_row *row = member_row(cluster, step->target);
+	const struct drover_member_row *row = find_member_row(cluster,
+	    step->target);
 
 	if (strcmp(step->target, cluster->name) == 0) {
 		snprintf(text, 257, "it leads; let another lead first");
@@ -89,9 +92,9 @@ cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 
 	switch (step->operation) {
 	case OPERATION_LEADER_TRANSFER:
-		return hand_over(cluster, step, text);
+		return transfer_leadership(cluster, step, text);
 	case OPERATION_REPLICA_REPAIR:
-		return repair(cluster, step, text);
+		return repair_replica(cluster, step, text);
 	default:
 		snprintf(text, 257, "this drover does not know how");
 		return STEP_CODE_REFUSED;

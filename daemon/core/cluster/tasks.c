@@ -10,7 +10,7 @@
 #include "core/state/leader_tasks.h"
 
 static enum node_member
-member_of(const struct consensus_server *servers, size_t count,
+get_member_kind(const struct consensus_server *servers, size_t count,
     const char *name)
 {
 	size_t i;
@@ -24,7 +24,7 @@ member_of(const struct consensus_server *servers, size_t count,
 }
 
 static struct leader_tasks_node
-as_it_says(const char *name, const struct about *about)
+node_from_about(const char *name, const struct about *about)
 {
 	return (struct leader_tasks_node){ .name = name,
 		.address = about->address,
@@ -50,7 +50,7 @@ reported_row(const struct known_node *node)
  * yet.
  */
 static enum node_found
-found(const struct known_node *node, const struct row_node *row)
+get_observed_state(const struct known_node *node, const struct row_node *row)
 {
 	if (row != NULL && row->number != node->number)
 		return NODE_UNKNOWN;
@@ -68,7 +68,7 @@ found(const struct known_node *node, const struct row_node *row)
 
 /* Return the key to pin for a node that has none yet, and otherwise "". */
 static const char *
-key_of(const struct cluster *cluster, struct known_node *node,
+get_key_to_pin(const struct cluster *cluster, struct known_node *node,
     const struct row_node *row)
 {
 	const struct cluster_state *model = cluster->shared->model;
@@ -100,19 +100,19 @@ group_requests(const struct cluster *cluster, const char *name)
 }
 
 static struct leader_tasks_node
-describe(const struct cluster *cluster, struct known_node *node)
+describe_node(const struct cluster *cluster, struct known_node *node)
 {
 	const struct cluster_state *model = shared_model(cluster->shared, NULL,
 	    NULL);
 	const struct row_node *row = model == NULL ? NULL :
 	    model_node(model, node->name);
 	const struct drover_node_row *said = reported_row(node);
-	struct leader_tasks_node described = as_it_says(node->name,
+	struct leader_tasks_node described = node_from_about(node->name,
 	    &node->about);
 
 	described.says = node->linked;
-	described.key = key_of(cluster, node, row);
-	described.found = found(node, row);
+	described.key = get_key_to_pin(cluster, node, row);
+	described.found = get_observed_state(node, row);
 	described.reason = node->reason;
 	described.in_flight = said == NULL ? NAN : said->in_flight;
 	described.sampled_ns = said == NULL ? 0 : said->sampled;
@@ -122,7 +122,7 @@ describe(const struct cluster *cluster, struct known_node *node)
 static struct leader_tasks_node
 describe_self(const struct cluster *cluster)
 {
-	struct leader_tasks_node self = as_it_says(cluster->name,
+	struct leader_tasks_node self = node_from_about(cluster->name,
 	    &cluster->about);
 
 	self.says = true;
@@ -150,9 +150,9 @@ cluster_tasks(struct cluster *cluster)
 	    CONSENSUS_SERVERS_MAX);
 	nodes[0] = describe_self(cluster);
 	for (i = 1; i < count; i++)
-		nodes[i] = describe(cluster, cluster->known.nodes[i - 1]);
+		nodes[i] = describe_node(cluster, cluster->known.nodes[i - 1]);
 	for (i = 0; i < count; i++) {
-		nodes[i].member = member_of(servers, server_count,
+		nodes[i].member = get_member_kind(servers, server_count,
 		    nodes[i].name);
 		nodes[i].in_flight += group_requests(cluster, nodes[i].name);
 	}

@@ -19,7 +19,7 @@
 #define NEWS_MS		5000
 
 static void
-tell_findings(struct cluster *cluster, const struct known_node *node,
+send_findings(struct cluster *cluster, const struct known_node *node,
     const char *findings)
 {
 	if (findings != NULL)
@@ -72,7 +72,7 @@ link_to(const struct cluster *cluster, const struct known_node *node)
  * the other nodes and their routers use the report from before the restart.
  */
 static bool
-has_news(const struct cluster *cluster)
+is_report_ready(const struct cluster *cluster)
 {
 	return cluster->knows || (cluster->begun_ms != 0 &&
 	    uv_now(cluster->loop) >= cluster->begun_ms + NEWS_MS);
@@ -85,14 +85,14 @@ cluster_tell_all(struct cluster *cluster, struct known_node *node)
 	struct telling_link link = link_to(cluster, node);
 	struct telling_all all = { .count = 0 };
 
-	if (!node->about.has_log || !has_news(cluster))
+	if (!node->about.has_log || !is_report_ready(cluster))
 		return;
 	cluster_tell_schema(cluster, node, MESSAGE_ROWS);
 	node->told = telling_begin(&node->telling, &link,
 	    cluster->report, &all) == 0;
 	telling_all_drop(&all);
 	if (faults != NULL)
-		tell_findings(cluster, node, faults_report_whole(faults));
+		send_findings(cluster, node, faults_report_whole(faults));
 }
 
 void
@@ -116,14 +116,14 @@ cluster_tell(struct cluster *cluster, const char *findings)
 		}
 		link = link_to(cluster, node);
 		node->told = telling_step(&node->telling, &link, step) == 0;
-		tell_findings(cluster, node, findings);
+		send_findings(cluster, node, findings);
 	}
 	telling_drop(step);
 }
 
 /* Rate-limit the requests, because records already in transit also fail. */
 static void
-ask_anew(struct cluster *cluster, struct known_node *node)
+request_resend(struct cluster *cluster, struct known_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
@@ -142,7 +142,7 @@ cluster_hear_findings(struct cluster *cluster, struct known_node *node,
 	if (cluster->watch != NULL &&
 	    watch_take(cluster->watch, node->name, bytes, length,
 		cluster->sample->boottime_ns / 1000000) == -ESTALE)
-		ask_anew(cluster, node);
+		request_resend(cluster, node);
 }
 
 void
@@ -150,11 +150,11 @@ cluster_hear_rows(struct cluster *cluster, struct known_node *node,
     const void *bytes, size_t length)
 {
 	if (reported_take(&node->rows, bytes, length) != 0)
-		ask_anew(cluster, node);
+		request_resend(cluster, node);
 }
 
 static char *
-event_text(const struct drover_event *event)
+encode_event(const struct drover_event *event)
 {
 	json_t *object = json_pack("{s:I, s:i, s:s, s:s, s:s, s:s}",
 	    "time_ns", (json_int_t)event->time_ns,
@@ -180,7 +180,7 @@ cluster_tell_event(struct cluster *cluster, const struct drover_event *event,
 		if (!node->linked || strcmp(event->node, node->name) == 0 ||
 		    !(node->about.has_log ? members : node->views))
 			continue;
-		if (text == NULL && (text = event_text(event)) == NULL)
+		if (text == NULL && (text = encode_event(event)) == NULL)
 			return;
 		(void)links_offer(cluster->links, node->name, MESSAGE_EVENT,
 		    text, strlen(text));
@@ -189,7 +189,7 @@ cluster_tell_event(struct cluster *cluster, const struct drover_event *event,
 }
 
 static bool
-take_text(const json_t *object, const char *name, char *text, size_t room)
+parse_string(const json_t *object, const char *name, char *text, size_t room)
 {
 	const char *value = json_string_value(json_object_get(object, name));
 
@@ -213,11 +213,11 @@ cluster_hear_event(struct cluster *cluster, struct known_node *node,
 	    &time_ns, "severity", &severity) == 0 &&
 	    severity >= DROVER_SEVERITY_INFO &&
 	    severity <= DROVER_SEVERITY_CRITICAL &&
-	    take_text(object, "node", event.node, sizeof(event.node)) &&
-	    take_text(object, "kind", event.kind, sizeof(event.kind)) &&
-	    take_text(object, "object", event.object,
+	    parse_string(object, "node", event.node, sizeof(event.node)) &&
+	    parse_string(object, "kind", event.kind, sizeof(event.kind)) &&
+	    parse_string(object, "object", event.object,
 	    sizeof(event.object)) &&
-	    take_text(object, "text", event.text, sizeof(event.text))) {
+	    parse_string(object, "text", event.text, sizeof(event.text))) {
 		event.time_ns = time_ns;
 		event.severity = (enum drover_severity)severity;
 		/*

@@ -13,7 +13,7 @@
 #include "process/log.h"
 
 static enum drover_node_state
-state_of(int64_t found)
+to_node_state(int64_t found)
 {
 	switch (found) {
 	case NODE_DOWN:
@@ -29,7 +29,7 @@ state_of(int64_t found)
 
 /* Start watching a node, continuing from the state that the log records. */
 static void
-begin_to_watch(struct cluster *cluster, const struct row_node *row)
+start_watching(struct cluster *cluster, const struct row_node *row)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	int64_t age_ms = shared_time_ms(cluster->shared) -
@@ -48,8 +48,9 @@ begin_to_watch(struct cluster *cluster, const struct row_node *row)
 		return;
 	node->number = row->number;
 	suspicion_assume(&cluster->suspicions, node->suspicion,
-	    state_of(row->state), now_ms - (age_ms > 0 ? age_ms : 0), now_ms);
-	node->found = state_of(row->state);
+	    to_node_state(row->state), now_ms - (age_ms > 0 ? age_ms : 0),
+	    now_ms);
+	node->found = to_node_state(row->state);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    row->state_reason);
 }
@@ -59,7 +60,8 @@ begin_to_watch(struct cluster *cluster, const struct row_node *row)
  * node whose number is above the applied index may simply have joined since.
  */
 static bool
-slipped_in(const struct cluster *cluster, const struct known_node *node)
+linked_before_removal(const struct cluster *cluster,
+    const struct known_node *node)
 {
 	struct link_status status;
 
@@ -79,7 +81,8 @@ forget_removed(struct cluster *cluster, const struct cluster_state *model)
 	for (i = cluster->known.count; i-- > 0;) {
 		node = cluster->known.nodes[i];
 		if (model_node(model, node->name) != NULL ||
-		    (node->suspicion < 0 && !slipped_in(cluster, node)))
+		    (node->suspicion < 0 && !linked_before_removal(cluster,
+		    node)))
 			continue;
 		if (node->suspicion >= 0)
 			suspicion_remove(&cluster->suspicions,
@@ -103,7 +106,7 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
 		row = model_at(model, ROW_TABLE_NODE, i);
 		if (strcmp(row->name, cluster->name) != 0)
-			begin_to_watch(cluster, row);
+			start_watching(cluster, row);
 	}
 	for (i = 0; i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
@@ -116,7 +119,7 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 }
 
 static struct known_node *
-by_suspicion(const struct cluster *cluster, int suspicion)
+find_by_suspicion(const struct cluster *cluster, int suspicion)
 {
 	size_t i;
 
@@ -127,10 +130,11 @@ by_suspicion(const struct cluster *cluster, int suspicion)
 }
 
 static void
-carry_out(struct cluster *cluster, const struct suspicion_decision *decision)
+apply_decision(struct cluster *cluster,
+    const struct suspicion_decision *decision)
 {
-	struct known_node *node = by_suspicion(cluster, decision->node);
-	const struct known_node *witness = by_suspicion(cluster,
+	struct known_node *node = find_by_suspicion(cluster, decision->node);
+	const struct known_node *witness = find_by_suspicion(cluster,
 	    decision->witness);
 
 	if (node == NULL)
@@ -149,7 +153,7 @@ carry_out(struct cluster *cluster, const struct suspicion_decision *decision)
 
 /* A node is not down if its machine responds and only droverd is stalled. */
 static void
-ask_machines(struct cluster *cluster, int64_t now_ms)
+check_machines(struct cluster *cluster, int64_t now_ms)
 {
 	const struct known_node *node;
 	struct link_status status;
@@ -212,7 +216,7 @@ cluster_look(struct cluster *cluster, int64_t late_ms)
 	if (model == NULL)
 		return;
 	watch_all(cluster, model);
-	ask_machines(cluster, now_ms);
+	check_machines(cluster, now_ms);
 	for (i = 0; i < cluster->known.count; i++)
 		count_links(cluster, cluster->known.nodes[i]);
 	cluster->suspicions.tells_cut_off =
@@ -221,7 +225,7 @@ cluster_look(struct cluster *cluster, int64_t late_ms)
 	    cluster_silence_ms(cluster->config);
 	suspicion_late(&cluster->suspicions, late_ms, now_ms);
 	while (suspicion_look(&cluster->suspicions, now_ms, &decision))
-		carry_out(cluster, &decision);
+		apply_decision(cluster, &decision);
 }
 
 void

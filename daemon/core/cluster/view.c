@@ -29,7 +29,7 @@
  * Return true if the view comes from a member, as it does without a local log.
  */
 static bool
-is_told(const struct cluster *cluster)
+uses_remote_view(const struct cluster *cluster)
 {
 	return cluster_is_joined(cluster) && shared_model(
 	    cluster->shared, NULL, NULL) == NULL;
@@ -37,7 +37,7 @@ is_told(const struct cluster *cluster)
 
 /* Clear the metrics, which are stale. */
 static void
-forget_values(struct drover_node_row *row)
+clear_metrics(struct drover_node_row *row)
 {
 #define METRIC(name, unit, semantics, key, title, help)			\
 	row->name = NAN;
@@ -50,7 +50,7 @@ forget_values(struct drover_node_row *row)
  * leader, because its verdict in the shared state then applies.
  */
 static const struct known_node *
-found_here(const struct cluster *cluster, const char *name)
+local_verdict(const struct cluster *cluster, const char *name)
 {
 	const struct known_node *node = cluster->leader[0] != '\0' ? NULL :
 	    known_find(&cluster->known, name);
@@ -59,11 +59,11 @@ found_here(const struct cluster *cluster, const char *name)
 }
 
 static enum drover_node_state
-state_of(const struct cluster *cluster, const char *name)
+get_node_state(const struct cluster *cluster, const char *name)
 {
 	const struct cluster_state *model = shared_model(cluster->shared,
 	    NULL, NULL);
-	const struct known_node *here = found_here(cluster, name);
+	const struct known_node *here = local_verdict(cluster, name);
 	const struct row_node *row = model == NULL ? NULL :
 	    model_node(model, name);
 
@@ -77,14 +77,14 @@ state_of(const struct cluster *cluster, const char *name)
 }
 
 static void
-look_at_node(const struct cluster *cluster, struct drover_node_row *row)
+adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 {
-	enum drover_node_state state = state_of(cluster, row->name);
-	const struct known_node *here = found_here(cluster, row->name);
+	enum drover_node_state state = get_node_state(cluster, row->name);
+	const struct known_node *here = local_verdict(cluster, row->name);
 
 	row->state = (uint8_t)state;
 	if (state != DROVER_NODE_STATE_UP)
-		forget_values(row);
+		clear_metrics(row);
 	row_of_drain(row, cluster->shared);
 	if (here == NULL || state == DROVER_NODE_STATE_UP)
 		return;
@@ -98,7 +98,7 @@ look_at_node(const struct cluster *cluster, struct drover_node_row *row)
  * if the node is not a member.
  */
 static bool
-look_at_member(const struct cluster *cluster, struct drover_member_row *row)
+adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 {
 	const struct known_node *node = known_find(&cluster->known,
 	    row->name);
@@ -156,7 +156,7 @@ node_of(enum drover_core_table table, const void *row)
 
 /* Router rows describe activity, which ends when their node is down. */
 static bool
-is_of_router(enum drover_core_table table)
+is_router_table(enum drover_core_table table)
 {
 	switch (table) {
 #define OF_ROUTER(name, NAME)	case DROVER_TABLE_##NAME:
@@ -169,31 +169,31 @@ is_of_router(enum drover_core_table table)
 }
 
 static void
-look_at_backend(const struct cluster *cluster,
+adjust_backend(const struct cluster *cluster,
     struct drover_backend_row *row)
 {
 	row_of_curb(row, cluster->shared);
-	if (state_of(cluster, row->node) == DROVER_NODE_STATE_DOWN)
+	if (get_node_state(cluster, row->node) == DROVER_NODE_STATE_DOWN)
 		row->state = DROVER_BACKEND_STATE_UNKNOWN;
 }
 
 /* Keep the backends and models of a down node, to show what it served. */
 static bool
-look(void *context, enum drover_core_table table, void *row)
+filter_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct cluster *cluster = context;
 
 	switch (table) {
 	case DROVER_TABLE_NODE:
-		look_at_node(cluster, row);
+		adjust_node(cluster, row);
 		return true;
 	case DROVER_TABLE_MEMBER:
-		return look_at_member(cluster, row);
+		return adjust_member(cluster, row);
 	case DROVER_TABLE_BACKEND:
-		look_at_backend(cluster, row);
+		adjust_backend(cluster, row);
 		return true;
 	default:
-		return !is_of_router(table) || state_of(cluster,
+		return !is_router_table(table) || get_node_state(cluster,
 		    node_of(table, row)) != DROVER_NODE_STATE_DOWN;
 	}
 }
@@ -206,17 +206,17 @@ struct reported_rows {
 
 /* Drop rows about other nodes, which would let the sender redirect requests. */
 static bool
-look_at_reported(void *context, enum drover_core_table table, void *row)
+filter_reported_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct reported_rows *reported = context;
 
 	return strcmp(node_of(table, row), reported->node) == 0 &&
-	    look((void *)(uintptr_t)reported->cluster, table, row);
+	    filter_row((void *)(uintptr_t)reported->cluster, table, row);
 }
 
 /* Add a row for a node that has not reported since this core started. */
 static int
-name_silent(struct cluster *cluster, const struct row_node *node)
+add_silent_node(struct cluster *cluster, const struct row_node *node)
 {
 	struct table_image *image = publisher_table(
 	    cluster->publisher, DROVER_TABLE_NODE);
@@ -226,13 +226,13 @@ name_silent(struct cluster *cluster, const struct row_node *node)
 	snprintf(row.name, sizeof(row.name), "%.63s", node->name);
 	snprintf(row.address, sizeof(row.address), "%.63s", node->address);
 	snprintf(row.version, sizeof(row.version), "%.23s", node->version);
-	look_at_node(cluster, &row);
-	forget_values(&row);
+	adjust_node(cluster, &row);
+	clear_metrics(&row);
 	return table_image_name(image, row.name, &row, NULL);
 }
 
 static bool
-has_said(const struct cluster *cluster, const char *name)
+has_reported(const struct cluster *cluster, const char *name)
 {
 	const struct known_node *node = known_find(&cluster->known, name);
 
@@ -256,13 +256,13 @@ merge_reported(struct cluster *cluster)
 		node = cluster->known.nodes[i];
 		reported = (struct reported_rows){ cluster, node->name };
 		error = merge_add(cluster->publisher, node->name,
-		    &node->rows.rows, look_at_reported, &reported);
+		    &node->rows.rows, filter_reported_row, &reported);
 	}
 	for (i = 0; error == 0 && model != NULL &&
 	    i < model_count(model, ROW_TABLE_NODE); i++) {
 		row = model_at(model, ROW_TABLE_NODE, i);
-		if (!has_said(cluster, row->name))
-			error = name_silent(cluster, row);
+		if (!has_reported(cluster, row->name))
+			error = add_silent_node(cluster, row);
 	}
 	return error;
 }
@@ -271,7 +271,7 @@ merge_reported(struct cluster *cluster)
  * Mark a row's state as unknown, because no member supplies the view any more.
  */
 static void
-look_at_untold(enum drover_core_table table, void *row)
+mark_stale(enum drover_core_table table, void *row)
 {
 	struct drover_node_row *node = row;
 	struct drover_backend_row *backend = row;
@@ -279,7 +279,7 @@ look_at_untold(enum drover_core_table table, void *row)
 
 	if (table == DROVER_TABLE_NODE) {
 		node->state = DROVER_NODE_STATE_UNKNOWN;
-		forget_values(node);
+		clear_metrics(node);
 	} else if (table == DROVER_TABLE_BACKEND) {
 		backend->state = DROVER_BACKEND_STATE_UNKNOWN;
 	} else if (table == DROVER_TABLE_MEMBER) {
@@ -295,13 +295,13 @@ look_at_untold(enum drover_core_table table, void *row)
  * ones are newer.
  */
 static bool
-look_at_told(void *context, enum drover_core_table table, void *row)
+filter_view_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct cluster *cluster = context;
 
 	if (cluster->viewing[0] == '\0') {
-		look_at_untold(table, row);
-		if (is_of_router(table))
+		mark_stale(table, row);
+		if (is_router_table(table))
 			return false;
 	}
 	return strcmp(node_of(table, row), cluster->name) != 0;
@@ -312,7 +312,7 @@ look_at_told(void *context, enum drover_core_table table, void *row)
  * with the given name.  Returns NULL if there is none yet.
  */
 static const void *
-shown_elsewhere(const struct cluster *cluster, enum drover_core_table id,
+find_own_row_in_view(const struct cluster *cluster, enum drover_core_table id,
     const char *backend)
 {
 	const struct flight_table *table = &cluster->whole.rows.tables[id];
@@ -331,11 +331,12 @@ shown_elsewhere(const struct cluster *cluster, enum drover_core_table id,
 }
 
 static void
-look_at_own_backend(const struct cluster *cluster,
+adjust_own_backend(const struct cluster *cluster,
     struct drover_backend_row *row)
 {
-	const struct drover_backend_row *shown = is_told(cluster) ?
-	    shown_elsewhere(cluster, DROVER_TABLE_BACKEND, row->name) : NULL;
+	const struct drover_backend_row *shown = uses_remote_view(cluster) ?
+	    find_own_row_in_view(cluster, DROVER_TABLE_BACKEND, row->name) :
+	    NULL;
 
 	row_of_curb(row, cluster->shared);
 	if (shown == NULL)
@@ -349,7 +350,7 @@ look_at_own_backend(const struct cluster *cluster,
  * A node that was removed from the cluster keeps the row, to show the removal.
  */
 static bool
-look_at_own_member(struct cluster *cluster, struct drover_member_row *row)
+adjust_own_member(struct cluster *cluster, struct drover_member_row *row)
 {
 	row->certificate = cluster->expires_s * INT64_C(1000000000);
 	replicas_note(cluster->replicas, row->chain_index,
@@ -363,23 +364,23 @@ look_at_own_member(struct cluster *cluster, struct drover_member_row *row)
 
 /* Complete this node's rows.  Only the members know whether it is drained. */
 static bool
-look_at_own(void *context, enum drover_core_table table, void *row)
+filter_own_row(void *context, enum drover_core_table table, void *row)
 {
 	struct cluster *cluster = context;
 	const struct drover_node_row *shown;
 	struct drover_node_row *own = row;
 
 	if (table == DROVER_TABLE_MEMBER)
-		return look_at_own_member(cluster, row);
+		return adjust_own_member(cluster, row);
 	if (table == DROVER_TABLE_BACKEND)
-		look_at_own_backend(cluster, row);
+		adjust_own_backend(cluster, row);
 	if (table == DROVER_TABLE_NODE && cluster->removed &&
 	    own->severity < DROVER_SEVERITY_MAJOR)
 		own->severity = DROVER_SEVERITY_MAJOR;
-	if (table != DROVER_TABLE_NODE || !is_told(cluster))
+	if (table != DROVER_TABLE_NODE || !uses_remote_view(cluster))
 		return true;
 	own->role = DROVER_MEMBER_KIND_PLAIN;
-	shown = shown_elsewhere(cluster, DROVER_TABLE_NODE, "");
+	shown = find_own_row_in_view(cluster, DROVER_TABLE_NODE, "");
 	if (shown == NULL)
 		return true;
 	own->state = shown->state == DROVER_NODE_STATE_DRAIN ?
@@ -404,7 +405,7 @@ look_at_own(void *context, enum drover_core_table table, void *row)
  * Return true if a full view is partly received and the rest is expected soon.
  */
 static bool
-is_half_told(const struct cluster *cluster)
+is_view_partial(const struct cluster *cluster)
 {
 	return cluster->whole.partial && cluster->viewing[0] != '\0' &&
 	    (int64_t)uv_now(cluster->loop) - cluster->viewed_ms <
@@ -417,24 +418,26 @@ cluster_merge(struct cluster *cluster)
 	int error;
 
 	/* Keep the published rows until the new view is complete. */
-	if (cluster->shown && is_told(cluster) && is_half_told(cluster))
+	if (cluster->shown && uses_remote_view(cluster) &&
+	    is_view_partial(cluster))
 		return 0;
 	merge_begin(cluster->publisher);
 	error = merge_add(cluster->publisher, cluster->name,
-	    &cluster->report->now, look_at_own, cluster);
+	    &cluster->report->now, filter_own_row, cluster);
 	if (error == 0 && cluster_is_joined(cluster))
-		error = is_told(cluster) ? merge_add(cluster->publisher, "",
-		    &cluster->whole.rows, look_at_told, cluster) :
+		error = uses_remote_view(cluster) ?
+		    merge_add(cluster->publisher, "",
+		    &cluster->whole.rows, filter_view_row, cluster) :
 		    merge_reported(cluster);
 	merge_end(cluster->publisher);
-	if (error == 0 && is_told(cluster))
+	if (error == 0 && uses_remote_view(cluster))
 		error = merge_shared(cluster->publisher, &cluster->whole.rows);
 	return error;
 }
 
 /* Send queued parts of a full view without waiting for the next interval. */
 static void
-tell_waiting(struct cluster *cluster)
+send_queued_parts(struct cluster *cluster)
 {
 	struct telling_link link;
 	struct known_node *node;
@@ -460,7 +463,7 @@ cluster_view_tell(struct cluster *cluster)
 	bool taken = false;
 	size_t i;
 
-	tell_waiting(cluster);
+	send_queued_parts(cluster);
 	if (cluster->views++ % (1 + cluster->known.count / VIEW_NODES) != 0)
 		return;
 	for (i = 0; i < cluster->known.count; i++) {
@@ -490,7 +493,7 @@ cluster_hear_view_want(struct cluster *cluster, struct known_node *node,
     const char *word)
 {
 	/* A node that receives its own view from a member does not relay it. */
-	node->views = strcmp(word, "1") == 0 && !is_told(cluster);
+	node->views = strcmp(word, "1") == 0 && !uses_remote_view(cluster);
 	node->viewed = false;
 	telling_clear(&node->viewing);
 }
@@ -533,7 +536,7 @@ cluster_view_meet(struct cluster *cluster, const char *name)
 
 /* Choose the leader, or the next member after the one that sent nothing. */
 static const struct known_node *
-choose(const struct cluster *cluster, const char *former)
+choose_view_source(const struct cluster *cluster, const char *former)
 {
 	const struct known_node *node = known_find(&cluster->known,
 	    cluster->leader), *first = NULL;
@@ -560,7 +563,7 @@ cluster_view_look(struct cluster *cluster)
 	const struct known_node *node = known_find(&cluster->known,
 	    cluster->viewing);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
-	bool told = is_told(cluster);
+	bool told = uses_remote_view(cluster);
 
 	if (told && node != NULL && node->linked &&
 	    cluster_is_member(cluster, node) &&
@@ -568,7 +571,7 @@ cluster_view_look(struct cluster *cluster)
 		return;
 	if (node != NULL)
 		want_view(cluster, node->name, "0");
-	node = told ? choose(cluster, cluster->viewing) : NULL;
+	node = told ? choose_view_source(cluster, cluster->viewing) : NULL;
 	snprintf(cluster->viewing, sizeof(cluster->viewing), "%s",
 	    node == NULL ? "" : node->name);
 	cluster->viewed_ms = now_ms;
