@@ -163,7 +163,7 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 
 	if (node == NULL || node->number == 0 ||
 	    model_cluster(model) == NULL) {
-		snprintf(detail, TLS_DETAIL_BYTES, "%s is in no cluster",
+		snprintf(detail, TLS_DETAIL_BYTES, "%s is not in a cluster",
 		    shared->node);
 		return -ENOENT;
 	}
@@ -196,13 +196,14 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	int error;
 
-	snprintf(text, API_OPEN_BYTES, "this node is in no cluster");
+	snprintf(text, API_OPEN_BYTES, "this node is not in a cluster");
 	if (!cluster_is_joined(cluster) || cluster->shared->model == NULL)
 		return REPLY_NO_CLUSTER;
 	lost = find_incompatible_node(cluster);
 	if (lost != NULL) {
-		snprintf(text, API_OPEN_BYTES, "%.64s has to be upgraded and "
-		    "started first, or removed", lost->name);
+		snprintf(text, API_OPEN_BYTES,
+		    "%.64s must first be upgraded and started, or removed",
+		    lost->name);
 		return REPLY_LEVEL_TOO_LOW;
 	}
 	text[0] = '\0';
@@ -222,7 +223,7 @@ cluster_authority_renew(struct cluster *cluster, enum api_rekey how,
 		return REPLY_FAILED;
 	}
 	event_emit(cluster->sink, EVENT_AUTHORITY_CHANGE, "cluster/authority",
-	    "another one signs for the nodes from now on");
+	    "a new certificate authority now signs node certificates");
 	cluster_certificate_use(cluster);
 	return REPLY_OK;
 }
@@ -255,7 +256,8 @@ revocation_done(void *context, const struct rules_result *result)
 {
 	(void)context;
 	if (!reply_is_done(result->reply))
-		log_warnx("an invitation of the former authority: %s",
+		log_warnx("cannot revoke an invitation of the former "
+		    "certificate authority: %s",
 		    reply_find(result->reply)->text);
 }
 
@@ -280,7 +282,7 @@ revoke_stale_invitations(struct cluster *cluster)
 		    shared_applied(shared), id);
 		(void)entry_add_target(&entry, id);
 		(void)entry_add_text(&entry, ARGUMENT_REASON,
-		    "another authority signs for the nodes");
+		    "the certificate authority was replaced");
 		shared_propose_own(shared, cluster->name, &entry,
 		    revocation_done, NULL);
 	}
@@ -311,5 +313,6 @@ cluster_authority_look(struct cluster *cluster)
 	revoke_stale_invitations(cluster);
 	if (is_renewal_due(cluster) && cluster_authority_renew(cluster,
 	    API_REKEY_DUE, text) != REPLY_OK)
-		log_warnx("another authority: %s", text);
+		log_warnx("cannot create a new certificate authority: %s",
+		    text);
 }

@@ -92,7 +92,8 @@ cluster_certificate_use(struct cluster *cluster)
 	mark_path(cluster->shared, "cluster", directory);
 	if (authority_node(directory, &self, detail) != 0 ||
 	    links_renew(cluster->links, detail) != 0) {
-		report_failure(cluster, "the new certificate", detail);
+		report_failure(cluster, "cannot load the new certificate",
+		    detail);
 		return;
 	}
 	cluster->identity = self.identity;
@@ -130,7 +131,8 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 	if (reply == REPLY_OK &&
 	    passed_answer_decode(bytes, length, &answer) == 0)
 		reply = (enum reply)answer.reply;
-	report_failure(cluster, "no new certificate", reply_find(reply)->text);
+	report_failure(cluster, "cannot renew the certificate",
+	    reply_find(reply)->text);
 }
 
 static void
@@ -154,7 +156,8 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	authority = cluster_authority_later(cluster) == NULL ? NULL :
 	    get_response_string(bytes, length, "authority");
 	if (authority_renewed(path, certificate, authority, detail) != 0) {
-		report_failure(cluster, "the new certificate", detail);
+		report_failure(cluster, "cannot install the new certificate",
+		    detail);
 	} else {
 		/* The key of the former authority is no longer of use. */
 		if (authority != NULL)
@@ -201,7 +204,8 @@ request_certificate(struct cluster *cluster)
 		whom = cluster_authority_holder(cluster);
 	mark_path(cluster->shared, "cluster", path);
 	if (authority_request(path, request, detail) != 0) {
-		report_failure(cluster, "asking for a certificate", detail);
+		report_failure(cluster, "cannot create a certificate request",
+		    detail);
 		return;
 	}
 	body = json_pack("{s:s}", "request", request);
@@ -228,7 +232,8 @@ handle_key(void *context, enum reply reply, const void *bytes, size_t length)
 	error = authority_install_key(path, key, detail);
 	/* The node that answered may still have the former key. */
 	if (error != 0 && error != -EKEYREJECTED)
-		report_failure(cluster, "the key of the authority", detail);
+		report_failure(cluster,
+		    "cannot install the certificate authority key", detail);
 	if (error == 0) {
 		cluster_members_prove(cluster);
 		cluster_authority_tell_all(cluster);
@@ -276,7 +281,8 @@ renew_certificate(struct cluster *cluster)
 	    shared_model(cluster->shared, NULL, NULL) == NULL)
 		request_certificate(cluster);
 	else if (cluster_certify_self(cluster->shared, detail) != 0)
-		report_failure(cluster, "the new certificate", detail);
+		report_failure(cluster, "cannot sign a new certificate",
+		    detail);
 	else
 		cluster_certificate_use(cluster);
 }

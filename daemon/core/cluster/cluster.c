@@ -26,7 +26,7 @@ cluster_begin_anew(struct cluster *cluster, const char *why)
 		return;
 	cluster->anew = true;
 	cluster->ends_ms = uv_now(cluster->loop) + ANSWERED_MS_MAX;
-	log_info("the core begins anew: %s", why);
+	log_info("restarting the core: %s", why);
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, why);
 	cluster->end(cluster->context);
 }
@@ -62,8 +62,9 @@ admit_peer(void *context, const struct identity *identity,
 		return cluster_roster_has(cluster, identity);
 	row = model_node(model, identity->node);
 	if (row != NULL && row->number == (int64_t)identity->number) {
-		snprintf(detail, LINKS_DETAIL_BYTES, "%.64s proves another "
-		    "key than it is known by", identity->node);
+		snprintf(detail, LINKS_DETAIL_BYTES,
+		    "%.64s presented a key that differs from its pinned key",
+		    identity->node);
 		return model_pin_is(model, identity->node, identity->key);
 	}
 	if ((int64_t)identity->number > shared_applied(shared)) {
@@ -106,7 +107,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 
 	(void)server;
 	if (node == NULL || about_read(&node->about, hello) != 0) {
-		links_drop(cluster->links, name, "it says nothing of itself");
+		links_drop(cluster->links, name, "invalid node description");
 		return;
 	}
 	reported_begin(&node->rows);
@@ -154,7 +155,7 @@ handle_link_down(void *context, const char *name, const char *why)
 	struct cluster *cluster = context;
 	struct known_node *node = known_find(&cluster->known, name);
 
-	log_info("the link with %s ended: %s", name, why);
+	log_info("link to %s closed: %s", name, why);
 	/* The entry of a removed node has already been deleted. */
 	if (node != NULL)
 		unlink_node(cluster, node, why);
@@ -178,7 +179,7 @@ static void
 handle_link_refused(void *context, const char *address, const char *why)
 {
 	(void)context;
-	log_debug("%s was not let in: %s", address, why);
+	log_debug("connection from %s refused: %s", address, why);
 }
 
 /*
@@ -194,7 +195,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 	    sizeof(node->failed) - 1) == 0)
 		return;
 	snprintf(node->failed, sizeof(node->failed), "%s", why);
-	log_info("no link with %s: %s", name, why);
+	log_info("cannot link to %s: %s", name, why);
 }
 
 /* Handle a text message.  These are short and are not NUL-terminated. */
@@ -356,7 +357,7 @@ start_links(struct cluster *cluster, const char *directory,
 
 	cluster_members_prove(cluster);
 	hello = about_write(&cluster->about);
-	snprintf(detail, LINKS_DETAIL_BYTES, "no memory");
+	snprintf(detail, LINKS_DETAIL_BYTES, "out of memory");
 	options.hello = hello;
 	error = hello == NULL ? -ENOMEM :
 	    links_start(&cluster->links, &options, detail);
@@ -431,12 +432,12 @@ start_networking(struct cluster *cluster, const char *directory)
 	cluster_address(cluster, cluster->about.address,
 	    sizeof(cluster->about.address));
 
-	snprintf(detail, sizeof(detail), "the id of this server: %s",
+	snprintf(detail, sizeof(detail), "cannot get the Raft server id: %s",
 	    strerror(-error));
 	if (error == 0)
 		error = start_links(cluster, directory, detail);
 	if (error != 0) {
-		log_warnx("links with other nodes: %s", detail);
+		log_warnx("cannot start cluster links: %s", detail);
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
 		    "node/cluster", "%.78s", detail);
 	}
@@ -477,7 +478,8 @@ cluster_start(struct cluster *cluster)
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {
 		if (!mark_is_there(cluster->shared, MARK_YIELDED))
 			mark_clear(cluster->shared, MARK_AUTHORITY);
-		if (shared_forget(cluster->shared, "no seat in the log") == 0)
+		if (shared_forget(cluster->shared,
+		    "no longer a Raft member") == 0)
 			mark_clear(cluster->shared, MARK_YIELDED);
 	}
 	describe_self(cluster);
@@ -515,7 +517,7 @@ cluster_say_goodbye(struct cluster *cluster)
 			continue;
 		cluster_tell_farewell(cluster, node);
 		links_drop(cluster->links, node->name, cluster->anew ?
-		    "its core begins anew" : CLUSTER_GOODBYE);
+		    "its core is restarting" : CLUSTER_GOODBYE);
 	}
 }
 

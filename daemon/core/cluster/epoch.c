@@ -129,8 +129,8 @@ yield_to_epoch(struct cluster *cluster, const char *name,
 {
 	if (cluster->anew || cluster->shared->phase == SHARED_OPENING)
 		return;
-	log_warnx("%s has the log of the cluster as it was recovered: this "
-	    "node gives up its own", name);
+	log_warnx("%s has the recovered cluster log; abandoning the local log",
+	    name);
 	if (mark_set(cluster->shared, MARK_YIELDED) == 0 &&
 	    cluster_leave_seat(cluster))
 		(void)save_epoch(cluster, later);
@@ -222,10 +222,9 @@ static void
 warn_foreign_epoch(struct known_node *node)
 {
 	if (!node->defied)
-		log_warnx("%s has the log of a node that was removed, and "
-		    "wants this one to give up its own, which it keeps: "
-		    "remove %s, and have it join again", node->name,
-		    node->name);
+		log_warnx("%s has the log of a removed node and asked this "
+		    "node to abandon its log; keeping the local log; remove %s "
+		    "and join it again", node->name, node->name);
 	node->defied = true;
 }
 
@@ -238,7 +237,7 @@ cluster_epoch_hear(struct cluster *cluster, struct known_node *node,
 	if (strncmp(word, EPOCH, strlen(EPOCH)) == 0) {
 		if (order > 0 && save_epoch(cluster, &node->about))
 			cluster_begin_anew(cluster,
-			    "its log is that of a recovered cluster");
+			    "adopting the epoch of the recovered cluster");
 		return true;
 	}
 	if (order > 0 && strcmp(word, "none") == 0)

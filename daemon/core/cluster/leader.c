@@ -91,12 +91,12 @@ describe_quorum(const struct cluster *cluster, char text[257])
 	count_voters(cluster, &heard, &voters);
 	/* The voters are unknown unless the log is running. */
 	if (voters == 0)
-		snprintf(text, 257, "no member is heard%s%.90s",
+		snprintf(text, 257, "no member reachable%s%.90s",
 		    why[0] != '\0' ? ": " : "", why);
 	else
-		snprintf(text, 257, "%d of %d voters are heard, %d are "
-		    "needed%s%.70s", heard, voters, voters / 2 + 1,
-		    why[0] != '\0' ? ": " : "", why);
+		snprintf(text, 257,
+		    "%d of %d voters reachable, %d needed%s%.70s", heard,
+		    voters, voters / 2 + 1, why[0] != '\0' ? ": " : "", why);
 }
 
 void
@@ -141,8 +141,8 @@ report_leader(struct cluster *cluster)
 	snprintf(object, sizeof(object), "node/%.64s", cluster->leader);
 	if (cluster->led[0] != '\0' || cluster->leaderless)
 		event_emit(cluster->applied_sink, EVENT_LEADER_CHANGE,
-		    object, "it leads, after %s", cluster->led[0] != '\0' ?
-		    cluster->led : "nobody");
+		    object, "elected leader (previous: %s)",
+		    cluster->led[0] != '\0' ? cluster->led : "none");
 	memcpy(cluster->led, cluster->leader, sizeof(cluster->led));
 	cluster->leaderless = false;
 }
@@ -156,7 +156,7 @@ report_cut_off(struct cluster *cluster)
 	/* A removal has already been reported. */
 	if (!cluster->removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
-		    "node/cluster", "no member is heard%s%.90s",
+		    "node/cluster", "no member reachable%s%.90s",
 		    why[0] != '\0' ? ": " : "", why);
 }
 

@@ -38,7 +38,7 @@ proposal_done(void *context, const struct rules_result *result)
 {
 	(void)context;
 	if (!reply_is_done(result->reply))
-		log_debug("what a member repaired: %s",
+		log_debug("cannot record a member's repair: %s",
 		    reply_find(result->reply)->text);
 }
 

@@ -71,7 +71,7 @@ listen_again(struct cluster *cluster)
 	snprintf(cluster->listening, sizeof(cluster->listening), "%s",
 	    address);
 	if (links_listen(cluster->links, address, detail) != 0)
-		log_warnx("links with other nodes: %s", detail);
+		log_warnx("cannot listen for cluster links: %s", detail);
 }
 
 /*
@@ -102,7 +102,7 @@ cluster_outer_look(struct cluster *cluster)
 		cluster_address(cluster, address, sizeof(address));
 	if (!has_moved(cluster, address))
 		return;
-	log_info("this node is reached at %s", address);
+	log_info("address of this node changed to %s", address);
 	snprintf(cluster->about.address, sizeof(cluster->about.address),
 	    "%s", address);
 	listen_again(cluster);

@@ -16,7 +16,7 @@
 
 /* The extra 1024 bytes are for the request number and the header. */
 _Static_assert(PASSED_ANSWER_BYTES_MAX + 1024 <= LINK_PAYLOAD_BYTES_MAX,
-    "a frame takes an answer");
+    "a response must fit in one frame");
 
 struct cluster_request {
 	struct cluster_request	*next;

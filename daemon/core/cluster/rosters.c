@@ -57,8 +57,8 @@ cluster_discover(struct cluster *cluster)
 	error = discovery_start(&cluster->discovery, cluster->loop,
 	    &options);
 	if (error != 0)
-		log_warnx("cluster.seeds and cluster.stun: %s",
-		    strerror(-error));
+		log_warnx("cannot start discovery (cluster.seeds, "
+		    "cluster.stun): %s", strerror(-error));
 }
 
 /* Dial a member at its announced addresses first, then at discovered ones. */
@@ -85,7 +85,7 @@ dial_member(struct cluster *cluster, const char *name)
 		addresses[count++] = found[i];
 	if (count > 0 && links_want(cluster->links, name, addresses,
 	    count) != 0)
-		log_warnx("%s cannot be dialed at %s", name, addresses[0]);
+		log_warnx("cannot dial %s at %s", name, addresses[0]);
 }
 
 static void
@@ -120,7 +120,7 @@ drop_former_members(struct cluster *cluster)
 		links_unwant(cluster->links, node->name);
 		if (!cluster->about.has_log && node->linked)
 			links_drop(cluster->links, node->name,
-			    "it is no member of the log any more");
+			    "no longer a Raft member");
 	}
 }
 
@@ -158,7 +158,7 @@ save_roster(struct cluster *cluster)
 	if (json_equal(cluster->kept, cluster->roster))
 		return;
 	if (mark_write(cluster->shared, ROSTER, cluster->told) != 0)
-		log_warnx("%s cannot be written", ROSTER);
+		log_warnx("cannot write %s", ROSTER);
 	json_decref(cluster->kept);
 	cluster->kept = json_incref(cluster->roster);
 }
@@ -322,8 +322,8 @@ cluster_obeys(struct cluster *cluster)
 	bool sure = cluster_roster_is_sure(cluster);
 
 	if (!sure && !cluster->waits)
-		log_info("the leader wants something of this node, which waits "
-		    "until most members that it knew agree, or for %d minutes",
+		log_info("deferring the leader's request until most previously "
+		    "known members agree, or for up to %d minutes",
 		    UNSURE_MS / 60000);
 	cluster->waits = !sure;
 	return sure;
@@ -406,7 +406,7 @@ refresh_discovery(struct cluster *cluster)
 		return;
 	cluster->discovered_ms = now_ms;
 	while (discovery_problem(cluster->discovery, problem))
-		log_warnx("finding other nodes: %s", problem);
+		log_warnx("node discovery: %s", problem);
 	update_links(cluster);
 }
 

@@ -43,7 +43,7 @@ change_done(void *context, int status)
 
 	cluster->seating = false;
 	if (status != 0 && status != -ECANCELED)
-		log_info("the seats of the log stay as they are: %s",
+		log_info("Raft role change failed: %s",
 		    strerror(-status));
 }
 
@@ -53,7 +53,7 @@ check_change_started(struct cluster *cluster, int error)
 {
 	cluster->seating = error == 0;
 	if (error != 0 && error != -EBUSY)
-		log_warnx("the seats of the log cannot be changed: %s",
+		log_warnx("cannot change Raft roles: %s",
 		    strerror(-error));
 }
 
@@ -116,7 +116,7 @@ log_change(struct cluster *cluster, const struct role_change *change)
 		return;
 	snprintf(cluster->seating_why, sizeof(cluster->seating_why), "%s",
 	    change->why);
-	log_info("seats of the log: %s", change->why);
+	log_info("Raft roles: %s", change->why);
 }
 
 static void
@@ -267,8 +267,8 @@ dismiss_if_entries_lost(struct cluster *cluster, const struct known_node *node,
 	if (!server->lost_entries || node == NULL || !node->linked ||
 	    node->about.server != server->id)
 		return;
-	log_warnx("%s has lost entries that it had acknowledged: it is to "
-	    "give up its log", server->address);
+	log_warnx("%s has lost entries that it had acknowledged; ordering it "
+	    "to abandon its log", server->address);
 	cluster_dismiss(cluster, server->address);
 }
 
@@ -293,7 +293,7 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
 		    (node == NULL || !node->linked ||
 		    node->about.server == server->id)))
 			continue;
-		log_info("seats of the log: %s has no use for its seat",
+		log_info("Raft roles: removing stale server %s",
 		    server->address);
 		check_change_started(cluster, consensus_remove(
 		    cluster->shared->consensus, server->id, change_done,
@@ -472,7 +472,7 @@ cluster_leave_seat(struct cluster *cluster)
 		return false;
 	mark_clear(shared, MARK_SEAT);
 	cluster_begin_anew(cluster,
-	    "this node has the log of the cluster no more");
+	    "this node is no longer a Raft member");
 	return true;
 }
 
@@ -506,7 +506,7 @@ cluster_hear_seat(struct cluster *cluster, const struct known_node *node,
 		if (cluster_epoch_follow(cluster, node) &&
 		    mark_set(cluster->shared, MARK_SEAT) == 0)
 			cluster_begin_anew(cluster,
-			    "this node gets the log of the cluster");
+			    "this node is becoming a Raft member");
 	} else if (strcmp(word, "none") == 0 && has_log &&
 	    !is_led_by_another(cluster, node->name)) {
 		(void)cluster_leave_seat(cluster);

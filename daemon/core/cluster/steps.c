@@ -29,14 +29,14 @@ transfer_leadership(struct cluster *cluster, const struct row_step *step,
 	int error;
 
 	if (strcmp(step->target, cluster->name) != 0) {
-		snprintf(text, 257, "%s leads", cluster->name);
+		snprintf(text, 257, "%s is the leader", cluster->name);
 		return STEP_CODE_DONE;
 	}
 	error = consensus_transfer(cluster->shared->consensus, 0, transfer_done,
 	    NULL);
 	if (error == 0 || error == -EALREADY || error == -EBUSY)
 		return GOES_ON;
-	snprintf(text, 257, "nobody else can lead: %s", strerror(-error));
+	snprintf(text, 257, "cannot transfer leadership: %s", strerror(-error));
 	return STEP_CODE_NOT_NOW;
 }
 
@@ -70,7 +70,8 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 	    step->target);
 
 	if (strcmp(step->target, cluster->name) == 0) {
-		snprintf(text, 257, "it leads; let another lead first");
+		snprintf(text, 257,
+		    "the node is the leader; transfer leadership first");
 		return STEP_CODE_REFUSED;
 	}
 	if (node == NULL || !node->linked)
@@ -80,8 +81,9 @@ repair_replica(struct cluster *cluster, const struct row_step *step,
 		return GOES_ON;
 	}
 	snprintf(text, 257, node->about.has_log ?
-	    "its state is that of the others" :
-	    "it gave up its state, and takes that of the others");
+	    "its state matches the other members" :
+	    "it abandoned its state and will resynchronize from the other "
+	    "members");
 	return STEP_CODE_DONE;
 }
 
@@ -96,7 +98,8 @@ cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	case OPERATION_REPLICA_REPAIR:
 		return repair_replica(cluster, step, text);
 	default:
-		snprintf(text, 257, "this drover does not know how");
+		snprintf(text, 257,
+		    "this version of drover does not support the operation");
 		return STEP_CODE_REFUSED;
 	}
 }

@@ -71,7 +71,7 @@ cluster_hear_usual(struct cluster *cluster, const struct known_node *node,
 		error = usual_file_write(unusual->state_directory, node->name,
 		    USUAL_FILE_KEPT, bytes, length);
 		if (error != 0)
-			log_warnx("what is usual for %s is not kept: %s",
+			log_warnx("cannot save the baselines of %s: %s",
 			    node->name, strerror(-error));
 	}
 }

@@ -119,7 +119,7 @@ adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 		row->leader[0] = '\0';
 		snprintf(row->problem, sizeof(row->problem), "%.127s",
 		    node->reason[0] != '\0' ? node->reason :
-		    "there is no link with it");
+		    "no link to this node");
 	}
 	row->diverged = replicas_differ(cluster->replicas, row->name,
 	    row->chain_index, row->chain);
@@ -286,7 +286,7 @@ mark_stale(enum drover_core_table table, void *row)
 		member->role = DROVER_MEMBER_ROLE_STOPPED;
 		member->leader[0] = '\0';
 		snprintf(member->problem, sizeof(member->problem),
-		    "there is no link with any member");
+		    "no link to any member");
 	}
 }
 

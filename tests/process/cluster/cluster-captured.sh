@@ -47,8 +47,8 @@ run_node n2
 await_leader n1
 run_node n4
 await 60 "n4 wants them to give up their log" \
-    grep -q 'n4 has the log of a node that was removed' \
+    grep -q 'n4 has the log of a removed node' \
     "$work/n1.log" "$work/n2.log"
-! grep 'gives up its own' "$work"/n[12].log || fail "a good log is lost"
+! grep 'abandoning the local log' "$work"/n[12].log || fail "a good log is lost"
 ctl n1 note n2 "as ever" >/dev/null || fail "the cluster takes no acts"
 await 10 "n2 has it" has n2 notes 'any(.notes[]; .text == "as ever")'

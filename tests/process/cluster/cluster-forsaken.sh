@@ -81,7 +81,7 @@ await 30 "n1 has the epoch" has_epoch n1
 await 30 "n2 has the epoch" has_epoch n2
 await 30 "n3 sees them vote" vote_all n3
 await 30 "n1 sees them vote" vote_all n1
-! grep 'gives up' "$work/n1.log" "$work/n2.log" || fail "a good log is lost"
+! grep 'abandoning' "$work/n1.log" "$work/n2.log" || fail "a good log is lost"
 [ "$id" = "$(cat "$work/n1/state/cluster/id" \
     "$work/n2/state/cluster/id")" ] || fail "they are others now"
 ctl n1 note n1 "all is well" >/dev/null || fail "no act is done"

@@ -8,6 +8,6 @@ found_cluster
 seat=--plain join_node n2
 stop_node n2
 await 20 "n1 is told why the link ends" grep -q \
-    'the link with n2 ended: n2: droverd stops' "$work/n1.log"
+    'link to n2 closed: n2: droverd stops' "$work/n1.log"
 await 30 "n2 is down for that reason" has n1 'events?limit=1000' '.events |
     any(.kind == "node.down" and (tostring | contains("droverd was stopped")))'

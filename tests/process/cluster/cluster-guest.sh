@@ -23,7 +23,7 @@ for node in $nodes; do
 done
 for node in $nodes; do
 	members "$node" voter 3 || fail "$node: $(ctl "$node" cluster)"
-	! grep -q 'gives up its own\|its log is that of' "$work/$node.log" ||
+	! grep -q 'abandoning the local\|adopting the epoch' "$work/$node.log" ||
 	    fail "$node gave up its log"
 done
 has n1 accounts '.accounts == []' || fail "there is an account now"
@@ -58,6 +58,6 @@ for node in n1 n4; do
 	"$DROVER_BUILD/tests/cluster-guest" "$work/stolen" "$node" \
 	    "$(address_of "$node")" n2 "$number" >"$work/guest.out" \
 	    2>"$work/guest.err" && fail "$node takes n3 for n2"
-	grep -q 'proves another key\|is not a node' "$work/guest.err" ||
+	grep -q 'differs from its pinned key\|is not a node' "$work/guest.err" ||
 	    fail "$node does not say why: $(cat "$work/guest.err")"
 done

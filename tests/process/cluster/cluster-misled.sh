@@ -57,5 +57,5 @@ await 10 "the members have it" has n1 notes \
 ctl n1 cluster seat n4 auto >/dev/null || fail "n4 gets no seat"
 await 60 "n4 votes" members n1 voter 3
 await 20 "n4 has the log" members n4 voter 3
-! grep 'gives up its own\|recovered cluster' "$work"/n[12].log ||
+! grep 'abandoning the local\|recovered cluster' "$work"/n[12].log ||
     fail "members gave up their log for that of n3"

@@ -64,7 +64,7 @@ deaths() {
 await 40 "$1 hears $2" has "$1" cluster/status \
     ".members[] | select(.name == \"$2\") | .role != \"stopped\""
 ends() {
-	grep -c "the link with $2 ended" "$work/$1.log" || true
+	grep -c "link to $2 closed" "$work/$1.log" || true
 }
 missed=$(ends "$1" "$2")
 dead=$(deaths)

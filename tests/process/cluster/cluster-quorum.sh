@@ -75,7 +75,8 @@ ctl "$1" hold cluster --for 1h -r "a test" 2>"$work/hold.log" || got=$?
 
 run_node "$2"
 await 40 "somebody leads" has "$1" events '[.events[] |
-    select(.kind == "leader.change" and (.text | endswith("after nobody")))] |
+    select(.kind == "leader.change" and
+    (.text | endswith("(previous: none)")))] |
     length == 1'
 await 20 "an act is done" ctl "$1" hold cluster --for 1h -r "a test"
 for node in "$1" "$lone"; do

@@ -31,7 +31,7 @@ is_cut_off() {
 	run_node n4
 	await 20 "n4 knows who leads" has n4 cluster/status \
 	    '.members[] | select(.name == "n1") | .role == "leader"'
-	await 30 "n4 does not reach it" grep -q 'no link with n1' \
+	await 30 "n4 does not reach it" grep -q 'cannot link to n1' \
 	    "$work/n4.log"
 	! grep -q 'linked with n1' "$work/n4.log"
 }

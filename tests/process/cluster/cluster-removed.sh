@@ -24,7 +24,7 @@ late=$(echo "$nodes" | tr ' ' '\n' | grep -vx -e "$leading" -e "$removed" |
     head -n 1)
 has_let_go() {
 	[ "$(grep -c 'linked with n4,' "$work/$late.log")" -eq \
-	    "$(grep -c 'link with n4 ended' "$work/$late.log")" ]
+	    "$(grep -c 'link to n4 closed' "$work/$late.log")" ]
 }
 ! says_so n4 || fail "n4 is out too early"
 stop_node "$late"

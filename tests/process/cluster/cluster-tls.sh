@@ -44,7 +44,7 @@ come() {
 	    -tls1_3 "$@" </dev/null >"$work/client.out" 2>&1 || true
 }
 refusals() {
-	grep -c "was not let in: .*$1" "$work/n1.log" || true
+	grep -c "connection from .* refused: .*$1" "$work/n1.log" || true
 }
 # turned_away REASON COMMAND...: require a rejection with that reason.
 turned_away() {
