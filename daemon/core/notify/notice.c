@@ -27,7 +27,7 @@ notice_word(enum notice_kind kind)
 	return words[kind];
 }
 
-/* What is worse than the worst that is known here is as bad. */
+/* Treat severities above the highest known one as critical. */
 static unsigned int
 severity_of(const struct fault_notice *notice)
 {
@@ -78,7 +78,7 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	}
 }
 
-/* "3 h 20 min" */
+/* Format a duration, such as "3 h 20 min". */
 static void
 span_text(int64_t ms, char text[SPAN_BYTES])
 {
@@ -151,7 +151,10 @@ notice_object(const struct fault_notice *notice)
 	return object;
 }
 
-/* A header has ASCII alone: RFC 2047, in words of 45 bytes. */
+/*
+ * Headers must be ASCII.  Encode other text as RFC 2047 words of up to 45
+ * bytes.
+ */
 static void
 encode_word(const char *text, char *to, size_t size)
 {
@@ -166,7 +169,7 @@ encode_word(const char *text, char *to, size_t size)
 	}
 	while (length > 0 && used + 80 < size) {
 		word = length < 45 ? length : 45;
-		/* No character is cut. */
+		/* Do not split a UTF-8 character. */
 		while (word < length && (from[word] & 0xc0) == 0x80)
 			word--;
 		used += (size_t)snprintf(to + used, size - used, "%s=?UTF-8?B?",
@@ -208,7 +211,7 @@ slack(const char *title, const char *body)
 	return object;
 }
 
-/* The topic is in the URL, and the text is the body. */
+/* ntfy takes the topic from the URL, and the message from the body. */
 static void
 ntfy_headers(const struct fault_notice *notice, const char *title,
     json_t *headers)
@@ -232,7 +235,10 @@ ntfy_headers(const struct fault_notice *notice, const char *title,
 	    "Tags: white_check_mark" : "Tags: warning"));
 }
 
-/* It ends an alert of which it hears no more, and would after minutes. */
+/*
+ * Alertmanager resolves an alert after a few minutes unless it is repeated, so
+ * an active fault is sent with an end time one year after its start.
+ */
 static json_t *
 alertmanager(const struct fault_notice *notice, const char *title,
     const char *body)

@@ -1,6 +1,6 @@
 /*
- * What people are told of a fault, in the form that each receiver wants.  Does
- * no I/O.
+ * Formats a notification about a fault for each kind of receiver.  Does no
+ * I/O.
  */
 #ifndef DROVER_CORE_NOTICE_H
 #define DROVER_CORE_NOTICE_H
@@ -11,50 +11,53 @@
 
 #include "config/config.h"
 
-/* The words stand in the audit. */
+/* The quoted words are stored in the audit log and must not change. */
 enum notice_kind {
 	NOTICE_TEST,		/* "test" */
 	NOTICE_OPEN,		/* "open" */
-	NOTICE_PLAN,		/* "plan": a person is to approve one */
-	NOTICE_AGAIN,		/* "again": it lasts */
+	NOTICE_PLAN,		/* "plan": a plan awaits approval */
+	NOTICE_AGAIN,		/* "again": a reminder */
 	NOTICE_OVER,		/* "over" */
 	NOTICE_KINDS
 };
 
 struct fault_notice {
 	enum notice_kind kind;
-	const char	*cluster;	/* "": there is none */
-	int64_t		 fault;		/* its number; 0: of no fault */
-	const char	*class;		/* "backend.crash" */
+	const char	*cluster;	/* "" if not in a cluster */
+	int64_t		 fault;		/* fault id; 0 if none */
+	const char	*class;		/* such as "backend.crash" */
 	unsigned int	 severity;	/* enum drover_severity */
 	const char	*node;
-	const char	*target;	/* "n1/ollama" */
-	const char	*device;	/* "" */
+	const char	*target;	/* such as "n1/ollama" */
+	const char	*device;	/* "" if none */
 	const char	*text;
-	const char	*page;		/* of section 7, "" */
+	const char	*page;		/* manual page in section 7, or "" */
 	int64_t		 since_ms;	/* UNIX time */
-	int64_t		 end_ms;	/* 0: it lasts */
-	int64_t		 plan;		/* that waits for a yes; 0 */
-	const char	*strategy;	/* of it */
+	int64_t		 end_ms;	/* 0 while the fault is active */
+	int64_t		 plan;		/* plan awaiting approval, or 0 */
+	const char	*strategy;	/* strategy of that plan */
 };
 
 #define NOTICE_TITLE_BYTES	288
 #define NOTICE_BODY_BYTES	1024
 
 const char *notice_word(enum notice_kind kind);
-/* "critical: backend.crash of n1/ollama" */
+/* Format the title, such as "critical: backend.crash of n1/ollama". */
 void	notice_title(const struct fault_notice *notice,
 	    char title[NOTICE_TITLE_BYTES]);
-/* A few lines: what is wrong, and what to do. */
+/* Format the body: a few lines on what is wrong and what to do. */
 void	notice_body(const struct fault_notice *notice,
 	    char body[NOTICE_BODY_BYTES]);
-/* The same for programs.  NULL: no memory. */
+/* Return the notification as a new JSON object, or NULL if out of memory. */
 json_t	*notice_object(const struct fault_notice *notice);
-/* A whole mail, for sendmail -t. */
+/*
+ * Return a message for sendmail -t, or NULL on failure.  The caller frees it.
+ */
 char	*notice_mail(const struct fault_notice *notice, const char *to);
 /*
- * What drover-webhook reads: "url", "headers", a list, and "body"; key is what
- * the file of the entry holds, "".  NULL: no memory.
+ * Return the input for drover-webhook: a new object with "url", a list of
+ * "headers", and "body". key is the contents of the receiver's key file, or
+ * "".  Returns NULL if out of memory.
  */
 json_t	*notice_request(const struct fault_notice *notice,
 	    const struct config_notify_entry *entry, const char *key);

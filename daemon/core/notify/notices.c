@@ -16,7 +16,10 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
-/* Within it there is a plan, or a person is called with the reason. */
+/*
+ * Time allowed for a fault to get a plan or be escalated, so that the first
+ * notification can include the outcome.
+ */
 #define DECIDED_MS	policy_time(10000)
 
 static struct notices_told *
@@ -50,7 +53,7 @@ add(struct notices *notices, const struct notices_now *now, int64_t fault)
 	return told;
 }
 
-/* Faults of which nothing is known any more. */
+/* Drop the records of faults that are no longer in the model. */
 static void
 forget(struct notices *notices, const struct cluster_state *model)
 {
@@ -93,7 +96,7 @@ is_quiet(const struct notices_now *now, const struct row_fault *fault)
 	    hours_have(&quiet, now->minute);
 }
 
-/* The plan for it that nobody but a person lets start. */
+/* Return the fault's plan if it cannot start without manual approval. */
 static const struct row_plan *
 waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 {
@@ -103,7 +106,7 @@ waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 	    plan->mode >= PLAN_MODE_MANUAL ? plan : NULL;
 }
 
-/* Nobody is called for it now, whatever is due. */
+/* Return true if notifications about the fault are currently suppressed. */
 static bool
 is_kept_back(const struct notices_now *now, const struct row_fault *fault)
 {
@@ -114,7 +117,7 @@ is_kept_back(const struct notices_now *now, const struct row_fault *fault)
 	    correlate_is_symptom(now->model, fault, now->now_ms);
 }
 
-/* NOTICE_KINDS: nothing. */
+/* Return the notification due for an active fault, or NOTICE_KINDS if none. */
 static enum notice_kind
 due_of_live(const struct notices_now *now, const struct row_fault *fault,
     const struct notices_told *told, const struct row_plan *plan)

@@ -1,8 +1,9 @@
 /*
- * What one receiver is to be told next.  Of faults that come from another the
- * cause alone is told; what comes and goes is told once, and its end when it
- * has been gone for ten minutes.  What could not be told stays due, and becomes
- * what is true by then.  Does no I/O: of the model alone.
+ * Decides which notification a receiver is due next.  If one fault causes
+ * others, only the root cause is reported.  A flapping fault is reported once,
+ * and its end is reported after it has been absent for ten minutes.  A
+ * notification that could not be delivered stays due, and is rebuilt from the
+ * current state for each attempt.  Uses only the model and does no I/O.
  */
 #ifndef DROVER_CORE_NOTICES_H
 #define DROVER_CORE_NOTICES_H
@@ -15,16 +16,16 @@
 #include "core/notify/notice.h"
 #include "rules/model.h"
 
-/* Of one fault. */
+/* What the receiver has been sent about one fault. */
 struct notices_told {
 	int64_t	fault;
-	int64_t	told_ms;	/* the last time; 0: never */
-	int64_t	plan;		/* the last that was told; 0 */
-	bool	tried;		/* its begin was due, and did not arrive */
-	bool	over;		/* its end was told */
+	int64_t	told_ms;	/* time of the last delivery; 0 if none */
+	int64_t	plan;		/* last plan reported, or 0 */
+	bool	tried;		/* a delivery has failed */
+	bool	over;		/* the end of the fault was reported */
 };
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct notices {
 	struct notices_told	*told;
 	size_t			 count;
@@ -35,21 +36,30 @@ struct notices_now {
 	const struct config_notify_entry *entry;
 	const struct cluster_state	*model;
 	int64_t				 now_ms;	/* cluster time */
-	int				 minute;	/* of the day, here */
-	/* What the audit has of a fault that is new here, in *told. */
+	int				 minute;	/* minute of the day,
+							   in local time */
+	/*
+	 * Fill in *told from the audit log, for a fault not seen here before.
+	 */
 	void				(*recall)(void *context,
 					    const char *name,
 					    struct notices_told *told);
 	void				*context;
 };
 
-/* Texts of the notice are those of the model.  False: nothing is due. */
+/*
+ * Get the next notification that is due.  Its strings point into the model.
+ * Returns false if none is due.
+ */
 bool	notices_next(struct notices *notices, const struct notices_now *now,
 	    struct fault_notice *notice);
-/* It arrived, or did not. */
+/* Record the result of a delivery attempt. */
 void	notices_went(struct notices *notices, const struct fault_notice *notice,
 	    bool arrived, int64_t now_ms);
-/* From what stands in the audit: "night: open"; the newest comes first. */
+/*
+ * Update *told from an audit text such as "night: open".  Pass the newest
+ * first.
+ */
 void	notices_take(struct notices_told *told, const char *name,
 	    const char *text, int64_t at_ms);
 void	notices_free(struct notices *notices);

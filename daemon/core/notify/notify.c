@@ -20,28 +20,31 @@
 #include "rules/kind.h"
 #include "text/severity.h"
 
-#define RECEIVERS	16	/* as the list of drover.conf */
-#define FIRST_WAIT_MS	((uint64_t)policy_time(5000))	/* doubles */
+#define RECEIVERS	16	/* the limit in drover.conf */
+#define FIRST_WAIT_MS	((uint64_t)policy_time(5000))	/* then doubled */
 #define LONGEST_WAIT_MS	((uint64_t)policy_time(600000))
-#define TEST_MS		4000	/* less than a request may wait */
+#define TEST_MS		4000	/* shorter than the API request timeout */
 
 struct receiver {
 	struct notifier	*notify;
-	char		 name[32];	/* "": free */
+	char		 name[32];	/* "" if the slot is free */
 	struct notices	 notices;
-	struct spawn	*spawn;	/* on its way; NULL */
-	/* What that is: kind, fault and plan alone. */
+	struct spawn	*spawn;	/* delivery in progress, or NULL */
+	/*
+	 * The last notice sent.  Only kind, fault, plan and since_ms are set.
+	 */
 	struct fault_notice	 sent;
-	uint64_t	 next_ms;	/* not before; of the loop */
-	uint64_t	 wait_ms;	/* 0: the last one arrived */
-	int64_t		 last_ms;	/* UNIX time of what arrived last; 0 */
-	char		 problem[SPAWN_SAID_BYTES];	/* "": none */
-	bool		 test;		/* one is asked for */
-	int64_t		 nobody_ms;	/* that was told of then; 0 */
+	uint64_t	 next_ms;	/* loop time of the next attempt */
+	uint64_t	 wait_ms;	/* back-off; 0 after a success */
+	int64_t		 last_ms;	/* UNIX time of last delivery, or 0 */
+	char		 problem[SPAWN_SAID_BYTES];	/* "" if none */
+	bool		 test;		/* a test was requested */
+	int64_t		 nobody_ms;	/* start of the reported loss of the
+					   leader, or 0 */
 };
 
 struct test {
-	notify_tested		*done;	/* NULL: nobody waits */
+	notify_tested		*done;	/* NULL if no test is pending */
 	void			*context;
 	const struct config	*config;
 	char			 name[32];
@@ -116,7 +119,7 @@ entry_of(const struct config *config, const char *name)
 	return NULL;
 }
 
-/* As many as the file has, whatever it had before. */
+/* Add and remove receivers to match the configuration. */
 static void
 follow(struct notifier *notify, const struct config *config)
 {
@@ -326,7 +329,9 @@ wants_leaderless(const struct config_notify_entry *entry, const char *class)
 	    fault_kind_find(FAULT_QUORUM_LOST)->name, 0) == 0;
 }
 
-/* Whether there was something to tell. */
+/*
+ * Report the loss or return of the leader.  Returns true if a notice was due.
+ */
 static bool
 tell_of_nobody(struct receiver *receiver,
     const struct config_notify_entry *entry)
@@ -383,7 +388,10 @@ look(struct receiver *receiver, const struct config_notify_entry *entry,
 		tell(receiver, entry, &notice);
 }
 
-/* Another has told others meanwhile: the audit has it. */
+/*
+ * Drop the delivery records, which the next leader makes stale.  They are
+ * reloaded from the audit log.
+ */
 static void
 forget(struct notifier *notify)
 {
@@ -411,7 +419,7 @@ notify_look(struct notifier *notify, const struct config *config,
 	if (notify->led && !leads)
 		forget(notify);
 	notify->led = leads;
-	/* What cannot be recorded would be told twice. */
+	/* A delivery that cannot be recorded would be repeated. */
 	recorded = leads && model_meta(model)->feature_level >=
 	    kind_find(ENTRY_NOTICE_SENT)->since;
 	for (i = 0; i < config->notify_count; i++) {
@@ -453,7 +461,7 @@ notify_test(struct notifier *notify, const struct config *config,
 	notify_look(notify, config, NULL);
 }
 
-/* Without what may be a secret. */
+/* Describe the destination, omitting any parts that may be secret. */
 static void
 describe(const struct config_notify_entry *entry, char to[288])
 {

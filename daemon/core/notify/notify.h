@@ -1,8 +1,9 @@
 /*
- * Tells people of faults as the list notify of drover.conf(5) says: whoever
- * leads does it, by a program for each notice, one at a time for each receiver.
- * That nobody leads one of those tells who hear each other.
- * What arrived stands in the audit, so that who leads next goes on from there.
+ * Sends notifications about faults to the receivers listed under notify in
+ * drover.conf(5).  The leader sends them, running one program per notification
+ * and one at a time per receiver.  The loss of the leader is reported by one
+ * node in each group of connected nodes.  Deliveries are recorded in the audit
+ * log, so that the next leader does not repeat them.
  */
 #ifndef DROVER_CORE_NOTIFY_H
 #define DROVER_CORE_NOTIFY_H
@@ -25,12 +26,13 @@ struct notify_options {
 	struct event_sink *sink;
 };
 
-/* NULL: no memory. */
+/* Create a notifier.  Returns NULL if out of memory. */
 struct notifier *notify_make(const struct notify_options *options);
 void	notify_free(struct notifier *notify);
 /*
- * Once a tick.  nobody: since when nobody leads, 0 while somebody does, and
- * what is known of that: it is for this node to tell, where others cannot.
+ * The argument of notify_look(), which is called once per tick.  It holds the
+ * time since which there has been no leader, and the reason. since_ms is 0 if
+ * there is a leader, or if another node is responsible for reporting the loss.
  */
 struct notify_nobody {
 	int64_t	since_ms;		/* UNIX time */
@@ -39,14 +41,17 @@ struct notify_nobody {
 void	notify_look(struct notifier *notify, const struct config *config,
 	    const struct notify_nobody *nobody);
 /*
- * Sends a test to that one, "": to all.  done gets their list when each has
- * answered, or after some seconds; it is called once, perhaps before this
- * returns, with NULL where there is none of that name.
+ * Send a test to the named receiver, or to all if name is "". done is called
+ * once, possibly before this function returns.  It receives the list of
+ * receivers when all tests have finished or after a few seconds, or NULL if no
+ * receiver has that name.
  */
 typedef void	notify_tested(void *context, json_t *list);
 void	notify_test(struct notifier *notify, const struct config *config,
 	    const char *name, notify_tested *done, void *context);
-/* Each receiver, and how it went; NULL: no memory. */
+/*
+ * Return a new JSON list of receivers and their status; NULL if out of memory.
+ */
 json_t	*notify_list(const struct notifier *notify,
 	    const struct config *config);
 

@@ -47,7 +47,7 @@ make_input(const struct config_notify_entry *entry,
 	return text;
 }
 
-/* *error is 0 or why not. */
+/* Start the program.  On failure, returns NULL and sets *error. */
 static struct spawn *
 begin(uv_loop_t *loop, const struct config_notify_entry *entry,
     const struct fault_notice *notice, const char *input, spawn_done *done,
@@ -111,7 +111,9 @@ send_problem(int status, const char *said, char problem[SPAWN_SAID_BYTES])
 {
 	static const char own[] = "drover-webhook: ";
 
-	/* Whoever reads it need not know that program. */
+	/*
+	 * Strip the helper program's name, which means nothing to the reader.
+	 */
 	if (strncmp(said, own, sizeof(own) - 1) == 0)
 		said += sizeof(own) - 1;
 	if (said[0] != '\0')

@@ -1,6 +1,6 @@
 /*
- * Brings one notice to one receiver, by the program that its entry of
- * drover.conf asks for: drover-webhook, sendmail or a command.
+ * Delivers one notification to one receiver, using the program that its
+ * drover.conf entry selects: drover-webhook, sendmail or a command.
  */
 #ifndef DROVER_CORE_SEND_H
 #define DROVER_CORE_SEND_H
@@ -11,12 +11,18 @@
 #include "core/heal/spawn.h"
 #include "core/notify/notice.h"
 
-/* As spawn_run() has it.  NULL: it was not started, and problem says why. */
+/*
+ * Start the delivery; see spawn_run().  If the program cannot be started,
+ * returns NULL with the reason in problem.
+ */
 struct spawn *send_notice(uv_loop_t *loop,
 	    const struct config_notify_entry *entry,
 	    const struct fault_notice *notice, spawn_done *done, void *context,
 	    char problem[SPAWN_SAID_BYTES]);
-/* Why it did not arrive, from how the program ended: spawn_done. */
+/*
+ * Describe a failed delivery, given the status and output passed to
+ * spawn_done.
+ */
 void	send_problem(int status, const char *said,
 	    char problem[SPAWN_SAID_BYTES]);
 
