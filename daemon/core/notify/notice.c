@@ -29,7 +29,7 @@ notice_word(enum notice_kind kind)
 
 /* Treat severities above the highest known one as critical. */
 static unsigned int
-severity_of(const struct fault_notice *notice)
+clamp_severity(const struct fault_notice *notice)
 {
 	return notice->severity <= DROVER_SEVERITY_CRITICAL ?
 	    notice->severity : DROVER_SEVERITY_CRITICAL;
@@ -38,11 +38,11 @@ severity_of(const struct fault_notice *notice)
 static const char *
 severity_text(const struct fault_notice *notice)
 {
-	return severity_word(severity_of(notice));
+	return severity_word(clamp_severity(notice));
 }
 
 static void
-subject_of(const struct fault_notice *notice,
+format_subject(const struct fault_notice *notice,
     char subject[NOTICE_TITLE_BYTES / 2])
 {
 	snprintf(subject, NOTICE_TITLE_BYTES / 2, "%.40s of %.64s%s%.24s",
@@ -55,7 +55,7 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 {
 	char subject[NOTICE_TITLE_BYTES / 2];
 
-	subject_of(notice, subject);
+	format_subject(notice, subject);
 	switch (notice->kind) {
 	case NOTICE_TEST:
 		snprintf(title, NOTICE_TITLE_BYTES, "test: drover reaches you");
@@ -80,7 +80,7 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 
 /* Format a duration, such as "3 h 20 min". */
 static void
-span_text(int64_t ms, char text[SPAN_BYTES])
+format_duration(int64_t ms, char text[SPAN_BYTES])
 {
 	long long s = ms < 0 ? 0 : ms / 1000;
 
@@ -107,7 +107,7 @@ notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
 	snprintf(body, NOTICE_BODY_BYTES, "%.300s", notice->text);
 	length = strlen(body);
 	if (notice->end_ms != 0) {
-		span_text(notice->end_ms - notice->since_ms, span);
+		format_duration(notice->end_ms - notice->since_ms, span);
 		snprintf(body + length, NOTICE_BODY_BYTES - length,
 		    "\nIt lasted %s.", span);
 		return;
@@ -156,7 +156,7 @@ notice_object(const struct fault_notice *notice)
  * bytes.
  */
 static void
-encode_word(const char *text, char *to, size_t size)
+encode_header(const char *text, char *to, size_t size)
 {
 	const unsigned char *from = (const unsigned char *)text;
 	size_t length = strlen(text), used = 0, i, word;
@@ -191,7 +191,7 @@ notice_mail(const struct fault_notice *notice, const char *to)
 
 	notice_title(notice, title);
 	notice_body(notice, body);
-	encode_word(title, subject, sizeof(subject));
+	encode_header(title, subject, sizeof(subject));
 	if (asprintf(&mail, "To: %s\nSubject: %s\nAuto-Submitted: "
 	    "auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; "
 	    "charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n%s\n", to,
@@ -201,7 +201,7 @@ notice_mail(const struct fault_notice *notice, const char *to)
 }
 
 static json_t *
-slack(const char *title, const char *body)
+build_slack_payload(const char *title, const char *body)
 {
 	char text[NOTICE_TITLE_BYTES + NOTICE_BODY_BYTES];
 	json_t *object = json_object();
@@ -213,21 +213,21 @@ slack(const char *title, const char *body)
 
 /* ntfy takes the topic from the URL, and the message from the body. */
 static void
-ntfy_headers(const struct fault_notice *notice, const char *title,
+add_ntfy_headers(const struct fault_notice *notice, const char *title,
     json_t *headers)
 {
 	static const char *const priorities[] = { "2", "3", "3", "4", "5" };
 	char subject[3 * NOTICE_TITLE_BYTES], line[sizeof(subject) + 16];
 	size_t i;
 
-	encode_word(title, subject, sizeof(subject));
+	encode_header(title, subject, sizeof(subject));
 	for (i = 0; subject[i] != '\0'; i++)
 		if (subject[i] == '\n')
 			subject[i] = ' ';
 	snprintf(line, sizeof(line), "Title: %s", subject);
 	json_array_append_new(headers, json_string(line));
 	snprintf(line, sizeof(line), "Priority: %s", notice->kind ==
-	    NOTICE_OVER ? "3" : priorities[severity_of(notice)]);
+	    NOTICE_OVER ? "3" : priorities[clamp_severity(notice)]);
 	json_array_append_new(headers, json_string(line));
 	json_array_append_new(headers,
 	    json_string("Content-Type: text/plain; charset=utf-8"));
@@ -240,7 +240,7 @@ ntfy_headers(const struct fault_notice *notice, const char *title,
  * an active fault is sent with an end time one year after its start.
  */
 static json_t *
-alertmanager(const struct fault_notice *notice, const char *title,
+build_alertmanager_payload(const struct fault_notice *notice, const char *title,
     const char *body)
 {
 	const int64_t year_ms = INT64_C(365) * 86400000;
@@ -260,7 +260,7 @@ alertmanager(const struct fault_notice *notice, const char *title,
 }
 
 static json_t *
-pagerduty(const struct fault_notice *notice, const char *title,
+build_pagerduty_payload(const struct fault_notice *notice, const char *title,
     const char *body, const char *key)
 {
 	static const char *const severities[] = { "info", "warning", "warning",
@@ -275,22 +275,22 @@ pagerduty(const struct fault_notice *notice, const char *title,
 	    NOTICE_OVER ? "resolve" : "trigger", "dedup_key", dedup,
 	    "payload", "summary", title, "source", notice->node[0] != '\0' ?
 	    notice->node : "drover", "severity",
-	    severities[severity_of(notice)], "timestamp", since, "component",
+	    severities[clamp_severity(notice)], "timestamp", since, "component",
 	    notice->target, "class", notice->class, "custom_details",
 	    "text", body);
 }
 
 static json_t *
-form_object(const struct fault_notice *notice, enum config_notify_form form,
+build_payload(const struct fault_notice *notice, enum config_notify_form form,
     const char *key, const char *title, const char *body)
 {
 	switch (form) {
 	case CONFIG_NOTIFY_SLACK:
-		return slack(title, body);
+		return build_slack_payload(title, body);
 	case CONFIG_NOTIFY_ALERTMANAGER:
-		return alertmanager(notice, title, body);
+		return build_alertmanager_payload(notice, title, body);
 	case CONFIG_NOTIFY_PAGERDUTY:
-		return pagerduty(notice, title, body, key);
+		return build_pagerduty_payload(notice, title, body, key);
 	default:
 		return notice_object(notice);
 	}
@@ -307,12 +307,12 @@ notice_request(const struct fault_notice *notice,
 	notice_title(notice, title);
 	notice_body(notice, body);
 	if (entry->form == CONFIG_NOTIFY_NTFY) {
-		ntfy_headers(notice, title, headers);
+		add_ntfy_headers(notice, title, headers);
 		text = strdup(body);
 	} else {
 		json_array_append_new(headers,
 		    json_string("Content-Type: application/json"));
-		object = form_object(notice, entry->form, key, title, body);
+		object = build_payload(notice, entry->form, key, title, body);
 		text = object == NULL ? NULL : json_dumps(object,
 		    JSON_COMPACT);
 		json_decref(object);

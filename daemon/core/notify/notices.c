@@ -23,7 +23,7 @@
 #define DECIDED_MS	policy_time(10000)
 
 static struct notices_told *
-find(const struct notices *notices, int64_t fault)
+find_record(const struct notices *notices, int64_t fault)
 {
 	size_t i;
 
@@ -34,7 +34,8 @@ find(const struct notices *notices, int64_t fault)
 }
 
 static struct notices_told *
-add(struct notices *notices, const struct notices_now *now, int64_t fault)
+add_record(struct notices *notices, const struct notices_now *now,
+    int64_t fault)
 {
 	size_t capacity = notices->capacity == 0 ? 16 : 2 * notices->capacity;
 	struct notices_told *told;
@@ -55,7 +56,7 @@ add(struct notices *notices, const struct notices_now *now, int64_t fault)
 
 /* Drop the records of faults that are no longer in the model. */
 static void
-forget(struct notices *notices, const struct cluster_state *model)
+prune_records(struct notices *notices, const struct cluster_state *model)
 {
 	size_t i, kept = 0;
 
@@ -108,7 +109,7 @@ waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 
 /* Return true if notifications about the fault are currently suppressed. */
 static bool
-is_kept_back(const struct notices_now *now, const struct row_fault *fault)
+is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 {
 	return fault->state == FAULT_STATE_SUSPECTED ||
 	    fault->state == FAULT_STATE_SILENCED ||
@@ -119,7 +120,8 @@ is_kept_back(const struct notices_now *now, const struct row_fault *fault)
 
 /* Return the notification due for an active fault, or NOTICE_KINDS if none. */
 static enum notice_kind
-due_of_live(const struct notices_now *now, const struct row_fault *fault,
+due_for_active_fault(const struct notices_now *now,
+    const struct row_fault *fault,
     const struct notices_told *told, const struct row_plan *plan)
 {
 	int64_t since_ms = fault->since_ms > fault->open_ms ? fault->since_ms :
@@ -140,8 +142,8 @@ due_of_live(const struct notices_now *now, const struct row_fault *fault,
 }
 
 static enum notice_kind
-due_of_over(const struct notices_now *now, const struct row_fault *fault,
-    const struct notices_told *told)
+due_for_ended_fault(const struct notices_now *now,
+    const struct row_fault *fault, const struct notices_told *told)
 {
 	if (told->over || (told->told_ms == 0 && !told->tried) ||
 	    (fault->flaps > 0 && fault->state != FAULT_STATE_CLOSED) ||
@@ -151,7 +153,7 @@ due_of_over(const struct notices_now *now, const struct row_fault *fault,
 }
 
 static void
-describe(const struct notices_now *now, const struct row_fault *fault,
+fill_notice(const struct notices_now *now, const struct row_fault *fault,
     const struct row_plan *plan, struct fault_notice *notice)
 {
 	const struct fault_kind *kind = fault_kind_find(
@@ -183,23 +185,23 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	struct notices_told *told;
 	size_t i;
 
-	forget(notices, now->model);
+	prune_records(notices, now->model);
 	for (i = 0; i < model_count(now->model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(now->model, ROW_TABLE_FAULT, i);
 		if (!is_wanted(now, fault))
 			continue;
-		told = find(notices, fault->id);
+		told = find_record(notices, fault->id);
 		if (told == NULL)
-			told = add(notices, now, fault->id);
+			told = add_record(notices, now, fault->id);
 		if (told == NULL)
 			continue;
 		plan = waiting_plan(now->model, fault);
-		notice->kind = is_over(fault) ? due_of_over(now, fault, told) :
-		    due_of_live(now, fault, told, plan);
+		notice->kind = is_over(fault) ? due_for_ended_fault(now, fault,
+		    told) : due_for_active_fault(now, fault, told, plan);
 		if (notice->kind == NOTICE_KINDS ||
-		    (!is_over(fault) && is_kept_back(now, fault)))
+		    (!is_over(fault) && is_suppressed(now, fault)))
 			continue;
-		describe(now, fault, plan, notice);
+		fill_notice(now, fault, plan, notice);
 		return true;
 	}
 	return false;
@@ -209,7 +211,7 @@ void
 notices_went(struct notices *notices, const struct fault_notice *notice,
     bool arrived, int64_t now_ms)
 {
-	struct notices_told *told = find(notices, notice->fault);
+	struct notices_told *told = find_record(notices, notice->fault);
 
 	if (told == NULL)
 		return;

@@ -75,7 +75,7 @@ notify_make(const struct notify_options *options)
 }
 
 static void
-release(struct receiver *receiver)
+release_receiver(struct receiver *receiver)
 {
 	struct notifier *notify = receiver->notify;
 
@@ -93,12 +93,12 @@ notify_free(struct notifier *notify)
 	if (notify == NULL)
 		return;
 	for (i = 0; i < RECEIVERS; i++)
-		release(&notify->receivers[i]);
+		release_receiver(&notify->receivers[i]);
 	free(notify);
 }
 
 static struct receiver *
-receiver_of(struct notifier *notify, const char *name)
+find_receiver(struct notifier *notify, const char *name)
 {
 	size_t i;
 
@@ -109,7 +109,7 @@ receiver_of(struct notifier *notify, const char *name)
 }
 
 static const struct config_notify_entry *
-entry_of(const struct config *config, const char *name)
+find_entry(const struct config *config, const char *name)
 {
 	size_t i;
 
@@ -121,7 +121,7 @@ entry_of(const struct config *config, const char *name)
 
 /* Add and remove receivers to match the configuration. */
 static void
-follow(struct notifier *notify, const struct config *config)
+sync_receivers(struct notifier *notify, const struct config *config)
 {
 	struct receiver *receiver;
 	size_t i;
@@ -129,13 +129,13 @@ follow(struct notifier *notify, const struct config *config)
 	for (i = 0; i < RECEIVERS; i++) {
 		receiver = &notify->receivers[i];
 		if (receiver->name[0] != '\0' &&
-		    entry_of(config, receiver->name) == NULL)
-			release(receiver);
+		    find_entry(config, receiver->name) == NULL)
+			release_receiver(receiver);
 	}
 	for (i = 0; i < config->notify_count; i++) {
-		if (receiver_of(notify, config->notify[i].name) != NULL)
+		if (find_receiver(notify, config->notify[i].name) != NULL)
 			continue;
-		receiver = receiver_of(notify, "");
+		receiver = find_receiver(notify, "");
 		if (receiver != NULL)
 			snprintf(receiver->name, sizeof(receiver->name), "%s",
 			    config->notify[i].name);
@@ -148,7 +148,7 @@ struct recalling {
 };
 
 static int
-recall_row(void *context, const struct row_audit *row)
+load_history_row(void *context, const struct row_audit *row)
 {
 	const struct recalling *recalling = context;
 
@@ -159,7 +159,7 @@ recall_row(void *context, const struct row_audit *row)
 }
 
 static void
-recall(void *context, const char *name, struct notices_told *told)
+load_history(void *context, const char *name, struct notices_told *told)
 {
 	const struct notifier *notify = context;
 	struct recalling recalling = { name, told };
@@ -169,7 +169,7 @@ recall(void *context, const char *name, struct notices_told *told)
 	snprintf(object, sizeof(object), "fault/%" PRId64, told->fault);
 	shared_commit(notify->options.shared);
 	(void)state_audit_read(notify->options.shared->state, &query,
-	    recall_row, &recalling);
+	    load_history_row, &recalling);
 }
 
 static void
@@ -182,7 +182,7 @@ on_recorded(void *context, const struct rules_result *result)
 }
 
 static void
-record(const struct receiver *receiver)
+record_delivery(const struct receiver *receiver)
 {
 	struct notifier *notify = receiver->notify;
 	const struct fault_notice *sent = &receiver->sent;
@@ -206,7 +206,7 @@ record(const struct receiver *receiver)
 }
 
 static void
-wait_longer(struct receiver *receiver)
+back_off(struct receiver *receiver)
 {
 	receiver->wait_ms = receiver->wait_ms == 0 ? FIRST_WAIT_MS :
 	    2 * receiver->wait_ms > LONGEST_WAIT_MS ? LONGEST_WAIT_MS :
@@ -216,7 +216,7 @@ wait_longer(struct receiver *receiver)
 }
 
 static void
-look_at_test(struct notifier *notify)
+check_test_done(struct notifier *notify)
 {
 	struct test test = notify->test;
 	bool waits = false;
@@ -235,7 +235,7 @@ look_at_test(struct notifier *notify)
 }
 
 static void
-arrived(struct receiver *receiver)
+handle_success(struct receiver *receiver)
 {
 	struct notifier *notify = receiver->notify;
 
@@ -248,11 +248,11 @@ arrived(struct receiver *receiver)
 	if (receiver->sent.kind != NOTICE_TEST && receiver->sent.fault == 0)
 		receiver->nobody_ms = receiver->sent.kind == NOTICE_OVER ? 0 :
 		    receiver->sent.since_ms;
-	record(receiver);
+	record_delivery(receiver);
 }
 
 static void
-failed(struct receiver *receiver, const char *problem)
+handle_failure(struct receiver *receiver, const char *problem)
 {
 	struct notifier *notify = receiver->notify;
 
@@ -260,11 +260,11 @@ failed(struct receiver *receiver, const char *problem)
 		event_emit(notify->options.sink, EVENT_NOTIFY_FAILED, "notify",
 		    "%s cannot be told: %s", receiver->name, problem);
 	snprintf(receiver->problem, sizeof(receiver->problem), "%s", problem);
-	wait_longer(receiver);
+	back_off(receiver);
 }
 
 static void
-ended(void *context, int status, const char *said)
+delivery_done(void *context, int status, const char *said)
 {
 	struct receiver *receiver = context;
 	struct notifier *notify = receiver->notify;
@@ -274,17 +274,17 @@ ended(void *context, int status, const char *said)
 	notices_went(&receiver->notices, &receiver->sent, status == 0,
 	    shared_time_ms(notify->options.shared));
 	if (status == 0) {
-		arrived(receiver);
+		handle_success(receiver);
 	} else {
 		send_problem(status, said, problem);
-		failed(receiver, problem);
+		handle_failure(receiver, problem);
 	}
-	look_at_test(notify);
+	check_test_done(notify);
 }
 
 static void
-tell(struct receiver *receiver, const struct config_notify_entry *entry,
-    const struct fault_notice *notice)
+deliver_notice(struct receiver *receiver,
+    const struct config_notify_entry *entry, const struct fault_notice *notice)
 {
 	char problem[SPAWN_SAID_BYTES];
 
@@ -292,11 +292,11 @@ tell(struct receiver *receiver, const struct config_notify_entry *entry,
 		.fault = notice->fault, .plan = notice->plan,
 		.since_ms = notice->since_ms };
 	receiver->spawn = send_notice(receiver->notify->options.loop, entry,
-	    notice, ended, receiver, problem);
+	    notice, delivery_done, receiver, problem);
 	if (receiver->spawn != NULL)
 		return;
 	notices_went(&receiver->notices, &receiver->sent, false, 0);
-	failed(receiver, problem);
+	handle_failure(receiver, problem);
 }
 
 static void
@@ -315,7 +315,7 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 		.since_ms = (int64_t)time(NULL) * 1000 };
 
 	receiver->test = false;
-	tell(receiver, entry, &notice);
+	deliver_notice(receiver, entry, &notice);
 }
 
 /*
@@ -333,7 +333,7 @@ wants_leaderless(const struct config_notify_entry *entry, const char *class)
  * Report the loss or return of the leader.  Returns true if a notice was due.
  */
 static bool
-tell_of_nobody(struct receiver *receiver,
+notify_leader_loss(struct receiver *receiver,
     const struct config_notify_entry *entry)
 {
 	static const char class[] = "leader.none";
@@ -358,7 +358,7 @@ tell_of_nobody(struct receiver *receiver,
 		notice.since_ms = receiver->nobody_ms;
 		notice.end_ms = now_ms;
 	}
-	tell(receiver, entry, &notice);
+	deliver_notice(receiver, entry, &notice);
 	return true;
 }
 
@@ -373,19 +373,19 @@ minute_of_day(void)
 }
 
 static void
-look(struct receiver *receiver, const struct config_notify_entry *entry,
-    const struct cluster_state *model)
+send_due_notice(struct receiver *receiver,
+    const struct config_notify_entry *entry, const struct cluster_state *model)
 {
 	struct notifier *notify = receiver->notify;
 	const struct notices_now now = { .entry = entry, .model = model,
 		.now_ms = shared_time_ms(notify->options.shared),
-		.minute = minute_of_day(), .recall = recall,
+		.minute = minute_of_day(), .recall = load_history,
 		.context = notify };
 	struct fault_notice notice;
 
 	if (uv_now(notify->options.loop) >= receiver->next_ms &&
 	    notices_next(&receiver->notices, &now, &notice))
-		tell(receiver, entry, &notice);
+		deliver_notice(receiver, entry, &notice);
 }
 
 /*
@@ -393,7 +393,7 @@ look(struct receiver *receiver, const struct config_notify_entry *entry,
  * reloaded from the audit log.
  */
 static void
-forget(struct notifier *notify)
+clear_history(struct notifier *notify)
 {
 	size_t i;
 
@@ -415,24 +415,24 @@ notify_look(struct notifier *notify, const struct config *config,
 
 	if (nobody != NULL)
 		notify->nobody = *nobody;
-	follow(notify, config);
+	sync_receivers(notify, config);
 	if (notify->led && !leads)
-		forget(notify);
+		clear_history(notify);
 	notify->led = leads;
 	/* A delivery that cannot be recorded would be repeated. */
 	recorded = leads && model_meta(model)->feature_level >=
 	    kind_find(ENTRY_NOTICE_SENT)->since;
 	for (i = 0; i < config->notify_count; i++) {
 		entry = &config->notify[i];
-		receiver = receiver_of(notify, entry->name);
+		receiver = find_receiver(notify, entry->name);
 		if (receiver == NULL || receiver->spawn != NULL)
 			continue;
 		if (receiver->test)
 			send_test(receiver, entry);
-		else if (!tell_of_nobody(receiver, entry) && recorded)
-			look(receiver, entry, model);
+		else if (!notify_leader_loss(receiver, entry) && recorded)
+			send_due_notice(receiver, entry, model);
 	}
-	look_at_test(notify);
+	check_test_done(notify);
 }
 
 void
@@ -442,9 +442,9 @@ notify_test(struct notifier *notify, const struct config *config,
 	struct receiver *receiver;
 	size_t i, count = 0;
 
-	follow(notify, config);
+	sync_receivers(notify, config);
 	for (i = 0; i < config->notify_count; i++) {
-		receiver = receiver_of(notify, config->notify[i].name);
+		receiver = find_receiver(notify, config->notify[i].name);
 		if (receiver == NULL || (name[0] != '\0' &&
 		    strcmp(receiver->name, name) != 0))
 			continue;
@@ -463,7 +463,7 @@ notify_test(struct notifier *notify, const struct config *config,
 
 /* Describe the destination, omitting any parts that may be secret. */
 static void
-describe(const struct config_notify_entry *entry, char to[288])
+describe_destination(const struct config_notify_entry *entry, char to[288])
 {
 	const char *host = strstr(entry->webhook, "://");
 	static const char *const forms[] = {
@@ -496,9 +496,9 @@ notify_list(const struct notifier *notify, const struct config *config)
 
 	for (i = 0; i < config->notify_count; i++) {
 		entry = &config->notify[i];
-		receiver = receiver_of((struct notifier *)(uintptr_t)notify,
+		receiver = find_receiver((struct notifier *)(uintptr_t)notify,
 		    entry->name);
-		describe(entry, to);
+		describe_destination(entry, to);
 		object = json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:s}",
 		    "name", entry->name, "to", to, "severity",
 		    severity_word(entry->severity), "class", entry->class,

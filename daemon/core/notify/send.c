@@ -49,7 +49,7 @@ make_input(const struct config_notify_entry *entry,
 
 /* Start the program.  On failure, returns NULL and sets *error. */
 static struct spawn *
-begin(uv_loop_t *loop, const struct config_notify_entry *entry,
+start_program(uv_loop_t *loop, const struct config_notify_entry *entry,
     const struct fault_notice *notice, const char *input, spawn_done *done,
     void *context, int *error)
 {
@@ -95,7 +95,7 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
 	if (input == NULL)
 		error = -ENOMEM;
 	else
-		spawn = begin(loop, entry, notice, input, done, context,
+		spawn = start_program(loop, entry, notice, input, done, context,
 		    &error);
 	free(input);
 	if (spawn == NULL)
