@@ -58,18 +58,20 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	format_subject(notice, subject);
 	switch (notice->kind) {
 	case NOTICE_TEST:
-		snprintf(title, NOTICE_TITLE_BYTES, "test: drover reaches you");
+		snprintf(title, NOTICE_TITLE_BYTES,
+		    "test: notification from drover");
 		break;
 	case NOTICE_PLAN:
-		snprintf(title, NOTICE_TITLE_BYTES, "approve P%" PRId64
-		    "? %s: %s", notice->plan, severity_text(notice), subject);
+		snprintf(title, NOTICE_TITLE_BYTES,
+		    "approval needed for P%" PRId64 ": %s: %s",
+		    notice->plan, severity_text(notice), subject);
 		break;
 	case NOTICE_AGAIN:
 		snprintf(title, NOTICE_TITLE_BYTES, "still %s: %s",
 		    severity_text(notice), subject);
 		break;
 	case NOTICE_OVER:
-		snprintf(title, NOTICE_TITLE_BYTES, "over: %s", subject);
+		snprintf(title, NOTICE_TITLE_BYTES, "resolved: %s", subject);
 		break;
 	default:
 		snprintf(title, NOTICE_TITLE_BYTES, "%s: %s",
@@ -100,8 +102,8 @@ notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
 	size_t length;
 
 	if (notice->kind == NOTICE_TEST) {
-		snprintf(body, NOTICE_BODY_BYTES, "Somebody typed droverctl "
-		    "notify test. Nothing is wrong.");
+		snprintf(body, NOTICE_BODY_BYTES, "This is a test, sent by "
+		    "\"droverctl notify test\". No action is needed.");
 		return;
 	}
 	snprintf(body, NOTICE_BODY_BYTES, "%.300s", notice->text);
@@ -109,7 +111,7 @@ notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
 	if (notice->end_ms != 0) {
 		format_duration(notice->end_ms - notice->since_ms, span);
 		snprintf(body + length, NOTICE_BODY_BYTES - length,
-		    "\nIt lasted %s.", span);
+		    "\nDuration: %s", span);
 		return;
 	}
 	snprintf(body + length, NOTICE_BODY_BYTES - length, "\nSince %s",
@@ -117,7 +119,8 @@ notice_body(const struct fault_notice *notice, char body[NOTICE_BODY_BYTES])
 	length = strlen(body);
 	if (notice->plan != 0)
 		snprintf(body + length, NOTICE_BODY_BYTES - length,
-		    "\nP%" PRId64 " would mend it by %s: droverctl approve %"
+		    "\nP%" PRId64
+		    " proposes %s. To approve it, run: droverctl approve %"
 		    PRId64, notice->plan, notice->strategy, notice->plan);
 	length = strlen(body);
 	if (notice->page[0] != '\0')

@@ -177,8 +177,8 @@ on_recorded(void *context, const struct rules_result *result)
 {
 	(void)context;
 	if (!reply_is_done(result->reply))
-		log_warnx("that somebody was told is not in the audit: %d",
-		    result->reply);
+		log_warnx("cannot record a notification in the audit log: "
+		    "reply code %d", result->reply);
 }
 
 static void
@@ -241,7 +241,8 @@ handle_success(struct receiver *receiver)
 
 	if (receiver->problem[0] != '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_MENDED,
-		    "notify", "%s is told again", receiver->name);
+		    "notify", "notifications to %s are being delivered again",
+		    receiver->name);
 	receiver->problem[0] = '\0';
 	receiver->wait_ms = receiver->next_ms = 0;
 	receiver->last_ms = (int64_t)time(NULL) * 1000;
@@ -258,7 +259,7 @@ handle_failure(struct receiver *receiver, const char *problem)
 
 	if (receiver->problem[0] == '\0')
 		event_emit(notify->options.sink, EVENT_NOTIFY_FAILED, "notify",
-		    "%s cannot be told: %s", receiver->name, problem);
+		    "cannot notify %s: %s", receiver->name, problem);
 	snprintf(receiver->problem, sizeof(receiver->problem), "%s", problem);
 	back_off(receiver);
 }
@@ -311,7 +312,8 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 		.class = "test", .severity = entry->severity,
 		.node = receiver->notify->options.node,
 		.target = receiver->notify->options.node, .device = "",
-		.text = "nothing is wrong", .page = "", .strategy = "",
+		.text = "test notification; no action is needed", .page = "",
+		.strategy = "",
 		.since_ms = (int64_t)time(NULL) * 1000 };
 
 	receiver->test = false;
@@ -354,7 +356,7 @@ notify_leader_loss(struct receiver *receiver,
 		return false;
 	if (nobody->since_ms == 0) {
 		notice.kind = NOTICE_OVER;
-		notice.text = "there is a leader again";
+		notice.text = "the cluster has a leader again";
 		notice.since_ms = receiver->nobody_ms;
 		notice.end_ms = now_ms;
 	}

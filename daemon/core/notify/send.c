@@ -86,7 +86,7 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
 	int error = key_file_read(entry->key_file, key);
 
 	if (error != 0) {
-		snprintf(problem, SPAWN_SAID_BYTES, "%.180s: %s",
+		snprintf(problem, SPAWN_SAID_BYTES, "cannot read %.180s: %s",
 		    entry->key_file, strerror(-error));
 		return NULL;
 	}
@@ -99,9 +99,9 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
 		    &error);
 	free(input);
 	if (spawn == NULL)
-		snprintf(problem, SPAWN_SAID_BYTES, "%s: %s",
+		snprintf(problem, SPAWN_SAID_BYTES, "cannot run %s: %s",
 		    entry->webhook[0] != '\0' ? "drover-webhook" :
-		    entry->mail[0] != '\0' ? SENDMAIL : "its command",
+		    entry->mail[0] != '\0' ? SENDMAIL : "the command",
 		    strerror(-error));
 	return spawn;
 }
@@ -119,5 +119,6 @@ send_problem(int status, const char *said, char problem[SPAWN_SAID_BYTES])
 	if (said[0] != '\0')
 		snprintf(problem, SPAWN_SAID_BYTES, "%s", said);
 	else
-		snprintf(problem, SPAWN_SAID_BYTES, "it ended with %d", status);
+		snprintf(problem, SPAWN_SAID_BYTES, "exited with status %d",
+		    status);
 }
