@@ -15,27 +15,31 @@
 #include "rules/line.h"
 
 #define AGAIN_MS	2000
-/* Then it stands in the log of this node alone. */
+/* After this long, the record is only written to this node's own log. */
 #define GIVE_UP_MS	3600000
 #define ACTS_MAX	64
 
 struct audit_act {
 	struct audit_act	*next;
 	enum entry_kind		 kind;
-	struct peer		 peer;		/* VIA_SYSTEM: drover itself */
+	struct peer		 peer;		/* VIA_SYSTEM if drover
+						   itself acted */
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[AUDIT_TEXT_BYTES];
 	uint64_t		 since_ms;
 };
 
-/* A droverd that leads may be too old to take it from another node. */
+/*
+ * Return true if a retry may succeed.  The current leader may be too old to
+ * accept records from other nodes.
+ */
 static bool
 may_come(enum reply reply)
 {
 	return (int)reply >= REPLY_INTERNAL || reply == REPLY_NO_RESOURCE;
 }
 
-/* The first one has its answer. */
+/* Handle the reply for the first queued record. */
 static void
 settle(struct core *core, enum reply reply)
 {
@@ -86,7 +90,7 @@ answered(void *context, enum reply reply, const void *bytes, size_t length)
 	settle(context, reply);
 }
 
-/* What drover did by itself has no caller. */
+/* Forward the record to the leader. drover's own actions have no caller. */
 static void
 pass(struct core *core, const struct audit_act *act)
 {
@@ -143,7 +147,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	uint64_t number;
 	size_t count = 0;
 
-	/* Voters of before cannot read it; its event alone tells of it. */
+	/* Older voters cannot read this kind; only its event reports it. */
 	if (!is_known(core, kind))
 		return;
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
@@ -159,13 +163,15 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	    core->name);
 	if (peer != NULL)
 		act->peer = *peer;
-	/* Equal ids would be taken for one act. */
+	/*
+	 * Use a random id, because equal ids are treated as the same request.
+	 */
 	if (getrandom(&number, sizeof(number), GRND_NONBLOCK) < 0)
 		number = uv_hrtime();
 	snprintf(act->request, sizeof(act->request), "%.20s.%016" PRIx64,
 	    core->name, number);
 	snprintf(act->text, sizeof(act->text), "%s", text);
-	/* An entry takes nothing else, and one that is refused is lost. */
+	/* An entry accepts only a valid line, and a rejected record is lost. */
 	line_make(act->text);
 	act->since_ms = uv_now(&core->loop);
 	*at = act;

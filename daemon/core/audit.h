@@ -1,6 +1,7 @@
 /*
- * What somebody had this node do by itself, on its way into the audit of the
- * cluster: who leads puts it there, and it waits while nobody does.
+ * Queues audit records for actions that affect only this node.  The leader
+ * writes them to the cluster's audit log, so they wait while there is no
+ * leader.
  */
 #ifndef DROVER_CORE_AUDIT_H
 #define DROVER_CORE_AUDIT_H
@@ -8,17 +9,19 @@
 #include "api/peer.h"
 #include "rules/kind.h"
 
-/* As much as an entry takes. */
+/* The maximum text size of a log entry. */
 #define AUDIT_TEXT_BYTES	1025
 
 struct core;
 struct audit_act;
 
-/* An act that changes nothing that is shared.  peer NULL: drover itself.  The
-   text is one line. */
+/*
+ * Queue a record of an action that does not change the shared state. peer is
+ * NULL if drover itself acted. text is a single line.
+ */
 void	audit_add(struct core *core, enum entry_kind kind,
 	    const struct peer *peer, const char *text);
-/* Once a tick. */
+/* Submit the queued records.  Call once per tick. */
 void	audit_look(struct core *core);
 void	audit_free(struct core *core);
 

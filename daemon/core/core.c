@@ -18,9 +18,9 @@
 
 #define ANSWERED_MS	30
 #define HEARTBEAT_MS	1000
-/* Between two looks for entries that nothing waits for. */
+/* Minimum interval between checks for entries that are not urgent. */
 #define LOOK_MS		SHARED_COMMIT_MS
-/* To let another lead; the parent waits for CHILD_STOP_MS in all. */
+/* Time allowed for a leadership transfer, out of the parent's CHILD_STOP_MS. */
 #define HAND_OVER_MS	700
 
 static void
@@ -44,7 +44,7 @@ emit(void *context, enum event_id id, const char *object, const char *text)
 	show_event(context, id, object, text, true);
 }
 
-/* Every member applies an entry, and tells of it itself. */
+/* Every member emits these events itself, so they are not sent to members. */
 static void
 emit_applied(void *context, enum event_id id, const char *object,
     const char *text)
@@ -65,7 +65,9 @@ heart_fired(uv_timer_t *timer)
 	uint64_t now_ms = uv_now(timer->loop);
 
 	publisher_heartbeat(&core->publisher);
-	/* Who stood still says at once that it goes on. */
+	/*
+	 * Use the elapsed time, so that a stalled core reports as it resumes.
+	 */
 	if (now_ms - core->signed_ms <= CHILD_SIGN_MS - HEARTBEAT_MS)
 		return;
 	core->signed_ms = now_ms;
@@ -105,7 +107,7 @@ control_readable(uv_poll_t *control, int error, int events)
 	while ((received = child_status_receive(&status)) == 1) {
 		if (processes_update(&core->processes, &status, &before) == 0)
 			process_changed(core, &before, &status);
-		/* A new process is measured at the next tick. */
+		/* Measure a new process at the next tick. */
 		core->processes_measured_ns = 0;
 	}
 	if (received < 0) {
@@ -130,7 +132,7 @@ handed_over(void *context, int status)
 	uv_stop(&core->loop);
 }
 
-/* Who leads lets another lead first: then nobody has to notice. */
+/* A leader transfers its leadership first, to avoid an election timeout. */
 static void
 stop_requested(uv_signal_t *signal, int number)
 {
@@ -161,7 +163,7 @@ apply_live(struct core *core)
 	endpoint_renew(core);
 }
 
-/* Before what was read again is in force. */
+/* Called before a reloaded configuration becomes active. */
 static int
 configuration_comes(void *context, const struct config *config,
     char detail[RELOAD_DETAIL_BYTES])
@@ -169,14 +171,14 @@ configuration_comes(void *context, const struct config *config,
 	return endpoint_move(context, config, detail);
 }
 
-/* What was read again is in force. */
+/* Called after a reloaded configuration has become active. */
 static void
 configuration_changed(void *context)
 {
 	apply_live(context);
 }
 
-/* SIGHUP reached every process; who asked the API reached this one. */
+/* SIGHUP reaches every process, but an API reload reaches only the core. */
 static void
 configuration_settled(void *context)
 {
@@ -251,7 +253,7 @@ open_collector(struct core *core)
 	return host_collector_open(&core->collector, &options);
 }
 
-/* To the log, and to the parent, which shows it as why there is no core. */
+/* Log the error and send it to the parent, which shows why the core is down. */
 static void
 complain(const char *what, const char *why)
 {
@@ -296,7 +298,7 @@ later_fired(uv_timer_t *timer)
 	core_look_soon(timer->data);
 }
 
-/* 0: there is no need. */
+/* Schedule a check within ms milliseconds.  Does nothing if ms is 0. */
 static void
 look_in(struct core *core, uint64_t ms)
 {
@@ -322,12 +324,12 @@ loop_turned(uv_check_t *check)
 	reload_settings(&core->reload);
 	core_show_applied(core);
 	look_in(core, (uint64_t)show_tell(core));
-	/* One duty, one finding and one step follows the other at once. */
+	/* Start the next task, finding or step without waiting for a tick. */
 	cluster_tasks(&core->cluster);
 	healing_look(core);
 }
 
-/* The loop does not wait while it is started. */
+/* An active idle handle keeps the loop from blocking. */
 static void
 stay_awake(uv_idle_t *idle)
 {
@@ -344,9 +346,10 @@ core_look_soon(void *context)
 }
 
 /*
- * Once a turn of the loop, however many entries it applied.  While they come
- * in a row a follower has the next to acknowledge, and no duty of a leader
- * follows from a note.
+ * Schedule at most one check per loop iteration, however many entries were
+ * applied.  During a burst the check is deferred, because a follower has
+ * further entries to acknowledge, and minor entries such as notes create no
+ * work for the leader.
  */
 static void
 shared_changed(void *context)
@@ -370,8 +373,10 @@ shared_forgotten(void *context, const char *why)
 	cluster_begin_anew(&core->cluster, why);
 }
 
-/* No act is taken any more, and who waits for one is told what came of it: a
-   secret that was made is told once. */
+/*
+ * No new commands are accepted now.  Wait until the pending ones are answered,
+ * because a newly created secret is returned only once.
+ */
 static void
 end_core(uv_timer_t *timer)
 {
@@ -417,7 +422,7 @@ start_cluster(struct core *core)
 	cluster_start(cluster);
 }
 
-/* Without shared state the core still shows what it sees. */
+/* The core continues to monitor even if the shared state is unavailable. */
 static void
 prepare_shared(struct core *core)
 {
@@ -455,8 +460,8 @@ prepare_shared(struct core *core)
 }
 
 /*
- * What is seen is shown before the log is read, which takes its time on a
- * slow disk; the node is in it as soon as there is one.
+ * Publish the first sample before opening the log, which can be slow.  Then
+ * run the leader's tasks, so that this node is registered as soon as possible.
  */
 static void
 show_and_open(struct core *core)
@@ -510,7 +515,7 @@ start_signals(struct core *core)
 	start_signal(core, &core->hangup, reload_requested, SIGHUP);
 }
 
-/* A node that joined a cluster comes into it before anything is opened. */
+/* Complete a pending join before any state is opened. */
 static int
 settle(struct core *core)
 {
@@ -594,13 +599,13 @@ finish(struct core *core)
 	healing_stop(core);
 	unusual_stop(&core->unusual);
 	core->cluster.unusual = NULL;
-	/* Before the API: who waits for an entry is told what became of it. */
+	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
 	backends_stop(&core->backends);
 	log_reader_stop(&core->logs);
 	api_stop(core->api);
 	cluster_say_goodbye(&core->cluster);
-	/* The links carry the log until it is closed. */
+	/* Keep the links up until the log is closed. */
 	while (core->shared.consensus != NULL)
 		uv_run(&core->loop, UV_RUN_ONCE);
 	cluster_stop(&core->cluster);

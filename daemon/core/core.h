@@ -1,6 +1,6 @@
 /*
- * The core process: one libuv loop that owns all state of this node,
- * samples the machine, its GPUs and its backends, and shows them in
+ * The core process.  A single libuv loop owns all state of this node, samples
+ * the machine, its GPUs and its backends, and publishes the results in
  * core.seg.
  */
 #ifndef DROVER_CORE_CORE_H
@@ -41,21 +41,24 @@
 #include "core/heal/watch.h"
 #include "process/child.h"
 
-/* What has to be drawn again; each has those before it in it. */
+/* What must be republished.  Each level includes the previous ones. */
 enum show_reach {
 	SHOW_NOTHING,
-	SHOW_ROWS,	/* those that came or went, and where the log is */
-	SHOW_HEALING,	/* faults and plans, which are weighed */
+	SHOW_ROWS,	/* changed rows and the log position */
+	SHOW_HEALING,	/* faults and plans, which must be evaluated */
 	SHOW_ALL
 };
 
 struct showing {
 	enum show_reach	due;
-	bool		untold;		/* to the recorder and plain nodes */
-	int64_t		tell_ns;	/* not before; CLOCK_MONOTONIC */
-	int64_t		shown_ns;	/* more than rows; CLOCK_MONOTONIC */
-	int64_t		cost_ns;	/* of that */
-	int		error;		/* the last one told */
+	bool		untold;		/* not yet sent to the recorder and
+					   non-member nodes */
+	int64_t		tell_ns;	/* earliest next send;
+					   CLOCK_MONOTONIC */
+	int64_t		shown_ns;	/* last update above SHOW_ROWS;
+					   CLOCK_MONOTONIC */
+	int64_t		cost_ns;	/* CPU time of that update */
+	int		error;		/* last logged error */
 };
 
 struct core {
@@ -75,92 +78,124 @@ struct core {
 	struct router_reader		 router;
 	struct processes		 processes;
 	struct machine_conditions	 conditions;
-	struct table_image		 own[DROVER_TABLES];	/* rows */
-	struct report			 report;	/* of them */
+	/* This node's rows. */
+	struct table_image		 own[DROVER_TABLES];
+	struct report			 report;	/* report of those
+							   rows */
 	struct publisher		 publisher;
-	struct left_out			 left_out;	/* of core.seg */
-	struct feed			 feed;	/* of the recorder */
+	struct left_out			 left_out;	/* rows omitted from
+							   core.seg */
+	struct feed			 feed;	/* feed to the recorder */
 	struct shared			 shared;
-	struct shares			 shares;	/* of limits */
+	struct shares			 shares;	/* shares of key
+							   limits */
 	struct cluster			 cluster;
 	struct leader_tasks			 tasks;
-	struct faults			*faults;	/* NULL: no memory */
-	struct watch			*watch;		/* NULL: likewise */
+	struct faults			*faults;	/* NULL if out of
+							   memory */
+	struct watch			*watch;		/* NULL if out of
+							   memory */
 	struct unusual			 unusual;
-	const char			*findings; /* to be told; NULL */
+	const char			*findings; /* to be sent, or NULL */
 	struct copy_wanted		 copies[COPIES_MAX];
-	int64_t				 copies_ms;	/* last look */
+	int64_t				 copies_ms;	/* time of the last
+							   check */
 	struct replicas			 replicas;
 	struct healer			 healer;
-	struct placer			*placer;	/* NULL: no memory */
+	struct placer			*placer;	/* NULL if out of
+							   memory */
 	struct availability		 availability;
-	struct notifier			*notify;	/* NULL: no memory */
+	struct notifier			*notify;	/* NULL if out of
+							   memory */
 	struct step_route		 route;
 	struct reload			 reload;
-	uv_check_t			 applied;	/* it must be shown */
-	uv_idle_t			 awake;		/* and not later */
-	uv_timer_t			 later;		/* or a little */
-	uint64_t			 looked_ms;	/* for entries, last */
+	uv_check_t			 applied;	/* publishes applied
+							   entries */
+	uv_idle_t			 awake;		/* keeps the loop
+							   from blocking */
+	uv_timer_t			 later;		/* for a deferred
+							   update */
+	uint64_t			 looked_ms;	/* last check for
+							   entries */
 	struct showing			 show;
 	struct log_reader		 logs;
-	struct api			*api;	/* NULL: not served */
-	unsigned int			 asked;	/* acts without an answer */
-	char				 listening[128]; /* over TLS; "": not */
+	struct api			*api;	/* NULL if not served */
+	unsigned int			 asked;	/* unanswered commands */
+	char				 listening[128]; /* TLS address, or
+							    "" */
 	struct event_sink		 sink;
-	struct event_sink		 applied_sink;	/* of entries */
+	struct event_sink		 applied_sink;	/* for applied
+							   entries */
 	char				 name[64];
 	char				 system[64];
 	int64_t				 processes_measured_ns;
 	int64_t				 stores_measured_ns;
 	double				 log_bytes;
 	double				 state_bytes;
-	uint64_t			 signed_ms;	/* to the parent */
-	bool				 attended;	/* has a parent */
-	bool				 hung_up;	/* within a SIGHUP */
+	uint64_t			 signed_ms;	/* last sign of life
+							   to parent */
+	bool				 attended;	/* has a parent
+							   process */
+	bool				 hung_up;	/* handling SIGHUP */
 	bool				 sampled;
-	struct audit_act		*audited;	/* core/audit.c */
-	bool				 auditing;	/* the first is told */
-	uint64_t			 audited_ms; /* in vain, last; 0 */
-	int64_t				 leftovers; /* of which drain */
-	bool				 drain_next;	/* it is on its way */
+	struct audit_act		*audited;	/* queue; see
+							   core/audit.c */
+	bool				 auditing;	/* first record is
+							   submitted */
+	uint64_t			 audited_ms; /* last failed attempt,
+							or 0 */
+	int64_t				 leftovers; /* drain last reported on */
+	bool				 drain_next;	/* a proposal is
+							   outstanding */
 };
 
 /*
- * config, and the text that it was read from, are taken.  Returns an exit
- * status.
+ * Run the core, taking ownership of config and of the text that it was parsed
+ * from.  Returns the exit status.
  */
 int	core_run(const struct child_options *options, struct config *config,
 	    struct reload_text *text);
 
-/* core.c: looks at what is to be done in the next turn of the loop. */
+/* core.c: schedule the pending work for the next loop iteration. */
 void	core_look_soon(void *context);
 
 /* healing.c: detectors, faults, plans and steps. */
 void	healing_start(struct core *core);
 void	healing_stop(struct core *core);
 void	healing_free(struct core *core);
-/* After each sample; and after each tick and entry. */
+/*
+ * Call the first after each sample, and the second after each tick and entry.
+ */
 void	healing_sample(struct core *core);
 void	healing_look(struct core *core);
 
-/* drain_next.c: nodes that wait to be drained, where this one leads. */
+/* drain_next.c: on the leader, start draining the next waiting nodes. */
 void	drain_next_look(struct core *core);
 
-/* own.c: the rows of this node, in core->own. */
+/* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
-/* tick.c: take one sample and show it. */
+/* tick.c: take one sample and publish it. */
 void	core_tick(struct core *core);
-/* core.c: at once, if something was applied that is not shown yet. */
+/* core.c: publish any applied entries that are not visible yet. */
 void	core_show_applied(struct core *core);
 
-/* show.c: an entry changed this row (shared.h), and was applied. */
+/* show.c: note that an entry changed a row (see shared.h), or was applied. */
 void	show_row_changed(void *core, const struct row_change *change);
 void	show_applied(struct core *core);
-/* Publishes what that made due: 0; or the ms after which to ask again. */
+/*
+ * Publish pending changes.  Returns 0 when done, or the delay in ms before the
+ * caller should retry.
+ */
 int64_t	show_due(struct core *core);
-/* Likewise passes on what was published, where that is not done yet. */
+/*
+ * Send the published changes to the recorder and to non-member nodes.  Returns
+ * 0 or a delay, as show_due() does.
+ */
 int64_t	show_tell(struct core *core);
-/* A tick: the rows of the nodes, and with what that returned all others. */
+/*
+ * The two halves of a tick's update. show_name_nodes() builds the rows of all
+ * nodes. show_all() takes its result, builds the other rows and publishes.
+ */
 int	show_name_nodes(struct core *core);
 void	show_all(struct core *core, int error);
 

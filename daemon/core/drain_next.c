@@ -1,6 +1,6 @@
 /*
- * A drain that waits goes on: with the next zone (rules/drains.h), once the
- * models that are wanted have moved.
+ * Continues a waiting drain with the next zone (see rules/drains.h), once the
+ * wanted models have moved off it.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "rules/drains.h"
 #include "rules/kind.h"
 
-/* Zones at one look, each of which takes a look at all models. */
+/* Zones to try per check.  Each attempt examines all models. */
 #define TRIES_MAX	8
 
 static void
@@ -41,9 +41,10 @@ propose(struct core *core, struct entry *entry)
 }
 
 /*
- * A zone with a last copy waits on, and all behind it: to be refused each
- * second would fill the audit.  True: a model moves away from it, which may
- * take long, and the next zone may go meanwhile.
+ * Propose draining a zone if it is ready.  A zone that holds the last replica
+ * of a model keeps waiting, as do all later zones, because a refusal every
+ * second would flood the audit log.  Returns true if a model is moving off the
+ * zone; that may take long, so the next zone may be tried meanwhile.
  */
 static bool
 try_zone(struct core *core, const struct cluster_state *model,
@@ -66,7 +67,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 	}
 	if (count >= 0 && !last && !moves) {
 		serving_facts(models, (size_t)count, &entry);
-		/* It is written down before this returns. */
+		/* The entry is encoded before this returns. */
 		propose(core, &entry);
 	}
 	free(models);

@@ -9,7 +9,7 @@
 #include "process/log.h"
 #include "tls/names.h"
 
-/* What this node may be called: see certificate.h. */
+/* Collect the names by which this node may be addressed; see certificate.h. */
 static void
 name_node(const struct core *core, const char *listen,
     char names[NAMES_BYTES])
@@ -110,7 +110,9 @@ endpoint_move(struct core *core, const struct config *config,
 
 	if (core->api == NULL || strcmp(listen, core->listening) == 0)
 		return 0;
-	/* What could not be done before does not keep the rest waiting. */
+	/*
+	 * An unchanged address that failed earlier must not block the reload.
+	 */
 	if (config != core->config &&
 	    strcmp(listen, core->config->api.listen) == 0)
 		return 0;

@@ -1,7 +1,7 @@
 /*
- * Detectors, findings, plans and steps, as the core puts them together:
+ * Connects the detectors, findings, plans and steps:
  *
- *	sample -> faults -> watch -> shared state -> healer -> step_route
+ *   sample -> faults -> watch -> shared state -> healer -> step_route
  */
 #include <math.h>
 #include <stdio.h>
@@ -72,7 +72,7 @@ on_models_changed(void *context, const char *target)
 		backends_models(&core->backends, name + 1);
 }
 
-/* At once: it was down a moment ago. */
+/* Probe the backend immediately, because it was down a moment ago. */
 static void
 want_canary(void *context, const char *wanted)
 {
@@ -104,8 +104,8 @@ observe(void *context, const char *target, const char *model,
 }
 
 /*
- * Where most others have another state than this node, it is this one that
- * differs from them.
+ * Return true if the node's state has diverged.  If most other members differ
+ * from this node, it is this node that has diverged.
  */
 static bool
 has_diverged(void *context, const char *node)
@@ -146,7 +146,7 @@ unavailable(void *context, size_t *count)
 	return availability_findings(&core->availability, count);
 }
 
-/* Without memory nothing is found, and the rest goes on. */
+/* If allocation fails, fault detection is disabled and the rest continues. */
 static void
 start_faults(struct core *core)
 {
@@ -264,7 +264,7 @@ healing_free(struct core *core)
 	tuner_free(core->healer.tuner);
 }
 
-/* Of the findings of this node, whoever leads. */
+/* Collect this node's findings, whether or not it is the leader. */
 static void
 report(struct core *core)
 {
@@ -274,7 +274,7 @@ report(struct core *core)
 		    strlen(core->findings), now_ms(core));
 }
 
-/* By what was shown last: the others are told the same. */
+/* Use the last published rows, which are the ones that other nodes see too. */
 static void
 want_copies(struct core *core)
 {
@@ -294,7 +294,9 @@ want_copies(struct core *core)
 	    copies_wanted(&tables, core->copies));
 }
 
-/* NULL: there is no Ollama here. */
+/*
+ * Return the scrub report, or NULL if no local backend manages a model store.
+ */
 static const struct scrub_report *
 scrubbed(const struct core *core)
 {

@@ -1,4 +1,4 @@
-/* The rows of this node, named from what was sampled last. */
+/* Builds this node's rows from the latest sample. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,8 +19,8 @@ worse(enum drover_severity one, enum drover_severity other)
 }
 
 /*
- * Of what nobody has silenced.  Without shared state it is not known whether
- * a hold still stands.
+ * Return the highest severity that is not silenced.  The loss of the shared
+ * state is never silenced, because the hold may no longer exist.
  */
 static enum drover_severity
 worst_severity(struct core *core)
@@ -78,7 +78,10 @@ name_node(struct core *core)
 	    core->config->node.labels);
 	snprintf(row.system, sizeof(row.system), "%s", core->system);
 	snprintf(row.version, sizeof(row.version), "%s", DROVER_VERSION);
-	/* A path that is cut is another one. */
+	/*
+	 * Omit a path that does not fit, because truncation changes its
+	 * meaning.
+	 */
 	if (strlen(core->config->collect.model_store) <
 	    sizeof(row.model_store))
 		strcpy(row.model_store, core->config->collect.model_store);
@@ -163,8 +166,8 @@ model_change(struct core *core, const char *name,
 }
 
 /*
- * Of a backend that is gone, what was only on its disk is there still; what
- * it had in memory is not known, and is loaded again when it is restarted.
+ * When a backend is down, models that were only stored on disk still are.  The
+ * state of loaded models is unknown; they are loaded again after a restart.
  */
 static void
 keep_stored(struct drover_model_row *row,
@@ -176,8 +179,8 @@ keep_stored(struct drover_model_row *row,
 }
 
 /*
- * steady: the backend was up at the last tick and is; what appears or goes
- * with the backend itself was neither loaded nor unloaded now.
+ * steady is true if the backend is up and was up at the last tick.  Otherwise,
+ * models that appear or vanish with the backend emit no load or unload event.
  */
 static int
 name_models(struct core *core, const struct backend_status *status,
@@ -216,7 +219,9 @@ was_up(struct table_image *backends, const char *name)
 	return row != NULL && row->state == DROVER_BACKEND_STATE_UP;
 }
 
-/* That nothing listens is not why a group does not serve. */
+/*
+ * For a group, show its status instead of the uninformative connection error.
+ */
 static void
 describe_group(const struct core *core, struct drover_backend_row *row)
 {

@@ -82,8 +82,9 @@ serving_of(struct core *core)
 }
 
 /*
- * Facts are of now; who saw a version acts on what it saw: when a node
- * went out of service since, the rules refuse (REPLY_STALE_FACTS).
+ * Add the current facts to an entry.  If the caller acts on an earlier
+ * version, keep that index, so that the rules refuse the entry with
+ * REPLY_STALE_FACTS if a node has left service since.
  */
 static int
 measure(struct core *core, struct entry *entry,
@@ -121,7 +122,9 @@ answered(void *context, const struct rules_result *result)
 		consensus_status(asked->core->shared.consensus, &status);
 		outcome.leader = status.leader_address;
 	}
-	/* Who is answered finds what was done, wherever it is looked for. */
+	/*
+	 * Publish first, so that the caller sees the change wherever it looks.
+	 */
 	core_show_applied(asked->core);
 	asked->done(asked->context, &outcome);
 	asked->core->asked--;
@@ -136,7 +139,10 @@ refuse(api_done *done, void *context, enum reply reply)
 	done(context, &outcome);
 }
 
-/* False: there is nothing to be done, and result says why. */
+/*
+ * Build the plan that an entry requests, if any.  Returns false if the entry
+ * must not be proposed, with the reason in result.
+ */
 static bool
 plan_asked(struct core *core, struct entry *entry, struct healer_asked *plan,
     struct rules_result *result)
@@ -173,7 +179,7 @@ propose(void *context, struct entry *entry, api_done *done,
 	}
 	*asked = (struct asked){ core, done, done_context };
 	core->asked++;
-	/* The entry is written down before this returns. */
+	/* The entry is encoded before this returns. */
 	shared_propose(&core->shared, entry, answered, asked);
 	free(models);
 }
@@ -192,7 +198,7 @@ name_target(void *context, enum api_named named, const char *given,
 	    detail);
 }
 
-/* Of these the request does not say what is there now, or will be. */
+/* Return true if the request alone does not show the old and new values. */
 static bool
 tells_effects(const struct entry *entry)
 {
@@ -211,7 +217,7 @@ tells_effects(const struct entry *entry)
 	}
 }
 
-/* What the audit would say has changed. */
+/* Return the changes that the audit log would record. */
 static json_t *
 effects_of(const struct changes *changes)
 {
@@ -283,7 +289,7 @@ preview(void *context, struct entry *entry, struct rules_result *result)
 	return body;
 }
 
-/* "nodes", "holds" ...: how many rows there are of each kind. */
+/* Add the row count of each table, as "nodes", "holds" and so on. */
 static void
 count_rows(json_t *object, const struct cluster_state *shared)
 {
@@ -300,7 +306,10 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	}
 }
 
-/* "named": whom an admin named for the seats, "n1 n2"; where there are any. */
+/*
+ * Add "named", the nodes nominated as Raft members ("n1 n2"), if there are
+ * any.
+ */
 static void
 add_named(json_t *object, const struct cluster_state *shared)
 {
@@ -321,7 +330,10 @@ add_named(json_t *object, const struct cluster_state *shared)
 		json_object_set_new(object, "named", json_string(names));
 }
 
-/* "seats": what to type where some stay free, as none is named for them. */
+/*
+ * Add "seats", the command to run if Raft roles are vacant for lack of
+ * nominees.
+ */
 static void
 add_advice(json_t *object, const struct core *core,
     const struct cluster_state *shared)
@@ -402,7 +414,7 @@ noticed(void *context, enum api_notice notice, const struct peer *peer,
 	struct core *core = context;
 
 	event_emit(&core->sink, events[notice], "node/api", "%s", text);
-	/* A refused act stands in the audit already. */
+	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
 		audit_add(core, ENTRY_BACKUP_TAKEN, peer, "the shared state");
 	else if (notice == API_NOTICE_AUTHORITY)

@@ -1,6 +1,6 @@
 /*
- * What the management API asks the core for (struct api_provider), and the
- * parts of that.
+ * The core's implementation of struct api_provider, the callbacks through
+ * which the management API uses the core.
  */
 #ifndef DROVER_CORE_PROVIDER_H
 #define DROVER_CORE_PROVIDER_H
@@ -9,35 +9,38 @@
 
 struct core;
 
-/* All functions of it work on core, which must outlive the API. */
+/* Return the provider.  Its callbacks use core, which must outlive the API. */
 struct api_provider provider_of(struct core *core);
 
-/* Of the cluster and its authority. */
+/* Set the callbacks for the cluster and its certificate authority. */
 void	provide_cluster(struct core *core, struct api_provider *provider);
 /*
- * Of the configuration: reading it again, keeping or undoing that, and
- * judging settings.  Each stands in the audit as an act of who asked, where
- * there is shared state.
+ * Set the callbacks that reload, confirm and roll back the configuration, and
+ * that validate settings.  If the shared state is available, each change is
+ * recorded in the audit log under the caller's name.
  */
 void	provide_config(struct api_provider *provider);
-/* As an operator would, without a time to confirm. */
+/* Reload the configuration on SIGHUP, without a confirmation timeout. */
 void	reload_by_signal(struct core *core);
-/* For the audit: nobody confirmed a change in time. */
+/* Record in the audit log that a change was not confirmed in time. */
 void	reload_was_undone(struct core *core);
 /*
- * What the planner was asked for that plan ("41") or fault ("f12"), and
- * what it makes of the same question now.
+ * provide_impact() returns the expected impact of a plan. provide_why()
+ * returns the planner's saved input for a plan ("41") or a fault ("f12"), and
+ * the result of planning again with that input.
  */
 json_t	*provide_impact(void *context, int64_t id);
 enum reply provide_why(void *context, const char *name, json_t **body);
-/* The policies, in the order in which they are asked, with the classes that
-   each decides, and what was learned well enough for the next stage. */
+/*
+ * List the policies in evaluation order, with the fault classes that each
+ * decides, and the strategies that are proven enough for the next stage.
+ */
 enum reply provide_policies(void *context, json_t **body);
 void	provide_log(void *context, const struct api_log *asked,
 	    api_joined *done, void *done_context);
 enum reply provide_simulation(void *context,
 	    const struct api_simulate *asked, json_t **body);
-/* provider_notify.c. */
+/* provider_notify.c: set the callbacks for notifications. */
 void	provide_notify(const struct core *core, struct api_provider *provider);
 
 #endif

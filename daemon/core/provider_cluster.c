@@ -1,4 +1,6 @@
-/* Of provider.h: the cluster and its authority. */
+/*
+ * API callbacks for the cluster and its certificate authority; see provider.h.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +16,7 @@
 #include "rules/kind.h"
 #include "tls/authority.h"
 
-/* Who wants another leader. */
+/* A pending request to transfer the leadership. */
 struct handing {
 	struct core	*core;
 	api_done	*done;
@@ -32,7 +34,7 @@ reply_of(int status)
 	case -ENOENT:
 		return REPLY_NO_NODE;
 	default:
-		/* Another change is under way, or it leads on. */
+		/* Another change is in progress, or the transfer failed. */
 		return REPLY_BUSY;
 	}
 }
@@ -46,14 +48,17 @@ handed_over(void *context, int status)
 
 	consensus_status(handing->core->shared.consensus, &now);
 	outcome.leader = now.leader_address;
-	/* The only voter has nobody to hand it to. */
+	/* A sole voter has no other node to transfer to. */
 	if (status == 0 && shared_leads(&handing->core->shared))
 		outcome.result.reply = REPLY_UNCHANGED;
 	handing->done(handing->context, &outcome);
 	free(handing);
 }
 
-/* 0: any; servers are known by the names of their nodes. */
+/*
+ * Look up a node's Raft server id.  An empty name yields 0, meaning any
+ * server.
+ */
 static int
 find_server(const struct core *core, const char *node, uint64_t *id)
 {
@@ -96,7 +101,7 @@ transfer(void *context, const char *node, api_done *done, void *done_context)
 	done(done_context, &outcome);
 }
 
-/* The nodes that a restored state has, one after the other. */
+/* An iterator over the nodes of a restored state. */
 struct parting {
 	struct core	*core;
 	size_t		 at;
@@ -137,8 +142,9 @@ next_other(struct parting *parting)
 }
 
 /*
- * A cluster that begins has another authority: no node of before can have a
- * link, and each may join again at once, for which it has to be down.
+ * Mark the next former node as down.  A newly initialized cluster has a new
+ * certificate authority, so no former node can link to it, and a node must be
+ * down before it can join again.
  */
 static void
 part(struct parting *parting)
@@ -177,14 +183,14 @@ part_with_others(struct core *core)
 	part(parting);
 }
 
-/* Links are made when a core starts: another one does. */
+/* Links are set up only when the core starts, so this restarts the core. */
 static enum reply
 open_cluster(void *context, char text[API_OPEN_BYTES])
 {
 	struct core *core = context;
 	char detail[TLS_DETAIL_BYTES], address[CLUSTER_ADDRESS_BYTES];
 
-	/* Somebody asks again, and others are there by now. */
+	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
 		snprintf(text, API_OPEN_BYTES, "%s",
 		    core->cluster.about.address);
@@ -214,7 +220,7 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 		snprintf(text, API_OPEN_BYTES, "%s", node->about.address);
 }
 
-/* -1 while no leader was heard. */
+/* Return the time since the last contact with the leader, or -1 if none. */
 static int64_t
 age_ms(void *context)
 {
@@ -282,7 +288,7 @@ renew_authority(void *context, enum api_rekey how, char text[API_OPEN_BYTES])
 void
 provide_cluster(struct core *core, struct api_provider *provider)
 {
-	/* As shared.h has it. */
+	/* The directory layout is described in shared.h. */
 	snprintf(provider->authority, sizeof(provider->authority),
 	    "%s/cluster", core->options.state_directory);
 	provider->open = open_cluster;

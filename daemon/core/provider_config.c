@@ -1,4 +1,4 @@
-/* Of provider.h: the configuration. */
+/* API callbacks for the configuration; see provider.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "core/core.h"
 #include "core/provider.h"
 
-/* Of " and N more" */
+/* Space reserved for " and N more". */
 #define MORE_BYTES	32
 
 static json_t *
@@ -20,7 +20,7 @@ changes_of(const struct reload_report *report)
 
 	for (i = 0; list != NULL && i < report->count; i++) {
 		change = &report->changes[i];
-		/* A value that is long is cut. */
+		/* Long values are truncated. */
 		json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:b}",
 		    "path", change->path, "old", text_json(change->old_text),
 		    "new", text_json(change->new_text),
@@ -91,8 +91,8 @@ describe(const struct config_change *change, char *text, size_t size)
 }
 
 /*
- * ": log.level: info -> debug, ..." as far as there is room.  The audit keeps
- * it for ever, on all members.
+ * Append as many changes as fit, as in ": log.level: info -> debug, ...".  The
+ * audit log keeps this text permanently on all members.
  */
 static void
 add_changes(const struct reload_report *report, char text[AUDIT_TEXT_BYTES])

@@ -1,10 +1,10 @@
-/* Of provider.h: the logs of this node. */
+/* API callback for the logs of this node; see provider.h. */
 #include <string.h>
 
 #include "core/core.h"
 #include "core/provider.h"
 
-/* Of one that nobody has configured, the effector knows no more. */
+/* The effector needs the URL to identify a backend that is not configured. */
 static const char *
 url_of(const struct core *core, const char *backend)
 {

@@ -1,4 +1,4 @@
-/* Who is told of faults, for the API. */
+/* API callbacks for notification receivers; see provider.h. */
 #include "core/core.h"
 #include "core/notify/notify.h"
 #include "core/provider.h"

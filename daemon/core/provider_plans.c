@@ -1,4 +1,4 @@
-/* Of provider.h: plans, beside their rows. */
+/* API callbacks for plan details that are not in the rows; see provider.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,10 @@
 #include "plan/snapshot.h"
 #include "rules/plan_work.h"
 
-/* Tries of an arm, and how sure its success is, for the next stage. */
+/*
+ * Attempts and success rate that a strategy needs to qualify for the next
+ * stage.
+ */
 #define PROMOTE_TRIED	20
 #define PROMOTE_SUCCESS	0.9
 
@@ -23,7 +26,7 @@ made_object(const struct planner_plan *made, int error, const char *steps)
 {
 	json_t *why = json_loads(made->why, 0, NULL);
 
-	/* The same steps, or again none. */
+	/* "same" is true if the steps are equal, or if both plans have none. */
 	return json_pack("{s:s, s:s, s:b, s:o}", "reason", made->reason,
 	    "steps", error == 0 ? made->text : "", "same",
 	    strcmp(error == 0 ? made->text : "", steps) == 0, "why",
@@ -55,7 +58,10 @@ replay(const json_t *kept, json_t **body)
 	return reply;
 }
 
-/* Drover did not decide on it: there is nothing to ask it again. */
+/*
+ * Explain a plan that an operator requested.  It has no planner input to
+ * replay.
+ */
 static enum reply
 asked_for(struct core *core, const char *name, json_t **body)
 {
@@ -71,7 +77,9 @@ asked_for(struct core *core, const char *name, json_t **body)
 	return *body == NULL ? REPLY_INTERNAL : REPLY_OK;
 }
 
-/* Of "f12", the last plan that was made for that fault; NULL: none. */
+/*
+ * Load the input of the last plan for a fault ("f12").  Returns NULL if none.
+ */
 static json_t *
 load_last_plan(struct core *core, const char *name)
 {
@@ -151,7 +159,9 @@ policy_object(const struct core *core, const struct policy *policy,
 	    "decides", classes_of(core, policy->name));
 }
 
-/* Well known, and never for the worse. */
+/*
+ * Return true if the strategy is well tested and has never made a fault worse.
+ */
 static bool
 is_proven(const struct row_arm *arm)
 {

@@ -1,4 +1,4 @@
-/* Of provider.h: what would be done. */
+/* API callback that simulates healing; see provider.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,7 +93,10 @@ verdict_of(const char *word)
 	return PLAN_VERDICT_NONE;
 }
 
-/* "backend.restart=30", "backend.crash@n1/llama": cut where by says. */
+/*
+ * Split text such as "backend.restart=30" or "backend.crash@n1/llama" at the
+ * separator.  Returns the second part, or NULL if there is no separator.
+ */
 static char *
 cut(char *text, char by)
 {

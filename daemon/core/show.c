@@ -1,6 +1,6 @@
 /*
- * What is drawn into core.seg, and when: everything at each tick, and after
- * an entry what its changes can have changed.
+ * Decides what is published in core.seg, and when.  Each tick updates
+ * everything; an applied entry updates only what it can have affected.
  */
 #include <string.h>
 #include <time.h>
@@ -15,14 +15,21 @@
 #include "process/log.h"
 #include "shm/clock.h"
 
-/* Showing what was applied takes one part of so many of the time, at most,
-   once it costs more than this. */
+/*
+ * Once an update costs more than SHOW_CHEAP_NS, updates for applied entries
+ * are limited to 1/SHOW_SHARE of the time.
+ */
 #define SHOW_SHARE	10
 #define SHOW_CHEAP_NS	2000000
-/* For an act that is alone: who asked for it looks next. */
+/*
+ * A higher limit for a lone command, whose caller is about to read the result.
+ */
 #define SHOW_ANSWER_NS	20000000
 
-/* Tables that are not listed reach everywhere. */
+/*
+ * Return what a change to the table affects.  Unlisted tables affect
+ * everything.
+ */
 static enum show_reach
 reach_of(enum row_table table)
 {
@@ -75,10 +82,7 @@ show_applied(struct core *core)
 	reach(&core->show, SHOW_ROWS);
 }
 
-/*
- * What cannot be shown is told once, not every second; the next tick tries
- * again.
- */
+/* Log each error once rather than every second.  The next tick retries. */
 static void
 tell_publish_error(struct core *core, int error)
 {
@@ -179,7 +183,7 @@ tell(struct core *core)
 	    (clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns);
 }
 
-/* It copies all that is shown, however little has changed. */
+/* This is rate-limited because it copies all rows, however few have changed. */
 int64_t
 show_tell(struct core *core)
 {
@@ -200,7 +204,7 @@ show_all(struct core *core, int error)
 	tell(core);
 }
 
-/* Of a large cluster each entry is not shown by itself, but many at once. */
+/* In a large cluster, entries are published in batches. */
 int64_t
 show_due(struct core *core)
 {
@@ -222,7 +226,9 @@ show_due(struct core *core)
 		publish(core, how_far, advance_member(core));
 		return 0;
 	}
-	/* That it had to wait for a processor says nothing of the next time. */
+	/*
+	 * Measure CPU time, because scheduling delays do not predict the cost.
+	 */
 	begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
 	if (how_far == SHOW_ALL)
 		show_all(core, show_name_nodes(core));

@@ -13,13 +13,16 @@
 #include "core/publish/summary.h"
 #include "shm/clock.h"
 
-/* CPU time comes in ticks of 10 ms: a second is too short to see 0.3 %. */
+/* CPU time is counted in 10 ms ticks, so one second cannot resolve 0.3 %. */
 #define PROCESSES_INTERVAL_NS	INT64_C(10000000000)
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
-/* At once: a writer that went wrong may add them as fast as they are read. */
+/*
+ * Limit per call, because a faulty writer may add events as fast as they are
+ * read.
+ */
 #define EVENTS_MAX		1000
 
-/* These processes have logged their events themselves. */
+/* Relay the events of other processes, which have already logged them. */
 static void
 relay_events(struct core *core)
 {
@@ -42,7 +45,10 @@ relay_events(struct core *core)
 static void
 sample_processes(struct core *core, uint32_t router_restarts)
 {
-	/* Before one that has ended is let go, and of who came after it. */
+	/*
+	 * Relay twice: from a process that has exited, then from its
+	 * successor.
+	 */
 	relay_events(core);
 	gpu_reader_sample(&core->gpus);
 	if (router_reader_sample(&core->router, router_restarts) > 0)
@@ -93,7 +99,7 @@ file_bytes(const struct core *core, const char *name)
 	return stat(path, &status) == 0 ? (double)status.st_blocks * 512 : 0;
 }
 
-/* Reading the directory of the log is not for every tick. */
+/* Reading the log directory is too expensive for every tick. */
 static void
 measure_stores(struct core *core)
 {
@@ -123,7 +129,9 @@ see_to_shared(struct core *core)
 	audit_look(core);
 }
 
-/* As the row of this node says, on a node without a log too. */
+/*
+ * Use this node's published row, which also exists on a node without the log.
+ */
 static void
 look_at_leftovers(struct core *core)
 {
@@ -156,7 +164,7 @@ spread_limits(struct core *core)
 	    core->sample.boottime_ns / 1000000);
 }
 
-/* What is decided on is what was sampled just now. */
+/* Sample first, so that all decisions use current values. */
 void
 core_tick(struct core *core)
 {
