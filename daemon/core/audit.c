@@ -34,21 +34,21 @@ struct audit_act {
  * accept records from other nodes.
  */
 static bool
-may_come(enum reply reply)
+is_retryable(enum reply reply)
 {
 	return (int)reply >= REPLY_INTERNAL || reply == REPLY_NO_RESOURCE;
 }
 
 /* Handle the reply for the first queued record. */
 static void
-settle(struct core *core, enum reply reply)
+handle_reply(struct core *core, enum reply reply)
 {
 	struct audit_act *act = core->audited;
 	uint64_t now_ms = uv_now(&core->loop);
 
 	core->auditing = false;
 	core->audited_ms = now_ms;
-	if (!reply_is_done((int)reply) && may_come(reply) &&
+	if (!reply_is_done((int)reply) && is_retryable(reply) &&
 	    now_ms - act->since_ms < GIVE_UP_MS)
 		return;
 	if (!reply_is_done((int)reply))
@@ -60,13 +60,13 @@ settle(struct core *core, enum reply reply)
 }
 
 static void
-proposed(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
-	settle(context, (enum reply)result->reply);
+	handle_reply(context, (enum reply)result->reply);
 }
 
 static void
-propose(struct core *core, const struct audit_act *act)
+propose_record(struct core *core, const struct audit_act *act)
 {
 	struct entry entry = { .kind = (uint16_t)act->kind,
 		.request = act->request, .caller = peer_caller(&act->peer) };
@@ -75,11 +75,11 @@ propose(struct core *core, const struct audit_act *act)
 	entry.measured_ms = shared_time_ms(&core->shared);
 	(void)entry_add_target(&entry, core->name);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, act->text);
-	shared_propose(&core->shared, &entry, proposed, core);
+	shared_propose(&core->shared, &entry, proposal_done, core);
 }
 
 static void
-answered(void *context, enum reply reply, const void *bytes, size_t length)
+forward_done(void *context, enum reply reply, const void *bytes, size_t length)
 {
 	struct passed_answer answer;
 
@@ -87,12 +87,12 @@ answered(void *context, enum reply reply, const void *bytes, size_t length)
 		reply = passed_answer_decode(bytes, length, &answer) == 0 &&
 		    reply_find(answer.reply) != NULL ?
 		    (enum reply)answer.reply : REPLY_INTERNAL;
-	settle(context, reply);
+	handle_reply(context, reply);
 }
 
 /* Forward the record to the leader. drover's own actions have no caller. */
 static void
-pass(struct core *core, const struct audit_act *act)
+forward_record(struct core *core, const struct audit_act *act)
 {
 	json_t *body = json_pack("{s:s, s:s, s:i}", "request", act->request,
 	    "text", act->text, "kind", (int)act->kind);
@@ -107,9 +107,9 @@ pass(struct core *core, const struct audit_act *act)
 	if (body != NULL && passed_request_make(REQUEST_POST,
 	    "/api/v1/cluster/audit", body, &bytes, &length) == 0)
 		cluster_pass(&core->cluster, API_SCOPE_LEADER, bytes, length,
-		    answered, core);
+		    forward_done, core);
 	else
-		settle(core, REPLY_BUSY);
+		handle_reply(core, REPLY_BUSY);
 	json_decref(body);
 	free(bytes);
 }
@@ -123,14 +123,14 @@ audit_look(struct core *core)
 	    (core->audited_ms == 0 || now_ms - core->audited_ms >= AGAIN_MS)) {
 		core->auditing = true;
 		if (cluster_answers(&core->cluster, API_SCOPE_LEADER))
-			propose(core, core->audited);
+			propose_record(core, core->audited);
 		else
-			pass(core, core->audited);
+			forward_record(core, core->audited);
 	}
 }
 
 static bool
-is_known(struct core *core, enum entry_kind kind)
+is_kind_supported(struct core *core, enum entry_kind kind)
 {
 	const struct cluster_state *shared = shared_model(&core->shared, NULL,
 	    NULL);
@@ -148,7 +148,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	size_t count = 0;
 
 	/* Older voters cannot read this kind; only its event reports it. */
-	if (!is_known(core, kind))
+	if (!is_kind_supported(core, kind))
 		return;
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
 		count++;

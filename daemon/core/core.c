@@ -24,7 +24,7 @@
 #define HAND_OVER_MS	700
 
 static void
-show_event(struct core *core, enum event_id id, const char *object,
+publish_event(struct core *core, enum event_id id, const char *object,
     const char *text, bool members)
 {
 	struct drover_event event;
@@ -39,9 +39,10 @@ show_event(struct core *core, enum event_id id, const char *object,
 }
 
 static void
-emit(void *context, enum event_id id, const char *object, const char *text)
+emit_event(void *context, enum event_id id, const char *object,
+    const char *text)
 {
-	show_event(context, id, object, text, true);
+	publish_event(context, id, object, text, true);
 }
 
 /* Every member emits these events itself, so they are not sent to members. */
@@ -49,7 +50,7 @@ static void
 emit_applied(void *context, enum event_id id, const char *object,
     const char *text)
 {
-	show_event(context, id, object, text, false);
+	publish_event(context, id, object, text, false);
 }
 
 static void
@@ -124,7 +125,7 @@ stop_now(uv_timer_t *timer)
 }
 
 static void
-handed_over(void *context, int status)
+transfer_done(void *context, int status)
 {
 	struct core *core = context;
 
@@ -140,7 +141,7 @@ stop_requested(uv_signal_t *signal, int number)
 
 	(void)number;
 	if (!shared_leads(&core->shared) ||
-	    consensus_transfer(core->shared.consensus, 0, handed_over,
+	    consensus_transfer(core->shared.consensus, 0, transfer_done,
 	    core) != 0) {
 		uv_stop(&core->loop);
 		return;
@@ -165,7 +166,7 @@ apply_live(struct core *core)
 
 /* Called before a reloaded configuration becomes active. */
 static int
-configuration_comes(void *context, const struct config *config,
+prepare_configuration(void *context, const struct config *config,
     char detail[RELOAD_DETAIL_BYTES])
 {
 	return endpoint_move(context, config, detail);
@@ -223,7 +224,7 @@ start_reload(struct core *core, struct reload_text *text)
 		.directory = core->options.state_directory,
 		.sink = &core->sink,
 		.model = settings_model,
-		.prepare = configuration_comes,
+		.prepare = prepare_configuration,
 		.changed = configuration_changed,
 		.settled = configuration_settled,
 		.undone = configuration_undone,
@@ -255,7 +256,7 @@ open_collector(struct core *core)
 
 /* Log the error and send it to the parent, which shows why the core is down. */
 static void
-complain(const char *what, const char *why)
+report_startup_error(const char *what, const char *why)
 {
 	char text[96];
 
@@ -287,8 +288,8 @@ open_segments(struct core *core)
 		return error;
 	error = publisher_open(&core->publisher, path, core->name);
 	if (error != 0)
-		complain(path, error == -EBUSY ? "another core writes it" :
-		    strerror(-error));
+		report_startup_error(path, error == -EBUSY ?
+		    "another core writes it" : strerror(-error));
 	return error;
 }
 
@@ -300,7 +301,7 @@ later_fired(uv_timer_t *timer)
 
 /* Schedule a check within ms milliseconds.  Does nothing if ms is 0. */
 static void
-look_in(struct core *core, uint64_t ms)
+schedule_check(struct core *core, uint64_t ms)
 {
 	if (ms > 0 && (!uv_is_active((uv_handle_t *)&core->later) ||
 	    uv_timer_get_due_in(&core->later) > ms))
@@ -310,11 +311,11 @@ look_in(struct core *core, uint64_t ms)
 void
 core_show_applied(struct core *core)
 {
-	look_in(core, (uint64_t)show_due(core));
+	schedule_check(core, (uint64_t)show_due(core));
 }
 
 static void
-loop_turned(uv_check_t *check)
+run_pending_work(uv_check_t *check)
 {
 	struct core *core = check->data;
 
@@ -323,7 +324,7 @@ loop_turned(uv_check_t *check)
 	core->looked_ms = uv_now(&core->loop);
 	reload_settings(&core->reload);
 	core_show_applied(core);
-	look_in(core, (uint64_t)show_tell(core));
+	schedule_check(core, (uint64_t)show_tell(core));
 	/* Start the next task, finding or step without waiting for a tick. */
 	cluster_tasks(&core->cluster);
 	healing_look(core);
@@ -341,7 +342,7 @@ core_look_soon(void *context)
 {
 	struct core *core = context;
 
-	uv_check_start(&core->applied, loop_turned);
+	uv_check_start(&core->applied, run_pending_work);
 	uv_idle_start(&core->awake, stay_awake);
 }
 
@@ -362,7 +363,7 @@ shared_changed(void *context)
 	    shared_leads(&core->shared)))
 		core_look_soon(core);
 	else
-		look_in(core, LOOK_MS - since_ms);
+		schedule_check(core, LOOK_MS - since_ms);
 }
 
 static void
@@ -378,23 +379,23 @@ shared_forgotten(void *context, const char *why)
  * because a newly created secret is returned only once.
  */
 static void
-end_core(uv_timer_t *timer)
+stop_when_answered(uv_timer_t *timer)
 {
 	const struct core *core = timer->data;
 
 	if ((core->asked > 0 || core->cluster.requests != NULL) &&
 	    uv_now(timer->loop) < core->cluster.ends_ms)
-		uv_timer_start(timer, end_core, ANSWERED_MS, 0);
+		uv_timer_start(timer, stop_when_answered, ANSWERED_MS, 0);
 	else
 		uv_stop(timer->loop);
 }
 
 static void
-end_soon(void *context)
+schedule_stop(void *context)
 {
 	struct core *core = context;
 
-	uv_timer_start(&core->heart, end_core, ANSWERED_MS, 0);
+	uv_timer_start(&core->heart, stop_when_answered, ANSWERED_MS, 0);
 }
 
 static void
@@ -417,7 +418,7 @@ start_cluster(struct core *core)
 	cluster->unusual = &core->unusual;
 	cluster->sink = &core->sink;
 	cluster->applied_sink = &core->applied_sink;
-	cluster->end = end_soon;
+	cluster->end = schedule_stop;
 	cluster->context = core;
 	cluster_start(cluster);
 }
@@ -464,7 +465,7 @@ prepare_shared(struct core *core)
  * run the leader's tasks, so that this node is registered as soon as possible.
  */
 static void
-show_and_open(struct core *core)
+publish_and_open_log(struct core *core)
 {
 	core_tick(core);
 	if (core->shared.audit == NULL || !cluster_has_log(&core->cluster))
@@ -474,7 +475,7 @@ show_and_open(struct core *core)
 }
 
 static void
-recorder_told(void *context, enum recorder_answer_kind kind, int error,
+handle_recorder_status(void *context, enum recorder_answer_kind kind, int error,
     const char *text)
 {
 	struct core *core = context;
@@ -517,13 +518,14 @@ start_signals(struct core *core)
 
 /* Complete a pending join before any state is opened. */
 static int
-settle(struct core *core)
+complete_join(struct core *core)
 {
 	struct settled settled;
 	int error = join_settle(core->options.state_directory, &settled);
 
 	if (error != 0)
-		complain("coming into the cluster", strerror(-error));
+		report_startup_error("coming into the cluster",
+		    strerror(-error));
 	else if (settled.joined)
 		log_info("this node came into its cluster; what it had alone "
 		    "is kept%s%s", settled.state[0] != '\0' ? " as " : "",
@@ -532,14 +534,14 @@ settle(struct core *core)
 }
 
 static int
-start(struct core *core, struct reload_text *text)
+start_core(struct core *core, struct reload_text *text)
 {
 	int error;
 
 	config_node_name(core->config, core->name);
 	error = child_attach(&core->attended);
 	if (error == 0)
-		error = settle(core);
+		error = complete_join(core);
 	if (error == 0)
 		error = open_collector(core);
 	if (error == 0)
@@ -549,17 +551,17 @@ start(struct core *core, struct reload_text *text)
 	start_signals(core);
 	start_timers(core);
 	feed_start(&core->feed, &core->loop,
-	    core->options.runtime_directory, recorder_told, core);
+	    core->options.runtime_directory, handle_recorder_status, core);
 	error = backends_start(&core->backends, &core->loop, core->config);
 	if (error != 0) {
-		complain("backends", strerror(-error));
+		report_startup_error("backends", strerror(-error));
 		return error;
 	}
 	event_emit(&core->sink, EVENT_CORE_START, "process/core",
 	    "droverd %s, %s", DROVER_VERSION, core->system);
 	start_reload(core, text);
 	prepare_shared(core);
-	show_and_open(core);
+	publish_and_open_log(core);
 	if (core->reload.found == RELOAD_KEPT_TAKEN)
 		audit_add(core, ENTRY_CONFIG_RELOAD, NULL, "the change was "
 		    "not confirmed before a restart, and is taken back");
@@ -581,7 +583,7 @@ close_handle(void *handle)
 }
 
 static void
-finish(struct core *core)
+shut_down_core(struct core *core)
 {
 	uint32_t table;
 
@@ -638,16 +640,16 @@ core_run(const struct child_options *options, struct config *config,
 
 	core.options = *options;
 	core.config = config;
-	core.sink.emit = emit;
+	core.sink.emit = emit_event;
 	core.sink.context = &core;
 	core.applied_sink = (struct event_sink){ emit_applied, &core };
 	error = uv_loop_init(&core.loop);
 	if (error != 0)
 		fatal(CHILD_EXIT_OUTPUT, "event loop: %s", uv_strerror(error));
-	error = start(&core, text);
+	error = start_core(&core, text);
 	memory_settle();
 	if (error == 0)
 		uv_run(&core.loop, UV_RUN_DEFAULT);
-	finish(&core);
+	shut_down_core(&core);
 	return error == 0 ? CHILD_EXIT_ORDERLY : CHILD_EXIT_OUTPUT;
 }

@@ -18,7 +18,7 @@
 #define TRIES_MAX	8
 
 static void
-answered(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	struct core *core = context;
 
@@ -29,7 +29,7 @@ answered(void *context, const struct rules_result *result)
 }
 
 static void
-propose(struct core *core, struct entry *entry)
+propose_entry(struct core *core, struct entry *entry)
 {
 	char request[ENTRY_NAME_MAX + 1];
 
@@ -37,7 +37,8 @@ propose(struct core *core, struct entry *entry)
 	    shared_applied(&core->shared), (int)getpid());
 	entry->request = request;
 	core->drain_next = true;
-	shared_propose_own(&core->shared, core->name, entry, answered, core);
+	shared_propose_own(&core->shared, core->name, entry, proposal_done,
+	    core);
 }
 
 /*
@@ -68,7 +69,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 	if (count >= 0 && !last && !moves) {
 		serving_facts(models, (size_t)count, &entry);
 		/* The entry is encoded before this returns. */
-		propose(core, &entry);
+		propose_entry(core, &entry);
 	}
 	free(models);
 	return moves && !last;

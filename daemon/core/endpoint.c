@@ -11,7 +11,7 @@
 
 /* Collect the names by which this node may be addressed; see certificate.h. */
 static void
-name_node(const struct core *core, const char *listen,
+collect_names(const struct core *core, const char *listen,
     char names[NAMES_BYTES])
 {
 	char host[256] = "";
@@ -26,10 +26,10 @@ name_node(const struct core *core, const char *listen,
 }
 
 static struct api_remote
-remote_of(const struct core *core, const struct config *config,
+make_remote(const struct core *core, const struct config *config,
     char names[NAMES_BYTES])
 {
-	name_node(core, config->api.listen, names);
+	collect_names(core, config->api.listen, names);
 	return (struct api_remote){
 		.listen = config->api.listen,
 		.certificate = config->api.certificate,
@@ -44,7 +44,7 @@ listen_remote(struct core *core, const struct config *config,
     char detail[TLS_DETAIL_BYTES])
 {
 	char names[NAMES_BYTES];
-	struct api_remote remote = remote_of(core, config, names);
+	struct api_remote remote = make_remote(core, config, names);
 	int error = api_listen(core->api, &remote, detail);
 
 	if (error != 0)
@@ -56,7 +56,7 @@ listen_remote(struct core *core, const struct config *config,
 }
 
 static void
-tell_unavailable(struct core *core, const char *detail)
+report_unavailable(struct core *core, const char *detail)
 {
 	log_warnx("the API over TLS: %s", detail);
 	event_emit(&core->sink, EVENT_API_UNAVAILABLE, "node/api", "%s",
@@ -87,11 +87,11 @@ endpoint_start(struct core *core)
 		    strerror(-error));
 	else if (core->config->api.listen[0] != '\0' &&
 	    listen_remote(core, core->config, detail) != 0)
-		tell_unavailable(core, detail);
+		report_unavailable(core, detail);
 }
 
 static int
-move(struct core *core, const struct config *config,
+move_listener(struct core *core, const struct config *config,
     char detail[TLS_DETAIL_BYTES])
 {
 	if (config->api.listen[0] != '\0')
@@ -116,14 +116,14 @@ endpoint_move(struct core *core, const struct config *config,
 	if (config != core->config &&
 	    strcmp(listen, core->config->api.listen) == 0)
 		return 0;
-	return move(core, config, detail);
+	return move_listener(core, config, detail);
 }
 
 static void
 renew_certificate(struct core *core)
 {
 	char names[NAMES_BYTES], detail[TLS_DETAIL_BYTES];
-	struct api_remote remote = remote_of(core, core->config, names);
+	struct api_remote remote = make_remote(core, core->config, names);
 
 	if (api_certificate(core->api, &remote, detail) == 0)
 		return;
@@ -141,8 +141,8 @@ endpoint_renew(struct core *core)
 	if (core->api == NULL)
 		return;
 	if (strcmp(core->listening, core->config->api.listen) != 0) {
-		if (move(core, core->config, detail) != 0)
-			tell_unavailable(core, detail);
+		if (move_listener(core, core->config, detail) != 0)
+			report_unavailable(core, detail);
 	} else if (core->listening[0] != '\0') {
 		renew_certificate(core);
 	}

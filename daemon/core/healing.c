@@ -29,7 +29,7 @@ room_milli(void *context, int64_t class, const char *target)
 }
 
 static bool
-disproves(void *context, const struct row_fault *fault)
+is_disproved(void *context, const struct row_fault *fault)
 {
 	const struct core *core = context;
 
@@ -37,7 +37,7 @@ disproves(void *context, const struct row_fault *fault)
 }
 
 static bool
-leads(void *context)
+is_leader(void *context)
 {
 	const struct core *core = context;
 
@@ -45,7 +45,7 @@ leads(void *context)
 }
 
 static void
-heard(void *context, const char *node,
+handle_effector_message(void *context, const char *node,
     const struct effector_message *message)
 {
 	struct core *core = context;
@@ -92,7 +92,7 @@ want_canary(void *context, const char *wanted)
 }
 
 static void
-observe(void *context, const char *target, const char *model,
+collect_evidence(void *context, const char *target, const char *model,
     struct precondition_evidence *evidence)
 {
 	const struct core *core = context;
@@ -131,7 +131,7 @@ has_diverged(void *context, const char *node)
 }
 
 static const struct watch_finding *
-placed(void *context, size_t *count)
+get_placement_findings(void *context, size_t *count)
 {
 	const struct core *core = context;
 
@@ -139,7 +139,7 @@ placed(void *context, size_t *count)
 }
 
 static const struct watch_finding *
-unavailable(void *context, size_t *count)
+get_availability_findings(void *context, size_t *count)
 {
 	const struct core *core = context;
 
@@ -152,8 +152,9 @@ start_faults(struct core *core)
 {
 	const struct watch_calls calls = { .room_milli = room_milli,
 		.soon = core_look_soon, .diverged = has_diverged,
-		.unavailable = unavailable,
-		.placed = placed, .disproves = disproves, .context = core };
+		.unavailable = get_availability_findings,
+		.placed = get_placement_findings, .disproves = is_disproved,
+		    .context = core };
 	struct publisher *publisher = &core->publisher;
 
 	core->placer = placer_new(&(struct placer_tables){
@@ -169,7 +170,7 @@ start_faults(struct core *core)
 }
 
 static void
-quorum(void *context, const char *node, struct healer_quorum *voters)
+get_quorum(void *context, const char *node, struct healer_quorum *voters)
 {
 	const struct core *core = context;
 
@@ -177,7 +178,7 @@ quorum(void *context, const char *node, struct healer_quorum *voters)
 }
 
 static int
-carry_out(void *context, const struct row_step *step, char text[257])
+run_step(void *context, const struct row_step *step, char text[257])
 {
 	struct core *core = context;
 
@@ -213,8 +214,8 @@ start_healer(struct core *core)
 	healer->config = core->config;
 	healer->node = core->name;
 	healer->calls = (struct healer_calls){ .look_soon = core_look_soon,
-		.send = send_step, .quorum = quorum,
-		.carry_out = carry_out, .context = core };
+		.send = send_step, .quorum = get_quorum,
+		.carry_out = run_step, .context = core };
 	healer->state_room_mib = -1;
 	healer->state_directory = core->options.state_directory;
 	snprintf(healer->store, sizeof(healer->store), "%.1000s",
@@ -232,9 +233,9 @@ start_healer(struct core *core)
 void
 healing_start(struct core *core)
 {
-	const struct step_route_calls calls = { .leads = leads,
-		.heard = heard, .canary = want_canary,
-		.changed = on_models_changed, .observe = observe,
+	const struct step_route_calls calls = { .leads = is_leader,
+		.heard = handle_effector_message, .canary = want_canary,
+		.changed = on_models_changed, .observe = collect_evidence,
 		.pass = pass_step, .context = core };
 
 	start_faults(core);
@@ -266,7 +267,7 @@ healing_free(struct core *core)
 
 /* Collect this node's findings, whether or not it is the leader. */
 static void
-report(struct core *core)
+collect_findings(struct core *core)
 {
 	core->findings = faults_report(core->faults);
 	if (core->findings != NULL && core->watch != NULL)
@@ -298,7 +299,7 @@ want_copies(struct core *core)
  * Return the scrub report, or NULL if no local backend manages a model store.
  */
 static const struct scrub_report *
-scrubbed(const struct core *core)
+poll_scrubber(const struct core *core)
 {
 	const struct backend_status *status = core->backends.statuses;
 	bool stores = false, busy = false;
@@ -347,7 +348,7 @@ healing_sample(struct core *core)
 {
 	struct backends *backends = &core->backends;
 	struct faults_seen seen = { core->gpus.gpus, core->gpus.count,
-		backends->statuses, backends->shown, scrubbed(core) };
+		backends->statuses, backends->shown, poll_scrubber(core) };
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
 
@@ -362,7 +363,7 @@ healing_sample(struct core *core)
 	faults_sample(core->faults, &core->sample, &seen);
 	faults_explain(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
-	report(core);
+	collect_findings(core);
 	request_canaries(core);
 }
 

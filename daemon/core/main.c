@@ -9,7 +9,7 @@
 #include "process/memory.h"
 
 static void
-tell_errors(struct config_errors *errors)
+log_errors(struct config_errors *errors)
 {
 	size_t i;
 
@@ -37,7 +37,7 @@ main(int argc, char **argv)
 		    "[-f CONFIGURATION]");
 	if (reload_load(options.configuration, options.state_directory,
 	    &text, &config, &errors) != 0) {
-		tell_errors(&errors);
+		log_errors(&errors);
 		return CHILD_EXIT_CONFIGURATION;
 	}
 	log_level_set((enum log_level)config->log.level);

@@ -13,7 +13,7 @@
 #include "effector/spread_status.h"
 
 static enum drover_severity
-worse(enum drover_severity one, enum drover_severity other)
+max_severity(enum drover_severity one, enum drover_severity other)
 {
 	return one > other ? one : other;
 }
@@ -32,8 +32,9 @@ worst_severity(struct core *core)
 	if (worst < DROVER_SEVERITY_CRITICAL &&
 	    is_silenced(holds, core->name, core->name))
 		return DROVER_SEVERITY_INFO;
-	worst = worse(worst, machine_conditions_severity(&core->conditions));
-	return worse(worst, backends_severity(core->backends.statuses,
+	worst = max_severity(worst,
+	    machine_conditions_severity(&core->conditions));
+	return max_severity(worst, backends_severity(core->backends.statuses,
 	    core->backends.shown, core->name, holds));
 }
 
@@ -61,7 +62,7 @@ describe_cleanup(const struct core *core, struct drover_node_row *row)
 }
 
 static int
-name_node(struct core *core)
+set_node_row(struct core *core)
 {
 	struct table_image *image;
 	struct drover_node_row row;
@@ -102,7 +103,7 @@ name_node(struct core *core)
 }
 
 static void
-device_gone(void *context, const void *bytes)
+report_device_gone(void *context, const void *bytes)
 {
 	const struct drover_device_row *row = bytes;
 	const struct core *core = context;
@@ -112,7 +113,7 @@ device_gone(void *context, const void *bytes)
 }
 
 static int
-name_device(struct core *core, struct table_image *image,
+set_device_row(struct core *core, struct table_image *image,
     const struct sample_device *device)
 {
 	struct drover_device_row row;
@@ -133,7 +134,7 @@ name_device(struct core *core, struct table_image *image,
 }
 
 static int
-name_devices(struct core *core)
+set_device_rows(struct core *core)
 {
 	struct table_image *image;
 	size_t i;
@@ -143,15 +144,15 @@ name_devices(struct core *core)
 	table_image_begin(image);
 	error = 0;
 	for (i = 0; error == 0 && i < core->sample.device_count; i++)
-		error = name_device(core, image, &core->sample.devices[i]);
+		error = set_device_row(core, image, &core->sample.devices[i]);
 	for (i = 0; error == 0 && i < core->gpus.count; i++)
-		error = name_device(core, image, &core->gpus.gpus[i]);
-	table_image_end(image, device_gone, core);
+		error = set_device_row(core, image, &core->gpus.gpus[i]);
+	table_image_end(image, report_device_gone, core);
 	return error;
 }
 
 static void
-model_change(struct core *core, const char *name,
+report_model_change(struct core *core, const char *name,
     const struct drover_model_row *before, enum drover_model_state state)
 {
 	bool is, was;
@@ -183,7 +184,7 @@ keep_stored(struct drover_model_row *row,
  * models that appear or vanish with the backend emit no load or unload event.
  */
 static int
-name_models(struct core *core, const struct backend_status *status,
+set_model_rows(struct core *core, const struct backend_status *status,
     bool steady)
 {
 	struct table_image *image;
@@ -202,7 +203,7 @@ name_models(struct core *core, const struct backend_status *status,
 		snprintf(object, sizeof(object), "model/%.40s", model->name);
 		before = table_image_row(image, key);
 		if (steady)
-			model_change(core, object, before, model->state);
+			report_model_change(core, object, before, model->state);
 		row_of_model(&row, model, status, core->name);
 		keep_stored(&row, before);
 		error = table_image_name(image, key, &row, NULL);
@@ -238,7 +239,7 @@ describe_group(const struct core *core, struct drover_backend_row *row)
 }
 
 static int
-name_backends(struct core *core)
+set_backend_rows(struct core *core)
 {
 	struct table_image *backends, *models;
 	struct drover_backend_row row;
@@ -260,7 +261,7 @@ name_backends(struct core *core)
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row, NULL);
 		if (error == 0)
-			error = name_models(core, status, steady);
+			error = set_model_rows(core, status, steady);
 	}
 	table_image_end(models, NULL, NULL);
 	table_image_end(backends, NULL, NULL);
@@ -268,7 +269,7 @@ name_backends(struct core *core)
 }
 
 static int
-name_processes(struct core *core)
+set_process_rows(struct core *core)
 {
 	struct table_image *image;
 	struct drover_process_row row;
@@ -306,14 +307,14 @@ fill_route_health(struct core *core)
 int
 own_name(struct core *core)
 {
-	int error = name_node(core);
+	int error = set_node_row(core);
 
 	if (error == 0)
-		error = name_devices(core);
+		error = set_device_rows(core);
 	if (error == 0)
-		error = name_backends(core);
+		error = set_backend_rows(core);
 	if (error == 0)
-		error = name_processes(core);
+		error = set_process_rows(core);
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);

@@ -49,7 +49,7 @@ state(void *context)
 }
 
 static void
-settle(void *context)
+flush_applied(void *context)
 {
 	struct core *core = context;
 
@@ -59,7 +59,7 @@ settle(void *context)
 }
 
 static int64_t
-time_ms(void *context)
+get_time_ms(void *context)
 {
 	const struct core *core = context;
 
@@ -87,7 +87,7 @@ serving_of(struct core *core)
  * REPLY_STALE_FACTS if a node has left service since.
  */
 static int
-measure(struct core *core, struct entry *entry,
+add_facts(struct core *core, struct entry *entry,
     struct serving_model **models)
 {
 	struct serving serving = serving_of(core);
@@ -112,7 +112,7 @@ measure(struct core *core, struct entry *entry,
 }
 
 static void
-answered(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	struct asked *asked = context;
 	struct api_outcome outcome = { .result = *result };
@@ -132,7 +132,7 @@ answered(void *context, const struct rules_result *result)
 }
 
 static void
-refuse(api_done *done, void *context, enum reply reply)
+send_refusal(api_done *done, void *context, enum reply reply)
 {
 	struct api_outcome outcome = { .result.reply = (int)reply };
 
@@ -144,8 +144,8 @@ refuse(api_done *done, void *context, enum reply reply)
  * must not be proposed, with the reason in result.
  */
 static bool
-plan_asked(struct core *core, struct entry *entry, struct healer_asked *plan,
-    struct rules_result *result)
+build_requested_plan(struct core *core, struct entry *entry,
+    struct healer_asked *plan, struct rules_result *result)
 {
 	enum reply reply = healer_is_asked(entry) ?
 	    healer_ask(&core->healer, entry, plan) : REPLY_OK;
@@ -158,7 +158,7 @@ plan_asked(struct core *core, struct entry *entry, struct healer_asked *plan,
 }
 
 static void
-propose(void *context, struct entry *entry, api_done *done,
+propose_entry(void *context, struct entry *entry, api_done *done,
     void *done_context)
 {
 	struct core *core = context;
@@ -167,25 +167,25 @@ propose(void *context, struct entry *entry, api_done *done,
 	struct api_outcome outcome = { .leader = "" };
 	struct healer_asked plan;
 
-	if (!plan_asked(core, entry, &plan, &outcome.result)) {
+	if (!build_requested_plan(core, entry, &plan, &outcome.result)) {
 		done(done_context, &outcome);
 		return;
 	}
 	asked = malloc(sizeof(*asked));
-	if (asked == NULL || measure(core, entry, &models) < 0) {
+	if (asked == NULL || add_facts(core, entry, &models) < 0) {
 		free(asked);
-		refuse(done, done_context, REPLY_BUSY);
+		send_refusal(done, done_context, REPLY_BUSY);
 		return;
 	}
 	*asked = (struct asked){ core, done, done_context };
 	core->asked++;
 	/* The entry is encoded before this returns. */
-	shared_propose(&core->shared, entry, answered, asked);
+	shared_propose(&core->shared, entry, proposal_done, asked);
 	free(models);
 }
 
 static enum reply
-name_target(void *context, enum api_named named, const char *given,
+resolve_target(void *context, enum api_named named, const char *given,
     char name[ENTRY_NAME_MAX + 1], char *detail)
 {
 	struct core *core = context;
@@ -200,7 +200,7 @@ name_target(void *context, enum api_named named, const char *given,
 
 /* Return true if the request alone does not show the old and new values. */
 static bool
-tells_effects(const struct entry *entry)
+needs_effects(const struct entry *entry)
 {
 	switch (entry->kind) {
 	case ENTRY_FAULT_WRONG:
@@ -219,7 +219,7 @@ tells_effects(const struct entry *entry)
 
 /* Return the changes that the audit log would record. */
 static json_t *
-effects_of(const struct changes *changes)
+list_effects(const struct changes *changes)
 {
 	json_t *effects = json_array();
 	const struct row_audit *act;
@@ -254,7 +254,7 @@ add_impact(struct core *core, const struct entry *entry,
 }
 
 static json_t *
-preview(void *context, struct entry *entry, struct rules_result *result)
+preview_entry(void *context, struct entry *entry, struct rules_result *result)
 {
 	struct core *core = context;
 	struct serving serving = serving_of(core);
@@ -264,17 +264,17 @@ preview(void *context, struct entry *entry, struct rules_result *result)
 	json_t *body = NULL;
 	int count;
 
-	if (!plan_asked(core, entry, &plan, result))
+	if (!build_requested_plan(core, entry, &plan, result))
 		return json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
-	count = measure(core, entry, &models);
+	count = add_facts(core, entry, &models);
 	if (count >= 0 &&
 	    shared_preview(&core->shared, entry, &changes) == 0)
 		body = json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
 	*result = changes.result;
-	if (body != NULL && tells_effects(entry))
-		json_object_set_new(body, "effects", effects_of(&changes));
+	if (body != NULL && needs_effects(entry))
+		json_object_set_new(body, "effects", list_effects(&changes));
 	changes_free(&changes);
 	if (body != NULL && entry->kind == ENTRY_NODE_DRAIN)
 		json_object_set_new(body, "preview", serving_preview(
@@ -383,7 +383,7 @@ cluster(void *context)
 }
 
 static enum reply
-placements(void *context, json_t **body)
+list_placements(void *context, json_t **body)
 {
 	struct core *core = context;
 
@@ -393,7 +393,8 @@ placements(void *context, json_t **body)
 }
 
 static void
-guessed(void *context, const struct peer *peer, unsigned int count)
+report_invalid_tokens(void *context, const struct peer *peer,
+    unsigned int count)
 {
 	struct core *core = context;
 
@@ -404,7 +405,7 @@ guessed(void *context, const struct peer *peer, unsigned int count)
 }
 
 static void
-noticed(void *context, enum api_notice notice, const struct peer *peer,
+handle_notice(void *context, enum api_notice notice, const struct peer *peer,
     const char *text)
 {
 	static const enum event_id events[API_NOTICES] = {
@@ -429,19 +430,19 @@ provider_of(struct core *core)
 		.config = config,
 		.model = model,
 		.state = state,
-		.settle = settle,
-		.time_ms = time_ms,
-		.name = name_target,
-		.propose = propose,
-		.preview = preview,
+		.settle = flush_applied,
+		.time_ms = get_time_ms,
+		.name = resolve_target,
+		.propose = propose_entry,
+		.preview = preview_entry,
 		.cluster = cluster,
-		.guessed = guessed,
-		.noticed = noticed,
+		.guessed = report_invalid_tokens,
+		.noticed = handle_notice,
 		.simulate = provide_simulation,
 		.why = provide_why,
 		.impact = provide_impact,
 		.policies = provide_policies,
-		.placements = placements,
+		.placements = list_placements,
 		.log = provide_log,
 	};
 

@@ -24,7 +24,7 @@ struct handing {
 };
 
 static enum reply
-reply_of(int status)
+status_to_reply(int status)
 {
 	switch (status) {
 	case 0:
@@ -40,10 +40,11 @@ reply_of(int status)
 }
 
 static void
-handed_over(void *context, int status)
+transfer_done(void *context, int status)
 {
 	struct handing *handing = context;
-	struct api_outcome outcome = { .result.reply = reply_of(status) };
+	struct api_outcome outcome = { .result.reply =
+	    status_to_reply(status) };
 	struct consensus_status now;
 
 	consensus_status(handing->core->shared.consensus, &now);
@@ -74,7 +75,8 @@ find_server(const struct core *core, const char *node, uint64_t *id)
 }
 
 static void
-transfer(void *context, const char *node, api_done *done, void *done_context)
+transfer_leadership(void *context, const char *node, api_done *done,
+    void *done_context)
 {
 	struct api_outcome outcome = { .result.reply = REPLY_STARTING };
 	struct handing *handing = malloc(sizeof(*handing));
@@ -90,10 +92,10 @@ transfer(void *context, const char *node, api_done *done, void *done_context)
 		error = find_server(core, node, &id);
 		if (error == 0)
 			error = consensus_transfer(core->shared.consensus,
-			    id, handed_over, handing);
+			    id, transfer_done, handing);
 		if (error == 0)
 			return;
-		outcome.result.reply = reply_of(error);
+		outcome.result.reply = status_to_reply(error);
 		snprintf(outcome.result.subject,
 		    sizeof(outcome.result.subject), "%.64s", node);
 	}
@@ -108,15 +110,15 @@ struct parting {
 	char		 node[65];
 };
 
-static void	part(struct parting *parting);
+static void	mark_next_down(struct parting *parting);
 
 static void
-parted(void *context, const struct rules_result *result)
+mark_down_done(void *context, const struct rules_result *result)
 {
 	struct parting *parting = context;
 
 	if (reply_is_done(result->reply)) {
-		part(parting);
+		mark_next_down(parting);
 		return;
 	}
 	parting->core->asked--;
@@ -147,7 +149,7 @@ next_other(struct parting *parting)
  * down before it can join again.
  */
 static void
-part(struct parting *parting)
+mark_next_down(struct parting *parting)
 {
 	const struct row_node *row = next_other(parting);
 	struct entry entry = { .kind = ENTRY_NODE_STATE };
@@ -167,12 +169,12 @@ part(struct parting *parting)
 	(void)entry_add_number(&entry, ARGUMENT_STATE, NODE_DOWN);
 	(void)entry_add_text(&entry, ARGUMENT_REASON,
 	    "the cluster has begun anew: it has to join again");
-	shared_propose_own(&core->shared, core->name, &entry, parted,
+	shared_propose_own(&core->shared, core->name, &entry, mark_down_done,
 	    parting);
 }
 
 static void
-part_with_others(struct core *core)
+mark_others_down(struct core *core)
 {
 	struct parting *parting = calloc(1, sizeof(*parting));
 
@@ -180,7 +182,7 @@ part_with_others(struct core *core)
 		return;
 	parting->core = core;
 	core->asked++;
-	part(parting);
+	mark_next_down(parting);
 }
 
 /* Links are set up only when the core starts, so this restarts the core. */
@@ -202,7 +204,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 	}
 	cluster_address(&core->cluster, address, sizeof(address));
 	snprintf(text, API_OPEN_BYTES, "%s", address);
-	part_with_others(core);
+	mark_others_down(core);
 	cluster_begin_anew(&core->cluster, "this node is in a cluster now");
 	return REPLY_OK;
 }
@@ -222,7 +224,7 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 
 /* Return the time since the last contact with the leader, or -1 if none. */
 static int64_t
-age_ms(void *context)
+get_age_ms(void *context)
 {
 	const struct core *core = context;
 	struct consensus_status status;
@@ -242,7 +244,7 @@ local_fault(void *context, struct row_fault *fault)
 }
 
 static bool
-answers(void *context, enum api_scope scope)
+handles_scope(void *context, enum api_scope scope)
 {
 	const struct core *core = context;
 
@@ -250,8 +252,8 @@ answers(void *context, enum api_scope scope)
 }
 
 static void
-pass(void *context, enum api_scope scope, const void *bytes, size_t length,
-    api_passed *done, void *done_context)
+forward_request(void *context, enum api_scope scope, const void *bytes,
+    size_t length, api_passed *done, void *done_context)
 {
 	struct core *core = context;
 
@@ -260,8 +262,8 @@ pass(void *context, enum api_scope scope, const void *bytes, size_t length,
 }
 
 static void
-pass_to(void *context, const char *node, const void *bytes, size_t length,
-    api_passed *done, void *done_context)
+forward_to_node(void *context, const char *node, const void *bytes,
+    size_t length, api_passed *done, void *done_context)
 {
 	struct core *core = context;
 
@@ -270,7 +272,7 @@ pass_to(void *context, const char *node, const void *bytes, size_t length,
 }
 
 static bool
-trusts(void *context, const char *node)
+trusts_node(void *context, const char *node)
 {
 	struct core *core = context;
 
@@ -293,12 +295,12 @@ provide_cluster(struct core *core, struct api_provider *provider)
 	    "%s/cluster", core->options.state_directory);
 	provider->open = open_cluster;
 	provider->address = address;
-	provider->age_ms = age_ms;
+	provider->age_ms = get_age_ms;
 	provider->local_fault = local_fault;
-	provider->answers = answers;
-	provider->pass = pass;
-	provider->pass_to = pass_to;
-	provider->trusts = trusts;
-	provider->transfer = transfer;
+	provider->answers = handles_scope;
+	provider->pass = forward_request;
+	provider->pass_to = forward_to_node;
+	provider->trusts = trusts_node;
+	provider->transfer = transfer_leadership;
 	provider->rekey = renew_authority;
 }

@@ -12,7 +12,7 @@
 #define MORE_BYTES	32
 
 static json_t *
-changes_of(const struct reload_report *report)
+list_changes(const struct reload_report *report)
 {
 	json_t *list = json_array();
 	const struct config_change *change;
@@ -30,7 +30,7 @@ changes_of(const struct reload_report *report)
 }
 
 static json_t *
-errors_of(const struct reload_report *report)
+list_errors(const struct reload_report *report)
 {
 	const struct config_error *error;
 	json_t *list = json_array();
@@ -46,10 +46,10 @@ errors_of(const struct reload_report *report)
 }
 
 static json_t *
-body_of(const struct reload_report *report)
+build_body(const struct reload_report *report)
 {
 	return json_pack("{s:o, s:i, s:i, s:o, s:I}",
-	    "changes", changes_of(report), "changed", (int)report->count,
+	    "changes", list_changes(report), "changed", (int)report->count,
 	    "for_restart", (int)report->for_restart,
 	    "confirm_by", report->confirm_by_ns == 0 ? json_null() :
 	    json_integer((json_int_t)report->confirm_by_ns),
@@ -57,7 +57,7 @@ body_of(const struct reload_report *report)
 }
 
 static enum reply
-reply_of(enum reload_end end, bool preview)
+result_to_reply(enum reload_end end, bool preview)
 {
 	static const enum reply replies[] = {
 		[RELOAD_DONE] = REPLY_OK,
@@ -75,19 +75,20 @@ reply_of(enum reload_end end, bool preview)
 }
 
 static const char *
-word_of(const char *value)
+quote_if_empty(const char *value)
 {
 	return value[0] == '\0' ? "''" : value;
 }
 
 static void
-describe(const struct config_change *change, char *text, size_t size)
+describe_change(const struct config_change *change, char *text, size_t size)
 {
 	if (change->secret)
 		snprintf(text, size, "%s: changed", change->path);
 	else
 		snprintf(text, size, "%s: %s -> %s", change->path,
-		    word_of(change->old_text), word_of(change->new_text));
+		    quote_if_empty(change->old_text),
+		    quote_if_empty(change->new_text));
 }
 
 /*
@@ -102,7 +103,7 @@ add_changes(const struct reload_report *report, char text[AUDIT_TEXT_BYTES])
 
 	for (i = 0; i < report->count; i++) {
 		strcpy(one, i == 0 ? ": " : ", ");
-		describe(&report->changes[i], one + 2, sizeof(one) - 2);
+		describe_change(&report->changes[i], one + 2, sizeof(one) - 2);
 		if (length + strlen(one) + MORE_BYTES > AUDIT_TEXT_BYTES)
 			break;
 		strcpy(text + length, one);
@@ -114,7 +115,7 @@ add_changes(const struct reload_report *report, char text[AUDIT_TEXT_BYTES])
 }
 
 static void
-record_run(struct core *core, const struct peer *peer, enum reload_end end,
+audit_reload(struct core *core, const struct peer *peer, enum reload_end end,
     int64_t confirm_ms, const struct reload_report *report)
 {
 	char text[AUDIT_TEXT_BYTES];
@@ -133,8 +134,8 @@ record_run(struct core *core, const struct peer *peer, enum reload_end end,
 }
 
 static enum reply
-run(void *context, const struct api_reload *asked, const struct peer *peer,
-    json_t **body)
+run_reload(void *context, const struct api_reload *asked,
+    const struct peer *peer, json_t **body)
 {
 	struct core *core = context;
 	struct reload_report report = { 0 };
@@ -142,12 +143,12 @@ run(void *context, const struct api_reload *asked, const struct peer *peer,
 	    asked->confirm_ms, peer->name, &report);
 
 	if (!asked->preview)
-		record_run(core, peer, end, asked->confirm_ms, &report);
+		audit_reload(core, peer, end, asked->confirm_ms, &report);
 	*body = end == RELOAD_REFUSED ?
-	    json_pack("{s:o}", "errors", errors_of(&report)) :
-	    body_of(&report);
+	    json_pack("{s:o}", "errors", list_errors(&report)) :
+	    build_body(&report);
 	reload_report_free(&report);
-	return reply_of(end, asked->preview);
+	return result_to_reply(end, asked->preview);
 }
 
 void
@@ -157,12 +158,12 @@ reload_by_signal(struct core *core)
 	enum reload_end end = reload_run(&core->reload, false, 0, "SIGHUP",
 	    &report);
 
-	record_run(core, NULL, end, 0, &report);
+	audit_reload(core, NULL, end, 0, &report);
 	reload_report_free(&report);
 }
 
 static enum reply
-confirm(void *context, const struct peer *peer, json_t **body)
+confirm_reload(void *context, const struct peer *peer, json_t **body)
 {
 	struct core *core = context;
 	enum reload_end end = reload_confirm(&core->reload, peer->name);
@@ -171,11 +172,11 @@ confirm(void *context, const struct peer *peer, json_t **body)
 	if (end == RELOAD_DONE)
 		audit_add(core, ENTRY_CONFIG_RELOAD, peer,
 		    "the change is confirmed");
-	return reply_of(end, false);
+	return result_to_reply(end, false);
 }
 
 static enum reply
-rollback(void *context, const struct peer *peer, json_t **body)
+roll_back_reload(void *context, const struct peer *peer, json_t **body)
 {
 	struct core *core = context;
 	struct reload_report report = { 0 };
@@ -183,13 +184,13 @@ rollback(void *context, const struct peer *peer, json_t **body)
 	enum reload_end end = reload_rollback(&core->reload, peer->name,
 	    &report);
 
-	*body = end == RELOAD_DONE ? body_of(&report) : NULL;
+	*body = end == RELOAD_DONE ? build_body(&report) : NULL;
 	if (end == RELOAD_DONE) {
 		add_changes(&report, text);
 		audit_add(core, ENTRY_CONFIG_RELOAD, peer, text);
 	}
 	reload_report_free(&report);
-	return reply_of(end, false);
+	return result_to_reply(end, false);
 }
 
 void
@@ -208,8 +209,8 @@ confirm_by_ns(void *context)
 }
 
 static enum reply
-judge(void *context, const char *name, const char *value, char *detail,
-    size_t size)
+validate_setting(void *context, const char *name, const char *value,
+    char *detail, size_t size)
 {
 	const struct core *core = context;
 	enum config_fit fit = reload_judge(&core->reload, name, value,
@@ -223,9 +224,9 @@ judge(void *context, const char *name, const char *value, char *detail,
 void
 provide_config(struct api_provider *provider)
 {
-	provider->reload = run;
-	provider->confirm = confirm;
-	provider->rollback = rollback;
+	provider->reload = run_reload;
+	provider->confirm = confirm_reload;
+	provider->rollback = roll_back_reload;
 	provider->confirm_by_ns = confirm_by_ns;
-	provider->setting = judge;
+	provider->setting = validate_setting;
 }

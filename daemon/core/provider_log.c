@@ -6,7 +6,7 @@
 
 /* The effector needs the URL to identify a backend that is not configured. */
 static const char *
-url_of(const struct core *core, const char *backend)
+find_backend_url(const struct core *core, const char *backend)
 {
 	size_t i;
 
@@ -22,8 +22,8 @@ provide_log(void *context, const struct api_log *asked, api_joined *done,
 {
 	struct core *core = context;
 	json_t *request = json_pack("{s:s, s:s, s:i, s:s}",
-	    "backend", asked->backend, "url", url_of(core, asked->backend),
-	    "limit", (int)asked->limit, "after", asked->after);
+	    "backend", asked->backend, "url", find_backend_url(core,
+	    asked->backend), "limit", (int)asked->limit, "after", asked->after);
 
 	log_reader_ask(&core->logs, request, done, done_context);
 	json_decref(request);

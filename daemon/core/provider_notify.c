@@ -4,7 +4,7 @@
 #include "core/provider.h"
 
 static json_t *
-list(void *context)
+list_receivers(void *context)
 {
 	const struct core *core = context;
 
@@ -12,7 +12,8 @@ list(void *context)
 }
 
 static void
-test(void *context, const char *name, api_listed *done, void *done_context)
+test_receivers(void *context, const char *name, api_listed *done,
+    void *done_context)
 {
 	struct core *core = context;
 
@@ -24,6 +25,6 @@ provide_notify(const struct core *core, struct api_provider *provider)
 {
 	if (core->notify == NULL)
 		return;
-	provider->notify = list;
-	provider->notify_test = test;
+	provider->notify = list_receivers;
+	provider->notify_test = test_receivers;
 }

@@ -34,7 +34,7 @@ made_object(const struct planner_plan *made, int error, const char *steps)
 }
 
 static enum reply
-replay(const json_t *kept, json_t **body)
+replay_plan(const json_t *kept, json_t **body)
 {
 	struct planner_plan *made = malloc(sizeof(*made));
 	const char *steps = json_string_value(json_object_get(kept,
@@ -63,7 +63,7 @@ replay(const json_t *kept, json_t **body)
  * replay.
  */
 static enum reply
-asked_for(struct core *core, const char *name, json_t **body)
+explain_requested_plan(struct core *core, const char *name, json_t **body)
 {
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
@@ -111,8 +111,8 @@ provide_why(void *context, const char *name, json_t **body)
 	if (kept == NULL)
 		kept = load_last_plan(core, name);
 	if (kept == NULL)
-		return asked_for(core, name, body);
-	reply = replay(kept, body);
+		return explain_requested_plan(core, name, body);
+	reply = replay_plan(kept, body);
 	json_decref(kept);
 	return reply;
 }
@@ -130,7 +130,7 @@ provide_impact(void *context, int64_t id)
 }
 
 static json_t *
-classes_of(const struct core *core, const char *policy)
+list_classes(const struct core *core, const char *policy)
 {
 	const struct fault_kind *kind;
 	json_t *list = json_array();
@@ -156,7 +156,7 @@ policy_object(const struct core *core, const struct policy *policy,
 	    (json_int_t)policy->veto_below, "two_from",
 	    (json_int_t)policy->two_from, "veto_wait_ms",
 	    (json_int_t)policy->veto_wait_ms, "allow", policy->allow,
-	    "decides", classes_of(core, policy->name));
+	    "decides", list_classes(core, policy->name));
 }
 
 /*

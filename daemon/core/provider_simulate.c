@@ -18,7 +18,7 @@ struct collecting {
 };
 
 static void
-take_act(void *context, int64_t after_ms, const struct row_audit *row)
+add_action(void *context, int64_t after_ms, const struct row_audit *row)
 {
 	struct collecting *collecting = context;
 
@@ -29,7 +29,7 @@ take_act(void *context, int64_t after_ms, const struct row_audit *row)
 }
 
 static void
-take_guard(void *context, const struct row_plan *plan,
+add_guard(void *context, const struct row_plan *plan,
     const struct guard_kind *guard, const struct guard_answer *answer)
 {
 	struct collecting *collecting = context;
@@ -45,7 +45,7 @@ take_guard(void *context, const struct row_plan *plan,
 }
 
 static void
-take_plan(void *context, const struct cluster_state *model,
+add_plan(void *context, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct collecting *collecting = context;
@@ -61,7 +61,7 @@ take_plan(void *context, const struct cluster_state *model,
 }
 
 static void
-measure(void *context, const struct cluster_state *model,
+build_case(void *context, const struct cluster_state *model,
     const struct row_fault *fault, struct planner_case *asked)
 {
 	struct collecting *collecting = context;
@@ -71,7 +71,7 @@ measure(void *context, const struct cluster_state *model,
 }
 
 static void
-facts(void *context, const struct cluster_state *model,
+add_facts(void *context, const struct cluster_state *model,
     const struct row_plan *plan, struct entry *entry)
 {
 	struct collecting *collecting = context;
@@ -80,7 +80,7 @@ facts(void *context, const struct cluster_state *model,
 }
 
 static enum plan_verdict
-verdict_of(const char *word)
+parse_verdict(const char *word)
 {
 	int verdict;
 
@@ -98,7 +98,7 @@ verdict_of(const char *word)
  * separator.  Returns the second part, or NULL if there is no separator.
  */
 static char *
-cut(char *text, char by)
+split_at(char *text, char by)
 {
 	char *at = strchr(text, by);
 
@@ -126,7 +126,7 @@ find_target_node(const struct core *core, const char *target)
 }
 
 static enum reply
-reply_of(int end, struct collecting *collecting, json_t **body)
+build_reply(int end, struct collecting *collecting, json_t **body)
 {
 	static const char *const ends[] = { "nothing", "waits", "denied",
 		"done", "escalated" };
@@ -149,16 +149,17 @@ provide_simulation(void *context, const struct api_simulate *asked,
 	struct api_simulate copy = *asked;
 	struct collecting collecting = { core, json_array(), json_array(),
 		json_array() };
-	char *code = cut(copy.fail, '='), *target = cut(copy.inject, '@');
+	char *code = split_at(copy.fail, '='), *target = split_at(copy.inject,
+	    '@');
 	struct simulate_options options = { .plan = asked->plan,
 		.approve = asked->approve, .class = copy.inject,
 		.target = target == NULL ? "" : target,
 		.node = find_target_node(core, target),
-		.verdict = verdict_of(asked->outcome), .fail_op = copy.fail,
+		.verdict = parse_verdict(asked->outcome), .fail_op = copy.fail,
 		.fail_code = code == NULL ? STEP_CODE_UNKNOWN :
-		    strtoll(code, NULL, 10), .measure = measure,
-		.facts = facts, .context = &collecting };
-	struct simulate_sink sink = { take_act, take_guard, take_plan,
+		    strtoll(code, NULL, 10), .measure = build_case,
+		.facts = add_facts, .context = &collecting };
+	struct simulate_sink sink = { add_action, add_guard, add_plan,
 		&collecting };
 	enum reply reply = REPLY_BAD_FIELD;
 
@@ -166,7 +167,7 @@ provide_simulation(void *context, const struct api_simulate *asked,
 	    (copy.inject[0] == '\0') == (target == NULL) &&
 	    (copy.fail[0] == '\0' || (operation_by_name(copy.fail) != NULL &&
 	    options.fail_code >= 0 && options.fail_code <= 255)))
-		reply = reply_of(simulate(core->shared.model,
+		reply = build_reply(simulate(core->shared.model,
 		    shared_time_ms(&core->shared), &options, &sink),
 		    &collecting, body);
 	json_decref(collecting.acts);

@@ -60,7 +60,7 @@ reach_of(enum row_table table)
 }
 
 static void
-reach(struct showing *show, enum show_reach how_far)
+raise_due_level(struct showing *show, enum show_reach how_far)
 {
 	if (how_far > show->due)
 		show->due = how_far;
@@ -71,7 +71,7 @@ show_row_changed(void *context, const struct row_change *change)
 {
 	struct core *core = context;
 
-	reach(&core->show, change == NULL || shared_rows_change(
+	raise_due_level(&core->show, change == NULL || shared_rows_change(
 	    &core->publisher, &core->shared, change) != 0 ? SHOW_ALL :
 	    reach_of(change->table));
 }
@@ -79,12 +79,12 @@ show_row_changed(void *context, const struct row_change *change)
 void
 show_applied(struct core *core)
 {
-	reach(&core->show, SHOW_ROWS);
+	raise_due_level(&core->show, SHOW_ROWS);
 }
 
 /* Log each error once rather than every second.  The next tick retries. */
 static void
-tell_publish_error(struct core *core, int error)
+log_publish_error(struct core *core, int error)
 {
 	if (error == core->show.error)
 		return;
@@ -97,7 +97,7 @@ tell_publish_error(struct core *core, int error)
 }
 
 static int
-name_healing(struct core *core)
+set_healing_rows(struct core *core)
 {
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
@@ -148,7 +148,7 @@ advance_member(struct core *core)
 }
 
 static void
-publish(struct core *core, enum show_reach how_far, int error)
+publish_rows(struct core *core, enum show_reach how_far, int error)
 {
 	struct publisher *publisher = &core->publisher;
 	struct table_image *keys = publisher_table(publisher,
@@ -158,16 +158,16 @@ publish(struct core *core, enum show_reach how_far, int error)
 	if (keys->touched_to > 0)
 		shares_fill_keys(&core->shares, keys);
 	if (error == 0 && how_far >= SHOW_HEALING)
-		error = name_healing(core);
+		error = set_healing_rows(core);
 	if (error == 0)
 		error = how_far == SHOW_ALL ? publisher_commit(publisher) :
 		    publisher_commit_touched(publisher);
 	core->show.untold |= error == 0;
-	tell_publish_error(core, error);
+	log_publish_error(core, error);
 }
 
 static void
-tell(struct core *core)
+send_updates(struct core *core)
 {
 	struct showing *show = &core->show;
 	int64_t begin_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID);
@@ -191,7 +191,7 @@ show_tell(struct core *core)
 
 	if (core->show.untold && wait_ns > 0)
 		return wait_ns / 1000000 + 1;
-	tell(core);
+	send_updates(core);
 	return 0;
 }
 
@@ -200,8 +200,8 @@ show_all(struct core *core, int error)
 {
 	if (error == 0)
 		error = shared_rows_name(&core->publisher, &core->shared);
-	publish(core, SHOW_ALL, error);
-	tell(core);
+	publish_rows(core, SHOW_ALL, error);
+	send_updates(core);
 }
 
 /* In a large cluster, entries are published in batches. */
@@ -223,7 +223,7 @@ show_due(struct core *core)
 		return wait_ns / 1000000 + 1;
 	show->due = SHOW_NOTHING;
 	if (how_far == SHOW_ROWS) {
-		publish(core, how_far, advance_member(core));
+		publish_rows(core, how_far, advance_member(core));
 		return 0;
 	}
 	/*
@@ -233,8 +233,8 @@ show_due(struct core *core)
 	if (how_far == SHOW_ALL)
 		show_all(core, show_name_nodes(core));
 	else
-		publish(core, how_far, advance_member(core));
-	tell(core);
+		publish_rows(core, how_far, advance_member(core));
+	send_updates(core);
 	show->shown_ns = clock_ns(CLOCK_MONOTONIC);
 	show->cost_ns = clock_ns(CLOCK_THREAD_CPUTIME_ID) - begin_ns;
 	return 0;

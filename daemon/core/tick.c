@@ -119,7 +119,7 @@ measure_stores(struct core *core)
 }
 
 static void
-see_to_shared(struct core *core)
+run_shared_tasks(struct core *core)
 {
 	measure_stores(core);
 	shared_watch(&core->shared);
@@ -133,7 +133,7 @@ see_to_shared(struct core *core)
  * Use this node's published row, which also exists on a node without the log.
  */
 static void
-look_at_leftovers(struct core *core)
+check_leftovers(struct core *core)
 {
 	const struct table_image *image = publisher_table(&core->publisher,
 	    DROVER_TABLE_NODE);
@@ -173,10 +173,10 @@ core_tick(struct core *core)
 	take_sample(core);
 	core->sampled = true;
 	error = show_name_nodes(core);
-	see_to_shared(core);
+	run_shared_tasks(core);
 	spread_limits(core);
 	show_all(core, error);
-	look_at_leftovers(core);
+	check_leftovers(core);
 	core->cluster.knows = core->cluster.knows || core->backends.known;
 	cluster_tell(&core->cluster, core->findings);
 	core->cluster.shown = true;
