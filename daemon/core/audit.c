@@ -52,8 +52,8 @@ handle_reply(struct core *core, enum reply reply)
 	    now_ms - act->since_ms < GIVE_UP_MS)
 		return;
 	if (!reply_is_done((int)reply))
-		log_warnx("the audit does not have \"%s\": %d %s", act->text,
-		    (int)reply, reply_find((int)reply)->text);
+		log_warnx("cannot write \"%s\" to the audit log: %d %s",
+		    act->text, (int)reply, reply_find((int)reply)->text);
 	core->audited_ms = 0;
 	core->audited = act->next;
 	free(act);
@@ -153,7 +153,7 @@ audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
 	for (at = &core->audited; *at != NULL; at = &(*at)->next)
 		count++;
 	if (act == NULL || count >= ACTS_MAX) {
-		log_warnx("the audit does not have \"%s\"", text);
+		log_warnx("cannot queue \"%s\" for the audit log", text);
 		free(act);
 		return;
 	}
@@ -184,7 +184,8 @@ audit_free(struct core *core)
 	struct audit_act *act;
 
 	while ((act = core->audited) != NULL) {
-		log_warnx("the audit does not have \"%s\"", act->text);
+		log_warnx("exiting before \"%s\" was written to the audit log",
+		    act->text);
 		core->audited = act->next;
 		free(act);
 	}

@@ -112,7 +112,7 @@ control_readable(uv_poll_t *control, int error, int events)
 		core->processes_measured_ns = 0;
 	}
 	if (received < 0) {
-		log_warnx("the parent is gone, ending");
+		log_warnx("lost the parent process; exiting");
 		uv_poll_stop(control);
 		uv_stop(&core->loop);
 	}
@@ -289,7 +289,7 @@ open_segments(struct core *core)
 	error = publisher_open(&core->publisher, path, core->name);
 	if (error != 0)
 		report_startup_error(path, error == -EBUSY ?
-		    "another core writes it" : strerror(-error));
+		    "in use by another core process" : strerror(-error));
 	return error;
 }
 
@@ -455,7 +455,8 @@ prepare_shared(struct core *core)
 	    core->options.runtime_directory);
 	error = shared_start(&core->shared, &options);
 	if (error != 0)
-		log_warnx("shared state: %s", strerror(-error));
+		log_warnx("cannot initialize the shared state: %s",
+		    strerror(-error));
 	else
 		start_cluster(core);
 }
@@ -524,11 +525,11 @@ complete_join(struct core *core)
 	int error = join_settle(core->options.state_directory, &settled);
 
 	if (error != 0)
-		report_startup_error("coming into the cluster",
+		report_startup_error("cannot finish joining the cluster",
 		    strerror(-error));
 	else if (settled.joined)
-		log_info("this node came into its cluster; what it had alone "
-		    "is kept%s%s", settled.state[0] != '\0' ? " as " : "",
+		log_info("this node has joined its cluster; its standalone "
+		    "state is kept%s%s", settled.state[0] != '\0' ? " as " : "",
 		    settled.state);
 	return error;
 }
@@ -563,8 +564,9 @@ start_core(struct core *core, struct reload_text *text)
 	prepare_shared(core);
 	publish_and_open_log(core);
 	if (core->reload.found == RELOAD_KEPT_TAKEN)
-		audit_add(core, ENTRY_CONFIG_RELOAD, NULL, "the change was "
-		    "not confirmed before a restart, and is taken back");
+		audit_add(core, ENTRY_CONFIG_RELOAD, NULL,
+		    "the change was not confirmed before a restart and was "
+		    "rolled back");
 	endpoint_start(core);
 	if (core->attended) {
 		uv_poll_init(&core->loop, &core->control, CHILD_CONTROL_FD);
@@ -645,7 +647,8 @@ core_run(const struct child_options *options, struct config *config,
 	core.applied_sink = (struct event_sink){ emit_applied, &core };
 	error = uv_loop_init(&core.loop);
 	if (error != 0)
-		fatal(CHILD_EXIT_OUTPUT, "event loop: %s", uv_strerror(error));
+		fatal(CHILD_EXIT_OUTPUT, "cannot create the event loop: %s",
+		    uv_strerror(error));
 	error = start_core(&core, text);
 	memory_settle();
 	if (error == 0)

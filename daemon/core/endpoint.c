@@ -51,14 +51,14 @@ listen_remote(struct core *core, const struct config *config,
 		return error;
 	snprintf(core->listening, sizeof(core->listening), "%s",
 	    remote.listen);
-	log_info("the API listens at %s", core->listening);
+	log_info("API listening on %s", core->listening);
 	return 0;
 }
 
 static void
 report_unavailable(struct core *core, const char *detail)
 {
-	log_warnx("the API over TLS: %s", detail);
+	log_warnx("cannot serve the API over TLS: %s", detail);
 	event_emit(&core->sink, EVENT_API_UNAVAILABLE, "node/api", "%s",
 	    detail);
 }
@@ -83,8 +83,8 @@ endpoint_start(struct core *core)
 	if (error == 0)
 		error = grant_router(inner, GRANT_READ | GRANT_WRITE);
 	if (error != 0)
-		log_warnx("%s/%s: %s", options.directory, API_SOCKET_NAME,
-		    strerror(-error));
+		log_warnx("cannot serve the API on %s/%s: %s",
+		    options.directory, API_SOCKET_NAME, strerror(-error));
 	else if (core->config->api.listen[0] != '\0' &&
 	    listen_remote(core, core->config, detail) != 0)
 		report_unavailable(core, detail);
@@ -97,7 +97,7 @@ move_listener(struct core *core, const struct config *config,
 	if (config->api.listen[0] != '\0')
 		return listen_remote(core, config, detail);
 	api_deafen(core->api);
-	log_info("the API listens at %s no longer", core->listening);
+	log_info("API no longer listening on %s", core->listening);
 	core->listening[0] = '\0';
 	return 0;
 }
@@ -127,10 +127,10 @@ renew_certificate(struct core *core)
 
 	if (api_certificate(core->api, &remote, detail) == 0)
 		return;
-	log_warnx("the API over TLS goes on with the certificate that it "
-	    "has: %s", detail);
+	log_warnx("cannot reload the API certificate; keeping the current one: "
+	    "%s", detail);
 	event_emit(&core->sink, EVENT_API_UNAVAILABLE, "node/api",
-	    "certificate kept: %s", detail);
+	    "old certificate kept: %s", detail);
 }
 
 void

@@ -398,10 +398,10 @@ report_invalid_tokens(void *context, const struct peer *peer,
 {
 	struct core *core = context;
 
-	log_warnx("%u tokens that are not valid came from %s", count,
+	log_warnx("received %u invalid tokens from %s", count,
 	    peer->origin);
 	event_emit(&core->sink, EVENT_API_GUESSES, "node/api",
-	    "%u from %s within a minute", count, peer->origin);
+	    "%u invalid tokens from %s within a minute", count, peer->origin);
 }
 
 static void

@@ -168,7 +168,7 @@ mark_next_down(struct parting *parting)
 	(void)entry_add_target(&entry, parting->node);
 	(void)entry_add_number(&entry, ARGUMENT_STATE, NODE_DOWN);
 	(void)entry_add_text(&entry, ARGUMENT_REASON,
-	    "the cluster has begun anew: it has to join again");
+	    "the cluster was reinitialized; this node must join again");
 	shared_propose_own(&core->shared, core->name, &entry, mark_down_done,
 	    parting);
 }
@@ -205,7 +205,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 	cluster_address(&core->cluster, address, sizeof(address));
 	snprintf(text, API_OPEN_BYTES, "%s", address);
 	mark_others_down(core);
-	cluster_begin_anew(&core->cluster, "this node is in a cluster now");
+	cluster_begin_anew(&core->cluster, "this node is now in a cluster");
 	return REPLY_OK;
 }
 

@@ -124,8 +124,9 @@ audit_reload(struct core *core, const struct peer *peer, enum reload_end end,
 		snprintf(text, sizeof(text), "%zu change(s), to be confirmed "
 		    "within %" PRId64 " s", report->count, confirm_ms / 1000);
 	else if (report->for_restart > 0)
-		snprintf(text, sizeof(text), "%zu change(s), %zu of them "
-		    "wait for a restart", report->count, report->for_restart);
+		snprintf(text, sizeof(text),
+		    "%zu change(s), %zu pending restart", report->count,
+		    report->for_restart);
 	else
 		snprintf(text, sizeof(text), "%zu change(s)", report->count);
 	add_changes(report, text);
@@ -171,7 +172,7 @@ confirm_reload(void *context, const struct peer *peer, json_t **body)
 	*body = NULL;
 	if (end == RELOAD_DONE)
 		audit_add(core, ENTRY_CONFIG_RELOAD, peer,
-		    "the change is confirmed");
+		    "the change was confirmed");
 	return result_to_reply(end, false);
 }
 
@@ -180,7 +181,7 @@ roll_back_reload(void *context, const struct peer *peer, json_t **body)
 {
 	struct core *core = context;
 	struct reload_report report = { 0 };
-	char text[AUDIT_TEXT_BYTES] = "the change is taken back";
+	char text[AUDIT_TEXT_BYTES] = "the change was rolled back";
 	enum reload_end end = reload_rollback(&core->reload, peer->name,
 	    &report);
 
@@ -196,8 +197,8 @@ roll_back_reload(void *context, const struct peer *peer, json_t **body)
 void
 reload_was_undone(struct core *core)
 {
-	audit_add(core, ENTRY_CONFIG_RELOAD, NULL, "the change was not "
-	    "confirmed in time, and is taken back");
+	audit_add(core, ENTRY_CONFIG_RELOAD, NULL,
+	    "the change was not confirmed in time and was rolled back");
 }
 
 static int64_t

@@ -90,10 +90,10 @@ log_publish_error(struct core *core, int error)
 		return;
 	core->show.error = error;
 	if (error != 0)
-		log_warnx("%s: cannot publish: %s", core->publisher.path,
+		log_warnx("cannot publish %s: %s", core->publisher.path,
 		    strerror(-error));
 	else
-		log_info("%s: published again", core->publisher.path);
+		log_info("%s: publishing has resumed", core->publisher.path);
 }
 
 static int

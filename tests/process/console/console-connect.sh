@@ -32,7 +32,7 @@ start_droverd() {
 	start "$1" "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 	    -s "$work/daemon"
 	droverd=$last
-	await 20 "the API over TLS" grep -q 'the API listens' \
+	await 20 "the API over TLS" grep -q 'API listening on' \
 	    "$work/$1.log"
 	await 20 "the state is there" output_has '^far ' ctl nodes
 	await 20 "far is in its state" takes_acts

@@ -66,8 +66,8 @@ act POST config/reload >"$work/out"
 jq -e '.reply.number == 1000 and .apply_us >= 0' "$work/out" \
     >/dev/null || fail "reload: $(cat "$work/out")"
 in_force 250ms || fail "the change is not in force"
-await 10 "the reload is in the audit" recorded "2 change(s), 1 of them wait \
-for a restart: node.name: '' -> other, collect.interval: 150ms -> 250ms" "$me"
+await 10 "the reload is in the audit" recorded "2 change(s), 1 pending \
+restart: node.name: '' -> other, collect.interval: 150ms -> 250ms" "$me"
 await 10 "the parent follows" grep -q 'droverd.*core: configuration reloaded' \
     "$work/droverd.log"
 configure 'collect:' '  interval: 260ms'

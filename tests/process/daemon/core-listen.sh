@@ -51,7 +51,7 @@ launch
 # An unconfirmed change is rolled back automatically.
 configure "$wrong"
 ends 0 'rolled back at' config reload --confirm-within 1s
-await 10 "it has moved" grep -q "the API listens at 127.0.0.1:$wrong" \
+await 10 "it has moved" grep -q "API listening on 127.0.0.1:$wrong" \
     "$work/droverd.log"
 await 10 "the former address answers again" answers "$right"
 silent "$wrong" || fail "the new address answers still"
