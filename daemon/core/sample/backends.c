@@ -15,7 +15,7 @@
 #include "shm/clock.h"
 
 #define USUAL_OLLAMA		"http://127.0.0.1:11434"
-/* Where servers listen that are not told another port. */
+/* The default addresses of the other kinds of server. */
 static const struct usual_place {
 	enum drover_backend_kind	 kind;
 	const char			*url;
@@ -26,7 +26,9 @@ static const struct usual_place {
 };
 #define USUAL_PLACES	(sizeof(usual_places) / sizeof(usual_places[0]))
 
-/* A process that is stopped for less may be looked at by its owner. */
+/*
+ * Samples before a stop is reported.  A short stop may be its owner debugging.
+ */
 #define STOPPED_LOOKS		2
 #define LONG_REQUEST_S		20
 
@@ -56,7 +58,7 @@ start_one(struct backends *backends, uv_loop_t *loop,
 	error = backend_watch_start(&entry->watch, loop, &options);
 	if (error != 0)
 		return error;
-	/* Before it was looked at nothing that could wake it is asked. */
+	/* Until its use is known, send nothing that could wake the server. */
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
 	entry->shown = shown;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
@@ -65,8 +67,9 @@ start_one(struct backends *backends, uv_loop_t *loop,
 }
 
 /*
- * OLLAMA_HOST is what Ollama itself listens on: HOST, HOST:PORT, :PORT or
- * an URL; a server that listens on every address is asked on the loopback.
+ * Derive Ollama's URL from OLLAMA_HOST, which is HOST, HOST:PORT, :PORT or a
+ * URL.  A server that listens on all addresses is probed on the loopback
+ * address.
  */
 static void
 ollama_url(char *url, size_t size)
@@ -94,7 +97,10 @@ ollama_url(char *url, size_t size)
 		snprintf(url, size, "http://%s:%s", host, port);
 }
 
-/* -EINVAL: the router of this node listens there, and no model server. */
+/*
+ * Start probing an address.  Returns -EINVAL if this node's router listens
+ * there.
+ */
 static int
 start_found(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url)
@@ -104,8 +110,10 @@ start_found(struct backends *backends, uv_loop_t *loop,
 	    DROVER_BACKEND_KIND_UNKNOWN, false);
 }
 
-/* An Ollama may have the port that is usual for another: it is looked for once.
-   Both have a port. */
+/*
+ * Ollama may use another server's default port, which must not be probed
+ * twice.  Both URLs include a port.
+ */
 static bool
 is_same(const char *ollama, const char *usual)
 {
@@ -138,8 +146,8 @@ discover(struct backends *backends, uv_loop_t *loop,
 }
 
 /*
- * Another kind than is usual there is named by both: so that each has the
- * same name each time, whichever of them run.
+ * Name a server on another kind's default port after its kind and port, so
+ * that its name does not depend on which other servers are running.
  */
 static void
 name_found(struct backend_entry *entry, const struct backend_status *status)
@@ -157,7 +165,7 @@ name_found(struct backend_entry *entry, const struct backend_status *status)
 		}
 }
 
-/* Those of the configuration stand as they do there. */
+/* Configured backends have the same index here as in the configuration. */
 static void
 read_key(struct backends *backends, const struct config *config, size_t which)
 {
@@ -235,7 +243,7 @@ backends_pace(struct backends *backends, const struct config *config)
 		read_key(backends, config, i);
 }
 
-/* The entry behind a shown status. */
+/* Return the entry for a published status. */
 static struct backend_entry *
 shown_entry(const struct backends *backends, size_t which)
 {
@@ -314,7 +322,10 @@ backends_need_canary(struct backends *backends, size_t which, uint64_t model)
 	backend_watch_need_canary(entry->watch);
 }
 
-/* It should generate, or works, and as far as we know nothing comes out. */
+/*
+ * Return true if the backend is unresponsive, or busy without producing
+ * output.
+ */
 static bool
 is_in_doubt(const struct backend_status *status, double work_percent)
 {
@@ -354,7 +365,7 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 		status->work_percent = entry->report.percent;
 }
 
-/* Another server, or another engine, for a model that came or went. */
+/* Probe again if the server was replaced or its set of engines has changed. */
 static void
 look_at_changes(struct backend_entry *entry, uint64_t inode)
 {
@@ -371,7 +382,10 @@ look_at_changes(struct backend_entry *entry, uint64_t inode)
 	entry->engines = engines;
 }
 
-/* It accepts connections still, and Ollama answers who asks how it is. */
+/*
+ * Report a stopped process explicitly, because its socket still accepts
+ * connections and Ollama still answers health checks.
+ */
 static void
 show_stopped(const struct backend_entry *entry, struct backend_status *status)
 {
@@ -384,7 +398,7 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 	    "a server process is stopped (by SIGSTOP or a debugger)");
 }
 
-/* Of a server elsewhere only the own requests are known. */
+/* For a remote server, only the requests from this node are known. */
 static enum backend_use
 use_of(const struct client_count *count, double routed)
 {
@@ -433,8 +447,8 @@ look_at_work(struct backends *backends, size_t which,
 }
 
 /*
- * Whoever is not shown may still be asked at the port of one that is; its
- * connection is drover's all the same.
+ * Include unpublished entries.  They may probe the port of a published
+ * backend, and those connections must not be counted as clients.
  */
 static void
 count_clients(struct backends *backends,
@@ -463,7 +477,10 @@ count_clients(struct backends *backends,
 	work_round_end(&backends->round);
 }
 
-/* Those that are not listed get no requests. */
+/*
+ * Report a backend with more models than fit.  The excess ones get no
+ * requests.
+ */
 static void
 look_at_models(struct backend_entry *entry,
     const struct backend_status *status, const struct event_sink *sink)
@@ -484,7 +501,7 @@ look_at_models(struct backend_entry *entry,
 		    "all of its models are taken");
 }
 
-/* It has answered as a model server, though perhaps not to us. */
+/* Return true if a model server responded, even if it demanded a key. */
 static bool
 is_found(const struct backend_status *status)
 {

@@ -1,7 +1,8 @@
 /*
- * The model servers of this node: those of the configuration, or, when it
- * lists none, those found at their usual addresses.  What was only looked
- * for is not shown before it has answered once as a model server.
+ * The model servers of this node.  These are the configured backends or, if
+ * there are none, the servers discovered at their default addresses.  A
+ * discovered address is published only after it has responded as a model
+ * server.
  */
 #ifndef DROVER_CORE_BACKENDS_H
 #define DROVER_CORE_BACKENDS_H
@@ -20,14 +21,17 @@
 
 struct backend_entry {
 	struct backend_watch		*watch;
-	enum drover_backend_state	 state;	/* at the last look */
+	enum drover_backend_state	 state;	/* state at the last sample */
 	bool				 shown;
-	int				 key_error;	/* it was told */
-	bool				 crowded;	/* it was told */
+	int				 key_error;	/* last logged key
+							   error */
+	bool				 crowded;	/* too many models;
+							   reported */
 	struct work			 work;
 	struct work_report		 report;
-	unsigned int			 stopped;	/* looks in a row */
-	int64_t				 engines;	/* their pids added */
+	unsigned int			 stopped;	/* consecutive
+							   samples */
+	int64_t				 engines;	/* sum of their pids */
 	struct traffic			 traffic;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
@@ -36,36 +40,42 @@ struct backend_entry {
 
 struct backends {
 	struct backend_entry	*entries;
-	struct backend_status	*statuses;	/* of the shown ones */
-	struct client_count	*counts;	/* theirs, then of others */
+	struct backend_status	*statuses;	/* of the published backends */
+	struct client_count	*counts;	/* published backends first */
 	struct clients		*clients;
 	struct work_round	 round;
 	size_t			 count;
 	size_t			 shown;
-	bool			 known;		/* each was looked at once */
+	bool			 known;		/* all were probed once */
 };
 
 int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
 void	backends_stop(struct backends *backends);
-/* Probe pace of a reloaded configuration; their keys are read again. */
+/*
+ * Apply the probe intervals of a reloaded configuration, and reread the keys.
+ */
 void	backends_pace(struct backends *backends,
 	    const struct config *config);
-/* The models on that backend, whose name may be cut, have changed. */
+/* Refresh the model list of a backend.  The name may be truncated. */
 void	backends_models(struct backends *backends, const char *name);
-/* Of the shown ones: somebody doubts that it works. */
+/*
+ * Request a canary for published backend number which, whose health is in
+ * doubt.
+ */
 void	backends_want_canary(struct backends *backends, size_t which);
 /* Request the canary that the hang detector needs for a hang_model_id(). */
 void	backends_need_canary(struct backends *backends, size_t which,
 	    uint64_t model);
-/* What is known of requests to them. */
+/* The sources of information about requests to the backends. */
 struct backends_requests {
 	const struct router_reader	*router;
-	int				 router_pid;	/* 0: none runs */
-	const struct table_image	*queues;	/* of all nodes */
+	int				 router_pid;	/* 0 if not running */
+	const struct table_image	*queues;	/* queues of all
+							   nodes */
 };
 
-/* Brings statuses up to date and tells what changed. */
+/* Update the statuses and emit events for changes. */
 void	backends_look(struct backends *backends,
 	    const struct backends_requests *requests,
 	    const struct event_sink *sink);

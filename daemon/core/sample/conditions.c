@@ -11,9 +11,9 @@
 #define SECOND_NS		INT64_C(1000000000)
 
 /*
- * Full as in drover-disk-full(7); relief needs half as much again.  Of a
- * small file system 512 MiB is much, so that bound needs less than a fifth
- * beside it.
+ * The thresholds for a full disk; see drover-disk-full(7).  Recovery needs 1.5
+ * times as much free space. 512 MiB is a lot for a small file system, so that
+ * threshold applies only if less than a fifth is free.
  */
 #define FULL_PERCENT		5.0
 #define FULL_BYTES		(512.0 * MIB)
@@ -55,8 +55,8 @@ condition_is_seen(const struct condition *condition)
 }
 
 /*
- * Thrashing comes in bursts: it is the mean that counts, exponential, over
- * about ten seconds.  A gap in the samples is no reason to forget it.
+ * Thrashing comes in bursts, so use an exponential mean over about ten
+ * seconds.  The mean is preserved across gaps in the samples.
  */
 static double
 mean_pressure(struct machine_conditions *conditions,
@@ -75,7 +75,7 @@ mean_pressure(struct machine_conditions *conditions,
 	return conditions->pressure;
 }
 
-/* NaN compares false both ways: what is not known changes nothing. */
+/* Both comparisons are false for NaN, so an unknown value changes nothing. */
 static void
 memory_update(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
@@ -100,7 +100,7 @@ memory_update(struct machine_conditions *conditions,
 struct space {
 	double	bytes;
 	double	percent;
-	double	inodes_percent;	/* NaN: it has no fixed number of them */
+	double	inodes_percent;	/* NaN if inodes are not limited */
 };
 
 static bool
@@ -258,7 +258,7 @@ is_silenced(const struct table_image *holds, const char *node,
 	char shown[sizeof(hold->scope)];
 	size_t slot;
 
-	/* The row has room for all but the end of the longest one. */
+	/* Truncate the target in the same way as the scope in the row. */
 	snprintf(shown, sizeof(shown), "%s", target);
 	for (slot = 0; slot < holds->slots; slot++) {
 		hold = (const void *)holds->rows[slot].row;

@@ -92,7 +92,7 @@ gpu_reader_sample(struct gpu_reader *reader)
 		count = read_rows(reader, &snapshot, gpus);
 		if (!drover_snapshot_valid(&snapshot))
 			continue;
-		/* A gpu process that begins has not shown its GPUs yet. */
+		/* A starting gpu process has not published its GPUs yet. */
 		if (count == 0)
 			break;
 		memcpy(reader->gpus, gpus, count * sizeof(gpus[0]));
@@ -103,8 +103,8 @@ gpu_reader_sample(struct gpu_reader *reader)
 }
 
 /*
- * What a gpu process that died had told is read before its segment is let
- * go, so this asks for no life.
+ * There is no liveness check, so that the last events of a dead gpu process
+ * are read before its segment is detached.
  */
 bool
 gpu_reader_event(struct gpu_reader *reader, struct drover_event *event)

@@ -1,5 +1,5 @@
 /*
- * The GPUs as the gpu process shows them in gpu.seg, read as samples.
+ * Reads the GPU samples that the gpu process publishes in gpu.seg.
  */
 #ifndef DROVER_CORE_GPU_READER_H
 #define DROVER_CORE_GPU_READER_H
@@ -27,13 +27,13 @@ void	gpu_reader_init(struct gpu_reader *reader, const char *path);
 void	gpu_reader_close(struct gpu_reader *reader);
 
 /*
- * Brings reader->gpus up to date.  While the gpu process does not live the
- * GPUs that were known stay, with every value NaN: an old value is none.
+ * Update reader->gpus.  While the gpu process is down, the known GPUs remain,
+ * with all values set to NaN because they would be stale.
  */
 void	gpu_reader_sample(struct gpu_reader *reader);
 /*
- * The next event of the gpu process, from the oldest that its segment has:
- * true with an event, false when there is none now.
+ * Get the next event of the gpu process, starting with the oldest in its
+ * segment.  Returns false if there is none at the moment.
  */
 bool	gpu_reader_event(struct gpu_reader *reader,
 	    struct drover_event *event);

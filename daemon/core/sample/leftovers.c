@@ -12,7 +12,7 @@ is_left(const struct drover_request_row *request, const char *node)
 	    strcmp(request->backend_node, node) == 0;
 }
 
-/* Of too many the rest are not named. */
+/* Requests beyond the limit are only counted. */
 static void
 tell(const struct drover_request_row *request, enum event_id id,
     size_t number, const struct event_sink *sink)

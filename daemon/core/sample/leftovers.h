@@ -1,7 +1,8 @@
 /*
- * Requests that somebody should know of, each as an event: those that this
- * node still answers when a drain has reached its deadline, so that one sees
- * whom it would hit to go on, and those that were cut off with a router.
+ * Emits events for requests that an operator should know about.  These are the
+ * requests still running on this node when a drain reaches its deadline, which
+ * show who would be affected by proceeding, and those cut off by a router
+ * exit.
  */
 #ifndef DROVER_CORE_LEFTOVERS_H
 #define DROVER_CORE_LEFTOVERS_H
@@ -11,17 +12,20 @@
 
 struct drover_node_row;
 
-/* Events at most; the last one says how many more there are. */
+/*
+ * Maximum number of events.  The last one gives the number of further
+ * requests.
+ */
 #define LEFTOVERS_MAX	16
 
 /*
- * After each sample, with the row of this node as it is shown; index: of the
- * drain whose leftovers were told, 0 at first.
+ * Call after each sample with this node's published row. *index identifies the
+ * last drain that was reported, and is initially 0.
  */
 void	leftovers_look(int64_t *index, const struct drover_node_row *node,
 	    const struct router_reader *router,
 	    const struct event_sink *sink);
-/* After router_reader_sample() has said that there are some. */
+/* Call after router_reader_sample() has reported requests that were cut off. */
 void	leftovers_cut(const struct router_reader *router,
 	    const struct event_sink *sink);
 

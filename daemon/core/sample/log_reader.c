@@ -7,7 +7,7 @@
 #include "effector/log_request.h"
 #include "process/read_room.h"
 
-/* A little after the one who reads it has given up. */
+/* Slightly longer than the effector's own time limit. */
 #define LIMIT_MS	((LOG_LIMIT_S + 1) * 1000)
 
 struct log_reading {
@@ -22,7 +22,7 @@ struct log_reading {
 	size_t			 length;
 	log_reader_done		*done;
 	void			*context;
-	int			 handles;	/* that are open */
+	int			 handles;	/* number of open handles */
 };
 
 static void
@@ -44,7 +44,7 @@ finish(struct log_reading *reading, const char *json)
 
 	while (*at != NULL && *at != reading)
 		at = &(*at)->next;
-	/* What was closed still hears of it. */
+	/* Callbacks can still run after the handles were closed. */
 	if (*at == NULL)
 		return;
 	*at = reading->next;
@@ -112,7 +112,7 @@ log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 	    runtime_directory, LOG_SOCKET);
 }
 
-/* With its newline; NULL: no memory. */
+/* Encode the request with a final newline.  Returns NULL if out of memory. */
 static char *
 line_of(const json_t *request)
 {

@@ -1,6 +1,5 @@
 /*
- * The core's end of effector/log_request.h: asks the effector of this node
- * for the lines of a log.
+ * Requests log lines from this node's effector; see effector/log_request.h.
  */
 #ifndef DROVER_CORE_LOG_READER_H
 #define DROVER_CORE_LOG_READER_H
@@ -15,18 +14,20 @@ struct log_reading;
 struct log_reader {
 	uv_loop_t		*loop;
 	char			 path[PATH_MAX];
-	struct log_reading	*readings;	/* under way */
+	struct log_reading	*readings;	/* requests in progress */
 };
 
-/* The object of the answer; NULL: there is none. */
+/* Called with the JSON response, or with NULL if there was none. */
 typedef void	log_reader_done(void *context, const char *json);
 
 void	log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 	    const char *runtime_directory);
-/* Calls done exactly once, perhaps before it returns. */
+/* Send a request. done is called exactly once, possibly before this returns. */
 void	log_reader_ask(struct log_reader *reader, const json_t *request,
 	    log_reader_done *done, void *context);
-/* Nobody answers any more.  The loop has to run until nothing is left. */
+/*
+ * Fail all pending requests.  The caller must run the loop until it is empty.
+ */
 void	log_reader_stop(struct log_reader *reader);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The processes of this droverd: what the parent says of them, and what
- * they cost.
+ * The processes of this droverd: their status, as reported by the parent, and
+ * their resource usage.
  */
 #ifndef DROVER_CORE_PROCESSES_H
 #define DROVER_CORE_PROCESSES_H
@@ -14,9 +14,9 @@
 
 struct process_cost {
 	struct child_status	status;
-	int64_t			ticks;		/* CPU time; -1 unknown */
-	int64_t			at_ns;		/* of that reading */
-	double			cpu_percent;	/* NaN: not known yet */
+	int64_t			ticks;		/* CPU time; -1 if unknown */
+	int64_t			at_ns;		/* time of that reading */
+	double			cpu_percent;	/* NaN until known */
 	double			memory_bytes;
 };
 
@@ -26,21 +26,23 @@ struct processes {
 };
 
 /*
- * Takes over a status.  Returns the former status of that process in
- * *before (pid 0 and state UNKNOWN when it is new); -ENOSPC when there are
- * too many.
+ * Store a status, and return the previous one in *before; a new process has
+ * pid 0 and state UNKNOWN there.  Returns 0, or -ENOSPC if the table is full.
  */
 int	processes_update(struct processes *processes,
 	    const struct child_status *status, struct child_status *before);
-/* As it was told last; one that was never told of does not run. */
+/* Return the last reported status of a process, with pid 0 if there is none. */
 struct child_status processes_status(const struct processes *processes,
 	    const char *name);
-/* Reads CPU time and memory of each; boottime_ns is now. */
+/*
+ * Read the CPU time and memory of each process. boottime_ns is the current
+ * time.
+ */
 void	processes_measure(struct processes *processes, int64_t boottime_ns);
 
 /*
- * CPU ticks and resident pages out of the text of /proc/PID/stat;
- * -EINVAL when it is not such a text.
+ * Parse the CPU ticks and resident pages from the contents of /proc/PID/stat.
+ * Returns 0, or -EINVAL if the text is malformed.
  */
 int	process_stat_parse(const char *text, int64_t *ticks, int64_t *pages);
 

@@ -48,7 +48,7 @@ is_alive(const struct router_reader *reader)
 	enum drover_liveness liveness =
 	    drover_segment_liveness(reader->segment, 0);
 
-	/* One that stands still for a while goes on with what it has. */
+	/* A stalled router may resume with its state intact. */
 	return liveness == DROVER_WRITER_ALIVE ||
 	    liveness == DROVER_WRITER_HUNG;
 }
@@ -90,7 +90,7 @@ read_all(struct router_reader *reader)
 		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot))
 			return true;
 	}
-	/* Half of them are none. */
+	/* Discard a partial read. */
 	for (i = 0; i < ROUTER_TABLES; i++)
 		reader->tables[i].count = 0;
 	return false;
@@ -113,7 +113,7 @@ forget_gauges(struct table_rows *rows, const struct segment_table *schema)
 
 	for (i = 0; i < schema->column_count; i++) {
 		column = &schema->columns[i];
-		/* With the limits that were found the next one goes on. */
+		/* Keep the learned limits, which the next router reuses. */
 		if (column->type != DROVER_TYPE_F64 ||
 		    column->semantics != DROVER_SEMANTICS_GAUGE ||
 		    strcmp(column->name, "limit") == 0)
@@ -124,7 +124,7 @@ forget_gauges(struct table_rows *rows, const struct segment_table *schema)
 	}
 }
 
-/* Its clients saw their connections end. */
+/* Mark unfinished requests as failed; their clients have been disconnected. */
 static size_t
 cut_off(const struct table_rows *rows)
 {
@@ -143,8 +143,8 @@ cut_off(const struct table_rows *rows)
 }
 
 /*
- * One that ended in order had no requests any more, or is another's
- * forerunner, which finishes them unseen.
+ * Handle the router's exit.  After a clean exit, it either had no requests or
+ * has handed over to a successor and finishes them without publishing.
  */
 static size_t
 take_leave(struct router_reader *reader, uint32_t restarts)
@@ -153,7 +153,7 @@ take_leave(struct router_reader *reader, uint32_t restarts)
 	    &reader->tables[ROUTER_TABLE_REQUEST];
 	size_t i;
 
-	/* What it wrote last is in its file still. */
+	/* Its last rows are still in the file. */
 	(void)read_all(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		if (i != ROUTER_TABLE_REQUEST && i != ROUTER_TABLE_TRANSFER)

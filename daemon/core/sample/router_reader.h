@@ -1,7 +1,6 @@
 /*
- * What the router process shows in router.seg: its routes, queues,
- * requests, usage of keys, transfers, threads and other clusters, as rows of
- * core.seg.
+ * Reads the router's tables from router.seg as rows of core.seg: routes,
+ * queues, requests, key usage, transfers, threads and peer clusters.
  */
 #ifndef DROVER_CORE_ROUTER_READER_H
 #define DROVER_CORE_ROUTER_READER_H
@@ -12,7 +11,7 @@
 
 #include "shm/table_rows.h"
 
-/* TABLE(name, NAME): the tables that the core shows among its own. */
+/* TABLE(name, NAME) for each router table that the core republishes. */
 #define ROUTER_TABLE_LIST(TABLE)					\
 	TABLE(route, ROUTE)						\
 	TABLE(queue, QUEUE)						\
@@ -29,7 +28,7 @@ enum router_table {
 	ROUTER_TABLES
 };
 
-/* Of a request that was cut off, in its column why. */
+/* The "why" of a request that was cut off.  The router writes the same text. */
 #define ROUTER_ENDED	"the router ended"
 
 struct router_reader {
@@ -37,36 +36,40 @@ struct router_reader {
 	struct drover_event_cursor cursor;
 	struct table_rows	 tables[ROUTER_TABLES];
 	bool			 lives;
-	uint32_t		 restarts;	/* of it, when attached */
+	uint32_t		 restarts;	/* router restarts when
+						   attached */
 	char			 path[PATH_MAX];
 };
 
-/* Of one that is all 0: most of its pages are never touched. */
+/*
+ * reader must be zeroed.  It is not cleared here, to keep its pages untouched.
+ */
 void	router_reader_init(struct router_reader *reader, const char *path);
 void	router_reader_close(struct router_reader *reader);
 
 /*
- * Brings the rows up to date.  Once the router has ended they are the last
- * that it showed: requests that it had have failed, and what was measured
- * is not known any more.  So they stay until there is another router.
- * Returns how many requests were cut off by its end just now; another router
- * is read from the next call on, so that they can be looked at.
+ * Update the rows.  After the router exits, its last rows remain until there
+ * is a new router, with its unfinished requests marked as failed and its
+ * gauges as unknown.  Returns the number of requests that were just cut off.
+ * If there are any, the new router is not read until the next call, so that
+ * the caller can examine them.
  *
- * restarts: how often the router was started again after it had ended.  The
- * next one is there at once, and hides in what way the last one went.
+ * restarts is the router's restart count.  It is needed because a new router
+ * starts immediately and hides how the previous one exited.
  */
 size_t	router_reader_sample(struct router_reader *reader,
 	    uint32_t restarts);
-/* Of the rows of a table; NULL past the last. */
+/* Return row i of a table, or NULL if there is no such row. */
 const void *router_reader_row(const struct router_reader *reader,
 	    enum router_table table, size_t i);
-/* As gpu_reader_event(). */
+/* Get the router's next event; see gpu_reader_event(). */
 bool	router_reader_event(struct router_reader *reader,
 	    struct drover_event *event);
 
 /*
- * Requests that it has given to a backend, "" for all of them, and that have
- * not ended; 0 without a router, for nothing goes through it then.
+ * Return the number of unfinished requests that the router has sent to a
+ * backend, or to all backends if backend is "".  Returns 0 if no router is
+ * running.
  */
 double	router_reader_in_flight(const struct router_reader *reader,
 	    const char *backend);

@@ -65,7 +65,7 @@ is_among(const struct drover_request_row *request,
 	return false;
 }
 
-/* What another node passed on is among the rows of that one. */
+/* Skip forwarded requests, which the forwarding node reports. */
 static const struct drover_request_row *
 next_of(const struct router_reader *reader, enum kind kind,
     const struct drover_request_row *const *chosen, size_t count)
@@ -105,7 +105,7 @@ router_rows_choose(const struct router_reader *reader, size_t most,
 	return count;
 }
 
-/* What makes it this one and no other, as its columns say. */
+/* Build a row's key from its ID columns. */
 static void
 key_of(const struct segment_table *schema, const void *row,
     char key[TABLE_IMAGE_KEY_BYTES])
@@ -135,8 +135,11 @@ name_row(struct table_image *image, const void *row)
 	return table_image_name(image, key, row, NULL);
 }
 
-/* Its part of the table in any case, and more as long as there is room for all:
-   an eighth is left for those that come. */
+/*
+ * Return this node's row limit for a table.  It is at least an equal share,
+ * and grows while the table has free space.  An eighth is reserved for new
+ * nodes.
+ */
 static size_t
 room_for(const struct table_image *image, const struct table_image *all,
     size_t nodes)
@@ -168,7 +171,7 @@ name_table(struct table_image *image, const struct router_reader *reader,
 	return error;
 }
 
-/* Clients give them their ids, and may use one again. */
+/* The key includes the start time, because clients may reuse request ids. */
 static int
 name_requests(struct table_image *image, const struct router_reader *reader,
     size_t most)

@@ -1,6 +1,6 @@
 /*
- * The rows of this node's router among its own, which are told to every
- * other node: all of them but requests, of which the most telling ones go.
+ * Adds the router's rows to this node's rows, which are sent to other nodes.
+ * Of the requests, only a selection of the most informative ones is included.
  */
 #ifndef DROVER_CORE_ROUTER_ROWS_H
 #define DROVER_CORE_ROUTER_ROWS_H
@@ -12,32 +12,33 @@
 
 struct drover_request_row;
 
-/* Requests that a node tells of at most, and all nodes about together. */
+/* The most requests reported per node, and roughly the most per cluster. */
 #define ROUTER_REQUESTS_MAX	16
 #define ROUTER_REQUESTS_ALL	1024
 
-/* So many of them where there are that many nodes. */
+/* Return the number of requests to report in a cluster of that many nodes. */
 size_t	router_rows_requests(size_t nodes);
 /*
- * Names them in the tables, which are DROVER_TABLES, where there are so many
- * nodes: of the other tables each node has what the others leave in those that
- * are shown, and its part of the rows at least; the first that the router
- * shows.  shown may be NULL.  -ENOMEM.
+ * Set the router's rows in tables, an array of DROVER_TABLES, for a cluster of
+ * that many nodes.  In each table other than the requests, a node gets at
+ * least an equal share of the rows, and more if the published tables in shown
+ * have free space.  The router's first rows are used. shown may be NULL.
+ * Returns 0 or -ENOMEM.
  */
 int	router_rows_name(struct table_image *tables,
 	    const struct router_reader *reader, size_t nodes,
 	    const struct table_image *shown);
 /*
- * Chooses among requests: half of them are those that run longest, a
- * quarter those that failed last, the others ended last; what one kind
- * leaves is for the others.  Returns how many of chosen are filled.
+ * Choose the requests to show.  Half are the longest running, a quarter the
+ * most recently failed, and the rest the most recently finished.  Any unused
+ * share goes to the other groups.  Returns the number stored in chosen.
  */
 size_t	router_rows_choose(const struct router_reader *reader, size_t most,
 	    const struct drover_request_row **chosen);
 
 /*
- * Where other nodes reach the router: the host of that address of the node,
- * the port of router.peers.  "": nowhere.
+ * Build the address at which other nodes reach the router, from the host of
+ * the node's address and the port of router.peers.  It is "" if there is none.
  */
 void	router_rows_address(const char *node, const char *peers,
 	    char *address, size_t size);

@@ -1,5 +1,5 @@
 /*
- * From what was measured to the rows of core.seg, field by field.
+ * Converts measurements to rows of core.seg.
  */
 #ifndef DROVER_CORE_ROWS_H
 #define DROVER_CORE_ROWS_H
@@ -14,7 +14,7 @@ struct drover_model_row;
 struct drover_node_row;
 struct drover_process_row;
 
-/* Every row is cleared first, padding included. */
+/* These functions clear the whole row first, including its padding. */
 void	row_of_device(struct drover_device_row *row,
 	    const struct sample_device *device, const char *node);
 void	sample_of_device_row(struct sample_device *device,
@@ -26,7 +26,7 @@ void	row_of_model(struct drover_model_row *row,
 	    const struct backend_status *status, const char *node);
 void	row_of_process(struct drover_process_row *row,
 	    const struct process_cost *process, const char *node);
-/* The metrics of a node row; name, address and so on are the caller's. */
+/* Fill in the metrics of a node row.  The caller sets the other fields. */
 void	row_of_sample(struct drover_node_row *row,
 	    const struct sample *sample);
 

@@ -15,7 +15,10 @@
 #include "effector/manifests.h"
 #include "store/durable.h"
 
-/* What is known of a blob; in the file a list of these four, by its name. */
+/*
+ * The state of one blob.  The file maps each blob name to a list of these
+ * fields.
+ */
 struct scrub_record {
 	json_int_t	inode;
 	json_int_t	written_ms;
@@ -26,17 +29,20 @@ struct scrub_record {
 struct scrub {
 	char			*store;
 	char			*file;
-	json_t			*records;	/* of blobs that are in use */
+	json_t			*records;	/* for the blobs in use */
 	bool			 unsaved;
-	int64_t			 looked_ms;	/* at manifests; 0: never */
-	struct scrub_report	 found;		/* then */
-	struct blob_check	*check;		/* NULL: none is being read */
+	int64_t			 looked_ms;	/* last manifest scan; 0 if
+						   none */
+	struct scrub_report	 found;		/* result of that scan */
+	struct blob_check	*check;		/* NULL if no blob is being
+						   read */
 	char			 checked[BLOB_NAME_BYTES];
-	struct scrub_record	 before;	/* of that, when it was begun */
-	int64_t			 credit;	/* bytes; below 0: a debt */
+	struct scrub_record	 before;	/* its record at the start */
+	int64_t			 credit;	/* bytes; negative if
+						   overspent */
 };
 
-/* One walk over the manifests. */
+/* The context of one manifest scan. */
 struct scrub_look {
 	struct scrub	*scrub;
 	int		 blobs;
@@ -87,7 +93,10 @@ put_record(json_t *records, const char *name, const struct scrub_record *record)
 	    record->damaged));
 }
 
-/* Another file in its place is believed until it is read. */
+/*
+ * Return the blob's current record.  A replaced file is assumed valid until
+ * read.
+ */
 static struct scrub_record
 record_of(const struct scrub *scrub, const char *name,
     const struct stat *status)
@@ -136,7 +145,9 @@ look_at_blob(void *context, const struct manifest_blob *blob)
 	    AT_SYMLINK_NOFOLLOW) != 0) {
 		if (errno == ENOENT)
 			add_damage(found, blob, "is gone");
-		/* A repair that fails puts it back. */
+		/*
+		 * Keep the record, because a failed repair restores the file.
+		 */
 		if (get_record(look->scrub->records, blob->name, &record))
 			put_record(look->records, blob->name, &record);
 		return 0;
@@ -152,7 +163,10 @@ look_at_blob(void *context, const struct manifest_blob *blob)
 	return 0;
 }
 
-/* The directory of the blobs; -1: there is none, and nothing is damaged. */
+/*
+ * Open the blob directory, and scan the manifests if looks is set.  Returns -1
+ * if there is no such directory, in which case nothing is reported as damaged.
+ */
 static int
 open_blobs(struct scrub *scrub, bool looks)
 {
@@ -174,8 +188,10 @@ open_blobs(struct scrub *scrub, bool looks)
 	return look.blobs < 0 ? -1 : look.blobs;
 }
 
-/* When the first is due, and which.  What was checked in the future, by a clock
-   that was wrong, is due now. */
+/*
+ * Return the earliest due time, and its blob in *first.  A blob whose last
+ * check lies in the future, because the clock was wrong, is due immediately.
+ */
 static int64_t
 next_due(const struct scrub *scrub, const struct scrub_order *order,
     const char **first)
@@ -211,7 +227,10 @@ begin_check(struct scrub *scrub, int blobs, const struct scrub_order *order)
 	return scrub->check != NULL;
 }
 
-/* It says nothing of a file that has changed meanwhile.  True: it is news. */
+/*
+ * Record the verdict, unless the file changed during the check.  Returns true
+ * if the blob's damaged flag has changed.
+ */
 static bool
 end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
 {
@@ -231,7 +250,10 @@ end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
 	return record.damaged != scrub->before.damaged;
 }
 
-/* True: something is damaged that was not, or the other way round. */
+/*
+ * Check blobs within the budget.  Returns true if any damaged flag has
+ * changed.
+ */
 static bool
 read_on(struct scrub *scrub, int blobs, const struct scrub_order *order)
 {

@@ -1,10 +1,10 @@
 /*
- * The files of the models in the store of an Ollama are read through, each once
- * in an interval, and compared with their digests.  One that is new was checked
- * by Ollama, and has its interval; one that was written to is next.  What was
- * found is kept in a file, so that a restart neither forgets nor repeats it.
+ * The scrub reads each model file in an Ollama store once per interval and
+ * compares it with its digest.  A new file was verified by Ollama and is not
+ * due for one interval; a modified file is due immediately.  The results are
+ * saved in a file, so that a restart neither loses them nor repeats the work.
  *
- * All of it blocks: scrubber.h has it on a thread.
+ * These functions block. scrubber.h runs them in a thread.
  */
 #ifndef DROVER_CORE_SCRUB_H
 #define DROVER_CORE_SCRUB_H
@@ -14,12 +14,14 @@
 #include <stdint.h>
 
 #define SCRUB_DAMAGE_MAX	32
-/* The manifests are read so often; and while something is damaged, so that its
-   repair is seen. */
+/*
+ * Intervals between manifest scans.  The short one applies while a file is
+ * damaged, so that a repair is noticed quickly.
+ */
 #define SCRUB_LOOK_MS		600000
 #define SCRUB_DAMAGED_MS	2000
 
-/* A model, with the first of its files that is damaged. */
+/* A damaged model, with a description of its first damaged file. */
 struct scrub_damage {
 	char	model[160];	/* "HOST/NAMESPACE/MODEL:TAG" */
 	char	text[96];
@@ -28,22 +30,27 @@ struct scrub_damage {
 struct scrub_report {
 	struct scrub_damage	damage[SCRUB_DAMAGE_MAX];
 	size_t			count;
-	/* Then there is more to do; at once where it is past. */
+	/* When the next step is due.  A time in the past means immediately. */
 	int64_t			due_ms;
 };
 
 struct scrub_order {
-	int64_t	now_ms;		/* UNIX time, as due_ms is */
+	int64_t	now_ms;		/* UNIX time, like due_ms */
 	int64_t	interval_ms;
-	int64_t	bytes;		/* that may be read */
+	int64_t	bytes;		/* read budget for this step */
 };
 
 struct scrub;
 
-/* store: as filesystem_open_models() takes it.  NULL: no memory. */
+/*
+ * Create a scrub of store, which is passed to filesystem_open_models(). file
+ * holds the results.  Returns NULL if out of memory.
+ */
 struct scrub *scrub_new(const char *store, const char *file);
 void	scrub_free(struct scrub *scrub);
-/* What is read beyond the bytes of an order is taken off the next. */
+/*
+ * Run one step.  Bytes read beyond the budget are deducted from the next step.
+ */
 void	scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	    struct scrub_report *report);
 

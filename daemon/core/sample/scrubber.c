@@ -10,8 +10,8 @@
 #define NICE	19
 
 /*
- * Of the process: a step that hangs may outlive whoever asked for it.  While
- * it runs the thread alone touches scrub, order and made.
+ * This is static because a hung step may outlive its caller.  While a step
+ * runs, scrub, order and made belong to its thread.
  */
 static struct {
 	struct scrub		*scrub;
@@ -47,7 +47,7 @@ begin(const struct config *config, bool busy, int64_t now_ms)
 		atomic_store(&scrubber.runs, false);
 }
 
-/* Also after another interval, or a clock that was put back. */
+/* A step is also due if the interval has changed or the clock was set back. */
 static bool
 is_due(const struct config *config, int64_t now_ms)
 {

@@ -1,6 +1,6 @@
 /*
- * The scrub (scrub.h) of this node, a step for each sample, on a thread that
- * lives for that step.  A disk that hangs holds up the thread, and nobody else.
+ * Runs this node's scrub (see scrub.h), at most one step per sample.  Each
+ * step has its own thread, so that a hung disk does not block the core.
  */
 #ifndef DROVER_CORE_SCRUBBER_H
 #define DROVER_CORE_SCRUBBER_H
@@ -11,12 +11,16 @@
 #include "core/sample/scrub.h"
 
 #define SCRUBBER_FILE		"scrub.json"
-/* Of the bandwidth, while requests run: a node may never be idle. */
+/*
+ * While requests are running, the bandwidth is divided by this.  The scrub
+ * does not pause, because a node may never be idle.
+ */
 #define SCRUBBER_BUSY_SHARE	20
 
 /*
- * What was found by the last step that ended, until the next call; begins one
- * that is due.  From one thread only; now_ms is UNIX time.
+ * Return the result of the last completed step, and start the next step if it
+ * is due.  The result is valid until the next call. now_ms is UNIX time.  Call
+ * from one thread only.
  */
 const struct scrub_report *scrubber_look(const struct config *config,
 	    const char *state_directory, bool busy, int64_t now_ms);

@@ -6,19 +6,21 @@
 
 #include <drover/rows.h>
 
-/* How much of it fails while a breaker lets a trial through: not known. */
+/* The failure rate assumed while a breaker is half open. */
 #define IN_DOUBT_PERCENT	50.0
 
-/* All models of one backend. */
+/* Totals over all models of one backend. */
 struct backend_traffic {
-	const char		*node;		/* "" without a route */
+	const char		*node;		/* "" if it has no route */
 	struct traffic_sum	sum;
 	double			tokens;
-	double			ended;		/* of the requests */
-	double			ttft_ms, tpot_ms;	/* of the slowest */
+	double			ended;		/* finished requests */
+	double			ttft_ms, tpot_ms;	/* of the slowest
+							   model */
 	double			waiting;
-	int64_t			open_ns;	/* since when; 0: none is */
-	int64_t			nonsense_ns;	/* the last time; 0 */
+	int64_t			open_ns;	/* when a breaker opened, or
+						   0 */
+	int64_t			nonsense_ns;	/* last garbled output, or 0 */
 	const char		*nonsense_model;
 	bool			half_open;
 };
@@ -61,13 +63,15 @@ add_route(struct backend_traffic *look, const struct drover_route_row *route,
 		if (route->since > look->open_ns)
 			look->open_ns = route->since;
 	} else if (route->limit >= 1 && route->in_flight >= route->limit) {
-		/* It has as much as it can do, and more is there. */
+		/* The route is at its limit, so queued requests wait for it. */
 		look->waiting = fmax(look->waiting,
 		    waiting_for(queues, route->model));
 	}
 }
 
-/* Those that have ended are counted in their route. */
+/*
+ * Count the tokens of running requests.  Routes count those of finished ones.
+ */
 static double
 tokens_on_their_way(const struct router_reader *router, const char *node,
     const char *backend)
@@ -114,9 +118,9 @@ begin(struct traffic *traffic, const struct traffic_sum *sum, int64_t now_ms)
 }
 
 /*
- * A breaker that is open lets nothing through that could fail: it stands for
- * what it saw, unless a canary has shown since that the server generates.
- * Then it is a model that fails, and not the backend.
+ * Return the failure rate in percent.  An open breaker passes no requests, so
+ * it stands in for the failures that opened it.  If a canary has succeeded
+ * since then, a model is at fault rather than the backend.
  */
 static double
 failing_percent(struct traffic *traffic, const struct backend_traffic *look,
@@ -137,8 +141,8 @@ failing_percent(struct traffic *traffic, const struct backend_traffic *look,
 }
 
 /*
- * The time of the router's own clock only tells whether there was more.  That
- * another router has seen none is no good answer.
+ * Track garbled output.  The router's timestamp is used only to detect a new
+ * occurrence.  That a new router has seen none is not evidence of recovery.
  */
 static void
 follow_sense(struct traffic *traffic, const struct backend_traffic *look,
@@ -180,10 +184,10 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 		return;
 	}
 	look_at(&look, router, waiting, status->name);
-	/* Another router counts from 0 on. */
+	/* A new router counts from zero. */
 	if (!traffic->seen || look.sum.requests < traffic->begin.requests)
 		begin(traffic, &look.sum, now_ms);
-	/* What it did before it was tried and found good is over. */
+	/* Forget the failures from before the breaker closed. */
 	if (traffic->open && look.open_ns == 0)
 		traffic->before = traffic->begin = look.sum;
 	if (now_ms - traffic->begin_ms >= TRAFFIC_WINDOW_MS) {

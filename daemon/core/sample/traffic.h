@@ -1,12 +1,12 @@
 /*
- * What requests tell of a backend: the router of this node sees each of
- * them, and model servers tell little of them, or nothing.
+ * Derives backend metrics from the requests that pass through this node's
+ * router, because model servers report little or nothing about their requests.
  *
- * Tokens are counted while they come, so that a long answer is progress all
- * the time, and slow but moving is never taken for stuck.  What a server
- * tells itself is left as it is.
+ * Tokens are counted as they arrive, so that a long response shows continuous
+ * progress and a slow backend is not mistaken for a hung one.  Values that the
+ * server reports itself are left unchanged.
  *
- * Does no I/O: times come in, and values of metrics_backend.def go out.
+ * Does no I/O.  The output is the metrics of metrics_backend.def.
  */
 #ifndef DROVER_CORE_TRAFFIC_H
 #define DROVER_CORE_TRAFFIC_H
@@ -19,38 +19,39 @@
 #include "core/sample/router_reader.h"
 #include "core/publish/table_image.h"
 
-/* Failures count for one to two of these. */
+/* A failure is counted for between one and two of these windows. */
 #define TRAFFIC_WINDOW_MS	30000
-/* Fewer requests say nothing of how many fail. */
+/* Minimum number of requests for a meaningful failure rate. */
 #define TRAFFIC_REQUESTS_MIN	5
 
-/* Counters of the router, all models of a backend together. */
+/* The router's counters, summed over all models of a backend. */
 struct traffic_sum {
 	double	requests;
 	double	failures;
 };
 
-/* Of one backend; zero it before its first use. */
+/* The state for one backend.  Must be zeroed before first use. */
 struct traffic {
 	struct progress_counter	tokens;
 	struct progress_counter	requests;
-	struct traffic_sum	before;		/* the last window */
-	struct traffic_sum	begin;		/* this one */
+	struct traffic_sum	before;		/* at previous window's start */
+	struct traffic_sum	begin;		/* at this window's start */
 	int64_t			begin_ms;
-	char			nonsense_model[96]; /* that talks it; "" */
-	double			given;		/* requests, so far */
-	double			ended;		/* since the last step */
-	int64_t			nonsense_ns;	/* as the router says */
-	int64_t			nonsense_ms;	/* when it last said so */
-	int64_t			sense_ms;	/* when it took that back */
+	char			nonsense_model[96]; /* model with garbled
+						       output, or "" */
+	double			given;		/* total requests so far */
+	double			ended;		/* finished since last step */
+	int64_t			nonsense_ns;	/* router's time of garbling */
+	int64_t			nonsense_ms;	/* when that was last seen */
+	int64_t			sense_ms;	/* when it was cleared */
 	bool			seen;
-	bool			open;		/* a breaker is, or half */
+	bool			open;		/* a breaker is not closed */
 };
 
 /*
- * now_ms: of CLOCK_BOOTTIME.
- * waiting: the table queue of all nodes, or NULL.  Without a router nothing
- * is known, and the next one counts again.
+ * Update the metrics in status. now_ms is from CLOCK_BOOTTIME, and waiting is
+ * the queue table of all nodes, or NULL.  Without a router the state is reset,
+ * because the next router counts from zero.
  */
 void	traffic_step(struct traffic *traffic,
 	    const struct router_reader *router,
