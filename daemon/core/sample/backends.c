@@ -33,7 +33,7 @@ static const struct usual_place {
 #define LONG_REQUEST_S		20
 
 static struct backend_options
-pace_of(const struct config *config)
+get_probe_options(const struct config *config)
 {
 	return (struct backend_options){
 		.interval_ms = config->backend.probe_interval_ms,
@@ -43,12 +43,12 @@ pace_of(const struct config *config)
 }
 
 static int
-start_one(struct backends *backends, uv_loop_t *loop,
+start_backend(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url,
     enum drover_backend_kind kind, bool shown)
 {
 	struct backend_entry *entry = &backends->entries[backends->count];
-	struct backend_options options = pace_of(config);
+	struct backend_options options = get_probe_options(config);
 	int error;
 
 	options.name = name;
@@ -102,11 +102,11 @@ ollama_url(char *url, size_t size)
  * there.
  */
 static int
-start_found(struct backends *backends, uv_loop_t *loop,
+start_candidate(struct backends *backends, uv_loop_t *loop,
     const struct config *config, const char *name, const char *url)
 {
 	return config_is_own_router(config, url) ? -EINVAL :
-	    start_one(backends, loop, config, name, url,
+	    start_backend(backends, loop, config, name, url,
 	    DROVER_BACKEND_KIND_UNKNOWN, false);
 }
 
@@ -115,7 +115,7 @@ start_found(struct backends *backends, uv_loop_t *loop,
  * twice.  Both URLs include a port.
  */
 static bool
-is_same(const char *ollama, const char *usual)
+is_same_address(const char *ollama, const char *usual)
 {
 	static const char localhost[] = "http://localhost:";
 
@@ -125,7 +125,7 @@ is_same(const char *ollama, const char *usual)
 }
 
 static int
-discover(struct backends *backends, uv_loop_t *loop,
+discover_backends(struct backends *backends, uv_loop_t *loop,
     const struct config *config)
 {
 	char url[128];
@@ -133,13 +133,13 @@ discover(struct backends *backends, uv_loop_t *loop,
 	size_t i;
 
 	ollama_url(url, sizeof(url));
-	error = start_found(backends, loop, config, "ollama", url);
+	error = start_candidate(backends, loop, config, "ollama", url);
 	if (error == -EINVAL)
-		error = start_found(backends, loop, config, "ollama",
+		error = start_candidate(backends, loop, config, "ollama",
 		    USUAL_OLLAMA);
 	for (i = 0; i < USUAL_PLACES && (error == 0 || error == -EINVAL); i++)
-		if (!is_same(url, usual_places[i].url))
-			error = start_found(backends, loop, config,
+		if (!is_same_address(url, usual_places[i].url))
+			error = start_candidate(backends, loop, config,
 			    backend_traits(usual_places[i].kind)->program,
 			    usual_places[i].url);
 	return error == -EINVAL ? 0 : error;
@@ -150,7 +150,8 @@ discover(struct backends *backends, uv_loop_t *loop,
  * that its name does not depend on which other servers are running.
  */
 static void
-name_found(struct backend_entry *entry, const struct backend_status *status)
+name_discovered(struct backend_entry *entry,
+    const struct backend_status *status)
 {
 	const char *port = strrchr(status->url, ':');
 	char name[sizeof(status->name)];
@@ -203,9 +204,9 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 		return error;
 	if (config->backend_count == 0)
 		return config->backend.discover ?
-		    discover(backends, loop, config) : 0;
+		    discover_backends(backends, loop, config) : 0;
 	for (i = 0, error = 0; error == 0 && i < config->backend_count; i++) {
-		error = start_one(backends, loop, config,
+		error = start_backend(backends, loop, config,
 		    config->backends[i].name, config->backends[i].url,
 		    backend_kind(config->backends[i].kind), true);
 		if (error == 0)
@@ -234,7 +235,7 @@ backends_stop(struct backends *backends)
 void
 backends_pace(struct backends *backends, const struct config *config)
 {
-	struct backend_options options = pace_of(config);
+	struct backend_options options = get_probe_options(config);
 	size_t i;
 
 	for (i = 0; i < backends->count; i++)
@@ -276,7 +277,7 @@ find_ejected_model(const struct router_reader *router, const char *backend)
  * Only a canary can show whether it has recovered or is stuck.
  */
 static void
-see_to_doubt(struct backends *backends, size_t which,
+request_canary_if_suspect(struct backends *backends, size_t which,
     const struct router_reader *router)
 {
 	struct backend_entry *entry = shown_entry(backends, which);
@@ -340,7 +341,7 @@ is_in_doubt(const struct backend_status *status, double work_percent)
 }
 
 static void
-look_at_processes(struct backend_entry *entry, struct work_round *round,
+sample_processes(struct backend_entry *entry, struct work_round *round,
     const struct client_count *count, bool ejected,
     struct backend_status *status)
 {
@@ -367,7 +368,7 @@ look_at_processes(struct backend_entry *entry, struct work_round *round,
 
 /* Probe again if the server was replaced or its set of engines has changed. */
 static void
-look_at_changes(struct backend_entry *entry, uint64_t inode)
+check_engine_changes(struct backend_entry *entry, uint64_t inode)
 {
 	int64_t engines = 0;
 	size_t i;
@@ -400,7 +401,7 @@ show_stopped(const struct backend_entry *entry, struct backend_status *status)
 
 /* For a remote server, only the requests from this node are known. */
 static enum backend_use
-use_of(const struct client_count *count, double routed)
+get_use(const struct client_count *count, double routed)
 {
 	if (count->waiting + count->answered > 0 || routed > 0)
 		return BACKEND_USED;
@@ -422,7 +423,7 @@ show_long_request(const struct backend_entry *entry,
 }
 
 static void
-look_at_work(struct backends *backends, size_t which,
+sample_work(struct backends *backends, size_t which,
     const struct router_reader *router)
 {
 	const struct client_count *count = &backends->counts[which];
@@ -431,10 +432,10 @@ look_at_work(struct backends *backends, size_t which,
 	uint64_t inode;
 
 	inode = entry->work.inode;
-	look_at_processes(entry, &backends->round, count,
+	sample_processes(entry, &backends->round, count,
 	    find_ejected_model(router, status->name) != NULL, status);
-	look_at_changes(entry, inode);
-	backend_watch_use(entry->watch, use_of(count,
+	check_engine_changes(entry, inode);
+	backend_watch_use(entry->watch, get_use(count,
 	    router_reader_in_flight(router, status->name) +
 	    entry->traffic.ended));
 	waiting_sample(&entry->waiting, &(struct waiting_input){
@@ -471,8 +472,8 @@ count_clients(struct backends *backends,
 		backend_status_conclude(status, counts[i].connections,
 		    (double)counts[i].idle,
 		    router_reader_in_flight(requests->router, status->name));
-		see_to_doubt(backends, i, requests->router);
-		look_at_work(backends, i, requests->router);
+		request_canary_if_suspect(backends, i, requests->router);
+		sample_work(backends, i, requests->router);
 	}
 	work_round_end(&backends->round);
 }
@@ -482,7 +483,7 @@ count_clients(struct backends *backends,
  * requests.
  */
 static void
-look_at_models(struct backend_entry *entry,
+check_model_count(struct backend_entry *entry,
     const struct backend_status *status, const struct event_sink *sink)
 {
 	bool crowded = status->models_seen > status->model_count;
@@ -530,7 +531,7 @@ backends_look(struct backends *backends,
 			if (!is_found(status))
 				continue;
 			entry->shown = true;
-			name_found(entry, status);
+			name_discovered(entry, status);
 			backend_watch_status(entry->watch, status);
 		}
 		backends->shown++;
@@ -540,7 +541,7 @@ backends_look(struct backends *backends,
 	for (i = 0; i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
 		backend_changes(entry->state, &backends->statuses[i], sink);
-		look_at_models(entry, &backends->statuses[i], sink);
+		check_model_count(entry, &backends->statuses[i], sink);
 		entry->state = backends->statuses[i].state;
 	}
 }

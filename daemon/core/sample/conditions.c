@@ -104,7 +104,7 @@ struct space {
 };
 
 static bool
-is_short(const struct space *space, double factor)
+is_low_on_space(const struct space *space, double factor)
 {
 	return space->percent < FULL_PERCENT * factor ||
 	    space->inodes_percent < FULL_PERCENT * factor ||
@@ -120,8 +120,8 @@ disk_update(struct condition *condition, const char *what,
 	char object[48], inodes[32];
 	int change;
 
-	change = condition_update(condition, is_short(space, 1),
-	    !isnan(space->percent) && !is_short(space, RELIEF),
+	change = condition_update(condition, is_low_on_space(space, 1),
+	    !isnan(space->percent) && !is_low_on_space(space, RELIEF),
 	    sample->boottime_ns);
 	if (change == 0)
 		return;

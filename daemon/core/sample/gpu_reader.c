@@ -24,22 +24,22 @@ gpu_reader_close(struct gpu_reader *reader)
 }
 
 static bool
-alive(const struct gpu_reader *reader)
+is_alive(const struct gpu_reader *reader)
 {
 	return drover_segment_liveness(reader->segment, 0) ==
 	    DROVER_WRITER_ALIVE;
 }
 
 static bool
-attached(struct gpu_reader *reader)
+ensure_attached(struct gpu_reader *reader)
 {
-	if (reader->segment != NULL && alive(reader))
+	if (reader->segment != NULL && is_alive(reader))
 		return true;
 	gpu_reader_close(reader);
 	memset(&reader->cursor, 0, sizeof(reader->cursor));
 	if (drover_segment_attach(&reader->segment, reader->path) != 0)
 		return false;
-	if (alive(reader) && drover_binding_make(&reader->binding,
+	if (is_alive(reader) && drover_binding_make(&reader->binding,
 	    reader->segment, DROVER_TABLE_DEVICE) == 0)
 		return true;
 	gpu_reader_close(reader);
@@ -68,7 +68,7 @@ read_rows(const struct gpu_reader *reader,
 }
 
 static void
-forget_values(struct gpu_reader *reader)
+clear_values(struct gpu_reader *reader)
 {
 	size_t gpu, metric;
 
@@ -85,7 +85,7 @@ gpu_reader_sample(struct gpu_reader *reader)
 	size_t count;
 	int attempt;
 
-	for (attempt = 0; attached(reader) && attempt < ATTEMPTS;
+	for (attempt = 0; ensure_attached(reader) && attempt < ATTEMPTS;
 	    attempt++) {
 		if (drover_snapshot_begin(reader->segment, &snapshot) != 0)
 			continue;
@@ -99,7 +99,7 @@ gpu_reader_sample(struct gpu_reader *reader)
 		reader->count = count;
 		return;
 	}
-	forget_values(reader);
+	clear_values(reader);
 }
 
 /*

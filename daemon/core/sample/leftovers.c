@@ -6,7 +6,7 @@
 #include <drover/rows.h>
 
 static bool
-is_left(const struct drover_request_row *request, const char *node)
+is_running_on(const struct drover_request_row *request, const char *node)
 {
 	return request->state == DROVER_REQUEST_STATE_RUNNING &&
 	    strcmp(request->backend_node, node) == 0;
@@ -14,7 +14,7 @@ is_left(const struct drover_request_row *request, const char *node)
 
 /* Requests beyond the limit are only counted. */
 static void
-tell(const struct drover_request_row *request, enum event_id id,
+report_request(const struct drover_request_row *request, enum event_id id,
     size_t number, const struct event_sink *sink)
 {
 	char object[48];
@@ -27,7 +27,7 @@ tell(const struct drover_request_row *request, enum event_id id,
 }
 
 static void
-tell_others(enum event_id id, size_t count, const struct event_sink *sink)
+report_remainder(enum event_id id, size_t count, const struct event_sink *sink)
 {
 	if (count >= LEFTOVERS_MAX)
 		event_emit(sink, id, "process/router", "%zu others",
@@ -47,10 +47,10 @@ leftovers_look(int64_t *index, const struct drover_node_row *node,
 	*index = node->drain_index;
 	for (i = 0; (request = router_reader_row(router,
 	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
-		if (is_left(request, node->name))
-			tell(request, EVENT_REQUEST_LEFT, ++count,
+		if (is_running_on(request, node->name))
+			report_request(request, EVENT_REQUEST_LEFT, ++count,
 			    sink);
-	tell_others(EVENT_REQUEST_LEFT, count, sink);
+	report_remainder(EVENT_REQUEST_LEFT, count, sink);
 }
 
 void
@@ -63,6 +63,7 @@ leftovers_cut(const struct router_reader *router,
 	for (i = 0; (request = router_reader_row(router,
 	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
 		if (strcmp(request->why, ROUTER_ENDED) == 0)
-			tell(request, EVENT_REQUEST_CUT, ++count, sink);
-	tell_others(EVENT_REQUEST_CUT, count, sink);
+			report_request(request, EVENT_REQUEST_CUT, ++count,
+			    sink);
+	report_remainder(EVENT_REQUEST_CUT, count, sink);
 }

@@ -26,7 +26,7 @@ struct log_reading {
 };
 
 static void
-closed(uv_handle_t *handle)
+handle_close(uv_handle_t *handle)
 {
 	struct log_reading *reading = handle->data;
 
@@ -38,7 +38,7 @@ closed(uv_handle_t *handle)
 }
 
 static void
-finish(struct log_reading *reading, const char *json)
+finish_reading(struct log_reading *reading, const char *json)
 {
 	struct log_reading **at = &reading->reader->readings;
 
@@ -49,31 +49,32 @@ finish(struct log_reading *reading, const char *json)
 		return;
 	*at = reading->next;
 	reading->done(reading->context, json);
-	uv_close((uv_handle_t *)&reading->pipe, closed);
-	uv_close((uv_handle_t *)&reading->limit, closed);
+	uv_close((uv_handle_t *)&reading->pipe, handle_close);
+	uv_close((uv_handle_t *)&reading->limit, handle_close);
 }
 
 static void
-limit_passed(uv_timer_t *timer)
+handle_timeout(uv_timer_t *timer)
 {
-	finish(timer->data, NULL);
+	finish_reading(timer->data, NULL);
 }
 
 static void
-came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+handle_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 {
 	struct log_reading *reading = stream->data;
 	char *more;
 
 	if (length < 0) {
-		finish(reading, length == UV_EOF ? reading->came : NULL);
+		finish_reading(reading, length == UV_EOF ? reading->came :
+		    NULL);
 		return;
 	}
 	more = reading->length + (size_t)length > LOG_ANSWER_BYTES_MAX ?
 	    NULL : realloc(reading->came, reading->length +
 	    (size_t)length + 1);
 	if (more == NULL) {
-		finish(reading, NULL);
+		finish_reading(reading, NULL);
 		return;
 	}
 	memcpy(more + reading->length, buffer->base, (size_t)length);
@@ -83,14 +84,14 @@ came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 }
 
 static void
-written(uv_write_t *writing, int status)
+handle_write(uv_write_t *writing, int status)
 {
 	if (status != 0)
-		finish(writing->data, NULL);
+		finish_reading(writing->data, NULL);
 }
 
 static void
-connected(uv_connect_t *connecting, int status)
+handle_connect(uv_connect_t *connecting, int status)
 {
 	struct log_reading *reading = connecting->data;
 	uv_stream_t *stream = (uv_stream_t *)&reading->pipe;
@@ -98,8 +99,9 @@ connected(uv_connect_t *connecting, int status)
 	    (unsigned int)strlen(reading->request));
 
 	if (status != 0 || uv_write(&reading->writing, stream, &buffer, 1,
-	    written) != 0 || uv_read_start(stream, read_room, came) != 0)
-		finish(reading, NULL);
+	    handle_write) != 0 || uv_read_start(stream, read_room,
+	    handle_read) != 0)
+		finish_reading(reading, NULL);
 }
 
 void
@@ -114,7 +116,7 @@ log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 
 /* Encode the request with a final newline.  Returns NULL if out of memory. */
 static char *
-line_of(const json_t *request)
+encode_request(const json_t *request)
 {
 	char *text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
 	char *line = text == NULL ? NULL : malloc(strlen(text) + 2);
@@ -132,7 +134,7 @@ log_reader_ask(struct log_reader *reader, const json_t *request,
 	struct log_reading *reading = calloc(1, sizeof(*reading));
 
 	if (reading != NULL)
-		reading->request = line_of(request);
+		reading->request = encode_request(request);
 	if (reading == NULL || reading->request == NULL) {
 		free(reading);
 		done(context, NULL);
@@ -147,15 +149,15 @@ log_reader_ask(struct log_reader *reader, const json_t *request,
 	reading->next = reader->readings;
 	reader->readings = reading;
 	uv_timer_init(reader->loop, &reading->limit);
-	uv_timer_start(&reading->limit, limit_passed, LIMIT_MS, 0);
+	uv_timer_start(&reading->limit, handle_timeout, LIMIT_MS, 0);
 	uv_pipe_init(reader->loop, &reading->pipe, 0);
 	uv_pipe_connect(&reading->connecting, &reading->pipe, reader->path,
-	    connected);
+	    handle_connect);
 }
 
 void
 log_reader_stop(struct log_reader *reader)
 {
 	while (reader->readings != NULL)
-		finish(reader->readings, NULL);
+		finish_reading(reader->readings, NULL);
 }

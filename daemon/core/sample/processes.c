@@ -101,7 +101,7 @@ read_stat(int32_t pid, char *text, size_t size)
 }
 
 static void
-measure(struct process_cost *process, int64_t boottime_ns)
+measure_process(struct process_cost *process, int64_t boottime_ns)
 {
 	int64_t pages, ticks;
 	char text[1024];
@@ -132,5 +132,5 @@ processes_measure(struct processes *processes, int64_t boottime_ns)
 	/* Release free memory first, so that a past burst is not counted. */
 	memory_give_back();
 	for (i = 0; i < processes->count; i++)
-		measure(&processes->process[i], boottime_ns);
+		measure_process(&processes->process[i], boottime_ns);
 }

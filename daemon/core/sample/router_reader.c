@@ -24,7 +24,7 @@ router_reader_init(struct router_reader *reader, const char *path)
 }
 
 static void
-let_go(struct router_reader *reader)
+detach_segment(struct router_reader *reader)
 {
 	drover_segment_detach(reader->segment);
 	reader->segment = NULL;
@@ -37,7 +37,7 @@ router_reader_close(struct router_reader *reader)
 {
 	size_t i;
 
-	let_go(reader);
+	detach_segment(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		table_rows_free(&reader->tables[i]);
 }
@@ -54,7 +54,7 @@ is_alive(const struct router_reader *reader)
 }
 
 static bool
-attach(struct router_reader *reader)
+attach_segment(struct router_reader *reader)
 {
 	int error = 0;
 	size_t i;
@@ -66,7 +66,7 @@ attach(struct router_reader *reader)
 		    core_table[i]);
 	if (error == 0 && is_alive(reader))
 		return true;
-	let_go(reader);
+	detach_segment(reader);
 	return false;
 }
 
@@ -104,7 +104,7 @@ router_reader_row(const struct router_reader *reader,
 }
 
 static void
-forget_gauges(struct table_rows *rows, const struct segment_table *schema)
+clear_gauges(struct table_rows *rows, const struct segment_table *schema)
 {
 	const struct segment_column *column;
 	const double unknown = NAN;
@@ -126,7 +126,7 @@ forget_gauges(struct table_rows *rows, const struct segment_table *schema)
 
 /* Mark unfinished requests as failed; their clients have been disconnected. */
 static size_t
-cut_off(const struct table_rows *rows)
+fail_requests(const struct table_rows *rows)
 {
 	struct drover_request_row *request;
 	size_t i, count = 0;
@@ -147,7 +147,7 @@ cut_off(const struct table_rows *rows)
  * has handed over to a successor and finishes them without publishing.
  */
 static size_t
-take_leave(struct router_reader *reader, uint32_t restarts)
+handle_router_exit(struct router_reader *reader, uint32_t restarts)
 {
 	struct table_rows *requests =
 	    &reader->tables[ROUTER_TABLE_REQUEST];
@@ -157,25 +157,25 @@ take_leave(struct router_reader *reader, uint32_t restarts)
 	(void)read_all(reader);
 	for (i = 0; i < ROUTER_TABLES; i++)
 		if (i != ROUTER_TABLE_REQUEST && i != ROUTER_TABLE_TRANSFER)
-			forget_gauges(&reader->tables[i],
+			clear_gauges(&reader->tables[i],
 			    &segment_core_schema.tables[core_table[i]]);
 	if (restarts != reader->restarts || drover_segment_liveness(
 	    reader->segment, 0) == DROVER_WRITER_DEAD)
-		return cut_off(requests);
+		return fail_requests(requests);
 	requests->count = 0;
 	return 0;
 }
 
 static size_t
-sample(struct router_reader *reader, uint32_t restarts)
+sample_router(struct router_reader *reader, uint32_t restarts)
 {
 	size_t count = 0;
 
 	if (reader->segment != NULL && !is_alive(reader)) {
-		count = take_leave(reader, restarts);
-		let_go(reader);
+		count = handle_router_exit(reader, restarts);
+		detach_segment(reader);
 	}
-	if (count > 0 || (reader->segment == NULL && !attach(reader)))
+	if (count > 0 || (reader->segment == NULL && !attach_segment(reader)))
 		return count;
 	reader->restarts = restarts;
 	reader->lives = read_all(reader);
@@ -188,7 +188,7 @@ router_reader_sample(struct router_reader *reader, uint32_t restarts)
 	size_t count;
 
 	sigbus_endure(true);
-	count = sample(reader, restarts);
+	count = sample_router(reader, restarts);
 	sigbus_endure(false);
 	return count;
 }

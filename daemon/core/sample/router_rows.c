@@ -67,7 +67,7 @@ is_among(const struct drover_request_row *request,
 
 /* Skip forwarded requests, which the forwarding node reports. */
 static const struct drover_request_row *
-next_of(const struct router_reader *reader, enum kind kind,
+find_next_request(const struct router_reader *reader, enum kind kind,
     const struct drover_request_row *const *chosen, size_t count)
 {
 	const struct drover_request_row *request, *next = NULL;
@@ -96,8 +96,8 @@ router_rows_choose(const struct router_reader *reader, size_t most,
 		for (kind = 0; kind < KINDS; kind++)
 			for (of_kind = 0; count < most && (round > 0 ||
 			    of_kind < share[kind]); of_kind++) {
-				next = next_of(reader, (enum kind)kind,
-				    chosen, count);
+				next = find_next_request(reader,
+				    (enum kind)kind, chosen, count);
 				if (next == NULL)
 					break;
 				chosen[count++] = next;
@@ -107,7 +107,7 @@ router_rows_choose(const struct router_reader *reader, size_t most,
 
 /* Build a row's key from its ID columns. */
 static void
-key_of(const struct segment_table *schema, const void *row,
+format_key(const struct segment_table *schema, const void *row,
     char key[TABLE_IMAGE_KEY_BYTES])
 {
 	const struct segment_column *column;
@@ -127,11 +127,11 @@ key_of(const struct segment_table *schema, const void *row,
 }
 
 static int
-name_row(struct table_image *image, const void *row)
+set_row(struct table_image *image, const void *row)
 {
 	char key[TABLE_IMAGE_KEY_BYTES];
 
-	key_of(&segment_core_schema.tables[image->table], row, key);
+	format_key(&segment_core_schema.tables[image->table], row, key);
 	return table_image_name(image, key, row, NULL);
 }
 
@@ -141,7 +141,7 @@ name_row(struct table_image *image, const void *row)
  * nodes.
  */
 static size_t
-room_for(const struct table_image *image, const struct table_image *all,
+get_row_limit(const struct table_image *image, const struct table_image *all,
     size_t nodes)
 {
 	size_t part = image->slots_max / nodes, most = image->slots_max;
@@ -156,7 +156,7 @@ room_for(const struct table_image *image, const struct table_image *all,
 }
 
 static int
-name_table(struct table_image *image, const struct router_reader *reader,
+set_table_rows(struct table_image *image, const struct router_reader *reader,
     enum router_table table, size_t most)
 {
 	size_t i;
@@ -166,14 +166,14 @@ name_table(struct table_image *image, const struct router_reader *reader,
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < most && (row = router_reader_row(
 	    reader, table, i)) != NULL; i++)
-		error = name_row(image, row);
+		error = set_row(image, row);
 	table_image_end(image, NULL, NULL);
 	return error;
 }
 
 /* The key includes the start time, because clients may reuse request ids. */
 static int
-name_requests(struct table_image *image, const struct router_reader *reader,
+set_request_rows(struct table_image *image, const struct router_reader *reader,
     size_t most)
 {
 	const struct drover_request_row *chosen[ROUTER_REQUESTS_MAX];
@@ -196,14 +196,14 @@ router_rows_name(struct table_image *tables,
     const struct router_reader *reader, size_t nodes,
     const struct table_image *shown)
 {
-	int error = name_requests(&tables[DROVER_TABLE_REQUEST], reader,
+	int error = set_request_rows(&tables[DROVER_TABLE_REQUEST], reader,
 	    router_rows_requests(nodes));
 
 #define TABLE(name, NAME)						\
 	if (error == 0 && DROVER_TABLE_##NAME != DROVER_TABLE_REQUEST)	\
-		error = name_table(&tables[DROVER_TABLE_##NAME],	\
+		error = set_table_rows(&tables[DROVER_TABLE_##NAME],	\
 		    reader, ROUTER_TABLE_##NAME,			\
-		    room_for(&tables[DROVER_TABLE_##NAME],		\
+		    get_row_limit(&tables[DROVER_TABLE_##NAME],		\
 		    shown == NULL ? NULL : &shown[DROVER_TABLE_##NAME],	\
 		    nodes));
 	ROUTER_TABLE_LIST(TABLE)

@@ -98,7 +98,7 @@ put_record(json_t *records, const char *name, const struct scrub_record *record)
  * read.
  */
 static struct scrub_record
-record_of(const struct scrub *scrub, const char *name,
+get_current_record(const struct scrub *scrub, const char *name,
     const struct stat *status)
 {
 	struct scrub_record before, now = { (json_int_t)status->st_ino,
@@ -132,7 +132,7 @@ add_damage(struct scrub_report *report, const struct manifest_blob *blob,
 }
 
 static int
-look_at_blob(void *context, const struct manifest_blob *blob)
+scan_blob(void *context, const struct manifest_blob *blob)
 {
 	struct scrub_look *look = context;
 	struct scrub_report *found = &look->scrub->found;
@@ -154,7 +154,7 @@ look_at_blob(void *context, const struct manifest_blob *blob)
 	}
 	if (!S_ISREG(status.st_mode))
 		return 0;
-	record = record_of(look->scrub, blob->name, &status);
+	record = get_current_record(look->scrub, blob->name, &status);
 	put_record(look->records, blob->name, &record);
 	if (blob->size >= 0 && status.st_size != blob->size)
 		add_damage(found, blob, "has another size than it had");
@@ -178,7 +178,7 @@ open_blobs(struct scrub *scrub, bool looks)
 		scrub->found.count = 0;
 	if (looks && look.blobs >= 0 &&
 	    (look.records = json_object()) != NULL) {
-		(void)manifests_walk(store, look_at_blob, &look);
+		(void)manifests_walk(store, scan_blob, &look);
 		scrub->unsaved |= !json_equal(scrub->records, look.records);
 		json_decref(scrub->records);
 		scrub->records = look.records;
@@ -255,7 +255,7 @@ end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
  * changed.
  */
 static bool
-read_on(struct scrub *scrub, int blobs, const struct scrub_order *order)
+check_blobs(struct scrub *scrub, int blobs, const struct scrub_order *order)
 {
 	enum blob_verdict verdict;
 	bool news = false;
@@ -271,7 +271,7 @@ read_on(struct scrub *scrub, int blobs, const struct scrub_order *order)
 }
 
 static void
-save(struct scrub *scrub)
+save_records(struct scrub *scrub)
 {
 	char *text = json_dumps(scrub->records, JSON_COMPACT);
 
@@ -283,7 +283,7 @@ save(struct scrub *scrub)
 }
 
 static int64_t
-next_look_ms(const struct scrub *scrub, const struct scrub_order *order)
+next_scan_ms(const struct scrub *scrub, const struct scrub_order *order)
 {
 	int64_t every_ms = scrub->found.count > 0 ? SCRUB_DAMAGED_MS :
 	    SCRUB_LOOK_MS;
@@ -296,7 +296,7 @@ void
 scrub_step(struct scrub *scrub, const struct scrub_order *order,
     struct scrub_report *report)
 {
-	bool looks = next_look_ms(scrub, order) <= order->now_ms;
+	bool looks = next_scan_ms(scrub, order) <= order->now_ms;
 	int64_t due_ms = INT64_MAX;
 	const char *name;
 	int blobs;
@@ -307,16 +307,16 @@ scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	if (looks)
 		scrub->looked_ms = order->now_ms;
 	if (blobs >= 0) {
-		if (read_on(scrub, blobs, order))
+		if (check_blobs(scrub, blobs, order))
 			scrub->looked_ms = 0;
 		close(blobs);
 		due_ms = scrub->check != NULL ? 0 :
 		    next_due(scrub, order, &name);
 	}
 	if (scrub->unsaved)
-		save(scrub);
+		save_records(scrub);
 	*report = scrub->found;
-	report->due_ms = next_look_ms(scrub, order);
+	report->due_ms = next_scan_ms(scrub, order);
 	if (due_ms < report->due_ms)
 		report->due_ms = due_ms;
 }

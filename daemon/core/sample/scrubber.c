@@ -22,7 +22,7 @@ static struct {
 } scrubber;
 
 static void *
-step(void *unused)
+run_step(void *unused)
 {
 	(void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);
 	scrub_step(scrubber.scrub, &scrubber.order, &scrubber.made);
@@ -31,7 +31,7 @@ step(void *unused)
 }
 
 static void
-begin(const struct config *config, bool busy, int64_t now_ms)
+start_step(const struct config *config, bool busy, int64_t now_ms)
 {
 	pthread_t thread;
 
@@ -41,7 +41,7 @@ begin(const struct config *config, bool busy, int64_t now_ms)
 		    config->collect.interval_ms / 1000 /
 		    (busy ? SCRUBBER_BUSY_SHARE : 1)) };
 	atomic_store(&scrubber.runs, true);
-	if (pthread_create(&thread, NULL, step, NULL) == 0)
+	if (pthread_create(&thread, NULL, run_step, NULL) == 0)
 		(void)pthread_detach(thread);
 	else
 		atomic_store(&scrubber.runs, false);
@@ -74,6 +74,6 @@ scrubber_look(const struct config *config, const char *state_directory,
 		scrubber.scrub = scrub_new(config->collect.model_store, file);
 	}
 	if (scrubber.scrub != NULL && is_due(config, now_ms))
-		begin(config, busy, now_ms);
+		start_step(config, busy, now_ms);
 	return &scrubber.shown;
 }

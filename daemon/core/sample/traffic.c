@@ -26,7 +26,7 @@ struct backend_traffic {
 };
 
 static double
-waiting_for(const struct table_image *queues, const char *model)
+count_queued(const struct table_image *queues, const char *model)
 {
 	const struct drover_queue_row *queue;
 	double count = 0;
@@ -65,7 +65,7 @@ add_route(struct backend_traffic *look, const struct drover_route_row *route,
 	} else if (route->limit >= 1 && route->in_flight >= route->limit) {
 		/* The route is at its limit, so queued requests wait for it. */
 		look->waiting = fmax(look->waiting,
-		    waiting_for(queues, route->model));
+		    count_queued(queues, route->model));
 	}
 }
 
@@ -73,7 +73,7 @@ add_route(struct backend_traffic *look, const struct drover_route_row *route,
  * Count the tokens of running requests.  Routes count those of finished ones.
  */
 static double
-tokens_on_their_way(const struct router_reader *router, const char *node,
+count_running_tokens(const struct router_reader *router, const char *node,
     const char *backend)
 {
 	const struct drover_request_row *request;
@@ -91,7 +91,7 @@ tokens_on_their_way(const struct router_reader *router, const char *node,
 }
 
 static void
-look_at(struct backend_traffic *look, const struct router_reader *router,
+sum_routes(struct backend_traffic *look, const struct router_reader *router,
     const struct table_image *queues, const char *backend)
 {
 	const struct drover_route_row *route;
@@ -106,11 +106,12 @@ look_at(struct backend_traffic *look, const struct router_reader *router,
 			add_route(look, route, queues);
 			look->node = route->node;
 		}
-	look->tokens += tokens_on_their_way(router, look->node, backend);
+	look->tokens += count_running_tokens(router, look->node, backend);
 }
 
 static void
-begin(struct traffic *traffic, const struct traffic_sum *sum, int64_t now_ms)
+reset_traffic(struct traffic *traffic, const struct traffic_sum *sum,
+    int64_t now_ms)
 {
 	*traffic = (struct traffic){ .tokens = { .high = NAN },
 		.requests = { .high = NAN }, .before = *sum, .begin = *sum,
@@ -145,8 +146,8 @@ failing_percent(struct traffic *traffic, const struct backend_traffic *look,
  * occurrence.  That a new router has seen none is not evidence of recovery.
  */
 static void
-follow_sense(struct traffic *traffic, const struct backend_traffic *look,
-    int64_t now_ms)
+track_garbled_output(struct traffic *traffic,
+    const struct backend_traffic *look, int64_t now_ms)
 {
 	bool anew = look->sum.requests < traffic->given;
 
@@ -165,7 +166,7 @@ follow_sense(struct traffic *traffic, const struct backend_traffic *look,
 }
 
 static void
-set_unknown(double *value, double known)
+set_if_unknown(double *value, double known)
 {
 	if (isnan(*value))
 		*value = known;
@@ -183,10 +184,10 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 		memset(traffic, 0, sizeof(*traffic));
 		return;
 	}
-	look_at(&look, router, waiting, status->name);
+	sum_routes(&look, router, waiting, status->name);
 	/* A new router counts from zero. */
 	if (!traffic->seen || look.sum.requests < traffic->begin.requests)
-		begin(traffic, &look.sum, now_ms);
+		reset_traffic(traffic, &look.sum, now_ms);
 	/* Forget the failures from before the breaker closed. */
 	if (traffic->open && look.open_ns == 0)
 		traffic->before = traffic->begin = look.sum;
@@ -196,16 +197,16 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 		traffic->begin_ms = now_ms;
 	}
 	traffic->open = look.open_ns != 0;
-	follow_sense(traffic, &look, now_ms);
+	track_garbled_output(traffic, &look, now_ms);
 	status->nonsense_ms = traffic->nonsense_ms;
 	status->sense_ms = traffic->sense_ms;
-	set_unknown(&value[BACKEND_METRIC_tokens], progress_rate(
+	set_if_unknown(&value[BACKEND_METRIC_tokens], progress_rate(
 	    &traffic->tokens, look.tokens, (uint64_t)now_ms * 1000000));
 	traffic->ended = fmax(look.ended - traffic->requests.high, 0);
-	set_unknown(&value[BACKEND_METRIC_requests], progress_rate(
+	set_if_unknown(&value[BACKEND_METRIC_requests], progress_rate(
 	    &traffic->requests, look.ended,
 	    (uint64_t)now_ms * 1000000));
-	set_unknown(&value[BACKEND_METRIC_ttft], look.ttft_ms);
+	set_if_unknown(&value[BACKEND_METRIC_ttft], look.ttft_ms);
 	value[BACKEND_METRIC_tpot] = look.tpot_ms;
 	value[BACKEND_METRIC_queued] = look.waiting;
 	value[BACKEND_METRIC_failing] = failing_percent(traffic, &look,
