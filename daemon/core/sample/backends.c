@@ -176,7 +176,7 @@ read_key(struct backends *backends, const struct config *config, size_t which)
 	int error = key_file_read(entry->key_file, key);
 
 	if (error != 0 && error != backend->key_error)
-		log_warnx("backends[%zu].key_file: %s: %s", which,
+		log_warnx("backends[%zu].key_file: cannot read %s: %s", which,
 		    entry->key_file, strerror(-error));
 	backend->key_error = error;
 	backend_watch_key(backend->watch, key, error);
@@ -495,11 +495,11 @@ check_model_count(struct backend_entry *entry,
 	snprintf(object, sizeof(object), "backend/%s", status->name);
 	if (crowded)
 		event_emit(sink, EVENT_TABLE_FULL, object,
-		    "has %zu models, of which %zu are taken",
+		    "backend has %zu models; only %zu are used",
 		    status->models_seen, status->model_count);
 	else
 		event_emit(sink, EVENT_TABLE_RELIEVED, object,
-		    "all of its models are taken");
+		    "all models of the backend are used again");
 }
 
 /* Return true if a model server responded, even if it demanded a key. */

@@ -88,11 +88,11 @@ memory_update(struct machine_conditions *conditions,
 	    sample->boottime_ns)) {
 	case 1:
 		event_emit(sink, EVENT_MEMORY_PRESSURE, "node/memory",
-		    "tasks wait for memory %.0f %% of the time", waiting);
+		    "tasks are stalled on memory %.0f %% of the time", waiting);
 		break;
 	case -1:
 		event_emit(sink, EVENT_MEMORY_RELIEVED, "node/memory",
-		    "tasks wait for memory %.0f %% of the time", waiting);
+		    "tasks are stalled on memory %.0f %% of the time", waiting);
 		break;
 	}
 }
@@ -131,7 +131,7 @@ disk_update(struct condition *condition, const char *what,
 		snprintf(inodes, sizeof(inodes), ", inodes %.1f %%",
 		    space->inodes_percent);
 	event_emit(sink, change > 0 ? EVENT_DISK_FULL : EVENT_DISK_RELIEVED,
-	    object, "left: %.0f MiB, %.1f %%%s", space->bytes / MIB,
+	    object, "free: %.0f MiB, %.1f %%%s", space->bytes / MIB,
 	    space->percent, inodes);
 }
 
@@ -144,7 +144,7 @@ oom_update(struct machine_conditions *conditions,
 	kills = sample->node[NODE_METRIC_oom_kills];
 	if (conditions->sampled && kills > conditions->oom_kills)
 		event_emit(sink, EVENT_OOM_KILL, "node/memory",
-		    "the kernel killed %.0f task(s) for want of memory",
+		    "out of memory: the kernel killed %.0f task(s)",
 		    kills - conditions->oom_kills);
 	conditions->oom_kills = kills;
 }
@@ -228,7 +228,7 @@ backend_changes(enum drover_backend_state before,
 		return;
 	snprintf(object, sizeof(object), "backend/%s", after->name);
 	if (after->state == DROVER_BACKEND_STATE_UP)
-		event_emit(sink, EVENT_BACKEND_UP, object, "answers at %s",
+		event_emit(sink, EVENT_BACKEND_UP, object, "responding at %s",
 		    after->url);
 	else
 		event_emit(sink, ids[after->state], object, "%s",

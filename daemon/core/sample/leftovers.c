@@ -23,14 +23,14 @@ report_request(const struct drover_request_row *request, enum event_id id,
 		return;
 	snprintf(object, sizeof(object), "request/%.39s", request->id);
 	event_emit(sink, id, object, "%.40s for %.30s", request->model,
-	    request->key[0] == '\0' ? "somebody" : request->key);
+	    request->key[0] == '\0' ? "an anonymous client" : request->key);
 }
 
 static void
 report_remainder(enum event_id id, size_t count, const struct event_sink *sink)
 {
 	if (count >= LEFTOVERS_MAX)
-		event_emit(sink, id, "process/router", "%zu others",
+		event_emit(sink, id, "process/router", "%zu more request(s)",
 		    count - LEFTOVERS_MAX + 1);
 }
 

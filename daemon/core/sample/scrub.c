@@ -126,7 +126,7 @@ add_damage(struct scrub_report *report, const struct manifest_blob *blob,
 	    (report->count > 0 && strcmp(damage[-1].model, blob->model) == 0))
 		return;
 	snprintf(damage->model, sizeof(damage->model), "%s", blob->model);
-	snprintf(damage->text, sizeof(damage->text), "its file %.19s %s",
+	snprintf(damage->text, sizeof(damage->text), "file %.19s %s",
 	    blob->name, what);
 	report->count++;
 }
@@ -144,7 +144,7 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	if (fstatat(look->blobs, blob->name, &status,
 	    AT_SYMLINK_NOFOLLOW) != 0) {
 		if (errno == ENOENT)
-			add_damage(found, blob, "is gone");
+			add_damage(found, blob, "is missing");
 		/*
 		 * Keep the record, because a failed repair restores the file.
 		 */
@@ -157,7 +157,7 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	record = get_current_record(look->scrub, blob->name, &status);
 	put_record(look->records, blob->name, &record);
 	if (blob->size >= 0 && status.st_size != blob->size)
-		add_damage(found, blob, "has another size than it had");
+		add_damage(found, blob, "has the wrong size");
 	else if (record.damaged)
 		add_damage(found, blob, "does not match its digest");
 	return 0;

@@ -49,7 +49,7 @@ is_newer() {
 }
 await 10 "another version" is_newer
 
-told=$(grep -c 'table.full backend/b4: has 9000 models, of which 8192' \
+told=$(grep -c 'table.full backend/b4: backend has 9000 models; only 8192' \
     "$work/n1.log") || fail "nobody says what is left out"
 cores=$(grep -c 'core.start' "$work/n1.log")
 [ "$told" -le "$cores" ] || fail "said $told times by $cores cores"

@@ -157,7 +157,7 @@ a_bit_that_rots_is_found_and_remembered_until_it_is_replaced(void)
 	/* Simulate a failed repair. */
 	CU_ASSERT_EQUAL(rename(blob(), path_of("aside", "")), 0);
 	after(SCRUB_DAMAGED_MS, MIB);
-	CU_ASSERT_TRUE(says("is gone"));
+	CU_ASSERT_TRUE(says("is missing"));
 	CU_ASSERT_EQUAL(rename(path_of("aside", ""), blob()), 0);
 	after(SCRUB_DAMAGED_MS, MIB);
 	CU_ASSERT_TRUE(says("does not match"));
@@ -192,7 +192,7 @@ another_size_needs_no_reading_and_a_removed_model_is_no_damage(void)
 	begin();
 	write_blob(blob(), 1000, WRITTEN_S);
 	CU_ASSERT_EQUAL(after(0, 1), 1);
-	CU_ASSERT_TRUE(says("another size"));
+	CU_ASSERT_TRUE(says("wrong size"));
 	CU_ASSERT_EQUAL(unlink(path_of("manifests/h/a", "")), 0);
 	after(SCRUB_DAMAGED_MS, 1);
 	CU_ASSERT_EQUAL(report.count, 0);
