@@ -11,28 +11,31 @@
 #include "config/backend_kind.h"
 #include "schedule/name.h"
 
-/* Of the size of a model, so that the disk is not full with it. */
+/* Free space required, as a multiple of the model size. */
 #define ROOM_FACTOR	1.25
-/* Each look compares all models of the cluster. */
+/* Each check examines all models of the cluster. */
 #define LOOK_MS		5000
 
-/* A backend, as a place for one model. */
+/* A backend, as a candidate for one model. */
 struct site {
 	const struct drover_backend_row	*backend;
 	const struct drover_node_row	*node;
-	bool				 has;	/* or is to get it */
-	bool				 hung;	/* any of its models */
+	bool				 has;	/* has the model or is
+						   assigned it */
+	bool				 hung;	/* some model on it is hung */
 };
 
-/* Of all models: fault_tolerance of drover.conf(5). */
+/* Limits for all models, from fault_tolerance in drover.conf(5). */
 struct limits {
 	uint64_t	usual;
 	uint64_t	most;
-	bool		grows;		/* while requests wait */
+	bool		grows;		/* add replicas while requests wait */
 };
 
-/* Backends that should have a model, and may while requests wait; 0, 0: drover
-   handles no copies of it. */
+/*
+ * The target number of replicas of a model, and the maximum while requests are
+ * queued.  If both are 0, drover does not manage its replicas.
+ */
 struct aim {
 	unsigned int	copies, copies_max;
 	double		ttft_ms;
@@ -77,7 +80,7 @@ is_hung(const struct table_image *routes,
 	return false;
 }
 
-/* Of nodes that are down nothing is expected. */
+/* List the backends of all nodes that are not down. */
 static void
 list_sites(const struct copies_tables *tables, struct sites *sites)
 {
@@ -100,7 +103,10 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
 	}
 }
 
-/* Those that have it; its size. */
+/*
+ * Mark the sites that have the model, and store its size.  Returns the number
+ * of replicas that are not hung.
+ */
 static unsigned int
 mark(const struct sites *sites, const struct table_image *models,
     const char *name, double *size)
@@ -130,7 +136,10 @@ mark(const struct sites *sites, const struct table_image *models,
 	return count;
 }
 
-/* Room that is not known may be there. */
+/*
+ * Return true if the site is eligible.  Unknown free space counts as
+ * sufficient.
+ */
 static bool
 can_take(const struct site *site, double size)
 {
@@ -173,7 +182,7 @@ rank_of(const struct site *site, const char *model)
 	return name_hash(text, (size_t)length);
 }
 
-/* NULL: none can take it. */
+/* Choose the best site for a new replica.  Returns NULL if none is eligible. */
 static struct site *
 choose(const struct sites *sites, const char *model, double size)
 {
@@ -204,7 +213,7 @@ least(uint64_t one, uint64_t other)
 	return (unsigned int)(one < other ? one : other);
 }
 
-/* Where no route says a number; 0: drover handles no copies there. */
+/* Return the default number of replicas, or 0 if they are not managed. */
 static uint64_t
 usual_copies(const struct config *config)
 {
@@ -227,7 +236,7 @@ find_limits(const struct config *config, struct limits *limits)
 		limits->most = config->fault_tolerance.redundancy.max_factor;
 }
 
-/* The first route that matches counts. */
+/* The first matching route applies. */
 static struct aim
 aim_of(const struct config *config, const struct limits *limits,
     const char *model)
@@ -248,7 +257,7 @@ aim_of(const struct config *config, const struct limits *limits,
 	return aim;
 }
 
-/* Whether its requests wait longer than a first token should take. */
+/* Return true if requests are queued for longer than the first-token target. */
 static bool
 is_waited_for(const struct table_image *queues, const char *model,
     double ttft_ms)
@@ -265,7 +274,7 @@ is_waited_for(const struct table_image *queues, const char *model,
 	return false;
 }
 
-/* Whether those that have it are given all that they can take. */
+/* Return true if all replicas of the model are at their concurrency limit. */
 static bool
 is_full(const struct table_image *routes, const char *model)
 {
@@ -339,7 +348,7 @@ copies_look_ms(const struct config *config)
 	    config->fault_tolerance.redundancy.update_interval_ms : LOOK_MS;
 }
 
-/* Without any there is nothing to be looked at. */
+/* Return true if the configuration manages the replicas of any model. */
 static bool
 is_any_tended(const struct config *config, const struct limits *limits)
 {

@@ -1,14 +1,14 @@
 /*
- * Models that too few backends have: routes[].copies says how many should, and
- * while requests wait for one, another is wanted up to routes[].copies_max.
- * Within what fault_tolerance allows, which also says how many where no route
- * does.
- * Which backends get them every node works out in the same way from what all
- * are shown, and looks after its own.  Does no I/O.
+ * Finds models that have too few replicas. routes[].copies sets the target,
+ * and while requests are queued, one more replica is wanted, up to
+ * routes[].copies_max. fault_tolerance limits these numbers and supplies the
+ * default for models without a route setting.  Every node computes the same
+ * assignment from the published rows, and acts only for its own backends.
+ * Does no I/O.
  *
- * One is chosen that has room on its disk, in a zone that has no copy yet if
- * there is one; of these the one that the hash of both names gives, so that
- * the choice stays as it is and many models spread evenly.
+ * A backend is eligible if it has enough disk space.  Zones without a replica
+ * are preferred.  Ties are broken by a hash of the backend and model names,
+ * which keeps the choice stable and spreads models evenly.
  */
 #ifndef DROVER_CORE_COPIES_H
 #define DROVER_CORE_COPIES_H
@@ -20,7 +20,7 @@
 #include "config/config.h"
 #include "core/publish/table_image.h"
 
-/* That a node looks after at once. */
+/* Maximum number of replicas that one node requests at a time. */
 #define COPIES_MAX	16
 
 struct copies_tables {
@@ -30,20 +30,20 @@ struct copies_tables {
 	const struct table_image	*routes;
 	const struct table_image	*queues;
 	const struct config		*config;
-	const char			*node;	/* this one */
+	const char			*node;	/* name of this node */
 };
 
-/* A backend of this node should get the model. */
+/* A model that a backend of this node should receive. */
 struct copy_wanted {
 	char		backend[64];
 	char		model[96];
-	unsigned int	have, wanted;	/* backends, in all */
-	bool		busy;		/* wanted, for requests wait */
+	unsigned int	have, wanted;	/* replica counts, cluster-wide */
+	bool		busy;		/* wanted because requests are queued */
 };
 
-/* Time between two looks. */
+/* Return the interval between two checks. */
 int64_t	copies_look_ms(const struct config *config);
-/* How many of copies are filled. */
+/* Store the replicas that this node should create, and return their number. */
 size_t	copies_wanted(const struct copies_tables *tables,
 	    struct copy_wanted copies[COPIES_MAX]);
 

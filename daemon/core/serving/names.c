@@ -10,7 +10,7 @@
 #include "core/serving/wanted.h"
 #include "schedule/model_name.h"
 
-/* The one that is so called, or else the one that differs in its case alone. */
+/* Find a node by its exact name, or else by a unique case-insensitive match. */
 static const char *
 find_node(const struct service *service, const char *given)
 {
@@ -29,7 +29,7 @@ find_node(const struct service *service, const char *given)
 	return count == 1 ? like : NULL;
 }
 
-/* "n1/ollama", or the part behind the node alone. */
+/* Match either "n1/ollama" or the backend name alone. */
 static bool
 is_backend(const struct service_backend *backend, const char *given)
 {
@@ -37,7 +37,9 @@ is_backend(const struct service_backend *backend, const char *given)
 	    strcasecmp(backend->row->name, given) == 0;
 }
 
-/* What a name may stand for; detail names each where there are several. */
+/*
+ * The candidates for a name. detail lists them, for use if there are several.
+ */
 struct meant {
 	const char	*name;
 	char		*detail;
@@ -74,7 +76,7 @@ find_backend(const struct service *service, const char *given,
 	}
 }
 
-/* Those of a node that take models. */
+/* Add the node's backends that can store models. */
 static void
 find_store(const struct service *service, const char *node,
     struct meant *meant)
@@ -88,7 +90,7 @@ find_store(const struct service *service, const char *node,
 			add(meant, backend->target);
 }
 
-/* Without what events and the audit put before it. */
+/* Strip a prefix that events and the audit log add to names. */
 static const char *
 skip(const char *given, const char *prefix)
 {
@@ -129,7 +131,7 @@ names_settle(const struct service *service, const char *given,
 	    strchr(node, '/') != NULL ? REPLY_NO_BACKEND : REPLY_NO_NODE;
 }
 
-/* Faults and plans have no room for a longer name. */
+/* Longer names are rejected because they do not fit in faults and plans. */
 static bool
 is_stored(const struct table_image *models, const char *model)
 {

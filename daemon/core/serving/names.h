@@ -1,7 +1,8 @@
 /*
- * What people type for a node, a backend or a model, in each form in which
- * drover itself writes it: "n1", "N1", "node/n1", "n1/ollama", "backend/ollama"
- * of an event, and "ollama" alone where only one node has it.
+ * Resolves the names that users type for nodes, backends and models.  Every
+ * form that drover prints is accepted: "n1", "N1", "node/n1", "n1/ollama",
+ * "backend/ollama" as in events, and "ollama" if only one node has that
+ * backend.
  */
 #ifndef DROVER_CORE_NAMES_H
 #define DROVER_CORE_NAMES_H
@@ -14,15 +15,18 @@
 #define NAMES_DETAIL_BYTES	192
 
 /*
- * name gets its one name.  Else it is as it was given, and the reply is
- * REPLY_SEVERAL, with the names that it may be in detail, or REPLY_NO_NODE or
- * REPLY_NO_BACKEND, with the name itself, or that the node has no Ollama.
+ * Resolve a node or backend name, and store its canonical form in name.  On
+ * failure, name is a copy of given.  The reply is then REPLY_SEVERAL, with the
+ * candidates in detail, or REPLY_NO_NODE or REPLY_NO_BACKEND, with the given
+ * name or a note that the node has no Ollama.
  */
 enum reply names_settle(const struct service *service, const char *given,
 	    enum api_named kind, char name[ENTRY_NAME_MAX + 1],
 	    char detail[NAMES_DETAIL_BYTES]);
-/* Likewise of a model that a backend has, or of which copies are wanted:
-   else REPLY_NO_MODEL. */
+/*
+ * Resolve the name of a model that a backend has or that has a placement.
+ * Returns REPLY_NO_MODEL for any other name.
+ */
 enum reply names_settle_model(const struct serving *serving, const char *given,
 	    char name[ENTRY_NAME_MAX + 1], char detail[NAMES_DETAIL_BYTES]);
 

@@ -55,7 +55,7 @@ compare_totals(const void *left, const void *right)
 	return model_name_compare(a->model, b->model);
 }
 
-/* qsort() must not be given NULL. */
+/* qsort() must not be called with NULL. */
 static void
 sort(void *rows, size_t count, size_t bytes,
     int (*compare)(const void *left, const void *right))
@@ -246,7 +246,7 @@ add_backends(struct service *service, const struct serving *serving)
 	}
 }
 
-/* What it answers, if it does, is of no use. */
+/* Return true for an open fault that makes the backend's responses unusable. */
 static bool
 is_out_of_order(const struct row_fault *fault)
 {
@@ -357,7 +357,7 @@ service_ready_slots(const struct service_backend *backend)
 	return backend->works ? slots_in_service(backend) : 0;
 }
 
-/* One that is down is missed; one that was drained is not. */
+/* A backend that is down counts as missing capacity; a drained one does not. */
 static bool
 is_desired(const struct service_backend *backend)
 {
@@ -365,7 +365,7 @@ is_desired(const struct service_backend *backend)
 	    (backend->node == NULL || !backend->node->drained);
 }
 
-/* Of each copy first, then the same models together. */
+/* Create one total per replica, then merge the totals of the same model. */
 static void
 add_totals(struct service *service)
 {
@@ -434,7 +434,10 @@ service_update(struct service *service, const struct serving *serving)
 {
 	const struct model_meta *meta = model_meta(serving->shared);
 
-	/* The sum is that of all rows: what is tried out has others. */
+	/*
+	 * Compare the row checksum too; a simulated state can have the same
+	 * index.
+	 */
 	if (!service->made ||
 	    service->meta.applied_index != meta->applied_index ||
 	    memcmp(service->meta.sum, meta->sum, sizeof(meta->sum)) != 0)
@@ -477,7 +480,7 @@ service_slots(const struct service *service,
 	struct service_slots slots = { .target = service_ready_slots(target),
 		.ready = total.ready, .desired = total.desired };
 
-	/* The target counts, whatever it has in memory just now. */
+	/* Count the target even if it does not have the model loaded now. */
 	if (!loaded)
 		slots.ready += slots.target;
 	if (!loaded || !is_desired(target))

@@ -1,7 +1,7 @@
 /*
- * What serves which model, over all nodes: made at once of the rows that are
- * shown and of the shared state, for many questions.  The rows stay in use:
- * free it before they are named again.
+ * An index of which backends serve which models across all nodes.  It is built
+ * once from the published rows and the shared state, and then answers many
+ * queries.  It points into the rows, so free it before they are updated.
  */
 #ifndef DROVER_CORE_SERVICE_H
 #define DROVER_CORE_SERVICE_H
@@ -16,84 +16,92 @@
 #include "rules/model.h"
 #include "rules/target.h"
 
-/* What it is made of. */
+/* The input of the index. */
 struct serving {
 	const struct table_image	*nodes;
 	const struct table_image	*backends;
 	const struct table_image	*models;
 	const struct cluster_state		*shared;
-	const struct table_image	*routes;	/* NULL: none */
+	const struct table_image	*routes;	/* may be NULL */
 };
 
 struct service_node {
 	const struct drover_node_row	*row;
-	/* Seen, up, and neither drained nor being drained. */
+	/* Not down, suspect, quarantined, drained or draining. */
 	bool				 in_service;
-	/* Out of service on purpose: nobody counts on it. */
+	/* Deliberately out of service, so its capacity is not expected. */
 	bool				 drained;
-	struct service_backend		*backends;	/* a list; NULL */
-	/* It will be, when its turn comes, and serves until then. */
+	struct service_backend		*backends;	/* linked list, or
+							   NULL */
+	/* Waiting for its turn to be drained.  It serves until then. */
 	bool				 leaves;
 };
 
 struct service_backend {
 	const struct drover_backend_row	*row;
-	struct service_backend		*next;	/* of its node */
-	const struct service_node	*node;	/* NULL: not shown */
+	struct service_backend		*next;	/* next on the same node */
+	const struct service_node	*node;	/* NULL if not published */
 	char				 target[TARGET_BYTES];
-	/* One that does not tell has one. */
+	/* 1 if the backend does not report its slots. */
 	int64_t				 slots;
-	/* It answers, nothing holds it back, and its answers are of use. */
+	/* It responds, is not quarantined, and produces usable output. */
 	bool				 works;
 	/* It would work, except that some of its models are hung. */
 	bool				 partly_hung;
-	/* With a node that holds a part of its model. */
+	/* A node that holds a part of its model is drained. */
 	bool				 drained;
-	size_t				 first;	/* of its copies */
+	size_t				 first;	/* index of its first replica */
 	size_t				 count;
 };
 
-/* A model of which a backend has told; those that are only stored are not
-   here. */
+/*
+ * A model that a backend reported, unless it is only stored or still loading.
+ */
 struct service_copy {
 	const struct drover_model_row	*row;
 	size_t				 backend;
 };
 
-/* Slots of the backends that have a model in memory. */
+/* The slots of all backends that have a model loaded. */
 struct service_total {
 	const char	*model;
 	int64_t		 desired;
 	int64_t		 ready;
 };
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct service {
-	struct model_meta	 meta;		/* of what it was made of */
+	struct model_meta	 meta;		/* of the state it was built
+						   from */
 	bool			 made;
 	const struct table_image *routes;
-	struct service_node	*nodes;		/* by name */
+	struct service_node	*nodes;		/* sorted by name */
 	size_t			 node_count;
-	struct service_backend	*backends;	/* by target */
+	struct service_backend	*backends;	/* sorted by target */
 	size_t			 backend_count;
-	struct service_copy	*copies;	/* by backend */
+	struct service_copy	*copies;	/* sorted by backend */
 	size_t			 copy_count;
-	struct service_total	*totals;	/* by model */
+	struct service_total	*totals;	/* sorted by model */
 	size_t			 total_count;
 };
 
-/* -ENOMEM: then it is empty.  What it held before is freed. */
+/*
+ * Build the index, freeing its previous contents.  Returns 0, or -ENOMEM with
+ * the index left empty.
+ */
 int	service_make(struct service *service, const struct serving *serving);
-/* The same, unless it is made of that shared state already. */
+/*
+ * Like service_make(), unless the index was built from this same shared state.
+ */
 void	service_update(struct service *service,
 	    const struct serving *serving);
 void	service_free(struct service *service);
 
-/* Requests at the backends of other nodes of whose models it holds a part. */
+/* Count the requests on other nodes' backends whose model is partly on node. */
 double	service_group_requests(const struct table_image *backends,
 	    const char *node);
 
-/* NULL: it is not shown. */
+/* Look up a node or a backend.  Returns NULL if it is not published. */
 const struct service_node *service_node(const struct service *service,
 	    const char *name);
 const struct service_backend *service_backend(const struct service *service,
@@ -115,14 +123,14 @@ int64_t	service_ready_slots(const struct service_backend *backend);
 struct service_total service_total(const struct service *service,
 	    const char *model);
 
-/* Of one model, as far as a target and all others serve it. */
+/* The slots that serve one model, on a target and on all backends. */
 struct service_slots {
-	int64_t	target;		/* ready ones of the target */
-	int64_t	ready;		/* of all, with the target */
-	int64_t	desired;	/* of all that should be */
+	int64_t	target;		/* ready slots of the target */
+	int64_t	ready;		/* ready slots, including the target */
+	int64_t	desired;	/* slots that should be ready */
 };
 
-/* model "": of the target alone. */
+/* Count the slots for a model.  If model is "", count only the target. */
 struct service_slots service_slots(const struct service *service,
 	    const struct service_backend *target, const char *model);
 

@@ -12,7 +12,7 @@
 #include "core/serving/wanted.h"
 #include "rules/line.h"
 
-/* Slots of backends that tell; known is false while none does. */
+/* The slots of the backends that report them. known is false if none does. */
 struct slots {
 	double	total;
 	double	busy;
@@ -61,7 +61,7 @@ is_in_service(const struct service *service, const char *name)
 	return node != NULL && node->in_service;
 }
 
-/* Nobody counts on a copy that will be gone soon. */
+/* Replicas on a node that is waiting to be drained do not count. */
 static bool
 stays_in_service(const struct service *service, const char *name)
 {
@@ -70,7 +70,7 @@ stays_in_service(const struct service *service, const char *name)
 	return node != NULL && node->in_service && !node->leaves;
 }
 
-/* The backend that can answer from it; NULL: none. */
+/* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
 server_of(const struct service *service, const struct drover_model_row *row)
 {
@@ -105,7 +105,7 @@ compare(const void *left, const void *right)
 	return strcmp(a->name, b->name);
 }
 
-/* A name that a backend gave, as a line that an entry can hold. */
+/* Copy a model name from a backend, sanitized for use in a log entry. */
 static void
 copy_name(char name[97], const char *from)
 {
@@ -224,7 +224,7 @@ serving_facts(const struct serving_model *models, size_t count,
 {
 	size_t i;
 
-	/* What matters most must not fall off the end. */
+	/* Add the most important facts first, in case the entry fills up. */
 	for (i = 0; i < count; i++)
 		if (serving_is_last(&models[i]))
 			(void)entry_add_fact(entry, FACT_COPIES_ELSEWHERE,
@@ -249,7 +249,7 @@ add_backend(struct capacity *capacity, const struct drover_backend_row *row)
 	capacity->slots.busy += isnan(row->slots_busy) ? 0 : row->slots_busy;
 }
 
-/* Of the nodes in service, without those among the targets. */
+/* Return the capacity of the nodes in service, excluding the targets. */
 static struct capacity
 capacity_without(const struct service *service, const char *const *targets,
     size_t target_count)
@@ -281,7 +281,7 @@ slots_object(const struct slots *slots)
 	    "busy", slots->busy, "free", slots->total - slots->busy);
 }
 
-/* Is what is in flight no more than a bound for one of its backends? */
+/* Return true if the node's in-flight count is only an upper bound. */
 static bool
 is_bound(const struct service *service, const char *node)
 {
@@ -290,7 +290,7 @@ is_bound(const struct service *service, const char *node)
 
 	for (i = 0; i < service->backend_count; i++) {
 		row = service->backends[i].row;
-		/* What the router has given it is exact. */
+		/* The count is exact if all requests came from the router. */
 		if (strcmp(row->node, node) == 0 && row->in_flight > 0 &&
 		    isnan(row->slots_busy) && row->connections != 0)
 			return true;

@@ -1,7 +1,8 @@
 /*
- * What the nodes serve, and what is left of it when some go out of
- * service: facts for the rules, and the preview of a drain.  Read from the
- * rows that are shown and the model, and nothing else; changes neither.
+ * Determines which models the nodes serve, and what remains when some nodes go
+ * out of service.  The results are the facts for the rules and the preview of
+ * a drain.  Only the published rows and the shared state are read, and neither
+ * is changed.
  */
 #ifndef DROVER_CORE_SERVING_H
 #define DROVER_CORE_SERVING_H
@@ -15,16 +16,16 @@
 #include "rules/entry.h"
 
 /*
- * A model that the targets serve.  A copy is one that a backend can answer
- * from, loaded or to be loaded when it is asked for.
+ * A model that the targets serve.  A replica counts if its backend can serve
+ * it, whether it is already loaded or would be loaded on demand.
  */
 struct serving_model {
 	char		name[97];
-	unsigned int	here;		/* copies on the targets */
-	unsigned int	loaded;		/* of them in memory */
-	unsigned int	elsewhere;	/* copies on nodes that stay */
-	unsigned int	ready;		/* of those in memory */
-	/* It is wanted, and placement has to make it ready elsewhere first. */
+	unsigned int	here;		/* replicas on the targets */
+	unsigned int	loaded;		/* how many of those are loaded */
+	unsigned int	elsewhere;	/* replicas on the remaining nodes */
+	unsigned int	ready;		/* how many of those are loaded */
+	/* The model has a placement, and must first be made ready elsewhere. */
 	bool		moves;
 };
 
@@ -39,20 +40,25 @@ const struct service_backend *serving_lasting_backend(
 	    const struct service *service,
 	    const struct drover_model_row *replica);
 
-/* By name; *models is freed with free().  The count, or -ENOMEM. */
+/*
+ * List the models that the targets serve, sorted by name.  The caller frees
+ * *models with free().  Returns their number, or -ENOMEM.
+ */
 int	serving_models(const struct serving *serving,
 	    const char *const *targets, size_t target_count,
 	    struct serving_model **models);
-/* Would nobody serve it any more? */
+/* Return true if no backend would serve the model after the drain. */
 bool	serving_is_last(const struct serving_model *model);
 /*
- * Adds a COPIES_ELSEWHERE fact for each of the models, those that have
- * none first, as many as an entry holds; of one that moves MOVES_FIRST
- * instead.  Their names stay those of models.
+ * Add a COPIES_ELSEWHERE fact for each model, or MOVES_FIRST for a model that
+ * must move, until the entry is full.  Models with no other replica come
+ * first.  The facts point to the names in models.
  */
 void	serving_facts(const struct serving_model *models, size_t count,
 	    struct entry *entry);
-/* The member "preview" of drover-api(7); NULL: no memory. */
+/*
+ * Build the member "preview" of drover-api(7).  Returns NULL if out of memory.
+ */
 json_t	*serving_preview(const struct serving *serving,
 	    const char *const *targets, size_t target_count,
 	    const struct serving_model *models, size_t count);

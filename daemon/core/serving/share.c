@@ -7,7 +7,7 @@ target_of(const struct share_user *user, double floor, double rest,
 	return floor + rest * (rates > 0 ? user->rate / rates : 1 / users);
 }
 
-/* What nobody has, as far as they tell. */
+/* Return the share that no node claims, according to their reports. */
 static double
 left_over(const struct share_look *look, double floor)
 {

@@ -1,17 +1,17 @@
 /*
- * Which part of the limits of a key the router of one node may give away.
- * Each node decides for itself by what all tell of their use, so that there
- * is nobody to ask while a request waits:
+ * Computes the share of a key's limits that one node's router may use.  Each
+ * node decides for itself from the usage that all nodes report, so that no
+ * request waits for coordination:
  *
- *	- while nobody uses the key, all have the same;
- *	- once somebody does, those that do not keep a floor, and the rest is
- *	  spread by use;
- *	- less is taken at once, more only of what others have shown to leave,
- *	  each an equal part of it.
+ *  - While the key is unused, all nodes have equal shares.
+ *  - Once it is in use, idle nodes keep a minimum share, and the rest is
+ *    divided in proportion to usage.
+ *  - A share is lowered immediately.  It is raised only out of what other nodes
+ *    have reported as released, which is split equally among the users.
  *
- * So the parts are never more than the whole together, as long as nodes hear
- * of each other within SHARE_SETTLE_MS.  Who is cut off goes back to its
- * floor.  Does no I/O.
+ * The shares therefore never add up to more than 100 %, provided that the
+ * nodes hear from each other within SHARE_SETTLE_MS.  A node that is cut off
+ * falls back to its minimum share.  Does no I/O.
  */
 #ifndef DROVER_CORE_SHARE_H
 #define DROVER_CORE_SHARE_H
@@ -20,29 +20,30 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Of all floors together, in percent. */
+/* The sum of all minimum shares, in percent. */
 #define SHARE_FLOORS		20.0
-/* More is taken so often, and not before one has used it for so long. */
+/* The interval between increases, and the time in use before the first one. */
 #define SHARE_STEP_MS		5000
 #define SHARE_SETTLE_MS		5000
 
 /* A node that uses the key. */
 struct share_user {
-	double	rate;		/* requests, by any measure */
-	double	percent;	/* that it has now */
+	double	rate;		/* request rate, in any common unit */
+	double	percent;	/* its current share */
 };
 
 struct share_look {
-	const struct share_user	*others;	/* not this node */
+	const struct share_user	*others;	/* excluding this node */
 	size_t			 other_count;
-	size_t			 nodes;		/* that live, this one too */
+	size_t			 nodes;		/* live nodes, including this
+						   one */
 	struct share_user	 own;
-	bool			 uses;		/* this one does */
-	bool			 may_raise;	/* it is time to */
-	bool			 cut_off;	/* from who leads */
+	bool			 uses;		/* this node uses the key */
+	bool			 may_raise;	/* an increase is due */
+	bool			 cut_off;	/* no contact with a leader */
 };
 
-/* What this node has from now on, in percent. */
+/* Return this node's new share, in percent. */
 double	share_next(const struct share_look *look);
 
 #endif

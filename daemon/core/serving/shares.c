@@ -5,12 +5,14 @@
 
 #include <drover/rows.h>
 
-/* Of what was counted last; the rest is as it was. */
+/* Weight of the latest sample in the moving average. */
 #define NEW_SHARE	0.1
-/* Who has fewer requests a step does not use the key any more. */
+/*
+ * Below this many requests per step, a node no longer counts as using the key.
+ */
 #define RATE_MIN	0.01
 
-/* A row of the table usage, for the time of one step. */
+/* A row of the usage table, valid for one step. */
 struct use {
 	const struct drover_usage_row	*row;
 	double				 rate;
@@ -53,7 +55,9 @@ find(const struct shares *shares, const char *name)
 	    compare_keys);
 }
 
-/* In service or not, its router may have clients. */
+/*
+ * Include nodes that are out of service, whose routers may still have clients.
+ */
 static size_t
 count_routers(const struct shares_tables *tables)
 {
@@ -80,7 +84,7 @@ measure(struct shares_use *use, uint32_t filled, double requests)
 	return use->rate;
 }
 
-/* The rows of usage by their key; NULL: no memory, or there are none. */
+/* Return the usage rows sorted by key, or NULL if out of memory. */
 static struct use *
 list_uses(struct shares *shares, const struct table_image *usage,
     size_t *count)
@@ -116,7 +120,7 @@ list_uses(struct shares *shares, const struct table_image *usage,
 	return uses;
 }
 
-/* others: room for as many as there are uses. */
+/* Update the share of one key.  "others" is scratch space for count users. */
 static void
 step_key(struct shares_key *key, const struct use *uses, size_t count,
     struct share_user *others, const struct shares_tables *tables,
@@ -150,7 +154,7 @@ step_key(struct shares_key *key, const struct use *uses, size_t count,
 		key->raised_ms = now_ms;
 }
 
-/* The keys that there are now, with what is known of them. */
+/* Rebuild the list of keys, preserving the state of those already known. */
 static bool
 list_keys(struct shares *shares, const struct table_image *keys)
 {
@@ -224,7 +228,7 @@ shares_fill_keys(const struct shares *shares, struct table_image *keys)
 		if (row == NULL)
 			continue;
 		key = find(shares, row->name);
-		/* One that came just now. */
+		/* A key that was just created gets an equal share. */
 		row->share = key != NULL ? key->percent :
 		    100 / (double)(shares->nodes == 0 ? 1 : shares->nodes);
 	}

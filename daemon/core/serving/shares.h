@@ -1,6 +1,6 @@
 /*
- * The parts of the limits of all keys that this node's router may give away,
- * by the table usage of all nodes: share.h has the rule.
+ * Maintains this node's share of the limits of every key, based on the usage
+ * table of all nodes. share.h describes the algorithm.
  */
 #ifndef DROVER_CORE_SHARES_H
 #define DROVER_CORE_SHARES_H
@@ -12,43 +12,47 @@
 #include "core/serving/share.h"
 #include "core/publish/table_image.h"
 
-/* What a node has had of a key, by the slot of its row. */
+/* One node's usage of a key, indexed by the slot of its usage row. */
 struct shares_use {
-	uint32_t	filled;		/* the row that it was counted for */
-	double		requests;	/* as last counted */
-	double		rate;		/* of late */
+	uint32_t	filled;		/* generation of the row */
+	double		requests;	/* count at the last step */
+	double		rate;		/* moving average per step */
 };
 
 struct shares_key {
 	char	name[64];
 	double	percent;
-	int64_t	used_ms;	/* first seen to be used here; -1: it is not */
+	int64_t	used_ms;	/* start of use on this node; -1 if unused */
 	int64_t	raised_ms;
 };
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct shares {
 	struct shares_use	*uses;
 	size_t			 use_count;
-	struct shares_key	*keys;		/* by name */
+	struct shares_key	*keys;		/* sorted by name */
 	size_t			 key_count;
-	size_t			 nodes;		/* routers that live */
+	size_t			 nodes;		/* number of live routers */
 };
 
-/* All nodes, as they are shown here. */
+/* The published tables of all nodes. */
 struct shares_tables {
 	const struct table_image	*nodes;
 	const struct table_image	*keys;
 	const struct table_image	*usage;
-	const char			*node;		/* this one */
-	bool				 cut_off;	/* from who leads */
+	const char			*node;		/* name of this node */
+	bool				 cut_off;	/* no contact with a
+							   leader */
 };
 
-/* Once after each sample.  Without memory all stays as it is. */
+/*
+ * Update the shares.  Call once per sample.  If out of memory, nothing
+ * changes.
+ */
 void	shares_step(struct shares *shares, const struct shares_tables *tables,
 	    int64_t now_ms);
 void	shares_free(struct shares *shares);
-/* Into the rows of table key, and into those of table usage, of this node. */
+/* Write the shares into the key table, or into this node's usage table. */
 void	shares_fill_keys(const struct shares *shares,
 	    struct table_image *keys);
 void	shares_fill_usage(const struct shares *shares,

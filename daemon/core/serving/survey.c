@@ -13,10 +13,13 @@
 #include "plan/planner.h"
 #include "rules/plan.h"
 
-/* Of its file, with the KV cache, while no backend has told what it takes. */
+/*
+ * Estimated memory use, including the KV cache, as a multiple of the file
+ * size.  It applies until a backend reports the real value.
+ */
 #define MEMORY_FACTOR	1.2
 
-/* Something that is known of a model on a backend. */
+/* One fact about a model on a backend. */
 struct survey_note {
 	size_t			model;
 	struct placement_copy	copy;
@@ -31,14 +34,17 @@ struct survey_work {
 	bool				 failed;
 };
 
-/* Of a number that may not be known. */
+/* Map an unknown or negative value to 0. */
 static double
 or_zero(double value)
 {
 	return value > 0 ? value : 0;
 }
 
-/* With those of GPUs, where there are some: a model beside them is slow. */
+/*
+ * On nodes with GPUs, count only GPU memory, because a model outside it is
+ * slow.
+ */
 static void
 add_gpus(struct survey *survey, const struct survey_source *source, bool *seen)
 {
@@ -60,7 +66,10 @@ add_gpus(struct survey *survey, const struct survey_source *source, bool *seen)
 	}
 }
 
-/* The kernel counts the files of models that are mapped as available. */
+/*
+ * Subtract the backends' memory, because the kernel counts mapped model files
+ * as available.
+ */
 static double
 memory_free(const struct service_node *node)
 {
@@ -83,11 +92,11 @@ add_nodes(struct survey *survey, const struct service *service)
 			.zone = node->row->zone, .labels = node->row->labels,
 			.memory_free = memory_free(node),
 			.disk_free = node->row->store_free };
-	/* Of the backends whose node is not shown. */
+	/* A placeholder for backends whose node is not published. */
 	survey->nodes[i] = (struct placement_node){ .zone = "", .labels = "" };
 }
 
-/* One that is suspect is mostly back before a copy would be there. */
+/* A suspect node usually returns before a new replica would be ready. */
 static bool
 is_going_to_serve(const struct service_backend *backend)
 {
@@ -98,7 +107,7 @@ is_going_to_serve(const struct service_backend *backend)
 	    node->row->state == DROVER_NODE_STATE_SUSPECT));
 }
 
-/* A llama-server with one model has it for as long as it runs. */
+/* A llama-server with a single model keeps it loaded for as long as it runs. */
 static bool
 loads_when_told(const struct drover_backend_row *row)
 {
@@ -144,7 +153,7 @@ add_models(struct survey *survey, const struct cluster_state *shared)
 	}
 }
 
-/* NULL: it is not wanted. */
+/* Returns NULL if the model has no placement. */
 static struct placement_model *
 find_model(const struct survey_work *work, const char *model)
 {
@@ -168,7 +177,10 @@ find_model(const struct survey_work *work, const char *model)
 	return NULL;
 }
 
-/* One to be filled in; NULL: there is no such model or backend, or memory. */
+/*
+ * Add a note and return it for the caller to fill in.  Returns NULL if the
+ * model or the backend is unknown, or if out of memory.
+ */
 static struct placement_copy *
 add_note(struct survey_work *work, const struct placement_model *model,
     const char *target)
@@ -207,7 +219,7 @@ add_note_of(struct survey_work *work, const struct placement_model *model,
 	return add_note(work, model, target);
 }
 
-/* The name that an Ollama has for it goes first. */
+/* Record where the model can be fetched from.  Prefer Ollama's name for it. */
 static void
 note_source(const struct survey_work *work, struct placement_model *model,
     const char *name, size_t site)
@@ -251,7 +263,9 @@ note_models(struct survey_work *work)
 	}
 }
 
-/* Of an Ollama the router has found out how many it works on. */
+/*
+ * Ollama reports no slots, so use the concurrency limit that the router found.
+ */
 static void
 note_routes(struct survey_work *work)
 {
@@ -275,7 +289,7 @@ note_routes(struct survey_work *work)
 	}
 }
 
-/* What a node that is down has told last is over. */
+/* Ignore the last queues reported by a node that is down. */
 static void
 note_queues(struct survey_work *work)
 {
@@ -307,7 +321,10 @@ has_gone_wrong(const struct row_plan *plan, int64_t cluster_ms)
 	    cluster_ms - plan->end_ms < PLANNER_REJECTED_MS;
 }
 
-/* A copy that is back after its unloading was needed: no plan has failed. */
+/*
+ * A replica that is loaded again after an idle unload was needed; that does
+ * not mean that the plan failed.
+ */
 static enum placement_kind
 acting_of(const struct row_plan *plan)
 {
@@ -369,7 +386,7 @@ merge_copy(struct placement_copy *copy, const struct placement_copy *more)
 		copy->acting = more->acting;
 }
 
-/* All notes of a model on a backend are one copy. */
+/* Merge all notes about one model on one backend into a single replica. */
 static int
 merge_notes(struct survey_work *work)
 {

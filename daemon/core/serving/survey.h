@@ -1,7 +1,7 @@
 /*
- * What plan/placement.h has to know, read off the rows that are shown and the
- * shared state.  It points into both, and into the service: free it before any
- * of them changes.  Does no I/O.
+ * Builds the input for plan/placement.h from the published rows and the shared
+ * state.  The result points into both of them and into the service, so free it
+ * before any of these changes.  Does no I/O.
  */
 #ifndef DROVER_CORE_SURVEY_H
 #define DROVER_CORE_SURVEY_H
@@ -9,7 +9,7 @@
 #include "core/serving/service.h"
 #include "plan/placement.h"
 
-/* The move that stood for a model on a backend. */
+/* A move that was previously proposed for a model on a backend. */
 struct survey_move {
 	enum placement_kind	 kind;
 	const char		*target;
@@ -29,8 +29,9 @@ struct survey_source {
 };
 
 /*
- * Site i is backend i of the service, and model i placement i of the shared
- * state, by the name that backends have for it; none has a history yet.
+ * Site i is backend i of the service.  Model i is placement i of the shared
+ * state, under the name that the backends use for it.  No model has a history
+ * yet.
  */
 struct survey {
 	struct placement_case	 asked;
@@ -40,7 +41,9 @@ struct survey {
 	struct placement_copy	*copies;
 };
 
-/* -ENOMEM; it is to be freed either way. */
+/*
+ * Build the survey.  Returns 0 or -ENOMEM; call survey_free() in either case.
+ */
 int	survey_make(struct survey *survey, const struct survey_source *source);
 void	survey_free(struct survey *survey);
 

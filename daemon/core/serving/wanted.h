@@ -1,4 +1,4 @@
-/* Which placement of the shared state is that of a model. */
+/* Maps a model name to its placement in the shared state. */
 #ifndef DROVER_CORE_WANTED_H
 #define DROVER_CORE_WANTED_H
 
@@ -7,10 +7,14 @@
 #include "rules/entry.h"
 #include "rules/model.h"
 
-/* The one name of all that mean the model: "llama3" of "Llama3:latest".
-   False: it is too long. */
+/*
+ * Store the canonical form of a model name, such as "llama3" for
+ * "Llama3:latest".  Returns false if it is too long.
+ */
 bool	wanted_name(const char *model, char name[ENTRY_NAME_MAX + 1]);
-/* model: in any form.  NULL: no copies of it are wanted. */
+/*
+ * Return the placement for any form of a model name, or NULL if there is none.
+ */
 const struct row_placement *wanted_find(const struct cluster_state *shared,
 	    const char *model);
 
