@@ -48,7 +48,7 @@ struct sites {
 };
 
 static const struct drover_node_row *
-node_of(const struct table_image *nodes, const char *name)
+find_node(const struct table_image *nodes, const char *name)
 {
 	const struct drover_node_row *row;
 	size_t slot;
@@ -95,7 +95,7 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
 	for (slot = 0; sites->list != NULL &&
 	    slot < tables->backends->slots; slot++) {
 		row = (const void *)tables->backends->rows[slot].row;
-		node = row == NULL ? NULL : node_of(tables->nodes, row->node);
+		node = row == NULL ? NULL : find_node(tables->nodes, row->node);
 		if (node != NULL && node->state != DROVER_NODE_STATE_DOWN)
 			sites->list[sites->count++] = (struct site){
 				.backend = row, .node = node,
@@ -108,7 +108,7 @@ list_sites(const struct copies_tables *tables, struct sites *sites)
  * of replicas that are not hung.
  */
 static unsigned int
-mark(const struct sites *sites, const struct table_image *models,
+mark_replicas(const struct sites *sites, const struct table_image *models,
     const char *name, double *size)
 {
 	const struct drover_model_row *row;
@@ -153,7 +153,7 @@ can_take(const struct site *site, double size)
 }
 
 static bool
-fail_together(const struct drover_node_row *one,
+share_failure_domain(const struct drover_node_row *one,
     const struct drover_node_row *other)
 {
 	return strcmp(one->name, other->name) == 0 ||
@@ -161,19 +161,19 @@ fail_together(const struct drover_node_row *one,
 }
 
 static bool
-is_of_new_zone(const struct sites *sites, const struct site *site)
+is_in_new_zone(const struct sites *sites, const struct site *site)
 {
 	size_t i;
 
 	for (i = 0; i < sites->count; i++)
 		if (sites->list[i].has &&
-		    fail_together(sites->list[i].node, site->node))
+		    share_failure_domain(sites->list[i].node, site->node))
 			return false;
 	return true;
 }
 
 static uint64_t
-rank_of(const struct site *site, const char *model)
+rank_site(const struct site *site, const char *model)
 {
 	char text[256];
 	int length = snprintf(text, sizeof(text), "%s/%s/%s",
@@ -184,7 +184,7 @@ rank_of(const struct site *site, const char *model)
 
 /* Choose the best site for a new replica.  Returns NULL if none is eligible. */
 static struct site *
-choose(const struct sites *sites, const char *model, double size)
+choose_site(const struct sites *sites, const char *model, double size)
 {
 	struct site *site, *best = NULL;
 	uint64_t rank, best_rank = 0;
@@ -195,8 +195,8 @@ choose(const struct sites *sites, const char *model, double size)
 		site = &sites->list[i];
 		if (!can_take(site, size))
 			continue;
-		alone = is_of_new_zone(sites, site);
-		rank = rank_of(site, model);
+		alone = is_in_new_zone(sites, site);
+		rank = rank_site(site, model);
 		if (best != NULL && (alone != best_alone ? best_alone :
 		    rank <= best_rank))
 			continue;
@@ -215,7 +215,7 @@ least(uint64_t one, uint64_t other)
 
 /* Return the default number of replicas, or 0 if they are not managed. */
 static uint64_t
-usual_copies(const struct config *config)
+default_copies(const struct config *config)
 {
 	if (config_is_changed(config,
 	    "fault_tolerance.redundancy.default_factor"))
@@ -228,7 +228,7 @@ usual_copies(const struct config *config)
 static void
 find_limits(const struct config *config, struct limits *limits)
 {
-	*limits = (struct limits){ .usual = usual_copies(config),
+	*limits = (struct limits){ .usual = default_copies(config),
 		.most = UINT64_MAX,
 		.grows = config->fault_tolerance.self_healing.enable_scaling };
 	if (config_is_changed(config,
@@ -238,7 +238,7 @@ find_limits(const struct config *config, struct limits *limits)
 
 /* The first matching route applies. */
 static struct aim
-aim_of(const struct config *config, const struct limits *limits,
+get_aim(const struct config *config, const struct limits *limits,
     const char *model)
 {
 	const struct config_route_entry *entry = config->routes;
@@ -259,7 +259,7 @@ aim_of(const struct config *config, const struct limits *limits,
 
 /* Return true if requests are queued for longer than the first-token target. */
 static bool
-is_waited_for(const struct table_image *queues, const char *model,
+has_long_queue(const struct table_image *queues, const char *model,
     double ttft_ms)
 {
 	const struct drover_queue_row *row;
@@ -304,14 +304,14 @@ add_model(const struct copies_tables *tables, const struct sites *sites,
 	double size;
 	bool busy;
 
-	have = mark(sites, tables->models, model, &size);
+	have = mark_replicas(sites, tables->models, model, &size);
 	busy = have >= wanted && have < aim->copies_max &&
-	    is_waited_for(tables->queues, model, aim->ttft_ms) &&
+	    has_long_queue(tables->queues, model, aim->ttft_ms) &&
 	    is_full(tables->routes, model);
 	if (busy)
 		wanted = have + 1;
 	for (i = have; i < wanted && count < room; i++) {
-		site = choose(sites, model, size);
+		site = choose_site(sites, model, size);
 		if (site == NULL)
 			break;
 		site->has = true;
@@ -350,7 +350,7 @@ copies_look_ms(const struct config *config)
 
 /* Return true if the configuration manages the replicas of any model. */
 static bool
-is_any_tended(const struct config *config, const struct limits *limits)
+manages_replicas(const struct config *config, const struct limits *limits)
 {
 	size_t i;
 
@@ -375,7 +375,7 @@ copies_wanted(const struct copies_tables *tables,
 	struct aim aim;
 
 	find_limits(tables->config, &limits);
-	if (!is_any_tended(tables->config, &limits))
+	if (!manages_replicas(tables->config, &limits))
 		return 0;
 	list_sites(tables, &sites);
 	for (slot = 0; sites.list != NULL && count < COPIES_MAX &&
@@ -383,7 +383,7 @@ copies_wanted(const struct copies_tables *tables,
 		row = (const void *)tables->models->rows[slot].row;
 		if (row == NULL)
 			continue;
-		aim = aim_of(tables->config, &limits, row->name);
+		aim = get_aim(tables->config, &limits, row->name);
 		if ((aim.copies > 0 || aim.copies_max > 0) &&
 		    is_first(tables->models, slot, row->name))
 			count += add_model(tables, &sites, &aim, row->name,

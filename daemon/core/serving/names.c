@@ -31,7 +31,7 @@ find_node(const struct service *service, const char *given)
 
 /* Match either "n1/ollama" or the backend name alone. */
 static bool
-is_backend(const struct service_backend *backend, const char *given)
+matches_backend(const struct service_backend *backend, const char *given)
 {
 	return strcasecmp(backend->target, given) == 0 ||
 	    strcasecmp(backend->row->name, given) == 0;
@@ -47,7 +47,7 @@ struct meant {
 };
 
 static void
-add(struct meant *meant, const char *name)
+add_candidate(struct meant *meant, const char *name)
 {
 	if (meant->used < NAMES_DETAIL_BYTES)
 		meant->used += (size_t)snprintf(meant->detail + meant->used,
@@ -71,8 +71,8 @@ find_backend(const struct service *service, const char *given,
 			meant->count = 1;
 			return;
 		}
-		if (is_backend(backend, given))
-			add(meant, backend->target);
+		if (matches_backend(backend, given))
+			add_candidate(meant, backend->target);
 	}
 }
 
@@ -87,12 +87,12 @@ find_store(const struct service *service, const char *node,
 	for (i = 0; i < service->backend_count; i++, backend++)
 		if (strcmp(backend->row->node, node) == 0 &&
 		    backend_traits(backend->row->kind)->manages_models)
-			add(meant, backend->target);
+			add_candidate(meant, backend->target);
 }
 
 /* Strip a prefix that events and the audit log add to names. */
 static const char *
-skip(const char *given, const char *prefix)
+skip_prefix(const char *given, const char *prefix)
 {
 	size_t length = strlen(prefix);
 
@@ -104,8 +104,8 @@ names_settle(const struct service *service, const char *given,
     enum api_named kind, char name[ENTRY_NAME_MAX + 1],
     char detail[NAMES_DETAIL_BYTES])
 {
-	const char *node = skip(given, "node/");
-	const char *backend = skip(given, "backend/");
+	const char *node = skip_prefix(given, "node/");
+	const char *backend = skip_prefix(given, "backend/");
 	const char *place = kind == API_NAMED_BACKEND ? NULL :
 	    find_node(service, node);
 	struct meant meant = { .detail = detail };
@@ -115,7 +115,7 @@ names_settle(const struct service *service, const char *given,
 	if (place != NULL && kind == API_NAMED_STORE)
 		find_store(service, place, &meant);
 	else if (place != NULL)
-		add(&meant, place);
+		add_candidate(&meant, place);
 	if (meant.count == 0 && kind != API_NAMED_NODE && node == given)
 		find_backend(service, backend, &meant);
 	if (meant.count == 1) {

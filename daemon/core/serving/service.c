@@ -57,7 +57,7 @@ compare_totals(const void *left, const void *right)
 
 /* qsort() must not be called with NULL. */
 static void
-sort(void *rows, size_t count, size_t bytes,
+sort_rows(void *rows, size_t count, size_t bytes,
     int (*compare)(const void *left, const void *right))
 {
 	if (count > 1)
@@ -178,12 +178,13 @@ add_nodes(struct service *service, const struct serving *serving)
 		    row->state != DROVER_NODE_STATE_SUSPECT &&
 		    row->state != DROVER_NODE_STATE_QUARANTINE;
 	}
-	sort(service->nodes, service->node_count, sizeof(*service->nodes),
+	sort_rows(service->nodes, service->node_count, sizeof(*service->nodes),
 	    compare_nodes);
 }
 
 static void
-mind_members(const struct service *service, struct service_backend *backend)
+check_group_members(const struct service *service,
+    struct service_backend *backend)
 {
 	const char *members = backend->row->spread;
 	const struct service_node *node;
@@ -230,10 +231,10 @@ add_backends(struct service *service, const struct serving *serving)
 		one->slots = row->slots_total >= 1 ?
 		    (int64_t)row->slots_total : 1;
 		one->works = row->state == DROVER_BACKEND_STATE_UP;
-		mind_members(service, one);
+		check_group_members(service, one);
 		target_of_backend(one->target, row->node, row->name);
 	}
-	sort(service->backends, service->backend_count,
+	sort_rows(service->backends, service->backend_count,
 	    sizeof(*service->backends), compare_backends);
 	for (slot = service->backend_count; slot-- > 0;) {
 		one = &service->backends[slot];
@@ -257,7 +258,7 @@ is_out_of_order(const struct row_fault *fault)
 }
 
 static void
-hold_back(struct service *service, const char *target)
+mark_unusable(struct service *service, const char *target)
 {
 	struct service_backend *backend = find_backend(service, target);
 
@@ -294,7 +295,7 @@ mark_hung_routes(struct service *service)
 }
 
 static void
-see_to_shared(struct service *service, const struct cluster_state *model)
+apply_shared_state(struct service *service, const struct cluster_state *model)
 {
 	const struct row_fault *fault;
 	const struct row_curb *curb;
@@ -307,12 +308,12 @@ see_to_shared(struct service *service, const struct cluster_state *model)
 		if (fault->class == FAULT_BACKEND_STUCK)
 			mark_hung(service, fault->target);
 		else
-			hold_back(service, fault->target);
+			mark_unusable(service, fault->target);
 	}
 	for (i = 0; i < model_count(model, ROW_TABLE_CURB); i++) {
 		curb = model_at(model, ROW_TABLE_CURB, i);
 		if (curb->quarantined != 0)
-			hold_back(service, curb->target);
+			mark_unusable(service, curb->target);
 	}
 }
 
@@ -336,8 +337,8 @@ add_copies(struct service *service, const struct serving *serving)
 			    (struct service_copy){ row,
 				(size_t)(backend - service->backends) };
 	}
-	sort(service->copies, service->copy_count, sizeof(*service->copies),
-	    compare_copies);
+	sort_rows(service->copies, service->copy_count,
+	    sizeof(*service->copies), compare_copies);
 	for (i = service->copy_count; i-- > 0;) {
 		service->backends[service->copies[i].backend].first = i;
 		service->backends[service->copies[i].backend].count++;
@@ -386,7 +387,7 @@ add_totals(struct service *service)
 				    copy->row->name) ?
 				    slots_in_service(backend) : 0 };
 	}
-	sort(totals, count, sizeof(*totals), compare_totals);
+	sort_rows(totals, count, sizeof(*totals), compare_totals);
 	for (i = 0; i < count; i++) {
 		if (i == 0 || !model_name_same(totals[i].model,
 		    totals[service->total_count - 1].model)) {
@@ -421,7 +422,7 @@ service_make(struct service *service, const struct serving *serving)
 	service->routes = serving->routes;
 	if (service->routes != NULL)
 		mark_hung_routes(service);
-	see_to_shared(service, serving->shared);
+	apply_shared_state(service, serving->shared);
 	add_copies(service, serving);
 	add_totals(service);
 	service->meta = *model_meta(serving->shared);

@@ -72,7 +72,7 @@ stays_in_service(const struct service *service, const char *name)
 
 /* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
-server_of(const struct service *service, const struct drover_model_row *row)
+find_server(const struct service *service, const struct drover_model_row *row)
 {
 	const struct service_backend *backend;
 	char target[TARGET_BYTES];
@@ -94,11 +94,11 @@ serving_lasting_backend(const struct service *service,
     const struct drover_model_row *replica)
 {
 	return stays_in_service(service, replica->node) ?
-	    server_of(service, replica) : NULL;
+	    find_server(service, replica) : NULL;
 }
 
 static int
-compare(const void *left, const void *right)
+compare_models(const void *left, const void *right)
 {
 	const struct serving_model *a = left, *b = right;
 
@@ -120,7 +120,7 @@ copy_name(char name[97], const char *from)
 }
 
 static size_t
-add_here(const struct serving *serving, const struct service *service,
+add_target_models(const struct serving *serving, const struct service *service,
     const char *const *targets, size_t target_count,
     struct serving_model *models)
 {
@@ -132,7 +132,7 @@ add_here(const struct serving *serving, const struct service *service,
 
 	for (slot = 0; slot < serving->models->slots; slot++) {
 		row = row_at(serving->models, slot);
-		server = row == NULL ? NULL : server_of(service, row);
+		server = row == NULL ? NULL : find_server(service, row);
 		if (server == NULL ||
 		    !serving_is_taken(targets, target_count, server->row))
 			continue;
@@ -168,7 +168,7 @@ count_elsewhere(const struct serving *serving, const struct service *service,
 			continue;
 		copy_name(key.name, row->name);
 		model = bsearch(&key, models, count, sizeof(*models),
-		    compare);
+		    compare_models);
 		server = model == NULL ? NULL :
 		    serving_lasting_backend(service, row);
 		if (server == NULL ||
@@ -208,8 +208,9 @@ serving_models(const struct serving *serving, const char *const *targets,
 	*models = calloc(serving->models->slots + 1, sizeof(**models));
 	if (*models == NULL || service_make(&service, serving) != 0)
 		return -ENOMEM;
-	count = add_here(serving, &service, targets, target_count, *models);
-	qsort(*models, count, sizeof(**models), compare);
+	count = add_target_models(serving, &service, targets, target_count,
+	    *models);
+	qsort(*models, count, sizeof(**models), compare_models);
 	count_elsewhere(serving, &service, targets, target_count, *models,
 	    count);
 	for (i = 0; i < count; i++)

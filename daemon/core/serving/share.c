@@ -1,7 +1,7 @@
 #include "core/serving/share.h"
 
 static double
-target_of(const struct share_user *user, double floor, double rest,
+target_share(const struct share_user *user, double floor, double rest,
     double rates, double users)
 {
 	return floor + rest * (rates > 0 ? user->rate / rates : 1 / users);
@@ -9,7 +9,7 @@ target_of(const struct share_user *user, double floor, double rest,
 
 /* Return the share that no node claims, according to their reports. */
 static double
-left_over(const struct share_look *look, double floor)
+unclaimed_share(const struct share_look *look, double floor)
 {
 	double left = 100 - look->own.percent -
 	    floor * (double)(look->nodes - look->other_count - 1);
@@ -29,11 +29,11 @@ share_of_user(const struct share_look *look, double floor)
 
 	for (i = 0; i < look->other_count; i++)
 		rates += look->others[i].rate;
-	target = target_of(&look->own, floor, 100 - SHARE_FLOORS, rates,
+	target = target_share(&look->own, floor, 100 - SHARE_FLOORS, rates,
 	    users);
 	if (target <= look->own.percent)
 		return target;
-	more = left_over(look, floor) / users;
+	more = unclaimed_share(look, floor) / users;
 	if (!look->may_raise || more <= 0)
 		return look->own.percent;
 	more += look->own.percent;

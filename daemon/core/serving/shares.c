@@ -43,7 +43,7 @@ compare_keys(const void *left, const void *right)
 }
 
 static const struct shares_key *
-find(const struct shares *shares, const char *name)
+find_key(const struct shares *shares, const char *name)
 {
 	struct shares_key key;
 
@@ -74,7 +74,7 @@ count_routers(const struct shares_tables *tables)
 }
 
 static double
-measure(struct shares_use *use, uint32_t filled, double requests)
+update_rate(struct shares_use *use, uint32_t filled, double requests)
 {
 	if (use->filled != filled || requests < use->requests)
 		*use = (struct shares_use){ .filled = filled,
@@ -111,7 +111,7 @@ list_uses(struct shares *shares, const struct table_image *usage,
 		use->row = (const void *)row->row;
 		if (use->row == NULL)
 			continue;
-		use->rate = measure(&shares->uses[slot], row->filled,
+		use->rate = update_rate(&shares->uses[slot], row->filled,
 		    use->row->requests);
 		(*count)++;
 	}
@@ -169,7 +169,7 @@ list_keys(struct shares *shares, const struct table_image *keys)
 		row = (const void *)keys->rows[slot].row;
 		if (row == NULL)
 			continue;
-		known = find(shares, row->name);
+		known = find_key(shares, row->name);
 		if (known != NULL) {
 			list[count++] = *known;
 			continue;
@@ -227,7 +227,7 @@ shares_fill_keys(const struct shares *shares, struct table_image *keys)
 		row = (void *)keys->rows[slot].row;
 		if (row == NULL)
 			continue;
-		key = find(shares, row->name);
+		key = find_key(shares, row->name);
 		/* A key that was just created gets an equal share. */
 		row->share = key != NULL ? key->percent :
 		    100 / (double)(shares->nodes == 0 ? 1 : shares->nodes);
@@ -245,7 +245,7 @@ shares_fill_usage(const struct shares *shares, struct table_image *usage)
 		row = (void *)usage->rows[slot].row;
 		if (row == NULL)
 			continue;
-		key = find(shares, row->key);
+		key = find_key(shares, row->key);
 		if (key != NULL)
 			row->share = key->percent;
 	}

@@ -109,7 +109,7 @@ is_going_to_serve(const struct service_backend *backend)
 
 /* A llama-server with a single model keeps it loaded for as long as it runs. */
 static bool
-loads_when_told(const struct drover_backend_row *row)
+loads_on_request(const struct drover_backend_row *row)
 {
 	const struct backend_traits *traits = backend_traits(row->kind);
 
@@ -131,7 +131,7 @@ add_sites(struct survey *survey, const struct service *service)
 			.slots = (double)backend->slots,
 			.in_flight = or_zero(backend->row->in_flight),
 			.serves = is_going_to_serve(backend),
-			.manages = loads_when_told(backend->row),
+			.manages = loads_on_request(backend->row),
 			.fetches = backend_traits(
 			    backend->row->kind)->manages_models,
 			.listed = backend->row->repair !=
@@ -313,7 +313,7 @@ note_queues(struct survey_work *work)
 }
 
 static bool
-has_gone_wrong(const struct row_plan *plan, int64_t cluster_ms)
+failed_recently(const struct row_plan *plan, int64_t cluster_ms)
 {
 	return (plan->state == PLAN_STATE_FAILED ||
 	    plan->state == PLAN_STATE_ROLLED_BACK ||
@@ -326,7 +326,7 @@ has_gone_wrong(const struct row_plan *plan, int64_t cluster_ms)
  * not mean that the plan failed.
  */
 static enum placement_kind
-acting_of(const struct row_plan *plan)
+get_active_move(const struct row_plan *plan)
 {
 	if (plan->class == FAULT_PLACEMENT_IDLE)
 		return plan->state == PLAN_STATE_RUNNING ? PLACEMENT_REMOVE :
@@ -350,8 +350,8 @@ note_plans(struct survey_work *work)
 		    work, find_model(work, plan->device), plan->target);
 		if (copy == NULL)
 			continue;
-		copy->avoided = has_gone_wrong(plan, source->cluster_ms);
-		copy->acting = acting_of(plan);
+		copy->avoided = failed_recently(plan, source->cluster_ms);
+		copy->acting = get_active_move(plan);
 	}
 	for (i = 0; i < source->move_count; i++) {
 		copy = add_note(work, find_model(work, source->moves[i].model),
