@@ -21,7 +21,7 @@ heard(void *context, const char *bytes, size_t length)
 	    link) == 0;
 }
 
-/* Half a line of one connection is not the beginning of another's. */
+/* Discard a partial line, so that it does not corrupt the next connection. */
 static void
 down(void *context)
 {

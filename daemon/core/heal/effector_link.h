@@ -1,6 +1,6 @@
 /*
- * The core's end of RUNTIME/effector.sock, a pipe_link.h: what is sent while
- * there is no connection is dropped, since both ends say everything again.
+ * The core's connection to RUNTIME/effector.sock; see pipe_link.h.  Messages
+ * sent while disconnected are dropped, because both ends resend them.
  */
 #ifndef DROVER_CORE_EFFECTOR_LINK_H
 #define DROVER_CORE_EFFECTOR_LINK_H
@@ -21,7 +21,9 @@ struct effector_link {
 void	effector_link_start(struct effector_link *link, uv_loop_t *loop,
 	    const char *runtime_directory, effector_link_heard *heard,
 	    void *context);
-/* The loop has to run until nothing is left in it. */
+/*
+ * Close the link.  The caller must run the loop until all handles are closed.
+ */
 void	effector_link_stop(struct effector_link *link);
 void	effector_link_send(struct effector_link *link,
 	    const struct effector_message *message);

@@ -6,7 +6,7 @@
 #define BETWEEN	"; not mended: "
 #define CUT	" ..."
 
-/* It is full, and there was more. */
+/* End a truncated text with an ellipsis. */
 static void
 mark_cut(char *text, size_t size)
 {
@@ -14,7 +14,7 @@ mark_cut(char *text, size_t size)
 
 	while (end > text + size / 2 && *end != ' ')
 		end--;
-	/* Of one long word, between characters. */
+	/* Within one long word, cut at a UTF-8 character boundary. */
 	while (end > text && ((unsigned char)*end & 0xc0) == 0x80)
 		end--;
 	memcpy(end, CUT, sizeof(CUT));

@@ -1,22 +1,26 @@
 /*
- * The text of a fault that a person is called for: what is wrong, and after
- * it why drover does not mend it, and what could be done.
+ * The text of an escalated fault has two parts: what is wrong, and then why
+ * drover does not repair it and what an operator could do.  The separator is
+ * stored in the shared state and parsed by other versions, so it must not
+ * change.
  */
 #ifndef DROVER_CORE_ESCALATION_H
 #define DROVER_CORE_ESCALATION_H
 
 #include <stddef.h>
 
-#define ESCALATION_TEXT_BYTES	257	/* as row_fault has it */
+#define ESCALATION_TEXT_BYTES	257	/* size of the text in row_fault */
 
-/* What has no room is left out from the end, by whole words. */
+/*
+ * Join the two parts.  Text that does not fit is truncated at a word boundary.
+ */
 void	escalation_text(char text[ESCALATION_TEXT_BYTES], const char *what,
 	    const char *why);
-/* The same into less room, which is more than a word has. */
+/* Copy a text, truncating it in the same way. size must exceed one word. */
 void	escalation_copy(char *to, size_t size, const char *text);
-/* The second part of such a text; "": it has none. */
+/* Return the second part of the text, or "" if it has none. */
 const char *escalation_why(const char *text);
-/* The first part alone. */
+/* Copy the first part of the text. */
 void	escalation_what(char what[ESCALATION_TEXT_BYTES], const char *text);
 
 #endif

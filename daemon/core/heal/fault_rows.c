@@ -16,7 +16,7 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 
-/* What it comes from, and what is being done about it. */
+/* Fill in the fault's cause and the plan that handles it. */
 static void
 relate(struct drover_fault_row *row, const struct cluster_state *model,
     const struct row_fault *fault)
@@ -30,7 +30,7 @@ relate(struct drover_fault_row *row, const struct cluster_state *model,
 	row->plan = plan == NULL ? 0 : plan->id;
 }
 
-/* What is over takes nothing, and waits for nothing. */
+/* Fill in the impact and priority.  Only open faults have them. */
 static void
 weigh(struct drover_fault_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *fault)

@@ -1,7 +1,6 @@
 /*
- * From the faults of shared state to the rows of core.seg, with what only
- * this node knows of them: what they take from service, and which is seen
- * to first.
+ * Converts the faults of the shared state to rows of core.seg, adding their
+ * impact on service and their priority, which are computed locally.
  */
 #ifndef DROVER_CORE_FAULT_ROWS_H
 #define DROVER_CORE_FAULT_ROWS_H

@@ -5,7 +5,7 @@
 
 #include "core/heal/faults_parts.h"
 
-/* Rows that are missing before it is a gap. */
+/* Number of missed samples that make a gap. */
 #define GAP_INTERVALS	5
 
 struct faults *

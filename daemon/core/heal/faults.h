@@ -1,8 +1,8 @@
 /*
- * The detectors of this node (daemon/detect), fed with each sample, and what
- * stands of what they find: struct findings, which the members are told.
- * Every node has them, whoever leads; what becomes of it is decided by the
- * leader (watch.h).
+ * Feeds each sample to this node's detectors (daemon/detect), and keeps their
+ * active findings in a struct findings, which is reported to the members.
+ * Every node runs its own detectors.  The leader decides what to do about the
+ * findings; see watch.h.
  */
 #ifndef DROVER_CORE_FAULTS_H
 #define DROVER_CORE_FAULTS_H
@@ -21,10 +21,12 @@
 #include "detect/detect.h"
 #include "shm/progress_table.h"
 
-/* That somebody looks is told so often, and all again so often. */
+/* Intervals between keepalive reports, and between full reports. */
 #define FAULTS_REPORT_MS	5000
 #define FAULTS_WHOLE_MS		60000
-/* What the predictors learned, and how often at most it is written. */
+/*
+ * The file with the predictors' learned state, and its minimum save interval.
+ */
 #define FAULTS_FILE		"predictors"
 #define FAULTS_SAVE_MS		900000
 /* The most model.failing faults that one backend can have. */
@@ -32,63 +34,71 @@
 
 struct faults;
 
-/* node stays the caller's.  NULL: no memory. */
+/*
+ * Create the detectors. node must remain valid.  Returns NULL if out of
+ * memory.
+ */
 struct faults *faults_new(const char *node);
 void	faults_free(struct faults *faults);
 
 /*
- * Before the first sample: what the predictors learned is read from that
- * directory, and is written there now and then and by faults_free().  A file
- * of no use is logged and replaced.
+ * Load the predictors' state from the directory; call before the first sample.
+ * The state is saved there periodically and by faults_free().  An unusable
+ * file is logged and replaced.
  */
 void	faults_keep_in(struct faults *faults, const char *directory);
-/* The table member, for the round trips to the others. */
+/* Read the round-trip times to other nodes from the member table. */
 void	faults_hear(struct faults *faults, const struct table_image *members);
 
 /*
- * So often samples come: rows much further apart are a gap, over which
- * nothing lasts.  Another gap begins again, as a start does.
+ * Set the sample interval.  Samples much further apart form a gap, across
+ * which no condition persists.  If this changes the gap length, the detectors
+ * restart.
  */
 void	faults_pace(struct faults *faults, int64_t interval_ms);
 
 /*
- * Which models should be in the memory of which backend, by its lists of
- * backends[].models, and what is predicted; it stays the caller's, until the
- * next call.
+ * Set the configuration, which selects the predictors and lists the models
+ * that each backend should have loaded (backends[].models). config must remain
+ * valid until the next call.
  */
 void	faults_want(struct faults *faults, const struct config *config);
 
-/* Feature level of the cluster: later classes are found, and not told yet. */
+/*
+ * Set the cluster's feature level.  Newer classes are detected but not
+ * reported.
+ */
 void	faults_level(struct faults *faults, int64_t level);
 
 /*
- * Which models backends of this node should get, until the next call: they
- * stay the caller's.
+ * Set the replicas that this node's backends should receive. copies must
+ * remain valid until the next call.
  */
 void	faults_want_copies(struct faults *faults,
 	    const struct copy_wanted *copies, size_t count);
 
-/* What was seen beside the sample of the host. */
+/* The observations that accompany the host sample. */
 struct faults_seen {
 	const struct sample_device	*gpus;
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	const struct scrub_report	*scrubbed;	/* NULL: nothing is */
+	const struct scrub_report	*scrubbed;	/* NULL if there is
+							   no scrub */
 };
 
-/* What was measured; times are of CLOCK_BOOTTIME. */
+/* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */
 void	faults_sample(struct faults *faults, const struct sample *sample,
 	    const struct faults_seen *seen);
-/* After it: the crash of a backend of this node gets the message of its row. */
+/* After a sample, copy the message of each crashed backend into its finding. */
 void	faults_explain(struct faults *faults,
 	    const struct table_image *backends);
 /* After a sample, make the model.failing findings match the router's rows. */
 void	faults_check_failing(struct faults *faults,
 	    const struct progress_row *rows, size_t count);
-/* What other detectors of this node find: a struct finding_sink of faults. */
+/* Accept a finding from another detector; usable as a struct finding_sink. */
 void	faults_found(void *faults, const struct finding *finding);
-/* Would a canary tell more of that backend? */
+/* Return true if a canary would help to judge the backend. */
 bool	faults_want_canary(const struct faults *faults,
 	    const char *backend);
 /*
@@ -113,15 +123,15 @@ bool	faults_prove_hang(const struct faults *faults, const char *backend,
 	    const char *model, char *reason, size_t size);
 
 /*
- * After each sample: what every member is to be told, for its watch_take(),
- * the own one too.  NULL: nothing just now.  Stays the faults' until it is
- * called again.
+ * Call after each sample.  Returns the report for watch_take() on every
+ * member, including this node, or NULL if none is due.  The text is valid
+ * until the next call.
  */
 const char *faults_report(struct faults *faults);
 /*
- * The same whole, as last reported, for a member that is new, or whose
- * watch_take() said -ESTALE.  NULL: nothing was seen yet.  It leaves what
- * faults_report() returned as it is.
+ * Return a full report, for a member that is new or whose watch_take()
+ * returned -ESTALE.  Returns NULL before the first sample.  The text returned
+ * by faults_report() remains valid.
  */
 const char *faults_report_whole(struct faults *faults);
 

@@ -1,9 +1,9 @@
-/* Models of which the scrub has found a file damaged. */
+/* Raises model.damaged for models in which the scrub found a damaged file. */
 #include "config/backend_kind.h"
 #include "core/heal/faults_parts.h"
 #include "schedule/model_name.h"
 
-/* A store does not say whose it is: of each Ollama that has such a model. */
+/* A store does not name its owner, so blame each Ollama that has the model. */
 static void
 blame(struct faults *faults, const struct backend_status *status,
     const struct scrub_damage *damage)
@@ -35,7 +35,7 @@ faults_look_at_files(struct faults *faults, const struct faults_seen *seen)
 		for (j = 0; j < seen->backend_count; j++)
 			blame(faults, &seen->backends[j],
 			    &seen->scrubbed->damage[i]);
-	/* What is no model takes no notice. */
+	/* This has no effect on objects that are not models. */
 	for (i = 0; i < faults->looked_count; i++)
 		if (faults->looked[i].seen && !faults->looked[i].damaged)
 			faults_condition(faults, &faults->looked[i],

@@ -1,4 +1,6 @@
-/* What the predictors of this node are told, and the file of what they know. */
+/*
+ * The inputs of this node's predictors, and the file with their learned state.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
@@ -31,13 +33,13 @@ faults_configure(struct faults *faults, const struct config *config)
 	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
 	settings->window_ms = (int64_t)
 	    config->fault_tolerance.predictive_detection.window_size_ms;
-	/* Other places are looked ahead of now. */
+	/* The set of objects with predictions has changed. */
 	faults->others |= before.trends != settings->trends ||
 	    before.levels != settings->levels ||
 	    before.events != settings->events;
 }
 
-/* The nearest: when another node stalls, the round trip to it alone grows. */
+/* Use the lowest round-trip time, which is unaffected by one stalled peer. */
 void
 faults_hear(struct faults *faults, const struct table_image *members)
 {
@@ -84,7 +86,10 @@ faults_keep_in(struct faults *faults, const char *directory)
 		log_warnx("%s: %s; the predictors begin with the shipped "
 		    "weights", faults->file, error == -EBADMSG ? "damaged" :
 		    error == -ESTALE ? "of another version" : strerror(-error));
-	/* What is of no use, or was taken in, is not found a second time. */
+	/*
+	 * Rewrite a file that was unusable or consumed, so that it is not read
+	 * again.
+	 */
 	if (error == -EBADMSG || error == -ESTALE)
 		faults->foresight.revision++;
 	faults_save(faults, true);

@@ -1,10 +1,10 @@
-/* Of GPUs: models that have left one, and memory that is nobody's. */
+/* Detects models that have moved off the GPU, and unclaimed GPU memory. */
 #include <math.h>
 #include <stdio.h>
 
 #include "core/heal/faults_parts.h"
 
-/* So much less of a model lies on the GPU than did before. */
+/* The drop in a model's share in GPU memory that counts as a fault. */
 #define FELL_SHARE	0.2
 
 static double
@@ -14,7 +14,10 @@ share_of(const struct backend_model *model)
 	    model->memory_bytes : NAN;
 }
 
-/* One that never lay there is there on purpose, as far as anybody knows. */
+/*
+ * A model that was never in GPU memory is assumed to run on the CPU on
+ * purpose.
+ */
 static void
 look_at(struct faults *faults, const struct backend_status *status,
     const struct backend_model *model)
@@ -48,15 +51,17 @@ faults_look_at_gpus(struct faults *faults,
 		    !isnan(share_of(&status->models[i])))
 			look_at(faults, status, &status->models[i]);
 		else
-			/* Where it lay is known still when it is back. */
+			/*
+			 * Remember its GPU share for when it is loaded again.
+			 */
 			(void)faults_keep_model(faults, status->name,
 			    status->models[i].name);
 }
 
 /*
- * A backend says how much it has on all GPUs together: where there are several,
- * each gets the part that it has of all that is used.  One backend that does
- * not say leaves it open.
+ * A backend reports only its total over all GPUs, so the unclaimed memory is
+ * divided among the GPUs in proportion to their use.  The result is unknown if
+ * any backend does not report.
  */
 double
 faults_unclaimed(const struct faults_seen *seen, size_t gpu)

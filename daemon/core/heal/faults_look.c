@@ -1,4 +1,4 @@
-/* Each sample goes through the detectors; what they find is kept. */
+/* Runs each sample through the detectors and stores their findings. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -9,14 +9,14 @@
 #include "core/heal/faults_parts.h"
 #include "process/log.h"
 
-/* Others that serve the same model, that one backend is compared with. */
+/* Maximum number of peers with the same model to compare a backend with. */
 #define PEERS_MAX	16
-/* The clock events of NVML that throttle: for power, heat, or by hardware. */
+/* The NVML clock event reasons for power, thermal and hardware throttling. */
 #define THROTTLE_REASONS	0xec
-/* Names of the models that one backend should have. */
+/* Separators in a backend's list of model names. */
 #define NAME_ENDS	", \t"
 
-/* The list with room for one more, zeroed; NULL: no memory. */
+/* Extend the array by one zeroed element.  Returns NULL if out of memory. */
 static void *
 grow(struct faults *faults, void *rows, size_t count, size_t bytes)
 {
@@ -64,7 +64,9 @@ stand(struct faults *faults, const struct finding *finding,
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 }
 
-/* The oldest go first: when they are too many, or old enough. */
+/*
+ * Drop the oldest reached limits while there are too many or they are too old.
+ */
 static void
 forget_reached(struct faults *faults, size_t most)
 {
@@ -89,7 +91,7 @@ reach(struct faults *faults, const struct finding *finding,
 	    finding->number, place->object, place->device);
 	struct finding_reached *more;
 
-	/* A prediction that came true is no claim any more. */
+	/* A prediction that has come true is no longer a prediction. */
 	if (standing != NULL)
 		standing->probability_ppm = 0;
 	forget_reached(faults, FINDINGS_REACHED_MAX - 1);
@@ -122,7 +124,10 @@ faults_found(void *context, const struct finding *finding)
 		reach(faults, finding, &place);
 		return;
 	}
-	/* A model that begins to doubt does not speak for a trend beside it. */
+	/*
+	 * A weakening detector must not overwrite another one's active
+	 * finding.
+	 */
 	if (finding->edge == FINDING_STANDS && finding->standing > 1)
 		return;
 	if (finding->edge != FINDING_CLEAR) {
@@ -150,7 +155,7 @@ add_looked(struct faults *faults, const struct detect_subject *subject)
 	memset(more, 0, sizeof(*more));
 	snprintf(more->object, sizeof(more->object), "%s", subject->object);
 	snprintf(more->device, sizeof(more->device), "%s", subject->device);
-	/* What has nothing to be looked at is remembered as such. */
+	/* Keep an entry even if no detector applies to the object. */
 	if (detect_new(&more->detect, &paced) == -ENOMEM)
 		return NULL;
 	if (more->detect != NULL &&
@@ -176,7 +181,7 @@ find_looked(const struct faults *faults, const char *object,
 	return NULL;
 }
 
-/* NULL: no memory. */
+/* Find or add an object and mark it as seen.  Returns NULL if out of memory. */
 static struct looked *
 look_up(struct faults *faults, const struct detect_subject *subject)
 {
@@ -242,7 +247,7 @@ serve_the_same(const struct backend_status *one,
 	return false;
 }
 
-/* The time for a token at others of this node with a model of its own. */
+/* Collect the time per token of other local backends that share a model. */
 static size_t
 peers_of(const struct backend_status *backends, size_t count, size_t which,
     double tpot_ms[PEERS_MAX])
@@ -267,7 +272,7 @@ static const enum judge_canary canaries[] = {
 	[CANARY_OUTCOME_WRONG] = CANARY_WRONG,
 };
 
-/* Of all GPUs; NaN: not known. */
+/* Return the load of the busiest GPU, or NaN if unknown. */
 static double
 busiest(const struct faults_seen *seen)
 {
@@ -279,7 +284,10 @@ busiest(const struct faults_seen *seen)
 	return busy;
 }
 
-/* Of its process, or of the busiest GPU where its models lie on one. */
+/*
+ * Return the backend's process load, or the GPU load if it is higher and
+ * applies.
+ */
 static double
 work_of(const struct faults_seen *seen, const struct backend_status *status)
 {
@@ -350,7 +358,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 	looked->wants_canary = detect_wants_canary(looked->detect, &row);
 }
 
-/* Where the server does not answer, nothing is known of its models. */
+/* If the server does not respond, the state of its models is unknown. */
 static enum verdict
 is_missing(const struct backend_status *status, const char *model)
 {
@@ -361,7 +369,7 @@ is_missing(const struct backend_status *status, const char *model)
 	    VERDICT_BAD;
 }
 
-/* NULL: there are enough of them. */
+/* Return the request for this replica, or NULL if there are enough replicas. */
 static const struct copy_wanted *
 copy_of(const struct faults *faults, const char *backend, const char *model)
 {
@@ -438,11 +446,11 @@ step_model(struct faults *faults, const struct backend_status *status,
 	faults_condition(faults, faults_model(faults, status->name, model),
 	    FAULT_MODEL_MISSING, is_missing(status, model),
 	    "it should be in memory and is not");
-	/* One that is wanted for itself as well. */
+	/* The model may also have a replica target. */
 	step_copy(faults, status->name, model);
 }
 
-/* The configuration names them in one text. */
+/* The configuration lists the models in a single string. */
 static void
 step_models(struct faults *faults, const struct backend_status *status,
     const char *names)
@@ -475,7 +483,7 @@ step_wanted(struct faults *faults, const struct faults_seen *seen)
 				    wanted->backends[i].models);
 }
 
-/* A model that is kept for where it lies, and that nobody wants any more. */
+/* Clear the findings of models that are tracked only for their GPU share. */
 static void
 end_wants(struct faults *faults)
 {
@@ -494,7 +502,7 @@ end_wants(struct faults *faults)
 	}
 }
 
-/* What is gone takes its findings with it. */
+/* Remove objects that have disappeared, and clear their findings. */
 static void
 forget_gone(struct faults *faults, int64_t now_ms)
 {
@@ -514,7 +522,7 @@ forget_gone(struct faults *faults, int64_t now_ms)
 	}
 }
 
-/* The places of which something can be foreseen. */
+/* Rebuild the list of objects for which predictions can be made. */
 static void
 list_ahead(struct faults *faults)
 {
@@ -541,13 +549,13 @@ list_ahead(struct faults *faults)
 	}
 }
 
-/* The first sample, or the first since another pace. */
+/* Start a run at the first sample, or the first after an interval change. */
 static void
 begin(struct faults *faults)
 {
 	if (faults->findings.run != 0)
 		return;
-	/* A number that no other start has. */
+	/* A number that is unique to this run. */
 	faults->findings.run = faults->wall_ms + faults->looked_ms;
 	faults->findings.begun_ms = faults->looked_ms;
 	faults->findings.gap_ms = faults->gap_ms;

@@ -1,6 +1,6 @@
 /*
- * What the halves of faults share: faults_look.c feeds the detectors and
- * keeps what they find, faults.c has the rest.
+ * Declarations shared by the faults*.c files. faults_look.c feeds the
+ * detectors and stores their findings.
  */
 #ifndef DROVER_CORE_FAULTS_PARTS_H
 #define DROVER_CORE_FAULTS_PARTS_H
@@ -10,17 +10,20 @@
 #include "core/heal/faults.h"
 #include "detect/foresight.h"
 
-/* An object that is looked at, by its kind and names. */
+/* A monitored object: the node, a device, a backend or a model. */
 struct looked {
-	struct detect	*detect;	/* NULL: it has nothing to look at */
+	struct detect	*detect;	/* NULL if no detector applies */
 	char		 object[FINDING_NAME_MAX];
 	char		 device[FINDING_NAME_MAX];
-	bool		 seen;		/* in the last sample */
+	bool		 seen;		/* present in the last sample */
 	bool		 wants_canary;
-	bool		 down;		/* a backend, in the last sample */
-	bool		 wanted;	/* a model that should be there */
-	bool		 damaged;	/* a model, in the last sample */
-	double		 gpu_share;	/* of a model's memory, the most seen */
+	bool		 down;		/* backend was down in the last
+					   sample */
+	bool		 wanted;	/* model that should be present */
+	bool		 damaged;	/* model was damaged in the last
+					   sample */
+	double		 gpu_share;	/* highest share of a model in GPU
+					   memory */
 };
 
 struct faults {
@@ -28,50 +31,57 @@ struct faults {
 	int64_t		 gap_ms;
 	struct looked	*looked;
 	size_t		 looked_count;
-	bool		 others;	/* some came, or are gone */
-	int64_t		 looked_ms;	/* last sample; -1: none yet */
-	int64_t		 wall_ms;	/* of that */
-	struct findings	 findings;	/* run 0: no sample yet */
-	int64_t		 number;	/* of the last limit reached */
-	char		*report;	/* as last told to all, */
-	char		*whole;		/* and to who is new */
-	int64_t		 revision;	/* that was told whole, */
-	int64_t		 whole_ms;	/* and when */
+	bool		 others;	/* objects were added or removed */
+	int64_t		 looked_ms;	/* last sample; -1 if none */
+	int64_t		 wall_ms;	/* wall time of that sample */
+	struct findings	 findings;	/* run is 0 before any sample */
+	int64_t		 number;	/* of the last reached limit */
+	char		*report;	/* last regular report */
+	char		*whole;		/* last requested full report */
+	int64_t		 revision;	/* of the last full report */
+	int64_t		 whole_ms;	/* time of that report */
 	int64_t		 report_ms;
-	bool		 failed;	/* for want of memory, told once */
-	const struct config *wanted;	/* models; NULL: none */
+	bool		 failed;	/* out of memory; logged once */
+	const struct config *wanted;	/* wanted models, or NULL */
 	const struct copy_wanted *copies;
 	size_t		 copy_count;
 	struct foresight foresight;
-	char		 file[PATH_MAX];	/* of what it learned; or "" */
-	uint64_t	 saved;		/* its revision there, */
-	int64_t		 saved_ms;	/* and when that was tried */
+	char		 file[PATH_MAX];	/* predictor state, or "" */
+	uint64_t	 saved;		/* revision in that file */
+	int64_t		 saved_ms;	/* time of the last attempt */
 	bool		 saved_last_words;
-	bool		 save_failed;	/* told once */
-	struct finding_sink tap;	/* is told of each finding too; for
+	bool		 save_failed;	/* logged once */
+	struct finding_sink tap;	/* also receives each finding; for
 					   tests/unit/detect/replay.c */
 };
 
-/* Takes the settings of predictive_detection. */
+/* Apply the predictive_detection settings. */
 void	faults_configure(struct faults *faults, const struct config *config);
-/* Writes what was learned, if there is news and, unless now, it is time. */
+/*
+ * Save the predictors' state if it has changed, and if a save is due or now is
+ * set.
+ */
 void	faults_save(struct faults *faults, bool now);
-/* That model of a backend of this node; NULL: no memory. */
+/* Find or add a model of a local backend.  Returns NULL if out of memory. */
 struct looked *faults_model(struct faults *faults, const char *backend,
 	    const char *model);
-/* The same of one that has lain on a GPU, else NULL. */
+/*
+ * Keep tracking a model that has been in GPU memory.  Returns NULL for others.
+ */
 struct looked *faults_keep_model(struct faults *faults, const char *backend,
 	    const char *model);
-/* What is known of it. */
+/* Report the verdict on one condition of an object. looked may be NULL. */
 void	faults_condition(struct faults *faults, struct looked *looked,
 	    enum fault_class class, enum verdict verdict, const char *text);
-/* Whether the models of a backend still lie on the GPU. */
+/* Check whether the models of a backend are still in GPU memory. */
 void	faults_look_at_gpus(struct faults *faults,
 	    const struct backend_status *status);
-/* Whether the files of models are damaged, once all others were looked at. */
+/* Check for damaged model files.  Call after all other checks of a sample. */
 void	faults_look_at_files(struct faults *faults,
 	    const struct faults_seen *seen);
-/* Bytes of a GPU that no backend accounts for; NaN: not known. */
+/*
+ * Return the GPU memory, in bytes, that no backend claims, or NaN if unknown.
+ */
 double	faults_unclaimed(const struct faults_seen *seen, size_t gpu);
 
 #endif

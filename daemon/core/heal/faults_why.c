@@ -1,4 +1,4 @@
-/* Why a backend is down, which its detector does not know. */
+/* Adds the reason why a backend is down, which its detector does not know. */
 #include <string.h>
 
 #include <drover/rows.h>

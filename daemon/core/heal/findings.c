@@ -11,7 +11,7 @@
 #include "detect/fault.h"
 #include "rules/line.h"
 
-/* No time is further away. */
+/* The largest valid age or horizon, ten years. */
 #define AGE_MAX_MS	INT64_C(315360000000)
 
 void
@@ -74,7 +74,7 @@ finding_place_of(struct finding_place *place, const char *object,
 	put_line(place->device, sizeof(place->device), device);
 }
 
-/* Of what is a moment ahead too. */
+/* Return the age of a time, or 0 if it is slightly in the future. */
 static json_int_t
 age_of(int64_t at_ms, int64_t now_ms)
 {
@@ -170,7 +170,7 @@ findings_write(const struct findings *findings, int64_t now_ms, bool whole)
 	return bytes;
 }
 
-/* An object that is read; the first error stays. */
+/* The parser's state.  Only the first error is kept. */
 struct findings_reading {
 	const char	*node;
 	const json_t	*object;
@@ -218,7 +218,7 @@ read_line(struct findings_reading *reading, const char *name, char *to,
 		memcpy(to, text, length + 1);
 }
 
-/* Nobody speaks for another node. */
+/* A node may only report on itself. */
 static void
 read_place(struct findings_reading *reading, struct finding_place *place)
 {
@@ -272,7 +272,9 @@ read_ahead(struct findings_reading *reading, void *row)
 	return true;
 }
 
-/* read() says whether a row is of use.  How many are. */
+/*
+ * Parse an array, keeping the rows that read() accepts.  Returns their number.
+ */
 static size_t
 read_list(struct findings_reading *reading, const json_t *list, size_t most,
     size_t row_bytes, bool (*read)(struct findings_reading *reading, void *row),

@@ -25,13 +25,15 @@
 #include "rules/plan_work.h"
 
 #define PLANS_LEVEL	4
-/* A person is called for a fault that is open for so long: what a plan needs,
-   as another backend or what a node tells of its own, may come late. */
+/*
+ * How long a fault without a plan stays open before it is escalated.  What a
+ * plan needs, such as another backend or a node's report, may arrive late.
+ */
 #define ESCALATE_MS	policy_time(10000)
 #define PUT_OFF_MS	1000
 /* How long a fault waits for a cause that the policy leaves untreated. */
 #define UNTREATED_MS	120000
-/* A fault that a person was called for is looked at again. */
+/* Interval at which an escalated fault is reconsidered. */
 #define AGAIN_MS	policy_time(5000)
 
 void
@@ -98,7 +100,7 @@ done(void *context, const struct rules_result *result)
 	healer_input_drop(healer);
 	if (healer->asks)
 		healer_answer(healer, result);
-	/* It was applied before, when this was still awaited. */
+	/* The entry was applied while the healer was busy, so run again. */
 	if (reply_is_done(result->reply))
 		healer->calls.look_soon(healer->calls.context);
 }
@@ -153,7 +155,10 @@ healer_is_time(struct healer_try tries[HEALER_STARTS_MAX], int64_t plan,
 	return true;
 }
 
-/* NULL: as many others are watched as can be. */
+/*
+ * Find or allocate the plan's verification slot.  Returns NULL if all are in
+ * use.
+ */
 static struct verify *
 verify_of(struct healer *healer, int64_t plan, int64_t gap_ms)
 {
@@ -170,7 +175,7 @@ verify_of(struct healer *healer, int64_t plan, int64_t gap_ms)
 	    healer->now_ms - oldest->looked_ms > gap_ms ? oldest : NULL;
 }
 
-/* Only a canary tells the routers that it generates, before they try. */
+/* Request a canary, which shows the routers that the backend works again. */
 static void
 want_canary(struct healer *healer, const struct row_plan *plan)
 {
@@ -234,9 +239,10 @@ is_due(const struct row_plan *plan, int64_t now_ms)
 }
 
 /*
- * What hung has ended since.  Only an answer would show that it hangs no more,
- * so that fault stays; but it is the crash that is treated, unless a person
- * has that.  Requests that fail at what still hangs are no such crash.
+ * Return true if a hung backend has since exited.  The hang fault stays open,
+ * because only a response could disprove it, but the crash is treated instead
+ * unless it is left to an operator.  Failing requests to a backend that still
+ * hangs do not count as such a crash.
  */
 static bool
 is_overtaken(const struct healer *healer, const struct cluster_state *model,
@@ -340,9 +346,9 @@ why_unneeded(struct healer *healer, const struct cluster_state *model,
 }
 
 /*
- * A setting was changed after drover made the plan: who did so wants none of
- * its kind.  One that has begun goes on, for it must end well.  And nobody
- * is asked to approve a plan that is no longer needed.
+ * Withdraw a plan that has not started, if a setting changed since then
+ * forbids its strategy, or if it awaits approval but is no longer needed.  A
+ * running plan continues, so that it ends in a consistent state.
  */
 static bool
 withdraw(struct healer *healer, const struct cluster_state *model,
@@ -364,7 +370,7 @@ withdraw(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-/* A trial begins when there is something to compare it with. */
+/* A trial starts only once there is a baseline to compare it with. */
 static bool
 is_unmeasured(const struct healer *healer, int64_t class, const char *target)
 {
@@ -479,7 +485,7 @@ would_duplicate(struct healer *healer, struct planner_case *asked)
 	return cover_find_duplicate(asked->model, &plan) != NULL;
 }
 
-/* The one that matters most of those that nobody handles; NULL: none. */
+/* Return the highest-priority fault that needs a plan, or NULL. */
 static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
 {
@@ -522,7 +528,7 @@ escalate(struct healer *healer, const struct row_fault *fault)
 	healer_propose(healer, &entry);
 }
 
-/* What would be done, once for each time that the fault is open. */
+/* Log what would be done, once each time the fault opens. */
 static void
 observe(struct healer *healer, const struct row_fault *fault)
 {
@@ -567,8 +573,9 @@ see_to_faults(struct healer *healer, const struct cluster_state *model)
 }
 
 /*
- * A setting, a policy, another node or a hold that is over may make possible
- * what was not.  What was set apart has been treated, and says no reason.
+ * Return true if an escalated fault now has a plan.  A setting, a policy,
+ * another node or an expired hold may have made one possible.  A fault whose
+ * target was isolated has already been treated, and its text gives no reason.
  */
 static bool
 can_be_healed(struct healer *healer, const struct cluster_state *model,

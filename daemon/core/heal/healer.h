@@ -1,19 +1,20 @@
 /*
- * What the leader does about the faults of all nodes: asks the planner, lets
- * approved plans start, sends steps to the effectors, asks for their begin
- * and tells their end, watches whether they helped.  It decides nothing that
- * counts: each of these is an entry, and the rules decide.
+ * The healer runs on the leader and handles the faults of all nodes.  It calls
+ * the planner, starts approved plans, sends steps to the effectors, records
+ * their start and result, and verifies the outcome.  It has no authority of
+ * its own: each of these actions is a log entry, which the rules accept or
+ * reject.
  *
- *	fault -> planner -> plan.propose -> (approval) -> plan.start ->
- *	step.dispatch -> effector -> step.begin -> effect -> step.result ->
- *	... -> plan.verdict
+ *   fault -> planner -> plan.propose -> (approval) -> plan.start ->
+ *   step.dispatch -> effector -> step.begin -> effect -> step.result ->
+ *   ... -> plan.verdict
  *
- * Looked at after every tick and every entry; one entry at a time is on its
- * way.  What got lost, here or there, is asked for again: by whoever leads
- * then, for nothing that matters is kept here.
+ * It runs after every tick and every entry, with at most one proposal
+ * outstanding.  No essential state is kept here, so any leader can retry
+ * whatever was lost.
  *
- * What is known of the nodes stands in the rows that are shown, and in what
- * they have found (watch.h).
+ * Its knowledge of the nodes comes from the published rows and from their
+ * findings; see watch.h.
  */
 #ifndef DROVER_CORE_HEALER_H
 #define DROVER_CORE_HEALER_H
@@ -35,38 +36,38 @@
 
 #define HEALER_HEARD_MAX	64
 #define HEALER_STARTS_MAX	256
-/* Plans that are watched at once; others wait for their verdict. */
+/* Maximum number of plans verified at once.  Further plans wait for a slot. */
 #define HEALER_VERIFY_MAX	256
-/* Faults that are only observed, and that is said once of each. */
+/* Number of observe-only faults remembered, so that each is logged once. */
 #define HEALER_OBSERVED_MAX	RULES_FAULTS_MAX
 
-/* When a plan was last tried to start, and a step last sent. */
+/* The time of the last attempt to start a plan or send a step. */
 struct healer_try {
 	int64_t	plan;
 	int64_t	at_ms;
 };
 
-/* The voters, as they are just now. */
+/* The current state of the voters. */
 struct healer_quorum {
-	int64_t	reachable;	/* this one too */
-	int64_t	majority;	/* of all there are */
-	bool	votes;		/* the node asked about is one of those */
-	bool	leads;		/* and leads */
+	int64_t	reachable;	/* including this node */
+	int64_t	majority;	/* majority of all voters */
+	bool	votes;		/* the given node is a reachable voter */
+	bool	leads;		/* the given node is the leader */
 };
 
 struct healer_calls {
-	/* Asks for healer_look() in the next turn of the loop. */
+	/* Schedule healer_look() for the next loop iteration. */
 	void	(*look_soon)(void *context);
-	/* To the effector of any node; what is lost is sent again. */
+	/* Send to the effector of any node.  Lost messages are resent. */
 	void	(*send)(void *context, const char *node,
 		    const struct effector_message *message);
-	/* Of a node; NULL: this one votes alone. */
+	/* Describe the quorum for a node.  NULL if this is the only voter. */
 	void	(*quorum)(void *context, const char *node,
 		    struct healer_quorum *quorum);
 	/*
-	 * A step of BY_CORE, each second until it ends, whoever leads then:
-	 * a code of enum step_code with a line for people, -1: not yet.
-	 * NULL: there are none.
+	 * Run a BY_CORE step.  The current leader calls this every second
+	 * until the step ends.  Returns an enum step_code with a one-line
+	 * text, or -1 if the step has not finished.  May be NULL.
 	 */
 	int	(*carry_out)(void *context, const struct row_step *step,
 		    char text[257]);
@@ -75,80 +76,81 @@ struct healer_calls {
 
 struct healer {
 	struct shared		*shared;
-	const struct watch	*watch;		/* NULL: none */
-	struct serving		 rows;		/* that are shown */
-	const struct table_image *queues;	/* of all routers; NULL: none */
+	const struct watch	*watch;		/* may be NULL */
+	struct serving		 rows;		/* the published rows */
+	const struct table_image *queues;	/* of all routers, or NULL */
 	const struct config	*config;
 	const char		*node;
 	struct healer_calls	 calls;
-	struct service		*service;	/* of the rows; NULL: none */
-	struct tuner		*tuner;		/* NULL: none */
+	struct service		*service;	/* index of the rows, or NULL */
+	struct tuner		*tuner;		/* may be NULL */
 	struct pager		 pager;
 	struct verify		 verify[HEALER_VERIFY_MAX];
-	/* Said by effectors, and not in the log yet. */
+	/* Effector messages that are not in the log yet. */
 	struct effector_message	 heard[HEALER_HEARD_MAX];
 	size_t			 heard_count;
-	int64_t			 strange_ms;	/* for one of no step */
+	int64_t			 strange_ms;	/* rate limit for unknown
+						   steps */
 	struct healer_try	 tries[HEALER_STARTS_MAX];
 	struct healer_try	 sent[HEALER_STARTS_MAX];
 	struct healer_try	 failed[HEALER_STARTS_MAX];
-	struct planner_plan	 planned;	/* its texts go into entries */
-	char			 store[1024];	/* directory of models */
+	struct planner_plan	 planned;	/* holds the texts of entries */
+	char			 store[1024];	/* model store directory */
 	char			 text[257];
 	const char		*state_directory;
-	json_t			*input;		/* of what is on its way */
+	json_t			*input;		/* planner input to be saved */
 	int64_t			 input_fault;
 	struct healer_try	 observed[HEALER_OBSERVED_MAX];
 	size_t			 observed_next;
-	/* Faults that nothing can be done about yet. */
+	/* Faults for which no plan can be made yet. */
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
-	/* The arms as they were at the last round of learning. */
+	/* The strategy statistics as of the last learning round. */
 	struct row_arm		*learned;
 	size_t			 learned_count;
 	int64_t			 learned_ms;
-	struct effector_message	 asking;	/* whose entry is on its way */
+	struct effector_message	 asking;	/* message being proposed */
 	int64_t			 now_ms;	/* CLOCK_BOOTTIME */
-	int64_t			 state_room_mib; /* -1: not known */
+	int64_t			 state_room_mib; /* -1 if unknown */
 	uint64_t		 proposals;
-	bool			 asks;		/* asking is of use */
-	bool			 proposes;	/* a plan is on its way */
+	bool			 asks;		/* asking is valid */
+	bool			 proposes;	/* a plan is being proposed */
 	bool			 busy;
 };
 
-/* Without memory it does nothing but look. */
+/* Initialize the healer.  If out of memory, it sees no backends. */
 void	healer_start(struct healer *healer, uv_loop_t *loop);
 void	healer_stop(struct healer *healer);
-/* now_ms: of the last sample. */
+/* Do whatever is due. now_ms is the time of the last sample. */
 void	healer_look(struct healer *healer, int64_t now_ms);
-/* What the effector of a node says, to the node that leads. */
+/* On the leader, handle a message from the effector of a node. */
 void	healer_heard(struct healer *healer, const char *node,
 	    const struct effector_message *message);
-/* Before rows are named again. */
+/* Drop all pointers into the published rows.  Call before they are updated. */
 void	healer_forget_rows(struct healer *healer);
 
-/* What all nodes serve, with that shared state; empty without memory. */
+/* Return the service index for this shared state; empty if out of memory. */
 const struct service *healer_service(const struct healer *healer,
 	    const struct cluster_state *model);
-/* healer_facts.c: what a plan of the fault is made of, here and now. */
+/* healer_facts.c: build the planner's input for a fault. */
 void	healer_case(const struct healer *healer,
 	    const struct cluster_state *model,
 	    const struct row_fault *fault, struct planner_case *asked);
-/* healer_offers.c: and where its models could be served instead. */
+/* healer_offers.c: add the backends that could serve its models instead. */
 void	healer_offers(const struct healer *healer,
 	    struct planner_case *asked);
 /* Return true if disk.clean on the node, which may be NULL, could help. */
 bool	healer_can_clean(const struct service_node *node,
 	    const struct row_fault *fault);
-/* What a fault of that class takes from service, and what is left. */
+/* The capacity that a fault takes out of service, and what remains. */
 struct healer_weight {
-	int64_t	room_milli;	/* of the slots needed; -1: not known */
-	int64_t	impact_ppm;	/* mean over the models that it serves */
+	int64_t	room_milli;	/* of the needed slots; -1 if unknown */
+	int64_t	impact_ppm;	/* mean over the target's models */
 };
 
 void	healer_weigh(const struct healer *healer,
 	    const struct cluster_state *model,
 	    int64_t class, const char *target, struct healer_weight *weight);
-/* The same for severities, of a healer. */
+/* Return only room_milli for the current state, to derive a severity. */
 int64_t	healer_room_milli(const struct healer *healer, int64_t class,
 	    const char *target);
 /* Return whether the published state of a backend proves the fault over. */
@@ -164,9 +166,9 @@ void	healer_verify_facts(const struct healer *healer,
 	    struct verify_facts *facts);
 
 /*
- * healer_inputs.c: what the planner was asked and made, kept as
- * inputs/PLAN.json, or inputs/fFAULT.json where plan is 0: nothing came of
- * it.  It is kept once that is known.
+ * healer_inputs.c: capture the planner's input and result, and save them once
+ * the outcome is known.  The file is inputs/PLAN.json, or inputs/fFAULT.json
+ * if plan is 0 because no plan resulted.
  */
 void	healer_input_take(struct healer *healer,
 	    const struct planner_case *asked);

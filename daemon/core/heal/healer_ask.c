@@ -40,7 +40,9 @@ healer_is_asked(const struct entry *entry)
 	return strategy_of(entry) != STRATEGY_NONE;
 }
 
-/* Of any state, also one that is on disk alone; row NULL: on any backend. */
+/*
+ * Find a replica in any state, on the backend in row or on any if row is NULL.
+ */
 static const struct drover_model_row *
 copy_of(const struct table_image *models, const struct drover_backend_row *row,
     const char *model)
@@ -58,8 +60,10 @@ copy_of(const struct table_image *models, const struct drover_backend_row *row,
 	return NULL;
 }
 
-/* One that the Ollama of that node can be given: a file comes by the router of
-   another. */
+/*
+ * Find a replica that can be copied to the Ollama on this node.  A plain model
+ * file can only come from another node, through its router.
+ */
 static const struct drover_model_row *
 copy_to_give(const struct table_image *models, const struct service *service,
     const char *model, const char *node)
@@ -85,7 +89,7 @@ copy_to_give(const struct table_image *models, const struct service *service,
 	return NULL;
 }
 
-/* The name that its backend has for it, as "tiny:latest" for "tiny". */
+/* Use the backend's name for the model, such as "tiny:latest" for "tiny". */
 static void
 name_model(struct entry *entry, const char *model)
 {
@@ -96,7 +100,7 @@ name_model(struct entry *entry, const char *model)
 			entry->arguments[i].text = model;
 }
 
-/* Is there something to do, with a model that the backend has? */
+/* Check that the request would change something, and that the model exists. */
 static enum reply
 check(const struct healer *healer, const struct service *service,
     const struct drover_backend_row *backend, struct entry *entry,
@@ -137,7 +141,7 @@ check(const struct healer *healer, const struct service *service,
 	    REPLY_UNCHANGED : REPLY_OK;
 }
 
-/* The steps, as they would be for a fault of it. */
+/* Build the steps as if the target had a fault. */
 static enum reply
 make_steps(struct healer *healer, const struct cluster_state *model,
     struct healer_asked *asked)
@@ -163,7 +167,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 		return REPLY_NOT_ABLE;
 	}
 	planner_steps(&planned, strategy, made);
-	/* It serves the model only afterwards. */
+	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
 		planned.ready_slots -= planned.target_slots;
 	snprintf(made->why, sizeof(made->why), "{\"slots\":{\"target\":%lld,"
@@ -210,7 +214,7 @@ healer_ask(struct healer *healer, struct entry *entry,
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
 	snprintf(plan->node, sizeof(plan->node), "%s", backend->row->node);
-	/* What is shown of it is what it last told. */
+	/* The rows of a node that is down are only its last report. */
 	if (plan_is_lost(model, plan)) {
 		snprintf(asked->subject, sizeof(asked->subject), PLAN_LOST);
 		return REPLY_NOT_ABLE;

@@ -1,6 +1,6 @@
 /*
- * What an operator asks for, as a plan: the same steps that drover would take
- * by itself, which he has approved by asking.
+ * Turns an operator's request into a plan.  It has the same steps that drover
+ * would take by itself, and the request counts as its approval.
  */
 #ifndef DROVER_CORE_HEALER_ASK_H
 #define DROVER_CORE_HEALER_ASK_H
@@ -11,21 +11,23 @@
 
 #include "core/heal/healer.h"
 
-/* What the texts of the entry lie in, beside the healer. */
+/* Storage for the entry's texts, in addition to those in the healer. */
 struct healer_asked {
-	struct row_plan	plan;		/* where it acts */
-	char		subject[129];	/* what a refusal is about */
+	struct row_plan	plan;		/* where the plan acts */
+	char		subject[129];	/* subject of a refusal */
 };
 
-/* Is it an entry that asks for a plan? */
+/* Return true if the entry requests a plan. */
 bool	healer_is_asked(const struct entry *entry);
 /*
- * Completes that entry, which is good until the healer looks again.  REPLY_OK,
- * or why there is nothing to be done.
+ * Complete the entry, which stays valid until the healer next runs.  Returns
+ * REPLY_OK, or the reason why there is nothing to do.
  */
 enum reply healer_ask(struct healer *healer, struct entry *entry,
 	    struct healer_asked *asked);
-/* Then: its steps, and the slots of its models; NULL: no memory. */
+/*
+ * After healer_ask(), return the steps and model slots; NULL if out of memory.
+ */
 json_t	*healer_asked_steps(const struct healer *healer);
 
 #endif

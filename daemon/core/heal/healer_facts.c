@@ -1,4 +1,4 @@
-/* What the healer measures for the planner, the guards and the verdict. */
+/* The healer's measurements for the planner, the guards and the verdict. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
 
-/* With the shared state that is asked about, which may be tried out only. */
+/* model may be a simulated state rather than the current one. */
 const struct service *
 healer_service(const struct healer *healer, const struct cluster_state *model)
 {
@@ -53,7 +53,10 @@ healer_stops_service(int64_t class)
 	    class == FAULT_BACKEND_BADOUTPUT;
 }
 
-/* It has the model, or had it as far as is known of one that is down. */
+/*
+ * Return true if the model is loaded, or may have been before the backend
+ * failed.
+ */
 static bool
 serves(const struct service_backend *backend,
     const struct drover_model_row *copy)
@@ -79,7 +82,9 @@ weigh_model(const struct service *service,
 		    slots.desired;
 }
 
-/* How many models it served. */
+/*
+ * Add the weight of each model that the backend served.  Returns their number.
+ */
 static int64_t
 weigh_backend(const struct service *service,
     const struct service_backend *backend, bool out,
@@ -112,7 +117,7 @@ healer_weigh(const struct healer *healer, const struct cluster_state *model,
 	int64_t count = 0;
 
 	*weight = (struct healer_weight){ .room_milli = -1 };
-	/* What is out of service on purpose is not missed. */
+	/* A backend that is deliberately out of service is no loss. */
 	if (backend == NULL ||
 	    (backend->node != NULL && backend->node->drained))
 		return;
@@ -171,7 +176,7 @@ has_model(const struct planner_case *asked, const char *model)
 	return false;
 }
 
-/* All that it served, and the slots of the model that is missed most. */
+/* Add all models of the node, and the slots of the worst affected one. */
 static void
 case_of_node(const struct service *service, const struct service_node *node,
     struct planner_case *asked)
@@ -200,7 +205,7 @@ case_of_node(const struct service *service, const struct service_node *node,
 		}
 }
 
-/* Where the models of a node lie; "" is nowhere. */
+/* Return the node's model store directory, or "" if it has none. */
 static const char *
 store_of(const struct healer *healer, const struct service_node *node)
 {
@@ -209,7 +214,7 @@ store_of(const struct healer *healer, const struct service_node *node)
 	return node->row->model_store;
 }
 
-/* What it takes in memory, or on disk. */
+/* Return the replica's size in memory if known, and otherwise on disk. */
 static int64_t
 bytes_of(const struct drover_model_row *copy)
 {
@@ -218,7 +223,7 @@ bytes_of(const struct drover_model_row *copy)
 	return bytes > 0 ? (int64_t)bytes : 0;
 }
 
-/* What is asked for, or placed, is for the model that it names. */
+/* An operator request or a placement concerns the model that it names. */
 static const char *
 model_in_question(const struct planner_case *asked)
 {
@@ -243,7 +248,7 @@ case_of_backend(const struct service *service,
 			asked->models[asked->model_count++] = copy->name;
 			asked->backend.bytes += bytes_of(copy);
 		} else if (strcmp(copy->name, asked->fault->device) == 0)
-			/* It is to be loaded. */
+			/* This model is to be loaded. */
 			asked->backend.bytes += bytes_of(copy);
 	asked->backend.kind = backend->row->kind;
 	asked->backend.state = backend->row->state;
@@ -254,7 +259,10 @@ case_of_backend(const struct service *service,
 	asked->needed_slots = needed(&slots);
 }
 
-/* What is on its disk is not among the copies of the service. */
+/*
+ * Search the model rows, because the service omits models that are only
+ * stored.
+ */
 static void
 case_of_placement(const struct table_image *models,
     const struct drover_backend_row *backend, struct planner_case *asked)
@@ -300,7 +308,7 @@ add_bars(const struct healer *healer, struct planner_case *asked)
 	}
 }
 
-/* 0: nobody has set a number. */
+/* Return the configured number of attempts, or 0 if it has the default. */
 static int64_t
 tries_of(const struct config *config)
 {
@@ -364,7 +372,7 @@ add_impact_facts(const struct healer *healer,
 	impact_free(&impact);
 }
 
-/* The only voter does not stop another from leading. */
+/* A sole voter does not count as a leader that must hand over first. */
 static void
 add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
     struct entry *entry)
@@ -378,7 +386,7 @@ add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
 	    quorum.leads && quorum.majority > 1);
 }
 
-/* The least that is left, here and where the plan acts. */
+/* Report the lower of the free space on this node and on the plan's node. */
 static void
 add_room_fact(const struct healer *healer, const struct service_node *node,
     struct entry *entry)
@@ -396,8 +404,8 @@ add_room_fact(const struct healer *healer, const struct service_node *node,
 }
 
 /*
- * Of a plan that acts: what is to be healed is not found any more.  A trial is
- * found only until it begins.
+ * Return true if the fault of a running plan is no longer detected.  Trials
+ * are exempt, because their finding ends when they start.
  */
 static bool
 is_gone(const struct healer *healer, const struct cluster_state *model,
@@ -410,7 +418,7 @@ is_gone(const struct healer *healer, const struct cluster_state *model,
 	    watch_is_gone(healer->watch, model, fault, healer->now_ms);
 }
 
-/* The other models of the backend stay. */
+/* Return true if the plan unloads one model and leaves the others loaded. */
 static bool
 unloads_one(const struct row_plan *plan)
 {
@@ -418,7 +426,7 @@ unloads_one(const struct row_plan *plan)
 	    (plan_is_asked(plan) || plan->class == FAULT_PLACEMENT_IDLE);
 }
 
-/* Somebody has said that no copy of the model need be ready. */
+/* Return true if the placement allows the model to have no ready replica. */
 static bool
 needs_none(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -449,9 +457,10 @@ healer_facts(const struct healer *healer, const struct cluster_state *model,
 }
 
 /*
- * The effector of a node that tells how it restarts a backend ends such a
- * step when it has seen a token.  One that was over its time was probed, and
- * that proves less.
+ * Return true if a completed step proves that the backend generates.  On nodes
+ * that report their restart method, the effector ends such a step only after
+ * it has seen a token.  A step that timed out was only probed, which proves
+ * less.
  */
 static bool
 is_proven(const struct service_backend *backend,
@@ -524,7 +533,7 @@ healer_verify_facts(const struct healer *healer,
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
 	facts->told = generates(backend, now_ms - plan->acted_ms);
-	/* A canary would load again what somebody had unloaded. */
+	/* A canary would reload a model that was deliberately unloaded. */
 	if (unloads_one(plan))
 		facts->told = true;
 	facts->canaries = facts->told || is_proven(backend, model, plan);

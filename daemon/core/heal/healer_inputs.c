@@ -1,4 +1,4 @@
-/* What the planner was asked is kept, for droverctl why. */
+/* Saves the planner's input for droverctl why. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "process/log.h"
 #include "shm/clock.h"
 
-/* Once it is known what came of it: until then it waits here. */
+/* Hold the input in memory until the outcome is known. */
 void
 healer_input_take(struct healer *healer, const struct planner_case *asked)
 {

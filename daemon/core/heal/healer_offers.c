@@ -9,7 +9,7 @@
 #include "core/heal/healer.h"
 #include "rules/fault.h"
 
-/* Better is what has it in memory; then, what has more slots free. */
+/* Prefer a backend that has the model loaded, then one with more free slots. */
 static bool
 is_better(const struct planner_offer *offer, const struct planner_offer *best)
 {
@@ -30,7 +30,10 @@ offer_of(const struct service_backend *backend,
 		    (int64_t)row->slots_busy : 0) };
 }
 
-/* The best one for a model, on another node; its node is NULL: none. */
+/*
+ * Return the best offer for a model on another node.  Its node is NULL if
+ * none.
+ */
 static struct planner_offer
 find_offer(const struct service *service, const struct table_image *models,
     const char *node, const char *model)

@@ -1,37 +1,41 @@
 /*
- * Between the parts of the healer: healer.c handles faults and plans,
- * healer_steps.c to their steps.
+ * Declarations shared within the healer. healer.c handles faults and plans,
+ * and healer_steps.c handles their steps.
  */
 #ifndef DROVER_CORE_HEALER_PARTS_H
 #define DROVER_CORE_HEALER_PARTS_H
 
 #include "core/heal/healer.h"
 
-/* What a guard keeps back is tried again. */
+/* Retry interval for an action that a guard has blocked. */
 #define HEALER_START_MS	1000
-/* What nobody has answered for is sent again. */
+/* Resend interval for an unanswered message. */
 #define HEALER_SEND_MS	1000
 
 /*
- * Takes the arms that plans are made with, when learning_interval says so;
- * model NULL: forgets them.
+ * Refresh the strategy statistics used for planning, once per
+ * learning_interval.  A NULL model discards them.
  */
 void	healer_learn(struct healer *healer, const struct cluster_state *model);
-/* One at a time; its texts stay in place until this returns. */
+/*
+ * Propose an entry; only one may be outstanding.  Its texts must remain valid
+ * until this returns.
+ */
 void	healer_propose(struct healer *healer, struct entry *entry);
-/* Is it time for the next try?  Then that is noted. */
+/* Return true if the next attempt is due, and if so record it. */
 bool	healer_is_time(struct healer_try tries[HEALER_STARTS_MAX],
 	    int64_t plan, int64_t now_ms, int64_t every_ms);
 
-/* To the effector of the node that is named in it. */
+/* Send a message to the effector of the node named in it. */
 void	healer_say(const struct healer *healer,
 	    const struct effector_message *message);
-/* The effector is told what its question came to. */
+/* Send the effector the result of the entry proposed for its message. */
 void	healer_answer(struct healer *healer,
 	    const struct rules_result *result);
 /*
- * What an effector said; and what is to be done about the steps of a plan.
- * True: an entry is on its way.
+ * healer_pass_on() proposes the next effector message, and
+ * healer_see_to_steps() advances the steps of a plan.  Both return true if an
+ * entry was proposed.
  */
 bool	healer_pass_on(struct healer *healer,
 	    const struct cluster_state *model);

@@ -1,4 +1,4 @@
-/* Steps of plans: sent, begun, and what became of them. */
+/* Dispatches the steps of plans, and records their start and result. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +23,7 @@ is_heard(const struct healer *healer, const struct effector_message *message)
 	return false;
 }
 
-/* Nobody speaks for the effector of another node. */
+/* A node may only report on its own steps. */
 static bool
 is_of_node(const struct healer *healer, const char *node,
     const struct effector_message *message)
@@ -37,8 +37,9 @@ is_of_node(const struct healer *healer, const char *node,
 }
 
 /*
- * A step that nobody knows, of a state that was given back, say: it is refused
- * by an entry, and many of these would hold up all plans.  It is said again.
+ * Rate-limit messages about unknown steps, which can follow a restore.  Each
+ * one takes an entry to reject, so many of them would delay all plans.  The
+ * effector resends a dropped message.
  */
 static bool
 is_too_strange(struct healer *healer, const struct effector_message *message)
@@ -63,7 +64,7 @@ healer_heard(struct healer *healer, const char *node,
 {
 	struct effector_message *said;
 
-	/* What finds no room is said again, and to who leads then. */
+	/* A dropped message is resent, to the leader at that time. */
 	if (!shared_leads(healer->shared) ||
 	    healer->heard_count == HEALER_HEARD_MAX ||
 	    is_heard(healer, message) || !is_of_node(healer, node, message) ||
@@ -79,7 +80,7 @@ healer_heard(struct healer *healer, const char *node,
 		healer_look(healer, healer->now_ms);
 }
 
-/* The others keep their order: each is answered in its turn. */
+/* Remove a message, preserving the order in which the others are answered. */
 static void
 forget_heard(struct healer *healer, const struct effector_message *message)
 {
@@ -166,7 +167,7 @@ healer_answer(struct healer *healer, const struct rules_result *result)
 
 	healer->asks = false;
 	forget_heard(healer, &message);
-	/* Not decided: it asks again. */
+	/* The outcome is unknown; the effector will ask again. */
 	if (result->reply >= 5000)
 		return;
 	if (type == EFFECTOR_BEGIN)
@@ -275,7 +276,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	healer_say(healer, &message);
 }
 
-/* Of the attempt that was sent last; the text stays the caller's. */
+/* Propose the result of the latest attempt.  The caller keeps text. */
 static void
 tell_end(struct healer *healer, const struct row_step *step, int64_t code,
     const char *text)
@@ -341,7 +342,7 @@ begin_here(struct healer *healer, const struct cluster_state *model,
 	healer_propose(healer, &entry);
 }
 
-/* What the core of whoever leads does, and the next leader goes on with. */
+/* Run a step that belongs to the leader's core.  A new leader continues it. */
 static bool
 carry_out(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
@@ -376,7 +377,10 @@ carry_out(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-/* After so many failures; 0: at once, as long as nobody has set a time. */
+/*
+ * Return the delay after this many failures, or 0 if no back-off is
+ * configured.
+ */
 static int64_t
 backoff_ms(const struct config *config, int64_t failures)
 {
@@ -391,8 +395,10 @@ backoff_ms(const struct config *config, int64_t failures)
 	return wait_ms < most_ms ? wait_ms : most_ms;
 }
 
-/* From when this node saw that the try had failed; one that never began is
-   none. */
+/*
+ * Return true while a retry must wait.  The delay starts when this node sees
+ * the failure.  An attempt that never began does not count as a failure.
+ */
 static bool
 waits(struct healer *healer, const struct row_plan *plan,
     const struct row_step *step)
@@ -411,7 +417,7 @@ waits(struct healer *healer, const struct row_plan *plan,
 	return healer_is_time(healer->failed, try, healer->now_ms, 0);
 }
 
-/* True: an entry is on its way. */
+/* Advance one step.  Returns true if an entry was proposed. */
 static bool
 see_to_step(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
@@ -419,7 +425,7 @@ see_to_step(struct healer *healer, const struct cluster_state *model,
 	int64_t now_ms = shared_time_ms(healer->shared);
 
 	if (step->state == STEP_STATE_READY) {
-		/* A guard may stand against it. */
+		/* A guard may block the dispatch, so limit the retry rate. */
 		if (waits(healer, plan, step) || !healer_is_time(
 		    healer->tries, 64 * plan->id + step->n, healer->now_ms,
 		    HEALER_START_MS))

@@ -11,7 +11,10 @@
 
 #include "store/durable.h"
 
-/* So many at once, so that not each look is for one file. */
+/*
+ * Prune once per this many saves, to avoid scanning the directory for each
+ * file.
+ */
 #define REMOVED_AT_ONCE	64
 #define BYTES_MAX	(256 * 1024)
 
@@ -104,7 +107,7 @@ inputs_save(const char *state_directory, const char *name,
 	text = json_dumps(input, JSON_COMPACT);
 	if (text == NULL)
 		return -ENOMEM;
-	/* It only explains a plan: the loop does not wait for the disk. */
+	/* The file only explains a plan, so do not block the loop on a sync. */
 	error = durable_replace(path, 0666,
 	    &(struct durable_piece){ text, strlen(text) }, 1, DURABLE_UNSYNCED);
 	free(text);

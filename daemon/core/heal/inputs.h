@@ -1,8 +1,8 @@
 /*
- * What planners were asked, kept as files of JSON in inputs/ of the state
- * directory: by the number of the plan that came of it, and by "f" and the
- * number of the fault where none came of it.  The oldest go when there are
- * more than INPUTS_MAX.  They are for people: one that is lost is lost.
+ * Stores the planner's inputs as JSON files in inputs/ in the state directory.
+ * A file is named after the resulting plan, or after "f" and the fault's id if
+ * no plan resulted.  The oldest files beyond INPUTS_MAX are deleted.  The
+ * files are only informational, so losing one is harmless.
  */
 #ifndef DROVER_CORE_INPUTS_H
 #define DROVER_CORE_INPUTS_H
@@ -14,12 +14,15 @@
 #define INPUTS_MAX		4000
 #define INPUTS_NAME_MAX		24
 
-/* 0 or a negative errno; name as inputs_is_name() wants it. */
+/*
+ * Save an input. name must satisfy inputs_is_name().  Returns 0 or a negative
+ * errno.
+ */
 int	inputs_save(const char *state_directory, const char *name,
 	    const json_t *input);
-/* A new reference; NULL: it is not there, or is not JSON. */
+/* Return a new reference to an input, or NULL if it is missing or invalid. */
 json_t	*inputs_load(const char *state_directory, const char *name);
-/* "41", "f12" */
+/* Return true for names such as "41" and "f12". */
 bool	inputs_is_name(const char *name);
 
 #endif

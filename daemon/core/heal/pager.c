@@ -28,7 +28,7 @@ class_name(int64_t class)
 	return kind == NULL ? "" : kind->name;
 }
 
-/* True: it is told from now on. */
+/* Return true if this has not been reported yet, and record it as reported. */
 static bool
 is_new(struct pager *pager, int64_t id, int64_t open_ms)
 {
@@ -63,7 +63,7 @@ tell(struct pager *pager, const char *command,
 	pager->complained = error != 0;
 }
 
-/* Ids are indexes of the log: a plan and a fault never have the same. */
+/* Ids are log indexes, so a plan and a fault never share one. */
 static void
 look_at_plan(struct pager *pager, const char *command,
     const struct row_plan *plan)

@@ -1,14 +1,14 @@
 /*
- * Tells people that something needs one: runs the command of healing.notify
- * for each plan that waits for a decision or for its release, and for each
- * fault that is escalated, once each, and again when it was open in between.
- * What happened before this start is told again: rather twice than never.
+ * Runs the healing.notify command when an operator is needed: once for each
+ * plan that awaits a decision or its release, and once for each escalated
+ * fault, or again if the fault was reopened.  Notifications are repeated after
+ * a restart, because a duplicate is better than none.
  *
- *	DROVER_WHAT	"plan" or "fault"
- *	DROVER_ID	its number
- *	DROVER_STATE	"proposed", "failed", "escalated"
- *	DROVER_NODE, DROVER_TARGET, DROVER_CLASS
- *	DROVER_TEXT	one line for people
+ *   DROVER_WHAT    "plan" or "fault"
+ *   DROVER_ID      its id
+ *   DROVER_STATE   "proposed", "failed" or "escalated"
+ *   DROVER_NODE, DROVER_TARGET, DROVER_CLASS
+ *   DROVER_TEXT    a one-line description
  */
 #ifndef DROVER_CORE_PAGER_H
 #define DROVER_CORE_PAGER_H
@@ -26,14 +26,16 @@
 struct pager {
 	uv_loop_t	*loop;
 	struct pager_told {
-		int64_t	 id;		/* 0: none */
-		int64_t	 open_ms;	/* of a fault */
-	}		 told[PAGER_TOLD_MAX];	/* a ring */
+		int64_t	 id;		/* 0 if unused */
+		int64_t	 open_ms;	/* when the fault opened */
+	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
 	size_t		 at;
-	bool		 complained;	/* that it cannot be run */
+	bool		 complained;	/* a failure to run it was logged */
 };
 
-/* command "": nobody is told. */
+/*
+ * Run the command for each new plan or fault.  Does nothing if command is "".
+ */
 void	pager_look(struct pager *pager, const char *command,
 	    const struct cluster_state *model);
 

@@ -13,7 +13,7 @@
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
-/* What a fault is of where no backend is meant. */
+/* The target of a fault that concerns no particular backend. */
 #define WHOLE_CLUSTER	"cluster"
 
 struct placer_model {
@@ -23,13 +23,14 @@ struct placer_model {
 
 struct placer {
 	struct placer_tables	 tables;
-	struct placer_model	*models;	/* as the placements are */
+	struct placer_model	*models;	/* in the order of the
+						   placements */
 	size_t			 model_count;
 	struct watch_finding	 findings[PLACER_MOVES_MAX];
 	size_t			 count;
-	int64_t			 begun_ms;	/* -1: no sample yet */
+	int64_t			 begun_ms;	/* -1 before the first sample */
 	int64_t			 looked_ms;
-	bool			 knows;		/* since it leads */
+	bool			 knows;		/* the findings are valid */
 };
 
 static const enum fault_class classes[] = {
@@ -67,7 +68,10 @@ placer_free(struct placer *placer)
 	free(placer);
 }
 
-/* Both lists are in the order of the names.  False: no memory. */
+/*
+ * Merge the two lists, which are sorted by name.  Returns false if out of
+ * memory.
+ */
 static bool
 follow_placements(struct placer *placer, const struct cluster_state *shared)
 {
@@ -101,7 +105,7 @@ kind_of(int64_t class)
 	    class == FAULT_PLACEMENT_IDLE ? PLACEMENT_REMOVE : PLACEMENT_NONE;
 }
 
-/* Those of the last look, or of who led before. */
+/* Collect the moves of the last update, or those of the previous leader. */
 static size_t
 former_moves(const struct placer *placer, const struct cluster_state *shared,
     struct survey_move moves[PLACER_MOVES_MAX])

@@ -1,8 +1,8 @@
 /*
- * Placement on the leader: each move of plan/placement.h is a finding
- * (watch.h), of which come a fault and a plan as of any other.  Nothing that
- * matters is kept here: who begins to lead takes the moves from the faults that
- * are open, and gives each copy its idle time again.
+ * Placement on the leader.  Each move from plan/placement.h becomes a finding
+ * (see watch.h), which leads to a fault and a plan like any other.  No
+ * essential state is kept here: a new leader recovers the moves from the open
+ * faults, and restarts the idle timer of each replica.
  */
 #ifndef DROVER_CORE_PLACER_H
 #define DROVER_CORE_PLACER_H
@@ -14,35 +14,46 @@
 #include "core/serving/serving.h"
 #include "lib/time_scale.h"
 
-/* Moves that stand at one time; others wait. */
+/* Maximum number of active moves.  Further moves wait. */
 #define PLACER_MOVES_MAX	64
-/* After its start a core has not heard of the backends of all nodes. */
+/* Time that a starting core needs to learn the backends of all nodes. */
 #define PLACER_GRACE_MS		policy_time(10000)
 
 struct placer;
 
-/* Beside the rows of the healer; they stay the caller's. */
+/* Tables needed in addition to the healer's rows.  The caller keeps them. */
 struct placer_tables {
 	const struct table_image	*devices;
 	const struct table_image	*routes;
 	const struct table_image	*queues;
 };
 
-/* NULL: no memory; all calls take that, and do nothing. */
+/*
+ * Create a placer.  Returns NULL if out of memory; all other functions accept
+ * that.
+ */
 struct placer *placer_new(const struct placer_tables *tables);
 void	placer_free(struct placer *placer);
 
-/* now_ms: of the last sample; it looks once for each. */
+/* Update the moves, once per sample. now_ms is the time of the last sample. */
 void	placer_look(struct placer *placer, const struct healer *healer,
 	    int64_t now_ms);
-/* What stands, until the next look; NULL: that is not known yet. */
+/*
+ * Return the findings, valid until the next update, or NULL if not known yet.
+ */
 const struct watch_finding *placer_findings(const struct placer *placer,
 	    size_t *count);
-/* As serving_models(), but none moves that no other backend could take. */
+/*
+ * Like serving_models(), but a model moves only if another backend can take
+ * it.
+ */
 int	placer_drained(const struct placer *placer, const struct healer *healer,
 	    const struct serving *serving, const char *const *nodes,
 	    size_t node_count, struct serving_model **models);
-/* The member "placements" of drover-api(7); NULL: no state, or no memory. */
+/*
+ * Build the member "placements" of drover-api(7).  Returns NULL if the shared
+ * state is unavailable or if out of memory.
+ */
 json_t	*placer_list(const struct placer *placer, const struct healer *healer);
 
 #endif

@@ -18,7 +18,7 @@ number(const json_t *object, const char *name)
 	return json_integer_value(json_object_get(object, name));
 }
 
-/* "10 x 1.62 novelty": what makes no difference is left out. */
+/* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
 static void
 tell_risk(struct drover_plan_row *row, const json_t *risk)
 {

@@ -1,7 +1,6 @@
 /*
- * What a person wants to know of a plan that waits: of what its risk is
- * made, what it leaves in service, and which guards would stand against it
- * just now.
+ * Information for deciding on a waiting plan: the factors of its risk, the
+ * capacity that it leaves in service, and the guards that would block it now.
  */
 #ifndef DROVER_CORE_PLAN_OUTLOOK_H
 #define DROVER_CORE_PLAN_OUTLOOK_H
@@ -10,7 +9,10 @@
 
 struct drover_plan_row;
 
-/* Into the row.  healer NULL: no guard is asked. */
+/*
+ * Fill in the outlook fields of the row.  If healer is NULL, no guards are
+ * checked.
+ */
 void	plan_outlook(struct drover_plan_row *row,
 	    const struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *plan);

@@ -15,7 +15,7 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
-/* With their steps they fit the segment. */
+/* This many plans fit in the segment together with their steps. */
 #define PLANS_SHOWN	128
 
 static int64_t
@@ -25,9 +25,8 @@ wall(const struct shared *shared, int64_t cluster_ms)
 }
 
 /*
- * Of what the plan has come to.  Cluster time stands still while nobody leads,
- * so how long ago that was does not tell its wall time; how long after the
- * proposal does.
+ * Convert a past time of a plan to wall time.  Cluster time stops while there
+ * is no leader, so count from the proposal rather than back from now.
  */
 static int64_t
 wall_of(const struct row_plan *plan, int64_t cluster_ms)
@@ -36,7 +35,7 @@ wall_of(const struct row_plan *plan, int64_t cluster_ms)
 	    cluster_ms - plan->proposed_ms);
 }
 
-/* What is to come waits while cluster time does. */
+/* A pending deadline is postponed while cluster time is stopped. */
 static int64_t
 wall_of_deadline(const struct shared *shared, const struct row_plan *plan,
     int64_t cluster_ms)
@@ -208,7 +207,7 @@ name_arm(struct table_image *image, const struct shared *shared,
 	return table_image_name(image, key, &row, NULL);
 }
 
-/* As it was learned, or as it is thought of before anything was tried. */
+/* Publish the learned statistics, or the prior for a strategy not yet tried. */
 static int
 name_remedies(struct table_image *image, const struct shared *shared,
     const struct cluster_state *model, const struct fault_kind *kind)

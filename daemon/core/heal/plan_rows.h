@@ -1,4 +1,6 @@
-/* Plans, their steps and what was learned, as the segment shows them. */
+/*
+ * Converts plans, their steps and the strategy statistics to rows of core.seg.
+ */
 #ifndef DROVER_CORE_PLAN_ROWS_H
 #define DROVER_CORE_PLAN_ROWS_H
 
@@ -6,7 +8,10 @@
 #include "core/publish/publish.h"
 #include "core/state/shared.h"
 
-/* The newest plans; healer may be NULL.  0 or a negative errno. */
+/*
+ * Publish the newest plans. healer may be NULL.  Returns 0 or a negative
+ * errno.
+ */
 int	plan_rows_name(struct publisher *publisher,
 	    const struct shared *shared, const struct healer *healer,
 	    const struct cluster_state *model);

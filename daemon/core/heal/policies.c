@@ -9,7 +9,7 @@
 #define SETTING(name)							\
 	offsetof(struct config, name), #name " is false"
 
-/* What is false keeps drover from it. */
+/* Settings that forbid a strategy when they are false. */
 static const struct {
 	enum strategy_number	 strategy;
 	size_t			 offset;
@@ -48,7 +48,7 @@ is_on(const struct config *config, size_t offset)
 	return *(const bool *)((const char *)config + offset);
 }
 
-/* Of what is foreseen; NULL: it is healed. */
+/* Return the reason why predicted faults are not healed, or NULL. */
 static const char *
 bar_predicted(const struct config *config, unsigned int class)
 {
@@ -74,7 +74,9 @@ policies_bar(const struct config *config, unsigned int class,
 	return bar_predicted(config, class);
 }
 
-/* By its default all are healed, whatever is thought of them. */
+/*
+ * With the default threshold, all faults are healed regardless of confidence.
+ */
 static bool
 is_too_doubtful(const struct config *config, const struct row_fault *fault)
 {
@@ -85,8 +87,10 @@ is_too_doubtful(const struct config *config, const struct row_fault *fault)
 }
 
 /*
- * To watch it would fail within seconds of a horizon of minutes, and call a
- * person for what may not come.  The failure does so when it comes.
+ * Return true for a predicted class whose only strategy is to watch.  Such a
+ * plan would fail within seconds although the horizon is minutes, and escalate
+ * something that may never happen.  The real failure is escalated if it
+ * occurs.
  */
 static bool
 is_only_foreseen(unsigned int class)
@@ -111,7 +115,7 @@ policies_ignore(const struct config *config, const struct row_fault *fault)
 	    is_too_doubtful(config, fault);
 }
 
-/* 0 where it has its default. */
+/* Evaluates to 0 if the setting has its default. */
 #define INTERVAL_MS(config, path)					\
 	(config_is_changed(config, #path) ? (int64_t)(config)->path##_ms : 0)
 

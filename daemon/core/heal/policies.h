@@ -1,4 +1,4 @@
-/* Which policy of the configuration a fault is under. */
+/* Determines which policy of the configuration applies to a fault. */
 #ifndef DROVER_CORE_POLICIES_H
 #define DROVER_CORE_POLICIES_H
 
@@ -12,32 +12,32 @@
 #include "rules/strategy.h"
 
 /*
- * By number, in the order in which they are asked, the built-in one last;
- * false past that.  pattern is of the classes that it is for.
+ * Get policy i in evaluation order, with its class pattern.  The built-in
+ * policy is last.  Returns false if there is no such policy.
  */
 bool	policies_at(const struct config *config, size_t i,
 	    struct policy *policy, const char **pattern);
 
 /*
- * The first that matches the class, "disk.full" say; the built-in one,
- * named "default", where none does.  Its texts stay those of config.
+ * Return the first policy that matches a class such as "disk.full", or else
+ * the built-in policy "default".  Its strings point into config.
  */
 struct policy policies_find(const struct config *config, const char *class);
 
 /*
- * Which setting of fault_tolerance keeps drover from treating faults of the
- * class in this way by itself, as a reason; NULL: none does.
+ * Return a text that names the fault_tolerance setting that forbids using this
+ * strategy automatically for this class, or NULL if there is none.
  */
 const char *policies_bar(const struct config *config, unsigned int class,
 	    enum strategy_number strategy);
-/* Such a fault is left alone: nobody is called for it either. */
+/* Return true if the fault is neither healed nor escalated. */
 bool	policies_ignore(const struct config *config,
 	    const struct row_fault *fault);
 
-/* Intervals of self_healing; 0 while one has its default: nothing waits. */
+/* Return a self_healing interval, or 0 for no wait if it has its default. */
 int64_t	policies_monitoring_ms(const struct config *config);
 int64_t	policies_learning_ms(const struct config *config);
-/* Is it less than healing_interval since drover last tried on its target? */
+/* Return true if the last attempt on the target is within healing_interval. */
 bool	policies_is_early(const struct config *config,
 	    const struct cluster_state *model, const struct row_fault *fault,
 	    int64_t now_ms);

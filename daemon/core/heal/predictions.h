@@ -1,8 +1,8 @@
 /*
- * What detectors foresee, compared with the predictions of the shared state:
- * what they foresee is made one, a limit that is reached settles it, and so
- * does the end of its time.  Does no I/O; the texts of the entries stay the
- * caller's.
+ * Reconciles the detectors' forecasts with the predictions in the shared
+ * state.  A forecast creates a prediction, which is settled when its limit is
+ * reached or its time expires.  Does no I/O.  The entries point to the
+ * caller's strings.
  */
 #ifndef DROVER_CORE_PREDICTIONS_H
 #define DROVER_CORE_PREDICTIONS_H
@@ -16,19 +16,19 @@
 #include "rules/entry.h"
 #include "rules/model.h"
 
-/* The probability of one that stands is told again when it moved so far. */
+/* A prediction is updated when its probability has changed by this much. */
 #define PREDICTIONS_MOVED_PPM	50000
 
 /*
- * A finding that stands: the entry that makes it a prediction, or brings one
- * up to date.  false: none is due.
+ * Build the entry that creates or updates the prediction for an active
+ * finding.  Returns false if none is due.
  */
 bool	predictions_make(const struct cluster_state *model, const char *node,
 	    const struct finding_standing *standing, struct entry *entry);
 /*
- * Does the limit that was reached count?  fresh: the detectors had begun a
- * short while before, so that what nobody foresaw may have been so already.
- * found_ms: cluster time at which it was found.
+ * Return true if a reached limit should be counted. fresh means that the
+ * detectors started recently, so an unpredicted limit may have been reached
+ * before they did. found_ms is the cluster time of the detection.
  */
 bool	predictions_count(const struct cluster_state *model,
 	    const struct finding_reached *reached, bool fresh,
@@ -36,20 +36,21 @@ bool	predictions_count(const struct cluster_state *model,
 void	predictions_tell(const struct finding_reached *reached,
 	    int64_t now_ms, struct entry *entry);
 /*
- * That a node is down, which it cannot say itself: the entry that settles its
- * prediction, or counts it as unforeseen.  false: it is not, or since long, or
- * was drained without a prediction.
+ * Build the entry that settles the prediction for a node that is down, or that
+ * counts the outage as unpredicted.  The node cannot report this itself.
+ * Returns false if the node is not down, went down long ago, or was drained
+ * and had no prediction.
  */
 bool	predictions_tell_down(const struct cluster_state *model,
 	    const struct row_node *node, int64_t cluster_ms,
 	    struct entry *entry);
 /*
- * Why no plan is made for a fault of that class: its predictions were wrong
- * too often.  NULL: they were not, or it is no class of predictions.
+ * Return the reason why no plan is made for a class whose predictions were
+ * wrong too often.  Returns NULL for any other class.
  */
 const char *predictions_bar(const struct config *config,
 	    const struct cluster_state *model, int64_t class);
-/* Has its time passed, and a while more? */
+/* Return true if the prediction's horizon and grace period have passed. */
 bool	predictions_is_due(const struct row_prediction *one,
 	    int64_t cluster_ms);
 

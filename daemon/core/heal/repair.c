@@ -41,7 +41,10 @@ repair_of(const struct config *config, const char *backend)
 			return entry->command[0] != '\0' ?
 			    DROVER_REPAIR_COMMAND : entry->unit[0] != '\0' ?
 			    DROVER_REPAIR_UNIT : DROVER_REPAIR_NONE;
-	/* A hook may see to the models of one that is not listed, too. */
+	/*
+	 * A hook can also manage the models of a backend that is not
+	 * configured.
+	 */
 	return repair_has_hook(config, "model.load") ||
 	    repair_has_hook(config, "model.unload") ||
 	    repair_has_hook(config, "model.pull") ? DROVER_REPAIR_NONE :

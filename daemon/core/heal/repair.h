@@ -1,4 +1,4 @@
-/* How drover starts a backend of this node again, as its row tells. */
+/* Determines how a local backend can be restarted, as published in its row. */
 #ifndef DROVER_CORE_REPAIR_H
 #define DROVER_CORE_REPAIR_H
 
@@ -9,8 +9,9 @@
 #include "config/config.h"
 
 /*
- * The effector may run as another user, and decides for itself: a hook that
- * cannot be looked for is no way, one that is there is believed.
+ * The effector may run as another user and makes its own decision.  Here, a
+ * hook that exists is assumed to work, and one that cannot be accessed is
+ * ignored.
  */
 enum drover_repair repair_of(const struct config *config,
 	    const char *backend);

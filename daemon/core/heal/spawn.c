@@ -13,7 +13,7 @@ struct spawn {
 	uv_timer_t	 limit;
 	uv_pipe_t	 input, complaints;
 	uv_write_t	 write;
-	char		*text;		/* of the input */
+	char		*text;		/* copy of the input */
 	char		 said[SPAWN_SAID_BYTES];
 	size_t		 length;
 	int		 handles;
@@ -48,7 +48,9 @@ close_all(struct spawn *spawn)
 	close_handle((uv_handle_t *)&spawn->complaints);
 }
 
-/* What it started may live on, and keep the pipe open. */
+/*
+ * Do not wait for end of file, because a child process may keep the pipe open.
+ */
 static void
 take_rest(struct spawn *spawn)
 {
@@ -113,7 +115,7 @@ on_written(uv_write_t *write, int status)
 {
 	struct spawn *spawn = write->data;
 
-	/* A program need not read it. */
+	/* The program need not read its input. */
 	(void)status;
 	close_handle((uv_handle_t *)&spawn->input);
 }

@@ -1,6 +1,6 @@
 /*
- * A program that is run once, with something to read and some variables, and
- * what becomes of it.
+ * Runs a program once, with given input and environment, and reports its
+ * result.
  */
 #ifndef DROVER_CORE_SPAWN_H
 #define DROVER_CORE_SPAWN_H
@@ -9,26 +9,29 @@
 
 #include <uv.h>
 
-/* A program that takes longer is killed, with all that it has started. */
+/* A program that runs longer is killed, together with its process group. */
 #define SPAWN_LIMIT_MS		30000
 #define SPAWN_SAID_BYTES	256
 
 struct spawn;
 
-/* It ended with that status, 128 and more by a signal; said: the first line of
-   what it complained about, "". */
+/*
+ * Called with the exit status, or with 128 plus the signal number. said is the
+ * first line of the program's standard error, or "".
+ */
 typedef void	spawn_done(void *context, int status, const char *said);
 
 /*
- * words and variables end with NULL.  input may be NULL; it is copied, and
- * SIGPIPE is to be ignored where there is one.  done may be NULL, and is called
- * once, never before this returns.  NULL: it was not started, *error is why, a
- * negative errno value.  None keeps the loop from its end.
+ * Start a program. words and variables are NULL-terminated. input may be NULL;
+ * otherwise it is copied, and the caller must ignore SIGPIPE. done may be
+ * NULL; it is called once, and never before this function returns.  If the
+ * program cannot be started, returns NULL with a negative errno in *error.  A
+ * running program does not keep the loop alive.
  */
 struct spawn *spawn_run(uv_loop_t *loop, char *const words[],
 	    char *const variables[], const char *input, spawn_done *done,
 	    void *context, int *error);
-/* Nobody wants to know any more. */
+/* Cancel the callback.  The program keeps running. */
 void	spawn_forget(struct spawn *spawn);
 
 #endif

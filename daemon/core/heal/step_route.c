@@ -17,7 +17,10 @@ pass(struct step_route *route, const char *node,
 		    (size_t)length);
 }
 
-/* Who routes by what is shown hears of it before the plan goes on. */
+/*
+ * Refresh the target's rows, so that routers see the change before the next
+ * step.
+ */
 static void
 look_at_target(struct step_route *route,
     const struct effector_message *message)
@@ -25,7 +28,7 @@ look_at_target(struct step_route *route,
 	if (message->type != EFFECTOR_RESULT ||
 	    message->code != STEP_CODE_DONE)
 		return;
-	/* A canary would load it again. */
+	/* A canary would load the model again. */
 	if (strcmp(message->op, "model.unload") == 0)
 		route->calls.changed(route->calls.context, message->target);
 	else if (strcmp(message->op, "backend.restart") == 0 ||
@@ -35,7 +38,7 @@ look_at_target(struct step_route *route,
 		route->calls.canary(route->calls.context, message->target);
 }
 
-/* The effector of this node. */
+/* Handle a message from the local effector. */
 static void
 heard(void *context, const struct effector_message *message)
 {

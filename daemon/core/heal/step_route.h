@@ -1,8 +1,8 @@
 /*
- * The way between the node that leads and the effectors of all nodes
- * (effector/message.h): to the effector of this node over its socket, to
- * others over the links of the cluster.  What is lost on it is said again by
- * who said it.
+ * Routes messages (see effector/message.h) between the leader and the
+ * effectors of all nodes.  The local effector is reached through its socket,
+ * and the others through the cluster links.  The sender repeats a lost
+ * message.
  */
 #ifndef DROVER_CORE_STEP_ROUTE_H
 #define DROVER_CORE_STEP_ROUTE_H
@@ -14,20 +14,22 @@
 #include "plan/precondition.h"
 
 struct step_route_calls {
-	/* Does this node lead? */
+	/* Return true if this node is the leader. */
 	bool	(*leads)(void *context);
-	/* What an effector says, to the healer of the node that leads. */
+	/* Pass an effector's message to the healer on the leader. */
 	void	(*heard)(void *context, const char *node,
 		    const struct effector_message *message);
-	/* A canary for a backend of this node. */
+	/* Request a canary for a local backend. */
 	void	(*canary)(void *context, const char *target);
-	/* The models of one have changed. */
+	/* Report that the models of a local backend have changed. */
 	void	(*changed)(void *context, const char *target);
 	/* Observe a backend of this node; model may be "". */
 	void	(*observe)(void *context, const char *target, const char *model,
 		    struct precondition_evidence *evidence);
-	/* To another node, NULL: to who leads, for its step_route_take().
-	   NULL: there is no other. */
+	/*
+	 * Send to step_route_take() on another node, or on the leader if node
+	 * is NULL.  May be NULL if there are no other nodes.
+	 */
 	void	(*pass)(void *context, const char *node, const void *bytes,
 		    size_t length);
 	void	*context;
@@ -36,21 +38,23 @@ struct step_route_calls {
 struct step_route {
 	struct effector_link	 link;
 	struct step_route_calls	 calls;
-	const char		*node;		/* this one */
+	const char		*node;		/* name of this node */
 };
 
 void	step_route_start(struct step_route *route, uv_loop_t *loop,
 	    const char *runtime_directory, const char *node,
 	    const struct step_route_calls *calls);
-/* The loop has to run until nothing is left in it. */
+/*
+ * Close the route.  The caller must run the loop until all handles are closed.
+ */
 void	step_route_stop(struct step_route *route);
-/* From the healer. */
+/* Send a message from the healer to the effector of a node. */
 void	step_route_send(struct step_route *route, const char *node,
 	    const struct effector_message *message);
 /*
- * What came from another node, whose name is sure.  Effectors take orders
- * from none but who leads the cluster.  -EPROTO: it is no message;
- * -EPERM.
+ * Handle a message from an authenticated node.  Returns 0, -EPROTO if the
+ * message is invalid, or -EPERM if it is a command and the sender is not the
+ * leader.
  */
 int	step_route_take(struct step_route *route, const char *from,
 	    bool leads, const void *bytes, size_t length);

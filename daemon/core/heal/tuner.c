@@ -10,15 +10,23 @@
 #include "process/log.h"
 #include "rules/fault.h"
 
-/* A window is that part of config_adaptation.interval, and has samples. */
+/*
+ * Windows per config_adaptation.interval, and the minimum samples per window.
+ */
 #define WINDOWS_AN_INTERVAL	60
 #define WINDOW_SAMPLES_MIN	5
-/* Routers show their counters so often: a window has as many of each. */
+/*
+ * Routers publish their counters at this interval.  Windows are multiples of
+ * it.
+ */
 #define SHOW_MS			1000
-/* It stays open for so many requests at each side, up to so many times. */
+/*
+ * A window is stretched, up to this factor, until both sides have enough
+ * requests.
+ */
 #define WINDOW_REQUESTS_MIN	8
 #define WINDOW_STRETCH		8
-/* For the rows to show that it serves again. */
+/* Time allowed for the rows to show that the backend is serving again. */
 #define SERVE_MS		60000
 
 struct tuner *
@@ -33,7 +41,7 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 	return tuner;
 }
 
-/* Those that nobody has wanted since the last time go. */
+/* Free the tracks that were not wanted since the last sweep. */
 static void
 sweep(struct tuner *tuner)
 {
@@ -83,7 +91,7 @@ want(struct tuner *tuner, const char *target)
 		track->wanted = true;
 }
 
-/* Those of this node that are tuned, and on the leader those of trials. */
+/* Track the tuned local backends and, on the leader, the targets of trials. */
 static void
 follow(struct tuner *tuner)
 {
@@ -153,15 +161,16 @@ open_window(struct tuner_track *track, const struct tuner_pool *pool,
 }
 
 /*
- * Takes a sample into the open window; window->seconds is above 0 where that
- * closes it.  Why windows cannot be compared any more; NULL: they can.
+ * Add a sample to the open window. window->seconds is positive if this closes
+ * the window.  Returns the reason why windows are no longer comparable, or
+ * NULL.
  */
 static const char *
 measure(const struct tuner *tuner, struct tuner_track *track,
     const struct tuner_pool *pool, int64_t now_ms, struct trial_window *window)
 {
 	const struct config *config = tuner->healer->config;
-	/* The sample that is nearest to its end. */
+	/* Close the window at the sample nearest to its end. */
 	int64_t window_ms = tuner_window_ms(config) -
 	    (int64_t)config->collect.interval_ms / 2;
 	double step_s = (double)(now_ms - tuner->looked_ms) / 1000;
@@ -265,7 +274,10 @@ look_after(const struct tuner *tuner, struct tuner_track *track,
 	} else if (why != NULL) {
 		give_up(track, PLAN_VERDICT_UNKNOWN, why);
 	} else if (window.seconds > 0 && !track->warm) {
-		/* Its caches are empty, and the routers begin gently. */
+		/*
+		 * Skip the first window: caches are cold and the routers are
+		 * ramping up.
+		 */
 		track->warm = true;
 	} else if (window.seconds > 0) {
 		trial_add(&track->after, &window);
@@ -299,7 +311,7 @@ look_at(const struct tuner *tuner, struct tuner_track *track, int64_t now_ms)
 		look_after(tuner, track, plan, now_ms);
 }
 
-/* Of those that have ended since the last look. */
+/* Emit events for the trials that have ended since the last check. */
 static void
 tell_ends(struct tuner *tuner)
 {

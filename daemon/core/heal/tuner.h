@@ -1,9 +1,9 @@
 /*
- * Tuning, drover-tuning(7).  The node of a backend knows its knobs, and finds
- * tune.trial where a value is worth a trial.  The leader measures the backend
- * beside its peers from then on, has a plan made when it knows how it does, and
- * gives the verdict.  Only the windows are kept here: a leader that has none of
- * before the change has it undone.
+ * Tuning; see drover-tuning(7).  The node of a backend knows its knobs, and
+ * raises tune.trial when another value is worth trying.  The leader then
+ * measures the backend against its peers, allows a plan once it has a
+ * baseline, and gives the verdict.  The measurement windows exist only in
+ * memory, so a leader that has no baseline undoes the change.
  */
 #ifndef DROVER_CORE_TUNER_H
 #define DROVER_CORE_TUNER_H
@@ -20,27 +20,33 @@
 struct healer;
 struct tuner;
 
-/* Beside the rows of the healer; they stay the caller's. */
+/* Tables needed in addition to the healer's rows.  The caller keeps them. */
 struct tuner_tables {
 	const struct table_image	*routes, *queues;
 	const struct table_image	*faults, *plans, *holds;
 };
 
-/* NULL: no memory; all calls but tuner_settle() take that. */
+/*
+ * Create a tuner.  Returns NULL if out of memory; all other functions except
+ * tuner_settle() accept that.
+ */
 struct tuner *tuner_new(const struct healer *healer,
 	    const struct tuner_tables *tables, const struct event_sink *sink);
 void	tuner_free(struct tuner *tuner);
 
-/* Once for each sample that faults have had, among which it finds its own. */
+/* Call once after each sample of faults.  The tuner adds its findings there. */
 void	tuner_look(struct tuner *tuner, struct faults *faults);
-/* Gives the routes of this node, just named, the knobs of the routers. */
+/* Write the router's knob values into this node's newly built route rows. */
 void	tuner_routing(const struct tuner *tuner, struct table_image *routes);
-/* Is it known how that backend does, so that a trial can begin? */
+/* Return true if the backend has a baseline, so that a trial can start. */
 bool	tuner_is_ready(const struct tuner *tuner, const char *target);
-/* Of a trial that has acted; PLAN_VERDICT_NONE: not yet. */
+/*
+ * Return the verdict on a trial that has acted, or PLAN_VERDICT_NONE if
+ * pending.
+ */
 enum plan_verdict tuner_verdict(const struct tuner *tuner,
 	    const struct row_plan *plan, char why[257]);
-/* The step backend.settle, as carry_out of struct healer_calls. */
+/* Run the step backend.settle; see carry_out in struct healer_calls. */
 int	tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	    char text[257]);
 

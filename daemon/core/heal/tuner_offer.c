@@ -1,4 +1,6 @@
-/* The knobs of the backends of this node, and which trials they are worth. */
+/*
+ * Reads the knobs of the local backends, and decides which trials to propose.
+ */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +14,16 @@
 #include "plan/tuning.h"
 #include "rules/fault.h"
 
-/* With traffic, before anything is said. */
+/* Windows with traffic that are required before a trial is proposed. */
 #define WINDOWS_MIN	2
-/* For the peers of who had the last trial to have their turn. */
+/*
+ * Extra windows that the backend of the last trial waits, so its peers get a
+ * turn.
+ */
 #define YIELD_WINDOWS	4
-/* Then the load may be another, and a value is tried again. */
+/*
+ * After this long the load may have changed, so a failed value is tried again.
+ */
 #define IN_VAIN_MS	INT64_C(86400000)
 #define PAST_MAX	256
 
@@ -27,7 +34,7 @@ is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
 	return tuner_copy(tuner, target, track->model) != NULL;
 }
 
-/* One in the pool at a time, the older first. */
+/* A pool runs one trial at a time, the oldest first. */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
 {
@@ -44,7 +51,7 @@ has_turn(const struct tuner *tuner, const struct tuner_track *track)
 	return true;
 }
 
-/* Does that plan, which has ended, make it too early for another? */
+/* Return true if this plan ended too recently for another trial. */
 static bool
 is_recent(const struct config *config, const struct row_plan *plan, bool own,
     int64_t ago_ms)
@@ -58,7 +65,7 @@ is_recent(const struct config *config, const struct row_plan *plan, bool own,
 	return plan->start_ms != 0 && ago_ms < interval_ms;
 }
 
-/* One that was broken off says nothing of its value. */
+/* An aborted trial says nothing about its value. */
 static bool
 was_in_vain(const struct row_plan *plan)
 {
@@ -68,7 +75,9 @@ was_in_vain(const struct row_plan *plan)
 	    plan->verdict != PLAN_VERDICT_UNKNOWN);
 }
 
-/* The trials of the pool, the newest first; -1: the last is too recent. */
+/*
+ * List the pool's past trials, newest first.  Returns -1 if one is too recent.
+ */
 static int
 read_past(const struct tuner *tuner, const struct tuner_track *track,
     struct tuning_past past[PAST_MAX])
@@ -116,7 +125,7 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 	tuned_read(tuned, directory, entry);
 }
 
-/* A value that is only tried ends with its plan, whatever the file says. */
+/* A trial value applies only during its plan, regardless of the file. */
 static void
 read_routing(const struct tuner *tuner,
     const struct config_backend_entry *entry, struct knob_values *values)
@@ -128,7 +137,10 @@ read_routing(const struct tuner *tuner,
 	target_of_backend(target, tuner->healer->node, entry->name);
 	track = tuner_track(tuner, target);
 	read_tuned(tuner, entry, &tuned);
-	/* Before its step has written the file, that is of another trial. */
+	/*
+	 * Until its step has written the file, the file describes an earlier
+	 * trial.
+	 */
 	if (track != NULL && track->tried.value[0] != '\0' &&
 	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
 		*values = tuned.runs;
@@ -192,13 +204,13 @@ read_knobs(const struct tuner *tuner,
 	tell_value(asked->values.of[KNOB_SLOTS], row->slots_total);
 	tell_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
 	tell_value(asked->values.of[KNOB_LIMIT], row->slots_total);
-	/* A llama-server that is not told takes a thread for each core. */
+	/* By default, llama-server uses one thread per core. */
 	tell_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
 	tell_value(asked->values.of[KNOB_THREADS], (double)asked->processors);
 	tell_value(asked->values.of[KNOB_CONTEXT], copy->context);
 }
 
-/* Would G1 let it be taken out of service? */
+/* Return true if guard G1 would allow taking the target out of service. */
 static bool
 can_be_spared(const struct tuner *tuner, const char *target)
 {
@@ -209,7 +221,10 @@ can_be_spared(const struct tuner *tuner, const char *target)
 	return weight.room_milli >= 1000;
 }
 
-/* False: nothing is worth a trial there now. */
+/*
+ * Build the finding for the next trial.  Returns false if none is worthwhile
+ * now.
+ */
 static bool
 find(const struct tuner *tuner, const struct config_backend_entry *entry,
     const char *target, struct finding_standing *standing)
@@ -254,7 +269,10 @@ find(const struct tuner *tuner, const struct config_backend_entry *entry,
 	return true;
 }
 
-/* Of that target one stands, or none; one that is the same stays as it is. */
+/*
+ * Replace or remove the target's tune.trial finding.  An identical one is
+ * kept.
+ */
 static void
 stand(struct findings *findings, const char *target,
     const struct finding_standing *new)

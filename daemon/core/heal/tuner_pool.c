@@ -1,4 +1,4 @@
-/* What the rows say of a backend and its peers. */
+/* Reads the state of a backend and its peers from the published rows. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,10 +10,10 @@
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
-/* For all routers to see a quarantine, beside the samples that it takes. */
+/* Time for all routers to see a quarantine, in addition to two samples. */
 #define SETTLE_MS	2000
 
-/* NULL: the slot is free. */
+/* Returns NULL if the slot is free. */
 static const struct drover_route_row *
 route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
 {
@@ -64,7 +64,7 @@ tuner_model(const struct tuner *tuner, const char *target,
 	}
 }
 
-/* That requests wait is a reason to tune, and none against it. */
+/* Saturation is a reason to tune, so it does not count as a fault here. */
 static bool
 has_fault(const struct cluster_state *shared,
     const struct service_backend *backend)
@@ -86,7 +86,7 @@ has_fault(const struct cluster_state *shared,
 	return false;
 }
 
-/* While a plan acts there, such a fault stays suspected. */
+/* Include suspected faults, because they stay suspected while a plan acts. */
 static bool
 is_broken(const struct cluster_state *shared,
     const struct service_backend *backend)
@@ -139,7 +139,9 @@ frozen_by(const struct tuner *tuner, const struct tuner_track *track,
 	    "another plan acts on the pool" : NULL;
 }
 
-/* A trial takes the place of a plan that disrupts, and is worth less. */
+/*
+ * A trial uses the disruption budget, and must yield to more important plans.
+ */
 static bool
 is_in_the_way(const struct cluster_state *shared)
 {
@@ -237,7 +239,7 @@ tuner_pool(const struct tuner *tuner, const struct tuner_track *track)
 	return pool;
 }
 
-/* As the routers know, or the server itself. */
+/* Return the requests in flight, as counted by the routers or by the server. */
 static double
 in_flight_at(const struct tuner *tuner, const struct service_backend *backend)
 {
@@ -279,6 +281,6 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	if (waited_ms < step->timeout_ms)
 		return -1;
 	snprintf(text, 257, "requests are still in flight");
-	/* A value that does harm cannot stay for them. */
+	/* A harmful value must be undone even if requests are still running. */
 	return step->undo_of > 0 ? STEP_CODE_DONE : STEP_CODE_REFUSED;
 }

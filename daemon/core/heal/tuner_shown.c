@@ -1,4 +1,4 @@
-/* What the tuner asks of the shared state, on a node that is only shown it. */
+/* Rebuilds the shared state that the tuner needs from the published rows. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +40,10 @@ put_fault(struct cluster_state *state, const void *shown)
 	return row->ended != 0 ? 0 : put(state, ROW_TABLE_FAULT, &fault);
 }
 
-/* Of other plans it is enough that they have curbed a backend. */
+/*
+ * Only trials are copied.  Other plans matter only through the limits they
+ * set.
+ */
 static int
 put_plan(struct cluster_state *state, const void *shown)
 {

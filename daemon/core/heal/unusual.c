@@ -13,11 +13,14 @@
 #include "rules/target.h"
 #include "store/usual_file.h"
 
-/* Without a verdict for so long, as of a backend that is gone, it is over. */
+/*
+ * An alarm ends after this long without a verdict, as when its backend is
+ * gone.
+ */
 #define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
-/* That it is unusual is sure; whether that is bad, nobody knows. */
+/* The anomaly is certain, but whether it is harmful is not. */
 #define CONFIDENCE_PPM	500000
-/* A metric that makes up less of the score is not named. */
+/* Metrics that contribute less than this share of the score are not named. */
 #define NAMED_SHARE	0.1
 
 static void
@@ -34,7 +37,7 @@ save(const struct unusual *unusual)
 	free(bytes);
 }
 
-/* False: it knows no more than this node. */
+/* Returns false if the data is no better than this node's baselines. */
 static bool
 take(struct unusual *unusual, const void *bytes, size_t length,
     const char *from)
@@ -117,7 +120,7 @@ unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
 	unusual->sink = *sink;
 	(void)usual_file_begin(state_directory);
 	(void)take_file(unusual, USUAL_FILE_KEPT, "its file");
-	/* It may have come after the core before had ended. */
+	/* The learner may have finished after the previous core exited. */
 	take_learned(unusual);
 	if (unusual->baselines.count == 0)
 		learn(unusual, loop);
@@ -126,7 +129,9 @@ unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
 void
 unusual_stop(struct unusual *unusual)
 {
-	/* What is there now would keep the next core from learning. */
+	/*
+	 * Saving incomplete baselines would keep the next core from learning.
+	 */
 	if (unusual->learner != NULL)
 		spawn_forget(unusual->learner);
 	else if (unusual->baselines.count > 0)
@@ -153,7 +158,10 @@ tell(struct unusual *unusual, struct unusual_alarm *alarm,
 		*alarm = unusual->alarms[--unusual->alarm_count];
 }
 
-/* "load1 14.2 (usual 0.3), major_faults 210/s (usual 0)" */
+/*
+ * Format the causes, as in "load1 14.2 (usual 0.3), major_faults 210/s (usual
+ * 0)".
+ */
 static void
 describe(char *text, size_t size, const char *backend,
     const struct usual_verdict *verdict)
@@ -181,7 +189,7 @@ describe(char *text, size_t size, const char *backend,
 	}
 }
 
-/* The finding is of the worst minute so far. */
+/* Update the alarm.  Its finding describes the worst minute so far. */
 static void
 judge(struct unusual *unusual, const char *backend,
     const struct usual_verdict *verdict, int64_t now_ms)

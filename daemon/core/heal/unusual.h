@@ -1,9 +1,10 @@
 /*
- * The baselines of this node and its backends (detect/baselines.h): fed with
- * each sample, they find the faults unusual and backend.unusual.  They are kept
- * in the state directory, and by the members for a machine that takes the place
- * of this one (core/cluster/usual.c).  Where there are none, as after an update
- * from a version without them, they are learned from the series.
+ * Anomaly detection.  The baselines of this node and its backends (see
+ * detect/baselines.h) are fed with each sample, and raise the faults unusual
+ * and backend.unusual.  They are saved in the state directory, and the members
+ * keep a copy for a replacement machine; see core/cluster/usual.c.  If there
+ * are none, as after an upgrade from a version without them, they are learned
+ * from the recorded time series.
  */
 #ifndef DROVER_CORE_UNUSUAL_H
 #define DROVER_CORE_UNUSUAL_H
@@ -25,30 +26,34 @@
 struct unusual_alarm {
 	char		backend[BASELINE_NAME_BYTES];
 	struct finding	finding;
-	int64_t		judged_ms;	/* last */
+	int64_t		judged_ms;	/* time of the last verdict */
 };
 
-/* Zero it before its first use.  Times are of CLOCK_BOOTTIME. */
+/* Must be zeroed before first use.  Times are from CLOCK_BOOTTIME. */
 struct unusual {
 	const char		*node, *state_directory;
 	struct finding_sink	 sink;
 	struct baselines	 baselines;
-	struct unusual_alarm	 alarms[BASELINES_MAX];	/* that stand */
+	struct unusual_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
 	size_t			 alarm_count;
-	struct spawn		*learner;	/* NULL: none runs */
-	int64_t			 save_ms;	/* next; 0: not set yet */
-	int64_t			 share_ms;	/* next */
+	struct spawn		*learner;	/* NULL if not running */
+	int64_t			 save_ms;	/* next save; 0 if not
+						   scheduled */
+	int64_t			 share_ms;	/* next copy to the members */
 };
 
-/* The texts stay the caller's. */
+/* Load or learn the baselines.  The strings must remain valid. */
 void	unusual_start(struct unusual *unusual, uv_loop_t *loop,
 	    const char *node, const char *state_directory,
 	    const struct finding_sink *sink);
-/* Saves them. */
+/* Save and free the baselines. */
 void	unusual_stop(struct unusual *unusual);
 void	unusual_sample(struct unusual *unusual, const struct sample *sample,
 	    const struct backend_status *backends, size_t count);
-/* What was saved elsewhere, where it knows more; from: for the log. */
+/*
+ * Adopt saved baselines if they are better than ours. from is used in log
+ * lines.
+ */
 void	unusual_take(struct unusual *unusual, const void *bytes, size_t length,
 	    const char *from);
 

@@ -1,6 +1,6 @@
 /*
- * What a program that tells people has in its environment: drover-plans(7) and
- * drover-notify(7) list the variables.  As spawn_run() wants them.
+ * Builds the environment of a notification program for spawn_run().
+ * drover-plans(7) and drover-notify(7) list the variables.
  */
 #ifndef DROVER_CORE_VARIABLES_H
 #define DROVER_CORE_VARIABLES_H
@@ -11,9 +11,9 @@
 #define VARIABLES_MAX	24
 #define VARIABLE_BYTES	640
 
-/* What is told. */
+/* The subject of the notification. */
 struct variables_subject {
-	const char	*what;		/* "fault", "plan" */
+	const char	*what;		/* "fault" or "plan" */
 	int64_t		 id;
 	const char	*state;
 	const char	*node;
@@ -22,17 +22,17 @@ struct variables_subject {
 	const char	*text;
 };
 
-/* It points into itself: not to be copied. */
+/* This structure points into itself and must not be copied. */
 struct variables {
-	char	*list[VARIABLES_MAX + 1];	/* NULL at the end */
+	char	*list[VARIABLES_MAX + 1];	/* NULL-terminated */
 	size_t	 count;
 	char	 texts[VARIABLES_MAX][VARIABLE_BYTES];
 };
 
-/* With a path and a language, which every program needs. */
+/* Set the variables for a subject, along with PATH and LANG. */
 void	variables_make(struct variables *variables,
 	    const struct variables_subject *subject);
-/* One more; what is too long is cut. */
+/* Add a variable.  A value that is too long is truncated. */
 void	variables_add(struct variables *variables, const char *name,
 	    const char *value);
 

@@ -10,7 +10,9 @@
 
 #define MAJOR	3
 
-/* Opened since the plan began, on the same node, and not by it. */
+/*
+ * Find another major fault that has opened on the node since the plan started.
+ */
 static const struct row_fault *
 new_fault(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -41,7 +43,7 @@ limit_of(const struct row_plan *plan)
 	    strategy->duration_ms);
 }
 
-/* Since when it has had time to show that it works. */
+/* Return the start of the time limit, which is deferred while a model loads. */
 static int64_t
 since_ms(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
@@ -128,8 +130,8 @@ clients_are_served(struct verify *verify)
 }
 
 /*
- * For so long that what was seen before it acted is no longer meant, and that
- * a unit which starts it again has had time to.
+ * Return true if the backend responded and has since been down for long enough
+ * to rule out stale samples and a restart by its service unit.
  */
 static bool
 has_ended(struct verify *verify, const struct row_plan *plan,

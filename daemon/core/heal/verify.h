@@ -1,19 +1,19 @@
 /*
- * Whether a plan that has acted helped: what was wrong is gone, and stays
- * gone for a while; the backend answers, and a canary generates where one
- * can be sent.  Does no I/O: times and facts come in, a verdict goes out.
+ * Decides whether a plan that has acted has helped.  The fault must clear and
+ * stay clear for a while, the backend must respond, and a canary must succeed
+ * if one can be sent.  Does no I/O.
  *
- * What only sets apart, or has another node serve, is not expected to mend:
- * that it does no harm for a while is enough.
+ * A plan that only isolates its target or fails over to another node is not
+ * expected to repair anything; it only has to do no harm for a while.
  *
- * No plan has helped while the requests of clients keep failing.
+ * No plan has helped while client requests keep failing.
  *
- * A backend that answered after the plan had acted, and has ended since, will
- * not come back by it: that is no help, before its time is over.
+ * If a backend responded after the plan acted and has since exited, the plan
+ * is judged ineffective without waiting for the time limit.
  *
- * It made things worse when another fault that is major opened on the same
- * node since it began.  A cause that clears because nobody looks any more
- * is no help: what was not looked at does not count as time.
+ * A plan has made things worse if another major fault has opened on the same
+ * node since it started.  A fault that clears only because monitoring stopped
+ * is no success, so unmonitored time does not count.
  */
 #ifndef DROVER_CORE_VERIFY_H
 #define DROVER_CORE_VERIFY_H
@@ -25,12 +25,14 @@
 #include "rules/model.h"
 #include "rules/plan.h"
 
-/* It must hold for so long. */
+/* How long the target must stay healthy. */
 #define VERIFY_DWELL_MS		policy_time(5000)
-/* No help after so long, and as long again as the strategy takes. */
+/* The time limit for a verdict, in addition to the strategy's own duration. */
 #define VERIFY_LIMIT_MS		60000
 #define VERIFY_WATCH_MS		policy_time(15000)
-/* While a server says that it reads its model it is let do so. */
+/*
+ * The longest that the limit is extended while a server is loading its model.
+ */
 #define VERIFY_LOAD_MS		1800000
 
 /* Clients suffer if more than this share of their requests fails. */
@@ -50,31 +52,34 @@ struct verify {
 	struct verify_clients window;	/* since good_ms */
 	struct verify_clients total;	/* since the plan acted */
 	bool	failing;	/* and no window has shown a recovery since */
-	int64_t	plan;		/* that is watched; 0: none */
-	int64_t	good_ms;	/* since when it holds; -1: it does not */
-	int64_t	gone_ms;	/* since when it has ended; -1: it has not */
-	bool	answered;	/* after it acted */
+	int64_t	plan;		/* the plan being verified; 0 if none */
+	int64_t	good_ms;	/* healthy since then; -1 if not healthy */
+	int64_t	gone_ms;	/* exited since then; -1 if running */
+	bool	answered;	/* has responded since the plan acted */
 	int64_t	looked_ms;
-	int64_t	loads_ms;	/* cluster time when it last read a model */
+	int64_t	loads_ms;	/* cluster time when last seen loading */
 };
 
-/* What is seen just now. */
+/* The current observations. */
 struct verify_facts {
 	struct verify_clients clients;
 	int64_t	now_ms;		/* CLOCK_BOOTTIME */
 	int64_t	cluster_ms;
-	int64_t	gap_ms;		/* further apart nothing lasts */
-	int64_t	watch_ms;	/* after it acted; only "worse" is sooner */
-	bool	stands;		/* the finding */
-	bool	answers;	/* the target, or it is no backend */
-	bool	gone;		/* it is a backend, and nothing listens there */
-	bool	proven;		/* it answered before the last step ended */
-	bool	loads;		/* it does, and says that it reads a model */
-	bool	canaries;	/* good ones since it acted, or none is sent */
-	bool	told;		/* and the router has seen one, or a token */
+	int64_t	gap_ms;		/* a longer gap restarts the verification */
+	int64_t	watch_ms;	/* minimum wait for any verdict but "worse" */
+	bool	stands;		/* the finding is still active */
+	bool	answers;	/* the target responds, or is not a backend */
+	bool	gone;		/* nothing listens at the backend's address */
+	bool	proven;		/* it responded before the last step ended */
+	bool	loads;		/* it reports that it is loading a model */
+	bool	canaries;	/* it is known to generate, or probes are off */
+	bool	told;		/* a canary or a token has shown that */
 };
 
-/* PLAN_VERDICT_NONE: not yet.  why is one line for people. */
+/*
+ * Return the verdict with a one-line reason in why, or PLAN_VERDICT_NONE if it
+ * is too early to tell.
+ */
 enum plan_verdict verify_look(struct verify *verify,
 	    const struct cluster_state *model, const struct row_plan *plan,
 	    const struct verify_facts *facts, char why[257]);

@@ -49,7 +49,7 @@ watch_finding_find(const struct watch_finding *findings, size_t count,
 	return NULL;
 }
 
-/* Where it is, or would be. */
+/* Return the index of the node, or the index at which to insert it. */
 static size_t
 place_of(const struct watch *watch, const char *node)
 {
@@ -96,7 +96,7 @@ add(struct watch *watch, const char *node)
 	return one;
 }
 
-/* Nothing has changed since what is here. */
+/* Handle a report which says that nothing has changed. */
 static int
 take_sign(struct watched_node *one, const struct findings *findings,
     int64_t now_ms)
@@ -112,7 +112,7 @@ static void
 take_whole(struct watched_node *one, const struct findings *findings,
     int64_t now_ms)
 {
-	/* Other detectors, which know nothing of what these have found. */
+	/* The detectors have restarted and know nothing of earlier findings. */
 	if (one->findings.run != findings->run) {
 		one->met_ms = -1;
 		one->told = 0;

@@ -1,4 +1,4 @@
-/* What nodes have found, compared with the shared state. */
+/* Compares the nodes' findings with the shared state. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,12 +15,12 @@
 #include "rules/kind.h"
 #include "rules/plan_work.h"
 
-/* Voters that know less cannot decide on what is found. */
+/* The lowest feature level at which voters can process findings. */
 #define FINDINGS_LEVEL	6
-/* More than one has seen it. */
+/* These findings are confirmed by more than one node. */
 #define FOUND_HERE_PPM	990000
 
-/* One look at all of it. */
+/* The context of one comparison. */
 struct watch_look {
 	struct watch		*watch;
 	const struct cluster_state	*model;
@@ -55,7 +55,7 @@ is_disproved(const struct watch *watch, const struct watched_node *one,
 	    watch->calls.disproves(watch->calls.context, fault);
 }
 
-/* It is no more than what an operator has called a false alarm there. */
+/* Return true if the finding is within a threshold set for a false alarm. */
 static bool
 is_barred(const struct cluster_state *model,
     const struct finding_standing *standing, int64_t now_ms)
@@ -79,7 +79,7 @@ is_found(const struct watched_node *one, const struct cluster_state *model,
 	return standing != NULL && !is_barred(model, standing, now_ms);
 }
 
-/* What the leader finds itself, of other nodes. */
+/* Return true for the classes that the leader detects itself. */
 static bool
 is_found_here(int64_t class)
 {
@@ -87,7 +87,7 @@ is_found_here(int64_t class)
 	    watch_is_about_replicas(class);
 }
 
-/* Not of a node that was removed. */
+/* Return true if the leader detects this fault.  Removed nodes have none. */
 static bool
 stands_here(const struct watch *watch, const struct cluster_state *model,
     int64_t class, const char *target, const char *device)
@@ -134,7 +134,7 @@ watch_is_gone(const struct watch *watch, const struct cluster_state *model,
 	    watch_node_is_down(model, fault->node) ||
 	    is_found(one, model, fault, now_ms))
 		return false;
-	/* Detectors that find it below its bar need no more time. */
+	/* A finding below its false-alarm threshold needs no grace period. */
 	return would_be_found(one, fault, now_ms) ||
 	    is_disproved(watch, one, fault) || findings_find(
 	    &one->findings, fault->class, fault->target, fault->device) != NULL;
@@ -166,7 +166,10 @@ watch_looked_ms(const struct watch *watch, int64_t class, const char *node,
 	return one == NULL ? -1 : one->taken_ms;
 }
 
-/* As who found it: so it is the same whoever leads. */
+/*
+ * Propose as the node that found it, so that the caller is the same on any
+ * leader.
+ */
 static void
 begin_entry(struct watch_look *look, const char *node, const char *finder)
 {
@@ -179,7 +182,10 @@ begin_entry(struct watch_look *look, const char *node, const char *finder)
 		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 }
 
-/* One that does not would refuse what the others take. */
+/*
+ * A voter that does not know the class would reject an entry that others
+ * accept.
+ */
 static bool
 all_voters_know(const struct watch_look *look, enum fault_class class)
 {
@@ -188,9 +194,9 @@ all_voters_know(const struct watch_look *look, enum fault_class class)
 }
 
 /*
- * Why a person was called stands there until the fault is gone; before that,
- * or where nothing was said, what the effector refused: a person can put that
- * right.
+ * Build the fault's text.  The reason for an escalation is kept until the
+ * fault ends.  If there is no such reason, append what the effector refused,
+ * which an operator may be able to correct.
  */
 static const char *
 text_of(const struct watch_look *look, const struct finding_standing *standing)
@@ -211,7 +217,7 @@ text_of(const struct watch_look *look, const struct finding_standing *standing)
 	return look->watch->text;
 }
 
-/* Was something refused since it was told last? */
+/* Return true if the effector has refused something since the text was set. */
 static bool
 lacks_refusal(const struct watch_look *look,
     const struct finding_standing *standing, const struct row_fault *fault)
@@ -222,7 +228,7 @@ lacks_refusal(const struct watch_look *look,
 	    escalation_why(text_of(look, standing))[0] != '\0';
 }
 
-/* Does the shared state lack something of what was found? */
+/* Return true if the shared state does not yet reflect the finding. */
 static bool
 is_news(const struct watch_look *look, const struct finding_standing *standing)
 {
@@ -323,7 +329,7 @@ describe(struct watch_look *look, enum fault_class class,
 	}
 }
 
-/* The kind of fault that the node has; FAULT_NONE: none. */
+/* Return the class of the node's fault, or FAULT_NONE. */
 static enum fault_class
 class_of(const struct watch_look *look, const struct row_node *row)
 {
@@ -336,7 +342,7 @@ class_of(const struct watch_look *look, const struct row_node *row)
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
 }
 
-/* What no node can say of itself. */
+/* Check for faults that a node cannot report about itself. */
 static bool
 next_found_here(struct watch_look *look)
 {
@@ -380,7 +386,9 @@ next_of_replicas(struct watch_look *look, enum fault_class class)
 	return false;
 }
 
-/* The nodes in turn: one that finds much does not keep others waiting. */
+/*
+ * Take the nodes in turn, so that one with many findings cannot starve others.
+ */
 static bool
 next_news(struct watch_look *look)
 {
@@ -403,7 +411,9 @@ next_news(struct watch_look *look)
 	return false;
 }
 
-/* Detectors wait themselves before they say that it is gone. */
+/*
+ * A returning node must stay up for a while.  Detectors apply their own delay.
+ */
 static bool
 has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
 {
@@ -414,7 +424,10 @@ has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
 	    look->cluster_ms - row->state_ms >= policy_time(kind->clear_ms);
 }
 
-/* The kind of the entry that ends it a step further; 0: none is due. */
+/*
+ * Return the kind of entry that clears or closes the fault, or 0 if none is
+ * due.
+ */
 static enum entry_kind
 ending(const struct watch_look *look, const struct row_fault *fault)
 {
@@ -460,7 +473,10 @@ next_ending(struct watch_look *look)
 	return false;
 }
 
-/* Told before, perhaps by another leader; or not worth it. */
+/*
+ * Return true if the limit is already recorded, by any leader, or does not
+ * count.
+ */
 static bool
 is_settled(struct watch_look *look, const struct watched_node *one,
     const struct finding_reached *reached)
@@ -504,7 +520,7 @@ next_reached(struct watch_look *look)
 	return false;
 }
 
-/* Had its detectors had their time when it was last heard? */
+/* Return true if its detectors were past their grace period when last heard. */
 static bool
 could_foresee(const struct watched_node *one)
 {
@@ -542,7 +558,10 @@ next_fallen(struct watch_look *look)
 	return false;
 }
 
-/* Is it known whether somebody looked?  Then *looked says so. */
+/*
+ * Return true if it is known whether the target was monitored; *looked says
+ * which.
+ */
 static bool
 is_known(const struct watch_look *look, const struct row_prediction *one,
     bool *looked)
@@ -561,7 +580,9 @@ is_known(const struct watch_look *look, const struct row_prediction *one,
 	return look->now_ms - since_ms >= WATCH_GRACE_MS;
 }
 
-/* What was reached meanwhile was told before. */
+/*
+ * Expire predictions.  Any limit reached in the meantime is already recorded.
+ */
 static bool
 next_due(struct watch_look *look)
 {
@@ -601,7 +622,7 @@ begin(struct watch_look *look)
 			watch->nodes[i].met_ms = look->cluster_ms;
 }
 
-/* What ends something first: it makes room for what is new. */
+/* Entries that end something come first, to free space for new ones. */
 bool
 watch_next(struct watch *watch, const struct cluster_state *model,
     int64_t cluster_ms, int64_t now_ms, struct entry *entry)
@@ -621,7 +642,7 @@ watch_told(struct watch *watch, const struct rules_result *result)
 {
 	struct watched_node *one = watch_find(watch, watch->asked);
 
-	/* Not decided: it is asked for again. */
+	/* The outcome is unknown, so the entry will be proposed again. */
 	if (result->reply >= 5000)
 		return;
 	if (watch->is_placed && !reply_is_done(result->reply))

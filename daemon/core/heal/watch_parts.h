@@ -1,6 +1,6 @@
 /*
- * What the parts of the watch share: watch.c keeps what nodes report,
- * watch_next.c holds it against the shared state.
+ * Declarations shared within the watch. watch.c stores the nodes' reports, and
+ * watch_next.c compares them with the shared state.
  */
 #ifndef DROVER_CORE_WATCH_PARTS_H
 #define DROVER_CORE_WATCH_PARTS_H
@@ -12,44 +12,50 @@
 struct watched_node {
 	char		node[65];
 	struct findings	findings;
-	int64_t		taken_ms;	/* of the last report */
-	/* Cluster time when these detectors were first heard of by a leader;
-	   -1: not yet. */
+	int64_t		taken_ms;	/* time of the last report */
+	/*
+	 * Cluster time at which this node, as leader, first saw this detector
+	 * run; -1 if it has not yet.
+	 */
 	int64_t		met_ms;
-	int64_t		told;		/* number of the last limit told */
-	int64_t		down_ms;	/* cluster time of the last fall told */
-	int64_t		paused_ms;	/* nothing new before then */
+	int64_t		told;		/* number of the last recorded limit */
+	int64_t		down_ms;	/* cluster time of the last recorded
+					   outage */
+	int64_t		paused_ms;	/* propose nothing new before this */
 };
 
 struct watch {
 	const char		*node;
 	struct watch_calls	 calls;
-	struct watched_node	*nodes;		/* by name */
+	struct watched_node	*nodes;		/* sorted by name */
 	size_t			 count;
 	size_t			 room;
-	size_t			 turn;		/* who is looked at first */
-	int64_t			 begun_ms;	/* first look as a leader; -1 */
-	int64_t			 paused_ms;	/* no placement before then */
-	/* Of the entry made last. */
-	char			 asked[65];	/* the node that it is about */
+	size_t			 turn;		/* node to check first */
+	int64_t			 begun_ms;	/* first check as leader, or
+						   -1 */
+	int64_t			 paused_ms;	/* no placement before this */
+	/* Details of the last entry built. */
+	char			 asked[65];	/* the node that it concerns */
 	char			 caller[ENTRY_NAME_MAX + 1];
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[ESCALATION_TEXT_BYTES];
-	int64_t			 number;	/* of the limit told; 0: none */
-	int64_t			 down_ms;	/* of the fall told; 0: none */
+	int64_t			 number;	/* number of its limit, or 0 */
+	int64_t			 down_ms;	/* time of its outage, or 0 */
 	bool			 is_news;
 	bool			 is_placed;
-	struct finding_standing	 found;		/* here, of a node */
-	/* Of proposing. */
+	struct finding_standing	 found;		/* the leader's own finding */
+	/* Proposal state. */
 	uint64_t		 proposals;
-	int64_t			 now_ms;	/* of the last sample */
-	unsigned int		 burst;		/* entries since then */
-	bool			 busy;		/* one is on its way */
+	int64_t			 now_ms;	/* time of the last sample */
+	unsigned int		 burst;		/* entries since that sample */
+	bool			 busy;		/* a proposal is outstanding */
 };
 
-/* NULL: it has not reported yet. */
+/* Return the node's entry, or NULL if it has not reported yet. */
 struct watched_node *watch_find(const struct watch *watch, const char *node);
-/* Does it report, so that what it does not find is not there? */
+/*
+ * Return true if the node is reporting, so that the lack of a finding counts.
+ */
 bool	watch_reports(const struct watched_node *one, int64_t now_ms);
 /* Check whether the leader finds this class by examining all replicas. */
 bool	watch_is_about_replicas(int64_t class);
