@@ -5,7 +5,7 @@
 #define RETRY_MS	1000
 
 static void
-heard_one(void *context, const struct effector_message *message)
+deliver_message(void *context, const struct effector_message *message)
 {
 	struct effector_link *link = context;
 
@@ -13,17 +13,17 @@ heard_one(void *context, const struct effector_message *message)
 }
 
 static bool
-heard(void *context, const char *bytes, size_t length)
+handle_input(void *context, const char *bytes, size_t length)
 {
 	struct effector_link *link = context;
 
-	return effector_lines_add(&link->lines, bytes, length, heard_one,
+	return effector_lines_add(&link->lines, bytes, length, deliver_message,
 	    link) == 0;
 }
 
 /* Discard a partial line, so that it does not corrupt the next connection. */
 static void
-down(void *context)
+handle_disconnect(void *context)
 {
 	struct effector_link *link = context;
 
@@ -31,8 +31,8 @@ down(void *context)
 }
 
 static const struct pipe_link_calls calls = {
-	.heard = heard,
-	.down = down,
+	.heard = handle_input,
+	.down = handle_disconnect,
 };
 
 void

@@ -18,7 +18,7 @@
 
 /* Fill in the fault's cause and the plan that handles it. */
 static void
-relate(struct drover_fault_row *row, const struct cluster_state *model,
+fill_relations(struct drover_fault_row *row, const struct cluster_state *model,
     const struct row_fault *fault)
 {
 	const struct row_fault *cause = correlate_cause(model, fault);
@@ -32,7 +32,7 @@ relate(struct drover_fault_row *row, const struct cluster_state *model,
 
 /* Fill in the impact and priority.  Only open faults have them. */
 static void
-weigh(struct drover_fault_row *row, const struct healer *healer,
+fill_weight(struct drover_fault_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *fault)
 {
 	struct healer_weight weight;
@@ -50,7 +50,7 @@ weigh(struct drover_fault_row *row, const struct healer *healer,
 }
 
 static int
-name_fault(struct table_image *image, const struct healer *healer,
+set_fault_row(struct table_image *image, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *fault)
 {
 	const struct fault_kind *kind =
@@ -76,8 +76,8 @@ name_fault(struct table_image *image, const struct healer *healer,
 	row.ended = MS_TO_NS(fault->end_wall_ms);
 	row.flaps = fault->flaps;
 	if (model != NULL)
-		relate(&row, model, fault);
-	weigh(&row, healer, model, fault);
+		fill_relations(&row, model, fault);
+	fill_weight(&row, healer, model, fault);
 	snprintf(key, sizeof(key), "%" PRId64, fault->id);
 	return table_image_name(image, key, &row, NULL);
 }
@@ -94,7 +94,7 @@ replace_local(struct table_image *image, const struct row_fault *local)
 		if (row != NULL && row->id == local->id)
 			table_image_forget(image, image->rows[slot].key);
 	}
-	return name_fault(image, NULL, NULL, local);
+	return set_fault_row(image, NULL, NULL, local);
 }
 
 int
@@ -110,10 +110,10 @@ fault_rows_name(struct publisher *publisher, const struct healer *healer,
 		return local == NULL ? 0 : replace_local(image, local);
 	table_image_begin(image);
 	if (local != NULL)
-		error = name_fault(image, NULL, NULL, local);
+		error = set_fault_row(image, NULL, NULL, local);
 	for (i = 0; error == 0 && i < model_count(model, ROW_TABLE_FAULT);
 	    i++)
-		error = name_fault(image, healer, model, model_at(model,
+		error = set_fault_row(image, healer, model, model_at(model,
 		    ROW_TABLE_FAULT, i));
 	table_image_end(image, NULL, NULL);
 	return error;

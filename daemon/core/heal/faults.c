@@ -67,7 +67,7 @@ faults_free(struct faults *faults)
 }
 
 static const char *
-report(const struct faults *faults, char **text, bool whole)
+write_report(const struct faults *faults, char **text, bool whole)
 {
 	free(*text);
 	*text = findings_write(&faults->findings, faults->looked_ms, whole);
@@ -78,7 +78,7 @@ const char *
 faults_report_whole(struct faults *faults)
 {
 	return faults->findings.run == 0 ? NULL :
-	    report(faults, &faults->whole, true);
+	    write_report(faults, &faults->whole, true);
 }
 
 const char *
@@ -91,7 +91,7 @@ faults_report(struct faults *faults)
 
 	if (findings->run == 0 || (!whole &&
 	    now_ms - faults->report_ms < FAULTS_REPORT_MS) ||
-	    report(faults, &faults->report, whole) == NULL)
+	    write_report(faults, &faults->report, whole) == NULL)
 		return NULL;
 	faults->report_ms = now_ms;
 	if (whole) {

@@ -5,7 +5,7 @@
 
 /* A store does not name its owner, so blame each Ollama that has the model. */
 static void
-blame(struct faults *faults, const struct backend_status *status,
+report_damage(struct faults *faults, const struct backend_status *status,
     const struct scrub_damage *damage)
 {
 	struct looked *looked;
@@ -33,7 +33,7 @@ faults_look_at_files(struct faults *faults, const struct faults_seen *seen)
 		faults->looked[i].damaged = false;
 	for (i = 0; seen->scrubbed != NULL && i < seen->scrubbed->count; i++)
 		for (j = 0; j < seen->backend_count; j++)
-			blame(faults, &seen->backends[j],
+			report_damage(faults, &seen->backends[j],
 			    &seen->scrubbed->damage[i]);
 	/* This has no effect on objects that are not models. */
 	for (i = 0; i < faults->looked_count; i++)

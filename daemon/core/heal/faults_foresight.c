@@ -56,7 +56,7 @@ faults_hear(struct faults *faults, const struct table_image *members)
 }
 
 static int
-load(struct faults *faults)
+load_state(struct faults *faults)
 {
 	unsigned char bytes[sizeof(struct foresight_image) + 1];
 	int descriptor = open(faults->file, O_RDONLY | O_CLOEXEC), error;
@@ -81,7 +81,7 @@ faults_keep_in(struct faults *faults, const char *directory)
 		faults->file[0] = '\0';
 		return;
 	}
-	error = load(faults);
+	error = load_state(faults);
 	if (error != 0 && error != -ENOENT)
 		log_warnx("%s: %s; the predictors begin with the shipped "
 		    "weights", faults->file, error == -EBADMSG ? "damaged" :

@@ -8,7 +8,7 @@
 #define FELL_SHARE	0.2
 
 static double
-share_of(const struct backend_model *model)
+get_gpu_share(const struct backend_model *model)
 {
 	return model->memory_bytes > 0 ? model->memory_gpu_bytes /
 	    model->memory_bytes : NAN;
@@ -19,10 +19,10 @@ share_of(const struct backend_model *model)
  * purpose.
  */
 static void
-look_at(struct faults *faults, const struct backend_status *status,
+check_model(struct faults *faults, const struct backend_status *status,
     const struct backend_model *model)
 {
-	double share = share_of(model);
+	double share = get_gpu_share(model);
 	struct looked *looked;
 	char text[96];
 	bool fell;
@@ -48,8 +48,8 @@ faults_look_at_gpus(struct faults *faults,
 
 	for (i = 0; i < status->model_count; i++)
 		if (status->models[i].state == DROVER_MODEL_STATE_LOADED &&
-		    !isnan(share_of(&status->models[i])))
-			look_at(faults, status, &status->models[i]);
+		    !isnan(get_gpu_share(&status->models[i])))
+			check_model(faults, status, &status->models[i]);
 		else
 			/*
 			 * Remember its GPU share for when it is loaded again.

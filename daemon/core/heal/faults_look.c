@@ -18,7 +18,7 @@
 
 /* Extend the array by one zeroed element.  Returns NULL if out of memory. */
 static void *
-grow(struct faults *faults, void *rows, size_t count, size_t bytes)
+grow_array(struct faults *faults, void *rows, size_t count, size_t bytes)
 {
 	unsigned char *more = realloc(rows, (count + 1) * bytes);
 
@@ -34,7 +34,7 @@ static struct finding_standing *
 add_standing(struct faults *faults)
 {
 	struct findings *findings = &faults->findings;
-	struct finding_standing *more = grow(faults, findings->standing,
+	struct finding_standing *more = grow_array(faults, findings->standing,
 	    findings->standing_count, sizeof(*more));
 
 	if (more == NULL)
@@ -44,7 +44,7 @@ add_standing(struct faults *faults)
 }
 
 static void
-stand(struct faults *faults, const struct finding *finding,
+store_finding(struct faults *faults, const struct finding *finding,
     const struct finding_place *place)
 {
 	struct finding_standing *standing = findings_find(&faults->findings,
@@ -83,7 +83,7 @@ forget_reached(struct faults *faults, size_t most)
 }
 
 static void
-reach(struct faults *faults, const struct finding *finding,
+record_reached(struct faults *faults, const struct finding *finding,
     const struct finding_place *place)
 {
 	struct findings *findings = &faults->findings;
@@ -95,7 +95,7 @@ reach(struct faults *faults, const struct finding *finding,
 	if (standing != NULL)
 		standing->probability_ppm = 0;
 	forget_reached(faults, FINDINGS_REACHED_MAX - 1);
-	more = grow(faults, findings->reached, findings->reached_count,
+	more = grow_array(faults, findings->reached, findings->reached_count,
 	    sizeof(*more));
 	if (more == NULL)
 		return;
@@ -121,7 +121,7 @@ faults_found(void *context, const struct finding *finding)
 	finding_place_of(&place, finding->object, finding->device);
 	findings->revision++;
 	if (finding->edge == FINDING_REACHED) {
-		reach(faults, finding, &place);
+		record_reached(faults, finding, &place);
 		return;
 	}
 	/*
@@ -131,7 +131,7 @@ faults_found(void *context, const struct finding *finding)
 	if (finding->edge == FINDING_STANDS && finding->standing > 1)
 		return;
 	if (finding->edge != FINDING_CLEAR) {
-		stand(faults, finding, &place);
+		store_finding(faults, finding, &place);
 		return;
 	}
 	standing = findings_find(findings, finding->number, place.object,
@@ -183,7 +183,7 @@ find_looked(const struct faults *faults, const char *object,
 
 /* Find or add an object and mark it as seen.  Returns NULL if out of memory. */
 static struct looked *
-look_up(struct faults *faults, const struct detect_subject *subject)
+get_object(struct faults *faults, const struct detect_subject *subject)
 {
 	struct looked *looked = find_looked(faults, subject->object,
 	    subject->device);
@@ -196,13 +196,13 @@ look_up(struct faults *faults, const struct detect_subject *subject)
 }
 
 static struct looked *
-step(struct faults *faults, const struct detect_subject *subject,
+step_object(struct faults *faults, const struct detect_subject *subject,
     const double *value, double unclaimed_bytes)
 {
 	const struct finding_sink sink = { faults_found, faults };
 	const struct detect_row row = { .at_ms = faults->looked_ms,
 		.value = value, .unclaimed_bytes = unclaimed_bytes };
-	struct looked *looked = look_up(faults, subject);
+	struct looked *looked = get_object(faults, subject);
 
 	if (looked == NULL || looked->detect == NULL)
 		return NULL;
@@ -218,7 +218,7 @@ step_device(struct faults *faults, const struct sample_device *device,
 		.scope = DROVER_METRIC_SCOPE_DEVICE, .kind = device->kind,
 		.device = device->name };
 
-	(void)step(faults, &subject, device->value, unclaimed_bytes);
+	(void)step_object(faults, &subject, device->value, unclaimed_bytes);
 }
 
 static void
@@ -235,7 +235,7 @@ step_devices(struct faults *faults, const struct sample *sample,
 }
 
 static bool
-serve_the_same(const struct backend_status *one,
+share_a_model(const struct backend_status *one,
     const struct backend_status *other)
 {
 	size_t i;
@@ -249,8 +249,8 @@ serve_the_same(const struct backend_status *one,
 
 /* Collect the time per token of other local backends that share a model. */
 static size_t
-peers_of(const struct backend_status *backends, size_t count, size_t which,
-    double tpot_ms[PEERS_MAX])
+collect_peer_tpot(const struct backend_status *backends, size_t count,
+    size_t which, double tpot_ms[PEERS_MAX])
 {
 	double peer_ms;
 	size_t i, found = 0;
@@ -259,7 +259,7 @@ peers_of(const struct backend_status *backends, size_t count, size_t which,
 		peer_ms = i == which ? NAN :
 		    judge_tpot_ms(backends[i].value);
 		if (!isnan(peer_ms) &&
-		    serve_the_same(&backends[which], &backends[i]))
+		    share_a_model(&backends[which], &backends[i]))
 			tpot_ms[found++] = peer_ms;
 	}
 	return found;
@@ -274,7 +274,7 @@ static const enum judge_canary canaries[] = {
 
 /* Return the load of the busiest GPU, or NaN if unknown. */
 static double
-busiest(const struct faults_seen *seen)
+max_gpu_load(const struct faults_seen *seen)
 {
 	double busy = NAN;
 	size_t i;
@@ -289,10 +289,12 @@ busiest(const struct faults_seen *seen)
  * applies.
  */
 static double
-work_of(const struct faults_seen *seen, const struct backend_status *status)
+get_work_percent(const struct faults_seen *seen,
+    const struct backend_status *status)
 {
 	return status->value[BACKEND_METRIC_memory_gpu] > 0 ?
-	    fmax(status->work_percent, busiest(seen)) : status->work_percent;
+	    fmax(status->work_percent, max_gpu_load(seen)) :
+	    status->work_percent;
 }
 
 static void
@@ -302,7 +304,7 @@ read_clocks(const struct faults_seen *seen, struct judge_row *row)
 	double reasons;
 	size_t i;
 
-	row->gpu_rests = busiest(seen) < JUDGE_WORK_PERCENT;
+	row->gpu_rests = max_gpu_load(seen) < JUDGE_WORK_PERCENT;
 	for (i = 0; i < seen->gpu_count; i++) {
 		gpu = seen->gpus[i].value;
 		reasons = gpu[DEVICE_METRIC_clock_reasons];
@@ -333,15 +335,15 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 	double peers_ms[PEERS_MAX];
 	struct looked *looked;
 
-	row.work_percent = work_of(seen, status);
-	row.peer_count = peers_of(seen->backends, seen->backend_count, which,
-	    peers_ms);
+	row.work_percent = get_work_percent(seen, status);
+	row.peer_count = collect_peer_tpot(seen->backends, seen->backend_count,
+	    which, peers_ms);
 	row.peer_tpot_ms = peers_ms;
 	if (status->hang != NULL) {
 		hang = *status->hang;
 		/* A GPU whose load is unknown may be working. */
 		hang.processes.gpu_works =
-		    !(busiest(seen) < JUDGE_WORK_PERCENT);
+		    !(max_gpu_load(seen) < JUDGE_WORK_PERCENT);
 		row.hang = &hang;
 		if (hang.processes.on_gpu)
 			read_clocks(seen, &row);
@@ -350,7 +352,7 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 		    isnan(status->value[BACKEND_METRIC_memory_gpu]);
 	}
 	target_of_backend(object, faults->node, status->name);
-	looked = step(faults, &subject, status->value, NAN);
+	looked = step_object(faults, &subject, status->value, NAN);
 	if (looked == NULL)
 		return;
 	detect_judge(looked->detect, &row, &sink);
@@ -371,7 +373,8 @@ is_missing(const struct backend_status *status, const char *model)
 
 /* Return the request for this replica, or NULL if there are enough replicas. */
 static const struct copy_wanted *
-copy_of(const struct faults *faults, const char *backend, const char *model)
+find_wanted_copy(const struct faults *faults, const char *backend,
+    const char *model)
 {
 	size_t i;
 
@@ -390,7 +393,7 @@ faults_model(struct faults *faults, const char *backend, const char *model)
 		.device = model, .scope = DROVER_METRIC_SCOPE_MODEL };
 
 	target_of_backend(object, faults->node, backend);
-	return look_up(faults, &subject);
+	return get_object(faults, &subject);
 }
 
 struct looked *
@@ -422,7 +425,8 @@ faults_condition(struct faults *faults, struct looked *looked,
 static void
 step_copy(struct faults *faults, const char *backend, const char *model)
 {
-	const struct copy_wanted *copy = copy_of(faults, backend, model);
+	const struct copy_wanted *copy = find_wanted_copy(faults, backend,
+	    model);
 	struct looked *looked;
 	char text[80] = "";
 
@@ -485,7 +489,7 @@ step_wanted(struct faults *faults, const struct faults_seen *seen)
 
 /* Clear the findings of models that are tracked only for their GPU share. */
 static void
-end_wants(struct faults *faults)
+clear_unwanted(struct faults *faults)
 {
 	struct looked *looked;
 	size_t i;
@@ -524,7 +528,7 @@ forget_gone(struct faults *faults, int64_t now_ms)
 
 /* Rebuild the list of objects for which predictions can be made. */
 static void
-list_ahead(struct faults *faults)
+list_predictable(struct faults *faults)
 {
 	struct findings *findings = &faults->findings;
 	const struct looked *looked;
@@ -539,8 +543,8 @@ list_ahead(struct faults *faults)
 		if (looked->detect == NULL ||
 		    !detect_looks_ahead(looked->detect))
 			continue;
-		more = grow(faults, findings->ahead, findings->ahead_count,
-		    sizeof(*more));
+		more = grow_array(faults, findings->ahead,
+		    findings->ahead_count, sizeof(*more));
 		if (more == NULL)
 			return;
 		findings->ahead = more;
@@ -551,7 +555,7 @@ list_ahead(struct faults *faults)
 
 /* Start a run at the first sample, or the first after an interval change. */
 static void
-begin(struct faults *faults)
+start_run(struct faults *faults)
 {
 	if (faults->findings.run != 0)
 		return;
@@ -572,11 +576,11 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	faults->looked_ms = sample->boottime_ns / 1000000;
 	faults->wall_ms = sample->wall_ns / 1000000;
 	faults->foresight.node = sample->node;
-	begin(faults);
+	start_run(faults);
 	forget_reached(faults, FINDINGS_REACHED_MAX);
 	for (i = 0; i < faults->looked_count; i++)
 		faults->looked[i].seen = faults->looked[i].wanted = false;
-	(void)step(faults, &node, sample->node, NAN);
+	(void)step_object(faults, &node, sample->node, NAN);
 	step_devices(faults, sample, seen);
 	for (i = 0; i < seen->backend_count; i++) {
 		step_backend(faults, seen, i);
@@ -586,11 +590,11 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	for (i = 0; i < faults->copy_count; i++)
 		step_copy(faults, faults->copies[i].backend,
 		    faults->copies[i].model);
-	end_wants(faults);
+	clear_unwanted(faults);
 	faults_look_at_files(faults, seen);
 	forget_gone(faults, faults->looked_ms);
 	if (faults->others)
-		list_ahead(faults);
+		list_predictable(faults);
 	faults->foresight.node = NULL;
 	faults_save(faults, false);
 }

@@ -179,7 +179,7 @@ struct findings_reading {
 };
 
 static void
-fail(struct findings_reading *reading, int error)
+set_error(struct findings_reading *reading, int error)
 {
 	if (reading->error == 0)
 		reading->error = error;
@@ -194,7 +194,7 @@ read_number(struct findings_reading *reading, const char *name, int64_t least,
 
 	if (json_is_integer(value) && number >= least && number <= most)
 		return number;
-	fail(reading, -EPROTO);
+	set_error(reading, -EPROTO);
 	return least;
 }
 
@@ -213,7 +213,7 @@ read_line(struct findings_reading *reading, const char *name, char *to,
 	size_t length = json_string_length(value);
 
 	if (text == NULL || length >= room || !line_is_valid(text, length))
-		fail(reading, -EPROTO);
+		set_error(reading, -EPROTO);
 	else
 		memcpy(to, text, length + 1);
 }
@@ -225,7 +225,7 @@ read_place(struct findings_reading *reading, struct finding_place *place)
 	read_line(reading, "object", place->object, sizeof(place->object));
 	read_line(reading, "device", place->device, sizeof(place->device));
 	if (!target_is_on(place->object, reading->node))
-		fail(reading, -EPROTO);
+		set_error(reading, -EPROTO);
 }
 
 static bool
@@ -284,12 +284,12 @@ read_list(struct findings_reading *reading, const json_t *list, size_t most,
 	unsigned char *row;
 
 	if (!json_is_array(list) || count > most) {
-		fail(reading, -EPROTO);
+		set_error(reading, -EPROTO);
 		return 0;
 	}
 	*rows = row = calloc(count + 1, row_bytes);
 	if (row == NULL) {
-		fail(reading, -ENOMEM);
+		set_error(reading, -ENOMEM);
 		return 0;
 	}
 	for (i = 0; i < count; i++) {

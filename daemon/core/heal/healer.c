@@ -85,7 +85,7 @@ healer_forget_rows(struct healer *healer)
 }
 
 static void
-done(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	struct healer *healer = context;
 
@@ -115,11 +115,12 @@ healer_propose(struct healer *healer, struct entry *entry)
 	    ++healer->proposals);
 	entry->request = request;
 	healer->busy = true;
-	shared_propose_own(healer->shared, healer->node, entry, done, healer);
+	shared_propose_own(healer->shared, healer->node, entry, proposal_done,
+	    healer);
 }
 
 static void
-propose_of_plan(struct healer *healer, enum entry_kind kind,
+propose_plan_entry(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan)
 {
 	const struct cluster_state *model = shared_model(healer->shared, NULL,
@@ -160,7 +161,7 @@ healer_is_time(struct healer_try tries[HEALER_STARTS_MAX], int64_t plan,
  * use.
  */
 static struct verify *
-verify_of(struct healer *healer, int64_t plan, int64_t gap_ms)
+get_verify_slot(struct healer *healer, int64_t plan, int64_t gap_ms)
 {
 	struct verify *oldest = &healer->verify[0];
 	size_t i;
@@ -191,14 +192,14 @@ want_canary(struct healer *healer, const struct row_plan *plan)
 }
 
 static enum plan_verdict
-verdict_of_repair(struct healer *healer, const struct cluster_state *model,
+verify_repair(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct verify_facts facts;
 	struct verify *verify;
 
 	healer_verify_facts(healer, model, plan, &facts);
-	verify = verify_of(healer, plan->id, facts.gap_ms);
+	verify = get_verify_slot(healer, plan->id, facts.gap_ms);
 	if (verify == NULL)
 		return PLAN_VERDICT_NONE;
 	if (!facts.told)
@@ -207,7 +208,7 @@ verdict_of_repair(struct healer *healer, const struct cluster_state *model,
 }
 
 static bool
-see_to_verdict(struct healer *healer, const struct cluster_state *model,
+check_verdict(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_VERDICT };
@@ -217,7 +218,7 @@ see_to_verdict(struct healer *healer, const struct cluster_state *model,
 		return false;
 	verdict = plan->class == FAULT_TUNE_TRIAL ?
 	    tuner_verdict(healer->tuner, plan, healer->text) :
-	    verdict_of_repair(healer, model, plan);
+	    verify_repair(healer, model, plan);
 	if (verdict == PLAN_VERDICT_NONE)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
@@ -351,7 +352,7 @@ why_unneeded(struct healer *healer, const struct cluster_state *model,
  * running plan continues, so that it ends in a consistent state.
  */
 static bool
-withdraw(struct healer *healer, const struct cluster_state *model,
+withdraw_if_unwanted(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
@@ -379,13 +380,13 @@ is_unmeasured(const struct healer *healer, int64_t class, const char *target)
 }
 
 static bool
-see_to_plan(struct healer *healer, const struct cluster_state *model,
+advance_plan(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
-	if (withdraw(healer, model, plan))
+	if (withdraw_if_unwanted(healer, model, plan))
 		return true;
 	if (is_due(plan, shared_time_ms(healer->shared))) {
-		propose_of_plan(healer, ENTRY_PLAN_DUE, plan);
+		propose_plan_entry(healer, ENTRY_PLAN_DUE, plan);
 		return true;
 	}
 	if (plan->state == PLAN_STATE_APPROVED) {
@@ -393,7 +394,7 @@ see_to_plan(struct healer *healer, const struct cluster_state *model,
 		    !healer_is_time(healer->tries, -plan->id, healer->now_ms,
 		    HEALER_START_MS))
 			return false;
-		propose_of_plan(healer, ENTRY_PLAN_START, plan);
+		propose_plan_entry(healer, ENTRY_PLAN_START, plan);
 		return true;
 	}
 	if (!plan_is_acting(plan->state))
@@ -401,16 +402,16 @@ see_to_plan(struct healer *healer, const struct cluster_state *model,
 	if (healer_see_to_steps(healer, model, plan))
 		return true;
 	return plan->state == PLAN_STATE_VERIFYING &&
-	    see_to_verdict(healer, model, plan);
+	    check_verdict(healer, model, plan);
 }
 
 static bool
-see_to_plans(struct healer *healer, const struct cluster_state *model)
+advance_plans(struct healer *healer, const struct cluster_state *model)
 {
 	size_t i;
 
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		if (see_to_plan(healer, model, model_at(model,
+		if (advance_plan(healer, model, model_at(model,
 		    ROW_TABLE_PLAN, i)))
 			return true;
 	return false;
@@ -518,7 +519,7 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 }
 
 static void
-escalate(struct healer *healer, const struct row_fault *fault)
+escalate_fault(struct healer *healer, const struct row_fault *fault)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
 
@@ -530,7 +531,7 @@ escalate(struct healer *healer, const struct row_fault *fault)
 
 /* Log what would be done, once each time the fault opens. */
 static void
-observe(struct healer *healer, const struct row_fault *fault)
+log_observed(struct healer *healer, const struct row_fault *fault)
 {
 	healer->observed[healer->observed_next++ % HEALER_OBSERVED_MAX] =
 	    (struct healer_try){ fault->id, fault->open_ms };
@@ -540,7 +541,7 @@ observe(struct healer *healer, const struct row_fault *fault)
 }
 
 static void
-see_to_faults(struct healer *healer, const struct cluster_state *model)
+plan_next_fault(struct healer *healer, const struct cluster_state *model)
 {
 	const struct row_fault *fault;
 	struct planner_case asked;
@@ -565,9 +566,9 @@ see_to_faults(struct healer *healer, const struct cluster_state *model)
 	healer->proposes = error == 0;
 	log_debug("fault %" PRId64 ": %s", fault->id, healer->planned.reason);
 	if (error == -ENOENT)
-		escalate(healer, fault);
+		escalate_fault(healer, fault);
 	else if (asked.policy.stage == POLICY_OBSERVE)
-		observe(healer, fault);
+		log_observed(healer, fault);
 	else if (planner_entry(&asked, &healer->planned, &entry) == 0)
 		healer_propose(healer, &entry);
 }
@@ -602,7 +603,7 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 }
 
 static void
-see_to_escalated(struct healer *healer, const struct cluster_state *model)
+reopen_escalated(struct healer *healer, const struct cluster_state *model)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_REOPEN };
 	const struct row_fault *fault;
@@ -637,8 +638,8 @@ healer_look(struct healer *healer, int64_t now_ms)
 	    model_meta(model)->feature_level < PLANS_LEVEL)
 		return;
 	pager_look(&healer->pager, healer->config->healing.notify, model);
-	if (!healer_pass_on(healer, model) && !see_to_plans(healer, model))
-		see_to_faults(healer, model);
+	if (!healer_pass_on(healer, model) && !advance_plans(healer, model))
+		plan_next_fault(healer, model);
 	if (!healer->busy)
-		see_to_escalated(healer, model);
+		reopen_escalated(healer, model);
 }

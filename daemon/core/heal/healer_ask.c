@@ -44,8 +44,8 @@ healer_is_asked(const struct entry *entry)
  * Find a replica in any state, on the backend in row or on any if row is NULL.
  */
 static const struct drover_model_row *
-copy_of(const struct table_image *models, const struct drover_backend_row *row,
-    const char *model)
+find_replica(const struct table_image *models,
+    const struct drover_backend_row *row, const char *model)
 {
 	const struct drover_model_row *copy;
 	size_t slot;
@@ -65,8 +65,8 @@ copy_of(const struct table_image *models, const struct drover_backend_row *row,
  * file can only come from another node, through its router.
  */
 static const struct drover_model_row *
-copy_to_give(const struct table_image *models, const struct service *service,
-    const char *model, const char *node)
+find_copy_source(const struct table_image *models,
+    const struct service *service, const char *model, const char *node)
 {
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
@@ -91,7 +91,7 @@ copy_to_give(const struct table_image *models, const struct service *service,
 
 /* Use the backend's name for the model, such as "tiny:latest" for "tiny". */
 static void
-name_model(struct entry *entry, const char *model)
+set_model_name(struct entry *entry, const char *model)
 {
 	size_t i;
 
@@ -102,7 +102,7 @@ name_model(struct entry *entry, const char *model)
 
 /* Check that the request would change something, and that the model exists. */
 static enum reply
-check(const struct healer *healer, const struct service *service,
+check_request(const struct healer *healer, const struct service *service,
     const struct drover_backend_row *backend, struct entry *entry,
     struct healer_asked *asked)
 {
@@ -115,14 +115,14 @@ check(const struct healer *healer, const struct service *service,
 		    REPLY_UNCHANGED : REPLY_OK;
 	if (entry->kind == ENTRY_BACKEND_RESTART)
 		return REPLY_OK;
-	copy = copy_of(healer->rows.models, backend, model);
+	copy = find_replica(healer->rows.models, backend, model);
 	if (entry->kind == ENTRY_MODEL_COPY && copy != NULL)
 		return REPLY_UNCHANGED;
 	if (entry->kind == ENTRY_MODEL_COPY)
-		copy = copy_to_give(healer->rows.models, service, model,
+		copy = find_copy_source(healer->rows.models, service, model,
 		    backend->node);
 	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
-	    copy_of(healer->rows.models, NULL, model) != NULL) {
+	    find_replica(healer->rows.models, NULL, model) != NULL) {
 		snprintf(asked->subject, sizeof(asked->subject),
 		    "no other node can give %s", model);
 		return REPLY_NOT_ABLE;
@@ -133,7 +133,7 @@ check(const struct healer *healer, const struct service *service,
 	}
 	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
 	    copy->name);
-	name_model(entry, copy->name);
+	set_model_name(entry, copy->name);
 	if (entry->kind == ENTRY_MODEL_COPY)
 		return REPLY_OK;
 	loaded = copy->state == DROVER_MODEL_STATE_LOADED;
@@ -180,7 +180,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 }
 
 static void
-complete(const struct healer *healer, const struct cluster_state *model,
+complete_entry(const struct healer *healer, const struct cluster_state *model,
     const struct healer_asked *asked, struct entry *entry)
 {
 	const struct strategy *strategy = strategy_find(
@@ -219,14 +219,14 @@ healer_ask(struct healer *healer, struct entry *entry,
 		snprintf(asked->subject, sizeof(asked->subject), PLAN_LOST);
 		return REPLY_NOT_ABLE;
 	}
-	reply = check(healer, service, backend->row, entry, asked);
+	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;
 	plan->strategy = strategy_of(entry);
 	snprintf(plan->target, sizeof(plan->target), "%s", entry->targets[0]);
 	reply = make_steps(healer, model, asked);
 	if (reply == REPLY_OK)
-		complete(healer, model, asked, entry);
+		complete_entry(healer, model, asked, entry);
 	return reply;
 }
 

@@ -31,7 +31,7 @@ healer_service(const struct healer *healer, const struct cluster_state *model)
 }
 
 static struct healer_quorum
-quorum_of(const struct healer *healer, const char *node)
+get_quorum(const struct healer *healer, const char *node)
 {
 	struct healer_quorum quorum = { 1, 1, true, true };
 
@@ -41,7 +41,7 @@ quorum_of(const struct healer *healer, const char *node)
 }
 
 static int64_t
-needed(const struct service_slots *slots)
+slots_needed(const struct service_slots *slots)
 {
 	return impact_slots_needed(slots->desired);
 }
@@ -73,7 +73,7 @@ weigh_model(const struct service *service,
 {
 	struct service_slots slots = service_slots(service, backend, model);
 	int64_t left = slots.ready - (out ? slots.target : 0);
-	int64_t room_milli = 1000 * left / needed(&slots);
+	int64_t room_milli = 1000 * left / slots_needed(&slots);
 
 	if (weight->room_milli < 0 || room_milli < weight->room_milli)
 		weight->room_milli = room_milli;
@@ -178,7 +178,7 @@ has_model(const struct planner_case *asked, const char *model)
 
 /* Add all models of the node, and the slots of the worst affected one. */
 static void
-case_of_node(const struct service *service, const struct service_node *node,
+fill_node_case(const struct service *service, const struct service_node *node,
     struct planner_case *asked)
 {
 	const struct service_backend *backend;
@@ -197,17 +197,17 @@ case_of_node(const struct service *service, const struct service_node *node,
 			slots = service_slots(service, backend, copy->name);
 			if (asked->needed_slots != 0 && slots.ready *
 			    asked->needed_slots >= asked->ready_slots *
-			    needed(&slots))
+			    slots_needed(&slots))
 				continue;
 			asked->target_slots = slots.target;
 			asked->ready_slots = slots.ready;
-			asked->needed_slots = needed(&slots);
+			asked->needed_slots = slots_needed(&slots);
 		}
 }
 
 /* Return the node's model store directory, or "" if it has none. */
 static const char *
-store_of(const struct healer *healer, const struct service_node *node)
+get_store(const struct healer *healer, const struct service_node *node)
 {
 	if (node == NULL || strcmp(node->row->name, healer->node) == 0)
 		return healer->store;
@@ -235,7 +235,7 @@ model_in_question(const struct planner_case *asked)
 }
 
 static void
-case_of_backend(const struct service *service,
+fill_backend_case(const struct service *service,
     const struct service_backend *backend, struct planner_case *asked)
 {
 	const struct drover_model_row *copy;
@@ -256,7 +256,7 @@ case_of_backend(const struct service *service,
 	slots = service_slots(service, backend, model_in_question(asked));
 	asked->target_slots = slots.target;
 	asked->ready_slots = slots.ready;
-	asked->needed_slots = needed(&slots);
+	asked->needed_slots = slots_needed(&slots);
 }
 
 /*
@@ -264,7 +264,7 @@ case_of_backend(const struct service *service,
  * stored.
  */
 static void
-case_of_placement(const struct table_image *models,
+fill_placement_case(const struct table_image *models,
     const struct drover_backend_row *backend, struct planner_case *asked)
 {
 	const struct drover_model_row *row;
@@ -310,7 +310,7 @@ add_bars(const struct healer *healer, struct planner_case *asked)
 
 /* Return the configured number of attempts, or 0 if it has the default. */
 static int64_t
-tries_of(const struct config *config)
+get_max_attempts(const struct config *config)
 {
 	uint64_t retries = config->recovery.max_retries;
 
@@ -330,29 +330,29 @@ healer_case(const struct healer *healer, const struct cluster_state *model,
 	const struct service_node *node = service_node(service, fault->node);
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
-	struct healer_quorum quorum = quorum_of(healer, fault->node);
+	struct healer_quorum quorum = get_quorum(healer, fault->node);
 
 	*asked = (struct planner_case){
 		.model = model, .fault = fault,
 		.now_ms = shared_time_ms(healer->shared),
 		.seed = healer->node,
-		.store = store_of(healer, node),
+		.store = get_store(healer, node),
 		.store_clean = !healer_can_clean(node, fault),
 		.policy = policies_find(healer->config, kind == NULL ? "" :
 		    kind->name), .voter = quorum.votes,
 		.leads = quorum.leads && quorum.majority > 1,
-		.tries = tries_of(healer->config),
+		.tries = get_max_attempts(healer->config),
 		.arms = healer->learned, .arm_count = healer->learned_count,
 		.steady = !healer->config->fault_tolerance.self_healing.
 		    enable_learning };
 	asked->fixed = asked->steady || healer->learned != NULL;
 	add_bars(healer, asked);
 	if (backend != NULL)
-		case_of_backend(service, backend, asked);
+		fill_backend_case(service, backend, asked);
 	else if (node != NULL && absence_is_class(fault->class))
-		case_of_node(service, node, asked);
+		fill_node_case(service, node, asked);
 	if (backend != NULL && fault->class == FAULT_PLACEMENT_SHORT)
-		case_of_placement(healer->rows.models, backend->row, asked);
+		fill_placement_case(healer->rows.models, backend->row, asked);
 }
 
 static void
@@ -377,7 +377,7 @@ static void
 add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
     struct entry *entry)
 {
-	struct healer_quorum quorum = quorum_of(healer, plan->node);
+	struct healer_quorum quorum = get_quorum(healer, plan->node);
 
 	(void)entry_add_fact(entry, FACT_VOTERS_AFTER, plan->node,
 	    quorum.reachable - quorum.votes);

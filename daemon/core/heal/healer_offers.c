@@ -18,7 +18,7 @@ is_better(const struct planner_offer *offer, const struct planner_offer *best)
 }
 
 static struct planner_offer
-offer_of(const struct service_backend *backend,
+make_offer(const struct service_backend *backend,
     const struct drover_model_row *copy)
 {
 	const struct drover_backend_row *row = backend->row;
@@ -54,7 +54,7 @@ find_offer(const struct service *service, const struct table_image *models,
 		if (backend == NULL || !backend->works ||
 		    backend->node == NULL || !backend->node->in_service)
 			continue;
-		offer = offer_of(backend, copy);
+		offer = make_offer(backend, copy);
 		if (is_better(&offer, &best))
 			best = offer;
 	}

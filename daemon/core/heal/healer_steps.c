@@ -12,7 +12,7 @@
 #define STRANGE_MS	2000
 
 static bool
-is_heard(const struct healer *healer, const struct effector_message *message)
+is_queued(const struct healer *healer, const struct effector_message *message)
 {
 	size_t i;
 
@@ -42,7 +42,8 @@ is_of_node(const struct healer *healer, const char *node,
  * effector resends a dropped message.
  */
 static bool
-is_too_strange(struct healer *healer, const struct effector_message *message)
+should_drop_unknown(struct healer *healer,
+    const struct effector_message *message)
 {
 	const struct cluster_state *model = shared_model(healer->shared, NULL,
 	    NULL);
@@ -67,8 +68,8 @@ healer_heard(struct healer *healer, const char *node,
 	/* A dropped message is resent, to the leader at that time. */
 	if (!shared_leads(healer->shared) ||
 	    healer->heard_count == HEALER_HEARD_MAX ||
-	    is_heard(healer, message) || !is_of_node(healer, node, message) ||
-	    is_too_strange(healer, message))
+	    is_queued(healer, message) || !is_of_node(healer, node, message) ||
+	    should_drop_unknown(healer, message))
 		return;
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
@@ -82,7 +83,7 @@ healer_heard(struct healer *healer, const char *node,
 
 /* Remove a message, preserving the order in which the others are answered. */
 static void
-forget_heard(struct healer *healer, const struct effector_message *message)
+dequeue_message(struct healer *healer, const struct effector_message *message)
 {
 	struct effector_message *one;
 	size_t i;
@@ -152,7 +153,7 @@ handle_declined(struct healer *healer, const struct cluster_state *model)
 	const struct row_step *step = model_step(model, message.plan,
 	    message.step);
 
-	forget_heard(healer, &message);
+	dequeue_message(healer, &message);
 	return step != NULL && plan->state == PLAN_STATE_RUNNING &&
 	    step->state == STEP_STATE_DISPATCHED &&
 	    step->token == message.token &&
@@ -166,7 +167,7 @@ healer_answer(struct healer *healer, const struct rules_result *result)
 	enum effector_message_type type = message.type;
 
 	healer->asks = false;
-	forget_heard(healer, &message);
+	dequeue_message(healer, &message);
 	/* The outcome is unknown; the effector will ask again. */
 	if (result->reply >= 5000)
 		return;
@@ -198,7 +199,7 @@ why_obsolete(struct healer *healer, const struct cluster_state *model,
 }
 
 static void
-propose_of_step(struct healer *healer, enum entry_kind kind,
+propose_step_entry(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan, const struct row_step *step)
 {
 	const struct cluster_state *model = shared_model(healer->shared, NULL,
@@ -278,7 +279,7 @@ send_step(struct healer *healer, const struct row_plan *plan,
 
 /* Propose the result of the latest attempt.  The caller keeps text. */
 static void
-tell_end(struct healer *healer, const struct row_step *step, int64_t code,
+propose_result(struct healer *healer, const struct row_step *step, int64_t code,
     const char *text)
 {
 	struct entry entry = { .kind = ENTRY_STEP_RESULT };
@@ -317,11 +318,12 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 		return false;
 	/* Only a step that is done is undone, which ends the drain. */
 	if (plan->state == PLAN_STATE_ROLLING_BACK)
-		tell_end(healer, step, STEP_CODE_DONE, "stopped waiting");
+		propose_result(healer, step, STEP_CODE_DONE, "stopped waiting");
 	else if (!ours)
 		(void)withdraw(healer, plan, "an operator changed the drain");
 	else if (node->drain == DRAIN_DONE)
-		tell_end(healer, step, STEP_CODE_DONE, "nothing is in flight");
+		propose_result(healer, step, STEP_CODE_DONE,
+		    "nothing is in flight");
 	else
 		return node->drain != DRAIN_RUNNING &&
 		    withdraw_late(healer, plan, step);
@@ -329,7 +331,7 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 }
 
 static void
-begin_here(struct healer *healer, const struct cluster_state *model,
+propose_begin(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
 {
 	struct entry entry = { .kind = ENTRY_STEP_BEGIN };
@@ -344,7 +346,7 @@ begin_here(struct healer *healer, const struct cluster_state *model,
 
 /* Run a step that belongs to the leader's core.  A new leader continues it. */
 static bool
-carry_out(struct healer *healer, const struct cluster_state *model,
+run_core_step(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
@@ -355,12 +357,13 @@ carry_out(struct healer *healer, const struct cluster_state *model,
 	    64 * plan->id + step->n, healer->now_ms, HEALER_SEND_MS))
 		return false;
 	if (step->state == STEP_STATE_DISPATCHED) {
-		begin_here(healer, model, plan, step);
+		propose_begin(healer, model, plan, step);
 		return true;
 	}
 	if (step->operation == OPERATION_BACKEND_SETTLE && step->undo_of == 0 &&
 	    plan->state == PLAN_STATE_ROLLING_BACK) {
-		tell_end(healer, step, STEP_CODE_REFUSED, "stopped waiting");
+		propose_result(healer, step, STEP_CODE_REFUSED,
+		    "stopped waiting");
 		return true;
 	}
 	snprintf(healer->text, sizeof(healer->text),
@@ -373,7 +376,7 @@ carry_out(struct healer *healer, const struct cluster_state *model,
 	if (step->operation == OPERATION_BACKEND_SETTLE &&
 	    code != STEP_CODE_DONE && plan->state == PLAN_STATE_RUNNING)
 		return withdraw_late(healer, plan, step);
-	tell_end(healer, step, code, healer->text);
+	propose_result(healer, step, code, healer->text);
 	return true;
 }
 
@@ -400,7 +403,7 @@ backoff_ms(const struct config *config, int64_t failures)
  * the failure.  An attempt that never began does not count as a failure.
  */
 static bool
-waits(struct healer *healer, const struct row_plan *plan,
+is_backing_off(struct healer *healer, const struct row_plan *plan,
     const struct row_step *step)
 {
 	int64_t wait_ms = step->begin_ms == 0 ? 0 :
@@ -419,25 +422,25 @@ waits(struct healer *healer, const struct row_plan *plan,
 
 /* Advance one step.  Returns true if an entry was proposed. */
 static bool
-see_to_step(struct healer *healer, const struct cluster_state *model,
+advance_step(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
 {
 	int64_t now_ms = shared_time_ms(healer->shared);
 
 	if (step->state == STEP_STATE_READY) {
 		/* A guard may block the dispatch, so limit the retry rate. */
-		if (waits(healer, plan, step) || !healer_is_time(
+		if (is_backing_off(healer, plan, step) || !healer_is_time(
 		    healer->tries, 64 * plan->id + step->n, healer->now_ms,
 		    HEALER_START_MS))
 			return false;
-		propose_of_step(healer, ENTRY_STEP_DISPATCH, plan, step);
+		propose_step_entry(healer, ENTRY_STEP_DISPATCH, plan, step);
 		return true;
 	}
 	if (follow_drain(healer, model, plan, step) ||
-	    carry_out(healer, model, plan, step))
+	    run_core_step(healer, model, plan, step))
 		return true;
 	if (step_is_open(step->state) && now_ms > step->deadline_ms) {
-		propose_of_step(healer, ENTRY_STEP_DUE, plan, step);
+		propose_step_entry(healer, ENTRY_STEP_DUE, plan, step);
 		return true;
 	}
 	if (step->state == STEP_STATE_DISPATCHED)
@@ -455,7 +458,7 @@ healer_see_to_steps(struct healer *healer, const struct cluster_state *model,
 	int64_t n;
 
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
-		if (see_to_step(healer, model, plan, step))
+		if (advance_step(healer, model, plan, step))
 			return true;
 	return false;
 }

@@ -34,7 +34,7 @@ struct aged {
 };
 
 static int
-compare(const void *one, const void *other)
+compare_ages(const void *one, const void *other)
 {
 	const struct aged *a = one, *b = other;
 
@@ -45,7 +45,7 @@ compare(const void *one, const void *other)
 }
 
 static struct aged *
-list(int directory, size_t *count)
+list_files(int directory, size_t *count)
 {
 	DIR *stream = fdopendir(dup(directory));
 	struct aged *all = NULL, *more;
@@ -84,9 +84,9 @@ remove_old(const char *directory)
 	stream = opendir(directory);
 	if (stream == NULL)
 		return;
-	all = list(dirfd(stream), &count);
+	all = list_files(dirfd(stream), &count);
 	if (count > 0)
-		qsort(all, count, sizeof(*all), compare);
+		qsort(all, count, sizeof(*all), compare_ages);
 	for (i = 0; count - i > INPUTS_MAX; i++)
 		(void)unlinkat(dirfd(stream), all[i].name, 0);
 	free(all);

@@ -12,7 +12,7 @@
 #include "rules/plan.h"
 
 static void
-ended(void *context, int status, const char *said)
+command_done(void *context, int status, const char *said)
 {
 	(void)context;
 	if (status != 0)
@@ -44,7 +44,7 @@ is_new(struct pager *pager, int64_t id, int64_t open_ms)
 }
 
 static void
-tell(struct pager *pager, const char *command,
+run_command(struct pager *pager, const char *command,
     const struct variables_subject *page)
 {
 	char *words[COMMAND_WORDS_MAX + 1];
@@ -54,7 +54,7 @@ tell(struct pager *pager, const char *command,
 	if (error > 0) {
 		variables_make(&variables, page);
 		(void)spawn_run(pager->loop, words, variables.list, NULL,
-		    ended, NULL, &error);
+		    command_done, NULL, &error);
 		free(words[0]);
 	}
 	if (error != 0 && !pager->complained)
@@ -65,7 +65,7 @@ tell(struct pager *pager, const char *command,
 
 /* Ids are log indexes, so a plan and a fault never share one. */
 static void
-look_at_plan(struct pager *pager, const char *command,
+check_plan(struct pager *pager, const char *command,
     const struct row_plan *plan)
 {
 	struct variables_subject page = { "plan", plan->id,
@@ -77,11 +77,11 @@ look_at_plan(struct pager *pager, const char *command,
 	else if (plan->state != PLAN_STATE_PROPOSED)
 		return;
 	if (is_new(pager, plan->kept != 0 ? -plan->id : plan->id, 0))
-		tell(pager, command, &page);
+		run_command(pager, command, &page);
 }
 
 static void
-look_at_fault(struct pager *pager, const char *command,
+check_fault(struct pager *pager, const char *command,
     const struct cluster_state *model, const struct row_fault *fault)
 {
 	const struct variables_subject page = { "fault", fault->id,
@@ -92,7 +92,7 @@ look_at_fault(struct pager *pager, const char *command,
 	    (fault->class != FAULT_MODEL_UNAVAILABLE ||
 	    correlate_cause(model, fault) == NULL) &&
 	    is_new(pager, fault->id, fault->open_ms))
-		tell(pager, command, &page);
+		run_command(pager, command, &page);
 }
 
 void
@@ -104,9 +104,9 @@ pager_look(struct pager *pager, const char *command,
 	if (command[0] == '\0')
 		return;
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		look_at_plan(pager, command, model_at(model, ROW_TABLE_PLAN,
+		check_plan(pager, command, model_at(model, ROW_TABLE_PLAN,
 		    i));
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++)
-		look_at_fault(pager, command, model, model_at(model,
+		check_fault(pager, command, model, model_at(model,
 		    ROW_TABLE_FAULT, i));
 }

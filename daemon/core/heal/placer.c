@@ -52,7 +52,7 @@ placer_new(const struct placer_tables *tables)
 }
 
 static void
-forget(struct placer *placer)
+reset_placer(struct placer *placer)
 {
 	free(placer->models);
 	placer->models = NULL;
@@ -64,7 +64,7 @@ void
 placer_free(struct placer *placer)
 {
 	if (placer != NULL)
-		forget(placer);
+		reset_placer(placer);
 	free(placer);
 }
 
@@ -147,7 +147,7 @@ make_survey(const struct placer *placer, const struct healer *healer,
 }
 
 static void
-describe(const struct placer *placer, const struct service *service,
+fill_finding(const struct placer *placer, const struct service *service,
     const char *model, const struct placement_move *move,
     struct watch_finding *finding)
 {
@@ -193,7 +193,7 @@ find_moves(struct placer *placer, const struct healer *healer,
 		count = placement_look(&survey.asked, moves, PLACER_MOVES_MAX);
 	}
 	for (i = 0; i < count; i++)
-		describe(placer, healer_service(healer, shared),
+		fill_finding(placer, healer_service(healer, shared),
 		    survey.models[moves[i].model].name, &moves[i],
 		    &findings[i]);
 	if (count >= 0) {
@@ -218,9 +218,9 @@ placer_look(struct placer *placer, const struct healer *healer, int64_t now_ms)
 		placer->begun_ms = now_ms;
 	if (shared == NULL || !shared_leads(healer->shared) ||
 	    now_ms - placer->begun_ms < PLACER_GRACE_MS)
-		forget(placer);
+		reset_placer(placer);
 	else if (model_count(shared, ROW_TABLE_PLACEMENT) == 0) {
-		forget(placer);
+		reset_placer(placer);
 		placer->knows = true;
 	} else if (follow_placements(placer, shared))
 		find_moves(placer, healer, shared);
@@ -234,7 +234,7 @@ placer_findings(const struct placer *placer, size_t *count)
 }
 
 static void
-take_out(struct survey *survey, const struct service *service,
+exclude_nodes(struct survey *survey, const struct service *service,
     const char *const *nodes, size_t count)
 {
 	const struct service_backend *backend;
@@ -274,7 +274,7 @@ placer_drained(const struct placer *placer, const struct healer *healer,
 			continue;
 		if (survey.nodes == NULL && (error = make_survey(placer, healer,
 		    serving->shared, &survey)) == 0)
-			take_out(&survey, healer_service(healer,
+			exclude_nodes(&survey, healer_service(healer,
 			    serving->shared), nodes, node_count);
 		(*models)[i].moves = error == 0 &&
 		    has_place(&survey, (*models)[i].name);
@@ -284,7 +284,7 @@ placer_drained(const struct placer *placer, const struct healer *healer,
 }
 
 static json_t *
-ready_of(const struct service *service, const struct survey *survey,
+list_ready(const struct service *service, const struct survey *survey,
     const struct placement_model *model)
 {
 	json_t *ready = json_array();
@@ -299,7 +299,7 @@ ready_of(const struct service *service, const struct survey *survey,
 }
 
 static json_t *
-moves_of(const struct placer *placer, const struct cluster_state *shared,
+list_moves(const struct placer *placer, const struct cluster_state *shared,
     const char *model)
 {
 	const struct finding_standing *standing;
@@ -346,9 +346,9 @@ placer_list(const struct placer *placer, const struct healer *healer)
 		    "most", (json_int_t)row->most, "labels", row->labels,
 		    "idle_ms", (json_int_t)row->idle_ms, "who", row->who,
 		    "reason", row->reason, "wall_ms", (json_int_t)row->wall_ms,
-		    "ready", ready_of(healer_service(healer, shared), &survey,
+		    "ready", list_ready(healer_service(healer, shared), &survey,
 		    &survey.models[i]),
-		    "moves", moves_of(placer, shared, row->model)));
+		    "moves", list_moves(placer, shared, row->model)));
 	}
 	survey_free(&survey);
 	return list;

@@ -13,14 +13,14 @@
 #include "rules/kind.h"
 
 static int64_t
-number(const json_t *object, const char *name)
+get_integer(const json_t *object, const char *name)
 {
 	return json_integer_value(json_object_get(object, name));
 }
 
 /* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
 static void
-tell_risk(struct drover_plan_row *row, const json_t *risk)
+describe_risk(struct drover_plan_row *row, const json_t *risk)
 {
 	static const char *const factors[] = { "scope", "state", "novelty",
 		"trust" };
@@ -30,9 +30,9 @@ tell_risk(struct drover_plan_row *row, const json_t *risk)
 	if (!json_is_object(risk))
 		return;
 	length = (size_t)snprintf(row->risk_parts, sizeof(row->risk_parts),
-	    "%" PRId64, number(risk, "base"));
+	    "%" PRId64, get_integer(risk, "base"));
 	for (i = 0; i < 4; i++) {
-		milli = number(risk, factors[i]);
+		milli = get_integer(risk, factors[i]);
 		if (milli != 1000 && length < sizeof(row->risk_parts))
 			length += (size_t)snprintf(row->risk_parts + length,
 			    sizeof(row->risk_parts) - length, " x %.2f %s",
@@ -41,18 +41,18 @@ tell_risk(struct drover_plan_row *row, const json_t *risk)
 }
 
 static void
-tell_slots(struct drover_plan_row *row, const json_t *slots)
+describe_slots(struct drover_plan_row *row, const json_t *slots)
 {
 	/* The planner does not measure slots for most faults of a node. */
-	if (number(slots, "needed") == 0)
+	if (get_integer(slots, "needed") == 0)
 		return;
-	row->slots_before = number(slots, "ready");
-	row->slots_while = row->slots_before - number(slots, "target");
-	row->slots_needed = number(slots, "needed");
+	row->slots_before = get_integer(slots, "ready");
+	row->slots_while = row->slots_before - get_integer(slots, "target");
+	row->slots_needed = get_integer(slots, "needed");
 }
 
 static void
-tell_guards(struct drover_plan_row *row, const struct healer *healer,
+describe_guards(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_START };
@@ -131,12 +131,12 @@ plan_outlook(struct drover_plan_row *row, const struct healer *healer,
 	if (!plan_is_live(plan->state))
 		return;
 	why = json_loads(plan->why, 0, NULL);
-	tell_risk(row, json_object_get(why, "risk"));
-	tell_slots(row, json_object_get(why, "slots"));
+	describe_risk(row, json_object_get(why, "risk"));
+	describe_slots(row, json_object_get(why, "slots"));
 	json_decref(why);
 	if (healer != NULL && (plan->state == PLAN_STATE_PROPOSED ||
 	    plan->state == PLAN_STATE_APPROVED)) {
-		tell_guards(row, healer, model, plan);
+		describe_guards(row, healer, model, plan);
 		describe_impact(row, healer, model, plan);
 	}
 }

@@ -19,7 +19,7 @@
 #define PLANS_SHOWN	128
 
 static int64_t
-wall(const struct shared *shared, int64_t cluster_ms)
+to_wall_ns(const struct shared *shared, int64_t cluster_ms)
 {
 	return cluster_ms == 0 ? 0 : shared_wall_ns(shared, cluster_ms);
 }
@@ -40,12 +40,12 @@ static int64_t
 wall_of_deadline(const struct shared *shared, const struct row_plan *plan,
     int64_t cluster_ms)
 {
-	return plan_is_live(plan->state) ? wall(shared, cluster_ms) :
+	return plan_is_live(plan->state) ? to_wall_ns(shared, cluster_ms) :
 	    wall_of(plan, cluster_ms);
 }
 
 static void
-name_class(char *text, size_t room, int64_t class)
+copy_class_name(char *text, size_t room, int64_t class)
 {
 	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
 
@@ -54,7 +54,7 @@ name_class(char *text, size_t room, int64_t class)
 }
 
 static void
-name_strategy(char *text, size_t room, int64_t number)
+copy_strategy_name(char *text, size_t room, int64_t number)
 {
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)number);
@@ -117,8 +117,9 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 		    guard->id, guard->name);
 	row->blocked_have = plan->blocked_have;
 	row->blocked_need = plan->blocked_need;
-	name_class(row->class, sizeof(row->class), plan->class);
-	name_strategy(row->strategy, sizeof(row->strategy), plan->strategy);
+	copy_class_name(row->class, sizeof(row->class), plan->class);
+	copy_strategy_name(row->strategy, sizeof(row->strategy),
+	    plan->strategy);
 	copy_line(row->target, sizeof(row->target), plan->target);
 	copy_line(row->device, sizeof(row->device), plan->device);
 	copy_line(row->node, sizeof(row->node), plan->node);
@@ -134,7 +135,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 }
 
 static int
-name_step(struct table_image *image, const struct row_plan *plan,
+set_step_row(struct table_image *image, const struct row_plan *plan,
     const struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
@@ -165,7 +166,7 @@ name_step(struct table_image *image, const struct row_plan *plan,
 }
 
 static int
-name_plan(struct table_image *plans, struct table_image *steps,
+set_plan_row(struct table_image *plans, struct table_image *steps,
     const struct shared *shared, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -180,20 +181,20 @@ name_plan(struct table_image *plans, struct table_image *steps,
 	error = table_image_name(plans, key, &row, NULL);
 	for (n = 0; error == 0 &&
 	    (step = model_step(model, plan->id, n)) != NULL; n++)
-		error = name_step(steps, plan, step);
+		error = set_step_row(steps, plan, step);
 	return error;
 }
 
 static int
-name_arm(struct table_image *image, const struct shared *shared,
+set_arm_row(struct table_image *image, const struct shared *shared,
     const struct row_arm *arm)
 {
 	struct drover_arm_row row;
 	char key[80];
 
 	memset(&row, 0, sizeof(row));
-	name_class(row.class, sizeof(row.class), arm->class);
-	name_strategy(row.strategy, sizeof(row.strategy), arm->strategy);
+	copy_class_name(row.class, sizeof(row.class), arm->class);
+	copy_strategy_name(row.strategy, sizeof(row.strategy), arm->strategy);
 	row.tried = arm->tried;
 	row.helped = arm->helped;
 	row.worse = arm->worse;
@@ -202,14 +203,14 @@ name_arm(struct table_image *image, const struct shared *shared,
 	row.high = 100 * arm_upper_bound(arm);
 	row.cost = arm->cost_slot_s;
 	row.duration = (double)arm->duration_ms / 1000;
-	row.last = wall(shared, arm->last_ms);
+	row.last = to_wall_ns(shared, arm->last_ms);
 	snprintf(key, sizeof(key), "%s %s", row.class, row.strategy);
 	return table_image_name(image, key, &row, NULL);
 }
 
 /* Publish the learned statistics, or the prior for a strategy not yet tried. */
 static int
-name_remedies(struct table_image *image, const struct shared *shared,
+set_class_arm_rows(struct table_image *image, const struct shared *shared,
     const struct cluster_state *model, const struct fault_kind *kind)
 {
 	const struct strategy *strategy;
@@ -223,13 +224,13 @@ name_remedies(struct table_image *image, const struct shared *shared,
 		kept = model_arm(model, kind->number, strategy->number);
 		arm = kept != NULL ? *kept : strategy_stats_new(kind->number,
 		    strategy);
-		error = name_arm(image, shared, &arm);
+		error = set_arm_row(image, shared, &arm);
 	}
 	return error;
 }
 
 static int
-name_arms(struct table_image *image, const struct shared *shared,
+set_arm_rows(struct table_image *image, const struct shared *shared,
     const struct cluster_state *model)
 {
 	const struct fault_kind *kind;
@@ -237,12 +238,12 @@ name_arms(struct table_image *image, const struct shared *shared,
 	int error = 0;
 
 	for (i = 0; error == 0 && (kind = fault_kind_at(i)) != NULL; i++)
-		error = name_remedies(image, shared, model, kind);
+		error = set_class_arm_rows(image, shared, model, kind);
 	return error;
 }
 
 static int
-end(struct table_image *image, int error)
+end_table(struct table_image *image, int error)
 {
 	table_image_end(image, NULL, NULL);
 	return error;
@@ -266,10 +267,10 @@ plan_rows_name(struct publisher *publisher, const struct shared *shared,
 	table_image_begin(arms);
 	for (i = count > PLANS_SHOWN ? count - PLANS_SHOWN : 0; error == 0 &&
 	    i < count; i++)
-		error = name_plan(plans, steps, shared, healer, model,
+		error = set_plan_row(plans, steps, shared, healer, model,
 		    model_at(model, ROW_TABLE_PLAN, i));
-	error = end(plans, error);
-	error = end(steps, error);
-	return error == 0 ? end(arms, name_arms(arms, shared, model)) :
+	error = end_table(plans, error);
+	error = end_table(steps, error);
+	return error == 0 ? end_table(arms, set_arm_rows(arms, shared, model)) :
 	    error;
 }

@@ -93,7 +93,7 @@ is_too_doubtful(const struct config *config, const struct row_fault *fault)
  * occurs.
  */
 static bool
-is_only_foreseen(unsigned int class)
+is_watch_only_prediction(unsigned int class)
 {
 	const struct strategy *strategy;
 	size_t i;
@@ -108,7 +108,7 @@ bool
 policies_ignore(const struct config *config, const struct row_fault *fault)
 {
 	return planner_ignores(fault->class) ||
-	    is_only_foreseen((unsigned int)fault->class) ||
+	    is_watch_only_prediction((unsigned int)fault->class) ||
 	    !config->fault_tolerance.enabled ||
 	    !config->fault_tolerance.self_healing.enabled ||
 	    bar_predicted(config, (unsigned int)fault->class) != NULL ||

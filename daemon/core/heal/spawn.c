@@ -22,7 +22,7 @@ struct spawn {
 };
 
 static void
-closed(uv_handle_t *handle)
+handle_close(uv_handle_t *handle)
 {
 	struct spawn *spawn = handle->data;
 
@@ -36,7 +36,7 @@ static void
 close_handle(uv_handle_t *handle)
 {
 	if (!uv_is_closing(handle))
-		uv_close(handle, closed);
+		uv_close(handle, handle_close);
 }
 
 static void
@@ -52,7 +52,7 @@ close_all(struct spawn *spawn)
  * Do not wait for end of file, because a child process may keep the pipe open.
  */
 static void
-take_rest(struct spawn *spawn)
+read_remaining(struct spawn *spawn)
 {
 	size_t room = sizeof(spawn->said) - 1 - spawn->length;
 	uv_os_fd_t fd;
@@ -66,11 +66,11 @@ take_rest(struct spawn *spawn)
 }
 
 static void
-on_exit_of(uv_process_t *process, int64_t status, int number)
+handle_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct spawn *spawn = process->data;
 
-	take_rest(spawn);
+	read_remaining(spawn);
 	spawn->said[strcspn(spawn->said, "\n")] = '\0';
 	line_make(spawn->said);
 	if (spawn->done != NULL)
@@ -80,7 +80,7 @@ on_exit_of(uv_process_t *process, int64_t status, int number)
 }
 
 static void
-too_long(uv_timer_t *timer)
+handle_timeout(uv_timer_t *timer)
 {
 	struct spawn *spawn = timer->data;
 
@@ -88,7 +88,7 @@ too_long(uv_timer_t *timer)
 }
 
 static void
-give_room(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
+allocate_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 {
 	static char rest[4096];
 	struct spawn *spawn = handle->data;
@@ -100,7 +100,7 @@ give_room(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 }
 
 static void
-on_said(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+handle_stderr(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 {
 	struct spawn *spawn = stream->data;
 
@@ -121,7 +121,7 @@ on_written(uv_write_t *write, int status)
 }
 
 static int
-start(struct spawn *spawn, uv_loop_t *loop, char *const words[],
+start_process(struct spawn *spawn, uv_loop_t *loop, char *const words[],
     char *const variables[])
 {
 	uv_stdio_container_t streams[3] = {
@@ -131,7 +131,7 @@ start(struct spawn *spawn, uv_loop_t *loop, char *const words[],
 		{ .flags = UV_IGNORE },
 		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
 		    .data.stream = (uv_stream_t *)&spawn->complaints } };
-	uv_process_options_t options = { .exit_cb = on_exit_of,
+	uv_process_options_t options = { .exit_cb = handle_exit,
 		.file = words[0], .args = (char **)(uintptr_t)words,
 		.env = (char **)(uintptr_t)variables, .stdio = streams,
 		.stdio_count = 3, .flags = UV_PROCESS_DETACHED };
@@ -146,7 +146,7 @@ start(struct spawn *spawn, uv_loop_t *loop, char *const words[],
 }
 
 static void
-give_input(struct spawn *spawn)
+write_input(struct spawn *spawn)
 {
 	uv_buf_t buffer;
 
@@ -172,17 +172,17 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 		*error = -ENOMEM;
 		return NULL;
 	}
-	*error = start(spawn, loop, words, variables);
+	*error = start_process(spawn, loop, words, variables);
 	if (*error != 0) {
 		close_all(spawn);
 		return NULL;
 	}
 	spawn->done = done;
 	spawn->context = context;
-	uv_timer_start(&spawn->limit, too_long, SPAWN_LIMIT_MS, 0);
-	give_input(spawn);
-	(void)uv_read_start((uv_stream_t *)&spawn->complaints, give_room,
-	    on_said);
+	uv_timer_start(&spawn->limit, handle_timeout, SPAWN_LIMIT_MS, 0);
+	write_input(spawn);
+	(void)uv_read_start((uv_stream_t *)&spawn->complaints, allocate_buffer,
+	    handle_stderr);
 	uv_unref((uv_handle_t *)&spawn->limit);
 	uv_unref((uv_handle_t *)&spawn->process);
 	uv_unref((uv_handle_t *)&spawn->complaints);

@@ -6,7 +6,7 @@
 #include "rules/plan.h"
 
 static void
-pass(struct step_route *route, const char *node,
+forward_message(struct step_route *route, const char *node,
     const struct effector_message *message)
 {
 	char line[EFFECTOR_LINE_MAX];
@@ -22,7 +22,7 @@ pass(struct step_route *route, const char *node,
  * step.
  */
 static void
-look_at_target(struct step_route *route,
+refresh_target(struct step_route *route,
     const struct effector_message *message)
 {
 	if (message->type != EFFECTOR_RESULT ||
@@ -40,16 +40,16 @@ look_at_target(struct step_route *route,
 
 /* Handle a message from the local effector. */
 static void
-heard(void *context, const struct effector_message *message)
+handle_local_message(void *context, const struct effector_message *message)
 {
 	struct step_route *route = context;
 
-	look_at_target(route, message);
+	refresh_target(route, message);
 	if (route->calls.leads(route->calls.context))
 		route->calls.heard(route->calls.context, route->node,
 		    message);
 	else
-		pass(route, NULL, message);
+		forward_message(route, NULL, message);
 }
 
 void
@@ -59,8 +59,8 @@ step_route_start(struct step_route *route, uv_loop_t *loop,
 {
 	route->calls = *calls;
 	route->node = node;
-	effector_link_start(&route->link, loop, runtime_directory, heard,
-	    route);
+	effector_link_start(&route->link, loop, runtime_directory,
+	    handle_local_message, route);
 }
 
 void
@@ -91,11 +91,12 @@ dispatch(struct step_route *route, const struct effector_message *message)
 	}
 	copy.type = EFFECTOR_RESULT;
 	copy.code = PRECONDITION_FAILED;
-	heard(route, &copy);
+	handle_local_message(route, &copy);
 }
 
 static void
-take_here(struct step_route *route, const struct effector_message *message)
+deliver_locally(struct step_route *route,
+    const struct effector_message *message)
 {
 	if (message->type == EFFECTOR_CANARY)
 		route->calls.canary(route->calls.context, message->target);
@@ -110,9 +111,9 @@ step_route_send(struct step_route *route, const char *node,
     const struct effector_message *message)
 {
 	if (strcmp(node, route->node) == 0)
-		take_here(route, message);
+		deliver_locally(route, message);
 	else
-		pass(route, node, message);
+		forward_message(route, node, message);
 }
 
 int
@@ -127,7 +128,7 @@ step_route_take(struct step_route *route, const char *from, bool leads,
 	if (effector_message_is_answer(&message))
 		route->calls.heard(route->calls.context, from, &message);
 	else if (leads)
-		take_here(route, &message);
+		deliver_locally(route, &message);
 	else
 		return -EPERM;
 	return 0;

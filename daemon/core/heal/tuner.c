@@ -43,7 +43,7 @@ tuner_new(const struct healer *healer, const struct tuner_tables *tables,
 
 /* Free the tracks that were not wanted since the last sweep. */
 static void
-sweep(struct tuner *tuner)
+sweep_tracks(struct tuner *tuner)
 {
 	struct tuner_track **at = &tuner->tracks, *track;
 
@@ -62,7 +62,7 @@ void
 tuner_free(struct tuner *tuner)
 {
 	if (tuner != NULL)
-		sweep(tuner);
+		sweep_tracks(tuner);
 	free(tuner);
 }
 
@@ -77,7 +77,7 @@ tuner_track(const struct tuner *tuner, const char *target)
 }
 
 static void
-want(struct tuner *tuner, const char *target)
+want_track(struct tuner *tuner, const char *target)
 {
 	struct tuner_track *track = tuner_track(tuner, target);
 
@@ -93,7 +93,7 @@ want(struct tuner *tuner, const char *target)
 
 /* Track the tuned local backends and, on the leader, the targets of trials. */
 static void
-follow(struct tuner *tuner)
+update_tracks(struct tuner *tuner)
 {
 	const struct healer *healer = tuner->healer;
 	const struct config_backend_entry *backend = healer->config->backends;
@@ -104,7 +104,7 @@ follow(struct tuner *tuner)
 	for (i = 0; i < healer->config->backend_count; i++, backend++)
 		if (backend->tune[0] != '\0') {
 			target_of_backend(target, healer->node, backend->name);
-			want(tuner, target);
+			want_track(tuner, target);
 			if (tuner->cores < 0)
 				tuner->cores = processor_cores("");
 		}
@@ -113,9 +113,9 @@ follow(struct tuner *tuner)
 		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
 		if (fault->class == FAULT_TUNE_TRIAL &&
 		    fault_is_live(fault->state) && fault->end_ms == 0)
-			want(tuner, fault->target);
+			want_track(tuner, fault->target);
 	}
-	sweep(tuner);
+	sweep_tracks(tuner);
 }
 
 int64_t
@@ -166,7 +166,7 @@ open_window(struct tuner_track *track, const struct tuner_pool *pool,
  * NULL.
  */
 static const char *
-measure(const struct tuner *tuner, struct tuner_track *track,
+measure_window(const struct tuner *tuner, struct tuner_track *track,
     const struct tuner_pool *pool, int64_t now_ms, struct trial_window *window)
 {
 	const struct config *config = tuner->healer->config;
@@ -209,7 +209,7 @@ measure(const struct tuner *tuner, struct tuner_track *track,
 }
 
 static void
-look_before(const struct tuner *tuner, struct tuner_track *track,
+measure_baseline(const struct tuner *tuner, struct tuner_track *track,
     int64_t now_ms)
 {
 	struct trial_window window;
@@ -218,7 +218,7 @@ look_before(const struct tuner *tuner, struct tuner_track *track,
 	if (track->before.count == 0 && track->begin_ms < 0)
 		tuner_model(tuner, track->target, track->model);
 	pool = tuner_pool(tuner, track);
-	if (measure(tuner, track, &pool, now_ms, &window) != NULL) {
+	if (measure_window(tuner, track, &pool, now_ms, &window) != NULL) {
 		track->before.count = 0;
 		track->begin_ms = -1;
 	} else if (window.seconds > 0) {
@@ -227,14 +227,15 @@ look_before(const struct tuner *tuner, struct tuner_track *track,
 }
 
 static void
-give_up(struct tuner_track *track, enum plan_verdict verdict, const char *why)
+set_verdict(struct tuner_track *track, enum plan_verdict verdict,
+    const char *why)
 {
 	track->verdict = verdict;
 	snprintf(track->why, sizeof(track->why), "%s", why);
 }
 
 static void
-judge(struct tuner_track *track)
+judge_trial(struct tuner_track *track)
 {
 	static const enum plan_verdict verdicts[] = {
 		[TRIAL_OPEN] = PLAN_VERDICT_NONE,
@@ -258,7 +259,7 @@ judge(struct tuner_track *track)
 }
 
 static void
-look_after(const struct tuner *tuner, struct tuner_track *track,
+measure_trial(const struct tuner *tuner, struct tuner_track *track,
     const struct row_plan *plan, int64_t now_ms)
 {
 	struct tuner_pool pool = tuner_pool(tuner, track);
@@ -268,11 +269,12 @@ look_after(const struct tuner *tuner, struct tuner_track *track,
 	track->served = track->served || pool.serves;
 	if (!track->served && tuner->cluster_ms - plan->acted_ms < SERVE_MS)
 		return;
-	why = measure(tuner, track, &pool, now_ms, &window);
+	why = measure_window(tuner, track, &pool, now_ms, &window);
 	if (pool.broken) {
-		give_up(track, PLAN_VERDICT_WORSE, "it does not work any more");
+		set_verdict(track, PLAN_VERDICT_WORSE,
+		    "it does not work any more");
 	} else if (why != NULL) {
-		give_up(track, PLAN_VERDICT_UNKNOWN, why);
+		set_verdict(track, PLAN_VERDICT_UNKNOWN, why);
 	} else if (window.seconds > 0 && !track->warm) {
 		/*
 		 * Skip the first window: caches are cold and the routers are
@@ -281,12 +283,13 @@ look_after(const struct tuner *tuner, struct tuner_track *track,
 		track->warm = true;
 	} else if (window.seconds > 0) {
 		trial_add(&track->after, &window);
-		judge(track);
+		judge_trial(track);
 	}
 }
 
 static void
-look_at(const struct tuner *tuner, struct tuner_track *track, int64_t now_ms)
+update_track(const struct tuner *tuner, struct tuner_track *track,
+    int64_t now_ms)
 {
 	const struct row_plan *plan = model_plan_on(tuner->shared,
 	    track->target);
@@ -305,15 +308,15 @@ look_at(const struct tuner *tuner, struct tuner_track *track, int64_t now_ms)
 		track->verdict = PLAN_VERDICT_NONE;
 	}
 	if (id == 0)
-		look_before(tuner, track, now_ms);
+		measure_baseline(tuner, track, now_ms);
 	else if (plan->state == PLAN_STATE_VERIFYING &&
 	    track->verdict == PLAN_VERDICT_NONE)
-		look_after(tuner, track, plan, now_ms);
+		measure_trial(tuner, track, plan, now_ms);
 }
 
 /* Emit events for the trials that have ended since the last check. */
 static void
-tell_ends(struct tuner *tuner)
+report_ended_trials(struct tuner *tuner)
 {
 	int64_t told_ms = tuner->told_ms == 0 ? tuner->cluster_ms :
 	    tuner->told_ms;
@@ -347,9 +350,9 @@ tuner_look(struct tuner *tuner, struct faults *faults)
 		return;
 	tuner->shared = shared_model(tuner->healer->shared, NULL, NULL);
 	tuner->cluster_ms = shared_time_ms(tuner->healer->shared);
-	follow(tuner);
+	update_tracks(tuner);
 	if (tuner->shared != NULL)
-		tell_ends(tuner);
+		report_ended_trials(tuner);
 	if (tuner->shared == NULL && tuner->tracks != NULL) {
 		tuner->shared = shown = tuner_shown(tuner);
 		tuner->cluster_ms = faults->wall_ms;
@@ -357,7 +360,7 @@ tuner_look(struct tuner *tuner, struct faults *faults)
 	if (tuner->shared == NULL)
 		return;
 	for (track = tuner->tracks; track != NULL; track = track->next)
-		look_at(tuner, track, faults->looked_ms);
+		update_track(tuner, track, faults->looked_ms);
 	tuner->looked_ms = faults->looked_ms;
 	tuner_offer(tuner, &faults->findings);
 	model_free(shown);

@@ -67,7 +67,7 @@ is_recent(const struct config *config, const struct row_plan *plan, bool own,
 
 /* An aborted trial says nothing about its value. */
 static bool
-was_in_vain(const struct row_plan *plan)
+was_unsuccessful(const struct row_plan *plan)
 {
 	return plan->state == PLAN_STATE_REJECTED ||
 	    ((plan->state == PLAN_STATE_FAILED ||
@@ -101,14 +101,15 @@ read_past(const struct tuner *tuner, const struct tuner_track *track,
 		    now_ms - plan->end_ms))
 			return -1;
 		if (count < PAST_MAX && (one.kept || (one.own &&
-		    was_in_vain(plan) && now_ms - plan->end_ms < IN_VAIN_MS)))
+		    was_unsuccessful(plan) &&
+		    now_ms - plan->end_ms < IN_VAIN_MS)))
 			past[count++] = one;
 	}
 	return count;
 }
 
 static void
-tell_value(char value[KNOB_VALUE_BYTES], double number)
+set_default_value(char value[KNOB_VALUE_BYTES], double number)
 {
 	if (value[0] == '\0' && number >= 1 && number < INT_MAX)
 		snprintf(value, KNOB_VALUE_BYTES, "%d", (int)number);
@@ -149,7 +150,7 @@ read_routing(const struct tuner *tuner,
 }
 
 static void
-give_routing(const struct tuner *tuner,
+apply_routing(const struct tuner *tuner,
     const struct config_backend_entry *entry, struct table_image *routes)
 {
 	struct knob_values values = { 0 };
@@ -178,7 +179,7 @@ tuner_routing(const struct tuner *tuner, struct table_image *routes)
 		entry = &tuner->healer->config->backends[i];
 		if (knob_is_tuned(KNOB_LIMIT, entry) ||
 		    knob_is_tuned(KNOB_AFFINITY, entry))
-			give_routing(tuner, entry, routes);
+			apply_routing(tuner, entry, routes);
 	}
 }
 
@@ -201,13 +202,14 @@ read_knobs(const struct tuner *tuner,
 	read_tuned(tuner, entry, &tuned);
 	knob_given(entry, &asked->values);
 	tuned_values(&tuned, entry, &asked->values);
-	tell_value(asked->values.of[KNOB_SLOTS], row->slots_total);
-	tell_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
-	tell_value(asked->values.of[KNOB_LIMIT], row->slots_total);
+	set_default_value(asked->values.of[KNOB_SLOTS], row->slots_total);
+	set_default_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
+	set_default_value(asked->values.of[KNOB_LIMIT], row->slots_total);
 	/* By default, llama-server uses one thread per core. */
-	tell_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
-	tell_value(asked->values.of[KNOB_THREADS], (double)asked->processors);
-	tell_value(asked->values.of[KNOB_CONTEXT], copy->context);
+	set_default_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
+	set_default_value(asked->values.of[KNOB_THREADS],
+	    (double)asked->processors);
+	set_default_value(asked->values.of[KNOB_CONTEXT], copy->context);
 }
 
 /* Return true if guard G1 would allow taking the target out of service. */
@@ -226,7 +228,7 @@ can_be_spared(const struct tuner *tuner, const char *target)
  * now.
  */
 static bool
-find(const struct tuner *tuner, const struct config_backend_entry *entry,
+find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
     const char *target, struct finding_standing *standing)
 {
 	const struct tuner_track *track = tuner_track(tuner, target);
@@ -274,7 +276,7 @@ find(const struct tuner *tuner, const struct config_backend_entry *entry,
  * kept.
  */
 static void
-stand(struct findings *findings, const char *target,
+set_trial_finding(struct findings *findings, const char *target,
     const struct finding_standing *new)
 {
 	struct finding_standing *old, *more;
@@ -311,7 +313,7 @@ tuner_offer(const struct tuner *tuner, struct findings *findings)
 		if (entry->tune[0] == '\0')
 			continue;
 		target_of_backend(target, tuner->healer->node, entry->name);
-		stand(findings, target, find(tuner, entry, target, &standing) ?
-		    &standing : NULL);
+		set_trial_finding(findings, target, find_trial(tuner, entry,
+		    target, &standing) ? &standing : NULL);
 	}
 }

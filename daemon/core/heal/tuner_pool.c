@@ -122,7 +122,7 @@ is_held(const struct tuner *tuner, const struct service_backend *backend)
 }
 
 static const char *
-frozen_by(const struct tuner *tuner, const struct tuner_track *track,
+why_paused(const struct tuner *tuner, const struct tuner_track *track,
     const struct service_backend *backend)
 {
 	const struct row_plan *plan = model_plan_on(tuner->shared,
@@ -143,7 +143,7 @@ frozen_by(const struct tuner *tuner, const struct tuner_track *track,
  * A trial uses the disruption budget, and must yield to more important plans.
  */
 static bool
-is_in_the_way(const struct cluster_state *shared)
+blocks_other_plan(const struct cluster_state *shared)
 {
 	const struct row_plan *plan;
 	size_t i;
@@ -175,7 +175,7 @@ is_queued(const struct table_image *queues, const char *model)
 }
 
 static void
-count(struct tuner_counts *counts, const struct drover_route_row *route)
+add_counts(struct tuner_counts *counts, const struct drover_route_row *route)
 {
 	counts->tokens += fmax(route->tokens, 0);
 	counts->requests += fmax(route->requests, 0);
@@ -202,14 +202,14 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
 	    tuner_copy(tuner, target, track->model) == NULL)
 		return;
 	if (strcmp(target, track->target) == 0) {
-		count(&pool->own, route);
+		add_counts(&pool->own, route);
 		pool->serves = backend->works;
 	} else {
-		count(&pool->peers, route);
+		add_counts(&pool->peers, route);
 		pool->peer_count++;
 	}
 	if (pool->frozen == NULL)
-		pool->frozen = frozen_by(tuner, track, backend);
+		pool->frozen = why_paused(tuner, track, backend);
 }
 
 struct tuner_pool
@@ -234,7 +234,7 @@ tuner_pool(const struct tuner *tuner, const struct tuner_track *track)
 	}
 	if (pool.frozen == NULL && pool.peer_count == 0)
 		pool.frozen = "it has no peer";
-	if (pool.frozen == NULL && is_in_the_way(tuner->shared))
+	if (pool.frozen == NULL && blocks_other_plan(tuner->shared))
 		pool.frozen = "another plan waits for it";
 	return pool;
 }
@@ -251,7 +251,7 @@ in_flight_at(const struct tuner *tuner, const struct service_backend *backend)
 	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
 		route = route_at(tuner, slot, target);
 		if (route != NULL && strcmp(target, backend->target) == 0)
-			count(&counts, route);
+			add_counts(&counts, route);
 	}
 	return fmax(counts.in_flight, backend->row->in_flight);
 }

@@ -11,7 +11,7 @@
 #define NS_A_MS	1000000
 
 static int
-put(struct cluster_state *state, enum row_table table, const void *row)
+put_row(struct cluster_state *state, enum row_table table, const void *row)
 {
 	void *copy = malloc(row_kind(table)->bytes);
 
@@ -37,7 +37,7 @@ put_fault(struct cluster_state *state, const void *shown)
 		.state = row->state, .severity = row->severity };
 
 	COPY(fault.target, row->target);
-	return row->ended != 0 ? 0 : put(state, ROW_TABLE_FAULT, &fault);
+	return row->ended != 0 ? 0 : put_row(state, ROW_TABLE_FAULT, &fault);
 }
 
 /*
@@ -57,7 +57,7 @@ put_plan(struct cluster_state *state, const void *shown)
 	COPY(plan.target, row->target);
 	COPY(plan.device, row->device);
 	return plan.class != FAULT_TUNE_TRIAL ? 0 :
-	    put(state, ROW_TABLE_PLAN, &plan);
+	    put_row(state, ROW_TABLE_PLAN, &plan);
 }
 
 static int
@@ -69,7 +69,7 @@ put_hold(struct cluster_state *state, const void *shown)
 		    HOLD_VETO, .until_ms = row->until / NS_A_MS };
 
 	COPY(hold.scope, row->scope);
-	return put(state, ROW_TABLE_HOLD, &hold);
+	return put_row(state, ROW_TABLE_HOLD, &hold);
 }
 
 static int
@@ -80,7 +80,7 @@ put_curb(struct cluster_state *state, const void *shown)
 
 	target_of_backend(curb.target, row->node, row->name);
 	return row->quarantined || row->allowed < 100 ?
-	    put(state, ROW_TABLE_CURB, &curb) : 0;
+	    put_row(state, ROW_TABLE_CURB, &curb) : 0;
 }
 
 static bool

@@ -24,7 +24,7 @@
 #define NAMED_SHARE	0.1
 
 static void
-save(const struct unusual *unusual)
+save_baselines(const struct unusual *unusual)
 {
 	size_t length;
 	void *bytes = baselines_save(&unusual->baselines, &length);
@@ -39,7 +39,7 @@ save(const struct unusual *unusual)
 
 /* Returns false if the data is no better than this node's baselines. */
 static bool
-take(struct unusual *unusual, const void *bytes, size_t length,
+load_baselines(struct unusual *unusual, const void *bytes, size_t length,
     const char *from)
 {
 	int taken = baselines_take(&unusual->baselines, bytes, length);
@@ -56,27 +56,28 @@ void
 unusual_take(struct unusual *unusual, const void *bytes, size_t length,
     const char *from)
 {
-	if (take(unusual, bytes, length, from))
-		save(unusual);
+	if (load_baselines(unusual, bytes, length, from))
+		save_baselines(unusual);
 }
 
 static bool
-take_file(struct unusual *unusual, const char *ending, const char *from)
+load_file(struct unusual *unusual, const char *ending, const char *from)
 {
 	size_t length = 0;
 	void *bytes;
 	bool taken = usual_file_read(unusual->state_directory, unusual->node,
-	    ending, &bytes, &length) == 0 && take(unusual, bytes, length, from);
+	    ending, &bytes, &length) == 0 && load_baselines(unusual, bytes,
+	    length, from);
 
 	free(bytes);
 	return taken;
 }
 
 static void
-take_learned(struct unusual *unusual)
+load_learned(struct unusual *unusual)
 {
-	if (take_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
-		save(unusual);
+	if (load_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
+		save_baselines(unusual);
 	usual_file_remove(unusual->state_directory, unusual->node,
 	    USUAL_FILE_LEARNED);
 }
@@ -89,11 +90,11 @@ on_learned(void *context, int status, const char *said)
 	unusual->learner = NULL;
 	if (status != 0 || said[0] != '\0')
 		log_warnx("drover-learn ended with %d: %s", status, said);
-	take_learned(unusual);
+	load_learned(unusual);
 }
 
 static void
-learn(struct unusual *unusual, uv_loop_t *loop)
+start_learner(struct unusual *unusual, uv_loop_t *loop)
 {
 	char program[PROGRAM_PATH_BYTES], series[PROGRAM_PATH_BYTES];
 	char *const words[] = { program, (char *)unusual->state_directory,
@@ -119,11 +120,11 @@ unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
 	unusual->state_directory = state_directory;
 	unusual->sink = *sink;
 	(void)usual_file_begin(state_directory);
-	(void)take_file(unusual, USUAL_FILE_KEPT, "its file");
+	(void)load_file(unusual, USUAL_FILE_KEPT, "its file");
 	/* The learner may have finished after the previous core exited. */
-	take_learned(unusual);
+	load_learned(unusual);
 	if (unusual->baselines.count == 0)
-		learn(unusual, loop);
+		start_learner(unusual, loop);
 }
 
 void
@@ -135,13 +136,13 @@ unusual_stop(struct unusual *unusual)
 	if (unusual->learner != NULL)
 		spawn_forget(unusual->learner);
 	else if (unusual->baselines.count > 0)
-		save(unusual);
+		save_baselines(unusual);
 	unusual->learner = NULL;
 	baselines_free(&unusual->baselines);
 }
 
 static void
-tell(struct unusual *unusual, struct unusual_alarm *alarm,
+report_alarm(struct unusual *unusual, struct unusual_alarm *alarm,
     enum finding_edge edge)
 {
 	char object[TARGET_BYTES];
@@ -163,7 +164,7 @@ tell(struct unusual *unusual, struct unusual_alarm *alarm,
  * 0)".
  */
 static void
-describe(char *text, size_t size, const char *backend,
+describe_causes(char *text, size_t size, const char *backend,
     const struct usual_verdict *verdict)
 {
 	const struct usual_cause *cause = verdict->causes;
@@ -191,7 +192,7 @@ describe(char *text, size_t size, const char *backend,
 
 /* Update the alarm.  Its finding describes the worst minute so far. */
 static void
-judge(struct unusual *unusual, const char *backend,
+apply_verdict(struct unusual *unusual, const char *backend,
     const struct usual_verdict *verdict, int64_t now_ms)
 {
 	struct unusual_alarm *alarm = unusual->alarms;
@@ -218,10 +219,11 @@ judge(struct unusual *unusual, const char *backend,
 	    verdict->cause_count > 0) {
 		finding->value_milli = finding_milli(verdict->score);
 		finding->threshold_milli = finding_milli(verdict->threshold);
-		describe(finding->text, sizeof(finding->text), backend,
+		describe_causes(finding->text, sizeof(finding->text), backend,
 		    verdict);
 	}
-	tell(unusual, alarm, verdict->alarm == USUAL_RAISED ? FINDING_RAISED :
+	report_alarm(unusual, alarm, verdict->alarm == USUAL_RAISED ?
+	    FINDING_RAISED :
 	    verdict->alarm == USUAL_STANDS ? FINDING_STANDS : FINDING_CLEAR);
 }
 
@@ -236,17 +238,19 @@ unusual_sample(struct unusual *unusual, const struct sample *sample,
 
 	if (baselines_step(&unusual->baselines, "", wall_ms, sample->node,
 	    &verdict))
-		judge(unusual, "", &verdict, now_ms);
+		apply_verdict(unusual, "", &verdict, now_ms);
 	for (i = 0; i < count; i++)
 		if (baselines_step(&unusual->baselines, backends[i].name,
 		    wall_ms, backends[i].value, &verdict))
-			judge(unusual, backends[i].name, &verdict, now_ms);
+			apply_verdict(unusual, backends[i].name, &verdict,
+			    now_ms);
 	for (i = unusual->alarm_count; i-- > 0;)
 		if (now_ms - unusual->alarms[i].judged_ms > UNJUDGED_MS)
-			tell(unusual, &unusual->alarms[i], FINDING_CLEAR);
+			report_alarm(unusual, &unusual->alarms[i],
+			    FINDING_CLEAR);
 	if (now_ms < unusual->save_ms)
 		return;
 	if (unusual->save_ms != 0)
-		save(unusual);
+		save_baselines(unusual);
 	unusual->save_ms = now_ms + UNUSUAL_SAVE_MS;
 }

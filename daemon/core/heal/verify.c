@@ -14,7 +14,7 @@
  * Find another major fault that has opened on the node since the plan started.
  */
 static const struct row_fault *
-new_fault(const struct cluster_state *model, const struct row_plan *plan)
+find_new_fault(const struct cluster_state *model, const struct row_plan *plan)
 {
 	const struct row_fault *fault;
 	size_t i;
@@ -32,7 +32,7 @@ new_fault(const struct cluster_state *model, const struct row_plan *plan)
 }
 
 static int64_t
-limit_of(const struct row_plan *plan)
+get_time_limit(const struct row_plan *plan)
 {
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)plan->strategy);
@@ -60,7 +60,7 @@ is_overdue(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
 	return facts->cluster_ms - since_ms(verify, plan, facts) >
-	    limit_of(plan);
+	    get_time_limit(plan);
 }
 
 static enum plan_verdict
@@ -86,7 +86,7 @@ no_effect(const struct verify_facts *facts, char why[257])
 }
 
 static const char *
-reason_of(int64_t strategy)
+describe_success(int64_t strategy)
 {
 	if (strategy_relieves(strategy))
 		return "another node now serves the models";
@@ -154,7 +154,7 @@ verify_look(struct verify *verify, const struct cluster_state *model,
     const struct row_plan *plan, const struct verify_facts *facts,
     char why[257])
 {
-	const struct row_fault *worse = new_fault(model, plan);
+	const struct row_fault *worse = find_new_fault(model, plan);
 	const struct fault_kind *kind;
 
 	if (verify->plan != plan->id ||
@@ -183,7 +183,8 @@ verify_look(struct verify *verify, const struct cluster_state *model,
 	if (verify->good_ms >= 0 &&
 	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS) {
 		if (clients_are_served(verify)) {
-			snprintf(why, 257, "%s", reason_of(plan->strategy));
+			snprintf(why, 257, "%s",
+			    describe_success(plan->strategy));
 			return PLAN_VERDICT_HELPED;
 		}
 		if (strategy_isolates(plan->strategy) &&

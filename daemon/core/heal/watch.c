@@ -51,7 +51,7 @@ watch_finding_find(const struct watch_finding *findings, size_t count,
 
 /* Return the index of the node, or the index at which to insert it. */
 static size_t
-place_of(const struct watch *watch, const char *node)
+find_index(const struct watch *watch, const char *node)
 {
 	size_t first = 0, last = watch->count, middle;
 
@@ -68,17 +68,17 @@ place_of(const struct watch *watch, const char *node)
 struct watched_node *
 watch_find(const struct watch *watch, const char *node)
 {
-	size_t at = place_of(watch, node);
+	size_t at = find_index(watch, node);
 
 	return at < watch->count && strcmp(watch->nodes[at].node, node) ==
 	    0 ? &watch->nodes[at] : NULL;
 }
 
 static struct watched_node *
-add(struct watch *watch, const char *node)
+add_node(struct watch *watch, const char *node)
 {
 	size_t room = watch->room == 0 ? 8 : 2 * watch->room;
-	size_t at = place_of(watch, node);
+	size_t at = find_index(watch, node);
 	struct watched_node *one;
 
 	if (watch->count == watch->room) {
@@ -98,7 +98,7 @@ add(struct watch *watch, const char *node)
 
 /* Handle a report which says that nothing has changed. */
 static int
-take_sign(struct watched_node *one, const struct findings *findings,
+accept_keepalive(struct watched_node *one, const struct findings *findings,
     int64_t now_ms)
 {
 	if (one == NULL || one->findings.run != findings->run ||
@@ -109,7 +109,7 @@ take_sign(struct watched_node *one, const struct findings *findings,
 }
 
 static void
-take_whole(struct watched_node *one, const struct findings *findings,
+accept_full_report(struct watched_node *one, const struct findings *findings,
     int64_t now_ms)
 {
 	/* The detectors have restarted and know nothing of earlier findings. */
@@ -138,14 +138,14 @@ watch_take(struct watch *watch, const char *node, const void *bytes,
 	if (error != 0)
 		return error;
 	if (!whole)
-		return take_sign(one, &findings, now_ms);
+		return accept_keepalive(one, &findings, now_ms);
 	if (one == NULL)
-		one = add(watch, node);
+		one = add_node(watch, node);
 	if (one == NULL) {
 		findings_free(&findings);
 		return -ENOMEM;
 	}
-	take_whole(one, &findings, now_ms);
+	accept_full_report(one, &findings, now_ms);
 	return 0;
 }
 

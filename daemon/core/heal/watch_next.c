@@ -199,7 +199,8 @@ all_voters_know(const struct watch_look *look, enum fault_class class)
  * which an operator may be able to correct.
  */
 static const char *
-text_of(const struct watch_look *look, const struct finding_standing *standing)
+build_text(const struct watch_look *look,
+    const struct finding_standing *standing)
 {
 	const struct row_fault *fault = model_fault_of(look->model,
 	    standing->class, standing->place.object, standing->place.device);
@@ -225,12 +226,13 @@ lacks_refusal(const struct watch_look *look,
 	return (fault->state == FAULT_STATE_OPEN ||
 	    fault->state == FAULT_STATE_ESCALATED) &&
 	    escalation_why(fault->text)[0] == '\0' &&
-	    escalation_why(text_of(look, standing))[0] != '\0';
+	    escalation_why(build_text(look, standing))[0] != '\0';
 }
 
 /* Return true if the shared state does not yet reflect the finding. */
 static bool
-is_news(const struct watch_look *look, const struct finding_standing *standing)
+needs_update(const struct watch_look *look,
+    const struct finding_standing *standing)
 {
 	const struct fault_kind *kind = fault_kind_find(standing->class);
 	const struct row_fault *fault = model_fault_of(look->model,
@@ -282,19 +284,19 @@ make_seen(struct watch_look *look, const char *node, const char *finder,
 	if (standing->threshold_milli >= 0)
 		(void)entry_add_number(entry, ARGUMENT_THRESHOLD_MILLI,
 		    standing->threshold_milli);
-	(void)entry_add_text(entry, ARGUMENT_TEXT, text_of(look, standing));
+	(void)entry_add_text(entry, ARGUMENT_TEXT, build_text(look, standing));
 	begin_entry(look, node, finder);
 	look->watch->is_news = true;
 }
 
 static bool
-news_of(struct watch_look *look, const struct watched_node *one)
+next_for_node(struct watch_look *look, const struct watched_node *one)
 {
 	const struct findings *findings = &one->findings;
 	size_t i;
 
 	for (i = 0; i < findings->standing_count; i++)
-		if (is_news(look, &findings->standing[i])) {
+		if (needs_update(look, &findings->standing[i])) {
 			make_seen(look, one->node, one->node,
 			    &findings->standing[i]);
 			return true;
@@ -311,7 +313,7 @@ news_of(struct watch_look *look, const struct watched_node *one)
 }
 
 static void
-describe(struct watch_look *look, enum fault_class class,
+describe_node_finding(struct watch_look *look, enum fault_class class,
     const struct row_node *row)
 {
 	struct finding_standing *found = &look->watch->found;
@@ -331,7 +333,7 @@ describe(struct watch_look *look, enum fault_class class,
 
 /* Return the class of the node's fault, or FAULT_NONE. */
 static enum fault_class
-class_of(const struct watch_look *look, const struct row_node *row)
+get_node_class(const struct watch_look *look, const struct row_node *row)
 {
 	enum fault_class class = absence_class(row, look->cluster_ms);
 
@@ -353,13 +355,13 @@ next_found_here(struct watch_look *look)
 
 	for (i = 0; i < model_count(look->model, ROW_TABLE_NODE); i++) {
 		row = model_at(look->model, ROW_TABLE_NODE, i);
-		class = class_of(look, row);
+		class = get_node_class(look, row);
 		if (class == FAULT_NONE)
 			continue;
 		one = watch_find(look->watch, row->name);
-		describe(look, class, row);
+		describe_node_finding(look, class, row);
 		if ((one != NULL && look->now_ms < one->paused_ms) ||
-		    !is_news(look, &look->watch->found))
+		    !needs_update(look, &look->watch->found))
 			continue;
 		make_seen(look, row->name, look->watch->node,
 		    &look->watch->found);
@@ -377,7 +379,7 @@ next_of_replicas(struct watch_look *look, enum fault_class class)
 
 	for (i = 0; findings != NULL && i < count; i++)
 		if (look->now_ms >= look->watch->paused_ms &&
-		    is_news(look, &findings[i].standing)) {
+		    needs_update(look, &findings[i].standing)) {
 			make_seen(look, findings[i].node, look->watch->node,
 			    &findings[i].standing);
 			look->watch->is_placed = true;
@@ -403,7 +405,7 @@ next_news(struct watch_look *look)
 		    look->now_ms < one->paused_ms ||
 		    !watch_reports(one, look->now_ms) ||
 		    watch_node_is_down(look->model, one->node) ||
-		    !news_of(look, one))
+		    !next_for_node(look, one))
 			continue;
 		watch->turn = at + 1;
 		return true;
@@ -415,7 +417,7 @@ next_news(struct watch_look *look)
  * A returning node must stay up for a while.  Detectors apply their own delay.
  */
 static bool
-has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
+has_stayed_up(const struct watch_look *look, const struct row_fault *fault)
 {
 	const struct fault_kind *kind = fault_kind_find(FAULT_NODE_DOWN);
 	const struct row_node *row = model_node(look->model, fault->node);
@@ -429,7 +431,7 @@ has_stayed_back(const struct watch_look *look, const struct row_fault *fault)
  * due.
  */
 static enum entry_kind
-ending(const struct watch_look *look, const struct row_fault *fault)
+get_ending_kind(const struct watch_look *look, const struct row_fault *fault)
 {
 	const struct watched_node *one;
 
@@ -443,7 +445,7 @@ ending(const struct watch_look *look, const struct row_fault *fault)
 	return fault_next((enum fault_state)fault->state,
 	    FAULT_EVENT_CLEAR) != FAULT_STATE_NONE && watch_is_gone(
 	    look->watch, look->model, fault, look->now_ms) &&
-	    has_stayed_back(look, fault) ? ENTRY_FAULT_CLEAR : 0;
+	    has_stayed_up(look, fault) ? ENTRY_FAULT_CLEAR : 0;
 }
 
 static const char *
@@ -462,7 +464,7 @@ next_ending(struct watch_look *look)
 
 	for (i = 0; i < model_count(look->model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(look->model, ROW_TABLE_FAULT, i);
-		kind = ending(look, fault);
+		kind = get_ending_kind(look, fault);
 		if (kind == 0)
 			continue;
 		*look->entry = (struct entry){ .kind = (uint16_t)kind };
@@ -522,14 +524,14 @@ next_reached(struct watch_look *look)
 
 /* Return true if its detectors were past their grace period when last heard. */
 static bool
-could_foresee(const struct watched_node *one)
+could_predict(const struct watched_node *one)
 {
 	return one->taken_ms - one->findings.begun_ms >= WATCH_GRACE_MS &&
 	    findings_looks_ahead(&one->findings, one->node, "");
 }
 
 static bool
-next_fallen(struct watch_look *look)
+next_node_down(struct watch_look *look)
 {
 	struct watch *watch = look->watch;
 	const struct watched_node *one;
@@ -543,7 +545,7 @@ next_fallen(struct watch_look *look)
 		    !predictions_tell_down(look->model, row, look->cluster_ms,
 		    look->entry) ||
 		    !all_voters_know(look, FAULT_PREDICTED_NODE_DOWN) ||
-		    !could_foresee(one))
+		    !could_predict(one))
 			continue;
 		begin_entry(look, one->node, one->node);
 		snprintf(watch->request, sizeof(watch->request),
@@ -607,7 +609,7 @@ next_due(struct watch_look *look)
 }
 
 static void
-begin(struct watch_look *look)
+start_comparison(struct watch_look *look)
 {
 	struct watch *watch = look->watch;
 	size_t i;
@@ -629,12 +631,12 @@ watch_next(struct watch *watch, const struct cluster_state *model,
 {
 	struct watch_look look = { watch, model, cluster_ms, now_ms, entry };
 
-	begin(&look);
+	start_comparison(&look);
 	return next_ending(&look) || next_reached(&look) ||
 	    next_due(&look) || next_found_here(&look) || next_news(&look) ||
 	    next_of_replicas(&look, FAULT_MODEL_UNAVAILABLE) ||
 	    next_of_replicas(&look, FAULT_PLACEMENT_SHORT) ||
-	    next_fallen(&look);
+	    next_node_down(&look);
 }
 
 void
@@ -658,7 +660,7 @@ watch_told(struct watch *watch, const struct rules_result *result)
 }
 
 static void
-done(void *context, const struct rules_result *result)
+proposal_done(void *context, const struct rules_result *result)
 {
 	struct watch *watch = context;
 
@@ -694,5 +696,5 @@ watch_propose(struct watch *watch, struct shared *shared, int64_t now_ms)
 	entry.measured_ms = shared_time_ms(shared);
 	watch->burst++;
 	watch->busy = true;
-	shared_propose(shared, &entry, done, watch);
+	shared_propose(shared, &entry, proposal_done, watch);
 }
