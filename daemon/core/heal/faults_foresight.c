@@ -83,9 +83,11 @@ faults_keep_in(struct faults *faults, const char *directory)
 	}
 	error = load_state(faults);
 	if (error != 0 && error != -ENOENT)
-		log_warnx("%s: %s; the predictors begin with the shipped "
-		    "weights", faults->file, error == -EBADMSG ? "damaged" :
-		    error == -ESTALE ? "of another version" : strerror(-error));
+		log_warnx("cannot load %s: %s; the predictors start with the "
+		    "default weights", faults->file,
+		    error == -EBADMSG ? "damaged" :
+		    error == -ESTALE ? "written by another version" :
+		    strerror(-error));
 	/*
 	 * Rewrite a file that was unusable or consumed, so that it is not read
 	 * again.
@@ -111,7 +113,8 @@ faults_save(struct faults *faults, bool now)
 	error = durable_write(faults->file, 0600,
 	    &(struct durable_piece){ &image, sizeof(image) }, 1);
 	if (error != 0 && !faults->save_failed)
-		log_warnx("%s: %s", faults->file, strerror(-error));
+		log_warnx("cannot write %s: %s", faults->file,
+		    strerror(-error));
 	faults->save_failed = error != 0;
 	faults->saved_ms = faults->looked_ms;
 	faults->saved_last_words = last_words;

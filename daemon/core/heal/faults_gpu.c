@@ -34,8 +34,9 @@ check_model(struct faults *faults, const struct backend_status *status,
 	if (share > looked->gpu_share)
 		looked->gpu_share = share;
 	fell = share <= looked->gpu_share - FELL_SHARE;
-	snprintf(text, sizeof(text), "%.0f %% of it lie on the GPU, and %.0f "
-	    "%% did before", 100 * share, 100 * looked->gpu_share);
+	snprintf(text, sizeof(text),
+	    "%.0f %% of the model is in GPU memory, down from %.0f %%",
+	    100 * share, 100 * looked->gpu_share);
 	faults_condition(faults, looked, FAULT_MODEL_OFFGPU,
 	    fell ? VERDICT_BAD : VERDICT_GOOD, text);
 }

@@ -25,7 +25,7 @@ grow_array(struct faults *faults, void *rows, size_t count, size_t bytes)
 	if (more != NULL)
 		memset(more + count * bytes, 0, bytes);
 	else if (!faults->failed)
-		log_warnx("no memory for what is found");
+		log_warnx("cannot store a finding: out of memory");
 	faults->failed = more == NULL;
 	return more;
 }
@@ -431,10 +431,12 @@ step_copy(struct faults *faults, const char *backend, const char *model)
 	char text[80] = "";
 
 	if (copy != NULL && copy->busy)
-		snprintf(text, sizeof(text), "requests wait for it, and the "
-		    "%u backends that have it are full", copy->have);
+		snprintf(text, sizeof(text),
+		    "requests are queued and all %u replica(s) are at capacity",
+		    copy->have);
 	else if (copy != NULL)
-		snprintf(text, sizeof(text), "%u of %u backends have it",
+		snprintf(text, sizeof(text),
+		    "the model has %u of %u wanted replicas",
 		    copy->have, copy->wanted);
 	looked = faults_model(faults, backend, model);
 	if (looked != NULL)
@@ -449,7 +451,7 @@ step_model(struct faults *faults, const struct backend_status *status,
 {
 	faults_condition(faults, faults_model(faults, status->name, model),
 	    FAULT_MODEL_MISSING, is_missing(status, model),
-	    "it should be in memory and is not");
+	    "the model should be loaded but is not");
 	/* The model may also have a replica target. */
 	step_copy(faults, status->name, model);
 }

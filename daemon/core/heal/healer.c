@@ -91,7 +91,7 @@ proposal_done(void *context, const struct rules_result *result)
 
 	healer->busy = false;
 	if (!reply_is_done(result->reply))
-		log_debug("%s: healing: %d %s %s", healer->node,
+		log_debug("%s: healing entry rejected: %d %s %s", healer->node,
 		    result->reply, reply_find(result->reply)->text,
 		    result->subject);
 	if (reply_is_done(result->reply))

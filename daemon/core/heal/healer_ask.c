@@ -124,7 +124,7 @@ check_request(const struct healer *healer, const struct service *service,
 	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
 	    find_replica(healer->rows.models, NULL, model) != NULL) {
 		snprintf(asked->subject, sizeof(asked->subject),
-		    "no other node can give %s", model);
+		    "no other node can supply %s", model);
 		return REPLY_NOT_ABLE;
 	}
 	if (copy == NULL) {

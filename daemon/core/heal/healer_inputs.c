@@ -39,8 +39,8 @@ healer_input_keep(struct healer *healer, int64_t plan)
 		    healer->input_fault);
 	error = inputs_save(healer->state_directory, name, healer->input);
 	if (error != 0)
-		log_warnx("%s/inputs/%s.json: %s", healer->state_directory,
-		    name, strerror(-error));
+		log_warnx("cannot write %s/inputs/%s.json: %s",
+		    healer->state_directory, name, strerror(-error));
 	healer_input_drop(healer);
 }
 

@@ -323,7 +323,7 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 		(void)withdraw(healer, plan, "an operator changed the drain");
 	else if (node->drain == DRAIN_DONE)
 		propose_result(healer, step, STEP_CODE_DONE,
-		    "nothing is in flight");
+		    "no requests in flight");
 	else
 		return node->drain != DRAIN_RUNNING &&
 		    withdraw_late(healer, plan, step);

@@ -16,7 +16,7 @@ command_done(void *context, int status, const char *said)
 {
 	(void)context;
 	if (status != 0)
-		log_warnx("healing.notify ended with %d%s%s", status,
+		log_warnx("healing.notify exited with status %d%s%s", status,
 		    said[0] != '\0' ? ": " : "", said);
 }
 
@@ -58,7 +58,7 @@ run_command(struct pager *pager, const char *command,
 		free(words[0]);
 	}
 	if (error != 0 && !pager->complained)
-		log_warnx("healing.notify: %s: %s", command,
+		log_warnx("healing.notify: cannot run %s: %s", command,
 		    uv_strerror(error));
 	pager->complained = error != 0;
 }

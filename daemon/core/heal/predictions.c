@@ -97,7 +97,8 @@ predictions_bar(const struct config *config, const struct cluster_state *model,
 		return NULL;
 	accuracy = prediction_accuracy(row);
 	return accuracy_is_trusted(&accuracy, least_ppm) ? NULL :
-	    "such predictions were wrong too often, see droverctl accuracy";
+	    "predictions of this class were wrong too often; see droverctl "
+	    "accuracy";
 }
 
 bool

@@ -177,10 +177,11 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 
 	*window = (struct trial_window){ .seconds = 0 };
 	if (pool->frozen != NULL || !pool->serves)
-		return pool->serves ? pool->frozen : "it is out of service";
+		return pool->serves ? pool->frozen :
+		    "the backend is out of service";
 	if (track->begin.peer_count != pool->peer_count &&
 	    track->before.count > 0)
-		return "its peers are others now";
+		return "its set of peers has changed";
 	if (track->begin_ms < 0 ||
 	    track->begin.peer_count != pool->peer_count) {
 		open_window(track, pool, now_ms);
@@ -193,12 +194,12 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 	window->peers = side_of(&pool->peers, &track->begin.peers,
 	    track->peers_busy_s);
 	if (window->own.requests < 0 || window->peers.requests < 0)
-		return "a router has begun again";
+		return "a router has restarted";
 	if (now_ms - track->begin_ms > WINDOW_STRETCH * window_ms)
 		return has_requests(&window->own) &&
 		    has_requests(&window->peers) ?
 		    "requests are too short to be measured" :
-		    "too few requests come";
+		    "too few requests";
 	if (now_ms - track->begin_ms >= window_ms && is_enough(&window->own) &&
 	    is_enough(&window->peers)) {
 		window->seconds = (double)(now_ms - track->begin_ms) / 1000;
@@ -252,7 +253,7 @@ judge_trial(struct tuner_track *track)
 	snprintf(track->why, sizeof(track->why), "%s%+.0f %% %s (%+.0f to "
 	    "%+.0f), in %zu windows", result.outcome == TRIAL_FAILS ?
 	    "more requests fail; " : "", 100 * result.gain, result.queued ?
-	    "tokens a second" : "speed of answers", 100 * result.lower,
+	    "tokens per second" : "response speed", 100 * result.lower,
 	    100 * result.upper, track->after.count);
 	if (track->after.count >= TRIAL_AFTER_MIN)
 		log_debug("trial of %s: %s", track->target, track->why);
@@ -272,7 +273,7 @@ measure_trial(const struct tuner *tuner, struct tuner_track *track,
 	why = measure_window(tuner, track, &pool, now_ms, &window);
 	if (pool.broken) {
 		set_verdict(track, PLAN_VERDICT_WORSE,
-		    "it does not work any more");
+		    "the backend has stopped working");
 	} else if (why != NULL) {
 		set_verdict(track, PLAN_VERDICT_UNKNOWN, why);
 	} else if (window.seconds > 0 && !track->warm) {
@@ -382,8 +383,8 @@ tuner_verdict(const struct tuner *tuner, const struct row_plan *plan,
 	const struct tuner_track *track = tuner_track(tuner, plan->target);
 
 	if (track == NULL || track->before.count < TRIAL_BEFORE_MIN) {
-		snprintf(why, 257, "%.24s is undone: who leads now has not "
-		    "seen how it did before", plan->device);
+		snprintf(why, 257, "%.24s is undone: the current leader has no "
+		    "measurements from before the change", plan->device);
 		return PLAN_VERDICT_UNKNOWN;
 	}
 	if (track->plan != plan->id)

@@ -264,8 +264,8 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 		.threshold_milli = FINDING_NO_VALUE };
 	knob_write(&next, device);
 	finding_place_of(&standing->place, target, device);
-	snprintf(standing->text, sizeof(standing->text), "it has %s=%s; %s%s "
-	    "may serve %.64s better", knobs[next.knob].name,
+	snprintf(standing->text, sizeof(standing->text),
+	    "uses %s=%s; %s%s may serve %.64s better", knobs[next.knob].name,
 	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
 	    ", which a peer has kept," : "", track->model);
 	return true;

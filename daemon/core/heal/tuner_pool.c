@@ -129,14 +129,14 @@ why_paused(const struct tuner *tuner, const struct tuner_track *track,
 	    backend->target);
 
 	if (has_fault(tuner->shared, backend))
-		return "the pool has a fault";
+		return "a backend in the pool has a fault";
 	if (is_held(tuner, backend))
-		return "the pool has a hold";
+		return "a backend in the pool is on hold";
 	if (plan != NULL && plan->id == track->plan)
 		return NULL;
 	return (plan != NULL && plan->strategy != STRATEGY_WATCH) ||
 	    model_curb(tuner->shared, backend->target) != NULL ?
-	    "another plan acts on the pool" : NULL;
+	    "another plan is acting on the pool" : NULL;
 }
 
 /*
@@ -233,9 +233,9 @@ tuner_pool(const struct tuner *tuner, const struct tuner_track *track)
 			add_route(tuner, track, route, target, &pool);
 	}
 	if (pool.frozen == NULL && pool.peer_count == 0)
-		pool.frozen = "it has no peer";
+		pool.frozen = "the backend has no peer to compare with";
 	if (pool.frozen == NULL && blocks_other_plan(tuner->shared))
-		pool.frozen = "another plan waits for it";
+		pool.frozen = "another plan is waiting for the trial to end";
 	return pool;
 }
 
@@ -272,8 +272,8 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
 	    is_broken(shared, backend) :
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN));
 
-	snprintf(text, 257, "%s", gone ? "it does not work" :
-	    "nothing is in flight");
+	snprintf(text, 257, "%s", gone ? "the backend is not working" :
+	    "no requests in flight");
 	if (gone || (backend != NULL && waited_ms >= SETTLE_MS +
 	    2 * (int64_t)healer->config->collect.interval_ms &&
 	    in_flight_at(tuner, backend) == 0))

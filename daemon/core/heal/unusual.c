@@ -33,7 +33,7 @@ save_baselines(const struct unusual *unusual)
 	    length);
 
 	if (error != 0)
-		log_warnx("what is usual is not saved: %s", strerror(-error));
+		log_warnx("cannot save the baselines: %s", strerror(-error));
 	free(bytes);
 }
 
@@ -45,10 +45,11 @@ load_baselines(struct unusual *unusual, const void *bytes, size_t length,
 	int taken = baselines_take(&unusual->baselines, bytes, length);
 
 	if (taken < 0)
-		log_warnx("what is usual, from %s: %s; it is learned again",
-		    from, taken == -ENOTSUP ? "of a later version" : "damaged");
+		log_warnx("cannot load the baselines from %s: %s; learning "
+		    "them again", from, taken == -ENOTSUP ?
+		    "written by a newer version" : "damaged");
 	else if (taken > 0 && baselines_know(&unusual->baselines))
-		log_info("what is usual is known, from %s", from);
+		log_info("loaded the baselines from %s", from);
 	return taken > 0;
 }
 
@@ -89,7 +90,8 @@ on_learned(void *context, int status, const char *said)
 
 	unusual->learner = NULL;
 	if (status != 0 || said[0] != '\0')
-		log_warnx("drover-learn ended with %d: %s", status, said);
+		log_warnx("drover-learn exited with status %d: %s", status,
+		    said);
 	load_learned(unusual);
 }
 
@@ -109,7 +111,7 @@ start_learner(struct unusual *unusual, uv_loop_t *loop)
 	unusual->learner = spawn_run(loop, words, none, NULL, on_learned,
 	    unusual, &error);
 	if (unusual->learner == NULL)
-		log_warnx("%s: %s", program, strerror(-error));
+		log_warnx("cannot run %s: %s", program, strerror(-error));
 }
 
 void
@@ -120,7 +122,7 @@ unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
 	unusual->state_directory = state_directory;
 	unusual->sink = *sink;
 	(void)usual_file_begin(state_directory);
-	(void)load_file(unusual, USUAL_FILE_KEPT, "its file");
+	(void)load_file(unusual, USUAL_FILE_KEPT, "the local file");
 	/* The learner may have finished after the previous core exited. */
 	load_learned(unusual);
 	if (unusual->baselines.count == 0)

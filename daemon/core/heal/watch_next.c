@@ -667,7 +667,7 @@ proposal_done(void *context, const struct rules_result *result)
 	watch->busy = false;
 	watch_told(watch, result);
 	if (!reply_is_done(result->reply))
-		log_debug("%s: a finding: %d %s", watch->asked,
+		log_debug("%s: finding rejected: %d %s", watch->asked,
 		    result->reply, reply_find(result->reply)->text);
 	else if (watch->calls.soon != NULL && watch->burst < WATCH_BURST_MAX)
 		watch->calls.soon(watch->calls.context);

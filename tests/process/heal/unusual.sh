@@ -11,7 +11,7 @@ seat=--plain
 # knows_from WHERE
 knows_from() {
 	await 60 "n2 to know what is usual from $1" grep -q \
-	    "what is usual is known, from $1" "$work/n2.log"
+	    "loaded the baselines from $1" "$work/n2.log"
 }
 
 # Create twelve hours of history that end now.
@@ -29,13 +29,13 @@ found_cluster
 join_node n2 'store:' '  series: off'
 knows_from 'the recorded history'
 await 60 'n1 to keep it' test -s "$work/n1/state/usual/n2.usual"
-! grep -q 'what is usual is known' "$work/n1.log" ||
+! grep -q 'loaded the baselines' "$work/n1.log" ||
     fail 'n1 takes what is usual for n2 for its own'
 
 stop_node n2
 rm -r "$work/n2/state/rrd"
 run_node n2
-knows_from 'its file'
+knows_from 'the local file'
 
 kill_node n2
 await 60 'n2 to be down' has n1 nodes/n2 '.node.state == "down"'

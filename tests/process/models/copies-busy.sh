@@ -41,6 +41,6 @@ for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do
 done
 await 180 'another backend to be wanted' rows faults \
     '.class == "model.copies" and .target == "n1/two" and
-    (.device | startswith("wanted")) and (.text | test("requests wait"))'
+    (.device | startswith("wanted")) and (.text | test("are queued"))'
 await 30 'a plan to fetch it' rows plans '.strategy == "model.pull" and
     .target == "n1/two" and .state == "proposed"'

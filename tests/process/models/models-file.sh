@@ -99,7 +99,7 @@ await 60 'all to know such plans' has n1 cluster/status \
 await 60 'n1 to know the models of n2' has n1 backends \
     '[.backends[] | select(.node == "n2" and .models_stored > 0)] | length == 2'
 ! ctl n1 model copy local n2 --yes -r why >"$work/local.log" 2>&1 &&
-    grep -q 'no other node can give local' "$work/local.log" ||
+    grep -q 'no other node can supply local' "$work/local.log" ||
     fail 'what only the node itself has is not refused'
 timeout 120 "$bin/droverctl" -d "$work/n1/run" model copy listed n2 --wait \
     --yes -r 'for a test' >"$work/copy.log" 2>&1 || fail 'it is not copied'

@@ -9,7 +9,7 @@ mock_load 4
 await 120 'the value to be shown' route_is '.tuned_affinity == "chats"'
 await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "rolled-back" and (.end_reason |
-    test("affinity=chats is undone: .* % speed of answers"))' ||
+    test("affinity=chats is undone: .* % response speed"))' ||
     fail "$(ctl n1 plans --ended)"
 await 30 'the value to go' route_is '.tuned_affinity == ""'
 end_mock_load

@@ -24,8 +24,8 @@ mock_load 12
 
 await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
 trial '.state == "succeeded" and .target == "n2/tuned" and
-    (.reason | contains("it has slots=1")) and
-    (.end_reason | test("slots=2 is kept: \\+[0-9]+ % tokens a second"))' ||
+    (.reason | contains("uses slots=1")) and
+    (.end_reason | test("slots=2 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
 slots_are "$port" 2 || fail 'it has not the slots that were kept'

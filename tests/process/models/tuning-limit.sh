@@ -8,8 +8,8 @@
 mock_trio limit -u 1
 mock_load 12 15
 await 120 'the trial to end' trial '.state | test("succeeded|rolled|failed")'
-trial '.state == "succeeded" and (.reason | contains("it has limit=2")) and
-    (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens a second"))' ||
+trial '.state == "succeeded" and (.reason | contains("uses limit=2")) and
+    (.end_reason | test("limit=1 is kept: \\+[0-9]+ % tokens per second"))' ||
     fail "$(ctl n1 plans --ended)"
 id=$(jq .id "$work/trial")
 ! output_has quarantine ctl n1 plan "$id" || fail 'it was taken out of service'

@@ -205,7 +205,7 @@ a_model_of_vllm_is_not_copied(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "own"), REPLY_NOT_ABLE);
-	CU_ASSERT_STRING_EQUAL(asked.subject, "no other node can give own");
+	CU_ASSERT_STRING_EQUAL(asked.subject, "no other node can supply own");
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "none"), REPLY_NO_MODEL);
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "both"), REPLY_OK);
 	CU_ASSERT_STRING_EQUAL(asked.plan.device, "both:latest");
