@@ -1,4 +1,5 @@
-# How shared state changes: no I/O, no clock, no float, no random.
+# The replicated state machine.  It must not use I/O, clocks, floating point or
+# random numbers.
 add_library(drover-rules STATIC apply.c apply_account.c apply_cluster.c
 	apply_drain.c apply_fault.c apply_hold.c apply_key.c apply_learn.c
 	apply_member.c apply_node.c apply_placement.c apply_bar.c bar.c

@@ -8,7 +8,7 @@ says_cut_off(const char *reason)
 	return strncmp(reason, ABSENCE_CUT_OFF, strlen(ABSENCE_CUT_OFF)) == 0;
 }
 
-/* FAULT_NONE: it is up, or not known yet to be either. */
+/* Returns FAULT_NONE unless the node is known to be down or isolated. */
 static enum fault_class
 class_shown(const struct row_node *node)
 {

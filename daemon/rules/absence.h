@@ -1,7 +1,7 @@
 /*
- * The fault of a node that the leader does not hear: node.isolated where
- * there is evidence that it runs, else node.down.  The evidence is the reason
- * of its state, so every leader decides alike.  Does no I/O.
+ * Classify a node that the leader cannot reach: node.isolated if there is
+ * evidence that it is still running, otherwise node.down.  The evidence is
+ * stored in the node's state reason, so every leader reaches the same result.
  */
 #ifndef DROVER_RULES_ABSENCE_H
 #define DROVER_RULES_ABSENCE_H
@@ -12,20 +12,20 @@
 #include "detect/fault.h"
 #include "rules/model.h"
 
-/* How such a reason begins; written from MODEL_FEATURE_LEARNING on. */
+/* Prefix of an isolated node's state reason, since MODEL_FEATURE_LEARNING. */
 #define ABSENCE_CUT_OFF	"cut off"
-/* A link that is dialed again is back sooner, and no fault. */
+/* Grace period in which a lost link can reconnect without raising a fault. */
 #define ABSENCE_PATH_MS	10000
 
-/* Is it one of the two classes? */
+/* Return whether the class is node.down or node.isolated. */
 bool	absence_is_class(int64_t class);
-/* The class of the fault that is due; FAULT_NONE: none. */
+/* Return the class of fault to raise for the node, or FAULT_NONE. */
 enum fault_class absence_class(const struct row_node *node, int64_t now_ms);
-/* Does a fault of that class go on?  node NULL: it was removed. */
+/* Return whether a fault of the class persists.  node is NULL if removed. */
 bool	absence_stands(const struct row_node *node, int64_t class);
 /*
- * Is that worth an entry?  Another state is, and so is that a suspect node
- * has turned out to be cut off.
+ * Return whether the observation needs a log entry: either the state has
+ * changed, or a suspect node has turned out to be isolated.
  */
 bool	absence_is_news(const struct cluster_state *model,
 	    const struct row_node *node, int64_t state, const char *reason);

@@ -1,11 +1,14 @@
-/* The door: who may, whether it came before, the rule, the chain. */
+/*
+ * Apply a log entry: detect repeated requests, check authorization, run the
+ * rule for the entry's kind, and extend the hash chains.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "rules/applying.h"
 
-/* Requests forgotten for their age with one entry, at most. */
+/* Maximum number of old request records that one entry removes. */
 #define FORGET_MAX	16
 
 static int (*const rules[])(struct applying *) = {
@@ -184,7 +187,9 @@ check_room(struct applying *applying, enum row_table table, int64_t limit)
 	    refuse(applying, REPLY_LIMIT, row_kind(table)->name, count, limit);
 }
 
-/* What the leader makes of somebody's wish for a plan. */
+/*
+ * Return whether the leader adds this argument to an operator's plan request.
+ */
 static bool
 is_of_leader(const struct entry *entry, unsigned int argument)
 {
@@ -200,9 +205,10 @@ is_of_leader(const struct entry *entry, unsigned int argument)
 }
 
 /*
- * What was asked for, free of all that differs when the same is asked for
- * again: times are reckoned from now, and a token is made again.  Who joins
- * shows a secret: with another one it is another request.
+ * Return whether an argument can differ when a request is retried, and so is
+ * left out of the request digest.  Deadlines are relative to the time of the
+ * attempt, and secrets are generated anew.  The hash in a join or pin request
+ * comes from the node, so a different hash is a different request.
  */
 static bool
 is_of_its_time(const struct entry *entry, unsigned int argument)
@@ -245,7 +251,7 @@ asked_of(const struct entry *entry, char text[33])
 	return error;
 }
 
-/* An account is worth what the model says now, not when it was asked. */
+/* A token's role is capped by its account's role when the entry is applied. */
 enum role
 applying_role(const struct applying *applying)
 {
@@ -279,7 +285,7 @@ decide(struct applying *applying)
 	return reply == REPLY_OK ? rules[kind->number](applying) : reply;
 }
 
-/* As the act has it in the audit when it is done. */
+/* Format the object name that the audit row would have had on success. */
 static void
 refused_object(const struct applying *applying, char object[129])
 {
@@ -349,7 +355,7 @@ refused_object(const struct applying *applying, char object[129])
 		snprintf(object, 129, "%s%lld", prefix, (long long)id);
 }
 
-/* R3, apply.md 3: a refusal is recorded, and changes nothing else. */
+/* Record a refusal and discard all other changes (R3, docs/apply.md 3). */
 static void
 record_refusal(struct applying *applying, int reply)
 {
@@ -368,7 +374,9 @@ record_refusal(struct applying *applying, int reply)
 	row->reply = reply;
 	row->have = changes->result.have;
 	row->need = changes->result.need;
-	/* Why it was refused weighs more than why it was asked for. */
+	/*
+	 * The reason for the refusal replaces the caller's reason in the note.
+	 */
 	if (changes->result.subject[0] != '\0')
 		put_text(row->note, changes->result.subject);
 }
@@ -424,7 +432,7 @@ decide_and_record(struct applying *applying, const char *asked, bool taken)
 	remember(applying, asked);
 }
 
-/* A request that came before gives what it gave. */
+/* Answer a repeated request with its stored result. */
 static void
 repeat(struct rules_result *result, const struct row_request *row)
 {
@@ -436,7 +444,7 @@ repeat(struct rules_result *result, const struct row_request *row)
 	result->repeated = true;
 }
 
-/* H(hash of the row before || row without its hash). */
+/* Set each audit row's hash to H(previous hash || row without its hash). */
 static int
 chain_audit(struct changes *changes)
 {
@@ -461,7 +469,9 @@ chain_audit(struct changes *changes)
 	return error;
 }
 
-/* H(previous || entry || changes), with where it stands and its result. */
+/*
+ * Extend the chain: H(previous || index || term || reply || entry || changes).
+ */
 static int
 chain_entry(const struct applying *applying)
 {
@@ -547,10 +557,10 @@ rules_apply(const struct cluster_state *model, int64_t index, int64_t term,
 	drop_from(changes, 0);
 	changes->meta = *meta;
 	changes->result = (struct rules_result){ .index = index };
-	/* A new leader goes on from what was applied: time never goes back. */
+	/* Cluster time never goes backwards, even after a change of leader. */
 	applying.now_ms = entry->cluster_ms > meta->cluster_ms ?
 	    entry->cluster_ms : meta->cluster_ms;
-	/* In a row 0 is no time at all. */
+	/* In a row, a time of 0 means "not set". */
 	if (applying.now_ms == 0)
 		applying.now_ms = 1;
 	error = asked_of(entry, asked);

@@ -1,16 +1,18 @@
 /*
- * The one door through which shared state changes: rules_apply() decides
- * on an entry and says what would change, and changes nothing itself.
- * What it says is a function of the model, the entry and its place in the
- * log alone, the same on every replica.
+ * The only entry point for changes to the shared state.  rules_apply()
+ * computes the changes for a log entry but modifies nothing.  Its result
+ * depends only on the state, the entry and the entry's log position, so it is
+ * the same on every member.  The caller uses this sequence:
  *
  *	rules_apply(model, index, term, entry, &changes)
- *	state_store(state, &changes, 1)		durable
- *	rules_commit(model, &changes)		seen
+ *	state_store(state, &changes, 1)		write to disk
+ *	rules_commit(model, &changes)		update memory
  *
- * A refusal is a result like any other: it changes nothing but what keeps
- * the record of it, an audit row with the number of the refusal and the
- * row of its request id.
+ * A refusal is a normal result.  It only adds an audit row with the reply code
+ * and a row for the request ID.
+ *
+ * Every text that a rule puts in a row, an audit record or a result's subject
+ * is hashed.  Rewording one needs a new feature level; see docs/apply.md.
  */
 #ifndef DROVER_RULES_APPLY_H
 #define DROVER_RULES_APPLY_H
@@ -22,64 +24,69 @@
 #include "rules/entry.h"
 #include "rules/model.h"
 
-/* Bounds of the model; past them an entry is refused with REPLY_LIMIT. */
+/* Table size limits.  An entry that exceeds one fails with REPLY_LIMIT. */
 #define RULES_NODES_MAX		4096
 #define RULES_HOLDS_MAX		1024
 #define RULES_NOTES_MAX		4096
 #define RULES_SETTINGS_MAX	1024
 #define RULES_ACCOUNTS_MAX	1024
-#define RULES_FAULTS_MAX	2048	/* with those that are closed */
-#define RULES_PREDICTIONS_MAX	1024	/* with those that are settled */
-#define RULES_PLANS_MAX		1024	/* with those that ended */
-#define RULES_TOKENS_MAX	16	/* of one account */
+#define RULES_FAULTS_MAX	2048	/* including closed faults */
+#define RULES_PREDICTIONS_MAX	1024	/* including settled ones */
+#define RULES_PLANS_MAX		1024	/* including ended plans */
+#define RULES_TOKENS_MAX	16	/* per account */
 #define RULES_INVITATIONS_MAX	256
 #define RULES_KEYS_MAX		2048
 #define RULES_PLACEMENTS_MAX	1024
 #define RULES_BARS_MAX		1024
-/* The first result of a request id is known for so long, or until so many
-   came after it. */
+/*
+ * The result of a request is remembered until either of these limits on count
+ * and age is reached.
+ */
 #define RULES_REQUESTS_MAX	4096
 #define RULES_REQUEST_AGE_MS	86400000
-/* Facts older than this are not acted on (R6). */
+/* Maximum age of facts that may be acted on (R6). */
 #define RULES_FACT_AGE_MS	30000
-/* No hold and no drain is planned for longer. */
+/* Maximum duration of a hold, a drain deadline or a prediction horizon. */
 #define RULES_SPAN_MS		((int64_t)30 * 86400000)
-/* An invitation is good for so long at most. */
+/* Maximum lifetime of an invitation. */
 #define RULES_INVITATION_MS	((int64_t)7 * 86400000)
 
 struct rules_result {
 	int		reply;		/* enum reply */
 	int64_t		have;
 	int64_t		need;
-	char		subject[129];	/* what it is about, or "" */
-	int64_t		index;		/* of the entry that gave it */
-	bool		repeated;	/* of an earlier entry: first result */
+	char		subject[129];	/* object of the reply, or "" */
+	int64_t		index;		/* entry that produced the result */
+	bool		repeated;	/* stored result of an earlier entry */
 };
 
 struct row_change {
-	bool		put;		/* else: delete */
+	bool		put;		/* false to delete */
 	enum row_table	table;
-	void		*row;		/* owned; to delete: the key counts */
+	void		*row;		/* owned; a delete uses only the key */
 };
 
-/* Of one entry.  Zero it before its first use; then it can be used again. */
+/* The changes made by one entry.  Zero it before first use; it is reusable. */
 struct changes {
 	struct rules_result	result;
-	struct model_meta	meta;	/* as it is after the entry */
-	struct row_change		*list;	/* no row twice */
+	struct model_meta	meta;	/* after the entry */
+	/* Each row appears at most once. */
+	struct row_change		*list;
 	size_t			count;
 	size_t			room;
 };
 
 /*
- * entry comes from entry_decode().  -EALREADY: the model is at or past
- * that index; -ENOMEM.  After an error the changes are of no use.
+ * Compute the changes for an entry obtained from entry_decode().  Returns 0,
+ * -EALREADY if the index has already been applied, or -ENOMEM.  After an
+ * error, the contents of changes are invalid.
  */
 int	rules_apply(const struct cluster_state *model, int64_t index,
 	    int64_t term, const struct entry *entry, struct changes *changes);
 /*
- * The model takes the changes, which are empty afterwards.  -ENOMEM leaves
- * the model of no use: end the process, the log has it all.
+ * Move the changes into the in-memory state, leaving changes empty.  Returns 0
+ * or -ENOMEM.  After an error the state is inconsistent, and the process must
+ * exit and recover from the log.
  */
 int	rules_commit(struct cluster_state *model, struct changes *changes);
 void	changes_free(struct changes *changes);

@@ -1,12 +1,15 @@
-/* Accounts and their tokens. */
+/* Rules for accounts and their tokens. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 
-/* Tokens that expired and are taken out when one is put, at most. */
+/* Maximum number of expired tokens removed when a token is added. */
 #define EXPIRED_MAX	16
 
-/* "root@n4" of an n4 that was another machine: put again, it is of this one. */
+/*
+ * Return whether an account such as "root@n4" predates the current node n4.
+ * Putting the account again then assigns it to the current node.
+ */
 static bool
 is_of_former_node(const struct applying *applying,
     const struct row_account *account)
@@ -82,7 +85,7 @@ remove_tokens_of(struct applying *applying, const char *account)
 	}
 }
 
-/* Tokens go first: on disk each refers to its account. */
+/* Delete the tokens first, because they reference the account in SQLite. */
 int
 apply_account_remove(struct applying *applying)
 {

@@ -1,4 +1,4 @@
-/* False alarms: the bars of rules/bar.h are raised, and taken away. */
+/* Rules that add and remove false-alarm thresholds; see rules/bar.h. */
 #include <stdio.h>
 
 #include "rules/applying.h"
@@ -13,7 +13,7 @@ audit(struct applying *applying, int64_t id, const char *old, const char *new)
 	applying_audit(applying, object, old, new);
 }
 
-/* An older fault, or one that has eased, does not lower it. */
+/* Marking an older or milder fault as wrong must not lower the threshold. */
 static bool
 is_higher(const struct row_bar *bar, const struct row_bar *before)
 {
@@ -41,7 +41,9 @@ apply_fault_wrong(struct applying *applying)
 	    bar.threshold_milli);
 	same = model_find(applying->model, ROW_TABLE_BAR, &bar);
 	if (before != NULL && !is_higher(&bar, before)) {
-		/* One that had passed it, and has eased, ends all the same. */
+		/*
+		 * A fault that once passed the threshold must still be ended.
+		 */
 		if (fault->end_ms != 0 || fault->open_ms <= before->made_ms)
 			return REPLY_UNCHANGED;
 		bar.least = before->least;

@@ -1,13 +1,13 @@
-/* The cluster as one that nodes can join, and its invitations. */
+/* Rules for creating a cluster and for its invitations. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "rules/applying.h"
 
-/* Invitations that expired and are taken out when one is put, at most. */
+/* Maximum number of expired invitations removed when one is added. */
 #define EXPIRED_MAX	16
 
-/* From now on the node that leads is there by a number too. */
+/* Create the cluster, and give the leader a node number as a join would. */
 int
 apply_cluster_init(struct applying *applying)
 {
@@ -39,7 +39,7 @@ apply_cluster_init(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Keys are no part of the state: it has who wanted another one. */
+/* Only audit the request, because keys are not part of the shared state. */
 int
 apply_cluster_rekey(struct applying *applying)
 {
@@ -53,7 +53,7 @@ apply_cluster_rekey(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only for the record: the log itself says who leads. */
+/* Only audit the request, because Raft itself tracks the leader. */
 int
 apply_cluster_transfer(struct applying *applying)
 {
@@ -92,7 +92,7 @@ check_invitation(struct applying *applying,
 		return refuse(applying, REPLY_BAD_FIELD, "hash", 0, 0);
 	if (invitation->uses == 0)
 		return refuse(applying, REPLY_BAD_FIELD, "uses", 0, 1);
-	/* Nodes are named for seats one by one. */
+	/* Nodes must be designated as members individually. */
 	if (invitation->seat == SEAT_MEMBER)
 		return refuse(applying, REPLY_BAD_FIELD, "seat", 0, 0);
 	if (model_invitation(applying->model, invitation->id) != NULL)
@@ -139,7 +139,7 @@ apply_invitation_put(struct applying *applying)
 	reply = check_invitation(applying, &invitation);
 	if (reply != REPLY_OK)
 		return reply;
-	/* When all room is taken, those that expired make some. */
+	/* If the table is full, removing expired invitations may free a row. */
 	reply = check_room(applying, ROW_TABLE_INVITATION,
 	    RULES_INVITATIONS_MAX);
 	remove_expired(applying);

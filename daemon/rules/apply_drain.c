@@ -1,15 +1,16 @@
-/* Nodes are taken out of service on purpose, and put back. */
+/* Rules for draining nodes and returning them to service. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 #include "rules/drains.h"
 
-#define SEEN_ZERO_NEEDED	2	/* healing.md: observed twice */
+#define SEEN_ZERO_NEEDED	2	/* see docs/healing.md */
 
 /*
- * No model may lose its last ready copy.  The facts must have been taken
- * after anything last went out of service: of two drains proposed at once,
- * each counting on the other's copies, the second is refused here.
+ * Refuse a drain that would remove a model's last ready replica.  The facts
+ * must have been measured after the last change that took anything out of
+ * service.  If two concurrent drains each rely on the other's replicas, the
+ * second is therefore refused.
  */
 static int
 guard_copies(struct applying *applying)
@@ -37,7 +38,7 @@ guard_copies(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* May this caller drain this node, as far as others are concerned? */
+/* Check that the node exists and that no other caller is draining it. */
 static int
 check_drain_of(struct applying *applying, size_t target)
 {
@@ -137,9 +138,10 @@ clear_drain(struct row_node *node)
 }
 
 /*
- * Of several nodes those of the first zone go at once, and the others when
- * their turn comes; all of them once the models that are wanted have moved,
- * unless that is overruled.  What is under way goes on.
+ * Return whether the node's drain must wait.  Nodes in the first target's zone
+ * start at once, and the others wait for their turn.  If placed models must
+ * move first, all nodes wait, unless the operator typed the name to override
+ * that.  A drain that has already started continues.
  */
 static bool
 has_to_wait(struct applying *applying, size_t target)
@@ -153,7 +155,7 @@ has_to_wait(struct applying *applying, size_t target)
 	    (moves || !drain_is_of_zone(find_node(applying, 0), node));
 }
 
-/* A second drain gives another reason or deadline; what is done stays. */
+/* Draining a node again updates the reason and deadline, but keeps progress. */
 static void
 drain_node(struct applying *applying, size_t target, bool forced)
 {
@@ -206,7 +208,7 @@ node_undrain_by(struct applying *applying, const struct row_node *before)
 	change_drain_of(applying, before, &node);
 }
 
-/* The subject of its result is a model that it waits for. */
+/* If the drain waits for a model to move, the result's subject names it. */
 int
 apply_node_drain(struct applying *applying)
 {
@@ -248,7 +250,7 @@ check_next(struct applying *applying)
 	return guard_copies(applying);
 }
 
-/* Its time until the deadline counts from now on. */
+/* Start waiting drains.  Their deadlines are extended by the time waited. */
 int
 apply_drain_next(struct applying *applying)
 {
@@ -273,7 +275,7 @@ apply_drain_next(struct applying *applying)
 	return reply;
 }
 
-/* R5: a release asks no guard. */
+/* Returning a node to service bypasses all guards (R5). */
 int
 apply_node_undrain(struct applying *applying)
 {
@@ -295,7 +297,7 @@ apply_node_undrain(struct applying *applying)
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }
 
-/* Drained means: seen with nothing in flight, twice; never a deadline. */
+/* A drain completes only after two samples with no requests in flight. */
 static int
 check_zero(struct applying *applying, const struct row_node *node)
 {
@@ -333,7 +335,7 @@ check_end(struct applying *applying, const struct row_node *node,
 {
 	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
 
-	/* The report of a drain that was since replaced, or undone. */
+	/* Reject a report for a drain that has been replaced or cancelled. */
 	if (node->drain_index != id || (node->drain != DRAIN_RUNNING &&
 	    node->drain != DRAIN_LATE))
 		return refuse(applying, REPLY_NOT_DRAINING, node->name,

@@ -1,4 +1,4 @@
-/* Faults: findings make them, and what is gone ends them. */
+/* Rules that create faults from findings, and that clear and close them. */
 #include <stdio.h>
 
 #include "detect/fault.h"
@@ -8,7 +8,7 @@
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
 
-/* Those that are closed and are taken out when one is made, at most. */
+/* Maximum number of closed faults removed to make space for a new one. */
 #define CLOSED_MAX	16
 
 static const char *
@@ -18,7 +18,7 @@ object_of(const struct row_fault *fault, char object[129])
 	return object;
 }
 
-/* "open: disk.full of n1/state: 4 % left" */
+/* Format the audit text, e.g. "open: disk.full of n1/state: 4 % left". */
 static void
 describe(const struct row_fault *fault, char text[1025])
 {
@@ -31,7 +31,9 @@ describe(const struct row_fault *fault, char text[1025])
 	    fault->device, fault->text[0] != '\0' ? ": " : "", fault->text);
 }
 
-/* before NULL: it is new. */
+/*
+ * Store a fault and audit any change of state.  before is NULL for a new one.
+ */
 static void
 put(struct applying *applying, const struct row_fault *before,
     const struct row_fault *fault)
@@ -56,7 +58,7 @@ fault_end(const struct applying *applying, struct row_fault *fault)
 	fault->end_wall_ms = applying->entry->wall_ms;
 }
 
-/* The oldest that are closed go first. */
+/* Remove the oldest closed faults. */
 static void
 remove_closed(struct applying *applying)
 {
@@ -85,7 +87,9 @@ go(struct row_fault *fault, enum fault_event event)
 	return true;
 }
 
-/* Once more, or for the first time: from here its dwell counts. */
+/*
+ * Mark a new or recurring fault as suspected, starting its confirmation time.
+ */
 static void
 suspect(const struct applying *applying, struct row_fault *fault)
 {
@@ -93,15 +97,16 @@ suspect(const struct applying *applying, struct row_fault *fault)
 
 	if (!go(fault, FAULT_EVENT_SEEN))
 		return;
-	/* The detector that found it has watched it for a while. */
+	/* Include the time for which the detector has already observed it. */
 	fault->since_ms = applying->now_ms > age_ms ?
 	    applying->now_ms - age_ms : 1;
 	fault->end_ms = fault->end_wall_ms = 0;
 }
 
 /*
- * While a plan acts on its target what is seen there may be what the plan
- * does (medik8s NHC#274): it stays suspected until the plan has ended.
+ * Confirm a suspected fault once it has lasted long enough.  While a plan acts
+ * on the target, the symptom may be an effect of the plan (medik8s NHC#274),
+ * so the fault stays suspected until the plan ends.
  */
 static void
 confirm(struct applying *applying, struct row_fault *fault)
@@ -129,8 +134,8 @@ take_evidence(const struct applying *applying, struct row_fault *fault)
 	put_text(fault->node, entry_text(entry, ARGUMENT_NODE));
 	put_text(fault->text, entry_text(entry, ARGUMENT_TEXT));
 	/*
-	 * What is decided on is bound to the revision: the same seen once
-	 * more is no other fault.
+	 * Plans and approvals are bound to the revision, so repeated evidence
+	 * of the same severity must not increment it.
 	 */
 	if (fault->revision == 0 || fault->end_ms != 0 || fault->severity !=
 	    entry_number(entry, ARGUMENT_SEVERITY, 0))
@@ -187,7 +192,7 @@ apply_fault_seen(struct applying *applying)
 	return refuse(applying, REPLY_OK, "", 0, 0);
 }
 
-/* One that has a live plan ends with it: see forget.c. */
+/* A fault whose live plan is also being ended is handled in forget.c. */
 void
 faults_forget(struct applying *applying)
 {

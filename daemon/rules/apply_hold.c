@@ -1,9 +1,9 @@
-/* Holds and notes. */
+/* Rules for holds and notes. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 
-/* Holds that ended and are taken out when one is put, at most. */
+/* Maximum number of expired holds removed when a hold is added. */
 #define ENDED_MAX	16
 
 static const char *const kind_names[] = {
@@ -27,8 +27,8 @@ remove_ended(struct applying *applying)
 }
 
 /*
- * In the largest unit that says it whole.  A little of the span passed
- * between the question and the entry.
+ * Format a duration in the largest unit that divides it evenly.  Round to
+ * seconds first, because some time passes between the request and the entry.
  */
 static void
 describe_span(int64_t span_ms, char text[32])
@@ -49,7 +49,7 @@ describe_span(int64_t span_ms, char text[32])
 	    units[i].unit);
 }
 
-/* Cluster time says nothing to a person, and the act has a date. */
+/* Show the duration, because cluster time is meaningless to an operator. */
 static void
 describe_hold(const struct row_hold *hold, char object[129], char text[1025])
 {
@@ -78,7 +78,7 @@ apply_hold_put(struct applying *applying)
 	    hold.until_ms - applying->now_ms > RULES_SPAN_MS)
 		return refuse(applying, REPLY_BAD_TIME, "until",
 		    hold.until_ms, applying->now_ms);
-	/* When all room is taken, those that ended make some. */
+	/* If the table is full, removing expired holds may free a row. */
 	remove_ended(applying);
 	if (reply != REPLY_OK && applying->changes->count == 0)
 		return reply;

@@ -1,4 +1,4 @@
-/* Keys: who may send requests to models, and how many. */
+/* Rules for API keys, which authorize and limit inference requests. */
 #include <stdio.h>
 
 #include <drover/enums.h>
@@ -17,8 +17,10 @@ class_word(int64_t class)
 	return words[class];
 }
 
-/* "normal, 60 requests and 0 tokens a minute, 4 at once, for llama*, manages
-   models" */
+/*
+ * Format the audit text, e.g. "normal, 60 requests and 0 tokens a minute, 4 at
+ * once, for llama*, manages models".
+ */
 static void
 describe(const struct row_key *key, char text[1025])
 {
@@ -31,7 +33,7 @@ describe(const struct row_key *key, char text[1025])
 	    key->manage != 0 ? ", manages models" : "");
 }
 
-/* What is not given stays as it is. */
+/* Copy the entry's arguments into the key.  Omitted fields are unchanged. */
 static void
 fill(struct row_key *key, const struct entry *entry)
 {
@@ -54,8 +56,8 @@ fill(struct row_key *key, const struct entry *entry)
 }
 
 /*
- * A secret is made with its key and stays: who has it is never cut off by a
- * change of limits that went wrong.
+ * The secret can only be set when the key is created, so that a mistake while
+ * changing limits cannot replace it and lock out its users.
  */
 static int
 check_key(struct applying *applying, const struct row_key *before,

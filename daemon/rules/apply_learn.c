@@ -1,11 +1,11 @@
-/* What ended plans teach: the arms of their class, and the pace. */
+/* Update strategy statistics and the rate limit from the outcomes of plans. */
 #include "rules/learn.h"
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
 
 struct lesson {
 	const struct row_plan	*plan;
-	int64_t			 strategy;	/* that was tried */
+	int64_t			 strategy; /* the strategy that was tried */
 	enum plan_verdict	 verdict;
 };
 
@@ -45,7 +45,7 @@ learn(struct applying *applying, const struct lesson *lesson)
 		    (unsigned int)lesson->strategy;
 		learn_arm(applying, lesson, strategy);
 	}
-	/* An operator's own choice is learned from too. */
+	/* Also learn from a strategy that is not listed for the class. */
 	strategy = strategy_find((unsigned int)lesson->strategy);
 	if (!listed && strategy != NULL)
 		learn_arm(applying, lesson, strategy);
@@ -55,10 +55,12 @@ void
 plan_learn(struct plan_work *work, enum plan_verdict verdict)
 {
 	work->plan.verdict = verdict;
-	/* What a person asked for treats no fault. */
+	/* An operator's plan has no fault class to learn for. */
 	if (plan_is_asked(&work->plan))
 		return;
-	/* What it did not do to the end did not heal it. */
+	/*
+	 * If steps were skipped, the fault cleared without the strategy's help.
+	 */
 	if (verdict == PLAN_VERDICT_HELPED && plan_work_has_skipped(work)) {
 		plan_learn_watched(work->applying, &work->plan);
 		return;

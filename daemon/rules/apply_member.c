@@ -1,4 +1,4 @@
-/* Nodes of a cluster: they join, are given a seat, and are removed. */
+/* Rules for joining and removing nodes, and for their Raft eligibility. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@ seat_word(int64_t seat)
 	return seat >= SEAT_AUTO && seat <= SEAT_MEMBER ? words[seat] : "auto";
 }
 
-/* Somebody may still rely on it. */
+/* Return whether the node may still be running and in use. */
 static bool
 is_there(const struct row_node *node)
 {
@@ -30,7 +30,7 @@ describe(const struct row_node *node, char text[1025])
 	    node->address, node->version);
 }
 
-/* Who does not have the secret learns no more than that it is wrong. */
+/* Check the secret first, so that a caller without it learns nothing else. */
 static int
 check_invitation(struct applying *applying)
 {
@@ -50,7 +50,7 @@ check_invitation(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* What is on a node is "node/name": no node has such a name itself. */
+/* A node name cannot contain "/", which separates it from a backend name. */
 static int
 check_joining(struct applying *applying, const struct row_node *before)
 {
@@ -68,8 +68,8 @@ check_joining(struct applying *applying, const struct row_node *before)
 }
 
 /*
- * What an admin said of a node holds when it joins again: he made the
- * invitation, too.  One for plain nodes makes it plain.
+ * A node that rejoins keeps the eligibility that an administrator gave it,
+ * unless the invitation is for non-member nodes only.
  */
 static int64_t
 seat_of(const struct applying *applying, const struct row_node *before,
@@ -81,9 +81,9 @@ seat_of(const struct applying *applying, const struct row_node *before,
 }
 
 /*
- * Where no node is named for a seat any more, each gets one that is free.  That
- * is to be said, and not to come of something else that is done to the nodes of
- * the entry.
+ * Refuse an entry that would remove the last designated member.  Without one,
+ * every SEAT_AUTO node becomes eligible for Raft membership.  That must be
+ * requested explicitly, and must not happen as a side effect.
  */
 static int
 check_named(struct applying *applying)
@@ -151,8 +151,9 @@ apply_node_join(struct applying *applying)
 }
 
 /*
- * A voter that is removed is heard no more, and counts until the others have
- * dropped it from the log: for that they need a majority without it.
+ * A removed voter is disconnected at once, but counts towards the quorum until
+ * the Raft configuration changes.  The remaining voters must form a majority
+ * without it to commit that change.
  */
 static int
 check_voters(struct applying *applying)
@@ -235,8 +236,8 @@ seat_node(struct applying *applying, const struct row_node *before,
 }
 
 /*
- * With the first that is named those are that have a seat: else each of them
- * would lose it for good as soon as it is down for a while.
+ * When the first member is designated, designate all current members too.
+ * Otherwise each would lose its Raft role permanently after an outage.
  */
 static void
 name_members(struct applying *applying)
@@ -280,8 +281,10 @@ apply_node_seat(struct applying *applying)
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }
 
-/* The key before stays good until the next: the certificate for this one may
-   not have come. */
+/*
+ * Pin a node's new key.  The previous key stays valid until the next change,
+ * because the node may not have received its new certificate.
+ */
 int
 apply_node_pin(struct applying *applying)
 {
@@ -293,7 +296,7 @@ apply_node_pin(struct applying *applying)
 	struct row_pin pin = { .former = "" };
 	char object[129];
 
-	/* Another may have joined by that name. */
+	/* A different node may have joined under the same name. */
 	if (node == NULL || node->number != number)
 		return refuse(applying, REPLY_NO_NODE, entry->targets[0],
 		    node == NULL ? 0 : node->number, number);

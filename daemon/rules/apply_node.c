@@ -1,4 +1,4 @@
-/* Nodes: coming, and being found up, suspect or down. */
+/* Rules for registering nodes and marking them up, suspect or down. */
 #include <stdio.h>
 
 #include "rules/absence.h"
@@ -49,7 +49,7 @@ describe_node(const struct row_node *node, char text[1025])
 		    node->zone);
 }
 
-/* Where nodes join with an invitation, one that was removed stays away. */
+/* Once a cluster exists, new and removed nodes need an invitation to join. */
 static int
 check_new(struct applying *applying)
 {

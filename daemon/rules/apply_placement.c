@@ -1,11 +1,11 @@
-/* Placements: how many copies of a model are to be in memory, and where. */
+/* Rules for placements, which set a model's replica count and locations. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 
 #define IDLE_MS	600000
 
-/* "2 to 5 copies, on gpu,a100, idle for 600 s" */
+/* Format the audit text, e.g. "2 to 5 copies, on gpu,a100, idle for 600 s". */
 static void
 describe(const struct row_placement *placement, char text[1025])
 {
@@ -32,7 +32,7 @@ check_placement(struct applying *applying, const struct row_placement *before)
 	    check_room(applying, ROW_TABLE_PLACEMENT, RULES_PLACEMENTS_MAX);
 }
 
-/* Labels and idle time stay as they are where they are not given. */
+/* The labels and the idle time keep their values if the entry omits them. */
 int
 apply_placement_put(struct applying *applying)
 {

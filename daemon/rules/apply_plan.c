@@ -1,4 +1,4 @@
-/* Plans: proposed, decided on, started, taken back. */
+/* Rules for proposing, approving, starting and rolling back plans. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 
-/* Those that ended and are taken out when one is made, at most. */
+/* Maximum number of ended plans removed to make space for a new one. */
 #define ENDED_MAX	16
 
 static int64_t
@@ -46,7 +46,7 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 	}
 }
 
-/* The oldest that ended go first. */
+/* If the table is full, remove the oldest ended plans that hold no locks. */
 static bool
 make_room(struct applying *applying)
 {
@@ -180,7 +180,7 @@ apply_plan_propose(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* What acts on it, or is about to: the same would be done twice. */
+/* Find an approved or active plan on the target, to avoid duplicate work. */
 static const struct row_plan *
 other_plan_on(const struct cluster_state *model, const char *target)
 {
@@ -199,7 +199,7 @@ other_plan_on(const struct cluster_state *model, const char *target)
 	return NULL;
 }
 
-/* As of a drain: a model that nobody else serves goes only by name. */
+/* As with a drain, removing a model's last replica requires the typed name. */
 static int
 check_copies(struct applying *applying)
 {
@@ -240,7 +240,9 @@ check_asked(struct applying *applying, const struct plan_work *work)
 	return check_copies(applying);
 }
 
-/* It has no fault, and who asks for it approves it. */
+/*
+ * Create an operator's plan.  It has no fault, and is approved by the caller.
+ */
 int
 apply_plan_ask(struct applying *applying)
 {
@@ -272,7 +274,7 @@ apply_plan_ask(struct applying *applying)
 	return REPLY_ACCEPTED;
 }
 
-/* Those that were given for the plan as it is. */
+/* Count the approvals that match the plan's current hash. */
 static int64_t
 count_approvals(const struct plan_work *work)
 {
@@ -290,7 +292,7 @@ count_approvals(const struct plan_work *work)
 	return count;
 }
 
-/* Only an admin sets anything for all nodes, and takes that back. */
+/* Only an administrator may approve the rollback of a cluster-wide setting. */
 static bool
 may_take_back(const struct plan_work *work)
 {
@@ -390,7 +392,7 @@ apply_plan_reject(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* What succeeded is undone only where nothing else acts meanwhile. */
+/* A successful plan can be rolled back only if no other plan conflicts. */
 static int
 check_take_back(struct plan_work *work)
 {

@@ -1,10 +1,10 @@
-/* Predictions: made, settled once, and counted.  See detect/accuracy.h. */
+/* Rules for making, settling and scoring predictions; see detect/accuracy.h. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 #include "rules/prediction.h"
 
-/* Those that are settled and are taken out when one is made, at most. */
+/* Maximum number of settled predictions removed to make space for a new one. */
 #define SETTLED_MAX	16
 
 static void
@@ -55,7 +55,7 @@ put_accuracy(struct applying *applying, int64_t class,
 	applying_put(applying, ROW_TABLE_ACCURACY, &row);
 }
 
-/* Zeros for a class of which nothing has been settled yet. */
+/* Return the class's current statistics, or zeros if it has none. */
 static struct accuracy
 accuracy_before(const struct applying *applying, int64_t class)
 {
@@ -83,7 +83,7 @@ settle(struct applying *applying, const struct row_prediction *before,
 	audit(applying, &prediction, outcome_word(before->outcome));
 }
 
-/* The fault that it foresees is taken care of, or the node was drained. */
+/* Return whether the node was drained or the predicted fault acknowledged. */
 static bool
 is_acted_on(const struct applying *applying,
     const struct row_prediction *prediction)
@@ -115,7 +115,10 @@ is_left_behind(const struct applying *applying,
 	    is_forgotten(applying, one->node);
 }
 
-/* All of a class at once, with the first: a row changes once an entry. */
+/*
+ * Count all voided predictions of a class when called for the first of them,
+ * because an entry may change each row only once.
+ */
 static void
 count_voids(struct applying *applying, size_t first)
 {
@@ -160,7 +163,7 @@ predictions_forget(struct applying *applying)
 	}
 }
 
-/* The oldest that are settled go first. */
+/* If the table is full, remove the oldest settled predictions. */
 static bool
 make_room(struct applying *applying)
 {
@@ -229,7 +232,7 @@ apply_prediction_made(struct applying *applying)
 		return make(applying, class, ppm);
 	if (before->latest_ppm == ppm)
 		return REPLY_UNCHANGED;
-	/* The first claim is the one that counts. */
+	/* Keep the original probability, which is the one that is scored. */
 	one = *before;
 	one.latest_ppm = ppm;
 	applying_put(applying, ROW_TABLE_PREDICTION, &one);
@@ -271,8 +274,9 @@ apply_prediction_reached(struct applying *applying)
 }
 
 /*
- * Cluster time stands still while no droverd runs, and so nobody looks: then
- * the clock on the wall is ahead of it.
+ * Return whether the target was monitored for the whole horizon.  Cluster time
+ * stops while no droverd runs, so an outage shows as a difference between
+ * elapsed wall time and elapsed cluster time.
  */
 static bool
 was_looked_at(const struct applying *applying,

@@ -1,10 +1,10 @@
-/* What holds for the whole cluster: settings and the feature level. */
+/* Rules for cluster-wide settings, the feature level and audit-only entries. */
 #include <stdio.h>
 
 #include "rules/applying.h"
 #include "rules/plan_work.h"
 
-/* G13: nothing is changed for all nodes while a plan acts. */
+/* Cluster-wide settings cannot change while a plan is active (G13). */
 static int
 check_no_plan_acts(struct applying *applying)
 {
@@ -20,7 +20,7 @@ check_no_plan_acts(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* The proposer held the value against the schema of the configuration. */
+/* The proposer has already validated the value against the schema. */
 int
 apply_config_set(struct applying *applying)
 {
@@ -71,7 +71,7 @@ apply_config_unset(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Up to what the oldest voter knows, as the leader measured it. */
+/* Raise the level, at most to the lowest level that the voters support. */
 int
 apply_feature_level(struct applying *applying)
 {
@@ -100,7 +100,7 @@ apply_feature_level(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only for the record: what happened to the disk of a node. */
+/* Audit the repair of a node's stored state. */
 int
 apply_state_mended(struct applying *applying)
 {
@@ -112,7 +112,7 @@ apply_state_mended(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only for the record: it changes nothing that is shared. */
+/* Audit an action on one node that does not change the shared state. */
 int
 apply_done_at_node(struct applying *applying)
 {
@@ -125,7 +125,7 @@ apply_done_at_node(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Only for the record, of which who leads next learns it. */
+/* Audit a notification, so that the next leader knows that it was sent. */
 int
 apply_notice_sent(struct applying *applying)
 {

@@ -1,7 +1,7 @@
 /*
- * Steps: claim before act, healing.md 3.5.  A step has an effect only after
- * its begin was applied; whoever comes with another attempt or token is
- * late, and told so.
+ * Rules for executing steps; see docs/healing.md 3.5.  A step has no effect
+ * until its step.begin entry has been applied.  An entry with an outdated
+ * attempt number or fencing token is refused.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,10 +12,10 @@
 #include "rules/step_effect.h"
 #include "rules/strategy.h"
 
-/* For the probe of a step of which nobody knows. */
+/* Time allowed for probing a step whose outcome is unknown. */
 #define PROBE_MS	60000
 
-/* What is given back passes every guard (R5). */
+/* Undo, restore and non-disruptive steps bypass all guards (R5). */
 static bool
 gives_back(const struct row_step *step)
 {
@@ -50,7 +50,7 @@ refuse_step(struct applying *applying, const struct row_step *step)
 	    step_state_word(step->state), step->n, 0);
 }
 
-/* Only the attempt that was sent last counts. */
+/* Accept only the most recently dispatched attempt. */
 static int
 check_attempt(struct applying *applying, const struct row_step *step)
 {
@@ -112,7 +112,7 @@ end_step(struct plan_work *work, struct row_step *step, int64_t code,
 	    work->applying->now_ms + PROBE_MS : 0;
 }
 
-/* Shared state alone: it is done when this entry is. */
+/* Execute a step that changes only the shared state, within this entry. */
 static void
 carry_out(struct plan_work *work, struct row_step *step)
 {
@@ -129,8 +129,8 @@ carry_out(struct plan_work *work, struct row_step *step)
 }
 
 /*
- * What has not begun and would take something out of service is not worth
- * that once the fault is gone.
+ * Skip a disruptive step that has not been dispatched if the fault has
+ * cleared.
  */
 static bool
 is_to_skip(const struct applying *applying, const struct row_step *step)
@@ -151,7 +151,9 @@ skip(struct plan_work *work, struct row_step *step)
 	(void)plan_step_go(work, step, STEP_EVENT_CANCEL);
 }
 
-/* Sent, or done at once where shared state is all that it is about. */
+/*
+ * Dispatch a step, or execute it at once if it changes only the shared state.
+ */
 static void
 dispatch(struct plan_work *work, struct row_step *step,
     const struct operation *operation)
@@ -203,7 +205,7 @@ apply_step_begin(struct applying *applying)
 		reply = check_attempt(applying, step);
 	if (reply != REPLY_OK)
 		return reply;
-	/* It asks again, because the answer got lost. */
+	/* The effector is retrying because it did not get the response. */
 	if (step->state == STEP_STATE_RUNNING)
 		return REPLY_UNCHANGED;
 	if (!plan_is_acting(work.plan.state) ||
@@ -220,7 +222,7 @@ apply_step_begin(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* It never began, and the effector says why. */
+/* Handle an effector's result for a step that never began. */
 static void
 end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
     const char *result)
@@ -235,8 +237,8 @@ end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
 }
 
 /*
- * A probe that cannot tell: what may be repeated is, what must not be ends
- * the plan, and a person is needed.
+ * Handle an inconclusive probe.  Retry the step if it is safe to repeat.
+ * Otherwise fail it, which ends the plan and leaves the fault to an operator.
  */
 static void
 end_unknown(struct plan_work *work, struct row_step *step)
@@ -286,7 +288,10 @@ apply_step_result(struct applying *applying)
 		reply = check_attempt(applying, step);
 	if (reply != REPLY_OK)
 		return reply;
-	/* Not in the middle of a character. */
+	/*
+	 * Replace overlong text, since truncation could split a UTF-8
+	 * character.
+	 */
 	snprintf(result, sizeof(result), "%s", strlen(text) <
 	    sizeof(result) ? text :
 	    plan_message(applying, PLAN_MESSAGE_TOO_LONG));
@@ -305,9 +310,10 @@ apply_step_result(struct applying *applying)
 }
 
 /*
- * What was not claimed has not happened: it may be sent again, as long as
- * the plan has time, and its node is there; what undoes waits for that.  A
- * value that was only tried is taken back however late that is.
+ * Handle a dispatch that no effector claimed.  The step has had no effect, so
+ * it can be dispatched again, unless the plan has run out of time or its node
+ * is down.  Undo steps wait for the node to return, and a tuning trial is
+ * rolled back however long that takes.
  */
 static void
 lapse(struct plan_work *work, struct row_step *step)

@@ -1,9 +1,8 @@
 /*
- * Between the door (apply.c) and the rules of each kind of entry: what
- * they decide on, and how they say what changes.
+ * Internal interface between apply.c and the rule for each kind of entry.
  *
- * A rule returns the number of its reply.  What it put before it refused
- * is dropped.
+ * A rule returns a reply code.  If it refuses the entry, any changes that it
+ * has already recorded are discarded.
  */
 #ifndef DROVER_RULES_APPLYING_H
 #define DROVER_RULES_APPLYING_H
@@ -22,31 +21,33 @@ struct applying {
 	int64_t			 index;
 	int64_t			 term;
 	int64_t			 now_ms;	/* cluster time */
-	int64_t			 acts;		/* audit rows so far */
-	int			 error;		/* -ENOMEM */
+	int64_t			 acts; /* number of audit rows so far */
+	int			 error;		/* 0 or -ENOMEM */
 };
 
-/* The row is copied. */
+/*
+ * Record the insertion, replacement or deletion of a row.  The row is copied.
+ */
 void	applying_put(struct applying *applying, enum row_table table,
 	    const void *row);
 void	applying_delete(struct applying *applying, enum row_table table,
 	    const void *row);
-/* One act on object, from old to new. */
+/* Add an audit row for a change of object from old to new. */
 void	applying_audit(struct applying *applying, const char *object,
 	    const char *old, const char *new);
-/* Returns reply, and notes what it is about. */
+/* Store subject, have and need in the result, and return reply. */
 int	refuse(struct applying *applying, enum reply reply,
 	    const char *subject, int64_t have, int64_t need);
-/* That of who asks, as it is now. */
+/* Return the caller's current role. */
 enum role applying_role(const struct applying *applying);
-/* At most limit rows of the table once one more is put. */
+/* Refuse with REPLY_LIMIT if the table already has limit rows. */
 int	check_room(struct applying *applying, enum row_table table,
 	    int64_t limit);
 
-/* Targets and arguments as the kind wants them (R7). */
+/* Validate the targets and arguments against the entry's kind (R7). */
 int	check_entry(struct applying *applying);
 
-/* Texts of entries fit: their limits are those of the rows. */
+/* Copy a text.  Entry limits match the row sizes, so it always fits. */
 static inline void
 copy_text(char *to, size_t room, const char *from)
 {
@@ -59,29 +60,33 @@ copy_text(char *to, size_t room, const char *from)
 #define put_text(field, from)	copy_text(field, sizeof(field), from)
 
 /*
- * What is left of the nodes that the entry names, and that are there no
- * more, or are others now: faults, predictions and plans end, holds are
- * released.  Their own rows are not touched.
+ * Clean up after the entry's target nodes, which are being removed or
+ * replaced.  End their faults, predictions and plans, and release their holds.
+ * The node rows themselves are not changed.
  */
 void	nodes_forget(struct applying *applying);
-/* Is it one of them, or on one? */
+/* Return whether name is one of the target nodes, or an object on one. */
 bool	is_forgotten(const struct applying *applying, const char *name);
-/* Parts of it: apply_fault.c, apply_prediction.c, apply_hold.c. */
+/* Helpers of nodes_forget(), each defined with the rules for its table. */
 void	faults_forget(struct applying *applying);
 void	predictions_forget(struct applying *applying);
 void	holds_forget(struct applying *applying);
-/* Closes a live one, whatever its state. */
+/* Close a live fault, whatever its state. */
 void	fault_end(const struct applying *applying, struct row_fault *fault);
 
-/* The node of a target, NULL: there is none; and its name, "node/n1". */
+/*
+ * Return the node for a target index or NULL, and its object name ("node/n1").
+ */
 const struct row_node *find_node(const struct applying *applying,
 	    size_t target);
 const char *object_of_node(const struct applying *applying, size_t target,
 	    char object[129]);
-/* A name is typed out for one node, for this node, or not at all. */
+/*
+ * Check that a typed confirmation, if present, names the entry's only target.
+ */
 int	check_typed(struct applying *applying);
 
-/* A plan takes a node out of service, and puts it back. */
+/* Start or end a drain on behalf of a plan. */
 void	node_drain_by(struct applying *applying,
 	    const struct row_node *before, const char *who,
 	    const char *reason, int64_t deadline_ms);

@@ -6,7 +6,7 @@
 #include "detect/fault.h"
 
 #define WHOLE_PPM	INT64_C(1000000)
-/* The next must be past the threshold by a quarter more, and by so much. */
+/* The bar is 25% further from the threshold than the false alarm, plus this. */
 #define STEP_PPM	10000
 #define LIKELY_MOST_PPM	990000
 #define LASTING_LEAST_MS 60000
@@ -35,7 +35,7 @@ within(int64_t value, int64_t least, int64_t most)
 	return value < least ? least : value > most ? most : value;
 }
 
-/* Of a threshold above 0.  Bytes in thousandths need more than 64 bits. */
+/* The threshold must be positive.  Byte counts can overflow 64 bits here. */
 static int64_t
 share_ppm(int64_t value_milli, int64_t threshold_milli)
 {
@@ -95,7 +95,9 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
 		raise_by_value(bar, share_ppm(fault->measured_milli,
 		    fault->threshold_milli));
 	} else {
-		/* It is there or not, and only its time can be more. */
+		/*
+		 * The finding has no magnitude, so require a longer duration.
+		 */
 		bar->kind = BAR_LASTING;
 		bar->least = 2 * within(end_ms - fault->since_ms,
 		    LASTING_LEAST_MS / 2, LASTING_MOST_MS / 2);
@@ -105,8 +107,9 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
 }
 
 /*
- * A class may have several detectors: a disk is full by its bytes, or by its
- * inodes.  Their thresholds are far apart, and that of one moves but little.
+ * Identify a detector by its threshold, within a factor of two.  A class can
+ * have several detectors, such as bytes and inodes for a full disk.  Their
+ * thresholds are far apart, and each varies only slightly.
  */
 static bool
 is_of_detector(const struct row_bar *bar, int64_t threshold_milli)

@@ -1,22 +1,22 @@
-/* What every kind of entry needs, and what it may have beside. */
+/* Validate the targets and arguments of each kind of entry. */
 #include <string.h>
 
 #include "rules/applying.h"
 
-/* Arguments are counted from 1, and 64 of them have a bit. */
+/* Argument numbers start at 1, so the mask has space for numbers 1 to 64. */
 #define BIT_OF(number)	(UINT64_C(1) << ((number) - 1))
 #define BIT(name)	BIT_OF(ARGUMENT_##name)
 #define MANY		ENTRY_TARGETS_MAX
-/* The steps are those that the leader has found for it. */
+/* An operator's plan request.  The leader supplies the steps. */
 #define ASKED		{ 1, 1, BIT(REASON) | BIT(NODE) | BIT(STRATEGY) | \
 	BIT(STEPS), BIT(RISK) | BIT(COST_SLOT_S) | BIT(WHY) | BIT(DEVICE) | \
 	BIT(TYPED) }
 
 struct entry_use {
-	uint8_t		least;		/* targets */
+	uint8_t		least;		/* range of the target count */
 	uint8_t		most;
-	uint64_t	needed;		/* arguments */
-	uint64_t	allowed;	/* beside those */
+	uint64_t	needed;		/* required arguments */
+	uint64_t	allowed;	/* optional arguments */
 };
 
 static const struct entry_use uses[] = {
@@ -164,7 +164,7 @@ check_arguments(struct applying *applying, const struct entry_use *use)
 	return REPLY_OK;
 }
 
-/* Three characters that are not spaces. */
+/* A reason must have at least three characters other than spaces. */
 static int
 check_reason(struct applying *applying)
 {

@@ -6,7 +6,7 @@
 #include "rules/absence.h"
 #include "rules/fault.h"
 
-/* What began within two samples began together. */
+/* Faults that start within two samples are considered simultaneous. */
 #define TOGETHER_MS	2000
 
 enum where {
@@ -35,7 +35,7 @@ correlate_pair(size_t i, int64_t *root, int64_t *fault)
 	return true;
 }
 
-/* It is believed, and not over. */
+/* Return whether the fault is confirmed and has not cleared. */
 static bool
 is_standing(const struct row_fault *fault)
 {
@@ -43,7 +43,7 @@ is_standing(const struct row_fault *fault)
 	    fault->end_ms == 0 && fault->state != FAULT_STATE_SUSPECTED;
 }
 
-/* A detector may take longer to find a cause than what it makes. */
+/* Use the onset time, because a cause may be detected later than its effect. */
 static int64_t
 began_ms(const struct row_fault *fault)
 {
@@ -84,7 +84,7 @@ find(const struct cluster_state *model, const struct row_fault *fault,
 	return NULL;
 }
 
-/* Of a node that is not heard nothing is known but what was known before. */
+/* While a node is unreachable, the evidence for its other faults is stale. */
 static const struct row_fault *
 absence(const struct cluster_state *model, const struct row_fault *fault,
     enum fault_class class)

@@ -1,9 +1,9 @@
 /*
- * Which faults come from others: causes.def says what makes what, and where
- * it is looked for, healing.md 3.8.  A fault gets no plan while its cause is
- * open: it ends with the cause, or is a fault of its own afterwards.
- * A fault on a node that is down or cut off waits until the node is up again.
- * These functions read only the state and do no I/O.
+ * Correlate faults with their causes, as listed in causes.def; see
+ * docs/healing.md 3.8.  A fault gets no plan while its cause is open.  It
+ * either clears with the cause, or is treated on its own afterwards.  A fault
+ * on a node that is down or isolated waits until the node is up again.  These
+ * functions read only the state and do no I/O.
  */
 #ifndef DROVER_RULES_CORRELATE_H
 #define DROVER_RULES_CORRELATE_H
@@ -14,12 +14,11 @@
 
 #include "rules/model.h"
 
-/* A cause may be seen this much after what it made. */
+/* A cause may be detected up to this long after its effect. */
 #define CORRELATE_WINDOW_MS	30000
 
 /*
- * The fault that it comes from, the first in the order of the table; NULL:
- * none that is live and believed.
+ * Return the fault's first confirmed, uncleared cause in table order, or NULL.
  */
 const struct row_fault *correlate_cause(const struct cluster_state *model,
 	    const struct row_fault *fault);
@@ -33,7 +32,7 @@ bool	correlate_is_symptom(const struct cluster_state *model,
 bool	correlate_waits(const struct cluster_state *model,
 	    const struct row_fault *fault);
 
-/* The pairs of the table by number; false past the last. */
+/* Get the classes in row i of causes.def.  Returns false past the last row. */
 bool	correlate_pair(size_t i, int64_t *root, int64_t *fault);
 
 #endif

@@ -1,8 +1,10 @@
-/* SHA-256, from libcrypto. */
+/* SHA-256 using libcrypto. */
 #include <errno.h>
 #include <string.h>
 
-/* EVP looks the method up and allocates, which takes longer than a row. */
+/*
+ * Avoid EVP, whose method lookup and allocation cost more than hashing a row.
+ */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 

@@ -1,4 +1,4 @@
-/* SHA-256 of bytes that lie in one piece. */
+/* SHA-256 of a contiguous buffer. */
 #ifndef DROVER_RULES_DIGEST_H
 #define DROVER_RULES_DIGEST_H
 
@@ -6,14 +6,14 @@
 #include <stddef.h>
 
 #define DIGEST_BYTES	32
-#define DIGEST_TEXT	(2 * DIGEST_BYTES + 1)	/* in hexadecimal, with NUL */
+#define DIGEST_TEXT	(2 * DIGEST_BYTES + 1)	/* hex digits and NUL */
 
-/* -ENOMEM is all that can go wrong. */
+/* Compute the digest.  Returns 0 or -ENOMEM. */
 int	digest(const void *data, size_t length,
 	    unsigned char result[DIGEST_BYTES]);
-/* The first bytes of it; text has room for two digits each and a NUL. */
+/* Format count bytes in hexadecimal.  text must hold 2 * count + 1 bytes. */
 void	digest_text(const unsigned char *bytes, size_t count, char *text);
-/* Is it a whole one, as digest_text() writes it? */
+/* Return whether text is a complete digest in lowercase hexadecimal. */
 bool	digest_text_is_valid(const char *text);
 
 #endif

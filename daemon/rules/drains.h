@@ -1,7 +1,8 @@
 /*
- * Drains of several nodes go one zone at a time: the first goes at once, the
- * others wait until nothing is being drained anywhere else.  A node without
- * a zone is one by itself.  Does no I/O; of the model alone.
+ * Order the drains of several nodes, one zone at a time.  The first zone
+ * starts at once, and each of the others waits until no other zone is being
+ * drained.  A node without a zone counts as a zone of its own.  These
+ * functions read only the state and do no I/O.
  */
 #ifndef DROVER_RULES_DRAINS_H
 #define DROVER_RULES_DRAINS_H
@@ -11,22 +12,26 @@
 
 #include "rules/model.h"
 
-/* Is it out of service on purpose, or on its way there?  One that waits for
-   its turn serves as before. */
+/*
+ * Return whether the node is draining or drained.  A node that is waiting for
+ * its turn still serves requests.
+ */
 bool	drain_takes(const struct row_node *node);
-/* Do they fail together, as far as is known? */
+/* Return whether two nodes are in the same failure zone. */
 bool	drain_is_of_zone(const struct row_node *node,
 	    const struct row_node *other);
-/* Is a node of another zone being drained?  One that is down is not. */
+/* Return whether a node in another zone is draining and is not down. */
 bool	drain_must_wait(const struct cluster_state *model,
 	    const struct row_node *node);
-/* Of those that need not wait any more the one that does for longest, or the
-   next behind that one.  NULL: none. */
+/*
+ * Return the longest-waiting node whose drain can start, or NULL.  If behind
+ * is not NULL, consider only nodes that come after it in that order.
+ */
 const struct row_node *drains_first(const struct cluster_state *model,
 	    const struct row_node *behind);
 /*
- * The nodes whose turn it is with first, at most room of them; none where that
- * is NULL.  Their names are those of the model.
+ * Store the names of up to room waiting nodes in first's zone, and return
+ * their count (0 if first is NULL).  The names point into the state.
  */
 size_t	drains_next(const struct cluster_state *model,
 	    const struct row_node *first, const char **names, size_t room);

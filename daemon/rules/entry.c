@@ -1,4 +1,4 @@
-/* The encoding of entries: one walk over the fields, either way. */
+/* Encode and decode entries.  The same code handles both directions. */
 #include <errno.h>
 #include <string.h>
 
@@ -77,7 +77,7 @@ fail(struct coder *coder)
 		coder->error = coder->decoding ? -EPROTO : -EINVAL;
 }
 
-/* The next bytes of the encoding; NULL when there are not that many. */
+/* Advance over the next bytes and return them, or NULL if too few remain. */
 static unsigned char *
 take(struct coder *coder, size_t bytes)
 {
@@ -239,7 +239,7 @@ code_zeros(struct coder *coder)
 			fail(coder);
 }
 
-/* All of it; the length is put in, or compared with, at the end. */
+/* Code a whole entry.  The length field is checked or filled in afterwards. */
 static void
 code_entry(struct coder *coder, struct entry *entry)
 {
@@ -295,7 +295,7 @@ entry_decode(struct entry *entry, const void *bytes, size_t length)
 	if (length % 8 != 0 || length > ENTRY_BYTES_MAX)
 		return -EPROTO;
 	memset(entry, 0, sizeof(*entry));
-	/* Decoding reads only. */
+	/* The cast is safe, because decoding never writes to the buffer. */
 	coder.begin = coder.at = (unsigned char *)bytes;
 	coder.end = coder.begin + length;
 	code_entry(&coder, entry);

@@ -1,4 +1,4 @@
-/* Making entries, and looking into them. */
+/* Build entries and look up their arguments and facts. */
 #include <errno.h>
 #include <string.h>
 

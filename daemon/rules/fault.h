@@ -1,7 +1,7 @@
 /*
- * Faults as state: healing.md 3.1.  Where they stand, and how they get
- * there: include/drover/tables/fault_states.def and fault_edges.def as
- * code.  Constants only; any thread.
+ * The fault state machine, generated from fault_states.def and fault_edges.def
+ * in include/drover/tables; see docs/healing.md 3.1.  The functions read only
+ * constants and are thread-safe.
  */
 #ifndef DROVER_RULES_FAULT_H
 #define DROVER_RULES_FAULT_H
@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A fault that was gone for so long does not come back: it is another. */
+/* A fault closes after being clear this long.  A recurrence is a new fault. */
 #define FAULT_QUIET_MS		600000
 
 enum fault_state {
@@ -37,13 +37,13 @@ enum fault_event {
 	FAULT_EVENTS
 };
 
-/* FAULT_STATE_NONE: no edge leads there. */
+/* Return the next state, or FAULT_STATE_NONE if there is no such transition. */
 enum fault_state fault_next(enum fault_state state, enum fault_event event);
-/* Does it count as one? */
+/* Return whether a fault in this state is still tracked. */
 bool	fault_is_live(int64_t state);
-/* Where a live one ends up when nothing is left that it could be of. */
+/* Return the final state for a live fault whose target has been removed. */
 enum fault_state fault_void(enum fault_state state);
-/* "open"; "none" for what is no state. */
+/* Return the state's name, such as "open", or "none" if it is invalid. */
 const char *fault_state_word(int64_t state);
 
 #endif

@@ -1,4 +1,4 @@
-/* What nodes leave behind that are removed, or whose names others take. */
+/* Clean up the state of nodes that are removed or replaced. */
 #include "rules/plan_work.h"
 #include "rules/target.h"
 
@@ -16,7 +16,7 @@ is_forgotten(const struct applying *applying, const char *name)
 	return false;
 }
 
-/* Nobody will ever tell what became of a step on them. */
+/* Fail the steps in progress, because their results will never arrive. */
 static void
 end_steps(struct plan_work *work)
 {
@@ -34,7 +34,7 @@ end_steps(struct plan_work *work)
 	}
 }
 
-/* What has acted was not called off: it came to nothing. */
+/* A plan that has begun a step ends as failed rather than superseded. */
 static void
 end_live(struct plan_work *work)
 {
@@ -92,7 +92,7 @@ remove_curbs(struct applying *applying)
 	}
 }
 
-/* Another machine may have that name next. */
+/* The thresholds must not apply to another machine that reuses the name. */
 static void
 remove_bars(struct applying *applying)
 {
@@ -106,7 +106,7 @@ remove_bars(struct applying *applying)
 	}
 }
 
-/* Who joins by that name next has a key of its own. */
+/* The next node to join under this name will have a different key. */
 static void
 remove_pins(struct applying *applying)
 {

@@ -56,7 +56,7 @@ disrupts(const struct guard_case *asked)
 	return false;
 }
 
-/* To set up the log of a node again takes nothing from who serves requests. */
+/* Repairing a node's Raft log is disruptive, but costs no serving capacity. */
 static bool
 takes_slots(const struct guard_case *asked)
 {
@@ -64,7 +64,7 @@ takes_slots(const struct guard_case *asked)
 	    OPERATION_REPLICA_REPAIR);
 }
 
-/* Does a step stop the machine that it is on, or its part in the log? */
+/* Return whether a step stops a node or its Raft member. */
 static bool
 stops_a_node(const struct guard_case *asked)
 {
@@ -73,7 +73,7 @@ stops_a_node(const struct guard_case *asked)
 	    has_operation(asked, OPERATION_REPLICA_REPAIR);
 }
 
-/* A trial that waits for its node to come back keeps no repair waiting. */
+/* A tuning trial on a node that is down must not hold up repairs. */
 static bool
 plan_disrupts(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -107,8 +107,10 @@ guard_last_copy(const struct entry *entry)
 	return NULL;
 }
 
-/* Another copy of a model of the target goes just now: what is left is known
-   after that. */
+/*
+ * Return whether another plan is unloading a replica of one of the target's
+ * models.  The remaining capacity is unknown until it finishes.
+ */
 static bool
 is_unloaded_elsewhere(const struct guard_case *asked)
 {
@@ -126,8 +128,10 @@ is_unloaded_elsewhere(const struct guard_case *asked)
 	return false;
 }
 
-/* Who asks for a plan knows how much is left, and types a name out where that
-   is nothing. */
+/*
+ * An operator's plan only has to leave one ready replica, and typing the
+ * target's name overrides even that.
+ */
 static struct guard_answer
 last_copy(const struct guard_case *asked)
 {
@@ -140,8 +144,8 @@ last_copy(const struct guard_case *asked)
 }
 
 /*
- * What contributes nothing anyway may be acted on though too little is
- * ready (kubernetes#72320): target slots of 0.
+ * A target with no ready slots may be repaired even if the model is below its
+ * minimum, because the repair removes no capacity (kubernetes#72320).
  */
 static struct guard_answer
 min_ready(const struct guard_case *asked)
@@ -175,7 +179,7 @@ zone_of(const struct cluster_state *model, const struct row_plan *plan)
 	return node == NULL ? "" : node->zone;
 }
 
-/* Another that takes something away where this one would. */
+/* Return the ID of another active disruptive plan in the same zone, or 0. */
 static int64_t
 acting_in_zone(const struct guard_case *asked)
 {
@@ -273,7 +277,7 @@ quorum(const struct guard_case *asked)
 	    denied(GUARD_QUORUM, after->value, majority->value) : passed;
 }
 
-/* A plan that begins with it having another lead is asked again later. */
+/* A plan that transfers the leadership is checked only before its steps. */
 static struct guard_answer
 leader(const struct guard_case *asked)
 {
@@ -329,7 +333,7 @@ is_of_storm(const struct guard_case *asked, const struct row_fault *fault)
 	    asked->now_ms - fault->open_ms < GUARD_STORM_MS;
 }
 
-/* Nodes that have it, each of them once: the first of a node counts. */
+/* Count the distinct nodes that have recently opened a fault of this class. */
 static int64_t
 storm_nodes(const struct guard_case *asked)
 {
@@ -371,7 +375,7 @@ storm(const struct guard_case *asked)
 	return passed;
 }
 
-/* A silence keeps faults from counting, and so from being planned for. */
+/* Ignore silences here, because a silenced fault gets no plan anyway. */
 static struct guard_answer
 hold(const struct guard_case *asked)
 {
@@ -395,7 +399,7 @@ fresh(const struct guard_case *asked)
 	const struct entry_fact *age = entry_fact(asked->entry,
 	    FACT_EVIDENCE_AGE, NULL);
 
-	/* What a plan does changes what is seen. */
+	/* Once the plan runs, its own actions change the evidence. */
 	if (asked->running)
 		return passed;
 	if (age == NULL)
@@ -435,7 +439,7 @@ one_change(const struct guard_case *asked)
 	return passed;
 }
 
-/* A plan that lowers the limit first sheds what would be too much. */
+/* A plan that lowers the concurrency limit sheds the excess load itself. */
 static struct guard_answer
 load(const struct guard_case *asked)
 {
@@ -450,8 +454,8 @@ load(const struct guard_case *asked)
 }
 
 /*
- * Before the disk is full: what acts must be able to say so.  To make room
- * is what helps.
+ * A plan needs disk space to record its progress.  Plans that only watch or
+ * that free space are exempt.
  */
 static struct guard_answer
 disk(const struct guard_case *asked)
@@ -466,7 +470,7 @@ disk(const struct guard_case *asked)
 	return denied(GUARD_DISK, room->value, GUARD_DISK_MIB);
 }
 
-/* It went, and nobody took it out of service before. */
+/* Return whether the node went down without having been drained. */
 static bool
 has_vanished(const struct row_node *node)
 {
@@ -474,8 +478,8 @@ has_vanished(const struct row_node *node)
 }
 
 /*
- * They are counted back from the last that went, so that all of them stand
- * against it until that one has been down for its time.
+ * Count backwards from the most recent loss, so that the guard stays in force
+ * for the full delay after it.
  */
 static struct guard_answer
 vanished(const struct guard_case *asked)
@@ -524,7 +528,7 @@ static struct guard_answer (*const functions[])(const struct guard_case *) =
 	[GUARD_VANISHED] = vanished,
 };
 
-/* What a person can change comes first, what passes by itself last. */
+/* Guards that need an operator come before those that clear by themselves. */
 static const enum guard_number order[] = {
 	GUARD_HOLD, GUARD_EXTENT, GUARD_VANISHED, GUARD_STORM,
 	GUARD_ATTEMPTS, GUARD_QUORUM, GUARD_LEADER, GUARD_MIN_READY,
@@ -533,8 +537,9 @@ static const enum guard_number order[] = {
 };
 
 /*
- * Who asks for a plan has seen what it takes, and decides for once: what keeps
- * drover from doing harm by itself, again and again, is not asked then.
+ * Return whether a guard applies only to automatic plans.  These guards limit
+ * the harm of unattended, repeated actions.  An operator has seen the impact
+ * of the plan, and requests it only once.
  */
 static bool
 is_for_drover(enum guard_number guard)

@@ -1,11 +1,10 @@
 /*
- * What can stand against a plan: the guards of healing.md 3.7, asked when an
- * approved plan is to start, and once more before each step that takes
- * something out of service.  Does no I/O: what they decide on stands in the
- * model, in the plan and in the facts of the entry.
+ * Guards that can block a plan; see docs/healing.md 3.7.  They are evaluated
+ * when an approved plan starts, and again before each disruptive step.  They
+ * use only the state, the plan and the entry's facts, and do no I/O.
  *
- * They pace and never latch: each passes by itself once what it looks at
- * has changed.  What gives back is never asked.
+ * Guards delay plans but never latch: each passes again once its condition has
+ * cleared.  Steps that return capacity bypass them.
  */
 #ifndef DROVER_RULES_GUARD_H
 #define DROVER_RULES_GUARD_H
@@ -17,46 +16,46 @@
 #include "rules/model.h"
 #include "rules/plan.h"
 
-/* G4: related plans that act on one target within so long. */
+/* G4: maximum number of related plans on one target, and the window. */
 #define GUARD_ATTEMPTS_MAX	3
 #define GUARD_ATTEMPTS_MS	3600000
-/* G7 */
+/* G7: maximum number of drains started by plans, and the window. */
 #define GUARD_DRAINS_MAX	6
 #define GUARD_DRAINS_MS		3600000
-/* G9: so many nodes with the same within so long. */
+/* G9: number of nodes with the same fault that make a storm, and the window. */
 #define GUARD_STORM_NODES	3
 #define GUARD_STORM_MS		30000
-/* G11: RULES_FACT_AGE_MS; G14: in thousandths. */
+/* G14: maximum load, in thousandths.  G11 uses RULES_FACT_AGE_MS. */
 #define GUARD_LOAD_MAX		1000
 
-/* G16: so long after the last of many nodes went down. */
+/* G16: delay after the last of many nodes has gone down. */
 #define GUARD_VANISHED_MS	60000
 
-/* G15: MiB where the log and the state are kept. */
+/* G15: minimum free space for the log and the state, in MiB. */
 #define GUARD_DISK_MIB		64
 
 struct guard_case {
 	const struct cluster_state	*model;
-	const struct entry	*entry;		/* its facts */
+	const struct entry	*entry;		/* supplies the facts */
 	const struct row_plan	*plan;
 	const struct row_step	*steps;
 	size_t			 count;
 	int64_t			 now_ms;
-	bool			 running;	/* it has been let through */
+	bool			 running; /* the plan has already started */
 };
 
 struct guard_answer {
-	enum guard_number	guard;		/* GUARD_NONE: none */
+	enum guard_number	guard;		/* GUARD_NONE if all pass */
 	int64_t			have;
 	int64_t			need;
 };
 
-/* The first that stands against it. */
+/* Return the first guard that blocks the plan. */
 struct guard_answer guard_ask(const struct guard_case *asked);
-/* One of them by itself, for who shows them all. */
+/* Evaluate a single guard, for callers that report each result. */
 struct guard_answer guard_ask_one(const struct guard_case *asked,
 	    enum guard_number guard);
-/* A model that nobody else has ready, by the facts of the entry; NULL. */
+/* Return a model that would lose its last ready replica, or NULL. */
 const char *guard_last_copy(const struct entry *entry);
 
 #endif

@@ -15,7 +15,7 @@ kind_find(unsigned int number)
 {
 	size_t i;
 
-	/* Numbers are dense so far: the row is where it is looked for. */
+	/* Fast path, which applies as long as the numbers have no gaps. */
 	if (number >= 1 && number <= KINDS &&
 	    kinds[number - 1].number == number)
 		return &kinds[number - 1];

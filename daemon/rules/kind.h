@@ -1,6 +1,6 @@
 /*
- * The kinds of entries: include/drover/tables/entries.def as code.
- * Constants only; any thread.
+ * The kinds of entries, generated from include/drover/tables/entries.def.  The
+ * functions read only constants and are thread-safe.
  */
 #ifndef DROVER_RULES_KIND_H
 #define DROVER_RULES_KIND_H
@@ -19,14 +19,14 @@ enum entry_kind {
 struct kind {
 	enum entry_kind	 number;
 	unsigned int	 since;		/* feature level */
-	enum role	 role;		/* least that the caller needs */
+	enum role	 role;		/* minimum role of the caller */
 	const char	*name;		/* "node.drain" */
 	const char	*help;
 };
 
-/* NULL: there is no such kind. */
+/* Return the kind with the given number, or NULL. */
 const struct kind *kind_find(unsigned int number);
-/* In the order of the table; NULL past the last. */
+/* Return row i of the table, or NULL past the last row. */
 const struct kind *kind_at(size_t i);
 
 #endif

@@ -1,10 +1,10 @@
 #include "rules/learn.h"
 
-/* 0.98: half of it is gone after 34 faults. */
+/* A decay factor of 0.98 gives a half-life of 34 faults. */
 #define KEEP_NUM	980
 #define KEEP_DEN	1000
-#define ONE		1000	/* a trial, in thousandths */
-/* Means of time and cost: a fifth of the new one. */
+#define ONE		1000	/* one trial, in thousandths */
+/* A new sample has a weight of 1/5 in the duration and cost averages. */
 #define MEAN_DEN	5
 
 struct row_arm

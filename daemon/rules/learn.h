@@ -1,8 +1,8 @@
 /*
- * What was learned of a strategy in a class of faults, healing.md 3.9: a
- * Beta distribution of its success whose past fades, so that about the last
- * fifty faults count, and means of its time and its cost.  Thousandths and
- * whole numbers only: every replica learns the same.
+ * Statistics of a strategy for one fault class; see docs/healing.md 3.9.  The
+ * success rate is a Beta distribution that decays, so that it reflects about
+ * the last 50 faults.  Duration and cost are moving averages.  Only integers
+ * are used, so that all members compute the same values.
  */
 #ifndef DROVER_RULES_LEARN_H
 #define DROVER_RULES_LEARN_H
@@ -13,17 +13,17 @@
 #include "rules/row.h"
 #include "rules/strategy.h"
 
-/* As nothing was tried yet. */
+/* Return the prior statistics of an untried strategy. */
 struct row_arm strategy_stats_new(int64_t class,
 	    const struct strategy *strategy);
-/* One more fault of the class was treated: what was known fades. */
+/* Decay towards the prior.  Call once for each treated fault of the class. */
 void	strategy_stats_decay(struct row_arm *arm);
-/* This one was tried.  Decay it first. */
+/* Record a trial of the strategy.  Call strategy_stats_decay() first. */
 void	strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
 	    int64_t duration_ms, int64_t cost_slot_s, int64_t now_ms);
 /* Count an earlier success as a trial that did not help. */
 void	strategy_stats_retract(struct row_arm *arm);
-/* Its mean, in parts of a million. */
+/* Return the mean success rate in parts per million. */
 int64_t	strategy_stats_mean_ppm(const struct row_arm *arm);
 
 #endif

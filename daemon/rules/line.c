@@ -1,10 +1,10 @@
-/* UTF-8 that stays on its line. */
+/* Validate single lines of UTF-8. */
 #include <stdint.h>
 #include <string.h>
 
 #include "rules/line.h"
 
-/* How many bytes the character takes that begins with lead; 0: none does. */
+/* Return the length of the sequence that starts with lead, or 0 if invalid. */
 static size_t
 character_bytes(unsigned char lead)
 {
@@ -26,7 +26,10 @@ is_shown_in_place(uint32_t code)
 	    !(code >= 0x2066 && code <= 0x2069);
 }
 
-/* Not longer than it need be, no half of a surrogate pair, in range. */
+/*
+ * Reject overlong encodings, surrogates, and out-of-range or unsafe
+ * characters.
+ */
 static bool
 is_sound(uint32_t code, size_t bytes)
 {
@@ -36,7 +39,7 @@ is_sound(uint32_t code, size_t bytes)
 	    (code < 0xd800 || code > 0xdfff) && is_shown_in_place(code);
 }
 
-/* The bytes of the character that text begins with; 0: it is refused. */
+/* Return the length of the first character in text, or 0 if it is invalid. */
 static size_t
 sound_bytes(const char *text, size_t length)
 {

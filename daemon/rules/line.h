@@ -1,4 +1,4 @@
-/* One line of text that is safe to show on a terminal. */
+/* Validate and sanitize single lines of text for display on a terminal. */
 #ifndef DROVER_RULES_LINE_H
 #define DROVER_RULES_LINE_H
 
@@ -6,12 +6,11 @@
 #include <stddef.h>
 
 /*
- * Valid UTF-8 (RFC 3629) without control characters, line or paragraph
- * separators, and without the characters that turn the direction of what
- * follows (CVE-2021-42574).
+ * Return whether text is valid UTF-8 (RFC 3629) without control characters,
+ * line or paragraph separators, or bidirectional overrides (CVE-2021-42574).
  */
 bool	line_is_valid(const char *text, size_t length);
-/* Makes it one: each byte of what is refused becomes "?". */
+/* Sanitize text in place, replacing each invalid byte with "?". */
 void	line_make(char *text);
 
 #endif

@@ -1,4 +1,4 @@
-/* The model: one list of rows for each table, in the order of the key. */
+/* The in-memory state, stored as one list per table, sorted by key. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -17,11 +17,13 @@ struct list {
 struct cluster_state {
 	struct model_meta	meta;
 	struct list		lists[ROW_TABLES];
-	/* The same requests in the order of their entries. */
+	/* Index of the request records in log order. */
 	struct list		requests;
-	size_t			oldest;		/* place in requests */
-	/* The same faults in the order of what they are of: when a network
-	   ends there are thousands, and each node asks for its own. */
+	size_t			oldest; /* first valid position in requests */
+	/*
+	 * Index of the faults by target, class and device.  A network outage
+	 * can cause thousands of faults, and each node looks up its own.
+	 */
 	struct list		subjects;
 };
 
@@ -101,7 +103,7 @@ model_at(const struct cluster_state *model, enum row_table table, size_t i)
 	return model->lists[table].rows[i];
 }
 
-/* Where the key is, or would be. */
+/* Return the position of the key, or the position at which to insert it. */
 static size_t
 place_of(const struct list *list, enum row_table table, const void *key,
     bool *found)
@@ -163,7 +165,7 @@ list_remove(struct list *list, size_t place)
 	    (list->count - place) * sizeof(*list->rows));
 }
 
-/* Those before oldest are gone; their room is used again in one go. */
+/* Reclaim the unused positions before oldest in one batch. */
 static void
 requests_close_up(struct cluster_state *model)
 {
@@ -183,7 +185,7 @@ entry_of(const struct list *list, size_t i)
 	return ((const struct row_request *)list->rows[i])->entry_index;
 }
 
-/* Entries come in order but when the store fills the model. */
+/* Requests arrive in log order, except while the state is being loaded. */
 static int
 request_insert(struct cluster_state *model, struct row_request *row)
 {
@@ -272,7 +274,7 @@ model_fault_of(const struct cluster_state *model, int64_t class,
 	return NULL;
 }
 
-/* In the other order of its table, where that has two. */
+/* Add the row to its table's secondary index, if there is one. */
 static int
 insert_again(struct cluster_state *model, enum row_table table, void *row)
 {

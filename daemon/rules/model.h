@@ -1,10 +1,11 @@
 /*
- * The model: all shared state, in memory.  The rules decide on it and
- * never on the disk; it changes only by what rules_apply() returned, or
- * when the store fills it at the start.  Not for threads.
+ * The in-memory copy of the shared state, called "the model" in this module.
+ * The rules read only this copy, never the database.  It is loaded from the
+ * store at startup, and then changes only through the results of
+ * rules_apply().  It is not thread-safe.
  *
- * What later rules own (faults, plans, steps, locks, paces, arms) comes in
- * as tables of rows.def: the list, the chain and the store follow.
+ * To add state, add a table to rows.def.  The row lists, the hash chain and
+ * the store's statements are derived from it.
  */
 #ifndef DROVER_RULES_MODEL_H
 #define DROVER_RULES_MODEL_H
@@ -17,63 +18,71 @@
 #include "rules/reply.h"
 #include "rules/row.h"
 
-/* The highest feature level that this version knows. */
+/* The highest feature level that this version supports. */
 #define MODEL_FEATURE_LEVEL	16
 /*
- * The one that a log begins with, whichever version begins it: who reads it
- * from its first entry on comes to the same as who wrote it.  The leader
- * raises it.
+ * The initial level of every log, whichever version creates it, so that a
+ * replay from the first entry gives the same state.  The leader raises it.
  */
 #define MODEL_FEATURE_BEGIN	4
-/* From this one on a cluster may have several nodes, and rules for them. */
+/* From this level on, the rules for clusters of several nodes apply. */
 #define MODEL_FEATURE_CLUSTERS	5
-/* From this one on nodes are known by their keys. */
+/* From this level on, nodes are identified by pinned keys. */
 #define MODEL_FEATURE_PINS	8
-/* From this one on the log can say who wanted another authority. */
+/* From this level on, requests to replace the CA are logged. */
 #define MODEL_FEATURE_REKEY	9
-/* From this one on nodes are named for seats, only an admin takes back what one
-   has set, and a plan releases only what it set apart. */
+/*
+ * From this level on, nodes can be designated as Raft members, only an
+ * administrator can roll back a setting, and a plan releases only its own
+ * quarantine.
+ */
 #define MODEL_FEATURE_SEATS	10
-/* From this one on models are placed, and a plan that only brings one keeps
-   nobody from changing a setting. */
+/*
+ * From this level on, models can be placed, and a plan that only fetches or
+ * places a model does not block changes to settings.
+ */
 #define MODEL_FEATURE_PLACEMENT	13
-/* What is unusual, learned predictions, false alarms, tuning. */
+/* This level adds anomalies, learned predictions, false alarms and tuning. */
 #define MODEL_FEATURE_LEARNING	14
 /* From this level on, only related plans count as attempts (guard G4). */
 #define MODEL_FEATURE_ATTEMPTS	15
 /* From this level on, failing and unavailable models are faults. */
 #define MODEL_FEATURE_AVAILABILITY 16
 
-/* What there is one of. */
+/* State that belongs to no table. */
 struct model_meta {
 	int64_t		applied_index;
 	int64_t		applied_term;
 	int64_t		cluster_ms;
 	int64_t		wall_ms;
 	int64_t		feature_level;
-	/* The entry that last took something out of service: facts that
-	   were measured before it are too old for a guard. */
+	/*
+	 * Index of the last entry that took something out of service.  Facts
+	 * measured before it are too old for a guard.
+	 */
 	int64_t		serving_index;
 	/*
-	 * The log begins behind this entry and this cluster time: it was
-	 * made again over a state that outlived it.  Entry i of the log is
-	 * entry log_base + i.
+	 * Index and cluster time at which the Raft log starts.  They are
+	 * nonzero if the log was recreated on top of an existing state.  Raft
+	 * entry i is applied with index log_base + i.
 	 */
 	int64_t		log_base;
 	int64_t		log_base_ms;
 	unsigned char	chain[DIGEST_BYTES];	/* H(chain||entry||changes) */
 	unsigned char	audit_hash[DIGEST_BYTES];
-	/* Sum over the digests of all rows kept, lane by lane: the same
-	   for the same rows, however they came about. */
+	/*
+	 * Sum of the digests of all in-memory rows, in four 64-bit lanes.  It
+	 * depends only on the rows, not on the order in which they changed.
+	 */
 	uint64_t	sum[4];
 };
 
 struct cluster_state;
 
-/* Empty, as before the first entry.  NULL: no memory. */
+/* Allocate an empty state.  Returns NULL if out of memory. */
 struct cluster_state *model_new(void);
 void	model_free(struct cluster_state *model);
-/* The same rows and meta.  NULL: no memory. */
+/* Return a deep copy, or NULL if out of memory. */
 struct cluster_state *model_copy(const struct cluster_state *model);
 
 const struct model_meta *model_meta(const struct cluster_state *model);
@@ -81,14 +90,14 @@ void	model_set_meta(struct cluster_state *model,
 	    const struct model_meta *meta);
 
 size_t	model_count(const struct cluster_state *model, enum row_table table);
-/* In the order of the key; a struct row_NAME of the table. */
+/* Return row i in key order, as a pointer to the table's struct row_NAME. */
 const void *model_at(const struct cluster_state *model, enum row_table table,
 	    size_t i);
-/* The row with the key that is in the row key; NULL: there is none. */
+/* Return the row with the same key fields as key, or NULL. */
 const void *model_find(const struct cluster_state *model, enum row_table table,
 	    const void *key);
 
-/* NULL: there is none.  Names too long are those of nothing. */
+/* Look up a row.  Returns NULL if it does not exist or the name is too long. */
 const struct row_node *model_node(const struct cluster_state *model,
 	    const char *name);
 const struct row_setting *model_setting(const struct cluster_state *model,
@@ -97,7 +106,7 @@ const struct row_account *model_account(const struct cluster_state *model,
 	    const char *name);
 const struct row_token *model_token(const struct cluster_state *model,
 	    const char *id);
-/* There is one at most. */
+/* Return the only row of the cluster table, or NULL. */
 const struct row_cluster *model_cluster(const struct cluster_state *model);
 const struct row_invitation *model_invitation(const struct cluster_state *model,
 	    const char *id);
@@ -107,7 +116,7 @@ const struct row_pin *model_pin(const struct cluster_state *model,
 	    const char *node);
 const struct row_placement *model_placement(const struct cluster_state *model,
 	    const char *name);
-/* Is that node known by this key, or by none yet? */
+/* Return whether key is pinned for the node, or the node has no pin yet. */
 bool	model_pin_is(const struct cluster_state *model, const char *node,
 	    const char *key);
 const struct row_hold *model_hold(const struct cluster_state *model,
@@ -116,30 +125,30 @@ const struct row_note *model_note(const struct cluster_state *model,
 	    int64_t id);
 const struct row_fault *model_fault(const struct cluster_state *model,
 	    int64_t id);
-/* The live one of that class, target and device. */
+/* Return the live fault with this class, target and device, or NULL. */
 const struct row_fault *model_fault_of(const struct cluster_state *model,
 	    int64_t class, const char *target, const char *device);
 const struct row_prediction *model_prediction(const struct cluster_state *model,
 	    int64_t id);
-/* The one of that class, target and device that is not settled. */
+/* Return the open prediction with this class, target and device, or NULL. */
 const struct row_prediction *model_prediction_of(const struct cluster_state
 	    *model, int64_t class, const char *target, const char *device);
 const struct row_accuracy *model_accuracy(const struct cluster_state *model,
 	    int64_t class);
 const struct row_plan *model_plan(const struct cluster_state *model,
 	    int64_t id);
-/* The live one for that fault. */
+/* Return the fault's live plan, or NULL. */
 const struct row_plan *model_plan_of(const struct cluster_state *model,
 	    int64_t fault);
-/* The newest, also where it has ended; NULL: none. */
+/* Return the fault's newest plan, even if it has ended, or NULL. */
 const struct row_plan *model_last_plan_of(const struct cluster_state *model,
 	    int64_t fault);
-/* One that acts on target just now. */
+/* Return a plan that is currently acting on the target, or NULL. */
 const struct row_plan *model_plan_on(const struct cluster_state *model,
 	    const char *target);
 const struct row_step *model_step(const struct cluster_state *model,
 	    int64_t plan, int64_t n);
-/* All of a plan, in their order, at most room; how many. */
+/* Copy up to room steps of a plan, in order, and return their count. */
 size_t	model_steps(const struct cluster_state *model, int64_t plan,
 	    struct row_step *steps, size_t room);
 const struct row_approval *model_approval(const struct cluster_state *model,
@@ -152,37 +161,37 @@ const struct row_flap *model_flap(const struct cluster_state *model,
 	    int64_t class, const char *target, const char *device);
 const struct row_arm *model_arm(const struct cluster_state *model,
 	    int64_t class, int64_t strategy);
-/* NULL: nothing holds it back. */
+/* Return the target's quarantine and limit, or NULL if it is unrestricted. */
 const struct row_curb *model_curb(const struct cluster_state *model,
 	    const char *target);
 const struct row_request *model_request(const struct cluster_state *model,
 	    const char *caller, const char *id);
-/* The requests in the order of their entries; NULL past the last. */
+/* Return request record i in log order, or NULL past the last. */
 const struct row_request *model_oldest_request(const struct cluster_state
 	    *model, size_t i);
-/* Does somebody want to hear nothing of it, at that cluster time? */
+/* Return whether a silence covers the fault at the given cluster time. */
 bool	model_is_silenced(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
-/* A hold on scope, or on "cluster", of that kind that has not ended. */
+/* Return an unexpired hold of the kind on scope or on "cluster", or NULL. */
 const struct row_hold *model_hold_on(const struct cluster_state *model,
 	    enum hold_kind kind, const char *scope);
 
 /*
- * Put takes the row over (it was allocated with malloc) also when it
- * fails, for want of memory.  A row of the same key is replaced.
+ * Insert a row, replacing any row with the same key.  Takes ownership of the
+ * row, which must come from malloc(), even on failure.  Returns 0 or -ENOMEM.
  */
 int	model_put(struct cluster_state *model, enum row_table table, void *row);
 void	model_delete(struct cluster_state *model, enum row_table table,
 	    const void *key);
 
-/* The sum over the rows as they are; to be compared with that of meta. */
+/* Recompute the sum from the rows, for comparison with model_meta.sum. */
 int	model_sum(const struct cluster_state *model, uint64_t sum[4]);
-/* Adds the digest of a row to a sum, or takes it out. */
+/* Add a row's digest to a sum, or subtract it. */
 int	model_sum_add(uint64_t sum[4], enum row_table table, const void *row);
 int	model_sum_subtract(uint64_t sum[4], enum row_table table,
 	    const void *row);
 
-/* The same rows and the same meta. */
+/* Return whether two states have equal rows and metadata. */
 bool	model_equal(const struct cluster_state *left,
 	    const struct cluster_state *right);
 

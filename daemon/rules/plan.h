@@ -1,7 +1,8 @@
 /*
- * Plans and their steps as state, healing.md 3.4: plan_states.def,
- * plan_edges.def, step_states.def, step_edges.def, operations.def and
- * guards.def of include/drover/tables as code.  Constants only; any thread.
+ * The state machines of plans and steps; see docs/healing.md 3.4.  They are
+ * generated from plan_states.def, plan_edges.def, step_states.def,
+ * step_edges.def, operations.def and guards.def in include/drover/tables.  The
+ * functions read only constants and are thread-safe.
  */
 #ifndef DROVER_RULES_PLAN_H
 #define DROVER_RULES_PLAN_H
@@ -11,28 +12,32 @@
 #include <stdint.h>
 
 #define PLAN_STEPS_MAX		32
-/* A proposal that nobody decides on, and an approved plan that guards keep
-   from starting, ends after so long. */
+/*
+ * A plan expires after waiting this long for approval, or after being blocked
+ * by guards for this long once approved.
+ */
 #define PLAN_DECIDE_MS		900000
-/* An effector that has not asked by then has done nothing. */
+/* Time within which an effector must claim a dispatched step. */
 #define STEP_CLAIM_MS		10000
 
-/* In the place of the policy of a plan that is asked for: the name was typed
-   out, and the last ready copy of a model may go. */
+/*
+ * Stored as the policy of an operator's plan if the target's name was typed as
+ * confirmation.  The plan may then remove a model's last ready replica.
+ */
 #define PLAN_FORCED	"forced"
 
-/* Why a plan that is asked for is refused, or ends. */
+/* Reason for refusing or ending an operator's plan.  Stored in the state. */
 #define PLAN_LOST	"its node is down"
 
 /* The start of the end reason of a withdrawn plan. */
 #define PLAN_WITHDRAWN	"withdrawn: "
 
-/* Exit codes of a step, see drover-hooks(5). */
+/* Exit codes of a step; see drover-hooks(5). */
 enum step_code {
 	STEP_CODE_DONE = 0,
-	STEP_CODE_SKIPPED = 1,		/* cancelled: not needed any more */
-	STEP_CODE_NOT_NOW = 10,		/* nothing done; try again */
-	STEP_CODE_REFUSED = 20,		/* nothing done; it never will be */
+	STEP_CODE_SKIPPED = 1,		/* cancelled as unnecessary */
+	STEP_CODE_NOT_NOW = 10,		/* no effect; may be retried */
+	STEP_CODE_REFUSED = 20,		/* no effect; do not retry */
 	STEP_CODE_UNKNOWN = 30
 };
 
@@ -60,12 +65,12 @@ enum plan_event {
 	PLAN_EVENTS
 };
 
-/* Who must approve it. */
+/* The approval that a plan requires. */
 enum plan_mode {
-	PLAN_MODE_AUTO,		/* nobody */
-	PLAN_MODE_VETO,		/* nobody, unless somebody says no in time */
-	PLAN_MODE_MANUAL,	/* an operator */
-	PLAN_MODE_TWO		/* two, and neither is who proposed it */
+	PLAN_MODE_AUTO,		/* none */
+	PLAN_MODE_VETO,		/* none, unless rejected in time */
+	PLAN_MODE_MANUAL,	/* one operator */
+	PLAN_MODE_TWO		/* two operators other than the proposer */
 };
 
 enum plan_verdict {
@@ -119,13 +124,17 @@ enum operation_number {
 #undef OPERATION
 };
 
-/* Behind the name of a model that is to be unloaded, for its runner hangs. */
+/* Suffix of a model name: unload by force, because the runner is hung. */
 #define PLAN_BY_FORCE	" by-force"
-/* Likewise: not before the routers have stopped sending requests to it. */
+/*
+ * Suffix of a model name: unload only after the routers have stopped using it.
+ */
 #define PLAN_UNHURRIED	" unhurried"
 
-/* Who does it: the rules themselves, the effector of the node, or the core
-   of whoever leads. */
+/*
+ * The component that executes an operation: the state machine, the node's
+ * effector, or the leader's core process.
+ */
 enum operation_by { BY_STATE, BY_EFFECTOR, BY_CORE };
 
 struct operation {
@@ -152,26 +161,28 @@ struct guard_kind {
 	const char		*help;
 };
 
-/* PLAN_STATE_NONE, STEP_STATE_NONE: no edge leads there. */
+/* Return the next state, or the NONE state if there is no such transition. */
 enum plan_state plan_next(enum plan_state state, enum plan_event event);
 enum step_state step_next(enum step_state state, enum step_event event);
-/* Can it still act? */
+/* Return whether a plan in this state has not yet ended. */
 bool	plan_is_live(int64_t state);
-/* Does it hold locks and count against budgets? */
+/*
+ * Return whether a plan in this state holds locks and counts against budgets.
+ */
 bool	plan_is_acting(int64_t state);
-/* Can it have an effect that nobody knows of yet? */
+/* Return whether a step in this state may have an unreported effect. */
 bool	step_is_open(int64_t state);
-/* "proposed"; "none" for what is no state. */
+/* Return the state's name, such as "proposed", or "none" if it is invalid. */
 const char *plan_state_word(int64_t state);
 const char *step_state_word(int64_t state);
-/* "auto", "veto", "manual", "two". */
+/* Return the name of a mode, such as "auto", or of a verdict. */
 const char *plan_mode_word(int64_t mode);
 const char *plan_verdict_word(int64_t verdict);
-/* NULL: there is none. */
+/* Look up an operation or a guard.  Returns NULL if it is unknown. */
 const struct operation *operation_find(int64_t number);
 const struct operation *operation_by_name(const char *name);
 const struct guard_kind *guard_find(int64_t number);
-/* In the order of the table; NULL past the last. */
+/* Return row i of the guard table, or NULL past the last row. */
 const struct guard_kind *guard_at(size_t i);
 
 #endif

@@ -41,7 +41,7 @@ plan_message(const struct applying *applying, enum plan_message message)
 	    messages[message].current : messages[message].legacy;
 }
 
-/* "backend.restart of n1/llama" */
+/* Format a step for the audit log, e.g. "backend.restart of n1/llama". */
 static void
 describe(const struct row_step *step, char text[513])
 {

@@ -1,6 +1,6 @@
 /*
- * Pace (G3) and flap damping (G8) of plans, on the rows that keep them.
- * The arithmetic is that of rules/rate_limit.h.
+ * Apply rate limiting (G3) and flap damping (G8) to plans, using the rows of
+ * the shared state.  The arithmetic is in rules/rate_limit.h.
  */
 #ifndef DROVER_RULES_PLAN_RATE_H
 #define DROVER_RULES_PLAN_RATE_H
@@ -10,17 +10,19 @@
 
 #include "rules/applying.h"
 
-/* False: have and need say why. */
+/* Return whether the plan may run.  If not, have and need give the details. */
 bool	plan_rate_allows(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms, int64_t *have,
 	    int64_t *need);
 bool	plan_flap_allows(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t now_ms, int64_t *have,
 	    int64_t *need);
-/* A plan ended: its axes widen, or wait.  seed makes the wait differ. */
+/*
+ * Raise the class's limit if the plan helped; otherwise reset it and back off.
+ */
 void	plan_rate_ended(struct applying *applying,
 	    const struct row_plan *plan, bool helped);
-/* A fault came back. */
+/* Add the penalty for a recurrence of the fault. */
 void	plan_flap_add(struct applying *applying,
 	    const struct row_fault *fault);
 

@@ -15,7 +15,7 @@ is_plain(unsigned char byte)
 	return byte > ' ' && byte != '%' && byte != ';' && byte != 0x7f;
 }
 
-/* NULL: no room. */
+/* Append a percent-encoded field.  Returns its end, or NULL if out of space. */
 static char *
 encode(char *at, const char *end, const char *text)
 {
@@ -170,7 +170,7 @@ plan_text_read(const char *text, struct row_step steps[PLAN_STEPS_MAX],
 	}
 	if (error == 0)
 		error = plan_text_write(steps, *count, again, sizeof(again));
-	/* There is one way to write it. */
+	/* Accept only the canonical encoding. */
 	if (error == 0 && strcmp(text, again) != 0)
 		error = -EPROTO;
 	return error == 0 ? 0 : -EPROTO;

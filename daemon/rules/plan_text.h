@@ -1,16 +1,16 @@
 /*
- * The steps of a plan as one canonical line, in which they travel in an
- * entry, and from which the hash is made that approvals are bound to:
+ * Encode the steps of a plan as one canonical line.  The line is carried in
+ * log entries, and is part of the hash that approvals are bound to.
  *
  *	step = n phase operation node target argument timeout tries after
  *	    undo_of
  *	line = step *(";" step)
  *
- * with one space between the fields.  Numbers are decimal, operations have
- * their names, "-" is an empty text; space, "%", ";" and "-" alone are
- * percent-encoded in capital digits.  after has a bit for each step to be
- * done first, each with a lower number: no circle can be written down.
- * undo_of is the step that it undoes plus 1; 0 is none.  Does no I/O.
+ * Fields are separated by one space.  Numbers are decimal, operations are
+ * given by name, and "-" is an empty text.  Space, "%", ";" and a lone "-" are
+ * percent-encoded with uppercase digits.  after is a bit mask of prerequisite
+ * steps, which must have lower numbers, so cycles are impossible.  undo_of is
+ * 1 plus the number of the step to undo, or 0.
  */
 #ifndef DROVER_RULES_PLAN_TEXT_H
 #define DROVER_RULES_PLAN_TEXT_H
@@ -22,18 +22,18 @@
 #include "rules/row.h"
 
 #define PLAN_TEXT_MAX	8192
-#define PLAN_TRIES_MAX	9	/* of a step */
+#define PLAN_TRIES_MAX	9	/* per step */
 
 /*
- * Sets what the plan says of its steps, and leaves the rest 0.  -EPROTO:
- * it is not what plan_text_write() writes, or breaks the rules above.
+ * Parse a line into steps in the waiting state, with other fields zeroed.
+ * Returns 0, or -EPROTO if the line is invalid or not in canonical form.
  */
 int	plan_text_read(const char *text, struct row_step
 	    steps[PLAN_STEPS_MAX], size_t *count);
-/* -ENOSPC: it does not fit. */
+/* Format steps as a line.  Returns 0, or -ENOSPC if text is too small. */
 int	plan_text_write(const struct row_step *steps, size_t count,
 	    char *text, size_t size);
-/* SHA-256 over strategy, fault, target, device and steps. */
+/* Compute the SHA-256 of the strategy, fault, target, device and steps. */
 int	plan_hash(const struct row_plan *plan, const struct row_step *steps,
 	    size_t count, char hash[DIGEST_TEXT]);
 

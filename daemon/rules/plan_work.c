@@ -176,7 +176,7 @@ plan_work_reason(struct plan_work *work, const char *why)
 		    sizeof(work->plan.end_reason), "%s", why);
 }
 
-/* What the fault of a plan comes to with it. */
+/* Apply an event to the plan's fault, if it has one. */
 static void
 fault_go(struct plan_work *work, enum fault_event event)
 {
@@ -195,7 +195,7 @@ fault_go(struct plan_work *work, enum fault_event event)
 	fault->end_wall_ms = work->applying->entry->wall_ms;
 }
 
-/* What is set apart, or done without, is not mended yet. */
+/* Isolating a target or relieving its load does not repair the fault. */
 static enum fault_event
 fault_event_of(int64_t strategy)
 {
@@ -239,7 +239,7 @@ cancel_rest(struct plan_work *work)
 		    STEP_EVENT_CANCEL);
 }
 
-/* It ended: what a later undo would need stays as it is. */
+/* End the plan.  After a success, keep the undo steps for a later rollback. */
 static void
 finish(struct plan_work *work, enum plan_event event)
 {
@@ -303,7 +303,7 @@ is_undo(const struct row_step *step)
 	return step->undo_of > 0;
 }
 
-/* The undo of a step that was done. */
+/* Return whether the step undoes a completed step. */
 static bool
 is_due_undo(const struct plan_work *work, const struct row_step *step)
 {
@@ -333,7 +333,7 @@ plan_work_has_begun(const struct plan_work *work)
 	return false;
 }
 
-/* It was left out, since the fault went by itself: as good as done. */
+/* A step that was skipped because the fault cleared counts as completed. */
 static bool
 is_skipped(const struct row_step *step)
 {
@@ -358,7 +358,7 @@ plan_work_has_skipped(const struct plan_work *work)
 	return false;
 }
 
-/* Bits of the steps that are behind it. */
+/* Return the bit mask of completed steps. */
 static int64_t
 steps_over(const struct plan_work *work)
 {
@@ -395,7 +395,10 @@ is_failed_among(const struct plan_work *work, bool undos)
 	return false;
 }
 
-/* Those from a phase to another, of which the ones before are behind it. */
+/*
+ * Enable the steps in phases first to last whose prerequisites are complete.
+ * Returns whether all steps in those phases are complete.
+ */
 static bool
 enable(struct plan_work *work, int64_t first, int64_t last)
 {
@@ -442,7 +445,7 @@ settle_running(struct plan_work *work)
 		(void)plan_work_go(work, PLAN_EVENT_ACTED);
 }
 
-/* What was taken away for the time of the repair is given back. */
+/* After a successful repair, run the steps that restore capacity. */
 static void
 settle_restoring(struct plan_work *work)
 {
@@ -483,7 +486,7 @@ settle_back(struct plan_work *work)
 		if (!is_undo(&work->steps[i]))
 			(void)plan_step_go(work, &work->steps[i],
 			    STEP_EVENT_CANCEL);
-	/* What has begun cannot be interrupted. */
+	/* Wait for steps in progress, which cannot be interrupted. */
 	if (is_open_among(work, false))
 		return;
 	if (is_failed_among(work, true)) {
@@ -510,7 +513,7 @@ plan_work_settle(struct plan_work *work)
 		settle_back(work);
 }
 
-/* "node/n1" where it takes from the node, else what it acts on. */
+/* A disruptive step locks its node ("node/n1"); any other locks its target. */
 static void
 lock_of(const struct row_step *step, char resource[129])
 {
@@ -613,7 +616,7 @@ plan_work_store(struct plan_work *work)
 		applying_put(applying, ROW_TABLE_FAULT, &work->fault);
 		plan_audit_fault(work);
 	}
-	/* What starts and ends in one entry never held any. */
+	/* A plan that starts and ends in the same entry never holds locks. */
 	if (work->locks && !work->unlocks)
 		take_locks(work);
 	else if (work->unlocks && !work->locks)

@@ -1,11 +1,11 @@
 /*
- * A plan with its steps and its fault while one entry changes them: loaded
- * from the model, moved along the edges, and put back whole.  What follows
- * from a change (steps that become ready, the end of the plan, its locks,
- * what its fault comes to) is worked out here, in one place.
+ * A working copy of a plan, its steps and its fault, used while one entry is
+ * applied.  A rule loads the copy, applies events to it and stores it.  This
+ * module derives the consequences: which steps become ready, when the plan
+ * ends, which locks it holds, and the state of its fault.
  *
- * The order of undoing is that of healing.md 3.4: the undo steps of what
- * was done, the last first.
+ * A rollback undoes the completed steps in reverse order; see docs/healing.md
+ * 3.4.
  */
 #ifndef DROVER_RULES_PLAN_WORK_H
 #define DROVER_RULES_PLAN_WORK_H
@@ -19,19 +19,21 @@
 
 struct plan_work {
 	struct applying		*applying;
-	const struct row_plan	*before;	/* NULL: it is new */
+	const struct row_plan	*before;	/* NULL for a new plan */
 	struct row_plan		 plan;
 	struct row_step		 steps[PLAN_STEPS_MAX];
 	struct row_step		 steps_before[PLAN_STEPS_MAX];
 	size_t			 count;
-	const struct row_fault	*fault_before;	/* NULL: it is forgotten */
+	const struct row_fault	*fault_before;	/* NULL if there is no fault */
 	struct row_fault	 fault;
-	bool			 locks;		/* are to be taken */
-	bool			 unlocks;	/* are to be given back */
+	bool			 locks; /* acquire the locks when stored */
+	bool			 unlocks; /* release the locks when stored */
 };
 
-/* Did a person ask for it, and no fault?  Then its own number stands for one,
-   since no two plans that are live may have the same. */
+/*
+ * Return whether an operator requested the plan.  Such a plan has no fault,
+ * and uses its own ID as the fault ID, which must be unique among live plans.
+ */
 bool	plan_is_asked(const struct row_plan *plan);
 /* Return whether the rules of feature level 16 are in force. */
 bool	plan_has_availability(const struct cluster_state *model);
@@ -46,8 +48,10 @@ bool	plan_is_withdrawn(const struct row_plan *plan);
 /* Return whether an effector has begun a disruptive step of the plan. */
 bool	plan_has_disrupted(const struct cluster_state *model,
 	    const struct row_plan *plan);
-/* Is it one of the few tries that drover has to mend its target (G4)?  To
-   place a model is none: demand may change many times in an hour. */
+/*
+ * Return whether the plan counts as a repair attempt (G4).  Placing a model
+ * does not, because demand can change many times in an hour.
+ */
 bool	plan_is_attempt(const struct row_plan *plan);
 /*
  * Return whether an earlier plan counts against the attempts (G4) for a fault
@@ -56,61 +60,70 @@ bool	plan_is_attempt(const struct row_plan *plan);
 bool	plan_is_attempt_for(const struct cluster_state *model,
 	    const struct row_plan *plan, int64_t class, const char *target,
 	    const char *device);
-/* Does it keep settings from being changed (G13)?  What only moves a model may
-   take hours, and is not judged by anything that a setting changes. */
+/*
+ * Return whether the plan blocks changes to settings (G13).  A plan that only
+ * moves a model does not: it can take hours, and its verdict does not depend
+ * on any setting.
+ */
 bool	plan_bars_settings(const struct cluster_state *model,
 	    const struct row_plan *plan);
 
-/* The node of a plan that a person asked for is down: it is not done later,
-   when nobody expects it any more. */
+/*
+ * Return whether this is an operator's plan whose node is down.  Such a plan
+ * is abandoned, so that it does not run later when nobody expects it.
+ */
 bool	plan_is_lost(const struct cluster_state *model,
 	    const struct row_plan *plan);
 
-/* Why the effector refused what the last plan for the fault was to do, since
-   that is there; "": it did not. */
+/*
+ * Return the effector's reason for refusing a step of the latest failed or
+ * rolled-back plan for the current occurrence of the fault, or "".
+ */
 const char *plan_refusal(const struct cluster_state *model,
 	    const struct row_fault *fault);
 
-/* A reply; NO_PLAN is refused. */
+/* Load a working copy.  Returns REPLY_OK or REPLY_NO_PLAN. */
 int	plan_work_load(struct plan_work *work, struct applying *applying,
 	    int64_t id);
-/* The step with that number, or NULL. */
+/* Return step n, or NULL. */
 struct row_step *plan_work_step(struct plan_work *work, int64_t n);
 
-/* False, and nothing is changed: no edge leads there. */
+/*
+ * Apply an event.  Returns false, changing nothing, if there is no transition.
+ */
 bool	plan_work_go(struct plan_work *work, enum plan_event event);
 bool	plan_step_go(struct plan_work *work, struct row_step *step,
 	    enum step_event event);
-/* why is shown with the plan; the first one stays. */
+/* Set the plan's end reason, unless it already has one. */
 void	plan_work_reason(struct plan_work *work, const char *why);
 
-/* Has a step of it begun that has an undo? */
+/* Return whether any completed step has an undo step. */
 bool	plan_work_can_undo(const struct plan_work *work);
-/* Has any of its steps begun? */
+/* Return whether any step has begun. */
 bool	plan_work_has_begun(const struct plan_work *work);
-/* Was one left out, since the fault went by itself: as good as done? */
+/* Return whether any step was skipped because the fault had cleared. */
 bool	plan_work_has_skipped(const struct plan_work *work);
-/* What follows from the states of its steps. */
+/* Advance the plan and enable steps according to the current step states. */
 void	plan_work_settle(struct plan_work *work);
-/* Rows, locks and the audit. */
+/* Record the changed rows, the locks and the audit records. */
 void	plan_work_store(struct plan_work *work);
 
 /*
- * The fault of a plan that has not started is gone by itself: that plan is
- * superseded, and the fault put as it is.  False: it has none.
+ * Handle a fault that cleared before its plan started: supersede the plan and
+ * store the fault.  Returns false if the fault has no such plan.
  */
 bool	plan_work_fault_gone(struct applying *applying,
 	    const struct row_fault *before, const struct row_fault *fault);
 
-/* Another plan that holds a lock this one needs; 0: none. */
+/* Return the ID of another plan that holds a lock that this one needs, or 0. */
 int64_t	plan_lock_held(const struct cluster_state *model,
 	    const struct row_plan *plan);
 
-/* apply_learn.c: what an ended plan teaches. */
+/* Set the verdict, and update the statistics and rate limit (apply_learn.c). */
 void	plan_learn(struct plan_work *work, enum plan_verdict verdict);
 /* Record that an operator has rolled the plan back. */
 void	plan_learn_rollback(struct plan_work *work);
-/* A fault that was gone before its plan began healed by itself. */
+/* Credit the watch strategy for a fault that cleared without a repair. */
 void	plan_learn_watched(struct applying *applying,
 	    const struct row_plan *plan);
 

@@ -1,6 +1,5 @@
 /*
- * How often predictions came true, as the model keeps it.  Does no I/O; any
- * thread.
+ * Read prediction accuracy from the shared state.  Thread-safe; does no I/O.
  */
 #ifndef DROVER_RULES_PREDICTION_H
 #define DROVER_RULES_PREDICTION_H
@@ -9,7 +8,7 @@
 #include "detect/fault.h"
 #include "rules/row.h"
 
-/* Without the counts by tenths, which no row has. */
+/* Convert a row.  The per-decile counts are not stored, and are left zero. */
 struct accuracy prediction_accuracy(const struct row_accuracy *row);
 
 #endif

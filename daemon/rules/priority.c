@@ -1,9 +1,9 @@
 #include "rules/priority.h"
 
-/* One point for every 12 s: 50 points are made up for in ten minutes. */
+/* Add one point every 12 s, which is 50 points in ten minutes. */
 #define AGE_POINT_MS	12000
 #define FAILURE_MILLI	10000
-/* Half as much again as is needed. */
+/* 150% of the required slots. */
 #define ROOMY_MILLI	1500
 #define SEVERITY_MAX	4
 #define PREDICTED_MAX	3

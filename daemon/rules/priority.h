@@ -1,7 +1,7 @@
 /*
- * Which fault is seen to first, healing.md 3.2: by how bad it is, what it
- * takes from service and how little is left, and by how long it waits, so
- * that nothing waits for ever.  Thousandths of a point.
+ * Compute fault priorities, in thousandths of a point; see docs/healing.md
+ * 3.2.  The priority depends on severity, impact and remaining capacity, and
+ * rises with age so that no fault waits forever.
  */
 #ifndef DROVER_RULES_PRIORITY_H
 #define DROVER_RULES_PRIORITY_H
@@ -11,20 +11,20 @@
 
 struct priority_case {
 	int64_t	severity;	/* 0 to 4 */
-	int64_t	impact_ppm;	/* share of the service that it takes */
-	int64_t	room_milli;	/* ready slots against those needed */
+	int64_t	impact_ppm;	/* share of the service lost */
+	int64_t	room_milli;	/* ready slots / required slots */
 	int64_t	confidence_ppm;
-	int64_t	age_ms;		/* since it is open */
-	int64_t	failures;	/* in a row, of its pace */
+	int64_t	age_ms;		/* since the fault opened */
+	int64_t	failures;	/* consecutive failed plans */
 };
 
 int64_t	priority_of(const struct priority_case *asked);
 
 /*
- * The severity of a fault of a class by what is left without what it is of,
- * in thousandths of the slots needed (-1: not known): one more where it had
- * the last of them, one less where there is half as much again as needed.
- * What is only foreseen is no more than major.
+ * Adjust a class's severity for the capacity that remains without the target.
+ * room_milli is in thousandths of the required slots, or -1 if unknown.  The
+ * severity rises by one if nothing remains, and falls by one at 150% or more.
+ * A predicted fault is at most major.
  */
 int64_t	severity_of(int64_t class_severity, int64_t room_milli,
 	    bool predicted);

@@ -6,22 +6,22 @@
 #include "rules/model.h"
 #include "rules/raft_role.h"
 
-/* Fewer voters than this come only of there being fewer nodes. */
+/* There are fewer voters than this only if there are fewer nodes. */
 #define VOTERS_LEAST	3
-/* Of more members the rest is looked at when some of them are gone. */
+/* Any further members are considered after some of these have been removed. */
 #define MEMBERS_MAX	64
 #define NOBODY		ROLE_NOBODY
 
 struct role_look {
 	const struct role_case	*asked;
 	size_t	members[MEMBERS_MAX];	/* voters and standbys */
-	size_t	count;		/* of them */
-	size_t	good_members;	/* that are to stay */
+	size_t	count;		/* entries in members */
+	size_t	good_members;	/* members that need no replacement */
 	size_t	voters;
-	size_t	live;		/* voters */
-	size_t	good;		/* voters that are to stay */
-	size_t	ready;		/* standbys that could vote at once */
-	size_t	target;		/* voters */
+	size_t	live;		/* voters that are up */
+	size_t	good;		/* voters that need no replacement */
+	size_t	ready;		/* standbys that can be promoted now */
+	size_t	target;		/* desired number of voters */
 	size_t	leader;
 };
 
@@ -31,7 +31,7 @@ is_lost(const struct role_node *node)
 	return !node->up && node->since_ms >= ROLE_DOWN_MS;
 }
 
-/* To be replaced where somebody else is there. */
+/* Return whether a member should be replaced if a candidate is available. */
 static bool
 is_poor(const struct role_node *node)
 {
@@ -73,7 +73,7 @@ may_vote(const struct role_node *node)
 	    (!node->only_dials || node->member != MEMBER_PLAIN);
 }
 
-/* Nodes that are down count for three voters, and not for more. */
+/* Nodes that are down count towards the first three voters, but no further. */
 static size_t
 target_of(const struct role_case *asked)
 {
@@ -123,7 +123,7 @@ member_at(const struct role_look *look, size_t i)
 	return &look->asked->nodes[look->members[i]];
 }
 
-/* Others of its zone that are at least such members, and are to stay. */
+/* Count the other good members in the node's zone with at least this role. */
 static size_t
 neighbours(const struct role_look *look, const struct role_node *node,
     enum node_member member)
@@ -139,8 +139,10 @@ neighbours(const struct role_look *look, const struct role_node *node,
 	return count;
 }
 
-/* Of those that may become it the one with the fewest neighbours that are,
-   and of these the one that is up for longest. */
+/*
+ * Choose a node to move from one role to another.  Prefer the zone with the
+ * fewest members in the new role, then the longest uptime.
+ */
 static size_t
 best(const struct role_look *look, enum node_member from, enum node_member to)
 {
@@ -161,7 +163,7 @@ best(const struct role_look *look, enum node_member from, enum node_member to)
 	return found;
 }
 
-/* How much sooner than others it goes. */
+/* Rank a member for removal.  A higher value is removed first. */
 static int
 poverty(const struct role_node *node)
 {
@@ -176,7 +178,7 @@ poverty(const struct role_node *node)
 	return node->leaving ? 1 : 0;
 }
 
-/* Never the leader, and no live voter that the others need. */
+/* Never remove the leader, or a live voter that the majority depends on. */
 static bool
 may_go(const struct role_look *look, size_t i)
 {
@@ -188,7 +190,7 @@ may_go(const struct role_look *look, size_t i)
 	    look->live - 1 >= majority(look->voters - 1);
 }
 
-/* The poorest, then the one in the fullest zone, then the newest. */
+/* Order by removal rank, then by the fullest zone, then by shortest uptime. */
 static bool
 is_worse(const struct role_look *look, const struct role_node *node,
     const struct role_node *than)
@@ -227,7 +229,7 @@ change(enum role_act act, size_t node, const char *why)
 	return change;
 }
 
-/* Why a member is not to stay. */
+/* Describe why a member should be replaced. */
 static void
 describe_poor(const struct role_node *node, char why[192])
 {
@@ -261,7 +263,7 @@ hand_over(const struct role_look *look, struct role_change *next)
 	return true;
 }
 
-/* Has such a member more neighbours than this node would have? */
+/* Return whether giving the node this role would improve the zone spread. */
 static bool
 spreads(const struct role_look *look, size_t node, enum node_member member)
 {
@@ -275,8 +277,8 @@ spreads(const struct role_look *look, size_t node, enum node_member member)
 }
 
 /*
- * One more makes an even number of them: only where one will go, or another
- * can come.
+ * If a promotion makes the number of voters even, allow it only when another
+ * voter can then be removed or promoted.
  */
 static bool
 promote(const struct role_look *look, struct role_change *next)
@@ -321,7 +323,7 @@ thin_out(const struct role_look *look, struct role_change *next)
 	return true;
 }
 
-/* Would another have to go for it, only to spread the members? */
+/* Return whether the node would displace a member only for the zone spread. */
 static bool
 displaces(const struct role_look *look, size_t node)
 {
@@ -358,13 +360,13 @@ drop(const struct role_look *look, struct role_change *next)
 	*next = change(ROLE_ACT_DROP, i, "there are more members than needed");
 	if (is_poor(node))
 		describe_poor(node, next->why);
-	/* Its copy of the log is worth something where there are few. */
+	/* With few members, keep the standby for its copy of the log. */
 	return node->barred || (node->only_dials &&
 	    look->good_members >= VOTERS_LEAST) ||
 	    (look->good_members >= wanted && look->count > wanted);
 }
 
-/* What only an admin can do about it. */
+/* Suggest a node that an administrator could designate for a better spread. */
 static struct role_change
 advise(const struct role_look *look)
 {
@@ -437,7 +439,7 @@ role_is_sure(const struct cluster_state *model, const struct row_node *node,
 	    role_is_open_to(model, node);
 }
 
-/* Has it a seat, or gets one?  So it is where nodes are named. */
+/* Return whether the node is or will be a member, given that some are named. */
 static bool
 fills_seat(const struct row_node *node, int64_t now_ms)
 {

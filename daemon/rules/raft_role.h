@@ -1,24 +1,27 @@
 /*
- * Who votes in the log and who stands by: from how the nodes of a cluster
- * are, the one change that is to be made next.  The leader asks each time
- * that a change was made, or that something is another way.  Does no I/O.
+ * Choose the next change to the Raft configuration from the state of the
+ * nodes.  The leader calls role_next() after each change, and whenever the
+ * state of a node changes.  No I/O is done here.
  *
- * What it is after:
- *	- an odd number of voters, as many as wanted where there are nodes
- *	  for them; of two nodes one votes and one stands by
- *	- voters in as many zones as there are
- *	- a voter that is down, is drained or may not vote any more is
- *	  replaced by a standby that has all of the log, and then goes
- *	- so is one whose log does not answer, though its node is up: it goes
- *	  on as a standby, and can vote again once its log runs
- *	- whoever leads goes last, after it handed over
- *	- a node that only dials out gets no seat: two of them cannot reach
- *	  each other.  One that has a seat keeps it until others can replace it
- *	- what a node says of itself, its zone too, wins it a seat that is free,
- *	  and none that another has: for that an admin has to name it
+ * The goals are:
  *
- * No change takes a majority of live voters away.  Voters are never fewer
- * than three only because nodes are down: those come back.
+ *	- An odd number of voters, as configured if there are enough nodes.
+ *	  With two nodes, one votes and the other is a standby.
+ *	- Voters are spread over as many zones as possible.
+ *	- A voter that is down, drained or no longer eligible is replaced by
+ *	  a standby that has caught up, and is then demoted or removed.
+ *	- A voter whose node is up but whose Raft instance does not respond
+ *	  is replaced too.  It becomes a standby, and can be promoted later.
+ *	- The leader is replaced last, after a leadership transfer.
+ *	- A node without an address is not made a member, because two such
+ *	  nodes cannot reach each other.  If it is already a member, it
+ *	  remains one until it can be replaced.
+ *	- What a node reports about itself, including its zone, can win it a
+ *	  vacancy, but cannot displace a member.  For that, an administrator
+ *	  must designate the node.
+ *
+ * No change removes the majority of live voters.  Nodes that are merely down
+ * never reduce the number of voters below three, since they may return.
  */
 #ifndef DROVER_RULES_RAFT_ROLE_H
 #define DROVER_RULES_RAFT_ROLE_H
@@ -30,7 +33,9 @@
 #include "lib/time_scale.h"
 #include "rules/row.h"
 
-/* Down for so long, a member is replaced; up for so long, a node is used. */
+/*
+ * Downtime before a member is replaced, and uptime before a node is eligible.
+ */
 #define ROLE_DOWN_MS	policy_time(30000)
 #define ROLE_UP_MS	policy_time(10000)
 
@@ -42,60 +47,65 @@ struct row_node;
 
 struct role_node {
 	const char		*name;
-	const char		*zone;		/* "": it fails alone */
-	enum node_member	 member;	/* in the log, just now */
-	bool			 up;		/* and a member answers */
-	int64_t			 since_ms;	/* that it is up, or down */
-	bool			 silent;	/* not up only for its log */
-	bool			 barred;	/* it may have no seat */
-	bool			 named;		/* for one: SEAT_MEMBER */
+	const char		*zone; /* "" if it is a zone of its own */
+	enum node_member	 member;	/* current Raft role */
+	bool			 up; /* a member must also respond in Raft */
+	/* Time for which it has been up or down. */
+	int64_t			 since_ms;
+	bool			 silent; /* only its Raft instance is down */
+	bool			 barred; /* not eligible for membership */
+	bool			 named; /* designated with SEAT_MEMBER */
 	bool			 leaving;	/* drained, or in maintenance */
-	bool			 only_dials;	/* it has no address */
-	bool			 caught_up;	/* a standby or voter */
+	bool			 only_dials;	/* has no address */
+	bool			 caught_up;	/* for a standby or voter */
 	bool			 leads;
 };
 
 struct role_case {
 	const struct role_node	*nodes;
 	size_t			 count;
-	size_t			 voters;	/* wanted: 3, 5 or 7 */
+	size_t			 voters; /* configured count: 3, 5 or 7 */
 	size_t			 standbys;
 };
 
 enum role_act {
-	ROLE_ACT_KEEP,		/* all is as it should be, or must wait */
-	ROLE_ACT_ADD,		/* a plain node becomes a standby */
+	ROLE_ACT_KEEP,		/* no change is needed or possible */
+	ROLE_ACT_ADD,		/* a non-member becomes a standby */
 	ROLE_ACT_PROMOTE,		/* a standby becomes a voter */
-	ROLE_ACT_TRANSFER,	/* the leader hands over to this voter */
+	ROLE_ACT_TRANSFER,	/* transfer the leadership to this voter */
 	ROLE_ACT_DEMOTE,		/* a voter becomes a standby */
-	ROLE_ACT_DROP		/* a member leaves the log */
+	ROLE_ACT_DROP		/* a member is removed */
 };
 
 struct role_change {
 	enum role_act	 act;
-	/* Of the case; with KEEP one that an admin should name, or nobody. */
+	/*
+	 * Index into role_case.nodes.  With ROLE_ACT_KEEP, it is a node that an
+	 * administrator should designate, or ROLE_NOBODY.
+	 */
 	size_t		 node;
 	char		 why[192];	/* "n2 has been down for 45 s" */
 };
 
 struct role_change role_next(const struct role_case *asked);
 
-/* Has an admin named nodes for the seats?  Then no other gets one. */
+/* Return whether any node is designated, which makes all others ineligible. */
 bool	role_is_closed(const struct cluster_state *model);
-/* May that one get a seat, where it has none? */
+/* Return whether the node is eligible to become a member. */
 bool	role_is_open_to(const struct cluster_state *model,
 	    const struct row_node *node);
 /*
- * Is whoever is root there taken for an admin before it has a seat?  So it is
- * where it was named for one, and where there are as many as nodes that may
- * have one.
+ * Return whether the node is certain to become a member, so that its root user
+ * can already be trusted as an administrator.  That is the case if it is
+ * designated, or if there are enough positions for all eligible nodes.
  */
 bool	role_is_sure(const struct cluster_state *model,
 	    const struct row_node *node, size_t seats);
 /*
- * Do seats stay free only because the other nodes were not named for them?
- * What to type then comes first in advice, as events have little room; the
- * reason is a comment to a shell.
+ * Return whether Raft positions stay vacant only because the other nodes are
+ * not designated.  If so, advice receives the command to run, followed by the
+ * reason as a shell comment.  The command comes first because events are
+ * short.
  */
 bool	role_lacks_names(const struct cluster_state *model, size_t seats,
 	    int64_t now_ms, char advice[ROLE_ADVICE_BYTES]);

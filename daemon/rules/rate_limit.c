@@ -20,7 +20,7 @@ rate_limit_succeeded(struct rate_limit *pace)
 void
 rate_limit_failed(struct rate_limit *pace, int64_t now_ms, uint64_t seed)
 {
-	/* Between four and six fifths. */
+	/* Apply a jitter of 80% to 120%. */
 	int64_t wait_ms = pace->backoff_ms * (800 + (int64_t)(seed % 401)) /
 	    1000;
 
@@ -32,7 +32,7 @@ rate_limit_failed(struct rate_limit *pace, int64_t now_ms, uint64_t seed)
 		pace->backoff_ms = RATE_LIMIT_BACKOFF_MAX_MS;
 }
 
-/* 2^(-i/16) in parts of 65536. */
+/* 2^(-i/16), scaled by 65536. */
 static const int64_t halves[16] = {
 	65536, 62757, 60097, 57549, 55109, 52773, 50535, 48393,
 	46341, 44376, 42495, 40693, 38968, 37316, 35734, 34219
@@ -56,7 +56,9 @@ void
 flap_add(struct flap *flap, int64_t now_ms)
 {
 	flap->penalty = flap_penalty(flap, now_ms) + FLAP_POINTS;
-	/* It may not come back for at most four half-lives. */
+	/*
+	 * Cap the penalty, so that suppression lasts at most four half-lives.
+	 */
 	if (flap->penalty > FLAP_REUSE * 16)
 		flap->penalty = FLAP_REUSE * 16;
 	flap->at_ms = now_ms;

@@ -1,6 +1,7 @@
 /*
- * Numbered replies and roles: include/drover/tables/replies.def and
- * roles.def as code.  Constants only; any thread.
+ * Reply codes and roles, generated from replies.def and roles.def in
+ * include/drover/tables.  The functions read only constants and are
+ * thread-safe.
  */
 #ifndef DROVER_RULES_REPLY_H
 #define DROVER_RULES_REPLY_H
@@ -25,19 +26,19 @@ struct reply_row {
 	int		 number;
 	int		 http;
 	const char	*name;		/* "LAST_COPY" */
-	const char	*text;		/* one line, no full stop */
+	const char	*text;		/* one line, without a final period */
 };
 
-/* NULL: there is no such number. */
+/* Return the reply with the given code, or NULL. */
 const struct reply_row *reply_find(int number);
-/* The rows in the order of their numbers; NULL past the last. */
+/* Return row i in order of reply code, or NULL past the last row. */
 const struct reply_row *reply_at(size_t i);
-/* 1xxx: it was done, or need not be. */
+/* Return whether the code is 1xxx, which means success or nothing to do. */
 bool	reply_is_done(int number);
 
-/* "none" where role is not one. */
+/* Return the role's name, or "none" if it is invalid. */
 const char *role_name(int role);
-/* Of the roles that an account can have; -EINVAL: name is none of them. */
+/* Parse the name of a role that an account can have.  Returns it or -EINVAL. */
 int	role_of_account(const char *name);
 
 #endif

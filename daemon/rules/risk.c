@@ -5,7 +5,7 @@
 #define ONE		1000
 #define POINTS_MAX	100
 #define CONFIDENT_PPM	900000
-/* Trust begins here, and takes three tenths off at the most. */
+/* A success rate above this bound reduces the risk, by at most 30%. */
 #define TRUST_FROM_PPM	800000
 #define TRUST_MOST	300
 
@@ -74,7 +74,7 @@ risk_of(const struct risk_case *asked)
 enum plan_mode
 mode_of(const struct policy *policy, int64_t risk, int64_t confidence_ppm)
 {
-	/* What takes nothing needs nobody. */
+	/* A plan without risk needs no approval. */
 	if (risk == 0)
 		return PLAN_MODE_AUTO;
 	if (risk >= policy->two_from)

@@ -1,10 +1,9 @@
 /*
- * The risk of a plan, 0 to 100 points, and who must approve it, healing.md
- * 3.6.  In thousandths and whole numbers.
+ * Compute a plan's risk, from 0 to 100 points, and the approval that it needs;
+ * see docs/healing.md 3.6.  Factors are integers in thousandths.
  *
- * Where the design weighs what is ready afterwards against what is needed,
- * this weighs what the plan itself takes away: to restart what is down
- * takes nothing.
+ * The risk depends on the capacity that the plan itself removes, not on the
+ * capacity that remains.  Restarting a backend that is down removes none.
  */
 #ifndef DROVER_RULES_RISK_H
 #define DROVER_RULES_RISK_H
@@ -14,23 +13,23 @@
 
 #include "rules/plan.h"
 
-/* Below so many trials a strategy is new in a class. */
+/* A strategy is considered new for a class until it has this many trials. */
 #define RISK_NOVEL_TRIALS	5
 
 struct risk_case {
-	int64_t	base;		/* of the strategy, points */
-	bool	node;		/* it takes the whole node */
-	int64_t	slots_lost;	/* ready ones that it takes away */
+	int64_t	base;		/* the strategy's base risk, in points */
+	bool	node;		/* disrupts the whole node */
+	int64_t	slots_lost;	/* ready slots that the plan removes */
 	int64_t	slots_needed;
-	int64_t	tried;		/* trials of it in the class */
-	bool	predicted;	/* the fault is foreseen, not there */
-	bool	undo;		/* it can be undone */
+	int64_t	tried;		/* trials of the strategy for this class */
+	bool	predicted;	/* the fault has not occurred yet */
+	bool	undo;		/* the plan can be undone */
 	bool	voter;
 	bool	leads;
-	int64_t	lower_ppm;	/* its success is above, nine in ten */
+	int64_t	lower_ppm;	/* 90% lower bound of the success rate */
 };
 
-/* The factors, in thousandths. */
+/* The base risk in points, its factors in thousandths, and the result. */
 struct risk {
 	int64_t	base;
 	int64_t	scope;
@@ -42,28 +41,30 @@ struct risk {
 
 struct risk risk_of(const struct risk_case *asked);
 
-/* How far drover goes by itself with a class of faults. */
+/* The degree of automation for a fault class. */
 enum policy_stage {
-	POLICY_OBSERVE,		/* it says what it would do */
-	POLICY_PROPOSE,		/* people decide on everything */
-	POLICY_VETO,		/* small risks after a time for a veto */
-	POLICY_AUTO		/* and the smallest at once */
+	POLICY_OBSERVE,		/* only report what would be done */
+	POLICY_PROPOSE,		/* operators approve plans */
+	POLICY_VETO,		/* low-risk plans start after a veto period */
+	POLICY_AUTO		/* the lowest-risk plans also start at once */
 };
 
 struct policy {
 	const char		*name;
 	enum policy_stage	 stage;
-	int64_t			 auto_below;	/* points, that included */
+	int64_t			 auto_below;	/* in points, inclusive */
 	int64_t			 veto_below;
 	int64_t			 two_from;
 	int64_t			 veto_wait_ms;
-	const char		*allow;		/* strategies; "": all */
+	const char		*allow; /* allowed strategies; "" for all */
 };
 
-/* strategy is auto only where the confidence is at least 0.9. */
+/*
+ * Choose the approval mode.  Below 90% confidence, any risk needs an operator.
+ */
 enum plan_mode mode_of(const struct policy *policy, int64_t risk,
 	    int64_t confidence_ppm);
-/* Is the name in the list of words? */
+/* Return whether the policy's allow list permits the strategy. */
 bool	policy_allows(const struct policy *policy, const char *strategy);
 
 #endif

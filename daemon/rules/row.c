@@ -1,4 +1,4 @@
-/* Rows as their description says. */
+/* Compare and serialize rows using their field descriptions. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #define FIELD_TEXT(field, size)	{ #field, offsetof(struct HERE, field), size },
 #define FIELD_NUMBER(field)	{ #field, offsetof(struct HERE, field), 0 },
 
-/* offsetof() needs the struct: one name for each, while its fields go by. */
+/* offsetof() needs the struct name, so HERE is redefined for each table. */
 #define HERE	row_node
 static const struct row_field node_fields[] = {
 	ROW_NODE(FIELD_TEXT, FIELD_NUMBER)
@@ -277,7 +277,7 @@ row_bytes_row(struct row_bytes *bytes, enum row_table table, const void *row,
 	row_bytes_text(bytes, kind->name);
 	for (i = 0; i < first && i < count; i++)
 		add_field(bytes, &kind->fields[i], row);
-	/* Those of a later version go by their names. */
+	/* Fields added by later versions are optional, so tag them by name. */
 	for (; i < kind->count && i < count; i++) {
 		if (is_empty(&kind->fields[i], row))
 			continue;

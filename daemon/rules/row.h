@@ -1,6 +1,6 @@
 /*
- * The rows of shared state: rows.def as structs, and as descriptions that
- * the model, the hash chain and the store walk.
+ * Row structs generated from rows.def, and the field descriptions that the
+ * in-memory state, the hash chain and the store use to process them.
  */
 #ifndef DROVER_RULES_ROW_H
 #define DROVER_RULES_ROW_H
@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Numbered from 0 in the order of rows.def; the store knows them by name. */
+/* Numbered in the order of rows.def.  The store identifies tables by name. */
 enum row_table {
 #define ROW(NAME, name, kept, keys, later)	ROW_TABLE_##NAME,
 #include "rules/rows.def"
@@ -32,39 +32,42 @@ enum node_drain {
 	DRAIN_NONE, DRAIN_RUNNING, DRAIN_DONE, DRAIN_LATE, DRAIN_WAITING
 };
 /*
- * AUTO: the leader may make it a standby or a voter; PLAIN: it never does.
- * MEMBER: an admin named it for that, and then nodes of AUTO get no seat.
+ * Eligibility for Raft membership.  The leader may make a SEAT_AUTO node a
+ * standby or a voter, but never a SEAT_PLAIN node.  SEAT_MEMBER means that an
+ * administrator designated the node.  While any node is designated, SEAT_AUTO
+ * nodes are not made members.
  */
 enum node_seat { SEAT_AUTO, SEAT_PLAIN, SEAT_MEMBER };
-/* "auto", "plain" or "member"; any number. */
+/* Return "auto", "plain" or "member".  An invalid value gives "auto". */
 const char *seat_word(int64_t seat);
 enum hold_kind { HOLD_PAUSE, HOLD_MAINTENANCE, HOLD_SILENCE, HOLD_VETO };
 
 struct row_field {
 	const char	*name;
 	size_t		 offset;
-	size_t		 room;		/* 0: a number */
+	size_t		 room;		/* text size, or 0 for a number */
 };
 
 struct row_kind {
 	const char		*name;
-	size_t			 bytes;		/* of the struct */
-	bool			 kept;		/* in memory */
+	size_t			 bytes;		/* size of the struct */
+	bool			 kept;		/* also kept in memory */
 	size_t			 keys;
-	size_t			 later;		/* fields, at the end */
+	/* Trailing fields added by later versions. */
+	size_t			 later;
 	size_t			 count;
 	const struct row_field	*fields;
 };
 
 const struct row_kind *row_kind(enum row_table table);
 
-/* By the key; as strcmp(). */
+/* Compare the keys of two rows, with a result like that of strcmp(). */
 int	row_compare(enum row_table table, const void *left,
 	    const void *right);
-/* Every field the same. */
+/* Return whether all fields are equal. */
 bool	row_equal(enum row_table table, const void *left, const void *right);
 
-/* Bytes to be hashed.  grow() stands for -ENOMEM in failed. */
+/* A growable buffer of bytes to hash.  failed is set if an allocation fails. */
 struct row_bytes {
 	unsigned char	*bytes;
 	size_t		 length;
@@ -78,8 +81,8 @@ void	row_bytes_add(struct row_bytes *bytes, const void *data,
 void	row_bytes_number(struct row_bytes *bytes, uint64_t number);
 void	row_bytes_text(struct row_bytes *bytes, const char *text);
 /*
- * The table and the first count fields of the row; all with SIZE_MAX.  What
- * came with a later version is left out while it is 0 or "".
+ * Append the table name and the first count fields (SIZE_MAX for all).  Fields
+ * added by later versions are omitted while they are 0 or "".
  */
 void	row_bytes_row(struct row_bytes *bytes, enum row_table table,
 	    const void *row, size_t count);

@@ -5,7 +5,7 @@
 #include "rules/step_effect.h"
 
 #define LIMIT_ALL_PPM	1000000
-/* limit.lower leaves seven of ten. */
+/* limit.lower reduces the limit to 70%. */
 #define LIMIT_LOWER_NUM	7
 #define LIMIT_LOWER_DEN	10
 
@@ -22,7 +22,9 @@ curb_of(const struct plan_work *work, const char *target)
 	return curb;
 }
 
-/* What holds nothing back is not kept. */
+/*
+ * Store the restriction, or delete its row if it no longer restricts anything.
+ */
 static void
 put_curb(struct plan_work *work, struct row_curb *curb)
 {
@@ -73,7 +75,7 @@ quarantine(struct plan_work *work, const struct row_step *step,
 	return STEP_CODE_DONE;
 }
 
-/* What a restart that a person asks for is good for. */
+/* Return whether an operator's restart resolves the holder's fault. */
 static bool
 is_for_restart(const struct row_plan *holder)
 {
@@ -82,8 +84,9 @@ is_for_restart(const struct row_plan *holder)
 }
 
 /*
- * The plan that set it apart for another fault, and that can be taken back to
- * release it; NULL: none.
+ * Return the plan that quarantined the target for a different fault, provided
+ * that it can still be rolled back to release the target.  Otherwise return
+ * NULL.
  */
 static const struct row_plan *
 holder_of(const struct plan_work *work, const struct row_curb *curb)
@@ -144,7 +147,7 @@ undrain(struct plan_work *work, const struct row_step *step,
 	char who[65];
 
 	snprintf(who, sizeof(who), "plan/%" PRId64, work->plan.id);
-	/* What an operator has taken over meanwhile is his. */
+	/* Leave the drain in place if an operator has taken it over. */
 	if (before == NULL || before->drain == DRAIN_NONE ||
 	    strcmp(before->drain_who, who) != 0) {
 		snprintf(result, 257, "it is not drained by this plan");

@@ -1,7 +1,6 @@
 /*
- * Steps that change nothing but shared state: the rules carry them out
- * themselves, in the entry that begins them, so that they take effect
- * exactly once.
+ * Steps that change only the shared state.  The state machine executes them in
+ * the entry that dispatches them, so they take effect exactly once.
  */
 #ifndef DROVER_RULES_STEP_EFFECT_H
 #define DROVER_RULES_STEP_EFFECT_H
@@ -9,8 +8,8 @@
 #include "rules/plan_work.h"
 
 /*
- * The code that the step ends with; -1: it goes on, until another entry
- * says that it ended (a drain).  result says what was done, for people.
+ * Execute a step and describe the outcome in result.  Returns an enum
+ * step_code, or -1 for a drain, which continues until a later entry ends it.
  */
 int	step_effect(struct plan_work *work, const struct row_step *step,
 	    char result[257]);

@@ -1,6 +1,7 @@
 /*
- * Ways to treat a fault: strategies.def and remedies.def of
- * include/drover/tables as code.  Constants only; any thread.
+ * Healing strategies, generated from strategies.def and remedies.def in
+ * include/drover/tables.  The functions read only constants and are
+ * thread-safe.
  */
 #ifndef DROVER_RULES_STRATEGY_H
 #define DROVER_RULES_STRATEGY_H
@@ -24,7 +25,7 @@ struct strategy {
 	int64_t			 risk;		/* points */
 	int64_t			 duration_ms;
 	int64_t			 cost_slot_s;
-	bool			 undo;		/* it can be undone */
+	bool			 undo;		/* can be undone */
 	int64_t			 a_milli;	/* prior, Beta(a, b) */
 	int64_t			 b_milli;
 	const char		*help;
@@ -56,26 +57,26 @@ struct strategy_effect {
 	int64_t			level;
 };
 
-/* What it means for others, as strategies.def says; NULL: there is none. */
+/* Return the strategy's effects as listed in strategies.def, or NULL. */
 const struct strategy_effect *strategy_effect(int64_t number);
-/* NULL: there is none. */
+/* Return the strategy with the given number, or NULL. */
 const struct strategy *strategy_find(unsigned int number);
 /*
- * Does it keep a fault from doing harm without mending it?  Then a person
- * is needed all the same.
+ * Return whether the strategy contains a fault without repairing it.  An
+ * operator is then still needed.
  */
 bool	strategy_isolates(int64_t number);
 /*
- * Does it keep the service whole, and leave the fault to be treated?  Then it
- * has helped when its steps are done.
+ * Return whether the strategy preserves the service but leaves the fault to be
+ * repaired.  Such a plan has helped as soon as its steps are done.
  */
 bool	strategy_relieves(int64_t number);
 /*
- * Remedy i of a class of faults.def, of those that the rules learn of; NULL
- * past the last.
+ * Return remedy i of a fault class, or NULL past the last.  LATER_REMEDY rows
+ * are excluded, so the result is the same in all versions.
  */
 const struct strategy *strategy_of_class(unsigned int class, size_t i);
-/* The same, and behind them the later ones: all that a plan may take. */
+/* Likewise, but include LATER_REMEDY rows.  The planner uses this list. */
 const struct strategy *strategy_for(unsigned int class, size_t i);
 
 #endif

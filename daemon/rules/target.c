@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Of the names as they are cut, with the digest. */
+/* Maximum lengths of the shortened names, including the hash suffix. */
 #define NODE_MAX	30
 #define BACKEND_MAX	(TARGET_BYTES - 2 - NODE_MAX)
 #define DIGEST_MAX	9	/* "_0123abcd" */
 
-/* FNV-1a, of 32 bits. */
+/* 32-bit FNV-1a. */
 static uint32_t
 digest_of(const char *name)
 {
@@ -21,7 +21,7 @@ digest_of(const char *name)
 	return digest;
 }
 
-/* The name itself where it has room. */
+/* Copy the name, shortening it if it is longer than most bytes. */
 static void
 shorten(char *to, size_t most, const char *name)
 {

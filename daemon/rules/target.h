@@ -1,22 +1,21 @@
 /*
- * What faults, holds and plans are about, by its name: a node by its own,
- * "n1", and a backend by that of its node too, "n1/ollama".  Names that are
- * too long together are cut, and a digest keeps them apart: what two nodes
- * have is never the same target.
+ * Target names of faults, holds and plans: "n1" for a node, and "n1/ollama"
+ * for a backend.  If the combined name is too long, its parts are truncated
+ * and given a hash suffix, so that different backends keep distinct names.
  */
 #ifndef DROVER_RULES_TARGET_H
 #define DROVER_RULES_TARGET_H
 
 #include <stdbool.h>
 
-#define TARGET_BYTES	65	/* with its NUL */
+#define TARGET_BYTES	65	/* including the NUL */
 
 void	target_of_backend(char target[TARGET_BYTES], const char *node,
 	    const char *backend);
-/* Does a hold on scope cover that target of that node? */
+/* Return whether a hold with this scope covers the target on the node. */
 bool	target_is_held(const char *scope, const char *node,
 	    const char *target);
-/* Is it that node, or something on it? */
+/* Return whether the target is the node itself or an object on it. */
 bool	target_is_on(const char *target, const char *node);
 
 #endif
