@@ -10,7 +10,7 @@ says_cut_off(const char *reason)
 
 /* Returns FAULT_NONE unless the node is known to be down or isolated. */
 static enum fault_class
-class_shown(const struct row_node *node)
+classify_node(const struct row_node *node)
 {
 	if (node->state != NODE_SUSPECT && node->state != NODE_DOWN)
 		return FAULT_NONE;
@@ -31,15 +31,15 @@ absence_class(const struct row_node *node, int64_t now_ms)
 	if (node->state == NODE_SUSPECT &&
 	    now_ms - node->state_ms < ABSENCE_PATH_MS)
 		return FAULT_NONE;
-	return class_shown(node);
+	return classify_node(node);
 }
 
 bool
 absence_stands(const struct row_node *node, int64_t class)
 {
 	return node != NULL && node->state != NODE_UP &&
-	    (class_shown(node) == FAULT_NONE ||
-	    (int64_t)class_shown(node) == class);
+	    (classify_node(node) == FAULT_NONE ||
+	    (int64_t)classify_node(node) == class);
 }
 
 bool

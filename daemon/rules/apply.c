@@ -79,7 +79,7 @@ static int (*const rules[])(struct applying *) = {
 };
 
 static void
-drop_from(struct changes *changes, size_t first)
+truncate_changes(struct changes *changes, size_t first)
 {
 	while (changes->count > first)
 		free(changes->list[--changes->count].row);
@@ -88,13 +88,13 @@ drop_from(struct changes *changes, size_t first)
 void
 changes_free(struct changes *changes)
 {
-	drop_from(changes, 0);
+	truncate_changes(changes, 0);
 	free(changes->list);
 	memset(changes, 0, sizeof(*changes));
 }
 
 static bool
-make_room(struct changes *changes)
+reserve_change(struct changes *changes)
 {
 	size_t room = changes->room == 0 ? 32 : 2 * changes->room;
 	struct row_change *grown;
@@ -114,7 +114,7 @@ add_change(struct applying *applying, bool put, enum row_table table,
     const void *row)
 {
 	size_t bytes = row_kind(table)->bytes;
-	void *copy = make_room(applying->changes) ? malloc(bytes) : NULL;
+	void *copy = reserve_change(applying->changes) ? malloc(bytes) : NULL;
 
 	if (copy == NULL) {
 		applying->error = -ENOMEM;
@@ -191,7 +191,7 @@ check_room(struct applying *applying, enum row_table table, int64_t limit)
  * Return whether the leader adds this argument to an operator's plan request.
  */
 static bool
-is_of_leader(const struct entry *entry, unsigned int argument)
+is_added_by_leader(const struct entry *entry, unsigned int argument)
 {
 	if (entry->kind != ENTRY_BACKEND_RESTART &&
 	    entry->kind != ENTRY_BACKEND_START &&
@@ -211,7 +211,7 @@ is_of_leader(const struct entry *entry, unsigned int argument)
  * comes from the node, so a different hash is a different request.
  */
 static bool
-is_of_its_time(const struct entry *entry, unsigned int argument)
+varies_on_retry(const struct entry *entry, unsigned int argument)
 {
 	return argument == ARGUMENT_DEADLINE_MS ||
 	    argument == ARGUMENT_UNTIL_MS ||
@@ -219,11 +219,11 @@ is_of_its_time(const struct entry *entry, unsigned int argument)
 	    entry->kind != ENTRY_NODE_PIN) ||
 	    argument == ARGUMENT_EXPIRES_MS ||
 	    argument == ARGUMENT_EXPIRES_WALL_MS ||
-	    is_of_leader(entry, argument);
+	    is_added_by_leader(entry, argument);
 }
 
 static int
-asked_of(const struct entry *entry, char text[33])
+digest_request(const struct entry *entry, char text[33])
 {
 	unsigned char result[DIGEST_BYTES];
 	const struct entry_argument *argument;
@@ -236,7 +236,7 @@ asked_of(const struct entry *entry, char text[33])
 		row_bytes_text(&bytes, entry->targets[i]);
 	for (i = 0; i < entry->argument_count; i++) {
 		argument = &entry->arguments[i];
-		if (is_of_its_time(entry, argument->number))
+		if (varies_on_retry(entry, argument->number))
 			continue;
 		row_bytes_number(&bytes, argument->number);
 		row_bytes_number(&bytes, (uint64_t)argument->value);
@@ -268,7 +268,7 @@ applying_role(const struct applying *applying)
 }
 
 static int
-decide(struct applying *applying)
+run_rule(struct applying *applying)
 {
 	const struct kind *kind = applying->kind;
 	int64_t level = model_meta(applying->model)->feature_level;
@@ -363,7 +363,7 @@ record_refusal(struct applying *applying, int reply)
 	struct row_audit *row;
 	char object[129];
 
-	drop_from(changes, 0);
+	truncate_changes(changes, 0);
 	changes->meta = *model_meta(applying->model);
 	applying->acts = 0;
 	refused_object(applying, object);
@@ -382,7 +382,7 @@ record_refusal(struct applying *applying, int reply)
 }
 
 static void
-remember(struct applying *applying, const char *asked)
+remember_request(struct applying *applying, const char *asked)
 {
 	const struct rules_result *result = &applying->changes->result;
 	struct row_request row = {
@@ -401,7 +401,7 @@ remember(struct applying *applying, const char *asked)
 }
 
 static void
-forget(struct applying *applying)
+expire_requests(struct applying *applying)
 {
 	size_t count = model_count(applying->model, ROW_TABLE_REQUEST);
 	const struct row_request *row;
@@ -421,20 +421,20 @@ decide_and_record(struct applying *applying, const char *asked, bool taken)
 {
 	struct rules_result *result = &applying->changes->result;
 	int reply = taken ? refuse(applying, REPLY_REQUEST_ID_TAKEN,
-	    applying->entry->request, 0, 0) : decide(applying);
+	    applying->entry->request, 0, 0) : run_rule(applying);
 
 	result->reply = reply;
 	if (!reply_is_done(reply))
 		record_refusal(applying, reply);
 	if (taken)
 		return;
-	forget(applying);
-	remember(applying, asked);
+	expire_requests(applying);
+	remember_request(applying, asked);
 }
 
 /* Answer a repeated request with its stored result. */
 static void
-repeat(struct rules_result *result, const struct row_request *row)
+repeat_result(struct rules_result *result, const struct row_request *row)
 {
 	result->reply = (int)row->reply;
 	result->have = row->have;
@@ -524,7 +524,7 @@ sum_changes(const struct applying *applying)
 }
 
 static int
-finish(const struct applying *applying)
+finish_changes(const struct applying *applying)
 {
 	struct model_meta *meta = &applying->changes->meta;
 	int error = applying->error;
@@ -554,7 +554,7 @@ rules_apply(const struct cluster_state *model, int64_t index, int64_t term,
 
 	if (index <= meta->applied_index)
 		return -EALREADY;
-	drop_from(changes, 0);
+	truncate_changes(changes, 0);
 	changes->meta = *meta;
 	changes->result = (struct rules_result){ .index = index };
 	/* Cluster time never goes backwards, even after a change of leader. */
@@ -563,15 +563,15 @@ rules_apply(const struct cluster_state *model, int64_t index, int64_t term,
 	/* In a row, a time of 0 means "not set". */
 	if (applying.now_ms == 0)
 		applying.now_ms = 1;
-	error = asked_of(entry, asked);
+	error = digest_request(entry, asked);
 	if (error != 0)
 		return error;
 	before = model_request(model, entry->caller.name, entry->request);
 	if (before != NULL && strcmp(before->asked, asked) == 0)
-		repeat(&changes->result, before);
+		repeat_result(&changes->result, before);
 	else
 		decide_and_record(&applying, asked, before != NULL);
-	return finish(&applying);
+	return finish_changes(&applying);
 }
 
 int

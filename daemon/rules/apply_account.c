@@ -11,7 +11,7 @@
  * Putting the account again then assigns it to the current node.
  */
 static bool
-is_of_former_node(const struct applying *applying,
+belongs_to_former_node(const struct applying *applying,
     const struct row_account *account)
 {
 	const char *at = strrchr(account->name, '@');
@@ -46,7 +46,7 @@ apply_account_put(struct applying *applying)
 		full_name = before->full_name;
 	if (before != NULL && before->role == role &&
 	    strcmp(before->full_name, full_name) == 0 &&
-	    !is_of_former_node(applying, before))
+	    !belongs_to_former_node(applying, before))
 		return REPLY_UNCHANGED;
 	put_text(account.name, entry->targets[0]);
 	put_text(account.full_name, full_name);
@@ -59,7 +59,7 @@ apply_account_put(struct applying *applying)
 }
 
 static int64_t
-tokens_of(const struct applying *applying, const char *account)
+count_tokens(const struct applying *applying, const char *account)
 {
 	const struct row_token *token;
 	int64_t count = 0;
@@ -99,7 +99,7 @@ apply_account_remove(struct applying *applying)
 	snprintf(object, sizeof(object), "account/%s", name);
 	snprintf(old, sizeof(old), "%s with %lld tokens",
 	    role_name((int)account->role),
-	    (long long)tokens_of(applying, name));
+	    (long long)count_tokens(applying, name));
 	remove_tokens_of(applying, name);
 	applying_delete(applying, ROW_TABLE_ACCOUNT, account);
 	applying_audit(applying, object, old, "");
@@ -109,7 +109,7 @@ apply_account_remove(struct applying *applying)
 static int
 check_token(struct applying *applying, const struct row_token *token)
 {
-	int64_t count = tokens_of(applying, token->account);
+	int64_t count = count_tokens(applying, token->account);
 
 	if (!digest_text_is_valid(token->hash))
 		return refuse(applying, REPLY_BAD_FIELD, "hash", 0, 0);

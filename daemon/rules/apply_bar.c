@@ -5,7 +5,8 @@
 #include "rules/bar.h"
 
 static void
-audit(struct applying *applying, int64_t id, const char *old, const char *new)
+audit_bar(struct applying *applying, int64_t id, const char *old,
+    const char *new)
 {
 	char object[129];
 
@@ -59,7 +60,7 @@ apply_fault_wrong(struct applying *applying)
 	put_text(bar.reason, entry_text(entry, ARGUMENT_REASON));
 	bar.wall_ms = entry->wall_ms;
 	applying_put(applying, ROW_TABLE_BAR, &bar);
-	audit(applying, id, before == NULL ? "" : before->text, bar.text);
+	audit_bar(applying, id, before == NULL ? "" : before->text, bar.text);
 	return REPLY_OK;
 }
 
@@ -74,6 +75,6 @@ apply_fault_right(struct applying *applying)
 	if (bar == NULL)
 		return refuse(applying, REPLY_NO_BAR, "", 0, 0);
 	applying_delete(applying, ROW_TABLE_BAR, bar);
-	audit(applying, key.id, bar->text, "");
+	audit_bar(applying, key.id, bar->text, "");
 	return REPLY_OK;
 }

@@ -71,7 +71,7 @@ apply_cluster_transfer(struct applying *applying)
 }
 
 static void
-describe(const struct row_invitation *invitation, char object[129],
+describe_invitation(const struct row_invitation *invitation, char object[129],
     char text[1025])
 {
 	snprintf(object, 129, "invitation/%s", invitation->id);
@@ -145,7 +145,7 @@ apply_invitation_put(struct applying *applying)
 	remove_expired(applying);
 	if (reply != REPLY_OK && applying->changes->count == 0)
 		return reply;
-	describe(&invitation, object, text);
+	describe_invitation(&invitation, object, text);
 	applying_put(applying, ROW_TABLE_INVITATION, &invitation);
 	applying_audit(applying, object, "", text);
 	return refuse(applying, REPLY_OK, "", 0, 0);
@@ -161,7 +161,7 @@ apply_invitation_revoke(struct applying *applying)
 
 	if (invitation == NULL)
 		return refuse(applying, REPLY_NO_INVITATION, id, 0, 0);
-	describe(invitation, object, old);
+	describe_invitation(invitation, object, old);
 	applying_delete(applying, ROW_TABLE_INVITATION, invitation);
 	applying_audit(applying, object, old, "");
 	return REPLY_OK;

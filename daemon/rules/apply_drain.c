@@ -13,7 +13,7 @@
  * second is therefore refused.
  */
 static int
-guard_copies(struct applying *applying)
+check_last_replica(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
 	int64_t serving = model_meta(applying->model)->serving_index;
@@ -81,7 +81,7 @@ check_drain(struct applying *applying, bool *forced)
 	reply = check_typed(applying);
 	if (reply != REPLY_OK)
 		return reply;
-	reply = anew ? guard_copies(applying) : REPLY_OK;
+	reply = anew ? check_last_replica(applying) : REPLY_OK;
 	*forced = reply != REPLY_OK && typed != NULL;
 	return *forced ? refuse(applying, REPLY_OK, "", 0, 0) : reply;
 }
@@ -247,7 +247,7 @@ check_next(struct applying *applying)
 			return refuse(applying, REPLY_NOT_DUE, node->name, 0,
 			    0);
 	}
-	return guard_copies(applying);
+	return check_last_replica(applying);
 }
 
 /* Start waiting drains.  Their deadlines are extended by the time waited. */

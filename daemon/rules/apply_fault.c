@@ -20,7 +20,7 @@ object_of(const struct row_fault *fault, char object[129])
 
 /* Format the audit text, e.g. "open: disk.full of n1/state: 4 % left". */
 static void
-describe(const struct row_fault *fault, char text[1025])
+describe_fault(const struct row_fault *fault, char text[1025])
 {
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
@@ -35,7 +35,7 @@ describe(const struct row_fault *fault, char text[1025])
  * Store a fault and audit any change of state.  before is NULL for a new one.
  */
 static void
-put(struct applying *applying, const struct row_fault *before,
+store_fault(struct applying *applying, const struct row_fault *before,
     const struct row_fault *fault)
 {
 	char object[129], new[1025];
@@ -43,7 +43,7 @@ put(struct applying *applying, const struct row_fault *before,
 	applying_put(applying, ROW_TABLE_FAULT, fault);
 	if (before != NULL && before->state == fault->state)
 		return;
-	describe(fault, new);
+	describe_fault(fault, new);
 	applying_audit(applying, object_of(fault, object),
 	    before == NULL ? "" : fault_state_word(before->state), new);
 }
@@ -76,7 +76,7 @@ remove_closed(struct applying *applying)
 }
 
 static bool
-go(struct row_fault *fault, enum fault_event event)
+advance_fault(struct row_fault *fault, enum fault_event event)
 {
 	enum fault_state next = fault_next((enum fault_state)fault->state,
 	    event);
@@ -91,11 +91,11 @@ go(struct row_fault *fault, enum fault_event event)
  * Mark a new or recurring fault as suspected, starting its confirmation time.
  */
 static void
-suspect(const struct applying *applying, struct row_fault *fault)
+suspect_fault(const struct applying *applying, struct row_fault *fault)
 {
 	int64_t age_ms = entry_number(applying->entry, ARGUMENT_AGE_MS, 0);
 
-	if (!go(fault, FAULT_EVENT_SEEN))
+	if (!advance_fault(fault, FAULT_EVENT_SEEN))
 		return;
 	/* Include the time for which the detector has already observed it. */
 	fault->since_ms = applying->now_ms > age_ms ?
@@ -109,7 +109,7 @@ suspect(const struct applying *applying, struct row_fault *fault)
  * so the fault stays suspected until the plan ends.
  */
 static void
-confirm(struct applying *applying, struct row_fault *fault)
+confirm_fault(struct applying *applying, struct row_fault *fault)
 {
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)fault->class);
@@ -117,7 +117,7 @@ confirm(struct applying *applying, struct row_fault *fault)
 	if (applying->now_ms - fault->since_ms <
 	    policy_time(kind->confirm_ms) ||
 	    model_plan_on(applying->model, fault->target) != NULL ||
-	    !go(fault, FAULT_EVENT_CONFIRM))
+	    !advance_fault(fault, FAULT_EVENT_CONFIRM))
 		return;
 	if (fault->open_ms != 0) {
 		fault->flaps++;
@@ -127,7 +127,7 @@ confirm(struct applying *applying, struct row_fault *fault)
 }
 
 static void
-take_evidence(const struct applying *applying, struct row_fault *fault)
+update_evidence(const struct applying *applying, struct row_fault *fault)
 {
 	const struct entry *entry = applying->entry;
 
@@ -181,14 +181,14 @@ apply_fault_seen(struct applying *applying)
 		put_text(fault.target, entry->targets[0]);
 		put_text(fault.device, device);
 	}
-	take_evidence(applying, &fault);
-	suspect(applying, &fault);
-	confirm(applying, &fault);
+	update_evidence(applying, &fault);
+	suspect_fault(applying, &fault);
+	confirm_fault(applying, &fault);
 	if (model_is_silenced(applying->model, &fault, applying->now_ms))
-		(void)go(&fault, FAULT_EVENT_SILENCE);
+		(void)advance_fault(&fault, FAULT_EVENT_SILENCE);
 	else
-		(void)go(&fault, FAULT_EVENT_SPEAK);
-	put(applying, before, &fault);
+		(void)advance_fault(&fault, FAULT_EVENT_SPEAK);
+	store_fault(applying, before, &fault);
 	return refuse(applying, REPLY_OK, "", 0, 0);
 }
 
@@ -210,18 +210,18 @@ faults_forget(struct applying *applying)
 			continue;
 		fault = *before;
 		fault_end(applying, &fault);
-		put(applying, before, &fault);
+		store_fault(applying, before, &fault);
 	}
 }
 
 static int
-step(struct applying *applying, enum fault_event event,
+apply_event(struct applying *applying, enum fault_event event,
     const struct row_fault *before)
 {
 	struct row_fault fault = *before;
 	const char *text = entry_text(applying->entry, ARGUMENT_TEXT);
 
-	if (!go(&fault, event))
+	if (!advance_fault(&fault, event))
 		return refuse(applying, REPLY_FAULT_STATE,
 		    fault_state_word(before->state), 0, 0);
 	if (text[0] != '\0' && strlen(text) < sizeof(fault.text))
@@ -235,7 +235,7 @@ step(struct applying *applying, enum fault_event event,
 	if (event == FAULT_EVENT_CLEAR &&
 	    plan_work_fault_gone(applying, before, &fault))
 		return REPLY_OK;
-	put(applying, before, &fault);
+	store_fault(applying, before, &fault);
 	return REPLY_OK;
 }
 
@@ -247,7 +247,7 @@ apply_fault_clear(struct applying *applying)
 
 	if (fault == NULL)
 		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return step(applying, FAULT_EVENT_CLEAR, fault);
+	return apply_event(applying, FAULT_EVENT_CLEAR, fault);
 }
 
 int
@@ -263,7 +263,7 @@ apply_fault_close(struct applying *applying)
 		return refuse(applying, REPLY_NOT_DUE, "",
 		    fault->end_ms == 0 ? 0 :
 		    applying->now_ms - fault->end_ms, FAULT_QUIET_MS);
-	return step(applying, FAULT_EVENT_QUIET, fault);
+	return apply_event(applying, FAULT_EVENT_QUIET, fault);
 }
 
 int
@@ -274,7 +274,7 @@ apply_fault_escalate(struct applying *applying)
 
 	if (fault == NULL)
 		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return step(applying, FAULT_EVENT_ESCALATE, fault);
+	return apply_event(applying, FAULT_EVENT_ESCALATE, fault);
 }
 
 int
@@ -285,7 +285,7 @@ apply_fault_reopen(struct applying *applying)
 
 	if (fault == NULL)
 		return refuse(applying, REPLY_NO_FAULT, "", id, 0);
-	return step(applying, FAULT_EVENT_REOPEN, fault);
+	return apply_event(applying, FAULT_EVENT_REOPEN, fault);
 }
 
 int

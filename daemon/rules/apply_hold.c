@@ -92,7 +92,7 @@ apply_hold_put(struct applying *applying)
 }
 
 static void
-release(struct applying *applying, const struct row_hold *hold)
+release_hold(struct applying *applying, const struct row_hold *hold)
 {
 	char object[129], text[1025];
 
@@ -109,7 +109,7 @@ apply_hold_release(struct applying *applying)
 
 	if (hold == NULL)
 		return refuse(applying, REPLY_NO_HOLD, "", id, 0);
-	release(applying, hold);
+	release_hold(applying, hold);
 	return REPLY_OK;
 }
 
@@ -122,7 +122,7 @@ holds_forget(struct applying *applying)
 	for (i = 0; i < model_count(applying->model, ROW_TABLE_HOLD); i++) {
 		hold = model_at(applying->model, ROW_TABLE_HOLD, i);
 		if (is_forgotten(applying, hold->scope))
-			release(applying, hold);
+			release_hold(applying, hold);
 	}
 }
 

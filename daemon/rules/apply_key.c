@@ -22,7 +22,7 @@ class_word(int64_t class)
  * once, for llama*, manages models".
  */
 static void
-describe(const struct row_key *key, char text[1025])
+describe_key(const struct row_key *key, char text[1025])
 {
 	snprintf(text, 1025, "%s%s, %lld requests and %lld tokens a minute, "
 	    "%lld at once%s%s%s", class_word(key->class),
@@ -35,7 +35,7 @@ describe(const struct row_key *key, char text[1025])
 
 /* Copy the entry's arguments into the key.  Omitted fields are unchanged. */
 static void
-fill(struct row_key *key, const struct entry *entry)
+fill_key(struct row_key *key, const struct entry *entry)
 {
 	key->class = entry_number(entry, ARGUMENT_CLASS, key->class);
 	key->requests_per_minute = entry_number(entry, ARGUMENT_REQUESTS,
@@ -98,7 +98,7 @@ apply_key_put(struct applying *applying)
 	if (before != NULL)
 		key = *before;
 	put_text(key.name, entry->targets[0]);
-	fill(&key, entry);
+	fill_key(&key, entry);
 	reply = check_key(applying, before, &key);
 	if (reply != REPLY_OK)
 		return reply;
@@ -107,8 +107,8 @@ apply_key_put(struct applying *applying)
 	put_text(key.who, entry->caller.name);
 	snprintf(object, sizeof(object), "key/%s", key.name);
 	if (before != NULL)
-		describe(before, old);
-	describe(&key, new);
+		describe_key(before, old);
+	describe_key(&key, new);
 	applying_put(applying, ROW_TABLE_KEY, &key);
 	applying_audit(applying, object, old, new);
 	return REPLY_OK;
@@ -124,7 +124,7 @@ apply_key_revoke(struct applying *applying)
 	if (key == NULL)
 		return refuse(applying, REPLY_NO_KEY, name, 0, 0);
 	snprintf(object, sizeof(object), "key/%s", name);
-	describe(key, old);
+	describe_key(key, old);
 	applying_delete(applying, ROW_TABLE_KEY, key);
 	applying_audit(applying, object, old, "");
 	return REPLY_OK;

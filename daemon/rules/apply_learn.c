@@ -10,7 +10,7 @@ struct lesson {
 };
 
 static void
-learn_arm(struct applying *applying, const struct lesson *lesson,
+update_strategy_stats(struct applying *applying, const struct lesson *lesson,
     const struct strategy *strategy)
 {
 	const struct row_plan *plan = lesson->plan;
@@ -30,7 +30,7 @@ learn_arm(struct applying *applying, const struct lesson *lesson,
 }
 
 static void
-learn(struct applying *applying, const struct lesson *lesson)
+update_class_stats(struct applying *applying, const struct lesson *lesson)
 {
 	int64_t level = model_meta(applying->model)->feature_level;
 	const struct strategy *strategy;
@@ -43,12 +43,12 @@ learn(struct applying *applying, const struct lesson *lesson)
 			continue;
 		listed = listed || strategy->number ==
 		    (unsigned int)lesson->strategy;
-		learn_arm(applying, lesson, strategy);
+		update_strategy_stats(applying, lesson, strategy);
 	}
 	/* Also learn from a strategy that is not listed for the class. */
 	strategy = strategy_find((unsigned int)lesson->strategy);
 	if (!listed && strategy != NULL)
-		learn_arm(applying, lesson, strategy);
+		update_strategy_stats(applying, lesson, strategy);
 }
 
 void
@@ -65,7 +65,8 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 		plan_learn_watched(work->applying, &work->plan);
 		return;
 	}
-	learn(work->applying, &(struct lesson){ .plan = &work->plan,
+	update_class_stats(work->applying,
+	    &(struct lesson){ .plan = &work->plan,
 		.strategy = work->plan.strategy, .verdict = verdict });
 	if (work->plan.strategy != STRATEGY_WATCH)
 		plan_rate_ended(work->applying, &work->plan,
@@ -112,7 +113,7 @@ plan_learn_rollback(struct plan_work *work)
 void
 plan_learn_watched(struct applying *applying, const struct row_plan *plan)
 {
-	learn(applying, &(struct lesson){ .plan = plan,
+	update_class_stats(applying, &(struct lesson){ .plan = plan,
 		.strategy = STRATEGY_WATCH,
 		.verdict = PLAN_VERDICT_HELPED });
 }

@@ -17,13 +17,13 @@ seat_word(int64_t seat)
 
 /* Return whether the node may still be running and in use. */
 static bool
-is_there(const struct row_node *node)
+may_be_running(const struct row_node *node)
 {
 	return node->state == NODE_UP || node->state == NODE_SUSPECT;
 }
 
 static void
-describe(const struct row_node *node, char text[1025])
+describe_node(const struct row_node *node, char text[1025])
 {
 	snprintf(text, 1025, "number %" PRId64 "%s%s, version %s",
 	    node->number, node->address[0] != '\0' ? " at " : "",
@@ -61,7 +61,7 @@ check_joining(struct applying *applying, const struct row_node *before)
 		return reply;
 	if (strchr(name, '/') != NULL)
 		return refuse(applying, REPLY_BAD_NAME, name, 0, 0);
-	if (before != NULL && is_there(before))
+	if (before != NULL && may_be_running(before))
 		return refuse(applying, REPLY_EXISTS, name, 0, 0);
 	return before != NULL ? REPLY_OK :
 	    check_room(applying, ROW_TABLE_NODE, RULES_NODES_MAX);
@@ -141,10 +141,10 @@ apply_node_join(struct applying *applying)
 	if (reply != REPLY_OK)
 		return reply;
 	if (before != NULL) {
-		describe(before, old);
+		describe_node(before, old);
 		nodes_forget(applying);
 	}
-	describe(&node, new);
+	describe_node(&node, new);
 	applying_put(applying, ROW_TABLE_NODE, &node);
 	applying_audit(applying, object_of_node(applying, 0, object), old, new);
 	return REPLY_OK;
@@ -170,7 +170,7 @@ check_voters(struct applying *applying)
 		if (is_forgotten(applying, node->name))
 			removed++;
 		else
-			left += is_there(node);
+			left += may_be_running(node);
 	}
 	return removed == 0 || left > voters / 2 ? REPLY_OK :
 	    refuse(applying, REPLY_VOTER_NEEDED, "", left, voters / 2 + 1);
@@ -189,7 +189,7 @@ check_removal(struct applying *applying)
 		if (node == NULL)
 			return refuse(applying, REPLY_NO_NODE,
 			    applying->entry->targets[i], 0, 0);
-		if (is_there(node) && node->drain != DRAIN_DONE && !typed)
+		if (may_be_running(node) && node->drain != DRAIN_DONE && !typed)
 			return refuse(applying, REPLY_IN_SERVICE, node->name,
 			    0, 0);
 	}
@@ -211,7 +211,7 @@ apply_node_remove(struct applying *applying)
 		return reply;
 	for (i = 0; i < applying->entry->target_count; i++) {
 		node = find_node(applying, i);
-		describe(node, old);
+		describe_node(node, old);
 		applying_delete(applying, ROW_TABLE_NODE, node);
 		applying_audit(applying, object_of_node(applying, i, object),
 		    old, "");

@@ -7,7 +7,7 @@
 
 /* Format the audit text, e.g. "2 to 5 copies, on gpu,a100, idle for 600 s". */
 static void
-describe(const struct row_placement *placement, char text[1025])
+describe_placement(const struct row_placement *placement, char text[1025])
 {
 	snprintf(text, 1025, "%lld to %lld copies%s%s, idle for %lld s",
 	    (long long)placement->least, (long long)placement->most,
@@ -62,8 +62,8 @@ apply_placement_put(struct applying *applying)
 	placement.wall_ms = entry->wall_ms;
 	snprintf(object, sizeof(object), "model/%s", placement.model);
 	if (before != NULL)
-		describe(before, old);
-	describe(&placement, new);
+		describe_placement(before, old);
+	describe_placement(&placement, new);
 	applying_put(applying, ROW_TABLE_PLACEMENT, &placement);
 	applying_audit(applying, object, old, new);
 	return REPLY_OK;
@@ -80,7 +80,7 @@ apply_placement_remove(struct applying *applying)
 	if (placement == NULL)
 		return refuse(applying, REPLY_NO_PLACEMENT, name, 0, 0);
 	snprintf(object, sizeof(object), "model/%s", name);
-	describe(placement, old);
+	describe_placement(placement, old);
 	applying_delete(applying, ROW_TABLE_PLACEMENT, placement);
 	applying_audit(applying, object, old, "");
 	return REPLY_OK;

@@ -48,7 +48,7 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 
 /* If the table is full, remove the oldest ended plans that hold no locks. */
 static bool
-make_room(struct applying *applying)
+reserve_plan(struct applying *applying)
 {
 	const struct cluster_state *model = applying->model;
 	size_t count = model_count(model, ROW_TABLE_PLAN), removed = 0, i;
@@ -67,7 +67,7 @@ make_room(struct applying *applying)
 }
 
 static void
-describe(struct plan_work *work)
+fill_plan(struct plan_work *work)
 {
 	const struct entry *entry = work->applying->entry;
 	struct row_plan *plan = &work->plan;
@@ -96,7 +96,7 @@ describe(struct plan_work *work)
 }
 
 static int
-take_steps(struct plan_work *work)
+parse_steps(struct plan_work *work)
 {
 	struct applying *applying = work->applying;
 	size_t i;
@@ -161,11 +161,11 @@ apply_plan_propose(struct applying *applying)
 		return refuse(applying, REPLY_PLAN_CHANGED, "",
 		    work.fault.revision, entry_number(entry,
 		    ARGUMENT_REVISION, 0));
-	describe(&work);
-	reply = take_steps(&work);
+	fill_plan(&work);
+	reply = parse_steps(&work);
 	if (reply != REPLY_OK)
 		return reply;
-	if (!make_room(applying))
+	if (!reserve_plan(applying))
 		return refuse(applying, REPLY_LIMIT, "plan",
 		    RULES_PLANS_MAX, RULES_PLANS_MAX);
 	(void)plan_work_go(&work, PLAN_EVENT_PROPOSE);
@@ -201,7 +201,7 @@ other_plan_on(const struct cluster_state *model, const char *target)
 
 /* As with a drain, removing a model's last replica requires the typed name. */
 static int
-check_copies(struct applying *applying)
+check_last_replica(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
 	const char *typed = entry_text(entry, ARGUMENT_TYPED), *last;
@@ -218,7 +218,7 @@ check_copies(struct applying *applying)
 }
 
 static int
-check_asked(struct applying *applying, const struct plan_work *work)
+check_operator_plan(struct applying *applying, const struct plan_work *work)
 {
 	const struct row_plan *other = other_plan_on(applying->model,
 	    work->plan.target);
@@ -237,7 +237,7 @@ check_asked(struct applying *applying, const struct plan_work *work)
 	if (held.guard != GUARD_NONE)
 		return refuse(applying, REPLY_GUARDED, "G10 hold", held.have,
 		    0);
-	return check_copies(applying);
+	return check_last_replica(applying);
 }
 
 /*
@@ -254,16 +254,16 @@ apply_plan_ask(struct applying *applying)
 	put_text(work.fault.target, entry->targets[0]);
 	put_text(work.fault.device, entry_text(entry, ARGUMENT_DEVICE));
 	put_text(work.fault.node, entry_text(entry, ARGUMENT_NODE));
-	describe(&work);
+	fill_plan(&work);
 	work.plan.mode = PLAN_MODE_MANUAL;
 	if (entry_text(entry, ARGUMENT_TYPED)[0] != '\0')
 		put_text(work.plan.policy, PLAN_FORCED);
-	reply = take_steps(&work);
+	reply = parse_steps(&work);
 	if (reply == REPLY_OK)
-		reply = check_asked(applying, &work);
+		reply = check_operator_plan(applying, &work);
 	if (reply != REPLY_OK)
 		return reply;
-	if (!make_room(applying))
+	if (!reserve_plan(applying))
 		return refuse(applying, REPLY_LIMIT, "plan",
 		    RULES_PLANS_MAX, RULES_PLANS_MAX);
 	(void)plan_work_go(&work, PLAN_EVENT_PROPOSE);
@@ -294,7 +294,7 @@ count_approvals(const struct plan_work *work)
 
 /* Only an administrator may approve the rollback of a cluster-wide setting. */
 static bool
-may_take_back(const struct plan_work *work)
+may_revert_setting(const struct plan_work *work)
 {
 	const struct applying *applying = work->applying;
 	const struct cluster_state *model = applying->model;
@@ -335,7 +335,7 @@ check_approval(struct plan_work *work)
 	    strcmp(work->plan.proposer, who) == 0)
 		return refuse(applying, REPLY_ROLE,
 		    "who proposed it does not approve it", 0, 0);
-	if (!may_take_back(work))
+	if (!may_revert_setting(work))
 		return refuse(applying, REPLY_ROLE,
 		    "admin, for it takes back a setting", 0, 0);
 	return REPLY_OK;
@@ -394,7 +394,7 @@ apply_plan_reject(struct applying *applying)
 
 /* A successful plan can be rolled back only if no other plan conflicts. */
 static int
-check_take_back(struct plan_work *work)
+check_rollback(struct plan_work *work)
 {
 	struct applying *applying = work->applying;
 	const struct row_plan *other;
@@ -430,7 +430,7 @@ apply_plan_rollback(struct applying *applying)
 	if (plan_next((enum plan_state)work.plan.state, PLAN_EVENT_BACK) ==
 	    PLAN_STATE_NONE)
 		return refuse_state(applying, &work);
-	reply = check_take_back(&work);
+	reply = check_rollback(&work);
 	if (reply != REPLY_OK)
 		return reply;
 	/* drover itself uses this entry to withdraw a plan. */

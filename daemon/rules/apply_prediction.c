@@ -8,8 +8,8 @@
 #define SETTLED_MAX	16
 
 static void
-audit(struct applying *applying, const struct row_prediction *prediction,
-    const char *old)
+audit_prediction(struct applying *applying,
+    const struct row_prediction *prediction, const char *old)
 {
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
@@ -67,8 +67,8 @@ accuracy_before(const struct applying *applying, int64_t class)
 }
 
 static void
-settle(struct applying *applying, const struct row_prediction *before,
-    enum outcome outcome, int64_t at_ms)
+settle_prediction(struct applying *applying,
+    const struct row_prediction *before, enum outcome outcome, int64_t at_ms)
 {
 	struct accuracy accuracy = accuracy_before(applying, before->class);
 	struct row_prediction prediction = *before;
@@ -80,7 +80,7 @@ settle(struct applying *applying, const struct row_prediction *before,
 	    (int32_t)prediction.probability_ppm, at_ms - before->made_ms);
 	put_accuracy(applying, before->class, &accuracy);
 	applying_put(applying, ROW_TABLE_PREDICTION, &prediction);
-	audit(applying, &prediction, outcome_word(before->outcome));
+	audit_prediction(applying, &prediction, outcome_word(before->outcome));
 }
 
 /* Return whether the node was drained or the predicted fault acknowledged. */
@@ -108,7 +108,7 @@ is_acted_on(const struct applying *applying,
 }
 
 static bool
-is_left_behind(const struct applying *applying,
+is_orphaned(const struct applying *applying,
     const struct row_prediction *one)
 {
 	return one->outcome == OUTCOME_OPEN &&
@@ -131,7 +131,7 @@ count_voids(struct applying *applying, size_t first)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_PREDICTION); i++) {
 		one = model_at(model, ROW_TABLE_PREDICTION, i);
-		if (one->class != class || !is_left_behind(applying, one))
+		if (one->class != class || !is_orphaned(applying, one))
 			continue;
 		if (i < first)
 			return;
@@ -151,7 +151,7 @@ predictions_forget(struct applying *applying)
 	for (i = 0; i < model_count(applying->model, ROW_TABLE_PREDICTION);
 	    i++) {
 		before = model_at(applying->model, ROW_TABLE_PREDICTION, i);
-		if (!is_left_behind(applying, before))
+		if (!is_orphaned(applying, before))
 			continue;
 		count_voids(applying, i);
 		one = *before;
@@ -159,13 +159,13 @@ predictions_forget(struct applying *applying)
 		one.settled_ms = applying->now_ms;
 		one.settled_wall_ms = applying->entry->wall_ms;
 		applying_put(applying, ROW_TABLE_PREDICTION, &one);
-		audit(applying, &one, outcome_word(before->outcome));
+		audit_prediction(applying, &one, outcome_word(before->outcome));
 	}
 }
 
 /* If the table is full, remove the oldest settled predictions. */
 static bool
-make_room(struct applying *applying)
+reserve_prediction(struct applying *applying)
 {
 	const struct row_prediction *one;
 	size_t i, removed = 0;
@@ -184,7 +184,8 @@ make_room(struct applying *applying)
 }
 
 static int
-make(struct applying *applying, int64_t class, int64_t probability_ppm)
+create_prediction(struct applying *applying, int64_t class,
+    int64_t probability_ppm)
 {
 	const struct entry *entry = applying->entry;
 	struct row_prediction one = { .id = applying->index, .class = class,
@@ -199,7 +200,7 @@ make(struct applying *applying, int64_t class, int64_t probability_ppm)
 	if (probability_ppm < PREDICTION_LEAST_PPM)
 		return refuse(applying, REPLY_BAD_FIELD, "probability",
 		    probability_ppm, PREDICTION_LEAST_PPM);
-	if (!make_room(applying))
+	if (!reserve_prediction(applying))
 		return refuse(applying, REPLY_LIMIT, "prediction",
 		    RULES_PREDICTIONS_MAX, RULES_PREDICTIONS_MAX);
 	put_text(one.target, entry->targets[0]);
@@ -207,7 +208,7 @@ make(struct applying *applying, int64_t class, int64_t probability_ppm)
 	put_text(one.node, entry_text(entry, ARGUMENT_NODE));
 	put_text(one.text, entry_text(entry, ARGUMENT_TEXT));
 	applying_put(applying, ROW_TABLE_PREDICTION, &one);
-	audit(applying, &one, "");
+	audit_prediction(applying, &one, "");
 	return REPLY_OK;
 }
 
@@ -229,7 +230,7 @@ apply_prediction_made(struct applying *applying)
 		return refuse(applying, REPLY_BAD_FIELD, "text",
 		    (int64_t)strlen(text), (int64_t)sizeof(one.text) - 1);
 	if (before == NULL)
-		return make(applying, class, ppm);
+		return create_prediction(applying, class, ppm);
 	if (before->latest_ppm == ppm)
 		return REPLY_UNCHANGED;
 	/* Keep the original probability, which is the one that is scored. */
@@ -268,7 +269,7 @@ apply_prediction_reached(struct applying *applying)
 		return refuse(applying, REPLY_BAD_FIELD, "class", class, 0);
 	if (one == NULL)
 		return count_unforeseen(applying, class);
-	settle(applying, one, outcome_when_reached(one->made_ms,
+	settle_prediction(applying, one, outcome_when_reached(one->made_ms,
 	    one->horizon_ms, is_acted_on(applying, one), at_ms), at_ms);
 	return REPLY_OK;
 }
@@ -279,7 +280,7 @@ apply_prediction_reached(struct applying *applying)
  * elapsed wall time and elapsed cluster time.
  */
 static bool
-was_looked_at(const struct applying *applying,
+was_monitored(const struct applying *applying,
     const struct row_prediction *one)
 {
 	int64_t wall_ms = applying->entry->wall_ms - one->made_wall_ms;
@@ -304,7 +305,8 @@ apply_prediction_due(struct applying *applying)
 	if (applying->now_ms - one->made_ms <= one->horizon_ms)
 		return refuse(applying, REPLY_NOT_DUE, "",
 		    applying->now_ms - one->made_ms, one->horizon_ms);
-	settle(applying, one, outcome_when_due(is_acted_on(applying, one),
-	    was_looked_at(applying, one)), applying->now_ms);
+	settle_prediction(applying, one,
+	    outcome_when_due(is_acted_on(applying, one),
+	    was_monitored(applying, one)), applying->now_ms);
 	return REPLY_OK;
 }

@@ -17,7 +17,7 @@
 
 /* Undo, restore and non-disruptive steps bypass all guards (R5). */
 static bool
-gives_back(const struct row_step *step)
+bypasses_guards(const struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
 
@@ -26,7 +26,7 @@ gives_back(const struct row_step *step)
 }
 
 static int
-load(struct plan_work *work, struct applying *applying,
+load_step(struct plan_work *work, struct applying *applying,
     struct row_step **step)
 {
 	const struct entry *entry = applying->entry;
@@ -72,7 +72,7 @@ check_guards(struct plan_work *work, const struct row_step *step)
 	int64_t serving = model_meta(applying->model)->serving_index;
 	struct guard_answer answer;
 
-	if (gives_back(step))
+	if (bypasses_guards(step))
 		return REPLY_OK;
 	/*
 	 * The facts may count on a node that has left service since they were
@@ -114,7 +114,7 @@ end_step(struct plan_work *work, struct row_step *step, int64_t code,
 
 /* Execute a step that changes only the shared state, within this entry. */
 static void
-carry_out(struct plan_work *work, struct row_step *step)
+execute_step(struct plan_work *work, struct row_step *step)
 {
 	char result[257] = "";
 	int code;
@@ -133,17 +133,17 @@ carry_out(struct plan_work *work, struct row_step *step)
  * cleared.
  */
 static bool
-is_to_skip(const struct applying *applying, const struct row_step *step)
+should_skip(const struct applying *applying, const struct row_step *step)
 {
 	const struct entry_fact *gone = entry_fact(applying->entry,
 	    FACT_FAULT_GONE, NULL);
 
 	return gone != NULL && gone->value != 0 && step->attempt == 0 &&
-	    !gives_back(step);
+	    !bypasses_guards(step);
 }
 
 static void
-skip(struct plan_work *work, struct row_step *step)
+skip_step(struct plan_work *work, struct row_step *step)
 {
 	step->code = STEP_CODE_SKIPPED;
 	snprintf(step->result, sizeof(step->result), "%s",
@@ -155,7 +155,7 @@ skip(struct plan_work *work, struct row_step *step)
  * Dispatch a step, or execute it at once if it changes only the shared state.
  */
 static void
-dispatch(struct plan_work *work, struct row_step *step,
+dispatch_step(struct plan_work *work, struct row_step *step,
     const struct operation *operation)
 {
 	(void)plan_step_go(work, step, STEP_EVENT_DISPATCH);
@@ -163,7 +163,7 @@ dispatch(struct plan_work *work, struct row_step *step,
 	step->token = work->applying->index;
 	step->deadline_ms = work->applying->now_ms + STEP_CLAIM_MS;
 	if (operation->by == BY_STATE)
-		carry_out(work, step);
+		execute_step(work, step);
 }
 
 int
@@ -172,7 +172,7 @@ apply_step_dispatch(struct applying *applying)
 	const struct operation *operation;
 	struct plan_work work;
 	struct row_step *step;
-	int reply = load(&work, applying, &step);
+	int reply = load_step(&work, applying, &step);
 
 	if (reply != REPLY_OK)
 		return reply;
@@ -180,14 +180,14 @@ apply_step_dispatch(struct applying *applying)
 	    step->state != STEP_STATE_READY)
 		return refuse_step(applying, step);
 	operation = operation_find(step->operation);
-	if (is_to_skip(applying, step)) {
-		skip(&work, step);
+	if (should_skip(applying, step)) {
+		skip_step(&work, step);
 	} else {
 		if (operation->by == BY_STATE)
 			reply = check_guards(&work, step);
 		if (reply != REPLY_OK)
 			return reply;
-		dispatch(&work, step, operation);
+		dispatch_step(&work, step, operation);
 	}
 	plan_work_settle(&work);
 	plan_work_store(&work);
@@ -199,7 +199,7 @@ apply_step_begin(struct applying *applying)
 {
 	struct plan_work work;
 	struct row_step *step;
-	int reply = load(&work, applying, &step);
+	int reply = load_step(&work, applying, &step);
 
 	if (reply == REPLY_OK)
 		reply = check_attempt(applying, step);
@@ -282,7 +282,7 @@ apply_step_result(struct applying *applying)
 	char result[257];
 	struct plan_work work;
 	struct row_step *step;
-	int reply = load(&work, applying, &step);
+	int reply = load_step(&work, applying, &step);
 
 	if (reply == REPLY_OK)
 		reply = check_attempt(applying, step);
@@ -316,7 +316,7 @@ apply_step_result(struct applying *applying)
  * rolled back however long that takes.
  */
 static void
-lapse(struct plan_work *work, struct row_step *step)
+expire_dispatch(struct plan_work *work, struct row_step *step)
 {
 	bool lost = step->undo_of == 0 &&
 	    plan_is_lost(work->applying->model, &work->plan);
@@ -337,7 +337,7 @@ apply_step_due(struct applying *applying)
 {
 	struct plan_work work;
 	struct row_step *step;
-	int reply = load(&work, applying, &step);
+	int reply = load_step(&work, applying, &step);
 
 	if (reply != REPLY_OK)
 		return reply;
@@ -347,7 +347,7 @@ apply_step_due(struct applying *applying)
 		return refuse(applying, REPLY_NOT_DUE, "", applying->now_ms,
 		    step->deadline_ms);
 	if (step->state == STEP_STATE_DISPATCHED)
-		lapse(&work, step);
+		expire_dispatch(&work, step);
 	else if (step->state == STEP_STATE_RUNNING)
 		end_step(&work, step, STEP_CODE_UNKNOWN,
 		    plan_message(applying, PLAN_MESSAGE_TIMED_OUT));

@@ -30,7 +30,7 @@ has_bar(int64_t class)
 }
 
 static int64_t
-within(int64_t value, int64_t least, int64_t most)
+clamp(int64_t value, int64_t least, int64_t most)
 {
 	return value < least ? least : value > most ? most : value;
 }
@@ -56,7 +56,7 @@ raise_by_value(struct row_bar *bar, int64_t share)
 }
 
 static void
-describe(struct row_bar *bar)
+describe_bar(struct row_bar *bar)
 {
 	long long least = bar->least;
 	char what[64];
@@ -88,7 +88,7 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
 	memcpy(bar->device, fault->device, sizeof(bar->device));
 	if (fault_kind_is_predicted((unsigned int)fault->class)) {
 		bar->kind = BAR_LIKELY;
-		bar->least = within((fault->confidence_ppm + WHOLE_PPM) / 2, 0,
+		bar->least = clamp((fault->confidence_ppm + WHOLE_PPM) / 2, 0,
 		    LIKELY_MOST_PPM);
 	} else if (fault->threshold_milli > 0 && fault->measured_milli > 0 &&
 	    fault->measured_milli != fault->threshold_milli) {
@@ -99,10 +99,10 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
 		 * The finding has no magnitude, so require a longer duration.
 		 */
 		bar->kind = BAR_LASTING;
-		bar->least = 2 * within(end_ms - fault->since_ms,
+		bar->least = 2 * clamp(end_ms - fault->since_ms,
 		    LASTING_LEAST_MS / 2, LASTING_MOST_MS / 2);
 	}
-	describe(bar);
+	describe_bar(bar);
 	return true;
 }
 
@@ -112,7 +112,7 @@ bar_make(struct row_bar *bar, const struct row_fault *fault, int64_t now_ms)
  * thresholds are far apart, and each varies only slightly.
  */
 static bool
-is_of_detector(const struct row_bar *bar, int64_t threshold_milli)
+matches_detector(const struct row_bar *bar, int64_t threshold_milli)
 {
 	return bar->kind == BAR_LIKELY ||
 	    (threshold_milli / 2 <= bar->threshold_milli &&
@@ -129,7 +129,7 @@ bar_find(const struct cluster_state *model, int64_t class, const char *target,
 	for (i = 0; i < model_count(model, ROW_TABLE_BAR); i++) {
 		bar = model_at(model, ROW_TABLE_BAR, i);
 		if (bar->class == class && strcmp(bar->target, target) == 0 &&
-		    strcmp(bar->device, device) == 0 && is_of_detector(bar,
+		    strcmp(bar->device, device) == 0 && matches_detector(bar,
 		    threshold_milli < 0 ? 0 : threshold_milli))
 			return bar;
 	}
@@ -137,7 +137,7 @@ bar_find(const struct cluster_state *model, int64_t class, const char *target,
 }
 
 static bool
-passes(const struct row_bar *bar, const struct bar_finding *finding)
+passes_bar(const struct row_bar *bar, const struct bar_finding *finding)
 {
 	int64_t share;
 
@@ -159,7 +159,7 @@ bar_stops(const struct cluster_state *model, const struct bar_finding *finding)
 	    finding->target, finding->device, finding->threshold_milli);
 	const struct row_fault *fault;
 
-	if (bar == NULL || passes(bar, finding))
+	if (bar == NULL || passes_bar(bar, finding))
 		return false;
 	fault = model_fault_of(model, finding->class, finding->target,
 	    finding->device);

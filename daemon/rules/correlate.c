@@ -37,7 +37,7 @@ correlate_pair(size_t i, int64_t *root, int64_t *fault)
 
 /* Return whether the fault is confirmed and has not cleared. */
 static bool
-is_standing(const struct row_fault *fault)
+is_active(const struct row_fault *fault)
 {
 	return fault_is_live(fault->state) && fault->open_ms != 0 &&
 	    fault->end_ms == 0 && fault->state != FAULT_STATE_SUSPECTED;
@@ -55,7 +55,7 @@ static bool
 is_cause(const struct row_fault *root, const struct row_fault *fault,
     enum where where)
 {
-	if (!is_standing(root) || strcmp(root->node, fault->node) != 0 ||
+	if (!is_active(root) || strcmp(root->node, fault->node) != 0 ||
 	    (where != WHERE_NODE && strcmp(root->target, fault->target) != 0) ||
 	    (where == WHERE_DEVICE && strcmp(root->device, fault->device) != 0))
 		return false;
@@ -69,7 +69,7 @@ is_cause(const struct row_fault *root, const struct row_fault *fault,
 }
 
 static const struct row_fault *
-find(const struct cluster_state *model, const struct row_fault *fault,
+find_cause(const struct cluster_state *model, const struct row_fault *fault,
     size_t cause)
 {
 	const struct row_fault *root;
@@ -86,13 +86,13 @@ find(const struct cluster_state *model, const struct row_fault *fault,
 
 /* While a node is unreachable, the evidence for its other faults is stale. */
 static const struct row_fault *
-absence(const struct cluster_state *model, const struct row_fault *fault,
+find_absence(const struct cluster_state *model, const struct row_fault *fault,
     enum fault_class class)
 {
 	const struct row_fault *root = absence_is_class(fault->class) ?
 	    NULL : model_fault_of(model, class, fault->node, "");
 
-	return root != NULL && is_standing(root) ? root : NULL;
+	return root != NULL && is_active(root) ? root : NULL;
 }
 
 const struct row_fault *
@@ -104,12 +104,12 @@ correlate_cause(const struct cluster_state *model,
 
 	if (!fault_is_live(fault->state))
 		return NULL;
-	root = absence(model, fault, FAULT_NODE_DOWN);
+	root = find_absence(model, fault, FAULT_NODE_DOWN);
 	if (root == NULL)
-		root = absence(model, fault, FAULT_NODE_ISOLATED);
+		root = find_absence(model, fault, FAULT_NODE_ISOLATED);
 	for (i = 0; root == NULL && i < CAUSES; i++)
 		if (causes[i].fault == fault->class)
-			root = find(model, fault, i);
+			root = find_cause(model, fault, i);
 	return root;
 }
 

@@ -71,7 +71,7 @@ entry_name_is_valid(const char *name)
 }
 
 static void
-fail(struct coder *coder)
+mark_invalid(struct coder *coder)
 {
 	if (coder->error == 0)
 		coder->error = coder->decoding ? -EPROTO : -EINVAL;
@@ -79,7 +79,7 @@ fail(struct coder *coder)
 
 /* Advance over the next bytes and return them, or NULL if too few remain. */
 static unsigned char *
-take(struct coder *coder, size_t bytes)
+consume_bytes(struct coder *coder, size_t bytes)
 {
 	unsigned char *taken = coder->at;
 
@@ -96,7 +96,7 @@ take(struct coder *coder, size_t bytes)
 static uint64_t
 code_bits(struct coder *coder, uint64_t value, size_t bytes)
 {
-	unsigned char *at = take(coder, bytes);
+	unsigned char *at = consume_bytes(coder, bytes);
 	size_t i;
 
 	if (at == NULL)
@@ -128,7 +128,7 @@ code_number(struct coder *coder, int64_t *value, int64_t limit)
 {
 	*value = (int64_t)code_bits(coder, (uint64_t)*value, 8);
 	if (*value < 0 || *value > limit)
-		fail(coder);
+		mark_invalid(coder);
 }
 
 static void
@@ -140,11 +140,11 @@ code_text(struct coder *coder, const char **text, size_t limit)
 	unsigned char *at;
 
 	if (!decoding && *text == NULL)
-		fail(coder);
+		mark_invalid(coder);
 	length = (size_t)code_bits(coder, length, 2);
 	if (length > limit)
-		fail(coder);
-	at = take(coder, length + 1);
+		mark_invalid(coder);
+	at = consume_bytes(coder, length + 1);
 	if (at == NULL)
 		return;
 	if (decoding)
@@ -152,7 +152,7 @@ code_text(struct coder *coder, const char **text, size_t limit)
 	else
 		memcpy(at, from, length + 1);
 	if (at[length] != '\0' || !line_is_valid((const char *)at, length))
-		fail(coder);
+		mark_invalid(coder);
 }
 
 static void
@@ -161,7 +161,7 @@ code_name(struct coder *coder, const char **name)
 	code_text(coder, name, ENTRY_NAME_MAX);
 	if (coder->error == 0 &&
 	    (*name == NULL || !entry_name_is_valid(*name)))
-		fail(coder);
+		mark_invalid(coder);
 }
 
 static void
@@ -169,7 +169,7 @@ code_fact(struct coder *coder, struct entry_fact *fact)
 {
 	code_16(coder, &fact->number);
 	if (!is_fact(fact->number))
-		fail(coder);
+		mark_invalid(coder);
 	code_number(coder, &fact->value, INT64_MAX);
 	code_text(coder, &fact->subject, 2 * ENTRY_NAME_MAX);
 }
@@ -182,7 +182,7 @@ code_argument(struct coder *coder, struct entry_argument *argument)
 	code_16(coder, &argument->number);
 	row = argument_row(argument->number);
 	if (row == NULL) {
-		fail(coder);
+		mark_invalid(coder);
 		return;
 	}
 	if (row->type == NUMBER) {
@@ -203,7 +203,7 @@ code_counts(struct coder *coder, struct entry *entry)
 	code_8(coder, &entry->fact_count);
 	code_8(coder, &entry->argument_count);
 	if (code_bits(coder, 0, 3) != 0)
-		fail(coder);
+		mark_invalid(coder);
 	if (entry->caller.role >= ROLES ||
 	    entry->caller.via < VIA_LOCAL || entry->caller.via > VIA_SYSTEM ||
 	    (entry->caller.via == VIA_SYSTEM) !=
@@ -211,7 +211,7 @@ code_counts(struct coder *coder, struct entry *entry)
 	    entry->target_count > ENTRY_TARGETS_MAX ||
 	    entry->fact_count > ENTRY_FACTS_MAX ||
 	    entry->argument_count > ENTRY_ARGUMENTS_MAX)
-		fail(coder);
+		mark_invalid(coder);
 }
 
 static void
@@ -227,7 +227,7 @@ code_lists(struct coder *coder, struct entry *entry)
 		code_argument(coder, &entry->arguments[i]);
 		if (i > 0 && entry->arguments[i].number <=
 		    entry->arguments[i - 1].number)
-			fail(coder);
+			mark_invalid(coder);
 	}
 }
 
@@ -236,7 +236,7 @@ code_zeros(struct coder *coder)
 {
 	while ((coder->at - coder->begin) % 8 != 0 && coder->error == 0)
 		if (code_bits(coder, 0, 1) != 0)
-			fail(coder);
+			mark_invalid(coder);
 }
 
 /* Code a whole entry.  The length field is checked or filled in afterwards. */
@@ -253,7 +253,7 @@ code_entry(struct coder *coder, struct entry *entry)
 	    && length == (size_t)(coder->end - coder->begin))
 		coder->error = -ENOTSUP;
 	if (entry->version != ENTRY_VERSION || kind_find(entry->kind) == NULL)
-		fail(coder);
+		mark_invalid(coder);
 	code_number(coder, &entry->cluster_ms, INT64_MAX);
 	code_number(coder, &entry->wall_ms, INT64_MAX);
 	code_number(coder, &entry->measured_index, INT64_MAX);
@@ -266,7 +266,7 @@ code_entry(struct coder *coder, struct entry *entry)
 	code_zeros(coder);
 	if (coder->decoding && (length != (size_t)(coder->at - coder->begin) ||
 	    coder->at != coder->end))
-		fail(coder);
+		mark_invalid(coder);
 }
 
 int

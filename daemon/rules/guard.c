@@ -58,7 +58,7 @@ disrupts(const struct guard_case *asked)
 
 /* Repairing a node's Raft log is disruptive, but costs no serving capacity. */
 static bool
-takes_slots(const struct guard_case *asked)
+removes_slots(const struct guard_case *asked)
 {
 	return disrupts(asked) && !has_operation(asked,
 	    OPERATION_REPLICA_REPAIR);
@@ -133,9 +133,9 @@ is_unloaded_elsewhere(const struct guard_case *asked)
  * target's name overrides even that.
  */
 static struct guard_answer
-last_copy(const struct guard_case *asked)
+check_last_replica(const struct guard_case *asked)
 {
-	if (!takes_slots(asked) ||
+	if (!removes_slots(asked) ||
 	    strcmp(asked->plan->policy, PLAN_FORCED) == 0)
 		return passed;
 	return guard_last_copy(asked->entry) != NULL ||
@@ -148,15 +148,15 @@ last_copy(const struct guard_case *asked)
  * minimum, because the repair removes no capacity (kubernetes#72320).
  */
 static struct guard_answer
-min_ready(const struct guard_case *asked)
+check_min_ready(const struct guard_case *asked)
 {
 	const struct entry *entry = asked->entry;
 	const struct entry_fact *fact, *after, *target;
 	size_t i;
 
 	if (plan_is_asked(asked->plan))
-		return last_copy(asked);
-	for (i = 0; takes_slots(asked) && i < entry->fact_count; i++) {
+		return check_last_replica(asked);
+	for (i = 0; removes_slots(asked) && i < entry->fact_count; i++) {
 		fact = &entry->facts[i];
 		if (fact->number != FACT_SLOTS_NEEDED)
 			continue;
@@ -202,7 +202,7 @@ acting_in_zone(const struct guard_case *asked)
 }
 
 static struct guard_answer
-budget(const struct guard_case *asked)
+check_budget(const struct guard_case *asked)
 {
 	const struct cluster_state *model = asked->model;
 	int64_t limit = (int64_t)model_count(model, ROW_TABLE_NODE) / 10;
@@ -230,7 +230,7 @@ budget(const struct guard_case *asked)
 }
 
 static struct guard_answer
-pace(const struct guard_case *asked)
+check_pace(const struct guard_case *asked)
 {
 	int64_t have, need;
 
@@ -241,7 +241,7 @@ pace(const struct guard_case *asked)
 }
 
 static struct guard_answer
-attempts(const struct guard_case *asked)
+check_attempts(const struct guard_case *asked)
 {
 	const struct row_plan *plan;
 	int64_t count = 0;
@@ -262,7 +262,7 @@ attempts(const struct guard_case *asked)
 }
 
 static struct guard_answer
-quorum(const struct guard_case *asked)
+check_quorum(const struct guard_case *asked)
 {
 	const struct entry_fact *after = entry_fact(asked->entry,
 	    FACT_VOTERS_AFTER, NULL);
@@ -279,7 +279,7 @@ quorum(const struct guard_case *asked)
 
 /* A plan that transfers the leadership is checked only before its steps. */
 static struct guard_answer
-leader(const struct guard_case *asked)
+check_leader(const struct guard_case *asked)
 {
 	const struct entry_fact *leads = entry_fact(asked->entry, FACT_LEADS,
 	    NULL);
@@ -292,7 +292,7 @@ leader(const struct guard_case *asked)
 }
 
 static struct guard_answer
-drains(const struct guard_case *asked)
+check_drains(const struct guard_case *asked)
 {
 	const struct row_step *step;
 	int64_t count = 0;
@@ -312,7 +312,7 @@ drains(const struct guard_case *asked)
 }
 
 static struct guard_answer
-flap(const struct guard_case *asked)
+check_flap(const struct guard_case *asked)
 {
 	const struct row_plan *plan = asked->plan;
 	int64_t have, need;
@@ -325,7 +325,7 @@ flap(const struct guard_case *asked)
 }
 
 static bool
-is_of_storm(const struct guard_case *asked, const struct row_fault *fault)
+is_in_storm(const struct guard_case *asked, const struct row_fault *fault)
 {
 	return fault->class == asked->plan->class &&
 	    fault->state != FAULT_STATE_SUSPECTED &&
@@ -344,11 +344,11 @@ storm_nodes(const struct guard_case *asked)
 
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
 		fault = model_at(model, ROW_TABLE_FAULT, i);
-		if (!is_of_storm(asked, fault))
+		if (!is_in_storm(asked, fault))
 			continue;
 		for (j = 0; j < i; j++) {
 			other = model_at(model, ROW_TABLE_FAULT, j);
-			if (is_of_storm(asked, other) &&
+			if (is_in_storm(asked, other) &&
 			    strcmp(other->node, fault->node) == 0)
 				break;
 		}
@@ -359,7 +359,7 @@ storm_nodes(const struct guard_case *asked)
 }
 
 static struct guard_answer
-storm(const struct guard_case *asked)
+check_storm(const struct guard_case *asked)
 {
 	int64_t nodes = storm_nodes(asked);
 	const struct operation *operation;
@@ -377,7 +377,7 @@ storm(const struct guard_case *asked)
 
 /* Ignore silences here, because a silenced fault gets no plan anyway. */
 static struct guard_answer
-hold(const struct guard_case *asked)
+check_hold(const struct guard_case *asked)
 {
 	const struct row_plan *plan = asked->plan;
 	const struct row_hold *found;
@@ -394,7 +394,7 @@ hold(const struct guard_case *asked)
 }
 
 static struct guard_answer
-fresh(const struct guard_case *asked)
+check_fresh(const struct guard_case *asked)
 {
 	const struct entry_fact *age = entry_fact(asked->entry,
 	    FACT_EVIDENCE_AGE, NULL);
@@ -409,7 +409,7 @@ fresh(const struct guard_case *asked)
 }
 
 static struct guard_answer
-extent(const struct guard_case *asked)
+check_extent(const struct guard_case *asked)
 {
 	int64_t others = 0;
 	size_t i;
@@ -423,7 +423,7 @@ extent(const struct guard_case *asked)
 }
 
 static struct guard_answer
-one_change(const struct guard_case *asked)
+check_one_change(const struct guard_case *asked)
 {
 	const struct row_plan *plan;
 	size_t i;
@@ -441,12 +441,12 @@ one_change(const struct guard_case *asked)
 
 /* A plan that lowers the concurrency limit sheds the excess load itself. */
 static struct guard_answer
-load(const struct guard_case *asked)
+check_load(const struct guard_case *asked)
 {
 	const struct entry_fact *after = entry_fact(asked->entry,
 	    FACT_LOAD_AFTER, NULL);
 
-	if (!takes_slots(asked) || after == NULL ||
+	if (!removes_slots(asked) || after == NULL ||
 	    has_operation(asked, OPERATION_LIMIT_LOWER))
 		return passed;
 	return after->value >= GUARD_LOAD_MAX ?
@@ -458,7 +458,7 @@ load(const struct guard_case *asked)
  * that free space are exempt.
  */
 static struct guard_answer
-disk(const struct guard_case *asked)
+check_disk(const struct guard_case *asked)
 {
 	const struct entry_fact *room = entry_fact(asked->entry,
 	    FACT_STATE_ROOM, NULL);
@@ -482,7 +482,7 @@ has_vanished(const struct row_node *node)
  * for the full delay after it.
  */
 static struct guard_answer
-vanished(const struct guard_case *asked)
+check_vanished(const struct guard_case *asked)
 {
 	const struct cluster_state *model = asked->model;
 	int64_t nodes = (int64_t)model_count(model, ROW_TABLE_NODE);
@@ -510,22 +510,22 @@ vanished(const struct guard_case *asked)
 
 static struct guard_answer (*const functions[])(const struct guard_case *) =
     {
-	[GUARD_MIN_READY] = min_ready,
-	[GUARD_BUDGET] = budget,
-	[GUARD_PACE] = pace,
-	[GUARD_ATTEMPTS] = attempts,
-	[GUARD_QUORUM] = quorum,
-	[GUARD_LEADER] = leader,
-	[GUARD_DRAINS] = drains,
-	[GUARD_FLAP] = flap,
-	[GUARD_STORM] = storm,
-	[GUARD_HOLD] = hold,
-	[GUARD_FRESH] = fresh,
-	[GUARD_EXTENT] = extent,
-	[GUARD_ONE_CHANGE] = one_change,
-	[GUARD_LOAD] = load,
-	[GUARD_DISK] = disk,
-	[GUARD_VANISHED] = vanished,
+	[GUARD_MIN_READY] = check_min_ready,
+	[GUARD_BUDGET] = check_budget,
+	[GUARD_PACE] = check_pace,
+	[GUARD_ATTEMPTS] = check_attempts,
+	[GUARD_QUORUM] = check_quorum,
+	[GUARD_LEADER] = check_leader,
+	[GUARD_DRAINS] = check_drains,
+	[GUARD_FLAP] = check_flap,
+	[GUARD_STORM] = check_storm,
+	[GUARD_HOLD] = check_hold,
+	[GUARD_FRESH] = check_fresh,
+	[GUARD_EXTENT] = check_extent,
+	[GUARD_ONE_CHANGE] = check_one_change,
+	[GUARD_LOAD] = check_load,
+	[GUARD_DISK] = check_disk,
+	[GUARD_VANISHED] = check_vanished,
 };
 
 /* Guards that need an operator come before those that clear by themselves. */
@@ -542,7 +542,7 @@ static const enum guard_number order[] = {
  * of the plan, and requests it only once.
  */
 static bool
-is_for_drover(enum guard_number guard)
+is_automatic_only(enum guard_number guard)
 {
 	switch (guard) {
 	case GUARD_PACE:
@@ -561,7 +561,7 @@ is_for_drover(enum guard_number guard)
 struct guard_answer
 guard_ask_one(const struct guard_case *asked, enum guard_number guard)
 {
-	return plan_is_asked(asked->plan) && is_for_drover(guard) ? passed :
+	return plan_is_asked(asked->plan) && is_automatic_only(guard) ? passed :
 	    functions[guard](asked);
 }
 

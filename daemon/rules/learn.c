@@ -19,7 +19,7 @@ strategy_stats_new(int64_t class, const struct strategy *strategy)
 }
 
 static int64_t
-toward(int64_t prior, int64_t value)
+decay_toward(int64_t prior, int64_t value)
 {
 	return prior + (value - prior) * KEEP_NUM / KEEP_DEN;
 }
@@ -27,12 +27,12 @@ toward(int64_t prior, int64_t value)
 void
 strategy_stats_decay(struct row_arm *arm)
 {
-	arm->a_milli = toward(arm->a0_milli, arm->a_milli);
-	arm->b_milli = toward(arm->b0_milli, arm->b_milli);
+	arm->a_milli = decay_toward(arm->a0_milli, arm->a_milli);
+	arm->b_milli = decay_toward(arm->b0_milli, arm->b_milli);
 }
 
 static int64_t
-mean_with(int64_t mean, int64_t value)
+update_mean(int64_t mean, int64_t value)
 {
 	return mean + (value - mean) / MEAN_DEN;
 }
@@ -46,8 +46,8 @@ strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
 	if (verdict == PLAN_VERDICT_HELPED) {
 		arm->helped++;
 		arm->a_milli += ONE;
-		arm->duration_ms = mean_with(arm->duration_ms, duration_ms);
-		arm->cost_slot_s = mean_with(arm->cost_slot_s, cost_slot_s);
+		arm->duration_ms = update_mean(arm->duration_ms, duration_ms);
+		arm->cost_slot_s = update_mean(arm->cost_slot_s, cost_slot_s);
 		return;
 	}
 	arm->b_milli += ONE;

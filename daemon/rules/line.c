@@ -18,7 +18,7 @@ character_bytes(unsigned char lead)
 }
 
 static bool
-is_shown_in_place(uint32_t code)
+is_safe_to_print(uint32_t code)
 {
 	if (code < 0x20 || (code >= 0x7f && code < 0xa0))
 		return false;
@@ -31,17 +31,17 @@ is_shown_in_place(uint32_t code)
  * characters.
  */
 static bool
-is_sound(uint32_t code, size_t bytes)
+is_valid_character(uint32_t code, size_t bytes)
 {
 	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
 
 	return code >= least[bytes] && code <= 0x10ffff &&
-	    (code < 0xd800 || code > 0xdfff) && is_shown_in_place(code);
+	    (code < 0xd800 || code > 0xdfff) && is_safe_to_print(code);
 }
 
 /* Return the length of the first character in text, or 0 if it is invalid. */
 static size_t
-sound_bytes(const char *text, size_t length)
+valid_length(const char *text, size_t length)
 {
 	const unsigned char *at = (const unsigned char *)text;
 	size_t i, bytes = character_bytes(*at);
@@ -55,7 +55,7 @@ sound_bytes(const char *text, size_t length)
 			return 0;
 		code = code << 6 | (at[i] & 0x3fU);
 	}
-	return is_sound(code, bytes) ? bytes : 0;
+	return is_valid_character(code, bytes) ? bytes : 0;
 }
 
 bool
@@ -64,7 +64,7 @@ line_is_valid(const char *text, size_t length)
 	size_t at, bytes;
 
 	for (at = 0; at < length; at += bytes) {
-		bytes = sound_bytes(text + at, length - at);
+		bytes = valid_length(text + at, length - at);
 		if (bytes == 0)
 			return false;
 	}
@@ -77,7 +77,7 @@ line_make(char *text)
 	size_t bytes, left = strlen(text);
 
 	for (; left > 0; text += bytes, left -= bytes) {
-		bytes = sound_bytes(text, left);
+		bytes = valid_length(text, left);
 		if (bytes > 0)
 			continue;
 		*text = '?';

@@ -105,7 +105,7 @@ model_at(const struct cluster_state *model, enum row_table table, size_t i)
 
 /* Return the position of the key, or the position at which to insert it. */
 static size_t
-place_of(const struct list *list, enum row_table table, const void *key,
+find_position(const struct list *list, enum row_table table, const void *key,
     bool *found)
 {
 	size_t low = 0, high = list->count, middle;
@@ -132,7 +132,7 @@ model_find(const struct cluster_state *model, enum row_table table,
     const void *key)
 {
 	bool found;
-	size_t place = place_of(&model->lists[table], table, key, &found);
+	size_t place = find_position(&model->lists[table], table, key, &found);
 
 	return found ? model->lists[table].rows[place] : NULL;
 }
@@ -167,7 +167,7 @@ list_remove(struct list *list, size_t place)
 
 /* Reclaim the unused positions before oldest in one batch. */
 static void
-requests_close_up(struct cluster_state *model)
+compact_requests(struct cluster_state *model)
 {
 	struct list *list = &model->requests;
 
@@ -217,7 +217,7 @@ request_remove(struct cluster_state *model, const void *row)
 		model->oldest++;
 	else
 		list_remove(list, i);
-	requests_close_up(model);
+	compact_requests(model);
 }
 
 static int
@@ -276,7 +276,7 @@ model_fault_of(const struct cluster_state *model, int64_t class,
 
 /* Add the row to its table's secondary index, if there is one. */
 static int
-insert_again(struct cluster_state *model, enum row_table table, void *row)
+insert_secondary(struct cluster_state *model, enum row_table table, void *row)
 {
 	if (table == ROW_TABLE_REQUEST)
 		return request_insert(model, row);
@@ -285,13 +285,13 @@ insert_again(struct cluster_state *model, enum row_table table, void *row)
 }
 
 static int
-insert(struct cluster_state *model, enum row_table table, size_t place,
+insert_row(struct cluster_state *model, enum row_table table, size_t place,
     void *row)
 {
 	int error = list_insert(&model->lists[table], place, row);
 
 	if (error == 0) {
-		error = insert_again(model, table, row);
+		error = insert_secondary(model, table, row);
 		if (error != 0)
 			list_remove(&model->lists[table], place);
 	}
@@ -318,12 +318,12 @@ int
 model_put(struct cluster_state *model, enum row_table table, void *row)
 {
 	bool found;
-	size_t place = place_of(&model->lists[table], table, row, &found);
+	size_t place = find_position(&model->lists[table], table, row, &found);
 	int error;
 
 	if (found)
 		remove_at(model, table, place);
-	error = insert(model, table, place, row);
+	error = insert_row(model, table, place, row);
 	if (error != 0)
 		free(row);
 	return error;
@@ -333,7 +333,7 @@ void
 model_delete(struct cluster_state *model, enum row_table table, const void *key)
 {
 	bool found;
-	size_t place = place_of(&model->lists[table], table, key, &found);
+	size_t place = find_position(&model->lists[table], table, key, &found);
 
 	if (found)
 		remove_at(model, table, place);

@@ -43,7 +43,7 @@ plan_message(const struct applying *applying, enum plan_message message)
 
 /* Format a step for the audit log, e.g. "backend.restart of n1/llama". */
 static void
-describe(const struct row_step *step, char text[513])
+describe_step(const struct row_step *step, char text[513])
 {
 	const struct operation *operation = operation_find(step->operation);
 
@@ -64,7 +64,7 @@ plan_audit_step(struct plan_work *work, const struct row_step *step,
 	if (step->state == STEP_STATE_WAITING ||
 	    step->state == STEP_STATE_READY)
 		return;
-	describe(step, what);
+	describe_step(step, what);
 	snprintf(object, sizeof(object), "plan/%" PRId64 ".%" PRId64,
 	    work->plan.id, step->n);
 	snprintf(new, sizeof(new), "%s: %s%s%s",

@@ -17,7 +17,7 @@ is_plain(unsigned char byte)
 
 /* Append a percent-encoded field.  Returns its end, or NULL if out of space. */
 static char *
-encode(char *at, const char *end, const char *text)
+encode_field(char *at, const char *end, const char *text)
 {
 	static const char digits[] = "0123456789ABCDEF";
 	bool alone = strcmp(text, "-") == 0;
@@ -42,7 +42,7 @@ encode(char *at, const char *end, const char *text)
 }
 
 static int
-digit(char c)
+parse_hex_digit(char c)
 {
 	if (c >= '0' && c <= '9')
 		return c - '0';
@@ -50,7 +50,7 @@ digit(char c)
 }
 
 static int
-decode(const char *field, char *text, size_t room)
+decode_field(const char *field, char *text, size_t room)
 {
 	size_t length = 0;
 
@@ -63,10 +63,11 @@ decode(const char *field, char *text, size_t room)
 			text[length++] = *field;
 			continue;
 		}
-		if (digit(field[1]) < 0 || digit(field[2]) < 0)
+		if (parse_hex_digit(field[1]) < 0 ||
+		    parse_hex_digit(field[2]) < 0)
 			return -EPROTO;
-		text[length++] = (char)(digit(field[1]) << 4 |
-		    digit(field[2]));
+		text[length++] = (char)(parse_hex_digit(field[1]) << 4 |
+		    parse_hex_digit(field[2]));
 		field += 2;
 	}
 	text[length] = '\0';
@@ -99,12 +100,12 @@ read_fields(char *fields[FIELDS], struct row_step *step)
 	if (error == 0)
 		error = read_number(fields[1], &step->phase);
 	if (error == 0)
-		error = decode(fields[3], step->node, sizeof(step->node));
+		error = decode_field(fields[3], step->node, sizeof(step->node));
 	if (error == 0)
-		error = decode(fields[4], step->target,
+		error = decode_field(fields[4], step->target,
 		    sizeof(step->target));
 	if (error == 0)
-		error = decode(fields[5], step->argument,
+		error = decode_field(fields[5], step->argument,
 		    sizeof(step->argument));
 	if (error == 0)
 		error = read_number(fields[6], &step->timeout_ms);
@@ -193,7 +194,7 @@ write_step(const struct row_step *step, char *at, const char *end)
 		if (at == end)
 			return NULL;
 		*at++ = ' ';
-		at = encode(at, end, texts[i]);
+		at = encode_field(at, end, texts[i]);
 		if (at == NULL)
 			return NULL;
 	}

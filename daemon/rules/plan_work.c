@@ -178,7 +178,7 @@ plan_work_reason(struct plan_work *work, const char *why)
 
 /* Apply an event to the plan's fault, if it has one. */
 static void
-fault_go(struct plan_work *work, enum fault_event event)
+advance_fault(struct plan_work *work, enum fault_event event)
 {
 	struct row_fault *fault = &work->fault;
 	enum fault_state next;
@@ -206,26 +206,26 @@ fault_event_of(int64_t strategy)
 }
 
 static void
-fault_follow(struct plan_work *work, enum plan_event event)
+propagate_to_fault(struct plan_work *work, enum plan_event event)
 {
 	switch (event) {
 	case PLAN_EVENT_PROPOSE:
-		fault_go(work, FAULT_EVENT_PLAN);
+		advance_fault(work, FAULT_EVENT_PLAN);
 		break;
 	case PLAN_EVENT_START:
-		fault_go(work, FAULT_EVENT_START);
+		advance_fault(work, FAULT_EVENT_START);
 		break;
 	case PLAN_EVENT_ACTED:
-		fault_go(work, FAULT_EVENT_ACTED);
+		advance_fault(work, FAULT_EVENT_ACTED);
 		break;
 	case PLAN_EVENT_HELPED:
-		fault_go(work, fault_event_of(work->plan.strategy));
+		advance_fault(work, fault_event_of(work->plan.strategy));
 		break;
 	case PLAN_EVENT_APPROVE:
 	case PLAN_EVENT_BACK:
 		break;
 	default:
-		fault_go(work, FAULT_EVENT_UNPLAN);
+		advance_fault(work, FAULT_EVENT_UNPLAN);
 	}
 }
 
@@ -241,7 +241,7 @@ cancel_rest(struct plan_work *work)
 
 /* End the plan.  After a success, keep the undo steps for a later rollback. */
 static void
-finish(struct plan_work *work, enum plan_event event)
+finish_plan(struct plan_work *work, enum plan_event event)
 {
 	work->plan.end_ms = work->applying->now_ms;
 	work->plan.end_wall_ms = work->applying->entry->wall_ms;
@@ -261,7 +261,7 @@ plan_work_go(struct plan_work *work, enum plan_event event)
 	if (next == PLAN_STATE_NONE)
 		return false;
 	work->plan.state = next;
-	fault_follow(work, event);
+	propagate_to_fault(work, event);
 	if (event == PLAN_EVENT_APPROVE || event == PLAN_EVENT_REJECT)
 		work->plan.decided_ms = work->applying->now_ms;
 	if (event == PLAN_EVENT_START) {
@@ -274,7 +274,7 @@ plan_work_go(struct plan_work *work, enum plan_event event)
 	if (event == PLAN_EVENT_STUCK)
 		work->plan.kept = 1;
 	if (!plan_is_live(next))
-		finish(work, event);
+		finish_plan(work, event);
 	return true;
 }
 
@@ -342,7 +342,7 @@ is_skipped(const struct row_step *step)
 }
 
 static bool
-is_over(const struct row_step *step)
+is_complete(const struct row_step *step)
 {
 	return step->state == STEP_STATE_DONE || is_skipped(step);
 }
@@ -360,13 +360,13 @@ plan_work_has_skipped(const struct plan_work *work)
 
 /* Return the bit mask of completed steps. */
 static int64_t
-steps_over(const struct plan_work *work)
+completed_steps(const struct plan_work *work)
 {
 	int64_t over = 0;
 	size_t i;
 
 	for (i = 0; i < work->count; i++)
-		if (is_over(&work->steps[i]))
+		if (is_complete(&work->steps[i]))
 			over |= INT64_C(1) << i;
 	return over;
 }
@@ -400,9 +400,9 @@ is_failed_among(const struct plan_work *work, bool undos)
  * Returns whether all steps in those phases are complete.
  */
 static bool
-enable(struct plan_work *work, int64_t first, int64_t last)
+enable_steps(struct plan_work *work, int64_t first, int64_t last)
 {
-	int64_t over = steps_over(work);
+	int64_t over = completed_steps(work);
 	struct row_step *step;
 	bool all = true;
 	size_t i;
@@ -414,13 +414,13 @@ enable(struct plan_work *work, int64_t first, int64_t last)
 			continue;
 		if ((step->after & ~over) == 0)
 			(void)plan_step_go(work, step, STEP_EVENT_ENABLE);
-		all = all && is_over(step);
+		all = all && is_complete(step);
 	}
 	return all;
 }
 
 static void
-give_up(struct plan_work *work)
+abort_plan(struct plan_work *work)
 {
 	size_t i;
 
@@ -440,8 +440,8 @@ static void
 settle_running(struct plan_work *work)
 {
 	if (is_failed_among(work, false))
-		give_up(work);
-	else if (enable(work, STEP_PHASE_CHECK, STEP_PHASE_VERIFY))
+		abort_plan(work);
+	else if (enable_steps(work, STEP_PHASE_CHECK, STEP_PHASE_VERIFY))
 		(void)plan_work_go(work, PLAN_EVENT_ACTED);
 }
 
@@ -456,7 +456,7 @@ settle_restoring(struct plan_work *work)
 		    PLAN_MESSAGE_NOT_RESTORED));
 		work->plan.kept = 1;
 		(void)plan_work_go(work, PLAN_EVENT_FAIL);
-	} else if (enable(work, STEP_PHASE_RESTORE, STEP_PHASE_RESTORE)) {
+	} else if (enable_steps(work, STEP_PHASE_RESTORE, STEP_PHASE_RESTORE)) {
 		(void)plan_work_go(work, PLAN_EVENT_HELPED);
 	}
 }
@@ -469,7 +469,7 @@ next_undo(struct plan_work *work)
 
 	for (i = 0; i < work->count; i++) {
 		step = &work->steps[i];
-		if (is_due_undo(work, step) && !is_over(step) &&
+		if (is_due_undo(work, step) && !is_complete(step) &&
 		    (next == NULL || step->undo_of > next->undo_of))
 			next = step;
 	}
@@ -477,7 +477,7 @@ next_undo(struct plan_work *work)
 }
 
 static void
-settle_back(struct plan_work *work)
+settle_rollback(struct plan_work *work)
 {
 	struct row_step *next;
 	size_t i;
@@ -510,7 +510,7 @@ plan_work_settle(struct plan_work *work)
 	if (work->plan.state == PLAN_STATE_VERIFYING)
 		settle_restoring(work);
 	if (work->plan.state == PLAN_STATE_ROLLING_BACK)
-		settle_back(work);
+		settle_rollback(work);
 }
 
 /* A disruptive step locks its node ("node/n1"); any other locks its target. */
@@ -541,7 +541,7 @@ is_lock_of_earlier(const struct plan_work *work, size_t n,
 }
 
 static void
-take_locks(struct plan_work *work)
+acquire_locks(struct plan_work *work)
 {
 	struct row_lock lock = { .plan = work->plan.id,
 		.since_ms = work->applying->now_ms };
@@ -557,7 +557,7 @@ take_locks(struct plan_work *work)
 }
 
 static void
-give_locks(struct plan_work *work)
+release_locks(struct plan_work *work)
 {
 	const struct cluster_state *model = work->applying->model;
 	const struct row_lock *lock;
@@ -618,9 +618,9 @@ plan_work_store(struct plan_work *work)
 	}
 	/* A plan that starts and ends in the same entry never holds locks. */
 	if (work->locks && !work->unlocks)
-		take_locks(work);
+		acquire_locks(work);
 	else if (work->unlocks && !work->locks)
-		give_locks(work);
+		release_locks(work);
 }
 
 bool

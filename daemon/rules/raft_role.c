@@ -33,7 +33,7 @@ is_lost(const struct role_node *node)
 
 /* Return whether a member should be replaced if a candidate is available. */
 static bool
-is_poor(const struct role_node *node)
+should_replace(const struct role_node *node)
 {
 	return node->barred || node->leaving || node->only_dials ||
 	    is_lost(node);
@@ -92,7 +92,7 @@ target_of(const struct role_case *asked)
 }
 
 static struct role_look
-look_at(const struct role_case *asked)
+survey_members(const struct role_case *asked)
 {
 	struct role_look look = { .asked = asked, .leader = NOBODY,
 		.target = target_of(asked) };
@@ -104,13 +104,13 @@ look_at(const struct role_case *asked)
 		if (node->member == MEMBER_PLAIN)
 			continue;
 		look.members[look.count++] = i;
-		look.good_members += !is_poor(node);
+		look.good_members += !should_replace(node);
 		look.ready += is_ready(node, MEMBER_STANDBY);
 		if (node->member != MEMBER_VOTER)
 			continue;
 		look.voters++;
 		look.live += node->up;
-		look.good += !is_poor(node);
+		look.good += !should_replace(node);
 		if (node->leads)
 			look.leader = i;
 	}
@@ -125,7 +125,7 @@ member_at(const struct role_look *look, size_t i)
 
 /* Count the other good members in the node's zone with at least this role. */
 static size_t
-neighbours(const struct role_look *look, const struct role_node *node,
+count_zone_peers(const struct role_look *look, const struct role_node *node,
     enum node_member member)
 {
 	const struct role_node *other;
@@ -134,7 +134,8 @@ neighbours(const struct role_look *look, const struct role_node *node,
 	for (i = 0; i < look->count && node->zone[0] != '\0'; i++) {
 		other = member_at(look, i);
 		count += other != node && other->member <= member &&
-		    !is_poor(other) && strcmp(other->zone, node->zone) == 0;
+		    !should_replace(other) &&
+		    strcmp(other->zone, node->zone) == 0;
 	}
 	return count;
 }
@@ -144,7 +145,8 @@ neighbours(const struct role_look *look, const struct role_node *node,
  * fewest members in the new role, then the longest uptime.
  */
 static size_t
-best(const struct role_look *look, enum node_member from, enum node_member to)
+choose_candidate(const struct role_look *look, enum node_member from,
+    enum node_member to)
 {
 	const struct role_node *nodes = look->asked->nodes;
 	size_t found = NOBODY, least = 0, near, i;
@@ -153,7 +155,7 @@ best(const struct role_look *look, enum node_member from, enum node_member to)
 		if (nodes[i].member != from || !is_fit(&nodes[i]) ||
 		    (from != MEMBER_PLAIN && !nodes[i].caught_up))
 			continue;
-		near = neighbours(look, &nodes[i], to);
+		near = count_zone_peers(look, &nodes[i], to);
 		if (found != NOBODY && (near > least || (near == least &&
 		    nodes[i].since_ms <= nodes[found].since_ms)))
 			continue;
@@ -165,7 +167,7 @@ best(const struct role_look *look, enum node_member from, enum node_member to)
 
 /* Rank a member for removal.  A higher value is removed first. */
 static int
-poverty(const struct role_node *node)
+removal_rank(const struct role_node *node)
 {
 	if (node->barred)
 		return 5;
@@ -180,7 +182,7 @@ poverty(const struct role_node *node)
 
 /* Never remove the leader, or a live voter that the majority depends on. */
 static bool
-may_go(const struct role_look *look, size_t i)
+may_remove(const struct role_look *look, size_t i)
 {
 	const struct role_node *node = &look->asked->nodes[i];
 
@@ -195,24 +197,24 @@ static bool
 is_worse(const struct role_look *look, const struct role_node *node,
     const struct role_node *than)
 {
-	size_t near = neighbours(look, node, node->member);
-	size_t other = neighbours(look, than, than->member);
+	size_t near = count_zone_peers(look, node, node->member);
+	size_t other = count_zone_peers(look, than, than->member);
 
-	if (poverty(node) != poverty(than))
-		return poverty(node) > poverty(than);
+	if (removal_rank(node) != removal_rank(than))
+		return removal_rank(node) > removal_rank(than);
 	return near != other ? near > other :
 	    node->since_ms < than->since_ms;
 }
 
 static size_t
-worst(const struct role_look *look, enum node_member member)
+choose_removal(const struct role_look *look, enum node_member member)
 {
 	const struct role_node *nodes = look->asked->nodes;
 	size_t found = NOBODY, at, i;
 
 	for (i = 0; i < look->count; i++) {
 		at = look->members[i];
-		if (nodes[at].member == member && may_go(look, at) &&
+		if (nodes[at].member == member && may_remove(look, at) &&
 		    (found == NOBODY || is_worse(look, &nodes[at],
 		    &nodes[found])))
 			found = at;
@@ -231,7 +233,7 @@ change(enum role_act act, size_t node, const char *why)
 
 /* Describe why a member should be replaced. */
 static void
-describe_poor(const struct role_node *node, char why[192])
+describe_replacement(const struct role_node *node, char why[192])
 {
 	if (node->barred)
 		snprintf(why, 192, "%.64s may not be a member", node->name);
@@ -248,30 +250,32 @@ describe_poor(const struct role_node *node, char why[192])
 }
 
 static bool
-hand_over(const struct role_look *look, struct role_change *next)
+try_transfer(const struct role_look *look, struct role_change *next)
 {
 	const struct role_node *nodes = look->asked->nodes;
 	size_t to;
 
-	if (look->leader == NOBODY || !is_poor(&nodes[look->leader]))
+	if (look->leader == NOBODY || !should_replace(&nodes[look->leader]))
 		return false;
-	to = best(look, MEMBER_VOTER, MEMBER_VOTER);
+	to = choose_candidate(look, MEMBER_VOTER, MEMBER_VOTER);
 	if (to == NOBODY)
 		return false;
 	*next = change(ROLE_ACT_TRANSFER, to, "");
-	describe_poor(&nodes[look->leader], next->why);
+	describe_replacement(&nodes[look->leader], next->why);
 	return true;
 }
 
 /* Return whether giving the node this role would improve the zone spread. */
 static bool
-spreads(const struct role_look *look, size_t node, enum node_member member)
+improves_spread(const struct role_look *look, size_t node,
+    enum node_member member)
 {
-	size_t near = neighbours(look, &look->asked->nodes[node], member), i;
+	size_t near = count_zone_peers(look, &look->asked->nodes[node], member),
+	    i;
 
 	for (i = 0; i < look->count; i++)
 		if (member_at(look, i)->member == member &&
-		    neighbours(look, member_at(look, i), member) > near)
+		    count_zone_peers(look, member_at(look, i), member) > near)
 			return true;
 	return false;
 }
@@ -281,9 +285,10 @@ spreads(const struct role_look *look, size_t node, enum node_member member)
  * voter can then be removed or promoted.
  */
 static bool
-promote(const struct role_look *look, struct role_change *next)
+try_promote(const struct role_look *look, struct role_change *next)
 {
-	size_t standby = best(look, MEMBER_STANDBY, MEMBER_VOTER), i;
+	size_t standby = choose_candidate(look, MEMBER_STANDBY, MEMBER_VOTER),
+	    i;
 	bool lands = look->voters % 2 == 0 || look->good < look->voters ||
 	    look->ready >= 2;
 
@@ -293,73 +298,75 @@ promote(const struct role_look *look, struct role_change *next)
 		*next = change(ROLE_ACT_PROMOTE, standby,
 		    "it stands where fewer voters are");
 		return look->voters == look->target && look->good ==
-		    look->voters && spreads(look, standby, MEMBER_VOTER);
+		    look->voters &&
+		    improves_spread(look, standby, MEMBER_VOTER);
 	}
 	*next = change(ROLE_ACT_PROMOTE, standby, "there are too few voters");
 	for (i = 0; i < look->count; i++)
 		if (member_at(look, i)->member == MEMBER_VOTER &&
-		    is_poor(member_at(look, i)))
-			describe_poor(member_at(look, i), next->why);
+		    should_replace(member_at(look, i)))
+			describe_replacement(member_at(look, i), next->why);
 	return lands;
 }
 
 static bool
-thin_out(const struct role_look *look, struct role_change *next)
+try_demote(const struct role_look *look, struct role_change *next)
 {
 	const struct role_node *node;
 	size_t i;
 
 	if (look->voters % 2 == 1 && look->voters <= look->target)
 		return false;
-	i = worst(look, MEMBER_VOTER);
+	i = choose_removal(look, MEMBER_VOTER);
 	if (i == NOBODY)
 		return false;
 	node = &look->asked->nodes[i];
 	*next = change(node->barred || (is_lost(node) && !node->silent) ?
 	    ROLE_ACT_DROP : ROLE_ACT_DEMOTE, i,
 	    "there are more voters than needed");
-	if (is_poor(node))
-		describe_poor(node, next->why);
+	if (should_replace(node))
+		describe_replacement(node, next->why);
 	return true;
 }
 
 /* Return whether the node would displace a member only for the zone spread. */
 static bool
-displaces(const struct role_look *look, size_t node)
+displaces_member(const struct role_look *look, size_t node)
 {
 	size_t wanted = look->asked->voters + look->asked->standbys;
 
 	return look->good_members == wanted && look->count == wanted &&
-	    spreads(look, node, MEMBER_STANDBY);
+	    improves_spread(look, node, MEMBER_STANDBY);
 }
 
 static bool
-add(const struct role_look *look, struct role_change *next)
+try_add(const struct role_look *look, struct role_change *next)
 {
 	size_t wanted = look->asked->voters + look->asked->standbys;
-	size_t i = best(look, MEMBER_PLAIN, MEMBER_STANDBY);
+	size_t i = choose_candidate(look, MEMBER_PLAIN, MEMBER_STANDBY);
 	bool few = look->good_members < wanted;
 
 	if (i == NOBODY)
 		return false;
 	*next = change(ROLE_ACT_ADD, i, few ? "there are too few members" :
 	    "it stands where fewer members are");
-	return few || (look->asked->nodes[i].named && displaces(look, i));
+	return few ||
+	    (look->asked->nodes[i].named && displaces_member(look, i));
 }
 
 static bool
-drop(const struct role_look *look, struct role_change *next)
+try_drop(const struct role_look *look, struct role_change *next)
 {
 	size_t wanted = look->asked->voters + look->asked->standbys;
-	size_t i = worst(look, MEMBER_STANDBY);
+	size_t i = choose_removal(look, MEMBER_STANDBY);
 	const struct role_node *node;
 
 	if (i == NOBODY)
 		return false;
 	node = &look->asked->nodes[i];
 	*next = change(ROLE_ACT_DROP, i, "there are more members than needed");
-	if (is_poor(node))
-		describe_poor(node, next->why);
+	if (should_replace(node))
+		describe_replacement(node, next->why);
 	/* With few members, keep the standby for its copy of the log. */
 	return node->barred || (node->only_dials &&
 	    look->good_members >= VOTERS_LEAST) ||
@@ -368,14 +375,14 @@ drop(const struct role_look *look, struct role_change *next)
 
 /* Suggest a node that an administrator could designate for a better spread. */
 static struct role_change
-advise(const struct role_look *look)
+advise_designation(const struct role_look *look)
 {
 	const struct role_node *nodes = look->asked->nodes;
 	size_t i;
 
 	for (i = 0; i < look->asked->count; i++)
 		if (nodes[i].member == MEMBER_PLAIN && is_fit(&nodes[i]) &&
-		    nodes[i].zone[0] != '\0' && displaces(look, i))
+		    nodes[i].zone[0] != '\0' && displaces_member(look, i))
 			return change(ROLE_ACT_KEEP, i,
 			    "its zone has fewer members");
 	return change(ROLE_ACT_KEEP, NOBODY, "");
@@ -386,9 +393,9 @@ role_next(const struct role_case *asked)
 {
 	static bool (*const acts[])(const struct role_look *,
 	    struct role_change *) = {
-		hand_over, promote, thin_out, add, drop
+		try_transfer, try_promote, try_demote, try_add, try_drop
 	};
-	struct role_look look = look_at(asked);
+	struct role_look look = survey_members(asked);
 	struct role_change next;
 	size_t i;
 
@@ -398,7 +405,7 @@ role_next(const struct role_case *asked)
 	for (i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
 		if (acts[i](&look, &next))
 			return next;
-	return advise(&look);
+	return advise_designation(&look);
 }
 
 bool

@@ -63,7 +63,7 @@ restore_limit(struct plan_work *work, const struct row_step *step,
 }
 
 static int
-quarantine(struct plan_work *work, const struct row_step *step,
+quarantine_target(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
 	struct row_curb curb = curb_of(work, step->target);
@@ -102,7 +102,7 @@ holder_of(const struct plan_work *work, const struct row_curb *curb)
 }
 
 static int
-release(struct plan_work *work, const struct row_step *step,
+release_target(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
 	struct row_curb curb = curb_of(work, step->target);
@@ -120,7 +120,8 @@ release(struct plan_work *work, const struct row_step *step,
 }
 
 static int
-drain(struct plan_work *work, const struct row_step *step, char result[257])
+drain_node(struct plan_work *work, const struct row_step *step,
+    char result[257])
 {
 	struct applying *applying = work->applying;
 	const struct row_node *before = model_node(applying->model,
@@ -139,7 +140,7 @@ drain(struct plan_work *work, const struct row_step *step, char result[257])
 }
 
 static int
-undrain(struct plan_work *work, const struct row_step *step,
+undrain_node(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
 	const struct row_node *before = model_node(work->applying->model,
@@ -188,13 +189,13 @@ step_effect(struct plan_work *work, const struct row_step *step,
 	case OPERATION_LIMIT_RESTORE:
 		return restore_limit(work, step, result);
 	case OPERATION_QUARANTINE:
-		return quarantine(work, step, result);
+		return quarantine_target(work, step, result);
 	case OPERATION_RELEASE:
-		return release(work, step, result);
+		return release_target(work, step, result);
 	case OPERATION_DRAIN:
-		return drain(work, step, result);
+		return drain_node(work, step, result);
 	case OPERATION_UNDRAIN:
-		return undrain(work, step, result);
+		return undrain_node(work, step, result);
 	case OPERATION_CONF_ROLLBACK:
 		return roll_back_setting(work, step, result);
 	default:

@@ -23,7 +23,7 @@ digest_of(const char *name)
 
 /* Copy the name, shortening it if it is longer than most bytes. */
 static void
-shorten(char *to, size_t most, const char *name)
+shorten_name(char *to, size_t most, const char *name)
 {
 	if (strlen(name) <= most)
 		snprintf(to, most + 1, "%s", name);
@@ -41,8 +41,8 @@ target_of_backend(char target[TARGET_BYTES], const char *node,
 	if (snprintf(target, TARGET_BYTES, "%s/%s", node, backend) <
 	    TARGET_BYTES)
 		return;
-	shorten(node_part, NODE_MAX, node);
-	shorten(backend_part, BACKEND_MAX, backend);
+	shorten_name(node_part, NODE_MAX, node);
+	shorten_name(backend_part, BACKEND_MAX, backend);
 	snprintf(target, TARGET_BYTES, "%s/%s", node_part, backend_part);
 }
 
@@ -67,6 +67,6 @@ target_is_on(const char *target, const char *node)
 {
 	char node_part[NODE_MAX + 1];
 
-	shorten(node_part, NODE_MAX, node);
+	shorten_name(node_part, NODE_MAX, node);
 	return begins_with(target, node) || begins_with(target, node_part);
 }
