@@ -115,7 +115,7 @@ static const char *const argument_names[] = {
 #undef ARGUMENT
 };
 _Static_assert(sizeof(argument_names) / sizeof(argument_names[0]) <= 64 + 1,
-    "an argument has no bit");
+    "too many arguments for the bit mask");
 
 static int
 check_targets(struct applying *applying, const struct entry_use *use)

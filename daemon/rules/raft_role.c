@@ -236,16 +236,18 @@ static void
 describe_replacement(const struct role_node *node, char why[192])
 {
 	if (node->barred)
-		snprintf(why, 192, "%.64s may not be a member", node->name);
+		snprintf(why, 192, "%.64s is not eligible for Raft membership",
+		    node->name);
 	else if (!node->up)
-		snprintf(why, 192, node->silent ? "the log of %.64s has not "
-		    "answered for %" PRId64 " s" : "%.64s has been down for %"
+		snprintf(why, 192, node->silent ? "Raft on %.64s has not "
+		    "responded for %" PRId64 " s" : "%.64s has been down for %"
 		    PRId64 " s", node->name, node->since_ms / 1000);
 	else if (node->only_dials)
-		snprintf(why, 192, "%.64s has no address: other nodes "
-		    "cannot dial it", node->name);
+		snprintf(why, 192,
+		    "%.64s has no address, so other nodes cannot connect to it",
+		    node->name);
 	else
-		snprintf(why, 192, "%.64s is taken out of service",
+		snprintf(why, 192, "%.64s is drained or in maintenance",
 		    node->name);
 }
 
@@ -296,7 +298,7 @@ try_promote(const struct role_look *look, struct role_change *next)
 		return false;
 	if (look->good >= look->target) {
 		*next = change(ROLE_ACT_PROMOTE, standby,
-		    "it stands where fewer voters are");
+		    "promoting a standby in a zone with fewer voters");
 		return look->voters == look->target && look->good ==
 		    look->voters &&
 		    improves_spread(look, standby, MEMBER_VOTER);
@@ -349,7 +351,7 @@ try_add(const struct role_look *look, struct role_change *next)
 	if (i == NOBODY)
 		return false;
 	*next = change(ROLE_ACT_ADD, i, few ? "there are too few members" :
-	    "it stands where fewer members are");
+	    "adding a node in a zone with fewer members");
 	return few ||
 	    (look->asked->nodes[i].named && displaces_member(look, i));
 }
@@ -401,7 +403,7 @@ role_next(const struct role_case *asked)
 
 	if (look.live < majority(look.voters))
 		return change(ROLE_ACT_KEEP, NOBODY,
-		    "no majority of the voters is up");
+		    "a majority of the voters is not available");
 	for (i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
 		if (acts[i](&look, &next))
 			return next;

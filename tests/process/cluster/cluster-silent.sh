@@ -52,7 +52,7 @@ await 60 "the voters change" is_replaced
     fail "n3 was replaced after only $((SECONDS - filled)) s: $(ctl n1 cluster)"
 await 60 "n4 votes" is_kind n1 n4 voter
 await 20 "n3 stands by" is_kind n1 n3 standby
-grep -qh 'the log of n3 has not answered for' "$work"/n?.log ||
+grep -qh 'Raft on n3 has not responded for' "$work"/n?.log ||
     fail "nobody says why"
 
 kill_node n2

@@ -115,7 +115,7 @@ a_voter_whose_log_is_silent_is_replaced_and_stands_by(void)
 	expect(ROLE_ACT_KEEP, 0);
 	take_down(1, ROLE_DOWN_MS);
 	CU_ASSERT_STRING_EQUAL(role_next(&cluster).why,
-	    "the log of n1 has not answered for 30 s");
+	    "Raft on n1 has not responded for 30 s");
 	expect(ROLE_ACT_PROMOTE, 3);
 	expect(ROLE_ACT_DEMOTE, 1);
 	expect(ROLE_ACT_KEEP, 0);
@@ -162,7 +162,7 @@ without_a_majority_nothing_is_changed(void)
 	take_down(2, LONG_MS);
 	expect(ROLE_ACT_KEEP, 0);
 	CU_ASSERT_STRING_EQUAL(role_next(&cluster).why,
-	    "no majority of the voters is up");
+	    "a majority of the voters is not available");
 }
 
 static void
