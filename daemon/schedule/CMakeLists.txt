@@ -1,5 +1,5 @@
-# Which backend answers a request, and when: no I/O, no clock, no
-# random but a seed.
+# Request scheduling.  It does no I/O, reads no clock, and derives random
+# numbers from a seed.
 add_library(drover-schedule STATIC balance.c blame.c breaker.c hedge.c
 	failure.c
 	hang.c histogram.c learn.c limit.c map.c model_name.c name.c offer.c

@@ -3,9 +3,9 @@
 #include "schedule/balance.h"
 #include "schedule/random.h"
 
-#define ALIKE	1.5	/* times the least cost */
+#define ALIKE	1.5	/* costs within this factor count as equal */
 
-/* How good it is to have the model there, the best highest. */
+/* Rank a candidate by residency, lag and zone.  Higher is better. */
 static int
 rank(const struct candidate *candidate, const struct balance *balance)
 {
@@ -19,7 +19,7 @@ rank(const struct candidate *candidate, const struct balance *balance)
 	    (balance->zone && candidate->near);
 }
 
-/* Puts those of the best rank first, and says how many they are. */
+/* Move the candidates of the best rank to the front, and return their count. */
 static size_t
 keep_best(struct candidate *candidates, size_t count,
     const struct balance *balance)
@@ -58,7 +58,7 @@ where_it_was(const struct candidate *candidates, size_t count,
 	return false;
 }
 
-/* The highest hash wins, of those that would not have too much to do. */
+/* Choose the highest hash among the candidates that are not overloaded. */
 static bool
 where_it_belongs(const struct candidate *candidates, size_t count,
     uint64_t affinity, size_t *chosen)
@@ -72,8 +72,7 @@ where_it_belongs(const struct candidate *candidates, size_t count,
 		limit += candidates[i].limit;
 	}
 	for (i = 0; i < count; i++) {
-		/* 4/5 of its load, without this one, is no more than its
-		   part of all. */
+		/* Skip it if its load is over 5/4 of its share. */
 		if (4 * candidates[i].load * limit >
 		    5 * load * candidates[i].limit)
 			continue;
@@ -87,7 +86,7 @@ where_it_belongs(const struct candidate *candidates, size_t count,
 	return found;
 }
 
-/* What one more would cost there, to be compared only. */
+/* Return the relative cost of one more request on the candidate. */
 static double
 cost(const struct candidate *candidate, bool by_latency, float unknown_ms)
 {
@@ -106,7 +105,7 @@ of_two(const struct candidate *candidates, size_t count, bool by_latency,
 	size_t other = (one + 1 + (random >> 32) % (count - 1)) % count;
 	float known_ms = candidates[one].tpot_ms;
 
-	/* One that is not known counts as the other. */
+	/* Treat an unknown time per token as equal to the other's. */
 	if (!(known_ms > 0))
 		known_ms = candidates[other].tpot_ms > 0 ?
 		    candidates[other].tpot_ms : 1;
@@ -114,7 +113,9 @@ of_two(const struct candidate *candidates, size_t count, bool by_latency,
 	    cost(&candidates[one], by_latency, known_ms) ? other : one;
 }
 
-/* One that is not known is tried as if it were the fastest. */
+/*
+ * Return the lowest time per token, which is assumed for unmeasured backends.
+ */
 static float
 fastest_of(const struct candidate *candidates, size_t count)
 {
@@ -128,7 +129,7 @@ fastest_of(const struct candidate *candidates, size_t count)
 	return fastest_ms == 0 ? 1 : fastest_ms;
 }
 
-/* Of those that answer about as soon, the one that the prompt belongs to. */
+/* Choose the highest hash among the candidates with nearly the lowest cost. */
 static size_t
 soonest(const struct candidate *candidates, size_t count, uint64_t affinity)
 {
@@ -153,7 +154,7 @@ soonest(const struct candidate *candidates, size_t count, uint64_t affinity)
 	return best;
 }
 
-/* Begins anywhere, so that equals take turns. */
+/* Start at a random position, so that ties are spread evenly. */
 static size_t
 cheapest(const struct candidate *candidates, size_t count, bool by_latency,
     uint64_t random)
@@ -170,7 +171,7 @@ cheapest(const struct candidate *candidates, size_t count, bool by_latency,
 	return best;
 }
 
-/* Of equals, one that has the model loaded. */
+/* Choose the lowest load.  On a tie, prefer a backend with the model loaded. */
 static size_t
 idlest(const struct candidate *candidates, size_t count)
 {
@@ -183,13 +184,13 @@ idlest(const struct candidate *candidates, size_t count)
 	return best;
 }
 
-/* The next higher id, or the lowest. */
+/* Choose the next higher ID, wrapping around to the lowest. */
 static size_t
 next_turn(const struct candidate *candidates, size_t count, uint64_t turn)
 {
 	size_t i, best = 0;
 
-	/* Differences wrap around, as the turns do. */
+	/* The unsigned subtraction wraps around, as the rotation does. */
 	for (i = 1; i < count; i++)
 		if (candidates[i].id - turn - 1 <
 		    candidates[best].id - turn - 1)
@@ -211,7 +212,7 @@ by_weight(const struct candidate *candidates, size_t count, uint64_t random)
 	return i;
 }
 
-/* False: it belongs nowhere. */
+/* Returns false if the request has no affinity to any candidate. */
 static bool
 by_affinity(const struct candidate *candidates, size_t count,
     const struct balance *balance, size_t *chosen)

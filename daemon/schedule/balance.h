@@ -1,27 +1,28 @@
 /*
- * Which of the backends that have a free slot gets a request.
+ * Choose among the backends that have a free slot.  No I/O is done here.
  *
  * Every policy prefers a backend that is responding to one that lags.
  *
- * auto prefers, in this order: where the model is loaded (residency, not
- * occupancy), or is being loaded, or has memory for it; the zone, if that is
- * wanted; where the chat was, while it has a free slot.  A new prompt
- * goes where it is answered soonest, by the work there and its time for a
- * token; of those that are about as good, to where it belongs (rendezvous
- * hashing, Thaler and Ravishankar 1998).  What belongs nowhere goes, of two
- * that are drawn, to the better one (power of two choices, Mitzenmacher 2001:
- * several routers that know the same do not all choose the same).
+ * The auto policy first prefers a backend that has the model loaded, then one
+ * that is loading it, then one with enough free memory.  Next it prefers the
+ * router's zone, if so configured, and then the backend that served the chat's
+ * previous turn.  A new prompt goes to the backend with the lowest expected
+ * latency, computed from its load and time per token.  Near ties are broken by
+ * rendezvous hashing (Thaler and Ravishankar 1998).  A request without
+ * affinity goes to the better of two random backends (power of two choices,
+ * Mitzenmacher 2001), so that routers with the same information do not all
+ * choose the same one.
  *
- * The other policies do what their name says, wherever the model is loaded;
- * those that look at the load keep chats where they are, too, and prompts
- * where they belong, unless that has a quarter more to do than the others
- * (bounded loads, Mirrokni and others 2016).
+ * The other policies ignore where the model is loaded.  Those that consider
+ * load also honor chat and prompt affinity, unless the prompt's backend has
+ * 25% more than its share of the load (bounded loads, Mirrokni et al. 2016).
  *
- * A chat or a prompt whose backend does not draw it belongs nowhere; those of
- * the other backends stay where they are.
+ * If affinity is disabled for a backend, the requests that hash to it are
+ * balanced without affinity.  Those of other backends are not affected.
  *
- * With any policy a part of a request goes where the fewest run: two parts on
- * one backend take as long as one after the other.  Does no I/O.
+ * With any policy, a part of a split request goes to the backend with the
+ * fewest requests, because two parts on one backend are no faster than running
+ * them in sequence.
  */
 #ifndef DROVER_SCHEDULE_BALANCE_H
 #define DROVER_SCHEDULE_BALANCE_H
@@ -31,41 +32,41 @@
 struct sched_route;
 
 struct candidate {
-	uint64_t	id;		/* of the backend, the same anywhere */
-	struct sched_route	*route;		/* the caller's */
-	uint32_t	limit;		/* requests at once; more than load */
+	uint64_t	id;		/* backend ID, equal on all nodes */
+	struct sched_route	*route;		/* opaque to this module */
+	uint32_t	limit;		/* concurrency limit; exceeds load */
 	uint32_t	load;
-	float		tpot_ms;	/* 0: not known */
+	float		tpot_ms;	/* 0 if unknown */
 	bool		loaded;
-	bool		loading;	/* asked for there, and not loaded */
-	bool		lags;		/* silence_lags() */
-	bool		fits;		/* there is memory free for it */
-	bool		near;		/* in the zone of the router */
+	bool		loading;	/* requested, but not yet loaded */
+	bool		lags;		/* see silence_lags() */
+	bool		fits;		/* enough memory is free to load it */
+	bool		near;		/* in the router's zone */
 	uint8_t		draws;		/* enum schedule_affinity */
 };
 
 struct balance {
 	enum schedule_policy	policy;
-	bool			zone;		/* prefer what is near */
-	bool			spreads;	/* a part of a request */
-	uint64_t		affinity;	/* 0: none */
-	uint64_t		stays_at;	/* the chat was there; 0 */
-	uint64_t		random;		/* any number */
-	uint64_t		turn;		/* id of the last choice */
+	bool			zone;		/* prefer the router's zone */
+	bool			spreads;	/* part of a split request */
+	uint64_t		affinity;	/* prompt hash, or 0 */
+	uint64_t		stays_at;	/* chat's last backend, or 0 */
+	uint64_t		random;		/* a random number */
+	uint64_t		turn;		/* ID of the last choice */
 };
 
 enum balance_reason {
-	BALANCE_ONLY,		/* there was no choice */
-	BALANCE_RANK,		/* the only one where it is loaded, near */
+	BALANCE_ONLY,		/* only one candidate */
+	BALANCE_RANK,		/* only one candidate of the best rank */
 	BALANCE_AFFINITY,
 	BALANCE_LOAD,
 	BALANCE_TURN,
 	BALANCE_WEIGHT,
 	BALANCE_LATENCY,
-	BALANCE_TRIAL		/* it was not balanced at all */
+	BALANCE_TRIAL		/* a recovery trial, which is not balanced */
 };
 
-/* Index of the one that is chosen; count > 0.  Reorders them. */
+/* Return the index of the choice.  Reorders the array; count must not be 0. */
 size_t	balance_choose(struct candidate *candidates, size_t count,
 	    const struct balance *balance, enum balance_reason *reason);
 

@@ -44,7 +44,7 @@ blame_is_able(const struct blame *blame, uint64_t shape, uint32_t tokens)
 		return true;
 	if (shape == 0 || at == BLAME_SHAPES)
 		return false;
-	/* A few words more make no other request. */
+	/* A slightly longer prompt still counts as similar. */
 	longest = blame->answered[at].tokens;
 	return tokens <= longest + longest / 4 + 64;
 }
@@ -72,7 +72,9 @@ blame_error(struct blame *blame, uint64_t shape, uint32_t tokens,
 {
 	if (!blame_is_able(blame, shape, tokens))
 		return false;
-	/* Who has answered nothing yet may not be able to do any of it. */
+	/*
+	 * A backend with no success yet may simply not support such requests.
+	 */
 	if (blame->answered[0].shape != 0 && blame->caller != 0 &&
 	    blame->caller != caller)
 		blame->proven = true;

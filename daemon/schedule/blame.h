@@ -1,12 +1,14 @@
 /*
- * Whose fault an error is that a backend answers with, while its connections
- * work: a wrong option is told with status 500 by Ollama, a picture that no
- * part of the model can see by llama-server.  A request is at fault, unless
- * this backend has answered others like it, and as long, and two callers
- * had an error since it last answered anything; or another backend has
- * answered this very request.
+ * Decide whether an error response is the fault of the request or of the
+ * backend.  The status does not show this: Ollama returns 500 for an invalid
+ * option, as does llama-server for an image sent to a text-only model.
  *
- * Alike have the same shape: all of a request but its contents.  Does no I/O.
+ * The request is blamed by default.  The backend is blamed if it has served
+ * similar requests of that length before, and either two callers have had
+ * errors since its last success or another backend has served this request.
+ *
+ * Requests are similar if they have the same shape, which is a hash of
+ * everything but their contents.  No I/O is done here.
  */
 #ifndef DROVER_SCHEDULE_BLAME_H
 #define DROVER_SCHEDULE_BLAME_H
@@ -15,34 +17,38 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BLAME_SHAPES	12	/* that are remembered, the last ones */
+#define BLAME_SHAPES	12	/* number of recent shapes kept */
 
 struct blame_shape {
-	uint64_t	shape;		/* 0: none */
-	uint32_t	tokens;		/* of the longest prompt */
+	uint64_t	shape;		/* 0 if unused */
+	uint32_t	tokens;		/* length of the longest prompt */
 };
 
-/* Of one model on one backend. */
+/* History of one model on one backend. */
 struct blame {
-	struct blame_shape	answered[BLAME_SHAPES]; /* the newest first */
-	uint64_t		caller;	/* had an error since; 0: nobody */
-	uint32_t		errors;	/* since, that it could have answered */
-	bool			proven;	/* it fails what it could answer */
+	struct blame_shape	answered[BLAME_SHAPES]; /* newest first */
+	uint64_t		caller;	/* last caller with an error, or 0 */
+	/* Errors on known shapes since a success. */
+	uint32_t		errors;
+	/* The backend is known to be at fault. */
+	bool			proven;
 };
 
-/* It has answered one; shape 0: not known. */
+/* Record a successful response.  shape is 0 if unknown. */
 void	blame_answered(struct blame *blame, uint64_t shape, uint32_t tokens);
-/* It has answered one like it before; or nothing at all so far. */
+/* Return whether the backend has served a similar request, or none at all. */
 bool	blame_is_able(const struct blame *blame, uint64_t shape,
 	    uint32_t tokens);
-/* It has answered one like it before. */
+/* Return whether the backend has served a similar request. */
 bool	blame_knows(const struct blame *blame, uint64_t shape,
 	    uint32_t tokens);
-/* It answered with an error.  For how long others that wait are not given to
-   it: longer each time, until it answers one; 0 where the request may be at
-   fault. */
+/*
+ * Count an error, and return how long to withhold queued requests from the
+ * backend.  The pause grows with each error until a success.  Returns 0 if the
+ * request may be at fault.
+ */
 int64_t	blame_pause_ms(struct blame *blame, uint64_t shape, uint32_t tokens);
-/* It answered with an error, and nobody else was asked.  True: it is ill. */
+/* Record an error that was not retried.  Returns true if the backend is bad. */
 bool	blame_error(struct blame *blame, uint64_t shape, uint32_t tokens,
 	    uint64_t caller);
 

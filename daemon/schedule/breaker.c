@@ -51,7 +51,7 @@ forget(struct breaker *breaker)
 	breaker->ramp = breaker->ramp_good = 0;
 }
 
-/* Twice as long as the last time, a fifth more or less. */
+/* Open for twice as long as the last time, with a jitter of 20%. */
 static void
 open_it(struct breaker *breaker, const struct breaker_rules *rules,
     int64_t now_ms, uint64_t random)
@@ -167,8 +167,10 @@ breaker_record(struct breaker *breaker, const struct breaker_rules *rules,
 			    now_ms, random);
 		return;
 	}
-	/* Of those from before it opened, and of an earlier trial, too late:
-	   only a trial of now says how it is now. */
+	/*
+	 * Ignore late results of requests that were sent before the breaker
+	 * last opened.  Only a current trial shows the backend's present state.
+	 */
 	if (!trial || now_ms < breaker->until_ms)
 		return;
 	if (event == BREAKER_GOOD)

@@ -1,20 +1,20 @@
 /*
- * Whether a model on a backend is given requests, by how the last ones went.
+ * Circuit breaker for one model on one backend.  No I/O is done here.
  *
- *	closed ── it fails ──► open ── its time is over ──► half-open
+ *	closed ── failures ──► open ── the timeout ends ──► half-open
  *	   ▲                    ▲ ▲                          │     │
  *	   └─ ramp 1, 2, 4 ...  │ └── a trial fails ─────────┘     │
  *	         ▲    └─ fails ─┘                                  │
- *	         └───────── a trial or a canary went well ─────────┘
+ *	         └───────── a trial or a canary succeeds ──────────┘
  *
- * Only failures of the service count.  It opens when, within ten seconds,
- * half of at least eight requests failed; or when so many failed in a row as
- * the rules say; or when three in a row did not reach it.  It is open for
- * two seconds, then for twice as long each time, with some jitter, until it
- * has gone through its ramp.
+ * Only failures of the backend count.  The breaker opens if half of at least
+ * eight requests within ten seconds fail, after the configured number of
+ * consecutive failures, or after three consecutive connection failures.  It
+ * stays open for two seconds, with jitter.  That time doubles at each opening,
+ * until the breaker has completed its ramp.
  *
- * What holds a trial must end it, however it ends; so none is lost.  Does no
- * I/O.
+ * The caller must record the end of every trial, whatever the outcome, or the
+ * trial's slot is leaked.
  */
 #ifndef DROVER_SCHEDULE_BREAKER_H
 #define DROVER_SCHEDULE_BREAKER_H
@@ -31,51 +31,53 @@
 #define BREAKER_OPEN_MS		2000
 
 struct breaker_rules {
-	unsigned int	failures;	/* in a row; 0: it is always closed */
-	int64_t		reset_ms;	/* longest time that it is open */
-	unsigned int	trials;		/* at once */
+	unsigned int	failures;	/* consecutive; 0 disables it */
+	int64_t		reset_ms;	/* maximum open time */
+	unsigned int	trials;		/* maximum concurrent trials */
 };
 
 enum breaker_event {
 	BREAKER_GOOD,
 	BREAKER_BAD,
 	BREAKER_UNREACHED,
-	BREAKER_NEUTRAL		/* says nothing of the service */
+	BREAKER_NEUTRAL		/* says nothing about the backend */
 };
 
 struct breaker {
 	struct {
 		uint16_t	good, bad;
 	}		part[BREAKER_PARTS];
-	int64_t		part_number;	/* the newest, since time 0 */
-	int64_t		since_ms;	/* it is open, or closed */
-	int64_t		opened_ms;	/* the last time, again or not */
-	int64_t		until_ms;	/* open; half-open from then on */
-	int64_t		open_ms;	/* how long the last time; 0 */
+	int64_t		part_number;	/* newest bucket, counted from time 0 */
+	int64_t		since_ms;	/* when it last opened or closed */
+	int64_t		opened_ms;	/* last opening, including reopening */
+	int64_t		until_ms;	/* when it becomes half-open */
+	int64_t		open_ms;	/* last open time, or 0 */
 	uint16_t	in_row, unreached;
-	uint16_t	trials;		/* under way */
-	uint16_t	ramp, ramp_good; /* at once, and of them good; 0: no */
+	uint16_t	trials;		/* in progress */
+	uint16_t	ramp, ramp_good; /* ramp limit or 0; its successes */
 	bool		open;
 };
 
 enum drover_breaker breaker_state(const struct breaker *breaker,
 	    int64_t now_ms);
-/* Closed, and not on its ramp: no need to ask it. */
+/*
+ * Return whether the breaker is closed and not ramping up, so needs no check.
+ */
 bool	breaker_plain(const struct breaker *breaker);
-/* Whether it lets one more through beside those that are in flight. */
+/* Return whether one more request may be sent, in addition to in_flight. */
 bool	breaker_allows(const struct breaker *breaker,
 	    const struct breaker_rules *rules, unsigned int in_flight,
 	    int64_t now_ms);
-/* One goes through.  True: it is a trial, and breaker_record() must hear so. */
+/* Admit a request.  Returns true for a trial; pass that to breaker_record(). */
 bool	breaker_take(struct breaker *breaker);
 /*
- * How one went that was let through.  limit: where the ramp ends.  random:
- * any number, for the jitter.
+ * Record the outcome of an admitted request.  The ramp ends when it reaches
+ * limit.  random is used for jitter.
  */
 void	breaker_record(struct breaker *breaker,
 	    const struct breaker_rules *rules, enum breaker_event event,
 	    bool trial, unsigned int limit, int64_t now_ms, uint64_t random);
-/* It generated well at that time: closes what opened before. */
+/* Record a successful canary.  This closes a breaker that opened before it. */
 void	breaker_proved(struct breaker *breaker, int64_t proved_ms,
 	    int64_t now_ms);
 

@@ -1,18 +1,21 @@
 /*
- * Requests for a model whose backends all hang: nobody else would answer.  One
- * is refused only where that is sure: a doubt costs a wait, never an answer.
+ * Refuse requests for a model whose backends are all hung.  A request is
+ * refused only if the hang is certain, so that a doubtful case costs waiting
+ * time but never a response.
  */
 #include <stdio.h>
 
 #include "schedule/internal.h"
 
-/* It may go on, as when a person has stopped it for a moment. */
+/* Grace period, because the process may have been stopped only briefly. */
 #define HUNG_MS		5000
-/* Until a person or a plan has repaired it. */
+/* Retry-After time, which allows for a repair by an operator or a plan. */
 #define HUNG_AFTER_MS	10000
 
-/* What it has answered since outweighs what was found, which stands for as
-   long as nobody leads. */
+/*
+ * Return whether the whole backend is hung.  A later response overrides the
+ * fault, which cannot be cleared while the cluster has no leader.
+ */
 static bool
 answers_nobody(const struct backend *backend, int64_t now_ms)
 {
@@ -21,7 +24,7 @@ answers_nobody(const struct backend *backend, int64_t now_ms)
 	    backend->answered_ms <= backend->found_ms;
 }
 
-/* Where it does not run itself, others tell. */
+/* If the request is not running on the route, judge by the other requests. */
 static bool
 is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
@@ -35,7 +38,7 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
 		    silence_is_sure(silence, now_ms);
 	if (ticket->whole || ticket->behind)
 		return false;
-	/* Ollama loads it again for other options. */
+	/* Allow for a load, since Ollama reloads a model for other options. */
 	since_ms += ticket->cold ? route_load_ms(route) :
 	    (int64_t)silence->load_ms;
 	return silence_exceeds(silence, ticket->owed_tokens,

@@ -1,14 +1,14 @@
-/* A second backend for a request whose first byte is late. */
+/* Hedging: send a request to a second backend if its first byte is late. */
 #include <math.h>
 #include <stdio.h>
 
 #include "schedule/internal.h"
 
 #define PROMPT_MAX	512	/* tokens */
-#define LATE		0.95	/* of the others were there by now */
-#define KNOWN_MIN	20	/* of them, to say so */
-#define USED_MAX	0.6	/* of all slots */
-#define SHARE		0.02f	/* of the requests */
+#define LATE		0.95	/* quantile of the time to first byte */
+#define KNOWN_MIN	20	/* samples needed for that quantile */
+#define USED_MAX	0.6	/* maximum share of slots in use */
+#define SHARE		0.02f	/* maximum share of requests hedged */
 #define CREDIT_MAX	2.0f
 
 void

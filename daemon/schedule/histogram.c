@@ -4,7 +4,7 @@
 #include "schedule/histogram.h"
 
 #define UNIT_MS		0.1
-#define STEPS_BITS	3	/* eight for each doubling */
+#define STEPS_BITS	3	/* eight steps per doubling */
 #define STEPS		(1u << STEPS_BITS)
 
 static const double bounds_ms[HISTOGRAM_BUCKETS] = {
@@ -13,7 +13,7 @@ static const double bounds_ms[HISTOGRAM_BUCKETS] = {
 #undef BOUND
 };
 
-/* The first eight are one unit wide each, the next eight two, four ... */
+/* The first 16 steps are one unit wide.  The width then doubles every eight. */
 static unsigned int
 step_of(double ms)
 {

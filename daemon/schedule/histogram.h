@@ -1,7 +1,7 @@
 /*
- * Times: those of the last one to two minutes for quantiles, in eight steps
- * for each doubling, so that a quantile is wrong by 6 % at most, from 0.1 ms
- * to an hour; and all of them in the buckets of tables/bounds.def.
+ * Latency histogram.  Quantiles cover the last one to two minutes, from 0.1 ms
+ * to an hour.  With eight steps per doubling, their error is at most 6%.
+ * Lifetime counts use the buckets of tables/bounds.def.
  */
 #ifndef DROVER_SCHEDULE_HISTOGRAM_H
 #define DROVER_SCHEDULE_HISTOGRAM_H
@@ -21,15 +21,15 @@ enum histogram_bucket {
 struct histogram {
 	uint16_t	count[2][HISTOGRAM_STEPS];
 	uint32_t	total[2];
-	int64_t		turned_ms;	/* count[0] is of the time since */
-	/* Of all that ever came: those of up to each bound. */
+	int64_t		turned_ms;	/* start of the period of count[0] */
+	/* Cumulative lifetime counts of the samples up to each bound. */
 	uint64_t	within[HISTOGRAM_BUCKETS];
 	uint64_t	all;
 	double		sum_ms;
 };
 
 void	histogram_add(struct histogram *histogram, double ms, int64_t now_ms);
-/* 0 < share < 1.  NaN: nothing came lately. */
+/* Return a quantile (0 < share < 1), or NaN if there are no recent samples. */
 double	histogram_quantile(const struct histogram *histogram, double share,
 	    int64_t now_ms);
 

@@ -1,4 +1,4 @@
-/* For the files of the schedule alone. */
+/* Private declarations of the scheduler. */
 #ifndef DROVER_SCHEDULE_PARTS_H
 #define DROVER_SCHEDULE_PARTS_H
 
@@ -6,31 +6,35 @@
 #include "schedule/routes.h"
 #include "schedule/turns.h"
 
-#define SCHEDULE_SEEN	1024	/* prompts that are remembered */
+#define SCHEDULE_SEEN	1024	/* number of recent prompts remembered */
 #define SCHEDULE_CHATS	8192
 
 struct schedule {
 	struct routes		 routes;
-	struct schedule_options	 options;	/* with what it points to: */
+	struct schedule_options	 options;	/* points to the copies below */
 	struct schedule_rule	*rules;
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 zone[SCHEDULE_NAME_BYTES];
 	struct breaker_rules	 breaker;
 	uint64_t		 seed;
-	struct sched_model	*waiting;	/* models where some wait */
-	int64_t			 compared_ms;	/* backends, for outliers */
-	int64_t			 now_ms;	/* of the last call */
+	/* List of models with queued requests. */
+	struct sched_model	*waiting;
+	/* Time of the last outlier check. */
+	int64_t			 compared_ms;
+	int64_t			 now_ms;	/* time of the last call */
 	struct turns		 turns;
 	uint64_t		 seen[SCHEDULE_SEEN];
 	struct chat {
 		uint64_t	 chat;
-		uint64_t	 route;		/* id of its last turn */
-		uint32_t	 runs;		/* of its turns, now */
+		uint64_t	 route;		/* route ID of the last turn */
+		uint32_t	 runs;		/* turns in progress */
 	}			 chats[SCHEDULE_CHATS];
 };
 
-/* Threads read the clock before they wait for the lock: time is kept from
-   going back. */
+/*
+ * Threads read the clock before they acquire the lock, so times can arrive out
+ * of order.  Clamp them so that time never goes backwards.
+ */
 static inline int64_t
 schedule_now(struct schedule *schedule, int64_t now_ms)
 {
@@ -39,65 +43,72 @@ schedule_now(struct schedule *schedule, int64_t now_ms)
 	return schedule->now_ms;
 }
 
-/* What there is for a request now. */
+/* The result of looking for a route for a request. */
 struct offer {
-	struct sched_route	*route;	/* to run there; NULL: all are full */
-	const struct sched_route *failing; /* one that backs off; or NULL */
+	struct sched_route	*route;	/* chosen route, or NULL */
+	const struct sched_route *failing; /* a route in back-off, or NULL */
 	enum balance_reason reason;
-	int64_t		 later_ms;	/* one may have a free slot then */
-	bool		 exists;	/* a backend that has the model */
-	bool		 in_service;	/* and is up */
-	bool		 hopeful;	/* and may take it soon */
-	bool		 well;		/* and is healthy */
+	int64_t		 later_ms;	/* when a slot may become free */
+	bool		 exists;	/* some backend has the model */
+	bool		 in_service;	/* one of them is in service */
+	bool		 hopeful;	/* one may accept the request soon */
+	bool		 well;		/* one of those is healthy */
 };
 
-/* Changes nothing but the seed. */
+/* Find a route for the request.  Changes nothing except the random seed. */
 struct offer schedule_offer(struct schedule *schedule,
 	    const struct sched_model *model, const struct ticket *ticket,
 	    int64_t now_ms);
 bool	ticket_is_pinned(const struct ticket *ticket);
 typedef bool	route_test(const struct sched_route *route,
 	    const struct ticket *ticket, int64_t now_ms);
-/* There are some in service that it may go to, and all of them pass. */
+/* Return true if the request has eligible routes and all of them pass test. */
 bool	ticket_meets_only(const struct sched_model *model,
 	    const struct ticket *ticket, route_test *test, int64_t now_ms);
 
-/* Runs, or is refused, or state WAITS: no slot is free until later_ms. */
+/*
+ * Start or refuse the request.  Returns TICKET_WAITS if no slot is free, and
+ * sets later_ms to the time at which to look again.
+ */
 enum ticket_state ticket_serve(struct schedule *schedule,
 	    struct sched_model *model, struct ticket *ticket, int64_t now_ms,
 	    int64_t *later_ms);
-/* REFUSED; model NULL: there is none.  after_ms 0: no use to try again. */
+/* Refuse a request.  model may be NULL; after_ms is 0 if a retry is useless. */
 enum ticket_state ticket_refuse(struct sched_model *model,
 	    struct ticket *ticket, enum ticket_refusal refusal,
 	    const char *why, int64_t after_ms);
-/* As ticket_hangs(), also of one that waits for a slot. */
+/* Like ticket_hangs(), but also works for a queued request. */
 bool	ticket_is_in_vain(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
-/* REFUSED, as it is in vain. */
+/* Refuse a request because its backends are hung. */
 enum ticket_state ticket_refuse_hung(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
-/* One that waited, or would have to, and may no longer. */
+/* Refuse a request because it has timed out or the queue is full. */
 enum ticket_state ticket_refuse_late(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
 
-/* It goes to the route that is offered, and says why. */
+/* Assign the request to the offered route, and record the reason. */
 void	ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    const struct offer *offer, int64_t now_ms);
-/* It is over there: what all parts learn from it. */
+/* Remove the request from its route, and update all statistics. */
 void	ticket_take_back(struct schedule *schedule, struct ticket *ticket,
 	    enum ticket_outcome outcome, unsigned int tokens,
 	    int64_t now_ms);
 
-/* The route answered it with an error, and no other is asked: whether that
-   counts as a failure, blame.h. */
+/*
+ * Handle an error response that will not be retried, and decide whether it
+ * counts as a failure of the route; see blame.h.
+ */
 void	ticket_blame(struct schedule *schedule, struct ticket *ticket,
 	    struct sched_route *route, int64_t now_ms);
 
-/* One more request came for it. */
+/* Add hedging credit for a new request. */
 void	hedge_earn(struct sched_model *model);
 
-/* The histogram is made when the first value comes; without memory there
-   is none. */
+/*
+ * Add a sample, allocating the histogram on first use.  The sample is dropped
+ * if the allocation fails.
+ */
 void	schedule_measure(struct histogram **histogram, double ms,
 	    int64_t now_ms);
 

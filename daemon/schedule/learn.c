@@ -1,4 +1,4 @@
-/* What is learned when a request begins, runs and ends. */
+/* Update route statistics as a request starts, progresses and ends. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,14 +6,14 @@
 #include "schedule/internal.h"
 #include "schedule/random.h"
 
-#define TPOT_TOKENS_MIN	4	/* of an answer that tells a time for each */
-#define TPOT_WEIGHT	0.2f	/* of the newest */
-#define BUSY_MS		50	/* and up to BUSY_MORE_MS more */
+#define TPOT_TOKENS_MIN	4	/* tokens needed to measure the TPOT */
+#define TPOT_WEIGHT	0.2f	/* weight of the newest sample */
+#define BUSY_MS		50	/* pause after a busy response, plus jitter */
 #define BUSY_MORE_MS	200
 #define TOKENS_MS	100
-#define READ_AT_ONCE	64	/* tokens of a prompt, for one that is made */
-#define OVERDUE_FACTOR	3	/* of the normal wait */
-#define SILENT_FACTOR	4	/* of the time to the first token: too long */
+#define READ_AT_ONCE	64	/* prompt tokens that cost one output token */
+#define OVERDUE_FACTOR	3	/* multiple of the normal wait */
+#define SILENT_FACTOR	4	/* multiple of the target TTFT: a timeout */
 
 void
 schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
@@ -24,7 +24,7 @@ schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
 		histogram_add(*histogram, ms, now_ms);
 }
 
-/* Of a prompt, for one model of one backend. */
+/* Hash the combination of prompt, backend and model. */
 static uint64_t
 prompt_mark(const struct ticket *ticket, const struct sched_route *route)
 {
@@ -32,7 +32,7 @@ prompt_mark(const struct ticket *ticket, const struct sched_route *route)
 	    (uint64_t)(uintptr_t)route->model);
 }
 
-/* Whether the model there has answered the prompt lately. */
+/* Return whether the route has recently served this prompt. */
 static bool
 same_prompt(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route)
@@ -52,7 +52,9 @@ remember_prompt(struct schedule *schedule, const struct ticket *ticket)
 		schedule->seen[mark % SCHEDULE_SEEN] = mark;
 }
 
-/* One that answers nothing does not say whether it has the model loaded. */
+/*
+ * If the backend is not responding, it is unknown whether the model is loaded.
+ */
 static const char *
 say_loaded(const struct sched_route *route, unsigned int load)
 {
@@ -78,7 +80,10 @@ put_number(char *at, unsigned int number)
 	return at + sizeof(digits) - first;
 }
 
-/* Said of each request, under the lock: without printf.  It always fits. */
+/*
+ * Describe the routing decision.  This runs under the lock for every request,
+ * so it avoids printf.  The longest text must fit in SCHEDULE_WHY_BYTES.
+ */
 static void
 say_why(struct schedule *schedule, struct ticket *ticket,
     const struct offer *offer)
@@ -141,7 +146,7 @@ end_turn(struct schedule *schedule, const struct ticket *ticket)
 		chat->runs--;
 }
 
-/* One more, or one less. */
+/* Adjust the in-flight counts by change, which is 1 or -1. */
 static void
 count_in_flight(struct sched_route *route, int change)
 {
@@ -182,7 +187,9 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	ticket->made = 0;
 	if (route->here && comes_whole(ticket))
 		limit_runs(&route->limits, &ticket->mark, now_ms);
-	/* What other routers have there is not known. */
+	/*
+	 * Other routers' requests might be non-streaming, so assume they are.
+	 */
 	ticket->behind = route->silence.whole > 0 || route->others > 0;
 	silence_given(&route->silence, &(struct silence_request){
 	    ticket->prompt_tokens, ticket->whole }, now_ms);
@@ -201,7 +208,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	ticket->here = route->here;
 	ticket->loaded_context = route->context;
 	ticket->plain_context = route->plain_context;
-	/* What another cluster has in memory is its own matter. */
+	/* Another cluster manages its own model loading. */
 	ticket->cold = !route->loaded && !route->abroad;
 	ticket->began = false;
 	ticket->begun = route->silence.begun;
@@ -289,8 +296,10 @@ is_overdue(const struct sched_route *route, const struct ticket *ticket,
 	return limit_ms > 0 && waited_ms > limit_ms;
 }
 
-/* Its backend owes it nothing more.  Only a whole answer, or the beginning
-   of one, tells how long they take. */
+/*
+ * Record that the request no longer waits for its first byte.  Only a
+ * successful response on a loaded model is used as a latency sample.
+ */
 static void
 learn_silence(struct sched_route *route, const struct ticket *ticket,
     enum ticket_outcome outcome, int64_t now_ms)
@@ -315,8 +324,10 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
 	route_listen(route);
 }
 
-/* Of an answer that comes whole they are known at its end; those that come
-   together in a stream tell no time. */
+/*
+ * Report tokens to the limiter.  For a non-streaming response, they are known
+ * only at the end.  Stream tokens that arrive in a burst give no usable time.
+ */
 static void
 count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 {
@@ -367,7 +378,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->began_ms = now_ms;
 	remember_prompt(schedule, ticket);
 	route->plain = ticket->plain;
-	/* A trial has shown what it should. */
+	/* The first byte is enough for a trial to succeed. */
 	if (ticket->trial)
 		record_breaker(schedule, ticket, BREAKER_GOOD, now_ms);
 	if (schedule->options.hedges && !ticket->cold)
@@ -405,8 +416,9 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 }
 
 /*
- * The work of an answer that came whole, in tokens that are made: those of a
- * prompt are read many at once, and are all that a vector is made of.
+ * Estimate the work of a non-streaming response in output tokens.  Prompt
+ * tokens are processed in batches and cost less.  An embedding has no output
+ * tokens, so its prompt is the measure.
  */
 static unsigned int
 work_of(const struct ticket *ticket, unsigned int tokens)
@@ -427,7 +439,7 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	if (!whole && tokens < ticket->made)
 		tokens = ticket->made;
 	if (whole && ticket->cold)
-		/* Much of its time the model was loaded. */;
+		/* Loading the model distorted the time. */;
 	else if (outcome == TICKET_DONE ||
 	    (outcome == TICKET_LEFT && tokens > 0))
 		count_tokens(ticket, whole ? work_of(ticket, tokens) : tokens,
@@ -438,7 +450,7 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	limit_stops(&route->limits, &ticket->mark, now_ms);
 }
 
-/* As the backend says; else as the first token shows, of one alone. */
+/* Use the backend's figure, or else the TTFT of a request that ran alone. */
 static void
 learn_prompt(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
@@ -456,7 +468,7 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
 	prompt_speed_add(&route->prompt, speed, now_ms);
 }
 
-/* It was found out after the request had left it. */
+/* Count a failure that was attributed after the request left the route. */
 static void
 count_failure(struct schedule *schedule, struct sched_route *route,
     int64_t now_ms)
@@ -469,7 +481,7 @@ count_failure(struct schedule *schedule, struct sched_route *route,
 	route_refresh(route);
 }
 
-/* What another router sent here by name is its own to try again. */
+/* A pinned request comes from another router, which does its own retries. */
 static void
 record_retries(struct sched_model *model, const struct ticket *ticket,
     bool good, int64_t now_ms)
@@ -501,7 +513,7 @@ blame_of(struct sched_route *route)
 	return route->blame;
 }
 
-/* Another backend has answered the request that this one refused. */
+/* Blame the route that failed this request, now that another has served it. */
 static void
 clear_doubt(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
@@ -542,8 +554,11 @@ void
 ticket_blame(struct schedule *schedule, struct ticket *ticket,
     struct sched_route *route, int64_t now_ms)
 {
-	/* Two refused it.  Those like it are wrong too, unless some were
-	   answered: then it may be all backends that are ill. */
+	/*
+	 * If two backends failed the request, mark its shape as invalid.  If
+	 * the shape has succeeded before, all backends may be unhealthy
+	 * instead.
+	 */
 	if (ticket->refused_by != 0 && (route->blame == NULL || !blame_knows(
 	    route->blame, ticket->shape, ticket->prompt_tokens)))
 		route->model->faulty = ticket->shape;
@@ -554,8 +569,8 @@ ticket_blame(struct schedule *schedule, struct ticket *ticket,
 }
 
 /*
- * One that fails at once would else have all that wait: they are given to it
- * ever more slowly, until it answers one.
+ * A backend that fails instantly would consume the whole queue.  Send it
+ * queued requests ever more slowly, until one succeeds.
  */
 static void
 slow_down(struct sched_route *route, const struct ticket *ticket,
@@ -571,7 +586,9 @@ slow_down(struct sched_route *route, const struct ticket *ticket,
 		route->busy_ms = until_ms;
 }
 
-/* It was held ill, and still cannot do what it could. */
+/*
+ * Return whether a trial failed on a request that the backend should support.
+ */
 static bool
 fails_trial(const struct ticket *ticket, enum ticket_outcome outcome)
 {
@@ -583,9 +600,9 @@ fails_trial(const struct ticket *ticket, enum ticket_outcome outcome)
 }
 
 /*
- * What waits for the model may run when one of the route has ended, and so may
- * what waits for others that share the limit of its server.  All that may have
- * the slot are woken: the first may wait for another backend alone.
+ * A request has ended, so wake its model's queue, and the queues of models
+ * that share the server's limit.  Wake every model that could use the slot,
+ * because the first may be waiting for a different backend.
  */
 static void
 wake_waiting(struct schedule *schedule, const struct sched_route *route)

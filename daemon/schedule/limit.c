@@ -3,37 +3,41 @@
 #include "schedule/limit.h"
 
 #define GROW		1.25f
-#define GROW_FAR	1.5f	/* while what is right is far: */
+#define GROW_FAR	1.5f /* while the ideal is over FAR times the limit */
 #define FAR		2
-#define USED		0.8f	/* of the limit: it may grow */
-#define RUN		0.9f	/* of the limit: what is given does run */
-#define FALL		0.9f	/* at most, in a window */
-#define FALL_LATE	0.85f	/* first tokens came late */
+#define USED		0.8f	/* share of the limit in use before it grows */
+#define RUN		0.9f	/* share of the limit that must be running */
+#define FALL		0.9f	/* largest decrease per window */
+#define FALL_LATE	0.85f	/* decrease for late first tokens */
 #define ALONE_FACTOR	1.5
-#define WORSE		0.9f	/* of the best speed */
+#define WORSE		0.9f	/* share of the best throughput */
 #define WORSE_WINDOWS	2
-#define FAR_WORSE	0.8f	/* one window will do */
-#define TOO_FAST	1.05f	/* times the speed that is expected */
-#define LATE_MS		2000	/* a window that shows late what a step did */
-#define LATE_MORE	2	/* then, than were good */
-/* Other models have more than this limit for so long: it follows them one by
-   one to this share.  Faster or further, and there would be too many in all
-   more often. */
+#define FAR_WORSE	0.8f	/* bad enough to act on one window */
+#define TOO_FAST	1.05f	/* cap, relative to the expected speed */
+#define LATE_MS		2000	/* a longer window gives delayed feedback */
+#define LATE_MORE	2	/* then, the maximum step above good */
+/*
+ * If other models keep more requests in flight than this limit, raise it by
+ * one per BESIDE_MS, up to the share BESIDE of their count.  Following them
+ * faster or further would overload the server more often.
+ */
 #define BESIDE_MS	5000
 #define BESIDE		0.5f
-#define TRIAL_COSTS	32	/* windows between two with too many */
-#define MORE_STREAMS	0.1f	/* this share tells how they slow each other */
-#define BEST_WEIGHT	0.3f	/* of the newest speed */
+#define TRIAL_COSTS	32	/* minimum windows between overload trials */
+#define MORE_STREAMS	0.1f	/* significant relative change of n */
+#define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
 #define SLOWDOWN_MAX	1.0f
-#define SLOWDOWN_KEPT	0.99f	/* of what earlier windows count */
-#define FLAT		0.001f	/* of n squared: added to its variance */
+#define SLOWDOWN_KEPT	0.99f	/* decay factor per window */
+#define FLAT		0.001f	/* times n squared, added to its variance */
 #define ALONE_WEIGHT	0.2f
-#define FIRST_WEIGHT	0.01f	/* of one that took longer than the best */
-/* A first token waited for a slot, where it took this, and so many times what
-   it takes otherwise. */
+#define FIRST_WEIGHT	0.01f	/* weight of a sample above the best */
+/*
+ * A request is assumed to have queued for a slot if its TTFT exceeds WAITED_MS
+ * plus WAITED times the normal value.
+ */
 #define WAITED_MS	200
 #define WAITED		3
-#define PROMPT_MIN	32	/* tokens: shorter ones tell no rate */
+#define PROMPT_MIN	32	/* shorter prompts give no usable rate */
 
 void
 limit_init(struct limit *limit, struct limit_server *server,
@@ -47,7 +51,7 @@ limit_init(struct limit *limit, struct limit_server *server,
 	limit_slots(limit, slots);
 }
 
-/* That it does not tell them for a moment is no news. */
+/* Keep the current limit if the slot count is temporarily unknown. */
 void
 limit_slots(struct limit *limit, unsigned int slots)
 {
@@ -56,7 +60,7 @@ limit_slots(struct limit *limit, unsigned int slots)
 		limit->value = limit->slots;
 }
 
-/* As it was found out, which counts only where nothing is told. */
+/* Set a learned limit.  It is ignored if the slot count is known. */
 static void
 put(struct limit *limit, float value)
 {
@@ -108,7 +112,7 @@ limit_given(struct limit *limit, unsigned int in_flight)
 		limit->peak = (uint16_t)in_flight;
 }
 
-/* Until then not again, and then for twice as long. */
+/* Return the end of the current delay, and double the delay for next time. */
 static int64_t
 wait_longer(int64_t *wait_ms, int64_t now_ms)
 {
@@ -119,11 +123,11 @@ wait_longer(int64_t *wait_ms, int64_t now_ms)
 	return until_ms;
 }
 
-/* As it shows itself: more of them are rarely found later. */
+/* Record an observed slot count.  A higher count is retried only rarely. */
 static void
 has_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
 {
-	/* Several at once say it once. */
+	/* Concurrent observations extend the delay only once. */
 	if (limit->found == 0 || now_ms >= limit->found_again_ms)
 		limit->found_again_ms = wait_longer(&limit->found_wait_ms,
 		    now_ms);
@@ -144,7 +148,7 @@ count_time(struct limit *limit, int64_t now_ms)
 		limit->server_peak = server->in_flight;
 	if (limit->server_running_peak < server->running)
 		limit->server_running_peak = server->running;
-	/* Each model may always have one. */
+	/* Every model is always allowed one request, so do not count those. */
 	if (limit->counted_peak + server->singles < server->in_flight)
 		limit->counted_peak = (uint16_t)(server->in_flight -
 		    server->singles);
@@ -184,9 +188,9 @@ limit_stops(struct limit *limit, struct limit_mark *mark, int64_t now_ms)
 }
 
 /*
- * From a line through the TPOTs of the last windows, each at its number of
- * streams.  Where that hardly changes the line is taken as flatter than it
- * seems, so that the limit may grow and more is learned.
+ * Estimate the slowdown by linear regression of the TPOT on n over recent
+ * windows.  If n hardly varies, bias the slope towards zero, so that the limit
+ * can grow and produce more data.
  */
 static void
 learn_slowdown(struct limit *limit, float n, float tpot_ms)
@@ -210,7 +214,7 @@ learn_slowdown(struct limit *limit, float n, float tpot_ms)
 	    slope > SLOWDOWN_MAX * alone_ms ? SLOWDOWN_MAX : slope / alone_ms;
 }
 
-/* With n streams, as far as is known. */
+/* Predict the TPOT with n streams. */
 static float
 expected_tpot_ms(const struct limit *limit, float n)
 {
@@ -227,9 +231,11 @@ most_at_once(const struct limit *limit)
 	return most > limit->peak ? most : limit->peak;
 }
 
-/* More streams than at the best time make fewer tokens; or more than ever
-   were good make no more than those, and each takes far longer than it
-   should. */
+/*
+ * Return whether the window was overloaded.  That is so if n is above its best
+ * value and throughput is lower, or if n exceeds every good value, throughput
+ * has not improved and the TPOT is well above the prediction.
+ */
 static bool
 is_worse(const struct limit *limit, float n, float tpot_ms)
 {
@@ -241,7 +247,9 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
 	    n / tpot_ms < limit->good / expected_tpot_ms(limit, limit->good);
 }
 
-/* Not far at once, for answers differ. */
+/*
+ * Fall back to the last good value, but by at most half, since requests vary.
+ */
 static void
 go_back(struct limit *limit, int64_t now_ms)
 {
@@ -253,7 +261,9 @@ go_back(struct limit *limit, int64_t now_ms)
 		limit->good = limit->value / 2;
 	limit->back = limit->good < 1 ? 1 : limit->good;
 	limit->too_many = most > limit->back + 1 ? most : limit->back + 1;
-	/* What shows late costs as much each time. */
+	/*
+	 * A trial with delayed feedback is expensive, so repeat it less often.
+	 */
 	if (limit->wait_ms < TRIAL_COSTS * (now_ms - limit->since_ms))
 		limit->wait_ms = TRIAL_COSTS * (now_ms - limit->since_ms);
 	limit->again_ms = wait_longer(&limit->wait_ms, now_ms);
@@ -271,25 +281,27 @@ learn_best(struct limit *limit, float n, float tpot_ms)
 	if (speed > limit->best_speed) {
 		limit->best_speed = speed;
 		limit->best_n = n;
-		/* They are not any more. */
+		/* The value that used to be too high now performs well. */
 		if (limit->back > 0 && n > limit->too_many) {
 			limit->back = 0;
 			limit->wait_ms = LIMIT_AGAIN_MS;
 		}
 	} else if (n > limit->best_n * (1 - MORE_STREAMS))
-		/* It is another machine today. */
+		/* Follow gradual changes in the machine's speed. */
 		limit->best_speed += BEST_WEIGHT *
 		    (speed - limit->best_speed);
 }
 
-/* As those of answers that come whole, whose tokens are counted at the end. */
+/*
+ * Detect delayed feedback, as from non-streaming responses counted at the end.
+ */
 static bool
 is_late(const struct limit *limit, int64_t now_ms)
 {
 	return now_ms - limit->since_ms > LATE_MS;
 }
 
-/* It was given all that it may have. */
+/* Return whether the requests in flight nearly reached the limit. */
 static bool
 is_full(const struct limit *limit)
 {
@@ -298,7 +310,9 @@ is_full(const struct limit *limit)
 	    (float)limit->peak >= USED * (float)limit->found);
 }
 
-/* And that works. */
+/*
+ * Return whether the limit was reached and the requests ran without queueing.
+ */
 static bool
 is_used_up(const struct limit *limit)
 {
@@ -309,7 +323,9 @@ is_used_up(const struct limit *limit)
 	    (limit->late + limit->waited) * 10 <= limit->firsts);
 }
 
-/* Not far beyond what was good where it shows late that it is too much. */
+/*
+ * Raise the limit.  With delayed feedback, stay close to the last good value.
+ */
 static void
 grow(struct limit *limit, float right, int64_t now_ms)
 {
@@ -336,7 +352,7 @@ grow(struct limit *limit, float right, int64_t now_ms)
 		put(limit, value);
 }
 
-/* All that it was given did not run at once. */
+/* Return whether requests had to queue inside the server. */
 static bool
 has_waited(const struct limit *limit)
 {
@@ -345,7 +361,7 @@ has_waited(const struct limit *limit)
 	    limit->running_peak < limit->peak && is_full(limit);
 }
 
-/* So many would be right, as far as is known. */
+/* Compute the ideal limit from the current estimates. */
 static float
 right_limit(const struct limit *limit, const struct limit_wanted *wanted,
     float n, float tpot_ms)
@@ -360,8 +376,11 @@ right_limit(const struct limit *limit, const struct limit_wanted *wanted,
 	return slowdown > 0 && right < LIMIT_MAX ? (float)right : LIMIT_MAX;
 }
 
-/* More than the limit.  Where that never fell, another model has found a higher
-   one, which may be right for this one too. */
+/*
+ * Return whether more requests ran than the limit allows.  If the limit has
+ * never fallen, ignore the excess: another model has found a higher limit,
+ * which may be right for this model too.
+ */
 static bool
 has_too_many(const struct limit *limit)
 {
@@ -371,8 +390,10 @@ has_too_many(const struct limit *limit)
 	    (limit->peak > most || limit->counted_peak > most);
 }
 
-/* It fell, as for late first tokens, and a token is in time with all that the
-   others have: what is too many is not those. */
+/*
+ * Raise a limit that has fallen, e.g. for late first tokens, if the TPOT meets
+ * the target under the other models' load.  That load is then not the cause.
+ */
 static void
 follow_others(struct limit *limit, const struct limit_wanted *wanted,
     float tpot_ms, int64_t now_ms)
@@ -396,7 +417,7 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 
 	if (n < 1)
 		n = 1;
-	/* Those that are too many end first. */
+	/* Let the excess requests finish before judging the limit. */
 	if (has_too_many(limit)) {
 		follow_others(limit, wanted, tpot_ms, now_ms);
 		return;
@@ -408,7 +429,7 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 		return;
 	}
 	limit->worse = 0;
-	/* A few short answers that come whole may seem faster than any are. */
+	/* A few short non-streaming responses can look impossibly fast. */
 	if (is_late(limit, now_ms) && limit->mean_n > 0 &&
 	    TOO_FAST * tpot_ms < expected_tpot_ms(limit, n))
 		tpot_ms = expected_tpot_ms(limit, n) / TOO_FAST;
@@ -439,7 +460,9 @@ begin_window(struct limit *limit, int64_t now_ms)
 	limit->counted_peak = 0;
 }
 
-/* Since the last window; what is rarely told, since the last change. */
+/*
+ * Accept samples from this window, and long ones since the limit last changed.
+ */
 static bool
 is_of_window(const struct limit *limit, int64_t since_ms, int64_t now_ms)
 {
@@ -508,12 +531,12 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	if (now_ms - limit->first_from_ms < LIMIT_FIRSTS_MS ||
 	    limit->first_count < LIMIT_FIRSTS_MIN)
 		return;
-	/* More than one in ten is late when the 90th percentile is. */
+	/* If over 10% are late, the 90th percentile misses the target. */
 	if (limit->first_late * 10 > limit->first_count)
 		fall(limit, now_ms);
 	else if (now_ms - limit->from_ms > LIMIT_FIRSTS_MS &&
 	    is_used_up(limit))
-		/* Answers of a token or two have no pace. */
+		/* Very short responses never fill a window, so grow here. */
 		grow(limit, LIMIT_MAX, now_ms);
 	limit->first_from_ms = now_ms;
 	limit->first_count = limit->first_late = 0;
@@ -523,7 +546,7 @@ void
 limit_refused(struct limit *limit, unsigned int in_flight, int64_t given_ms,
     int64_t now_ms)
 {
-	/* With fewer beside it than then it is not for want of slots. */
+	/* A refusal at a lower count than before is not a lack of slots. */
 	bool again = limit->refused && limit->found > 0 &&
 	    now_ms < limit->found_again_ms && given_ms > limit->refused_ms &&
 	    in_flight < limit->found;

@@ -1,31 +1,31 @@
 /*
- * How many requests a model on a backend is given at once.
+ * Adaptive concurrency limit for a model on a backend.  No I/O is done here.
  *
- * Tokens that flow prove that there is capacity, also while no answer ends.
- * Those of all streams of the model within half a second and more are a
- * window.  It tells how many streams the server ran, those of its other models
- * included (n), and the time per output token (TPOT).  Each stream slows the
- * others down by so much:
+ * The limit is based on token flow, which shows capacity even while no
+ * response completes.  The tokens of all streams of the model are collected in
+ * windows of at least half a second.  Each window gives the number of streams
+ * on the server (n, including other models) and the time per output token
+ * (TPOT).  The streams are assumed to slow each other down linearly:
  *
  *	tpot = alone x (1 + slowdown x (n - 1))
  *
- * A TPOT is fine up to the one that is wanted, or half as much again as alone
- * where that is slower, and there is the right limit.  Up to it the limit grows
- * by half, and by a quarter from the half of it on, while it is used up, and
- * while those that are given do run: requests that wait in the server show
- * that it has no slot for them, whatever the TPOT of the others.
+ * The acceptable TPOT is the configured target or 1.5 times that of a single
+ * stream, whichever is higher.  The ideal limit is the n that gives this TPOT.
+ * The limit grows by 50% per window up to half of the ideal, and by 25% after
+ * that.  It grows only while it is fully used and the requests are really
+ * running.  Requests that queue inside the server show that it has no slot for
+ * them, whatever the TPOT of the others.
  *
- * Where more streams make fewer tokens in all, the limit goes back to as many
- * as were good, and from there one by one up to those that were too many.
- * They are tried again after a minute or more, then after twice as long each
- * time.
- * First tokens that come late make it fall too.
+ * If more streams reduce the total throughput, the limit returns to the last
+ * good value, and then grows in steps of one to just below the bad value.
+ * That value is tried again after at least a minute, with a delay that doubles
+ * each time.  Late first tokens also lower the limit.
  *
- * Slots are those of one model, and speed is that of the server: its models
- * share the limit, and each may have as many of it as it has slots.
+ * Slots belong to a model, but speed belongs to the server.  Its models
+ * therefore share the limit, and each can use as much as it has slots.
  *
- * A server that tells its slots, or has them set, is believed: its limit is
- * them, however busy its machine is.  Does no I/O.
+ * If the server reports its slots, or they are configured, that number is the
+ * limit, however busy the machine is.
  */
 #ifndef DROVER_SCHEDULE_LIMIT_H
 #define DROVER_SCHEDULE_LIMIT_H
@@ -33,23 +33,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define LIMIT_START		4	/* where no slots are known */
-#define LIMIT_MAX		1024	/* of slots that are not known */
+#define LIMIT_START		4	/* if the slot count is unknown */
+#define LIMIT_MAX		1024	/* upper bound of the limit */
 #define LIMIT_WINDOW_MS		500
-#define LIMIT_TOKENS_MIN	24	/* in a window */
-#define LIMIT_FIRSTS_MS		5000	/* first tokens are judged so often */
+#define LIMIT_TOKENS_MIN	24	/* minimum tokens per window */
+#define LIMIT_FIRSTS_MS		5000	/* interval of TTFT checks */
 #define LIMIT_FIRSTS_MIN	3
-#define LIMIT_AGAIN_MS		60000	/* too many are; doubles */
+/* Until a bad limit is retried; doubles. */
+#define LIMIT_AGAIN_MS		60000
 #define LIMIT_AGAIN_MAX_MS	480000
-#define LIMIT_BUSY_MS		120000	/* more slots than it had; doubles */
-#define LIMIT_CLOSED_MS		5000	/* since it refused the last */
+#define LIMIT_BUSY_MS		120000 /* until more slots are tried; doubles */
+#define LIMIT_CLOSED_MS		5000	/* refusals are ignored this long */
 
 struct limit_wanted {
-	double	ttft_ms;	/* without the prompt */
+	double	ttft_ms;	/* excluding prompt processing */
 	double	tpot_ms;
 };
 
-/* Of a request that runs: since when its tokens are counted. */
+/* The point up to which a running request's tokens have been counted. */
 struct limit_mark {
 	int64_t		at_ms;
 	double		shared_ms;
@@ -57,95 +58,109 @@ struct limit_mark {
 	bool		runs;
 };
 
-/* What runs on a server, of all its models. */
+/* The load on a server, across all its models. */
 struct limit_server {
-	/* As the caller counts them: */
+	/* Maintained by the caller. */
 	uint16_t	in_flight;
-	uint16_t	models;		/* that have some in flight */
-	uint16_t	singles;	/* of them, that have one */
-	uint16_t	running;	/* generate, or are to come whole */
-	/* The sum of the time that all have run, and until when. */
+	uint16_t	models;		/* models with requests in flight */
+	uint16_t	singles;	/* models with exactly one */
+	uint16_t	running;	/* generating, or non-streaming */
+	/* Total run time of all requests, and when it was last updated. */
 	double		shared_ms;
 	int64_t		shared_at_ms;
 };
 
 struct limit {
 	struct limit_server	*server;
-	float		value;		/* of all its models */
-	bool		fell;		/* once: it had found its end */
-	uint16_t	slots;		/* as the server tells; 0 */
-	uint16_t	running;	/* of this model */
-	/* The slots that it showed, not more until then; 0. */
+	float		value;		/* limit for the whole server */
+	bool		fell;		/* the limit has been lowered */
+	uint16_t	slots;		/* as reported, or 0 */
+	uint16_t	running;	/* requests of this model */
+	/* Observed slot count or 0, which caps the limit until retried. */
 	uint16_t	found;
-	bool		refused;	/* as it refused more */
+	bool		refused;	/* found came from a refusal */
 	int64_t		found_again_ms;
-	int64_t		found_wait_ms;	/* doubles */
+	int64_t		found_wait_ms;	/* doubles each time */
 	int64_t		refused_ms;
-	int64_t		closed_ms;	/* until then refusals say nothing */
-	/* This window. */
+	int64_t		closed_ms;	/* ignore refusals until then */
+	/* The current window. */
 	int64_t		from_ms;
-	int64_t		since_ms;	/* the first of its answers began */
-	uint16_t	peak, running_peak;	/* of this model */
+	int64_t		since_ms;	/* start of its earliest sample */
+	uint16_t	peak, running_peak;	/* for this model */
 	uint16_t	server_peak, server_running_peak;
-	uint16_t	counted_peak;	/* without those of singles */
+	uint16_t	counted_peak;	/* excluding singles */
 	float		time_ms, beside_ms, tokens;
 	uint16_t	firsts, late, waited;
-	/* What was learned. */
+	/* Learned values. */
 	float		slowdown;
-	/* Of the last windows: how many count, their means, and the variance
-	   of n and its covariance with the TPOT. */
+	/*
+	 * Statistics of recent windows: their effective count, the means of n
+	 * and the TPOT, the variance of n, and its covariance with the TPOT.
+	 */
 	float		windows, mean_n, mean_ms, spread_n, spread_ms;
 	float		best_speed, best_n;
-	float		good;		/* the most that were */
-	uint8_t		worse;		/* windows on end */
-	float		back;		/* it went back to them; 0 */
-	float		too_many;	/* until again_ms */
+	float		good;		/* highest n that performed well */
+	uint8_t		worse;		/* consecutive bad windows */
+	float		back;		/* value it fell back to, or 0 */
+	float		too_many;	/* avoided until again_ms */
 	int64_t		again_ms;
-	int64_t		wait_ms;	/* doubles */
-	int64_t		changed_ms;	/* the value did */
-	/* First tokens, since first_from_ms. */
+	int64_t		wait_ms;	/* doubles each time */
+	int64_t		changed_ms;	/* last change of the limit */
+	/* First-token statistics since first_from_ms. */
 	int64_t		first_from_ms, fell_ms;
 	uint16_t	first_count, first_late;
-	float		prompt_ms;	/* alone, a token of a prompt; 0 */
-	float		first_ms;	/* beside it, at best */
-	int64_t		stopped_ms;	/* one did, the last time */
+	float		prompt_ms;	/* unloaded time per prompt token */
+	float		first_ms;	/* best TTFT excluding the prompt */
+	int64_t		stopped_ms;	/* when a request last ended */
 };
 
-/* The server outlives it, and is zero at first. */
+/* Initialize a limit.  server must start zeroed, and must outlive it. */
 void	limit_init(struct limit *limit, struct limit_server *server,
 	    unsigned int slots);
-/* Another number of slots; 0: not known. */
+/* Update the reported slot count, which is 0 if unknown. */
 void	limit_slots(struct limit *limit, unsigned int slots);
-/* As the router that was here before had found out. */
+/* Adopt the limit that the previous router process had learned. */
 void	limit_known(struct limit *limit, unsigned int value);
-/* The backend was started again: half is kept. */
+/* Halve the limit and reset the learned values after a backend restart. */
 void	limit_restarted(struct limit *limit);
-/* Of this model, while the server runs no other; at least one. */
+/* Return the model's limit while no other model runs.  It is at least 1. */
 unsigned int limit_now(const struct limit *limit);
-/* Of all models of the server together; at least one. */
+/* Return the limit for all models of the server together.  It is at least 1. */
 unsigned int limit_of_server(const struct limit *limit);
 
-/* So many of this model are in flight, this one included. */
+/*
+ * Record a new request.  in_flight counts this model's requests, including it.
+ */
 void	limit_given(struct limit *limit, unsigned int in_flight);
-/* The first token came of one given at given_ms; alone: nothing else was in
-   flight meanwhile. */
+/*
+ * Record the first token of a request that was sent at given_ms.  alone means
+ * that no other request was in flight in the meantime.
+ */
 void	limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	    double ttft_ms, unsigned int prompt_tokens, bool alone,
 	    int64_t given_ms, int64_t now_ms);
-/* It generates from now on, as far as is seen: a stream from its first
-   token, an answer that comes whole from its begin. */
+/*
+ * Start counting a request as running.  A stream runs from its first token,
+ * and a non-streaming request from the time at which it is sent.
+ */
 void	limit_runs(struct limit *limit, struct limit_mark *mark,
 	    int64_t now_ms);
-/* It has made so many tokens by now. */
+/* Record the total number of tokens that a request has produced so far. */
 void	limit_tokens(struct limit *limit, const struct limit_wanted *wanted,
 	    struct limit_mark *mark, uint32_t tokens, int64_t now_ms);
-/* What it made since the mark says nothing: its client reads slowly. */
+/*
+ * Discard the tokens since the mark, because a slow client has distorted them.
+ */
 void	limit_skip(struct limit *limit, struct limit_mark *mark,
 	    uint32_t tokens, int64_t now_ms);
 void	limit_stops(struct limit *limit, struct limit_mark *mark,
 	    int64_t now_ms);
-/* It refused one given at given_ms, and has so many.  That may say something
-   else: a server that refuses also fewer than before takes none for a while. */
+/*
+ * Record that the server refused a request sent at given_ms, while it had
+ * in_flight others.  This normally reveals its slot count.  If it then refuses
+ * at a lower count too, it is refusing everything, and refusals are ignored
+ * for a while.
+ */
 void	limit_refused(struct limit *limit, unsigned int in_flight,
 	    int64_t given_ms, int64_t now_ms);
 void	limit_timed_out(struct limit *limit, int64_t now_ms);

@@ -1,6 +1,6 @@
 /*
- * From a hash to what was entered with it: open addressing, never more than
- * half full.  Nothing is taken out but all at once.
+ * A hash table with open addressing, which is at most half full.  Entries
+ * cannot be removed individually.
  */
 #ifndef DROVER_SCHEDULE_MAP_H
 #define DROVER_SCHEDULE_MAP_H
@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 struct map_entry {
-	void		*item;		/* NULL: empty */
+	void		*item;		/* NULL if empty */
 	uint64_t	 hash;
 };
 
@@ -19,13 +19,13 @@ struct map {
 	size_t			 used;
 };
 
-/* -ENOMEM, and it is as before. */
+/* Add an item.  Returns 0, or -ENOMEM with the map unchanged. */
 int	map_add(struct map *map, uint64_t hash, void *item);
 void	map_clear(struct map *map);
 void	map_free(struct map *map);
 /*
- * The next item of this hash, which the caller compares; cursor begins with
- * 0.  NULL: no more.
+ * Return the next item with this hash, or NULL.  Set *cursor to 0 before the
+ * first call.  The caller must compare the keys.
  */
 void	*map_next(const struct map *map, uint64_t hash, size_t *cursor);
 

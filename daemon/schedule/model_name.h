@@ -1,6 +1,6 @@
 /*
- * When two names mean one model, as Ollama has it: "tiny" is "tiny:latest"
- * and "registry.ollama.ai/library/tiny", and capitals do not count.
+ * Compare model names as Ollama does.  "tiny", "tiny:latest" and
+ * "registry.ollama.ai/library/tiny" are the same model, and case is ignored.
  */
 #ifndef DROVER_SCHEDULE_MODEL_NAME_H
 #define DROVER_SCHEDULE_MODEL_NAME_H
@@ -8,10 +8,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Sets name to the part that says which model it is; returns its length. */
+/* Skip the default prefixes in *name.  Returns the length without ":latest". */
 size_t	model_name_core(const char **name);
 bool	model_name_same(const char *one, const char *other);
-/* For sorting: 0 where they are the same. */
+/* Compare for sorting.  Returns 0 if both names denote the same model. */
 int	model_name_compare(const char *one, const char *other);
 
 #endif

@@ -3,7 +3,7 @@
 #include "schedule/random.h"
 #include "shm/hash.h"
 
-/* Of ASCII alone, so that it is the same anywhere. */
+/* Fold only ASCII letters, so that the result does not depend on the locale. */
 static unsigned char
 lower(char letter)
 {
@@ -11,7 +11,7 @@ lower(char letter)
 	    letter - 'A' + 'a' : letter);
 }
 
-/* Each "*" takes as little as it can, and more when the rest fails. */
+/* Each "*" first matches as little as possible, and grows on a mismatch. */
 bool
 name_matches(const char *pattern, const char *model)
 {

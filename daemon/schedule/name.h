@@ -1,8 +1,7 @@
 /*
- * Names of models and backends.  Those of models are compared as
- * model_name.h says, and the model of a rule may hold "*", for any
- * characters or none.  Hashes are the same on every node, so that routers
- * agree where a prompt belongs.
+ * Match and hash the names of models and backends.  Model names are compared
+ * as described in model_name.h, and "*" in a pattern matches any string.
+ * Hashes are equal on all nodes, so that routers agree on prompt affinity.
  */
 #ifndef DROVER_SCHEDULE_NAME_H
 #define DROVER_SCHEDULE_NAME_H
@@ -12,7 +11,7 @@
 #include <stdint.h>
 
 bool	name_matches(const char *pattern, const char *model);
-/* The same for names that mean one model. */
+/* Hash a model name.  All names of one model have the same hash. */
 uint64_t name_hash_model(const char *model);
 uint64_t name_hash(const char *text, size_t length);
 

@@ -1,21 +1,25 @@
-/* Which routes a request may go to now, and which of them it gets. */
+/* Find the routes that can accept a request, and choose one of them. */
 #include <string.h>
 
 #include "schedule/internal.h"
 #include "lib/time_scale.h"
 #include "schedule/random.h"
 
-/* More than that are not compared; they begin anywhere, but for requests
-   that belong together at the same. */
+/*
+ * Maximum number of candidates.  A longer list is scanned from a random
+ * position, which is the same for all requests with the same affinity.
+ */
 #define CHOICES_MAX	32
-/* So long a loaded backend is waited for before another loads it, too. */
+/* Time to wait for a loaded backend before loading the model on another. */
 #define COLD_WAIT_MS	1000
-/* So long a time for a token holds. */
+/* Time for which a TPOT measurement stays valid. */
 #define TPOT_HOLDS_MS	30000
-/* An open breaker is waited for when it is half-open so soon. */
+/* Wait for an open breaker only if it becomes half-open within this time. */
 #define SOON_MS		2500
-/* After a trial that showed nothing: who asked may have had no time for a
-   model to be loaded.  Longer where others would have to leave for it. */
+/*
+ * Delay after an inconclusive trial, whose client may have left before the
+ * model was loaded.  It is longer if loading would evict other models.
+ */
 #define TRIAL_MS	policy_time(30000)
 #define TRIAL_CROWDED_MS policy_time(300000)
 
@@ -26,11 +30,13 @@ struct scan {
 	const struct ticket	*ticket;
 	const struct breaker_rules *breaker;
 	int64_t			 now_ms;
-	bool			 outliers;	/* they are better than none */
-	bool			 hung;		/* even hung ones are */
-	bool			 loading;	/* it is, somewhere */
-	bool			 soon;		/* it may be, within a second */
-	bool			 abroad;	/* other clusters alone */
+	/* Accept outliers as a last resort. */
+	bool			 outliers;
+	bool			 hung;		/* accept even hung routes */
+	/* Some backend is loading the model. */
+	bool			 loading;
+	bool			 soon; /* a load may start within a second */
+	bool			 abroad;	/* scan only other clusters */
 };
 
 bool
@@ -57,7 +63,7 @@ is_for(const struct ticket *ticket, const struct sched_route *route)
 	    strcmp(ticket->pin_backend, backend->name) == 0);
 }
 
-/* One on its way out is for what is pinned alone. */
+/* A backend that is being drained accepts only pinned requests. */
 static bool
 is_open_to(const struct sched_route *route, const struct ticket *ticket)
 {
@@ -102,19 +108,21 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 	if (breaker_state(&route->breaker, scan->now_ms) ==
 	    DROVER_BREAKER_OPEN)
 		later(scan->offer, until_ms);
-	/* Else a trial or the ramp ends soon, one way or the other. */
+	/* Unless it stays open for long, the breaker soon admits or opens. */
 	scan->offer->hopeful |= until_ms - scan->now_ms < SOON_MS;
 	return true;
 }
 
-/* One that was slow gets nothing, and is tried again after a while; 0. */
+/*
+ * Return 0 for a stale TPOT, so that a slow backend is eventually tried again.
+ */
 static float
 tpot_ms(const struct sched_route *route, int64_t now_ms)
 {
 	return now_ms - route->tpot_at_ms < TPOT_HOLDS_MS ? route->tpot_ms : 0;
 }
 
-/* What it is given at once is for all its models. */
+/* The slots of another cluster are shared by all its models. */
 static bool
 is_full_abroad(const struct sched_route *route)
 {
@@ -186,7 +194,7 @@ consider(struct scan *scan, struct sched_route *route)
 		};
 }
 
-/* Those from first on, count of them, as many as can be compared. */
+/* Consider count routes starting at first, until the candidate list is full. */
 static void
 scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
     uint64_t random)
@@ -202,7 +210,7 @@ scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
 		consider(scan, first[i]);
 }
 
-/* How long requests for the model have had to wait, this one or others. */
+/* Return the longest wait of this or any queued request for the model. */
 static int64_t
 waited_ms(const struct scan *scan, const struct sched_model *model)
 {
@@ -213,8 +221,9 @@ waited_ms(const struct scan *scan, const struct sched_model *model)
 }
 
 /*
- * Where it is not loaded: at once if it is loaded nowhere else; to have it
- * loaded twice takes a while of waiting, and free memory.
+ * Consider backends that do not have the model loaded.  Use one at once if no
+ * replica is loaded.  A second replica needs free memory, and is loaded only
+ * after requests have waited for COLD_WAIT_MS.
  */
 static void
 scan_cold(struct scan *scan, const struct sched_model *model,
@@ -244,7 +253,7 @@ scan_cold(struct scan *scan, const struct sched_model *model,
 		later(scan->offer, scan->now_ms + left_ms);
 }
 
-/* A part of a request has the model loaded a second time at once. */
+/* A part of a split request may load another replica without waiting. */
 static bool
 scan_for_part(struct scan *scan, const struct sched_model *model,
     uint64_t random)
@@ -302,8 +311,8 @@ needs_trial(const struct sched_route *route, int64_t now_ms)
 }
 
 /*
- * Where others are preferred, as they have the model loaded, are near or
- * fast, nothing would ever show that one that failed works again.
+ * Look for a route that is due for a trial.  Otherwise a failed route could
+ * never recover while the balancer prefers others.
  */
 static bool
 scan_for_trial(struct scan *scan, const struct sched_model *model)
@@ -318,14 +327,16 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 			consider(scan, model->routes[i]);
 	if (scan->count > 0)
 		return true;
-	/* Who looks around now has seen nothing yet. */
+	/* Reset the state for the normal scan. */
 	*scan->offer = (struct offer){ .later_ms = INT64_MAX };
 	scan->loading = false;
 	return false;
 }
 
-/* Where the last turn of its chat was; 0: it had none, or nobody knows.  What
-   has several at once is no chat, but requests with the same examples. */
+/*
+ * Return the route of the chat's previous turn, or 0.  Concurrent turns are
+ * not a chat, but separate requests that begin with the same examples.
+ */
 static uint64_t
 chat_place(const struct schedule *schedule, const struct ticket *ticket)
 {
@@ -337,9 +348,9 @@ chat_place(const struct schedule *schedule, const struct ticket *ticket)
 }
 
 /*
- * No backend of this cluster takes it now: another cluster may.  What is found
- * out of those is kept apart, for one that is full is no reason to wait while a
- * backend here is better than none.
+ * Try other clusters if no local backend can accept the request now.  Keep the
+ * result separate, because a full remote cluster is no reason to wait while a
+ * degraded local backend is available.
  */
 static struct offer
 scan_abroad(struct scan *scan, const struct sched_model *model,

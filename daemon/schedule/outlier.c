@@ -5,8 +5,8 @@
 #include "schedule/outlier.h"
 
 #define DEVIATIONS	4
-#define MAD_NORMAL	1.4826	/* MAD to deviation, of normal values */
-#define TPOT_MAD_MIN	0.05	/* of the median */
+#define MAD_NORMAL	1.4826	/* standard deviation / MAD, if normal */
+#define TPOT_MAD_MIN	0.05	/* as a share of the median */
 #define FAILURES_MAD_MIN 0.05
 
 bool
@@ -22,7 +22,7 @@ outlier_proved(struct outlier *outlier, int64_t proved_ms)
 		outlier->until_ms = 0;
 }
 
-/* Sorts; the lists are short. */
+/* Sorts values in place.  Insertion sort is enough for these short lists. */
 static double
 median(double *values, size_t count)
 {
@@ -39,7 +39,7 @@ median(double *values, size_t count)
 	    (values[count / 2 - 1] + values[count / 2]) / 2;
 }
 
-/* What lies above it is an outlier; INFINITY: too few to say. */
+/* Return the outlier threshold, or INFINITY if there are too few values. */
 static double
 highest_normal(const double *values, size_t count, double share_min,
     double mad_min)
@@ -64,7 +64,7 @@ eject(struct outlier *outlier, int64_t now_ms)
 {
 	int64_t eject_ms;
 
-	/* It did well since for as long as it could be away. */
+	/* Reset the back-off after a long enough period without ejection. */
 	if (now_ms - outlier->until_ms > OUTLIER_EJECT_MAX_MS)
 		outlier->times = 0;
 	if (outlier->times < OUTLIER_EJECT_MAX_MS / OUTLIER_EJECT_MS)

@@ -1,25 +1,25 @@
 /*
- * How fast a model on a backend reads prompts: the slowest of the last half
- * to whole hour, so that who waits for a long one knows how long that may
- * take.  Without new ones the last are kept.  Does no I/O.
+ * Track the slowest prompt processing speed of a route over the last 30 to 60
+ * minutes, to bound the wait for a long prompt.  The last values are kept if
+ * no new samples arrive.  No I/O is done here.
  */
 #ifndef DROVER_SCHEDULE_PROMPT_SPEED_H
 #define DROVER_SCHEDULE_PROMPT_SPEED_H
 
 #include <stdint.h>
 
-/* Of a shorter one it is the time for a single token that shows. */
+/* For shorter prompts, the time of the first output token dominates. */
 #define PROMPT_SPEED_TOKENS_MIN	32
 #define PROMPT_SPEED_TURN_MS	1800000
 
 struct prompt_speed {
-	float	slowest, before;	/* tokens a second; 0: none */
-	int64_t	turned_ms;		/* slowest is since then */
+	float	slowest, before;	/* tokens per second, or 0 */
+	int64_t	turned_ms;		/* start of the period of slowest */
 };
 
 void	prompt_speed_add(struct prompt_speed *speed, float tokens_per_s,
 	    int64_t now_ms);
-/* 0: not known. */
+/* Return the speed in tokens per second, or 0 if it is unknown. */
 double	prompt_speed_slowest(const struct prompt_speed *speed);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "schedule/queue.h"
 
-/* Of the slots, in percent, by class. */
+/* Guaranteed share of the slots for each class, in percent. */
 static const unsigned int shares[SCHEDULE_CLASSES] = {
 	[SCHEDULE_BATCH] = 10,
 	[SCHEDULE_NORMAL] = 30,
@@ -38,8 +38,9 @@ goes_before(const struct ticket *one, const struct ticket *other)
 }
 
 /*
- * Who asks for much is near the end, and who does not near the begin: its
- * position is looked for from both.  NULL: it is the first.
+ * Return the ticket after which to insert, or NULL for the front.  Search from
+ * both ends, since heavy callers land near the back and light ones near the
+ * front.
  */
 static struct ticket *
 find_turn(const struct queue *queue, const struct ticket *ticket)
@@ -86,7 +87,7 @@ drop_turn(struct queue *queue, struct ticket *ticket)
 	ticket->turn_next = ticket->turn_previous = NULL;
 }
 
-/* One that comes back from a backend finds its position from the end. */
+/* Search from the back, because a retried ticket can be older than the last. */
 void
 queue_put(struct queue *queue, struct ticket *ticket)
 {
@@ -134,7 +135,9 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	queue->overload = queue->beside = false;
 }
 
-/* due_ms may be that of one that has left: then all are looked at once. */
+/*
+ * due_ms may belong to a removed ticket, in which case the scan recomputes it.
+ */
 struct ticket *
 queue_late(struct queue *queue, int64_t now_ms)
 {
@@ -149,7 +152,7 @@ queue_late(struct queue *queue, int64_t now_ms)
 		    ticket = ticket->next) {
 			if (ticket->due_ms <= now_ms) {
 				queue_drop(queue, ticket);
-				/* A pinned one had nowhere else to go. */
+				/* A pinned request does not imply overload. */
 				if (ticket->pin_backend == NULL &&
 				    ticket->refusal != TICKET_FULL &&
 				    queue->count > 0)
@@ -163,8 +166,10 @@ queue_late(struct queue *queue, int64_t now_ms)
 	return NULL;
 }
 
-/* The oldest of the lowest class, none above this one, leaves at the next
-   look: it would be the last to run. */
+/*
+ * Expire the oldest ticket of the lowest class, up to the given class.  In
+ * LIFO order, it would be the last to run.
+ */
 static bool
 displace(struct queue *queue, enum schedule_class class, int64_t now_ms)
 {
@@ -215,7 +220,7 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 			order[found++] = (enum schedule_class)class;
 }
 
-/* The newest of the same caller takes the turn of this one. */
+/* Swap the ticket's turn with that of its caller's newest request. */
 static struct ticket *
 newest_instead(struct queue *queue, struct ticket *ticket)
 {
@@ -257,7 +262,7 @@ queue_longest_ms(const struct queue *queue, int64_t now_ms)
 	const struct ticket *first;
 	int class;
 
-	/* Without the time that it ran on a backend that failed it. */
+	/* Exclude any time that the request spent on a backend that failed. */
 	for (class = 0; class < SCHEDULE_CLASSES; class++) {
 		first = queue->first[class];
 		waits_ms = first == NULL ? 0 :

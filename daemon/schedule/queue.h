@@ -1,18 +1,18 @@
 /*
- * The requests for one model that wait for a slot.
+ * The queue of requests that wait for a slot for one model.
  *
- * By class, and within it by start-time fair queuing (Goyal and others 1996):
- * who asks for many tokens is behind who asks for few; of one caller it is
- * first come, first served.  Once a request has timed out, or more came than
- * may wait, the newest of each caller go first until the queue is empty, and
- * the lowest class is refused: adaptive LIFO (Maurer 2015), after CoDel
- * (Nichols and Jacobson 2012).
+ * Requests are ordered by class, and within a class by start-time fair queuing
+ * (Goyal et al. 1996).  Callers that use many tokens come after those that use
+ * few, and each caller's requests are served in order.  Once a request has
+ * timed out or the queue has overflowed, each caller's newest request goes
+ * first and the lowest class is refused, until the queue is empty.  This is
+ * adaptive LIFO (Maurer 2015), after CoDel (Nichols and Jacobson 2012).
  *
- * Each class has a small share of the slots: one that has less goes before
- * the classes above it.  Nothing is kept free for a class that does not ask.
+ * Each class is guaranteed a small share of the slots.  A class below its
+ * share goes before higher classes.  Nothing is reserved for an idle class.
  *
- * The tickets are the caller's, and are linked by their own members.  Does no
- * I/O.
+ * The caller owns the tickets, which contain the list links.  No I/O is done
+ * here.
  */
 #ifndef DROVER_SCHEDULE_QUEUE_H
 #define DROVER_SCHEDULE_QUEUE_H
@@ -20,41 +20,41 @@
 #include "schedule/schedule.h"
 
 struct queue {
-	struct ticket	*first[SCHEDULE_CLASSES];	/* the oldest */
+	struct ticket	*first[SCHEDULE_CLASSES];	/* oldest */
 	struct ticket	*last[SCHEDULE_CLASSES];
-	/* The same by their turn. */
+	/* The same tickets, ordered by turn. */
 	struct ticket	*turn_first[SCHEDULE_CLASSES];
 	struct ticket	*turn_last[SCHEDULE_CLASSES];
 	uint32_t	 count;
-	uint32_t	 restricted;	/* of them, for some backends only */
-	int64_t		 due_ms;	/* none is late before */
-	/* The newest of each go first: */
-	bool		 overload;	/* not all can run in time */
-	bool		 beside;	/* nor of another, for the same slots */
+	uint32_t	 restricted;	/* limited to certain backends */
+	int64_t		 due_ms;	/* no ticket expires earlier */
+	/* Either flag enables LIFO order. */
+	bool		 overload;	/* this queue is overloaded */
+	bool		 beside;	/* a model sharing its slots is */
 };
 
 void	queue_init(struct queue *queue);
-/* Whether it may not go to every backend that has the model. */
+/* Return whether the request is limited to some of the model's backends. */
 bool	ticket_is_restricted(const struct ticket *ticket);
-/* Its asked_ms, turn and due_ms are kept to. */
+/* Insert a ticket.  Its asked_ms, turn and due_ms must already be set. */
 void	queue_put(struct queue *queue, struct ticket *ticket);
 void	queue_drop(struct queue *queue, struct ticket *ticket);
-/* Takes out one that may not wait any more; NULL. */
+/* Remove and return an expired ticket, or return NULL. */
 struct ticket *queue_late(struct queue *queue, int64_t now_ms);
 /*
- * Whether one more of that class may wait, where at most so many may.  The
- * oldest of no higher class may have to go for it: queue_late() has that
- * next, and its refusal is TICKET_FULL.
+ * Return whether a request of the class may join a queue of at most most
+ * tickets.  It may displace the oldest ticket of the same or a lower class,
+ * which queue_late() then returns with the refusal TICKET_FULL.
  */
 bool	queue_admits(struct queue *queue, enum schedule_class class,
 	    uint64_t most, int64_t now_ms);
-/* Which classes go first, when so many of each run and limit may. */
+/* Order the classes for service, given their in-flight counts and the limit. */
 void	queue_order(const struct queue *queue, const uint32_t *in_flight,
 	    unsigned int limit, enum schedule_class order[SCHEDULE_CLASSES]);
-/* The one of the class that goes before all others, or next after ticket. */
+/* Iterate over the tickets of a class in service order. */
 struct ticket *queue_head(struct queue *queue, enum schedule_class class);
 struct ticket *queue_after(const struct ticket *ticket);
-/* For how long the oldest has waited; 0: none waits. */
+/* Return how long the oldest ticket has waited, or 0 if the queue is empty. */
 int64_t	queue_longest_ms(const struct queue *queue, int64_t now_ms);
 
 #endif

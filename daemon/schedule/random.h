@@ -1,10 +1,10 @@
-/* Numbers that look drawn, and are the same anywhere for the same seed. */
+/* Deterministic pseudo-random numbers, equal on all nodes for the same seed. */
 #ifndef DROVER_SCHEDULE_RANDOM_H
 #define DROVER_SCHEDULE_RANDOM_H
 
 #include <stdint.h>
 
-/* Spreads a number: the finaliser of splitmix64 (Steele, Lea, Flood 2014). */
+/* Mix the bits with the splitmix64 finalizer (Steele, Lea and Flood 2014). */
 static inline uint64_t
 hash_mix(uint64_t value)
 {
@@ -13,7 +13,7 @@ hash_mix(uint64_t value)
 	return value ^ value >> 31;
 }
 
-/* The next number of a seed, which it changes: splitmix64. */
+/* Advance the seed and return the next splitmix64 number. */
 static inline uint64_t
 random_draw(uint64_t *seed)
 {

@@ -4,7 +4,7 @@
 
 #define MEAN_WEIGHT	0.1f
 
-/* Of each sum the part stays that is younger than the memory, so to say. */
+/* Decay the sums exponentially, with the time constant RETRY_MEMORY_MS. */
 static void
 pass(struct retry *retry, int64_t now_ms)
 {
@@ -14,7 +14,7 @@ pass(struct retry *retry, int64_t now_ms)
 	if (passed_ms <= 0)
 		return;
 	kept = (float)exp(-passed_ms / RETRY_MEMORY_MS);
-	/* What comes in evenly, and fades meanwhile. */
+	/* Add the constant income, which has also decayed over the interval. */
 	retry->credit = kept * retry->credit + (1 - kept) * retry->mean *
 	    RETRY_MEMORY_MS / RETRY_EVERY_MS;
 	retry->good *= kept;

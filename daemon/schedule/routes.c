@@ -85,7 +85,7 @@ list_reserve(struct sched_list *list)
 	return 0;
 }
 
-/* All zero, in the list and in the map; NULL: no memory. */
+/* Add a zeroed item to the list and the map.  Returns NULL if out of memory. */
 static void *
 add(struct sched_list *list, struct map *map, uint64_t hash, size_t size)
 {
@@ -168,7 +168,7 @@ route_listen(struct sched_route *route)
 	route->silent_ms = silence_begins_ms(&route->silence);
 }
 
-/* One that is being loaded is not silent. */
+/* A route that is still loading its model is not silent. */
 bool
 route_is_silent(const struct sched_route *route, int64_t now_ms)
 {
@@ -182,7 +182,10 @@ route_is_abandoned(const struct sched_route *route)
 	return route->loaded && silence_is_ejected(&route->silence);
 }
 
-/* A verdict is not withdrawn while the core of its node is not running. */
+/*
+ * A later response overrides the verdict, which a stopped core cannot
+ * withdraw.
+ */
 bool
 route_is_hung(const struct sched_route *route)
 {
@@ -209,7 +212,7 @@ free_model(struct sched_model *model)
 	free(model);
 }
 
-/* The maps are filled again; they had more, so no memory is needed. */
+/* Rebuild the maps.  This cannot fail, because they have only shrunk. */
 static void
 enter_again(struct routes *routes)
 {

@@ -1,7 +1,7 @@
 /*
- * What the schedule knows: backends, models, and routes; a route is a model on
- * a backend.  Each stays where it is in memory while it is in the table, or
- * something of it runs or waits.
+ * The scheduler's backends, models and routes.  A route is a model on a
+ * backend.  An object keeps its address as long as it is in the cluster table,
+ * or has running or queued requests.
  */
 #ifndef DROVER_SCHEDULE_PLACES_H
 #define DROVER_SCHEDULE_PLACES_H
@@ -22,117 +22,117 @@
 struct backend {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		name[SCHEDULE_NAME_BYTES];
-	uint64_t	id;		/* hash of both, the same anywhere */
-	double		memory_free;	/* bytes; NaN */
-	int64_t		canary_ms;	/* INT64_MIN: not known */
+	uint64_t	id;		/* hash of node and name */
+	double		memory_free;	/* bytes, or NaN */
+	int64_t		canary_ms;	/* INT64_MIN if unknown */
 	struct limit_server server;
-	uint16_t	former;		/* of routers before this one */
-	uint16_t	most;		/* the highest server_limit of its
-					   models that run */
-	int64_t		overload_ms;	/* schedule_table(): one of its models
-					   had too many waiting then */
+	uint16_t	former;		/* requests of previous routers */
+	uint16_t	most; /* highest server_limit of its active models */
+	/* When schedule_table() last found one of its models overloaded. */
+	int64_t		overload_ms;
 	unsigned int	kind, slots;
-	uint32_t	used;		/* its routes */
-	bool		listed;		/* in the last table */
+	uint32_t	used;		/* number of routes */
+	bool		listed;		/* in the latest table */
 	bool		here, near, in_service, leaves;
 	bool		abroad;
-	uint64_t	requests, failures;	/* of abroad: all models */
-	bool		returns;	/* was out of service until now */
+	uint64_t	requests, failures;	/* totals, for other clusters */
+	bool		returns;	/* just returned to service */
 	bool		ill;
 	bool		doubtful;	/* a canary failed, cause unknown */
 	bool		has_unhung;	/* one of its models is not hung */
-	int64_t		verdict_ms;	/* one of its models was hung, last */
-	bool		silent;		/* as the table says */
-	enum schedule_hang hang;	/* likewise */
-	int64_t		hangs_ms;	/* as badly as now, since then */
-	int64_t		found_ms;	/* at all, since then */
-	int64_t		answered_ms;	/* one of its models, last */
-	bool		recovers;	/* was ailing until now */
-	int64_t		ailing_ms;	/* since then ill, or out of service */
+	int64_t		verdict_ms;	/* when a model was last seen hung */
+	bool		silent;		/* from the table */
+	enum schedule_hang hang;	/* from the table */
+	int64_t		hangs_ms;	/* start of the current hang level */
+	int64_t		found_ms;	/* start of the hang, at any level */
+	int64_t		answered_ms;	/* last response for any model */
+	bool		recovers;	/* just became healthy again */
+	int64_t		ailing_ms;	/* start of trouble, or 0 */
 };
 
 struct sched_model {
-	char		name[SCHEDULE_MODEL_BYTES];	/* as it was given */
+	/* As spelled in the table. */
+	char		name[SCHEDULE_MODEL_BYTES];
 	const struct schedule_rule *rule;
 	struct queue	queue;
 	struct retry	retry;
-	struct histogram *waits;	/* NULL: none yet */
-	struct histogram *firsts;	/* times to the first byte, anywhere */
-	float		hedges;		/* that may be made now */
-	uint32_t	used;		/* its routes */
-	/* Those of the last table, the loaded ones first. */
+	struct histogram *waits;	/* queue times, or NULL */
+	struct histogram *firsts;	/* times to the first byte, or NULL */
+	float		hedges;		/* hedging credit */
+	uint32_t	used;		/* number of routes */
+	/* The routes in the latest table, with the loaded ones first. */
 	struct sched_route	**routes;
 	uint32_t	count, loaded;
-	bool		in_doubt;	/* one of them may need a trial */
-	bool		hangs;		/* a backend of one does */
-	uint32_t	limit;		/* of them, in all */
-	uint32_t	limit_alone;	/* while no other model runs there */
-	/* Of backends that have it, and of those of them in service. */
+	bool		in_doubt;	/* a route may need a trial */
+	bool		hangs;		/* a route or its backend is hung */
+	uint32_t	limit;		/* sum of the route limits */
+	uint32_t	limit_alone;	/* the same, without other models */
+	/* Kinds of the backends that have it: all, and those in service. */
 	uint8_t		kinds, kinds_in_service;
-	uint8_t		kinds_abroad;	/* of other clusters, in service */
+	uint8_t		kinds_abroad;	/* in service in other clusters */
 	uint32_t	in_flight[SCHEDULE_CLASSES];
-	struct sched_model	*next_waiting;	/* where some wait, too */
-	bool		is_waiting;	/* in that list */
-	int64_t		wake_ms;	/* one that waits may run then */
-	unsigned int	full;		/* kinds without a slot until then */
-	uint64_t	turn;		/* of round robin */
-	uint64_t	caller_turn;	/* turns.h: given last */
-	uint64_t	faulty;		/* shape that two refused; 0 */
-	size_t		at;		/* in routes.models */
-	int64_t		asked_ms;	/* the last time */
-	float		mean_ms;	/* that a request runs */
+	struct sched_model	*next_waiting;	/* next model with a queue */
+	bool		is_waiting;	/* is in that list */
+	int64_t		wake_ms;	/* next check of the queue */
+	unsigned int	full;		/* kinds with no slot until wake_ms */
+	uint64_t	turn;		/* round-robin position */
+	uint64_t	caller_turn;	/* latest turn served; see turns.h */
+	uint64_t	faulty;		/* shape that two backends failed */
+	size_t		at;		/* index in routes.models */
+	int64_t		asked_ms;	/* time of the last request */
+	float		mean_ms;	/* mean request duration */
 	uint64_t	requests, refused, failures, retries, tokens;
 };
 
 struct sched_route {
-	/* What each choice reads: the first 64 bytes. */
-	uint64_t	id;		/* of its backend */
-	int64_t		busy_ms;	/* it takes none until then */
-	int64_t		silent_ms;	/* not before */
+	/* Fields read by every routing decision, in the first 64 bytes. */
+	uint64_t	id;		/* backend ID */
+	int64_t		busy_ms;	/* accepts no requests until then */
+	int64_t		silent_ms;	/* cannot be silent before then */
 	uint16_t	limit;		/* see route_limit() */
-	uint16_t	server_limit;	/* UINT16_MAX: it shares none */
-	uint16_t	in_flight;	/* given by this router */
-	uint16_t	others;		/* given by others, as far as known */
+	uint16_t	server_limit;	/* UINT16_MAX if not shared */
+	uint16_t	in_flight;	/* sent by this router */
+	uint16_t	others;		/* sent by other routers, estimated */
 	uint8_t		kind;
-	bool		listed;		/* in the last table */
+	bool		listed;		/* in the latest table */
 	bool		in_service, leaves;
 	bool		here, near, loaded, fits;
-	bool		open;		/* the breaker of its own router */
-	bool		guarded;	/* ask the breaker and failure.h */
-	bool		ejected;		/* an outlier */
-	bool		ill;		/* the backend is, or this is hung */
-	bool		half_open;	/* as its own router says */
-	bool		crowded;	/* others would have to leave for it */
+	bool		open;		/* its own router's breaker is open */
+	bool		guarded;	/* check the breaker and failure.h */
+	bool		ejected;		/* ejected as an outlier */
+	bool		ill;		/* unhealthy backend or hung model */
+	bool		half_open;	/* as reported by its own router */
+	bool		crowded;	/* loading would evict other models */
 	bool		abroad;		/* in another cluster */
 	uint8_t		draws;		/* enum schedule_affinity */
-	float		tpot_ms;	/* mean of the last; 0: not known */
+	float		tpot_ms;	/* moving average, or 0 if unknown */
 	struct backend	*backend;
 	struct sched_model	*model;
 
-	int64_t		tpot_at_ms;	/* tpot_ms is as of then */
-	uint32_t	context;	/* tokens, of a loaded model; 0 */
-	uint32_t	plain_context;	/* where none is asked for; 0 */
-	bool		plain;		/* none was, the last time */
-	int64_t		admitted_ms;	/* it is there until then, whatever
-					   the table says */
-	int64_t		loads_ms;	/* until then, for one who has left */
-	uint16_t	reported;	/* in flight, as the table said */
-	int64_t		reported_ms;	/* when others was set */
+	int64_t		tpot_at_ms;	/* last update of tpot_ms */
+	uint32_t	context;	/* tokens while loaded, or 0 */
+	uint32_t	plain_context;	/* default context size, or 0 */
+	bool		plain;		/* last request used the default */
+	/* Kept until then, even if not in the table. */
+	int64_t		admitted_ms;
+	int64_t		loads_ms; /* still loading for a client that left */
+	uint16_t	reported;	/* in-flight count in the table */
+	int64_t		reported_ms;	/* last update of others */
 	struct breaker	breaker;
-	int64_t		tried_ms;	/* the last trial was given then */
+	int64_t		tried_ms;	/* start of the last trial */
 	struct limit	limits;
 	struct outlier	outlier;
 	struct prompt_speed prompt;
 	struct silence	silence;
-	int64_t		answered_ms;	/* a byte of an answer came last */
+	int64_t		answered_ms;	/* time of the last response byte */
 	int64_t		hung_ms;	/* judged hung since then; 0: not */
 	struct sense	sense;
-	struct blame	*blame;		/* NULL: it has answered none */
+	struct blame	*blame;		/* NULL before the first success */
 	struct failure	*failure;	/* NULL: no error since a success */
-	uint32_t	good, bad;	/* lately, for the outliers */
-	int64_t		shared_ms;	/* two were in flight, the last time */
+	uint32_t	good, bad;	/* decaying counts for outlier.h */
+	int64_t		shared_ms;	/* last time with concurrent requests */
 	uint64_t	requests, failures, tokens;
-	struct histogram *ttft, *tpot;	/* NULL: none yet */
+	struct histogram *ttft, *tpot;	/* NULL until the first sample */
 	uint32_t	digest;		/* as in struct schedule_model */
 };
 
@@ -144,36 +144,36 @@ struct sched_list {
 struct routes {
 	struct sched_list	backends, models, routes;
 	struct map	by_backend, by_model, by_place;
-	struct sched_route	**order;	/* what models point into */
-	/* What each row of the last table was, for the next is much alike. */
+	struct sched_route	**order; /* storage for sched_model.routes */
+	/* The route of each row in the last table, cached for the next one. */
 	struct sched_route	**rows;
 	size_t		row_count;
-	size_t		here_count;	/* routes of this node, the first */
-	size_t		asked_count;	/* models asked for, the first */
+	size_t		here_count;	/* local routes, which come first */
+	size_t		asked_count;	/* recently used models, likewise */
 };
 
 void	routes_free(struct routes *routes);
-/* As schedule_table(). */
+/* Implement schedule_table(). */
 int	routes_take(struct routes *routes,
 	    const struct schedule_options *options,
 	    const struct schedule_backend *backends, size_t backend_count,
 	    const struct schedule_model *models, size_t model_count,
 	    int64_t now_ms);
-/* As schedule_admit(). */
+/* Implement schedule_admit(). */
 int	routes_admit(struct routes *routes,
 	    const struct schedule_options *options, const char *node,
 	    const char *backend, const char *model, int64_t now_ms);
-/* Each model gets its rule again: the first that matches, or that of auto. */
+/* Assign each model the first matching rule, or the default auto rule. */
 void	routes_rules(struct routes *routes,
 	    const struct schedule_options *options);
-/* It was asked for: it is among the first. */
+/* Count a request, and move the model into the recently used group. */
 void	routes_asked(struct routes *routes, struct sched_model *model,
 	    int64_t now_ms);
 /*
- * So many it may have at once, while its server runs what it does of other
- * models; at least one.  Each model finds a limit of its own for all of them:
- * where that of another is higher, the slots beyond this one are not for the
- * other alone, but up to an equal part also for this one.
+ * Return the route's concurrency limit, given the load of the server's other
+ * models.  It is at least 1.  Each model learns its own limit for the whole
+ * server.  If another model's limit is higher, this model may also use the
+ * extra slots, up to an equal share of its own limit.
  */
 static inline unsigned int
 route_limit(const struct sched_route *route)
@@ -197,21 +197,21 @@ route_limit(const struct sched_route *route)
 	return left < route->limit ? left : route->limit;
 }
 
-/* Its limit or its breaker is another now. */
+/* Update the cached fields after a change of the limit or the breaker. */
 void	route_refresh(struct sched_route *route);
 
-/* After each change of its silence. */
+/* Update the cached fields after a change of route->silence. */
 void	route_listen(struct sched_route *route);
-/* So long its model may take to be loaded, from a slow disk. */
+/* Return the time allowed for loading the model from a slow disk. */
 int64_t	route_load_ms(const struct sched_route *route);
-/* It takes requests and answers none. */
+/* Return whether the route accepts requests but sends no responses. */
 bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
 /* Check whether clients gave up on it, and it has not recovered since. */
 bool	route_is_abandoned(const struct sched_route *route);
 /* Check whether it has been judged hung, and has not responded since. */
 bool	route_is_hung(const struct sched_route *route);
 
-/* NULL: there is none. */
+/* Look up a model, backend or route.  Returns NULL if it does not exist. */
 struct sched_model *routes_model(const struct routes *routes,
 	    const char *model);
 struct backend *routes_backend(const struct routes *routes,

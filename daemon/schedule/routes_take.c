@@ -1,4 +1,4 @@
-/* How routes follow the table of the cluster. */
+/* Update the routes from the cluster table. */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -7,14 +7,14 @@
 #include "schedule/name.h"
 #include "schedule/routes_make.h"
 
-/* What the router of a backend says of it is as old as this, at most. */
+/* Maximum age of the load that a backend's router reports. */
 #define REPORT_MS		3000
-/* So long the core may take to see what a backend has. */
+/* Time allowed for the core to discover a new model on a backend. */
 #define ADMITTED_MS	10000
-/* After so long without a request a model is not shown. */
+/* A model is omitted from the statistics after this long without a request. */
 #define ASKED_MS	3600000
 
-/* A slow disk has 100 MB in a second. */
+/* Assume a slow disk, at 100 MB/s. */
 #define LOAD_BYTES_PER_MS	1e5
 #define LOAD_LEAST_MS		10000
 
@@ -52,7 +52,7 @@ route_refresh(struct sched_route *route)
 
 	if (route->here && limits->slots == 0)
 		shared = limit_of_server(limits);
-	/* What waits may have a free slot now. */
+	/* The limit has risen, so queued requests may now have a slot. */
 	if (route->here && (limit > route->limit ||
 	    shared > route->server_limit))
 		route->model->wake_ms = INT64_MIN;
@@ -109,9 +109,8 @@ take_backend(struct backend *backend, const struct schedule_backend *given,
 }
 
 /*
- * Of others are those that its router counts and this one did not give it.
- * The same number again may be the same news: then what is known is kept,
- * for a while.
+ * Estimate the other routers' load as the reported count minus our own.  An
+ * unchanged count may be the same report, so keep the estimate for a while.
  */
 static void
 take_load(struct sched_route *route, const struct schedule_model *given,
@@ -207,7 +206,7 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 			limit_restarted(&route->limits);
 	} else {
 		route->open = given->open;
-		/* That router may soon find one itself. */
+		/* Give the route's own router time to run a trial first. */
 		if (given->half_open && !route->half_open)
 			route->tried_ms = now_ms;
 		route->half_open = given->half_open;
@@ -227,7 +226,7 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 	route_refresh(route);
 }
 
-/* Before arrange(). */
+/* Reset the per-model route lists and totals before arrange_routes(). */
 static void
 forget_order(struct routes *routes)
 {
@@ -245,7 +244,7 @@ forget_order(struct routes *routes)
 	}
 }
 
-/* Nothing is listed, and what is no more there is out of service. */
+/* Mark everything as unlisted.  Routes that stay so are out of service. */
 static void
 unlist(struct routes *routes)
 {
@@ -269,7 +268,7 @@ unlist(struct routes *routes)
 	}
 }
 
-/* Counts, gives each model its part of the order, and fills it. */
+/* Count each model's routes, assign it a slice of order, and fill the slice. */
 static void
 arrange(struct routes *routes, struct sched_route **order)
 {
@@ -328,7 +327,7 @@ swap(struct sched_list *list, size_t one, size_t other)
 	list->at[other] = moved;
 }
 
-/* The first are those that are shown. */
+/* Move local routes and recently used models to the front, for reporting. */
 static void
 sort_out(struct routes *routes, const struct schedule_options *options,
     int64_t now_ms)
@@ -372,7 +371,7 @@ routes_asked(struct routes *routes, struct sched_model *model, int64_t now_ms)
 	model->at = routes->asked_count++;
 }
 
-/* The route of a row, made where it is new; NULL: no memory. */
+/* Find or create the route for a table row.  Returns NULL if out of memory. */
 static struct sched_route *
 enter(struct routes *routes, size_t row, const struct schedule_model *given,
     struct backend *backend)
@@ -389,7 +388,7 @@ enter(struct routes *routes, size_t row, const struct schedule_model *given,
 	return model == NULL ? NULL : routes_add(routes, backend, model);
 }
 
-/* Makes what is new, and finds what each row is about. */
+/* Find or create the objects for all rows, storing them in known and rows. */
 static int
 enter_all(struct routes *routes, const struct schedule_backend *backends,
     size_t backend_count, const struct schedule_model *models,
@@ -417,7 +416,7 @@ enter_all(struct routes *routes, const struct schedule_backend *backends,
 
 static const struct schedule_model admitted = { .size = NAN };
 
-/* The table may be older than what a backend said itself. */
+/* Keep admitted routes, because the table may not include them yet. */
 static void
 keep_admitted(struct routes *routes, int64_t now_ms)
 {
@@ -495,7 +494,7 @@ routes_take(struct routes *routes, const struct schedule_options *options,
 	for (i = 0; i < model_count; i++)
 		if (rows[i] != NULL && !rows[i]->listed) {
 			take_place(rows[i], &models[i], now_ms);
-			/* A request may have spelled it otherwise. */
+			/* Replace the spelling that the request used. */
 			if (rows[i]->admitted_ms != 0)
 				memcpy(rows[i]->model->name, models[i].name,
 				    sizeof(rows[i]->model->name));

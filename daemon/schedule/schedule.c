@@ -6,7 +6,7 @@
 
 #include "schedule/internal.h"
 
-#define COMPARE_MS 5000	/* between two looks for outliers */
+#define COMPARE_MS 5000	/* interval of outlier checks */
 
 int
 schedule_make(struct schedule **schedule,
@@ -88,7 +88,7 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers)
 	return count;
 }
 
-/* What is left aside now; of the counts an eighth is forgotten each time. */
+/* Update the ejections, and decay the outcome counts by one eighth. */
 static void
 compare(const struct sched_model *model, int64_t now_ms)
 {
@@ -108,8 +108,10 @@ compare(const struct sched_model *model, int64_t now_ms)
 	}
 }
 
-/* What waits for it waits for slots that other models may have instead, not
-   for those that the server has for this one alone. */
+/*
+ * Return whether the route is limited by slots that it shares with other
+ * models, rather than by the server's slots for this model.
+ */
 static bool
 waits_for_shared(const struct sched_route *route)
 {
@@ -119,8 +121,8 @@ waits_for_shared(const struct sched_route *route)
 }
 
 /*
- * Models that share the limit of a server wait for the same slots: where too
- * many wait for one of them, the newest of all go first.
+ * Models that share a server's limit wait for the same slots.  If one of their
+ * queues is overloaded, switch them all to LIFO order.
  */
 static void
 share_overload(struct schedule *schedule, int64_t now_ms)

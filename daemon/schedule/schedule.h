@@ -1,22 +1,22 @@
 /*
- * Which backend answers a request, and when.
+ * The scheduler decides which backend serves a request, and when.
  *
  *	ticket_ask() ──► RUNS ── ticket_began() ──► ticket_end() ──► ENDED
  *	      │            ▲                              │
  *	      ├──► WAITS ──┘ (schedule_next)              └──► RUNS or WAITS:
  *	      └──► REFUSED ◄─┘                                another backend
  *
- * Does no I/O: time and events come in, decisions go out; no I/O, no clock, no
- * random but the seed.  Times are milliseconds of one monotonic clock; one
- * that is a little late, as threads read it, counts as the last.  One thread
- * at a time: the caller has a lock, and every call but schedule_table() and
- * the two that read is short.
+ * The scheduler does no I/O, reads no clock, and derives random numbers from a
+ * seed.  Times are in milliseconds on one monotonic clock.  A time earlier
+ * than that of the previous call is clamped to it.  The caller must serialize
+ * all calls with a lock.  They are short, except for schedule_table() and the
+ * functions that read statistics.
  *
- * The parts, each for itself and tested so: balance.h chooses among
- * backends, limit.h says how much one is given at once (AIMD on TTFT and
- * TPOT), queue.h keeps who waits, by class and bounded in time, breaker.h
- * and outlier.h leave aside who fails, retry.h says whether another may be
- * tried.  The numbers and where they are from: drover-router(7).
+ * Its parts are independent and tested separately.  balance.h chooses among
+ * backends.  limit.h adapts each route's concurrency to the time to first
+ * token (TTFT) and the time per output token (TPOT).  queue.h holds waiting
+ * requests.  breaker.h and outlier.h eject failing routes, and retry.h limits
+ * retries.  drover-router(7) lists the parameters and their sources.
  */
 #ifndef DROVER_SCHEDULE_SCHEDULE_H
 #define DROVER_SCHEDULE_SCHEDULE_H
@@ -28,24 +28,24 @@
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
 
-#define SCHEDULE_NAME_BYTES	64	/* of nodes, backends; NUL included */
+#define SCHEDULE_NAME_BYTES	64	/* node or backend name, with NUL */
 #define SCHEDULE_MODEL_BYTES	97
 #define SCHEDULE_WHY_BYTES	128
 #define SCHEDULE_ERROR_BYTES	256
 
-/* Kinds of backends, as bits: not each answers what another does. */
+/* Bit mask of backend kinds, which differ in the requests that they support. */
 #define SCHEDULE_OLLAMA		1u
 #define SCHEDULE_LLAMA_SERVER	2u
 #define SCHEDULE_ANY		(SCHEDULE_OLLAMA | SCHEDULE_LLAMA_SERVER)
 
-enum schedule_class {		/* as DROVER_REQUEST_CLASS_* */
+enum schedule_class {		/* matches DROVER_REQUEST_CLASS_* */
 	SCHEDULE_BATCH,
 	SCHEDULE_NORMAL,
 	SCHEDULE_URGENT,
 	SCHEDULE_CLASSES
 };
 
-enum schedule_policy {		/* as CONFIG_BALANCE_* */
+enum schedule_policy {		/* matches CONFIG_BALANCE_* */
 	SCHEDULE_AUTO,
 	SCHEDULE_ROUND_ROBIN,
 	SCHEDULE_WEIGHTED,
@@ -54,118 +54,124 @@ enum schedule_policy {		/* as CONFIG_BALANCE_* */
 	SCHEDULE_LATENCY
 };
 
-/* How requests for some models are spread: routes of drover.conf(5). */
+/* Balancing rule for a set of models; see routes in drover.conf(5). */
 struct schedule_rule {
-	char			model[SCHEDULE_MODEL_BYTES];	/* "*" in it */
+	/* May contain "*". */
+	char			model[SCHEDULE_MODEL_BYTES];
 	enum schedule_policy	policy;
-	bool			zone;		/* prefer that of the router */
-	int64_t			ttft_ms;	/* wanted, without the prompt */
+	bool			zone;		/* prefer the router's zone */
+	/* Target, excluding prompt processing. */
+	int64_t			ttft_ms;
 	int64_t			tpot_ms;
 };
 
 struct schedule_options {
-	const struct schedule_rule	*rules;	/* the first that matches */
+	const struct schedule_rule	*rules;	/* the first match applies */
 	size_t				 rule_count;
-	const char			*node;	/* of this router */
-	const char			*zone;	/* of it; "": none */
-	int64_t				 queue_ms;	/* longest wait */
-	/* circuit_breaker of drover.conf(5). */
-	unsigned int			 breaker_failures; /* 0: no breaker */
+	const char			*node;	/* this router's node */
+	const char			*zone;	/* its zone, or "" */
+	/* Maximum time in the queue. */
+	int64_t				 queue_ms;
+	/* See circuit_breaker in drover.conf(5). */
+	unsigned int			 breaker_failures; /* 0 to disable */
 	int64_t				 breaker_reset_ms;
 	unsigned int			 breaker_trials;
-	bool				 hedges;	/* ticket_hedge() */
-	bool				 once;	/* what a backend has failed
-						   goes to no other */
+	bool				 hedges; /* enable ticket_hedge() */
+	/* Do not retry a request that a backend has failed. */
+	bool				 once;
 };
 
-/* What of a backend is proven to hang, as the fault backend.stuck has it. */
+/* The extent of a confirmed hang, according to the fault backend.stuck. */
 enum schedule_hang {
 	SCHEDULE_HANGS_NOT,
-	SCHEDULE_HANGS_PARTLY,	/* an engine: others may work */
-	SCHEDULE_HANGS		/* it answers nobody */
+	SCHEDULE_HANGS_PARTLY,	/* one engine; others may work */
+	SCHEDULE_HANGS		/* the whole backend */
 };
 
-/* What is sent to a backend because the like of it was there. */
+/* The requests that stick to a backend because it has served similar ones. */
 enum schedule_affinity {
-	SCHEDULE_DRAWS_PROMPTS,	/* its chats, and prompts that begin alike */
+	SCHEDULE_DRAWS_PROMPTS,	/* chats, and prompts with the same prefix */
 	SCHEDULE_DRAWS_CHATS,
 	SCHEDULE_DRAWS_NONE
 };
 
-/* A backend as the cluster shows it; those of this node are counted here. */
+/* A backend in the cluster table.  This router counts local backends' load. */
 struct schedule_backend {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		name[SCHEDULE_NAME_BYTES];
 	char		zone[SCHEDULE_NAME_BYTES];
-	unsigned int	kind;		/* SCHEDULE_OLLAMA ... */
-	bool		in_service;	/* up, reachable, not on its way out */
-	bool		leaves;		/* drained: for what is pinned alone */
-	bool		abroad;		/* another cluster: gets what no other
-					   takes, slots are for all its models
-					   together */
-	bool		silent;		/* it answers nothing at all: what its
-					   models do is not known */
-	bool		doubtful;	/* a canary failed: others go first */
-	bool		ill;		/* hangs, or talks nonsense: the same,
-					   and what it has moves */
+	unsigned int	kind;		/* e.g. SCHEDULE_OLLAMA */
+	bool		in_service;	/* up and reachable */
+	bool		leaves; /* draining; accepts only pinned requests */
+	/*
+	 * Another cluster, used as a last resort; its models share the slots.
+	 */
+	bool		abroad;
+	/* Not responding, so the state of its models is unknown. */
+	bool		silent;
+	bool		doubtful;	/* a canary failed; prefer others */
+	/* Hung or producing garbage; prefer others, and move its requests. */
+	bool		ill;
 	enum schedule_hang hang;
-	unsigned int	slots;		/* 0: not known */
-	double		memory_free;	/* bytes for models; NaN: not known */
-	int64_t		canary_ms;	/* when it last generated well, of this
-					   clock; INT64_MIN: not known */
+	unsigned int	slots;		/* 0 if unknown */
+	double		memory_free;	/* bytes available for models, or NaN */
+	/* Time of the last successful canary, or INT64_MIN. */
+	int64_t		canary_ms;
 	int64_t		doubt_ms;	/* when the failed canary was sent */
 };
 
-/* A model that a backend has. */
+/* A model on a backend. */
 struct schedule_model {
 	char		name[SCHEDULE_MODEL_BYTES];
-	uint32_t	backend;	/* index of those given with it */
+	uint32_t	backend;	/* index into the backends array */
 	bool		loaded;
-	bool		leaving;	/* it is not to be loaded there again */
+	bool		leaving;	/* do not load it here again */
 	bool		hung;		/* its node has judged it hung */
 	enum schedule_affinity draws;
-	uint32_t	digest;		/* a hash of it; 0: not known */
-	double		size;		/* bytes of memory; NaN: not known */
-	unsigned int	context;	/* tokens, while it is loaded; 0 */
-	/* What the router of another node says of it: its table route; of one
-	   of this node, what the routers before this one still have. */
-	unsigned int	limit;		/* 0: nothing yet */
+	uint32_t	digest;		/* hash of the model, or 0 */
+	double		size;		/* bytes of memory, or NaN */
+	unsigned int	context;	/* tokens while loaded, or 0 */
+	/*
+	 * For a remote backend, the values that its router publishes in the
+	 * route table.  For a local one, those of previous router processes.
+	 */
+	unsigned int	limit;		/* 0 if unknown */
 	unsigned int	in_flight;
-	bool		open;		/* its breaker */
+	bool		open;		/* state of its breaker */
 	bool		half_open;
 };
 
 enum ticket_state {
 	TICKET_NEW,
-	TICKET_RUNS,		/* node and backend say where */
+	TICKET_RUNS,		/* see the node and backend fields */
 	TICKET_WAITS,
-	TICKET_REFUSED,		/* refusal and why say it */
+	TICKET_REFUSED,		/* see the refusal and why fields */
 	TICKET_ENDED
 };
 
 enum ticket_refusal {
-	TICKET_NO_MODEL,	/* no backend has it */
-	TICKET_NO_BACKEND,	/* those that have it are out of service */
-	TICKET_FAILING,		/* they cannot load it: schedule_load_error() */
-	TICKET_FULL,		/* the queue is */
-	TICKET_LATE		/* it waited as long as it may */
+	TICKET_NO_MODEL,	/* no backend has the model */
+	TICKET_NO_BACKEND,	/* its backends are out of service */
+	TICKET_FAILING,		/* loads fail; see schedule_load_error() */
+	TICKET_FULL,		/* the queue is full */
+	TICKET_LATE		/* timed out in the queue */
 };
 
-/* So many that break off within one answer may do so because of it. */
+/* Maximum resumptions of one response, which may itself cause the failures. */
 #define TICKET_RESUMED_MAX	3
 
-/* How it went with a backend. */
+/* The outcome of one attempt on a backend. */
 enum ticket_outcome {
 	TICKET_DONE,
-	TICKET_NEUTRAL,		/* the request's own fault: 4xx */
-	TICKET_ERROR,		/* it says so itself; whose fault: blame.h */
-	TICKET_UNABLE,		/* it was not made for it: 501 */
-	TICKET_LEFT,		/* the caller went away */
-	TICKET_BUSY,		/* it took none: 429, 503 of another router */
-	TICKET_UNREACHED,	/* no connection */
-	TICKET_MOVED,		/* ticket_is_lost() */
-	TICKET_HUNG,		/* ticket_hangs() */
-	TICKET_FAILED		/* nonsense, broken off, or silent */
+	TICKET_NEUTRAL,		/* invalid request (4xx) */
+	TICKET_ERROR,		/* error response; see blame.h */
+	TICKET_UNABLE,		/* unsupported request (501) */
+	TICKET_LEFT,		/* the client disconnected */
+	TICKET_BUSY,		/* 429, or 503 from another router */
+	TICKET_UNREACHED,	/* cannot connect */
+	TICKET_MOVED,		/* see ticket_is_lost() */
+	TICKET_HUNG,		/* see ticket_hangs() */
+	TICKET_FAILED		/* invalid, truncated or no response */
 };
 
 /* An error response of a backend. */
@@ -181,88 +187,92 @@ struct ticket_error {
 };
 
 struct ticket {
-	/* The caller's, from ticket_ask() to the end. */
-	const char		*model;		/* as it is asked for */
-	const char		*pin_node;	/* NULL: any */
-	const char		*pin_backend;	/* NULL: any */
-	unsigned int		 kinds;		/* that can answer */
-	bool			 stays;		/* in this cluster */
-	bool			 spreads;	/* a part of a request: it goes
-						   where least runs */
+	/* Set by the caller before ticket_ask(), and valid until the end. */
+	const char		*model;		/* as named in the request */
+	const char		*pin_node;	/* NULL for any */
+	const char		*pin_backend;	/* NULL for any */
+	unsigned int		 kinds; /* backend kinds that can serve it */
+	bool			 stays;		/* must stay in this cluster */
+	bool			 spreads;	/* part of a split request */
 	enum schedule_class	 class;
-	uint64_t		 affinity;	/* alike: belong together; 0 */
-	uint64_t		 chat;		/* one for all its turns; 0 */
-	bool			 goes_on;	/* it had a turn before */
+	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
+	uint64_t		 chat;		/* equal for all turns, or 0 */
+	bool			 goes_on;	/* not the chat's first turn */
 	uint32_t		 prompt_tokens;	/* estimated */
-	bool			 whole;		/* its answer is no stream */
-	bool			 streams;	/* it was to be one, which calls
-						   of tools are not */
-	int64_t			 deadline_ms;	/* INT64_MAX: queue_ms */
+	bool			 whole;		/* non-streaming response */
+	/* Streaming was requested, but tool calls are not streamed. */
+	bool			 streams;
+	int64_t			 deadline_ms;	/* INT64_MAX to use queue_ms */
 	void			*context;
 
-	/* The caller's, until ticket_end(); 0: not known. */
-	uint64_t		 shape;		/* blame.h */
-	uint64_t		 caller;	/* who asks */
+	/* Set by the caller before ticket_end().  Use 0 for unknown values. */
+	uint64_t		 shape;		/* see blame.h */
+	uint64_t		 caller;	/* identifies the client */
 	uint64_t		 load_key;	/* hash of the load options */
 	const struct ticket_error *error;	/* only during ticket_end() */
-	uint32_t		 prompt_counted; /* by the backend: tokens */
-	float			 prompt_speed;	/* said by it: a second */
-	uint32_t		 alike;		/* its last tokens: sense.h */
-	uint32_t		 made;		/* events of a stream, so far */
-	bool			 held;		/* its client reads slowly */
-	bool			 plain;		/* asks for no context */
-	bool			 resumes;	/* another backend may go on
-						   with its answer */
+	/* Prompt length and tokens per second, as reported by the backend. */
+	uint32_t		 prompt_counted;
+	float			 prompt_speed;
+	uint32_t		 alike; /* repeated tokens; see sense.h */
+	uint32_t		 made;		/* stream events so far */
+	bool			 held;		/* slowed down by the client */
+	bool			 plain;		/* requests no context size */
+	/* Another backend can continue the response. */
+	bool			 resumes;
 
-	/* For the caller to read. */
+	/* Results, which the caller may read. */
 	enum ticket_state	 state;
 	enum ticket_refusal	 refusal;
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 backend[SCHEDULE_NAME_BYTES];
-	bool			 here;		/* a backend of this node */
+	bool			 here;		/* the backend is local */
 	char			 why[SCHEDULE_WHY_BYTES];
 	unsigned int		 attempts;
-	unsigned int		 resumed;	/* backends that went on with an
-						   answer; TICKET_RESUMED_MAX */
-	int64_t			 waited_ms;	/* for slots, in all */
-	unsigned int		 loaded_context; /* of the model there; 0 */
-	unsigned int		 plain_context;	/* who asks for none gets; 0 */
-	int64_t			 retry_after_ms; /* REFUSED: try again then */
-	int64_t			 ahead;		/* WAITS: so many go before it,
-						   as of schedule_rank(); -1 */
+	/* Times that it was resumed; see TICKET_RESUMED_MAX. */
+	unsigned int		 resumed;
+	int64_t			 waited_ms;	/* total time in the queue */
+	/* Current context size, or 0. */
+	unsigned int		 loaded_context;
+	unsigned int		 plain_context;	/* default context size, or 0 */
+	/* If refused, delay before a retry. */
+	int64_t			 retry_after_ms;
+	/* Queue position at the last schedule_rank(), or -1. */
+	int64_t			 ahead;
 
-	/* The schedule's. */
+	/* Private to the scheduler. */
 	struct ticket		*next, *previous;
 	struct ticket		*turn_next, *turn_previous;
-	uint64_t		 turn;		/* turns.h */
+	uint64_t		 turn;		/* see turns.h */
 	int64_t			 asked_ms, queued_ms, due_ms;
 	int64_t			 given_ms, began_ms;
-	void			*route;		/* where it runs */
-	uint64_t		 tried[4];	/* backends that failed it */
+	void			*route;		/* route while it is running */
+	uint64_t		 tried[4]; /* IDs of backends that failed */
 	unsigned int		 tries;
-	uint64_t		 refused_by;	/* answered with an error; 0 */
+	uint64_t		 refused_by;	/* backend that sent an error */
 	struct limit_mark	 mark;
 	bool			 began, trial, cold, retried;
-	bool			 free_retry;	/* the next try is free */
-	uint32_t		 begun;		/* answers there, before it */
-	uint64_t		 owed_tokens;	/* of prompts there, its own and
-						   those before it */
-	bool			 behind;	/* one that may take any time */
+	bool			 free_retry;	/* next retry needs no budget */
+	uint32_t		 begun; /* silence.begun when it was sent */
+	/* Prompt tokens pending on the route, including its own. */
+	uint64_t		 owed_tokens;
+	/* May wait behind a request of unknown duration. */
+	bool			 behind;
 };
 
 struct schedule;
 
-/* -ENOMEM.  seed: any number. */
+/* Create a scheduler with any random seed.  Returns 0 or -ENOMEM. */
 int	schedule_make(struct schedule **schedule,
 	    const struct schedule_options *options, uint64_t seed);
-/* No ticket is left in it. */
+/* Free a scheduler.  All its tickets must have ended. */
 void	schedule_free(struct schedule *schedule);
-/* Takes other options; what runs and waits goes on.  -ENOMEM. */
+/* Replace the options, keeping current requests.  Returns 0 or -ENOMEM. */
 int	schedule_change(struct schedule *schedule,
 	    const struct schedule_options *options);
 /*
- * What there is now; what is known of a backend stays while it is there.
- * Nothing is kept of the arrays.  -ENOMEM: it goes on with what was before.
+ * Replace the table of backends and models.  Statistics are kept for backends
+ * that remain listed.  The arrays are not retained.  Returns 0, or -ENOMEM, in
+ * which case the previous table stays in effect.
  */
 int	schedule_table(struct schedule *schedule,
 	    const struct schedule_backend *backends, size_t backend_count,
@@ -270,15 +280,18 @@ int	schedule_table(struct schedule *schedule,
 	    int64_t now_ms);
 
 /*
- * A backend of the table has the model, as it says itself: so it is until the
- * table has it too, and for a few seconds at most.  -ENOENT: there is no such
- * backend; -ENOMEM.
+ * Add a model that a listed backend has reported directly.  The route is kept
+ * for a few seconds, or until the table includes it.  Returns 0, -ENOENT if
+ * the backend is unknown, or -ENOMEM.
  */
 int	schedule_admit(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model, int64_t now_ms);
 
-/* Kinds of the backends that have it and are in service; where none is, of
-   other clusters that are, or else of all that have it; 0: none does. */
+/*
+ * Return the kinds of the in-service backends that have the model.  If there
+ * are none, use those of other clusters, and then all backends that have it.
+ * Returns 0 if no backend has the model.
+ */
 unsigned int schedule_kinds(const struct schedule *schedule,
 	    const char *model);
 
@@ -287,36 +300,47 @@ unsigned int schedule_kinds(const struct schedule *schedule,
 unsigned int schedule_usable_kinds(const struct schedule *schedule,
 	    const char *model, int64_t now_ms);
 
-/* How many backends of these kinds in this cluster could work at parts of one
-   request: they are well, and have the model loaded, or memory for it.
-   0 where the name stands for another digest on one of them. */
+/*
+ * Count the local-cluster backends of these kinds that could serve parts of a
+ * split request.  They must be healthy, and have the model loaded or enough
+ * memory for it.  Returns 0 if the model's digests differ between them.
+ */
 size_t	schedule_takers(const struct schedule *schedule, const char *model,
 	    unsigned int kinds);
 
-/* RUNS, WAITS or REFUSED; who is refused or has ended is out of it. */
+/*
+ * Submit a request.  Returns TICKET_RUNS, TICKET_WAITS or TICKET_REFUSED.  The
+ * scheduler keeps no reference to a ticket that is refused or has ended.
+ */
 enum ticket_state ticket_ask(struct schedule *schedule,
 	    struct ticket *ticket, int64_t now_ms);
-/* The first byte of what was generated came; not of an answer that comes
-   whole, for that tells no time to the first token. */
+/*
+ * Record the first byte of generated output.  A non-streaming response does
+ * not show the time to first token.
+ */
 void	ticket_began(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
-/* Another byte of an answer that had begun came, or could have: now and then
-   will do. */
+/*
+ * Record progress of a response that has begun, or that only the client is
+ * holding up.  It is enough to call this periodically.
+ */
 void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
- * Its backend is ill, or silent for longer than any prompt explains, and
- * another one may take it: it is to be ended as TICKET_MOVED.
+ * Return whether the request should move to another backend, because its own
+ * is unhealthy or has been silent for longer than any prompt explains.  If so,
+ * end it with TICKET_MOVED.
  */
 bool	ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
-/* The backend answers nobody, and that has been known for long enough. */
+/* Return whether the whole backend has been hung for the grace period. */
 bool	schedule_hangs(struct schedule *schedule, const char *node,
 	    const char *backend, int64_t now_ms);
 /*
- * Each backend that could answer it hangs, and it has waited for long enough:
- * it is to be ended as TICKET_HUNG, and is refused.  The same holds for a
- * request on a hung model that cannot move, so call ticket_is_lost() first.
+ * Return whether every backend that could serve the request is hung, and the
+ * request has waited long enough.  If so, end it with TICKET_HUNG, which
+ * refuses it.  This also applies to a request on a hung model that cannot
+ * move, so call ticket_is_lost() first.
  */
 bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 	    int64_t now_ms);
@@ -334,36 +358,39 @@ bool	ticket_is_stalled(struct schedule *schedule,
 /* Return when its backend last sent any client a response byte for its model,
    or 0 if it never has or the ticket is not running. */
 int64_t	ticket_progress_ms(const struct ticket *ticket);
-/* For so long its model may be loaded yet, where it runs; 0: it is there. */
+/* Return the time to allow for loading the model, or 0 if it is loaded. */
 int64_t	ticket_load_ms(const struct ticket *ticket);
 /*
- * Its first byte takes longer than that of 19 in 20: another backend may be
- * asked as well (Dean and Barroso, The Tail at Scale, 2013).  True: second
- * RUNS there, a ticket of its own; whichever is first goes on, and the other
- * one ends as TICKET_LEFT.  Only for short prompts, while less than 60 % of
- * all slots are taken, for one request in fifty, and paid for as a retry.
+ * Hedge a request whose first byte is later than the 95th percentile (Dean and
+ * Barroso, "The Tail at Scale", 2013).  Returns true if second has been
+ * started on another backend.  Keep whichever ticket responds first, and end
+ * the other with TICKET_LEFT.  Hedging is limited to short prompts, to 2% of
+ * requests and to times when under 60% of the slots are in use.  It is charged
+ * to the retry budget.
  */
 bool	ticket_hedge(struct schedule *schedule, const struct ticket *first,
 	    struct ticket *second, int64_t now_ms);
 /*
- * It is over with this backend, after so many tokens.  again: nothing has
- * reached the caller yet, or it resumes, so another backend may be tried;
- * then as ticket_ask().  Else ENDED.  Fine in every state.
+ * End the current attempt, which produced the given number of tokens.  Set
+ * again if another backend may be tried, because the client has received
+ * nothing or the response can be resumed.  The result is then as for
+ * ticket_ask(), or TICKET_ENDED if there is no retry.  This may be called in
+ * any state.
  */
 enum ticket_state ticket_end(struct schedule *schedule,
 	    struct ticket *ticket, enum ticket_outcome outcome, bool again,
 	    unsigned int tokens, int64_t now_ms);
 /*
- * One that waited and does not any more: it RUNS or is REFUSED.  To be
- * called until it returns NULL, after ticket_end(), schedule_table() and at
- * schedule_wake_ms(), which is INT64_MAX where nothing is due.
+ * Return a queued ticket that has now been started or refused, or NULL.  Call
+ * this until it returns NULL after ticket_end(), after schedule_table(), and
+ * at schedule_wake_ms(), which is INT64_MAX if nothing is due.
  */
 struct ticket *schedule_next(struct schedule *schedule, int64_t now_ms);
-/* Tells all that wait how many go before them. */
+/* Store each queued ticket's position in its ahead field. */
 void	schedule_rank(struct schedule *schedule);
 int64_t	schedule_wake_ms(const struct schedule *schedule);
 
-/* What another cluster has of this router, and had; false: it is not known. */
+/* Requests sent to another cluster.  The function returns false if unknown. */
 struct schedule_abroad {
 	unsigned int	in_flight;
 	uint64_t	requests, failures;
@@ -371,7 +398,7 @@ struct schedule_abroad {
 bool	schedule_abroad(const struct schedule *schedule, const char *node,
 	    const char *name, struct schedule_abroad *abroad);
 
-/* What became of a model on a backend of this node: table route. */
+/* Statistics of a model on a local backend, for the route table. */
 struct schedule_route {
 	char		model[SCHEDULE_MODEL_BYTES];
 	char		node[SCHEDULE_NAME_BYTES];
@@ -379,51 +406,54 @@ struct schedule_route {
 	int		breaker;	/* DROVER_BREAKER_* */
 	bool		ejected;
 	bool		abandoned;	/* ejected because clients gave up */
-	bool		silent, ill;	/* others are preferred */
+	bool		silent, ill;	/* other routes are preferred */
 	bool		hung;
 	bool		abroad;
 	int64_t		since_ms;
 	char		message[96];
 	char		error[160];	/* "" unless every request fails */
 	unsigned int	limit, in_flight;
-	unsigned int	former;		/* those of the routers before */
+	unsigned int	former;		/* requests of previous routers */
 	uint64_t	requests, failures, tokens;
-	double		ttft_p50, ttft_p90, tpot_p50, tpot_p90;	/* ms, NaN */
-	double		prompt_speed;	/* tokens a second, NaN */
-	int64_t		progress_ms;	/* of the last response byte; 0 */
-	int64_t		nonsense_ms;	/* several got some; 0: sense.h */
+	double		ttft_p50, ttft_p90, tpot_p50, tpot_p90;	/* ms, or NaN */
+	double		prompt_speed;	/* tokens per second, or NaN */
+	int64_t		progress_ms;	/* last response byte, or 0 */
+	/* Last garbage output, or 0; see sense.h. */
+	int64_t		nonsense_ms;
 };
 
-/* What became of the requests for a model, if any came within the last hour:
-   table queue. */
+/*
+ * Statistics of a model that was requested within the last hour, for the queue
+ * table.
+ */
 struct schedule_queue {
 	char		model[SCHEDULE_MODEL_BYTES];
 	unsigned int	waiting, in_flight;
 	int64_t		longest_ms;
 	uint64_t	requests, refused, failures, retries, tokens;
-	double		wait_p90;	/* ms, NaN */
+	double		wait_p90;	/* ms, or NaN */
 };
 
-/* How long it took, since the schedule was made: table latency. */
+/* Latencies since the scheduler was created, for the latency table. */
 struct schedule_latency {
 	char		model[SCHEDULE_MODEL_BYTES];
-	char		backend[SCHEDULE_NAME_BYTES];	/* "": of the queue */
+	char		backend[SCHEDULE_NAME_BYTES];	/* "" for the queue */
 	const char	*measure;	/* ttft, tpot or wait */
-	struct histogram histogram;	/* .all 0: nothing was measured */
+	struct histogram histogram;	/* .all is 0 without samples */
 };
 
-/* From index on: false when there is none; the next call changes them. */
+/* Get row index.  Returns false past the end.  Other calls may reorder rows. */
 bool	schedule_route(const struct schedule *schedule, size_t index,
 	    struct schedule_route *route, int64_t now_ms);
 /*
- * What it is shown for, where not all of them fit; false: there
- * is no such route.
+ * A route's priority for display, used if not all routes fit in the table.
+ * schedule_route_standing() returns false if there is no such route.
  */
 enum schedule_standing {
-	SCHEDULE_TROUBLED,	/* less goes there than could, or nothing */
-	SCHEDULE_BUSY,		/* a drain waits for its end */
+	SCHEDULE_TROUBLED,	/* its traffic is reduced or stopped */
+	SCHEDULE_BUSY,		/* has requests that a drain waits for */
 	SCHEDULE_USED,
-	SCHEDULE_UNUSED,	/* since the schedule was made */
+	SCHEDULE_UNUSED,	/* since the scheduler was created */
 	SCHEDULE_STANDINGS
 };
 bool	schedule_route_standing(const struct schedule *schedule, size_t index,

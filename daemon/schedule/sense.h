@@ -1,8 +1,8 @@
 /*
- * Whether a model talks nonsense: one whose numbers have become NaN says the
- * same token again and again, to everybody.  One caller may have asked for
- * just that, and tables have long lines; so it takes two callers within
- * SENSE_LATELY_MS, and no good answer between.  Does no I/O.
+ * Detect garbage output.  A model whose values have become NaN repeats one
+ * token for every caller.  A single caller may have asked for repetition, and
+ * tables contain long runs.  Detection therefore needs two callers within
+ * SENSE_LATELY_MS, with no good response in between.  No I/O is done here.
  */
 #ifndef DROVER_SCHEDULE_SENSE_H
 #define DROVER_SCHEDULE_SENSE_H
@@ -10,21 +10,23 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SENSE_ALIKE_MIN		20	/* at the end of an answer */
-#define SENSE_ALIKE_LONG	100	/* of one that goes on */
-#define SENSE_TOKENS_MIN	4	/* fewer are no good answer, either */
+#define SENSE_ALIKE_MIN		20	/* repeats at the end of a response */
+#define SENSE_ALIKE_LONG	100	/* repeats in an ongoing response */
+#define SENSE_TOKENS_MIN	4	/* minimum length of a good response */
 #define SENSE_LATELY_MS		INT64_C(600000)
 
-/* Of one model on one backend. */
+/* State of one model on one backend. */
 struct sense {
-	uint64_t	caller;		/* got nonsense; 0: nobody */
-	int64_t		caller_ms;	/* the last time */
-	int64_t		several_ms;	/* several got some, the last time;
-					   0: not since a good answer */
+	uint64_t	caller;		/* last affected caller, or 0 */
+	int64_t		caller_ms;	/* time of that response */
+	/* Last time that several were affected, or 0 after a good response. */
+	int64_t		several_ms;
 };
 
-/* What a caller has of an answer: so many tokens, the last alike of them the
-   same; 0: not known. */
+/*
+ * Record a finished or ongoing response.  alike is the number of identical
+ * tokens at its end, or 0 if unknown.
+ */
 void	sense_ended(struct sense *sense, uint64_t caller, uint32_t alike,
 	    uint32_t tokens, int64_t now_ms);
 void	sense_goes_on(struct sense *sense, uint64_t caller, uint32_t alike,

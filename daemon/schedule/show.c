@@ -1,4 +1,4 @@
-/* What the schedule shows: the tables route, queue and latency. */
+/* Report the scheduler's statistics for the route, queue and latency tables. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +31,7 @@ has_healthy_replica(const struct sched_route *route, int64_t now_ms)
 	return false;
 }
 
-/* One line for the table: why it is not given all that it could take. */
+/* Describe in one line why the route gets less traffic than it could serve. */
 static void
 say_state(const struct sched_route *route, struct schedule_route *row,
     int64_t now_ms)
@@ -123,7 +123,7 @@ schedule_route(const struct schedule *schedule, size_t index,
 	return true;
 }
 
-/* A backend that is ill has many models that nobody asks for. */
+/* Ignore a bad backend's unused models, because there may be many of them. */
 bool
 schedule_route_standing(const struct schedule *schedule, size_t index,
     enum schedule_standing *standing, int64_t now_ms)
@@ -185,7 +185,7 @@ schedule_queue(const struct schedule *schedule, size_t index,
 	return true;
 }
 
-/* Two of each route of this node, and then one of each model. */
+/* Each local route has two rows.  They are followed by one row per model. */
 bool
 schedule_latency(const struct schedule *schedule, size_t index,
     struct schedule_latency *latency)

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <math.h>
 
-#define SPEED_SLOW	20	/* tokens a second, where none is known */
-/* A part of the difference is forgotten. */
+#define SPEED_SLOW	20	/* assumed prompt tokens per second */
+/* Estimates decay by 1/N of the difference to each lower sample. */
 #define FIRST_FADES	16
-#define WHOLE_FADES	64	/* their lengths differ more */
+#define WHOLE_FADES	64	/* slower, since their lengths vary more */
 #define PROMPT_FADES	8
 
 static double
@@ -22,7 +22,7 @@ usual_ms(const struct silence *silence, bool whole)
 	return whole ? silence->whole_ms : silence->first_ms;
 }
 
-/* For prompts of so many tokens in all. */
+/* Return the longest normal wait for prompts with this many tokens in total. */
 static int64_t
 explained_ms(const struct silence *silence, uint64_t tokens, bool whole)
 {
@@ -33,7 +33,7 @@ explained_ms(const struct silence *silence, uint64_t tokens, bool whole)
 	return ms > (double)least_ms ? (int64_t)ms : least_ms;
 }
 
-/* INT64_MAX: it has answered nothing of the kind, so nothing is too long. */
+/* Return the silence threshold, or INT64_MAX if there is no baseline yet. */
 static int64_t
 patience_ms(const struct silence *silence)
 {
@@ -62,7 +62,7 @@ take_off(struct silence *silence, const struct silence_request *request)
 	silence->tokens -= request->prompt_tokens;
 }
 
-/* Up at once, but not for one that hung: to twice as much at most. */
+/* Follow an increase at once, but cap it near double in case of a hang. */
 static void
 learn(float *usual_ms, double took_ms, float fades)
 {
@@ -199,13 +199,15 @@ silence_begins_ms(const struct silence *silence)
 bool
 silence_lasts(const struct silence *silence, int64_t now_ms)
 {
-	/* While one is tried there, no second is. */
+	/* Allow only one trial at a time. */
 	if (silence->gone)
 		return silence->owed > 0 || now_ms < silence->trial_ms;
 	return now_ms > silence_begins_ms(silence);
 }
 
-/* For so many times what its prompts explain, a load of its model and more. */
+/*
+ * Check for a silence over times the threshold, plus a model load and more_ms.
+ */
 static bool
 outlasts(const struct silence *silence, int64_t now_ms, int64_t times,
     int64_t more_ms)

@@ -1,24 +1,24 @@
 /*
- * Whether a model on a backend has gone silent: it has requests, and nobody
- * gets a byte of it, for three times as long as it takes otherwise and twice
- * what the prompts that it has may take, and two seconds at least.  Others
- * are preferred then.  It is fine again at its next byte.  When its last
- * request has left it, one is tried there after half a minute.
+ * Detect a silent route, which has requests but sends no bytes to any client.
+ * A hung server still accepts requests and answers status queries.  No I/O is
+ * done here.
  *
- * A single request may be forgotten while others are answered: it is lost when
- * it waits for much longer than its prompt explains, and more that came after
- * it have begun than could run before it.
+ * A route is silent after three times its normal wait plus twice the time that
+ * its prompts need, and at least two seconds.  Other routes are then preferred
+ * until it sends a byte.  After its last request has left, a trial is sent
+ * half a minute later.
  *
- * An answer that comes whole has no byte until all of it is generated: while
- * it has such ones a backend may be silent for much longer.
+ * A server can also lose one request while serving others.  A request is
+ * considered lost if it has waited much longer than its prompt explains, and
+ * more later requests have started than could have been ahead of it.
+ *
+ * A non-streaming response sends nothing until it is complete, so a route with
+ * such requests may stay quiet for much longer.
  *
  * Clients with a short timeout leave before those limits are reached.  If
  * SILENCE_ABANDONED_MAX of them in a row give up after much longer than such a
  * request normally takes, the route is treated as silent at once.  The pause
  * before a trial doubles each time that the client of a trial gives up too.
- *
- * A server that hangs accepts everything, and answers what is asked of its
- * state.  Does no I/O.
  */
 #ifndef DROVER_SCHEDULE_SILENCE_H
 #define DROVER_SCHEDULE_SILENCE_H
@@ -34,20 +34,20 @@
 #define SILENCE_TRIAL_MAX_MS	policy_time(300000)
 #define SILENCE_ABANDONED_MAX	3
 #define SILENCE_LAG_MS		8000
-/* Its requests go elsewhere after twice as long, and this. */
+/* Requests are moved after twice the silence threshold, plus this time. */
 #define SILENCE_LOST_MS		10000
 
 struct silence {
-	int64_t		heard_ms;	/* or since when it owes an answer */
-	int64_t		trial_ms;	/* none before, once all have left */
-	uint64_t	tokens;		/* of prompts that it works on */
-	float		first_ms;	/* to a first byte, lately; 0 */
-	float		whole_ms;	/* to a whole answer */
-	uint32_t	owed;		/* answers that have not begun */
-	uint32_t	whole;		/* of them, those that come whole */
-	float		speed;		/* tokens of prompts a second; 0 */
-	float		load_ms;	/* that its model may take to load */
-	uint32_t	begun;		/* answers, so far */
+	int64_t		heard_ms;	/* last byte, or start of the wait */
+	int64_t		trial_ms;	/* earliest trial, once it is idle */
+	uint64_t	tokens;		/* pending prompt tokens */
+	float		first_ms;	/* normal wait for a first byte, or 0 */
+	float		whole_ms;	/* the same, for non-streaming */
+	uint32_t	owed;		/* responses that have not begun */
+	uint32_t	whole;		/* the non-streaming ones among them */
+	float		speed;		/* prompt tokens per second, or 0 */
+	float		load_ms;	/* estimated model load time */
+	uint32_t	begun;		/* total responses begun */
 	/* Recent times to the first byte, including the prompt, and the mean
 	   length of those prompts; indexed by silence_request.whole. */
 	struct silence_baseline {
@@ -57,10 +57,10 @@ struct silence {
 	int64_t		abandoned_ms;	/* when the last one gave up */
 	uint8_t		abandoned;	/* requests in a row */
 	uint8_t		failed_trials;	/* in a row */
-	bool		gone;		/* all left it while it was silent */
+	bool		gone;		/* all requests left while silent */
 };
 
-/* What of a request matters here, the same from its begin to its end. */
+/* The properties of a request that matter here.  They must not change. */
 struct silence_request {
 	uint32_t	prompt_tokens;
 	bool		whole;
@@ -68,11 +68,11 @@ struct silence_request {
 
 void	silence_given(struct silence *silence,
 	    const struct silence_request *request, int64_t now_ms);
-/* An answer has begun, or was whole at once, after took_ms. */
+/* Record that a response began, or arrived complete, after took_ms. */
 void	silence_answered(struct silence *silence,
 	    const struct silence_request *request, int64_t took_ms,
 	    int64_t now_ms);
-/* The request has left it without an answer. */
+/* Record that a request left the route without a response. */
 void	silence_left(struct silence *silence,
 	    const struct silence_request *request, int64_t now_ms);
 /*
@@ -87,7 +87,7 @@ void	silence_abandoned(struct silence *silence, int64_t given_ms,
 	    int64_t now_ms);
 /* Check whether the route is avoided because clients gave up on it. */
 bool	silence_is_ejected(const struct silence *silence);
-/* A byte of any answer came, or it has shown otherwise that it works. */
+/* Record a response byte, or any other proof that the route works. */
 void	silence_heard(struct silence *silence, int64_t now_ms);
 
 /*
@@ -96,21 +96,29 @@ void	silence_heard(struct silence *silence, int64_t now_ms);
  * both have a free slot.
  */
 bool	silence_lags(const struct silence *silence, int64_t now_ms);
-/* It is not silent before that time, unless something is told it. */
+/* Return the time at which the route becomes silent if nothing else happens. */
 int64_t	silence_begins_ms(const struct silence *silence);
 bool	silence_lasts(const struct silence *silence, int64_t now_ms);
-/* For so long that no prompt explains it, nor that the model is loaded again,
-   as Ollama does for other options. */
+/*
+ * Return whether the silence is long enough to move requests.  This allows for
+ * the prompts, and for Ollama reloading the model with other options.
+ */
 bool	silence_is_lost(const struct silence *silence, int64_t now_ms);
-/* Nothing that it has explains it: no prompt, no answer that comes whole, and
-   not that the model is loaded again. */
+/*
+ * Return whether the silence cannot be explained by a prompt, a non-streaming
+ * response or a reload of the model.
+ */
 bool	silence_is_sure(const struct silence *silence, int64_t now_ms);
-/* Whether that is longer than prompts of so many tokens in all explain, as far
-   as is known. */
+/*
+ * Return whether waited_ms is longer than prompts with this many tokens in
+ * total should take.
+ */
 bool	silence_exceeds(const struct silence *silence, uint64_t tokens,
 	    int64_t waited_ms);
-/* Of one that was given waited_ms ago, when so many had begun; limit: that run
-   at once. */
+/*
+ * Return whether later requests have overtaken one sent waited_ms ago.  begun
+ * is silence->begun at that time, and limit is the route's concurrency limit.
+ */
 bool	silence_is_passed(const struct silence *silence,
 	    const struct silence_request *request, int64_t waited_ms,
 	    uint32_t begun, unsigned int limit);

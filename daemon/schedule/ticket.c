@@ -1,4 +1,4 @@
-/* A request from ticket_ask() to its end. */
+/* The life cycle of a request, from ticket_ask() to its end. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,13 +6,13 @@
 #include "schedule/internal.h"
 #include "schedule/random.h"
 
-#define AILING_MS	2000	/* what a backend has waits so long for it */
+#define AILING_MS	2000	/* wait before leaving an unhealthy backend */
 #define AT_ONCE_MS	100
-#define RETRY_TOKENS	128	/* of an answer, beside the prompt */
-#define AFTER_MIN_MS	1000	/* for who is refused, until the next try */
+#define RETRY_TOKENS	128	/* assumed output tokens per request */
+#define AFTER_MIN_MS	1000	/* range of the Retry-After time */
 #define AFTER_MAX_MS	60000
-#define MEAN_WEIGHT	0.1f	/* of the newest */
-/* That may wait, for each that may run: always, and when they are short. */
+#define MEAN_WEIGHT	0.1f	/* weight of the newest sample */
+/* Range of the queue length per slot.  Short requests allow a longer queue. */
 #define WAITING_MIN	4
 #define WAITING_MAX	64
 
@@ -28,7 +28,7 @@ within(int64_t value, int64_t low, int64_t high)
 	return value < low ? low : value > high ? high : value;
 }
 
-/* When those that wait now may have run. */
+/* Estimate how long the currently queued requests will take to finish. */
 static int64_t
 queue_ends_ms(const struct sched_model *model)
 {
@@ -39,8 +39,8 @@ queue_ends_ms(const struct sched_model *model)
 }
 
 /*
- * As many as will have run within the longest wait, as far as is known: many
- * short requests come at once when a router is back, and none need be lost.
+ * Allow as many queued requests as can finish within the queue timeout.  Many
+ * short requests arrive at once when a router returns, and none need be lost.
  */
 static uint64_t
 most_waiting(const struct schedule *schedule, const struct sched_model *model)
@@ -145,8 +145,8 @@ wait(struct schedule *schedule, struct sched_model *model,
 }
 
 /*
- * Nobody overtakes those that wait, but where they were looked at since
- * anything changed, and had no use for what is free.
+ * A new request may bypass the queue only if the queued requests have been
+ * checked since the last change, and could not use the free slots.
  */
 static enum ticket_state
 serve_or_wait(struct schedule *schedule, struct sched_model *model,
@@ -173,7 +173,10 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
 	wait(schedule, model, ticket);
-	/* One of them will wait in vain: better an old one than many. */
+	/*
+	 * Some requests will time out, so sacrifice the oldest to save the
+	 * rest.
+	 */
 	if (queue_ends_ms(model) > schedule->options.queue_ms)
 		model->queue.overload = true;
 	return ticket->state;
@@ -225,8 +228,10 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	return serve_or_wait(schedule, model, ticket, now_ms);
 }
 
-/* Another has a free slot that nobody waits for, or less to do than half of
-   what it may have. */
+/*
+ * Return whether another backend has a free slot that no queued request needs,
+ * or is using less than half of its limit.
+ */
 static bool
 one_is_idle(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
@@ -238,7 +243,7 @@ one_is_idle(struct schedule *schedule, const struct sched_model *model,
 	    2 * (route->in_flight + route->others) < route_limit(route));
 }
 
-/* By one that could have answered it: that was no load for anybody either. */
+/* An immediate error for a supported request has caused no load. */
 static bool
 was_refused_at_once(const struct ticket *ticket,
     const struct sched_route *route, enum ticket_outcome outcome,
@@ -251,9 +256,10 @@ was_refused_at_once(const struct ticket *ticket,
 }
 
 /*
- * It has some of an answer.  To go on with that takes little more than the
- * answer would have, so it is free.  Where the next one breaks off at once it
- * may be the answer that does it: no third gets it then.
+ * Return whether a partial response may continue on another backend.  That
+ * costs little more than finishing it would have, so it needs no retry budget.
+ * If the next backend fails before its first byte, the response itself may be
+ * the cause, so it is not sent to a third.
  */
 static bool
 may_resume(const struct schedule *schedule, struct ticket *ticket,
@@ -269,7 +275,7 @@ may_resume(const struct schedule *schedule, struct ticket *ticket,
 	return true;
 }
 
-/* Whether another backend may be tried; this one is not any more. */
+/* Return whether another backend may be tried, and exclude the failed one. */
 static bool
 may_retry(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, const struct sched_route *failed,
@@ -280,13 +286,15 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	if (ticket_is_pinned(ticket) ||
 	    ticket->tries == sizeof(ticket->tried) / sizeof(ticket->tried[0]))
 		return false;
-	/* Whoever is asked refuses it. */
+	/* Every backend is expected to reject this shape. */
 	if (outcome == TICKET_ERROR && ticket->shape != 0 &&
 	    ticket->shape == model->faulty)
 		return false;
 	ticket->tried[ticket->tries++] = failed->id;
-	/* What reached no backend was no load for any, what moves has a better
-	   route, and trials are few. */
+	/*
+	 * These retries need no budget.  An unreached backend did no work, a
+	 * moved request has a better route, and trials are rare.
+	 */
 	if (outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
 	    ticket->free_retry)
 		return true;
@@ -300,7 +308,7 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	return true;
 }
 
-/* After a failure: ENDED where there is no other backend. */
+/* Retry after a failure.  Returns TICKET_ENDED if there is no other backend. */
 static enum ticket_state
 try_another(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms)
@@ -321,7 +329,7 @@ learn_mean(struct sched_model *model, float took_ms)
 	    model->mean_ms + MEAN_WEIGHT * (took_ms - model->mean_ms);
 }
 
-/* For who reads what became of it: not why this backend, but what failed. */
+/* Replace the routing reason with a description of the failure. */
 static void
 say_failure(struct ticket *ticket, enum ticket_outcome outcome)
 {
@@ -331,8 +339,10 @@ say_failure(struct ticket *ticket, enum ticket_outcome outcome)
 	    ", as another did before" : "");
 }
 
-/* Another backend is asked: that tells whether the first one is ill.  Who
-   says that it was not made for this is not. */
+/*
+ * Retry an error response elsewhere, which shows whether the first backend is
+ * at fault.  A backend that does not support the request is not blamed.
+ */
 static enum ticket_state
 end_error(struct schedule *schedule, struct ticket *ticket,
     struct sched_route *route, enum ticket_outcome outcome, bool again,
@@ -425,7 +435,7 @@ ticket_load_ms(const struct ticket *ticket)
 	    ticket->began || route->loaded ? 0 : route_load_ms(route);
 }
 
-/* Others are answered there, and it is not. */
+/* Return whether the route serves later requests while ignoring this one. */
 static bool
 is_passed(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
@@ -482,7 +492,10 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 		return false;
 	other.tried[other.tries++] = route->id;
 	offer = schedule_offer(schedule, route->model, &other, now_ms);
-	/* Silence alone may end: it stays where no other has a slot for it. */
+	/*
+	 * Silence may end by itself, so it justifies a move only to a free
+	 * slot.
+	 */
 	return offer.well && (offer.route != NULL ||
 	    (backend->ailing_ms != 0 && route->model->queue.count <
 	    most_waiting(schedule, route->model)));

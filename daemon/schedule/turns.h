@@ -1,17 +1,17 @@
 /*
- * Start-time fair queuing of the callers of a model.  The start tag of a
- * request, its turn, is in tokens: where the last one of its caller ends, or,
- * if there was none lately, the turn that was given last.  The lowest goes
- * first.  Does no I/O.
+ * Start-time fair queuing among the callers of a model.  A request's start
+ * tag, called its turn, is measured in tokens.  It is the end tag of the
+ * caller's previous request, or the most recently served turn if that is
+ * later.  The lowest turn is served first.  No I/O is done here.
  */
 #ifndef DROVER_SCHEDULE_TURNS_H
 #define DROVER_SCHEDULE_TURNS_H
 
 #include <stdint.h>
 
-/* Callers of the same hash share their turns. */
+/* Size of the hash table of callers. */
 #define TURNS_CALLERS	4096
-/* Tokens: nobody is further behind, whatever he asked for and did not get. */
+/* Maximum lag in tokens, which bounds the penalty for unserved requests. */
 #define TURNS_AHEAD_MAX	200000
 
 struct turns {
@@ -21,8 +21,10 @@ struct turns {
 	}	callers[TURNS_CALLERS];
 };
 
-/* Of a request for so many tokens, by a caller of one model; now: the turn
-   that was given last. */
+/*
+ * Return the turn of a caller's request for this many tokens.  now is the most
+ * recently served turn.
+ */
 uint64_t turns_take(struct turns *turns, uint64_t caller, uint64_t tokens,
 	    uint64_t now);
 

@@ -1,13 +1,13 @@
-/* Those that wait for a slot, in the order in which they get one. */
+/* Dispatch queued requests as slots become free. */
 #include "schedule/internal.h"
 
-/* What was found out about those that wait. */
+/* State of one scan of a model's queue. */
 struct search {
-	unsigned int	full;		/* kinds that have no slot */
-	int64_t		wake_ms;	/* some may run then */
+	unsigned int	full;		/* backend kinds with no free slot */
+	int64_t		wake_ms;	/* time of the next scan */
 };
 
-/* The first of a class that can run, or cannot at all; NULL. */
+/* Dequeue the first ticket of a class that starts or is refused, if any. */
 static struct ticket *
 search(struct schedule *schedule, struct sched_model *model,
     enum schedule_class class, struct search *found, int64_t now_ms)
@@ -21,7 +21,7 @@ search(struct schedule *schedule, struct sched_model *model,
 	    ticket = queue_after(ticket)) {
 		if (found->full == SCHEDULE_ANY && queue->restricted == 0)
 			break;
-		/* What has no slot for one has none for those like it. */
+		/* Skip kinds that are already known to be full. */
 		restricted = ticket_is_restricted(ticket);
 		if (!restricted && (ticket->kinds & ~found->full) == 0)
 			continue;
@@ -58,8 +58,10 @@ look_again(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 	return NULL;
 }
 
-/* Behind those that have less on the server that took one of it now: they may
-   wait for the same slots. */
+/*
+ * Move the model behind the waiting models that have fewer requests on the
+ * server just used, because they may be waiting for the same slots.
+ */
 static void
 give_way(const struct schedule *schedule, struct sched_model **link,
     const struct sched_route *route)
@@ -84,7 +86,7 @@ give_way(const struct schedule *schedule, struct sched_model **link,
 	*after = model;
 }
 
-/* No slot will help it. */
+/* Dequeue a ticket whose backends are all hung, since no free slot can help. */
 static struct ticket *
 find_hung(struct sched_model *model, int64_t now_ms)
 {
