@@ -7,7 +7,7 @@
 
 /* Rank a candidate by residency, lag and zone.  Higher is better. */
 static int
-rank(const struct candidate *candidate, const struct balance *balance)
+rank_candidate(const struct candidate *candidate, const struct balance *balance)
 {
 	int value = 0;
 
@@ -29,7 +29,7 @@ keep_best(struct candidate *candidates, size_t count,
 	int best = 0, value;
 
 	for (i = 0; i < count; i++) {
-		value = rank(&candidates[i], balance);
+		value = rank_candidate(&candidates[i], balance);
 		if (value < best)
 			continue;
 		if (value > best)
@@ -45,7 +45,7 @@ keep_best(struct candidate *candidates, size_t count,
 }
 
 static bool
-where_it_was(const struct candidate *candidates, size_t count,
+choose_previous(const struct candidate *candidates, size_t count,
     uint64_t stays_at, size_t *chosen)
 {
 	size_t i;
@@ -60,7 +60,7 @@ where_it_was(const struct candidate *candidates, size_t count,
 
 /* Choose the highest hash among the candidates that are not overloaded. */
 static bool
-where_it_belongs(const struct candidate *candidates, size_t count,
+choose_by_hash(const struct candidate *candidates, size_t count,
     uint64_t affinity, size_t *chosen)
 {
 	uint64_t hash, best = 0, load = 1, limit = 0;
@@ -88,7 +88,8 @@ where_it_belongs(const struct candidate *candidates, size_t count,
 
 /* Return the relative cost of one more request on the candidate. */
 static double
-cost(const struct candidate *candidate, bool by_latency, float unknown_ms)
+estimate_cost(const struct candidate *candidate, bool by_latency,
+    float unknown_ms)
 {
 	double tpot_ms = (double)(candidate->tpot_ms > 0 ?
 	    candidate->tpot_ms : unknown_ms);
@@ -98,7 +99,7 @@ cost(const struct candidate *candidate, bool by_latency, float unknown_ms)
 }
 
 static size_t
-of_two(const struct candidate *candidates, size_t count, bool by_latency,
+choose_of_two(const struct candidate *candidates, size_t count, bool by_latency,
     uint64_t random)
 {
 	size_t one = random % count;
@@ -109,8 +110,8 @@ of_two(const struct candidate *candidates, size_t count, bool by_latency,
 	if (!(known_ms > 0))
 		known_ms = candidates[other].tpot_ms > 0 ?
 		    candidates[other].tpot_ms : 1;
-	return cost(&candidates[other], by_latency, known_ms) <
-	    cost(&candidates[one], by_latency, known_ms) ? other : one;
+	return estimate_cost(&candidates[other], by_latency, known_ms) <
+	    estimate_cost(&candidates[one], by_latency, known_ms) ? other : one;
 }
 
 /*
@@ -131,22 +132,24 @@ fastest_of(const struct candidate *candidates, size_t count)
 
 /* Choose the highest hash among the candidates with nearly the lowest cost. */
 static size_t
-soonest(const struct candidate *candidates, size_t count, uint64_t affinity)
+choose_soonest(const struct candidate *candidates, size_t count,
+    uint64_t affinity)
 {
 	float fastest_ms = fastest_of(candidates, count);
-	double least = cost(&candidates[0], true, fastest_ms), one;
+	double least = estimate_cost(&candidates[0], true, fastest_ms), one;
 	uint64_t hash, highest = 0;
 	size_t i, best = 0;
 
 	for (i = 1; i < count; i++) {
-		one = cost(&candidates[i], true, fastest_ms);
+		one = estimate_cost(&candidates[i], true, fastest_ms);
 		if (one < least)
 			least = one;
 	}
 	for (i = 0; i < count; i++) {
 		hash = hash_mix(candidates[i].id ^ affinity);
 		if (hash < highest ||
-		    cost(&candidates[i], true, fastest_ms) > ALIKE * least)
+		    estimate_cost(&candidates[i], true,
+		    fastest_ms) > ALIKE * least)
 			continue;
 		highest = hash;
 		best = i;
@@ -156,16 +159,16 @@ soonest(const struct candidate *candidates, size_t count, uint64_t affinity)
 
 /* Start at a random position, so that ties are spread evenly. */
 static size_t
-cheapest(const struct candidate *candidates, size_t count, bool by_latency,
-    uint64_t random)
+choose_cheapest(const struct candidate *candidates, size_t count,
+    bool by_latency, uint64_t random)
 {
 	size_t i, at, best = random % count;
 	float fastest_ms = fastest_of(candidates, count);
 
 	for (i = 1; i < count; i++) {
 		at = (random + i) % count;
-		if (cost(&candidates[at], by_latency, fastest_ms) <
-		    cost(&candidates[best], by_latency, fastest_ms))
+		if (estimate_cost(&candidates[at], by_latency, fastest_ms) <
+		    estimate_cost(&candidates[best], by_latency, fastest_ms))
 			best = at;
 	}
 	return best;
@@ -173,7 +176,7 @@ cheapest(const struct candidate *candidates, size_t count, bool by_latency,
 
 /* Choose the lowest load.  On a tie, prefer a backend with the model loaded. */
 static size_t
-idlest(const struct candidate *candidates, size_t count)
+choose_idlest(const struct candidate *candidates, size_t count)
 {
 	size_t i, best = 0;
 
@@ -186,7 +189,7 @@ idlest(const struct candidate *candidates, size_t count)
 
 /* Choose the next higher ID, wrapping around to the lowest. */
 static size_t
-next_turn(const struct candidate *candidates, size_t count, uint64_t turn)
+choose_next(const struct candidate *candidates, size_t count, uint64_t turn)
 {
 	size_t i, best = 0;
 
@@ -199,7 +202,8 @@ next_turn(const struct candidate *candidates, size_t count, uint64_t turn)
 }
 
 static size_t
-by_weight(const struct candidate *candidates, size_t count, uint64_t random)
+choose_by_weight(const struct candidate *candidates, size_t count,
+    uint64_t random)
 {
 	uint64_t sum = 0;
 	size_t i;
@@ -214,14 +218,14 @@ by_weight(const struct candidate *candidates, size_t count, uint64_t random)
 
 /* Returns false if the request has no affinity to any candidate. */
 static bool
-by_affinity(const struct candidate *candidates, size_t count,
+choose_by_affinity(const struct candidate *candidates, size_t count,
     const struct balance *balance, size_t *chosen)
 {
-	if (where_it_was(candidates, count, balance->stays_at, chosen))
+	if (choose_previous(candidates, count, balance->stays_at, chosen))
 		return candidates[*chosen].draws != SCHEDULE_DRAWS_NONE;
 	if (balance->policy == SCHEDULE_AUTO)
-		*chosen = soonest(candidates, count, balance->affinity);
-	else if (!where_it_belongs(candidates, count, balance->affinity,
+		*chosen = choose_soonest(candidates, count, balance->affinity);
+	else if (!choose_by_hash(candidates, count, balance->affinity,
 	    chosen))
 		return false;
 	return candidates[*chosen].draws == SCHEDULE_DRAWS_PROMPTS;
@@ -241,29 +245,31 @@ balance_choose(struct candidate *candidates, size_t count,
 		return 0;
 	if (balance->spreads) {
 		*reason = BALANCE_LOAD;
-		return idlest(candidates, count);
+		return choose_idlest(candidates, count);
 	}
 	*reason = BALANCE_AFFINITY;
 	if (balance->affinity != 0 &&
 	    balance->policy != SCHEDULE_ROUND_ROBIN &&
 	    balance->policy != SCHEDULE_WEIGHTED &&
-	    by_affinity(candidates, count, balance, &chosen))
+	    choose_by_affinity(candidates, count, balance, &chosen))
 		return chosen;
 	*reason = BALANCE_LOAD;
 	switch (balance->policy) {
 	case SCHEDULE_ROUND_ROBIN:
 		*reason = BALANCE_TURN;
-		return next_turn(candidates, count, balance->turn);
+		return choose_next(candidates, count, balance->turn);
 	case SCHEDULE_WEIGHTED:
 		*reason = BALANCE_WEIGHT;
-		return by_weight(candidates, count, balance->random);
+		return choose_by_weight(candidates, count, balance->random);
 	case SCHEDULE_LATENCY:
 		*reason = BALANCE_LATENCY;
-		return cheapest(candidates, count, true, balance->random);
+		return choose_cheapest(candidates, count, true,
+		    balance->random);
 	case SCHEDULE_LEAST_LOADED:
-		return cheapest(candidates, count, false, balance->random);
+		return choose_cheapest(candidates, count, false,
+		    balance->random);
 	default:
-		return of_two(candidates, count,
+		return choose_of_two(candidates, count,
 		    balance->policy == SCHEDULE_AUTO, balance->random);
 	}
 }

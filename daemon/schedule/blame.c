@@ -6,7 +6,7 @@
 #define PAUSE_STEPS	7
 
 static size_t
-find(const struct blame *blame, uint64_t shape)
+find_shape(const struct blame *blame, uint64_t shape)
 {
 	size_t i = 0;
 
@@ -19,7 +19,7 @@ void
 blame_answered(struct blame *blame, uint64_t shape, uint32_t tokens)
 {
 	struct blame_shape *answered = blame->answered;
-	size_t at = find(blame, shape);
+	size_t at = find_shape(blame, shape);
 
 	blame->caller = 0;
 	blame->errors = 0;
@@ -37,7 +37,7 @@ blame_answered(struct blame *blame, uint64_t shape, uint32_t tokens)
 bool
 blame_is_able(const struct blame *blame, uint64_t shape, uint32_t tokens)
 {
-	size_t at = find(blame, shape);
+	size_t at = find_shape(blame, shape);
 	uint64_t longest;
 
 	if (blame->answered[0].shape == 0)

@@ -44,7 +44,7 @@ breaker_take(struct breaker *breaker)
 }
 
 static void
-forget(struct breaker *breaker)
+reset_counters(struct breaker *breaker)
 {
 	memset(breaker->part, 0, sizeof(breaker->part));
 	breaker->in_row = breaker->unreached = 0;
@@ -53,7 +53,7 @@ forget(struct breaker *breaker)
 
 /* Open for twice as long as the last time, with a jitter of 20%. */
 static void
-open_it(struct breaker *breaker, const struct breaker_rules *rules,
+open_breaker(struct breaker *breaker, const struct breaker_rules *rules,
     int64_t now_ms, uint64_t random)
 {
 	int64_t open_ms = breaker->open_ms == 0 ? BREAKER_OPEN_MS :
@@ -63,7 +63,7 @@ open_it(struct breaker *breaker, const struct breaker_rules *rules,
 		open_ms = rules->reset_ms;
 	if (!breaker->open)
 		breaker->since_ms = now_ms;
-	forget(breaker);
+	reset_counters(breaker);
 	breaker->open = true;
 	breaker->opened_ms = now_ms;
 	breaker->open_ms = open_ms;
@@ -72,16 +72,16 @@ open_it(struct breaker *breaker, const struct breaker_rules *rules,
 }
 
 static void
-close_it(struct breaker *breaker, int64_t now_ms)
+close_breaker(struct breaker *breaker, int64_t now_ms)
 {
-	forget(breaker);
+	reset_counters(breaker);
 	breaker->open = false;
 	breaker->since_ms = now_ms;
 	breaker->ramp = 1;
 }
 
 static void
-count(struct breaker *breaker, bool good, int64_t now_ms)
+count_outcome(struct breaker *breaker, bool good, int64_t now_ms)
 {
 	int64_t number = now_ms / BREAKER_PART_MS, passed;
 	uint16_t *counter;
@@ -112,9 +112,9 @@ half_failed(const struct breaker *breaker)
 }
 
 static void
-went_well(struct breaker *breaker, unsigned int limit, int64_t now_ms)
+record_success(struct breaker *breaker, unsigned int limit, int64_t now_ms)
 {
-	count(breaker, true, now_ms);
+	count_outcome(breaker, true, now_ms);
 	breaker->in_row = breaker->unreached = 0;
 	if (breaker->ramp == 0 || ++breaker->ramp_good < breaker->ramp)
 		return;
@@ -127,12 +127,12 @@ went_well(struct breaker *breaker, unsigned int limit, int64_t now_ms)
 }
 
 static void
-went_wrong(struct breaker *breaker, const struct breaker_rules *rules,
+record_failure(struct breaker *breaker, const struct breaker_rules *rules,
     bool reached, int64_t now_ms, uint64_t random)
 {
 	bool at_start = breaker->ramp == 1;
 
-	count(breaker, false, now_ms);
+	count_outcome(breaker, false, now_ms);
 	breaker->in_row++;
 	breaker->unreached = reached ? 0 : breaker->unreached + 1;
 	breaker->ramp /= 2;
@@ -140,7 +140,7 @@ went_wrong(struct breaker *breaker, const struct breaker_rules *rules,
 	if (at_start || breaker->in_row >= rules->failures ||
 	    breaker->unreached >= BREAKER_UNREACHED_MAX ||
 	    half_failed(breaker))
-		open_it(breaker, rules, now_ms, random);
+		open_breaker(breaker, rules, now_ms, random);
 }
 
 void
@@ -153,7 +153,7 @@ breaker_record(struct breaker *breaker, const struct breaker_rules *rules,
 		breaker->trials--;
 	}
 	if (rules->failures == 0) {
-		forget(breaker);
+		reset_counters(breaker);
 		breaker->open = false;
 		return;
 	}
@@ -161,9 +161,9 @@ breaker_record(struct breaker *breaker, const struct breaker_rules *rules,
 		return;
 	if (!breaker->open) {
 		if (event == BREAKER_GOOD)
-			went_well(breaker, limit, now_ms);
+			record_success(breaker, limit, now_ms);
 		else
-			went_wrong(breaker, rules, event == BREAKER_BAD,
+			record_failure(breaker, rules, event == BREAKER_BAD,
 			    now_ms, random);
 		return;
 	}
@@ -174,14 +174,14 @@ breaker_record(struct breaker *breaker, const struct breaker_rules *rules,
 	if (!trial || now_ms < breaker->until_ms)
 		return;
 	if (event == BREAKER_GOOD)
-		close_it(breaker, now_ms);
+		close_breaker(breaker, now_ms);
 	else
-		open_it(breaker, rules, now_ms, random);
+		open_breaker(breaker, rules, now_ms, random);
 }
 
 void
 breaker_proved(struct breaker *breaker, int64_t proved_ms, int64_t now_ms)
 {
 	if (breaker->open && proved_ms > breaker->opened_ms)
-		close_it(breaker, now_ms);
+		close_breaker(breaker, now_ms);
 }

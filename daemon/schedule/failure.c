@@ -5,7 +5,7 @@
 #include "schedule/internal.h"
 
 static void
-forget(struct sched_route *route)
+clear_failure(struct sched_route *route)
 {
 	free(route->failure);
 	route->failure = NULL;
@@ -88,7 +88,7 @@ failure_record(const struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 
 	if (outcome == TICKET_DONE || (outcome == TICKET_LEFT && tokens > 0)) {
-		forget(route);
+		clear_failure(route);
 		return;
 	}
 	if (ticket->error == NULL)
@@ -123,7 +123,7 @@ failure_review(struct sched_route *route, int64_t now_ms)
 	    (failure->cold && failure->key_count > 0 &&
 	    failure->loaded_ms != 0 &&
 	    now_ms - failure->loaded_ms >= FAILURE_LOADED_MS))
-		forget(route);
+		clear_failure(route);
 	else if (route->backend->returns)
 		failure->until_ms = failure->delay_ms = 0;
 }

@@ -17,7 +17,7 @@
  * fault, which cannot be cleared while the cluster has no leader.
  */
 static bool
-answers_nobody(const struct backend *backend, int64_t now_ms)
+backend_is_hung(const struct backend *backend, int64_t now_ms)
 {
 	return backend->hang == SCHEDULE_HANGS &&
 	    now_ms - backend->hangs_ms >= HUNG_MS &&
@@ -73,7 +73,7 @@ hangs_for(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	return model_hangs(route, ticket, now_ms) ||
-	    answers_nobody(route->backend, now_ms) ||
+	    backend_is_hung(route->backend, now_ms) ||
 	    engine_hangs(route, ticket, now_ms);
 }
 
@@ -85,7 +85,7 @@ schedule_hangs(struct schedule *schedule, const char *node,
 	    backend_name);
 
 	return backend != NULL &&
-	    answers_nobody(backend, schedule_now(schedule, now_ms));
+	    backend_is_hung(backend, schedule_now(schedule, now_ms));
 }
 
 bool
@@ -126,7 +126,7 @@ ticket_is_stalled(struct schedule *schedule, const struct ticket *ticket,
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	return model_hangs(route, ticket, now_ms) ||
-	    answers_nobody(route->backend, now_ms);
+	    backend_is_hung(route->backend, now_ms);
 }
 
 enum ticket_state

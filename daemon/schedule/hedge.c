@@ -31,7 +31,7 @@ is_late(const struct sched_model *model, const struct ticket *ticket,
 }
 
 static bool
-has_room(const struct sched_model *model)
+has_spare_capacity(const struct sched_model *model)
 {
 	uint32_t in_flight = 0;
 	int class;
@@ -57,7 +57,7 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 	now_ms = schedule_now(schedule, now_ms);
 	model = route->model;
 	if (model->hedges < 1 || !is_late(model, first, now_ms) ||
-	    !has_room(model))
+	    !has_spare_capacity(model))
 		return false;
 	*second = *first;
 	second->tried[second->tries++] = route->id;

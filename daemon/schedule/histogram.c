@@ -40,7 +40,7 @@ middle_of(unsigned int step)
 }
 
 static void
-turn(struct histogram *histogram, int64_t now_ms)
+rotate_periods(struct histogram *histogram, int64_t now_ms)
 {
 	int64_t age_ms = now_ms - histogram->turned_ms;
 
@@ -60,7 +60,7 @@ turn(struct histogram *histogram, int64_t now_ms)
 }
 
 static void
-add_for_good(struct histogram *histogram, double ms)
+add_to_totals(struct histogram *histogram, double ms)
 {
 	size_t bucket = HISTOGRAM_BUCKETS;
 
@@ -75,8 +75,8 @@ histogram_add(struct histogram *histogram, double ms, int64_t now_ms)
 {
 	uint16_t *count;
 
-	add_for_good(histogram, ms);
-	turn(histogram, now_ms);
+	add_to_totals(histogram, ms);
+	rotate_periods(histogram, now_ms);
 	count = &histogram->count[0][step_of(ms)];
 	if (*count == UINT16_MAX)
 		return;

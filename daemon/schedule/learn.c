@@ -56,7 +56,7 @@ remember_prompt(struct schedule *schedule, const struct ticket *ticket)
  * If the backend is not responding, it is unknown whether the model is loaded.
  */
 static const char *
-say_loaded(const struct sched_route *route, unsigned int load)
+describe_residency(const struct sched_route *route, unsigned int load)
 {
 	if (route->abroad)
 		return "another cluster, ";
@@ -85,7 +85,7 @@ put_number(char *at, unsigned int number)
  * so it avoids printf.  The longest text must fit in SCHEDULE_WHY_BYTES.
  */
 static void
-say_why(struct schedule *schedule, struct ticket *ticket,
+describe_choice(struct schedule *schedule, struct ticket *ticket,
     const struct offer *offer)
 {
 	static const char *const reasons[] = {
@@ -114,7 +114,7 @@ say_why(struct schedule *schedule, struct ticket *ticket,
 		reason = ", asked for by name";
 	else if (route->model->count == 1)
 		reason = ", no other has the model";
-	at = stpcpy(ticket->why, say_loaded(route, load));
+	at = stpcpy(ticket->why, describe_residency(route, load));
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);
 	at = stpcpy(stpcpy(at, " slots free"), reason);
@@ -161,7 +161,7 @@ count_in_flight(struct sched_route *route, int change)
 }
 
 static bool
-comes_whole(const struct ticket *ticket)
+is_non_streaming(const struct ticket *ticket)
 {
 	return ticket->whole && !ticket->streams;
 }
@@ -174,7 +174,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	struct sched_model *model = route->model;
 	struct backend *backend = route->backend;
 
-	say_why(schedule, ticket, offer);
+	describe_choice(schedule, ticket, offer);
 	begin_turn(schedule, ticket, route);
 	count_in_flight(route, 1);
 	route->requests++;
@@ -185,7 +185,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 		limit_given(&route->limits, route->in_flight);
 	ticket->mark.runs = false;
 	ticket->made = 0;
-	if (route->here && comes_whole(ticket))
+	if (route->here && is_non_streaming(ticket))
 		limit_runs(&route->limits, &ticket->mark, now_ms);
 	/*
 	 * Other routers' requests might be non-streaming, so assume they are.
@@ -221,13 +221,13 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 }
 
 static bool
-alone(const struct sched_route *route, const struct ticket *ticket)
+ran_alone(const struct sched_route *route, const struct ticket *ticket)
 {
 	return route->in_flight == 1 && route->shared_ms < ticket->given_ms;
 }
 
 static struct limit_wanted
-wanted(const struct sched_route *route)
+latency_targets(const struct sched_route *route)
 {
 	const struct schedule_rule *rule = route->model->rule;
 
@@ -248,7 +248,7 @@ record_breaker(struct schedule *schedule, struct ticket *ticket,
 }
 
 static void
-hear_answer(struct sched_route *route, int64_t now_ms)
+record_progress(struct sched_route *route, int64_t now_ms)
 {
 	silence_heard(&route->silence, now_ms);
 	route->answered_ms = route->backend->answered_ms = now_ms;
@@ -317,7 +317,7 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
 	else
 		silence_left(&route->silence, &request, now_ms);
 	if (outcome == TICKET_DONE)
-		hear_answer(route, now_ms);
+		record_progress(route, now_ms);
 	else if (outcome == TICKET_NEUTRAL || outcome == TICKET_ERROR ||
 	    outcome == TICKET_UNABLE || outcome == TICKET_BUSY)
 		silence_heard(&route->silence, now_ms);
@@ -334,10 +334,10 @@ count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 	struct sched_route *route = ticket->route;
 	struct limit_wanted times;
 
-	if (!ticket->mark.runs || (!comes_whole(ticket) &&
+	if (!ticket->mark.runs || (!is_non_streaming(ticket) &&
 	    now_ms - ticket->mark.at_ms < TOKENS_MS))
 		return;
-	times = wanted(route);
+	times = latency_targets(route);
 	if (ticket->held)
 		limit_skip(&route->limits, &ticket->mark, tokens, now_ms);
 	else
@@ -355,7 +355,7 @@ ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
 	if (ticket->state != TICKET_RUNS)
 		return;
 	now_ms = schedule_now(schedule, now_ms);
-	hear_answer(route, now_ms);
+	record_progress(route, now_ms);
 	route_listen(route);
 	sense_goes_on(&route->sense, ticket->caller, ticket->alike, now_ms);
 	count_tokens(ticket, ticket->made, now_ms);
@@ -385,12 +385,12 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		schedule_measure(&route->model->firsts, ttft_ms, now_ms);
 	if (!route->here)
 		return;
-	times = wanted(route);
+	times = latency_targets(route);
 	if (!ticket->cold)
 		schedule_measure(&route->ttft, ttft_ms, now_ms);
 	if (!ticket->cold && !ticket->whole)
 		limit_first(&route->limits, &times, ttft_ms,
-		    ticket->prompt_tokens, alone(route, ticket),
+		    ticket->prompt_tokens, ran_alone(route, ticket),
 		    ticket->given_ms, now_ms);
 	if (!ticket->mark.runs) {
 		limit_runs(&route->limits, &ticket->mark, now_ms);
@@ -433,7 +433,7 @@ static void
 learn_limit(struct sched_route *route, struct ticket *ticket,
     enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms)
 {
-	bool whole = comes_whole(ticket);
+	bool whole = is_non_streaming(ticket);
 
 	/* The events of a stream count even if no token was recognized. */
 	if (!whole && tokens < ticket->made)
@@ -462,7 +462,7 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
 	    ticket->prompt_counted < PROMPT_SPEED_TOKENS_MIN)
 		return;
 	if (speed == 0 && ticket->began && took_ms > 0 &&
-	    alone(route, ticket))
+	    ran_alone(route, ticket))
 		speed = 1000.0f * (float)ticket->prompt_counted /
 		    (float)took_ms;
 	prompt_speed_add(&route->prompt, speed, now_ms);
@@ -515,7 +515,8 @@ blame_of(struct sched_route *route)
 
 /* Blame the route that failed this request, now that another has served it. */
 static void
-clear_doubt(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
+blame_previous_route(struct schedule *schedule, struct ticket *ticket,
+    int64_t now_ms)
 {
 	const struct sched_route *other = ticket->route;
 	const struct sched_model *model = other->model;
@@ -542,7 +543,7 @@ learn_answer(struct schedule *schedule, struct ticket *ticket,
 
 	route->plain = ticket->plain;
 	if (ticket->refused_by != 0)
-		clear_doubt(schedule, ticket, now_ms);
+		blame_previous_route(schedule, ticket, now_ms);
 	if (route->model->faulty == ticket->shape)
 		route->model->faulty = 0;
 	if (blame_of(route) != NULL)
@@ -573,7 +574,7 @@ ticket_blame(struct schedule *schedule, struct ticket *ticket,
  * queued requests ever more slowly, until one succeeds.
  */
 static void
-slow_down(struct sched_route *route, const struct ticket *ticket,
+throttle_route(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	int64_t until_ms;
@@ -658,7 +659,7 @@ ticket_take_back(struct schedule *schedule, struct ticket *ticket,
 	} else if (outcome == TICKET_UNREACHED || outcome == TICKET_FAILED)
 		learn_failure(route, ticket, now_ms);
 	else if (outcome == TICKET_ERROR)
-		slow_down(route, ticket, now_ms);
+		throttle_route(route, ticket, now_ms);
 	else if (outcome == TICKET_BUSY)
 		route->busy_ms = now_ms + BUSY_MS + (int64_t)
 		    (random_draw(&schedule->seed) % BUSY_MORE_MS);

@@ -62,7 +62,7 @@ limit_slots(struct limit *limit, unsigned int slots)
 
 /* Set a learned limit.  It is ignored if the slot count is known. */
 static void
-put(struct limit *limit, float value)
+set_limit(struct limit *limit, float value)
 {
 	if (limit->slots != 0)
 		return;
@@ -73,13 +73,13 @@ put(struct limit *limit, float value)
 void
 limit_known(struct limit *limit, unsigned int value)
 {
-	put(limit, (float)value);
+	set_limit(limit, (float)value);
 }
 
 void
 limit_restarted(struct limit *limit)
 {
-	put(limit, (float)limit_now(limit) / 2);
+	set_limit(limit, (float)limit_now(limit) / 2);
 	limit->fell = false;
 	limit->found = 0;
 	limit->back = limit->slowdown = limit->mean_n = 0;
@@ -114,7 +114,7 @@ limit_given(struct limit *limit, unsigned int in_flight)
 
 /* Return the end of the current delay, and double the delay for next time. */
 static int64_t
-wait_longer(int64_t *wait_ms, int64_t now_ms)
+extend_delay(int64_t *wait_ms, int64_t now_ms)
 {
 	int64_t until_ms = now_ms + *wait_ms;
 
@@ -125,11 +125,11 @@ wait_longer(int64_t *wait_ms, int64_t now_ms)
 
 /* Record an observed slot count.  A higher count is retried only rarely. */
 static void
-has_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
+record_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
 {
 	/* Concurrent observations extend the delay only once. */
 	if (limit->found == 0 || now_ms >= limit->found_again_ms)
-		limit->found_again_ms = wait_longer(&limit->found_wait_ms,
+		limit->found_again_ms = extend_delay(&limit->found_wait_ms,
 		    now_ms);
 	else if (slots > limit->found)
 		return;
@@ -223,7 +223,7 @@ expected_tpot_ms(const struct limit *limit, float n)
 }
 
 static float
-most_at_once(const struct limit *limit)
+peak_concurrency(const struct limit *limit)
 {
 	uint16_t most = limit->server_peak > limit->server_running_peak ?
 	    limit->server_peak : limit->server_running_peak;
@@ -242,7 +242,7 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
 	if (n > limit->best_n * (1 + MORE_STREAMS / 2) &&
 	    n / tpot_ms < WORSE * limit->best_speed)
 		return true;
-	return limit->mean_n > 0 && most_at_once(limit) > limit->good &&
+	return limit->mean_n > 0 && peak_concurrency(limit) > limit->good &&
 	    WORSE * tpot_ms > expected_tpot_ms(limit, n) &&
 	    n / tpot_ms < limit->good / expected_tpot_ms(limit, limit->good);
 }
@@ -251,9 +251,9 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
  * Fall back to the last good value, but by at most half, since requests vary.
  */
 static void
-go_back(struct limit *limit, int64_t now_ms)
+fall_back(struct limit *limit, int64_t now_ms)
 {
-	float most = most_at_once(limit);
+	float most = peak_concurrency(limit);
 
 	if (limit->good >= most)
 		limit->good = (float)(int)(limit->best_n + 0.9f);
@@ -266,9 +266,9 @@ go_back(struct limit *limit, int64_t now_ms)
 	 */
 	if (limit->wait_ms < TRIAL_COSTS * (now_ms - limit->since_ms))
 		limit->wait_ms = TRIAL_COSTS * (now_ms - limit->since_ms);
-	limit->again_ms = wait_longer(&limit->wait_ms, now_ms);
+	limit->again_ms = extend_delay(&limit->wait_ms, now_ms);
 	limit->worse = 0;
-	put(limit, limit->back);
+	set_limit(limit, limit->back);
 }
 
 static void
@@ -305,7 +305,8 @@ is_late(const struct limit *limit, int64_t now_ms)
 static bool
 is_full(const struct limit *limit)
 {
-	return most_at_once(limit) >= USED * (float)limit_of_server(limit) ||
+	return peak_concurrency(limit) >=
+	    USED * (float)limit_of_server(limit) ||
 	    (limit->found > 0 &&
 	    (float)limit->peak >= USED * (float)limit->found);
 }
@@ -327,7 +328,7 @@ is_used_up(const struct limit *limit)
  * Raise the limit.  With delayed feedback, stay close to the last good value.
  */
 static void
-grow(struct limit *limit, float right, int64_t now_ms)
+grow_limit(struct limit *limit, float right, int64_t now_ms)
 {
 	bool late = is_late(limit, now_ms);
 	float value = limit->value;
@@ -349,7 +350,7 @@ grow(struct limit *limit, float right, int64_t now_ms)
 	if (value > right)
 		value = right;
 	if (value > limit->value)
-		put(limit, value);
+		set_limit(limit, value);
 }
 
 /* Return whether requests had to queue inside the server. */
@@ -363,7 +364,7 @@ has_waited(const struct limit *limit)
 
 /* Compute the ideal limit from the current estimates. */
 static float
-right_limit(const struct limit *limit, const struct limit_wanted *wanted,
+ideal_limit(const struct limit *limit, const struct limit_wanted *wanted,
     float n, float tpot_ms)
 {
 	double slowdown = (double)limit->slowdown, right;
@@ -404,7 +405,7 @@ follow_others(struct limit *limit, const struct limit_wanted *wanted,
 	if (limit->peak <= limit_of_server(limit) &&
 	    now_ms - limit->changed_ms >= BESIDE_MS &&
 	    (double)tpot_ms <= wanted->tpot_ms && limit->value + 0.5f < most)
-		put(limit, value < most ? value : most);
+		set_limit(limit, value < most ? value : most);
 }
 
 static void
@@ -425,7 +426,7 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	if (is_worse(limit, n, tpot_ms)) {
 		if (++limit->worse >= WORSE_WINDOWS || is_late(limit, now_ms) ||
 		    n / tpot_ms < FAR_WORSE * limit->best_speed)
-			go_back(limit, now_ms);
+			fall_back(limit, now_ms);
 		return;
 	}
 	limit->worse = 0;
@@ -435,14 +436,14 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 		tpot_ms = expected_tpot_ms(limit, n) / TOO_FAST;
 	learn_best(limit, n, tpot_ms);
 	learn_slowdown(limit, n, tpot_ms);
-	right = right_limit(limit, wanted, n, tpot_ms);
+	right = ideal_limit(limit, wanted, n, tpot_ms);
 	if (has_waited(limit))
-		has_slots(limit, limit->running_peak, now_ms);
+		record_slots(limit, limit->running_peak, now_ms);
 	else if (limit->value > right)
-		put(limit, right > FALL * limit->value ? right :
+		set_limit(limit, right > FALL * limit->value ? right :
 		    FALL * limit->value);
 	else if (is_used_up(limit))
-		grow(limit, right, now_ms);
+		grow_limit(limit, right, now_ms);
 	if (limit->found > 0 && now_ms >= limit->found_again_ms &&
 	    limit->running_peak >= limit->found)
 		limit->found++;
@@ -464,7 +465,7 @@ begin_window(struct limit *limit, int64_t now_ms)
  * Accept samples from this window, and long ones since the limit last changed.
  */
 static bool
-is_of_window(const struct limit *limit, int64_t since_ms, int64_t now_ms)
+is_in_window(const struct limit *limit, int64_t since_ms, int64_t now_ms)
 {
 	return since_ms >= (now_ms - since_ms > LATE_MS ? limit->changed_ms :
 	    limit->from_ms);
@@ -479,7 +480,7 @@ limit_tokens(struct limit *limit, const struct limit_wanted *wanted,
 
 	limit_skip(limit, mark, tokens, now_ms);
 	if (tokens < before.tokens ||
-	    !is_of_window(limit, before.at_ms, now_ms))
+	    !is_in_window(limit, before.at_ms, now_ms))
 		return;
 	if (limit->since_ms > before.at_ms)
 		limit->since_ms = before.at_ms;
@@ -496,10 +497,10 @@ limit_tokens(struct limit *limit, const struct limit_wanted *wanted,
 }
 
 static void
-fall(struct limit *limit, int64_t now_ms)
+lower_limit(struct limit *limit, int64_t now_ms)
 {
 	limit->fell_ms = now_ms;
-	put(limit, FALL_LATE * limit->value);
+	set_limit(limit, FALL_LATE * limit->value);
 }
 
 void
@@ -533,11 +534,11 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 		return;
 	/* If over 10% are late, the 90th percentile misses the target. */
 	if (limit->first_late * 10 > limit->first_count)
-		fall(limit, now_ms);
+		lower_limit(limit, now_ms);
 	else if (now_ms - limit->from_ms > LIMIT_FIRSTS_MS &&
 	    is_used_up(limit))
 		/* Very short responses never fill a window, so grow here. */
-		grow(limit, LIMIT_MAX, now_ms);
+		grow_limit(limit, LIMIT_MAX, now_ms);
 	limit->first_from_ms = now_ms;
 	limit->first_count = limit->first_late = 0;
 }
@@ -561,7 +562,7 @@ limit_refused(struct limit *limit, unsigned int in_flight, int64_t given_ms,
 	else if (in_flight > 0) {
 		limit->refused = true;
 		limit->refused_ms = now_ms;
-		has_slots(limit, in_flight, now_ms);
+		record_slots(limit, in_flight, now_ms);
 	}
 }
 
@@ -569,5 +570,5 @@ void
 limit_timed_out(struct limit *limit, int64_t now_ms)
 {
 	if (now_ms - limit->fell_ms >= LIMIT_FIRSTS_MS)
-		fall(limit, now_ms);
+		lower_limit(limit, now_ms);
 }

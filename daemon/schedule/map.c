@@ -7,7 +7,7 @@
 #define SIZE_MIN 16
 
 static void
-enter(struct map *map, const struct map_entry *entry)
+insert_entry(struct map *map, const struct map_entry *entry)
 {
 	size_t i = entry->hash & (map->size - 1);
 
@@ -17,7 +17,7 @@ enter(struct map *map, const struct map_entry *entry)
 }
 
 static int
-enlarge(struct map *map)
+grow_map(struct map *map)
 {
 	struct map larger = { .used = map->used };
 	size_t i;
@@ -28,7 +28,7 @@ enlarge(struct map *map)
 		return -ENOMEM;
 	for (i = 0; i < map->size; i++)
 		if (map->at[i].item != NULL)
-			enter(&larger, &map->at[i]);
+			insert_entry(&larger, &map->at[i]);
 	free(map->at);
 	*map = larger;
 	return 0;
@@ -39,9 +39,9 @@ map_add(struct map *map, uint64_t hash, void *item)
 {
 	const struct map_entry entry = { item, hash };
 
-	if (map->used >= map->size / 2 && enlarge(map) != 0)
+	if (map->used >= map->size / 2 && grow_map(map) != 0)
 		return -ENOMEM;
-	enter(map, &entry);
+	insert_entry(map, &entry);
 	map->used++;
 	return 0;
 }

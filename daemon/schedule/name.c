@@ -5,7 +5,7 @@
 
 /* Fold only ASCII letters, so that the result does not depend on the locale. */
 static unsigned char
-lower(char letter)
+to_lower(char letter)
 {
 	return (unsigned char)(letter >= 'A' && letter <= 'Z' ?
 	    letter - 'A' + 'a' : letter);
@@ -25,7 +25,7 @@ name_matches(const char *pattern, const char *model)
 			star = ++pattern;
 			from = model;
 		} else if (pattern < end &&
-		    lower(*pattern) == lower(*model)) {
+		    to_lower(*pattern) == to_lower(*model)) {
 			pattern++;
 			model++;
 		} else if (star != NULL) {
@@ -46,7 +46,7 @@ name_hash(const char *text, size_t length)
 	size_t i;
 
 	for (i = 0; i < length; i++)
-		hash = hash_add(hash, lower(text[i]));
+		hash = hash_add(hash, to_lower(text[i]));
 	return hash_mix(hash);
 }
 

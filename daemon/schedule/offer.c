@@ -46,7 +46,7 @@ ticket_is_pinned(const struct ticket *ticket)
 }
 
 static bool
-is_for(const struct ticket *ticket, const struct sched_route *route)
+is_eligible(const struct ticket *ticket, const struct sched_route *route)
 {
 	const struct backend *backend = route->backend;
 	unsigned int i;
@@ -81,7 +81,7 @@ ticket_meets_only(const struct sched_model *model,
 
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (!is_for(ticket, route) || !is_open_to(route, ticket))
+		if (!is_eligible(ticket, route) || !is_open_to(route, ticket))
 			continue;
 		if (!test(route, ticket, now_ms))
 			return false;
@@ -91,7 +91,7 @@ ticket_meets_only(const struct sched_model *model,
 }
 
 static void
-later(struct offer *offer, int64_t then_ms)
+wake_by(struct offer *offer, int64_t then_ms)
 {
 	if (offer->later_ms > then_ms)
 		offer->later_ms = then_ms;
@@ -107,7 +107,7 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 		return false;
 	if (breaker_state(&route->breaker, scan->now_ms) ==
 	    DROVER_BREAKER_OPEN)
-		later(scan->offer, until_ms);
+		wake_by(scan->offer, until_ms);
 	/* Unless it stays open for long, the breaker soon admits or opens. */
 	scan->offer->hopeful |= until_ms - scan->now_ms < SOON_MS;
 	return true;
@@ -149,14 +149,14 @@ is_quarantined(const struct sched_route *route, int64_t now_ms)
 }
 
 static void
-consider(struct scan *scan, struct sched_route *route)
+consider_route(struct scan *scan, struct sched_route *route)
 {
 	unsigned int load = route->in_flight + route->others, limit;
 	bool loading = !route->loaded &&
 	    (load > 0 || route->loads_ms > scan->now_ms);
 	struct offer *offer = scan->offer;
 
-	if (route->abroad != scan->abroad || !is_for(scan->ticket, route))
+	if (route->abroad != scan->abroad || !is_eligible(scan->ticket, route))
 		return;
 	offer->exists = true;
 	if (!is_open_to(route, scan->ticket))
@@ -165,7 +165,7 @@ consider(struct scan *scan, struct sched_route *route)
 	if (route->guarded && failure_holds(route, scan->ticket,
 	    scan->now_ms)) {
 		offer->failing = route;
-		later(offer, route->failure->until_ms);
+		wake_by(offer, route->failure->until_ms);
 		return;
 	}
 	if (!scan->hung && route_is_hung(route))
@@ -180,7 +180,7 @@ consider(struct scan *scan, struct sched_route *route)
 	scan->loading |= loading;
 	limit = route_limit(route);
 	if (route->busy_ms > scan->now_ms)
-		later(offer, route->busy_ms);
+		wake_by(offer, route->busy_ms);
 	else if (load < limit && !is_full_abroad(route))
 		scan->choices[scan->count++] = (struct candidate){
 			.id = route->id, .route = route,
@@ -205,9 +205,9 @@ scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
 		start = (uint32_t)((scan->ticket->affinity != 0 ?
 		    hash_mix(scan->ticket->affinity) : random) % count);
 	for (i = start; i < count && scan->count < CHOICES_MAX; i++)
-		consider(scan, first[i]);
+		consider_route(scan, first[i]);
 	for (i = 0; i < start && scan->count < CHOICES_MAX; i++)
-		consider(scan, first[i]);
+		consider_route(scan, first[i]);
 }
 
 /* Return the longest wait of this or any queued request for the model. */
@@ -250,7 +250,7 @@ scan_cold(struct scan *scan, const struct sched_model *model,
 	scan->count = kept;
 	scan->soon = true;
 	if (kept == 0)
-		later(scan->offer, scan->now_ms + left_ms);
+		wake_by(scan->offer, scan->now_ms + left_ms);
 }
 
 /* A part of a split request may load another replica without waiting. */
@@ -264,7 +264,7 @@ scan_for_part(struct scan *scan, const struct sched_model *model,
 	for (i = 0; i < model->count && scan->count < CHOICES_MAX; i++) {
 		route = model->routes[(start + i) % model->count];
 		if (route->loaded || route->fits)
-			consider(scan, route);
+			consider_route(scan, route);
 	}
 	return scan->count > 0;
 }
@@ -324,7 +324,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 		return false;
 	for (i = 0; i < model->count && scan->count == 0; i++)
 		if (needs_trial(model->routes[i], scan->now_ms))
-			consider(scan, model->routes[i]);
+			consider_route(scan, model->routes[i]);
 	if (scan->count > 0)
 		return true;
 	/* Reset the state for the normal scan. */
@@ -338,7 +338,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
  * not a chat, but separate requests that begin with the same examples.
  */
 static uint64_t
-chat_place(const struct schedule *schedule, const struct ticket *ticket)
+previous_route(const struct schedule *schedule, const struct ticket *ticket)
 {
 	const struct chat *chat = &schedule->chats[ticket->chat / 2 %
 	    SCHEDULE_CHATS];
@@ -376,7 +376,7 @@ add_abroad(struct offer *offer, const struct offer *abroad)
 	offer->hopeful |= abroad->hopeful;
 	if (offer->failing == NULL)
 		offer->failing = abroad->failing;
-	later(offer, abroad->later_ms);
+	wake_by(offer, abroad->later_ms);
 }
 
 struct offer
@@ -394,7 +394,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		.policy = model->rule->policy, .zone = model->rule->zone,
 		.affinity = ticket->affinity, .turn = model->turn,
 		.spreads = ticket->spreads,
-		.stays_at = chat_place(schedule, ticket),
+		.stays_at = previous_route(schedule, ticket),
 		.random = random_draw(&schedule->seed)
 	};
 	scan.count = 0;

@@ -60,7 +60,7 @@ highest_normal(const double *values, size_t count, double share_min,
 }
 
 static void
-eject(struct outlier *outlier, int64_t now_ms)
+eject_outlier(struct outlier *outlier, int64_t now_ms)
 {
 	int64_t eject_ms;
 
@@ -97,7 +97,7 @@ outlier_judge(struct outlier_peer *peers, size_t count, double wanted_tpot_ms,
 		if (!outlier_is_ejected(peers[i].outlier, now_ms) &&
 		    2 * (ejected + 1) < count &&
 		    (tpot[i] > slow || failures[i] > failing)) {
-			eject(peers[i].outlier, now_ms);
+			eject_outlier(peers[i].outlier, now_ms);
 			ejected++;
 		}
 		ready += peers[i].ready &&

@@ -171,7 +171,7 @@ queue_late(struct queue *queue, int64_t now_ms)
  * LIFO order, it would be the last to run.
  */
 static bool
-displace(struct queue *queue, enum schedule_class class, int64_t now_ms)
+displace_oldest(struct queue *queue, enum schedule_class class, int64_t now_ms)
 {
 	struct ticket *ticket;
 	int lower;
@@ -199,7 +199,7 @@ queue_admits(struct queue *queue, enum schedule_class class, uint64_t most,
 	if (queue->count < most)
 		return true;
 	queue->overload = true;
-	return displace(queue, class, now_ms);
+	return displace_oldest(queue, class, now_ms);
 }
 
 void
@@ -222,7 +222,7 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 
 /* Swap the ticket's turn with that of its caller's newest request. */
 static struct ticket *
-newest_instead(struct queue *queue, struct ticket *ticket)
+promote_newest(struct queue *queue, struct ticket *ticket)
 {
 	struct ticket *newest = queue->last[ticket->class];
 	uint64_t turn = ticket->turn;
@@ -246,7 +246,7 @@ queue_head(struct queue *queue, enum schedule_class class)
 	struct ticket *first = queue->turn_first[class];
 
 	return first == NULL || !newest_first(queue) ? first :
-	    newest_instead(queue, first);
+	    promote_newest(queue, first);
 }
 
 struct ticket *

@@ -6,7 +6,7 @@
 
 /* Decay the sums exponentially, with the time constant RETRY_MEMORY_MS. */
 static void
-pass(struct retry *retry, int64_t now_ms)
+decay_budget(struct retry *retry, int64_t now_ms)
 {
 	double passed_ms = (double)(now_ms - retry->at_ms);
 	float kept;
@@ -32,7 +32,7 @@ retry_earn(struct retry *retry, unsigned int tokens, int64_t now_ms)
 		    RETRY_EVERY_MS;
 		retry->at_ms = now_ms;
 	}
-	pass(retry, now_ms);
+	decay_budget(retry, now_ms);
 	retry->mean += MEAN_WEIGHT * ((float)tokens - retry->mean);
 	retry->credit += (float)(RETRY_SHARE * tokens);
 }
@@ -40,7 +40,7 @@ retry_earn(struct retry *retry, unsigned int tokens, int64_t now_ms)
 void
 retry_record(struct retry *retry, bool good, int64_t now_ms)
 {
-	pass(retry, now_ms);
+	decay_budget(retry, now_ms);
 	if (good)
 		retry->good += 1;
 	else
@@ -54,7 +54,7 @@ retry_spend(struct retry *retry, unsigned int tokens, bool idle,
 	float failures_min = idle ? RETRY_IDLE_FAILURES_MIN :
 	    RETRY_FAILURES_MIN;
 
-	pass(retry, now_ms);
+	decay_budget(retry, now_ms);
 	if ((retry->credit < (float)tokens && !idle) ||
 	    (retry->bad >= failures_min && retry->bad > retry->good))
 		return false;

@@ -19,7 +19,7 @@ hash_backend(const char *node, const char *name)
 }
 
 static uint64_t
-hash_place(const struct backend *backend, const struct sched_model *model)
+hash_route(const struct backend *backend, const struct sched_model *model)
 {
 	return hash_mix(backend->id + (uint64_t)(uintptr_t)model);
 }
@@ -57,7 +57,7 @@ struct sched_route *
 routes_find(const struct routes *routes, const struct backend *backend,
     const struct sched_model *model)
 {
-	uint64_t hash = hash_place(backend, model);
+	uint64_t hash = hash_route(backend, model);
 	struct sched_route *route;
 	size_t cursor = 0;
 
@@ -87,7 +87,7 @@ list_reserve(struct sched_list *list)
 
 /* Add a zeroed item to the list and the map.  Returns NULL if out of memory. */
 static void *
-add(struct sched_list *list, struct map *map, uint64_t hash, size_t size)
+add_item(struct sched_list *list, struct map *map, uint64_t hash, size_t size)
 {
 	void *item;
 
@@ -109,7 +109,7 @@ routes_add_backend(struct routes *routes, const char *node, const char *name)
 
 	if (backend != NULL)
 		return backend;
-	backend = add(&routes->backends, &routes->by_backend, hash,
+	backend = add_item(&routes->backends, &routes->by_backend, hash,
 	    sizeof(*backend));
 	if (backend == NULL)
 		return NULL;
@@ -127,8 +127,8 @@ routes_add_model(struct routes *routes, const char *name)
 
 	if (model != NULL)
 		return model;
-	model = add(&routes->models, &routes->by_model, name_hash_model(name),
-	    sizeof(*model));
+	model = add_item(&routes->models, &routes->by_model,
+	    name_hash_model(name), sizeof(*model));
 	if (model == NULL)
 		return NULL;
 	snprintf(model->name, sizeof(model->name), "%s", name);
@@ -145,8 +145,8 @@ routes_add(struct routes *routes, struct backend *backend,
 
 	if (route != NULL)
 		return route;
-	route = add(&routes->routes, &routes->by_place,
-	    hash_place(backend, model), sizeof(*route));
+	route = add_item(&routes->routes, &routes->by_place,
+	    hash_route(backend, model), sizeof(*route));
 	if (route == NULL)
 		return NULL;
 	route->id = backend->id;
@@ -193,7 +193,7 @@ route_is_hung(const struct sched_route *route)
 }
 
 static void
-free_place(struct sched_route *route)
+free_route(struct sched_route *route)
 {
 	route->backend->used--;
 	route->model->used--;
@@ -214,7 +214,7 @@ free_model(struct sched_model *model)
 
 /* Rebuild the maps.  This cannot fail, because they have only shrunk. */
 static void
-enter_again(struct routes *routes)
+rebuild_maps(struct routes *routes)
 {
 	struct backend *backend;
 	struct sched_model *model;
@@ -236,7 +236,7 @@ enter_again(struct routes *routes)
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		(void)map_add(&routes->by_place,
-		    hash_place(route->backend, route->model), route);
+		    hash_route(route->backend, route->model), route);
 	}
 }
 
@@ -255,7 +255,7 @@ routes_sweep(struct routes *routes)
 			continue;
 		routes->routes.at[i] =
 		    routes->routes.at[--routes->routes.count];
-		free_place(route);
+		free_route(route);
 	}
 	for (i = routes->models.count; i-- > 0;) {
 		model = routes->models.at[i];
@@ -275,7 +275,7 @@ routes_sweep(struct routes *routes)
 	}
 	if (before != routes->routes.count + routes->models.count +
 	    routes->backends.count)
-		enter_again(routes);
+		rebuild_maps(routes);
 }
 
 void
@@ -284,7 +284,7 @@ routes_free(struct routes *routes)
 	size_t i;
 
 	for (i = 0; i < routes->routes.count; i++)
-		free_place(routes->routes.at[i]);
+		free_route(routes->routes.at[i]);
 	for (i = 0; i < routes->models.count; i++)
 		free_model(routes->models.at[i]);
 	for (i = 0; i < routes->backends.count; i++)

@@ -70,7 +70,7 @@ route_refresh(struct sched_route *route)
 }
 
 static void
-take_backend(struct backend *backend, const struct schedule_backend *given,
+update_backend(struct backend *backend, const struct schedule_backend *given,
     const struct schedule_options *options, int64_t now_ms)
 {
 	backend->returns = !backend->in_service && given->in_service;
@@ -113,7 +113,7 @@ take_backend(struct backend *backend, const struct schedule_backend *given,
  * unchanged count may be the same report, so keep the estimate for a while.
  */
 static void
-take_load(struct sched_route *route, const struct schedule_model *given,
+update_load(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
 	unsigned int reported = given->in_flight < UINT16_MAX ?
@@ -129,7 +129,7 @@ take_load(struct sched_route *route, const struct schedule_model *given,
 }
 
 static void
-take_limit(struct sched_route *route, const struct schedule_model *given)
+update_limit(struct sched_route *route, const struct schedule_model *given)
 {
 	const struct backend *backend = route->backend;
 	unsigned int limit = given->limit;
@@ -168,7 +168,7 @@ update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
 }
 
 static void
-take_place(struct sched_route *route, const struct schedule_model *given,
+update_route(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
 	const struct backend *backend = route->backend;
@@ -210,8 +210,8 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 		if (given->half_open && !route->half_open)
 			route->tried_ms = now_ms;
 		route->half_open = given->half_open;
-		take_load(route, given, now_ms);
-		take_limit(route, given);
+		update_load(route, given, now_ms);
+		update_limit(route, given);
 	}
 	if (backend->recovers)
 		silence_heard(&route->silence, now_ms);
@@ -228,7 +228,7 @@ take_place(struct sched_route *route, const struct schedule_model *given,
 
 /* Reset the per-model route lists and totals before arrange_routes(). */
 static void
-forget_order(struct routes *routes)
+reset_order(struct routes *routes)
 {
 	struct sched_model *model;
 	size_t i;
@@ -246,7 +246,7 @@ forget_order(struct routes *routes)
 
 /* Mark everything as unlisted.  Routes that stay so are out of service. */
 static void
-unlist(struct routes *routes)
+unlist_all(struct routes *routes)
 {
 	struct backend *backend;
 	struct sched_model *model;
@@ -261,7 +261,7 @@ unlist(struct routes *routes)
 		model = routes->models.at[i];
 		model->in_doubt = false;
 	}
-	forget_order(routes);
+	reset_order(routes);
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		route->listed = route->in_service = false;
@@ -270,7 +270,7 @@ unlist(struct routes *routes)
 
 /* Count each model's routes, assign it a slice of order, and fill the slice. */
 static void
-arrange(struct routes *routes, struct sched_route **order)
+arrange_routes(struct routes *routes, struct sched_route **order)
 {
 	struct sched_model *model;
 	struct sched_route *route;
@@ -319,7 +319,7 @@ arrange(struct routes *routes, struct sched_route **order)
 }
 
 static void
-swap(struct sched_list *list, size_t one, size_t other)
+swap_items(struct sched_list *list, size_t one, size_t other)
 {
 	void *moved = list->at[one];
 
@@ -329,7 +329,7 @@ swap(struct sched_list *list, size_t one, size_t other)
 
 /* Move local routes and recently used models to the front, for reporting. */
 static void
-sort_out(struct routes *routes, const struct schedule_options *options,
+sort_for_report(struct routes *routes, const struct schedule_options *options,
     int64_t now_ms)
 {
 	struct sched_model *model;
@@ -340,7 +340,7 @@ sort_out(struct routes *routes, const struct schedule_options *options,
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		if (route->here)
-			swap(&routes->routes, i, routes->here_count++);
+			swap_items(&routes->routes, i, routes->here_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
@@ -348,7 +348,7 @@ sort_out(struct routes *routes, const struct schedule_options *options,
 			find_rule(model, options);
 		if (model->requests > 0 &&
 		    now_ms - model->asked_ms < ASKED_MS)
-			swap(&routes->models, i, routes->asked_count++);
+			swap_items(&routes->models, i, routes->asked_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
@@ -366,15 +366,15 @@ routes_asked(struct routes *routes, struct sched_model *model, int64_t now_ms)
 	if (model->at < routes->asked_count)
 		return;
 	other = routes->models.at[routes->asked_count];
-	swap(&routes->models, model->at, routes->asked_count);
+	swap_items(&routes->models, model->at, routes->asked_count);
 	other->at = model->at;
 	model->at = routes->asked_count++;
 }
 
 /* Find or create the route for a table row.  Returns NULL if out of memory. */
 static struct sched_route *
-enter(struct routes *routes, size_t row, const struct schedule_model *given,
-    struct backend *backend)
+resolve_row(struct routes *routes, size_t row,
+    const struct schedule_model *given, struct backend *backend)
 {
 	struct sched_route *route = row < routes->row_count ?
 	    routes->rows[row] :
@@ -390,7 +390,7 @@ enter(struct routes *routes, size_t row, const struct schedule_model *given,
 
 /* Find or create the objects for all rows, storing them in known and rows. */
 static int
-enter_all(struct routes *routes, const struct schedule_backend *backends,
+resolve_rows(struct routes *routes, const struct schedule_backend *backends,
     size_t backend_count, const struct schedule_model *models,
     size_t model_count, struct backend **known, struct sched_route **rows)
 {
@@ -406,7 +406,7 @@ enter_all(struct routes *routes, const struct schedule_backend *backends,
 		rows[i] = NULL;
 		if (models[i].backend >= backend_count)
 			continue;
-		rows[i] = enter(routes, i, &models[i],
+		rows[i] = resolve_row(routes, i, &models[i],
 		    known[models[i].backend]);
 		if (rows[i] == NULL)
 			return -ENOMEM;
@@ -427,7 +427,7 @@ keep_admitted(struct routes *routes, int64_t now_ms)
 		route = routes->routes.at[i];
 		if (!route->listed && route->admitted_ms > now_ms &&
 		    route->backend->listed)
-			take_place(route, &admitted, now_ms);
+			update_route(route, &admitted, now_ms);
 	}
 }
 
@@ -456,10 +456,10 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 		free(order);
 		return 0;
 	}
-	take_place(route, &admitted, now_ms);
-	forget_order(routes);
-	arrange(routes, order);
-	sort_out(routes, options, now_ms);
+	update_route(route, &admitted, now_ms);
+	reset_order(routes);
+	arrange_routes(routes, order);
+	sort_for_report(routes, options, now_ms);
 	free(routes->order);
 	routes->order = order;
 	return 0;
@@ -480,20 +480,20 @@ routes_take(struct routes *routes, const struct schedule_options *options,
 	order = malloc((model_count + routes->routes.count + 1) *
 	    sizeof(struct sched_route *));
 	if (known == NULL || rows == NULL || order == NULL ||
-	    enter_all(routes, backends, backend_count, models, model_count,
+	    resolve_rows(routes, backends, backend_count, models, model_count,
 	    known, rows) != 0)
 		goto out;
 	error = 0;
-	unlist(routes);
+	unlist_all(routes);
 	for (i = 0; i < backend_count; i++)
-		take_backend(known[i], &backends[i], options, now_ms);
+		update_backend(known[i], &backends[i], options, now_ms);
 	for (i = 0; i < model_count; i++)
 		if (rows[i] != NULL && rows[i]->backend->here)
 			rows[i]->backend->former +=
 			    (uint16_t)models[i].in_flight;
 	for (i = 0; i < model_count; i++)
 		if (rows[i] != NULL && !rows[i]->listed) {
-			take_place(rows[i], &models[i], now_ms);
+			update_route(rows[i], &models[i], now_ms);
 			/* Replace the spelling that the request used. */
 			if (rows[i]->admitted_ms != 0)
 				memcpy(rows[i]->model->name, models[i].name,
@@ -502,8 +502,8 @@ routes_take(struct routes *routes, const struct schedule_options *options,
 		}
 	keep_admitted(routes, now_ms);
 	routes_sweep(routes);
-	arrange(routes, order);
-	sort_out(routes, options, now_ms);
+	arrange_routes(routes, order);
+	sort_for_report(routes, options, now_ms);
 	free(routes->order);
 	free(routes->rows);
 	routes->order = order;

@@ -90,7 +90,7 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers)
 
 /* Update the ejections, and decay the outcome counts by one eighth. */
 static void
-compare(const struct sched_model *model, int64_t now_ms)
+check_outliers(const struct sched_model *model, int64_t now_ms)
 {
 	struct outlier_peer peers[OUTLIER_PEERS_MAX];
 	size_t i, count = list_peers(model, peers);
@@ -168,7 +168,7 @@ schedule_table(struct schedule *schedule,
 		return 0;
 	schedule->compared_ms = now_ms;
 	for (i = 0; i < routes->models.count; i++)
-		compare(routes->models.at[i], now_ms);
+		check_outliers(routes->models.at[i], now_ms);
 	return 0;
 }
 

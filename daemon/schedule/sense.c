@@ -3,7 +3,7 @@
 #include <string.h>
 
 static void
-add(struct sense *sense, uint64_t caller, int64_t now_ms)
+record_garbage(struct sense *sense, uint64_t caller, int64_t now_ms)
 {
 	if (sense->several_ms != 0 || (sense->caller != 0 &&
 	    sense->caller != caller &&
@@ -18,7 +18,7 @@ sense_ended(struct sense *sense, uint64_t caller, uint32_t alike,
     uint32_t tokens, int64_t now_ms)
 {
 	if (alike >= SENSE_ALIKE_MIN)
-		add(sense, caller, now_ms);
+		record_garbage(sense, caller, now_ms);
 	else if (alike == 1 && tokens >= SENSE_TOKENS_MIN)
 		memset(sense, 0, sizeof(*sense));
 }
@@ -28,5 +28,5 @@ sense_goes_on(struct sense *sense, uint64_t caller, uint32_t alike,
     int64_t now_ms)
 {
 	if (alike >= SENSE_ALIKE_LONG)
-		add(sense, caller, now_ms);
+		record_garbage(sense, caller, now_ms);
 }

@@ -33,7 +33,7 @@ has_healthy_replica(const struct sched_route *route, int64_t now_ms)
 
 /* Describe in one line why the route gets less traffic than it could serve. */
 static void
-say_state(const struct sched_route *route, struct schedule_route *row,
+describe_state(const struct sched_route *route, struct schedule_route *row,
     int64_t now_ms)
 {
 	const struct breaker *breaker = &route->breaker;
@@ -104,7 +104,7 @@ schedule_route(const struct schedule *schedule, size_t index,
 	row->ill = route->ill;
 	row->abroad = route->abroad;
 	row->silent = route_is_silent(route, now_ms);
-	say_state(route, row, now_ms);
+	describe_state(route, row, now_ms);
 	row->limit = route_limit(route);
 	row->in_flight = route->in_flight;
 	row->former = route->others;

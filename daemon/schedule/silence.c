@@ -35,7 +35,7 @@ explained_ms(const struct silence *silence, uint64_t tokens, bool whole)
 
 /* Return the silence threshold, or INT64_MAX if there is no baseline yet. */
 static int64_t
-patience_ms(const struct silence *silence)
+threshold_ms(const struct silence *silence)
 {
 	bool whole = silence->whole > 0;
 
@@ -54,7 +54,7 @@ silence_given(struct silence *silence, const struct silence_request *request,
 }
 
 static void
-take_off(struct silence *silence, const struct silence_request *request)
+remove_request(struct silence *silence, const struct silence_request *request)
 {
 	assert(silence->owed > 0);
 	silence->owed--;
@@ -64,7 +64,7 @@ take_off(struct silence *silence, const struct silence_request *request)
 
 /* Follow an increase at once, but cap it near double in case of a hang. */
 static void
-learn(float *usual_ms, double took_ms, float fades)
+update_estimate(float *usual_ms, double took_ms, float fades)
 {
 	float took = took_ms < 1 ? 1 : (float)took_ms;
 	float most = 2 * *usual_ms + 500;
@@ -86,7 +86,7 @@ learn_baseline(struct silence *silence, const struct silence_request *request,
 	baseline->prompt_tokens += ((float)request->prompt_tokens -
 	    baseline->prompt_tokens) /
 	    (baseline->took_ms == 0 ? 1 : PROMPT_FADES);
-	learn(&baseline->took_ms, (double)took_ms,
+	update_estimate(&baseline->took_ms, (double)took_ms,
 	    request->whole ? WHOLE_FADES : FIRST_FADES);
 }
 
@@ -97,14 +97,14 @@ silence_answered(struct silence *silence,
 	double rest_ms = (double)took_ms -
 	    prompts_ms(silence, request->prompt_tokens);
 
-	take_off(silence, request);
+	remove_request(silence, request);
 	silence_heard(silence, now_ms);
 	silence->begun++;
 	learn_baseline(silence, request, took_ms);
 	if (request->whole)
-		learn(&silence->whole_ms, rest_ms, WHOLE_FADES);
+		update_estimate(&silence->whole_ms, rest_ms, WHOLE_FADES);
 	else
-		learn(&silence->first_ms, rest_ms, FIRST_FADES);
+		update_estimate(&silence->first_ms, rest_ms, FIRST_FADES);
 }
 
 /*
@@ -163,7 +163,7 @@ silence_left(struct silence *silence, const struct silence_request *request,
 {
 	bool lasts = silence_lasts(silence, now_ms);
 
-	take_off(silence, request);
+	remove_request(silence, request);
 	if (!lasts || silence->owed > 0)
 		return;
 	silence->gone = true;
@@ -191,7 +191,7 @@ silence_begins_ms(const struct silence *silence)
 
 	if (silence->gone)
 		return INT64_MIN;
-	patience = silence->owed == 0 ? INT64_MAX : patience_ms(silence);
+	patience = silence->owed == 0 ? INT64_MAX : threshold_ms(silence);
 	return patience == INT64_MAX ? INT64_MAX :
 	    silence->heard_ms + patience;
 }
@@ -212,7 +212,7 @@ static bool
 outlasts(const struct silence *silence, int64_t now_ms, int64_t times,
     int64_t more_ms)
 {
-	int64_t patience = patience_ms(silence);
+	int64_t patience = threshold_ms(silence);
 
 	return silence->owed > 0 && silence->whole == 0 &&
 	    patience < INT64_MAX / 4 &&

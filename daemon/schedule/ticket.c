@@ -17,13 +17,13 @@
 #define WAITING_MAX	64
 
 static unsigned int
-estimate(const struct ticket *ticket)
+estimate_tokens(const struct ticket *ticket)
 {
 	return ticket->prompt_tokens + RETRY_TOKENS;
 }
 
 static int64_t
-within(int64_t value, int64_t low, int64_t high)
+clamp(int64_t value, int64_t low, int64_t high)
 {
 	return value < low ? low : value > high ? high : value;
 }
@@ -63,7 +63,7 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 	ticket->state = TICKET_REFUSED;
 	ticket->refusal = refusal;
 	ticket->retry_after_ms = after_ms <= 0 ? 0 :
-	    within(after_ms, AFTER_MIN_MS, AFTER_MAX_MS);
+	    clamp(after_ms, AFTER_MIN_MS, AFTER_MAX_MS);
 	snprintf(ticket->why, sizeof(ticket->why), "%.127s", why);
 	if (model != NULL)
 		model->refused++;
@@ -132,7 +132,7 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 }
 
 static void
-wait(struct schedule *schedule, struct sched_model *model,
+enqueue_ticket(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket)
 {
 	queue_put(&model->queue, ticket);
@@ -172,7 +172,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->full = 0;
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
-	wait(schedule, model, ticket);
+	enqueue_ticket(schedule, model, ticket);
 	/*
 	 * Some requests will time out, so sacrifice the oldest to save the
 	 * rest.
@@ -221,9 +221,9 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		    "no backend has the model", 0);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->turn = turns_take(&schedule->turns, hash_mix(ticket->caller +
-	    (uint64_t)(uintptr_t)model), estimate(ticket),
+	    (uint64_t)(uintptr_t)model), estimate_tokens(ticket),
 	    model->caller_turn);
-	retry_earn(&model->retry, estimate(ticket), now_ms);
+	retry_earn(&model->retry, estimate_tokens(ticket), now_ms);
 	hedge_earn(model);
 	return serve_or_wait(schedule, model, ticket, now_ms);
 }
@@ -233,7 +233,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
  * or is using less than half of its limit.
  */
 static bool
-one_is_idle(struct schedule *schedule, const struct sched_model *model,
+has_idle_route(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
 	const struct sched_route *route =
@@ -301,8 +301,8 @@ may_retry(struct schedule *schedule, struct sched_model *model,
 	if (ticket->retried || schedule->options.once)
 		return false;
 	if (!was_refused_at_once(ticket, failed, outcome, now_ms) &&
-	    !retry_spend(&model->retry, estimate(ticket),
-	    one_is_idle(schedule, model, ticket, now_ms), now_ms))
+	    !retry_spend(&model->retry, estimate_tokens(ticket),
+	    has_idle_route(schedule, model, ticket, now_ms), now_ms))
 		return false;
 	ticket->retried = true;
 	return true;
@@ -331,7 +331,7 @@ learn_mean(struct sched_model *model, float took_ms)
 
 /* Replace the routing reason with a description of the failure. */
 static void
-say_failure(struct ticket *ticket, enum ticket_outcome outcome)
+describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 {
 	snprintf(ticket->why, sizeof(ticket->why), "%.38s on %.38s %s%s",
 	    ticket->backend, ticket->node, outcome == TICKET_UNREACHED ?
@@ -392,7 +392,7 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 		state = try_another(schedule, model, ticket, now_ms);
 	if (failed && state == TICKET_ENDED) {
 		model->failures++;
-		say_failure(ticket, outcome);
+		describe_failure(ticket, outcome);
 	}
 	return state;
 }
@@ -437,7 +437,7 @@ ticket_load_ms(const struct ticket *ticket)
 
 /* Return whether the route serves later requests while ignoring this one. */
 static bool
-is_passed(const struct sched_route *route, const struct ticket *ticket,
+is_overtaken(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct silence_request request = { ticket->prompt_tokens,
@@ -480,7 +480,7 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 		return schedule_offer(schedule, route->model, &other,
 		    now_ms).hopeful;
 	}
-	if (is_passed(route, ticket, now_ms) &&
+	if (is_overtaken(route, ticket, now_ms) &&
 	    offers_another(schedule, ticket, now_ms))
 		return true;
 	backend = route->backend;

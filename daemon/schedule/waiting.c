@@ -9,7 +9,7 @@ struct search {
 
 /* Dequeue the first ticket of a class that starts or is refused, if any. */
 static struct ticket *
-search(struct schedule *schedule, struct sched_model *model,
+scan_class(struct schedule *schedule, struct sched_model *model,
     enum schedule_class class, struct search *found, int64_t now_ms)
 {
 	struct queue *queue = &model->queue;
@@ -40,7 +40,7 @@ search(struct schedule *schedule, struct sched_model *model,
 }
 
 static struct ticket *
-look_again(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
+scan_queue(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 {
 	enum schedule_class order[SCHEDULE_CLASSES];
 	struct search found = { .wake_ms = INT64_MAX };
@@ -49,7 +49,7 @@ look_again(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 
 	queue_order(&model->queue, model->in_flight, model->limit, order);
 	for (i = 0; i < SCHEDULE_CLASSES; i++) {
-		ticket = search(schedule, model, order[i], &found, now_ms);
+		ticket = scan_class(schedule, model, order[i], &found, now_ms);
 		if (ticket != NULL)
 			return ticket;
 	}
@@ -63,7 +63,7 @@ look_again(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
  * server just used, because they may be waiting for the same slots.
  */
 static void
-give_way(const struct schedule *schedule, struct sched_model **link,
+yield_to_others(const struct schedule *schedule, struct sched_model **link,
     const struct sched_route *route)
 {
 	struct sched_model *model = *link, **after = &model->next_waiting;
@@ -122,10 +122,10 @@ schedule_next(struct schedule *schedule, int64_t now_ms)
 			return ticket;
 		}
 		if (now_ms >= model->wake_ms) {
-			ticket = look_again(schedule, model, now_ms);
+			ticket = scan_queue(schedule, model, now_ms);
 			if (ticket != NULL) {
 				if (ticket->state == TICKET_RUNS)
-					give_way(schedule, link,
+					yield_to_others(schedule, link,
 					    ticket->route);
 				return ticket;
 			}
