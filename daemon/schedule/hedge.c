@@ -69,7 +69,8 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 		return false;
 	model->hedges -= 1;
 	ticket_give(schedule, second, &offer, now_ms);
-	snprintf(second->why, sizeof(second->why), "asked as well, for %.38s "
-	    "on %.38s was slow to begin", first->backend, first->node);
+	snprintf(second->why, sizeof(second->why),
+	    "hedged because %.38s on %.38s was slow to respond", first->backend,
+	    first->node);
 	return true;
 }

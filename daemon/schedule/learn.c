@@ -63,8 +63,8 @@ describe_residency(const struct sched_route *route, unsigned int load)
 	if (route->loaded)
 		return "loaded, ";
 	if (route->backend->silent)
-		return "it does not answer, ";
-	return load > 0 ? "being loaded, " : "not loaded yet, ";
+		return "not responding, ";
+	return load > 0 ? "loading, " : "not loaded yet, ";
 }
 
 static char *
@@ -89,17 +89,17 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
     const struct offer *offer)
 {
 	static const char *const reasons[] = {
-		[BALANCE_ONLY] = ", no other has room",
+		[BALANCE_ONLY] = ", the only available backend",
 		[BALANCE_RANK] = "",
-		[BALANCE_AFFINITY] = ", such prompts go there",
-		[BALANCE_LOAD] = ", less to do than others",
-		[BALANCE_TURN] = ", its turn",
-		[BALANCE_WEIGHT] = ", by weight",
-		[BALANCE_LATENCY] = ", the fastest",
-		[BALANCE_TRIAL] = ", to see whether it works again"
+		[BALANCE_AFFINITY] = ", chosen by affinity",
+		[BALANCE_LOAD] = ", chosen by load",
+		[BALANCE_TURN] = ", chosen by round robin",
+		[BALANCE_WEIGHT] = ", chosen by weight",
+		[BALANCE_LATENCY] = ", chosen by latency",
+		[BALANCE_TRIAL] = ", trial request after a failure"
 	};
 	const struct sched_route *route = offer->route;
-	const char *reason = route->abroad ? ", no backend here takes it" :
+	const char *reason = route->abroad ? ", no local backend available" :
 	    reasons[offer->reason];
 	unsigned int load = route->in_flight + route->others;
 	unsigned int limit = route_limit(route);
@@ -111,14 +111,14 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	    offer->reason != BALANCE_TRIAL)
 		reason = ", same prompt as before";
 	else if (ticket_is_pinned(ticket))
-		reason = ", asked for by name";
+		reason = ", requested by name";
 	else if (route->model->count == 1)
-		reason = ", no other has the model";
+		reason = ", the only replica";
 	at = stpcpy(ticket->why, describe_residency(route, load));
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);
 	at = stpcpy(stpcpy(at, " slots free"), reason);
-	stpcpy(at, ticket->tries > 0 ? ", after another failed" : "");
+	stpcpy(at, ticket->tries > 0 ? ", after another backend failed" : "");
 }
 
 static void

@@ -51,27 +51,29 @@ describe_state(const struct sched_route *route, struct schedule_route *row,
 		snprintf(row->message, size,
 		    "the model is hung; ejected until it is repaired");
 	else if (row->breaker == DROVER_BREAKER_OPEN)
-		snprintf(row->message, size, "it failed; next trial in %.1f s",
+		snprintf(row->message, size,
+		    "circuit breaker open; next trial in %.1f s",
 		    (double)(breaker->until_ms - now_ms) / 1000);
 	else if (row->breaker == DROVER_BREAKER_HALF_OPEN)
-		snprintf(row->message, size, "it failed; %u trials run",
+		snprintf(row->message, size,
+		    "circuit breaker half-open; trials in progress: %u",
 		    breaker->trials);
 	else if (route->ejected)
-		snprintf(row->message, size, "much worse than others; "
-		    "ejected for %.0f s",
+		snprintf(row->message, size, "slower or failing more "
+		    "than other replicas; ejected for %.0f s",
 		    (double)(route->outlier.until_ms - now_ms) / 1000);
 	else if (row->ill)
 		snprintf(row->message, size,
-		    "it is unhealthy; others are preferred");
+		    "unhealthy; other backends are preferred");
 	else if (row->abandoned)
 		snprintf(row->message, size,
 		    "clients gave up waiting; ejected until a trial succeeds");
 	else if (row->silent)
 		snprintf(row->message, size,
-		    "it sends no response; others are preferred");
+		    "not responding; other backends are preferred");
 	else if (breaker->ramp > 0)
 		snprintf(row->message, size,
-		    "it recovered; %u at once for now", breaker->ramp);
+		    "recovering; concurrency limited to %u", breaker->ramp);
 }
 
 bool

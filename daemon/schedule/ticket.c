@@ -86,8 +86,8 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 
 	ticket->waited_ms += now_ms - ticket->queued_ms;
 	if (ticket->refusal == TICKET_FULL)
-		snprintf(why, sizeof(why), "too many wait; the newest and "
-		    "the higher classes go first");
+		snprintf(why, sizeof(why), "the queue is full; "
+		    "newer requests and higher classes have priority");
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms))
 		snprintf(why, sizeof(why), "no backend that has the model "
 		    "answers; waited %.1f s",
@@ -126,7 +126,7 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 		    offer.failing->failure->error.message,
 		    offer.later_ms - now_ms);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
-	    "all backends that have the model failed lately",
+	    "all backends that have the model have failed recently",
 	    offer.later_ms == INT64_MAX ? AFTER_MIN_MS :
 	    offer.later_ms - now_ms);
 }
@@ -336,7 +336,7 @@ describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 	snprintf(ticket->why, sizeof(ticket->why), "%.38s on %.38s %s%s",
 	    ticket->backend, ticket->node, outcome == TICKET_UNREACHED ?
 	    "could not be reached" : "failed", ticket->attempts > 1 ?
-	    ", as another did before" : "");
+	    ", after another backend had failed" : "");
 }
 
 /*

@@ -31,7 +31,7 @@ load late -i 1000 -c 2 -n 2 -k 4 -g 20 -T 60 $router_port
 expect late '.answered == 2'
 is_hedged() {
 	grep '"id":"load-100[01]"' "$work/state/access.log" |
-	    grep '"why":"asked as well, for b001 on [^"]* was slow'
+	    grep '"why":"hedged because b001 on [^"]* was slow'
 }
 await 30 'the log to say so' is_hedged
 check_hedged late

@@ -42,7 +42,7 @@ test_only_what_is_too_much(void)
 	CU_ASSERT_STRING_EQUAL(tickets[2].backend, "b");
 	CU_ASSERT_STRING_EQUAL(tickets[3].backend, "b");
 	CU_ASSERT_STRING_EQUAL(tickets[2].why, "another cluster, 2 of 2 slots "
-	    "free, no backend here takes it");
+	    "free, no local backend available");
 	CU_ASSERT_EQUAL(tickets[4].state, TICKET_WAITS);
 	CU_ASSERT_EQUAL(look(&bed).in_flight, 2);
 	CU_ASSERT_EQUAL(look(&bed).requests, 2);

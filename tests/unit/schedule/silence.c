@@ -349,8 +349,8 @@ what_a_silent_one_has_loaded_is_not_known(void)
 	bed.models[0].loaded = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.why, "it does not answer, "
-	    "2 of 2 slots free, no other has the model");
+	CU_ASSERT_STRING_EQUAL(ticket.why, "not responding, "
+	    "2 of 2 slots free, the only replica");
 	bed_end(&bed, &ticket, TICKET_LEFT, false);
 	bed_free(&bed);
 }

@@ -87,7 +87,7 @@ one_request_shows_that_it_works_again(void)
 	begin();
 	trial = ask();
 	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
-	CU_ASSERT_PTR_NOT_NULL(strstr(trial.why, "whether it works again"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(trial.why, "trial request"));
 	others_answer(10);
 	answer(&trial);
 	CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_CLOSED);
