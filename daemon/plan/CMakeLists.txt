@@ -1,4 +1,5 @@
-# What to do about a fault: pure, but for doubles not for the rules.
+# The planner.  It does no I/O, but it uses floating point, so the state
+# machine must not call it.
 add_library(drover-plan STATIC cover.c draw.c obstacle.c placement.c planner.c
 	planner_steps.c planner_text.c precondition.c
 	simulate.c snapshot.c trial.c tuning.c)

@@ -4,7 +4,7 @@
 #include "rules/digest.h"
 #include "plan/draw.h"
 
-/* Nine in ten of a normal distribution are below. */
+/* The 90th percentile of the standard normal distribution. */
 #define NORMAL_90	1.2815515655446004
 
 int
@@ -50,7 +50,7 @@ draw_share(struct draw *draw)
 	return (double)(draw_number(draw) >> 11) * 0x1.0p-53;
 }
 
-/* Marsaglia's polar method; the second of the pair is not kept. */
+/* Marsaglia's polar method.  The second value of each pair is discarded. */
 static double
 draw_normal(struct draw *draw)
 {
@@ -64,7 +64,7 @@ draw_normal(struct draw *draw)
 	return u * sqrt(-2 * log(square) / square);
 }
 
-/* shape of 1 and more. */
+/* Requires shape >= 1. */
 static double
 draw_gamma_large(struct draw *draw, double shape)
 {

@@ -1,7 +1,7 @@
 /*
- * Drawing from what was learned, for the leader alone: what is drawn goes
- * into the entry, so no replica ever has to draw the same.  Still the same
- * seed draws the same on every machine with IEEE 754 doubles.
+ * Random sampling from the strategy statistics.  Only the leader samples, and
+ * the result is stored in a log entry, so members never have to reproduce it.
+ * A seed still gives the same values on any machine with IEEE 754 doubles.
  *
  *	xoshiro256**	Blackman and Vigna, "Scrambled linear pseudorandom
  *			number generators", ACM TOMS 47, 2021
@@ -20,17 +20,17 @@ struct draw {
 	uint64_t	state[4];
 };
 
-/* From any number of bytes, by their SHA-256.  -ENOMEM */
+/* Seed the generator with the SHA-256 of the bytes.  Returns 0 or -ENOMEM. */
 int	draw_seed(struct draw *draw, const void *bytes, size_t length);
 uint64_t draw_number(struct draw *draw);
-/* From 0 up to, and not, 1. */
+/* Return a uniform sample from [0, 1). */
 double	draw_share(struct draw *draw);
-/* a and b above 0. */
+/* Return a sample from Beta(a, b).  Both parameters must be positive. */
 double	draw_beta(struct draw *draw, double a, double b);
 
 /*
- * A bound that the success of an arm is above with nine in ten, after the
- * normal approximation of its Beta distribution; 0 to 1.
+ * Return the one-sided 90% bounds of a strategy's success rate, between 0 and
+ * 1, using the normal approximation of its Beta distribution.
  */
 double	arm_lower_bound(const struct row_arm *arm);
 double	arm_upper_bound(const struct row_arm *arm);

@@ -9,17 +9,19 @@
 #include <strings.h>
 
 #define LABEL_ENDS	", \t"
-/* Of the slots of its copies that a model should use: load comes unevenly. */
+/* Target utilization of a model's slots, which leaves headroom for bursts. */
 #define SLOTS_SHARE	0.7
 #define SMOOTH_MS	5000.0
-/* A copy that was needed within this time gives way to no other that is only
-   waited for: two models would take turns. */
+/*
+ * A replica that was needed within this time is not unloaded merely to shorten
+ * another model's queue, because the two models would then alternate.
+ */
 #define LATELY_MS	60000
-/* Of the size of a model, so that the disk is not full with it. */
+/* Required free disk space, as a multiple of the model's size. */
 #define DISK_FACTOR	1.25
 #define NO_SITE		SIZE_MAX
 
-/* What keeps a site from taking a model, in the order in which it is asked. */
+/* Reasons why a site cannot load a model, in the order of the checks. */
 enum obstacle {
 	OBSTACLE_SERVER,
 	OBSTACLE_LABELS,
@@ -39,14 +41,14 @@ static const char *const obstacles[] = {
 	[OBSTACLE_MEMORY] = "no other node has memory for it",
 };
 
-/* Of a model, during one look. */
+/* Replica counts of one model during a pass. */
 struct tally {
-	size_t	ready;		/* less those that are to go */
+	size_t	ready;		/* excluding those being removed */
 	size_t	coming;
-	size_t	proposed;	/* to come, at the last look */
-	size_t	least;		/* one at least, of a model that is asked for */
-	size_t	needed;		/* just now */
-	size_t	lately;		/* within LATELY_MS */
+	size_t	proposed;	/* proposed in the previous pass */
+	size_t	least;		/* minimum; at least 1 if recently used */
+	size_t	needed;		/* needed now */
+	size_t	lately;		/* needed within LATELY_MS */
 	size_t	kept;		/* needed within the idle time */
 	bool	waits;
 };
@@ -55,7 +57,8 @@ struct placement_work {
 	const struct placement_case	*asked;
 	struct tally			*tallies;
 	struct placement_move		*moves;
-	bool				*claimed;	/* the memory of each */
+	/* Per move: its memory is claimed. */
+	bool				*claimed;
 	size_t				 count;
 	size_t				 room;
 	size_t				 unmet;
@@ -102,7 +105,7 @@ placement_is_ready(const struct placement_case *asked,
 	return copy->loaded && suits(&asked->sites[copy->site], model);
 }
 
-/* By a plan, or for a request that the router has sent there. */
+/* Return whether a plan or a routed request is loading the replica. */
 static bool
 is_coming(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy)
@@ -120,7 +123,7 @@ compare_site(const void *site, const void *copy)
 	return (one > other) - (one < other);
 }
 
-/* Where the model has nothing to do with the site, one that says so. */
+/* Return the model's state at a site, or an empty state if it has none. */
 static struct placement_copy
 copy_at(const struct placement_model *model, size_t site)
 {
@@ -131,7 +134,7 @@ copy_at(const struct placement_model *model, size_t site)
 	return copy != NULL ? *copy : (struct placement_copy){ .site = site };
 }
 
-/* Its place among the moves; -1: there is none. */
+/* Return the index of the move for a model and a site, or -1. */
 static int
 find_move(const struct placement_work *work, size_t model, size_t site)
 {
@@ -191,7 +194,7 @@ take_away(struct placement_work *work, size_t which,
 	    subject);
 }
 
-/* A copy that is new has its idle time, whoever has brought it. */
+/* Update the history.  Any new replica restarts the idle time. */
 static void
 remember(struct placement_history *history, const struct placement_model *model,
     size_t loaded, int64_t now_ms)
@@ -219,8 +222,9 @@ remember(struct placement_history *history, const struct placement_model *model,
 }
 
 /*
- * While nobody waits no more are needed than there are.  A queue says little of
- * how many would have kept it from growing: at most twice as many come at once.
+ * Estimate the number of replicas needed.  Without waiting requests, it never
+ * exceeds the current number.  Queue length is a poor measure of the
+ * shortfall, so the number at most doubles in one step.
  */
 static size_t
 copies_needed(const struct placement_model *model, const struct tally *tally,
@@ -278,7 +282,7 @@ measure(const struct placement_case *asked, const struct placement_model *model,
 	    model->least;
 }
 
-/* What a plan is doing stands until it is so. */
+/* Keep reporting the moves that plans are executing until they complete. */
 static void
 go_on(struct placement_work *work, size_t which)
 {
@@ -295,7 +299,7 @@ go_on(struct placement_work *work, size_t which)
 			    "");
 }
 
-/* freed: bytes of memory that the node is about to have more. */
+/* freed is the memory, in bytes, that is about to be released on the node. */
 static enum obstacle
 obstacle_of(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy,
@@ -327,7 +331,7 @@ fail_together(const struct placement_node *one,
 	    (one->zone[0] != '\0' && strcmp(one->zone, other->zone) == 0);
 }
 
-/* Copies, and those to come, that would be lost with the node. */
+/* Count the ready and planned replicas in the node's failure zone. */
 static size_t
 neighbours(const struct placement_work *work, size_t which,
     const struct placement_node *node)
@@ -347,7 +351,10 @@ neighbours(const struct placement_work *work, size_t which,
 	return count;
 }
 
-/* Plans on one node wait for each other. */
+/*
+ * Return whether the node has a move already.  Plans on a node run in
+ * sequence.
+ */
 static bool
 is_taken(const struct placement_work *work, const struct placement_node *node)
 {
@@ -360,7 +367,7 @@ is_taken(const struct placement_work *work, const struct placement_node *node)
 	return false;
 }
 
-/* Reasons to choose a site, the weightiest first; more is better. */
+/* Criteria for choosing a site, most important first.  Higher is better. */
 #define REASONS	7
 struct rank {
 	double	reasons[REASONS];
@@ -377,7 +384,9 @@ is_better(const struct rank *one, const struct rank *other)
 	return false;
 }
 
-/* The least are there to outlive a zone; who waits wants one that is quick. */
+/*
+ * Spread the minimum replicas over zones.  For extra ones, prefer a fast load.
+ */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)
@@ -393,16 +402,20 @@ rank_for_copy(const struct placement_work *work, size_t which,
 		fmax(site->node->memory_free, 0) } };
 }
 
-/* The models of a backend share its slots: where those are taken, another copy
-   answers nobody. */
+/*
+ * Return whether the backend has a free slot.  Its models share the slots, so
+ * a replica on a full backend would add no capacity.
+ */
 static bool
 has_slot(const struct placement_site *site, double freed)
 {
 	return site->in_flight - freed < site->slots;
 }
 
-/* lacks: it has fewer than its least.  False: *obstacle is the last in the way
-   of any site. */
+/*
+ * Add a replica at the best site.  lacks means that the model is below its
+ * minimum.  On failure, *obstacle is the furthest check that any site reached.
+ */
 static bool
 add_copy(struct placement_work *work, size_t which, bool lacks,
     enum obstacle *obstacle)
@@ -448,7 +461,7 @@ can_go(const struct placement_case *asked, const struct placement_copy *copy)
 	    site->manages && site->listed;
 }
 
-/* Can that model do without the copy, for one that lacks its least or not? */
+/* Return whether the model can give up this replica for another model. */
 static bool
 can_spare(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)
@@ -464,7 +477,7 @@ can_spare(const struct placement_work *work, size_t which,
 	    (lacks || tally->ready >= tally->lately + own);
 }
 
-/* Would the model come to the site of the copy, if that went? */
+/* Return whether removing the replica would let the model load at its site. */
 static bool
 is_in_the_way(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy,
@@ -491,7 +504,7 @@ rank_for_room(const struct placement_work *work,
 		-site->in_flight / site->slots } };
 }
 
-/* A copy of another model goes, and this one comes at a later look. */
+/* Unload a replica of another model, so that a later pass can load this one. */
 static bool
 make_room(struct placement_work *work, size_t which, bool lacks)
 {
@@ -527,7 +540,7 @@ make_room(struct placement_work *work, size_t which, bool lacks)
 	return true;
 }
 
-/* Up to so many, with those that are on their way. */
+/* Add replicas until there are goal, counting those being loaded. */
 static void
 grow(struct placement_work *work, size_t which, size_t goal, bool lacks)
 {
@@ -549,7 +562,7 @@ grow(struct placement_work *work, size_t which, size_t goal, bool lacks)
 	}
 }
 
-/* What was proposed while requests waited stays so for the idle time. */
+/* A replica proposed while requests waited stays proposed for the idle time. */
 static size_t
 goal_of(const struct tally *tally)
 {
@@ -561,7 +574,7 @@ goal_of(const struct tally *tally)
 	    proposed;
 }
 
-/* One at a time: first what is on a node that it should not be on. */
+/* Remove one surplus replica, preferring one on an unsuitable node. */
 static void
 shrink(struct placement_work *work, size_t which)
 {
@@ -598,7 +611,7 @@ shrink(struct placement_work *work, size_t which)
 		    "its node lacks the labels", "");
 }
 
-/* Has the other a copy beyond its least, whose memory would be enough? */
+/* Return whether other has a surplus replica that would free enough memory. */
 static bool
 could_make_room(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_model *other)

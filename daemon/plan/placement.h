@@ -1,12 +1,13 @@
 /*
- * Where the copies of models that are wanted should be.  Does no I/O: what is
- * so comes in, and the moves that stand just now go out, so that the same code
- * runs on the leader and in tests/bench/placement.c.
+ * Decide where model replicas should be loaded.  This module takes the current
+ * state and returns the moves that are needed now.  It does no I/O, so the
+ * same code runs on the leader and in tests/bench/placement.c.
  *
- * A model gets copies up to its least, and up to its most while requests wait.
- * A copy goes when fewer would have done for the idle time, or at once where
- * another model needs the memory and this one can spare it.  A move that was
- * proposed is preferred to any other, so that a plan can wait for a person.
+ * A model gets its minimum number of replicas, and up to its maximum while
+ * requests are waiting.  A replica is removed when it has been unnecessary for
+ * the idle time, or at once if it can be spared and another model needs the
+ * memory.  A move that has been proposed is preferred to any other, so that
+ * its plan stays valid while it waits for approval.
  */
 #ifndef DROVER_PLAN_PLACEMENT_H
 #define DROVER_PLAN_PLACEMENT_H
@@ -16,13 +17,15 @@
 #include <stdint.h>
 
 #define PLACEMENT_COPIES_MAX	100
-/* Requests have waited for so long before another copy is asked for. */
+/* Time for which requests must wait before another replica is added. */
 #define PLACEMENT_WAIT_MS	2000
-/* Of the free memory of a node that a model may take. */
+/* Share of a node's free memory that one model may use. */
 #define PLACEMENT_MEMORY_SHARE	0.8
 #define PLACEMENT_TEXT_BYTES	160
-/* At one look: so that neither what finds no place, nor one model, takes all
-   the room for moves. */
+/*
+ * Limits per pass, so that neither unplaceable models nor a single model can
+ * fill the list of moves.
+ */
 #define PLACEMENT_UNMET_MAX	16
 #define PLACEMENT_ADDS_MAX	8
 
@@ -30,51 +33,56 @@ enum placement_kind {
 	PLACEMENT_NONE,
 	PLACEMENT_ADD,
 	PLACEMENT_REMOVE,
-	PLACEMENT_UNMET		/* too few, and no backend can take one */
+	PLACEMENT_UNMET /* too few replicas, and no backend can load one */
 };
 
-/* Bytes; NaN: not known, and they may be there.  What is promised to a model
-   is taken off them. */
+/*
+ * Free space is in bytes, or NaN if unknown, which is assumed to be enough.
+ * Space that is reserved for a planned replica is subtracted.
+ */
 struct placement_node {
-	const char	*zone;		/* "": it fails alone */
+	const char	*zone;		/* "" if it is a zone of its own */
 	const char	*labels;
 	double		 memory_free;
 	double		 disk_free;
 };
 
-/* A backend. */
+/* A backend that could hold replicas. */
 struct placement_site {
 	struct placement_node	*node;
-	double			 slots;		/* of all its models */
+	double			 slots;		/* for all its models */
 	double			 in_flight;
-	bool			 serves;	/* and is going to */
-	bool			 manages;	/* it loads what it is told */
-	bool			 listed;	/* drover may tell it */
-	bool			 fetches;	/* models that it lacks */
+	bool			 serves; /* in service, and not being drained */
+	bool			 manages;	/* can load models on request */
+	/* Configured, so drover may control it. */
+	bool			 listed;
+	bool			 fetches;	/* can pull missing models */
 };
 
-/* What a model has to do with a site. */
+/* The state of a model at one site. */
 struct placement_copy {
 	size_t			site;
 	bool			stored;
 	bool			loaded;
-	bool			avoided;	/* a plan went wrong here */
-	enum placement_kind	proposed;	/* at the last look */
-	enum placement_kind	acting;		/* by a plan, just now */
+	bool			avoided;	/* a plan has failed here */
+	enum placement_kind	proposed; /* proposed in the previous pass */
+	enum placement_kind	acting;		/* being executed by a plan */
 	double			in_flight;
-	double			memory;		/* while it is loaded */
+	double			memory;		/* bytes while loaded */
 };
 
-/* What is kept of a model from look to look.  Zero it before the first. */
+/* Per-model state that is kept between passes.  Zero it before the first. */
 struct placement_history {
 	bool		begun;
 	int64_t		looked_ms;
-	int64_t		waits_ms;	/* since when requests wait; -1: none */
-	int64_t		grown_ms;	/* when a copy last came */
+	int64_t		waits_ms;	/* since when requests wait, or -1 */
+	int64_t		grown_ms;	/* when a replica was last added */
 	size_t		loaded;
 	double		requests;
-	double		demand;		/* requests at once, smoothed */
-	/* When more copies than the index were last needed. */
+	double		demand;		/* smoothed concurrent requests */
+	/*
+	 * For each i, the last time at which more than i replicas were needed.
+	 */
 	int64_t		needed_ms[PLACEMENT_COPIES_MAX];
 };
 
@@ -84,16 +92,19 @@ struct placement_model {
 	size_t				 least;
 	size_t				 most;
 	int64_t				 idle_ms;
-	double				 memory;	/* that a copy takes */
-	double				 size;		/* on disk */
+	double				 memory;	/* bytes per replica */
+	double				 size;		/* bytes on disk */
 	bool				 can_be_fetched;
-	/* But not to this node: its llama-servers alone have it.  Or NULL. */
+	/*
+	 * If only this node's llama-servers have the model, it cannot be
+	 * fetched to this node.  Otherwise NULL.
+	 */
 	const struct placement_node	*only_at;
-	/* Of its requests, on all nodes. */
+	/* Request counts, summed over all nodes. */
 	double				 waiting;
 	double				 in_flight;
-	double				 requests;	/* so far */
-	const struct placement_copy	*copies;	/* by site */
+	double				 requests;	/* cumulative */
+	const struct placement_copy	*copies;	/* sorted by site */
 	size_t				 copy_count;
 	struct placement_history	*history;
 };
@@ -101,8 +112,8 @@ struct placement_model {
 struct placement_move {
 	enum placement_kind	kind;
 	size_t			model;
-	size_t			site;	/* not of PLACEMENT_UNMET */
-	char			text[PLACEMENT_TEXT_BYTES];	/* why */
+	size_t			site;	/* unused for PLACEMENT_UNMET */
+	char			text[PLACEMENT_TEXT_BYTES];	/* reason */
 };
 
 struct placement_case {
@@ -114,19 +125,21 @@ struct placement_case {
 };
 
 /*
- * How many of moves are filled, the most urgent first; -ENOMEM.  Changes the
- * histories, and the free bytes of the nodes.
+ * Compute up to room moves, most urgent first.  Returns their count or
+ * -ENOMEM.  Updates the models' histories and the nodes' free space.
  */
 int	placement_look(const struct placement_case *asked,
 	    struct placement_move *moves, size_t room);
-/* Is a copy of that model on its way, or could a site take one, be it that
-   another model has to make room?  It needs no history. */
+/*
+ * Return whether a replica of the model is being loaded, or some site could
+ * load one, possibly after unloading another model.  No history is needed.
+ */
 bool	placement_has_place(const struct placement_case *asked, size_t which);
-/* Is it one of the copies that are wanted: loaded, served, and in its place? */
+/* Return whether a replica is loaded, in service, and on a suitable node. */
 bool	placement_is_ready(const struct placement_case *asked,
 	    const struct placement_model *model,
 	    const struct placement_copy *copy);
-/* Are all words of wanted among those of labels? */
+/* Return whether labels contains every word of wanted. */
 bool	placement_has_labels(const char *labels, const char *wanted);
 
 #endif

@@ -18,7 +18,7 @@
 #include "rules/plan_work.h"
 #include "rules/priority.h"
 
-/* Up to this risk what is unlikely is tried now and then. */
+/* Strategies up to this risk are sampled, so unlikely ones get tried too. */
 #define DRAW_RISK_MAX	20
 
 /* Return whether the plan was made for this fault, or has covered it. */
@@ -82,8 +82,8 @@ planner_ignores(int64_t class)
 }
 
 /*
- * The highest base of risk that was tried on it in vain; what treats the
- * service alone says nothing of the fault.
+ * Return the highest base risk of the strategies that have failed.  Those that
+ * only relieve the service say nothing about the fault, and are ignored.
  */
 static int64_t
 failed_risk(const struct planner_case *asked)
@@ -115,7 +115,9 @@ history(const struct planner_case *asked, enum strategy_number strategy)
 		if (!is_of_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
-		/* It is wanted still, and there may be no other way. */
+		/*
+		 * The goal remains, and may have no other strategy, so retry.
+		 */
 		if ((fault_kind_is_placement(plan->class) ||
 		    plan->class == FAULT_TUNE_TRIAL) &&
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
@@ -136,7 +138,7 @@ history(const struct planner_case *asked, enum strategy_number strategy)
 	return NULL;
 }
 
-/* The others could not apply it, nor learn of it. */
+/* Below a strategy's feature level, other members could not apply its plan. */
 static bool
 all_voters_know(const struct planner_case *asked,
     const struct strategy *strategy)
@@ -145,7 +147,10 @@ all_voters_know(const struct planner_case *asked,
 	    model_meta(asked->model)->feature_level;
 }
 
-/* i: which remedy of the fault it is. */
+/*
+ * Return why the strategy, which is remedy i of the fault, is excluded, or
+ * NULL.
+ */
 static const char *
 barred(const struct planner_case *asked, const struct strategy *strategy,
     size_t i, int64_t floor)
@@ -215,7 +220,9 @@ score(struct planner_arm *arm, struct draw *draw, bool steady)
 	double b = (double)arm->arm.b_milli / 1000;
 	double cost = fmax(1, (double)arm->arm.cost_slot_s);
 
-	/* Drawn for each, so that one that is barred changes no other. */
+	/*
+	 * Always sample, so that one strategy does not affect another's sample.
+	 */
 	arm->success = draw_beta(draw, a, b);
 	if (steady || arm->risk.points > DRAW_RISK_MAX)
 		arm->success = a / (a + b);
@@ -256,7 +263,9 @@ planner_interrupts(const struct planner_case *asked,
 	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
-/* Only what may be done by itself, gently, for what is no more than minor. */
+/*
+ * Explore only low-risk strategies that need no approval and cut no requests.
+ */
 static bool
 may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 {
@@ -389,7 +398,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 	const struct planner_arm *arm = &plan->arms[plan->chosen];
 
 	planner_steps(asked, arm->strategy->number, plan);
-	/* Asked for, where there is nothing that it could do. */
+	/* A requested strategy may have nothing to do. */
 	if (plan->step_count == 0)
 		return -ENOENT;
 	plan->risk = arm->risk.points;
@@ -399,7 +408,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 	    plan->mode < PLAN_MODE_MANUAL)
 		plan->mode = PLAN_MODE_MANUAL;
 	plan->cost_slot_s = arm->arm.cost_slot_s;
-	/* What the fault would take until a person came: ten minutes. */
+	/* Assume that an operator would need ten minutes to respond. */
 	plan->gain_slot_s = 600 * (asked->needed_slots > 0 ?
 	    asked->needed_slots : 1);
 	plan->priority_milli = planner_priority(asked);
@@ -408,7 +417,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 	    sizeof(plan->text));
 }
 
-/* What a person can do: a setting, and the page of the fault. */
+/* If a setting would enable a strategy, name it and the fault's manual page. */
 static bool
 say_what_would(const struct planner_case *asked,
     const struct planner_plan *plan, char reason[513])
@@ -439,8 +448,10 @@ why_not(const struct planner_arm *arm)
 	return arm->barred == NULL ? "it was not asked for" : arm->barred;
 }
 
-/* All strategies from that one on that are barred for the same reason;
-   nothing where one before it is. */
+/*
+ * List all strategies that are excluded for the same reason as strategy first.
+ * Write nothing if an earlier strategy has already given that reason.
+ */
 static size_t
 say_barred(const struct planner_plan *plan, size_t first, char *text,
     size_t size)
@@ -475,7 +486,7 @@ say_why_not(const struct planner_case *asked, const struct planner_plan *plan,
 	}
 	if (say_what_would(asked, plan, reason))
 		return;
-	/* First what a person can put right. */
+	/* Start with the effector's refusal, which an operator can fix. */
 	refusal = plan_refusal(asked->model, asked->fault);
 	length = (size_t)snprintf(reason, 513, "%s%s", refusal,
 	    refusal[0] == '\0' ? "" : "; ");

@@ -1,14 +1,14 @@
 /*
- * From a fault to a plan: which strategy, in which steps, at what risk, by
- * whose leave, and why.  Does no I/O: the same case gives the same plan, live,
- * in droverctl simulate and in the tests; what is drawn is drawn from the seed.
+ * Turn a fault into a plan: choose a strategy, and derive its steps, risk,
+ * approval mode and explanation.  The planner does no I/O and derives random
+ * numbers from a seed, so the same input gives the same plan in the daemon, in
+ * droverctl simulate and in the tests.
  *
- * Of the strategies that may treat the fault the one is taken that is
- * expected to cost the least until it is healed: cost / success.  The
- * success is drawn from what was learned where the risk is small, so that
- * what is unlikely is tried now and then, and is the mean elsewhere (the
- * rule "ts-low" of healing.md 3.9).  After one that failed no gentler one
- * is taken.
+ * It chooses the eligible strategy with the lowest expected cost, which is its
+ * cost divided by its success rate.  For a low-risk strategy, the rate is
+ * sampled from the learned distribution, so that unlikely strategies are tried
+ * occasionally.  Otherwise the mean is used; see docs/healing.md 3.9.  After a
+ * strategy has failed, none with a lower risk is chosen.
  */
 #ifndef DROVER_PLAN_PLANNER_H
 #define DROVER_PLAN_PLANNER_H
@@ -30,84 +30,97 @@
 #define PLANNER_ARMS_MAX	8
 #define PLANNER_OFFERS_MAX	32
 #define PLANNER_WHY_MAX		4096
-/* A strategy that somebody said no to is not proposed again for so long. */
+/* A rejected strategy is not proposed again for this long. */
 #define PLANNER_REJECTED_MS	600000
 /* The wait after a withdrawn plan; it doubles up to PLANNER_REJECTED_MS. */
 #define PLANNER_WITHDRAWN_MS	policy_time(10000)
-/* In so many of 100 cases that it may treat by itself it learns: it takes
-   any that may, drawn evenly, so that what is learned is not biased. */
+/*
+ * Percentage of automatically handled faults for which an eligible strategy is
+ * chosen uniformly at random, to keep the statistics unbiased.
+ */
 #define PLANNER_HOLDOUT_PERCENT	5
-/* Tries of one fault within an hour; then a person is needed. */
+/* Attempts per hour, after which the fault is escalated to an operator. */
 #define PLANNER_TRIES_MAX	3
-/* To read models of which the size is not known, and the slowest disk, a
-   second. */
+/*
+ * Time allowed for loading models of unknown size, and the slowest assumed
+ * disk speed in bytes per second.
+ */
 #define PLANNER_LOAD_MS		300000
 #define PLANNER_LOAD_BYTES	50000000
 
-/* A backend on another node, in service, that has one of its models. */
+/* An in-service backend on another node that has one of the target's models. */
 struct planner_offer {
 	const char	*node;
 	const char	*target;	/* "n2/ollama" */
 	const char	*model;
-	bool		 ready;		/* in its memory, and it generates */
+	bool		 ready;		/* loaded and generating */
 	int64_t		 free_slots;
 };
 
-/* What its node tells of a backend; 0 where it does not. */
+/* A backend as reported by its node.  Unreported fields are 0. */
 struct planner_backend {
 	enum drover_backend_kind	 kind;
 	enum drover_backend_state	 state;
 	enum drover_repair		 repair;
-	int64_t				 bytes;	/* of the models in memory */
-	/* The model that the fault is about is not on its disk. */
+	int64_t				 bytes;	/* size of the loaded models */
+	/* The fault's model is not on the backend's disk. */
 	bool				 lacks_model;
 };
 
-/* What is known of the place of the fault. */
+/* The planner's input: a fault and what is known about its target. */
 struct planner_case {
 	const struct cluster_state	*model;
 	const struct row_fault	*fault;
 	int64_t			 now_ms;	/* cluster time */
-	const char		*seed;		/* of the cluster */
+	const char		*seed;		/* the cluster's seed */
 	struct policy		 policy;
-	/* Settings that bar its remedies, in the order of strategy_for(). */
+	/*
+	 * Why the configuration forbids each remedy, or NULL.  The order is
+	 * that of strategy_for().
+	 */
 	const char		*bars[PLANNER_ARMS_MAX];
-	/* Models that the target has in memory, or had before the fault; those
-	   of all its backends where it is a node. */
+	/*
+	 * Models that the target has loaded, or had loaded before the fault.
+	 * For a node, this includes the models of all its backends.
+	 */
 	const char		*models[PLANNER_MODELS_MAX];
 	size_t			 model_count;
 	struct planner_offer	 offers[PLANNER_OFFERS_MAX];
 	size_t			 offer_count;
-	struct planner_backend	 backend;	/* the target, if it is one */
-	const char		*store;		/* of models; "": none */
-	/* Nothing is gained by cleaning it, as far as its node tells. */
+	struct planner_backend	 backend;	/* if the target is one */
+	const char		*store;		/* model directory, or "" */
+	/* The node reports that cleaning the store would free nothing. */
 	bool			 store_clean;
-	int64_t			 target_slots;	/* ready ones */
-	int64_t			 ready_slots;	/* of all that serve it too */
+	int64_t			 target_slots;	/* the target's ready slots */
+	int64_t			 ready_slots;	/* including other replicas */
 	int64_t			 needed_slots;
 	bool			 voter;
-	bool			 leads;		/* a cluster of several */
-	/* A person was called: what was tried, or refused, stays so however
-	   long ago that was. */
+	bool			 leads;		/* leads a multi-node cluster */
+	/*
+	 * The fault was escalated, so its failed and rejected plans count
+	 * however old they are.
+	 */
 	bool			 again;
-	int64_t			 tries;	/* of a step; 0: as it is usual */
-	/* In the place of the arms of the model, where fixed is set; those that
-	   are not among them are as before any was tried. */
+	int64_t			 tries;	/* per step; 0 for the default */
+	/*
+	 * If fixed is set, these statistics replace those in the shared state.
+	 * Strategies that are not listed start from their priors.
+	 */
 	const struct row_arm	*arms;
 	size_t			 arm_count;
 	bool			 fixed;
-	bool			 steady;	/* nothing is drawn to learn */
-	/* What an operator asks for; STRATEGY_NONE: the best one. */
+	bool			 steady;	/* disable exploration */
+	/* The strategy that an operator requested, or STRATEGY_NONE. */
 	enum strategy_number	 wanted;
 };
 
-/* A strategy that was looked at. */
+/* The evaluation of one candidate strategy. */
 struct planner_arm {
 	const struct strategy	*strategy;
 	struct row_arm		 arm;
-	const char		*barred;	/* why not; NULL: it may */
-	double			 success;	/* drawn, or the mean */
-	double			 score;		/* slot-seconds to heal */
+	const char		*barred;	/* why excluded, or NULL */
+	double			 success;	/* sampled or mean rate */
+	double			 score;		/* expected slot-seconds */
 	struct risk		 risk;
 };
 
@@ -122,7 +135,7 @@ struct planner_plan {
 	int64_t			 cost_slot_s;
 	int64_t			 gain_slot_s;
 	int64_t			 priority_milli;
-	bool			 explores;	/* of the holdout */
+	bool			 explores;	/* chosen at random */
 	/* Without a plan, the fault stays open and is not escalated. */
 	bool			 waits;
 	char			 text[PLAN_TEXT_MAX + 1];
@@ -131,15 +144,15 @@ struct planner_plan {
 };
 
 /*
- * 0 with a plan; -ENOENT: nothing is left to try, reason says so: a person
- * is needed; -ENOMEM.
+ * Make a plan.  Returns 0, -ENOMEM, or -ENOENT if no strategy is left, in
+ * which case plan->reason explains why.
  */
 int	planner_make(const struct planner_case *asked,
 	    struct planner_plan *plan);
-/* The entry that proposes it; its texts stay those of the plan. */
+/* Build the plan.propose entry.  Its texts point into plan. */
 int	planner_entry(const struct planner_case *asked,
 	    const struct planner_plan *plan, struct entry *entry);
-/* What the fault is worth just now, thousandths of a point. */
+/* Return the fault's current priority, in thousandths of a point. */
 int64_t	planner_priority(const struct planner_case *asked);
 /* Return whether a class describes normal operation, which needs no plan. */
 bool	planner_ignores(int64_t class);
@@ -149,7 +162,7 @@ bool	planner_ignores(int64_t class);
  */
 bool	planner_wants(const struct cluster_state *model,
 	    const struct row_fault *fault);
-/* The same of one that a person was called for, as nothing could be done. */
+/* Likewise, for a fault that was escalated because no plan was possible. */
 bool	planner_wants_again(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
 

@@ -1,28 +1,28 @@
-/* Between the parts of the planner. */
+/* Private declarations of the planner. */
 #ifndef DROVER_PLAN_PLANNER_PARTS_H
 #define DROVER_PLAN_PLANNER_PARTS_H
 
 #include "plan/planner.h"
 
-/* What is known of the strategy for this class; NULL: nothing yet. */
+/* Return the strategy's statistics for the fault's class, or NULL if none. */
 const struct row_arm *planner_learned(const struct planner_case *asked,
 	    int64_t strategy);
-/* Why the strategy cannot treat this fault here; NULL: it can. */
+/* Return why the strategy cannot treat this fault, or NULL if it can. */
 const char *planner_lacks(const struct planner_case *asked,
 	    enum strategy_number strategy);
-/* The same where a setting would let drover do it, and which. */
+/* Likewise, but report only obstacles that a setting would remove. */
 const char *planner_lacks_setting(const struct planner_case *asked,
 	    enum strategy_number strategy);
 /*
- * It serves, if slowly, and this would cut off who is being answered: that is
- * for a person to weigh.
+ * Return whether the strategy would restart a backend that is degraded but
+ * still serving requests.  Such a plan needs an operator's approval.
  */
 bool	planner_interrupts(const struct planner_case *asked,
 	    enum strategy_number strategy);
-/* The steps of the strategy, in their order, with their undoing. */
+/* Fill in the strategy's steps in order, including the undo steps. */
 void	planner_steps(const struct planner_case *asked,
 	    enum strategy_number strategy, struct planner_plan *plan);
-/* The sentence shown first, and the reasons as JSON. */
+/* Fill in the plan's one-sentence reason and its JSON explanation. */
 void	planner_explain(const struct planner_case *asked,
 	    struct planner_plan *plan);
 

@@ -1,6 +1,6 @@
 /*
- * The steps of each strategy.  What makes room comes before what takes it
- * away, and what gives back comes last, after it was seen that it helped.
+ * The steps of each strategy.  Steps that add capacity come before those that
+ * remove it.  Steps that restore service come last, after verification.
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,9 @@
 #define SETTING_MS	INT64_C(86400000)
 #define TRIES		2
 
-/* The one changed last for all nodes, within a day; NULL: none. */
+/*
+ * Return the cluster-wide setting changed most recently within a day, or NULL.
+ */
 static const struct row_setting *
 newest_setting(const struct planner_case *asked)
 {
@@ -32,8 +34,8 @@ newest_setting(const struct planner_case *asked)
 }
 
 /*
- * Where a model that no other node has ready can be loaded: where most slots
- * are free.  NULL: nowhere, or it need not be.
+ * Return the backend with the most free slots that could load the model.
+ * Returns NULL if there is none, or if another node already has it ready.
  */
 static const struct planner_offer *
 offer_for(const struct planner_case *asked, const char *model)
@@ -85,7 +87,10 @@ planner_lacks_setting(const struct planner_case *asked,
 	    "it needs the backend in drover.conf(5)" : NULL;
 }
 
-/* It has the models that it was started with.  Placement has looked. */
+/*
+ * Return whether the backend's models are fixed at startup.  Placement faults
+ * are exempt, because the placement code has already checked this.
+ */
 static bool
 has_its_models(const struct planner_case *asked)
 {
@@ -94,7 +99,7 @@ has_its_models(const struct planner_case *asked)
 	    !backend_traits(asked->backend.kind)->manages_models;
 }
 
-/* A runner that hangs is ended by an effector that tells that it can. */
+/* Killing a hung runner needs an effector that reports its repair support. */
 static const char *
 lacks_unload(const struct planner_case *asked, bool stuck)
 {
@@ -166,7 +171,7 @@ lacks_restart(const struct planner_case *asked)
 	    "it loads its model just now" : NULL;
 }
 
-/* A person has to end it, and until then nobody would serve. */
+/* Only an operator can end a quarantine, so another backend must serve. */
 static const char *
 lacks_others(const struct planner_case *asked)
 {
@@ -218,7 +223,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 	}
 }
 
-/* Returns its number. */
+/* Append a step and return its number. */
 static size_t
 add(struct planner_plan *plan, enum step_phase phase,
     enum operation_number operation, const char *node, const char *target)
@@ -234,7 +239,7 @@ add(struct planner_plan *plan, enum step_phase phase,
 	step->state = STEP_STATE_WAITING;
 	snprintf(step->node, sizeof(step->node), "%s", node);
 	snprintf(step->target, sizeof(step->target), "%s", target);
-	/* Those before it that are no undoing. */
+	/* Depend on all earlier steps.  Undo steps are always added last. */
 	step->after = (INT64_C(1) << plan->step_count) - 1;
 	return plan->step_count++;
 }
@@ -266,8 +271,9 @@ add_with(struct planner_plan *plan, enum operation_number operation,
 }
 
 /*
- * The effector has them load again, those that find room first.  An older one
- * would hand them to a hook that knows of no argument.
+ * List the models that the effector should reload after the restart, in order
+ * of priority.  Omit them for an older effector, which would pass them to a
+ * hook that expects no argument.
  */
 static void
 name_models(const struct planner_case *asked, struct row_step *step)
@@ -286,8 +292,8 @@ name_models(const struct planner_case *asked, struct row_step *step)
 }
 
 /*
- * Of one that hangs a runner may have to be killed; an older effector would
- * take the words for a name.
+ * The runner of a hung backend may have to be killed.  An older effector would
+ * treat the suffix that requests this as part of the model name.
  */
 static void
 steps_unload(const struct planner_case *asked, struct planner_plan *plan)
@@ -319,8 +325,8 @@ must_settle(const struct planner_case *asked)
 }
 
 /*
- * Held back while it is repaired.  The effector sees that it generates, and
- * it is let go at once: whether it helped is seen while it serves.
+ * Quarantine the backend during the restart.  Release it as soon as the
+ * effector has seen it generate, because the verdict needs real traffic.
  */
 static void
 steps_restart(const struct planner_case *asked, struct planner_plan *plan,
@@ -359,7 +365,7 @@ steps_reload(const struct planner_case *asked, struct planner_plan *plan)
 		    asked->models[i]);
 }
 
-/* Whoever leads goes on doing so until another does. */
+/* If the target node is the leader, transfer the leadership first. */
 static void
 hand_over(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -368,7 +374,7 @@ hand_over(const struct planner_case *asked, struct planner_plan *plan)
 		    asked->fault->node, asked->fault->node);
 }
 
-/* Traffic goes by itself where the model is. */
+/* Only load the models, because the routers then redirect the traffic. */
 static void
 steps_failover(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -389,7 +395,7 @@ steps_failover(const struct planner_case *asked, struct planner_plan *plan)
 		add_undo(plan, OPERATION_MODEL_UNLOAD, loads[i]);
 }
 
-/* The node is emptied first, and put back when it works. */
+/* Drain the node first, and return it to service once it works again. */
 static void
 steps_drained(const struct planner_case *asked, struct planner_plan *plan,
     enum operation_number operation)
@@ -415,7 +421,7 @@ steps_undoable(const struct planner_case *asked, struct planner_plan *plan,
 	    argument));
 }
 
-/* The copy may not have been one that stays, so its undoing makes it none. */
+/* Undo with a plain load, because the replica may not have been pinned. */
 static void
 steps_retire(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -428,8 +434,8 @@ steps_retire(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 /*
- * tune.undo undoes the step before tune.try, so that it comes also where nobody
- * knows how far that got.
+ * Attach tune.undo to the step before tune.try, so that it also runs if the
+ * outcome of tune.try is unknown.
  */
 static void
 add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
@@ -440,7 +446,7 @@ add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
 	    sizeof(plan->steps[0].argument), "%s", fault->device);
 }
 
-/* The backend serves all the while. */
+/* A router knob needs no restart, so the backend stays in service. */
 static void
 steps_tune_router(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -454,7 +460,7 @@ steps_tune_router(const struct planner_case *asked, struct planner_plan *plan)
 	add_tune_undo(plan, fault, watched);
 }
 
-/* Nothing is in flight when it is started again, with the value or without. */
+/* Wait until the backend is idle before each restart, including the undo. */
 static void
 steps_tune(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -475,7 +481,9 @@ steps_tune(const struct planner_case *asked, struct planner_plan *plan)
 	add_undo(plan, OPERATION_RELEASE, held);
 }
 
-/* A load that is cut off begins again, and never ends. */
+/*
+ * Extend the timeouts, since a load that keeps timing out would never finish.
+ */
 static void
 give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -493,7 +501,9 @@ give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
 			    PLANNER_LOAD_MS;
 }
 
-/* What must not be repeated is not. */
+/*
+ * Apply the configured tries, except to operations that must not be repeated.
+ */
 static void
 give_tries(const struct planner_case *asked, struct planner_plan *plan)
 {

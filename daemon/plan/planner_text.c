@@ -1,4 +1,4 @@
-/* Why this plan: a sentence for people, and all of it as JSON. */
+/* Explain a plan, as one sentence for operators and in full as JSON. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +27,7 @@ add(struct json *json, const char *format, ...)
 	    json->at + length;
 }
 
-/* None of the texts in it needs an escape. */
+/* None of these strings needs JSON escaping. */
 static void
 explain_arm(struct json *json, const struct planner_arm *arm, bool first)
 {

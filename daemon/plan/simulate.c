@@ -13,8 +13,8 @@
 #include "rules/kind.h"
 
 #define ENTRIES_MAX	400
-#define STEP_MS		1000	/* that a step takes */
-#define GUARD_MS	30000	/* until a guard is asked again */
+#define STEP_MS		1000	/* simulated duration of a step */
+#define GUARD_MS	30000	/* interval of guard checks */
 
 struct simulation {
 	const struct simulate_options	*options;
@@ -25,7 +25,7 @@ struct simulation {
 	int64_t				 begun_ms;
 	int64_t				 now_ms;
 	int64_t				 fault;
-	int64_t				 plan;		/* 0: none yet */
+	int64_t				 plan;		/* 0 if none yet */
 	int				 plans;
 	int				 entries;
 	int				 error;
@@ -45,7 +45,7 @@ show_acts(struct simulation *simulation)
 			    changes->list[i].row);
 }
 
-/* Through the encoding, as every entry comes.  A reply; 0 on an error. */
+/* Encode, decode and apply an entry.  Returns the reply code, or 0 on error. */
 static int
 apply(struct simulation *simulation, struct entry *entry, const char *who,
     enum role role)
@@ -215,7 +215,7 @@ end_step(struct simulation *simulation, const struct row_step *step,
 		(void)entry_add_number(entry, ARGUMENT_PROBED, 1);
 }
 
-/* False: none of them is to be gone on with. */
+/* Advance the first active step.  Returns false if none can advance. */
 static bool
 go_on_with_steps(struct simulation *simulation)
 {
@@ -263,7 +263,7 @@ tell_verdict(struct simulation *simulation)
 	return reply_is_done(act(simulation, &entry));
 }
 
-/* An end; -EAGAIN: it goes on. */
+/* Returns an enum simulate_end, or -EAGAIN to continue. */
 static int
 go_on_with_proposed(struct simulation *simulation,
     const struct row_plan *plan)
@@ -300,7 +300,7 @@ go_on_with_approved(struct simulation *simulation,
 	return -EAGAIN;
 }
 
-/* What comes of the fault once its plan has ended. */
+/* Decide how to continue when the fault has no live plan. */
 static int
 go_on_with_fault(struct simulation *simulation)
 {
@@ -343,7 +343,7 @@ go_on(struct simulation *simulation)
 	return SIMULATE_DENIED;
 }
 
-/* Seen, and once more when it has lasted. */
+/* Report the fault twice, with its confirmation time in between. */
 static int
 inject(struct simulation *simulation)
 {
@@ -376,7 +376,7 @@ inject(struct simulation *simulation)
 	return 0;
 }
 
-/* The open one that was first, where nothing in particular is asked for. */
+/* Return the oldest open or planned fault, which is simulated by default. */
 static int64_t
 first_open(const struct cluster_state *model)
 {

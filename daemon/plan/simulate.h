@@ -1,9 +1,9 @@
 /*
- * What would become of a fault, or of a plan: the same planner and the same
- * rules on a copy of the model, with effects that only pretend, in time
- * that goes by at once (healing.md 3.10).  Nothing is changed.
+ * Simulate the handling of a fault or a plan; see docs/healing.md 3.10.  The
+ * real planner and rules run on a copy of the state, with simulated step
+ * results and virtual time.  The real state is not changed.
  *
- * What is shown is what the audit would have, act by act.
+ * The output consists of the audit records that would be written.
  */
 #ifndef DROVER_PLAN_SIMULATE_H
 #define DROVER_PLAN_SIMULATE_H
@@ -14,20 +14,22 @@
 #include "plan/planner.h"
 #include "rules/guard.h"
 
-/* Plans that are made one after the other, at most. */
+/* Maximum number of consecutive plans in one simulation. */
 #define SIMULATE_PLANS_MAX	4
 
 struct simulate_options {
-	int64_t			 plan;		/* 0: none in particular */
-	const char		*class;		/* of a fault to be put in, */
-	const char		*target;	/* both "" for none */
+	int64_t			 plan;		/* plan to simulate, or 0 */
+	const char		*class;		/* fault to inject, or "" */
+	const char		*target;	/* its target, or "" */
 	const char		*node;
-	bool			 approve;	/* whatever waits */
-	enum plan_verdict	 verdict;	/* on each plan that acts */
-	const char		*fail_op;	/* "": every step is done */
-	int64_t			 fail_code;	/* what that one ends with */
-	/* What is measured, with the model as it has become: of a fault
-	   for the planner, of a plan for the guards. */
+	bool			 approve;	/* approve all proposals */
+	enum plan_verdict	 verdict;	/* verdict for every plan */
+	const char		*fail_op; /* operation that fails, or "" */
+	int64_t			 fail_code;	/* its exit code */
+	/*
+	 * Callbacks that supply measurements for the simulated state: the
+	 * planner's input for a fault, and the guards' facts for a plan.
+	 */
 	void			(*measure)(void *context,
 				    const struct cluster_state *model,
 				    const struct row_fault *fault,
@@ -39,12 +41,12 @@ struct simulate_options {
 	void			*context;
 };
 
-/* What comes out, as it comes. */
+/* Callbacks that receive the results as they are produced. */
 struct simulate_sink {
-	/* after_ms: since the beginning. */
+	/* after_ms is the time since the start of the simulation. */
 	void	(*act)(void *context, int64_t after_ms,
 		    const struct row_audit *row);
-	/* A plan is to start: each guard. */
+	/* Called for each guard when a plan is about to start. */
 	void	(*guard)(void *context, const struct row_plan *plan,
 		    const struct guard_kind *guard,
 		    const struct guard_answer *answer);
@@ -55,16 +57,16 @@ struct simulate_sink {
 };
 
 enum simulate_end {
-	SIMULATE_NOTHING,	/* nothing is to be done */
-	SIMULATE_WAITS,		/* for approval */
+	SIMULATE_NOTHING,	/* nothing to do */
+	SIMULATE_WAITS,		/* waiting for approval */
 	SIMULATE_DENIED,	/* blocked by a guard */
 	SIMULATE_DONE,
 	SIMULATE_ESCALATED
 };
 
 /*
- * An end, -ENOENT (there is no such plan, class or node) or -ENOMEM.
- * model: as it is, at cluster time now_ms.
+ * Simulate from the given state at cluster time now_ms.  Returns an enum
+ * simulate_end, -ENOENT for an unknown plan, class or node, or -ENOMEM.
  */
 int	simulate(const struct cluster_state *model, int64_t now_ms,
 	    const struct simulate_options *options,

@@ -11,10 +11,10 @@
 struct snapshot {
 	struct planner_case	 asked;
 	struct cluster_state		*model;
-	json_t			*value;		/* holds its texts */
+	json_t			*value;		/* owns the strings */
 };
 
-/* The tables that a planner looks at beside its fault, and which rows. */
+/* Return whether the planner reads this row, apart from the fault itself. */
 static bool
 is_of_case(const struct planner_case *asked, enum row_table table,
     const void *row)
@@ -40,7 +40,7 @@ is_of_case(const struct planner_case *asked, enum row_table table,
 	}
 }
 
-/* What a plan was made of stands in a file of its own. */
+/* Omit the explanations of earlier plans, which have their own snapshots. */
 static bool
 is_left_out(enum row_table table, const char *field)
 {
@@ -131,7 +131,7 @@ offers_write(const struct planner_case *asked)
 	return offers;
 }
 
-/* By name: another version may have its remedies in another order. */
+/* Key by name, because another version may order its remedies differently. */
 static json_t *
 bars_write(const struct planner_case *asked)
 {
@@ -265,7 +265,7 @@ policy_read(const json_t *value)
 		.allow = text(value, "allow") };
 }
 
-/* Inputs of before there were any have none. */
+/* Older snapshots have no offers. */
 static void
 offers_read(struct planner_case *asked, const json_t *offers)
 {
@@ -285,7 +285,7 @@ offers_read(struct planner_case *asked, const json_t *offers)
 	}
 }
 
-/* An older input has none. */
+/* Older snapshots have no backend. */
 static struct planner_backend
 backend_read(const json_t *value)
 {
@@ -329,7 +329,7 @@ case_read(struct planner_case *asked, const json_t *value)
 	}
 }
 
-/* Of the class of the fault; an older input has none. */
+/* Read the bars for the remedies of the fault's class, if there are any. */
 static void
 bars_read(struct planner_case *asked, const json_t *bars)
 {
@@ -342,7 +342,9 @@ bars_read(struct planner_case *asked, const json_t *bars)
 		    strategy->name));
 }
 
-/* An older input has none: nothing was kept from it for that. */
+/*
+ * Older snapshots have no level, and no strategy was excluded because of one.
+ */
 static void
 level_read(struct cluster_state *model, const json_t *value)
 {

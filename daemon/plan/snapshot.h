@@ -1,13 +1,12 @@
 /*
- * What a planner was asked, as JSON: the case and the rows of the model that
- * it looks at, so that the same question can be asked once more, elsewhere
- * and later, with the same answer.  Does no I/O.
+ * Save the planner's input as JSON, including the state rows that it reads, so
+ * that a decision can be reproduced later or elsewhere.  No I/O is done here.
  *
  *	{"version":1,"now_ms":..,"seed":..,"policy":{..},"models":[..],
  *	 "offers":[..],"slots":{..},"rows":{"fault":[..],"plan":[..],"arm":[..],
  *	 "setting":[..]}}
  *
- * Of a row only what is neither 0 nor "" is there.
+ * Row fields that are 0 or "" are omitted.
  */
 #ifndef DROVER_PLAN_SNAPSHOT_H
 #define DROVER_PLAN_SNAPSHOT_H
@@ -18,13 +17,15 @@
 
 struct snapshot;
 
-/* A new reference; NULL: no memory. */
+/* Returns a new reference, or NULL if out of memory. */
 json_t	*snapshot_write(const struct planner_case *asked);
 
-/* -EINVAL: it is none, or of another version; -ENOMEM. */
+/*
+ * Returns 0, -ENOMEM, or -EINVAL if value is malformed or of another version.
+ */
 int	snapshot_read(struct snapshot **snapshot, const json_t *value);
 void	snapshot_free(struct snapshot *snapshot);
-/* The case, as long as the snapshot is kept. */
+/* Return the planner's input, which is valid until the snapshot is freed. */
 const struct planner_case *snapshot_case(const struct snapshot *snapshot);
 
 #endif

@@ -3,14 +3,14 @@
 #include <math.h>
 #include <string.h>
 
-/* Of the normal distribution: 2.5 % beyond it, over fifteen looks. */
+/* Pocock boundary for a one-sided error of 2.5% over 15 interim tests. */
 #define BOUNDARY	2.5
-/* Few windows overrate how like each other they are. */
+/* Cap on the autocorrelation, which a few windows can overestimate. */
 #define LIKENESS_MAX	0.7
-/* Standard deviations of a count of failures that are no chance. */
+/* Standard deviations above which a failure count is significant. */
 #define FAILURES_SIGMAS	2
 
-/* What is compared of a window; capacity: see log_ratio(). */
+/* The measure of a window that is compared; see log_ratio() for capacity. */
 typedef double trial_measure(const struct trial_window *window,
 	    double capacity);
 
@@ -50,7 +50,7 @@ trial_in_flight(const struct trial_windows *windows)
 	return busy_s / seconds;
 }
 
-/* Tokens a second that the peers make when they have all that they take. */
+/* Return the peers' tokens per second while they are saturated. */
 static double
 capacity_of_peers(const struct trial_windows *windows)
 {
@@ -66,8 +66,9 @@ capacity_of_peers(const struct trial_windows *windows)
 }
 
 /*
- * capacity 0: by time.  Where the queue has run empty the peers could have done
- * more, and what was only taken from them is no gain.
+ * If capacity is 0, compare tokens per second of request time.  Otherwise
+ * compare throughput.  In a window without a queue, the peers could have done
+ * more, so use their capacity; work that was only taken from them is no gain.
  */
 static double
 log_ratio(const struct trial_window *window, double capacity)
@@ -81,7 +82,10 @@ log_ratio(const struct trial_window *window, double capacity)
 	    window->queued ? 0 : capacity * window->seconds));
 }
 
-/* Of the answers of the backend and its peers together. */
+/*
+ * Return the log of the generation speed of the backend and its peers
+ * together.
+ */
 static double
 log_speed(const struct trial_window *window, double capacity)
 {
@@ -110,7 +114,7 @@ moments_of(const struct trial_windows *windows, trial_measure *measure,
 	return moments;
 }
 
-/* Student's for those degrees of freedom, by the series of Fisher. */
+/* Convert BOUNDARY to Student's t distribution, using Fisher's expansion. */
 static double
 boundary_of(double freedom)
 {
@@ -120,7 +124,10 @@ boundary_of(double freedom)
 	    (5 * pow(z, 5) + 16 * pow(z, 3) + 3 * z) / (96 * freedom * freedom);
 }
 
-/* From the difference of the means to either bound. */
+/*
+ * Return the half-width of the confidence interval for the difference of
+ * means.
+ */
 static double
 margin_of(const struct trial_moments *one, const struct trial_moments *other)
 {
@@ -132,7 +139,7 @@ margin_of(const struct trial_moments *one, const struct trial_moments *other)
 		return 0;
 	freedom = (a + b) * (a + b) /
 	    (a * a / (one->count - 1) + b * b / (other->count - 1));
-	/* Each mean that was taken off has hidden about one window's worth. */
+	/* Correct for the bias from subtracting each of the two means. */
 	likeness = (one->products + other->products) /
 	    (one->squares + other->squares) + 2 / (one->count + other->count);
 	likeness = fmin(fmax(likeness, 0), LIKENESS_MAX);
@@ -218,7 +225,9 @@ trial_judge_pool(const struct trial_windows *before,
 
 	if (own.outcome != TRIAL_BETTER)
 		return own;
-	/* The load swings: that alone does not make the value a harm. */
+	/*
+	 * A slower pool may only reflect the load, so do not count it as harm.
+	 */
 	if (all.outcome == TRIAL_SLOWER)
 		all.outcome = TRIAL_NO_BETTER;
 	all.queued = false;

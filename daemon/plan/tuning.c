@@ -16,7 +16,7 @@ was_in_vain(const struct tuning_case *asked, const struct knob_setting *setting)
 	return false;
 }
 
-/* A router may give a server more than it has slots, if it does not tell. */
+/* Requests can also queue inside a server that does not report its slots. */
 static bool
 requests_wait(const struct tuning_case *asked)
 {
@@ -36,18 +36,20 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 	    (knobs[knob].way == KNOB_WAY_QUEUE && !requests_wait(asked)) ||
 	    (knobs[knob].way == KNOB_WAY_FREE && asked->queued))
 		return false;
-	/* What a server has no slot for is better off waiting in a router. */
+	/* Requests beyond the server's slots are better queued in a router. */
 	if (knob == KNOB_LIMIT &&
 	    strtol(setting->value, NULL, 10) > asked->slots)
 		return false;
-	/* Threads that wait for a processor stall all others. */
+	/*
+	 * With more threads than processors, waiting threads stall the others.
+	 */
 	if (knob == KNOB_THREADS && order > 0 &&
 	    strtol(setting->value, NULL, 10) > asked->processors)
 		return false;
 	return !was_in_vain(asked, setting);
 }
 
-/* What was kept last in the pool; NULL: nothing was. */
+/* Return the knob's most recently kept trial in the pool, or NULL. */
 static const struct tuning_past *
 last_kept(const struct tuning_case *asked, enum knob_number knob)
 {

@@ -1,8 +1,8 @@
 /*
- * Which value of which knob a backend tries next.  Does no I/O.
+ * Choose the next knob and value for a backend to try.  No I/O is done here.
  *
- * First what a peer has kept; then a step of each knob, up before down.  Not
- * what was tried there in vain.
+ * Values that a peer has kept come first.  Then each knob is moved by one
+ * step, up before down.  Values that have failed on this backend are skipped.
  */
 #ifndef DROVER_PLAN_TUNING_H
 #define DROVER_PLAN_TUNING_H
@@ -12,7 +12,7 @@
 
 #include "config/knob.h"
 
-/* A trial that has ended, of the backend or of a peer. */
+/* A finished trial on this backend or on a peer. */
 struct tuning_past {
 	struct knob_setting	setting;
 	bool			own;
@@ -21,17 +21,17 @@ struct tuning_past {
 
 struct tuning_case {
 	bool				 tuned[KNOBS];
-	struct knob_values		 values;	/* that it has */
+	struct knob_values		 values;	/* current values */
 	long				 processors;
-	long				 slots;		/* 0: not told */
-	bool				 queued;	/* in a router */
-	double				 in_flight;	/* there, on average */
-	const struct tuning_past	*past;		/* the newest first */
+	long				 slots;		/* 0 if not reported */
+	bool				 queued; /* requests wait in a router */
+	double				 in_flight; /* mean, at the backend */
+	const struct tuning_past	*past;		/* newest first */
 	size_t				 past_count;
 };
 
 enum tuning_reason {
-	TUNING_NOTHING,		/* is left to try */
+	TUNING_NOTHING,		/* nothing is left to try */
 	TUNING_OF_PEER,
 	TUNING_STEP
 };
