@@ -24,7 +24,7 @@ draw_seed(struct draw *draw, const void *bytes, size_t length)
 }
 
 static uint64_t
-rotate(uint64_t value, int count)
+rotate_left(uint64_t value, int count)
 {
 	return (value << count) | (value >> (64 - count));
 }
@@ -33,14 +33,14 @@ uint64_t
 draw_number(struct draw *draw)
 {
 	uint64_t *s = draw->state;
-	uint64_t result = rotate(s[1] * 5, 7) * 9, shifted = s[1] << 17;
+	uint64_t result = rotate_left(s[1] * 5, 7) * 9, shifted = s[1] << 17;
 
 	s[2] ^= s[0];
 	s[3] ^= s[1];
 	s[1] ^= s[2];
 	s[0] ^= s[3];
 	s[2] ^= shifted;
-	s[3] = rotate(s[3], 45);
+	s[3] = rotate_left(s[3], 45);
 	return result;
 }
 
@@ -102,7 +102,7 @@ draw_beta(struct draw *draw, double a, double b)
 }
 
 static double
-bound(const struct row_arm *arm, double spreads)
+success_bound(const struct row_arm *arm, double spreads)
 {
 	double a = (double)arm->a_milli / 1000, b = (double)arm->b_milli /
 	    1000;
@@ -115,11 +115,11 @@ bound(const struct row_arm *arm, double spreads)
 double
 arm_lower_bound(const struct row_arm *arm)
 {
-	return bound(arm, -NORMAL_90);
+	return success_bound(arm, -NORMAL_90);
 }
 
 double
 arm_upper_bound(const struct row_arm *arm)
 {
-	return bound(arm, NORMAL_90);
+	return success_bound(arm, NORMAL_90);
 }

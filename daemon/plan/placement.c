@@ -92,7 +92,8 @@ placement_has_labels(const char *labels, const char *wanted)
 }
 
 static bool
-suits(const struct placement_site *site, const struct placement_model *model)
+is_suitable(const struct placement_site *site,
+    const struct placement_model *model)
 {
 	return site->serves &&
 	    placement_has_labels(site->node->labels, model->labels);
@@ -102,7 +103,7 @@ bool
 placement_is_ready(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy)
 {
-	return copy->loaded && suits(&asked->sites[copy->site], model);
+	return copy->loaded && is_suitable(&asked->sites[copy->site], model);
 }
 
 /* Return whether a plan or a routed request is loading the replica. */
@@ -110,7 +111,7 @@ static bool
 is_coming(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy)
 {
-	return !copy->loaded && suits(&asked->sites[copy->site], model) &&
+	return !copy->loaded && is_suitable(&asked->sites[copy->site], model) &&
 	    (copy->acting == PLACEMENT_ADD || copy->in_flight > 0);
 }
 
@@ -165,7 +166,7 @@ add_move(struct placement_work *work, enum placement_kind kind, size_t model,
 }
 
 static void
-bring(struct placement_work *work, size_t which,
+add_replica(struct placement_work *work, size_t which,
     const struct placement_copy *copy)
 {
 	const struct placement_model *model = &work->asked->models[which];
@@ -185,7 +186,7 @@ bring(struct placement_work *work, size_t which,
 }
 
 static void
-take_away(struct placement_work *work, size_t which,
+remove_replica(struct placement_work *work, size_t which,
     const struct placement_copy *copy, const char *why, const char *subject)
 {
 	work->tallies[which].ready -= placement_is_ready(work->asked,
@@ -196,8 +197,8 @@ take_away(struct placement_work *work, size_t which,
 
 /* Update the history.  Any new replica restarts the idle time. */
 static void
-remember(struct placement_history *history, const struct placement_model *model,
-    size_t loaded, int64_t now_ms)
+update_history(struct placement_history *history,
+    const struct placement_model *model, size_t loaded, int64_t now_ms)
 {
 	double demand = model->waiting + model->in_flight;
 	size_t i;
@@ -244,8 +245,8 @@ copies_needed(const struct placement_model *model, const struct tally *tally,
 }
 
 static void
-measure(const struct placement_case *asked, const struct placement_model *model,
-    struct tally *tally)
+count_replicas(const struct placement_case *asked,
+    const struct placement_model *model, struct tally *tally)
 {
 	struct placement_history *history = model->history;
 	const struct placement_copy *copy = model->copies;
@@ -262,7 +263,7 @@ measure(const struct placement_case *asked, const struct placement_model *model,
 		else
 			tally->proposed += copy->proposed == PLACEMENT_ADD;
 	}
-	remember(history, model, loaded, asked->now_ms);
+	update_history(history, model, loaded, asked->now_ms);
 	tally->waits = history->waits_ms >= 0 && (tally->ready == 0 ||
 	    asked->now_ms - history->waits_ms >= PLACEMENT_WAIT_MS);
 	tally->needed = copies_needed(model, tally, tally->ready == 0 ? 1 :
@@ -284,7 +285,7 @@ measure(const struct placement_case *asked, const struct placement_model *model,
 
 /* Keep reporting the moves that plans are executing until they complete. */
 static void
-go_on(struct placement_work *work, size_t which)
+continue_moves(struct placement_work *work, size_t which)
 {
 	const struct placement_model *model = &work->asked->models[which];
 	const struct placement_copy *copy = model->copies;
@@ -293,10 +294,10 @@ go_on(struct placement_work *work, size_t which)
 	for (i = 0; i < model->copy_count; i++, copy++)
 		if (copy->acting == PLACEMENT_ADD &&
 		    is_coming(work->asked, model, copy))
-			bring(work, which, copy);
+			add_replica(work, which, copy);
 		else if (copy->acting == PLACEMENT_REMOVE && copy->loaded)
-			take_away(work, which, copy, "it is being unloaded",
-			    "");
+			remove_replica(work, which, copy,
+			    "it is being unloaded", "");
 }
 
 /* freed is the memory, in bytes, that is about to be released on the node. */
@@ -310,7 +311,7 @@ obstacle_of(const struct placement_case *asked,
 	if (!site->serves || !site->manages || copy->loaded ||
 	    (!copy->stored && !site->fetches) || is_coming(asked, model, copy))
 		return OBSTACLE_SERVER;
-	if (!suits(site, model))
+	if (!is_suitable(site, model))
 		return OBSTACLE_LABELS;
 	if (!site->listed)
 		return OBSTACLE_UNLISTED;
@@ -333,7 +334,7 @@ fail_together(const struct placement_node *one,
 
 /* Count the ready and planned replicas in the node's failure zone. */
 static size_t
-neighbours(const struct placement_work *work, size_t which,
+count_zone_replicas(const struct placement_work *work, size_t which,
     const struct placement_node *node)
 {
 	const struct placement_case *asked = work->asked;
@@ -356,7 +357,7 @@ neighbours(const struct placement_work *work, size_t which,
  * sequence.
  */
 static bool
-is_taken(const struct placement_work *work, const struct placement_node *node)
+has_move(const struct placement_work *work, const struct placement_node *node)
 {
 	size_t i;
 
@@ -392,12 +393,12 @@ rank_for_copy(const struct placement_work *work, size_t which,
     const struct placement_copy *copy, bool lacks)
 {
 	const struct placement_site *site = &work->asked->sites[copy->site];
-	double alone = neighbours(work, which, site->node) == 0;
+	double alone = count_zone_replicas(work, which, site->node) == 0;
 
 	return (struct rank){ { !copy->avoided,
 		copy->proposed == PLACEMENT_ADD,
 		lacks ? alone : copy->stored, lacks ? copy->stored : alone,
-		!is_taken(work, site->node),
+		!has_move(work, site->node),
 		-site->in_flight / site->slots,
 		fmax(site->node->memory_free, 0) } };
 }
@@ -448,12 +449,13 @@ add_copy(struct placement_work *work, size_t which, bool lacks,
 		}
 	}
 	if (best.site != NO_SITE)
-		bring(work, which, &best);
+		add_replica(work, which, &best);
 	return best.site != NO_SITE;
 }
 
 static bool
-can_go(const struct placement_case *asked, const struct placement_copy *copy)
+can_unload(const struct placement_case *asked,
+    const struct placement_copy *copy)
 {
 	const struct placement_site *site = &asked->sites[copy->site];
 
@@ -500,13 +502,13 @@ rank_for_room(const struct placement_work *work,
 
 	return (struct rank){ { copy->acting == PLACEMENT_REMOVE,
 		copy->proposed == PLACEMENT_REMOVE,
-		copy_at(model, copy->site).stored, !is_taken(work, site->node),
+		copy_at(model, copy->site).stored, !has_move(work, site->node),
 		-site->in_flight / site->slots } };
 }
 
 /* Unload a replica of another model, so that a later pass can load this one. */
 static bool
-make_room(struct placement_work *work, size_t which, bool lacks)
+free_memory_for(struct placement_work *work, size_t which, bool lacks)
 {
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
@@ -518,7 +520,7 @@ make_room(struct placement_work *work, size_t which, bool lacks)
 	for (other = 0; other < asked->model_count; other++)
 		for (i = 0; i < asked->models[other].copy_count; i++) {
 			copy = &asked->models[other].copies[i];
-			if (!can_go(asked, copy) ||
+			if (!can_unload(asked, copy) ||
 			    !is_in_the_way(asked, model, copy, lacks) ||
 			    !can_spare(work, other, copy, lacks))
 				continue;
@@ -532,7 +534,7 @@ make_room(struct placement_work *work, size_t which, bool lacks)
 	if (best == NULL)
 		return false;
 	if (find_move(work, owner, best->site) < 0)
-		take_away(work, owner, best, "its memory is needed for ",
+		remove_replica(work, owner, best, "its memory is needed for ",
 		    model->name);
 	move = find_move(work, owner, best->site);
 	if (move >= 0)
@@ -542,7 +544,8 @@ make_room(struct placement_work *work, size_t which, bool lacks)
 
 /* Add replicas until there are goal, counting those being loaded. */
 static void
-grow(struct placement_work *work, size_t which, size_t goal, bool lacks)
+grow_replicas(struct placement_work *work, size_t which, size_t goal,
+    bool lacks)
 {
 	struct tally *tally = &work->tallies[which];
 	enum obstacle obstacle;
@@ -552,7 +555,7 @@ grow(struct placement_work *work, size_t which, size_t goal, bool lacks)
 	    tally->coming++) {
 		if (add_copy(work, which, lacks, &obstacle) ||
 		    (obstacle == OBSTACLE_MEMORY && (lacks || tally->waits) &&
-		    make_room(work, which, lacks)))
+		    free_memory_for(work, which, lacks)))
 			continue;
 		if (lacks && work->unmet++ < PLACEMENT_UNMET_MAX)
 			add_move(work, PLACEMENT_UNMET, which, NO_SITE,
@@ -576,7 +579,7 @@ goal_of(const struct tally *tally)
 
 /* Remove one surplus replica, preferring one on an unsuitable node. */
 static void
-shrink(struct placement_work *work, size_t which)
+shrink_replicas(struct placement_work *work, size_t which)
 {
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
@@ -594,10 +597,10 @@ shrink(struct placement_work *work, size_t which)
 		if (find_move(work, which, copy->site) >= 0)
 			return;
 		ready = placement_is_ready(asked, model, copy);
-		if (!can_go(asked, copy) || tally->ready < kept + ready)
+		if (!can_unload(asked, copy) || tally->ready < kept + ready)
 			continue;
 		rank = (struct rank){ { copy->proposed == PLACEMENT_REMOVE,
-			!ready, (double)neighbours(work, which,
+			!ready, (double)count_zone_replicas(work, which,
 			asked->sites[copy->site].node), -copy->in_flight,
 			asked->sites[copy->site].in_flight, (double)i } };
 		if (best == NULL || is_better(&rank, &best_rank)) {
@@ -606,14 +609,14 @@ shrink(struct placement_work *work, size_t which)
 		}
 	}
 	if (best != NULL)
-		take_away(work, which, best, placement_is_ready(asked, model,
-		    best) ? "fewer copies are enough" :
+		remove_replica(work, which, best, placement_is_ready(asked,
+		    model, best) ? "fewer copies are enough" :
 		    "its node lacks the labels", "");
 }
 
 /* Return whether other has a surplus replica that would free enough memory. */
 static bool
-could_make_room(const struct placement_case *asked,
+could_free_memory(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_model *other)
 {
 	const struct placement_copy *copy = other->copies;
@@ -622,7 +625,7 @@ could_make_room(const struct placement_case *asked,
 	for (i = 0; i < other->copy_count; i++)
 		ready += placement_is_ready(asked, other, &copy[i]);
 	for (i = 0; i < other->copy_count; i++, copy++)
-		if (can_go(asked, copy) && ready >= other->least +
+		if (can_unload(asked, copy) && ready >= other->least +
 		    placement_is_ready(asked, other, copy) &&
 		    is_in_the_way(asked, model, copy, true))
 			return true;
@@ -643,7 +646,7 @@ placement_has_place(const struct placement_case *asked, size_t which)
 			return true;
 	}
 	for (i = 0; i < asked->model_count; i++)
-		if (could_make_room(asked, model, &asked->models[i]))
+		if (could_free_memory(asked, model, &asked->models[i]))
 			return true;
 	return false;
 }
@@ -664,15 +667,15 @@ placement_look(const struct placement_case *asked, struct placement_move *moves,
 		return -ENOMEM;
 	}
 	for (i = 0; i < count; i++) {
-		measure(asked, &asked->models[i], &work.tallies[i]);
-		go_on(&work, i);
+		count_replicas(asked, &asked->models[i], &work.tallies[i]);
+		continue_moves(&work, i);
 	}
 	for (i = 0; i < count; i++)
-		grow(&work, i, work.tallies[i].least, true);
+		grow_replicas(&work, i, work.tallies[i].least, true);
 	for (i = 0; i < count; i++)
-		grow(&work, i, goal_of(&work.tallies[i]), false);
+		grow_replicas(&work, i, goal_of(&work.tallies[i]), false);
 	for (i = 0; i < count; i++)
-		shrink(&work, i);
+		shrink_replicas(&work, i);
 	free(work.tallies);
 	free(work.claimed);
 	return (int)work.count;

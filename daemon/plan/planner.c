@@ -23,7 +23,7 @@
 
 /* Return whether the plan was made for this fault, or has covered it. */
 static bool
-is_of_fault(const struct planner_case *asked, const struct row_plan *plan)
+belongs_to_fault(const struct planner_case *asked, const struct row_plan *plan)
 {
 	if (cover_is_shared(plan, asked->fault))
 		return plan->end_ms >= asked->fault->since_ms;
@@ -51,7 +51,7 @@ is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
 
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (!is_of_fault(asked, plan) || !plan_is_withdrawn(plan))
+		if (!belongs_to_fault(asked, plan) || !plan_is_withdrawn(plan))
 			continue;
 		wait_ms = PLANNER_WITHDRAWN_MS;
 		if (plan->strategy == (int64_t)strategy) {
@@ -96,7 +96,7 @@ failed_risk(const struct planner_case *asked)
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
 		strategy = strategy_find((unsigned int)plan->strategy);
-		if (is_of_fault(asked, plan) && is_failure(plan) &&
+		if (belongs_to_fault(asked, plan) && is_failure(plan) &&
 		    strategy != NULL && !strategy_relieves(plan->strategy) &&
 		    strategy->risk > risk)
 			risk = strategy->risk;
@@ -105,14 +105,14 @@ failed_risk(const struct planner_case *asked)
 }
 
 static const char *
-history(const struct planner_case *asked, enum strategy_number strategy)
+check_history(const struct planner_case *asked, enum strategy_number strategy)
 {
 	const struct row_plan *plan;
 	size_t i;
 
 	for (i = model_count(asked->model, ROW_TABLE_PLAN); i-- > 0;) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
-		if (!is_of_fault(asked, plan) ||
+		if (!belongs_to_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
 		/*
@@ -140,7 +140,7 @@ history(const struct planner_case *asked, enum strategy_number strategy)
 
 /* Below a strategy's feature level, other members could not apply its plan. */
 static bool
-all_voters_know(const struct planner_case *asked,
+is_supported(const struct planner_case *asked,
     const struct strategy *strategy)
 {
 	return strategy_effect(strategy->number)->level <=
@@ -152,12 +152,12 @@ all_voters_know(const struct planner_case *asked,
  * NULL.
  */
 static const char *
-barred(const struct planner_case *asked, const struct strategy *strategy,
-    size_t i, int64_t floor)
+find_exclusion(const struct planner_case *asked,
+    const struct strategy *strategy, size_t i, int64_t floor)
 {
-	const char *why = history(asked, strategy->number);
+	const char *why = check_history(asked, strategy->number);
 
-	if (!all_voters_know(asked, strategy))
+	if (!is_supported(asked, strategy))
 		return "not all nodes know it yet";
 	if (asked->bars[i] != NULL)
 		return asked->bars[i];
@@ -170,7 +170,7 @@ barred(const struct planner_case *asked, const struct strategy *strategy,
 }
 
 static void
-weigh(const struct planner_case *asked, struct planner_arm *arm)
+assess_risk(const struct planner_case *asked, struct planner_arm *arm)
 {
 	const struct strategy *strategy = arm->strategy;
 	enum strategy_takes takes = strategy_effect(strategy->number)->takes;
@@ -214,7 +214,7 @@ arm_of(const struct planner_case *asked, const struct strategy *strategy)
 }
 
 static void
-score(struct planner_arm *arm, struct draw *draw, bool steady)
+score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 {
 	double a = (double)arm->arm.a_milli / 1000;
 	double b = (double)arm->arm.b_milli / 1000;
@@ -243,7 +243,7 @@ plans_of_fault(const struct planner_case *asked)
 }
 
 static int
-seed(const struct planner_case *asked, struct draw *draw)
+seed_generator(const struct planner_case *asked, struct draw *draw)
 {
 	char text[256];
 
@@ -276,7 +276,7 @@ may_explore(const struct planner_case *asked, const struct planner_arm *arm)
 }
 
 static void
-explore(const struct planner_case *asked, struct planner_plan *plan,
+choose_exploration(const struct planner_case *asked, struct planner_plan *plan,
     struct draw *draw)
 {
 	size_t may[PLANNER_ARMS_MAX], count = 0, i;
@@ -295,14 +295,14 @@ explore(const struct planner_case *asked, struct planner_plan *plan,
 }
 
 static int
-look_at_arms(const struct planner_case *asked, struct planner_plan *plan)
+evaluate_strategies(const struct planner_case *asked, struct planner_plan *plan)
 {
 	int64_t floor = failed_risk(asked);
 	const struct strategy *strategy;
 	struct planner_arm *arm;
 	struct draw draw;
 	size_t i;
-	int error = seed(asked, &draw);
+	int error = seed_generator(asked, &draw);
 
 	for (i = 0; error == 0 && i < PLANNER_ARMS_MAX; i++) {
 		strategy = strategy_for(
@@ -311,9 +311,9 @@ look_at_arms(const struct planner_case *asked, struct planner_plan *plan)
 			break;
 		arm = &plan->arms[plan->arm_count++];
 		*arm = arm_of(asked, strategy);
-		weigh(asked, arm);
-		score(arm, &draw, asked->steady);
-		arm->barred = barred(asked, strategy, i, floor);
+		assess_risk(asked, arm);
+		score_strategy(arm, &draw, asked->steady);
+		arm->barred = find_exclusion(asked, strategy, i, floor);
 		if (arm->barred == NULL &&
 		    is_backing_off(asked, strategy->number)) {
 			arm->barred = "a plan was withdrawn recently";
@@ -321,12 +321,12 @@ look_at_arms(const struct planner_case *asked, struct planner_plan *plan)
 		}
 	}
 	if (error == 0)
-		explore(asked, plan, &draw);
+		choose_exploration(asked, plan, &draw);
 	return error;
 }
 
 static int
-choose(const struct planner_case *asked, struct planner_plan *plan)
+choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm;
 	bool found = false;
@@ -338,7 +338,7 @@ choose(const struct planner_case *asked, struct planner_plan *plan)
 		arm = &plan->arms[i];
 		if (asked->wanted != STRATEGY_NONE) {
 			if (arm->strategy->number != asked->wanted ||
-			    !all_voters_know(asked, arm->strategy))
+			    !is_supported(asked, arm->strategy))
 				continue;
 		} else if (arm->barred != NULL || (found && arm->score >=
 		    plan->arms[plan->chosen].score)) {
@@ -355,7 +355,7 @@ choose(const struct planner_case *asked, struct planner_plan *plan)
  * own plans count however old they are.
  */
 static int64_t
-tries(const struct planner_case *asked)
+count_attempts(const struct planner_case *asked)
 {
 	const struct row_fault *fault = asked->fault;
 	const struct row_plan *plan;
@@ -419,7 +419,7 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 
 /* If a setting would enable a strategy, name it and the fault's manual page. */
 static bool
-say_what_would(const struct planner_case *asked,
+suggest_setting(const struct planner_case *asked,
     const struct planner_plan *plan, char reason[513])
 {
 	const struct fault_kind *kind = fault_kind_find(
@@ -443,7 +443,7 @@ say_what_would(const struct planner_case *asked,
 }
 
 static const char *
-why_not(const struct planner_arm *arm)
+exclusion_of(const struct planner_arm *arm)
 {
 	return arm->barred == NULL ? "it was not asked for" : arm->barred;
 }
@@ -453,17 +453,17 @@ why_not(const struct planner_arm *arm)
  * Write nothing if an earlier strategy has already given that reason.
  */
 static size_t
-say_barred(const struct planner_plan *plan, size_t first, char *text,
+list_excluded(const struct planner_plan *plan, size_t first, char *text,
     size_t size)
 {
-	const char *why = why_not(&plan->arms[first]);
+	const char *why = exclusion_of(&plan->arms[first]);
 	size_t length = 0, i;
 
 	for (i = 0; i < first; i++)
-		if (strcmp(why_not(&plan->arms[i]), why) == 0)
+		if (strcmp(exclusion_of(&plan->arms[i]), why) == 0)
 			return 0;
 	for (i = first; i < plan->arm_count && length < size; i++)
-		if (strcmp(why_not(&plan->arms[i]), why) == 0)
+		if (strcmp(exclusion_of(&plan->arms[i]), why) == 0)
 			length += (size_t)snprintf(text + length,
 			    size - length, "%s%s", i == first ? first == 0 ?
 			    "" : "; " : ", ", plan->arms[i].strategy->name);
@@ -474,8 +474,8 @@ say_barred(const struct planner_plan *plan, size_t first, char *text,
 }
 
 static void
-say_why_not(const struct planner_case *asked, const struct planner_plan *plan,
-    char reason[513])
+explain_no_plan(const struct planner_case *asked,
+    const struct planner_plan *plan, char reason[513])
 {
 	const char *refusal;
 	size_t length, i;
@@ -484,25 +484,25 @@ say_why_not(const struct planner_case *asked, const struct planner_plan *plan,
 		snprintf(reason, 513, "drover knows no way to treat it");
 		return;
 	}
-	if (say_what_would(asked, plan, reason))
+	if (suggest_setting(asked, plan, reason))
 		return;
 	/* Start with the effector's refusal, which an operator can fix. */
 	refusal = plan_refusal(asked->model, asked->fault);
 	length = (size_t)snprintf(reason, 513, "%s%s", refusal,
 	    refusal[0] == '\0' ? "" : "; ");
 	for (i = 0; i < plan->arm_count && length < 513; i++)
-		length += say_barred(plan, i, reason + length, 513 - length);
+		length += list_excluded(plan, i, reason + length, 513 - length);
 }
 
 int
 planner_make(const struct planner_case *asked, struct planner_plan *plan)
 {
-	int64_t tried = tries(asked);
+	int64_t tried = count_attempts(asked);
 	int error;
 
 	memset(plan, 0, sizeof(*plan));
 	plan->waits = is_informational(asked->fault->class);
-	error = look_at_arms(asked, plan);
+	error = evaluate_strategies(asked, plan);
 	if (error != 0)
 		return error;
 	if (asked->wanted == STRATEGY_NONE && tried >= PLANNER_TRIES_MAX) {
@@ -512,11 +512,11 @@ planner_make(const struct planner_case *asked, struct planner_plan *plan)
 		plan->waits = false;
 		return -ENOENT;
 	}
-	error = choose(asked, plan);
+	error = choose_strategy(asked, plan);
 	if (error == 0)
 		error = write_plan(asked, plan);
 	if (error == -ENOENT)
-		say_why_not(asked, plan, plan->reason);
+		explain_no_plan(asked, plan, plan->reason);
 	return error;
 }
 

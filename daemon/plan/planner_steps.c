@@ -92,7 +92,7 @@ planner_lacks_setting(const struct planner_case *asked,
  * are exempt, because the placement code has already checked this.
  */
 static bool
-has_its_models(const struct planner_case *asked)
+has_fixed_models(const struct planner_case *asked)
 {
 	return asked->backend.kind != DROVER_BACKEND_KIND_UNKNOWN &&
 	    !fault_kind_is_placement(asked->fault->class) &&
@@ -105,7 +105,7 @@ lacks_unload(const struct planner_case *asked, bool stuck)
 {
 	enum drover_backend_state state = asked->backend.state;
 
-	if (has_its_models(asked))
+	if (has_fixed_models(asked))
 		return "it unloads no model";
 	if (asked->model_count == 0)
 		return "no model is in its memory";
@@ -206,7 +206,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 	case STRATEGY_MODEL_PULL:
 	case STRATEGY_MODEL_PLACE:
 	case STRATEGY_MODEL_REPAIR:
-		if (has_its_models(asked))
+		if (has_fixed_models(asked))
 			return "it has the models that it was started with";
 		return asked->fault->device[0] == '\0' ?
 		    "no model is named" : NULL;
@@ -225,7 +225,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 
 /* Append a step and return its number. */
 static size_t
-add(struct planner_plan *plan, enum step_phase phase,
+add_step(struct planner_plan *plan, enum step_phase phase,
     enum operation_number operation, const char *node, const char *target)
 {
 	struct row_step *step = &plan->steps[plan->step_count];
@@ -249,7 +249,7 @@ add_undo(struct planner_plan *plan, enum operation_number operation,
     size_t of)
 {
 	const struct row_step done = plan->steps[of];
-	size_t n = add(plan, STEP_PHASE_RESTORE, operation, done.node,
+	size_t n = add_step(plan, STEP_PHASE_RESTORE, operation, done.node,
 	    done.target);
 
 	memcpy(plan->steps[n].argument, done.argument,
@@ -262,7 +262,7 @@ static size_t
 add_with(struct planner_plan *plan, enum operation_number operation,
     const struct row_fault *fault, const char *argument)
 {
-	size_t n = add(plan, STEP_PHASE_ACT, operation, fault->node,
+	size_t n = add_step(plan, STEP_PHASE_ACT, operation, fault->node,
 	    fault->target);
 
 	snprintf(plan->steps[n].argument, sizeof(plan->steps[n].argument),
@@ -280,7 +280,7 @@ name_models(const struct planner_case *asked, struct row_step *step)
 {
 	size_t length = 0, i;
 
-	if (has_its_models(asked) ||
+	if (has_fixed_models(asked) ||
 	    asked->backend.repair == DROVER_REPAIR_UNKNOWN)
 		return;
 	for (i = 0; i < asked->model_count; i++)
@@ -333,18 +333,18 @@ steps_restart(const struct planner_case *asked, struct planner_plan *plan,
     bool unload)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t held = add(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
+	size_t held = add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
 	    fault->node, fault->target), n;
 
 	if (must_settle(asked))
-		(void)add(plan, STEP_PHASE_ISOLATE, OPERATION_BACKEND_SETTLE,
-		    fault->node, fault->target);
+		(void)add_step(plan, STEP_PHASE_ISOLATE,
+		    OPERATION_BACKEND_SETTLE, fault->node, fault->target);
 	if (unload)
 		steps_unload(asked, plan);
-	n = add(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART, fault->node,
-	    fault->target);
+	n = add_step(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART,
+	    fault->node, fault->target);
 	name_models(asked, &plan->steps[n]);
-	(void)add(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE, fault->node,
+	(void)add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE, fault->node,
 	    fault->target);
 	add_undo(plan, OPERATION_RELEASE, held);
 }
@@ -367,10 +367,11 @@ steps_reload(const struct planner_case *asked, struct planner_plan *plan)
 
 /* If the target node is the leader, transfer the leadership first. */
 static void
-hand_over(const struct planner_case *asked, struct planner_plan *plan)
+add_leader_transfer(const struct planner_case *asked, struct planner_plan *plan)
 {
 	if (asked->leads)
-		(void)add(plan, STEP_PHASE_ROLES, OPERATION_LEADER_TRANSFER,
+		(void)add_step(plan, STEP_PHASE_ROLES,
+		    OPERATION_LEADER_TRANSFER,
 		    asked->fault->node, asked->fault->node);
 }
 
@@ -385,7 +386,7 @@ steps_failover(const struct planner_case *asked, struct planner_plan *plan)
 		offer = offer_for(asked, asked->models[i]);
 		if (offer == NULL)
 			continue;
-		loads[count] = add(plan, STEP_PHASE_CAPACITY,
+		loads[count] = add_step(plan, STEP_PHASE_CAPACITY,
 		    OPERATION_MODEL_LOAD, offer->node, offer->target);
 		snprintf(plan->steps[loads[count]].argument,
 		    sizeof(plan->steps[0].argument), "%s", offer->model);
@@ -401,12 +402,12 @@ steps_drained(const struct planner_case *asked, struct planner_plan *plan,
     enum operation_number operation)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t drained = add(plan, STEP_PHASE_ISOLATE, OPERATION_DRAIN,
+	size_t drained = add_step(plan, STEP_PHASE_ISOLATE, OPERATION_DRAIN,
 	    fault->node, fault->node);
 
 	if (operation != OPERATION_NONE) {
 		(void)add_with(plan, operation, fault, fault->device);
-		(void)add(plan, STEP_PHASE_RESTORE, OPERATION_UNDRAIN,
+		(void)add_step(plan, STEP_PHASE_RESTORE, OPERATION_UNDRAIN,
 		    fault->node, fault->node);
 	}
 	add_undo(plan, OPERATION_UNDRAIN, drained);
@@ -451,7 +452,7 @@ static void
 steps_tune_router(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t watched = add(plan, STEP_PHASE_ISOLATE, OPERATION_WATCH,
+	size_t watched = add_step(plan, STEP_PHASE_ISOLATE, OPERATION_WATCH,
 	    fault->node, fault->target), kept;
 
 	(void)add_with(plan, OPERATION_TUNE_TRY, fault, fault->device);
@@ -465,14 +466,14 @@ static void
 steps_tune(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t held = add(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
+	size_t held = add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
 	    fault->node, fault->target), settled, released, kept;
 
-	settled = add(plan, STEP_PHASE_ISOLATE, OPERATION_BACKEND_SETTLE,
+	settled = add_step(plan, STEP_PHASE_ISOLATE, OPERATION_BACKEND_SETTLE,
 	    fault->node, fault->target);
 	(void)add_with(plan, OPERATION_TUNE_TRY, fault, fault->device);
-	released = add(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE, fault->node,
-	    fault->target);
+	released = add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
+	    fault->node, fault->target);
 	kept = add_with(plan, OPERATION_TUNE_KEEP, fault, fault->device);
 	plan->steps[kept].phase = STEP_PHASE_RESTORE;
 	add_undo(plan, OPERATION_QUARANTINE, released);
@@ -485,7 +486,7 @@ steps_tune(const struct planner_case *asked, struct planner_plan *plan)
  * Extend the timeouts, since a load that keeps timing out would never finish.
  */
 static void
-give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
+extend_timeouts(const struct planner_case *asked, struct planner_plan *plan)
 {
 	int64_t bytes = asked->backend.bytes;
 	struct row_step *step = plan->steps;
@@ -505,7 +506,7 @@ give_time_to_load(const struct planner_case *asked, struct planner_plan *plan)
  * Apply the configured tries, except to operations that must not be repeated.
  */
 static void
-give_tries(const struct planner_case *asked, struct planner_plan *plan)
+set_tries(const struct planner_case *asked, struct planner_plan *plan)
 {
 	struct row_step *step = plan->steps;
 
@@ -582,14 +583,14 @@ steps_of(const struct planner_case *asked, enum strategy_number strategy,
 		steps_drained(asked, plan, OPERATION_GPU_RESET);
 		break;
 	case STRATEGY_NODE_REBOOT:
-		hand_over(asked, plan);
+		add_leader_transfer(asked, plan);
 		steps_drained(asked, plan, OPERATION_NODE_REBOOT);
 		break;
 	case STRATEGY_FAILOVER:
 		steps_failover(asked, plan);
 		break;
 	case STRATEGY_REPLICA_REPAIR:
-		hand_over(asked, plan);
+		add_leader_transfer(asked, plan);
 		(void)add_with(plan, OPERATION_REPLICA_REPAIR, fault, "");
 		break;
 	case STRATEGY_TUNE:
@@ -599,7 +600,7 @@ steps_of(const struct planner_case *asked, enum strategy_number strategy,
 			steps_tune(asked, plan);
 		break;
 	case STRATEGY_NODE_FENCE:
-		hand_over(asked, plan);
+		add_leader_transfer(asked, plan);
 		(void)add_with(plan, OPERATION_NODE_FENCE, fault, "");
 		break;
 	}
@@ -611,6 +612,6 @@ planner_steps(const struct planner_case *asked, enum strategy_number strategy,
 {
 	plan->step_count = 0;
 	steps_of(asked, strategy, plan);
-	give_time_to_load(asked, plan);
-	give_tries(asked, plan);
+	extend_timeouts(asked, plan);
+	set_tries(asked, plan);
 }

@@ -33,7 +33,7 @@ struct simulation {
 };
 
 static void
-show_acts(struct simulation *simulation)
+report_audit(struct simulation *simulation)
 {
 	const struct changes *changes = &simulation->changes;
 	size_t i;
@@ -47,7 +47,7 @@ show_acts(struct simulation *simulation)
 
 /* Encode, decode and apply an entry.  Returns the reply code, or 0 on error. */
 static int
-apply(struct simulation *simulation, struct entry *entry, const char *who,
+apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
     enum role role)
 {
 	static _Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
@@ -79,16 +79,16 @@ apply(struct simulation *simulation, struct entry *entry, const char *who,
 		return 0;
 	reply = simulation->changes.result.reply;
 	if (reply_is_done(reply) && reply != REPLY_UNCHANGED)
-		show_acts(simulation);
+		report_audit(simulation);
 	simulation->error = rules_commit(simulation->model,
 	    &simulation->changes);
 	return reply;
 }
 
 static int
-act(struct simulation *simulation, struct entry *entry)
+apply_as_system(struct simulation *simulation, struct entry *entry)
 {
-	return apply(simulation, entry, "drover/simulated", ROLE_SYSTEM);
+	return apply_entry(simulation, entry, "drover/simulated", ROLE_SYSTEM);
 }
 
 static const struct row_plan *
@@ -112,7 +112,7 @@ entry_of_plan(struct simulation *simulation, enum entry_kind kind,
 }
 
 static void
-ask_guards(struct simulation *simulation)
+report_guards(struct simulation *simulation)
 {
 	const struct row_plan *plan = plan_of(simulation);
 	struct entry entry = entry_of_plan(simulation, ENTRY_PLAN_START,
@@ -161,11 +161,11 @@ make_plan(struct simulation *simulation)
 		    simulation->made->reason);
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
-		(void)act(simulation, &entry);
+		(void)apply_as_system(simulation, &entry);
 		return -ENOENT;
 	}
 	if (error != 0 || planner_entry(&asked, simulation->made, &entry) !=
-	    0 || act(simulation, &entry) != REPLY_OK)
+	    0 || apply_as_system(simulation, &entry) != REPLY_OK)
 		return simulation->error != 0 ? simulation->error : -ENOENT;
 	simulation->plan = model_meta(simulation->model)->applied_index;
 	simulation->plans++;
@@ -176,7 +176,7 @@ make_plan(struct simulation *simulation)
 }
 
 static void
-approve(struct simulation *simulation)
+approve_plan(struct simulation *simulation)
 {
 	static const char *const who[] = { "somebody", "somebody-else" };
 	const struct row_plan *plan = plan_of(simulation);
@@ -187,7 +187,7 @@ approve(struct simulation *simulation)
 		entry = entry_of_plan(simulation, ENTRY_PLAN_APPROVE, false);
 		(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH,
 		    plan->hash);
-		(void)apply(simulation, &entry, who[i], ROLE_OPERATOR);
+		(void)apply_entry(simulation, &entry, who[i], ROLE_OPERATOR);
 		plan = plan_of(simulation);
 	}
 }
@@ -217,7 +217,7 @@ end_step(struct simulation *simulation, const struct row_step *step,
 
 /* Advance the first active step.  Returns false if none can advance. */
 static bool
-go_on_with_steps(struct simulation *simulation)
+advance_steps(struct simulation *simulation)
 {
 	const struct row_step *step;
 	struct entry entry;
@@ -245,13 +245,13 @@ go_on_with_steps(struct simulation *simulation)
 		}
 		if (kind == ENTRY_STEP_RESULT)
 			end_step(simulation, step, &entry);
-		return reply_is_done(act(simulation, &entry));
+		return reply_is_done(apply_as_system(simulation, &entry));
 	}
 	return false;
 }
 
 static bool
-tell_verdict(struct simulation *simulation)
+apply_verdict(struct simulation *simulation)
 {
 	struct entry entry = entry_of_plan(simulation, ENTRY_PLAN_VERDICT,
 	    false);
@@ -260,12 +260,12 @@ tell_verdict(struct simulation *simulation)
 	(void)entry_add_number(&entry, ARGUMENT_VERDICT,
 	    simulation->options->verdict);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, "simulated");
-	return reply_is_done(act(simulation, &entry));
+	return reply_is_done(apply_as_system(simulation, &entry));
 }
 
 /* Returns an enum simulate_end, or -EAGAIN to continue. */
 static int
-go_on_with_proposed(struct simulation *simulation,
+advance_proposed(struct simulation *simulation,
     const struct row_plan *plan)
 {
 	struct entry entry;
@@ -273,28 +273,28 @@ go_on_with_proposed(struct simulation *simulation,
 	if (plan->veto_until_ms != 0) {
 		simulation->now_ms = plan->veto_until_ms;
 		entry = entry_of_plan(simulation, ENTRY_PLAN_DUE, false);
-		(void)act(simulation, &entry);
+		(void)apply_as_system(simulation, &entry);
 	} else if (simulation->options->approve) {
-		approve(simulation);
+		approve_plan(simulation);
 	}
 	return plan_of(simulation)->state == PLAN_STATE_PROPOSED ?
 	    SIMULATE_WAITS : -EAGAIN;
 }
 
 static int
-go_on_with_approved(struct simulation *simulation,
+advance_approved(struct simulation *simulation,
     const struct row_plan *plan)
 {
 	char text[OBSTACLE_BYTES];
 	struct entry entry;
 
 	if (!simulation->asked_guards)
-		ask_guards(simulation);
+		report_guards(simulation);
 	if (simulation->now_ms >= plan->decided_ms + PLAN_DECIDE_MS)
 		return SIMULATE_DENIED;
 	entry = entry_of_plan(simulation, ENTRY_PLAN_START, true);
 	obstacle_add(simulation->model, plan, &entry, simulation->now_ms, text);
-	(void)act(simulation, &entry);
+	(void)apply_as_system(simulation, &entry);
 	if (plan_of(simulation)->state == PLAN_STATE_APPROVED)
 		simulation->now_ms += GUARD_MS;
 	return -EAGAIN;
@@ -302,7 +302,7 @@ go_on_with_approved(struct simulation *simulation,
 
 /* Decide how to continue when the fault has no live plan. */
 static int
-go_on_with_fault(struct simulation *simulation)
+advance_fault(struct simulation *simulation)
 {
 	const struct row_fault *fault = model_fault(simulation->model,
 	    simulation->fault);
@@ -326,26 +326,26 @@ go_on_with_fault(struct simulation *simulation)
 }
 
 static int
-go_on(struct simulation *simulation)
+advance_simulation(struct simulation *simulation)
 {
 	const struct row_plan *plan = plan_of(simulation);
 
 	if (plan == NULL || !plan_is_live(plan->state))
-		return go_on_with_fault(simulation);
+		return advance_fault(simulation);
 	if (plan->state == PLAN_STATE_PROPOSED)
-		return go_on_with_proposed(simulation, plan);
+		return advance_proposed(simulation, plan);
 	if (plan->state == PLAN_STATE_APPROVED)
-		return go_on_with_approved(simulation, plan);
-	if (go_on_with_steps(simulation))
+		return advance_approved(simulation, plan);
+	if (advance_steps(simulation))
 		return -EAGAIN;
-	if (plan->state == PLAN_STATE_VERIFYING && tell_verdict(simulation))
+	if (plan->state == PLAN_STATE_VERIFYING && apply_verdict(simulation))
 		return -EAGAIN;
 	return SIMULATE_DENIED;
 }
 
 /* Report the fault twice, with its confirmation time in between. */
 static int
-inject(struct simulation *simulation)
+inject_fault(struct simulation *simulation)
 {
 	const struct simulate_options *options = simulation->options;
 	const struct fault_kind *kind = fault_kind_by_name(options->class);
@@ -365,7 +365,7 @@ inject(struct simulation *simulation)
 		(void)entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM,
 		    990000);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, "simulated");
-		if (!reply_is_done(act(simulation, &entry)))
+		if (!reply_is_done(apply_as_system(simulation, &entry)))
 			return simulation->error != 0 ? simulation->error :
 			    -ENOENT;
 		simulation->now_ms += kind->confirm_ms;
@@ -394,13 +394,13 @@ first_open(const struct cluster_state *model)
 }
 
 static int
-begin(struct simulation *simulation)
+begin_simulation(struct simulation *simulation)
 {
 	const struct simulate_options *options = simulation->options;
 	const struct row_plan *plan;
 
 	if (options->class[0] != '\0')
-		return inject(simulation);
+		return inject_fault(simulation);
 	if (options->plan != 0) {
 		plan = model_plan(simulation->model, options->plan);
 		if (plan == NULL)
@@ -431,12 +431,12 @@ simulate(const struct cluster_state *model, int64_t now_ms,
 	int end = -ENOMEM;
 
 	if (simulation.model != NULL && simulation.made != NULL)
-		end = begin(&simulation);
+		end = begin_simulation(&simulation);
 	if (end == 0)
 		end = simulation.fault == 0 ? SIMULATE_NOTHING : -EAGAIN;
 	while (end == -EAGAIN) {
 		end = simulation.entries >= ENTRIES_MAX ? SIMULATE_DONE :
-		    go_on(&simulation);
+		    advance_simulation(&simulation);
 		if (simulation.error != 0)
 			end = simulation.error;
 	}

@@ -16,7 +16,7 @@ struct snapshot {
 
 /* Return whether the planner reads this row, apart from the fault itself. */
 static bool
-is_of_case(const struct planner_case *asked, enum row_table table,
+is_planner_input(const struct planner_case *asked, enum row_table table,
     const void *row)
 {
 	const struct row_plan *plan = row;
@@ -92,7 +92,7 @@ rows_write(const struct planner_case *asked)
 		for (i = 0; row_kind(table)->kept &&
 		    i < model_count(asked->model, table); i++) {
 			row = model_at(asked->model, table, i);
-			if (!is_of_case(asked, table, row))
+			if (!is_planner_input(asked, table, row))
 				continue;
 			if (table == ROW_TABLE_ARM)
 				row = planner_learned(asked,

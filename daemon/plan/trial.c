@@ -163,7 +163,7 @@ sum_of(const struct trial_windows *windows, bool own)
 }
 
 static double
-failing(struct trial_side sum)
+failure_rate(struct trial_side sum)
 {
 	return sum.requests > 0 ? sum.failures / sum.requests : 0;
 }
@@ -173,15 +173,16 @@ fails_more(const struct trial_windows *before,
     const struct trial_windows *after)
 {
 	struct trial_side own = sum_of(after, true);
-	double expected = own.requests * fmax(failing(sum_of(before, true)),
-	    failing(sum_of(after, false)));
+	double expected =
+	    own.requests * fmax(failure_rate(sum_of(before, true)),
+	    failure_rate(sum_of(after, false)));
 
 	return own.failures > expected + FAILURES_SIGMAS * sqrt(expected);
 }
 
 static struct trial_result
-judge(const struct trial_windows *before, const struct trial_windows *after,
-    trial_measure *measure)
+judge_measure(const struct trial_windows *before,
+    const struct trial_windows *after, trial_measure *measure)
 {
 	struct trial_result result = { .outcome = TRIAL_OPEN,
 		.queued = trial_is_queued(before) };
@@ -213,15 +214,15 @@ struct trial_result
 trial_judge(const struct trial_windows *before,
     const struct trial_windows *after)
 {
-	return judge(before, after, log_ratio);
+	return judge_measure(before, after, log_ratio);
 }
 
 struct trial_result
 trial_judge_pool(const struct trial_windows *before,
     const struct trial_windows *after)
 {
-	struct trial_result own = judge(before, after, log_ratio);
-	struct trial_result all = judge(before, after, log_speed);
+	struct trial_result own = judge_measure(before, after, log_ratio);
+	struct trial_result all = judge_measure(before, after, log_speed);
 
 	if (own.outcome != TRIAL_BETTER)
 		return own;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 static bool
-was_in_vain(const struct tuning_case *asked, const struct knob_setting *setting)
+has_failed(const struct tuning_case *asked, const struct knob_setting *setting)
 {
 	const struct tuning_past *past = asked->past;
 
@@ -46,7 +46,7 @@ may_try(const struct tuning_case *asked, const struct knob_setting *setting)
 	if (knob == KNOB_THREADS && order > 0 &&
 	    strtol(setting->value, NULL, 10) > asked->processors)
 		return false;
-	return !was_in_vain(asked, setting);
+	return !has_failed(asked, setting);
 }
 
 /* Return the knob's most recently kept trial in the pool, or NULL. */
@@ -62,7 +62,7 @@ last_kept(const struct tuning_case *asked, enum knob_number knob)
 }
 
 static bool
-steps(const struct tuning_case *asked, enum knob_number knob, bool up,
+try_step(const struct tuning_case *asked, enum knob_number knob, bool up,
     struct knob_setting *next)
 {
 	return knob_step(knob, asked->values.of[knob], up, next) &&
@@ -84,8 +84,8 @@ tuning_next(const struct tuning_case *asked, struct knob_setting *next)
 		}
 	}
 	for (knob = 0; knob < KNOBS; knob++)
-		if (steps(asked, knob, true, next) ||
-		    steps(asked, knob, false, next))
+		if (try_step(asked, knob, true, next) ||
+		    try_step(asked, knob, false, next))
 			return TUNING_STEP;
 	return TUNING_NOTHING;
 }
