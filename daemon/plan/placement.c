@@ -33,12 +33,13 @@ enum obstacle {
 };
 
 static const char *const obstacles[] = {
-	[OBSTACLE_SERVER] = "no other backend for it is in service",
-	[OBSTACLE_LABELS] = "no other backend for it has its labels",
-	[OBSTACLE_UNLISTED] = "no other backend for it is in a drover.conf",
-	[OBSTACLE_SOURCE] = "no backend that has the model can give it",
-	[OBSTACLE_DISK] = "no other node has room on its disk",
-	[OBSTACLE_MEMORY] = "no other node has memory for it",
+	[OBSTACLE_SERVER] = "no other suitable backend is in service",
+	[OBSTACLE_LABELS] = "no other backend has the required labels",
+	[OBSTACLE_UNLISTED] =
+	    "no other suitable backend is listed in drover.conf",
+	[OBSTACLE_SOURCE] = "no backend can supply the model",
+	[OBSTACLE_DISK] = "no other node has enough disk space",
+	[OBSTACLE_MEMORY] = "no other node has enough memory",
 };
 
 /* Replica counts of one model during a pass. */
@@ -179,10 +180,10 @@ add_replica(struct placement_work *work, size_t which,
 		node->disk_free -= model->size;
 	if (ready < least)
 		add_move(work, PLACEMENT_ADD, which, copy->site,
-		    "copies that are ready: %zu of %zu", ready, least);
+		    "%zu of %zu replicas ready", ready, least);
 	else
 		add_move(work, PLACEMENT_ADD, which, copy->site,
-		    "requests wait for it; copies that are ready: %zu", ready);
+		    "requests are waiting; ready replicas: %zu", ready);
 }
 
 static void
@@ -297,7 +298,7 @@ continue_moves(struct placement_work *work, size_t which)
 			add_replica(work, which, copy);
 		else if (copy->acting == PLACEMENT_REMOVE && copy->loaded)
 			remove_replica(work, which, copy,
-			    "it is being unloaded", "");
+			    "the replica is being unloaded", "");
 }
 
 /* freed is the memory, in bytes, that is about to be released on the node. */
@@ -559,7 +560,7 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 			continue;
 		if (lacks && work->unmet++ < PLACEMENT_UNMET_MAX)
 			add_move(work, PLACEMENT_UNMET, which, NO_SITE,
-			    "copies that are ready: %zu of %zu; %s",
+			    "%zu of %zu replicas ready; %s",
 			    tally->ready, goal, obstacles[obstacle]);
 		return;
 	}
@@ -610,8 +611,8 @@ shrink_replicas(struct placement_work *work, size_t which)
 	}
 	if (best != NULL)
 		remove_replica(work, which, best, placement_is_ready(asked,
-		    model, best) ? "fewer copies are enough" :
-		    "its node lacks the labels", "");
+		    model, best) ? "fewer replicas are sufficient" :
+		    "its node lacks the required labels", "");
 }
 
 /* Return whether other has a surplus replica that would free enough memory. */

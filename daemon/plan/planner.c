@@ -123,17 +123,17 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
 			continue;
 		if (is_failure(plan))
-			return "it did not help";
+			return "already tried without success";
 		if (strategy_relieves(strategy) &&
 		    plan->state == PLAN_STATE_SUCCEEDED)
-			return "it was done already";
+			return "already done";
 		if (strategy_isolates(strategy) &&
 		    plan->fault != asked->fault->id &&
 		    plan->state == PLAN_STATE_SUCCEEDED)
-			return "it was already done for another device";
+			return "already done for another device";
 		if (plan->state == PLAN_STATE_REJECTED && (asked->again ||
 		    asked->now_ms - plan->end_ms < PLANNER_REJECTED_MS))
-			return "it was rejected";
+			return "rejected by an operator";
 	}
 	return NULL;
 }
@@ -158,14 +158,14 @@ find_exclusion(const struct planner_case *asked,
 	const char *why = check_history(asked, strategy->number);
 
 	if (!is_supported(asked, strategy))
-		return "not all nodes know it yet";
+		return "not yet supported by all nodes";
 	if (asked->bars[i] != NULL)
 		return asked->bars[i];
 	if (why == NULL && strategy->risk < floor &&
 	    !strategy_relieves(strategy->number))
-		why = "something less gentle has failed";
+		why = "a stronger repair has failed";
 	if (why == NULL && !policy_allows(&asked->policy, strategy->name))
-		why = "the policy does not allow it";
+		why = "not allowed by the policy";
 	return why == NULL ? planner_lacks(asked, strategy->number) : why;
 }
 
@@ -433,8 +433,8 @@ suggest_setting(const struct planner_case *asked,
 		    plan->arms[i].strategy->number);
 		if (lacks == NULL)
 			continue;
-		snprintf(reason, 513, "see %s(7); drover could do it by %s: "
-		    "%s", kind == NULL || kind->page[0] == '\0' ?
+		snprintf(reason, 513, "see %s(7); cannot use %s: %s",
+		    kind == NULL || kind->page[0] == '\0' ?
 		    "drover-faults" : kind->page,
 		    plan->arms[i].strategy->name, lacks);
 		return true;
@@ -445,7 +445,7 @@ suggest_setting(const struct planner_case *asked,
 static const char *
 exclusion_of(const struct planner_arm *arm)
 {
-	return arm->barred == NULL ? "it was not asked for" : arm->barred;
+	return arm->barred == NULL ? "not requested" : arm->barred;
 }
 
 /*
@@ -481,7 +481,8 @@ explain_no_plan(const struct planner_case *asked,
 	size_t length, i;
 
 	if (plan->arm_count == 0) {
-		snprintf(reason, 513, "drover knows no way to treat it");
+		snprintf(reason, 513,
+		    "no repair strategy exists for this fault");
 		return;
 	}
 	if (suggest_setting(asked, plan, reason))
@@ -507,7 +508,7 @@ planner_make(const struct planner_case *asked, struct planner_plan *plan)
 		return error;
 	if (asked->wanted == STRATEGY_NONE && tried >= PLANNER_TRIES_MAX) {
 		snprintf(plan->reason, sizeof(plan->reason),
-		    "after %lld plans within an hour it is here again",
+		    "the fault persists after %lld plans within an hour",
 		    (long long)tried);
 		plan->waits = false;
 		return -ENOENT;

@@ -63,8 +63,8 @@ lacks_offer(const struct planner_case *asked)
 	for (i = 0; i < asked->model_count; i++)
 		if (offer_for(asked, asked->models[i]) != NULL)
 			return NULL;
-	return asked->model_count == 0 ? "it served no model" :
-	    "no other node has to load a model of it, or can";
+	return asked->model_count == 0 ? "the target served no models" :
+	    "no model can or needs to be loaded elsewhere";
 }
 
 const char *
@@ -106,14 +106,14 @@ lacks_unload(const struct planner_case *asked, bool stuck)
 	enum drover_backend_state state = asked->backend.state;
 
 	if (has_fixed_models(asked))
-		return "it unloads no model";
+		return "the backend cannot unload models";
 	if (asked->model_count == 0)
-		return "no model is in its memory";
+		return "no model is loaded";
 	if (state != DROVER_BACKEND_STATE_UP &&
 	    (stuck || state != DROVER_BACKEND_STATE_UNKNOWN))
-		return "it does not answer";
+		return "the backend is not responding";
 	return stuck && asked->backend.repair == DROVER_REPAIR_UNKNOWN ?
-	    "its droverd cannot end what hangs" : NULL;
+	    "its droverd cannot kill a hung runner" : NULL;
 }
 
 /* A server with one engine for each model still responds if an engine hangs. */
@@ -168,7 +168,7 @@ lacks_restart(const struct planner_case *asked)
 	if (prefers_unload(asked))
 		return "unloading the hung model is tried first";
 	return asked->backend.state == DROVER_BACKEND_STATE_LOADING ?
-	    "it loads its model just now" : NULL;
+	    "the backend is loading its model" : NULL;
 }
 
 /* Only an operator can end a quarantine, so another backend must serve. */
@@ -207,17 +207,17 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 	case STRATEGY_MODEL_PLACE:
 	case STRATEGY_MODEL_REPAIR:
 		if (has_fixed_models(asked))
-			return "it has the models that it was started with";
+			return "the backend's models are fixed at startup";
 		return asked->fault->device[0] == '\0' ?
-		    "no model is named" : NULL;
+		    "no model is specified" : NULL;
 	case STRATEGY_DISK_CLEAN:
 		if (asked->store[0] == '\0')
-			return "no directory of models is known";
+			return "the model directory is unknown";
 		return asked->store_clean ?
 		    "that file system has no unused model files" : NULL;
 	case STRATEGY_CONF_ROLLBACK:
 		return newest_setting(asked) == NULL ?
-		    "nothing was set within a day" : NULL;
+		    "no setting has changed in the last 24 hours" : NULL;
 	default:
 		return NULL;
 	}

@@ -80,22 +80,24 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	size_t i;
 
 	snprintf(plan->reason, sizeof(plan->reason),
-	    "%s of %s%s%s: %s; it heals about %.0f of 100 and costs %lld "
+	    "%s of %s%s%s: %s; estimated success rate %.0f%%, cost %lld "
 	    "slot-seconds%s%s", kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    arm->strategy->help, 100 * (double)arm->arm.a_milli /
 	    (double)(arm->arm.a_milli + arm->arm.b_milli),
 	    (long long)arm->arm.cost_slot_s, plan->explores ?
-	    "; drawn to learn how well it does" : "",
+	    "; chosen at random to measure its success rate" : "",
 	    planner_interrupts(asked, arm->strategy->number) ?
 	    "; the backend still serves requests, so the plan needs approval "
 	    "and waits for them to finish" : "");
 	if (arm->strategy->number == STRATEGY_TUNE)
 		snprintf(plan->reason, sizeof(plan->reason), "%s of %s %s: %s; "
-		    "%s, and keeps it only if it does better", kind == NULL ?
+		    "%s, and the value is kept only if performance improves",
+		    kind == NULL ?
 		    "?" : kind->name, fault->target, fault->device, fault->text,
-		    knob_sets_router(fault->device) ? "it serves on with that" :
-		    "it is started with that when nothing is in flight");
+		    knob_sets_router(fault->device) ?
+		    "the backend stays in service" :
+		    "the backend is restarted when it is idle");
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

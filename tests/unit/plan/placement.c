@@ -114,7 +114,7 @@ the_least_go_to_other_zones_before_where_they_are_stored(void)
 	CU_ASSERT_EQUAL_FATAL(look(0), 2);
 	CU_ASSERT_EQUAL(moves[0].site, 1);
 	CU_ASSERT_EQUAL(moves[1].site, 3);
-	CU_ASSERT_STRING_EQUAL(moves[0].text, "copies that are ready: 0 of 2");
+	CU_ASSERT_STRING_EQUAL(moves[0].text, "0 of 2 replicas ready");
 }
 
 static void
@@ -155,10 +155,10 @@ what_is_in_the_way_is_named(void)
 	nodes[0].disk_free = 12;
 	CU_ASSERT_TRUE(is_unmet("disk"));
 	models[0].only_at = &nodes[0];
-	CU_ASSERT_TRUE(is_unmet("can give it"));
+	CU_ASSERT_TRUE(is_unmet("can supply"));
 	models[0].only_at = NULL;
 	models[0].can_be_fetched = false;
-	CU_ASSERT_TRUE(is_unmet("can give it"));
+	CU_ASSERT_TRUE(is_unmet("can supply"));
 	sites[0].listed = false;
 	CU_ASSERT_TRUE(is_unmet("drover.conf"));
 	models[0].labels = "gpu";

@@ -161,7 +161,7 @@ a_strategy_waits_until_all_voters_know_it(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.arms[made.chosen].strategy->number,
 	    STRATEGY_WATCH);
-	CU_ASSERT_PTR_NOT_NULL(strstr(made.why, "not all nodes know it"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(made.why, "not yet supported"));
 	asked.wanted = STRATEGY_FAILOVER;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	set_level(model, since);
@@ -243,7 +243,7 @@ what_failed_is_not_tried_again_nor_what_is_gentler(void)
 	ended(STRATEGY_UNLOAD_RESTART, PLAN_STATE_FAILED, 2600);
 	ended(STRATEGY_QUARANTINE, PLAN_STATE_REJECTED, 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "it was rejected"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "rejected by an operator"));
 	/* Ten minutes later that may be proposed again. */
 	asked.now_ms += PLANNER_REJECTED_MS;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
@@ -447,7 +447,7 @@ a_runner_that_hangs_goes_without_a_restart(void)
 	asked.backend.state = DROVER_BACKEND_STATE_SILENT;
 	asked.policy.allow = "model.unload, model.unload+restart";
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "does not answer"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "is not responding"));
 	asked.backend.state = DROVER_BACKEND_STATE_UP;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	asked.backend.kind = DROVER_BACKEND_KIND_LLAMA_SERVER;
@@ -466,16 +466,16 @@ each_reason_is_given_once(void)
 	asked.model_count = 0;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_STRING_EQUAL(made.reason, "see drover-backend-stuck(7); "
-	    "drover could do it by backend.restart: it needs a command or a "
+	    "cannot use backend.restart: it needs a command or a "
 	    "unit for the backend in drover.conf(5)");
 	asked = begin(FAULT_BACKEND_STUCK);
 	ended(STRATEGY_BACKEND_RESTART, PLAN_STATE_FAILED, 2500);
 	ended(STRATEGY_UNLOAD_RESTART, PLAN_STATE_FAILED, 2500);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	CU_ASSERT_STRING_EQUAL(made.reason, "watch, model.unload: something "
-	    "less gentle has failed; backend.restart, model.unload+restart: "
-	    "it did not help; quarantine: no other backend serves its "
-	    "models; failover: it served no model");
+	CU_ASSERT_STRING_EQUAL(made.reason, "watch, model.unload: a stronger "
+	    "repair has failed; backend.restart, model.unload+restart: "
+	    "already tried without success; quarantine: no other backend "
+	    "serves its models; failover: the target served no models");
 }
 
 static void
@@ -488,7 +488,7 @@ what_cannot_work_is_not_offered(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	/* What a person can do stands first, for the rest may be cut. */
 	CU_ASSERT_PTR_EQUAL(strstr(made.reason, "see drover-backend-down(7); "
-	    "drover could do it by backend.restart: it needs a command or a "
+	    "cannot use backend.restart: it needs a command or a "
 	    "unit for the backend in drover.conf(5)"), made.reason);
 	/* Another drover tells nothing, and can. */
 	asked.backend.repair = DROVER_REPAIR_UNKNOWN;

@@ -71,9 +71,9 @@ what_a_server_cannot_do_is_true_of_its_kind(void)
 		.backend.kind = DROVER_BACKEND_KIND_VLLM };
 
 	CU_ASSERT_STRING_EQUAL(planner_lacks(&asked, STRATEGY_MODEL_LOAD),
-	    "it has the models that it was started with");
+	    "the backend's models are fixed at startup");
 	CU_ASSERT_STRING_EQUAL(planner_lacks(&asked, STRATEGY_MODEL_UNLOAD),
-	    "it unloads no model");
+	    "the backend cannot unload models");
 }
 
 static const struct suite_test tests[] = {
