@@ -1,6 +1,6 @@
 /*
- * One model, to which single entries are applied: for tests that say what
- * becomes of an act.
+ * Test fixture that applies single entries to one shared state, so that a test
+ * can check the result of each.
  */
 #ifndef DROVER_TESTS_APPLIED_H
 #define DROVER_TESTS_APPLIED_H
@@ -10,14 +10,14 @@
 #include "tests/unit/rules/generate.h"
 
 extern struct cluster_state	*model;
-extern struct changes	 changes;	/* of the entry applied last */
-extern int64_t		 now_ms;	/* of the cluster */
+extern struct changes	 changes;	/* made by the last entry */
+extern int64_t		 now_ms;	/* cluster time */
 
-/* Of operator alice, with facts that are of now and a request of its own. */
+/* Start an entry from the user alice, with fresh facts and a new request ID. */
 void	new_entry(struct entry *entry, enum entry_kind kind);
-/* As drover itself. */
+/* Likewise, with drover itself as the caller. */
 void	new_system_entry(struct entry *entry, enum entry_kind kind);
-/* Returns the reply. */
+/* Apply and commit the entry, and return its reply code. */
 int	apply(const struct entry *entry);
 
 #endif

@@ -1,4 +1,4 @@
-/* What the rules decide, kind by kind. */
+/* Tests of the rules for drains, accounts, holds, settings and request IDs. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "tests/unit/suite.h"
 
 
-/* A model of its own for every test. */
+/* Start each test with an empty state. */
 static void
 begin(void)
 {
@@ -422,7 +422,10 @@ a_request_asked_again_gives_its_first_result(void)
 	CU_ASSERT_EQUAL(changes.result.index, 2);
 	CU_ASSERT_STRING_EQUAL(changes.result.subject, "llama3:8b");
 	CU_ASSERT_EQUAL(model_node(model, "n1")->drain, DRAIN_NONE);
-	/* The same id for something else, and the id of another caller. */
+	/*
+	 * Reusing the ID for another request fails, but another caller may use
+	 * it.
+	 */
 	register_node("n2");
 	new_drain(&entry, "n2", 5);
 	entry.request = "again";

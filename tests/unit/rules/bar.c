@@ -1,4 +1,4 @@
-/* False alarms, and the bars that they raise. */
+/* Tests of the thresholds that are raised after false alarms. */
 #include <string.h>
 
 #include "detect/fault.h"
@@ -22,7 +22,7 @@ begin(int64_t class, int64_t value_milli, int64_t threshold_milli)
 		.age_ms = 100000 };
 }
 
-/* The number of the fault. */
+/* Report the finding, and return the ID of its fault. */
 static int64_t
 see(void)
 {
@@ -86,7 +86,7 @@ a_value_must_be_further_past_the_threshold_there(void)
 	CU_ASSERT_FALSE(stops_at(45200));
 	found.target = "n2";
 	CU_ASSERT_FALSE(stops_at(40000));
-	/* The other detector of the class: a process was killed. */
+	/* The class's other detector, for killed processes, is unaffected. */
 	found.target = "n1";
 	found.threshold_milli = 1000;
 	CU_ASSERT_FALSE(stops_at(1000));

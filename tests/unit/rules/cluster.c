@@ -1,4 +1,4 @@
-/* Who may be in a cluster: invitations, joining, removal. */
+/* Tests of cluster membership: invitations, joining and removal. */
 #include <stdio.h>
 #include <string.h>
 
@@ -44,7 +44,7 @@ tell_state(const char *name, enum node_found state)
 	return apply(&entry);
 }
 
-/* One node, up, of a version that knows clusters. */
+/* Start with one running node at the current feature level. */
 static void
 begin(void)
 {
@@ -113,7 +113,7 @@ remove_node(const char *name, const char *typed)
 	return apply(&entry);
 }
 
-/* A cluster with a name, n1 and n2, both up. */
+/* Start with an initialized cluster in which n1 and n2 are up. */
 static void
 begin_two(void)
 {
@@ -150,7 +150,7 @@ a_node_keeps_its_number_and_seat_when_it_registers_again(void)
 	CU_ASSERT_EQUAL(model_node(model, "n2")->seat, SEAT_PLAIN);
 	CU_ASSERT_EQUAL(model_node(model, "n2")->server, 7);
 	CU_ASSERT_STRING_EQUAL(model_node(model, "n2")->zone, "rack 1");
-	/* Who was removed, or never joined, does not come back so. */
+	/* A node that was removed or never joined cannot simply register. */
 	CU_ASSERT_EQUAL(register_node("n3", MEMBER_PLAIN), REPLY_NO_NODE);
 }
 
@@ -261,7 +261,7 @@ foresee(const char *device)
 	return last_index();
 }
 
-/* One that has begun to restart the backend. */
+/* Start a restart plan for the fault, and run its quarantine step. */
 static int64_t
 run_plan(int64_t fault)
 {
@@ -333,7 +333,7 @@ a_node_in_service_is_removed_only_when_it_is_typed(void)
 	CU_ASSERT_EQUAL(remove_node("n1", "n1"), REPLY_VOTER_NEEDED);
 	CU_ASSERT_EQUAL(remove_node("n2", "n2"), REPLY_OK);
 	CU_ASSERT_EQUAL(join("n2", "i", HASH_A), REPLY_OK);
-	/* It may still serve, where only the leader does not hear it. */
+	/* A suspect node may still be serving requests. */
 	tell_state("n2", NODE_SUSPECT);
 	CU_ASSERT_EQUAL(remove_node("n2", NULL), REPLY_IN_SERVICE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(reply_find(REPLY_IN_SERVICE)->text,
@@ -388,7 +388,7 @@ seat(const char *name, enum node_seat as)
 	return apply(&entry);
 }
 
-/* HASH_A for any seat, as an admin gives it to many. */
+/* Create a reusable invitation with the secret HASH_A and SEAT_AUTO. */
 static void
 invite_openly(void)
 {
@@ -401,7 +401,7 @@ invite_openly(void)
 	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
 }
 
-/* Else it would lose its seat for good as soon as it is down. */
+/* Otherwise a current member would lose its Raft role after any outage. */
 static void
 who_has_a_seat_is_named_with_the_first(void)
 {
@@ -419,13 +419,13 @@ who_has_a_seat_is_named_with_the_first(void)
 	CU_ASSERT_EQUAL(model_node(model, "n3")->seat, SEAT_MEMBER);
 	CU_ASSERT_EQUAL(model_node(model, "n4")->seat, SEAT_MEMBER);
 	CU_ASSERT_EQUAL(model_node(model, "n5")->seat, SEAT_AUTO);
-	/* What is said later is said of one node. */
+	/* Later changes affect only the node that they name. */
 	CU_ASSERT_EQUAL(seat("n3", SEAT_AUTO), REPLY_OK);
 	CU_ASSERT_EQUAL(seat("n5", SEAT_MEMBER), REPLY_OK);
 	CU_ASSERT_EQUAL(model_node(model, "n3")->seat, SEAT_AUTO);
 }
 
-/* Without one any node would get a seat, and nobody has said so. */
+/* With no designated member, every node would silently become eligible. */
 static void
 the_last_that_is_named_goes_only_when_that_is_said(void)
 {
@@ -441,7 +441,10 @@ the_last_that_is_named_goes_only_when_that_is_said(void)
 	CU_ASSERT_EQUAL(model_node(model, "n3")->seat, SEAT_MEMBER);
 	CU_ASSERT_EQUAL(join("n3", "open", HASH_A), REPLY_OK);
 	CU_ASSERT_EQUAL(model_node(model, "n3")->seat, SEAT_MEMBER);
-	/* Another is named by then, or all may. */
+	/*
+	 * It is allowed once another node is designated, or by setting
+	 * SEAT_AUTO.
+	 */
 	CU_ASSERT_EQUAL(seat("n1", SEAT_MEMBER), REPLY_OK);
 	CU_ASSERT_EQUAL(join("n3", "i", HASH_A), REPLY_OK);
 	CU_ASSERT_EQUAL(model_node(model, "n3")->seat, SEAT_PLAIN);
@@ -460,11 +463,13 @@ a_plain_node_stays_plain_when_it_joins_again(void)
 	tell_state("n2", NODE_DOWN);
 	CU_ASSERT_EQUAL(join("n2", "open", HASH_A), REPLY_OK);
 	CU_ASSERT_EQUAL(model_node(model, "n2")->seat, SEAT_PLAIN);
-	/* So does one that was named for a seat. */
+	/* A designated member also keeps its setting. */
 	CU_ASSERT_EQUAL(seat("n2", SEAT_MEMBER), REPLY_OK);
 	CU_ASSERT_EQUAL(join("n2", "open", HASH_A), REPLY_OK);
 	CU_ASSERT_EQUAL(model_node(model, "n2")->seat, SEAT_MEMBER);
-	/* Voters of before come to the same. */
+	/*
+	 * Below the feature level, the result matches that of older versions.
+	 */
 	CU_ASSERT_EQUAL(seat("n2", SEAT_PLAIN), REPLY_OK);
 	set_level(model, MODEL_FEATURE_SEATS - 1);
 	CU_ASSERT_EQUAL(seat("n1", SEAT_MEMBER), REPLY_LEVEL_TOO_LOW);
@@ -515,11 +520,13 @@ a_node_is_known_by_its_key(void)
 	CU_ASSERT_EQUAL(pin("n2", number, HASH_A), REPLY_UNCHANGED);
 	CU_ASSERT_TRUE(model_pin_is(model, "n2", HASH_A));
 	CU_ASSERT_FALSE(model_pin_is(model, "n2", HASH_B));
-	/* Until it has the certificate for the next one it proves this. */
+	/* The old key stays valid until the node has its new certificate. */
 	CU_ASSERT_EQUAL(pin("n2", number, HASH_B), REPLY_OK);
 	CU_ASSERT_TRUE(model_pin_is(model, "n2", HASH_A));
 	CU_ASSERT_TRUE(model_pin_is(model, "n2", HASH_B));
-	/* Who joins by its name has another. */
+	/*
+	 * Removing the node removes its pin, since a successor has another key.
+	 */
 	CU_ASSERT_EQUAL(remove_node("n2", "n2"), REPLY_OK);
 	CU_ASSERT_PTR_NULL(model_pin(model, "n2"));
 	CU_ASSERT_EQUAL(pin("n2", number, HASH_A), REPLY_NO_NODE);

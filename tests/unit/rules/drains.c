@@ -1,4 +1,4 @@
-/* Drains of several nodes: one zone after another, whoever asks for what. */
+/* Tests that drains of several nodes proceed one zone at a time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 
 #define NODES	6
 
-/* n0 and n1 fail together, n2 and n3 too, the others alone. */
+/* n0 and n1 share a zone, as do n2 and n3.  The others have none. */
 static const char *const names[NODES] = { "n0", "n1", "n2", "n3", "n4",
 	"n5" };
 static const char *const zones[NODES] = { "a", "a", "b", "b", "", "" };
@@ -39,7 +39,7 @@ begin(void)
 	}
 }
 
-/* One bit a node, the lowest first. */
+/* Drain the nodes in a bit mask, in which bit i is node i. */
 static int
 drain(unsigned int nodes)
 {
@@ -68,7 +68,7 @@ end_drain(const struct row_node *node)
 	return apply(&entry);
 }
 
-/* What the leader does; false: nobody's turn has come. */
+/* Start the next zone as the leader would.  Returns false if none is due. */
 static bool
 go_on(int64_t copies)
 {
@@ -107,7 +107,7 @@ the_first_zone_goes_at_once_and_the_others_in_turn(void)
 	CU_ASSERT_EQUAL(end_drain(model_node(model, "n0")), REPLY_OK);
 	CU_ASSERT_FALSE(go_on(1));
 	CU_ASSERT_EQUAL(end_drain(model_node(model, "n1")), REPLY_OK);
-	/* What was measured when it began may be so no more. */
+	/* The replicas are checked again when a waiting drain starts. */
 	CU_ASSERT_TRUE(go_on(0));
 	CU_ASSERT_EQUAL(state(2), DRAIN_WAITING);
 	CU_ASSERT_TRUE(go_on(1));
@@ -149,7 +149,7 @@ a_node_that_went_down_holds_nobody_up(void)
 	CU_ASSERT_EQUAL(state(2), DRAIN_RUNNING);
 }
 
-/* Nothing but the leader goes on with those that wait. */
+/* Check that no drain that has just started overlaps with another zone. */
 static void
 check_turn(unsigned int waited)
 {

@@ -1,4 +1,6 @@
-/* Entries: one encoding, and nothing else is taken for one. */
+/*
+ * Tests that the entry encoding is canonical and that invalid data is refused.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -179,7 +181,7 @@ every_cut_is_refused(void)
 	    -EPROTO);
 }
 
-/* What decodes encodes to the same bytes, however they came about. */
+/* Any bytes that decode must encode to the same bytes again. */
 static void
 check_canonical(const unsigned char *bytes, size_t length)
 {
@@ -206,7 +208,7 @@ mutated_entries_are_refused_or_canonical(void)
 	for (round = 0; round < 20000; round++) {
 		log_next(&log, &made);
 		check_canonical(made.bytes, made.length);
-		/* Of just this size, so that a sanitizer sees the end. */
+		/* Allocate the exact size, so that ASan detects overreads. */
 		copy = malloc(made.length);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(copy);
 		memcpy(copy, made.bytes, made.length);

@@ -1,4 +1,4 @@
-/* A fault from its first symptom to its end, as the rules have it. */
+/* Tests of a fault's life cycle in the state machine. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/suite.h"
 
-#define CONFIRM_MS	10000	/* of disk.full */
+#define CONFIRM_MS	10000	/* for disk.full */
 
 static struct cluster_state *model;
 static struct changes changes;
@@ -117,7 +117,7 @@ a_symptom_is_suspected_until_it_has_lasted(void)
 	CU_ASSERT_EQUAL(see(FAULT_DISK_FULL, "n1/state", "3 % left"),
 	    REPLY_OK);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_SUSPECTED);
-	/* More evidence is no act. */
+	/* Further evidence adds no audit record. */
 	CU_ASSERT_EQUAL(acts, 0);
 	now_ms++;
 	CU_ASSERT_EQUAL(see(FAULT_DISK_FULL, "n1/state", "2 % left"),
@@ -125,7 +125,7 @@ a_symptom_is_suspected_until_it_has_lasted(void)
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_OPEN);
 	CU_ASSERT_EQUAL(only()->first_ms, 1000);
 	CU_ASSERT_EQUAL(only()->open_ms, now_ms);
-	/* The same, seen once more: what was decided on it still holds. */
+	/* Repeated evidence keeps the revision, so approvals stay valid. */
 	CU_ASSERT_EQUAL(only()->revision, 1);
 	CU_ASSERT_STRING_EQUAL(only()->text, "2 % left");
 	CU_ASSERT_EQUAL(acts, 1);
@@ -173,7 +173,7 @@ what_comes_back_soon_is_the_same_and_flaps(void)
 	CU_ASSERT_EQUAL(only()->flaps, 1);
 	CU_ASSERT_EQUAL(only()->end_ms, 0);
 	CU_ASSERT_EQUAL(only()->first_ms, 1000);
-	/* What was never believed does not flap. */
+	/* A fault that was never confirmed does not count as flapping. */
 	begin();
 	see(FAULT_DISK_FULL, "n1/state", "");
 	on_fault(ENTRY_FAULT_CLEAR, only()->id);
@@ -203,7 +203,7 @@ it_is_closed_when_it_was_quiet(void)
 	CU_ASSERT_EQUAL(on_fault(ENTRY_FAULT_CLOSE, id), REPLY_OK);
 	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_CLOSED);
 	CU_ASSERT_EQUAL(on_fault(ENTRY_FAULT_CLEAR, id), REPLY_FAULT_STATE);
-	/* Then it is another one. */
+	/* A recurrence after closing is a new fault. */
 	see(FAULT_GPU_LOST, "n1/gpu0", "");
 	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_FAULT), 2);
 }
@@ -261,7 +261,7 @@ what_is_no_finding_is_refused(void)
 	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_FAULT), 0);
 }
 
-/* Past the bound the oldest that are closed make room; no live one does. */
+/* At the limit, the oldest closed faults are removed, but never a live one. */
 static void
 there_is_a_bound(void)
 {

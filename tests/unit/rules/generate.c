@@ -1,4 +1,4 @@
-/* Entries for tests, from a seed. */
+/* Generate test entries from a seed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +63,7 @@ make_entry(const struct entry *entry, struct made *made)
 	}
 }
 
-/* The texts that one generated entry points at. */
+/* Storage for the strings of one generated entry. */
 struct texts {
 	char	request[32];
 	char	names[4][32];
@@ -161,7 +161,7 @@ make_drain_end(struct log_maker *log, struct texts *texts,
 	entry_add_target(entry, node);
 	entry_add_number(entry, ARGUMENT_END, one_in(log, 2) ? DRAIN_DONE :
 	    DRAIN_LATE);
-	/* Its drain is one of the last entries, if any. */
+	/* Guess the drain's ID among the most recent entries. */
 	entry_add_number(entry, ARGUMENT_ID, log->index -
 	    (int64_t)random_below(&log->random,
 	    (uint64_t)(log->index < 12 ? log->index + 1 : 12)));
@@ -171,7 +171,7 @@ make_drain_end(struct log_maker *log, struct texts *texts,
 	    (int64_t)random_below(&log->random, 4));
 }
 
-/* Those whose turn it is, or one that may not wait at all. */
+/* Name the nodes whose turn it is, or a random node if there are none. */
 static void
 make_drain_next(struct log_maker *log, struct texts *texts,
     struct entry *entry)
@@ -465,7 +465,7 @@ make_invitation(struct log_maker *log, struct texts *texts,
 		entry_add_target(entry, texts->names[0]);
 	if (entry->kind == ENTRY_INVITATION_REVOKE)
 		return;
-	/* The secret goes with the id, but for a wrong one now and then. */
+	/* Derive the secret from the ID, but occasionally use a wrong one. */
 	add_hash(texts, entry, one_in(log, 9) ? 15 : id);
 	if (entry->kind == ENTRY_NODE_JOIN)
 		return;
@@ -528,7 +528,7 @@ make_key(struct log_maker *log, struct texts *texts, struct entry *entry)
 		    (int64_t)random_below(&log->random, 20000));
 }
 
-/* Nodes are removed seldom, so that some are there. */
+/* Force a removal only occasionally, so that some nodes remain. */
 static void
 make_member(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
@@ -566,7 +566,7 @@ make_cluster(struct log_maker *log, struct texts *texts, struct entry *entry)
 	entry_add_fact(entry, FACT_LEADS, name_of(log, texts, 0, "n", 8), 1);
 }
 
-/* For a fault of a while ago, or for a plan that may be there. */
+/* Propose a plan for an existing fault, or act on a plan that may exist. */
 static void
 make_plan(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
@@ -589,7 +589,7 @@ make_plan(struct log_maker *log, struct texts *texts, struct entry *entry)
 	make_plan_act(log, entry, plan);
 }
 
-/* What somebody asks for, with the steps that the leader found for it. */
+/* Build an operator's plan request, including the steps from the leader. */
 static void
 make_asked(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
@@ -609,7 +609,7 @@ make_asked(struct log_maker *log, struct texts *texts, struct entry *entry)
 	add_facts(log, entry);
 }
 
-/* What a node tells of itself. */
+/* Build an audit-only entry that a node reports about itself. */
 static void
 make_word(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
@@ -632,7 +632,7 @@ make_escalation(struct log_maker *log, struct texts *texts,
 	entry_add_text(entry, ARGUMENT_TEXT, "nothing is left");
 }
 
-/* As the table of rules/apply.c, which each kind has to be in. */
+/* Like the table in rules/apply.c, this must list every kind of entry. */
 static void (*const makers[])(struct log_maker *log, struct texts *texts,
     struct entry *entry) = {
 	[ENTRY_NODE_REGISTER] = make_node,
@@ -701,7 +701,7 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_AUTHORITY_GIVEN] = make_word,
 };
 
-/* What brings a plan on comes more often than what ends it. */
+/* Favor entries that advance a plan over those that end it. */
 static enum entry_kind
 some_plan_kind(struct log_maker *log)
 {
@@ -747,7 +747,10 @@ some_kind(struct log_maker *log)
 {
 	const struct kind *kind = NULL;
 
-	/* What its leader does first with every log, but with old ones. */
+	/*
+	 * A leader raises the level first.  Skip that sometimes, as in an old
+	 * log.
+	 */
 	if (log->index == 1 && !one_in(log, 8))
 		return ENTRY_FEATURE_LEVEL;
 	if (log->plans)
@@ -770,7 +773,7 @@ log_next(struct log_maker *log, struct made *made)
 	    (int64_t)random_below(&log->random, log->requests < 9 ?
 	    (uint64_t)log->requests : 9) : ++log->requests;
 
-	/* The very entry before, once more. */
+	/* Occasionally repeat the previous entry. */
 	if (log->index++ > 0 && one_in(log, 10))
 		return;
 	log->cluster_ms += (int64_t)random_below(&log->random, 400);
@@ -780,7 +783,7 @@ log_next(struct log_maker *log, struct made *made)
 	    (long long)request);
 	begin_entry(&entry, some_kind(log), texts.request);
 	entry.cluster_ms = log->cluster_ms;
-	/* People's clocks jump. */
+	/* The wall clock may jump arbitrarily. */
 	entry.wall_ms = (int64_t)random_below(&log->random, 1U << 30);
 	makers[entry.kind](log, &texts, &entry);
 	make_entry(&entry, made);

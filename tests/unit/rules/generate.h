@@ -1,6 +1,6 @@
 /*
- * Entries for the tests of rules and store: single ones in a few words,
- * and whole logs from a seed.
+ * Build entries for the tests of rules and store, either singly or as whole
+ * logs generated from a seed.
  */
 #ifndef DROVER_TESTS_GENERATE_H
 #define DROVER_TESTS_GENERATE_H
@@ -19,38 +19,40 @@ uint64_t random_next(struct random *random);
 /* 0 <= result < bound */
 uint64_t random_below(struct random *random, uint64_t bound);
 
-/* Where a log stands: each entry it makes has a request id of its own. */
+/* State of a log generator. */
 struct log_maker {
 	struct random	random;
 	int64_t		cluster_ms;
-	int64_t		index;		/* of the entry made last, or now */
+	int64_t		index;		/* index of the current entry */
 	int64_t		requests;
-	/* That the log was applied to; NULL: plans are guessed at. */
+	/*
+	 * The state that the log is applied to.  If NULL, plan IDs are guessed.
+	 */
 	const struct cluster_state *model;
-	/* Nothing but faults of a few, and plans for them. */
+	/* Generate only faults on a few nodes, and plans for them. */
 	bool		plans;
-	/* Nodes that come and go, and what is on them. */
+	/* Generate membership changes, and objects on those nodes. */
 	bool		members;
 };
 
-/* An encoded entry and the same decoded. */
+/* An entry in both encoded and decoded form. */
 struct made {
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	size_t		length;
 	struct entry	entry;
 };
 
-/* An entry of operator alice that needs its arguments still. */
+/* Start an entry from the administrator alice, without arguments. */
 void	begin_entry(struct entry *entry, enum entry_kind kind,
 	    const char *request);
-/* As drover itself. */
+/* Make drover itself the entry's caller. */
 void	as_system(struct entry *entry);
-/* Ends the process when the entry does not encode and decode. */
+/* Encode and decode an entry.  Aborts the process if that fails. */
 void	make_entry(const struct entry *entry, struct made *made);
 
 /*
- * The next entry of a log: of any kind, mostly sensible, now and then
- * wrong, a request id used before, or what is in made already again.
+ * Generate the next entry, of any kind.  Most are valid, but some are invalid,
+ * reuse a request ID, or repeat the entry that is already in made.
  */
 void	log_next(struct log_maker *log, struct made *made);
 

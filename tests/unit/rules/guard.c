@@ -1,4 +1,4 @@
-/* Each guard by itself: what it stands against, and what it lets. */
+/* Tests of what each guard blocks and allows. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,7 @@ put(enum row_table table, const void *row)
 	CU_ASSERT_EQUAL_FATAL(model_put(model, table, copy), 0);
 }
 
-/* A plan of one step on n1/a. */
+/* Set up a plan with one step on n1/a. */
 static void
 begin(enum operation_number operation, enum strategy_number strategy)
 {
@@ -133,7 +133,7 @@ g2_lets_one_at_a_time(void)
 	denies(GUARD_BUDGET, 40, 0);
 }
 
-/* Of twenty nodes, n1 to n3 in zone a. */
+/* Add twenty nodes, of which n1 to n3 are in zone a. */
 static void
 put_nodes(void)
 {
@@ -188,7 +188,7 @@ g16_waits_when_many_nodes_vanish_at_once(void)
 	CU_ASSERT_TRUE(lets(GUARD_VANISHED));
 	go_down("n10", NOW_MS - 15000, DRAIN_NONE);
 	denies(GUARD_VANISHED, 5, 4);
-	/* Steps of a plan that runs wait as well; what gives back never. */
+	/* A running plan is blocked too, but a non-disruptive one is not. */
 	asked.running = true;
 	denies(GUARD_VANISHED, 5, 4);
 	asked.now_ms = NOW_MS - 15000 + GUARD_VANISHED_MS - 1;
@@ -229,7 +229,7 @@ g4_calls_a_person_after_a_few(void)
 	denies(GUARD_ATTEMPTS, GUARD_ATTEMPTS_MAX, GUARD_ATTEMPTS_MAX);
 	asked.now_ms += GUARD_ATTEMPTS_MS;
 	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
-	/* What a person asked for is no attempt. */
+	/* An operator's plans do not count as attempts. */
 	begin_restart();
 	for (i = 0; i < GUARD_ATTEMPTS_MAX; i++) {
 		other = another_plan(10 + i, "n1/a");
@@ -237,7 +237,7 @@ g4_calls_a_person_after_a_few(void)
 		put(ROW_TABLE_PLAN, &other);
 	}
 	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
-	/* Nor is it one to place a model, before or after others. */
+	/* Placement plans are neither counted nor blocked. */
 	for (i = 0; i < GUARD_ATTEMPTS_MAX; i++) {
 		other = another_plan(20 + i, "n1/a");
 		other.class = FAULT_PLACEMENT_SHORT;
@@ -410,11 +410,11 @@ g13_lets_one_change_at_a_time(void)
 	CU_ASSERT_TRUE(lets(GUARD_ONE_CHANGE));
 	put(ROW_TABLE_PLAN, &other);
 	denies(GUARD_ONE_CHANGE, 40, 0);
-	/* A model may be on its way for hours. */
+	/* A model pull can take hours, so it does not block. */
 	other.strategy = STRATEGY_MODEL_PULL;
 	put(ROW_TABLE_PLAN, &other);
 	CU_ASSERT_TRUE(lets(GUARD_ONE_CHANGE));
-	/* Logs of before come to what they came to. */
+	/* Below the feature level it does block, as it did in old logs. */
 	meta = *model_meta(model);
 	meta.feature_level = MODEL_FEATURE_PLACEMENT - 1;
 	model_set_meta(model, &meta);
@@ -440,7 +440,7 @@ g15_acts_only_where_it_can_write_that_down(void)
 	CU_ASSERT_TRUE(lets(GUARD_DISK));
 	fact(FACT_STATE_ROOM, "", GUARD_DISK_MIB - 1);
 	denies(GUARD_DISK, GUARD_DISK_MIB - 1, GUARD_DISK_MIB);
-	/* To make room is what helps. */
+	/* A plan that frees disk space is exempt. */
 	steps[0].operation = OPERATION_DISK_CLEAN;
 	CU_ASSERT_TRUE(lets(GUARD_DISK));
 	begin_restart();

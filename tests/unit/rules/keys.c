@@ -1,4 +1,4 @@
-/* Keys of those who send requests to models. */
+/* Tests of the rules for API keys. */
 #include <string.h>
 
 #include <drover/enums.h>
@@ -139,7 +139,7 @@ what_makes_no_sense_is_refused(void)
 	CU_ASSERT_PTR_NULL(model_key(model, "shop"));
 }
 
-/* A voter of an older version would come to another chain. */
+/* An older voter would compute a different hash chain. */
 static void
 there_are_no_keys_before_all_voters_know_them(void)
 {

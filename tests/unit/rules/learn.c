@@ -1,4 +1,6 @@
-/* What decides without a plan: arms, pace, flaps, risk, and stages. */
+/*
+ * Tests of strategy statistics, rate limits, flap damping, risk and approval.
+ */
 #include <stdlib.h>
 
 #include "detect/fault.h"
@@ -26,7 +28,7 @@ arms_learn_and_forget(void)
 	CU_ASSERT_TRUE(strategy_stats_mean_ppm(&arm) < before / 3);
 	CU_ASSERT_EQUAL(arm.tried, 40);
 	after = strategy_stats_mean_ppm(&arm);
-	/* Untried it comes back to what was thought of it at first. */
+	/* Without new trials, the estimate decays to its prior. */
 	for (i = 0; i < 400; i++)
 		strategy_stats_decay(&arm);
 	CU_ASSERT_TRUE(strategy_stats_mean_ppm(&arm) > after);
@@ -72,7 +74,7 @@ what_flaps_is_left_alone_until_it_is_quiet(void)
 	CU_ASSERT_EQUAL(flap_penalty(&flap, at_ms + 100 * FLAP_HALF_MS), 0);
 }
 
-/* Whatever happens: it never stops, never runs away, always comes back. */
+/* For any sequence of outcomes, the limit and statistics stay within bounds. */
 static void
 pace_and_arms_keep_their_bounds(void)
 {
@@ -117,7 +119,7 @@ pace_and_arms_keep_their_bounds(void)
 			    pace.width <= RATE_LIMIT_WIDTH_MAX);
 			CU_ASSERT_TRUE_FATAL(arm.a_milli > 0 &&
 			    arm.b_milli > 0);
-			/* Not more than the last hundred or so count. */
+			/* The decay limits the weight to about 100 trials. */
 			CU_ASSERT_TRUE_FATAL(arm.a_milli + arm.b_milli <
 			    110000);
 			CU_ASSERT_TRUE_FATAL(strategy_stats_mean_ppm(&arm) > 0
@@ -170,8 +172,8 @@ a_stage_decides_who_must_approve(void)
 }
 
 /*
- * What is known of all remedies of a class fades with each of its plans: two
- * drovers that list others would have another state.
+ * Each plan decays the statistics of all listed remedies of its class, so
+ * versions with different lists would compute different states.
  */
 static void
 a_later_remedy_is_learned_of_when_it_was_tried(void)

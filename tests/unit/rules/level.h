@@ -1,4 +1,4 @@
-/* A model of which all voters know as much as this version, or less. */
+/* Set up a shared state at a given feature level. */
 #ifndef DROVER_TESTS_LEVEL_H
 #define DROVER_TESTS_LEVEL_H
 
@@ -13,7 +13,7 @@ set_level(struct cluster_state *its, int64_t level)
 	model_set_meta(its, &meta);
 }
 
-/* Empty.  NULL: no memory. */
+/* Return an empty state, or NULL if out of memory. */
 static inline struct cluster_state *
 model_of_level(int64_t level)
 {

@@ -1,6 +1,6 @@
 /*
- * A log of before there were clusters of several nodes comes to what it
- * came to then, whatever the rules have learned since.
+ * Check that a log from before multi-node clusters still produces the same
+ * hashes, whatever rules have been added since.
  */
 #include <stdio.h>
 #include <string.h>
@@ -75,7 +75,9 @@ two_are_drained(void)
 	succeed();
 }
 
-/* More of them than a guard of today would let pass. */
+/*
+ * At the current feature level, this many lost nodes would trigger guard G16.
+ */
 static void
 all_go_down(void)
 {

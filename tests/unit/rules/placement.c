@@ -1,4 +1,4 @@
-/* Models that are wanted, and drains that wait for them. */
+/* Tests of model placements, and of drains that wait for a model to move. */
 #include <string.h>
 
 #include "tests/unit/rules/applied.h"

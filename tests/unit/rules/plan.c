@@ -1,4 +1,4 @@
-/* Plans as the rules have them: who may what when, and what follows. */
+/* Tests of the plan state machine: approval, execution and rollback. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +32,7 @@ new_entry(struct entry *entry, enum entry_kind kind)
 	entry->cluster_ms = now_ms;
 }
 
-/* What of the tables was gone through. */
+/* The state transitions that the tests have exercised. */
 static bool plan_seen[16][16], step_seen[16][16];
 
 static void
@@ -104,7 +104,7 @@ plan(void)
 	return model_plan(model, id);
 }
 
-/* A fault that is open. */
+/* Start with one open fault. */
 static void
 begin(void)
 {
@@ -221,7 +221,7 @@ step(enum entry_kind kind, int64_t n, int64_t code)
 	return apply(&entry);
 }
 
-/* Up to where the restart has ended with that code. */
+/* Run the plan until its restart step has ended with the given code. */
 static void
 run_to_result(int64_t code)
 {
@@ -285,7 +285,7 @@ a_veto_has_its_time(void)
 	CU_ASSERT_EQUAL(as_leader(ENTRY_PLAN_DUE, 0), REPLY_OK);
 	CU_ASSERT_EQUAL(plan()->state, PLAN_STATE_APPROVED);
 	CU_ASSERT_STRING_EQUAL(plan()->decided_by, "policy/default");
-	/* Even then somebody may say no. */
+	/* An approved plan can still be rejected before it starts. */
 	CU_ASSERT_EQUAL(act(ENTRY_PLAN_REJECT, "not on a Friday"), REPLY_OK);
 	CU_ASSERT_EQUAL(plan()->state, PLAN_STATE_REJECTED);
 	CU_ASSERT_EQUAL(fault()->state, FAULT_STATE_OPEN);
@@ -327,7 +327,10 @@ what_helps_gives_back_what_it_held(void)
 	    2);
 }
 
-/* Faults that heal while their plan acts are let alone from then on. */
+/*
+ * If the fault clears during a plan, the remaining disruptive steps are
+ * skipped.
+ */
 static void
 what_is_left_to_take_away_is_left_out_once_the_fault_is_gone(void)
 {
@@ -348,7 +351,7 @@ what_is_left_to_take_away_is_left_out_once_the_fault_is_gone(void)
 	    STEP_STATE_CANCELLED);
 	CU_ASSERT_EQUAL(model_step(model, id, 1)->begin_ms, 0);
 	CU_ASSERT_EQUAL_FATAL(plan()->state, PLAN_STATE_VERIFYING);
-	/* What was taken is given back, and the arm gets no credit. */
+	/* The quarantine is released, and the strategy gets no credit. */
 	CU_ASSERT_EQUAL(verdict(PLAN_VERDICT_HELPED), REPLY_OK);
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_DISPATCH, 2, 0), REPLY_OK);
 	CU_ASSERT_EQUAL(plan()->state, PLAN_STATE_SUCCEEDED);
@@ -443,10 +446,10 @@ another_attempt_is_stale(void)
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
 	CU_ASSERT_EQUAL(as_leader(ENTRY_PLAN_START, 0), REPLY_OK);
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_DISPATCH, 0, 0), REPLY_OK);
-	/* Not sent yet: nothing of it can begin. */
+	/* A step cannot begin before it has been dispatched. */
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_BEGIN, 1, 0), REPLY_STEP_STATE);
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_DISPATCH, 1, 0), REPLY_OK);
-	/* Not claimed in time: provably nothing happened. */
+	/* A step that was not claimed in time cannot have had any effect. */
 	now_ms += STEP_CLAIM_MS + 1;
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_BEGIN, 1, 0), REPLY_STEP_STATE);
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_DUE, 1, 0), REPLY_OK);
@@ -633,7 +636,9 @@ ask(int64_t ready_after, const char *typed)
 	return reply;
 }
 
-/* Who asks has approved it, and learns by himself. */
+/*
+ * An operator's plan is approved at once, and does not affect the statistics.
+ */
 static void
 what_is_asked_for_needs_no_fault(void)
 {
@@ -650,7 +655,7 @@ what_is_asked_for_needs_no_fault(void)
 	CU_ASSERT_EQUAL(plan()->state, PLAN_STATE_APPROVED);
 	CU_ASSERT_STRING_EQUAL(plan()->decided_by, "alice");
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_PLANNED);
-	/* Too little is ready, and nobody looked: he knows. */
+	/* It runs although fewer slots remain than the model needs. */
 	run_to_result(0);
 	CU_ASSERT_EQUAL(verdict(PLAN_VERDICT_HELPED), REPLY_OK);
 	CU_ASSERT_EQUAL(step(ENTRY_STEP_DISPATCH, 2, 0), REPLY_OK);

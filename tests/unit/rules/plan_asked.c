@@ -1,4 +1,4 @@
-/* Plans that a person asks for: what stands against them, and their end. */
+/* Tests of plans that an operator requests. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -136,7 +136,7 @@ plan(void)
 	return model_plan(model, id);
 }
 
-/* One that drover has made for a fault of n1/a. */
+/* Add an automatic plan for a fault of n1/a. */
 static void
 put_plan(enum fault_class class, enum strategy_number strategy,
     enum plan_state state)
@@ -146,7 +146,7 @@ put_plan(enum fault_class class, enum strategy_number strategy,
 		.state = state, .target = "n1/a", .node = "n1" });
 }
 
-/* Two that are asked for at once would each leave the copy of the other. */
+/* Two concurrent requests could each rely on the other's replica. */
 static void
 the_last_copy_is_looked_for_again_before_it_goes(void)
 {
@@ -191,7 +191,7 @@ what_drover_does_already_is_not_done_twice(void)
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_PLANNED);
 	put_plan(FAULT_BACKEND_CRASH, STRATEGY_WATCH, PLAN_STATE_RUNNING);
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_ACCEPTED);
-	/* Nobody has said yes to it. */
+	/* A plan that has not been approved is no conflict. */
 	begin();
 	put_plan(FAULT_BACKEND_CRASH, STRATEGY_BACKEND_RESTART,
 	    PLAN_STATE_PROPOSED);
@@ -210,7 +210,7 @@ nothing_waits_for_a_node_that_is_down(void)
 	start(2);
 	CU_ASSERT_EQUAL(plan()->state, PLAN_STATE_EXPIRED);
 	CU_ASSERT_STRING_EQUAL(plan()->end_reason, PLAN_LOST);
-	/* It went after the plan had begun. */
+	/* Now the node goes down after the plan has started. */
 	put_node(NODE_UP);
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_ACCEPTED);
 	start(2);
@@ -226,7 +226,7 @@ nothing_waits_for_a_node_that_is_down(void)
 	CU_ASSERT_PTR_NULL(model_curb(model, "n1/a"));
 }
 
-/* The plan that set n1/a apart still does after a restart; 0: none. */
+/* Restart the quarantined n1/a.  Returns the plan that still holds it, or 0. */
 static int64_t
 holds_after_restart(enum fault_class class)
 {

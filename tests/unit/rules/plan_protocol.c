@@ -1,9 +1,9 @@
 /*
- * Exactly once, or known not to be: the protocol of steps over a bad
- * network, with an effector that crashes and an operator who changes his
- * mind; and that each way to get it wrong shows.
+ * Check that each step takes effect exactly once or is known not to have, with
+ * an unreliable network, a crashing effector and an operator who rolls plans
+ * back.  Also check that each deliberate protocol bug is detected.
  *
- * DROVER_SEEDS: how many to try.
+ * DROVER_SEEDS sets the number of seeds to try.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ nothing_happens_twice_or_unasked_for(void)
 	printf("%llu plans: %d effects, %d helped, %d rolled back, %d looks "
 	    "at the unknown ", (unsigned long long)count, sum.effects,
 	    sum.helped, sum.rolled_back, sum.unknown);
-	/* All of it was tried. */
+	/* Make sure that the runs covered every outcome. */
 	CU_ASSERT_TRUE(sum.helped > 0);
 	CU_ASSERT_TRUE(sum.rolled_back > 0);
 	CU_ASSERT_TRUE(sum.unknown > 0);

@@ -12,12 +12,12 @@
 #define MESSAGES	64
 #define EFFECTS		64
 #define JOBS		16
-#define TIMEOUT_MS	60000	/* of a step */
+#define TIMEOUT_MS	60000	/* per step */
 #define CUT_MS		150000
-#define LATE_MS		300000	/* of what is held up */
-#define LOSS		20	/* of 100 */
+#define LATE_MS		300000	/* maximum message delay */
+#define LOSS		20	/* percent */
 #define DOUBLE		15
-#define TROUBLE_MS	180000	/* then all goes well */
+#define TROUBLE_MS	180000	/* failures stop after this time */
 #define END_MS		3600000
 
 enum what { DISPATCH, BEGUN, REFUSED, ACK, PROBE, BEGIN, RESULT, PROBED };
@@ -26,24 +26,24 @@ struct message {
 	enum what	what;
 	bool		to_effector;
 	int64_t		step, attempt, token, code;
-	int64_t		due_ms;		/* it does not arrive before */
+	int64_t		due_ms;		/* earliest delivery time */
 };
 
 enum job_state { ACCEPTED, STARTED, FINISHED };
 
-/* On the disk of the effector. */
+/* A record in the effector's journal. */
 struct job {
 	struct message	message;
 	enum job_state	state;
 	int64_t		accepted_ms;
-	int64_t		end_ms;		/* of its effect, while it runs */
+	int64_t		end_ms;		/* when its effect ends */
 	bool		lives;
 };
 
-/* What took effect, seen from outside. */
+/* An effect, as seen by an outside observer. */
 struct effect {
 	int64_t	step, attempt, token, at_ms;
-	bool	took;		/* and not only began */
+	bool	took;		/* it succeeded */
 };
 
 struct world {
@@ -61,13 +61,14 @@ struct world {
 	int64_t			 fence;
 	struct effect		 effects[EFFECTS];
 	int			 effect_count;
-	int64_t			 began_token[64];	/* begins in the log */
+	/* Tokens of step.begin entries. */
+	int64_t			 began_token[64];
 	int			 began_count;
-	/* Attempts that were given up, and when. */
+	/* Attempts that have ended, and when. */
 	struct { int64_t token, at_ms; } over[32];
 	int			 over_count;
-	int64_t			 cut_ms;	/* -1: never */
-	int64_t			 over_ms;	/* since it cannot begin more */
+	int64_t			 cut_ms; /* start of the partition, or -1 */
+	int64_t			 over_ms;	/* when the plan ended, or -1 */
 	struct world_result	 result;
 };
 
@@ -136,7 +137,7 @@ step_of(struct world *world, int64_t n)
 	return model_step(world->model, world->plan, n);
 }
 
-/* For a while nothing gets through to the effector. */
+/* Return whether a temporary partition delays this message to the effector. */
 static bool
 is_cut(const struct world *world, const struct message *message)
 {
@@ -190,7 +191,7 @@ answer(struct world *world, const struct message *message, enum what what,
 	send(world, &said);
 }
 
-/* What is said not to have begun must not begin any more. */
+/* Fence an attempt that was reported as not begun, so that it never begins. */
 static void
 bar(struct world *world, const struct message *message)
 {
@@ -199,7 +200,7 @@ bar(struct world *world, const struct message *message)
 		world->fence = message->token;
 }
 
-/* The effect, which takes its time, and may end without a word. */
+/* Start the effect, which takes time and may fail. */
 static void
 start(struct world *world, struct job *job)
 {
@@ -258,7 +259,7 @@ take_dispatch(struct world *world, const struct message *message)
 		answer(world, message, RESULT, job->message.code);
 }
 
-/* Looks at the thing itself, and not at what was written down. */
+/* Determine the outcome from the real effects, not from the journal. */
 static int64_t
 probe(struct world *world, const struct message *message)
 {
@@ -312,7 +313,7 @@ effector_hears(struct world *world, const struct message *message)
 	}
 }
 
-/* It ends and comes back: what was begun is lost to it. */
+/* Restart the effector, which loses track of the jobs that it had started. */
 static void
 effector_crashes(struct world *world)
 {
@@ -492,7 +493,7 @@ leader_goes_on(struct world *world)
 		tell_verdict(world);
 	operator_acts(world);
 	plan = plan_of(world);
-	/* An operator may take back what has helped. */
+	/* An operator can roll back a successful plan, making it live again. */
 	if (plan_is_live(plan->state))
 		world->over_ms = -1;
 	else if (world->over_ms < 0)
@@ -551,7 +552,7 @@ propose(struct world *world)
 	entry_add_number(&entry, ARGUMENT_MODE, PLAN_MODE_AUTO);
 	entry_add_number(&entry, ARGUMENT_RISK, 16);
 	entry_add_text(&entry, ARGUMENT_REASON, "it is down");
-	/* Of each kind: state alone, to be proved, and never twice. */
+	/* Include state-only steps, idempotent steps and unrepeatable steps. */
 	entry_add_text(&entry, ARGUMENT_STEPS,
 	    "0 4 quarantine n1 n1/llama - 5000 2 0 0;"
 	    "1 5 model.unload n1 n1/llama m 60000 2 1 0;"
@@ -576,7 +577,7 @@ is_begun(const struct world *world, int64_t token)
 	return false;
 }
 
-/* Repeating it does harm, unless the first did not take. */
+/* These steps must not be repeated after an attempt has taken effect. */
 static bool
 must_not_repeat(int64_t step)
 {
@@ -611,7 +612,7 @@ check_effects(struct world *world)
 	}
 }
 
-/* Of each done step the undo, the last one first. */
+/* Check that every completed step was undone, in reverse order. */
 static void
 check_undo(struct world *world)
 {
@@ -629,7 +630,7 @@ check_undo(struct world *world)
 		undo = step_of(world, n);
 		if (undo->state != STEP_STATE_DONE)
 			continue;
-		/* Step 6 undoes the later one. */
+		/* Step 6 undoes the later step, so it must finish first. */
 		if (n == 6 && undo->end_ms > before_ms)
 			world->result.undo_missing++;
 		before_ms = undo->end_ms;
@@ -673,7 +674,7 @@ world_run(uint64_t seed, enum mutant mutant)
 		for (i = below(&world, 8); i > 0; i--)
 			deliver(&world);
 	}
-	/* What was held up comes at last. */
+	/* Deliver the delayed messages. */
 	world.now_ms += LATE_MS;
 	for (i = 0; i < 8 * MESSAGES && world.net_count > 0; i++)
 		deliver(&world);

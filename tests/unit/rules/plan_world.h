@@ -1,8 +1,8 @@
 /*
- * One plan between the rules, a leader, an effector and a network that
- * loses, doubles and reorders what it carries, in virtual time, from a
- * seed.  What took effect is written down apart from all of them, and held
- * against the log.
+ * Simulate one plan with the state machine, a leader, an effector and a
+ * network that drops, duplicates and reorders messages.  The simulation is
+ * seeded and runs in virtual time.  Effects are recorded independently, and
+ * compared with the log.
  */
 #ifndef DROVER_TESTS_RULES_PLAN_WORLD_H
 #define DROVER_TESTS_RULES_PLAN_WORLD_H
@@ -10,34 +10,34 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What an effector, or a leader, does wrong. */
+/* Deliberate bugs in the effector, which the test must detect. */
 enum mutant {
 	MUTANT_NONE,
-	MUTANT_ACTS_ON_DISPATCH,	/* before its begin */
-	MUTANT_FORGETS,			/* it has no journal */
+	MUTANT_ACTS_ON_DISPATCH,	/* acts before step.begin */
+	MUTANT_FORGETS,			/* has no journal */
 	MUTANT_IGNORES_TOKENS,
-	MUTANT_LEAVES_OPEN,		/* what it said did not begin */
-	MUTANT_STARTS_LATE,		/* when nobody waits any more */
-	MUTANT_GUESSES,			/* what is unknown did not happen */
+	MUTANT_LEAVES_OPEN,		/* does not fence declined attempts */
+	MUTANT_STARTS_LATE,		/* starts after the timeout */
+	MUTANT_GUESSES,			/* reports no effect without checking */
 	MUTANTS
 };
 
 struct world_result {
-	int	effects;		/* that began */
-	int	twice;			/* the same attempt began again */
-	int	unbegun;		/* without a begin in the log */
-	int	after_cancel;		/* begun after the plan was over */
-	int	repeated;		/* that must not be, and took */
-	int	token_fell;		/* at one target */
-	int	undo_missing;		/* or out of order */
-	int	stuck;			/* no end, with all that it needs */
+	int	effects;		/* effects started */
+	int	twice;			/* an attempt started twice */
+	int	unbegun;		/* started without step.begin */
+	int	after_cancel;		/* started after being abandoned */
+	int	repeated;		/* an unsafe step was repeated */
+	int	token_fell;		/* the fencing token decreased */
+	int	undo_missing;		/* undo missing or out of order */
+	int	stuck;			/* never ended, or leaked its locks */
 	int	helped;
 	int	rolled_back;
-	int	unknown;		/* steps of which nobody knew */
+	int	unknown;		/* observations of an unknown step */
 };
 
 struct world_result world_run(uint64_t seed, enum mutant mutant);
-/* Of what must never happen. */
+/* Return the total number of invariant violations. */
 int	world_breaches(const struct world_result *result);
 
 #endif

@@ -1,4 +1,4 @@
-/* A prediction is settled once, and counted as what it was. */
+/* Tests that each prediction is settled once, with the right outcome. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,7 +105,7 @@ due(int64_t id, int64_t looked)
 	return apply(&entry);
 }
 
-/* The fault that stands beside it, and somebody who has seen it. */
+/* Raise the fault that accompanies the prediction, and acknowledge it. */
 static void
 acknowledge(void)
 {
@@ -247,7 +247,7 @@ what_nobody_looked_at_is_void(void)
 	pass(HORIZON_MS + 1);
 	due(last()->id, 0);
 	CU_ASSERT_EQUAL(last()->outcome, OUTCOME_VOID);
-	/* Nobody led for a while: the clock on the wall went on. */
+	/* Without a leader, wall time advanced while cluster time did not. */
 	claim(CLASS, 800000, HORIZON_MS);
 	pass(HORIZON_MS + 1);
 	wall_ms += PREDICTION_GAP_MS + 1;

@@ -1,4 +1,4 @@
-/* Severity and order of faults, and which of them come from others. */
+/* Tests of fault severity, priority and correlation. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,7 +64,9 @@ nothing_is_its_own_cause(void)
 		at = root;
 		for (steps = 0, j = 0; steps < 64 && correlate_pair(j,
 		    &next_root, &next_fault); j++) {
-			/* Never with its reverse: see the test of the two. */
+			/*
+			 * This pair is mutual by design, and has its own test.
+			 */
 			if (next_fault != at || (at == FAULT_CAP_KVPRESSURE &&
 			    next_root == FAULT_CAP_SATURATED) ||
 			    (at == FAULT_CAP_SATURATED &&
@@ -115,7 +117,7 @@ a_cause_is_of_the_node_and_not_much_later(void)
 	CU_ASSERT_PTR_NULL(correlate_cause(model, crash));
 	put(2, FAULT_GPU_XID, "n1", FAULT_STATE_OPEN, 80000);
 	CU_ASSERT_EQUAL(correlate_cause(model, crash)->id, 2);
-	/* The first of the table counts. */
+	/* The first matching row of the table wins. */
 	put(3, FAULT_GPU_LOST, "n1", FAULT_STATE_ESCALATED, 10);
 	CU_ASSERT_EQUAL(correlate_cause(model, crash)->id, 3);
 	put(3, FAULT_GPU_LOST, "n1", FAULT_STATE_CLEARED, 10);
@@ -151,7 +153,7 @@ a_crash_waits_until_its_cause_is_escalated(void)
 	CU_ASSERT_TRUE(correlate_waits(model, crash));
 	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_HEALING, 400);
 	CU_ASSERT_TRUE(correlate_waits(model, crash));
-	/* Nobody treats it: then the crash is mended alone. */
+	/* Once the cause is escalated, the crash is repaired on its own. */
 	put(2, FAULT_NODE_MEM, "n1", FAULT_STATE_ESCALATED, 400);
 	CU_ASSERT_FALSE(correlate_waits(model, crash));
 	model_free(model);
@@ -163,7 +165,7 @@ what_is_on_a_node_that_is_down_waits_until_it_is_up(void)
 	const struct row_fault *crash, *down;
 
 	model = model_new();
-	/* Whichever was first, and however long it takes. */
+	/* The order and the time between the faults do not matter. */
 	crash = put(1, FAULT_BACKEND_CRASH, "n1/a", FAULT_STATE_OPEN, 500);
 	down = put(2, FAULT_NODE_DOWN, "n1", FAULT_STATE_ESCALATED, 900000);
 	CU_ASSERT_PTR_EQUAL(correlate_cause(model, crash), down);

@@ -1,4 +1,4 @@
-/* What holds for every log, tried on many. */
+/* Property tests of the state machine, on many generated logs. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,7 +70,7 @@ another_log_gives_another_chain(void)
 	changes_free(&changes);
 }
 
-/* All but requests and audit, which keep the record of it. */
+/* Check that only request and audit rows have changed. */
 static void
 check_record_only(const struct changes *changes, size_t audits)
 {
@@ -114,7 +114,7 @@ refusals_and_repetitions_change_nothing(void)
 		}
 		model_free(model);
 	}
-	/* The logs are worth their name: all three happen a lot. */
+	/* Make sure that the generated logs cover all three cases well. */
 	CU_ASSERT_TRUE(refused > 1000 && repeated > 50 && done > 1000);
 	changes_free(&changes);
 }
@@ -195,7 +195,7 @@ no_row_changes_twice_with_one_entry(void)
 	changes_free(&changes);
 }
 
-/* Of what is on nodes nothing that is live outlasts them. */
+/* Check that no live fault or plan refers to a node that does not exist. */
 static void
 check_nobody_is_missed(const struct cluster_state *model)
 {
@@ -230,7 +230,7 @@ nothing_live_is_left_of_a_removed_node(void)
 
 		for (i = 0; i < 6 * ENTRIES; i++) {
 			apply_next(model, &log, &changes);
-			/* Faults are found only on nodes that are there. */
+			/* Real faults are detected only on existing nodes. */
 			if (made.entry.kind == ENTRY_FAULT_SEEN &&
 			    model_node(model, made.entry.targets[0]) == NULL)
 				continue;

@@ -1,4 +1,4 @@
-/* Who votes: single cases, and what holds over any history of a cluster. */
+/* Tests of Raft role assignment, for single cases and for random histories. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,10 @@
 static struct role_node nodes[NODES_MAX];
 static struct role_case cluster = { .nodes = nodes };
 
-/* "VVS-": a voter, which leads, another, a standby, a plain node; all up. */
+/*
+ * Set up running nodes from a string such as "VVS-", in which V is a voter, S
+ * a standby and "-" a non-member.  The first node is the leader.
+ */
 static void
 begin(const char *members)
 {
@@ -40,7 +43,7 @@ take_down(size_t node, int64_t since_ms)
 	nodes[node].since_ms = since_ms;
 }
 
-/* Makes the next change, which is to be this one. */
+/* Check that the next change is the given one, and apply it. */
 static void
 expect(enum role_act act, size_t node)
 {
@@ -105,7 +108,7 @@ a_voter_that_stays_down_is_replaced_and_dropped(void)
 	expect(ROLE_ACT_KEEP, 0);
 }
 
-/* Its node is up, and may mend its log: it keeps what it has of it. */
+/* Its node is up and may repair the log, so it stays on as a standby. */
 static void
 a_voter_whose_log_is_silent_is_replaced_and_stands_by(void)
 {
@@ -145,7 +148,7 @@ whoever_leads_hands_over_before_it_goes(void)
 	expect(ROLE_ACT_PROMOTE, 3);
 	expect(ROLE_ACT_DEMOTE, 0);
 	expect(ROLE_ACT_KEEP, 0);
-	/* With one voter another comes first. */
+	/* The only voter needs a successor to be promoted first. */
 	begin("VS");
 	nodes[0].barred = true;
 	expect(ROLE_ACT_PROMOTE, 1);
@@ -182,7 +185,7 @@ voters_spread_over_the_zones(void)
 	expect(ROLE_ACT_PROMOTE, 1);
 }
 
-/* What it says of itself is worth a seat only where an admin named it. */
+/* A node's own zone report displaces a member only if it is designated. */
 static void
 a_zone_takes_no_seat_from_others(void)
 {
@@ -193,7 +196,7 @@ a_zone_takes_no_seat_from_others(void)
 		nodes[i].zone = "a";
 	nodes[5].zone = "b";
 	expect(ROLE_ACT_KEEP, 0);
-	/* Which an admin hears of. */
+	/* The node is suggested to the administrator instead. */
 	CU_ASSERT_EQUAL(role_next(&cluster).node, 5);
 	nodes[5].zone = "";
 	expect(ROLE_ACT_KEEP, 0);
@@ -205,7 +208,7 @@ a_zone_takes_no_seat_from_others(void)
 	expect(ROLE_ACT_DEMOTE, 1);
 	expect(ROLE_ACT_DROP, 1);
 	expect(ROLE_ACT_KEEP, 0);
-	/* One that is free is filled as ever. */
+	/* A vacancy is filled without a designation. */
 	nodes[5].named = false;
 	nodes[1].barred = true;
 	take_down(2, ROLE_DOWN_MS);
@@ -228,7 +231,7 @@ put_node(struct cluster_state *model, const char *name, enum node_seat seat)
 	return node;
 }
 
-/* Who will have a seat is taken for a member before. */
+/* A node that is certain to become a member is trusted in advance. */
 static void
 who_may_get_a_seat_is_sure_of_it_where_there_is_one_for_each(void)
 {
@@ -245,7 +248,7 @@ who_may_get_a_seat_is_sure_of_it_where_there_is_one_for_each(void)
 	CU_ASSERT_FALSE(role_is_closed(model));
 	CU_ASSERT_TRUE(role_is_open_to(model, n2));
 	CU_ASSERT_FALSE(role_is_open_to(model, model_node(model, "n3")));
-	/* Once an admin has named one, no other gets any. */
+	/* Once one node is designated, the others are not eligible. */
 	n1 = put_node(model, "n1", SEAT_MEMBER);
 	CU_ASSERT_TRUE(role_is_closed(model));
 	CU_ASSERT_FALSE(role_is_open_to(model, n2));
@@ -274,14 +277,14 @@ who_was_not_named_is_so_where_seats_stay_free(void)
 	CU_ASSERT_TRUE(role_lacks_names(model, 3, ROLE_UP_MS, advice));
 	CU_ASSERT_STRING_EQUAL(advice, "droverctl cluster seat n4 member # "
 	    "2 of 3 seats can be filled");
-	/* One that stays down leaves its seat to nobody. */
+	/* A designated node that stays down leaves a vacancy. */
 	n2->state = NODE_DOWN;
 	CU_ASSERT_FALSE(role_lacks_names(model, 2, ROLE_DOWN_MS - 1, advice));
 	CU_ASSERT_TRUE(role_lacks_names(model, 2, ROLE_DOWN_MS, advice));
-	/* Where none is named the leader fills them. */
+	/* If no node is designated, the leader fills the vacancies. */
 	n2->seat = SEAT_AUTO;
 	CU_ASSERT_FALSE(role_lacks_names(model, 3, ROLE_DOWN_MS, advice));
-	/* It has the seat of n1. */
+	/* Now n4 is designated, and n1 is the node that is left out. */
 	n2->seat = SEAT_MEMBER;
 	n4->seat = SEAT_MEMBER;
 	n1->member = MEMBER_PLAIN;
@@ -321,7 +324,7 @@ who_only_dials_gets_no_seat(void)
 	expect(ROLE_ACT_KEEP, 0);
 }
 
-/* As clusters have it that were there before. */
+/* Existing clusters may already have members without an address. */
 static void
 who_only_dials_keeps_its_seat_until_it_is_replaced(void)
 {
@@ -341,7 +344,7 @@ who_only_dials_keeps_its_seat_until_it_is_replaced(void)
 	expect(ROLE_ACT_KEEP, 0);
 }
 
-/* Over any history. */
+/* Random histories. */
 
 static struct random chance;
 
@@ -368,7 +371,7 @@ has_majority(void)
 	return 2 * voters(true) > voters(false);
 }
 
-/* The log elects whoever has all of it. */
+/* Simulate an election if there is a majority but no leader. */
 static void
 elect(void)
 {
@@ -446,7 +449,7 @@ carry_out(const struct role_change *next)
 	}
 }
 
-/* One second; true when something was changed. */
+/* Advance by one second.  Returns whether a role changed. */
 static bool
 tick(bool disturbed)
 {
@@ -475,7 +478,7 @@ voters_of(const char *zone)
 	return count;
 }
 
-/* All is up, and nobody is barred. */
+/* Check the final roles, given that all nodes are up and eligible. */
 static void
 check_settled(void)
 {
@@ -488,7 +491,7 @@ check_settled(void)
 	wanted = cluster.voters + cluster.standbys;
 	CU_ASSERT_EQUAL_FATAL(voters(false) + standbys,
 	    cluster.count < wanted ? cluster.count : wanted);
-	/* No standby would spread them better. */
+	/* No standby could improve the spread over the zones. */
 	for (i = 0; i < cluster.count; i++)
 		for (other = 0; other < cluster.count &&
 		    nodes[i].member == MEMBER_STANDBY; other++)
@@ -535,7 +538,7 @@ any_cluster_keeps_its_majority_and_comes_to_rest(void)
 	CU_ASSERT_TRUE(changes > 10000);
 }
 
-/* What comes and goes within the times of the rules moves nothing. */
+/* Outages and uptimes that are shorter than the thresholds change nothing. */
 static void
 what_flickers_changes_no_seat(void)
 {

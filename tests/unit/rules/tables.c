@@ -1,4 +1,4 @@
-/* The tables of replies, roles and kinds hold together. */
+/* Check the consistency of the tables of replies, roles and entry kinds. */
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
@@ -47,7 +47,7 @@ a_reply_travels_with_a_status_of_its_class(void)
 	size_t i;
 
 	for (i = 0; (row = reply_at(i)) != NULL; i++) {
-		/* 505 belongs to the request, and HTTP gave it a 5. */
+		/* HTTP uses 505 for this, although it is a client error. */
 		if (row->number == REPLY_HTTP_VERSION)
 			continue;
 		CU_ASSERT_EQUAL(row->http / 100, status_class_of(row));
@@ -86,7 +86,7 @@ kinds_are_found_by_number(void)
 	CU_ASSERT_PTR_NULL(kind_find(65535));
 }
 
-/* A cluster where all run it gets to its level, and can use all of it. */
+/* A cluster that runs this version must be able to use all its features. */
 static void
 nothing_is_newer_than_the_level_of_this_version(void)
 {

@@ -1,4 +1,4 @@
-/* The names of targets: short ones as people write them, none the same. */
+/* Tests that target names stay readable when short and distinct when long. */
 #include <string.h>
 
 #include "rules/entry.h"
@@ -21,7 +21,7 @@ a_backend_is_named_with_its_node(void)
 	CU_ASSERT_FALSE(target_is_on("n1", "n"));
 	CU_ASSERT_FALSE(target_is_on(target, "n2"));
 	CU_ASSERT_FALSE(target_is_on("n10/ollama", "n1"));
-	/* Long, and it still fits. */
+	/* A long name is kept unchanged as long as it fits. */
 	target_of_backend(target, LONG_NODE, "ollama");
 	CU_ASSERT_STRING_EQUAL(target, LONG_NODE "/ollama");
 }
