@@ -1,11 +1,13 @@
-/* Other clusters: they get what no backend of this one takes. */
+/*
+ * Tests that other clusters get only the requests that this one cannot serve.
+ */
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
-/* Backend "a" is of this cluster, with two slots, and "b" is another one. */
+/* Backend "a" is local and has two slots.  Backend "b" is another cluster. */
 static void
 make(struct bed *bed)
 {
@@ -46,7 +48,7 @@ test_only_what_is_too_much(void)
 	CU_ASSERT_EQUAL(tickets[4].state, TICKET_WAITS);
 	CU_ASSERT_EQUAL(look(&bed).in_flight, 2);
 	CU_ASSERT_EQUAL(look(&bed).requests, 2);
-	/* Whichever is free first takes it. */
+	/* The queued request takes the first slot that becomes free. */
 	bed_end(&bed, &tickets[3], TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &tickets[4]);
@@ -57,7 +59,10 @@ test_only_what_is_too_much(void)
 	bed_free(&bed);
 }
 
-/* Its slots are for all models together, and what waits for any is woken. */
+/*
+ * A remote cluster's models share its slots, and a free slot wakes any of
+ * them.
+ */
 static void
 test_one_limit_for_all_models(void)
 {
@@ -88,7 +93,7 @@ test_one_limit_for_all_models(void)
 	bed_free(&bed);
 }
 
-/* What came from another cluster goes to none. */
+/* A request from another cluster is not forwarded to a third. */
 static void
 test_what_stays(void)
 {
@@ -120,7 +125,9 @@ test_ill(void)
 	bed_take(&bed);
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
-	/* One that is ill is better than to wait for another cluster. */
+	/*
+	 * An unhealthy local backend is better than waiting for a full cluster.
+	 */
 	bed_ask(&bed, &other);
 	CU_ASSERT_STRING_EQUAL(other.backend, "a");
 	bed_end(&bed, &ticket, TICKET_DONE, false);
@@ -128,7 +135,7 @@ test_ill(void)
 	bed_free(&bed);
 }
 
-/* One that is cut off is left, and what it had is answered here. */
+/* If the other cluster is unreachable, the request is retried locally. */
 static void
 test_cut_off(void)
 {

@@ -129,7 +129,7 @@ a_prompt_belongs_to_the_same_backend_whoever_asks(void)
 		candidates[4] = moved;
 		balance.random = hash_mix((uint64_t)i);
 		CU_ASSERT_EQUAL(choose(5, &balance), first);
-		/* With one less only what was there goes elsewhere. */
+		/* Removing a backend moves only its own prompts. */
 		begin(4);
 		moved_away += choose(4, &balance) != first;
 	}
@@ -146,14 +146,14 @@ a_chat_stays_while_there_is_room(void)
 	candidates[1].load = 3;
 	CU_ASSERT_EQUAL(choose(3, &balance), hash_mix(2));
 	CU_ASSERT_EQUAL(reason, BALANCE_AFFINITY);
-	/* It has none: only the others are candidates. */
+	/* Its backend is full, so it is not among the candidates. */
 	balance.stays_at = hash_mix(7);
 	begin(3);
 	candidates[1].load = 3;
 	CU_ASSERT_NOT_EQUAL(choose(3, &balance), hash_mix(2));
 }
 
-/* Of 100 requests that belong to the first of two equal ones. */
+/* Count how many of 100 requests with affinity for backend 1 of 2 go there. */
 static int
 drawn(enum schedule_affinity draws, bool chat)
 {
@@ -183,7 +183,7 @@ what_is_not_drawn_goes_by_load(void)
 	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_NONE, true), 50);
 }
 
-/* Of two servers one is four times slower. */
+/* One of the two servers is four times slower than the other. */
 static void
 a_new_prompt_goes_where_it_is_answered_soonest(void)
 {
@@ -197,7 +197,7 @@ a_new_prompt_goes_where_it_is_answered_soonest(void)
 		candidates[1].tpot_ms = 20;
 		candidates[1].load = 1;
 		CU_ASSERT_EQUAL(choose(2, &balance), hash_mix(2));
-		/* The same instructions send no two beside an idle one. */
+		/* Affinity does not prefer a busy backend to an idle one. */
 		begin(2);
 		candidates[i % 2].load = 1;
 		CU_ASSERT_EQUAL(choose(2, &balance),

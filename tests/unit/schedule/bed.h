@@ -1,6 +1,6 @@
 /*
- * A small cluster to schedule for: backends "a", "b", ... on node "here" or
- * others, each with the model "tiny" of two slots, and tickets for it.
+ * Test fixture: a scheduler with backends "a", "b", ... on the node "here".
+ * Each backend has two slots and the model "tiny".
  */
 #ifndef DROVER_TESTS_SCHEDULE_BED_H
 #define DROVER_TESTS_SCHEDULE_BED_H
@@ -13,21 +13,23 @@
 struct bed {
 	struct schedule		*schedule;
 	struct schedule_options	 options;
-	struct schedule_rule	 rule;		/* for every model */
+	struct schedule_rule	 rule;		/* applies to every model */
 	struct schedule_backend	 backends[BED_BACKENDS];
 	struct schedule_model	 models[BED_MODELS];
 	size_t			 backend_count, model_count;
 	int64_t			 now_ms;
 };
 
-/* With so many backends here, each with the model loaded.  Ends the process
-   when it cannot be made. */
+/*
+ * Set up the given number of local backends, each with the model loaded.
+ * Aborts the process on failure.
+ */
 void	bed_make(struct bed *bed, size_t backends);
 void	bed_free(struct bed *bed);
-/* Takes options, backends and models as they are in the bed now. */
+/* Pass the fixture's current options, backends and models to the scheduler. */
 void	bed_take(struct bed *bed);
 
-/* A ticket for "tiny" that nobody has asked with. */
+/* Return a new ticket for "tiny" that has not been submitted. */
 struct ticket bed_ticket(void);
 enum ticket_state bed_ask(struct bed *bed, struct ticket *ticket);
 enum ticket_state bed_end(struct bed *bed, struct ticket *ticket,

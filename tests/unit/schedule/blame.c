@@ -1,4 +1,4 @@
-/* Whose fault errors are: of the backend, or of the request. */
+/* Tests of whether an error is blamed on the backend or on the request. */
 #include <string.h>
 
 #include <drover/rows.h>
@@ -6,7 +6,7 @@
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
-#define GOOD	11	/* shapes */
+#define GOOD	11	/* request shapes */
 #define WRONG	12
 
 static struct bed bed;
@@ -54,7 +54,7 @@ end(struct ticket *ticket, enum ticket_outcome outcome)
 	return bed_end(&bed, ticket, outcome, true);
 }
 
-/* At the only backend. */
+/* Run one request to its end on the only backend. */
 static void
 one(uint64_t shape, uint64_t caller, enum ticket_outcome outcome)
 {
@@ -74,7 +74,7 @@ wrong_requests_never_count(void)
 		one(WRONG, 2, TICKET_ERROR);
 		one(WRONG, 3, TICKET_ERROR);
 	}
-	/* Nor does one caller who has always bad luck. */
+	/* Errors for a single caller do not count either. */
 	for (i = 0; i < 100; i++)
 		one(GOOD, 2, TICKET_ERROR);
 	CU_ASSERT_EQUAL(failures("a"), 0);
@@ -93,11 +93,11 @@ what_several_get_for_requests_that_worked_counts(void)
 	one(GOOD, 2, TICKET_ERROR);
 	one(GOOD, 1, TICKET_ERROR);
 	CU_ASSERT_EQUAL(failures("a"), 2);
-	/* An answer clears it. */
+	/* A success resets the evidence. */
 	one(GOOD, 1, TICKET_DONE);
 	one(GOOD, 2, TICKET_ERROR);
 	CU_ASSERT_EQUAL(failures("a"), 2);
-	/* Nothing as long has been answered yet. */
+	/* The backend has never served a prompt this long. */
 	longer = ask(GOOD, 3);
 	longer.prompt_tokens = 9000;
 	end(&longer, TICKET_ERROR);
@@ -123,7 +123,7 @@ another_backend_that_answers_proves_it(void)
 	bed_free(&bed);
 }
 
-/* Both refuse it; the next like it is not tried twice. */
+/* After both backends reject a shape, it is no longer retried. */
 static void
 what_two_refuse_is_wrong(void)
 {
@@ -140,7 +140,7 @@ what_two_refuse_is_wrong(void)
 	bed_free(&bed);
 }
 
-/* Both fail what they have answered before: it may work again at once. */
+/* A shape that has succeeded before is still retried after both fail it. */
 static void
 what_two_fail_that_they_could_do_is_tried_again(void)
 {
@@ -164,7 +164,7 @@ what_two_fail_that_they_could_do_is_tried_again(void)
 	bed_free(&bed);
 }
 
-/* One sees pictures, and the other one has never been able to. */
+/* For example, only one of the backends supports images. */
 static void
 who_cannot_do_it_is_not_ill(void)
 {
@@ -186,7 +186,7 @@ who_cannot_do_it_is_not_ill(void)
 	bed_free(&bed);
 }
 
-/* Though it has answered nothing yet, and the other one does. */
+/* A 501 is not blamed, even on a backend that has served nothing yet. */
 static void
 who_says_that_it_cannot_is_not_ill(void)
 {
@@ -204,7 +204,7 @@ who_says_that_it_cannot_is_not_ill(void)
 	bed_free(&bed);
 }
 
-/* The first trial that fails so holds it back again. */
+/* An error response to a trial reopens the breaker. */
 static void
 an_error_fails_a_trial(void)
 {
@@ -220,7 +220,7 @@ an_error_fails_a_trial(void)
 	bed.now_ms += 2500;
 	one(GOOD, 1, TICKET_ERROR);
 	CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_OPEN);
-	/* A wrong request is no trial. */
+	/* An invalid request does not count as a failed trial. */
 	bed.now_ms += 5000;
 	one(WRONG, 1, TICKET_ERROR);
 	CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_HALF_OPEN);
@@ -229,7 +229,7 @@ an_error_fails_a_trial(void)
 	bed_free(&bed);
 }
 
-/* All from one address, and it fails them as fast as they come. */
+/* All requests come from one caller, and the backend fails them instantly. */
 static void
 what_waits_is_not_all_given_to_one_that_fails(void)
 {
@@ -257,7 +257,7 @@ what_waits_is_not_all_given_to_one_that_fails(void)
 	}
 	CU_ASSERT_TRUE(failed >= 3);
 	CU_ASSERT_TRUE(failed <= 12);
-	/* It works again: the others have lost nothing. */
+	/* The backend recovers, and all remaining requests succeed. */
 	for (end_ms = bed.now_ms + 3000; bed.now_ms < end_ms; bed.now_ms++) {
 		for (i = 0; i < 42; i++)
 			if (tickets[i].state == TICKET_RUNS)
@@ -271,7 +271,7 @@ what_waits_is_not_all_given_to_one_that_fails(void)
 	bed_free(&bed);
 }
 
-/* The other one has no free slot now, and no retry is left to pay for it. */
+/* The retry is allowed although there is no free slot and no budget left. */
 static void
 what_is_refused_at_once_waits_for_another(void)
 {

@@ -22,7 +22,7 @@ begin(void)
 	memset(&breaker, 0, sizeof(breaker));
 }
 
-/* Opens it by three that did not reach the backend. */
+/* Open the breaker with three connection failures. */
 static void
 open_at(int64_t now_ms)
 {
@@ -160,8 +160,10 @@ a_canary_closes_it_if_it_is_younger(void)
 	CU_ASSERT_FALSE(breaker_allows(&breaker, &rules, 1, 5200));
 }
 
-/* Whatever comes: trials are never more than allowed, none is lost, and one
-   that only fails is let through ever more rarely. */
+/*
+ * For any sequence of events, trials stay within their limit and are never
+ * leaked, and the open time stays within its bound.
+ */
 static void
 trials_are_conserved_whatever_comes(void)
 {

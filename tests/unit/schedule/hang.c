@@ -1,10 +1,10 @@
-/* Requests for a model of which no backend works. */
+/* Tests of requests for a model whose backends are all hung. */
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
 static struct bed bed;
 
-/* Each answers a prompt of 100 tokens within 100 ms. */
+/* Set up backends, and serve one 100-token prompt in 100 ms as a baseline. */
 static void
 begin(size_t backends)
 {
@@ -65,7 +65,7 @@ all_are_told_soon_that_nothing_answers(void)
 	    bed.now_ms));
 	CU_ASSERT_FALSE(schedule_hangs(bed.schedule, "here", "b",
 	    bed.now_ms));
-	/* Each has as much time as the first. */
+	/* Each request gets its own grace period. */
 	CU_ASSERT_FALSE(is_hung(&runs[1]));
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	bed.now_ms += 3000;
@@ -82,7 +82,7 @@ all_are_told_soon_that_nothing_answers(void)
 	bed_free(&bed);
 }
 
-/* It answers nothing, but nobody has found that it hangs. */
+/* The backend is not responding, but no hang has been confirmed. */
 static void
 one_that_starts_is_waited_for(void)
 {
@@ -117,8 +117,10 @@ one_that_goes_on_in_time_answers(void)
 	bed_free(&bed);
 }
 
-/* One engine of a server that has others: who is answered late by those that
-   work is told by the length of the prompt. */
+/*
+ * With one of a server's engines hung, the prompt length decides how long a
+ * request may wait for the others.
+ */
 static void
 a_long_prompt_is_read_beside_an_engine_that_hangs(void)
 {
@@ -141,7 +143,7 @@ a_long_prompt_is_read_beside_an_engine_that_hangs(void)
 	bed_free(&bed);
 }
 
-/* And a model that must be loaded first has the time for that. */
+/* A model that has to be loaded first is given time for that. */
 static void
 a_model_is_loaded_beside_an_engine_that_hangs(void)
 {
@@ -160,8 +162,10 @@ a_model_is_loaded_beside_an_engine_that_hangs(void)
 	bed_free(&bed);
 }
 
-/* Of such an answer nothing comes until all of it is there; and who came after
-   it may have to wait for that, or for its prompt. */
+/*
+ * A non-streaming request sends nothing until it is complete.  Later requests
+ * may have to wait behind it, or behind a long prompt.
+ */
 static void
 what_has_others_before_it_is_waited_for(void)
 {
@@ -193,7 +197,7 @@ what_has_others_before_it_is_waited_for(void)
 	bed_free(&bed);
 }
 
-/* As Ollama does for another context. */
+/* Ollama reloads a model to change its context size. */
 static void
 a_model_may_be_loaded_again_for_other_options(void)
 {
@@ -217,7 +221,7 @@ a_model_may_be_loaded_again_for_other_options(void)
 	bed_free(&bed);
 }
 
-/* A probe that comes late says no more than that. */
+/* The grace period restarts when a partial hang becomes a complete one. */
 static void
 one_that_answers_nobody_any_more_has_its_time_too(void)
 {
@@ -243,7 +247,7 @@ one_that_answers_nobody_any_more_has_its_time_too(void)
 	bed_free(&bed);
 }
 
-/* Without a leader what was found stands for ever. */
+/* Without a leader, a hang fault is never cleared. */
 static void
 an_answer_since_outweighs_what_was_found(void)
 {
@@ -263,7 +267,7 @@ an_answer_since_outweighs_what_was_found(void)
 	CU_ASSERT_FALSE(is_hung(&runs));
 	CU_ASSERT_FALSE(schedule_hangs(bed.schedule, "here", "a",
 	    bed.now_ms));
-	/* Until it is found anew. */
+	/* A new detection counts again. */
 	hang(0, SCHEDULE_HANGS_NOT);
 	bed.now_ms += 1000;
 	hang(0, SCHEDULE_HANGS);
@@ -273,7 +277,10 @@ an_answer_since_outweighs_what_was_found(void)
 	bed_free(&bed);
 }
 
-/* An engine of each hangs, but nobody has asked the second for this model. */
+/*
+ * Each backend has a hung engine, but the second has no request for this
+ * model.
+ */
 static void
 one_that_was_not_asked_may_work(void)
 {
@@ -303,7 +310,7 @@ while_another_works_nobody_is_refused(void)
 	bed_ask(&bed, &runs);
 	hang(0, SCHEDULE_HANGS);
 	bed.now_ms += 9000;
-	/* The router that sent it here decides. */
+	/* A pinned request is left to the router that sent it. */
 	CU_ASSERT_FALSE(is_hung(&runs));
 	runs.pin_backend = NULL;
 	CU_ASSERT_FALSE(is_hung(&runs));

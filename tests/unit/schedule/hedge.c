@@ -1,4 +1,4 @@
-/* A second backend is asked for few requests, where it costs little. */
+/* Tests that hedging is limited to a few requests for which it is cheap. */
 #include <string.h>
 
 #include "tests/unit/schedule/bed.h"
@@ -6,7 +6,7 @@
 
 static struct bed bed;
 
-/* So many answers that begin after so long, of a cluster that hedges. */
+/* Enable hedging, and record this many responses with the given TTFT. */
 static void
 begin(size_t answers, int64_t ttft_ms)
 {
@@ -43,7 +43,7 @@ who_is_late_gets_another_backend(void)
 	CU_ASSERT_TRUE_FATAL(hedge(&first, &second));
 	CU_ASSERT_EQUAL(second.state, TICKET_RUNS);
 	CU_ASSERT_STRING_NOT_EQUAL(second.backend, first.backend);
-	/* Whichever loses has done nothing wrong. */
+	/* Cancelling the slower request does not count as a failure. */
 	CU_ASSERT_EQUAL(bed_end(&bed, &first, TICKET_LEFT, false),
 	    TICKET_ENDED);
 	ticket_began(bed.schedule, &second, bed.now_ms);

@@ -29,7 +29,7 @@ quantiles_are_right_to_a_few_percent(void)
 
 	memset(&histogram, 0, sizeof(histogram));
 	for (i = 0; i < VALUES; i++) {
-		/* From 1 ms to 100 s, evenly by magnitude. */
+		/* Log-uniform between 1 ms and 100 s. */
 		values[i] = pow(10, 5 * (double)(random_draw(&state) >> 11) /
 		    9007199254740992.0);
 		histogram_add(&histogram, values[i], 5);

@@ -1,4 +1,4 @@
-/* The limit of a server in virtual time, whose streams never end. */
+/* Tests of the adaptive limit, with endless streams in virtual time. */
 #include "schedule/limit.h"
 #include "tests/unit/suite.h"
 
@@ -14,9 +14,9 @@ static struct server {
 	struct limit_mark	marks[STREAMS_MAX];
 	double			tokens[STREAMS_MAX];
 	double			alone_ms, each_ms;
-	unsigned int		useful;		/* more are far slower */
-	unsigned int		slots;		/* others wait; 0: none does */
-	double			swing;		/* of the pace, this share */
+	unsigned int		useful; /* more streams are far slower */
+	unsigned int		slots; /* server slots; 0 for unlimited */
+	double			swing; /* relative variation of the speed */
 	unsigned int		given, running;
 	int64_t			now_ms;
 } server;
@@ -46,7 +46,7 @@ run_one(void)
 	    server.now_ms);
 }
 
-/* All that may run does, and who does not any more has gone. */
+/* Start or stop streams to match the current limit. */
 static void
 follow(void)
 {
@@ -105,7 +105,7 @@ it_finds_room_though_no_answer_ends(void)
 	CU_ASSERT_TRUE(limit_now(&server.limit) >= 24);
 }
 
-/* It fell to four, and the server always has one of another model too. */
+/* The limit fell to four, and another model always has one request. */
 static void
 one_of_another_model_does_not_hold_it_down(void)
 {
@@ -127,7 +127,7 @@ nor_do_many_where_it_is_new(void)
 	CU_ASSERT_TRUE(limit_now(&server.limit) >= 24);
 }
 
-/* It fell to two, and another model has 24 there for as long as it looks. */
+/* The limit fell to two, and another model always has 24 requests. */
 static void
 beside_a_busy_model_it_gets_half_as_many(void)
 {
@@ -136,7 +136,7 @@ beside_a_busy_model_it_gets_half_as_many(void)
 	server.shared.in_flight = 24;
 	pass(120);
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 12);
-	/* But for where a token takes too long with them. */
+	/* The limit stays low if the TPOT misses its target under that load. */
 	begin(70, 0.3);
 	limit_known(&server.limit, 2);
 	server.shared.in_flight = 24;
@@ -144,7 +144,7 @@ beside_a_busy_model_it_gets_half_as_many(void)
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 2);
 }
 
-/* 60 ms a token are with 15 streams. */
+/* The target of 60 ms per token is reached at 15 streams. */
 static void
 it_grows_up_to_the_time_that_is_wanted(void)
 {
@@ -154,7 +154,7 @@ it_grows_up_to_the_time_that_is_wanted(void)
 	CU_ASSERT_TRUE(limit_now(&server.limit) <= 17);
 }
 
-/* 60 ms a token are with 9 streams, a little more or less each second. */
+/* The target is reached at 9 streams, but the speed varies every second. */
 static void
 an_uneven_pace_is_no_capacity(void)
 {
@@ -170,7 +170,7 @@ an_uneven_pace_is_no_capacity(void)
 	}
 }
 
-/* 1.5 times what it takes alone is with 6. */
+/* The TPOT reaches 1.5 times that of a single stream at 6 streams. */
 static void
 a_slow_machine_is_measured_by_itself(void)
 {
@@ -205,12 +205,12 @@ it_goes_back_where_more_streams_make_fewer_tokens(void)
 		CU_ASSERT_TRUE(limit_now(&server.limit) >= 9);
 		beyond += limit_now(&server.limit) > 12;
 	}
-	/* It tries again, and ever more rarely. */
+	/* Higher limits are retried, but ever more rarely. */
 	CU_ASSERT_TRUE(beyond > 0);
 	CU_ASSERT_TRUE(beyond < 60);
 }
 
-/* From 9, where 14 are too many. */
+/* After 14 proves too high, the limit climbs back from 9. */
 static void
 from_there_it_climbs_to_what_is_not_too_many(void)
 {
@@ -220,7 +220,10 @@ from_there_it_climbs_to_what_is_not_too_many(void)
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 12);
 }
 
-/* All answers of a window come whole, and seem so many times as fast. */
+/*
+ * Report one window of non-streaming responses, with the speed scaled by
+ * faster.
+ */
 static void
 whole_answers(double faster)
 {
@@ -250,7 +253,7 @@ a_window_that_seems_too_fast_is_no_measure(void)
 	CU_ASSERT_TRUE(limit_now(&server.limit) >= before + 3);
 }
 
-/* What a step did shows only when answers have ended. */
+/* The effect of an increase shows only when the responses end. */
 static void
 it_grows_one_by_one_where_answers_come_whole(void)
 {
@@ -280,7 +283,7 @@ late_first_tokens_make_it_fall(void)
 	int i;
 
 	begin(20, 1);
-	/* Alone it reads 200 tokens in a second. */
+	/* Unloaded, the server reads 200 prompt tokens per second. */
 	first_token(5000, 1000, true);
 	for (i = 0; i < 6; i++)
 		first_token(10500, 2000, false);
@@ -303,7 +306,7 @@ what_it_refused_is_tried_again_later(void)
 	CU_ASSERT_TRUE(limit_now(&server.limit) > 6);
 }
 
-/* It refuses whatever comes, for two seconds. */
+/* The server refuses every request for two seconds. */
 static void
 one_that_takes_none_for_a_while_has_as_much_room_then(void)
 {
@@ -321,7 +324,10 @@ one_that_takes_none_for_a_while_has_as_much_room_then(void)
 		beside -= beside > 0;
 	}
 	CU_ASSERT_EQUAL(limit_now(&server.limit), before);
-	/* One that has so many slots refuses several at once. */
+	/*
+	 * A server that is really out of slots refuses several requests at
+	 * once.
+	 */
 	server.now_ms += 10000;
 	for (beside = 10; beside > 6; beside--)
 		limit_refused(&server.limit, beside - 1, server.now_ms - 5,
@@ -331,7 +337,7 @@ one_that_takes_none_for_a_while_has_as_much_room_then(void)
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 6);
 }
 
-/* What was held for it comes at once, and shows no speed. */
+/* Buffered tokens arrive in a burst, which must not count as speed. */
 static void
 a_client_that_reads_slowly_shows_no_speed(void)
 {
@@ -368,7 +374,7 @@ what_was_known_is_kept_and_half_after_a_restart(void)
 	CU_ASSERT_EQUAL(limit_now(&limit), 8);
 }
 
-/* A machine that has more to do makes each of them slower, not fewer. */
+/* On a busy machine the slots get slower, but their number stays the same. */
 static void
 slots_that_are_told_are_believed(void)
 {

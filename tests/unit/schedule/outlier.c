@@ -41,7 +41,7 @@ one_that_is_much_slower_is_left_aside_and_comes_back(void)
 	CU_ASSERT_EQUAL(count_aside(4, 1000), 1);
 	CU_ASSERT_FALSE(outlier_is_ejected(&outliers[2],
 	    1000 + OUTLIER_EJECT_MS));
-	/* Again, and for longer. */
+	/* The second ejection lasts longer. */
 	outlier_judge(peers, 4, 60, 20000);
 	CU_ASSERT_TRUE(outlier_is_ejected(&outliers[2],
 	    20000 + OUTLIER_EJECT_MS));

@@ -1,8 +1,10 @@
-/* The parts of one request go to as many backends as there are. */
+/* Tests that the parts of a split request are spread over the backends. */
 #include "../suite.h"
 #include "bed.h"
 
-/* Of five backends two have it loaded, and one has no memory for it. */
+/*
+ * Set up five backends.  Two have the model loaded, and one lacks the memory.
+ */
 static void
 make(struct bed *bed)
 {
@@ -61,7 +63,7 @@ each_goes_to_another_backend(void)
 			CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &tickets[i]),
 			    TICKET_RUNS);
 			used |= 1u << (tickets[i].backend[0] - 'a');
-			/* Where it is loaded first. */
+			/* Backends with the model loaded are used first. */
 			if (i == 1)
 				CU_ASSERT_EQUAL(used, 3);
 		}

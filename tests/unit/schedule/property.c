@@ -1,7 +1,7 @@
 /*
- * Whatever comes, in any order: no ticket is lost or answered twice, no
- * backend of this node gets more than its slots, nobody waits longer than
- * they may, and who can run does not wait.
+ * Property tests with random events.  No ticket is lost or completed twice, no
+ * local backend exceeds its slots, no request waits past its deadline, and no
+ * request waits while it could run.
  */
 #include <math.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ draw(uint64_t below)
 	return random_draw(&state) % below;
 }
 
-/* Another cluster: some backends, each with some of three models. */
+/* Generate a new table of random backends, each with up to three models. */
 static void
 another_table(void)
 {
@@ -113,7 +113,9 @@ check_routes(void)
 	CU_ASSERT_EQUAL_FATAL(waiting, 0);
 }
 
-/* Who was just given a backend of this node found a slot there. */
+/*
+ * Check that a request just sent to a local backend did not exceed its slots.
+ */
 static void
 check_given(const struct ticket *ticket)
 {
@@ -203,7 +205,10 @@ no_ticket_is_lost_and_no_slot_given_twice(void)
 			if (i % 16 != 0)
 				continue;
 			check_routes();
-			/* The same table again: all are looked at again. */
+			/*
+			 * Reloading the same table rechecks every queued
+			 * request.
+			 */
 			bed_take(&bed);
 			all_that_is_due();
 			bed_take(&bed);
@@ -217,7 +222,7 @@ no_ticket_is_lost_and_no_slot_given_twice(void)
 	}
 }
 
-/* To wait is to be answered or refused in time, if nobody else acts. */
+/* Without other events, every queued request starts or is refused in time. */
 static void
 who_waits_is_told_in_time(void)
 {

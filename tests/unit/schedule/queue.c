@@ -4,7 +4,7 @@
 static struct queue queue;
 static struct ticket tickets[16];
 
-/* Ticket i was asked at i, and may wait until due_ms. */
+/* Queue ticket i, which arrives at time i and expires at due_ms. */
 static struct ticket *
 put(int i, enum schedule_class class, int64_t due_ms)
 {

@@ -1,8 +1,8 @@
-/* Who goes on with an answer that a backend has broken off. */
+/* Tests of resuming a broken response on another backend. */
 #include "../suite.h"
 #include "bed.h"
 
-/* It runs, has told some of its answer, and breaks off. */
+/* Let the response begin, and then fail it. */
 static enum ticket_state
 break_off(struct bed *bed, struct ticket *ticket)
 {
@@ -33,7 +33,7 @@ others_go_on_a_few_times(void)
 	bed_free(&bed);
 }
 
-/* All that one had, which is more than retries may take. */
+/* Resumptions are not limited by the retry budget. */
 static void
 all_of_a_backend_go_on(void)
 {

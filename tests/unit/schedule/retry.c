@@ -45,7 +45,7 @@ none_is_tried_again_while_most_fail(void)
 	CU_ASSERT_TRUE(retry_spend(&retry, 100, false, 1000));
 }
 
-/* Not without end: each may be what makes servers fail. */
+/* Even these retries are limited, since the request may cause the failures. */
 static void
 one_that_is_idle_takes_more(void)
 {
@@ -63,7 +63,7 @@ one_that_is_idle_takes_more(void)
 	CU_ASSERT_FALSE(retry_spend(&retry, 100, true, 1000));
 }
 
-/* Half of all requests fail, at any rate and length. */
+/* Half of all requests fail, at random request rates and lengths. */
 static void
 retries_stay_within_a_tenth_and_one_in_two_seconds(void)
 {

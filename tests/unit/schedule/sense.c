@@ -1,4 +1,7 @@
-/* Nonsense counts when several callers get it, and nobody a good answer. */
+/*
+ * Tests that garbage output needs several callers and no good response
+ * between.
+ */
 #include <string.h>
 
 #include "schedule/sense.h"
@@ -28,7 +31,7 @@ ask(uint64_t caller, uint32_t alike)
 	return ticket;
 }
 
-/* An answer of 50 tokens, the last alike of them the same. */
+/* Finish a response of 50 tokens, of which the last alike are identical. */
 static void
 answer(uint64_t caller, uint32_t alike, enum ticket_outcome outcome)
 {
@@ -48,7 +51,7 @@ one_caller_is_not_enough(void)
 	for (i = 0; i < 50; i++)
 		answer(1, 30, TICKET_DONE);
 	CU_ASSERT_EQUAL(nonsense_ms(), 0);
-	/* However its stream ends. */
+	/* The outcome of the request does not matter. */
 	answer(2, 30, TICKET_NEUTRAL);
 	CU_ASSERT_EQUAL(nonsense_ms(), bed.now_ms);
 	answer(2, 30, TICKET_LEFT);
@@ -66,7 +69,7 @@ a_good_answer_ends_it(void)
 	CU_ASSERT_EQUAL(nonsense_ms(), 0);
 	answer(1, 30, TICKET_DONE);
 	CU_ASSERT_NOT_EQUAL(nonsense_ms(), 0);
-	/* One that ends with some alike, or is not known, tells nothing. */
+	/* A few repeats, or an unknown count, prove nothing either way. */
 	answer(3, 3, TICKET_DONE);
 	answer(3, 0, TICKET_DONE);
 	CU_ASSERT_NOT_EQUAL(nonsense_ms(), 0);
@@ -86,7 +89,7 @@ what_was_long_ago_does_not_count(void)
 	bed_free(&bed);
 }
 
-/* A server without a limit says it for minutes; a line of a table ends. */
+/* Garbage can stream for minutes, whereas a run in a table soon ends. */
 static void
 an_answer_that_goes_on_counts_when_it_is_long(void)
 {

@@ -1,4 +1,4 @@
-/* Several models of one server, which tells no slots: they share its limit. */
+/* Tests of models that share the limit of a server with unknown slots. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,8 +7,10 @@
 
 static struct bed bed;
 
-/* For a table that no router has seen yet: a server "a" that tells no slots,
-   and has "tiny" and "other". */
+/*
+ * Prepare a new scheduler and a table that it has not yet seen.  Server "a"
+ * has the models "tiny" and "other", and reports no slots.
+ */
 static void
 prepare(void)
 {
@@ -23,7 +25,7 @@ prepare(void)
 	bed.model_count = 2;
 }
 
-/* The router before has so many in flight there. */
+/* Start with these numbers of requests in flight from the previous router. */
 static void
 make(unsigned int tiny_in_flight, unsigned int other_in_flight)
 {
@@ -37,7 +39,7 @@ make(unsigned int tiny_in_flight, unsigned int other_in_flight)
 	bed_take(&bed);
 }
 
-/* What each model has found out of the server. */
+/* Start with the limits that each model has learned for the server. */
 static void
 make_limited(unsigned int tiny_limit, unsigned int other_limit)
 {
@@ -47,7 +49,7 @@ make_limited(unsigned int tiny_limit, unsigned int other_limit)
 	bed_take(&bed);
 }
 
-/* Another one of two slots on node "there", "b", that has the model. */
+/* Add server "b" on the node "there", with two slots and the given model. */
 static void
 add_server(const char *model)
 {
@@ -90,7 +92,7 @@ ask_there(struct ticket *ticket, const char *model)
 	return bed_ask(&bed, ticket);
 }
 
-/* One ends, and who waited for its slot; NULL: nobody can use it. */
+/* End a request, and return the ticket that takes its slot, or NULL. */
 static struct ticket *
 follow(struct ticket *ticket)
 {
@@ -125,7 +127,7 @@ what_runs_of_one_counts_for_the_other(void)
 	CU_ASSERT_EQUAL(ask(&tickets[3], "other"), TICKET_RUNS);
 	CU_ASSERT_EQUAL(ask(&tickets[4], "tiny"), TICKET_WAITS);
 	CU_ASSERT_EQUAL(ask(&tickets[5], "other"), TICKET_WAITS);
-	/* The one that has less is next. */
+	/* The model with fewer requests goes next. */
 	bed_end(&bed, &tickets[0], TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &tickets[5]);
@@ -148,7 +150,7 @@ each_may_have_one(void)
 	leave(tickets, 6);
 }
 
-/* Ten in all, of which the router before has eight. */
+/* The shared limit is ten, of which the previous router uses eight. */
 static void
 a_new_router_goes_on_with_what_they_share(void)
 {
@@ -165,7 +167,7 @@ a_new_router_goes_on_with_what_they_share(void)
 	bed_free(&bed);
 }
 
-/* Twenty for the one, and six for the other, which gets half of them. */
+/* The limits are 20 and 6.  The model with the lower one gets half of its 6. */
 static void
 a_model_with_a_lower_limit_has_its_part(void)
 {
@@ -203,7 +205,7 @@ as_many_may_wait_beside_a_busy_model(void)
 	leave(tinies, 16);
 }
 
-/* No table comes meanwhile. */
+/* No table update wakes the queue in this test. */
 static void
 who_waits_is_told_of_each_free_slot(void)
 {
@@ -221,7 +223,7 @@ who_waits_is_told_of_each_free_slot(void)
 	leave(others, 4);
 }
 
-/* It waits for "b" alone, and is the first that is looked at. */
+/* The first queued request is pinned to "b", so it cannot use the free slot. */
 static void
 one_that_has_no_use_for_a_slot_hides_it_from_nobody(void)
 {
@@ -249,7 +251,7 @@ one_that_has_no_use_for_a_slot_hides_it_from_nobody(void)
 	leave(tinies, 4);
 }
 
-/* "tiny" has more in all, and fewer here. */
+/* "tiny" has more requests in total, but fewer on this server. */
 static void
 what_runs_elsewhere_does_not_count(void)
 {
@@ -272,8 +274,10 @@ what_runs_elsewhere_does_not_count(void)
 	leave(tinies, 5);
 }
 
-/* Four of "tiny" and one of "other" run; of each the last two wait, and of
-   "tiny" one more has waited in vain. */
+/*
+ * Run four requests for "tiny" and one for "other", queue more for both, and
+ * let one request for "tiny" time out.
+ */
 static void
 overload(struct ticket *tickets)
 {
@@ -296,7 +300,7 @@ overload(struct ticket *tickets)
 	bed_take(&bed);
 }
 
-/* One of the first waits in vain: then those of the other are late too. */
+/* A timeout in one model's queue switches the other to LIFO order too. */
 static void
 where_one_has_too_much_the_newest_of_both_go_first(void)
 {
@@ -322,7 +326,7 @@ when_it_has_no_more_the_oldest_go_first_again(void)
 	leave(tickets, 9);
 }
 
-/* "other" has too much on "b", and is on the disk here. */
+/* "other" is overloaded on "b", and is not loaded on "a". */
 static void
 too_much_elsewhere_changes_nothing_here(void)
 {

@@ -1,4 +1,4 @@
-/* Backends that take requests and answer nobody. */
+/* Tests of backends that accept requests but never respond. */
 #include <string.h>
 
 #include "tests/unit/schedule/bed.h"
@@ -6,8 +6,10 @@
 
 static struct bed bed;
 
-/* Two backends, each of which answers within 100 ms, and reads 1000 tokens
-   of a prompt in a second. */
+/*
+ * Set up two backends that respond within 100 ms, and that read 1000 prompt
+ * tokens per second.
+ */
 static void
 begin(void)
 {
@@ -39,8 +41,10 @@ at(const char *backend, uint32_t prompt_tokens)
 	return ticket;
 }
 
-/* Of ten requests, one after the other, how many go to that one, while "b" has
-   as much to do as "a" has in these tests. */
+/*
+ * Send ten requests in sequence, and count those that go to the backend.  One
+ * request is held on "b", to match the load that the tests put on "a".
+ */
 static int
 given(const char *backend)
 {
@@ -85,7 +89,7 @@ a_silent_backend_gets_nothing_new_until_it_is_heard(void)
 	bed.now_ms += 1500;
 	CU_ASSERT_EQUAL(given("a"), 0);
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
-	/* No prompt of that length takes so long. */
+	/* A prompt of this length cannot explain the wait. */
 	bed.now_ms += 14000;
 	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
 	ticket_began(bed.schedule, &held, bed.now_ms);
@@ -116,7 +120,7 @@ one_that_others_pass_goes_elsewhere(void)
 	ticket_began(bed.schedule, &other, bed.now_ms);
 	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
 	bed_end(&bed, &other, TICKET_DONE, false);
-	/* A long prompt may take so long. */
+	/* A long prompt does explain the wait. */
 	bed_end(&bed, &held, TICKET_LEFT, false);
 	held = at("a", 20000);
 	for (i = 0; i < 40; i++) {
@@ -131,7 +135,7 @@ one_that_others_pass_goes_elsewhere(void)
 	bed_free(&bed);
 }
 
-/* Behind others it would wait too, and here it may be answered yet. */
+/* Moving would only queue the request, and its backend may still respond. */
 static void
 who_waits_for_a_silent_one_stays_while_others_are_full(void)
 {
@@ -167,7 +171,7 @@ who_reads_a_long_prompt_is_not_silent(void)
 	bed_free(&bed);
 }
 
-/* As Ollama does for a request with other options. */
+/* Ollama reloads a model for a request with other options. */
 static void
 a_large_model_may_be_loaded_again(void)
 {
@@ -205,7 +209,7 @@ an_answer_that_goes_on_is_a_sign_of_life(void)
 	bed_free(&bed);
 }
 
-/* They have no byte before all of it is there. */
+/* A non-streaming response sends nothing until it is complete. */
 static void
 whole_answers_may_take_longer(void)
 {
@@ -246,7 +250,7 @@ one_is_tried_when_all_have_left_it(void)
 	bed_free(&bed);
 }
 
-/* The core says so: at once, whatever affinity wants. */
+/* The core's verdict takes effect at once, and overrides affinity. */
 static void
 an_ill_backend_gets_nothing_while_another_is_there(void)
 {
@@ -266,7 +270,10 @@ an_ill_backend_gets_nothing_while_another_is_there(void)
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held,
 	    bed.now_ms + 5000));
 	bed_end(&bed, &held, TICKET_DONE, false);
-	/* Alone it is better than none, and keeps what it has. */
+	/*
+	 * As the only backend, it still gets requests and keeps those that it
+	 * has.
+	 */
 	bed.backends[1].in_service = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(given("a"), 10);
@@ -277,7 +284,7 @@ an_ill_backend_gets_nothing_while_another_is_there(void)
 	bed_free(&bed);
 }
 
-/* Behind a long prompt a canary fails as well: that one is not lost. */
+/* A canary can fail behind a long prompt, so that request must not be moved. */
 static void
 a_doubtful_backend_keeps_what_it_has(void)
 {
@@ -294,7 +301,7 @@ a_doubtful_backend_keeps_what_it_has(void)
 	bed_free(&bed);
 }
 
-/* Of all backends that have the model, as after such a wait. */
+/* Let the queued request time out, and return the reason for its refusal. */
 static const char *
 refused(struct ticket *waits)
 {
@@ -317,7 +324,7 @@ who_waits_in_vain_is_told_that_nothing_answers(void)
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
 	CU_ASSERT_STRING_EQUAL(refused(&waits),
 	    "no backend that has the model answers; waited 30.0 s");
-	/* One that works has no slot. */
+	/* If the backend is working, the reason is the lack of slots. */
 	ticket_began(bed.schedule, &held[0], bed.now_ms);
 	waits = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
@@ -326,7 +333,10 @@ who_waits_in_vain_is_told_that_nothing_answers(void)
 	bed.now_ms -= 29000;
 	CU_ASSERT_STRING_EQUAL(refused(&waits),
 	    "no slot was free within 30.0 s");
-	/* The core may know it before, and not what is loaded. */
+	/*
+	 * The core may report the silence first, without knowing the loaded
+	 * models.
+	 */
 	waits = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
 	bed.backends[0].silent = bed.backends[0].ill = true;

@@ -1,4 +1,6 @@
-/* How the schedule follows the table of the cluster, and what it shows. */
+/*
+ * Tests of how the scheduler follows the cluster table, and of its statistics.
+ */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -79,13 +81,13 @@ what_is_learned_stays_while_the_backend_is_there(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(route_of("a").breaker, DROVER_BREAKER_OPEN);
 	CU_ASSERT_EQUAL(route_of("a").failures, 3);
-	/* It soon lets one through, and that is worth waiting for. */
+	/* The breaker becomes half-open soon, so the request waits. */
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
 	bed.now_ms = schedule_wake_ms(bed.schedule);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &ticket);
 	bed_end(&bed, &ticket, TICKET_UNREACHED, false);
-	/* The next time is longer. */
+	/* The breaker now stays open for too long to wait. */
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
 	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_BACKEND);
 	CU_ASSERT_TRUE(ticket.retry_after_ms > 2000);
@@ -155,7 +157,9 @@ of_another_node_the_table_says_how_much_it_has(void)
 		    TICKET_RUNS : TICKET_WAITS);
 		CU_ASSERT_FALSE(tickets[i].here);
 	}
-	/* Its router counts those three, too, and three others ended. */
+	/*
+	 * The remote count now includes our three, and two others have ended.
+	 */
 	bed.now_ms += 1000;
 	bed.models[0].in_flight = 6;
 	bed_take(&bed);
@@ -212,14 +216,14 @@ counters_and_times_are_shown(void)
 	CU_ASSERT_EQUAL(queue.requests, 1);
 	CU_ASSERT_EQUAL(queue.in_flight, 0);
 	CU_ASSERT_FALSE(schedule_queue(bed.schedule, 1, &queue, bed.now_ms));
-	/* Nobody asks for an hour. */
+	/* After an hour without requests, the model is no longer listed. */
 	bed.now_ms += 3600000;
 	bed_take(&bed);
 	CU_ASSERT_FALSE(schedule_queue(bed.schedule, 0, &queue, bed.now_ms));
 	bed_free(&bed);
 }
 
-/* One prompt of 200 tokens, read at that speed. */
+/* Complete a request with a 200-token prompt that was read at this speed. */
 static void
 read_prompt(float speed)
 {
@@ -248,7 +252,9 @@ the_slowest_prompt_of_the_last_hour_is_shown(void)
 	bed.now_ms += 1800000;
 	read_prompt(255);
 	CU_ASSERT_EQUAL(route_of("a").prompt_speed, 255);
-	/* Who says nothing of it: by the first byte. */
+	/*
+	 * If the backend reports no speed, the time to the first byte is used.
+	 */
 	bed_ask(&bed, &ticket);
 	ticket.prompt_counted = 100;
 	ticket_began(bed.schedule, &ticket, bed.now_ms + 2000);
@@ -258,7 +264,7 @@ the_slowest_prompt_of_the_last_hour_is_shown(void)
 	bed_free(&bed);
 }
 
-/* The core may take a while to see it, and publish others before. */
+/* The core may publish several tables before it discovers the new model. */
 static void
 what_a_backend_says_that_it_has_is_there_at_once(void)
 {
@@ -278,7 +284,7 @@ what_a_backend_says_that_it_has_is_there_at_once(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	bed_end(&bed, &ticket, TICKET_DONE, false);
-	/* What others have stays as it was. */
+	/* Other models are not affected. */
 	ticket.model = "tiny";
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	bed_end(&bed, &ticket, TICKET_DONE, false);

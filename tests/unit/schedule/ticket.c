@@ -1,4 +1,4 @@
-/* The way of requests through the whole schedule. */
+/* Tests of a request's path through the whole scheduler. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 
 static struct bed bed;
 
-/* So many run at once, as two slots each allow. */
+/* Start count requests, all of which must get a slot. */
 static void
 fill(struct ticket *tickets, size_t count)
 {
@@ -71,7 +71,7 @@ who_waits_too_long_is_refused_at_its_time(void)
 	bed_free(&bed);
 }
 
-/* So that the schedule knows how long requests take. */
+/* Complete one request, so that the scheduler learns the typical duration. */
 static void
 take_each(int64_t took_ms)
 {
@@ -120,7 +120,7 @@ no_more_wait_than_can_run_in_time(void)
 		waiting[i] = bed_ticket();
 		CU_ASSERT_EQUAL(bed_ask(&bed, &waiting[i]), TICKET_WAITS);
 	}
-	/* The oldest has to go, and the newest runs first. */
+	/* The oldest request is dropped, and the newest runs first. */
 	CU_ASSERT_EQUAL(bed_ask(&bed, &more), TICKET_WAITS);
 	CU_ASSERT_TRUE(schedule_wake_ms(bed.schedule) <= bed.now_ms);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
@@ -130,7 +130,7 @@ no_more_wait_than_can_run_in_time(void)
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	bed_end(&bed, &running[0], TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &more);
-	/* One of a lower class than all that wait does not get in. */
+	/* A request of a lower class than all queued ones is refused. */
 	batch.class = SCHEDULE_BATCH;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &batch), TICKET_REFUSED);
 	CU_ASSERT_EQUAL(batch.refusal, TICKET_FULL);
@@ -174,7 +174,7 @@ another_backend_is_tried_once(void)
 	CU_ASSERT_EQUAL(ticket.attempts, 2);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
 	    TICKET_ENDED);
-	/* Never once something has reached the caller. */
+	/* There is no retry once the client has received data. */
 	ticket = bed_ticket();
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, false),
@@ -182,8 +182,10 @@ another_backend_is_tried_once(void)
 	bed_free(&bed);
 }
 
-/* One after the other; "a" fails each, until its breaker opens.  That "b" has
-   loaded the model may be seen only later. */
+/*
+ * Backend "a" fails each request in turn, until its breaker opens.  The table
+ * does not yet show that "b" has loaded the model.
+ */
 static void
 an_idle_backend_answers_whatever_another_fails(void)
 {
@@ -211,7 +213,7 @@ an_idle_backend_answers_whatever_another_fails(void)
 	bed_free(&bed);
 }
 
-/* One that reached no backend was not tried. */
+/* A connection failure does not count as an attempt. */
 static void
 a_request_is_tried_once_where_that_is_said(void)
 {
@@ -234,7 +236,7 @@ a_request_is_tried_once_where_that_is_said(void)
 	bed_free(&bed);
 }
 
-/* More requests than it answers anyway are none of its business. */
+/* The retry budget protects a busy backend from the failures of another. */
 static void
 a_backend_with_much_to_do_is_spared_most_of_that(void)
 {
@@ -258,7 +260,7 @@ a_backend_with_much_to_do_is_spared_most_of_that(void)
 	bed_free(&bed);
 }
 
-/* Those that other routers send for "a" are theirs to try again. */
+/* Pinned requests come from other routers, which do their own retries. */
 static void
 what_is_asked_for_by_name_stops_no_retry_of_others(void)
 {
@@ -326,7 +328,7 @@ a_busy_backend_is_left_alone_for_a_moment_and_the_request_waits(void)
 	bed_free(&bed);
 }
 
-/* It tells no slots, and refuses what is too much. */
+/* The backend reports no slots, and refuses requests beyond its capacity. */
 static void
 as_many_as_a_backend_takes_are_given_to_it(void)
 {
@@ -368,7 +370,7 @@ a_pinned_request_goes_to_its_backend_or_waits_for_it(void)
 		    TICKET_RUNS : TICKET_WAITS);
 	}
 	CU_ASSERT_STRING_EQUAL(tickets[0].backend, "b");
-	/* Others pass it, and do not go to a backend that leaves. */
+	/* Other requests overtake it, and avoid the draining backend. */
 	for (i = 0; i < 4; i++) {
 		struct ticket other = bed_ticket();
 
@@ -418,7 +420,7 @@ same_as_before(const struct ticket *ticket)
 	return strstr(ticket->why, "same prompt as before") != NULL;
 }
 
-/* It was not there before it was answered, nor for another model. */
+/* A prompt counts as seen only once it was served, and only for that model. */
 static void
 a_prompt_is_the_same_as_one_that_was_answered(void)
 {
@@ -490,7 +492,7 @@ a_caller_may_leave_at_any_time(void)
 	bed_free(&bed);
 }
 
-/* Also where the model had to be loaded for the first ones. */
+/* This also works if the first requests had to wait for the model to load. */
 static void
 streams_that_flow_make_room_for_those_that_wait(void)
 {
@@ -528,7 +530,7 @@ streams_that_flow_make_room_for_those_that_wait(void)
 	bed_free(&bed);
 }
 
-/* Also when he had the slots before. */
+/* This holds even though the other caller's requests arrived first. */
 static void
 one_request_waits_behind_no_dozen_of_another_caller(void)
 {

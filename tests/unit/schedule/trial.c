@@ -1,4 +1,4 @@
-/* Who failed gets a request now and then, until one goes well. */
+/* Tests that a failed backend gets occasional trials until one succeeds. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,7 +40,7 @@ answer(struct ticket *ticket)
 	    TICKET_ENDED);
 }
 
-/* So many that are answered, none of them by "a". */
+/* Complete count requests, none of which may go to "a". */
 static void
 others_answer(int count)
 {
@@ -53,8 +53,10 @@ others_answer(int count)
 	}
 }
 
-/* "a" has failed, was started again, and has the model not in memory; its
-   breaker is half-open. */
+/*
+ * Set up "a" as having failed and restarted.  It does not have the model
+ * loaded, and its breaker is half-open.
+ */
 static void
 begin(void)
 {
@@ -95,7 +97,7 @@ one_request_shows_that_it_works_again(void)
 	bed_free(&bed);
 }
 
-/* However long its prompt is, and however often that happens. */
+/* A failed trial is always retried, whatever its size and however often. */
 static void
 who_fails_its_trial_costs_no_client_an_answer(void)
 {
@@ -119,7 +121,7 @@ who_fails_its_trial_costs_no_client_an_answer(void)
 	bed_free(&bed);
 }
 
-/* They may have had no time for a model to be loaded. */
+/* The client may have left before the model loaded, so wait before retrying. */
 static void
 callers_that_leave_do_so_seldom(void)
 {
@@ -157,7 +159,7 @@ a_trial_that_hangs_moves(void)
 	bed_free(&bed);
 }
 
-/* Other models would have to leave memory for it. */
+/* Loading the model for a trial would evict other models. */
 static void
 who_has_no_memory_for_it_is_tried_rarely(void)
 {
@@ -177,7 +179,7 @@ who_has_no_memory_for_it_is_tried_rarely(void)
 	bed_free(&bed);
 }
 
-/* Its own router tells so, and may get no request but from others. */
+/* A remote router may get no requests of its own to use as trials. */
 static void
 backends_of_other_nodes_are_tried_too(void)
 {
