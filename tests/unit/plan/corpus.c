@@ -1,7 +1,7 @@
 /*
- * What the planner makes of each class of faults in each of four situations,
- * compared with corpus/CLASS-SITUATION.txt.  --update writes
- * them again: look at the difference, each line of it is a decision.
+ * Compare the planner's decision for each fault class, in up to four
+ * situations, with corpus/CLASS-SITUATION.txt.  --update rewrites those files.
+ * Review the diff, because each changed line is a changed decision.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -85,7 +85,7 @@ make_case(const struct fault_kind *kind, enum situation situation)
 	return asked;
 }
 
-/* Only some classes are treated on another node than their own. */
+/* The situation ELSEWHERE matters only for classes that can fail over. */
 static bool
 is_worth_it(const struct fault_kind *kind, enum situation situation)
 {
@@ -135,7 +135,7 @@ write_case(const struct fault_kind *kind, enum situation situation)
 	size_t size, i;
 	FILE *stream = open_memstream(&text, &size);
 
-	/* From what would be kept of it, as droverctl why does. */
+	/* Plan from a snapshot of the input, as droverctl why does. */
 	if (error != 0)
 		abort();
 	error = planner_make(snapshot_case(snapshot), &made);
@@ -182,7 +182,7 @@ write_file(const char *path, const char *text)
 	fclose(stream);
 }
 
-/* 1 when it is another than it was. */
+/* Returns 1 if the result differs from the stored one and is not updated. */
 static int
 check(const struct fault_kind *kind, enum situation situation, bool update)
 {

@@ -1,4 +1,4 @@
-/* Where copies of models go, and when they go again. */
+/* Tests of where replicas are added and when they are removed. */
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -23,7 +23,10 @@ static struct placement_move moves[8];
 static int64_t now_ms;
 static int count;
 
-/* Each model takes 10 of memory; the first is wanted once, and nowhere yet. */
+/*
+ * Each model needs 10 units of memory.  The first needs one replica but has
+ * none.
+ */
 static void
 begin(void)
 {
@@ -54,7 +57,9 @@ load(size_t model, size_t site)
 		.stored = true, .loaded = true, .memory = 10 };
 }
 
-/* Once a second for so long, as the leader does; the moves of the last. */
+/*
+ * Run a pass every second for ms, and return the last pass's number of moves.
+ */
 static int
 look(int64_t ms)
 {
@@ -77,7 +82,7 @@ look(int64_t ms)
 	return count;
 }
 
-/* It is the only move. */
+/* Return whether this is the only move. */
 static bool
 does(enum placement_kind kind, size_t model, size_t site)
 {
@@ -128,7 +133,10 @@ a_move_stands_until_its_plan_fails(void)
 	sites[2].in_flight = 2;
 	look(5000);
 	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 2));
-	/* The model that loads takes the memory that was free. */
+	/*
+	 * The move persists although the loading model has used the free
+	 * memory.
+	 */
 	copies[0][2].acting = PLACEMENT_ADD;
 	nodes[2].memory_free = 1;
 	look(0);
@@ -193,7 +201,7 @@ memory_is_promised_once(void)
 	CU_ASSERT_EQUAL_FATAL(look(0), 2);
 	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_ADD);
 	CU_ASSERT_EQUAL(moves[1].kind, PLACEMENT_UNMET);
-	/* What is not known may be there. */
+	/* Unknown free space is assumed to be enough. */
 	nodes[3].memory_free = nodes[3].disk_free = NAN;
 	CU_ASSERT_EQUAL_FATAL(look(0), 2);
 	CU_ASSERT_EQUAL(moves[1].site, 3);
@@ -211,7 +219,10 @@ copies_come_while_requests_wait_where_a_slot_is_free(void)
 	CU_ASSERT_EQUAL(look(PLACEMENT_WAIT_MS), 0);
 	look(0);
 	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 3));
-	/* It waits for its approval, but not for ever. */
+	/*
+	 * The move stays proposed while it awaits approval, but only for the
+	 * idle time.
+	 */
 	models[0].waiting = 0;
 	look(IDLE_MS / 2);
 	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 3));

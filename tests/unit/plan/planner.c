@@ -1,4 +1,4 @@
-/* Which way is taken, and why; and whether it helped. */
+/* Tests of strategy selection and of the verification of repairs. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -88,7 +88,7 @@ the_same_case_gives_the_same_plan(void)
 	CU_ASSERT_STRING_NOT_EQUAL(made.why, again.why);
 }
 
-/* Of each class, with each strategy that treats it. */
+/* Cover every fault class with each of its remedies. */
 static void
 every_remedy_makes_sound_steps(void)
 {
@@ -141,14 +141,14 @@ the_last_copy_of_a_model_is_loaded_where_most_is_free(void)
 	CU_ASSERT_STRING_EQUAL(made.steps[0].node, "n3");
 	CU_ASSERT_STRING_EQUAL(made.steps[0].argument, "large");
 	CU_ASSERT_EQUAL(made.steps[1].undo_of, 1);
-	/* Then the fault itself is treated, or a person is called. */
+	/* After the failover, the fault itself is treated. */
 	ended(STRATEGY_FAILOVER, PLAN_STATE_SUCCEEDED, 2500);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.arms[made.chosen].strategy->number,
 	    STRATEGY_WATCH);
 }
 
-/* In a cluster of several versions the oldest voter says what there is. */
+/* In a mixed-version cluster, the oldest voter limits the strategies. */
 static void
 a_strategy_waits_until_all_voters_know_it(void)
 {
@@ -232,7 +232,7 @@ what_failed_is_not_tried_again_nor_what_is_gentler(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_STUCK);
 
-	/* Another serves its models too. */
+	/* Another backend also serves its models. */
 	asked.ready_slots = 1;
 	asked.models[asked.model_count++] = "m";
 	ended(STRATEGY_BACKEND_RESTART, PLAN_STATE_ROLLED_BACK, 2500);
@@ -244,7 +244,7 @@ what_failed_is_not_tried_again_nor_what_is_gentler(void)
 	ended(STRATEGY_QUARANTINE, PLAN_STATE_REJECTED, 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "rejected by an operator"));
-	/* Ten minutes later that may be proposed again. */
+	/* A rejected strategy may be proposed again after ten minutes. */
 	asked.now_ms += PLANNER_REJECTED_MS;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.arms[made.chosen].strategy->number,
@@ -275,11 +275,11 @@ a_few_of_what_is_small_are_drawn_evenly_to_learn(void)
 	CU_ASSERT_TRUE(made.arm_count >= 2);
 	for (i = 0; i < made.arm_count; i++)
 		if (made.arms[i].barred == NULL)
-			/* Not the one that would wait for a person. */
+			/* A restart needs approval, so it is not explored. */
 			CU_ASSERT_TRUE(made.arms[i].strategy->number ==
 			    STRATEGY_BACKEND_RESTART ? taken[i] == 0 :
 			    taken[i] > explored / 8);
-	/* What is worse than minor is treated as well as is known. */
+	/* Faults above minor severity are not used for exploration. */
 	small->severity = 3;
 	for (i = 0; i < 2000; i++) {
 		snprintf(name, sizeof(name), "seed %zu", i);
@@ -288,7 +288,7 @@ a_few_of_what_is_small_are_drawn_evenly_to_learn(void)
 	}
 }
 
-/* What was decided on can be decided on again, from what was kept. */
+/* A decision can be reproduced from its stored input. */
 static void
 a_snapshot_gives_the_same_plan(void)
 {
@@ -318,7 +318,7 @@ a_snapshot_gives_the_same_plan(void)
 	CU_ASSERT_STRING_EQUAL(made.reason, again.reason);
 	CU_ASSERT_EQUAL(made.priority_milli, again.priority_milli);
 	snapshot_free(snapshot);
-	/* Of another version, or without its fault, it is none. */
+	/* Reject another version, a missing fault and a malformed row. */
 	json_object_set_new(value, "version", json_integer(2));
 	CU_ASSERT_EQUAL(snapshot_read(&snapshot, value), -EINVAL);
 	json_object_set_new(value, "version", json_integer(1));
@@ -361,7 +361,7 @@ what_a_person_asked_for_is_no_try(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 }
 
-/* What no longer counts after a while is no reason to begin once more. */
+/* The mere passing of time must not restart the plans of an escalated fault. */
 static void
 a_person_who_was_called_is_not_asked_for_the_same(void)
 {
@@ -374,7 +374,7 @@ a_person_who_was_called_is_not_asked_for_the_same(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	asked.again = true;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	/* Another node can have its models by now. */
+	/* A new option does: another node can now load the model. */
 	asked.models[asked.model_count++] = "m";
 	offer(&asked, "n2", "m", false, 4);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
@@ -401,7 +401,7 @@ begin_ollama(enum fault_class class, enum drover_repair repair)
 	return asked;
 }
 
-/* What it had is loaded before requests come, and they come at once. */
+/* A restart reloads the models, and ends the quarantine before the verdict. */
 static void
 a_restart_loads_what_was_there_and_lets_go(void)
 {
@@ -414,13 +414,13 @@ a_restart_loads_what_was_there_and_lets_go(void)
 	CU_ASSERT_EQUAL(made.steps[1].operation, OPERATION_BACKEND_RESTART);
 	CU_ASSERT_STRING_EQUAL(made.steps[1].argument,
 	    "llama3:70b embed:latest");
-	/* 40 GB of a slow disk, and the restart itself. */
+	/* The timeout covers the restart, plus 40 GB from a slow disk. */
 	CU_ASSERT_EQUAL(made.steps[1].timeout_ms, 860000);
 	CU_ASSERT_EQUAL(made.steps[2].operation, OPERATION_RELEASE);
 	CU_ASSERT_TRUE(made.steps[2].phase < STEP_PHASE_RESTORE);
 	CU_ASSERT_EQUAL(made.steps[2].after, 3);
 	CU_ASSERT_EQUAL(made.steps[3].undo_of, 1);
-	/* A llama-server has the models that it is started with. */
+	/* A llama-server loads its models at startup, so none are listed. */
 	asked.backend.kind = DROVER_BACKEND_KIND_LLAMA_SERVER;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_STRING_EQUAL(made.steps[1].argument, "");
@@ -440,7 +440,7 @@ a_runner_that_hangs_goes_without_a_restart(void)
 	    "llama3:70b by-force");
 	CU_ASSERT_EQUAL(made.steps[2].operation, OPERATION_MODEL_LOAD);
 	CU_ASSERT_STRING_EQUAL(made.steps[2].argument, "llama3:70b");
-	/* Not where an older effector would, nor a server that is silent. */
+	/* This needs a current effector and a server that is responding. */
 	asked.backend.repair = DROVER_REPAIR_UNKNOWN;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	asked.backend.repair = DROVER_REPAIR_COMMAND;
@@ -486,23 +486,23 @@ what_cannot_work_is_not_offered(void)
 
 	ended(STRATEGY_WATCH, PLAN_STATE_ROLLED_BACK, 2500);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	/* What a person can do stands first, for the rest may be cut. */
+	/* The remedy comes first, because the text may be truncated. */
 	CU_ASSERT_PTR_EQUAL(strstr(made.reason, "see drover-backend-down(7); "
 	    "cannot use backend.restart: it needs a command or a "
 	    "unit for the backend in drover.conf(5)"), made.reason);
-	/* Another drover tells nothing, and can. */
+	/* An older node does not report repair support, so assume it. */
 	asked.backend.repair = DROVER_REPAIR_UNKNOWN;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	/* While it reads its model there is nothing to restart. */
+	/* A backend is not restarted while it is loading its model. */
 	asked.backend.state = DROVER_BACKEND_STATE_LOADING;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	/* Nor is a disk cleaned on which each file is needed. */
+	/* A disk is not cleaned if all its model files are in use. */
 	asked = begin(FAULT_DISK_FULL);
 	asked.store = "/models";
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	asked.store_clean = true;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
-	/* The only one is not set apart for good. */
+	/* The only replica is not quarantined. */
 	asked = begin_ollama(FAULT_BACKEND_BADOUTPUT, DROVER_REPAIR_NONE);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	asked.ready_slots = 1;
@@ -524,7 +524,7 @@ a_policy_bars_and_decides(void)
 	asked.policy.stage = POLICY_PROPOSE;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.mode, PLAN_MODE_MANUAL);
-	/* Of one that serves, the last that does, more is at stake. */
+	/* Restarting the last serving replica is riskier. */
 	asked.target_slots = asked.ready_slots = 1;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.risk, 48);
@@ -549,7 +549,7 @@ the_draw_has_the_mean_of_what_is_known(void)
 	CU_ASSERT_TRUE(fabs(sum / 20000 - 0.25) < 0.01);
 }
 
-/* The reference: state 1, 2, 3, 4, of its authors. */
+/* Compare with the reference output for the state 1, 2, 3, 4. */
 static void
 the_generator_is_xoshiro(void)
 {
@@ -562,7 +562,7 @@ the_generator_is_xoshiro(void)
 		CU_ASSERT_EQUAL(draw_number(&draw), first[i]);
 }
 
-/* Of a hundred faults that wait alone heals most of, it is found out. */
+/* If only watching ever helps, the planner learns that within 100 faults. */
 static void
 what_works_is_found_out(void)
 {
@@ -617,7 +617,7 @@ it_must_hold_for_a_while(void)
 		CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts,
 		    why), PLAN_VERDICT_NONE);
 	}
-	/* Once more, and its time begins again. */
+	/* If the fault reappears, the observation period restarts. */
 	facts.stands = true;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
@@ -630,14 +630,14 @@ it_must_hold_for_a_while(void)
 	facts.now_ms = 510500;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_HELPED);
-	/* What only sets apart leaves the fault as it is. */
+	/* An isolating strategy succeeds even though the fault persists. */
 	acted.strategy = STRATEGY_QUARANTINE;
 	facts.stands = true;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_HELPED);
 	acted.strategy = STRATEGY_BACKEND_RESTART;
 	facts.stands = false;
-	/* What nobody looked at for long has not held. */
+	/* A long gap in the observations restarts the period too. */
 	facts.now_ms += 60000;
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NONE);
@@ -660,7 +660,7 @@ one_that_has_ended_again_is_not_waited_for(void)
 	}
 }
 
-/* Minutes of a slow disk are no failure, and what comes then has its time. */
+/* A slow model load is not a failure, and the time limit starts after it. */
 static void
 a_server_that_reads_its_model_is_waited_for(void)
 {
@@ -716,14 +716,14 @@ no_help_and_harm_are_told_apart(void)
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_WORSE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "node.mem"));
-	/* It was there before, or it is elsewhere. */
+	/* A fault that existed before the plan does not count as harm. */
 	other.first_ms = 9000;
 	put(ROW_TABLE_FAULT, &other);
 	CU_ASSERT_EQUAL(verify_look(&verify, model, &acted, &facts, why),
 	    PLAN_VERDICT_NO_EFFECT);
 }
 
-/* Whoever is answered slowly would rather have that than nothing. */
+/* A backend that still serves, however slowly, is not restarted unapproved. */
 static void
 nobody_is_cut_off_by_itself(void)
 {

@@ -1,4 +1,4 @@
-/* Of what the effector refused a person hears, with the fault. */
+/* Tests that an effector's refusal is reported with the fault. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ what_was_refused_is_why_it_is_not_healed(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_EQUAL(strncmp(made.reason, "python3 has its port; ", 22),
 	    0);
-	/* Also when it is decided on again. */
+	/* The refusal is also kept in a snapshot. */
 	value = snapshot_write(&asked);
 	CU_ASSERT_EQUAL_FATAL(snapshot_read(&snapshot, value), 0);
 	CU_ASSERT_EQUAL(planner_make(snapshot_case(snapshot), &again),
@@ -55,14 +55,14 @@ what_was_refused_is_why_it_is_not_healed(void)
 	CU_ASSERT_STRING_EQUAL(made.reason, again.reason);
 	snapshot_free(snapshot);
 	json_decref(value);
-	/* It was opened again since. */
+	/* It is omitted once the fault has recurred. */
 	fault.since_ms = 3000;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_PTR_NULL(strstr(made.reason, "python3"));
 	model_free(model);
 }
 
-/* Nobody is told of another kind of server than it is. */
+/* The message must not name a different kind of server. */
 static void
 what_a_server_cannot_do_is_true_of_its_kind(void)
 {

@@ -1,4 +1,4 @@
-/* What settings bar a plan from, and how often its steps are tried. */
+/* Tests of the settings that affect planning and verification. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,12 +48,12 @@ a_setting_bars_a_remedy_and_is_the_reason(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason,
 	    "backend.restart: service_restart is false"));
-	/* Not what else it would need. */
+	/* The setting is reported in preference to any other obstacle. */
 	asked.backend.repair = DROVER_REPAIR_NONE;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason,
 	    "backend.restart: service_restart is false"));
-	/* What was decided on shows it too. */
+	/* The snapshot records the setting too. */
 	value = snapshot_write(&asked);
 	CU_ASSERT_EQUAL_FATAL(snapshot_read(&snapshot, value), 0);
 	CU_ASSERT_STRING_EQUAL(snapshot_case(snapshot)->bars[1],
@@ -61,7 +61,7 @@ a_setting_bars_a_remedy_and_is_the_reason(void)
 	CU_ASSERT_PTR_NULL(snapshot_case(snapshot)->bars[0]);
 	snapshot_free(snapshot);
 	json_decref(value);
-	/* An operator may have it all the same. */
+	/* An operator can still request the strategy. */
 	asked.wanted = STRATEGY_BACKEND_RESTART;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 }

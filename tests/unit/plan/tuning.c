@@ -1,4 +1,4 @@
-/* Knobs, which of them is tried, and how often a trial errs. */
+/* Tests of tuning knobs, of the order of trials, and of trial error rates. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,7 +19,9 @@ normal(void)
 	    cos(2 * M_PI * draw_share(&draw));
 }
 
-/* The peers do three times as much, and the load swings for all alike. */
+/*
+ * The peers produce three times as much, and the load varies equally for all.
+ */
 static struct trial_window
 window_of(double factor, bool queued)
 {
@@ -30,7 +32,7 @@ window_of(double factor, bool queued)
 		.peers = { 3000 * load, 80 * load, 150, 0 } };
 }
 
-/* likeness: how much of its noise a window has from the last. */
+/* Run one trial.  likeness is the autocorrelation of the noise. */
 static enum trial_outcome
 run(double gain, double noise, double likeness, bool queued)
 {
@@ -118,7 +120,7 @@ what_the_peers_pay_for_is_no_gain_of_affinity(void)
 	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome == TRIAL_BETTER);
 	CU_ASSERT_DOUBLE_EQUAL(judge_by(trial_judge_pool, old, new).gain,
 	    1.0 / 19, 1e-9);
-	/* The load has fallen, for all alike. */
+	/* A lower load speeds up all backends equally, which is no gain. */
 	new.own.busy_s = 2.5;
 	new.peers.busy_s = 7.5;
 	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome ==
@@ -137,7 +139,7 @@ requests_that_only_move_are_no_gain(void)
 	new.own.busy_s = 10;
 	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
 	CU_ASSERT_DOUBLE_EQUAL(judge(old, new).gain, 0.5, 1e-9);
-	/* It takes the queue into its slots, and the peers run dry. */
+	/* The backend absorbs the queue, which only leaves its peers idle. */
 	old.queued = true;
 	new.own.tokens = 1000;
 	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
@@ -320,7 +322,7 @@ what_a_peer_kept_comes_first(void)
 	CU_ASSERT_STRING_EQUAL(next_of(&asked), "slots=6");
 }
 
-/* What is said of a backend with those members; "": it is taken. */
+/* Return the configuration error for a backend with these members, or "". */
 static const char *
 complaint(const char *members)
 {
