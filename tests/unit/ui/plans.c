@@ -299,8 +299,6 @@ static const struct suite_test tests[] = {
 	{"one sees what one approves", one_sees_what_one_approves},
 	{"the end of what one approved is told",
 	    the_end_of_what_one_approved_is_told},
-	{"the end of what one approved is told",
-	    the_end_of_what_one_approved_is_told},
 	{"on a low screen the answer comes first",
 	    on_a_low_screen_the_answer_comes_first},
 };
