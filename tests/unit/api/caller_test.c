@@ -21,7 +21,7 @@ stranger(void)
 }
 
 static void
-a_token_speaks_for_its_account(void)
+token_authenticates_account(void)
 {
 	struct peer peer = stranger();
 	struct fixture fixture;
@@ -37,7 +37,7 @@ a_token_speaks_for_its_account(void)
 }
 
 static void
-what_is_no_token_speaks_for_nobody(void)
+invalid_token_authenticates_nobody(void)
 {
 	static const char *const wrong[] = { "drover-ann-secreT",
 		"drover-ann-secret1", "drover-ann-secre", "drover-ann-",
@@ -67,7 +67,7 @@ what_is_no_token_speaks_for_nobody(void)
 }
 
 static void
-who_has_an_expired_token_is_told(void)
+expired_token_reported_as_expired(void)
 {
 	struct peer peer = stranger();
 	struct fixture fixture;
@@ -86,7 +86,7 @@ who_has_an_expired_token_is_told(void)
 }
 
 static void
-an_account_says_what_a_member_of_the_group_may(void)
+account_sets_role_of_group_member(void)
 {
 	struct peer peer = { .via = VIA_LOCAL, .role = ROLE_OPERATOR,
 		.name = "ann" };
@@ -154,7 +154,7 @@ ask(struct fixture *fixture, const struct route *route, const char *token)
 
 /* Try every route in resources.def and acts.def with every role. */
 static void
-no_role_crosses_into_another(void)
+every_route_enforces_role(void)
 {
 	static const char *const names[] = { [ROLE_VIEWER] = "viewer",
 		[ROLE_OPERATOR] = "operator", [ROLE_ADMIN] = "admin" };
@@ -187,7 +187,7 @@ no_role_crosses_into_another(void)
 }
 
 static void
-who_guesses_waits_and_others_do_not(void)
+only_clients_that_guess_tokens_throttled(void)
 {
 	struct api_limits limits = api_limits_usual;
 	const struct route *route = route_at(2);
@@ -218,7 +218,7 @@ who_guesses_waits_and_others_do_not(void)
 }
 
 static void
-a_guess_is_answered_after_its_wait(void)
+wrong_token_rejected_after_delay(void)
 {
 	struct api_limits limits = api_limits_usual;
 	const struct route *route = route_at(2);
@@ -234,18 +234,18 @@ a_guess_is_answered_after_its_wait(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a token speaks for its account", a_token_speaks_for_its_account },
-	{ "what is no token speaks for nobody",
-	    what_is_no_token_speaks_for_nobody },
-	{ "who has an expired token is told",
-	    who_has_an_expired_token_is_told },
-	{ "an account says what a member of the group may",
-	    an_account_says_what_a_member_of_the_group_may },
-	{ "no role crosses into another", no_role_crosses_into_another },
-	{ "who guesses waits and others do not",
-	    who_guesses_waits_and_others_do_not },
-	{ "a guess is answered after its wait",
-	    a_guess_is_answered_after_its_wait },
+	{ "a token authenticates its account", token_authenticates_account },
+	{ "an invalid token authenticates nobody",
+	    invalid_token_authenticates_nobody },
+	{ "an expired token is reported as expired",
+	    expired_token_reported_as_expired },
+	{ "an account sets the role of a group member",
+	    account_sets_role_of_group_member },
+	{ "every route enforces its role", every_route_enforces_role },
+	{ "only clients that guess tokens are throttled",
+	    only_clients_that_guess_tokens_throttled },
+	{ "a wrong token is rejected after a delay",
+	    wrong_token_rejected_after_delay },
 };
 
 SUITE_MAIN("api-caller", tests)

@@ -81,7 +81,7 @@ ask(struct fixture *fixture, const char *method, const char *path,
 }
 
 static void
-the_leader_performs_an_act_for_its_caller(void)
+leader_runs_forwarded_command(void)
 {
 	struct pair pair;
 	char origin[65];
@@ -104,7 +104,7 @@ the_leader_performs_an_act_for_its_caller(void)
 }
 
 static void
-a_member_shows_what_is_shared(void)
+member_serves_shared_state_locally(void)
 {
 	struct pair pair;
 
@@ -128,7 +128,7 @@ a_member_shows_what_is_shared(void)
 }
 
 static void
-nothing_is_passed_on_twice(void)
+request_forwarded_only_once(void)
 {
 	struct pair pair;
 
@@ -143,7 +143,7 @@ nothing_is_passed_on_twice(void)
 }
 
 static void
-a_new_leader_is_asked_under_the_same_id(void)
+retry_at_new_leader_keeps_request_id(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct fixture here, there;
@@ -169,7 +169,7 @@ a_new_leader_is_asked_under_the_same_id(void)
 }
 
 static void
-who_becomes_the_leader_answers_itself(void)
+node_that_becomes_leader_responds_itself(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct fixture here;
@@ -189,7 +189,7 @@ who_becomes_the_leader_answers_itself(void)
 }
 
 static void
-who_waits_no_longer_ends_the_tries(void)
+retries_stop_when_client_leaves(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct fixture here;
@@ -208,7 +208,7 @@ who_waits_no_longer_ends_the_tries(void)
 }
 
 static void
-who_is_answered_finds_what_was_done(void)
+response_waits_until_entry_applied(void)
 {
 	struct model_meta meta;
 	struct client client;
@@ -233,7 +233,7 @@ who_is_answered_finds_what_was_done(void)
 }
 
 static void
-a_member_knows_whose_token_it_is(void)
+member_resolves_tokens_itself(void)
 {
 	struct pair pair;
 
@@ -263,7 +263,7 @@ a_member_knows_whose_token_it_is(void)
 
 /* The user who runs the test is an admin on the local node. */
 static void
-the_version_tells_what_one_may_beyond(void)
+version_reports_cluster_and_local_roles(void)
 {
 	static const char path[] = "/api/v1/version";
 	struct pair pair;
@@ -317,7 +317,7 @@ perform_for_older(struct fixture *fixture, const struct peer *caller)
 }
 
 static void
-what_no_frame_takes_goes_to_who_takes_parts(void)
+large_response_needs_multipart_support(void)
 {
 	struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 		.name = "root" };
@@ -343,7 +343,7 @@ what_no_frame_takes_goes_to_who_takes_parts(void)
 }
 
 static void
-an_account_binds_a_user_of_any_node(void)
+account_restricts_user_on_any_node(void)
 {
 	struct peer ann = { .role = ROLE_OPERATOR, .via = VIA_LOCAL,
 		.name = "ann", .origin = "uid 7" };
@@ -359,7 +359,7 @@ an_account_binds_a_user_of_any_node(void)
 }
 
 static void
-a_node_asks_for_itself_what_nodes_ask(void)
+node_sends_internal_requests_as_itself(void)
 {
 	struct peer node = { .role = ROLE_SYSTEM, .via = VIA_SYSTEM,
 		.name = "root" };
@@ -393,7 +393,7 @@ open_with_plain(struct pair *pair)
  * "here" trusts "n3" and forwards its request, but "there" does not trust it.
  */
 static void
-who_passes_on_says_which_node_asks(void)
+forwarded_request_names_original_node(void)
 {
 	struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 		.name = "root", .origin = "uid 0" };
@@ -411,7 +411,7 @@ who_passes_on_says_which_node_asks(void)
 
 /* "n3" claims that the caller is from another node, which "there" trusts. */
 static void
-a_node_that_asks_cannot_say_that_it_is_another(void)
+node_cannot_impersonate_another_node(void)
 {
 	struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 		.name = "root", .origin = "uid 0", .home = "n1",
@@ -427,7 +427,7 @@ a_node_that_asks_cannot_say_that_it_is_another(void)
 }
 
 static void
-what_is_of_one_node_is_asked_there_alone(void)
+node_local_resources_not_forwarded(void)
 {
 	static const char *const targets[] = { "/api/v1/events?wait=9",
 		"/api/v1/version", "/api/v1/config", "/api/v1/none" };
@@ -444,7 +444,7 @@ what_is_of_one_node_is_asked_there_alone(void)
 }
 
 static void
-no_person_asks_what_nodes_ask(void)
+users_cannot_send_internal_requests(void)
 {
 	struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 		.name = "root" };
@@ -459,35 +459,36 @@ no_person_asks_what_nodes_ask(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the leader performs an act for its caller",
-	    the_leader_performs_an_act_for_its_caller },
-	{ "a member shows what is shared", a_member_shows_what_is_shared },
-	{ "nothing is passed on twice", nothing_is_passed_on_twice },
-	{ "a new leader is asked under the same id",
-	    a_new_leader_is_asked_under_the_same_id },
-	{ "who becomes the leader answers itself",
-	    who_becomes_the_leader_answers_itself },
-	{ "who waits no longer ends the tries",
-	    who_waits_no_longer_ends_the_tries },
-	{ "who is answered finds what was done",
-	    who_is_answered_finds_what_was_done },
-	{ "a member knows whose token it is",
-	    a_member_knows_whose_token_it_is },
-	{ "the version tells what one may beyond",
-	    the_version_tells_what_one_may_beyond },
-	{ "what no frame takes goes to who takes parts",
-	    what_no_frame_takes_goes_to_who_takes_parts },
-	{ "an account binds a user of any node",
-	    an_account_binds_a_user_of_any_node },
-	{ "a node asks for itself what nodes ask",
-	    a_node_asks_for_itself_what_nodes_ask },
-	{ "who passes on says which node asks",
-	    who_passes_on_says_which_node_asks },
-	{ "a node that asks cannot say that it is another",
-	    a_node_that_asks_cannot_say_that_it_is_another },
-	{ "what is of one node is asked there alone",
-	    what_is_of_one_node_is_asked_there_alone },
-	{ "no person asks what nodes ask", no_person_asks_what_nodes_ask },
+	{ "the leader runs a forwarded command",
+	    leader_runs_forwarded_command },
+	{ "a member serves shared state locally",
+	    member_serves_shared_state_locally },
+	{ "a request is forwarded only once", request_forwarded_only_once },
+	{ "a retry at a new leader keeps the request ID",
+	    retry_at_new_leader_keeps_request_id },
+	{ "a node that becomes leader responds itself",
+	    node_that_becomes_leader_responds_itself },
+	{ "retries stop when the client leaves",
+	    retries_stop_when_client_leaves },
+	{ "the response waits until the entry is applied",
+	    response_waits_until_entry_applied },
+	{ "a member resolves tokens itself", member_resolves_tokens_itself },
+	{ "the version reports cluster and local roles",
+	    version_reports_cluster_and_local_roles },
+	{ "a large response needs multipart support",
+	    large_response_needs_multipart_support },
+	{ "an account restricts a user on any node",
+	    account_restricts_user_on_any_node },
+	{ "a node sends internal requests as itself",
+	    node_sends_internal_requests_as_itself },
+	{ "a forwarded request names the original node",
+	    forwarded_request_names_original_node },
+	{ "a node cannot impersonate another node",
+	    node_cannot_impersonate_another_node },
+	{ "node-local resources are not forwarded",
+	    node_local_resources_not_forwarded },
+	{ "users cannot send internal requests",
+	    users_cannot_send_internal_requests },
 };
 
 SUITE_MAIN("api-pass", tests)

@@ -11,7 +11,7 @@ static const struct peer ann = { .role = ROLE_ADMIN, .via = VIA_TOKEN,
 	.name = "ann", .origin = "2001:db8::7" };
 
 static void
-a_request_arrives_as_it_was_sent(void)
+request_round_trip(void)
 {
 	static const char body[] = "{\"reason\":\"new fans\"}";
 	struct api_request sent = { .method = REQUEST_POST,
@@ -66,7 +66,7 @@ read_head(const char *head)
 #define HEAD	"{\"method\":\"GET\",\"target\":\"/a\""
 
 static void
-what_is_no_request_is_refused(void)
+malformed_request_rejected(void)
 {
 	static const char *const wrong[] = { "", "x", "[]", "{}",
 		"{\"method\":\"GET\"}", "{\"target\":\"/a\"}",
@@ -96,7 +96,7 @@ what_is_no_request_is_refused(void)
 }
 
 static void
-an_answer_arrives_as_it_was_sent(void)
+response_round_trip(void)
 {
 	struct passed_answer sent = { .reply = 3999, .http = 409,
 		.type = "application/octet-stream", .body = "a\0b",
@@ -121,11 +121,9 @@ an_answer_arrives_as_it_was_sent(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a request arrives as it was sent",
-	    a_request_arrives_as_it_was_sent },
-	{ "what is no request is refused", what_is_no_request_is_refused },
-	{ "an answer arrives as it was sent",
-	    an_answer_arrives_as_it_was_sent },
+	{ "a request survives a round trip", request_round_trip },
+	{ "a malformed request is rejected", malformed_request_rejected },
+	{ "a response survives a round trip", response_round_trip },
 };
 
 SUITE_MAIN("api-passed", tests)

@@ -27,7 +27,7 @@ ask(struct fixture *fixture, const char *body, const char *wanted)
 }
 
 static void
-what_is_asked_for_arrives(void)
+reload_options_reach_provider(void)
 {
 	struct fixture fixture;
 
@@ -45,7 +45,7 @@ what_is_asked_for_arrives(void)
 }
 
 static void
-a_short_time_to_confirm_is_not_none(void)
+tiny_confirmation_timeout_rounded_up(void)
 {
 	struct fixture fixture;
 
@@ -58,7 +58,7 @@ a_short_time_to_confirm_is_not_none(void)
 }
 
 static void
-what_is_wrong_does_not_arrive(void)
+invalid_reload_requests_rejected(void)
 {
 	static const char *const wrong[] = {
 		"{\"confirm_seconds\":0}", "{\"confirm_seconds\":-1}",
@@ -81,10 +81,11 @@ what_is_wrong_does_not_arrive(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is asked for arrives", what_is_asked_for_arrives },
-	{ "a short time to confirm is not none",
-	    a_short_time_to_confirm_is_not_none },
-	{ "what is wrong does not arrive", what_is_wrong_does_not_arrive },
+	{ "reload options reach the provider", reload_options_reach_provider },
+	{ "a tiny confirmation timeout is rounded up",
+	    tiny_confirmation_timeout_rounded_up },
+	{ "invalid reload requests are rejected",
+	    invalid_reload_requests_rejected },
 };
 
 SUITE_MAIN("api-reload", tests)

@@ -68,7 +68,7 @@ check(const struct sample *samples, size_t count)
 #define CHECK(samples)	check(samples, sizeof(samples) / sizeof(samples[0]))
 
 static void
-plain_requests_are_taken(void)
+valid_requests_accepted(void)
 {
 	static const struct sample samples[] = {
 		{ "the least", LINE HOST "\r\n", REPLY_OK },
@@ -287,7 +287,7 @@ check_head(size_t path, size_t count, size_t value, enum reply reply)
 }
 
 static void
-sizes_have_bounds(void)
+size_limits_enforced(void)
 {
 	/* "GET /", " HTTP/1.1" and CRLF add up to 16 bytes. */
 	check_head(API_REQUEST_LINE_BYTES_MAX - 16, 0, 0, REPLY_OK);
@@ -301,7 +301,7 @@ sizes_have_bounds(void)
 }
 
 static void
-a_request_is_read(void)
+request_parsed(void)
 {
 	static const char text[] = "POST /a/b%20c?d=e?f HTTP/1.1\r\n"
 	    "hOST: x\r\nContent-Length:  12 \r\nExpect: 100-Continue\r\n"
@@ -323,12 +323,12 @@ a_request_is_read(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "plain requests are taken", plain_requests_are_taken },
+	{ "valid requests are accepted", valid_requests_accepted },
 	{ "smuggled framing is refused", smuggled_framing_is_refused },
 	{ "smuggled lines are refused", smuggled_lines_are_refused },
 	{ "smuggled targets are refused", smuggled_targets_are_refused },
-	{ "sizes have bounds", sizes_have_bounds },
-	{ "a request is read", a_request_is_read },
+	{ "size limits are enforced", size_limits_enforced },
+	{ "a request is parsed", request_parsed },
 };
 
 SUITE_MAIN("api-request", tests)

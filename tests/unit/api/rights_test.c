@@ -56,7 +56,7 @@ open_to_n3(struct fixture *fixture)
 }
 
 static void
-they_see_what_everybody_sees(void)
+users_can_read_unrestricted_resources(void)
 {
 	struct fixture fixture;
 
@@ -73,7 +73,7 @@ they_see_what_everybody_sees(void)
 }
 
 static void
-they_act_on_their_node_alone(void)
+users_can_act_only_on_own_node(void)
 {
 	struct fixture fixture;
 
@@ -97,7 +97,7 @@ they_act_on_their_node_alone(void)
 }
 
 static void
-an_account_of_theirs_gives_more(void)
+per_node_account_grants_more_rights(void)
 {
 	struct fixture fixture;
 
@@ -118,7 +118,7 @@ an_account_of_theirs_gives_more(void)
 }
 
 static void
-an_account_binds_them_at_home_too(void)
+account_also_restricts_local_actions(void)
 {
 	struct peer bob = { .role = ROLE_OPERATOR, .via = VIA_LOCAL,
 		.name = "bob", .origin = "uid 7" };
@@ -132,7 +132,7 @@ an_account_binds_them_at_home_too(void)
 }
 
 static void
-a_token_is_verified_here(void)
+token_verified_locally(void)
 {
 	struct peer ann = { .role = ROLE_ADMIN, .via = VIA_TOKEN,
 		.name = "ann", .home = "n1", .home_role = ROLE_ADMIN };
@@ -157,7 +157,7 @@ a_token_is_verified_here(void)
 }
 
 static void
-a_member_says_whose_user_it_is(void)
+member_forwards_user_home_node(void)
 {
 	struct peer guest = root;
 	struct fixture fixture;
@@ -179,7 +179,7 @@ a_member_says_whose_user_it_is(void)
 
 /* n3 is a member here, and forwards requests from users on n4. */
 static void
-the_leader_judges_the_node_again(void)
+leader_rechecks_trust_in_node(void)
 {
 	struct peer guest = root;
 	struct fixture fixture;
@@ -208,7 +208,7 @@ the_leader_judges_the_node_again(void)
 static const struct peer itself = { .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 
 static void
-what_they_had_their_node_do_is_theirs(void)
+local_actions_attributed_to_user(void)
 {
 	static const char said[] = "{\"request\":\"a1\",\"text\":\"2 changes\","
 	    "\"caller\":{\"name\":\"ann\",\"origin\":\"uid 7\",\"via\":2}}";
@@ -238,7 +238,7 @@ what_they_had_their_node_do_is_theirs(void)
 }
 
 static void
-a_member_asks_for_a_plain_node_alone(void)
+only_member_may_forward_for_non_member(void)
 {
 	static const char said[] = "{\"request\":\"a1\",\"text\":\"1 change\"}";
 	struct peer other = itself;
@@ -264,21 +264,23 @@ a_member_asks_for_a_plain_node_alone(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "they see what everybody sees", they_see_what_everybody_sees },
-	{ "they act on their node alone", they_act_on_their_node_alone },
-	{ "an account of theirs gives more",
-	    an_account_of_theirs_gives_more },
-	{ "an account binds them at home too",
-	    an_account_binds_them_at_home_too },
-	{ "a token is verified here", a_token_is_verified_here },
-	{ "a member says whose user it is",
-	    a_member_says_whose_user_it_is },
-	{ "the leader judges the node again",
-	    the_leader_judges_the_node_again },
-	{ "what they had their node do is theirs",
-	    what_they_had_their_node_do_is_theirs },
-	{ "a member asks for a plain node alone",
-	    a_member_asks_for_a_plain_node_alone },
+	{ "users can read unrestricted resources",
+	    users_can_read_unrestricted_resources },
+	{ "users can act only on their own node",
+	    users_can_act_only_on_own_node },
+	{ "a per-node account grants more rights",
+	    per_node_account_grants_more_rights },
+	{ "an account also restricts local actions",
+	    account_also_restricts_local_actions },
+	{ "a token is verified locally", token_verified_locally },
+	{ "a member forwards the user's home node",
+	    member_forwards_user_home_node },
+	{ "the leader rechecks trust in the node",
+	    leader_rechecks_trust_in_node },
+	{ "local actions are attributed to the user",
+	    local_actions_attributed_to_user },
+	{ "only a member may forward for a non-member",
+	    only_member_may_forward_for_non_member },
 };
 
 SUITE_MAIN("api-rights", tests)

@@ -71,7 +71,7 @@ ask(struct fixture *fixture, const char *path, const char *status,
 }
 
 static void
-a_model_is_found_by_any_name_that_means_it(void)
+model_found_by_any_of_names(void)
 {
 	struct fixture fixture;
 
@@ -87,7 +87,7 @@ a_model_is_found_by_any_name_that_means_it(void)
 }
 
 static void
-a_request_is_found_while_its_log_is_there(void)
+request_found_while_log_exists(void)
 {
 	struct fixture fixture;
 	char log[128], former[128];
@@ -118,7 +118,7 @@ a_request_is_found_while_its_log_is_there(void)
 }
 
 static void
-a_line_is_the_last_that_is_whole(void)
+last_complete_log_line_returned(void)
 {
 	char path[] = "/tmp/drover-trace-XXXXXX", *line;
 	int fd = mkstemp(path);
@@ -141,7 +141,7 @@ a_line_is_the_last_that_is_whole(void)
 
 /* The lookup finishes after the client has left and the server has stopped. */
 static void
-who_leaves_gets_no_answer(void)
+lookup_may_outlive_client(void)
 {
 	struct fixture fixture;
 	struct client client;
@@ -159,13 +159,12 @@ who_leaves_gets_no_answer(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a model is found by any name that means it",
-	    a_model_is_found_by_any_name_that_means_it },
-	{ "a request is found while its log is there",
-	    a_request_is_found_while_its_log_is_there },
-	{ "a line is the last that is whole",
-	    a_line_is_the_last_that_is_whole },
-	{ "who leaves gets no answer", who_leaves_gets_no_answer },
+	{ "a model is found by any of its names", model_found_by_any_of_names },
+	{ "a request is found while its log exists",
+	    request_found_while_log_exists },
+	{ "the last complete log line is returned",
+	    last_complete_log_line_returned },
+	{ "a lookup may outlive its client", lookup_may_outlive_client },
 };
 
 SUITE_MAIN("api-served", tests)

@@ -52,7 +52,7 @@ fill(char *text, size_t size, const char *pattern)
 }
 
 static void
-every_resource_answers(void)
+every_resource_responds(void)
 {
 	char path[128], text[256];
 	const struct route *route;
@@ -112,7 +112,7 @@ struct expectation {
 };
 
 static void
-answers_say_what_was_wrong(void)
+error_responses_give_reason(void)
 {
 	static const struct expectation cases[] = {
 		{ "GET /api/v1/nothing" TAIL, "404", "NO_RESOURCE" },
@@ -170,7 +170,7 @@ answers_say_what_was_wrong(void)
 }
 
 static void
-requests_sent_ahead_are_answered_in_order(void)
+pipelined_requests_answered_in_order(void)
 {
 	struct fixture fixture;
 	struct client client;
@@ -190,7 +190,7 @@ requests_sent_ahead_are_answered_in_order(void)
 }
 
 static void
-a_request_may_come_byte_by_byte(void)
+request_may_arrive_byte_by_byte(void)
 {
 	static const char text[] = "HEAD /api/v1/image" TAIL HEALTH;
 	struct fixture fixture;
@@ -230,7 +230,7 @@ stalls(const char *text, const struct api_limits *limits, const char *answer)
 
 /* The previous request was HEAD, but the timeout response must have a body. */
 static void
-a_refusal_is_not_of_the_request_before(void)
+error_ignores_previous_request_method(void)
 {
 	struct api_limits limits = short_limits();
 	struct fixture fixture;
@@ -248,7 +248,7 @@ a_refusal_is_not_of_the_request_before(void)
 }
 
 static void
-what_stalls_is_ended(void)
+stalled_connections_closed(void)
 {
 	struct api_limits limits = short_limits();
 
@@ -264,7 +264,7 @@ what_stalls_is_ended(void)
 
 /* Trickling bytes must not extend the request timeout. */
 static void
-a_body_that_drips_is_ended(void)
+trickling_body_times_out(void)
 {
 	struct api_limits limits = short_limits();
 	struct fixture fixture;
@@ -295,7 +295,7 @@ a_body_that_drips_is_ended(void)
  * Closing with unread input would reset the connection and lose the response.
  */
 static void
-a_refusal_is_heard_by_who_still_sends(void)
+error_reaches_sending_client(void)
 {
 	struct api_limits limits = short_limits();
 	struct fixture fixture;
@@ -317,7 +317,7 @@ a_refusal_is_heard_by_who_still_sends(void)
 }
 
 static void
-a_body_held_back_is_asked_for(void)
+client_that_expects_100_continue_receives_it(void)
 {
 	struct fixture fixture;
 	struct client client;
@@ -335,7 +335,7 @@ a_body_held_back_is_asked_for(void)
 }
 
 static void
-one_connection_too_many_is_told_so(void)
+connection_over_limit_gets_error(void)
 {
 	struct api_limits limits = short_limits();
 	struct client clients[4];
@@ -366,7 +366,7 @@ one_connection_too_many_is_told_so(void)
 }
 
 static void
-one_user_does_not_take_every_connection(void)
+one_user_cannot_use_every_connection(void)
 {
 	struct api_limits limits = short_limits();
 	struct client clients[2];
@@ -385,7 +385,7 @@ one_user_does_not_take_every_connection(void)
 
 /* Unread responses are limited in both size and time. */
 static void
-who_does_not_read_is_ended(void)
+client_that_does_not_read_disconnected(void)
 {
 	struct api_limits limits = short_limits();
 	struct client clients[2];
@@ -413,7 +413,7 @@ who_does_not_read_is_ended(void)
 }
 
 static void
-who_waits_hears_the_next_event(void)
+long_poll_returns_next_event(void)
 {
 	struct client waits, asks, leaves;
 	struct fixture fixture;
@@ -439,7 +439,7 @@ who_waits_hears_the_next_event(void)
 }
 
 static void
-waiting_ends(void)
+long_poll_ends_on_timeout_or_close(void)
 {
 	struct fixture fixture;
 	struct client client;
@@ -465,7 +465,7 @@ waiting_ends(void)
 }
 
 static void
-a_new_segment_is_shown(void)
+replaced_segment_served(void)
 {
 	struct fixture fixture;
 	struct client client;
@@ -484,7 +484,7 @@ a_new_segment_is_shown(void)
 }
 
 static void
-the_socket_is_as_open_as_the_directory(void)
+socket_permissions_follow_directory(void)
 {
 	struct api_options options = { 0 };
 	struct fixture fixture;
@@ -557,29 +557,32 @@ roles_follow_the_credentials(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "every resource answers", every_resource_answers },
-	{ "answers say what was wrong", answers_say_what_was_wrong },
-	{ "requests sent ahead are answered in order",
-	    requests_sent_ahead_are_answered_in_order },
-	{ "a request may come byte by byte",
-	    a_request_may_come_byte_by_byte },
-	{ "what stalls is ended", what_stalls_is_ended },
-	{ "a refusal is not of the request before",
-	    a_refusal_is_not_of_the_request_before },
-	{ "a body that drips is ended", a_body_that_drips_is_ended },
-	{ "a refusal is heard by who still sends",
-	    a_refusal_is_heard_by_who_still_sends },
-	{ "a body held back is asked for", a_body_held_back_is_asked_for },
-	{ "one connection too many is told so",
-	    one_connection_too_many_is_told_so },
-	{ "one user does not take every connection",
-	    one_user_does_not_take_every_connection },
-	{ "who does not read is ended", who_does_not_read_is_ended },
-	{ "who waits hears the next event", who_waits_hears_the_next_event },
-	{ "waiting ends", waiting_ends },
-	{ "a new segment is shown", a_new_segment_is_shown },
-	{ "the socket is as open as the directory",
-	    the_socket_is_as_open_as_the_directory },
+	{ "every resource responds", every_resource_responds },
+	{ "error responses give the reason", error_responses_give_reason },
+	{ "pipelined requests are answered in order",
+	    pipelined_requests_answered_in_order },
+	{ "a request may arrive byte by byte",
+	    request_may_arrive_byte_by_byte },
+	{ "stalled connections are closed", stalled_connections_closed },
+	{ "an error ignores the previous request's method",
+	    error_ignores_previous_request_method },
+	{ "a trickling body times out", trickling_body_times_out },
+	{ "an error reaches a client that is still sending",
+	    error_reaches_sending_client },
+	{ "a client that expects 100 Continue receives it",
+	    client_that_expects_100_continue_receives_it },
+	{ "a connection over the limit gets an error",
+	    connection_over_limit_gets_error },
+	{ "one user cannot use every connection",
+	    one_user_cannot_use_every_connection },
+	{ "a client that does not read is disconnected",
+	    client_that_does_not_read_disconnected },
+	{ "a long poll returns the next event", long_poll_returns_next_event },
+	{ "a long poll ends on timeout or close",
+	    long_poll_ends_on_timeout_or_close },
+	{ "a replaced segment is served", replaced_segment_served },
+	{ "socket permissions follow the directory",
+	    socket_permissions_follow_directory },
 	{ "roles follow the credentials", roles_follow_the_credentials },
 };
 

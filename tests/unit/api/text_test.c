@@ -92,7 +92,7 @@ strings_are_ascii_and_read_back(void)
 
 /* Strings are scanned eight bytes at a time, so test every position. */
 static void
-each_character_reads_back_wherever_it_stands(void)
+each_character_reads_back_at_any_position(void)
 {
 	char string[] = "nineteen characters";
 	struct json_text text = { 0 };
@@ -116,8 +116,8 @@ static const struct suite_test tests[] = {
 	{ "integers read back", integers_read_back },
 	{ "strings are ASCII and read back",
 	    strings_are_ascii_and_read_back },
-	{ "each character reads back wherever it stands",
-	    each_character_reads_back_wherever_it_stands },
+	{ "each character reads back at any position",
+	    each_character_reads_back_at_any_position },
 };
 
 SUITE_MAIN("api-text", tests)

@@ -34,7 +34,7 @@ open_ready(struct tls_client *client, const struct fixture *fixture,
 }
 
 static void
-it_answers_who_trusts_its_certificate(void)
+client_that_trusts_certificate_served(void)
 {
 	struct fixture fixture;
 	struct tls_client client;
@@ -68,7 +68,7 @@ it_answers_who_trusts_its_certificate(void)
 }
 
 static void
-who_brings_no_token_sees_what_anybody_may(void)
+client_without_token_has_anonymous_access(void)
 {
 	struct tls_client client;
 	struct fixture fixture;
@@ -95,7 +95,7 @@ who_brings_no_token_sees_what_anybody_may(void)
 }
 
 static void
-an_image_comes_whole(void)
+image_arrives_complete(void)
 {
 	struct tls_client client;
 	struct fixture fixture;
@@ -126,7 +126,7 @@ an_image_comes_whole(void)
 }
 
 static void
-requests_may_come_many_or_in_pieces(void)
+requests_may_be_pipelined_or_fragmented(void)
 {
 	static const char text[] = HEALTH;
 	struct tls_client client;
@@ -152,7 +152,7 @@ requests_may_come_many_or_in_pieces(void)
 
 /* Request smuggling must be rejected here as on the UNIX socket. */
 static void
-what_is_ambiguous_is_refused(void)
+ambiguous_requests_rejected(void)
 {
 	static const char *const heads[] = {
 		"POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n"
@@ -207,7 +207,7 @@ ends_without_an_answer(const char *text, const struct api_limits *limits)
 }
 
 static void
-who_does_not_speak_tls_is_ended(void)
+non_tls_client_disconnected(void)
 {
 	struct api_limits limits = api_limits_usual;
 
@@ -221,7 +221,7 @@ who_does_not_speak_tls_is_ended(void)
 }
 
 static void
-an_old_version_is_refused(void)
+old_tls_version_rejected(void)
 {
 	struct tls_client client;
 	struct fixture fixture;
@@ -237,7 +237,7 @@ an_old_version_is_refused(void)
 }
 
 static void
-one_address_does_not_take_every_connection(void)
+one_address_cannot_use_every_connection(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct tls_client clients[3];
@@ -270,7 +270,7 @@ one_address_does_not_take_every_connection(void)
 }
 
 static void
-handshakes_under_way_have_a_bound(void)
+pending_handshakes_limited(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct fixture fixture;
@@ -293,7 +293,7 @@ handshakes_under_way_have_a_bound(void)
 
 /* Existing connections survive, and new ones get the new certificate. */
 static void
-a_certificate_is_replaced_under_its_connections(void)
+connections_survive_certificate_replacement(void)
 {
 	struct tls_client before, after;
 	struct fixture fixture;
@@ -320,7 +320,7 @@ a_certificate_is_replaced_under_its_connections(void)
 }
 
 static void
-a_bad_certificate_leaves_the_one_before_in_use(void)
+bad_certificate_does_not_replace_old_one(void)
 {
 	char path[96], detail[TLS_DETAIL_BYTES] = "";
 	struct api_remote remote = { .certificate = path, .key = path };
@@ -359,7 +359,7 @@ is_refused(int port)
 }
 
 static void
-it_moves_to_another_address(void)
+listener_moves_to_another_address(void)
 {
 	struct tls_client before, after;
 	struct fixture fixture;
@@ -388,7 +388,7 @@ it_moves_to_another_address(void)
 }
 
 static void
-where_it_cannot_listen_it_does_not_move(void)
+listener_stays_if_new_address_fails(void)
 {
 	char detail[TLS_DETAIL_BYTES] = "", listen[32];
 	struct api_remote remote = { .listen = listen, .certificate = "",
@@ -416,7 +416,7 @@ where_it_cannot_listen_it_does_not_move(void)
 }
 
 static void
-who_does_not_read_is_ended(void)
+client_that_does_not_read_disconnected(void)
 {
 	struct api_limits limits = api_limits_usual;
 	struct tls_client client;
@@ -438,29 +438,29 @@ who_does_not_read_is_ended(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it answers who trusts its certificate",
-	    it_answers_who_trusts_its_certificate },
-	{ "who brings no token sees what anybody may",
-	    who_brings_no_token_sees_what_anybody_may },
-	{ "an image comes whole", an_image_comes_whole },
-	{ "requests may come many or in pieces",
-	    requests_may_come_many_or_in_pieces },
-	{ "what is ambiguous is refused", what_is_ambiguous_is_refused },
-	{ "who does not speak TLS is ended",
-	    who_does_not_speak_tls_is_ended },
-	{ "an old version is refused", an_old_version_is_refused },
-	{ "one address does not take every connection",
-	    one_address_does_not_take_every_connection },
-	{ "handshakes under way have a bound",
-	    handshakes_under_way_have_a_bound },
-	{ "a certificate is replaced under its connections",
-	    a_certificate_is_replaced_under_its_connections },
-	{ "a bad certificate leaves the one before in use",
-	    a_bad_certificate_leaves_the_one_before_in_use },
-	{ "it moves to another address", it_moves_to_another_address },
-	{ "where it cannot listen it does not move",
-	    where_it_cannot_listen_it_does_not_move },
-	{ "who does not read is ended", who_does_not_read_is_ended },
+	{ "a client that trusts the certificate is served",
+	    client_that_trusts_certificate_served },
+	{ "a client without a token has anonymous access",
+	    client_without_token_has_anonymous_access },
+	{ "an image arrives complete", image_arrives_complete },
+	{ "requests may be pipelined or fragmented",
+	    requests_may_be_pipelined_or_fragmented },
+	{ "ambiguous requests are rejected", ambiguous_requests_rejected },
+	{ "a non-TLS client is disconnected", non_tls_client_disconnected },
+	{ "an old TLS version is rejected", old_tls_version_rejected },
+	{ "one address cannot use every connection",
+	    one_address_cannot_use_every_connection },
+	{ "pending handshakes are limited", pending_handshakes_limited },
+	{ "connections survive certificate replacement",
+	    connections_survive_certificate_replacement },
+	{ "a bad certificate does not replace the old one",
+	    bad_certificate_does_not_replace_old_one },
+	{ "the listener moves to another address",
+	    listener_moves_to_another_address },
+	{ "the listener stays if the new address fails",
+	    listener_stays_if_new_address_fails },
+	{ "a client that does not read is disconnected",
+	    client_that_does_not_read_disconnected },
 };
 
 SUITE_MAIN("api-tls", tests)
