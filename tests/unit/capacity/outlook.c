@@ -80,7 +80,7 @@ peak_of(enum outlook_resource resource)
 }
 
 static void
-hours_are_read_as_librrd_reads_them(void)
+hourly_values_match_librrd(void)
 {
 	double means[100], highs[100], none[100];
 	const struct series_hours wanted[] = {
@@ -112,7 +112,7 @@ hours_are_read_as_librrd_reads_them(void)
 }
 
 static void
-the_disk_of_one_node_fills_before_that_of_the_cluster(void)
+one_node_disk_fills_before_cluster(void)
 {
 	static const struct recorded cluster[] = {
 		{ "n1", 16, 0, 2, 0, 30, 0 }, { "n2", 16, 0.06, 2, 0, 83, 4 } };
@@ -133,7 +133,7 @@ the_disk_of_one_node_fills_before_that_of_the_cluster(void)
 }
 
 static void
-demand_that_grows_needs_slots(void)
+growing_demand_needs_more_slots(void)
 {
 	static const struct recorded cluster[] = {
 		{ "n1", 16, 0, 3.5, 0.2, 30, 0 },
@@ -158,7 +158,7 @@ demand_that_grows_needs_slots(void)
 }
 
 static void
-a_node_that_took_the_place_of_another_keeps_the_history(void)
+cluster_history_survives_node_replacement(void)
 {
 	static const struct recorded cluster[] = { { "n1", 16, 0, 2, 0, 30, 0 },
 		{ "new", 2, 0, 1, 0, 30, 0 }, { "old", 16, 2, 1, 0, 99, 0 } };
@@ -173,7 +173,7 @@ a_node_that_took_the_place_of_another_keeps_the_history(void)
 }
 
 static void
-of_many_nodes_the_fullest_are_kept(void)
+only_fullest_nodes_kept(void)
 {
 	record(&(struct recorded){ "n0", 1, 0, 2, 0, 30, 0 }, 1);
 	for (; count < NODES_MAX; count++) {
@@ -191,7 +191,7 @@ of_many_nodes_the_fullest_are_kept(void)
 }
 
 static void
-hours_in_which_most_nodes_are_missing_are_unknown(void)
+hours_with_most_nodes_missing_unknown(void)
 {
 	static double node[SEASON_HISTORY], total[SEASON_HISTORY];
 	static struct demand demand;
@@ -213,16 +213,14 @@ hours_in_which_most_nodes_are_missing_are_unknown(void)
 }
 
 static const struct suite_test tests[] = {
-	{"hours are read as librrd reads them",
-	    hours_are_read_as_librrd_reads_them},
-	{"the disk of one node fills before that of the cluster",
-	    the_disk_of_one_node_fills_before_that_of_the_cluster},
-	{"demand that grows needs slots", demand_that_grows_needs_slots},
-	{"a node that took the place of another keeps the history",
-	    a_node_that_took_the_place_of_another_keeps_the_history},
-	{"of many nodes the fullest are kept",
-	    of_many_nodes_the_fullest_are_kept},
-	{"hours in which most nodes are missing are unknown",
-	    hours_in_which_most_nodes_are_missing_are_unknown},
+	{"hourly values match librrd", hourly_values_match_librrd},
+	{"one node's disk fills before the cluster's",
+	    one_node_disk_fills_before_cluster},
+	{"growing demand needs more slots", growing_demand_needs_more_slots},
+	{"cluster history survives node replacement",
+	    cluster_history_survives_node_replacement},
+	{"only the fullest nodes are kept", only_fullest_nodes_kept},
+	{"hours with most nodes missing are unknown",
+	    hours_with_most_nodes_missing_unknown},
 };
 SUITE_MAIN("capacity-outlook", tests)
