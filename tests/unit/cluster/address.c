@@ -9,7 +9,7 @@
 #include "tests/unit/suite.h"
 
 static void
-hosts_are_read_with_and_without_a_port(void)
+hosts_parsed_with_and_without_port(void)
 {
 	static const struct {
 		const char	*text;
@@ -42,7 +42,7 @@ hosts_are_read_with_and_without_a_port(void)
 }
 
 static void
-addresses_are_written_as_links_take_them(void)
+addresses_formatted_for_links(void)
 {
 	struct sockaddr_in four = { .sin_family = AF_INET,
 	    .sin_port = htons(8440) };
@@ -71,10 +71,9 @@ addresses_are_written_as_links_take_them(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "hosts are read with and without a port",
-	    hosts_are_read_with_and_without_a_port },
-	{ "addresses are written as links take them",
-	    addresses_are_written_as_links_take_them },
+	{ "hosts are parsed with and without a port",
+	    hosts_parsed_with_and_without_port },
+	{ "addresses are formatted for links", addresses_formatted_for_links },
 };
 
 SUITE_MAIN("address", tests)

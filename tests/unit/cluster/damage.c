@@ -120,7 +120,7 @@ expect_first(uint64_t count)
 }
 
 static void
-a_killed_process_leaves_a_whole_log(void)
+killed_process_leaves_intact_log(void)
 {
 	server_make(&server);
 	fill_and_die(ENTRIES, ENTRY_BYTES);
@@ -132,7 +132,7 @@ a_killed_process_leaves_a_whole_log(void)
 }
 
 static void
-a_torn_last_entry_is_cut_off_and_said(void)
+torn_last_entry_removed_and_reported(void)
 {
 	size_t end;
 
@@ -157,7 +157,7 @@ a_torn_last_entry_is_cut_off_and_said(void)
 }
 
 static void
-a_segment_cut_short_keeps_what_is_whole(void)
+truncated_segment_keeps_complete_entries(void)
 {
 	server_make(&server);
 	fill_and_die(ENTRIES, ENTRY_BYTES);
@@ -171,7 +171,7 @@ a_segment_cut_short_keeps_what_is_whole(void)
 }
 
 static void
-a_flipped_bit_ends_the_log_before_it(void)
+log_truncated_before_flipped_bit(void)
 {
 	server_make(&server);
 	fill_and_die(ENTRIES, ENTRY_BYTES);
@@ -188,7 +188,7 @@ a_flipped_bit_ends_the_log_before_it(void)
 }
 
 static void
-flipped_bits_anywhere_are_seen(void)
+flipped_bits_detected_anywhere(void)
 {
 	size_t end, at;
 
@@ -217,7 +217,7 @@ flipped_bits_anywhere_are_seen(void)
 }
 
 static void
-a_machine_that_kept_its_state_refuses_the_shorter_log(void)
+log_shorter_than_state_rejected(void)
 {
 	server_make(&server);
 	fill_and_die(ENTRIES, ENTRY_BYTES);
@@ -244,7 +244,7 @@ make_closed_segments(void)
 }
 
 static void
-a_damaged_segment_in_the_middle_refuses_the_start(void)
+damaged_middle_segment_prevents_startup(void)
 {
 	make_closed_segments();
 	/* Use the second segment; the first has only the configuration. */
@@ -261,7 +261,7 @@ a_damaged_segment_in_the_middle_refuses_the_start(void)
 
 /* A short read must be treated as corruption, not as a disk error. */
 static void
-a_closed_segment_cut_short_is_damage(void)
+truncated_closed_segment_corruption(void)
 {
 	make_closed_segments();
 	CU_ASSERT_TRUE_FATAL(find("0000", true));
@@ -274,7 +274,7 @@ a_closed_segment_cut_short_is_damage(void)
 }
 
 static void
-a_damaged_last_closed_segment_is_set_aside_and_said(void)
+damaged_last_closed_segment_set_aside(void)
 {
 	make_closed_segments();
 	CU_ASSERT_TRUE_FATAL(find("0000", true));
@@ -293,7 +293,7 @@ a_damaged_last_closed_segment_is_set_aside_and_said(void)
 }
 
 static void
-damaged_metadata_refuses_the_start(void)
+damaged_metadata_prevents_startup(void)
 {
 	server_make(&server);
 	fill_and_die(1, 64);
@@ -308,25 +308,26 @@ damaged_metadata_refuses_the_start(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a killed process leaves a whole log",
-	    a_killed_process_leaves_a_whole_log },
-	{ "a torn last entry is cut off and said",
-	    a_torn_last_entry_is_cut_off_and_said },
-	{ "a segment cut short keeps what is whole",
-	    a_segment_cut_short_keeps_what_is_whole },
-	{ "a flipped bit ends the log before it",
-	    a_flipped_bit_ends_the_log_before_it },
-	{ "flipped bits anywhere are seen", flipped_bits_anywhere_are_seen },
-	{ "a machine that kept its state refuses the shorter log",
-	    a_machine_that_kept_its_state_refuses_the_shorter_log },
-	{ "a damaged segment in the middle refuses the start",
-	    a_damaged_segment_in_the_middle_refuses_the_start },
-	{ "a closed segment cut short is damage",
-	    a_closed_segment_cut_short_is_damage },
-	{ "a damaged last closed segment is set aside and said",
-	    a_damaged_last_closed_segment_is_set_aside_and_said },
-	{ "damaged metadata refuses the start",
-	    damaged_metadata_refuses_the_start },
+	{ "a killed process leaves an intact log",
+	    killed_process_leaves_intact_log },
+	{ "a torn last entry is removed and reported",
+	    torn_last_entry_removed_and_reported },
+	{ "a truncated segment keeps complete entries",
+	    truncated_segment_keeps_complete_entries },
+	{ "the log is truncated before a flipped bit",
+	    log_truncated_before_flipped_bit },
+	{ "flipped bits are detected anywhere",
+	    flipped_bits_detected_anywhere },
+	{ "a log shorter than the state is rejected",
+	    log_shorter_than_state_rejected },
+	{ "a damaged middle segment prevents startup",
+	    damaged_middle_segment_prevents_startup },
+	{ "a truncated closed segment is corruption",
+	    truncated_closed_segment_corruption },
+	{ "a damaged last closed segment is set aside",
+	    damaged_last_closed_segment_set_aside },
+	{ "damaged metadata prevents startup",
+	    damaged_metadata_prevents_startup },
 };
 
 SUITE_MAIN("cluster damage", tests)

@@ -44,7 +44,7 @@ srv_records_are_sorted_by_preference(void)
 }
 
 static void
-a_damaged_answer_is_no_target(void)
+damaged_dns_response_yields_no_target(void)
 {
 	unsigned char query[64] = { 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0,
 	    1, 'a', 0, 0, 33, 0, 1 };
@@ -115,7 +115,7 @@ has(char addresses[][ADDRESS_BYTES], size_t count, const char *address)
 }
 
 static void
-seeds_are_any_node(void)
+every_form_of_seed_resolved(void)
 {
 	static const char seeds[] = "192.0.2.1 localhost:7500  "
 	    "[2001:db8::1]:7501 192.0.2.1:7433 srv:" SERVICE " ";
@@ -155,7 +155,7 @@ check_problem(uv_loop_t *loop, struct discovery *discovery,
 }
 
 static void
-what_does_not_work_is_said_once(void)
+failure_reported_once(void)
 {
 	struct discovery_options options = { .finder = {
 	    .seeds = "n1 n2:http", .port = "7433", .stun = "" } };
@@ -279,7 +279,7 @@ nodes_on_the_lan_are_found_by_name(void)
 
 /* The node announces itself through the real Avahi and must find itself. */
 static void
-avahi_itself_is_understood(void)
+discovery_works_with_real_avahi(void)
 {
 	struct discovery_options options = {
 		.finder = { .seeds = "", .port = "7433", .stun = "" },
@@ -300,7 +300,7 @@ avahi_itself_is_understood(void)
 }
 
 static void
-without_avahi_that_is_said(void)
+missing_avahi_reported(void)
 {
 	struct discovery_options options = {
 		.finder = { .seeds = "", .port = "7433", .stun = "" },
@@ -349,20 +349,21 @@ a_service_that_leaves_is_forgotten(void)
 static const struct suite_test tests[] = {
 	{ "SRV records are sorted by preference",
 	    srv_records_are_sorted_by_preference },
-	{ "a damaged answer is no target", a_damaged_answer_is_no_target },
-	{ "seeds are any node", seeds_are_any_node },
-	{ "what does not work is said once",
-	    what_does_not_work_is_said_once },
+	{ "a damaged DNS response yields no target",
+	    damaged_dns_response_yields_no_target },
+	{ "every form of seed is resolved", every_form_of_seed_resolved },
+	{ "a failure is reported once", failure_reported_once },
 	{ "nodes on the LAN are found by name",
 	    nodes_on_the_lan_are_found_by_name },
-	{ "without Avahi that is said", without_avahi_that_is_said },
+	{ "missing Avahi is reported", missing_avahi_reported },
 	{ "a service that leaves is forgotten",
 	    a_service_that_leaves_is_forgotten },
 };
 
 /* tests/process/cluster/avahi.sh starts Avahi and runs this with --avahi. */
 static const struct suite_test with_avahi[] = {
-	{ "Avahi itself is understood", avahi_itself_is_understood },
+	{ "discovery works with the real Avahi",
+	    discovery_works_with_real_avahi },
 };
 
 int

@@ -89,7 +89,7 @@ count_status(void *context, int status)
 }
 
 static void
-a_full_disk_refuses_and_takes_again(void)
+writes_resume_after_full_disk(void)
 {
 	uint64_t count;
 	int reads = 0;
@@ -121,7 +121,7 @@ a_full_disk_refuses_and_takes_again(void)
 }
 
 static void
-what_was_taken_on_a_full_disk_is_there_after_a_restart(void)
+entries_accepted_on_full_disk_survive_restart(void)
 {
 	uint64_t count;
 
@@ -162,7 +162,7 @@ noticed(struct server *waiting)
 }
 
 static void
-a_snapshot_waits_for_room(void)
+snapshot_waits_for_free_space(void)
 {
 	make_small_server();
 	server.options.snapshot_threshold = 30;
@@ -187,7 +187,7 @@ a_snapshot_waits_for_room(void)
 }
 
 static void
-a_log_that_cannot_be_made_is_made_later(void)
+failed_log_creation_retried(void)
 {
 	make_small_server();
 	fill_disk();
@@ -201,13 +201,11 @@ a_log_that_cannot_be_made_is_made_later(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a full disk refuses and takes again",
-	    a_full_disk_refuses_and_takes_again },
-	{ "what was taken on a full disk is there after a restart",
-	    what_was_taken_on_a_full_disk_is_there_after_a_restart },
-	{ "a snapshot waits for room", a_snapshot_waits_for_room },
-	{ "a log that cannot be made is made later",
-	    a_log_that_cannot_be_made_is_made_later },
+	{ "writes resume after a full disk", writes_resume_after_full_disk },
+	{ "entries accepted on a full disk survive restart",
+	    entries_accepted_on_full_disk_survive_restart },
+	{ "a snapshot waits for free space", snapshot_waits_for_free_space },
+	{ "failed log creation is retried", failed_log_creation_retried },
 };
 
 /* Enter a private mount namespace and check that a tmpfs can be mounted. */

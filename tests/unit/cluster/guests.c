@@ -34,7 +34,7 @@ check_refused(struct two *two, const char *why_a, const char *why_b)
 }
 
 static void
-who_is_not_of_the_cluster_is_refused(void)
+node_of_another_cluster_rejected(void)
 {
 	char foreign[SCRATCH_BYTES];
 	struct two two;
@@ -62,7 +62,7 @@ an_expired_certificate_is_refused(void)
 }
 
 static void
-who_is_not_admitted_is_told_why(void)
+rejected_node_receives_reason(void)
 {
 	struct two two;
 
@@ -77,7 +77,7 @@ who_is_not_admitted_is_told_why(void)
 }
 
 static void
-a_node_in_place_of_another_is_refused(void)
+unexpected_node_identity_rejected(void)
 {
 	struct link_status status;
 	const char *address;
@@ -144,7 +144,7 @@ check_ended(const char *text)
 }
 
 static void
-who_does_not_speak_tls_is_ended(void)
+non_tls_peer_disconnected(void)
 {
 	check_ended("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
 	check_ended("SSH-2.0-OpenSSH_9.2\r\n");
@@ -279,7 +279,7 @@ joiner_say(struct joiner *joiner, uint16_t type, const char *text)
 }
 
 static void
-who_joins_is_answered_once(void)
+joining_node_gets_one_response(void)
 {
 	static const char answer[] = "{\"certificate\":\"...\"}";
 	struct link_frame frame;
@@ -306,7 +306,7 @@ who_joins_is_answered_once(void)
 }
 
 static void
-who_joins_can_do_nothing_else(void)
+joining_node_can_only_join(void)
 {
 	struct joiner joiner;
 	struct two two;
@@ -334,18 +334,19 @@ who_joins_can_do_nothing_else(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who is not of the cluster is refused",
-	    who_is_not_of_the_cluster_is_refused },
+	{ "a node of another cluster is rejected",
+	    node_of_another_cluster_rejected },
 	{ "an expired certificate is refused",
 	    an_expired_certificate_is_refused },
-	{ "who is not admitted is told why", who_is_not_admitted_is_told_why },
-	{ "a node in place of another is refused",
-	    a_node_in_place_of_another_is_refused },
-	{ "who does not speak TLS is ended", who_does_not_speak_tls_is_ended },
+	{ "a rejected node receives the reason",
+	    rejected_node_receives_reason },
+	{ "an unexpected node identity is rejected",
+	    unexpected_node_identity_rejected },
+	{ "a non-TLS peer is disconnected", non_tls_peer_disconnected },
 	{ "idle connections do not keep a node out",
 	    idle_connections_do_not_keep_a_node_out },
-	{ "who joins is answered once", who_joins_is_answered_once },
-	{ "who joins can do nothing else", who_joins_can_do_nothing_else },
+	{ "a joining node gets one response", joining_node_gets_one_response },
+	{ "a joining node can only join", joining_node_can_only_join },
 };
 
 SUITE_MAIN("guests", tests)

@@ -68,7 +68,7 @@ read_in_pieces(const unsigned char *bytes, size_t count, size_t piece,
 }
 
 static void
-frames_come_whole_wherever_they_are_cut(void)
+frames_reassembled_at_any_split(void)
 {
 	static const size_t pieces[] = { 1, 3, 7, 8, 9, 100, 1000, 16384,
 		1 << 20 };
@@ -82,7 +82,7 @@ frames_come_whole_wherever_they_are_cut(void)
 }
 
 static void
-what_is_no_frame_is_refused(void)
+malformed_frame_rejected(void)
 {
 	struct link_frames frames = { .most = 100 };
 	unsigned char bytes[LINK_HEAD_BYTES];
@@ -102,7 +102,7 @@ what_is_no_frame_is_refused(void)
 }
 
 static void
-a_greeting_is_read_as_it_was_written(void)
+greeting_round_trip(void)
 {
 	struct link_hello hello = { .version = LINK_VERSION,
 		.heartbeat_ms = 250, .server = 3, .link = UINT64_MAX,
@@ -124,7 +124,7 @@ a_greeting_is_read_as_it_was_written(void)
 }
 
 static void
-numbers_are_read_as_they_were_written(void)
+numbers_survive_round_trip(void)
 {
 	static const uint64_t numbers[] = { 1, UINT64_MAX, UINT64_C(1) << 40 };
 	unsigned char bytes[sizeof(numbers)];
@@ -140,13 +140,11 @@ numbers_are_read_as_they_were_written(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "frames come whole, wherever they are cut",
-	    frames_come_whole_wherever_they_are_cut },
-	{ "what is no frame is refused", what_is_no_frame_is_refused },
-	{ "a greeting is read as it was written",
-	    a_greeting_is_read_as_it_was_written },
-	{ "numbers are read as they were written",
-	    numbers_are_read_as_they_were_written },
+	{ "frames are reassembled at any split",
+	    frames_reassembled_at_any_split },
+	{ "a malformed frame is rejected", malformed_frame_rejected },
+	{ "a greeting survives a round trip", greeting_round_trip },
+	{ "numbers survive a round trip", numbers_survive_round_trip },
 };
 
 SUITE_MAIN("link-frame", tests)

@@ -14,7 +14,7 @@
 #include "tests/unit/suite.h"
 
 static void
-one_link_carries_both_ways(void)
+one_link_carries_both_directions(void)
 {
 	struct link_status status;
 	struct two two;
@@ -53,7 +53,7 @@ run_for(uv_loop_t *loop, int most_us)
 }
 
 static void
-two_that_dial_each_other_keep_one_link(void)
+simultaneous_dials_leave_one_link(void)
 {
 	struct two two;
 	int round;
@@ -82,7 +82,7 @@ two_that_dial_each_other_keep_one_link(void)
 }
 
 static void
-who_comes_back_has_a_link_again(void)
+returning_node_reconnected(void)
 {
 	struct link_status status;
 	struct two two;
@@ -137,7 +137,7 @@ check_stands_still(struct two *two, struct end *still, struct end *other)
 }
 
 static void
-a_node_that_stands_still_keeps_its_link_for_a_while(void)
+paused_node_keeps_link_for_while(void)
 {
 	struct link_status status;
 	struct two two;
@@ -195,7 +195,7 @@ a_link_that_one_side_lost_is_replaced(void)
 }
 
 static void
-who_reads_slowly_costs_little(void)
+slow_reader_uses_bounded_memory(void)
 {
 	static char bytes[100000];
 	struct two two;
@@ -282,7 +282,7 @@ check_renewed(struct end *renewed, struct two *two)
 }
 
 static void
-a_link_that_is_not_read_can_be_renewed(void)
+unread_link_can_be_renewed(void)
 {
 	struct two two;
 	uint64_t id;
@@ -314,7 +314,7 @@ a_link_that_is_not_read_can_be_renewed(void)
 }
 
 static void
-an_ipv6_address_is_as_good(void)
+links_work_over_ipv6(void)
 {
 	char detail[LINKS_DETAIL_BYTES];
 	struct two two;
@@ -368,18 +368,19 @@ renewed_certificates_interrupt_nothing(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one link carries both ways", one_link_carries_both_ways },
-	{ "two that dial each other keep one link",
-	    two_that_dial_each_other_keep_one_link },
-	{ "who comes back has a link again", who_comes_back_has_a_link_again },
-	{ "a node that stands still keeps its link for a while",
-	    a_node_that_stands_still_keeps_its_link_for_a_while },
+	{ "one link carries both directions",
+	    one_link_carries_both_directions },
+	{ "simultaneous dials leave one link",
+	    simultaneous_dials_leave_one_link },
+	{ "a returning node is reconnected", returning_node_reconnected },
+	{ "a paused node keeps its link for a while",
+	    paused_node_keeps_link_for_while },
 	{ "a link that one side lost is replaced",
 	    a_link_that_one_side_lost_is_replaced },
-	{ "who reads slowly costs little", who_reads_slowly_costs_little },
-	{ "a link that is not read can be renewed",
-	    a_link_that_is_not_read_can_be_renewed },
-	{ "an IPv6 address is as good", an_ipv6_address_is_as_good },
+	{ "a slow reader uses bounded memory",
+	    slow_reader_uses_bounded_memory },
+	{ "an unread link can be renewed", unread_link_can_be_renewed },
+	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
 };

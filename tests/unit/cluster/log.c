@@ -37,7 +37,7 @@ a_proposal_is_applied_and_answered(void)
 }
 
 static void
-a_restart_applies_the_log_again(void)
+restart_replays_log(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -54,7 +54,7 @@ a_restart_applies_the_log_again(void)
 }
 
 static void
-a_machine_that_kept_its_state_is_not_given_it_again(void)
+applied_entries_not_replayed(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -92,7 +92,7 @@ make_snapshots(uint32_t rounds)
 }
 
 static void
-an_empty_machine_is_restored_from_the_snapshot(void)
+empty_state_restored_from_snapshot(void)
 {
 	struct consensus_status status;
 
@@ -112,7 +112,7 @@ an_empty_machine_is_restored_from_the_snapshot(void)
 }
 
 static void
-a_machine_newer_than_the_snapshot_is_left_alone(void)
+state_newer_than_snapshot_kept(void)
 {
 	server_make(&server);
 	make_snapshots(3);
@@ -133,7 +133,7 @@ noticed(struct server *waiting)
 }
 
 static void
-a_failed_snapshot_is_a_notice(void)
+failed_snapshot_reported_as_notice(void)
 {
 	server_make(&server);
 	server.options.snapshot_threshold = 64;
@@ -152,7 +152,7 @@ a_failed_snapshot_is_a_notice(void)
 }
 
 static void
-an_old_log_is_dropped_behind_snapshots(void)
+old_entries_dropped_after_snapshots(void)
 {
 	uint64_t before, after;
 	int i;
@@ -176,7 +176,7 @@ an_old_log_is_dropped_behind_snapshots(void)
 }
 
 static void
-big_entries_are_taken_up_to_the_limit(void)
+large_entries_accepted_up_to_limit(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -197,7 +197,7 @@ big_entries_are_taken_up_to_the_limit(void)
 }
 
 static void
-many_outstanding_are_applied_in_order(void)
+pending_proposals_applied_in_order(void)
 {
 	struct consensus_status status;
 	uint64_t i;
@@ -219,7 +219,7 @@ many_outstanding_are_applied_in_order(void)
 }
 
 static void
-closing_cancels_what_is_outstanding(void)
+closing_cancels_pending_proposals(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -233,7 +233,7 @@ closing_cancels_what_is_outstanding(void)
 }
 
 static void
-nothing_is_taken_before_the_start(void)
+proposals_rejected_before_startup(void)
 {
 	struct consensus_status status;
 
@@ -247,7 +247,7 @@ nothing_is_taken_before_the_start(void)
 }
 
 static void
-a_log_is_open_only_once(void)
+log_cannot_be_opened_twice(void)
 {
 	static struct server second;
 
@@ -265,7 +265,7 @@ a_log_is_open_only_once(void)
 }
 
 static void
-a_log_is_made_only_when_asked_for(void)
+log_created_only_on_request(void)
 {
 	server_make(&server);
 	server.options.bootstrap = false;
@@ -294,7 +294,7 @@ write_half(const char *name)
 }
 
 static void
-a_log_that_was_not_finished_is_made_anew(void)
+incomplete_log_recreated(void)
 {
 	char path[128];
 
@@ -311,7 +311,7 @@ a_log_that_was_not_finished_is_made_anew(void)
 }
 
 static void
-a_missing_log_of_a_used_machine_is_refused(void)
+existing_state_without_log_rejected(void)
 {
 	server_make(&server);
 	server.ledger.state.index = 17;
@@ -322,7 +322,7 @@ a_missing_log_of_a_used_machine_is_refused(void)
 }
 
 static void
-a_log_behind_its_machine_is_refused(void)
+log_behind_state_machine_rejected(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -352,7 +352,7 @@ a_log_of_another_server_is_refused(void)
 }
 
 static void
-an_apply_that_fails_is_fatal(void)
+failed_apply_fatal(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -375,7 +375,7 @@ an_apply_that_fails_is_fatal(void)
 }
 
 static void
-an_apply_that_fails_at_the_start_refuses_it(void)
+failed_replay_prevents_startup(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -407,7 +407,7 @@ rests(struct server *it)
 }
 
 static void
-who_is_alone_rests_until_an_entry_comes(void)
+single_server_idles_until_proposal(void)
 {
 	server_make(&server);
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
@@ -421,7 +421,7 @@ who_is_alone_rests_until_an_entry_comes(void)
 }
 
 static void
-the_only_voter_leads_and_reads_without_an_entry(void)
+sole_voter_leads_and_reads_without_entry(void)
 {
 	struct consensus_status status;
 	uint64_t last;
@@ -471,7 +471,7 @@ read_wall(void *context)
 }
 
 static void
-cluster_time_goes_on_over_restarts(void)
+cluster_time_continues_across_restarts(void)
 {
 	server_make(&server);
 	server.options.clock.boot_ms = read_boot;
@@ -513,7 +513,7 @@ time_was_told(struct server *waiting)
 }
 
 static void
-time_is_written_down_when_nothing_else_is(void)
+cluster_time_recorded_in_idle_log(void)
 {
 	server_make(&server);
 	server.options.clock.boot_ms = read_boot;
@@ -538,47 +538,43 @@ time_is_written_down_when_nothing_else_is(void)
 static const struct suite_test tests[] = {
 	{ "a proposal is applied and answered",
 	    a_proposal_is_applied_and_answered },
-	{ "a restart applies the log again",
-	    a_restart_applies_the_log_again },
-	{ "a machine that kept its state is not given it again",
-	    a_machine_that_kept_its_state_is_not_given_it_again },
-	{ "an empty machine is restored from the snapshot",
-	    an_empty_machine_is_restored_from_the_snapshot },
-	{ "a machine newer than the snapshot is left alone",
-	    a_machine_newer_than_the_snapshot_is_left_alone },
-	{ "a failed snapshot is a notice", a_failed_snapshot_is_a_notice },
-	{ "an old log is dropped behind snapshots",
-	    an_old_log_is_dropped_behind_snapshots },
-	{ "big entries are taken up to the limit",
-	    big_entries_are_taken_up_to_the_limit },
-	{ "many outstanding are applied in order",
-	    many_outstanding_are_applied_in_order },
-	{ "closing cancels what is outstanding",
-	    closing_cancels_what_is_outstanding },
-	{ "nothing is taken before the start",
-	    nothing_is_taken_before_the_start },
-	{ "a log is open only once", a_log_is_open_only_once },
-	{ "a log is made only when asked for",
-	    a_log_is_made_only_when_asked_for },
-	{ "a log that was not finished is made anew",
-	    a_log_that_was_not_finished_is_made_anew },
-	{ "a missing log of a used machine is refused",
-	    a_missing_log_of_a_used_machine_is_refused },
-	{ "a log behind its machine is refused",
-	    a_log_behind_its_machine_is_refused },
+	{ "a restart replays the log", restart_replays_log },
+	{ "applied entries are not replayed", applied_entries_not_replayed },
+	{ "an empty state is restored from the snapshot",
+	    empty_state_restored_from_snapshot },
+	{ "a state newer than the snapshot is kept",
+	    state_newer_than_snapshot_kept },
+	{ "a failed snapshot is reported as a notice",
+	    failed_snapshot_reported_as_notice },
+	{ "old entries are dropped after snapshots",
+	    old_entries_dropped_after_snapshots },
+	{ "large entries are accepted up to the limit",
+	    large_entries_accepted_up_to_limit },
+	{ "pending proposals are applied in order",
+	    pending_proposals_applied_in_order },
+	{ "closing cancels pending proposals",
+	    closing_cancels_pending_proposals },
+	{ "proposals are rejected before startup",
+	    proposals_rejected_before_startup },
+	{ "a log cannot be opened twice", log_cannot_be_opened_twice },
+	{ "a log is created only on request", log_created_only_on_request },
+	{ "an incomplete log is recreated", incomplete_log_recreated },
+	{ "existing state without a log is rejected",
+	    existing_state_without_log_rejected },
+	{ "a log behind the state machine is rejected",
+	    log_behind_state_machine_rejected },
 	{ "a log of another server is refused",
 	    a_log_of_another_server_is_refused },
-	{ "an apply that fails is fatal", an_apply_that_fails_is_fatal },
-	{ "an apply that fails at the start refuses it",
-	    an_apply_that_fails_at_the_start_refuses_it },
-	{ "who is alone rests until an entry comes",
-	    who_is_alone_rests_until_an_entry_comes },
-	{ "the only voter leads and reads without an entry",
-	    the_only_voter_leads_and_reads_without_an_entry },
-	{ "cluster time goes on over restarts",
-	    cluster_time_goes_on_over_restarts },
-	{ "time is written down when nothing else is",
-	    time_is_written_down_when_nothing_else_is },
+	{ "a failed apply is fatal", failed_apply_fatal },
+	{ "a failed replay prevents startup", failed_replay_prevents_startup },
+	{ "a single server idles until a proposal",
+	    single_server_idles_until_proposal },
+	{ "a sole voter leads and reads without an entry",
+	    sole_voter_leads_and_reads_without_entry },
+	{ "cluster time continues across restarts",
+	    cluster_time_continues_across_restarts },
+	{ "cluster time is recorded in an idle log",
+	    cluster_time_recorded_in_idle_log },
 };
 
 SUITE_MAIN("cluster log", tests)

@@ -79,7 +79,7 @@ end(void)
 }
 
 static void
-entries_of_one_turn_go_together(void)
+entries_of_one_loop_iteration_merged(void)
 {
 	raft_index i;
 
@@ -99,7 +99,7 @@ entries_of_one_turn_go_together(void)
 }
 
 static void
-what_does_not_follow_keeps_its_place(void)
+non_consecutive_messages_keep_order(void)
 {
 	static const raft_index before[] = { 0, 5, 6, 7, 7, 8, 108 };
 	int i;
@@ -120,7 +120,7 @@ what_does_not_follow_keeps_its_place(void)
 }
 
 static void
-each_part_hears_of_a_failure(void)
+failure_reported_to_each_merged_message(void)
 {
 	begin();
 	give(2, 1, 0, 1);
@@ -131,10 +131,12 @@ each_part_hears_of_a_failure(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "entries of one turn go together", entries_of_one_turn_go_together },
-	{ "what does not follow keeps its place",
-	    what_does_not_follow_keeps_its_place },
-	{ "each part hears of a failure", each_part_hears_of_a_failure },
+	{ "entries of one loop iteration are merged",
+	    entries_of_one_loop_iteration_merged },
+	{ "non-consecutive messages keep their order",
+	    non_consecutive_messages_keep_order },
+	{ "a failure is reported to each merged message",
+	    failure_reported_to_each_merged_message },
 };
 
 SUITE_MAIN("outbox", tests)

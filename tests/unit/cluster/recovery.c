@@ -43,7 +43,7 @@ lose_most(void)
 }
 
 static void
-the_best_of_those_that_are_left_is_found(void)
+best_surviving_server_found(void)
 {
 	struct consensus_report first, second, last;
 
@@ -64,7 +64,7 @@ the_best_of_those_that_are_left_is_found(void)
 }
 
 static void
-one_that_is_left_goes_on_alone(void)
+one_survivor_continues_alone(void)
 {
 	struct consensus_status status;
 	struct consensus_report report;
@@ -89,7 +89,7 @@ one_that_is_left_goes_on_alone(void)
 }
 
 static void
-a_state_that_is_lost_comes_back_too(void)
+recovery_also_restores_lost_state(void)
 {
 	struct consensus_report report;
 
@@ -124,7 +124,7 @@ copy(const char *from, const char *to)
  * open segments.
  */
 static void
-looking_changes_nothing(void)
+inspection_does_not_modify_log(void)
 {
 	char crashed[SCRATCH_BYTES], before[SCRATCH_BYTES];
 	struct consensus_report report;
@@ -143,7 +143,7 @@ looking_changes_nothing(void)
 }
 
 static void
-what_is_open_or_empty_is_left_alone(void)
+open_or_empty_log_not_modified(void)
 {
 	struct consensus_report report;
 
@@ -161,14 +161,14 @@ what_is_open_or_empty_is_left_alone(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the best of those that are left is found",
-	    the_best_of_those_that_are_left_is_found },
-	{ "one that is left goes on alone", one_that_is_left_goes_on_alone },
-	{ "a state that is lost comes back too",
-	    a_state_that_is_lost_comes_back_too },
-	{ "looking changes nothing", looking_changes_nothing },
-	{ "what is open or empty is left alone",
-	    what_is_open_or_empty_is_left_alone },
+	{ "the best surviving server is found", best_surviving_server_found },
+	{ "one survivor continues alone", one_survivor_continues_alone },
+	{ "recovery also restores a lost state",
+	    recovery_also_restores_lost_state },
+	{ "inspection does not modify the log",
+	    inspection_does_not_modify_log },
+	{ "an open or empty log is not modified",
+	    open_or_empty_log_not_modified },
 };
 
 SUITE_MAIN("cluster recovery", tests)

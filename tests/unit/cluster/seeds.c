@@ -294,7 +294,7 @@ run_seed(uint64_t seed)
 }
 
 static void
-three_apply_the_same_whatever_happens(void)
+three_servers_agree_despite_random_failures(void)
 {
 	const char *one = getenv("DROVER_SEED"), *more =
 	    getenv("DROVER_SEEDS");
@@ -334,7 +334,7 @@ propose_and_wait(uint32_t count)
 }
 
 static void
-a_server_that_was_away_is_given_the_snapshot(void)
+lagging_server_receives_snapshot(void)
 {
 	unsigned int away;
 
@@ -357,10 +357,10 @@ a_server_that_was_away_is_given_the_snapshot(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "three apply the same, whatever happens",
-	    three_apply_the_same_whatever_happens },
-	{ "a server that was away is given the snapshot",
-	    a_server_that_was_away_is_given_the_snapshot },
+	{ "three servers agree despite random failures",
+	    three_servers_agree_despite_random_failures },
+	{ "a lagging server receives the snapshot",
+	    lagging_server_receives_snapshot },
 };
 
 SUITE_MAIN("cluster seeds", tests)

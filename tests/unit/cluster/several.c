@@ -34,7 +34,7 @@ expect_no_failure(void)
 }
 
 static void
-three_hold_the_same(void)
+three_servers_hold_same_state(void)
 {
 	struct consensus_server servers[GROUP_SERVERS];
 	struct consensus_status status;
@@ -61,7 +61,7 @@ three_hold_the_same(void)
 }
 
 static void
-an_empty_server_waits_over_a_restart(void)
+empty_server_still_waits_after_restart(void)
 {
 	struct consensus_status status;
 
@@ -83,7 +83,7 @@ an_empty_server_waits_over_a_restart(void)
 }
 
 static void
-what_cannot_be_changed_is_refused(void)
+invalid_membership_changes_rejected(void)
 {
 	struct consensus *leader;
 
@@ -117,7 +117,7 @@ both_told(void)
 }
 
 static void
-one_change_at_a_time(void)
+only_one_membership_change_runs_at_time(void)
 {
 	struct consensus *leader;
 
@@ -135,7 +135,7 @@ one_change_at_a_time(void)
 }
 
 static void
-another_leads_when_the_leader_is_gone(void)
+new_leader_replaces_stopped_one(void)
 {
 	int leader;
 
@@ -153,7 +153,7 @@ another_leads_when_the_leader_is_gone(void)
 }
 
 static void
-leadership_goes_where_it_is_sent(void)
+leadership_moves_to_chosen_server(void)
 {
 	group_begin(3);
 	CU_ASSERT_EQUAL(consensus_transfer(group[0].consensus, 9, tell,
@@ -181,7 +181,7 @@ the_second_leads(void)
 }
 
 static void
-who_is_handed_the_lead_has_a_heartbeat(void)
+heartbeats_start_promptly_after_transfer(void)
 {
 	int i;
 
@@ -212,7 +212,7 @@ is_equal_when_told(void)
 }
 
 static void
-a_commit_is_told_without_a_heartbeat(void)
+commit_propagates_without_heartbeat(void)
 {
 	int i;
 
@@ -230,7 +230,7 @@ a_commit_is_told_without_a_heartbeat(void)
 
 /* State that predates the log can reach a new server only in a snapshot. */
 static void
-a_compacted_log_gives_all_of_the_state(void)
+compacted_log_transfers_whole_state(void)
 {
 	group_make();
 	group[0].ledger.state.chain = 77;
@@ -251,7 +251,7 @@ a_compacted_log_gives_all_of_the_state(void)
 }
 
 static void
-a_compacted_log_stays_so_over_a_restart(void)
+log_stays_compacted_across_restart(void)
 {
 	group_make();
 	group[0].ledger.state.chain = 77;
@@ -295,7 +295,7 @@ first_has_forgotten(void)
 }
 
 static void
-a_snapshot_that_came_half_is_taken_whole(void)
+interrupted_snapshot_transfer_completes(void)
 {
 	char path[SCRATCH_BYTES + 16], former[SCRATCH_BYTES + 16];
 	FILE *mark;
@@ -335,7 +335,7 @@ a_snapshot_that_came_half_is_taken_whole(void)
 }
 
 static void
-a_machine_without_a_snapshot_is_not_compacted(void)
+log_not_compacted_without_snapshot(void)
 {
 	group_make();
 	group[0].ledger.snapshot_error = -EIO;
@@ -370,7 +370,7 @@ note_end(void *context, const struct consensus_outcome *outcome)
 }
 
 static void
-a_leader_without_a_majority_knows_it(void)
+leader_detects_loss_of_majority(void)
 {
 	const uint64_t command = 1;
 
@@ -420,7 +420,7 @@ third_is_short_or_mended(void)
 
 /* Restore a server from an old copy, so that it loses acknowledged entries. */
 static void
-a_server_that_lost_entries_is_found_out(void)
+server_that_lost_entries_detected(void)
 {
 	char command[8 * SCRATCH_BYTES];
 
@@ -446,32 +446,33 @@ a_server_that_lost_entries_is_found_out(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "three hold the same", three_hold_the_same },
-	{ "an empty server waits over a restart",
-	    an_empty_server_waits_over_a_restart },
-	{ "what cannot be changed is refused",
-	    what_cannot_be_changed_is_refused },
-	{ "one change at a time", one_change_at_a_time },
-	{ "another leads when the leader is gone",
-	    another_leads_when_the_leader_is_gone },
-	{ "who is handed the lead has a heartbeat",
-	    who_is_handed_the_lead_has_a_heartbeat },
-	{ "a commit is told without a heartbeat",
-	    a_commit_is_told_without_a_heartbeat },
-	{ "leadership goes where it is sent",
-	    leadership_goes_where_it_is_sent },
-	{ "a compacted log gives all of the state",
-	    a_compacted_log_gives_all_of_the_state },
-	{ "a compacted log stays so over a restart",
-	    a_compacted_log_stays_so_over_a_restart },
-	{ "a snapshot that came half is taken whole",
-	    a_snapshot_that_came_half_is_taken_whole },
-	{ "a machine without a snapshot is not compacted",
-	    a_machine_without_a_snapshot_is_not_compacted },
-	{ "a leader without a majority knows it",
-	    a_leader_without_a_majority_knows_it },
-	{ "a server that lost entries is found out",
-	    a_server_that_lost_entries_is_found_out },
+	{ "three servers hold the same state", three_servers_hold_same_state },
+	{ "an empty server still waits after a restart",
+	    empty_server_still_waits_after_restart },
+	{ "invalid membership changes are rejected",
+	    invalid_membership_changes_rejected },
+	{ "only one membership change runs at a time",
+	    only_one_membership_change_runs_at_time },
+	{ "a new leader replaces a stopped one",
+	    new_leader_replaces_stopped_one },
+	{ "heartbeats start promptly after a transfer",
+	    heartbeats_start_promptly_after_transfer },
+	{ "a commit propagates without a heartbeat",
+	    commit_propagates_without_heartbeat },
+	{ "leadership moves to the chosen server",
+	    leadership_moves_to_chosen_server },
+	{ "a compacted log transfers the whole state",
+	    compacted_log_transfers_whole_state },
+	{ "a log stays compacted across a restart",
+	    log_stays_compacted_across_restart },
+	{ "an interrupted snapshot transfer completes",
+	    interrupted_snapshot_transfer_completes },
+	{ "a log is not compacted without a snapshot",
+	    log_not_compacted_without_snapshot },
+	{ "a leader detects loss of its majority",
+	    leader_detects_loss_of_majority },
+	{ "a server that lost entries is detected",
+	    server_that_lost_entries_detected },
 };
 
 SUITE_MAIN("cluster of several", tests)

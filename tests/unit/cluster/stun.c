@@ -57,7 +57,7 @@ check_outer(const struct sockaddr_storage *outer, const char *address,
 }
 
 static void
-the_answers_of_rfc_5769_are_read(void)
+rfc_5769_responses_parsed(void)
 {
 	struct sockaddr_storage outer;
 	int code;
@@ -71,7 +71,7 @@ the_answers_of_rfc_5769_are_read(void)
 }
 
 static void
-what_was_damaged_is_no_answer(void)
+damaged_response_rejected(void)
 {
 	unsigned char answer[sizeof(test_ipv6)];
 	struct sockaddr_storage outer;
@@ -254,7 +254,7 @@ ask(int family, const char *script, struct sockaddr_storage *outer, int *code)
 }
 
 static void
-a_server_is_asked_until_it_answers(void)
+request_repeated_until_answered(void)
 {
 	struct sockaddr_storage outer;
 	int code, error;
@@ -280,7 +280,7 @@ a_server_is_asked_until_it_answers(void)
 }
 
 static void
-a_server_that_says_nothing_is_given_up(void)
+silent_server_times_out(void)
 {
 	struct sockaddr_storage outer;
 	int code;
@@ -291,7 +291,7 @@ a_server_that_says_nothing_is_given_up(void)
 }
 
 static void
-a_refusal_is_one(void)
+error_response_reported(void)
 {
 	struct sockaddr_storage outer;
 	int code;
@@ -307,7 +307,7 @@ a_refusal_is_one(void)
 }
 
 static void
-nobody_there_is_seen_at_once(void)
+closed_port_detected_at_once(void)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET,
 	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -324,15 +324,13 @@ nobody_there_is_seen_at_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the answers of RFC 5769 are read",
-	    the_answers_of_rfc_5769_are_read },
-	{ "what was damaged is no answer", what_was_damaged_is_no_answer },
-	{ "a server is asked until it answers",
-	    a_server_is_asked_until_it_answers },
-	{ "a server that says nothing is given up",
-	    a_server_that_says_nothing_is_given_up },
-	{ "a refusal is one", a_refusal_is_one },
-	{ "nobody there is seen at once", nobody_there_is_seen_at_once },
+	{ "the RFC 5769 responses are parsed", rfc_5769_responses_parsed },
+	{ "a damaged response is rejected", damaged_response_rejected },
+	{ "a request is repeated until it is answered",
+	    request_repeated_until_answered },
+	{ "a silent server times out", silent_server_times_out },
+	{ "an error response is reported", error_response_reported },
+	{ "a closed port is detected at once", closed_port_detected_at_once },
 };
 
 SUITE_MAIN("stun", tests)

@@ -112,7 +112,7 @@ check_last(int node, enum drover_node_state state,
 }
 
 static void
-who_is_heard_is_told_up_once(void)
+responding_node_reported_up_once(void)
 {
 	begin(6);
 	pass(600000);
@@ -130,7 +130,7 @@ phi(double after_ms, double mean_ms, double deviation_ms)
 }
 
 static void
-patience_ends_where_phi_is_8(void)
+timeout_reached_at_phi_8(void)
 {
 	struct phi_accrual arrivals = phi_accrual_new();
 	double patience_ms;
@@ -151,7 +151,7 @@ patience_ends_where_phi_is_8(void)
 }
 
 static void
-who_is_heard_by_nobody_is_down_within_5_s(void)
+node_that_nobody_hears_down_within_5_s(void)
 {
 	begin(6);
 	world.silent[5] = true;
@@ -173,7 +173,7 @@ who_is_heard_by_nobody_is_down_within_5_s(void)
 
 /* With a configured silence_ms, no witness is queried until it has elapsed. */
 static void
-who_is_given_time_is_down_after_it(void)
+configured_silence_timeout_respected(void)
 {
 	begin(6);
 	world.suspicions.silence_ms = 30000;
@@ -187,7 +187,7 @@ who_is_given_time_is_down_after_it(void)
 }
 
 static void
-who_is_heard_by_another_has_a_broken_path(void)
+node_heard_by_witness_has_broken_path(void)
 {
 	int i;
 
@@ -212,7 +212,7 @@ who_is_heard_by_another_has_a_broken_path(void)
 }
 
 static void
-without_answers_it_takes_4_s_more(void)
+silent_witnesses_delay_verdict_by_4_s(void)
 {
 	int i;
 
@@ -239,7 +239,7 @@ without_answers_it_takes_4_s_more(void)
 }
 
 static void
-a_droverd_that_stands_still_has_30_s(void)
+paused_droverd_given_30_s(void)
 {
 	begin(6);
 	world.silent[5] = true;
@@ -263,7 +263,7 @@ a_droverd_that_stands_still_has_30_s(void)
 }
 
 static void
-who_says_good_bye_is_down_without_questions(void)
+departing_node_down_immediately(void)
 {
 	begin(6);
 	world.silent[5] = true;
@@ -284,7 +284,7 @@ who_says_good_bye_is_down_without_questions(void)
 }
 
 static void
-a_broken_connection_is_no_death(void)
+broken_connection_does_not_mean_down(void)
 {
 	begin(6);
 	suspicion_ended(&world.suspicions, 5, false, world.now_ms);
@@ -296,7 +296,7 @@ a_broken_connection_is_no_death(void)
 }
 
 static void
-who_is_late_suspects_nobody(void)
+delayed_detector_suspects_no_node(void)
 {
 	int i;
 
@@ -322,7 +322,7 @@ who_is_late_suspects_nobody(void)
 }
 
 static void
-what_comes_and_goes_is_told_less_often(void)
+flapping_node_reported_less_often(void)
 {
 	int i;
 
@@ -342,7 +342,7 @@ what_comes_and_goes_is_told_less_often(void)
 }
 
 static void
-many_that_vanish_at_once_are_said_to_be_many(void)
+mass_failure_reported_as_such(void)
 {
 	int i;
 
@@ -375,7 +375,7 @@ many_that_vanish_at_once_are_said_to_be_many(void)
 }
 
 static void
-who_begins_to_lead_goes_on_from_what_is_told(void)
+new_leader_starts_from_stored_states(void)
 {
 	begin(3);
 	world.silent[0] = true;
@@ -405,7 +405,7 @@ who_begins_to_lead_goes_on_from_what_is_told(void)
 }
 
 static void
-a_number_is_given_again(void)
+index_of_removed_node_reused(void)
 {
 	begin(20);
 	suspicion_remove(&world.suspicions, 7);
@@ -472,7 +472,7 @@ check_steps(const struct suspicion_decision before[], const int told[])
 }
 
 static void
-whatever_happens_only_the_silent_are_down(void)
+only_silent_nodes_ever_declared_down(void)
 {
 	struct suspicion_decision before[NODES_MAX];
 	int told[NODES_MAX], i;
@@ -536,7 +536,7 @@ goes_down_as(const char *start)
 }
 
 static void
-silence_after_trouble_on_the_link_is_a_cut(void)
+silence_after_link_errors_means_isolation(void)
 {
 	struct drover_device_row nic;
 
@@ -556,7 +556,7 @@ silence_after_trouble_on_the_link_is_a_cut(void)
 }
 
 static void
-what_is_usual_or_past_on_a_link_excuses_nothing(void)
+normal_or_old_link_errors_ignored(void)
 {
 	struct drover_device_row nic;
 
@@ -581,7 +581,7 @@ what_is_usual_or_past_on_a_link_excuses_nothing(void)
 }
 
 static void
-a_machine_that_answers_is_not_cut_off(void)
+responding_machine_not_isolated(void)
 {
 	struct drover_device_row nic;
 
@@ -596,7 +596,7 @@ a_machine_that_answers_is_not_cut_off(void)
 }
 
 static void
-who_is_back_for_others_alone_is_cut_off(void)
+node_that_only_others_reach_isolated(void)
 {
 	struct drover_device_row nic;
 	int i;
@@ -615,39 +615,41 @@ who_is_back_for_others_alone_is_cut_off(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "silence after trouble on the link is a cut",
-	    silence_after_trouble_on_the_link_is_a_cut },
-	{ "what is usual or past on a link excuses nothing",
-	    what_is_usual_or_past_on_a_link_excuses_nothing },
-	{ "a machine that answers is not cut off",
-	    a_machine_that_answers_is_not_cut_off },
-	{ "who is back for others alone is cut off",
-	    who_is_back_for_others_alone_is_cut_off },
-	{ "who is heard is told up, once", who_is_heard_is_told_up_once },
-	{ "patience ends where phi is 8", patience_ends_where_phi_is_8 },
-	{ "who is heard by nobody is down within 5 s",
-	    who_is_heard_by_nobody_is_down_within_5_s },
-	{ "who is given time is down after it",
-	    who_is_given_time_is_down_after_it },
-	{ "who is heard by another has a broken path",
-	    who_is_heard_by_another_has_a_broken_path },
-	{ "without answers it takes 4 s more",
-	    without_answers_it_takes_4_s_more },
-	{ "a droverd that stands still has 30 s",
-	    a_droverd_that_stands_still_has_30_s },
-	{ "who says good-bye is down without questions",
-	    who_says_good_bye_is_down_without_questions },
-	{ "a broken connection is no death", a_broken_connection_is_no_death },
-	{ "who is late suspects nobody", who_is_late_suspects_nobody },
-	{ "what comes and goes is told less often",
-	    what_comes_and_goes_is_told_less_often },
-	{ "many that vanish at once are said to be many",
-	    many_that_vanish_at_once_are_said_to_be_many },
-	{ "who begins to lead goes on from what is told",
-	    who_begins_to_lead_goes_on_from_what_is_told },
-	{ "a number is given again", a_number_is_given_again },
-	{ "whatever happens, only the silent are down",
-	    whatever_happens_only_the_silent_are_down },
+	{ "silence after link errors means isolation",
+	    silence_after_link_errors_means_isolation },
+	{ "normal or old link errors are ignored",
+	    normal_or_old_link_errors_ignored },
+	{ "a responding machine is not isolated",
+	    responding_machine_not_isolated },
+	{ "a node that only others reach is isolated",
+	    node_that_only_others_reach_isolated },
+	{ "a responding node is reported up once",
+	    responding_node_reported_up_once },
+	{ "the timeout is reached at phi 8", timeout_reached_at_phi_8 },
+	{ "a node that nobody hears is down within 5 s",
+	    node_that_nobody_hears_down_within_5_s },
+	{ "a configured silence timeout is respected",
+	    configured_silence_timeout_respected },
+	{ "a node heard by a witness has a broken path",
+	    node_heard_by_witness_has_broken_path },
+	{ "silent witnesses delay the verdict by 4 s",
+	    silent_witnesses_delay_verdict_by_4_s },
+	{ "a paused droverd is given 30 s", paused_droverd_given_30_s },
+	{ "a departing node is down immediately",
+	    departing_node_down_immediately },
+	{ "a broken connection does not mean down",
+	    broken_connection_does_not_mean_down },
+	{ "a delayed detector suspects no node",
+	    delayed_detector_suspects_no_node },
+	{ "a flapping node is reported less often",
+	    flapping_node_reported_less_often },
+	{ "a mass failure is reported as such", mass_failure_reported_as_such },
+	{ "a new leader starts from the stored states",
+	    new_leader_starts_from_stored_states },
+	{ "the index of a removed node is reused",
+	    index_of_removed_node_reused },
+	{ "only silent nodes are ever declared down",
+	    only_silent_nodes_ever_declared_down },
 };
 
 SUITE_MAIN("suspicion", tests)

@@ -332,7 +332,7 @@ add_senders(struct suspicions *suspicions)
 }
 
 static void
-deaths_are_seen_within_5_s_and_hardly_any_is_false(void)
+failures_found_in_5_s_with_few_false_alarms(void)
 {
 	struct suspicions suspicions = { .name = "n0" };
 	const char *days = getenv("DROVER_DAYS");
@@ -351,8 +351,8 @@ deaths_are_seen_within_5_s_and_hardly_any_is_false(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "deaths are seen within 5 s, and hardly any is false",
-	    deaths_are_seen_within_5_s_and_hardly_any_is_false },
+	{ "failures are found in 5 s with few false alarms",
+	    failures_found_in_5_s_with_few_false_alarms },
 };
 
 SUITE_MAIN("suspicion-days", tests)

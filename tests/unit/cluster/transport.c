@@ -228,7 +228,7 @@ send_all(struct held *held, size_t chunks)
 }
 
 static void
-a_long_stream_leaves_little_waiting(void)
+long_stream_queues_little_data(void)
 {
 	const size_t chunks = 200;
 	size_t waiting, most = 0;
@@ -249,7 +249,7 @@ a_long_stream_leaves_little_waiting(void)
 }
 
 static void
-a_stream_goes_on_over_a_new_link(void)
+stream_continues_over_new_link(void)
 {
 	const size_t chunks = 100;
 	struct link_peer *peer;
@@ -279,7 +279,7 @@ a_stream_goes_on_over_a_new_link(void)
 }
 
 static void
-what_one_end_closes_ends_at_the_other(void)
+closing_stream_closes_other_end(void)
 {
 	open_both();
 	connect_both();
@@ -298,7 +298,7 @@ what_one_end_closes_ends_at_the_other(void)
 }
 
 static void
-who_does_not_speak_for_a_server_has_no_stream(void)
+peer_without_raft_server_gets_no_stream(void)
 {
 	open_both();
 	a.mute = true;
@@ -321,14 +321,13 @@ a_node_without_a_link_has_no_stream(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a long stream leaves little waiting",
-	    a_long_stream_leaves_little_waiting },
-	{ "a stream goes on over a new link",
-	    a_stream_goes_on_over_a_new_link },
-	{ "what one end closes ends at the other",
-	    what_one_end_closes_ends_at_the_other },
-	{ "who does not speak for a server has no stream",
-	    who_does_not_speak_for_a_server_has_no_stream },
+	{ "a long stream queues little data", long_stream_queues_little_data },
+	{ "a stream continues over a new link",
+	    stream_continues_over_new_link },
+	{ "closing a stream closes the other end",
+	    closing_stream_closes_other_end },
+	{ "a peer without a Raft server gets no stream",
+	    peer_without_raft_server_gets_no_stream },
 	{ "a node without a link has no stream",
 	    a_node_without_a_link_has_no_stream },
 };

@@ -13,7 +13,7 @@
 #include "tests/unit/suite.h"
 
 static void
-an_entry_is_read_as_it_was_written(void)
+entry_round_trip(void)
 {
 	struct consensus_entry entry = {
 		.term = UINT64_C(1) << 40, .time_ms = -5,
@@ -32,7 +32,7 @@ an_entry_is_read_as_it_was_written(void)
 }
 
 static void
-what_is_no_entry_is_refused(void)
+malformed_entry_rejected(void)
 {
 	struct consensus_entry entry = { .term = 1 }, read;
 	struct frame_snapshot snapshot = { .index = 1 }, taken;
@@ -55,7 +55,7 @@ what_is_no_entry_is_refused(void)
 }
 
 static void
-a_snapshot_of_another_length_is_refused(void)
+snapshot_of_wrong_length_rejected(void)
 {
 	struct frame_snapshot snapshot = {
 		.index = 9, .time_ms = 77, .length = 3,
@@ -75,7 +75,7 @@ a_snapshot_of_another_length_is_refused(void)
 }
 
 static void
-time_goes_on_between_entries(void)
+time_advances_between_entries(void)
 {
 	struct cluster_time time = { .base_ms = 500, .boot_ms = 1000 };
 
@@ -225,7 +225,7 @@ appended(struct raft_io_append *request, int status)
 }
 
 static void
-a_failed_append_is_fatal_and_others_are_measured(void)
+appends_timed_and_failures_fatal(void)
 {
 	struct raft_io_append request = { .data = &append_status };
 	struct raft_entry entry = { .term = 1 };
@@ -246,7 +246,7 @@ a_failed_append_is_fatal_and_others_are_measured(void)
 }
 
 static void
-a_log_that_ends_before_the_machine_is_not_loaded(void)
+log_behind_state_machine_not_loaded(void)
 {
 	struct raft_snapshot *snapshot;
 	struct raft_entry *entries;
@@ -281,7 +281,7 @@ trace(struct log_disk *disk, const char *message)
 }
 
 static void
-the_trace_of_a_failed_write_is_fatal(void)
+traced_write_failure_fatal(void)
 {
 	struct log_disk disk;
 
@@ -292,7 +292,7 @@ the_trace_of_a_failed_write_is_fatal(void)
 }
 
 static void
-a_full_disk_is_said_once_and_its_end_too(void)
+full_disk_and_recovery_reported_once(void)
 {
 	struct log_disk disk;
 
@@ -314,23 +314,21 @@ a_full_disk_is_said_once_and_its_end_too(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an entry is read as it was written",
-	    an_entry_is_read_as_it_was_written },
-	{ "what is no entry is refused", what_is_no_entry_is_refused },
-	{ "a snapshot of another length is refused",
-	    a_snapshot_of_another_length_is_refused },
-	{ "time goes on between entries", time_goes_on_between_entries },
+	{ "an entry survives a round trip", entry_round_trip },
+	{ "a malformed entry is rejected", malformed_entry_rejected },
+	{ "a snapshot of the wrong length is rejected",
+	    snapshot_of_wrong_length_rejected },
+	{ "time advances between entries", time_advances_between_entries },
 	{ "time never goes back", time_never_goes_back },
 	{ "a failed write of term or vote is fatal",
 	    a_failed_write_of_term_or_vote_is_fatal },
-	{ "a failed append is fatal and others are measured",
-	    a_failed_append_is_fatal_and_others_are_measured },
-	{ "a log that ends before the machine is not loaded",
-	    a_log_that_ends_before_the_machine_is_not_loaded },
-	{ "the trace of a failed write is fatal",
-	    the_trace_of_a_failed_write_is_fatal },
-	{ "a full disk is said once and its end too",
-	    a_full_disk_is_said_once_and_its_end_too },
+	{ "appends are timed and failures are fatal",
+	    appends_timed_and_failures_fatal },
+	{ "a log behind the state machine is not loaded",
+	    log_behind_state_machine_not_loaded },
+	{ "a traced write failure is fatal", traced_write_failure_fatal },
+	{ "a full disk and its recovery are reported once",
+	    full_disk_and_recovery_reported_once },
 };
 
 SUITE_MAIN("cluster units", tests)

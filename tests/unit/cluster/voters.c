@@ -53,7 +53,7 @@ end(void)
 }
 
 static void
-three_hold_the_same(void)
+three_voters_hold_same_state(void)
 {
 	begin();
 	group_fill(200);
@@ -85,7 +85,7 @@ disturb(void)
 }
 
 static void
-links_that_break_cost_nothing_that_was_acknowledged(void)
+broken_links_lose_no_acknowledged_entry(void)
 {
 	int round;
 
@@ -102,9 +102,9 @@ links_that_break_cost_nothing_that_was_acknowledged(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "three hold the same", three_hold_the_same },
-	{ "links that break cost nothing that was acknowledged",
-	    links_that_break_cost_nothing_that_was_acknowledged },
+	{ "three voters hold the same state", three_voters_hold_same_state },
+	{ "broken links lose no acknowledged entry",
+	    broken_links_lose_no_acknowledged_entry },
 };
 
 SUITE_MAIN("voters", tests)
