@@ -24,7 +24,7 @@ check_clean(const char *from, const char *wanted)
 }
 
 static void
-test_text_keeps_letters_and_loses_controls(void)
+test_control_characters_removed_from_text(void)
 {
 	check_clean("llama3.2:8b", "llama3.2:8b");
 	check_clean("Caf\xc3\xa9 \xe6\xa8\xa1 \xf0\x9f\xa6\x99",
@@ -41,7 +41,7 @@ test_text_keeps_letters_and_loses_controls(void)
 }
 
 static void
-test_text_is_cut_between_characters(void)
+test_text_truncated_at_character_boundary(void)
 {
 	char to[4];
 
@@ -67,7 +67,7 @@ many_values(size_t count)
 }
 
 static void
-test_json_that_would_eat_memory_is_refused(void)
+test_json_that_needs_too_much_memory_rejected(void)
 {
 	size_t few = BACKEND_JSON_VALUES_MAX / 2 - 8, length;
 	char *text = many_values(few);
@@ -89,7 +89,7 @@ test_json_that_would_eat_memory_is_refused(void)
 }
 
 static void
-test_times_of_rfc_3339_are_read(void)
+test_rfc_3339_times_parsed(void)
 {
 	CU_ASSERT_EQUAL(ollama_parse_time("2025-10-17T16:47:07.93355-07:00"),
 	    INT64_C(1760744827933550000));
@@ -103,7 +103,7 @@ test_times_of_rfc_3339_are_read(void)
 }
 
 static void
-test_what_is_no_time_or_never_comes_is_never(void)
+test_invalid_and_far_future_times_mean_never(void)
 {
 	static const char *const never[] = {
 		"", "0001-01-01T00:00:00Z", "2318-01-28T00:00:00Z",
@@ -120,7 +120,7 @@ test_what_is_no_time_or_never_comes_is_never(void)
 }
 
 static void
-test_the_models_of_ollama_are_read_by_name_and_once(void)
+test_ollama_models_listed_once_by_name(void)
 {
 	const char *body = "{\"models\":[{\"name\":\"z\",\"size\":2},"
 	    "{\"name\":\"a\",\"size\":1,\"digest\":\"sha256:0123456789"
@@ -144,7 +144,7 @@ test_the_models_of_ollama_are_read_by_name_and_once(void)
 }
 
 static void
-test_an_empty_list_may_be_null_and_nothing_else(void)
+test_only_null_may_replace_empty_list(void)
 {
 	static const char *const bad[] = {
 		"", "{}", "[]", "null", "{\"models\":{}}", "{\"models\":1}",
@@ -163,7 +163,7 @@ test_an_empty_list_may_be_null_and_nothing_else(void)
 }
 
 static void
-test_models_beyond_the_bound_are_counted(void)
+test_models_beyond_limit_counted(void)
 {
 	size_t i, used, size = 64 * (BACKEND_MODELS_MAX + 100);
 	struct model_list list = { 0 };
@@ -207,7 +207,7 @@ test_slots_of_old_and_new_servers_are_read(void)
 }
 
 static void
-test_loading_is_told_from_other_errors(void)
+test_loading_distinguished_from_other_errors(void)
 {
 	const char *new = "{\"error\":{\"code\":503,\"message\":"
 	    "\"Loading model\",\"type\":\"unavailable_error\"}}";
@@ -222,7 +222,7 @@ test_loading_is_told_from_other_errors(void)
 }
 
 static void
-test_a_router_of_models_tells_which_are_loaded(void)
+test_model_router_reports_loaded_models(void)
 {
 	const char *body = "{\"data\":[{\"id\":\"a\",\"status\":{\"value\":"
 	    "\"unloaded\"}},{\"id\":\"b\",\"status\":{\"value\":\"loaded\"}},"
@@ -243,7 +243,7 @@ test_a_router_of_models_tells_which_are_loaded(void)
 }
 
 static void
-test_metrics_are_found_among_others(void)
+test_metrics_found_among_unrelated_ones(void)
 {
 	const char *body = "# HELP llamacpp:tokens_predicted_total x\n"
 	    "# TYPE llamacpp:tokens_predicted_total counter\n"
@@ -306,7 +306,7 @@ slot(int64_t task, bool busy, double decoded)
 }
 
 static void
-test_a_long_request_shows_as_steady_work(void)
+test_long_request_shows_steady_progress(void)
 {
 	static const struct {
 		double	predicted;
@@ -344,7 +344,7 @@ test_a_long_request_shows_as_steady_work(void)
 }
 
 static void
-test_slots_alone_tell_tokens_and_requests(void)
+test_slots_alone_yield_token_and_request_rates(void)
 {
 	struct backend_progress progress;
 	struct backend_rates rates;
@@ -374,7 +374,7 @@ test_slots_alone_tell_tokens_and_requests(void)
 }
 
 static void
-test_slots_not_asked_for_while_idle_are_free(void)
+test_unpolled_slots_of_idle_server_free(void)
 {
 	struct backend_progress progress;
 	struct backend_rates rates;
@@ -427,7 +427,7 @@ test_messages_are_one_clean_line(void)
 
 /* After a model is replaced, Ollama lists its runner under the old digest. */
 static void
-the_digest_of_a_model_is_that_on_the_disk(void)
+model_has_digest_of_stored_copy(void)
 {
 	struct backend_model stored = { .name = "a", .digest = "new" };
 	struct backend_model loaded = { .name = "a", .digest = "former",
@@ -442,40 +442,40 @@ the_digest_of_a_model_is_that_on_the_disk(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "text keeps letters and loses controls",
-	    test_text_keeps_letters_and_loses_controls },
-	{ "text is cut between characters",
-	    test_text_is_cut_between_characters },
-	{ "JSON that would eat memory is refused",
-	    test_json_that_would_eat_memory_is_refused },
-	{ "times of RFC 3339 are read", test_times_of_rfc_3339_are_read },
-	{ "what is no time or never comes is never",
-	    test_what_is_no_time_or_never_comes_is_never },
-	{ "the models of ollama are read by name and once",
-	    test_the_models_of_ollama_are_read_by_name_and_once },
-	{ "an empty list may be null and nothing else",
-	    test_an_empty_list_may_be_null_and_nothing_else },
-	{ "models beyond the bound are counted",
-	    test_models_beyond_the_bound_are_counted },
+	{ "control characters are removed from text",
+	    test_control_characters_removed_from_text },
+	{ "text is truncated at a character boundary",
+	    test_text_truncated_at_character_boundary },
+	{ "JSON that needs too much memory is rejected",
+	    test_json_that_needs_too_much_memory_rejected },
+	{ "RFC 3339 times are parsed", test_rfc_3339_times_parsed },
+	{ "invalid and far-future times mean never",
+	    test_invalid_and_far_future_times_mean_never },
+	{ "Ollama models are listed once by name",
+	    test_ollama_models_listed_once_by_name },
+	{ "only null may replace an empty list",
+	    test_only_null_may_replace_empty_list },
+	{ "models beyond the limit are counted",
+	    test_models_beyond_limit_counted },
 	{ "slots of old and new servers are read",
 	    test_slots_of_old_and_new_servers_are_read },
-	{ "loading is told from other errors",
-	    test_loading_is_told_from_other_errors },
-	{ "a router of models tells which are loaded",
-	    test_a_router_of_models_tells_which_are_loaded },
-	{ "metrics are found among others",
-	    test_metrics_are_found_among_others },
+	{ "loading is distinguished from other errors",
+	    test_loading_distinguished_from_other_errors },
+	{ "a model router reports its loaded models",
+	    test_model_router_reports_loaded_models },
+	{ "metrics are found among unrelated ones",
+	    test_metrics_found_among_unrelated_ones },
 	{ "metrics of another program are refused",
 	    test_metrics_of_another_program_are_refused },
-	{ "a long request shows as steady work",
-	    test_a_long_request_shows_as_steady_work },
-	{ "slots alone tell tokens and requests",
-	    test_slots_alone_tell_tokens_and_requests },
-	{ "slots not asked for while idle are free",
-	    test_slots_not_asked_for_while_idle_are_free },
+	{ "a long request shows steady progress",
+	    test_long_request_shows_steady_progress },
+	{ "slots alone yield token and request rates",
+	    test_slots_alone_yield_token_and_request_rates },
+	{ "unpolled slots of an idle server are free",
+	    test_unpolled_slots_of_idle_server_free },
 	{ "messages are one clean line", test_messages_are_one_clean_line },
-	{ "the digest of a model is that on the disk",
-	    the_digest_of_a_model_is_that_on_the_disk },
+	{ "a model has the digest of its stored copy",
+	    model_has_digest_of_stored_copy },
 };
 
 SUITE_MAIN("backend-parse", tests)

@@ -139,7 +139,7 @@ script_llama(struct bench *bench)
 }
 
 static void
-test_an_ollama_is_found_and_read(void)
+test_ollama_detected_and_polled(void)
 {
 	struct bench bench;
 
@@ -177,7 +177,7 @@ test_an_ollama_is_found_and_read(void)
 }
 
 static void
-test_a_llama_server_is_found_and_read(void)
+test_llama_server_detected_and_polled(void)
 {
 	struct bench bench;
 
@@ -212,7 +212,7 @@ test_a_llama_server_is_found_and_read(void)
 }
 
 static void
-test_a_server_with_both_interfaces_is_an_ollama(void)
+test_server_with_both_apis_ollama(void)
 {
 	struct bench bench;
 
@@ -241,7 +241,7 @@ test_some_other_web_service_is_an_error(void)
 }
 
 static void
-test_a_server_that_wants_a_key_says_so(void)
+test_server_that_requires_key_reported(void)
 {
 	struct bench bench;
 
@@ -267,7 +267,7 @@ test_a_server_that_wants_a_key_says_so(void)
 }
 
 static void
-test_a_refused_connection_is_down_and_comes_back(void)
+test_server_down_while_it_refuses_connections(void)
 {
 	struct bench bench;
 	char url[64];
@@ -294,7 +294,7 @@ test_a_refused_connection_is_down_and_comes_back(void)
 }
 
 static void
-test_a_server_that_never_answers_is_silent_until_it_does(void)
+test_server_silent_until_it_responds(void)
 {
 	struct bench bench;
 
@@ -347,7 +347,7 @@ test_a_loading_llama_server_is_loading_and_not_failing(void)
 }
 
 static void
-test_endpoints_that_are_switched_off_are_gaps(void)
+test_disabled_endpoints_leave_metrics_unknown(void)
 {
 	struct bench bench;
 
@@ -370,7 +370,7 @@ test_endpoints_that_are_switched_off_are_gaps(void)
 }
 
 static void
-test_a_hanging_slots_endpoint_is_no_hanging_server(void)
+test_hung_slots_endpoint_not_hung_server(void)
 {
 	struct bench bench;
 
@@ -390,7 +390,7 @@ test_a_hanging_slots_endpoint_is_no_hanging_server(void)
 }
 
 static void
-test_a_hanging_ps_is_a_hanging_ollama_without_flapping(void)
+test_hung_ps_endpoint_means_ollama_hung(void)
 {
 	struct bench bench;
 
@@ -483,7 +483,7 @@ check_failure(enum mock_manner manner, const char *bytes, size_t length,
 	    DROVER_BACKEND_STATE_##wanted, part)
 
 static void
-test_each_way_to_fail_has_its_state_and_line(void)
+test_each_failure_has_state_and_message(void)
 {
 	CHECK_FAILURE(RESET, "HTTP/1.1 200 OK\r\nContent-Len", DOWN,
 	    "/api/version");
@@ -508,7 +508,7 @@ test_each_way_to_fail_has_its_state_and_line(void)
 }
 
 static void
-test_a_drip_is_silent(void)
+test_trickling_response_counts_as_silence(void)
 {
 	static const char bytes[] = "HTTP/1.1 200 OK\r\nContent-Length: "
 	    "100000\r\nX-Filling: 012345678901234567890123456789\r\n\r\n";
@@ -523,7 +523,7 @@ test_a_drip_is_silent(void)
 }
 
 static void
-test_another_server_on_the_same_port_is_found_anew(void)
+test_new_server_on_same_port_detected(void)
 {
 	struct bench bench;
 
@@ -540,7 +540,7 @@ test_another_server_on_the_same_port_is_found_anew(void)
 }
 
 static void
-test_names_of_models_cannot_reach_a_terminal(void)
+test_model_names_sanitized(void)
 {
 	struct bench bench;
 
@@ -561,7 +561,7 @@ test_names_of_models_cannot_reach_a_terminal(void)
 }
 
 static void
-test_models_of_a_server_that_is_gone_are_in_no_known_state(void)
+test_stopped_server_models_unknown(void)
 {
 	struct bench bench;
 
@@ -615,7 +615,7 @@ test_a_jump_of_the_wall_clock_changes_nothing(void)
 }
 
 static void
-test_a_watch_can_be_stopped_in_the_midst_of_anything(void)
+test_watch_can_be_stopped_at_any_point(void)
 {
 	struct bench bench;
 	int turns, i;
@@ -646,7 +646,7 @@ test_a_bad_address_is_refused_at_once(void)
 }
 
 static void
-test_the_pace_can_be_changed(void)
+test_polling_interval_can_be_changed(void)
 {
 	struct bench bench;
 
@@ -665,7 +665,7 @@ test_the_pace_can_be_changed(void)
 }
 
 static void
-test_a_want_of_descriptors_is_not_blamed_on_the_server(void)
+test_descriptor_exhaustion_not_server_fault(void)
 {
 	struct rlimit before, none;
 	struct bench bench;
@@ -687,7 +687,7 @@ test_a_want_of_descriptors_is_not_blamed_on_the_server(void)
 }
 
 static void
-test_each_probe_without_answer_counts_once(void)
+test_each_unanswered_probe_counts_once(void)
 {
 	struct bench bench;
 
@@ -707,7 +707,7 @@ test_each_probe_without_answer_counts_once(void)
 
 /* The replaced getaddrinfo() blocks until lookup_gate is posted. */
 static void
-test_a_hanging_name_server_holds_up_nothing(void)
+test_hung_name_server_blocks_nothing(void)
 {
 	struct bench bench;
 	char url[64];
@@ -738,55 +738,54 @@ test_a_hanging_name_server_holds_up_nothing(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an ollama is found and read", test_an_ollama_is_found_and_read },
-	{ "a llama-server is found and read",
-	    test_a_llama_server_is_found_and_read },
-	{ "a server with both interfaces is an ollama",
-	    test_a_server_with_both_interfaces_is_an_ollama },
+	{ "Ollama is detected and polled", test_ollama_detected_and_polled },
+	{ "llama-server is detected and polled",
+	    test_llama_server_detected_and_polled },
+	{ "a server with both APIs is Ollama",
+	    test_server_with_both_apis_ollama },
 	{ "some other web service is an error",
 	    test_some_other_web_service_is_an_error },
-	{ "a server that wants a key says so",
-	    test_a_server_that_wants_a_key_says_so },
-	{ "a refused connection is down and comes back",
-	    test_a_refused_connection_is_down_and_comes_back },
-	{ "a server that never answers is silent until it does",
-	    test_a_server_that_never_answers_is_silent_until_it_does },
+	{ "a server that requires a key is reported",
+	    test_server_that_requires_key_reported },
+	{ "a server is down while it refuses connections",
+	    test_server_down_while_it_refuses_connections },
+	{ "a server is silent until it responds",
+	    test_server_silent_until_it_responds },
 	{ "a loading llama-server is loading and not failing",
 	    test_a_loading_llama_server_is_loading_and_not_failing },
-	{ "endpoints that are switched off are gaps",
-	    test_endpoints_that_are_switched_off_are_gaps },
-	{ "a hanging slots endpoint is no hanging server",
-	    test_a_hanging_slots_endpoint_is_no_hanging_server },
-	{ "a hanging ps is a hanging ollama without flapping",
-	    test_a_hanging_ps_is_a_hanging_ollama_without_flapping },
+	{ "disabled endpoints leave metrics unknown",
+	    test_disabled_endpoints_leave_metrics_unknown },
+	{ "a hung slots endpoint is not a hung server",
+	    test_hung_slots_endpoint_not_hung_server },
+	{ "a hung ps endpoint means Ollama is hung",
+	    test_hung_ps_endpoint_means_ollama_hung },
 	{ "a sleeping llama-server is not woken",
 	    test_a_sleeping_llama_server_is_not_woken },
 	{ "an idle llama-server with metrics may fall asleep",
 	    test_an_idle_llama_server_with_metrics_may_fall_asleep },
-	{ "each way to fail has its state and line",
-	    test_each_way_to_fail_has_its_state_and_line },
-	{ "a drip is silent",
-	    test_a_drip_is_silent },
-	{ "another server on the same port is found anew",
-	    test_another_server_on_the_same_port_is_found_anew },
-	{ "names of models cannot reach a terminal",
-	    test_names_of_models_cannot_reach_a_terminal },
-	{ "models of a server that is gone are in no known state",
-	    test_models_of_a_server_that_is_gone_are_in_no_known_state },
+	{ "each failure has its state and message",
+	    test_each_failure_has_state_and_message },
+	{ "a trickling response counts as silence",
+	    test_trickling_response_counts_as_silence },
+	{ "a new server on the same port is detected",
+	    test_new_server_on_same_port_detected },
+	{ "model names are sanitized", test_model_names_sanitized },
+	{ "models of a stopped server have unknown state",
+	    test_stopped_server_models_unknown },
 	{ "a jump of the wall clock changes nothing",
 	    test_a_jump_of_the_wall_clock_changes_nothing },
-	{ "a watch can be stopped in the midst of anything",
-	    test_a_watch_can_be_stopped_in_the_midst_of_anything },
+	{ "a watch can be stopped at any point",
+	    test_watch_can_be_stopped_at_any_point },
 	{ "a bad address is refused at once",
 	    test_a_bad_address_is_refused_at_once },
-	{ "a want of descriptors is not blamed on the server",
-	    test_a_want_of_descriptors_is_not_blamed_on_the_server },
-	{ "each probe without answer counts once",
-	    test_each_probe_without_answer_counts_once },
-	{ "a hanging name server holds up nothing",
-	    test_a_hanging_name_server_holds_up_nothing },
-	{ "the pace can be changed",
-	    test_the_pace_can_be_changed },
+	{ "descriptor exhaustion is not a server fault",
+	    test_descriptor_exhaustion_not_server_fault },
+	{ "each unanswered probe counts once",
+	    test_each_unanswered_probe_counts_once },
+	{ "a hung name server blocks nothing",
+	    test_hung_name_server_blocks_nothing },
+	{ "the polling interval can be changed",
+	    test_polling_interval_can_be_changed },
 };
 
 SUITE_MAIN("backend", tests)

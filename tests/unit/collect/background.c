@@ -142,9 +142,9 @@ test_no_signals(void)
 }
 
 static const struct suite_test tests[] = {
-	{"stuck work is left behind and freed when it returns", test_stuck},
-	{"rounds follow one another", test_rounds},
-	{"the signals of the caller stay with the caller", test_no_signals},
+	{"stuck work is abandoned and freed on return", test_stuck},
+	{"rounds run one after another", test_rounds},
+	{"the worker does not receive signals", test_no_signals},
 };
 
 SUITE_MAIN("collect background", tests)

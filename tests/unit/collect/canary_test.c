@@ -32,7 +32,7 @@ judged(const char *body)
 }
 
 static void
-an_answer_is_judged_by_what_it_says(void)
+response_classified_by_content(void)
 {
 	CU_ASSERT_EQUAL(judged(SAID), CANARY_OUTCOME_GOOD);
 	CU_ASSERT_EQUAL(judged("{\"response\":\" 7\",\"eval_count\":2}"),
@@ -121,7 +121,7 @@ now_ms(void)
 }
 
 static void
-one_that_is_up_is_asked_now_and_then(void)
+healthy_server_gets_periodic_canaries(void)
 {
 	int64_t begun_ms = now_ms();
 	struct bench bench;
@@ -139,7 +139,7 @@ one_that_is_up_is_asked_now_and_then(void)
 }
 
 static void
-it_asks_for_a_few_tokens_of_the_model_in_memory(void)
+canary_requests_few_tokens_of_loaded_model(void)
 {
 	struct bench bench;
 
@@ -164,7 +164,7 @@ is_busy(struct bench *bench, double busy)
 }
 
 static void
-a_canary_is_no_work_of_others(void)
+canary_does_not_count_as_client_work(void)
 {
 	struct bench bench;
 
@@ -182,7 +182,7 @@ a_canary_is_no_work_of_others(void)
 }
 
 static void
-one_that_is_late_has_failed_and_is_waited_for(void)
+late_canary_fails_but_still_awaited(void)
 {
 	struct bench bench;
 	int64_t asked_ms;
@@ -200,7 +200,7 @@ one_that_is_late_has_failed_and_is_waited_for(void)
 }
 
 static void
-nonsense_counts_when_it_is_said_twice(void)
+garbage_output_counts_second_time(void)
 {
 	struct bench bench;
 
@@ -215,7 +215,7 @@ nonsense_counts_when_it_is_said_twice(void)
 }
 
 static void
-who_does_not_take_it_is_not_asked_again(void)
+server_that_rejects_canaries_gets_no_more(void)
 {
 	struct bench bench;
 
@@ -231,7 +231,7 @@ who_does_not_take_it_is_not_asked_again(void)
 }
 
 static void
-with_all_slots_busy_only_doubt_sends_one(void)
+busy_server_gets_canary_only_on_suspicion(void)
 {
 	struct bench bench;
 
@@ -246,7 +246,7 @@ with_all_slots_busy_only_doubt_sends_one(void)
 }
 
 static void
-none_is_sent_when_they_are_off(void)
+no_canary_sent_when_disabled(void)
 {
 	struct bench bench;
 
@@ -277,7 +277,7 @@ script_ollama(struct bench *bench, const char *context)
 }
 
 static void
-ollama_keeps_its_context_and_for_how_long_a_model_stays(void)
+canary_keeps_ollama_context_and_keep_alive(void)
 {
 	struct bench bench;
 	const char *text;
@@ -298,7 +298,7 @@ ollama_keeps_its_context_and_for_how_long_a_model_stays(void)
 }
 
 static void
-an_older_ollama_is_asked_with_its_usual_context(void)
+older_ollama_gets_no_context_size(void)
 {
 	struct bench bench;
 
@@ -311,7 +311,7 @@ an_older_ollama_is_asked_with_its_usual_context(void)
 
 /* A canary would load the model again. */
 static void
-what_was_just_unloaded_is_not_asked(void)
+just_unloaded_model_gets_no_canary(void)
 {
 	struct bench bench;
 	size_t asked;
@@ -335,28 +335,29 @@ what_was_just_unloaded_is_not_asked(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what was just unloaded is not asked",
-	    what_was_just_unloaded_is_not_asked },
-	{ "an answer is judged by what it says",
-	    an_answer_is_judged_by_what_it_says },
-	{ "one that is up is asked now and then",
-	    one_that_is_up_is_asked_now_and_then },
-	{ "it asks for a few tokens of the model in memory",
-	    it_asks_for_a_few_tokens_of_the_model_in_memory },
-	{ "a canary is no work of others", a_canary_is_no_work_of_others },
-	{ "one that is late has failed and is waited for",
-	    one_that_is_late_has_failed_and_is_waited_for },
-	{ "nonsense counts when it is said twice",
-	    nonsense_counts_when_it_is_said_twice },
-	{ "who does not take it is not asked again",
-	    who_does_not_take_it_is_not_asked_again },
-	{ "with all slots busy only doubt sends one",
-	    with_all_slots_busy_only_doubt_sends_one },
-	{ "none is sent when they are off", none_is_sent_when_they_are_off },
-	{ "ollama keeps its context and for how long a model stays",
-	    ollama_keeps_its_context_and_for_how_long_a_model_stays },
-	{ "an older ollama is asked with its usual context",
-	    an_older_ollama_is_asked_with_its_usual_context },
+	{ "a just unloaded model gets no canary",
+	    just_unloaded_model_gets_no_canary },
+	{ "a response is classified by its content",
+	    response_classified_by_content },
+	{ "a healthy server gets periodic canaries",
+	    healthy_server_gets_periodic_canaries },
+	{ "a canary requests a few tokens of a loaded model",
+	    canary_requests_few_tokens_of_loaded_model },
+	{ "a canary does not count as client work",
+	    canary_does_not_count_as_client_work },
+	{ "a late canary fails but is still awaited",
+	    late_canary_fails_but_still_awaited },
+	{ "garbage output counts the second time",
+	    garbage_output_counts_second_time },
+	{ "a server that rejects canaries gets no more",
+	    server_that_rejects_canaries_gets_no_more },
+	{ "a busy server gets a canary only on suspicion",
+	    busy_server_gets_canary_only_on_suspicion },
+	{ "no canary is sent when disabled", no_canary_sent_when_disabled },
+	{ "a canary keeps Ollama's context and keep-alive",
+	    canary_keeps_ollama_context_and_keep_alive },
+	{ "an older Ollama gets no context size",
+	    older_ollama_gets_no_context_size },
 };
 
 SUITE_MAIN("canary", tests)

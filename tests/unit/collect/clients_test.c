@@ -160,7 +160,7 @@ open_clients(void)
 }
 
 static void
-each_client_counts_until_it_is_gone(void)
+each_client_counts_until_it_disconnects(void)
 {
 	int server, port, pairs[5][2], i;
 
@@ -214,7 +214,7 @@ a_half_closed_connection_does_not_count(void)
 }
 
 static void
-ipv6_counts_as_well(void)
+ipv6_clients_count(void)
 {
 	int server, port, pair[2];
 
@@ -231,7 +231,7 @@ ipv6_counts_as_well(void)
 
 /* Most servers use one dual-stack socket for IPv6 and IPv4. */
 static void
-a_server_on_all_addresses_has_the_clients_of_all_of_them(void)
+wildcard_listener_counts_all_addresses(void)
 {
 	int server, port, six[2], four[2], other[2];
 
@@ -371,7 +371,7 @@ the_connections_of_the_router_do_not_count(void)
 
 /* The service runs as a user that is neither root nor the router's user. */
 static void
-nor_do_those_of_a_router_with_a_user_of_its_own(void)
+router_under_own_user_does_not_count(void)
 {
 	struct sockaddr_storage address;
 	struct client_count count = { .addresses = &address,
@@ -402,7 +402,7 @@ nor_do_those_of_a_router_with_a_user_of_its_own(void)
 
 /* Two watches monitor one server, and neither counts the other's connection. */
 static void
-the_own_connections_of_all_are_left_out_from_each(void)
+connections_of_other_watches_do_not_count(void)
 {
 	struct sockaddr_storage address;
 	struct client_count counts[2];
@@ -462,7 +462,7 @@ a_client_with_the_port_of_our_own_connection_counts(void)
  * end does not appear at the server's port.
  */
 static void
-a_server_that_is_not_where_we_are_connected_to_is_not_known(void)
+count_unknown_behind_nat(void)
 {
 	int server, other, own[2];
 
@@ -481,7 +481,7 @@ a_server_that_is_not_where_we_are_connected_to_is_not_known(void)
 }
 
 static void
-a_server_on_another_machine_is_not_known(void)
+count_unknown_for_remote_server(void)
 {
 	struct sockaddr_storage addresses[2];
 	struct client_count count = { addresses, 2, { -1, -1 }, 0, 0,
@@ -502,7 +502,7 @@ a_server_on_another_machine_is_not_known(void)
 
 /* The server has stopped listening but still serves its existing clients. */
 static void
-a_server_that_ends_in_order_still_has_its_clients(void)
+clients_count_during_graceful_shutdown(void)
 {
 	int server, port, pair[2];
 
@@ -518,7 +518,7 @@ a_server_that_ends_in_order_still_has_its_clients(void)
 }
 
 static void
-many_servers_are_told_apart(void)
+many_servers_counted_separately(void)
 {
 	struct sockaddr_storage addresses[SERVERS];
 	struct client_count counts[SERVERS];
@@ -546,7 +546,7 @@ many_servers_are_told_apart(void)
 
 /* Servers beyond the port limit of one query get an unknown count. */
 static void
-more_servers_than_one_look_takes_are_not_known(void)
+servers_beyond_query_limit_unknown(void)
 {
 	static struct sockaddr_storage addresses[SOCKET_DIAG_PORTS_MAX + 1];
 	static struct client_count counts[SOCKET_DIAG_PORTS_MAX + 1];
@@ -590,7 +590,7 @@ two_thousand_connections_are_counted(void)
 
 /* Replace the collector's socket to make one query fail.  It must reopen it. */
 static void
-a_kernel_that_does_not_answer_is_not_known_until_it_does(void)
+count_recovers_after_failed_query(void)
 {
 	int server, port, first;
 
@@ -651,15 +651,15 @@ a_connection_without_a_request_is_idle(void)
 static const struct suite_test tests[] = {
 	{ "a connection without a request is idle",
 	    a_connection_without_a_request_is_idle },
-	{ "each client counts until it is gone",
-	    each_client_counts_until_it_is_gone },
+	{ "each client counts until it disconnects",
+	    each_client_counts_until_it_disconnects },
 	{ "a client that waits to be accepted counts",
 	    a_client_that_waits_to_be_accepted_counts },
 	{ "a half closed connection does not count",
 	    a_half_closed_connection_does_not_count },
-	{ "IPv6 counts as well", ipv6_counts_as_well },
-	{ "a server on all addresses has the clients of all of them",
-	    a_server_on_all_addresses_has_the_clients_of_all_of_them },
+	{ "IPv6 clients count", ipv6_clients_count },
+	{ "a wildcard listener counts all addresses",
+	    wildcard_listener_counts_all_addresses },
 	{ "another server on the same port has its own clients",
 	    another_server_on_the_same_port_has_its_own_clients },
 	{ "another port does not count", another_port_does_not_count },
@@ -667,25 +667,25 @@ static const struct suite_test tests[] = {
 	    our_own_connection_does_not_count },
 	{ "the connections of the router do not count",
 	    the_connections_of_the_router_do_not_count },
-	{ "nor do those of a router with a user of its own",
-	    nor_do_those_of_a_router_with_a_user_of_its_own },
-	{ "the own connections of all are left out from each",
-	    the_own_connections_of_all_are_left_out_from_each },
+	{ "a router under its own user does not count",
+	    router_under_own_user_does_not_count },
+	{ "connections of other watches do not count",
+	    connections_of_other_watches_do_not_count },
 	{ "a client with the port of our own connection counts",
 	    a_client_with_the_port_of_our_own_connection_counts },
-	{ "a server that is not where we are connected to is not known",
-	    a_server_that_is_not_where_we_are_connected_to_is_not_known },
-	{ "a server on another machine is not known",
-	    a_server_on_another_machine_is_not_known },
-	{ "a server that ends in order still has its clients",
-	    a_server_that_ends_in_order_still_has_its_clients },
-	{ "many servers are told apart", many_servers_are_told_apart },
-	{ "more servers than one look takes are not known",
-	    more_servers_than_one_look_takes_are_not_known },
+	{ "the count is unknown behind NAT", count_unknown_behind_nat },
+	{ "the count is unknown for a remote server",
+	    count_unknown_for_remote_server },
+	{ "clients count during a graceful shutdown",
+	    clients_count_during_graceful_shutdown },
+	{ "many servers are counted separately",
+	    many_servers_counted_separately },
+	{ "servers beyond the query limit are unknown",
+	    servers_beyond_query_limit_unknown },
 	{ "2000 connections are counted",
 	    two_thousand_connections_are_counted },
-	{ "a kernel that does not answer is not known until it does",
-	    a_kernel_that_does_not_answer_is_not_known_until_it_does },
+	{ "the count recovers after a failed query",
+	    count_recovers_after_failed_query },
 };
 
 SUITE_MAIN("clients", tests)

@@ -300,18 +300,15 @@ test_cores(void)
 static const struct suite_test tests[] = {
 	{"a disk and an interface that appear are found",
 	    test_new_devices},
-	{"an interface that goes leaves the others alone",
-	    test_gone_device},
-	{"a renamed interface is another one", test_renamed_device},
-	{"the order of devices is that of their names", test_stable_order},
+	{"removing an interface does not affect others", test_gone_device},
+	{"a renamed interface counts as new", test_renamed_device},
+	{"devices are sorted by name", test_stable_order},
 	{"a sample of the same devices allocates nothing",
 	    test_no_allocation},
-	{"the model store is found, also when it is made later",
-	    test_store_places},
+	{"the model store is found even if created later", test_store_places},
 	{"OLLAMA_MODELS names the model store", test_store_variable},
-	{"the model store that is configured is taken, or none",
-	    test_store_option},
-	{"a core counts once, whatever threads it has", test_cores},
+	{"only the configured model store is used", test_store_option},
+	{"a core counts once regardless of its threads", test_cores},
 };
 
 SUITE_MAIN("collect devices", tests)

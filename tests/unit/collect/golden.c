@@ -370,7 +370,7 @@ static const struct suite_test tests[] = {
 	{"two packages, bond, and SATA under Linux 6.1", test_6_1},
 	{"a virtual machine without sensors, Linux 6.18", test_6_18_vm},
 	{"a container with little of /proc and no /sys", test_container},
-	{"the first sample has all but rates", test_first_sample},
+	{"the first sample lacks only rates", test_first_sample},
 	{"every metric of the tables is filled", test_no_dead_metric},
 	{"the system is named by os-release", test_system},
 };

@@ -327,20 +327,16 @@ test_spoiled_trees(void)
 }
 
 static const struct suite_test tests[] = {
-	{"an empty file is unknown until it is well again", test_empty_file},
+	{"an empty file gives unknown values until fixed", test_empty_file},
 	{"a number at the end of a file without newline is unknown",
 	    test_missing_newline},
-	{"a counter that went back is unknown for one sample",
-	    test_backwards},
-	{"numbers that do not fit are unknown", test_huge},
-	{"a pipe, a directory or a device is never waited for",
-	    test_other_kinds_of_file},
+	{"a counter reset is unknown for one sample", test_backwards},
+	{"overflowing numbers are unknown", test_huge},
+	{"special files never block the collector", test_other_kinds_of_file},
 	{"a machine without /proc and /sys has an empty sample",
 	    test_nothing_at_all},
-	{"a file of any length is read as far as it may be",
-	    test_long_file},
-	{"spoiled trees are survived and recovered from",
-	    test_spoiled_trees},
+	{"a long file is read up to the size limit", test_long_file},
+	{"the collector recovers from corrupt trees", test_spoiled_trees},
 };
 
 SUITE_MAIN("collect hostile", tests)

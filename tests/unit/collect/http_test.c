@@ -24,7 +24,7 @@ check_url(const char *text, const char *host, const char *port,
 }
 
 static void
-test_addresses_with_names_and_numbers_are_taken(void)
+test_host_names_and_numeric_addresses_accepted(void)
 {
 	check_url("http://localhost:11434", "localhost", "11434",
 	    "localhost:11434");
@@ -103,7 +103,7 @@ check_body(const char *text, const char *body, int status)
 }
 
 static void
-test_an_answer_may_come_in_pieces_of_any_size(void)
+test_response_may_arrive_in_pieces_of_any_size(void)
 {
 	check_body("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello",
 	    "hello", 200);
@@ -131,7 +131,7 @@ feed_whole(const char *text, size_t length)
 }
 
 static void
-test_an_answer_without_length_ends_with_the_connection(void)
+test_response_without_length_ends_at_close(void)
 {
 	struct http_response response;
 	const char *text = "HTTP/1.0 200 OK\r\n\r\nhello";
@@ -145,7 +145,7 @@ test_an_answer_without_length_ends_with_the_connection(void)
 }
 
 static void
-test_what_is_not_an_answer_is_told_apart(void)
+test_malformed_responses_detected(void)
 {
 	static const struct {
 		const char	*text;
@@ -206,7 +206,7 @@ test_headers_and_bodies_are_bounded(void)
 }
 
 static void
-test_bytes_nobody_asked_for_end_the_connection(void)
+test_unsolicited_bytes_close_connection(void)
 {
 	const char *text = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nokHTTP";
 	struct http_response response;
@@ -317,7 +317,7 @@ test_one_connection_serves_many_requests(void)
 }
 
 static void
-test_a_connection_that_was_dropped_is_made_again(void)
+test_dropped_connection_reopened(void)
 {
 	struct bench bench;
 
@@ -336,7 +336,7 @@ test_a_connection_that_was_dropped_is_made_again(void)
 }
 
 static void
-test_a_late_answer_is_told_and_still_taken(void)
+test_late_response_reported_and_accepted(void)
 {
 	struct bench bench;
 
@@ -355,7 +355,7 @@ test_a_late_answer_is_told_and_still_taken(void)
 }
 
 static void
-test_patience_ends(void)
+test_request_times_out(void)
 {
 	struct bench bench;
 
@@ -372,7 +372,7 @@ test_patience_ends(void)
 }
 
 static void
-test_an_answer_in_the_socket_counts_after_a_stall(void)
+test_buffered_response_counts_after_stall(void)
 {
 	struct bench bench;
 	uint64_t stalled_ns;
@@ -394,7 +394,7 @@ test_an_answer_in_the_socket_counts_after_a_stall(void)
 }
 
 static void
-test_an_answer_that_drips_does_not_outlast_patience(void)
+test_trickling_response_times_out(void)
 {
 	char bytes[4096];
 	struct bench bench;
@@ -424,7 +424,7 @@ test_a_flood_is_cut_off(void)
 }
 
 static void
-test_a_reset_is_told(void)
+test_connection_reset_reported(void)
 {
 	const char *half = "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf";
 	struct bench bench;
@@ -438,7 +438,7 @@ test_a_reset_is_told(void)
 }
 
 static void
-test_a_redirect_is_told_and_not_followed(void)
+test_redirect_reported_and_not_followed(void)
 {
 	const char *redirect = "HTTP/1.1 307 T\r\nlOCATION: http://else:1/\r\n"
 	    "Content-Length: 0\r\n\r\n";
@@ -472,7 +472,7 @@ test_names_are_looked_up_and_each_address_tried(void)
 }
 
 static void
-test_a_name_without_address_is_told(void)
+test_unresolvable_name_reported(void)
 {
 	struct bench bench;
 
@@ -515,7 +515,7 @@ test_ipv6_works(void)
 }
 
 static void
-test_a_client_can_be_closed_in_the_midst_of_anything(void)
+test_client_can_be_closed_at_any_point(void)
 {
 	struct bench bench;
 	int turns, i;
@@ -537,42 +537,40 @@ test_a_client_can_be_closed_in_the_midst_of_anything(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "addresses with names and numbers are taken",
-	    test_addresses_with_names_and_numbers_are_taken },
+	{ "host names and numeric addresses are accepted",
+	    test_host_names_and_numeric_addresses_accepted },
 	{ "anything but host and port is refused",
 	    test_anything_but_host_and_port_is_refused },
-	{ "an answer may come in pieces of any size",
-	    test_an_answer_may_come_in_pieces_of_any_size },
-	{ "an answer without length ends with the connection",
-	    test_an_answer_without_length_ends_with_the_connection },
-	{ "what is not an answer is told apart",
-	    test_what_is_not_an_answer_is_told_apart },
+	{ "a response may arrive in pieces of any size",
+	    test_response_may_arrive_in_pieces_of_any_size },
+	{ "a response without a length ends at close",
+	    test_response_without_length_ends_at_close },
+	{ "malformed responses are detected",
+	    test_malformed_responses_detected },
 	{ "headers and bodies are bounded",
 	    test_headers_and_bodies_are_bounded },
-	{ "bytes nobody asked for end the connection",
-	    test_bytes_nobody_asked_for_end_the_connection },
+	{ "unsolicited bytes close the connection",
+	    test_unsolicited_bytes_close_connection },
 	{ "one connection serves many requests",
 	    test_one_connection_serves_many_requests },
-	{ "a connection that was dropped is made again",
-	    test_a_connection_that_was_dropped_is_made_again },
-	{ "a late answer is told and still taken",
-	    test_a_late_answer_is_told_and_still_taken },
-	{ "patience ends", test_patience_ends },
-	{ "an answer in the socket counts after a stall",
-	    test_an_answer_in_the_socket_counts_after_a_stall },
-	{ "an answer that drips does not outlast patience",
-	    test_an_answer_that_drips_does_not_outlast_patience },
+	{ "a dropped connection is reopened",
+	    test_dropped_connection_reopened },
+	{ "a late response is reported and accepted",
+	    test_late_response_reported_and_accepted },
+	{ "a request times out", test_request_times_out },
+	{ "a buffered response counts after a stall",
+	    test_buffered_response_counts_after_stall },
+	{ "a trickling response times out", test_trickling_response_times_out },
 	{ "a flood is cut off", test_a_flood_is_cut_off },
-	{ "a reset is told", test_a_reset_is_told },
-	{ "a redirect is told and not followed",
-	    test_a_redirect_is_told_and_not_followed },
+	{ "a connection reset is reported", test_connection_reset_reported },
+	{ "a redirect is reported and not followed",
+	    test_redirect_reported_and_not_followed },
 	{ "names are looked up and each address tried",
 	    test_names_are_looked_up_and_each_address_tried },
-	{ "a name without address is told",
-	    test_a_name_without_address_is_told },
+	{ "an unresolvable name is reported", test_unresolvable_name_reported },
 	{ "IPv6 works", test_ipv6_works },
-	{ "a client can be closed in the midst of anything",
-	    test_a_client_can_be_closed_in_the_midst_of_anything },
+	{ "a client can be closed at any point",
+	    test_client_can_be_closed_at_any_point },
 };
 
 SUITE_MAIN("http", tests)

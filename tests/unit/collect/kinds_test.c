@@ -91,7 +91,7 @@ script_vllm(struct bench *bench, const char *usage)
 }
 
 static void
-test_a_vllm_is_found_and_read(void)
+test_vllm_detected_and_polled(void)
 {
 	struct bench bench;
 
@@ -118,7 +118,7 @@ test_a_vllm_is_found_and_read(void)
 }
 
 static void
-test_a_vllm_that_sleeps_has_no_model_to_ask(void)
+test_sleeping_vllm_has_no_model_to_probe(void)
 {
 	struct bench bench;
 
@@ -145,7 +145,7 @@ test_a_vllm_that_sleeps_has_no_model_to_ask(void)
 }
 
 static void
-test_a_vllm_that_wants_a_key_is_known_all_the_same(void)
+test_vllm_detected_even_if_it_requires_key(void)
 {
 	struct bench bench;
 
@@ -161,7 +161,7 @@ test_a_vllm_that_wants_a_key_is_known_all_the_same(void)
 }
 
 static void
-test_a_sglang_is_found_and_read(void)
+test_sglang_detected_and_polled(void)
 {
 	struct bench bench;
 
@@ -196,7 +196,7 @@ test_a_sglang_is_found_and_read(void)
 }
 
 static void
-test_another_server_is_taken_where_somebody_lists_it(void)
+test_generic_server_accepted_if_configured(void)
 {
 	struct bench bench;
 
@@ -222,7 +222,7 @@ test_another_server_is_taken_where_somebody_lists_it(void)
 
 /* first_round is set so that other nodes are not sent an empty model list. */
 static void
-test_one_is_up_before_its_models_are_known(void)
+test_server_up_before_models_known(void)
 {
 	struct bench bench;
 
@@ -451,7 +451,7 @@ kind_with_lists(const char *ps, const char *tags)
 }
 
 static void
-test_a_version_alone_does_not_make_an_ollama(void)
+test_version_alone_does_not_identify_ollama(void)
 {
 	static const char empty[] = "{\"models\":[]}";
 	static const char kobold[] = "{\"models\":[{\"name\":\"koboldcpp\","
@@ -480,18 +480,18 @@ static const struct suite_test tests[] = {
 	    test_a_response_of_an_old_llama_server_is_progress },
 	{ "llama-swap is found, with the states of its models",
 	    test_llama_swap_is_found_with_the_states_of_its_models },
-	{ "a version alone does not make an Ollama",
-	    test_a_version_alone_does_not_make_an_ollama },
-	{ "a vLLM is found and read", test_a_vllm_is_found_and_read },
-	{ "a vLLM that sleeps has no model to ask",
-	    test_a_vllm_that_sleeps_has_no_model_to_ask },
-	{ "a vLLM that wants a key is known all the same",
-	    test_a_vllm_that_wants_a_key_is_known_all_the_same },
-	{ "a SGLang is found and read", test_a_sglang_is_found_and_read },
-	{ "another server is taken where somebody lists it",
-	    test_another_server_is_taken_where_somebody_lists_it },
-	{ "one is up before its models are known",
-	    test_one_is_up_before_its_models_are_known },
+	{ "a version alone does not identify Ollama",
+	    test_version_alone_does_not_identify_ollama },
+	{ "vLLM is detected and polled", test_vllm_detected_and_polled },
+	{ "a sleeping vLLM has no model to probe",
+	    test_sleeping_vllm_has_no_model_to_probe },
+	{ "vLLM is detected even if it requires a key",
+	    test_vllm_detected_even_if_it_requires_key },
+	{ "SGLang is detected and polled", test_sglang_detected_and_polled },
+	{ "a generic server is accepted if configured",
+	    test_generic_server_accepted_if_configured },
+	{ "a server is up before its models are known",
+	    test_server_up_before_models_known },
 };
 
 SUITE_MAIN("kinds of backends", tests)

@@ -305,21 +305,20 @@ test_mutations(void)
 }
 
 static const struct suite_test tests[] = {
-	{"a number cut off, too large or mixed is unknown", test_numbers},
+	{"truncated, huge or mixed numbers are unknown", test_numbers},
 	{"signed numbers and decimals", test_signed_and_decimal},
-	{"a text cut anywhere gives whole values or none", test_truncated},
-	{"more memory available than there is is unknown",
-	    test_impossible_memory},
+	{"truncated text gives full values or none", test_truncated},
+	{"available memory above the total is unknown", test_impossible_memory},
 	{"a short cpu line leaves the rest unknown", test_cpu_lines},
-	{"pressure takes the total of the right line", test_pressure},
+	{"pressure uses the total of the right line", test_pressure},
 	{"TCP counters are found by the names of their columns",
 	    test_columns_by_name},
 	{"an interface name that does not fit is left out",
 	    test_interface_names},
 	{"the control group of each version is found",
 	    test_control_group_path},
-	{"a temperature that cannot be is unknown", test_temperatures},
-	{"no mutation of a text is read beyond its end", test_mutations},
+	{"an impossible temperature is unknown", test_temperatures},
+	{"mutated text is never read past its end", test_mutations},
 };
 
 SUITE_MAIN("collect parse", tests)

@@ -106,7 +106,7 @@ test_stuck(void)
 }
 
 static const struct suite_test tests[] = {
-	{"a file system that hangs holds nobody up", test_stuck},
+	{"a hung file system does not block collection", test_stuck},
 };
 
 SUITE_MAIN("collect stuck", tests)

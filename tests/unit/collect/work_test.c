@@ -119,7 +119,7 @@ look(struct work *work, uint64_t inode, uid_t uid)
 }
 
 static void
-what_the_child_of_a_server_does_is_its_work(void)
+cpu_use_of_children_counts_for_server(void)
 {
 	struct work work = { 0 };
 	uint64_t inode;
@@ -139,7 +139,7 @@ what_the_child_of_a_server_does_is_its_work(void)
 }
 
 static void
-one_that_waits_does_no_work(void)
+waiting_process_uses_no_cpu(void)
 {
 	struct work work = { 0 };
 	uint64_t inode;
@@ -154,7 +154,7 @@ one_that_waits_does_no_work(void)
 }
 
 static void
-nothing_is_known_of_a_socket_of_roots_that_nobody_holds(void)
+unheld_socket_of_root_gives_no_data(void)
 {
 	struct work work = { 0 };
 
@@ -169,7 +169,7 @@ nothing_is_known_of_a_socket_of_roots_that_nobody_holds(void)
 }
 
 static void
-another_socket_begins_anew(void)
+new_socket_resets_measurement(void)
 {
 	struct work work = { 0 };
 	uint64_t one, other;
@@ -184,7 +184,7 @@ another_socket_begins_anew(void)
 
 /* The server waits for its stopped child but still answers health checks. */
 static void
-a_child_that_is_stopped_is_seen(void)
+stopped_child_detected(void)
 {
 	char stopped[16];
 	struct work work = { 0 };
@@ -215,7 +215,7 @@ a_child_that_is_stopped_is_seen(void)
 
 /* kill -CONT cannot resume a traced process, so its PID is not listed. */
 static void
-a_child_in_a_debugger_is_not_named(void)
+traced_child_not_listed(void)
 {
 	struct work work = { 0 };
 	struct work_report report;
@@ -265,16 +265,15 @@ a_round_reads_all_processes_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what the child of a server does is its work",
-	    what_the_child_of_a_server_does_is_its_work },
-	{ "one that waits does no work", one_that_waits_does_no_work },
-	{ "nothing is known of a socket of root's that nobody holds",
-	    nothing_is_known_of_a_socket_of_roots_that_nobody_holds },
-	{ "another socket begins anew", another_socket_begins_anew },
-	{ "a child that is stopped is seen",
-	    a_child_that_is_stopped_is_seen },
-	{ "a child in a debugger is not named",
-	    a_child_in_a_debugger_is_not_named },
+	{ "CPU use of children counts for the server",
+	    cpu_use_of_children_counts_for_server },
+	{ "a waiting process uses no CPU", waiting_process_uses_no_cpu },
+	{ "an unheld socket of root gives no data",
+	    unheld_socket_of_root_gives_no_data },
+	{ "a new socket resets the measurement",
+	    new_socket_resets_measurement },
+	{ "a stopped child is detected", stopped_child_detected },
+	{ "a traced child is not listed", traced_child_not_listed },
 	{ "a round reads all processes once",
 	    a_round_reads_all_processes_once },
 };
