@@ -41,7 +41,7 @@ the_first_word_is_the_key(void)
 }
 
 static void
-what_is_no_key_is_told_and_not_sent(void)
+invalid_key_reported_and_not_sent(void)
 {
 	char key[KEY_FILE_BYTES], text[KEY_FILE_BYTES + 1];
 
@@ -61,8 +61,8 @@ what_is_no_key_is_told_and_not_sent(void)
 
 static const struct suite_test tests[] = {
 	{ "the first word is the key", the_first_word_is_the_key },
-	{ "what is no key is told and not sent",
-	    what_is_no_key_is_told_and_not_sent },
+	{ "an invalid key is reported and not sent",
+	    invalid_key_reported_and_not_sent },
 };
 
 SUITE_MAIN("config key file", tests)

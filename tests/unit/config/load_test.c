@@ -37,7 +37,7 @@ expect_warning(const char *text, const char *lines)
 }
 
 static void
-no_text_gives_the_defaults(void)
+empty_file_gives_defaults(void)
 {
 	static const char *const texts[] = { "", "\n", "# nothing\n", "---\n",
 	    "--- {}\n", "node:\nbackends:\nfault_tolerance:\n", "{}",
@@ -104,7 +104,7 @@ every_type_reaches_its_field(void)
 }
 
 static void
-wrong_values_are_refused_with_place_and_range(void)
+invalid_values_report_position_and_range(void)
 {
 	expect("collect:\n    interval: 5\n    gpu: on\n",
 	    "test:2:15: collect.interval: \"5\" has no unit; allowed: a "
@@ -133,7 +133,7 @@ wrong_values_are_refused_with_place_and_range(void)
 }
 
 static void
-wrong_shapes_are_refused(void)
+invalid_structure_rejected(void)
 {
 	expect("- a\n", "test:1:1: the file is a list; allowed: a mapping, "
 	    "\"name: value\" on each line\n");
@@ -158,7 +158,7 @@ wrong_shapes_are_refused(void)
 }
 
 static void
-unknown_keys_are_told_what_was_meant(void)
+unknown_keys_get_suggestion(void)
 {
 	expect("colect: {interval: 1s}\n",
 	    "test:1:1: unknown key \"colect\"; did you mean \"collect\"?\n");
@@ -182,7 +182,7 @@ unknown_keys_are_told_what_was_meant(void)
 }
 
 static void
-keys_are_given_once(void)
+duplicate_keys_rejected(void)
 {
 	expect("log:\n    level: info\n    level: debug\nlog: {}\n",
 	    "test:3:5: log.level is given twice, first in line 2; allowed: "
@@ -209,7 +209,7 @@ anchors_aliases_tags_and_further_documents_are_refused(void)
 }
 
 static void
-errors_of_syntax_end_the_reading_but_hide_nothing(void)
+syntax_error_does_not_hide_earlier_errors(void)
 {
 	expect("log:\n    level: \"loud\"\ncollect:\n\tgpu: auto\n",
 	    "test:2:12: log.level: \"loud\" is none of them; allowed: one of "
@@ -263,7 +263,7 @@ errors_are_limited(void)
 
 /* A deleted user or an unreachable directory service must not stop a node. */
 static void
-unknown_users_matter_to_who_asks(void)
+unknown_users_errors_only_on_request(void)
 {
 	static const char text[] = "backends:\n"
 	    "  - name: a\n"
@@ -288,7 +288,7 @@ unknown_users_matter_to_who_asks(void)
 }
 
 static void
-backends_are_complete_and_unlike(void)
+backends_must_be_complete_and_unique(void)
 {
 	expect("backends:\n"
 	    "  - name: a\n"
@@ -342,7 +342,7 @@ addresses_are_a_host_and_a_port(void)
 }
 
 static void
-a_collector_is_an_address_of_http(void)
+collector_must_be_http_url(void)
 {
 	static const struct { const char *endpoint, *why; } wrong[] = {
 		{ "127.0.0.1:4318", "does not begin with http:// or https://" },
@@ -382,7 +382,7 @@ a_collector_is_an_address_of_http(void)
 }
 
 static void
-what_is_listened_on_is_an_address_and_a_port(void)
+listener_needs_address_and_port(void)
 {
 	static const struct { const char *listen, *why; } cases[] = {
 		{ "8443", "does not begin with an IP address" },
@@ -422,7 +422,7 @@ what_is_listened_on_is_an_address_and_a_port(void)
 
 /* Alternative spellings of a value are normalized to one form. */
 static void
-texts_have_a_normal_form(void)
+text_values_normalized(void)
 {
 	struct config *config = load(
 	    "api: {listen: \":8443\"}\n"
@@ -450,7 +450,7 @@ texts_have_a_normal_form(void)
 
 /* Text copied from web pages or documents often contains no-break spaces. */
 static void
-blanks_that_are_none_are_named(void)
+unusual_space_characters_reported(void)
 {
 	expect("collect: {interval: 5\xc2\xa0s}\n", "test:1:21: "
 	    "collect.interval: \"5\xc2\xa0s\" holds a no-break space; "
@@ -467,7 +467,7 @@ blanks_that_are_none_are_named(void)
 }
 
 static void
-a_router_is_no_backend_of_its_own(void)
+router_cannot_be_own_backend(void)
 {
 	expect_of("router: {listen: \"192.168.1.5:11434\"}\n"
 	    "backends: [{name: o, url: \"http://localhost:11434\"}]\n", true,
@@ -482,7 +482,7 @@ a_router_is_no_backend_of_its_own(void)
 }
 
 static void
-a_group_is_of_other_nodes_and_a_llama_server(void)
+group_needs_other_nodes_and_llama_server(void)
 {
 	expect("node: {name: n1}\nbackends:\n"
 	    "- {name: a, url: \"http://h:1\", command: x, spread: [n2, n1]}\n"
@@ -499,7 +499,7 @@ a_group_is_of_other_nodes_and_a_llama_server(void)
 }
 
 static void
-another_cluster_is_another_router(void)
+peer_must_be_another_cluster_router(void)
 {
 	expect_warning("router: {listen: \"127.0.0.1:11435\"}\n"
 	    "peers:\n"
@@ -513,7 +513,7 @@ another_cluster_is_another_router(void)
 }
 
 static void
-policies_name_what_there_is(void)
+policies_must_use_known_names(void)
 {
 	/* An empty list would become "", which means all strategies. */
 	expect("policies: [{name: a, allow: []}]\n", "test:1:29: "
@@ -532,7 +532,7 @@ policies_name_what_there_is(void)
 }
 
 static void
-a_certificate_comes_with_its_key(void)
+certificate_requires_key(void)
 {
 	expect("api: {certificate: /c, key: /k}\n", "");
 	expect("api:\n    certificate: /c\n",
@@ -547,7 +547,7 @@ a_certificate_comes_with_its_key(void)
 }
 
 static void
-rules_hold_between_values(void)
+constraints_between_values_checked(void)
 {
 	expect("fault_tolerance:\n    self_healing:\n"
 	    "        monitoring_interval: 20s\n", "");
@@ -575,7 +575,7 @@ rules_hold_between_values(void)
 }
 
 static void
-a_rule_is_silent_about_refused_values(void)
+constraints_skip_rejected_values(void)
 {
 	expect("recovery: {initial_backoff: 2h, maximum_backoff: 20ms}\n",
 	    "test:1:29: recovery.initial_backoff: \"2h\" is too large; "
@@ -587,7 +587,7 @@ a_rule_is_silent_about_refused_values(void)
 }
 
 static void
-files_that_cannot_be_read_are_told(void)
+unreadable_files_reported(void)
 {
 	char path[] = "/tmp/drover-config-XXXXXX";
 	struct config_errors errors = { 0 };
@@ -614,45 +614,43 @@ files_that_cannot_be_read_are_told(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "no text gives the defaults", no_text_gives_the_defaults },
+	{ "an empty file gives the defaults", empty_file_gives_defaults },
 	{ "every type reaches its field", every_type_reaches_its_field },
-	{ "wrong values are refused with place and range",
-	    wrong_values_are_refused_with_place_and_range },
-	{ "wrong shapes are refused", wrong_shapes_are_refused },
-	{ "unknown keys are told what was meant",
-	    unknown_keys_are_told_what_was_meant },
-	{ "keys are given once", keys_are_given_once },
+	{ "invalid values report position and range",
+	    invalid_values_report_position_and_range },
+	{ "invalid structure is rejected", invalid_structure_rejected },
+	{ "unknown keys get a suggestion", unknown_keys_get_suggestion },
+	{ "duplicate keys are rejected", duplicate_keys_rejected },
 	{ "anchors, aliases, tags and further documents are refused",
 	    anchors_aliases_tags_and_further_documents_are_refused },
-	{ "errors of syntax end the reading but hide nothing",
-	    errors_of_syntax_end_the_reading_but_hide_nothing },
+	{ "a syntax error does not hide earlier errors",
+	    syntax_error_does_not_hide_earlier_errors },
 	{ "depth is limited", depth_is_limited },
 	{ "errors are limited", errors_are_limited },
-	{ "backends are complete and unlike",
-	    backends_are_complete_and_unlike },
+	{ "backends must be complete and unique",
+	    backends_must_be_complete_and_unique },
 	{ "addresses are a host and a port", addresses_are_a_host_and_a_port },
-	{ "a collector is an address of HTTP",
-	    a_collector_is_an_address_of_http },
-	{ "what is listened on is an address and a port",
-	    what_is_listened_on_is_an_address_and_a_port },
-	{ "texts have a normal form", texts_have_a_normal_form },
-	{ "blanks that are none are named", blanks_that_are_none_are_named },
-	{ "a router is no backend of its own",
-	    a_router_is_no_backend_of_its_own },
-	{ "a group is of other nodes and a llama-server",
-	    a_group_is_of_other_nodes_and_a_llama_server },
-	{ "another cluster is another router",
-	    another_cluster_is_another_router },
-	{ "policies name what there is", policies_name_what_there_is },
-	{ "an unknown user is an error for who asks",
-	    unknown_users_matter_to_who_asks },
-	{ "a certificate comes with its key",
-	    a_certificate_comes_with_its_key },
-	{ "rules hold between values", rules_hold_between_values },
-	{ "a rule is silent about refused values",
-	    a_rule_is_silent_about_refused_values },
-	{ "files that cannot be read are told",
-	    files_that_cannot_be_read_are_told },
+	{ "a collector must be an HTTP URL", collector_must_be_http_url },
+	{ "a listener needs an address and a port",
+	    listener_needs_address_and_port },
+	{ "text values are normalized", text_values_normalized },
+	{ "unusual space characters are reported",
+	    unusual_space_characters_reported },
+	{ "the router cannot be its own backend",
+	    router_cannot_be_own_backend },
+	{ "a group needs other nodes and llama-server",
+	    group_needs_other_nodes_and_llama_server },
+	{ "a peer must be another cluster's router",
+	    peer_must_be_another_cluster_router },
+	{ "policies must use known names", policies_must_use_known_names },
+	{ "unknown users are errors only on request",
+	    unknown_users_errors_only_on_request },
+	{ "a certificate requires its key", certificate_requires_key },
+	{ "constraints between values are checked",
+	    constraints_between_values_checked },
+	{ "constraints skip rejected values",
+	    constraints_skip_rejected_values },
+	{ "unreadable files are reported", unreadable_files_reported },
 };
 
 SUITE_MAIN("config load", tests)

@@ -37,7 +37,7 @@ override(struct config *config, struct config_setting *settings,
 }
 
 static void
-a_setting_outweighs_the_file(void)
+setting_overrides_file(void)
 {
 	struct config *config = load("collect: {interval: 2s}\n");
 	struct config_setting settings[] = {
@@ -57,7 +57,7 @@ a_setting_outweighs_the_file(void)
 }
 
 static void
-nothing_set_changes_nothing(void)
+empty_settings_list_changes_nothing(void)
 {
 	struct config *config = load("collect: {interval: 2s}\n");
 
@@ -84,7 +84,7 @@ refused(const char *path, const char *value, enum config_fit fit,
 }
 
 static void
-what_is_unknown_is_told_what_was_meant(void)
+unknown_settings_get_suggestion(void)
 {
 	refused("collect.intervall", "1s", CONFIG_UNKNOWN,
 	    "setting collect.intervall = 1s (by alice): unknown key "
@@ -108,7 +108,7 @@ what_is_unknown_is_told_what_was_meant(void)
 }
 
 static void
-what_is_read_at_the_start_is_not_set(void)
+startup_parameters_cannot_be_set(void)
 {
 	static const char *const paths[] = { "node.name", "log.target",
 		"backends", "backends[0].url", "backends.url",
@@ -130,7 +130,7 @@ what_is_read_at_the_start_is_not_set(void)
  * differ on every node or belong to the router, which reads only the file.
  */
 static void
-what_is_of_one_node_is_not_set(void)
+node_local_parameters_cannot_be_set(void)
 {
 	static const char *const paths[] = { "api.listen",
 		"api.certificate", "api.key", "router.bandwidth",
@@ -148,7 +148,7 @@ what_is_of_one_node_is_not_set(void)
 }
 
 static void
-wrong_values_are_told_the_range(void)
+invalid_values_report_allowed_range(void)
 {
 	refused("collect.interval", "3y", CONFIG_UNFIT,
 	    "setting collect.interval = 3y (by alice): \"3y\" has an unknown "
@@ -160,7 +160,7 @@ wrong_values_are_told_the_range(void)
 }
 
 static void
-nobody_is_named_where_nobody_is_known(void)
+error_omits_unknown_author(void)
 {
 	struct config *config = load("");
 	struct config_setting setting = { .path = "log.level", .value = "x",
@@ -173,7 +173,7 @@ nobody_is_named_where_nobody_is_known(void)
 }
 
 static void
-rules_hold_between_settings_and_the_file(void)
+constraints_span_settings_and_file(void)
 {
 	struct config *config = load("fault_tolerance:\n"
 	    "    self_healing: {monitoring_interval: 20s}\n");
@@ -196,7 +196,7 @@ rules_hold_between_settings_and_the_file(void)
 }
 
 static void
-settings_that_fit_together_may_come_in_any_order(void)
+compatible_settings_apply_in_any_order(void)
 {
 	static const char *const paths[] = { HEALING, WINDOW,
 		"fault_tolerance.config_adaptation.interval" };
@@ -225,7 +225,7 @@ settings_that_fit_together_may_come_in_any_order(void)
 	"50s, because the wait grows from the one to the other\n"
 
 static void
-of_two_that_exclude_each_other_the_later_is_left_out(void)
+later_of_two_conflicting_settings_skipped(void)
 {
 	struct config_setting settings[] = {
 		{ .path = "recovery.initial_backoff", .value = "50s",
@@ -251,7 +251,7 @@ of_two_that_exclude_each_other_the_later_is_left_out(void)
 }
 
 static void
-what_rests_on_a_setting_left_out_goes_with_it(void)
+dependents_of_skipped_setting_skipped(void)
 {
 	struct config *config = load("fault_tolerance:\n"
 	    "    self_healing: {healing_interval: 90s}\n"
@@ -276,7 +276,7 @@ what_rests_on_a_setting_left_out_goes_with_it(void)
 }
 
 static void
-the_last_of_one_path_counts(void)
+last_setting_of_path_wins(void)
 {
 	struct config *config = load("");
 	struct config_setting settings[] = {
@@ -294,7 +294,7 @@ the_last_of_one_path_counts(void)
 }
 
 static void
-the_normal_form_says_who_set_what(void)
+normal_form_shows_each_setting_author(void)
 {
 	struct config *config = load("log: {level: debug}\n"), *again;
 	struct config_setting settings[] = {
@@ -322,7 +322,7 @@ the_normal_form_says_who_set_what(void)
 }
 
 static void
-marks_go_with_the_live_parameters(void)
+author_marks_follow_live_parameters(void)
 {
 	struct config *config = load("node: {name: a}\n");
 	struct config *other = load("node: {name: b}\n");
@@ -372,30 +372,31 @@ every_shared_parameter_can_be_set(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a setting outweighs the file", a_setting_outweighs_the_file },
-	{ "nothing set changes nothing", nothing_set_changes_nothing },
-	{ "what is unknown is told what was meant",
-	    what_is_unknown_is_told_what_was_meant },
-	{ "what is read at the start is not set",
-	    what_is_read_at_the_start_is_not_set },
-	{ "what is of one node is not set", what_is_of_one_node_is_not_set },
-	{ "wrong values are told the range",
-	    wrong_values_are_told_the_range },
-	{ "nobody is named where nobody is known",
-	    nobody_is_named_where_nobody_is_known },
-	{ "rules hold between settings and the file",
-	    rules_hold_between_settings_and_the_file },
-	{ "settings that fit together may come in any order",
-	    settings_that_fit_together_may_come_in_any_order },
-	{ "of two that exclude each other the later is left out",
-	    of_two_that_exclude_each_other_the_later_is_left_out },
-	{ "what rests on a setting left out goes with it",
-	    what_rests_on_a_setting_left_out_goes_with_it },
-	{ "the last of one path counts", the_last_of_one_path_counts },
-	{ "the normal form says who set what",
-	    the_normal_form_says_who_set_what },
-	{ "marks go with the live parameters",
-	    marks_go_with_the_live_parameters },
+	{ "a setting overrides the file", setting_overrides_file },
+	{ "an empty settings list changes nothing",
+	    empty_settings_list_changes_nothing },
+	{ "unknown settings get a suggestion",
+	    unknown_settings_get_suggestion },
+	{ "startup parameters cannot be set",
+	    startup_parameters_cannot_be_set },
+	{ "node-local parameters cannot be set",
+	    node_local_parameters_cannot_be_set },
+	{ "invalid values report the allowed range",
+	    invalid_values_report_allowed_range },
+	{ "an error omits an unknown author", error_omits_unknown_author },
+	{ "constraints span settings and the file",
+	    constraints_span_settings_and_file },
+	{ "compatible settings apply in any order",
+	    compatible_settings_apply_in_any_order },
+	{ "the later of two conflicting settings is skipped",
+	    later_of_two_conflicting_settings_skipped },
+	{ "dependents of a skipped setting are skipped",
+	    dependents_of_skipped_setting_skipped },
+	{ "the last setting of a path wins", last_setting_of_path_wins },
+	{ "the normal form shows each setting's author",
+	    normal_form_shows_each_setting_author },
+	{ "author marks follow live parameters",
+	    author_marks_follow_live_parameters },
 	{ "every shared parameter can be set",
 	    every_shared_parameter_can_be_set },
 };

@@ -178,7 +178,7 @@ random_file(void)
 }
 
 static void
-what_is_printed_loads_the_same(void)
+printed_configuration_loads_unchanged(void)
 {
 	struct config *config, *again;
 	char *text, *printed, *reprinted;
@@ -211,7 +211,7 @@ what_is_printed_loads_the_same(void)
 }
 
 static void
-defaults_are_marked_and_load_the_same(void)
+defaults_marked_and_load_unchanged(void)
 {
 	struct config *config = load(""), *again;
 	char *printed = normal_form(config), *line, *rest = printed;
@@ -228,7 +228,7 @@ defaults_are_marked_and_load_the_same(void)
 }
 
 static void
-an_item_is_printed_as_one(void)
+list_items_printed_as_yaml_items(void)
 {
 	struct config *config = load("backends: [{url: http://h:1/, "
 	    "name: 'off'}]\nlog: {level: debug}\n");
@@ -251,7 +251,7 @@ write_change(const struct config_change *change, void *context)
 }
 
 static void
-differences_name_path_values_and_when_they_count(void)
+differences_give_path_values_and_effect_time(void)
 {
 	struct config *from = load("collect: {interval: 2s, gpu: off}\n"
 	    "backends: [{name: a, url: http://h:1}]\n");
@@ -294,7 +294,7 @@ differences_name_path_values_and_when_they_count(void)
 
 /* A reload applies only live values, which must not be able to break a rule. */
 static void
-a_rule_joins_parameters_that_change_together(void)
+constraints_link_alike_parameters(void)
 {
 	const struct config_parameter *left, *right;
 	size_t i;
@@ -349,7 +349,7 @@ there_are_39_parameters_of_fault_tolerance(void)
 }
 
 static void
-a_check_prints_complaints_and_their_number(void)
+check_prints_errors_and_count(void)
 {
 	char path[] = "/tmp/drover-config-XXXXXX", *text = NULL, want[512];
 	int fd = mkstemp(path);
@@ -373,7 +373,7 @@ a_check_prints_complaints_and_their_number(void)
 }
 
 static void
-a_check_tells_what_has_no_effect(void)
+check_reports_ineffective_settings(void)
 {
 	char path[] = "/tmp/drover-config-XXXXXX", *text = NULL, want[256];
 	static const char file[] = "fault_tolerance: {retry_delay: 20s, "
@@ -412,7 +412,7 @@ keep_change(const struct config_change *change, void *context)
 }
 
 static void
-a_difference_says_what_may_be_a_secret_and_ends_with_a_character(void)
+differences_flag_secrets_and_truncate_cleanly(void)
 {
 	struct config *from = load(""), *to, *other;
 	char text[200] = "healing: {notify: \"";
@@ -437,24 +437,26 @@ a_difference_says_what_may_be_a_secret_and_ends_with_a_character(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is printed loads the same", what_is_printed_loads_the_same },
-	{ "defaults are marked and load the same",
-	    defaults_are_marked_and_load_the_same },
-	{ "an item is printed as one", an_item_is_printed_as_one },
-	{ "differences name path, values and when they count",
-	    differences_name_path_values_and_when_they_count },
-	{ "a difference says what may be a secret, and ends with a character",
-	    a_difference_says_what_may_be_a_secret_and_ends_with_a_character },
-	{ "a rule joins parameters that change together",
-	    a_rule_joins_parameters_that_change_together },
+	{ "printed configuration loads unchanged",
+	    printed_configuration_loads_unchanged },
+	{ "defaults are marked and load unchanged",
+	    defaults_marked_and_load_unchanged },
+	{ "list items are printed as YAML items",
+	    list_items_printed_as_yaml_items },
+	{ "differences give path, values and effect time",
+	    differences_give_path_values_and_effect_time },
+	{ "differences flag secrets and truncate cleanly",
+	    differences_flag_secrets_and_truncate_cleanly },
+	{ "constraints link only parameters reloaded together",
+	    constraints_link_alike_parameters },
 	{ "defaults lie within their bounds",
 	    defaults_lie_within_their_bounds },
 	{ "there are 39 parameters of fault tolerance",
 	    there_are_39_parameters_of_fault_tolerance },
-	{ "a check prints complaints and their number",
-	    a_check_prints_complaints_and_their_number },
-	{ "a check tells what has no effect",
-	    a_check_tells_what_has_no_effect },
+	{ "a check prints errors and their count",
+	    check_prints_errors_and_count },
+	{ "a check reports ineffective settings",
+	    check_reports_ineffective_settings },
 	{ "the example of the manual loads",
 	    the_example_of_the_manual_loads },
 };

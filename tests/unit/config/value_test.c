@@ -14,7 +14,7 @@ struct number_case {
 };
 
 static void
-numbers_mean_what_they_say(void)
+numbers_with_units_parsed(void)
 {
 	static const struct number_case cases[] = {
 		{ CONFIG_DURATION_MS, "100ms", 100, NULL },
@@ -122,7 +122,7 @@ numbers_are_written_with_their_units(void)
 }
 
 static void
-every_number_written_reads_the_same(void)
+every_number_round_trip(void)
 {
 	static const enum config_type types[] = { CONFIG_DURATION_MS,
 	    CONFIG_BYTES, CONFIG_COUNT, CONFIG_SHARE };
@@ -142,7 +142,7 @@ every_number_written_reads_the_same(void)
 }
 
 static void
-distance_counts_single_slips(void)
+edit_distance_counts_single_typos(void)
 {
 	CU_ASSERT_EQUAL(text_distance("interval", "interval"), 0);
 	CU_ASSERT_EQUAL(text_distance("intervall", "interval"), 1);
@@ -156,7 +156,7 @@ distance_counts_single_slips(void)
 }
 
 static void
-quotes_show_what_cannot_be_printed(void)
+quoting_escapes_unprintable_characters(void)
 {
 	char quoted[192];
 	const char *text;
@@ -174,14 +174,14 @@ quotes_show_what_cannot_be_printed(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "numbers mean what they say", numbers_mean_what_they_say },
+	{ "numbers with units are parsed", numbers_with_units_parsed },
 	{ "numbers are written with their units",
 	    numbers_are_written_with_their_units },
-	{ "every number written reads the same",
-	    every_number_written_reads_the_same },
-	{ "distance counts single slips", distance_counts_single_slips },
-	{ "quotes show what cannot be printed",
-	    quotes_show_what_cannot_be_printed },
+	{ "every number survives a round trip", every_number_round_trip },
+	{ "edit distance counts single typos",
+	    edit_distance_counts_single_typos },
+	{ "quoting escapes unprintable characters",
+	    quoting_escapes_unprintable_characters },
 };
 
 SUITE_MAIN("config value", tests)
