@@ -28,7 +28,7 @@ an_old_hello_is_read(void)
 }
 
 static void
-the_old_ones_find_all_that_they_demand(void)
+hello_has_all_fields_that_old_nodes_require(void)
 {
 	static const char *const demanded[] = { "\"version\":\"0.2.0\"",
 		"\"level\":4", "\"server\":9", "\"has_log\":false",
@@ -60,7 +60,7 @@ a_hello_of_later_versions_is_read(void)
 }
 
 static void
-what_is_no_hello_is_refused(void)
+malformed_hello_rejected(void)
 {
 	static const char *const wrong[] = { "", "7", "[]", "{",
 		"{\"server\":\"x\"}", "{\"server\":-1}",
@@ -74,11 +74,11 @@ what_is_no_hello_is_refused(void)
 
 static const struct suite_test tests[] = {
 	{ "an old hello is read", an_old_hello_is_read },
-	{ "the old ones find all that they demand",
-	    the_old_ones_find_all_that_they_demand },
+	{ "a hello has all fields that old nodes require",
+	    hello_has_all_fields_that_old_nodes_require },
 	{ "a hello of later versions is read",
 	    a_hello_of_later_versions_is_read },
-	{ "what is no hello is refused", what_is_no_hello_is_refused },
+	{ "a malformed hello is rejected", malformed_hello_rejected },
 };
 
 SUITE_MAIN("what a node says of itself", tests)

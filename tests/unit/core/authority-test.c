@@ -35,7 +35,7 @@ asked(void)
 }
 
 static void
-who_leads_is_asked_first(void)
+leader_tried_first(void)
 {
 	begin();
 	CU_ASSERT_STRING_EQUAL(asked(), "n3");
@@ -48,7 +48,7 @@ who_leads_is_asked_first(void)
 }
 
 static void
-after_a_refusal_another_one_is_asked(void)
+another_member_tried_after_refusal(void)
 {
 	bool first = false, last = false;
 
@@ -62,9 +62,9 @@ after_a_refusal_another_one_is_asked(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who leads is asked first", who_leads_is_asked_first },
-	{ "after a refusal another one is asked",
-	    after_a_refusal_another_one_is_asked },
+	{ "the leader is tried first", leader_tried_first },
+	{ "another member is tried after a refusal",
+	    another_member_tried_after_refusal },
 };
 
 SUITE_MAIN("core-authority", tests)

@@ -31,7 +31,7 @@ places(const char *ollama_host)
 }
 
 static void
-no_server_is_looked_for_twice(void)
+no_address_probed_twice(void)
 {
 	CU_ASSERT_EQUAL(places("127.0.0.1:11434"), 4);
 	CU_ASSERT_EQUAL(places("0.0.0.0:8000"), 3);
@@ -40,7 +40,7 @@ no_server_is_looked_for_twice(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "no server is looked for twice", no_server_is_looked_for_twice },
+	{ "no address is probed twice", no_address_probed_twice },
 };
 
 SUITE_MAIN("core-backends", tests)

@@ -225,7 +225,7 @@ join(const char *name, const char *secret)
 }
 
 static void
-a_node_joins_with_what_a_person_carries(void)
+node_joins_with_invitation_token(void)
 {
 	char detail[TLS_DETAIL_BYTES], fingerprint[
 	    IDENTITY_FINGERPRINT_BYTES];
@@ -264,7 +264,7 @@ a_node_joins_with_what_a_person_carries(void)
 }
 
 static void
-an_answer_that_got_lost_is_given_again(void)
+lost_join_response_repeated(void)
 {
 	struct token token;
 	json_int_t joined;
@@ -284,7 +284,7 @@ an_answer_that_got_lost_is_given_again(void)
 }
 
 static void
-a_refusal_does_not_stay_when_its_cause_is_gone(void)
+refusal_not_repeated_once_cause_fixed(void)
 {
 	struct token token, other_token;
 
@@ -309,7 +309,7 @@ a_refusal_does_not_stay_when_its_cause_is_gone(void)
 }
 
 static void
-who_is_not_invited_stays_out(void)
+uninvited_node_cannot_join(void)
 {
 	struct token token;
 	char wrong[TOKEN_TEXT_BYTES];
@@ -339,7 +339,7 @@ who_is_not_invited_stays_out(void)
 }
 
 static void
-a_cluster_begins_once(void)
+cluster_initialized_only_once(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(init("{\"name\":\"a/b\"}"), REPLY_BAD_NAME);
@@ -415,7 +415,7 @@ a_node_renews_its_certificate_and_no_other(void)
 }
 
 static void
-a_node_is_seated_and_removed(void)
+node_assigned_role_and_removed(void)
 {
 	struct token token;
 
@@ -440,7 +440,7 @@ a_node_is_seated_and_removed(void)
 }
 
 static void
-the_only_voter_leads_on(void)
+sole_voter_stays_leader(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_POST, "/api/v1/cluster/transfer",
@@ -453,7 +453,7 @@ the_only_voter_leads_on(void)
 }
 
 static void
-who_wants_another_leader_stands_in_the_audit(void)
+leadership_transfer_request_audited(void)
 {
 	const struct row_audit *act;
 	struct token token;
@@ -480,7 +480,7 @@ who_wants_another_leader_stands_in_the_audit(void)
 
 /* Older voters could not decode such an entry, even to reject it. */
 static void
-what_older_voters_do_not_know_stays_out_of_the_log(void)
+entries_unknown_to_older_voters_not_logged(void)
 {
 	struct peer viewer = root;
 	int64_t applied;
@@ -501,7 +501,7 @@ what_older_voters_do_not_know_stays_out_of_the_log(void)
 }
 
 static void
-no_name_with_a_seat_is_taken_where_an_admin_gives_them(void)
+voter_name_protected_if_roles_assigned(void)
 {
 	struct token token;
 
@@ -519,7 +519,7 @@ no_name_with_a_seat_is_taken_where_an_admin_gives_them(void)
 
 /* A node that has just become a member, for example, lacks the CA key. */
 static void
-who_cannot_sign_yet_lets_nobody_join(void)
+member_without_ca_key_admits_no_node(void)
 {
 	char key[256], away[256];
 	struct token token;
@@ -538,26 +538,26 @@ who_cannot_sign_yet_lets_nobody_join(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a node joins with what a person carries",
-	    a_node_joins_with_what_a_person_carries },
-	{ "an answer that got lost is given again",
-	    an_answer_that_got_lost_is_given_again },
-	{ "a refusal does not stay when its cause is gone",
-	    a_refusal_does_not_stay_when_its_cause_is_gone },
-	{ "who is not invited stays out", who_is_not_invited_stays_out },
-	{ "a cluster begins once", a_cluster_begins_once },
+	{ "a node joins with an invitation token",
+	    node_joins_with_invitation_token },
+	{ "a lost join response is repeated", lost_join_response_repeated },
+	{ "a refusal is not repeated once its cause is fixed",
+	    refusal_not_repeated_once_cause_fixed },
+	{ "an uninvited node cannot join", uninvited_node_cannot_join },
+	{ "a cluster is initialized only once", cluster_initialized_only_once },
 	{ "a node renews its certificate and no other",
 	    a_node_renews_its_certificate_and_no_other },
-	{ "a node is seated and removed", a_node_is_seated_and_removed },
-	{ "the only voter leads on", the_only_voter_leads_on },
-	{ "who wants another leader stands in the audit",
-	    who_wants_another_leader_stands_in_the_audit },
-	{ "what older voters do not know stays out of the log",
-	    what_older_voters_do_not_know_stays_out_of_the_log },
-	{ "who cannot sign yet lets nobody join",
-	    who_cannot_sign_yet_lets_nobody_join },
-	{ "no name with a seat is taken where an admin gives them",
-	    no_name_with_a_seat_is_taken_where_an_admin_gives_them },
+	{ "a node is assigned a role and removed",
+	    node_assigned_role_and_removed },
+	{ "a sole voter stays leader", sole_voter_stays_leader },
+	{ "a leadership transfer request is audited",
+	    leadership_transfer_request_audited },
+	{ "entries unknown to older voters are not logged",
+	    entries_unknown_to_older_voters_not_logged },
+	{ "a member without the CA key admits no node",
+	    member_without_ca_key_admits_no_node },
+	{ "a voter's name is protected if roles are assigned",
+	    voter_name_protected_if_roles_assigned },
 };
 
 SUITE_MAIN("core-cluster", tests)

@@ -66,7 +66,7 @@ feed(struct machine_conditions *conditions, int64_t from, int64_t to,
 }
 
 static void
-begins_only_after_the_dwell(void)
+condition_starts_only_after_dwell_time(void)
 {
 	struct condition condition = { 0 };
 
@@ -81,7 +81,7 @@ begins_only_after_the_dwell(void)
 }
 
 static void
-a_gap_in_the_cause_starts_the_dwell_anew(void)
+interruption_restarts_dwell_time(void)
 {
 	struct condition condition = { 0 };
 
@@ -95,7 +95,7 @@ a_gap_in_the_cause_starts_the_dwell_anew(void)
 }
 
 static void
-stays_between_the_thresholds_and_ends_below(void)
+condition_persists_within_hysteresis(void)
 {
 	struct condition condition = { .active = true };
 
@@ -117,7 +117,7 @@ fill_little_space(struct sample *sample, int64_t second)
 }
 
 static void
-a_disk_that_fills_is_told_once_and_raises_severity(void)
+filling_disk_reported_once_and_raises_severity(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -138,7 +138,7 @@ fill_small_space(struct sample *sample, int64_t second)
 }
 
 static void
-a_small_file_system_is_full_by_its_share_alone(void)
+small_file_system_judged_by_percentage_only(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -159,7 +159,7 @@ fill_few_inodes(struct sample *sample, int64_t second)
 }
 
 static void
-a_disk_without_inodes_is_full_and_relieved(void)
+inode_exhaustion_reported_and_cleared(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -178,7 +178,7 @@ fill_bursts(struct sample *sample, int64_t second)
 }
 
 static void
-thrashing_that_comes_in_bursts_is_told(void)
+bursts_of_thrashing_reported(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -208,7 +208,7 @@ a_short_stall_is_not_memory_pressure(void)
 }
 
 static void
-unknown_values_begin_and_end_nothing(void)
+unknown_values_do_not_change_condition(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -221,7 +221,7 @@ unknown_values_begin_and_end_nothing(void)
 }
 
 static void
-an_oom_kill_is_told_but_not_those_before_the_start(void)
+only_oom_kills_after_startup_reported(void)
 {
 	struct machine_conditions conditions = { 0 };
 	struct sample sample;
@@ -247,7 +247,7 @@ fill_jump(struct sample *sample, int64_t second)
 }
 
 static void
-a_clock_that_jumps_an_hour_is_told_once(void)
+clock_jump_reported_once(void)
 {
 	struct machine_conditions conditions = { 0 };
 
@@ -259,7 +259,7 @@ a_clock_that_jumps_an_hour_is_told_once(void)
 }
 
 static void
-a_link_that_goes_down_is_told(void)
+link_that_goes_down_reported(void)
 {
 	struct sample_device before = { .kind = DROVER_DEVICE_KIND_NIC,
 	    .name = "nic/eth0" };
@@ -278,7 +278,7 @@ a_link_that_goes_down_is_told(void)
 }
 
 static void
-a_backend_that_falls_silent_is_told_with_its_reason(void)
+silent_backend_reported_with_reason(void)
 {
 	struct backend_status status = { .name = "a", .url = "http://x:1",
 	    .message = "no answer within 3 s",
@@ -351,30 +351,29 @@ a_backend_that_is_silenced_does_not_count(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "begins only after the dwell", begins_only_after_the_dwell },
-	{ "a gap in the cause starts the dwell anew",
-	    a_gap_in_the_cause_starts_the_dwell_anew },
-	{ "stays between the thresholds and ends below",
-	    stays_between_the_thresholds_and_ends_below },
-	{ "a disk that fills is told once and raises severity",
-	    a_disk_that_fills_is_told_once_and_raises_severity },
-	{ "a small file system is full by its share alone",
-	    a_small_file_system_is_full_by_its_share_alone },
-	{ "a disk without inodes is full and relieved",
-	    a_disk_without_inodes_is_full_and_relieved },
-	{ "thrashing that comes in bursts is told",
-	    thrashing_that_comes_in_bursts_is_told },
+	{ "a condition starts only after the dwell time",
+	    condition_starts_only_after_dwell_time },
+	{ "an interruption restarts the dwell time",
+	    interruption_restarts_dwell_time },
+	{ "a condition persists within the hysteresis",
+	    condition_persists_within_hysteresis },
+	{ "a filling disk is reported once and raises severity",
+	    filling_disk_reported_once_and_raises_severity },
+	{ "a small file system is judged by percentage only",
+	    small_file_system_judged_by_percentage_only },
+	{ "inode exhaustion is reported and cleared",
+	    inode_exhaustion_reported_and_cleared },
+	{ "bursts of thrashing are reported", bursts_of_thrashing_reported },
 	{ "a short stall is not memory pressure",
 	    a_short_stall_is_not_memory_pressure },
-	{ "unknown values begin and end nothing",
-	    unknown_values_begin_and_end_nothing },
-	{ "an oom kill is told but not those before the start",
-	    an_oom_kill_is_told_but_not_those_before_the_start },
-	{ "a clock that jumps an hour is told once",
-	    a_clock_that_jumps_an_hour_is_told_once },
-	{ "a link that goes down is told", a_link_that_goes_down_is_told },
-	{ "a backend that falls silent is told with its reason",
-	    a_backend_that_falls_silent_is_told_with_its_reason },
+	{ "unknown values do not change a condition",
+	    unknown_values_do_not_change_condition },
+	{ "only OOM kills after startup are reported",
+	    only_oom_kills_after_startup_reported },
+	{ "a clock jump is reported once", clock_jump_reported_once },
+	{ "a link that goes down is reported", link_that_goes_down_reported },
+	{ "a silent backend is reported with the reason",
+	    silent_backend_reported_with_reason },
 	{ "a backend that is silenced does not count",
 	    a_backend_that_is_silenced_does_not_count },
 };

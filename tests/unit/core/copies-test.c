@@ -98,7 +98,7 @@ wanted_at(const char *node, struct copy_wanted copies[COPIES_MAX])
 }
 
 static void
-one_of_the_nodes_takes_it(void)
+exactly_one_node_takes_new_replica(void)
 {
 	struct copy_wanted copies[COPIES_MAX];
 	size_t two, three;
@@ -124,7 +124,7 @@ one_of_the_nodes_takes_it(void)
 }
 
 static void
-another_zone_and_room_come_first(void)
+other_zones_and_free_space_preferred(void)
 {
 	struct copy_wanted copies[COPIES_MAX];
 
@@ -145,7 +145,7 @@ another_zone_and_room_come_first(void)
 }
 
 static void
-the_first_route_that_matches_counts(void)
+first_matching_route_applies(void)
 {
 	struct copy_wanted copies[COPIES_MAX];
 
@@ -180,7 +180,7 @@ serve(const char *model, double in_flight, double wait_p90)
 }
 
 static void
-one_more_while_requests_wait(void)
+queued_requests_add_replica(void)
 {
 	struct copy_wanted copies[COPIES_MAX];
 
@@ -210,7 +210,7 @@ one_more_while_requests_wait(void)
 
 /* The fault_tolerance settings override a route that wants more replicas. */
 static void
-settings_of_all_models_bound_what_routes_say(void)
+global_settings_limit_route_replicas(void)
 {
 	struct config_redundancy *redundancy =
 	    &config.fault_tolerance.redundancy;
@@ -243,7 +243,7 @@ settings_of_all_models_bound_what_routes_say(void)
 }
 
 static void
-a_factor_is_for_models_of_which_no_route_says_one(void)
+default_factor_applies_unless_route_sets_one(void)
 {
 	struct config_fault_tolerance *tolerance = &config.fault_tolerance;
 	struct copy_wanted copies[COPIES_MAX];
@@ -276,7 +276,7 @@ a_factor_is_for_models_of_which_no_route_says_one(void)
 }
 
 static void
-they_are_looked_at_as_often_as_is_said(void)
+replicas_checked_at_configured_interval(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(copies_look_ms(&config), 5000);
@@ -286,18 +286,18 @@ they_are_looked_at_as_often_as_is_said(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one of the nodes takes it", one_of_the_nodes_takes_it },
-	{ "another zone and room come first",
-	    another_zone_and_room_come_first },
-	{ "the first route that matches counts",
-	    the_first_route_that_matches_counts },
-	{ "one more while requests wait", one_more_while_requests_wait },
-	{ "settings of all models bound what routes say",
-	    settings_of_all_models_bound_what_routes_say },
-	{ "a factor is for models of which no route says one",
-	    a_factor_is_for_models_of_which_no_route_says_one },
-	{ "they are looked at as often as is said",
-	    they_are_looked_at_as_often_as_is_said },
+	{ "exactly one node takes the new replica",
+	    exactly_one_node_takes_new_replica },
+	{ "other zones and free space are preferred",
+	    other_zones_and_free_space_preferred },
+	{ "the first matching route applies", first_matching_route_applies },
+	{ "queued requests add a replica", queued_requests_add_replica },
+	{ "global settings limit a route's replicas",
+	    global_settings_limit_route_replicas },
+	{ "the default factor applies unless a route sets one",
+	    default_factor_applies_unless_route_sets_one },
+	{ "replicas are checked at the configured interval",
+	    replicas_checked_at_configured_interval },
 };
 
 SUITE_MAIN("copies", tests)

@@ -130,7 +130,7 @@ only(void)
 }
 
 static void
-what_is_well_makes_no_entry(void)
+healthy_node_proposes_no_entry(void)
 {
 	begin();
 	run(300);
@@ -140,7 +140,7 @@ what_is_well_makes_no_entry(void)
 }
 
 static void
-a_full_disk_becomes_a_fault_and_ends(void)
+full_disk_fault_opens_and_clears(void)
 {
 	begin();
 	run(5);
@@ -163,7 +163,7 @@ a_full_disk_becomes_a_fault_and_ends(void)
 }
 
 static void
-evidence_is_dated_anew_and_no_more_often(void)
+evidence_refreshed_at_limited_rate(void)
 {
 	begin();
 	backend.state = DROVER_BACKEND_STATE_DOWN;
@@ -178,7 +178,7 @@ evidence_is_dated_anew_and_no_more_often(void)
 }
 
 static void
-who_refuses_the_key_is_a_fault_until_it_is_right(void)
+rejected_key_fault_until_corrected(void)
 {
 	const struct fault_kind *kind;
 
@@ -202,7 +202,7 @@ who_refuses_the_key_is_a_fault_until_it_is_right(void)
 }
 
 static void
-a_start_leaves_alone_what_it_has_not_looked_at_yet(void)
+restart_keeps_faults_not_yet_rechecked(void)
 {
 	begin();
 	backend.state = DROVER_BACKEND_STATE_DOWN;
@@ -228,7 +228,7 @@ a_start_leaves_alone_what_it_has_not_looked_at_yet(void)
 }
 
 static void
-what_was_found_since_the_start_ends_within_the_grace(void)
+new_faults_can_clear_during_grace_period(void)
 {
 	begin();
 	backend.state = DROVER_BACKEND_STATE_DOWN;
@@ -241,7 +241,7 @@ what_was_found_since_the_start_ends_within_the_grace(void)
 }
 
 static void
-what_is_gone_takes_its_faults_with_it(void)
+faults_end_when_object_removed(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 97;
@@ -255,7 +255,7 @@ what_is_gone_takes_its_faults_with_it(void)
 }
 
 static void
-rows_that_come_slowly_find_faults_too(void)
+infrequent_samples_still_reveal_faults(void)
 {
 	int i;
 
@@ -272,7 +272,7 @@ rows_that_come_slowly_find_faults_too(void)
 }
 
 static void
-faults_of_other_nodes_are_theirs(void)
+faults_of_other_nodes_not_touched(void)
 {
 	struct row_fault *other = calloc(1, sizeof(*other));
 
@@ -291,7 +291,7 @@ faults_of_other_nodes_are_theirs(void)
 }
 
 static void
-a_hold_silences_what_stands(void)
+hold_silences_active_fault(void)
 {
 	struct row_hold *hold = calloc(1, sizeof(*hold));
 
@@ -337,7 +337,7 @@ run_beside_peers(int seconds, const char *first_model, double longer)
 }
 
 static void
-one_is_slow_beside_others_of_its_model(void)
+backend_slow_compared_with_replicas(void)
 {
 	begin();
 	run_beside_peers(180, "llama3:8b", 4);
@@ -380,7 +380,7 @@ only_prediction(void)
 }
 
 static void
-a_disk_that_fills_is_foreseen_and_it_comes(void)
+filling_disk_predicted_correctly(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
@@ -397,7 +397,7 @@ a_disk_that_fills_is_foreseen_and_it_comes(void)
 }
 
 static void
-a_disk_that_fills_no_more_is_a_miss(void)
+disk_that_stops_filling_counts_as_miss(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
@@ -409,7 +409,7 @@ a_disk_that_fills_no_more_is_a_miss(void)
 }
 
 static void
-a_prediction_outlives_a_start(void)
+prediction_survives_restart(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
@@ -423,7 +423,7 @@ a_prediction_outlives_a_start(void)
 }
 
 static void
-a_limit_that_was_reached_before_a_start_is_no_surprise(void)
+limit_already_reached_at_startup_not_scored(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 97;
@@ -440,7 +440,7 @@ a_limit_that_was_reached_before_a_start_is_no_surprise(void)
 
 /* A model can fall back to the CPU after a driver update, for example. */
 static void
-a_model_that_left_the_gpu_is_told_once_all_know_of_it(void)
+cpu_fallback_reported_once_all_nodes_support_it(void)
 {
 	struct backend_model served = { .name = "llama3:latest",
 		.state = DROVER_MODEL_STATE_LOADED, .memory_bytes = 8e9,
@@ -461,7 +461,7 @@ a_model_that_left_the_gpu_is_told_once_all_know_of_it(void)
 
 /* An older leader would propose any finding, but older voters reject it. */
 static void
-a_class_that_not_all_voters_know_is_not_reported(void)
+class_unknown_to_voter_not_reported(void)
 {
 	struct backend_model served = { .name = "llama3:latest",
 		.state = DROVER_MODEL_STATE_LOADED, .memory_bytes = 8e9,
@@ -482,7 +482,7 @@ a_class_that_not_all_voters_know_is_not_reported(void)
 }
 
 static void
-where_a_model_lay_is_known_while_it_is_not_in_memory(void)
+gpu_placement_remembered_while_unloaded(void)
 {
 	struct backend_model served = { .name = "llama3:latest",
 		.state = DROVER_MODEL_STATE_LOADED, .memory_bytes = 8e9,
@@ -515,7 +515,7 @@ where_a_model_lay_is_known_while_it_is_not_in_memory(void)
  * track the GPU placement of the same model.
  */
 static void
-what_nobody_wants_any_more_ends_beside_where_it_lay(void)
+missing_replica_fault_clears_when_not_required(void)
 {
 	const struct copy_wanted copy = { .backend = "b",
 		.model = "llama3:latest", .have = 1, .wanted = 2 };
@@ -539,7 +539,7 @@ what_nobody_wants_any_more_ends_beside_where_it_lay(void)
 
 /* GPU memory use grows by 2 GB per hour while the model size is constant. */
 static void
-memory_of_a_gpu_that_is_nobodys_is_a_leak(void)
+unattributed_gpu_memory_growth_leak(void)
 {
 	struct sample_device gpu = { .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
@@ -562,44 +562,44 @@ memory_of_a_gpu_that_is_nobodys_is_a_leak(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a model that left the gpu is told once all know of it",
-	    a_model_that_left_the_gpu_is_told_once_all_know_of_it },
-	{ "a class that not all voters know is not reported",
-	    a_class_that_not_all_voters_know_is_not_reported },
-	{ "where a model lay is known while it is not in memory",
-	    where_a_model_lay_is_known_while_it_is_not_in_memory },
-	{ "what nobody wants any more ends beside where it lay",
-	    what_nobody_wants_any_more_ends_beside_where_it_lay },
-	{ "memory of a gpu that is nobody's is a leak",
-	    memory_of_a_gpu_that_is_nobodys_is_a_leak },
-	{ "who refuses the key is a fault until it is right",
-	    who_refuses_the_key_is_a_fault_until_it_is_right },
-	{ "what is well makes no entry", what_is_well_makes_no_entry },
-	{ "a full disk becomes a fault and ends",
-	    a_full_disk_becomes_a_fault_and_ends },
-	{ "evidence is dated anew and no more often",
-	    evidence_is_dated_anew_and_no_more_often },
-	{ "a start leaves alone what it has not looked at yet",
-	    a_start_leaves_alone_what_it_has_not_looked_at_yet },
-	{ "what was found since the start ends within the grace",
-	    what_was_found_since_the_start_ends_within_the_grace },
-	{ "what is gone takes its faults with it",
-	    what_is_gone_takes_its_faults_with_it },
-	{ "rows that come slowly find faults too",
-	    rows_that_come_slowly_find_faults_too },
-	{ "faults of other nodes are theirs",
-	    faults_of_other_nodes_are_theirs },
-	{ "a hold silences what stands", a_hold_silences_what_stands },
-	{ "one is slow beside others of its model",
-	    one_is_slow_beside_others_of_its_model },
+	{ "CPU fallback is reported once all nodes support it",
+	    cpu_fallback_reported_once_all_nodes_support_it },
+	{ "a class unknown to a voter is not reported",
+	    class_unknown_to_voter_not_reported },
+	{ "GPU placement is remembered while unloaded",
+	    gpu_placement_remembered_while_unloaded },
+	{ "a missing replica fault clears when not required",
+	    missing_replica_fault_clears_when_not_required },
+	{ "unattributed GPU memory growth is a leak",
+	    unattributed_gpu_memory_growth_leak },
+	{ "a rejected key is a fault until corrected",
+	    rejected_key_fault_until_corrected },
+	{ "a healthy node proposes no entry", healthy_node_proposes_no_entry },
+	{ "a full disk fault opens and clears",
+	    full_disk_fault_opens_and_clears },
+	{ "evidence is refreshed at a limited rate",
+	    evidence_refreshed_at_limited_rate },
+	{ "a restart keeps faults not yet rechecked",
+	    restart_keeps_faults_not_yet_rechecked },
+	{ "new faults can clear during the grace period",
+	    new_faults_can_clear_during_grace_period },
+	{ "faults end when their object is removed",
+	    faults_end_when_object_removed },
+	{ "infrequent samples still reveal faults",
+	    infrequent_samples_still_reveal_faults },
+	{ "faults of other nodes are not touched",
+	    faults_of_other_nodes_not_touched },
+	{ "a hold silences an active fault", hold_silences_active_fault },
+	{ "a backend is slow compared with its replicas",
+	    backend_slow_compared_with_replicas },
 	{ "another model may be slower", another_model_may_be_slower },
-	{ "a disk that fills is foreseen and it comes",
-	    a_disk_that_fills_is_foreseen_and_it_comes },
-	{ "a disk that fills no more is a miss",
-	    a_disk_that_fills_no_more_is_a_miss },
-	{ "a prediction outlives a start", a_prediction_outlives_a_start },
-	{ "a limit that was reached before a start is no surprise",
-	    a_limit_that_was_reached_before_a_start_is_no_surprise },
+	{ "a filling disk is predicted correctly",
+	    filling_disk_predicted_correctly },
+	{ "a disk that stops filling counts as a miss",
+	    disk_that_stops_filling_counts_as_miss },
+	{ "a prediction survives a restart", prediction_survives_restart },
+	{ "a limit already reached at startup is not scored",
+	    limit_already_reached_at_startup_not_scored },
 };
 
 SUITE_MAIN("core-faults", tests)

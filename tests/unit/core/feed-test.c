@@ -93,7 +93,7 @@ waiting(uint64_t number)
 }
 
 static void
-without_a_recorder_so_much_is_kept_and_no_more(void)
+buffering_without_recorder_bounded(void)
 {
 	int i, most = 0;
 
@@ -115,7 +115,7 @@ without_a_recorder_so_much_is_kept_and_no_more(void)
 }
 
 static void
-what_did_not_change_is_not_said(void)
+unchanged_data_not_sent(void)
 {
 	uint64_t next;
 
@@ -221,7 +221,7 @@ await_records(int count)
 }
 
 static void
-a_recorder_that_is_new_is_told_everything(void)
+new_recorder_receives_everything(void)
 {
 	struct recorder_answer answer = { .kind = RECORDER_DONE };
 	int i;
@@ -258,7 +258,7 @@ a_recorder_that_is_new_is_told_everything(void)
 }
 
 static void
-one_that_was_killed_is_told_what_it_lacks(void)
+killed_recorder_receives_what_it_missed(void)
 {
 	uint64_t instance, step;
 	int i;
@@ -289,14 +289,13 @@ one_that_was_killed_is_told_what_it_lacks(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "without a recorder so much is kept, and no more",
-	    without_a_recorder_so_much_is_kept_and_no_more },
-	{ "what did not change is not said",
-	    what_did_not_change_is_not_said },
-	{ "a recorder that is new is told everything",
-	    a_recorder_that_is_new_is_told_everything },
-	{ "one that was killed is told what it lacks",
-	    one_that_was_killed_is_told_what_it_lacks },
+	{ "buffering without a recorder is bounded",
+	    buffering_without_recorder_bounded },
+	{ "unchanged data is not sent", unchanged_data_not_sent },
+	{ "a new recorder receives everything",
+	    new_recorder_receives_everything },
+	{ "a killed recorder receives what it missed",
+	    killed_recorder_receives_what_it_missed },
 };
 
 SUITE_MAIN("feed", tests)

@@ -74,7 +74,7 @@ send(bool all, const char *node)
 }
 
 static void
-times_are_those_of_the_reader(void)
+times_converted_to_reader_clock(void)
 {
 	const struct finding_standing *standing;
 
@@ -100,7 +100,7 @@ times_are_those_of_the_reader(void)
 }
 
 static void
-what_has_not_changed_takes_a_few_bytes(void)
+unchanged_report_takes_few_bytes(void)
 {
 	begin();
 	add_standing("n1", "disk", "full");
@@ -114,7 +114,7 @@ what_has_not_changed_takes_a_few_bytes(void)
 }
 
 static void
-nobody_speaks_for_another_node(void)
+node_cannot_report_for_another_node(void)
 {
 	begin();
 	add_standing("n1/ollama", "", "down");
@@ -126,7 +126,7 @@ nobody_speaks_for_another_node(void)
 }
 
 static void
-odd_names_and_texts_become_lines(void)
+names_and_texts_sanitized(void)
 {
 	char name[200];
 
@@ -143,7 +143,7 @@ odd_names_and_texts_become_lines(void)
 }
 
 static void
-what_finds_no_room_is_left_out(void)
+findings_that_do_not_fit_omitted(void)
 {
 	char device[8];
 	int i;
@@ -170,7 +170,7 @@ read_text(const char *text)
 #define PLACE	"\"object\":\"n1\",\"device\":\"\""
 
 static void
-what_is_no_report_is_refused(void)
+malformed_report_rejected(void)
 {
 	static const char *const texts[] = { "", "[]", "{}", "{\"run\":1",
 		"{\"run\":-1,\"revision\":1,\"begun_ms\":1,\"gap_ms\":1}",
@@ -193,7 +193,7 @@ what_is_no_report_is_refused(void)
 }
 
 static void
-a_class_of_a_newer_drover_is_left_out(void)
+class_of_newer_version_skipped(void)
 {
 	begin();
 	add_standing("n1", "a", "full");
@@ -206,16 +206,18 @@ a_class_of_a_newer_drover_is_left_out(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "times are those of the reader", times_are_those_of_the_reader },
-	{ "what has not changed takes a few bytes",
-	    what_has_not_changed_takes_a_few_bytes },
-	{ "nobody speaks for another node", nobody_speaks_for_another_node },
-	{ "odd names and texts become lines",
-	    odd_names_and_texts_become_lines },
-	{ "what finds no room is left out", what_finds_no_room_is_left_out },
-	{ "what is no report is refused", what_is_no_report_is_refused },
-	{ "a class of a newer drover is left out",
-	    a_class_of_a_newer_drover_is_left_out },
+	{ "times are converted to the reader's clock",
+	    times_converted_to_reader_clock },
+	{ "an unchanged report takes a few bytes",
+	    unchanged_report_takes_few_bytes },
+	{ "a node cannot report for another node",
+	    node_cannot_report_for_another_node },
+	{ "names and texts are sanitized", names_and_texts_sanitized },
+	{ "findings that do not fit are omitted",
+	    findings_that_do_not_fit_omitted },
+	{ "a malformed report is rejected", malformed_report_rejected },
+	{ "a class of a newer version is skipped",
+	    class_of_newer_version_skipped },
 };
 
 SUITE_MAIN("core-findings", tests)

@@ -119,7 +119,7 @@ expect(bool memory, bool heat, bool stall)
 }
 
 static void
-the_defaults_are_those_of_the_tables(void)
+defaults_match_tables(void)
 {
 	const struct foresight_settings *settings;
 	const struct trend_rule *rule;
@@ -140,7 +140,7 @@ the_defaults_are_those_of_the_tables(void)
 }
 
 static void
-enabled_ends_and_begins_all(void)
+enabled_setting_controls_all_predictors(void)
 {
 	go_wrong("");
 	expect(true, true, true);
@@ -195,7 +195,7 @@ raised_ms(const char *settings, enum fault_class class)
 #define TRENDS	"enable_ml_detection: false"
 
 static void
-the_threshold_holds_for_trends_and_models(void)
+threshold_applies_to_trends_and_models(void)
 {
 	CU_ASSERT_TRUE(raised_ms("threshold: 0.4",
 	    FAULT_PREDICTED_GPU_THERMAL) < raised_ms("",
@@ -208,7 +208,7 @@ the_threshold_holds_for_trends_and_models(void)
 }
 
 static void
-the_window_is_the_history_that_it_takes(void)
+window_size_sets_required_history(void)
 {
 	CU_ASSERT_TRUE(raised_ms(TRENDS, FAULT_PREDICTED_GPU_MEM) <
 	    raised_ms(TRENDS ", window_size: 15m", FAULT_PREDICTED_GPU_MEM));
@@ -231,7 +231,7 @@ updates(const char *settings)
 }
 
 static void
-what_stands_is_updated_each_interval(void)
+active_predictions_updated_each_interval(void)
 {
 	CU_ASSERT_EQUAL(updates(""), 8);
 	CU_ASSERT_EQUAL(updates("prediction_interval: 1m"), 4);
@@ -256,7 +256,7 @@ is_barred(int hits, int misses, enum fault_class class)
 }
 
 static void
-a_class_that_was_wrong_too_often_makes_no_plan(void)
+inaccurate_class_gets_no_plan(void)
 {
 	begin("");
 	CU_ASSERT_FALSE(is_barred(0, 2, FAULT_PREDICTED_DISK_FULL));
@@ -269,7 +269,7 @@ a_class_that_was_wrong_too_often_makes_no_plan(void)
 }
 
 static void
-new_classes_wait_for_their_level(void)
+new_classes_wait_for_feature_level(void)
 {
 	const int since = fault_kind_find(FAULT_PREDICTED_GPU_THERMAL)->since;
 
@@ -299,7 +299,7 @@ start_in(const char *directory)
 }
 
 static void
-what_was_learned_outlives_a_start(void)
+learned_state_survives_restart(void)
 {
 	char directory[SCRATCH_BYTES], path[2 * SCRATCH_BYTES];
 	float before;
@@ -323,7 +323,7 @@ what_was_learned_outlives_a_start(void)
 }
 
 static void
-a_node_learns_from_its_own_death_alone(void)
+node_learns_from_crash_but_not_clean_stop(void)
 {
 	char directory[SCRATCH_BYTES];
 	float after;
@@ -350,25 +350,23 @@ a_node_learns_from_its_own_death_alone(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the defaults are those of the tables",
-	    the_defaults_are_those_of_the_tables },
-	{ "enabled ends and begins all", enabled_ends_and_begins_all },
+	{ "the defaults match the tables", defaults_match_tables },
+	{ "the enabled setting controls all predictors",
+	    enabled_setting_controls_all_predictors },
 	{ "each kind of predictor has its switch",
 	    each_kind_of_predictor_has_its_switch },
-	{ "the threshold holds for trends and models",
-	    the_threshold_holds_for_trends_and_models },
-	{ "the window is the history that it takes",
-	    the_window_is_the_history_that_it_takes },
-	{ "what stands is updated each interval",
-	    what_stands_is_updated_each_interval },
-	{ "a class that was wrong too often makes no plan",
-	    a_class_that_was_wrong_too_often_makes_no_plan },
-	{ "new classes wait for their level",
-	    new_classes_wait_for_their_level },
-	{ "what was learned outlives a start",
-	    what_was_learned_outlives_a_start },
-	{ "a node learns from its own death alone",
-	    a_node_learns_from_its_own_death_alone },
+	{ "the threshold applies to trends and models",
+	    threshold_applies_to_trends_and_models },
+	{ "the window size sets the required history",
+	    window_size_sets_required_history },
+	{ "active predictions are updated each interval",
+	    active_predictions_updated_each_interval },
+	{ "an inaccurate class gets no plan", inaccurate_class_gets_no_plan },
+	{ "new classes wait for their feature level",
+	    new_classes_wait_for_feature_level },
+	{ "learned state survives a restart", learned_state_survives_restart },
+	{ "a node learns from a crash but not a clean stop",
+	    node_learns_from_crash_but_not_clean_stop },
 };
 
 SUITE_MAIN("core-foresight", tests)

@@ -392,7 +392,7 @@ a_step_is_carried_out_on_another_node(void)
 }
 
 static void
-another_leads_from_any_message_on(void)
+healing_survives_leader_change_at_any_message(void)
 {
 	static const enum effector_message_type types[] = {
 		EFFECTOR_DISPATCH, EFFECTOR_BEGIN, EFFECTOR_BEGUN,
@@ -411,7 +411,7 @@ another_leads_from_any_message_on(void)
 }
 
 static void
-leaders_come_and_go_and_messages_get_lost(void)
+healing_survives_elections_and_message_loss(void)
 {
 	uint64_t seed;
 
@@ -429,7 +429,7 @@ leaders_come_and_go_and_messages_get_lost(void)
 }
 
 static void
-nobody_speaks_for_the_effector_of_another_node(void)
+node_cannot_report_for_another_effector(void)
 {
 	struct effector_message said;
 
@@ -458,7 +458,7 @@ put_node(const char *name, enum node_found state)
 }
 
 static void
-a_leader_with_another_state_hands_over_and_is_repaired(void)
+diverged_leader_steps_down_and_repaired(void)
 {
 	begin(1);
 	findings.standing_count = 0;
@@ -491,14 +491,14 @@ lose_node(int64_t later_ms)
 }
 
 static void
-what_a_node_alone_served_is_loaded_on_another(void)
+node_only_replica_loaded_elsewhere(void)
 {
 	lose_node(0);
 }
 
 /* A fault that can be repaired a few seconds later must not be escalated. */
 static void
-another_may_have_the_model_a_moment_later(void)
+briefly_unrepairable_fault_not_escalated(void)
 {
 	lose_node(5000);
 }
@@ -511,7 +511,7 @@ fault_of_disk(void)
 
 /* The explanation must remain when new evidence updates the fault text. */
 static void
-who_is_called_reads_what_is_wrong_and_why_it_is_not_mended(void)
+escalation_gives_fault_and_reason(void)
 {
 	static const char wrong[] = "3 % free; not mended: ";
 	int64_t escalated_ms;
@@ -583,7 +583,7 @@ stays_with_a_person(void)
 }
 
 static void
-what_became_possible_is_done_after_all(void)
+escalated_fault_repaired_once_possible(void)
 {
 	static const enum hold_kind kinds[] = { HOLD_VETO, HOLD_SILENCE };
 	size_t i;
@@ -613,7 +613,7 @@ what_became_possible_is_done_after_all(void)
 
 /* The setting changes after the plan is proposed but before it starts. */
 static void
-a_plan_that_nobody_wants_any_more_is_withdrawn(void)
+disallowed_plan_withdrawn(void)
 {
 	struct config_self_healing *switches;
 
@@ -720,7 +720,7 @@ a_hang_keeps_its_plan_where_crashes_are_only_observed(void)
 }
 
 static void
-a_step_is_tried_again_as_often_and_as_late_as_is_said(void)
+step_retries_follow_configured_count_and_delay(void)
 {
 	begin(1);
 	failures = 3;
@@ -748,7 +748,7 @@ a_step_is_tried_again_as_often_and_as_late_as_is_said(void)
 }
 
 static void
-what_has_no_room_ends_with_a_whole_word(void)
+long_text_truncated_at_word_boundary(void)
 {
 	char text[ESCALATION_TEXT_BYTES], row[24];
 
@@ -769,30 +769,30 @@ static const struct suite_test tests[] = {
 	    requests_that_fail_at_a_hang_wait_for_its_plan },
 	{ "a hang keeps its plan where crashes are only observed",
 	    a_hang_keeps_its_plan_where_crashes_are_only_observed },
-	{ "what became possible is done after all",
-	    what_became_possible_is_done_after_all },
-	{ "a plan that nobody wants any more is withdrawn",
-	    a_plan_that_nobody_wants_any_more_is_withdrawn },
-	{ "a step is tried again as often and as late as is said",
-	    a_step_is_tried_again_as_often_and_as_late_as_is_said },
-	{ "what has no room ends with a whole word",
-	    what_has_no_room_ends_with_a_whole_word },
-	{ "who is called reads what is wrong and why it is not mended",
-	    who_is_called_reads_what_is_wrong_and_why_it_is_not_mended },
-	{ "a leader with another state hands over, and is repaired",
-	    a_leader_with_another_state_hands_over_and_is_repaired },
-	{ "what a node alone served is loaded on another",
-	    what_a_node_alone_served_is_loaded_on_another },
-	{ "another may have the model a moment later",
-	    another_may_have_the_model_a_moment_later },
+	{ "an escalated fault is repaired once possible",
+	    escalated_fault_repaired_once_possible },
+	{ "a plan that is no longer allowed is withdrawn",
+	    disallowed_plan_withdrawn },
+	{ "step retries follow the configured count and delay",
+	    step_retries_follow_configured_count_and_delay },
+	{ "long text is truncated at a word boundary",
+	    long_text_truncated_at_word_boundary },
+	{ "an escalation gives the fault and the reason",
+	    escalation_gives_fault_and_reason },
+	{ "a diverged leader steps down and is repaired",
+	    diverged_leader_steps_down_and_repaired },
+	{ "a node's only replica is loaded elsewhere",
+	    node_only_replica_loaded_elsewhere },
+	{ "a briefly unrepairable fault is not escalated",
+	    briefly_unrepairable_fault_not_escalated },
 	{ "a step is carried out on another node",
 	    a_step_is_carried_out_on_another_node },
-	{ "another leads from any message on",
-	    another_leads_from_any_message_on },
-	{ "leaders come and go and messages get lost",
-	    leaders_come_and_go_and_messages_get_lost },
-	{ "nobody speaks for the effector of another node",
-	    nobody_speaks_for_the_effector_of_another_node },
+	{ "healing survives a leader change at any message",
+	    healing_survives_leader_change_at_any_message },
+	{ "healing survives elections and message loss",
+	    healing_survives_elections_and_message_loss },
+	{ "a node cannot report for another's effector",
+	    node_cannot_report_for_another_effector },
 };
 
 SUITE_MAIN("core-healer", tests)

@@ -116,7 +116,7 @@ has_slots(const char *slots)
 }
 
 static void
-a_model_goes_by_its_own_copies(void)
+impact_counts_only_model_own_replicas(void)
 {
 	const struct entry_fact *after;
 
@@ -179,7 +179,7 @@ a_long_impact_counts_the_models_that_do_not_fit(void)
 }
 
 static void
-a_name_is_good_without_its_tag(void)
+model_name_may_omit_tag(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "small"), REPLY_OK);
@@ -192,7 +192,7 @@ a_name_is_good_without_its_tag(void)
 }
 
 static void
-the_model_that_is_not_there_is_named(void)
+missing_model_named_in_error(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_LOAD, "none"), REPLY_NO_MODEL);
@@ -215,7 +215,7 @@ a_model_of_vllm_is_not_copied(void)
 
 /* The last report of a node that is down must not yield REPLY_UNCHANGED. */
 static void
-nothing_is_known_of_a_node_that_is_down(void)
+state_of_down_node_treated_as_unknown(void)
 {
 	struct row_node *row = calloc(1, sizeof(*row));
 
@@ -233,13 +233,14 @@ static const struct suite_test tests[] = {
 	{ "the impact names the models", the_impact_names_the_models },
 	{ "a long impact counts the models that do not fit",
 	    a_long_impact_counts_the_models_that_do_not_fit },
-	{ "nothing is known of a node that is down",
-	    nothing_is_known_of_a_node_that_is_down },
+	{ "the state of a down node is treated as unknown",
+	    state_of_down_node_treated_as_unknown },
 	{ "a model of vLLM is not copied", a_model_of_vllm_is_not_copied },
-	{ "a model goes by its own copies", a_model_goes_by_its_own_copies },
-	{ "a name is good without its tag", a_name_is_good_without_its_tag },
-	{ "the model that is not there is named",
-	    the_model_that_is_not_there_is_named },
+	{ "impact counts only the model's own replicas",
+	    impact_counts_only_model_own_replicas },
+	{ "a model name may omit its tag", model_name_may_omit_tag },
+	{ "a missing model is named in the error",
+	    missing_model_named_in_error },
 };
 
 SUITE_MAIN("core-healer_ask", tests)

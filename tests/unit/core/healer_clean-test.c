@@ -24,7 +24,7 @@ is_offered(const struct drover_node_row *row, enum fault_class class,
 }
 
 static void
-it_is_offered_only_for_the_file_system_of_the_store(void)
+cleanup_offered_only_for_store_file_system(void)
 {
 	struct drover_node_row row = { .garbage = 4096, .cleanup = "removes" };
 
@@ -37,7 +37,7 @@ it_is_offered_only_for_the_file_system_of_the_store(void)
 }
 
 static void
-it_is_offered_only_if_there_is_something_to_remove(void)
+cleanup_offered_only_if_files_can_be_removed(void)
 {
 	struct drover_node_row row = { .garbage = 0 };
 
@@ -55,10 +55,10 @@ it_is_offered_only_if_there_is_something_to_remove(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it is offered only for the file system of the store",
-	    it_is_offered_only_for_the_file_system_of_the_store },
-	{ "it is offered only if there is something to remove",
-	    it_is_offered_only_if_there_is_something_to_remove },
+	{ "cleanup is offered only for the store's file system",
+	    cleanup_offered_only_for_store_file_system },
+	{ "cleanup is offered only if files can be removed",
+	    cleanup_offered_only_if_files_can_be_removed },
 };
 
 SUITE_MAIN("disk.clean", tests)

@@ -36,7 +36,7 @@ approve_drain(int64_t level)
 }
 
 static void
-a_rollback_takes_the_credit_back(void)
+rollback_revokes_success_credit(void)
 {
 	approve_drain(MODEL_FEATURE_LEVEL);
 	run(20000);
@@ -66,7 +66,7 @@ a_rollback_before_the_verdict_counts_too(void)
 }
 
 static void
-a_drain_that_is_ended_after_the_repair_has_helped(void)
+drain_ended_after_repair_counts_as_success(void)
 {
 	approve_drain(MODEL_FEATURE_LEVEL);
 	run(20000);
@@ -113,7 +113,7 @@ send_requests(const char *model, int nth, bool refused, int64_t span_ms)
 }
 
 static void
-a_drain_is_judged_by_the_requests_of_clients(void)
+drain_judged_by_client_requests(void)
 {
 	static const struct {
 		const char		*model;
@@ -348,16 +348,16 @@ a_guard_explains_itself_with_units(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a rollback takes the credit back",
-	    a_rollback_takes_the_credit_back },
+	{ "a rollback revokes the success credit",
+	    rollback_revokes_success_credit },
 	{ "a rollback before the verdict counts too",
 	    a_rollback_before_the_verdict_counts_too },
-	{ "a drain that is ended after the repair has helped",
-	    a_drain_that_is_ended_after_the_repair_has_helped },
+	{ "a drain ended after the repair counts as success",
+	    drain_ended_after_repair_counts_as_success },
 	{ "an older voter keeps the old verdict",
 	    an_older_voter_keeps_the_old_verdict },
-	{ "a drain is judged by the requests of clients",
-	    a_drain_is_judged_by_the_requests_of_clients },
+	{ "a drain is judged by client requests",
+	    drain_judged_by_client_requests },
 	{ "a repair has not helped while requests fail",
 	    a_repair_has_not_helped_while_requests_fail },
 	{ "a response without tokens is progress",

@@ -29,7 +29,7 @@ count(void)
 }
 
 static void
-what_is_kept_is_found_by_its_name(void)
+saved_inputs_found_by_name(void)
 {
 	json_t *value = json_pack("{s:i}", "number", 7), *read;
 
@@ -51,7 +51,7 @@ what_is_kept_is_found_by_its_name(void)
 }
 
 static void
-a_name_leads_nowhere_else(void)
+name_cannot_escape_directory(void)
 {
 	CU_ASSERT_TRUE(inputs_is_name("1"));
 	CU_ASSERT_TRUE(inputs_is_name("f123"));
@@ -64,7 +64,7 @@ a_name_leads_nowhere_else(void)
 }
 
 static void
-the_oldest_go(void)
+oldest_files_pruned(void)
 {
 	json_t *value = json_object();
 	char name[16];
@@ -86,10 +86,9 @@ the_oldest_go(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is kept is found by its name",
-	    what_is_kept_is_found_by_its_name },
-	{ "a name leads nowhere else", a_name_leads_nowhere_else },
-	{ "the oldest go", the_oldest_go },
+	{ "saved inputs are found by name", saved_inputs_found_by_name },
+	{ "a name cannot escape the directory", name_cannot_escape_directory },
+	{ "the oldest files are pruned", oldest_files_pruned },
 };
 
 SUITE_MAIN("core-inputs", tests)

@@ -33,7 +33,7 @@ end(void)
 }
 
 static void
-a_node_registers_once_and_says_that_it_is_up(void)
+node_registers_once_and_reports_up(void)
 {
 	const struct row_node *self;
 	int64_t applied;
@@ -60,7 +60,7 @@ a_node_registers_once_and_says_that_it_is_up(void)
 }
 
 static void
-a_node_that_changed_registers_again(void)
+changed_node_registers_again(void)
 {
 	begin();
 	node_settle(&node, NAN);
@@ -72,7 +72,7 @@ a_node_that_changed_registers_again(void)
 }
 
 static void
-one_entry_at_a_time_is_on_its_way(void)
+only_one_entry_in_flight_at_time(void)
 {
 	uint64_t before;
 
@@ -88,7 +88,7 @@ one_entry_at_a_time_is_on_its_way(void)
 }
 
 static void
-a_feature_level_from_before_is_raised(void)
+old_feature_level_raised(void)
 {
 	sqlite3 *db;
 
@@ -112,7 +112,7 @@ a_feature_level_from_before_is_raised(void)
 }
 
 static void
-what_was_mended_is_told_once(void)
+state_repair_reported_once(void)
 {
 	begin();
 	node_settle(&node, NAN);
@@ -130,7 +130,7 @@ what_was_mended_is_told_once(void)
 }
 
 static void
-without_shared_state_there_are_no_duties(void)
+no_tasks_run_without_shared_state(void)
 {
 	begin();
 	node_settle(&node, NAN);
@@ -176,7 +176,7 @@ a_drain_ends_when_nothing_is_in_flight(void)
 }
 
 static void
-what_is_not_known_is_not_zero(void)
+unknown_request_count_not_zero(void)
 {
 	begin_drain(0);
 	node_settle(&node, NAN);
@@ -195,7 +195,7 @@ is_past_deadline(struct node *it)
 
 /* With an unknown request count, the drain is neither done nor late. */
 static void
-a_deadline_does_not_make_known_what_is_not(void)
+deadline_ignored_while_count_unknown(void)
 {
 	begin();
 	node_settle(&node, NAN);
@@ -208,7 +208,7 @@ a_deadline_does_not_make_known_what_is_not(void)
 }
 
 static void
-a_late_drain_is_told_and_still_ends(void)
+late_drain_reported_and_still_ends(void)
 {
 	begin();
 	node_settle(&node, 2);
@@ -247,7 +247,7 @@ begin_looks(void)
 }
 
 static void
-looks_count_an_interval_apart(void)
+drain_checks_count_once_per_interval(void)
 {
 	begin_looks();
 	CU_ASSERT_EQUAL(look(0, 10000), DRAIN_NONE);
@@ -262,7 +262,7 @@ looks_count_an_interval_apart(void)
 }
 
 static void
-looks_with_something_in_flight_begin_anew(void)
+request_in_flight_resets_idle_count(void)
 {
 	begin_looks();
 	CU_ASSERT_EQUAL(look(0, 10000), DRAIN_NONE);
@@ -276,7 +276,7 @@ looks_with_something_in_flight_begin_anew(void)
 
 /* The entry that ends the drain was lost, and new requests have arrived. */
 static void
-it_ends_with_what_is_in_flight_now(void)
+ending_drain_uses_current_request_count(void)
 {
 	begin_looks();
 	CU_ASSERT_EQUAL(look(0, 10000), DRAIN_NONE);
@@ -288,7 +288,7 @@ it_ends_with_what_is_in_flight_now(void)
 }
 
 static void
-another_drain_is_looked_at_anew(void)
+new_drain_resets_idle_count(void)
 {
 	begin_looks();
 	CU_ASSERT_EQUAL(look(0, 10000), DRAIN_NONE);
@@ -302,7 +302,7 @@ another_drain_is_looked_at_anew(void)
 }
 
 static void
-late_is_what_is_in_flight_past_the_deadline(void)
+requests_past_deadline_make_drain_late(void)
 {
 	begin_looks();
 	draining.drain_deadline_ms = 101;
@@ -328,7 +328,7 @@ add_hold(int64_t until_ms)
 }
 
 static void
-time_is_kept_while_something_waits_for_it(void)
+time_recorded_while_deadline_pending(void)
 {
 	struct model_meta meta;
 
@@ -351,7 +351,7 @@ time_is_kept_while_something_waits_for_it(void)
 }
 
 static void
-drains_and_tokens_wait_for_time_too(void)
+drains_and_tokens_also_need_time_entries(void)
 {
 	struct row_node *drained = calloc(1, sizeof(*drained));
 	struct row_token *token = calloc(1, sizeof(*token));
@@ -378,37 +378,36 @@ drains_and_tokens_wait_for_time_too(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "time is kept while something waits for it",
-	    time_is_kept_while_something_waits_for_it },
-	{ "drains and tokens wait for time too",
-	    drains_and_tokens_wait_for_time_too },
-	{ "a node registers once and says that it is up",
-	    a_node_registers_once_and_says_that_it_is_up },
-	{ "a node that changed registers again",
-	    a_node_that_changed_registers_again },
-	{ "one entry at a time is on its way",
-	    one_entry_at_a_time_is_on_its_way },
-	{ "a feature level from before is raised",
-	    a_feature_level_from_before_is_raised },
-	{ "what was mended is told once", what_was_mended_is_told_once },
-	{ "without shared state there are no duties",
-	    without_shared_state_there_are_no_duties },
+	{ "time is recorded while a deadline is pending",
+	    time_recorded_while_deadline_pending },
+	{ "drains and tokens also need time entries",
+	    drains_and_tokens_also_need_time_entries },
+	{ "a node registers once and reports that it is up",
+	    node_registers_once_and_reports_up },
+	{ "a changed node registers again", changed_node_registers_again },
+	{ "only one entry is in flight at a time",
+	    only_one_entry_in_flight_at_time },
+	{ "an old feature level is raised", old_feature_level_raised },
+	{ "a state repair is reported once", state_repair_reported_once },
+	{ "no tasks run without shared state",
+	    no_tasks_run_without_shared_state },
 	{ "a drain ends when nothing is in flight",
 	    a_drain_ends_when_nothing_is_in_flight },
-	{ "what is not known is not zero", what_is_not_known_is_not_zero },
-	{ "a deadline does not make known what is not",
-	    a_deadline_does_not_make_known_what_is_not },
-	{ "a late drain is told and still ends",
-	    a_late_drain_is_told_and_still_ends },
-	{ "looks count an interval apart", looks_count_an_interval_apart },
-	{ "looks with something in flight begin anew",
-	    looks_with_something_in_flight_begin_anew },
-	{ "it ends with what is in flight now",
-	    it_ends_with_what_is_in_flight_now },
-	{ "another drain is looked at anew",
-	    another_drain_is_looked_at_anew },
-	{ "late is what is in flight past the deadline",
-	    late_is_what_is_in_flight_past_the_deadline },
+	{ "an unknown request count is not zero",
+	    unknown_request_count_not_zero },
+	{ "a deadline is ignored while the count is unknown",
+	    deadline_ignored_while_count_unknown },
+	{ "a late drain is reported and still ends",
+	    late_drain_reported_and_still_ends },
+	{ "drain checks count once per interval",
+	    drain_checks_count_once_per_interval },
+	{ "a request in flight resets the idle count",
+	    request_in_flight_resets_idle_count },
+	{ "ending a drain uses the current request count",
+	    ending_drain_uses_current_request_count },
+	{ "a new drain resets the idle count", new_drain_resets_idle_count },
+	{ "requests past the deadline make a drain late",
+	    requests_past_deadline_make_drain_late },
 };
 
 SUITE_MAIN("duties", tests)

@@ -88,7 +88,7 @@ state_of(const char *name)
 }
 
 static void
-nodes_are_told_of_at_once(void)
+node_states_reported_at_once(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
 	join("n2", MEMBER_PLAIN);
@@ -108,7 +108,7 @@ nodes_are_told_of_at_once(void)
 }
 
 static void
-a_node_that_is_not_heard_is_told_to_be_down(void)
+silent_node_reported_down(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
 	join("n2", MEMBER_PLAIN);
@@ -128,7 +128,7 @@ a_node_that_is_not_heard_is_told_to_be_down(void)
 
 /* The node was removed from the Raft configuration for being unreachable. */
 static void
-a_silent_node_loses_its_part_in_the_log(void)
+silent_node_loses_raft_role(void)
 {
 	const struct row_node *row;
 
@@ -151,7 +151,7 @@ a_silent_node_loses_its_part_in_the_log(void)
 }
 
 static void
-the_level_is_that_of_the_oldest_voter(void)
+feature_level_follows_oldest_voter(void)
 {
 	begin(4);
 	join("n2", MEMBER_VOTER);
@@ -172,7 +172,7 @@ the_level_is_that_of_the_oldest_voter(void)
 }
 
 static void
-nobody_joins_by_being_there(void)
+connected_node_does_not_join_implicitly(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
 	know("n9", MEMBER_PLAIN);
@@ -183,7 +183,7 @@ nobody_joins_by_being_there(void)
 }
 
 static void
-what_is_refused_does_not_hold_others_up(void)
+rejected_entry_does_not_block_others(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
 	tick();
@@ -276,17 +276,15 @@ a_suspect_node_turns_out_to_be_cut_off(void)
 static const struct suite_test tests[] = {
 	{ "a suspect node turns out to be cut off",
 	    a_suspect_node_turns_out_to_be_cut_off },
-	{ "nodes are told of at once",
-	    nodes_are_told_of_at_once },
-	{ "a node that is not heard is told to be down",
-	    a_node_that_is_not_heard_is_told_to_be_down },
-	{ "a silent node loses its part in the log",
-	    a_silent_node_loses_its_part_in_the_log },
-	{ "the level is that of the oldest voter",
-	    the_level_is_that_of_the_oldest_voter },
-	{ "nobody joins by being there", nobody_joins_by_being_there },
-	{ "what is refused does not hold others up",
-	    what_is_refused_does_not_hold_others_up },
+	{ "node states are reported at once", node_states_reported_at_once },
+	{ "a silent node is reported down", silent_node_reported_down },
+	{ "a silent node loses its Raft role", silent_node_loses_raft_role },
+	{ "the feature level follows the oldest voter",
+	    feature_level_follows_oldest_voter },
+	{ "a connected node does not join implicitly",
+	    connected_node_does_not_join_implicitly },
+	{ "a rejected entry does not block others",
+	    rejected_entry_does_not_block_others },
 	{ "the drain of another node ends", the_drain_of_another_node_ends },
 };
 

@@ -88,7 +88,7 @@ meet_former(struct known_node *known)
 }
 
 static void
-who_kept_the_key_is_no_member(void)
+holding_ca_key_does_not_confer_membership(void)
 {
 	struct consensus *consensus;
 	struct known_node known;
@@ -119,7 +119,7 @@ who_kept_the_key_is_no_member(void)
 }
 
 static void
-a_free_seat_makes_no_admin_of_many(void)
+candidates_not_trusted_if_roles_scarce(void)
 {
 	begin();
 	put_node("n2", SEAT_AUTO);
@@ -140,7 +140,7 @@ a_free_seat_makes_no_admin_of_many(void)
 }
 
 static void
-only_who_was_named_is_an_admin_before_it_has_a_seat(void)
+only_designated_members_trusted_in_advance(void)
 {
 	begin();
 	put_node("n2", SEAT_AUTO);
@@ -207,7 +207,7 @@ look_at_seats(void)
 
 /* The first explicit role is assigned between adding n2 and promoting it. */
 static void
-who_is_being_added_gets_its_seat(void)
+node_being_added_still_promoted(void)
 {
 	struct known_node other, *known[] = { &other };
 
@@ -244,7 +244,7 @@ silence_of(uint64_t server)
  * was paused must not count as silence.
  */
 static void
-the_silence_of_a_log_is_counted_while_somebody_listens(void)
+raft_silence_excludes_local_pauses(void)
 {
 	struct known_node other, *known[] = { &other };
 	int64_t before;
@@ -281,7 +281,7 @@ count_events(enum event_id id)
 
 /* n2 is not a Raft member and has not been designated as one. */
 static void
-a_free_seat_is_told_once(void)
+vacant_raft_role_reported_once(void)
 {
 	struct known_node other, *known[] = { &other };
 	struct drover_event event = { .kind = "seat.free" };
@@ -306,16 +306,18 @@ a_free_seat_is_told_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who kept the key is no member", who_kept_the_key_is_no_member },
-	{ "a free seat makes no admin of many",
-	    a_free_seat_makes_no_admin_of_many },
-	{ "who is being added gets its seat",
-	    who_is_being_added_gets_its_seat },
-	{ "the silence of a log is counted while somebody listens",
-	    the_silence_of_a_log_is_counted_while_somebody_listens },
-	{ "a free seat is told once", a_free_seat_is_told_once },
-	{ "only who was named is an admin before it has a seat",
-	    only_who_was_named_is_an_admin_before_it_has_a_seat },
+	{ "holding the CA key does not confer membership",
+	    holding_ca_key_does_not_confer_membership },
+	{ "candidates are not trusted if roles are scarce",
+	    candidates_not_trusted_if_roles_scarce },
+	{ "a node being added is still promoted",
+	    node_being_added_still_promoted },
+	{ "Raft silence excludes local pauses",
+	    raft_silence_excludes_local_pauses },
+	{ "a vacant Raft role is reported once",
+	    vacant_raft_role_reported_once },
+	{ "only designated members are trusted in advance",
+	    only_designated_members_trusted_in_advance },
 };
 
 SUITE_MAIN("core-members", tests)

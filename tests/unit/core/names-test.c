@@ -35,7 +35,7 @@ add_backend(const char *node, const char *name, enum drover_backend_kind kind)
 }
 
 static void
-each_form_that_drover_writes_is_read(void)
+every_printed_name_form_accepted(void)
 {
 	static const struct {
 		const char	*given;
@@ -95,8 +95,8 @@ each_form_that_drover_writes_is_read(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each form that drover writes is read",
-	    each_form_that_drover_writes_is_read },
+	{ "every printed name form is accepted",
+	    every_printed_name_form_accepted },
 };
 
 SUITE_MAIN("core-names", tests)

@@ -78,7 +78,7 @@ tells(int seconds, enum notice_kind kind)
 }
 
 static void
-a_fault_is_told_once_and_its_end(void)
+fault_and_end_each_notified_once(void)
 {
 	begin();
 	CU_ASSERT_TRUE(tells(9, NOTICE_KINDS));
@@ -95,7 +95,7 @@ a_fault_is_told_once_and_its_end(void)
 
 /* The first notice waits briefly, so that it can include the decision. */
 static void
-one_message_has_the_plan_or_the_reason(void)
+one_notice_includes_plan_or_reason(void)
 {
 	begin();
 	put(FAULT_STATE_OPEN);
@@ -111,7 +111,7 @@ one_message_has_the_plan_or_the_reason(void)
 }
 
 static void
-what_is_over_soon_is_not_told(void)
+short_lived_fault_not_notified(void)
 {
 	begin();
 	fault.end_ms = now.now_ms + 5000;
@@ -121,7 +121,7 @@ what_is_over_soon_is_not_told(void)
 }
 
 static void
-what_comes_and_goes_ends_when_it_stays_away(void)
+flapping_fault_ends_once_it_stays_clear(void)
 {
 	begin();
 	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
@@ -139,7 +139,7 @@ what_comes_and_goes_ends_when_it_stays_away(void)
 }
 
 static void
-a_plan_that_waits_for_a_person_is_told(void)
+plan_that_awaits_approval_notified(void)
 {
 	struct row_plan *plan = calloc(1, sizeof(*plan));
 
@@ -160,7 +160,7 @@ a_plan_that_waits_for_a_person_is_told(void)
 }
 
 static void
-what_lasts_is_told_again_until_somebody_says_that_he_knows(void)
+reminders_repeat_until_acknowledged(void)
 {
 	begin();
 	entry.repeat_ms = 3600000;
@@ -174,7 +174,7 @@ what_lasts_is_told_again_until_somebody_says_that_he_knows(void)
 }
 
 static void
-who_is_asleep_is_woken_for_what_is_critical_alone(void)
+only_critical_faults_notify_in_quiet_hours(void)
 {
 	static char quiet[] = "22:00-07:00";
 
@@ -195,7 +195,7 @@ who_is_asleep_is_woken_for_what_is_critical_alone(void)
 }
 
 static void
-only_what_one_wants_is_told(void)
+receiver_gets_only_notices_it_selected(void)
 {
 	static char disks[] = "disk.*", others[] = "gpu*";
 
@@ -218,7 +218,7 @@ only_what_one_wants_is_told(void)
 
 /* Delivery fails, and the fault is closed before the next attempt. */
 static void
-what_could_not_be_told_is_told_as_it_is_by_then(void)
+retried_notice_has_current_state(void)
 {
 	begin();
 	now.now_ms += 10000;
@@ -244,7 +244,7 @@ recall(void *context, const char *name, struct notices_told *told)
 
 /* The audit texts are listed newest first, in the order they are read. */
 static void
-who_leads_next_goes_on_from_the_audit(void)
+new_leader_resumes_from_audit_log(void)
 {
 	static const char *open[] = { "other: over", "night: open P9", NULL };
 	static const char *over[] = { "night: over", "night: open", NULL };
@@ -275,7 +275,7 @@ member(const json_t *object, const char *name)
 }
 
 static void
-each_receiver_gets_the_form_that_it_knows(void)
+each_receiver_gets_own_format(void)
 {
 	static char url[] = "https://h/x";
 	json_t *request, *body;
@@ -314,7 +314,7 @@ each_receiver_gets_the_form_that_it_knows(void)
 }
 
 static void
-hours_may_lie_around_midnight(void)
+range_of_hours_may_span_midnight(void)
 {
 	struct hours hours;
 
@@ -330,27 +330,29 @@ hours_may_lie_around_midnight(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a fault is told once, and its end",
-	    a_fault_is_told_once_and_its_end },
-	{ "one message has the plan, or the reason",
-	    one_message_has_the_plan_or_the_reason },
-	{ "what is over soon is not told", what_is_over_soon_is_not_told },
-	{ "what comes and goes ends when it stays away",
-	    what_comes_and_goes_ends_when_it_stays_away },
-	{ "a plan that waits for a person is told",
-	    a_plan_that_waits_for_a_person_is_told },
-	{ "what lasts is told again, until somebody says that he knows",
-	    what_lasts_is_told_again_until_somebody_says_that_he_knows },
-	{ "who is asleep is woken for what is critical alone",
-	    who_is_asleep_is_woken_for_what_is_critical_alone },
-	{ "only what one wants is told", only_what_one_wants_is_told },
-	{ "what could not be told is told as it is by then",
-	    what_could_not_be_told_is_told_as_it_is_by_then },
-	{ "who leads next goes on from the audit",
-	    who_leads_next_goes_on_from_the_audit },
-	{ "each receiver gets the form that it knows",
-	    each_receiver_gets_the_form_that_it_knows },
-	{ "hours may lie around midnight", hours_may_lie_around_midnight },
+	{ "a fault and its end are each notified once",
+	    fault_and_end_each_notified_once },
+	{ "one notice includes the plan or the reason",
+	    one_notice_includes_plan_or_reason },
+	{ "a short-lived fault is not notified",
+	    short_lived_fault_not_notified },
+	{ "a flapping fault ends once it stays clear",
+	    flapping_fault_ends_once_it_stays_clear },
+	{ "a plan that awaits approval is notified",
+	    plan_that_awaits_approval_notified },
+	{ "reminders repeat until acknowledged",
+	    reminders_repeat_until_acknowledged },
+	{ "only critical faults notify in quiet hours",
+	    only_critical_faults_notify_in_quiet_hours },
+	{ "a receiver gets only the notices it selected",
+	    receiver_gets_only_notices_it_selected },
+	{ "a retried notice has the current state",
+	    retried_notice_has_current_state },
+	{ "a new leader resumes from the audit log",
+	    new_leader_resumes_from_audit_log },
+	{ "each receiver gets its own format", each_receiver_gets_own_format },
+	{ "a range of hours may span midnight",
+	    range_of_hours_may_span_midnight },
 };
 
 SUITE_MAIN("core-notices", tests)

@@ -26,7 +26,7 @@ put(struct cluster_state *model, enum fault_state state, int64_t open_ms)
 }
 
 static void
-each_time_that_a_fault_is_escalated_somebody_is_called(void)
+pager_runs_on_each_escalation(void)
 {
 	struct cluster_state *model = model_new();
 	struct pager pager = { .loop = &loop };
@@ -52,8 +52,7 @@ each_time_that_a_fault_is_escalated_somebody_is_called(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each time that a fault is escalated somebody is called",
-	    each_time_that_a_fault_is_escalated_somebody_is_called },
+	{ "the pager runs on each escalation", pager_runs_on_each_escalation },
 };
 
 SUITE_MAIN("core-pager", tests)

@@ -19,7 +19,7 @@ load(const char *text)
 }
 
 static void
-each_switch_bars_its_strategies_alone(void)
+each_switch_disables_only_own_strategies(void)
 {
 	static const struct {
 		const char		*name;
@@ -60,7 +60,7 @@ each_switch_bars_its_strategies_alone(void)
 }
 
 static void
-what_is_foreseen_is_left_alone(void)
+healing_of_predicted_faults_can_be_disabled(void)
 {
 	static const char *const texts[] = {
 		"fault_tolerance: {self_healing: {enable_predictive: no}}",
@@ -89,7 +89,7 @@ what_is_foreseen_is_left_alone(void)
 }
 
 static void
-a_prediction_without_a_remedy_calls_nobody(void)
+prediction_without_remedy_not_escalated(void)
 {
 	static const struct {
 		enum fault_class	class;
@@ -115,7 +115,7 @@ a_prediction_without_a_remedy_calls_nobody(void)
 }
 
 static void
-what_is_doubtful_is_healed_unless_a_threshold_is_set(void)
+uncertain_faults_healed_unless_threshold_set(void)
 {
 	struct row_fault fault = { .class = FAULT_BACKEND_SLOW,
 		.confidence_ppm = 600000 };
@@ -132,7 +132,7 @@ what_is_doubtful_is_healed_unless_a_threshold_is_set(void)
 }
 
 static void
-nothing_is_healed_where_either_switch_is_off(void)
+either_switch_disables_healing(void)
 {
 	static const char *const texts[] = {
 		"fault_tolerance: {enabled: false}",
@@ -150,7 +150,7 @@ nothing_is_healed_where_either_switch_is_off(void)
 }
 
 static void
-what_is_only_unusual_is_left_alone(void)
+anomalies_alone_not_healed(void)
 {
 	struct config *config = load("");
 	struct row_fault fault = { .class = FAULT_UNUSUAL };
@@ -170,7 +170,7 @@ what_is_only_unusual_is_left_alone(void)
 }
 
 static void
-intervals_count_when_they_are_changed(void)
+changed_intervals_take_effect(void)
 {
 	const struct row_fault fault = { .target = "n1/a" };
 	struct cluster_state *model = model_new();
@@ -200,19 +200,17 @@ intervals_count_when_they_are_changed(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is only unusual is left alone",
-	    what_is_only_unusual_is_left_alone },
-	{ "intervals count when they are changed",
-	    intervals_count_when_they_are_changed },
-	{ "each switch bars its strategies alone",
-	    each_switch_bars_its_strategies_alone },
-	{ "what is foreseen is left alone", what_is_foreseen_is_left_alone },
-	{ "a prediction without a remedy calls nobody",
-	    a_prediction_without_a_remedy_calls_nobody },
-	{ "what is doubtful is healed, unless a threshold is set",
-	    what_is_doubtful_is_healed_unless_a_threshold_is_set },
-	{ "nothing is healed where either switch is off",
-	    nothing_is_healed_where_either_switch_is_off },
+	{ "anomalies alone are not healed", anomalies_alone_not_healed },
+	{ "changed intervals take effect", changed_intervals_take_effect },
+	{ "each switch disables only its own strategies",
+	    each_switch_disables_only_own_strategies },
+	{ "healing of predicted faults can be disabled",
+	    healing_of_predicted_faults_can_be_disabled },
+	{ "a prediction without a remedy is not escalated",
+	    prediction_without_remedy_not_escalated },
+	{ "uncertain faults are healed unless a threshold is set",
+	    uncertain_faults_healed_unless_threshold_set },
+	{ "either switch disables healing", either_switch_disables_healing },
 };
 
 SUITE_MAIN("core-policies", tests)

@@ -12,7 +12,7 @@
 #include "tests/unit/suite.h"
 
 static void
-a_name_with_parentheses_and_blanks_does_not_mislead(void)
+name_with_parentheses_and_spaces_parsed(void)
 {
 	int64_t pages, ticks;
 
@@ -23,7 +23,7 @@ a_name_with_parentheses_and_blanks_does_not_mislead(void)
 }
 
 static void
-text_that_is_not_a_stat_is_refused(void)
+malformed_stat_file_rejected(void)
 {
 	static const char *const texts[] = { "", "1", "1 (x)", "1 (x) ",
 	    "1 (x) S 1 2 3", "1 (x) S 1 2 3 4 5 6 7 8 9 10 x 2 3 4 5 6 7 8",
@@ -37,7 +37,7 @@ text_that_is_not_a_stat_is_refused(void)
 }
 
 static void
-the_cost_of_a_real_process_is_measured(void)
+resource_use_of_real_process_measured(void)
 {
 	struct processes processes = { 0 };
 	struct child_status before, status = { .name = "core",
@@ -54,7 +54,7 @@ the_cost_of_a_real_process_is_measured(void)
 }
 
 static void
-a_process_that_ended_has_no_cost(void)
+exited_process_uses_no_resources(void)
 {
 	struct processes processes = { 0 };
 	struct child_status before, status = { .name = "gpu",
@@ -73,14 +73,13 @@ a_process_that_ended_has_no_cost(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a name with parentheses and blanks does not mislead",
-	    a_name_with_parentheses_and_blanks_does_not_mislead },
-	{ "text that is not a stat is refused",
-	    text_that_is_not_a_stat_is_refused },
-	{ "the cost of a real process is measured",
-	    the_cost_of_a_real_process_is_measured },
-	{ "a process that ended has no cost",
-	    a_process_that_ended_has_no_cost },
+	{ "a name with parentheses and spaces is parsed",
+	    name_with_parentheses_and_spaces_parsed },
+	{ "a malformed stat file is rejected", malformed_stat_file_rejected },
+	{ "resource use of a real process is measured",
+	    resource_use_of_real_process_measured },
+	{ "an exited process uses no resources",
+	    exited_process_uses_no_resources },
 };
 
 SUITE_MAIN("processes", tests)

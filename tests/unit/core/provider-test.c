@@ -137,7 +137,7 @@ preview(const char *name, int expected, json_t **body)
 }
 
 static void
-a_preview_decides_and_does_nothing(void)
+preview_changes_nothing(void)
 {
 	json_t *body, *shown;
 
@@ -159,7 +159,7 @@ a_preview_decides_and_does_nothing(void)
 }
 
 static void
-the_last_copy_stays_and_the_preview_says_so(void)
+last_replica_protected_in_previews_too(void)
 {
 	json_t *body;
 
@@ -180,7 +180,7 @@ the_last_copy_stays_and_the_preview_says_so(void)
 }
 
 static void
-who_saw_what_is_over_is_refused(void)
+command_based_on_stale_state_rejected(void)
 {
 	json_t *body;
 	int64_t version;
@@ -205,7 +205,7 @@ who_saw_what_is_over_is_refused(void)
 }
 
 static void
-what_took_no_node_away_makes_no_version_old(void)
+unrelated_changes_do_not_make_version_stale(void)
 {
 	json_t *body;
 	int64_t version;
@@ -222,7 +222,7 @@ what_took_no_node_away_makes_no_version_old(void)
 
 /* A version from the future is treated as the current version. */
 static void
-a_version_nobody_gave_counts_as_now(void)
+future_version_treated_as_current(void)
 {
 	begin();
 	show("n1", "llama");
@@ -232,7 +232,7 @@ a_version_nobody_gave_counts_as_now(void)
 }
 
 static void
-a_request_asked_again_gives_its_first_answer(void)
+repeated_request_returns_first_response(void)
 {
 	int64_t index;
 
@@ -307,18 +307,17 @@ without_shared_state_everything_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a preview decides and does nothing",
-	    a_preview_decides_and_does_nothing },
-	{ "the last copy stays and the preview says so",
-	    the_last_copy_stays_and_the_preview_says_so },
-	{ "who saw what is over is refused",
-	    who_saw_what_is_over_is_refused },
-	{ "what took no node away makes no version old",
-	    what_took_no_node_away_makes_no_version_old },
-	{ "a version nobody gave counts as now",
-	    a_version_nobody_gave_counts_as_now },
-	{ "a request asked again gives its first answer",
-	    a_request_asked_again_gives_its_first_answer },
+	{ "a preview changes nothing", preview_changes_nothing },
+	{ "the last replica is protected in previews too",
+	    last_replica_protected_in_previews_too },
+	{ "a command based on stale state is rejected",
+	    command_based_on_stale_state_rejected },
+	{ "unrelated changes do not make a version stale",
+	    unrelated_changes_do_not_make_version_stale },
+	{ "a future version is treated as current",
+	    future_version_treated_as_current },
+	{ "a repeated request returns its first response",
+	    repeated_request_returns_first_response },
 	{ "the state shows what was applied",
 	    the_state_shows_what_was_applied },
 	{ "without shared state everything is refused",

@@ -56,7 +56,7 @@ name_faults(unsigned int count)
 }
 
 static void
-a_segment_grows_with_the_rows_of_any_table(void)
+segment_grows_with_any_table(void)
 {
 	struct stat status;
 	unsigned int i;
@@ -172,7 +172,7 @@ a_large_cluster_has_all_of_its_models(void)
 }
 
 static void
-what_has_no_room_is_counted(void)
+rows_that_do_not_fit_counted(void)
 {
 	uint32_t rows, tables;
 
@@ -187,7 +187,7 @@ what_has_no_room_is_counted(void)
 
 /* A file size limit simulates a full file system. */
 static void
-where_there_is_no_room_what_fits_is_published(void)
+full_disk_still_publishes_rows_that_fit(void)
 {
 	struct rlimit limit, small;
 	uint32_t rows, tables, left_out;
@@ -219,13 +219,12 @@ where_there_is_no_room_what_fits_is_published(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a segment grows with the rows of any table",
-	    a_segment_grows_with_the_rows_of_any_table },
+	{ "a segment grows with any table", segment_grows_with_any_table },
 	{ "a large cluster has all of its models",
 	    a_large_cluster_has_all_of_its_models },
-	{ "what has no room is counted", what_has_no_room_is_counted },
-	{ "where there is no room, what fits is published",
-	    where_there_is_no_room_what_fits_is_published },
+	{ "rows that do not fit are counted", rows_that_do_not_fit_counted },
+	{ "a full disk still publishes the rows that fit",
+	    full_disk_still_publishes_rows_that_fit },
 };
 
 SUITE_MAIN("publishing", tests)

@@ -195,7 +195,7 @@ run(int64_t confirm_ms)
 #define INTERVAL	(config->collect.interval_ms)
 
 static void
-live_parameters_are_taken_over(void)
+live_parameters_applied(void)
 {
 	struct reload_report report = { 0 };
 
@@ -277,7 +277,7 @@ a_change_that_is_confirmed_is_kept(void)
 }
 
 static void
-a_change_nobody_confirms_is_taken_back(void)
+unconfirmed_change_rolled_back(void)
 {
 	begin(SECOND);
 	write_file(MINUTE);
@@ -307,7 +307,7 @@ a_change_nobody_confirms_is_taken_back(void)
 }
 
 static void
-an_operator_takes_it_back_at_once(void)
+operator_can_roll_back_immediately(void)
 {
 	struct reload_report report = { 0 };
 
@@ -326,7 +326,7 @@ an_operator_takes_it_back_at_once(void)
 }
 
 static void
-one_change_waits_at_a_time(void)
+only_one_change_can_be_pending(void)
 {
 	begin(SECOND);
 	write_file(MINUTE);
@@ -340,7 +340,7 @@ one_change_waits_at_a_time(void)
 
 /* The process is killed while the change awaits confirmation. */
 static void
-a_start_does_not_take_what_waits(void)
+restart_discards_unconfirmed_change(void)
 {
 	begin(SECOND);
 	write_file(MINUTE "api:\n  listen: \"127.0.0.1:9\"\n");
@@ -362,7 +362,7 @@ a_start_does_not_take_what_waits(void)
 }
 
 static void
-the_largest_file_is_kept_too(void)
+file_of_maximum_size_saved(void)
 {
 	char *text = malloc(CONFIG_FILE_BYTES_MAX + 1);
 
@@ -381,7 +381,7 @@ the_largest_file_is_kept_too(void)
 }
 
 static void
-what_a_start_needs_to_go_back_cannot_wait(void)
+state_directory_change_cannot_be_provisional(void)
 {
 	struct reload_report report = { 0 };
 
@@ -402,7 +402,7 @@ what_a_start_needs_to_go_back_cannot_wait(void)
 
 /* Otherwise a restart would roll back a confirmed change. */
 static void
-it_waits_on_while_the_confirmation_cannot_be_kept(void)
+change_stays_pending_if_confirming_fails(void)
 {
 	char path[128];
 
@@ -421,7 +421,7 @@ it_waits_on_while_the_confirmation_cannot_be_kept(void)
 }
 
 static void
-what_is_kept_and_damaged_is_told(void)
+damaged_saved_configuration_reported(void)
 {
 	char path[128];
 	FILE *stream;
@@ -443,7 +443,7 @@ what_is_kept_and_damaged_is_told(void)
 
 /* A change is rejected if the previous configuration cannot be saved. */
 static void
-nothing_changes_that_could_not_be_taken_back(void)
+change_rejected_if_rollback_impossible(void)
 {
 	begin(SECOND);
 	write_file(MINUTE);
@@ -460,7 +460,7 @@ nothing_changes_that_could_not_be_taken_back(void)
 #define THERE	"api:\n  listen: \"127.0.0.1:2\"\n"
 
 static void
-what_cannot_be_used_is_refused_and_changes_nothing(void)
+unusable_configuration_changes_nothing(void)
 {
 	struct reload_report report = { 0 };
 
@@ -488,7 +488,7 @@ what_cannot_be_used_is_refused_and_changes_nothing(void)
 
 /* Otherwise one unavailable address would block the whole rollback. */
 static void
-it_goes_back_though_not_all_can_be_had(void)
+rollback_proceeds_despite_partial_failure(void)
 {
 	begin(SECOND HERE);
 	write_file(MINUTE THERE);
@@ -506,7 +506,7 @@ it_goes_back_though_not_all_can_be_had(void)
 
 /* The change is undone if its acceptance cannot be recorded on disk. */
 static void
-what_cannot_be_settled_is_prepared_back(void)
+change_undone_if_it_cannot_be_recorded(void)
 {
 	char path[128];
 
@@ -522,7 +522,7 @@ what_cannot_be_settled_is_prepared_back(void)
 }
 
 static void
-settings_lie_over_the_file(void)
+settings_override_file(void)
 {
 	begin(SECOND);
 	set("collect.interval", "7s");
@@ -544,7 +544,7 @@ settings_lie_over_the_file(void)
 }
 
 static void
-a_setting_that_does_not_fit_is_left_out_and_told(void)
+invalid_setting_skipped_and_reported(void)
 {
 	begin(SECOND);
 	set("collect.interval", "soon");
@@ -557,7 +557,7 @@ a_setting_that_does_not_fit_is_left_out_and_told(void)
 }
 
 static void
-a_setting_is_judged_before_it_is_made(void)
+setting_validated_before_storing(void)
 {
 	char detail[256];
 
@@ -581,39 +581,39 @@ a_setting_is_judged_before_it_is_made(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "live parameters are taken over", live_parameters_are_taken_over },
+	{ "live parameters are applied", live_parameters_applied },
 	{ "a preview does nothing", a_preview_does_nothing },
 	{ "a file with errors changes nothing",
 	    a_file_with_errors_changes_nothing },
 	{ "a change that is confirmed is kept",
 	    a_change_that_is_confirmed_is_kept },
-	{ "a change nobody confirms is taken back",
-	    a_change_nobody_confirms_is_taken_back },
-	{ "an operator takes it back at once",
-	    an_operator_takes_it_back_at_once },
-	{ "one change waits at a time", one_change_waits_at_a_time },
-	{ "a start does not take what waits",
-	    a_start_does_not_take_what_waits },
-	{ "what is kept and damaged is told",
-	    what_is_kept_and_damaged_is_told },
-	{ "the largest file is kept too", the_largest_file_is_kept_too },
-	{ "what a start needs to go back cannot wait",
-	    what_a_start_needs_to_go_back_cannot_wait },
-	{ "it waits on while the confirmation cannot be kept",
-	    it_waits_on_while_the_confirmation_cannot_be_kept },
-	{ "nothing changes that could not be taken back",
-	    nothing_changes_that_could_not_be_taken_back },
-	{ "what cannot be used is refused and changes nothing",
-	    what_cannot_be_used_is_refused_and_changes_nothing },
-	{ "it goes back though not all can be had",
-	    it_goes_back_though_not_all_can_be_had },
-	{ "what cannot be settled is prepared back",
-	    what_cannot_be_settled_is_prepared_back },
-	{ "settings lie over the file", settings_lie_over_the_file },
-	{ "a setting that does not fit is left out and told",
-	    a_setting_that_does_not_fit_is_left_out_and_told },
-	{ "a setting is judged before it is made",
-	    a_setting_is_judged_before_it_is_made },
+	{ "an unconfirmed change is rolled back",
+	    unconfirmed_change_rolled_back },
+	{ "an operator can roll back immediately",
+	    operator_can_roll_back_immediately },
+	{ "only one change can be pending", only_one_change_can_be_pending },
+	{ "a restart discards an unconfirmed change",
+	    restart_discards_unconfirmed_change },
+	{ "a damaged saved configuration is reported",
+	    damaged_saved_configuration_reported },
+	{ "a file of the maximum size is saved", file_of_maximum_size_saved },
+	{ "a state directory change cannot be provisional",
+	    state_directory_change_cannot_be_provisional },
+	{ "a change stays pending if confirming fails",
+	    change_stays_pending_if_confirming_fails },
+	{ "a change is rejected if rollback is impossible",
+	    change_rejected_if_rollback_impossible },
+	{ "an unusable configuration changes nothing",
+	    unusable_configuration_changes_nothing },
+	{ "a rollback proceeds despite partial failure",
+	    rollback_proceeds_despite_partial_failure },
+	{ "a change is undone if it cannot be recorded",
+	    change_undone_if_it_cannot_be_recorded },
+	{ "settings override the file", settings_override_file },
+	{ "an invalid setting is skipped and reported",
+	    invalid_setting_skipped_and_reported },
+	{ "a setting is validated before it is stored",
+	    setting_validated_before_storing },
 };
 
 SUITE_MAIN("core-reload", tests)

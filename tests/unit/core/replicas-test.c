@@ -22,7 +22,7 @@ apply_until(int64_t index)
 }
 
 static void
-who_is_behind_is_no_other(void)
+lagging_member_has_not_diverged(void)
 {
 	apply_until(100);
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "40"));
@@ -33,7 +33,7 @@ who_is_behind_is_no_other(void)
 }
 
 static void
-two_entries_in_a_row_tell(void)
+two_consecutive_mismatches_mean_divergence(void)
 {
 	apply_until(100);
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "x"));
@@ -45,7 +45,7 @@ two_entries_in_a_row_tell(void)
 }
 
 static void
-who_begins_anew_is_looked_at_anew(void)
+reinitialized_member_compared_afresh(void)
 {
 	apply_until(100);
 	(void)replicas_differ(&replicas, "n2", 40, "x");
@@ -61,7 +61,7 @@ who_begins_anew_is_looked_at_anew(void)
 }
 
 static void
-what_is_long_ago_is_not_kept(void)
+old_entries_forgotten(void)
 {
 	apply_until(REPLICAS_KEPT + 10);
 	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 5, "x"));
@@ -71,11 +71,13 @@ what_is_long_ago_is_not_kept(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who is behind is no other", who_is_behind_is_no_other },
-	{ "two entries in a row tell", two_entries_in_a_row_tell },
-	{ "who begins anew is looked at anew",
-	    who_begins_anew_is_looked_at_anew },
-	{ "what is long ago is not kept", what_is_long_ago_is_not_kept },
+	{ "a lagging member has not diverged",
+	    lagging_member_has_not_diverged },
+	{ "two consecutive mismatches mean divergence",
+	    two_consecutive_mismatches_mean_divergence },
+	{ "a reinitialized member is compared afresh",
+	    reinitialized_member_compared_afresh },
+	{ "old entries are forgotten", old_entries_forgotten },
 };
 
 SUITE_MAIN("core-replicas", tests)

@@ -95,7 +95,7 @@ node(void)
 }
 
 static void
-rows_arrive_step_by_step(void)
+rows_arrive_as_deltas(void)
 {
 	begin();
 	name_node("n1", 3);
@@ -111,7 +111,7 @@ rows_arrive_step_by_step(void)
 }
 
 static void
-a_step_that_does_not_follow_is_refused(void)
+out_of_sequence_delta_rejected(void)
 {
 	begin();
 	name_node("n1", 3);
@@ -137,7 +137,7 @@ hide_idle(void *context, enum drover_core_table table, void *row)
 }
 
 static void
-nodes_stand_side_by_side(void)
+reports_of_several_nodes_merged(void)
 {
 	struct publisher publisher = { .node = "n1" };
 	struct table_image *nodes = &publisher.tables[DROVER_TABLE_NODE];
@@ -330,22 +330,23 @@ take_farewell(void)
 }
 
 static void
-a_farewell_takes_the_schema_back(void)
+farewell_message_resets_schema(void)
 {
 	hear_another_version(take_farewell);
 }
 
 static const struct suite_test tests[] = {
-	{ "rows arrive step by step", rows_arrive_step_by_step },
-	{ "a step that does not follow is refused",
-	    a_step_that_does_not_follow_is_refused },
-	{ "nodes stand side by side", nodes_stand_side_by_side },
+	{ "rows arrive as deltas", rows_arrive_as_deltas },
+	{ "an out-of-sequence delta is rejected",
+	    out_of_sequence_delta_rejected },
+	{ "reports of several nodes are merged",
+	    reports_of_several_nodes_merged },
 	{ "all models of a large cluster arrive",
 	    all_models_of_a_large_cluster_arrive },
 	{ "rows of another version are translated by name",
 	    rows_of_another_version_are_translated_by_name },
-	{ "a farewell takes the schema back",
-	    a_farewell_takes_the_schema_back },
+	{ "a farewell message resets the schema",
+	    farewell_message_resets_schema },
 };
 
 SUITE_MAIN("what nodes say of themselves", tests)

@@ -28,7 +28,7 @@ a_roster_is_read(void)
 }
 
 static void
-without_members_it_is_none(void)
+roster_without_members_invalid(void)
 {
 	static const char *const none[] = { "", "{", "[]", "{}",
 		"{\"members\":[]}", "{\"members\":7}" };
@@ -41,7 +41,7 @@ without_members_it_is_none(void)
 }
 
 static void
-a_member_is_who_has_name_number_and_key(void)
+member_needs_name_number_and_key(void)
 {
 	json_t *roster = roster_read(whole);
 	struct identity n1 = { .node = "n1", .number = 5, .key = KEY };
@@ -71,7 +71,7 @@ agrees_with(const char *text)
 }
 
 static void
-rosters_agree_on_members_alone(void)
+rosters_compared_by_members_only(void)
 {
 	CU_ASSERT_TRUE(agrees_with(whole));
 	CU_ASSERT_TRUE(agrees_with("{\"index\":7,\"members\":["
@@ -86,10 +86,12 @@ rosters_agree_on_members_alone(void)
 
 static const struct suite_test tests[] = {
 	{ "a roster is read", a_roster_is_read },
-	{ "without members it is none", without_members_it_is_none },
-	{ "a member is who has name, number and key",
-	    a_member_is_who_has_name_number_and_key },
-	{ "rosters agree on members alone", rosters_agree_on_members_alone },
+	{ "a roster without members is invalid",
+	    roster_without_members_invalid },
+	{ "a member needs a name, number and key",
+	    member_needs_name_number_and_key },
+	{ "rosters are compared by members only",
+	    rosters_compared_by_members_only },
 };
 
 SUITE_MAIN("who the members are, as they tell it", tests)

@@ -85,7 +85,7 @@ put_request(uint32_t slot, enum drover_request_state state, int64_t at_s)
 }
 
 static void
-what_the_router_shows_is_counted(void)
+router_rows_counted(void)
 {
 	set_up();
 	open_writer();
@@ -105,7 +105,7 @@ what_the_router_shows_is_counted(void)
 
 /* A misbehaving router must not be able to exhaust the core's memory. */
 static void
-no_more_rows_are_taken_than_the_core_has(void)
+router_rows_limited_to_core_capacity(void)
 {
 	const uint32_t most =
 	    segment_core_schema.tables[DROVER_TABLE_REQUEST].rows_max;
@@ -135,7 +135,7 @@ no_more_rows_are_taken_than_the_core_has(void)
 
 /* Reading such rows with the first table's columns would overrun them. */
 static void
-a_part_with_shorter_rows_is_none(void)
+table_part_with_shorter_rows_ignored(void)
 {
 	struct segment_table tables[DROVER_TABLES + 1];
 	struct segment_schema schema = segment_core_schema;
@@ -192,7 +192,7 @@ write_and_die(void)
 }
 
 static void
-what_a_router_had_when_it_died_is_known(void)
+requests_of_dead_router_marked_failed(void)
 {
 	const struct drover_request_row *request;
 	const struct drover_route_row *route;
@@ -219,7 +219,7 @@ what_a_router_had_when_it_died_is_known(void)
 }
 
 static void
-the_next_router_does_not_hide_how_the_last_one_went(void)
+new_router_does_not_hide_how_last_exited(void)
 {
 	uint32_t restarts;
 
@@ -249,7 +249,7 @@ count_of(const struct drover_request_row *const *chosen, size_t count,
 }
 
 static void
-others_are_told_of_the_most_telling_requests(void)
+most_relevant_requests_sent_to_peers(void)
 {
 	const struct drover_request_row *chosen[ROUTER_REQUESTS_MAX];
 	uint32_t i;
@@ -280,7 +280,7 @@ others_are_told_of_the_most_telling_requests(void)
 }
 
 static void
-they_are_named_among_the_own_rows(void)
+router_rows_published_with_local_rows(void)
 {
 	struct table_image tables[DROVER_TABLES];
 	const struct drover_route_row *row;
@@ -339,7 +339,7 @@ put_left(uint32_t slot, const char *node)
 }
 
 static void
-what_a_late_drain_leaves_is_told_once(void)
+requests_left_by_late_drain_reported_once(void)
 {
 	const struct event_sink sink = { hear, NULL };
 	struct drover_node_row node = { .name = "n1", .drain_index = 7,
@@ -376,7 +376,7 @@ in_flight(double busy, double connections, double idle, double routed)
 }
 
 static void
-what_the_router_gave_a_backend_is_counted_once(void)
+routed_requests_counted_once(void)
 {
 	CU_ASSERT_EQUAL(in_flight(NAN, 0, 0, 2), 2);
 	CU_ASSERT_EQUAL(in_flight(NAN, 3, 2, 2), 3);
@@ -398,7 +398,7 @@ address_of(const char *node, const char *peers)
 }
 
 static void
-others_reach_it_at_the_host_of_the_node(void)
+peers_reach_router_at_node_host(void)
 {
 	CU_ASSERT_STRING_EQUAL(address_of("10.0.0.5:7433", "0.0.0.0:7434"),
 	    "10.0.0.5:7434");
@@ -410,26 +410,24 @@ others_reach_it_at_the_host_of_the_node(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "no more rows are taken than the core has",
-	    no_more_rows_are_taken_than_the_core_has },
-	{ "a part with shorter rows is none",
-	    a_part_with_shorter_rows_is_none },
-	{ "what the router shows is counted",
-	    what_the_router_shows_is_counted },
-	{ "what a router had when it died is known",
-	    what_a_router_had_when_it_died_is_known },
-	{ "the next router does not hide how the last one went",
-	    the_next_router_does_not_hide_how_the_last_one_went },
-	{ "others are told of the most telling requests",
-	    others_are_told_of_the_most_telling_requests },
-	{ "they are named among the own rows",
-	    they_are_named_among_the_own_rows },
-	{ "what a late drain leaves is told once",
-	    what_a_late_drain_leaves_is_told_once },
-	{ "what the router gave a backend is counted once",
-	    what_the_router_gave_a_backend_is_counted_once },
-	{ "others reach it at the host of the node",
-	    others_reach_it_at_the_host_of_the_node },
+	{ "router rows are limited to the core's capacity",
+	    router_rows_limited_to_core_capacity },
+	{ "a table part with shorter rows is ignored",
+	    table_part_with_shorter_rows_ignored },
+	{ "router rows are counted", router_rows_counted },
+	{ "requests of a dead router are marked failed",
+	    requests_of_dead_router_marked_failed },
+	{ "a new router does not hide how the last exited",
+	    new_router_does_not_hide_how_last_exited },
+	{ "the most relevant requests are sent to peers",
+	    most_relevant_requests_sent_to_peers },
+	{ "router rows are published with local rows",
+	    router_rows_published_with_local_rows },
+	{ "requests left by a late drain are reported once",
+	    requests_left_by_late_drain_reported_once },
+	{ "routed requests are counted once", routed_requests_counted_once },
+	{ "peers reach the router at the node's host",
+	    peers_reach_router_at_node_host },
 };
 
 SUITE_MAIN("router", tests)

@@ -130,7 +130,7 @@ says(const char *text)
 }
 
 static void
-a_file_is_read_once_in_its_interval_and_no_faster_than_allowed(void)
+scrubbing_respects_interval_and_rate_limit(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(after(DAY_MS / 2, MIB / 4), 1);
@@ -143,7 +143,7 @@ a_file_is_read_once_in_its_interval_and_no_faster_than_allowed(void)
 }
 
 static void
-a_bit_that_rots_is_found_and_remembered_until_it_is_replaced(void)
+corruption_remembered_until_file_replaced(void)
 {
 	begin();
 	rot(WRITTEN_S);
@@ -171,7 +171,7 @@ a_bit_that_rots_is_found_and_remembered_until_it_is_replaced(void)
 }
 
 static void
-what_was_written_to_is_next_for_each_model_that_has_it(void)
+modified_file_checked_next_for_each_model(void)
 {
 	begin();
 	write_manifest("b");
@@ -187,7 +187,7 @@ what_was_written_to_is_next_for_each_model_that_has_it(void)
 }
 
 static void
-another_size_needs_no_reading_and_a_removed_model_is_no_damage(void)
+size_change_damage_but_removal_not(void)
 {
 	begin();
 	write_blob(blob(), 1000, WRITTEN_S);
@@ -200,14 +200,14 @@ another_size_needs_no_reading_and_a_removed_model_is_no_damage(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a file is read once in its interval, and no faster than allowed",
-	    a_file_is_read_once_in_its_interval_and_no_faster_than_allowed },
-	{ "a bit that rots is found, and remembered until the file is replaced",
-	    a_bit_that_rots_is_found_and_remembered_until_it_is_replaced },
-	{ "what was written to is next, for each model that has it",
-	    what_was_written_to_is_next_for_each_model_that_has_it },
-	{ "another size needs no reading, and a removed model is no damage",
-	    another_size_needs_no_reading_and_a_removed_model_is_no_damage },
+	{ "scrubbing respects its interval and rate limit",
+	    scrubbing_respects_interval_and_rate_limit },
+	{ "corruption is remembered until the file is replaced",
+	    corruption_remembered_until_file_replaced },
+	{ "a modified file is checked next for each model",
+	    modified_file_checked_next_for_each_model },
+	{ "a size change is damage, but a removal is not",
+	    size_change_damage_but_removal_not },
 };
 
 SUITE_MAIN("core-scrub", tests)

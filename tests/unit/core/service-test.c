@@ -106,7 +106,7 @@ a_second_node_keeps_the_model_ready(void)
 }
 
 static void
-a_model_is_one_by_all_the_names_that_routers_take(void)
+all_aliases_of_model_count_as_one_model(void)
 {
 	static const char *const names[] = { "llama:latest", "Llama",
 		"library/llama", "llama2", "llama:8b", "llam" };
@@ -130,7 +130,7 @@ a_model_is_one_by_all_the_names_that_routers_take(void)
 }
 
 static void
-a_node_that_is_down_is_missed_a_drained_one_is_not(void)
+down_nodes_count_as_missing_drained_ones_do_not(void)
 {
 	begin();
 	add_node("n1", DROVER_NODE_STATE_UP);
@@ -148,7 +148,7 @@ a_node_that_is_down_is_missed_a_drained_one_is_not(void)
 }
 
 static void
-what_is_held_back_or_out_of_order_is_not_ready(void)
+held_or_faulty_backends_not_ready(void)
 {
 	struct row_fault *fault = calloc(1, sizeof(*fault));
 	struct row_curb *curb = calloc(1, sizeof(*curb));
@@ -171,7 +171,7 @@ what_is_held_back_or_out_of_order_is_not_ready(void)
 }
 
 static void
-a_target_counts_without_the_model_too(void)
+target_counts_even_without_model_loaded(void)
 {
 	struct service_slots slots;
 
@@ -191,7 +191,7 @@ a_target_counts_without_the_model_too(void)
 }
 
 static void
-it_is_made_anew_for_another_state(void)
+counts_rebuilt_when_state_changes(void)
 {
 	struct serving serving = { &nodes, &backends, &models, NULL, NULL };
 	struct cluster_state *tried;
@@ -252,16 +252,16 @@ static const struct suite_test tests[] = {
 	    only_a_hung_model_is_lost_and_repaired },
 	{ "a second node keeps the model ready",
 	    a_second_node_keeps_the_model_ready },
-	{ "a model is one by all the names that routers take",
-	    a_model_is_one_by_all_the_names_that_routers_take },
-	{ "a node that is down is missed, a drained one is not",
-	    a_node_that_is_down_is_missed_a_drained_one_is_not },
-	{ "what is held back or out of order is not ready",
-	    what_is_held_back_or_out_of_order_is_not_ready },
-	{ "a target counts without the model too",
-	    a_target_counts_without_the_model_too },
-	{ "it is made anew for another state",
-	    it_is_made_anew_for_another_state },
+	{ "all aliases of a model count as one model",
+	    all_aliases_of_model_count_as_one_model },
+	{ "down nodes count as missing, drained ones do not",
+	    down_nodes_count_as_missing_drained_ones_do_not },
+	{ "held or faulty backends are not ready",
+	    held_or_faulty_backends_not_ready },
+	{ "a target counts even without the model loaded",
+	    target_counts_even_without_model_loaded },
+	{ "counts are rebuilt when the state changes",
+	    counts_rebuilt_when_state_changes },
 };
 
 SUITE_MAIN("core-service", tests)

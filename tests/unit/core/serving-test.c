@@ -75,7 +75,7 @@ look(const char *target)
 }
 
 static void
-copies_elsewhere_are_those_on_nodes_that_stay(void)
+only_replicas_on_remaining_nodes_count(void)
 {
 	begin();
 	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
@@ -94,7 +94,7 @@ copies_elsewhere_are_those_on_nodes_that_stay(void)
 }
 
 static void
-a_copy_is_one_that_a_backend_answers_from(void)
+replica_counts_only_if_backend_serves_it(void)
 {
 	begin();
 	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
@@ -118,7 +118,7 @@ a_copy_is_one_that_a_backend_answers_from(void)
 }
 
 static void
-a_node_that_is_drained_or_down_holds_no_copy(void)
+drained_or_down_node_holds_no_replica(void)
 {
 	static const enum node_drain drains[] = { DRAIN_RUNNING, DRAIN_DONE,
 		DRAIN_LATE };
@@ -147,7 +147,7 @@ a_node_that_is_drained_or_down_holds_no_copy(void)
 }
 
 static void
-targets_do_not_count_on_each_other(void)
+targets_not_substitutes_for_each_other(void)
 {
 	static const char *const both[] = { "n1", "n2" };
 
@@ -163,7 +163,7 @@ targets_do_not_count_on_each_other(void)
 
 /* Entries reject control characters, but the fact must not be dropped. */
 static void
-a_name_that_is_no_line_is_made_one(void)
+control_characters_in_names_replaced(void)
 {
 	begin();
 	add_node("n1", "a\033[2Jb", DROVER_MODEL_STATE_LOADED);
@@ -175,7 +175,7 @@ a_name_that_is_no_line_is_made_one(void)
 }
 
 static void
-the_last_copies_are_told_first(void)
+last_replicas_listed_first(void)
 {
 	struct serving_model many[80];
 	struct entry entry = { .kind = 0 };
@@ -221,7 +221,7 @@ expect_preview(const char *const *targets, size_t count,
 }
 
 static void
-a_preview_shows_what_moves_and_what_is_left(void)
+preview_shows_what_moves_and_what_remains(void)
 {
 	static const char *const target[] = { "n1" };
 
@@ -252,7 +252,7 @@ a_preview_shows_what_moves_and_what_is_left(void)
 }
 
 static void
-a_preview_says_what_is_not_known(void)
+preview_marks_unknown_values(void)
 {
 	static const char *const target[] = { "n1" };
 
@@ -275,7 +275,7 @@ a_preview_says_what_is_not_known(void)
 
 /* If a backend reports no slots, its connections give an upper bound. */
 static void
-a_preview_says_what_is_a_bound(void)
+preview_marks_upper_bounds(void)
 {
 	static const char *const targets[] = { "n1", "n9" };
 
@@ -301,22 +301,21 @@ a_preview_says_what_is_a_bound(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "copies elsewhere are those on nodes that stay",
-	    copies_elsewhere_are_those_on_nodes_that_stay },
-	{ "a copy is one that a backend answers from",
-	    a_copy_is_one_that_a_backend_answers_from },
-	{ "a node that is drained or down holds no copy",
-	    a_node_that_is_drained_or_down_holds_no_copy },
-	{ "targets do not count on each other",
-	    targets_do_not_count_on_each_other },
-	{ "a name that is no line is made one",
-	    a_name_that_is_no_line_is_made_one },
-	{ "the last copies are told first", the_last_copies_are_told_first },
-	{ "a preview shows what moves and what is left",
-	    a_preview_shows_what_moves_and_what_is_left },
-	{ "a preview says what is not known",
-	    a_preview_says_what_is_not_known },
-	{ "a preview says what is a bound", a_preview_says_what_is_a_bound },
+	{ "only replicas on remaining nodes count",
+	    only_replicas_on_remaining_nodes_count },
+	{ "a replica counts only if its backend serves it",
+	    replica_counts_only_if_backend_serves_it },
+	{ "a drained or down node holds no replica",
+	    drained_or_down_node_holds_no_replica },
+	{ "targets are not substitutes for each other",
+	    targets_not_substitutes_for_each_other },
+	{ "control characters in names are replaced",
+	    control_characters_in_names_replaced },
+	{ "last replicas are listed first", last_replicas_listed_first },
+	{ "a preview shows what moves and what remains",
+	    preview_shows_what_moves_and_what_remains },
+	{ "a preview marks unknown values", preview_marks_unknown_values },
+	{ "a preview marks upper bounds", preview_marks_upper_bounds },
 };
 
 SUITE_MAIN("serving", tests)

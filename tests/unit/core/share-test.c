@@ -84,7 +84,7 @@ sum_at(int nodes, int second)
 }
 
 static void
-parts_are_never_more_than_the_whole(void)
+shares_never_exceed_limit(void)
 {
 	int run, nodes, node, second;
 	double sum, most = 0;
@@ -109,7 +109,7 @@ parts_are_never_more_than_the_whole(void)
 }
 
 static void
-who_uses_it_alone_has_nearly_all(void)
+sole_user_gets_nearly_whole_limit(void)
 {
 	struct share_look look = { .nodes = 4, .own = { 5, 25 },
 		.uses = true };
@@ -124,7 +124,7 @@ who_uses_it_alone_has_nearly_all(void)
 }
 
 static void
-two_come_to_their_parts_by_use(void)
+two_nodes_share_in_proportion_to_use(void)
 {
 	struct share_user a = { 30, 50 }, b = { 10, 50 };
 	struct share_look look = { .nodes = 2, .other_count = 1,
@@ -145,7 +145,7 @@ two_come_to_their_parts_by_use(void)
 }
 
 static void
-who_is_cut_off_goes_back_to_its_floor(void)
+isolated_node_falls_back_to_minimum_share(void)
 {
 	struct share_look look = { .nodes = 2, .own = { 5, 90 },
 		.uses = true, .may_raise = true, .cut_off = true };
@@ -177,7 +177,7 @@ shown_share(struct table_image *keys)
  * it.
  */
 static void
-tables_tell_who_uses_a_key(void)
+tables_show_which_nodes_use_key(void)
 {
 	struct table_image images[DROVER_TABLES];
 	struct table_image *keys = &images[DROVER_TABLE_KEY];
@@ -227,14 +227,15 @@ tables_tell_who_uses_a_key(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "tables tell who uses a key", tables_tell_who_uses_a_key },
-	{ "parts are never more than the whole",
-	    parts_are_never_more_than_the_whole },
-	{ "who uses it alone has nearly all",
-	    who_uses_it_alone_has_nearly_all },
-	{ "two come to their parts by use", two_come_to_their_parts_by_use },
-	{ "who is cut off goes back to its floor",
-	    who_is_cut_off_goes_back_to_its_floor },
+	{ "tables show which nodes use a key",
+	    tables_show_which_nodes_use_key },
+	{ "shares never exceed the limit", shares_never_exceed_limit },
+	{ "a sole user gets nearly the whole limit",
+	    sole_user_gets_nearly_whole_limit },
+	{ "two nodes share in proportion to use",
+	    two_nodes_share_in_proportion_to_use },
+	{ "an isolated node falls back to its minimum share",
+	    isolated_node_falls_back_to_minimum_share },
 };
 
 SUITE_MAIN("share", tests)

@@ -291,7 +291,7 @@ harm_both(const struct node *harmed)
 }
 
 static void
-a_new_node(void)
+kill_while_creating_node_safe(void)
 {
 	static const struct scenario scenario = { .notes = 0 };
 
@@ -299,7 +299,7 @@ a_new_node(void)
 }
 
 static void
-a_node_that_goes_on(void)
+kill_on_existing_node_safe(void)
 {
 	static const struct scenario scenario = { .notes = NOTES };
 
@@ -307,7 +307,7 @@ a_node_that_goes_on(void)
 }
 
 static void
-a_database_that_comes_back_from_the_log(void)
+kill_while_rebuilding_database_safe(void)
 {
 	static const struct scenario scenario = { .notes = NOTES,
 		.harm = damage_scribble_state, .damaged = true };
@@ -316,7 +316,7 @@ a_database_that_comes_back_from_the_log(void)
 }
 
 static void
-a_log_that_is_set_aside(void)
+kill_while_setting_log_aside_safe(void)
 {
 	static const struct scenario scenario = { .notes = NOTES,
 		.harm = damage_scribble_log, .damaged = true };
@@ -325,7 +325,7 @@ a_log_that_is_set_aside(void)
 }
 
 static void
-a_log_that_lost_its_tail(void)
+kill_with_truncated_log_safe(void)
 {
 	static const struct scenario scenario = { .notes = NOTES,
 		.harm = damage_flip_in_log, .damaged = true };
@@ -334,7 +334,7 @@ a_log_that_lost_its_tail(void)
 }
 
 static void
-a_backup_that_is_restored(void)
+kill_while_restoring_backup_safe(void)
 {
 	static const struct scenario scenario = { .notes = NOTES,
 		.harm = harm_both, .damaged = true, .restored = true };
@@ -343,13 +343,16 @@ a_backup_that_is_restored(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a new node", a_new_node },
-	{ "a node that goes on", a_node_that_goes_on },
-	{ "a database that comes back from the log",
-	    a_database_that_comes_back_from_the_log },
-	{ "a log that is set aside", a_log_that_is_set_aside },
-	{ "a log that lost its tail", a_log_that_lost_its_tail },
-	{ "a backup that is restored", a_backup_that_is_restored },
+	{ "a kill while creating a node is safe",
+	    kill_while_creating_node_safe },
+	{ "a kill on an existing node is safe", kill_on_existing_node_safe },
+	{ "a kill while rebuilding the database is safe",
+	    kill_while_rebuilding_database_safe },
+	{ "a kill while setting the log aside is safe",
+	    kill_while_setting_log_aside_safe },
+	{ "a kill with a truncated log is safe", kill_with_truncated_log_safe },
+	{ "a kill while restoring a backup is safe",
+	    kill_while_restoring_backup_safe },
 };
 
 SUITE_MAIN("shared killed", tests)

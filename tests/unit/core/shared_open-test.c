@@ -126,7 +126,7 @@ a_node_gets_an_id_once(void)
 }
 
 static void
-an_id_that_is_none_is_damage(void)
+invalid_id_counts_as_damage(void)
 {
 	begin();
 	node_write(&node, "cluster/id", "zebra");
@@ -141,7 +141,7 @@ an_id_that_is_none_is_damage(void)
 }
 
 static void
-a_scribbled_database_comes_back_from_the_log(void)
+corrupt_database_rebuilt_from_log(void)
 {
 	begin();
 	damage_scribble_state(&node);
@@ -155,7 +155,7 @@ a_scribbled_database_comes_back_from_the_log(void)
 }
 
 static void
-a_database_that_is_gone_comes_back_from_the_log(void)
+missing_database_rebuilt_from_log(void)
 {
 	begin();
 	damage_remove_state(&node);
@@ -168,7 +168,7 @@ a_database_that_is_gone_comes_back_from_the_log(void)
 }
 
 static void
-a_log_without_its_tail_is_set_aside(void)
+truncated_log_set_aside(void)
 {
 	begin();
 	damage_cut_log(&node);
@@ -182,7 +182,7 @@ a_log_without_its_tail_is_set_aside(void)
 }
 
 static void
-a_flipped_bit_in_the_log_costs_nothing(void)
+flipped_bit_in_log_loses_nothing(void)
 {
 	begin();
 	damage_flip_in_log(&node);
@@ -220,7 +220,7 @@ a_log_that_cannot_be_read_is_set_aside(void)
 }
 
 static void
-a_log_that_is_gone_begins_anew_under_another_id(void)
+missing_log_recreated_with_new_id(void)
 {
 	char id[32];
 
@@ -239,7 +239,7 @@ a_log_that_is_gone_begins_anew_under_another_id(void)
 
 /* A recreated log must be as usable for recovery as the original. */
 static void
-a_log_that_began_anew_gives_the_state_back(void)
+recreated_log_can_restore_state(void)
 {
 	begin();
 	damage_remove_log(&node);
@@ -256,7 +256,7 @@ a_log_that_began_anew_gives_the_state_back(void)
 }
 
 static void
-both_damaged_is_refused_until_a_backup_is_restored(void)
+damage_to_both_files_requires_backup(void)
 {
 	struct state_report report;
 
@@ -282,7 +282,7 @@ both_damaged_is_refused_until_a_backup_is_restored(void)
 
 /* The restore marker is not trusted unless there is a restored database. */
 static void
-a_restore_that_gave_nothing_back_is_none(void)
+restore_marker_without_database_ignored(void)
 {
 	begin();
 	damage_scribble_state(&node);
@@ -304,7 +304,7 @@ a_damaged_database_and_no_log_is_refused(void)
 }
 
 static void
-no_database_and_no_log_is_refused_where_there_were_some(void)
+losing_both_database_and_log_error(void)
 {
 	begin();
 	damage_remove_state(&node);
@@ -315,7 +315,7 @@ no_database_and_no_log_is_refused_where_there_were_some(void)
 
 /* Without the snapshot, the log holds only the entries that follow it. */
 static void
-a_damaged_snapshot_costs_a_sound_state_nothing(void)
+damaged_snapshot_does_not_harm_valid_state(void)
 {
 	node_make(&node);
 	node.snapshot_threshold = 4;
@@ -331,7 +331,7 @@ a_damaged_snapshot_costs_a_sound_state_nothing(void)
 
 /* A recreated log lacks the earlier entries until it has a snapshot. */
 static void
-a_log_that_is_not_complete_gives_nothing_back(void)
+incomplete_log_cannot_restore_state(void)
 {
 	begin();
 	damage_remove_log(&node);
@@ -345,7 +345,7 @@ a_log_that_is_not_complete_gives_nothing_back(void)
 }
 
 static void
-a_log_that_is_not_complete_is_no_state(void)
+incomplete_log_not_used_as_state(void)
 {
 	begin();
 	damage_remove_log(&node);
@@ -359,7 +359,7 @@ a_log_that_is_not_complete_is_no_state(void)
 
 /* The process may exit before it can write the report to the log. */
 static void
-what_was_mended_is_told_at_the_next_start(void)
+repair_reported_at_next_start(void)
 {
 	begin();
 	damage_scribble_state(&node);
@@ -375,7 +375,7 @@ what_was_mended_is_told_at_the_next_start(void)
 
 /* Entries reject invalid text, which would block the report forever. */
 static void
-what_was_mended_is_told_whatever_its_bytes(void)
+repair_reported_even_with_invalid_text(void)
 {
 	begin();
 	node_write(&node, "state.restored", "from \xff\x1b[2J backup");
@@ -385,7 +385,7 @@ what_was_mended_is_told_whatever_its_bytes(void)
 }
 
 static void
-a_database_that_another_has_is_waited_for(void)
+opening_waits_for_locked_database(void)
 {
 	struct state_report report;
 	const char *detail = "";
@@ -431,43 +431,42 @@ a_database_of_a_newer_drover_is_left_alone(void)
 
 static const struct suite_test tests[] = {
 	{ "a node gets an id once", a_node_gets_an_id_once },
-	{ "an id that is none is damage", an_id_that_is_none_is_damage },
-	{ "a scribbled database comes back from the log",
-	    a_scribbled_database_comes_back_from_the_log },
-	{ "a database that is gone comes back from the log",
-	    a_database_that_is_gone_comes_back_from_the_log },
-	{ "a log without its tail is set aside",
-	    a_log_without_its_tail_is_set_aside },
-	{ "a flipped bit in the log costs nothing",
-	    a_flipped_bit_in_the_log_costs_nothing },
+	{ "an invalid ID counts as damage", invalid_id_counts_as_damage },
+	{ "a corrupt database is rebuilt from the log",
+	    corrupt_database_rebuilt_from_log },
+	{ "a missing database is rebuilt from the log",
+	    missing_database_rebuilt_from_log },
+	{ "a truncated log is set aside", truncated_log_set_aside },
+	{ "a flipped bit in the log loses nothing",
+	    flipped_bit_in_log_loses_nothing },
 	{ "a damaged database and a flipped bit in the log is refused",
 	    a_damaged_database_and_a_flipped_bit_in_the_log_is_refused },
 	{ "a log that cannot be read is set aside",
 	    a_log_that_cannot_be_read_is_set_aside },
-	{ "a log that is gone begins anew under another id",
-	    a_log_that_is_gone_begins_anew_under_another_id },
-	{ "a log that began anew gives the state back",
-	    a_log_that_began_anew_gives_the_state_back },
-	{ "both damaged is refused until a backup is restored",
-	    both_damaged_is_refused_until_a_backup_is_restored },
-	{ "a restore that gave nothing back is none",
-	    a_restore_that_gave_nothing_back_is_none },
+	{ "a missing log is recreated with a new ID",
+	    missing_log_recreated_with_new_id },
+	{ "a recreated log can restore the state",
+	    recreated_log_can_restore_state },
+	{ "damage to both files requires a backup",
+	    damage_to_both_files_requires_backup },
+	{ "a restore marker without a database is ignored",
+	    restore_marker_without_database_ignored },
 	{ "a damaged database and no log is refused",
 	    a_damaged_database_and_no_log_is_refused },
-	{ "no database and no log is refused where there were some",
-	    no_database_and_no_log_is_refused_where_there_were_some },
-	{ "a damaged snapshot costs a sound state nothing",
-	    a_damaged_snapshot_costs_a_sound_state_nothing },
-	{ "a log that is not complete gives nothing back",
-	    a_log_that_is_not_complete_gives_nothing_back },
-	{ "a log that is not complete is no state",
-	    a_log_that_is_not_complete_is_no_state },
-	{ "what was mended is told at the next start",
-	    what_was_mended_is_told_at_the_next_start },
-	{ "what was mended is told whatever its bytes",
-	    what_was_mended_is_told_whatever_its_bytes },
-	{ "a database that another has is waited for",
-	    a_database_that_another_has_is_waited_for },
+	{ "losing both database and log is an error",
+	    losing_both_database_and_log_error },
+	{ "a damaged snapshot does not harm a valid state",
+	    damaged_snapshot_does_not_harm_valid_state },
+	{ "an incomplete log cannot restore the state",
+	    incomplete_log_cannot_restore_state },
+	{ "an incomplete log is not used as the state",
+	    incomplete_log_not_used_as_state },
+	{ "a repair is reported at the next start",
+	    repair_reported_at_next_start },
+	{ "a repair is reported even with invalid text",
+	    repair_reported_even_with_invalid_text },
+	{ "opening waits for a locked database",
+	    opening_waits_for_locked_database },
 	{ "a database of a newer drover is left alone",
 	    a_database_of_a_newer_drover_is_left_alone },
 };

@@ -77,7 +77,7 @@ is_now(int64_t wall_ns)
 }
 
 static void
-the_member_shows_its_log(void)
+member_row_shows_log_status(void)
 {
 	const struct drover_member_row *member;
 	const struct model_meta *meta;
@@ -110,7 +110,7 @@ the_member_shows_its_log(void)
 
 /* The indexes of a recreated log continue from the applied state. */
 static void
-the_member_counts_what_was_before_its_log(void)
+log_indexes_continue_from_applied_state(void)
 {
 	const struct drover_member_row *member;
 	int64_t before;
@@ -133,7 +133,7 @@ the_member_counts_what_was_before_its_log(void)
 }
 
 static void
-a_member_without_state_says_why(void)
+member_without_state_shows_reason(void)
 {
 	const struct drover_member_row *member;
 
@@ -181,7 +181,7 @@ is_over(struct node *it)
 }
 
 static void
-a_hold_shows_until_it_ends(void)
+hold_published_until_it_ends(void)
 {
 	const struct drover_hold_row *hold;
 
@@ -218,7 +218,7 @@ has_ended(struct node *it)
 
 /* Routers need the expired key, because a subject without one is unlimited. */
 static void
-a_key_shows_when_it_has_ended(void)
+expired_key_still_published(void)
 {
 	const struct drover_key_row *key;
 	struct entry entry;
@@ -242,7 +242,7 @@ a_key_shows_when_it_has_ended(void)
 
 /* The note has 86 three-byte characters, and the row holds 85. */
 static void
-a_note_is_cut_between_characters(void)
+note_truncated_at_character_boundary(void)
 {
 	const struct drover_note_row *note;
 	char long_text[86 * 3 + 1] = "";
@@ -276,7 +276,7 @@ act_of(int64_t id)
 }
 
 static void
-the_audit_shows_what_was_done_and_what_was_refused(void)
+audit_shows_accepted_and_rejected_commands(void)
 {
 	const struct drover_audit_row *act;
 
@@ -304,7 +304,7 @@ the_audit_shows_what_was_done_and_what_was_refused(void)
 }
 
 static void
-the_oldest_acts_make_room_for_the_newest(void)
+new_audit_rows_replace_oldest(void)
 {
 	char request[24];
 	int64_t first;
@@ -390,7 +390,7 @@ put_fault(const char *name, enum fault_state state)
 }
 
 static void
-a_node_is_as_bad_as_its_faults(void)
+node_severity_follows_faults(void)
 {
 	static const enum fault_state standing[] = { FAULT_STATE_OPEN,
 		FAULT_STATE_PLANNED, FAULT_STATE_HEALING,
@@ -479,7 +479,7 @@ put_plan(int64_t wall_ms)
 }
 
 static void
-what_a_plan_did_keeps_its_time_over_a_pause(void)
+plan_times_stable_across_pause(void)
 {
 	const struct drover_plan_row *plan;
 	const struct drover_step_row *step;
@@ -502,7 +502,7 @@ what_a_plan_did_keeps_its_time_over_a_pause(void)
 }
 
 static void
-a_drain_keeps_its_time_over_a_pause(void)
+drain_times_stable_across_pause(void)
 {
 	struct drover_node_row shown;
 	struct row_node *drained;
@@ -523,25 +523,24 @@ a_drain_keeps_its_time_over_a_pause(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what a plan did keeps its time over a pause",
-	    what_a_plan_did_keeps_its_time_over_a_pause },
-	{ "a drain keeps its time over a pause",
-	    a_drain_keeps_its_time_over_a_pause },
-	{ "the member shows its log", the_member_shows_its_log },
-	{ "the member counts what was before its log",
-	    the_member_counts_what_was_before_its_log },
-	{ "a node is as bad as its faults", a_node_is_as_bad_as_its_faults },
+	{ "plan times are stable across a pause",
+	    plan_times_stable_across_pause },
+	{ "drain times are stable across a pause",
+	    drain_times_stable_across_pause },
+	{ "the member row shows the log status", member_row_shows_log_status },
+	{ "log indexes continue from the applied state",
+	    log_indexes_continue_from_applied_state },
+	{ "node severity follows its faults", node_severity_follows_faults },
 	{ "a prediction shows its band", a_prediction_shows_its_band },
-	{ "a member without state says why",
-	    a_member_without_state_says_why },
-	{ "a key shows when it has ended", a_key_shows_when_it_has_ended },
-	{ "a hold shows until it ends", a_hold_shows_until_it_ends },
-	{ "a note is cut between characters",
-	    a_note_is_cut_between_characters },
-	{ "the audit shows what was done and what was refused",
-	    the_audit_shows_what_was_done_and_what_was_refused },
-	{ "the oldest acts make room for the newest",
-	    the_oldest_acts_make_room_for_the_newest },
+	{ "a member without state shows the reason",
+	    member_without_state_shows_reason },
+	{ "an expired key is still published", expired_key_still_published },
+	{ "a hold is published until it ends", hold_published_until_it_ends },
+	{ "a note is truncated at a character boundary",
+	    note_truncated_at_character_boundary },
+	{ "the audit shows accepted and rejected commands",
+	    audit_shows_accepted_and_rejected_commands },
+	{ "new audit rows replace the oldest", new_audit_rows_replace_oldest },
 	{ "the row of a node shows its drain",
 	    the_row_of_a_node_shows_its_drain },
 };

@@ -281,7 +281,7 @@ first_and_second_are_equal(void)
 }
 
 static void
-who_joins_shows_nothing_before_it_has_all(void)
+joining_node_shows_no_partial_state(void)
 {
 	const char *detail = "";
 	enum reply why = REPLY_OK;
@@ -305,7 +305,7 @@ who_joins_shows_nothing_before_it_has_all(void)
 }
 
 static void
-a_damaged_store_is_given_back_by_the_others(void)
+damaged_store_restored_from_peers(void)
 {
 	begin(3);
 	close_server(1);
@@ -327,7 +327,7 @@ second_has_forgotten(void)
 }
 
 static void
-a_damaged_log_is_given_up_with_its_store(void)
+damaged_log_discarded_with_store(void)
 {
 	char id[32];
 
@@ -356,7 +356,7 @@ a_damaged_log_is_given_up_with_its_store(void)
 
 /* No other node could supply the state, so an operator has to restore it. */
 static void
-who_is_alone_gives_up_nothing(void)
+single_node_never_discards_state(void)
 {
 	enum reply why = REPLY_OK;
 
@@ -389,7 +389,7 @@ a_while_has_passed(void)
 }
 
 static void
-time_goes_on_when_another_leads(void)
+cluster_time_continues_under_new_leader(void)
 {
 	int64_t second_ms, third_ms;
 
@@ -424,7 +424,7 @@ all_tell_of_a_hold(void)
 
 /* Old events are not emitted on a new node or after a long absence. */
 static void
-what_was_before_is_no_news(void)
+old_entries_emit_no_events(void)
 {
 	begin(3);
 	close_server(2);
@@ -462,7 +462,7 @@ second_leads(void)
 
 /* The node finds no leader that could identify the entries it missed. */
 static void
-what_is_replayed_is_no_news_where_nobody_led(void)
+replay_without_leader_emits_no_events(void)
 {
 	begin(3);
 	hold("n1", 3600000);
@@ -483,18 +483,19 @@ what_is_replayed_is_no_news_where_nobody_led(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who joins shows nothing before it has all",
-	    who_joins_shows_nothing_before_it_has_all },
-	{ "a damaged store is given back by the others",
-	    a_damaged_store_is_given_back_by_the_others },
-	{ "a damaged log is given up with its store",
-	    a_damaged_log_is_given_up_with_its_store },
-	{ "who is alone gives up nothing", who_is_alone_gives_up_nothing },
-	{ "time goes on when another leads",
-	    time_goes_on_when_another_leads },
-	{ "what was before is no news", what_was_before_is_no_news },
-	{ "what is replayed is no news where nobody led",
-	    what_is_replayed_is_no_news_where_nobody_led },
+	{ "a joining node shows no partial state",
+	    joining_node_shows_no_partial_state },
+	{ "a damaged store is restored from peers",
+	    damaged_store_restored_from_peers },
+	{ "a damaged log is discarded with its store",
+	    damaged_log_discarded_with_store },
+	{ "a single node never discards its state",
+	    single_node_never_discards_state },
+	{ "cluster time continues under a new leader",
+	    cluster_time_continues_under_new_leader },
+	{ "old entries emit no events", old_entries_emit_no_events },
+	{ "replay without a leader emits no events",
+	    replay_without_leader_emits_no_events },
 };
 
 SUITE_MAIN("core shared, of several", tests)

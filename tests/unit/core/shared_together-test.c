@@ -87,7 +87,7 @@ all_answered(struct node *it)
 }
 
 static void
-entries_share_a_transaction_that_ends_before_their_answers(void)
+batch_commits_before_responses(void)
 {
 	struct entry entry;
 	int i;
@@ -123,7 +123,7 @@ unheard(void *context, const struct consensus_outcome *outcome)
 
 /* This is the case for every entry on a follower. */
 static void
-an_entry_that_nobody_waits_for_is_stored_too(void)
+entry_without_waiter_stored_too(void)
 {
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	struct entry entry;
@@ -204,7 +204,7 @@ remove_note(int64_t id)
 }
 
 static void
-rows_of_changes_are_those_of_the_model(void)
+incremental_rows_match_full_publication(void)
 {
 	struct table_image *audit = publisher_table(&by_change,
 	    DROVER_TABLE_AUDIT);
@@ -237,12 +237,12 @@ rows_of_changes_are_those_of_the_model(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "entries share a transaction that ends before their answers",
-	    entries_share_a_transaction_that_ends_before_their_answers },
-	{ "an entry that nobody waits for is stored too",
-	    an_entry_that_nobody_waits_for_is_stored_too },
-	{ "rows of changes are those of the model",
-	    rows_of_changes_are_those_of_the_model },
+	{ "a batch commits before its responses",
+	    batch_commits_before_responses },
+	{ "an entry without a waiter is stored too",
+	    entry_without_waiter_stored_too },
+	{ "incremental rows match a full publication",
+	    incremental_rows_match_full_publication },
 };
 
 SUITE_MAIN("shared together", tests)

@@ -20,7 +20,7 @@ silence_with(const char *text)
 }
 
 static void
-the_longest_that_somebody_has_set_counts(void)
+longest_configured_timeout_applies(void)
 {
 	CU_ASSERT_EQUAL(silence_with(""), 0);
 	CU_ASSERT_EQUAL(silence_with("detection: {timeout: 10s, "
@@ -35,8 +35,8 @@ the_longest_that_somebody_has_set_counts(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the longest that somebody has set counts",
-	    the_longest_that_somebody_has_set_counts },
+	{ "the longest configured timeout applies",
+	    longest_configured_timeout_applies },
 };
 
 SUITE_MAIN("core-silence", tests)

@@ -40,7 +40,7 @@ tokens_add_up_and_the_worst_ttft_counts(void)
 }
 
 static void
-no_gpu_is_absent_and_not_zero(void)
+gpu_metrics_absent_without_gpu(void)
 {
 	struct sample sample;
 
@@ -51,7 +51,7 @@ no_gpu_is_absent_and_not_zero(void)
 }
 
 static void
-gpus_that_do_not_answer_are_left_out_of_the_mean(void)
+unresponsive_gpus_excluded_from_mean(void)
 {
 	struct sample_device gpus[2];
 	struct sample sample;
@@ -97,9 +97,10 @@ the_model_of_the_busiest_backend_is_shown(void)
 static const struct suite_test tests[] = {
 	{ "tokens add up and the worst ttft counts",
 	    tokens_add_up_and_the_worst_ttft_counts },
-	{ "no gpu is absent and not zero", no_gpu_is_absent_and_not_zero },
-	{ "gpus that do not answer are left out of the mean",
-	    gpus_that_do_not_answer_are_left_out_of_the_mean },
+	{ "GPU metrics are absent without a GPU",
+	    gpu_metrics_absent_without_gpu },
+	{ "unresponsive GPUs are excluded from the mean",
+	    unresponsive_gpus_excluded_from_mean },
 	{ "the model of the busiest backend is shown",
 	    the_model_of_the_busiest_backend_is_shown },
 };

@@ -88,7 +88,7 @@ slot_of(const char *key)
 }
 
 static void
-rows_keep_their_slots_when_others_go(void)
+rows_keep_slots_when_others_removed(void)
 {
 	set_up();
 	table_image_begin(&image);
@@ -244,7 +244,7 @@ work_for(int count)
 }
 
 static void
-twice_the_rows_are_twice_the_work(void)
+work_grows_linearly_with_row_count(void)
 {
 	uint64_t least = work_for(2000), more = work_for(4000),
 	    most = work_for(8000);
@@ -255,16 +255,16 @@ twice_the_rows_are_twice_the_work(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "rows keep their slots when others go",
-	    rows_keep_their_slots_when_others_go },
+	{ "rows keep their slots when others are removed",
+	    rows_keep_slots_when_others_removed },
 	{ "an unchanged table costs the readers nothing",
 	    an_unchanged_table_costs_the_readers_nothing },
 	{ "a new segment gets everything again",
 	    a_new_segment_gets_everything_again },
 	{ "a full table keeps what it has and counts the rest",
 	    a_full_table_keeps_what_it_has_and_counts_the_rest },
-	{ "twice the rows are twice the work",
-	    twice_the_rows_are_twice_the_work },
+	{ "work grows linearly with the row count",
+	    work_grows_linearly_with_row_count },
 };
 
 SUITE_MAIN("table_image", tests)

@@ -132,7 +132,7 @@ end(void)
 }
 
 static void
-all_of_it_arrives_as_the_link_has_room(void)
+large_report_arrives_as_link_drains(void)
 {
 	struct telling_all all = { .count = 0 };
 	struct telling_record *step;
@@ -173,8 +173,8 @@ all_of_it_arrives_as_the_link_has_room(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "all of it arrives as the link has room",
-	    all_of_it_arrives_as_the_link_has_room },
+	{ "a large report arrives as the link drains",
+	    large_report_arrives_as_link_drains },
 };
 
 SUITE_MAIN("telling of many rows", tests)

@@ -62,7 +62,7 @@ look(int64_t after_ms, int metric)
 }
 
 static void
-a_long_answer_is_progress_all_the_time(void)
+long_response_counts_as_continuous_progress(void)
 {
 	begin();
 	CU_ASSERT_TRUE(isnan(look(1000, BACKEND_METRIC_tokens)));
@@ -77,7 +77,7 @@ a_long_answer_is_progress_all_the_time(void)
 }
 
 static void
-what_a_server_tells_itself_stays(void)
+server_own_metrics_take_precedence(void)
 {
 	begin();
 	(void)look(1000, BACKEND_METRIC_tokens);
@@ -110,7 +110,7 @@ failures_count_for_a_while(void)
 }
 
 static void
-an_open_breaker_stands_for_what_it_saw(void)
+open_breaker_counts_as_failing(void)
 {
 	begin();
 	(void)look(0, BACKEND_METRIC_failing);
@@ -143,7 +143,7 @@ an_open_breaker_stands_for_what_it_saw(void)
 }
 
 static void
-who_waits_counts_where_there_is_no_room(void)
+queued_requests_count_only_at_full_backends(void)
 {
 	struct drover_queue_row queue = { .model = "m1", .waiting = 3 };
 	struct table_image_row row = { .row = (unsigned char *)&queue };
@@ -161,7 +161,7 @@ who_waits_counts_where_there_is_no_room(void)
 
 /* Several clients get garbage output, twice; then one gets a valid response. */
 static void
-nonsense_is_told_with_its_time(void)
+garbage_output_reported_with_time(void)
 {
 	begin();
 	(void)look(1000, BACKEND_METRIC_failing);
@@ -196,7 +196,7 @@ nonsense_is_told_with_its_time(void)
 }
 
 static void
-without_a_router_nothing_is_known(void)
+metrics_unknown_without_router(void)
 {
 	begin();
 	routes[0].breaker = DROVER_BREAKER_OPEN;
@@ -208,18 +208,18 @@ without_a_router_nothing_is_known(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a long answer is progress all the time",
-	    a_long_answer_is_progress_all_the_time },
-	{ "what a server tells itself stays",
-	    what_a_server_tells_itself_stays },
+	{ "a long response counts as continuous progress",
+	    long_response_counts_as_continuous_progress },
+	{ "a server's own metrics take precedence",
+	    server_own_metrics_take_precedence },
 	{ "failures count for a while", failures_count_for_a_while },
-	{ "an open breaker stands for what it saw",
-	    an_open_breaker_stands_for_what_it_saw },
-	{ "who waits counts where there is no room",
-	    who_waits_counts_where_there_is_no_room },
-	{ "nonsense is told with its time", nonsense_is_told_with_its_time },
-	{ "without a router nothing is known",
-	    without_a_router_nothing_is_known },
+	{ "an open breaker counts as failing", open_breaker_counts_as_failing },
+	{ "queued requests count only at full backends",
+	    queued_requests_count_only_at_full_backends },
+	{ "garbage output is reported with its time",
+	    garbage_output_reported_with_time },
+	{ "metrics are unknown without a router",
+	    metrics_unknown_without_router },
 };
 
 SUITE_MAIN("traffic", tests)

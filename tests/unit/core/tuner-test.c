@@ -145,7 +145,7 @@ route_has(int limit, const char *affinity)
 
 /* The first trial cannot be undone, so the file still lists its value. */
 static void
-what_was_tried_does_not_come_back_with_the_next_trial(void)
+old_trial_value_not_reused_by_next(void)
 {
 	begin();
 	write_file(0, "limit=4", "limit=4");
@@ -187,8 +187,8 @@ a_file_is_read_once_for_all_routes_of_its_backend(void)
 static const struct suite_test tests[] = {
 	{ "a file is read once for all routes of its backend",
 	    a_file_is_read_once_for_all_routes_of_its_backend },
-	{ "what was tried does not come back with the next trial",
-	    what_was_tried_does_not_come_back_with_the_next_trial },
+	{ "an old trial value is not reused by the next",
+	    old_trial_value_not_reused_by_next },
 };
 
 SUITE_MAIN("core-tuner", tests)

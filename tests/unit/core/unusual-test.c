@@ -115,7 +115,7 @@ an_alarm_names_its_metrics_also_after_a_restart(void)
 }
 
 static void
-the_alarm_of_a_backend_that_is_gone_ends(void)
+alarm_of_removed_backend_ends(void)
 {
 	begin();
 	run(HOUR / 15, 1, 20);
@@ -128,7 +128,7 @@ the_alarm_of_a_backend_that_is_gone_ends(void)
 }
 
 static void
-only_what_is_whole_and_knows_more_is_taken(void)
+only_complete_and_better_baselines_loaded(void)
 {
 	struct baselines other = { .count = 0 };
 	size_t length, cut;
@@ -150,7 +150,7 @@ only_what_is_whole_and_knows_more_is_taken(void)
 }
 
 static void
-the_most_backends_fit_into_a_frame(void)
+maximum_number_of_backends_fits_in_frame(void)
 {
 	struct baselines all = { .count = 0 };
 	struct usual_verdict verdict;
@@ -171,12 +171,12 @@ the_most_backends_fit_into_a_frame(void)
 static const struct suite_test tests[] = {
 	{ "an alarm names its metrics, also after a restart",
 	    an_alarm_names_its_metrics_also_after_a_restart },
-	{ "the alarm of a backend that is gone ends",
-	    the_alarm_of_a_backend_that_is_gone_ends },
-	{ "only what is whole, and knows more, is taken",
-	    only_what_is_whole_and_knows_more_is_taken },
-	{ "the most backends fit into a frame",
-	    the_most_backends_fit_into_a_frame },
+	{ "the alarm of a removed backend ends",
+	    alarm_of_removed_backend_ends },
+	{ "only complete and better baselines are loaded",
+	    only_complete_and_better_baselines_loaded },
+	{ "the maximum number of backends fits in a frame",
+	    maximum_number_of_backends_fits_in_frame },
 };
 
 SUITE_MAIN("core-unusual", tests)

@@ -65,7 +65,7 @@ finds(const struct waste_disk *disk, int64_t now_ms, bool something)
 }
 
 static void
-a_disk_that_is_found_full_is_looked_at_again(void)
+full_disk_triggers_another_scan(void)
 {
 	int64_t now_ms = 1000000;
 
@@ -83,8 +83,8 @@ a_disk_that_is_found_full_is_looked_at_again(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a disk that is found full is looked at again",
-	    a_disk_that_is_found_full_is_looked_at_again },
+	{ "a full disk triggers another scan",
+	    full_disk_triggers_another_scan },
 };
 
 SUITE_MAIN("waste", tests)

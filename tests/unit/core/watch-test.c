@@ -228,7 +228,7 @@ each_node_has_its_own_faults(void)
 }
 
 static void
-another_leader_goes_on(void)
+new_leader_continues_with_existing_faults(void)
 {
 	begin(2);
 	find(1, FAULT_DISK_FULL, "disk");
@@ -274,7 +274,7 @@ a_limit_that_was_reached_counts_once(void)
 }
 
 static void
-what_is_not_heard_of_is_left_alone(void)
+faults_kept_without_report(void)
 {
 	begin(2);
 	find(1, FAULT_DISK_FULL, "disk");
@@ -322,7 +322,7 @@ a_node_that_is_down_is_a_fault(void)
 }
 
 static void
-a_member_with_another_state_is_a_fault(void)
+member_with_diverged_state_fault(void)
 {
 	const struct row_fault *fault;
 
@@ -343,7 +343,7 @@ a_member_with_another_state_is_a_fault(void)
 }
 
 static void
-a_node_that_falls_settles_its_prediction_once(void)
+node_failure_resolves_prediction_once(void)
 {
 	const struct row_accuracy *accuracy;
 	size_t i;
@@ -395,7 +395,7 @@ other_faults_of_a_node_that_is_down_stay(void)
 }
 
 static void
-detectors_that_began_anew_have_their_time(void)
+restarted_detectors_get_grace_period(void)
 {
 	begin(1);
 	find(0, FAULT_DISK_FULL, "disk");
@@ -415,7 +415,7 @@ detectors_that_began_anew_have_their_time(void)
 }
 
 static void
-nodes_take_turns(void)
+nodes_served_in_turn(void)
 {
 	char device[16];
 	struct entry entry;
@@ -438,7 +438,7 @@ nodes_take_turns(void)
 }
 
 static void
-a_sign_of_life_alone_tells_nothing(void)
+heartbeat_needs_current_full_report(void)
 {
 	begin(1);
 	CU_ASSERT_EQUAL(report(0, 0, false), -ESTALE);
@@ -453,7 +453,7 @@ a_sign_of_life_alone_tells_nothing(void)
 }
 
 static void
-what_is_refused_waits(void)
+rejected_entry_retried_after_delay(void)
 {
 	struct entry entry;
 
@@ -495,7 +495,7 @@ a_fault_waits_until_all_voters_know_its_class(void)
 }
 
 static void
-many_nodes_each_have_their_say(void)
+reports_of_many_nodes_all_processed(void)
 {
 	size_t i;
 
@@ -512,27 +512,29 @@ many_nodes_each_have_their_say(void)
 
 static const struct suite_test tests[] = {
 	{ "each node has its own faults", each_node_has_its_own_faults },
-	{ "another leader goes on", another_leader_goes_on },
+	{ "a new leader continues with existing faults",
+	    new_leader_continues_with_existing_faults },
 	{ "a limit that was reached counts once",
 	    a_limit_that_was_reached_counts_once },
-	{ "what is not heard of is left alone",
-	    what_is_not_heard_of_is_left_alone },
+	{ "faults are kept without a report", faults_kept_without_report },
 	{ "a node that is down is a fault", a_node_that_is_down_is_a_fault },
-	{ "a member with another state is a fault",
-	    a_member_with_another_state_is_a_fault },
+	{ "a member with diverged state is a fault",
+	    member_with_diverged_state_fault },
 	{ "other faults of a node that is down stay",
 	    other_faults_of_a_node_that_is_down_stay },
-	{ "detectors that began anew have their time",
-	    detectors_that_began_anew_have_their_time },
-	{ "nodes take turns", nodes_take_turns },
-	{ "a sign of life alone tells nothing",
-	    a_sign_of_life_alone_tells_nothing },
-	{ "a node that falls settles its prediction once",
-	    a_node_that_falls_settles_its_prediction_once },
-	{ "what is refused waits", what_is_refused_waits },
+	{ "restarted detectors get a grace period",
+	    restarted_detectors_get_grace_period },
+	{ "nodes are served in turn", nodes_served_in_turn },
+	{ "a heartbeat needs a current full report",
+	    heartbeat_needs_current_full_report },
+	{ "a node failure resolves its prediction once",
+	    node_failure_resolves_prediction_once },
+	{ "a rejected entry is retried after a delay",
+	    rejected_entry_retried_after_delay },
 	{ "a fault waits until all voters know its class",
 	    a_fault_waits_until_all_voters_know_its_class },
-	{ "many nodes each have their say", many_nodes_each_have_their_say },
+	{ "reports of many nodes are all processed",
+	    reports_of_many_nodes_all_processed },
 };
 
 SUITE_MAIN("core-watch", tests)
