@@ -98,7 +98,7 @@ copy(char **arguments, int count, const char *id)
 }
 
 static void
-each_node_has_an_id_of_its_own_and_keeps_it(void)
+each_node_keeps_own_request_id(void)
 {
 	char *both[] = { "m", "n2", "n3" }, *turned[] = { "m", "n3", "n2" };
 	char first[2][80];
@@ -121,7 +121,7 @@ each_node_has_an_id_of_its_own_and_keeps_it(void)
 }
 
 static void
-a_wrong_node_does_not_keep_from_waiting_for_the_others(void)
+invalid_node_does_not_stop_wait_for_others(void)
 {
 	char *wrong[] = { "m", "n2", "n9", "n3" }, *none[] = { "m", "n9" };
 
@@ -134,10 +134,10 @@ a_wrong_node_does_not_keep_from_waiting_for_the_others(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each node has an id of its own, and keeps it",
-	    each_node_has_an_id_of_its_own_and_keeps_it },
-	{ "a wrong node does not keep from waiting for the others",
-	    a_wrong_node_does_not_keep_from_waiting_for_the_others },
+	{ "each node keeps its own request ID",
+	    each_node_keeps_own_request_id },
+	{ "an invalid node does not stop the wait for others",
+	    invalid_node_does_not_stop_wait_for_others },
 };
 
 SUITE_MAIN("ctl-copy", tests)

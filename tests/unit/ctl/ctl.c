@@ -31,7 +31,7 @@ parsed(struct ctl_options *options, char **argv)
 }
 
 static void
-options_stand_before_and_after_the_verb(void)
+options_may_precede_or_follow_verb(void)
 {
 	char *argv[] = { "droverctl", "-d", "/x", "ev", "--follow", "-j",
 	    "-t", "0.5", NULL };
@@ -80,7 +80,7 @@ the_status_is_the_first_digit_of_the_reply(void)
 }
 
 static void
-without_a_number_the_http_status_tells(void)
+http_status_used_without_reply_code(void)
 {
 	CU_ASSERT_EQUAL(status_of(200, "application/octet-stream", "x"),
 	    CTL_EXIT_DONE);
@@ -92,12 +92,12 @@ without_a_number_the_http_status_tells(void)
 
 static const struct suite_test tests[] = {
 	{ "every reply has an exit status", every_reply_has_an_exit_status },
-	{ "options stand before and after the verb",
-	    options_stand_before_and_after_the_verb },
+	{ "options may precede or follow the verb",
+	    options_may_precede_or_follow_verb },
 	{ "the status is the first digit of the reply",
 	    the_status_is_the_first_digit_of_the_reply },
-	{ "without a number the HTTP status tells",
-	    without_a_number_the_http_status_tells },
+	{ "the HTTP status is used without a reply code",
+	    http_status_used_without_reply_code },
 };
 
 SUITE_MAIN("ctl", tests)

@@ -110,7 +110,7 @@ check_page(const char *name)
 }
 
 static void
-the_calls_in_pages_are_taken(void)
+manual_page_examples_accepted(void)
 {
 	DIR *directory = opendir(PAGES_DIRECTORY);
 	struct dirent *entry;
@@ -126,7 +126,7 @@ the_calls_in_pages_are_taken(void)
 }
 
 static const struct suite_test tests[] = {
-	{"the calls in pages are taken", the_calls_in_pages_are_taken},
+	{"manual page examples are accepted", manual_page_examples_accepted},
 };
 
 SUITE_MAIN("ctl-pages", tests)

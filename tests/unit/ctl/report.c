@@ -58,7 +58,7 @@ moves(FILE *stream, const struct ctl_options *options, const json_t *value)
 }
 
 static void
-what_moves_is_shown_in_columns(void)
+moving_models_shown_in_columns(void)
 {
 	struct ctl_options options = options_of(VERB_DRAIN, nodes, 2);
 
@@ -99,7 +99,7 @@ what_moves_is_shown_in_columns(void)
 }
 
 static void
-what_would_become_of_it_is_one_line(void)
+preview_result_one_line(void)
 {
 	struct ctl_options options = options_of(VERB_DRAIN, nodes, 1);
 
@@ -124,7 +124,7 @@ done(FILE *stream, const struct ctl_options *options, const json_t *value)
 }
 
 static void
-what_was_done_is_one_line(void)
+command_result_one_line(void)
 {
 	struct ctl_options one = options_of(VERB_DRAIN, nodes, 1);
 	struct ctl_options two = options_of(VERB_DRAIN, nodes, 2);
@@ -170,7 +170,7 @@ reload(FILE *stream, const struct ctl_options *options, const json_t *value)
 
 /* Only the setting that has no effect gets the note. */
 static void
-a_reload_says_what_acts_on_nothing(void)
+reload_marks_ineffective_settings(void)
 {
 	struct ctl_options options = options_of(VERB_CONFIG_RELOAD, NULL, 0);
 
@@ -195,7 +195,7 @@ act_of_audit(FILE *stream, const struct ctl_options *options,
 }
 
 static void
-an_act_says_once_why(void)
+command_prints_reason_once(void)
 {
 	shown = act_of_audit;
 	CU_ASSERT_STRING_EQUAL(printed(NULL,
@@ -222,7 +222,7 @@ faults(FILE *stream, const struct ctl_options *options, const json_t *value)
 }
 
 static void
-without_a_leader_no_list_says_that_there_is_nothing(void)
+lists_do_not_claim_to_be_empty_without_leader(void)
 {
 	shown = faults;
 	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":[]}"),
@@ -242,7 +242,7 @@ without_a_leader_no_list_says_that_there_is_nothing(void)
 	severity "\",\"cause\":" #cause ",\"text\":\"x\"}"
 
 static void
-a_cause_stands_before_what_comes_from_it(void)
+cause_listed_before_effects(void)
 {
 	shown = faults;
 	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":["
@@ -271,7 +271,7 @@ a_cause_stands_before_what_comes_from_it(void)
 	"\"priority\":" #priority ",\"text\":\"x\"}"
 
 static void
-of_faults_as_bad_the_urgent_is_first_and_then_the_newer(void)
+equal_severities_sort_by_urgency_then_newest(void)
 {
 	shown = faults;
 	CU_ASSERT_STRING_EQUAL(printed(NULL, "{\"faults\":["
@@ -315,7 +315,7 @@ setting(const char *name)
 }
 
 static void
-one_parameter_is_found_in_all(void)
+single_parameter_found_in_configuration(void)
 {
 	static const char *const none[] = { "", ".", "name", "collect.",
 	    ".name", "collect.name", "collect.interval.1s", "colle",
@@ -340,7 +340,7 @@ one_parameter_is_found_in_all(void)
 
 /* --wait must accept the same name forms as core/serving/names.h. */
 static void
-who_waits_knows_every_name(void)
+wait_option_accepts_every_name_form(void)
 {
 	static const char *const names[] = { "n1", "N1", "node/n1" };
 	static const char *const backends[] = { "n1/big", "N1/Big", "big",
@@ -359,21 +359,22 @@ who_waits_knows_every_name(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a cause stands before what comes from it",
-	    a_cause_stands_before_what_comes_from_it },
-	{ "of faults as bad the urgent is first, and then the newer",
-	    of_faults_as_bad_the_urgent_is_first_and_then_the_newer },
-	{ "who waits knows every name", who_waits_knows_every_name },
-	{ "what moves is shown in columns", what_moves_is_shown_in_columns },
-	{ "what would become of it is one line",
-	    what_would_become_of_it_is_one_line },
-	{ "what was done is one line", what_was_done_is_one_line },
-	{ "a reload says what acts on nothing",
-	    a_reload_says_what_acts_on_nothing },
-	{ "an act says once why", an_act_says_once_why },
-	{ "without a leader no list says that there is nothing",
-	    without_a_leader_no_list_says_that_there_is_nothing },
-	{ "one parameter is found in all", one_parameter_is_found_in_all },
+	{ "a cause is listed before its effects", cause_listed_before_effects },
+	{ "equal severities sort by urgency, then newest",
+	    equal_severities_sort_by_urgency_then_newest },
+	{ "the wait option accepts every name form",
+	    wait_option_accepts_every_name_form },
+	{ "moving models are shown in columns",
+	    moving_models_shown_in_columns },
+	{ "a preview result is one line", preview_result_one_line },
+	{ "a command result is one line", command_result_one_line },
+	{ "a reload marks ineffective settings",
+	    reload_marks_ineffective_settings },
+	{ "a command prints its reason once", command_prints_reason_once },
+	{ "lists do not claim to be empty without a leader",
+	    lists_do_not_claim_to_be_empty_without_leader },
+	{ "a single parameter is found in the configuration",
+	    single_parameter_found_in_configuration },
 };
 
 int

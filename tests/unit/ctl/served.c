@@ -22,7 +22,7 @@ printed(void (*print)(FILE *, const json_t *), const char *text)
 }
 
 static void
-a_request_is_told_from_its_beginning_to_its_end(void)
+request_shown_from_start_to_finish(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(list_request, "{\"requests\":[{"
 	    "\"id\":\"n2-7\",\"state\":\"done\",\"status\":200,"
@@ -44,7 +44,7 @@ a_request_is_told_from_its_beginning_to_its_end(void)
 }
 
 static void
-one_that_waits_has_no_answer_yet(void)
+queued_request_has_no_response_yet(void)
 {
 	const char *text = printed(list_request, "{\"requests\":[{"
 	    "\"id\":\"n2-8\",\"state\":\"waiting\",\"status\":0,"
@@ -57,7 +57,7 @@ one_that_waits_has_no_answer_yet(void)
 }
 
 static void
-a_model_says_where_the_last_requests_went(void)
+model_shows_where_recent_requests_went(void)
 {
 	const char *text = printed(list_route, "{\"models\":[{\"name\":"
 	    "\"tiny\"}],\"routes\":[{\"model\":\"tiny\",\"backend\":\"b\","
@@ -75,7 +75,7 @@ a_model_says_where_the_last_requests_went(void)
 }
 
 static void
-answers_of_another_shape_do_no_harm(void)
+unexpected_responses_handled_safely(void)
 {
 	static const char *const odd[] = {"{}", "{\"requests\":7}",
 		"{\"requests\":[[]],\"routes\":{},\"models\":[]}",
@@ -90,14 +90,14 @@ answers_of_another_shape_do_no_harm(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a request is told from its beginning to its end",
-	    a_request_is_told_from_its_beginning_to_its_end },
-	{ "one that waits has no answer yet",
-	    one_that_waits_has_no_answer_yet },
-	{ "a model says where the last requests went",
-	    a_model_says_where_the_last_requests_went },
-	{ "answers of another shape do no harm",
-	    answers_of_another_shape_do_no_harm },
+	{ "a request is shown from start to finish",
+	    request_shown_from_start_to_finish },
+	{ "a queued request has no response yet",
+	    queued_request_has_no_response_yet },
+	{ "a model shows where recent requests went",
+	    model_shows_where_recent_requests_went },
+	{ "unexpected responses are handled safely",
+	    unexpected_responses_handled_safely },
 };
 
 SUITE_MAIN("ctl-served", tests)

@@ -73,7 +73,7 @@ absent_columns_are_left_out(void)
 }
 
 static void
-without_rows_there_is_a_heading(void)
+empty_table_has_heading(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(processes, "[]"),
 	    "PROCESS  node  state  pid  started  restarts  cpu  memory  "
@@ -81,7 +81,7 @@ without_rows_there_is_a_heading(void)
 }
 
 static void
-a_row_has_every_digit_and_the_unit(void)
+single_row_shows_all_digits_and_units(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(node,
 	    "{\"name\":\"n1\",\"cpu_busy\":12.345678,\"load1\":null,"
@@ -93,7 +93,7 @@ a_row_has_every_digit_and_the_unit(void)
 }
 
 static void
-members_of_members_are_dotted(void)
+nested_members_use_dotted_names(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(show_object,
 	    "{\"api\":1,\"caller\":{\"uid\":0,\"role\":\"admin\"},"
@@ -106,7 +106,7 @@ members_of_members_are_dotted(void)
 }
 
 static void
-hostile_text_is_made_fit(void)
+hostile_text_sanitized(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(show_object,
 	    "{\"a\\u001b\":\"b\\u009b\\nc\\u202e\"}"),
@@ -117,7 +117,7 @@ hostile_text_is_made_fit(void)
 }
 
 static void
-answers_of_another_shape_do_no_harm(void)
+unexpected_responses_handled_safely(void)
 {
 	static const char *const odd[] = { "null", "[]", "{}", "7",
 		"{\"tables\":7,\"writer\":{\"pid\":[]}}",
@@ -164,14 +164,13 @@ every_column_that_is_shown_is_known(void)
 static const struct suite_test tests[] = {
 	{ "rows are aligned and rounded", rows_are_aligned_and_rounded },
 	{ "absent columns are left out", absent_columns_are_left_out },
-	{ "without rows there is a heading",
-	    without_rows_there_is_a_heading },
-	{ "a row has every digit and the unit",
-	    a_row_has_every_digit_and_the_unit },
-	{ "members of members are dotted", members_of_members_are_dotted },
-	{ "hostile text is made fit", hostile_text_is_made_fit },
-	{ "answers of another shape do no harm",
-	    answers_of_another_shape_do_no_harm },
+	{ "an empty table has a heading", empty_table_has_heading },
+	{ "a single row shows all digits and units",
+	    single_row_shows_all_digits_and_units },
+	{ "nested members use dotted names", nested_members_use_dotted_names },
+	{ "hostile text is sanitized", hostile_text_sanitized },
+	{ "unexpected responses are handled safely",
+	    unexpected_responses_handled_safely },
 	{ "text keeps its lines", text_keeps_its_lines },
 	{ "every column that is shown is known",
 	    every_column_that_is_shown_is_known },
