@@ -28,7 +28,7 @@ median_of(const double *values, size_t count)
 }
 
 static void
-median_and_mad_are_those_of_the_last_values(void)
+median_and_mad_use_the_latest_values(void)
 {
 	double last[BAND_VALUES], off[BAND_VALUES], median, mad;
 	struct random random;
@@ -65,7 +65,7 @@ median_and_mad_are_those_of_the_last_values(void)
 }
 
 static void
-no_band_before_there_are_values_enough(void)
+a_band_needs_enough_values(void)
 {
 	struct band band = { 0 };
 	int i;
@@ -81,7 +81,7 @@ no_band_before_there_are_values_enough(void)
 }
 
 static void
-nearly_half_of_the_values_may_be_wild(void)
+nearly_half_of_the_values_may_be_outliers(void)
 {
 	struct random random = { 11 };
 	struct band band = { 0 };
@@ -95,7 +95,7 @@ nearly_half_of_the_values_may_be_wild(void)
 }
 
 static void
-a_constant_has_a_floor_under_its_spread(void)
+a_constant_has_a_minimum_spread(void)
 {
 	struct band band = { 0 };
 	int i;
@@ -108,7 +108,7 @@ a_constant_has_a_floor_under_its_spread(void)
 }
 
 static void
-peers_need_two_that_are_known(void)
+peer_comparison_needs_two_known_values(void)
 {
 	const double peers[] = { 30, NAN, 31, 29, 30 };
 	double median;
@@ -144,11 +144,11 @@ selection_finds_every_rank(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(median_and_mad_are_those_of_the_last_values),
-	TEST(no_band_before_there_are_values_enough),
-	TEST(nearly_half_of_the_values_may_be_wild),
-	TEST(a_constant_has_a_floor_under_its_spread),
-	TEST(peers_need_two_that_are_known),
+	TEST(median_and_mad_use_the_latest_values),
+	TEST(a_band_needs_enough_values),
+	TEST(nearly_half_of_the_values_may_be_outliers),
+	TEST(a_constant_has_a_minimum_spread),
+	TEST(peer_comparison_needs_two_known_values),
 	TEST(selection_finds_every_rank),
 };
 

@@ -30,7 +30,7 @@ row(struct detect *detect, int64_t at_ms, double unclaimed_bytes)
 }
 
 static void
-a_full_disk_is_found_with_all_that_is_known_of_it(void)
+a_full_disk_is_reported_with_all_details(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_FILESYSTEM);
@@ -101,7 +101,7 @@ two_detectors_of_one_class_are_counted(void)
  * full by percentage.
  */
 static void
-few_bytes_of_a_large_disk_are_too_few(void)
+low_free_bytes_count_only_on_a_nearly_full_disk(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_FILESYSTEM);
@@ -123,7 +123,7 @@ few_bytes_of_a_large_disk_are_too_few(void)
 }
 
 static void
-a_disk_that_fills_is_foreseen_and_then_reached(void)
+a_filling_disk_is_predicted_and_then_reached(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_FILESYSTEM);
@@ -161,7 +161,7 @@ a_disk_that_fills_is_foreseen_and_then_reached(void)
 }
 
 static void
-a_prediction_is_raised_by_the_second_line_in_a_row(void)
+a_prediction_needs_two_consecutive_trend_fits(void)
 {
 	const struct trend_rule *rule = trend_rule_at(0);
 	struct foresee foresee;
@@ -190,7 +190,7 @@ a_prediction_is_raised_by_the_second_line_in_a_row(void)
 }
 
 static void
-about_the_limit_it_is_reached_once(void)
+oscillation_at_the_limit_counts_once(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_FILESYSTEM);
@@ -207,7 +207,7 @@ about_the_limit_it_is_reached_once(void)
 }
 
 static void
-a_row_from_before_the_last_one_is_passed_over(void)
+an_out_of_order_row_is_ignored(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_GPU);
@@ -226,7 +226,7 @@ a_row_from_before_the_last_one_is_passed_over(void)
 }
 
 static void
-memory_that_leaks_from_a_gpu_is_found_until_it_is_back(void)
+a_gpu_memory_leak_lasts_until_memory_is_freed(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_GPU);
@@ -252,7 +252,7 @@ memory_that_leaks_from_a_gpu_is_found_until_it_is_back(void)
 }
 
 static void
-what_others_know_is_given_dwell(void)
+external_conditions_have_a_dwell_time(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_MODEL,
 	    DROVER_DEVICE_KIND_UNKNOWN);
@@ -274,7 +274,7 @@ what_others_know_is_given_dwell(void)
 }
 
 static void
-a_backend_that_hangs_is_asked_and_then_found_stuck(void)
+a_hung_backend_is_probed_and_then_reported(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
@@ -364,7 +364,7 @@ follow_queues(const struct queue_case *one)
 }
 
 static void
-the_backlog_of_an_outage_is_over_when_it_is_worked_off(void)
+an_outage_backlog_clears_when_processed(void)
 {
 	/* An outage clears after 3 s. */
 	static const struct queue_case cases[] = {
@@ -380,7 +380,7 @@ the_backlog_of_an_outage_is_over_when_it_is_worked_off(void)
 }
 
 static void
-a_queue_of_too_much_load_outlasts_a_pause(void)
+an_overload_queue_persists_across_a_pause(void)
 {
 	static const struct queue_case cases[] = {
 		{ { 0, 0 }, { 10, 300 }, { 200, 220 }, 330 },
@@ -395,7 +395,7 @@ a_queue_of_too_much_load_outlasts_a_pause(void)
 }
 
 static void
-what_is_stopped_is_found_with_how_it_goes_on(void)
+stopped_process_reported_with_remedy(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_BACKEND,
 	    DROVER_DEVICE_KIND_UNKNOWN);
@@ -417,7 +417,7 @@ what_is_stopped_is_found_with_how_it_goes_on(void)
 }
 
 static void
-an_object_that_goes_takes_its_findings_with_it(void)
+removing_an_object_clears_its_findings(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_FILESYSTEM);
@@ -439,7 +439,7 @@ an_object_that_goes_takes_its_findings_with_it(void)
 }
 
 static void
-an_object_with_nothing_to_look_at_is_refused(void)
+an_object_without_metrics_is_rejected(void)
 {
 	const struct detect_subject subject = { DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_SENSOR, "alpha", "sensor/0", 0 };
@@ -449,7 +449,7 @@ an_object_with_nothing_to_look_at_is_refused(void)
 }
 
 static void
-a_name_that_is_long_is_cut(void)
+a_long_name_is_truncated(void)
 {
 	struct detect_subject subject = { DROVER_METRIC_SCOPE_MODEL,
 	    DROVER_DEVICE_KIND_UNKNOWN, NULL, "", 0 };
@@ -471,7 +471,7 @@ a_name_that_is_long_is_cut(void)
 }
 
 static void
-numbers_leave_as_integers_whatever_they_were(void)
+any_value_is_reported_as_an_integer(void)
 {
 	char text[32];
 
@@ -490,7 +490,7 @@ numbers_leave_as_integers_whatever_they_were(void)
 }
 
 static void
-the_span_is_read_from_the_text_that_tells_it(void)
+the_time_span_is_parsed_from_the_finding_text(void)
 {
 	static const struct trend_span spans[] = { { 360, 100, 9000 },
 	    { 60, 60, 60 }, { 86400, 0, INFINITY } };
@@ -513,26 +513,26 @@ the_span_is_read_from_the_text_that_tells_it(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is stopped is found with how it goes on",
-	    what_is_stopped_is_found_with_how_it_goes_on },
+	{ "a stopped process is reported with a remedy",
+	    stopped_process_reported_with_remedy },
 #define TEST(name)	{ #name, name }
-	TEST(a_full_disk_is_found_with_all_that_is_known_of_it),
+	TEST(a_full_disk_is_reported_with_all_details),
 	TEST(two_detectors_of_one_class_are_counted),
-	TEST(few_bytes_of_a_large_disk_are_too_few),
-	TEST(a_disk_that_fills_is_foreseen_and_then_reached),
-	TEST(a_prediction_is_raised_by_the_second_line_in_a_row),
-	TEST(about_the_limit_it_is_reached_once),
-	TEST(a_row_from_before_the_last_one_is_passed_over),
-	TEST(memory_that_leaks_from_a_gpu_is_found_until_it_is_back),
-	TEST(what_others_know_is_given_dwell),
-	TEST(a_backend_that_hangs_is_asked_and_then_found_stuck),
-	TEST(the_backlog_of_an_outage_is_over_when_it_is_worked_off),
-	TEST(a_queue_of_too_much_load_outlasts_a_pause),
-	TEST(an_object_that_goes_takes_its_findings_with_it),
-	TEST(an_object_with_nothing_to_look_at_is_refused),
-	TEST(a_name_that_is_long_is_cut),
-	TEST(the_span_is_read_from_the_text_that_tells_it),
-	TEST(numbers_leave_as_integers_whatever_they_were),
+	TEST(low_free_bytes_count_only_on_a_nearly_full_disk),
+	TEST(a_filling_disk_is_predicted_and_then_reached),
+	TEST(a_prediction_needs_two_consecutive_trend_fits),
+	TEST(oscillation_at_the_limit_counts_once),
+	TEST(an_out_of_order_row_is_ignored),
+	TEST(a_gpu_memory_leak_lasts_until_memory_is_freed),
+	TEST(external_conditions_have_a_dwell_time),
+	TEST(a_hung_backend_is_probed_and_then_reported),
+	TEST(an_outage_backlog_clears_when_processed),
+	TEST(an_overload_queue_persists_across_a_pause),
+	TEST(removing_an_object_clears_its_findings),
+	TEST(an_object_without_metrics_is_rejected),
+	TEST(a_long_name_is_truncated),
+	TEST(the_time_span_is_parsed_from_the_finding_text),
+	TEST(any_value_is_reported_as_an_integer),
 };
 
 SUITE_MAIN("detect-detect", tests)

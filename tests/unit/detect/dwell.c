@@ -11,7 +11,7 @@ step(struct dwell *dwell, enum verdict verdict, int64_t at_ms)
 }
 
 static void
-raised_after_the_dwell_and_not_before(void)
+raised_only_after_the_dwell_time(void)
 {
 	struct dwell dwell = { 0 };
 
@@ -25,7 +25,7 @@ raised_after_the_dwell_and_not_before(void)
 }
 
 static void
-one_value_that_is_not_bad_begins_the_wait_anew(void)
+one_good_value_restarts_the_dwell_time(void)
 {
 	struct dwell dwell = { 0 };
 
@@ -37,7 +37,7 @@ one_value_that_is_not_bad_begins_the_wait_anew(void)
 }
 
 static void
-without_a_dwell_it_is_raised_at_once(void)
+raised_at_once_without_a_dwell_time(void)
 {
 	static const struct dwell_times none = { 0, 0, 30000 };
 	struct dwell dwell = { 0 };
@@ -47,7 +47,7 @@ without_a_dwell_it_is_raised_at_once(void)
 }
 
 static void
-inside_the_hysteresis_it_stays_as_it_is(void)
+the_state_is_kept_inside_the_hysteresis(void)
 {
 	struct dwell dwell = { 0 };
 	int64_t at_ms;
@@ -64,7 +64,7 @@ inside_the_hysteresis_it_stays_as_it_is(void)
 }
 
 static void
-what_is_unknown_neither_raises_nor_clears(void)
+unknown_values_neither_raise_nor_clear(void)
 {
 	struct dwell dwell = { 0 };
 
@@ -78,7 +78,7 @@ what_is_unknown_neither_raises_nor_clears(void)
 }
 
 static void
-time_that_nobody_looked_at_does_not_count(void)
+unobserved_time_does_not_count(void)
 {
 	struct dwell dwell = { 0 };
 
@@ -93,7 +93,7 @@ time_that_nobody_looked_at_does_not_count(void)
 }
 
 static void
-a_clock_that_stands_still_or_goes_back_raises_nothing(void)
+a_stopped_or_reversed_clock_raises_nothing(void)
 {
 	struct dwell dwell = { 0 };
 	int i;
@@ -107,13 +107,13 @@ a_clock_that_stands_still_or_goes_back_raises_nothing(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(raised_after_the_dwell_and_not_before),
-	TEST(one_value_that_is_not_bad_begins_the_wait_anew),
-	TEST(without_a_dwell_it_is_raised_at_once),
-	TEST(inside_the_hysteresis_it_stays_as_it_is),
-	TEST(what_is_unknown_neither_raises_nor_clears),
-	TEST(time_that_nobody_looked_at_does_not_count),
-	TEST(a_clock_that_stands_still_or_goes_back_raises_nothing),
+	TEST(raised_only_after_the_dwell_time),
+	TEST(one_good_value_restarts_the_dwell_time),
+	TEST(raised_at_once_without_a_dwell_time),
+	TEST(the_state_is_kept_inside_the_hysteresis),
+	TEST(unknown_values_neither_raise_nor_clear),
+	TEST(unobserved_time_does_not_count),
+	TEST(a_stopped_or_reversed_clock_raises_nothing),
 };
 
 SUITE_MAIN("detect-dwell", tests)

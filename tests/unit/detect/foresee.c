@@ -28,7 +28,7 @@ feed(struct foresee *foresee, int64_t second, double value)
 }
 
 static void
-without_a_record_the_share_is_the_one_measured(void)
+the_default_probability_applies_without_history(void)
 {
 	struct foresee foresee;
 
@@ -39,7 +39,7 @@ without_a_record_the_share_is_the_one_measured(void)
 
 /* A log that is rotated every two hours never fills the disk. */
 static void
-a_saw_tooth_is_believed_less_each_time(void)
+a_sawtooth_lowers_confidence_each_time(void)
 {
 	struct foresee foresee;
 	struct random random = { 2 };
@@ -74,7 +74,7 @@ a_bad_record_fades(void)
 }
 
 static void
-what_arrives_as_claimed_is_believed_more(void)
+correct_predictions_raise_confidence(void)
 {
 	struct foresee foresee;
 	int64_t second;
@@ -90,7 +90,7 @@ what_arrives_as_claimed_is_believed_more(void)
 }
 
 static void
-only_what_comes_within_the_horizon_is_claimed(void)
+predictions_are_limited_to_the_horizon(void)
 {
 	struct foresee foresee;
 	int64_t second, due_ms = 0;
@@ -114,7 +114,7 @@ only_what_comes_within_the_horizon_is_claimed(void)
 
 /* The limit is reached early, and the value drops before the claim is due. */
 static void
-what_arrives_early_went_on(void)
+reaching_the_limit_early_confirms_the_trend(void)
 {
 	struct foresee foresee;
 	int64_t second;
@@ -129,7 +129,7 @@ what_arrives_early_went_on(void)
 
 /* A claim cannot be scored if there were no samples when it was due. */
 static void
-a_claim_that_falls_into_a_gap_counts_for_nothing(void)
+a_prediction_due_in_a_gap_is_not_scored(void)
 {
 	struct foresee foresee;
 	int64_t second;
@@ -146,7 +146,7 @@ a_claim_that_falls_into_a_gap_counts_for_nothing(void)
 
 /* A wandering value causes some predictions at first, and few later. */
 static void
-what_wanders_is_known_for_it(void)
+a_wandering_value_loses_confidence(void)
 {
 	struct foresee foresee;
 	struct random random;
@@ -172,14 +172,14 @@ what_wanders_is_known_for_it(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(without_a_record_the_share_is_the_one_measured),
-	TEST(a_saw_tooth_is_believed_less_each_time),
+	TEST(the_default_probability_applies_without_history),
+	TEST(a_sawtooth_lowers_confidence_each_time),
 	TEST(a_bad_record_fades),
-	TEST(what_arrives_as_claimed_is_believed_more),
-	TEST(only_what_comes_within_the_horizon_is_claimed),
-	TEST(what_arrives_early_went_on),
-	TEST(a_claim_that_falls_into_a_gap_counts_for_nothing),
-	TEST(what_wanders_is_known_for_it),
+	TEST(correct_predictions_raise_confidence),
+	TEST(predictions_are_limited_to_the_horizon),
+	TEST(reaching_the_limit_early_confirms_the_trend),
+	TEST(a_prediction_due_in_a_gap_is_not_scored),
+	TEST(a_wandering_value_loses_confidence),
 };
 
 SUITE_MAIN("detect-foresee", tests)

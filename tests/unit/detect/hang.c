@@ -156,7 +156,7 @@ reclaimed_memory_is_not_work(void)
 }
 
 static void
-clients_that_give_up_add_up(void)
+abandoned_requests_accumulate(void)
 {
 	int seconds;
 
@@ -380,7 +380,7 @@ static const struct suite_test tests[] = {
 	TEST(an_idle_process_that_only_holds_the_port_proves_nothing),
 	TEST(an_engine_that_waits_for_a_cpu_is_not_idle),
 	TEST(reclaimed_memory_is_not_work),
-	TEST(clients_that_give_up_add_up),
+	TEST(abandoned_requests_accumulate),
 	TEST(a_model_stays_hung_while_others_respond),
 	TEST(a_hang_ends_with_output_or_with_the_engine),
 	TEST(an_innocent_model_is_not_blamed),

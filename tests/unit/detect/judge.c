@@ -62,7 +62,7 @@ canary(struct server *server, enum judge_canary outcome)
 }
 
 static void
-a_generating_backend_is_none_of_it(void)
+a_generating_backend_has_no_fault(void)
 {
 	struct server server;
 	int i;
@@ -137,7 +137,7 @@ a_canary_from_before_the_silence_proves_nothing(void)
 }
 
 static void
-an_idle_one_that_fails_a_canary_is_stuck(void)
+an_idle_backend_that_fails_a_canary_is_stuck(void)
 {
 	struct server server;
 
@@ -157,7 +157,7 @@ an_idle_one_that_fails_a_canary_is_stuck(void)
 }
 
 static void
-one_that_does_not_answer_at_all_is_sent_a_canary(void)
+an_unresponsive_backend_gets_a_canary(void)
 {
 	struct server server;
 
@@ -197,7 +197,7 @@ a_busy_server_gets_the_time_for_a_batch(void)
 }
 
 static void
-prompt_tokens_are_progress_whatever_the_canary_says(void)
+prompt_tokens_are_progress_despite_a_failed_canary(void)
 {
 	struct server server;
 	int i;
@@ -253,7 +253,7 @@ down_and_loading_are_not_stuck(void)
 
 /* The backend is neither down nor hung, and a restart would not help. */
 static void
-refusing_the_key_is_a_fault_of_its_own(void)
+a_rejected_key_is_a_separate_fault(void)
 {
 	struct server server;
 
@@ -279,7 +279,7 @@ refusing_the_key_is_a_fault_of_its_own(void)
 }
 
 static void
-slow_against_its_own_past_with_as_many_slots(void)
+slowness_is_relative_to_history_at_equal_load(void)
 {
 	struct random random = { 4 };
 	struct server server;
@@ -359,7 +359,7 @@ a_slot_that_is_free_between_requests_is_not_slow(void)
 
 /* A 60% slowdown is normal for a backend that has always varied widely. */
 static void
-what_varies_widely_needs_more_to_be_slow(void)
+a_variable_backend_needs_a_larger_slowdown(void)
 {
 	struct random random = { 4 };
 	struct server server;
@@ -399,7 +399,7 @@ after_a_restart_the_old_canary_proves_nothing(void)
 }
 
 static void
-slow_against_its_peers_from_the_first_token(void)
+slowness_against_peers_needs_no_history(void)
 {
 	const double peers[] = { 29, 31, 30 };
 	struct server server;
@@ -420,7 +420,7 @@ slow_against_its_peers_from_the_first_token(void)
 }
 
 static void
-a_wrong_answer_is_bad_output_and_no_silence(void)
+a_wrong_response_is_bad_output_and_not_silence(void)
 {
 	struct server server;
 
@@ -438,7 +438,7 @@ a_wrong_answer_is_bad_output_and_no_silence(void)
 
 /* The latest evidence wins, whether it comes from a canary or a client. */
 static void
-nonsense_for_several_callers_is_bad_output(void)
+garbage_for_several_clients_is_bad_output(void)
 {
 	struct server server;
 
@@ -465,7 +465,7 @@ nonsense_for_several_callers_is_bad_output(void)
 
 /* The backend has no metrics, but the router sees each of its tokens. */
 static void
-one_that_tells_nothing_is_slow_by_its_requests(void)
+router_data_reveals_slowness_without_metrics(void)
 {
 	struct server server;
 
@@ -484,7 +484,7 @@ one_that_tells_nothing_is_slow_by_its_requests(void)
 
 /* It may be reading a long prompt, which only its processes would reveal. */
 static void
-silence_alone_is_less_than_sure(void)
+silence_alone_gives_reduced_confidence(void)
 {
 	struct hang_row hang = { .silent = true, .steps = NAN,
 		.prompt_speed = NAN };
@@ -508,7 +508,7 @@ silence_alone_is_less_than_sure(void)
 
 /* Without a loaded model, no canary can be sent to confirm the recovery. */
 static void
-one_without_a_model_works_when_it_answers(void)
+a_backend_without_a_model_recovers_on_a_response(void)
 {
 	struct hang_row hang = { .stopped = true, .steps = NAN,
 		.prompt_speed = NAN };
@@ -533,7 +533,7 @@ one_without_a_model_works_when_it_answers(void)
 
 /* The canary failed for a model that has since been unloaded. */
 static void
-a_canary_of_a_model_that_is_gone_proves_nothing(void)
+a_canary_of_an_unloaded_model_proves_nothing(void)
 {
 	struct server server;
 
@@ -560,7 +560,7 @@ a_canary_of_a_model_that_is_gone_proves_nothing(void)
 }
 
 static void
-requests_that_time_out_are_no_progress(void)
+timed_out_requests_not_progress(void)
 {
 	struct server server;
 
@@ -582,32 +582,32 @@ requests_that_time_out_are_no_progress(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "requests that time out are no progress",
-	    requests_that_time_out_are_no_progress },
+	{ "timed out requests are not progress",
+	    timed_out_requests_not_progress },
 #define TEST(name)	{ #name, name }
-	TEST(a_generating_backend_is_none_of_it),
+	TEST(a_generating_backend_has_no_fault),
 	TEST(an_idle_backend_is_not_stuck),
 	TEST(stuck_needs_silence_and_a_failed_canary),
 	TEST(a_canary_from_before_the_silence_proves_nothing),
-	TEST(an_idle_one_that_fails_a_canary_is_stuck),
-	TEST(one_that_does_not_answer_at_all_is_sent_a_canary),
+	TEST(an_idle_backend_that_fails_a_canary_is_stuck),
+	TEST(an_unresponsive_backend_gets_a_canary),
 	TEST(a_busy_server_gets_the_time_for_a_batch),
-	TEST(prompt_tokens_are_progress_whatever_the_canary_says),
+	TEST(prompt_tokens_are_progress_despite_a_failed_canary),
 	TEST(a_suspended_machine_was_not_silent),
 	TEST(down_and_loading_are_not_stuck),
-	TEST(refusing_the_key_is_a_fault_of_its_own),
-	TEST(slow_against_its_own_past_with_as_many_slots),
+	TEST(a_rejected_key_is_a_separate_fault),
+	TEST(slowness_is_relative_to_history_at_equal_load),
 	TEST(a_gpu_that_saves_power_is_not_slow),
 	TEST(a_slot_that_is_free_between_requests_is_not_slow),
-	TEST(what_varies_widely_needs_more_to_be_slow),
+	TEST(a_variable_backend_needs_a_larger_slowdown),
 	TEST(after_a_restart_the_old_canary_proves_nothing),
-	TEST(slow_against_its_peers_from_the_first_token),
-	TEST(one_that_tells_nothing_is_slow_by_its_requests),
-	TEST(silence_alone_is_less_than_sure),
-	TEST(one_without_a_model_works_when_it_answers),
-	TEST(a_canary_of_a_model_that_is_gone_proves_nothing),
-	TEST(a_wrong_answer_is_bad_output_and_no_silence),
-	TEST(nonsense_for_several_callers_is_bad_output),
+	TEST(slowness_against_peers_needs_no_history),
+	TEST(router_data_reveals_slowness_without_metrics),
+	TEST(silence_alone_gives_reduced_confidence),
+	TEST(a_backend_without_a_model_recovers_on_a_response),
+	TEST(a_canary_of_an_unloaded_model_proves_nothing),
+	TEST(a_wrong_response_is_bad_output_and_not_silence),
+	TEST(garbage_for_several_clients_is_bad_output),
 };
 
 SUITE_MAIN("detect-judge", tests)

@@ -164,7 +164,7 @@ last(enum finding_edge edge, enum predictor_number number)
 }
 
 static void
-each_failure_is_foreseen_with_when_and_why(void)
+each_failure_predicted_with_time_and_reason(void)
 {
 	const struct finding *raised;
 	int64_t lead_ms;
@@ -199,7 +199,7 @@ each_failure_is_foreseen_with_when_and_why(void)
 }
 
 static void
-the_interval_of_the_rows_matters_little(void)
+sampling_interval_has_little_effect(void)
 {
 	static const int64_t intervals_ms[] = { 1000, 250, 7000, 10000, 30000 };
 	int64_t first_ms = 0, horizon_ms;
@@ -287,7 +287,7 @@ expect_nothing(enum predictor_number number, course *fill)
 }
 
 static void
-ordinary_work_is_no_sign(void)
+normal_load_causes_no_prediction(void)
 {
 	int i;
 
@@ -332,7 +332,7 @@ run_made(int seed, bool healthy, const struct finding_sink *to)
 }
 
 static void
-healthy_nodes_are_seldom_warned_of(void)
+healthy_nodes_rarely_cause_warnings(void)
 {
 	int raised = 0, seed;
 	const struct finding_sink count = { count_raised, &raised };
@@ -374,7 +374,7 @@ count_within(void *user, const struct finding *finding)
 }
 
 static void
-nine_failures_of_ten_come_within_the_first_band(void)
+nine_in_ten_failures_fall_within_first_band(void)
 {
 	struct bands bands = { .came = 0 };
 	const struct finding_sink count = { count_within, &bands };
@@ -399,7 +399,7 @@ loads_slowly(double second)
 }
 
 static void
-a_trend_waits_while_the_model_doubts(void)
+doubtful_model_suppresses_trend(void)
 {
 	begin(PREDICTOR_GPU_MEM, 1000);
 	foresight.settings.trends = true;
@@ -444,7 +444,7 @@ leaks_as_fast(double second)
 }
 
 static void
-a_model_that_is_loaded_is_no_leak(void)
+loading_model_not_leak(void)
 {
 	begin(PREDICTOR_GPU_MEM, 1000);
 	run(loads_in_a_minute, 600);
@@ -468,7 +468,7 @@ is_flooded(double second)
 }
 
 static void
-a_flood_is_foreseen_before_anybody_waits(void)
+overload_predicted_before_requests_queue(void)
 {
 	begin(PREDICTOR_BACKEND_SLOW, 1000);
 	run(is_flooded, 270);
@@ -476,7 +476,7 @@ a_flood_is_foreseen_before_anybody_waits(void)
 }
 
 static void
-a_model_without_history_says_nothing(void)
+model_without_history_predicts_nothing(void)
 {
 	begin(PREDICTOR_GPU_THERMAL, 1000);
 	now_ms = INT64_C(1000) * (ONSET_S - 60);
@@ -504,7 +504,7 @@ boldest(void)
 }
 
 static void
-what_is_refuted_ends_and_teaches(void)
+refuted_prediction_clears_and_trains_model(void)
 {
 	double first;
 	int i;
@@ -525,7 +525,7 @@ what_is_refuted_ends_and_teaches(void)
 }
 
 static void
-after_a_gap_nothing_stands_or_is_learned(void)
+gap_clears_predictions_without_training(void)
 {
 	begin(PREDICTOR_GPU_THERMAL, 1000);
 	run(heats_a_while, 400);
@@ -550,7 +550,7 @@ teach(struct learner *learner, int times, bool failed)
 }
 
 static void
-learned_weights_that_do_worse_give_way(void)
+worse_learned_weights_replaced(void)
 {
 	struct learner_claim claim = { .x = { 1, 1, 1, 0.5f } };
 	struct learner learner = { 0 };
@@ -575,7 +575,7 @@ learned_weights_that_do_worse_give_way(void)
 }
 
 static void
-what_was_learned_is_loaded_whole_or_not_at_all(void)
+learned_state_loaded_completely_or_not_at_all(void)
 {
 	struct learner_weights other = learner_shipped;
 	struct foresight_image image;
@@ -619,7 +619,7 @@ creeps(double second)
 }
 
 static void
-a_leak_of_days_is_foreseen_and_ends_with_it(void)
+slow_leak_predicted_until_it_stops(void)
 {
 	const struct finding *raised;
 
@@ -707,35 +707,35 @@ the_tables_agree(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each failure is foreseen with when and why",
-	    each_failure_is_foreseen_with_when_and_why },
-	{ "the interval of the rows matters little",
-	    the_interval_of_the_rows_matters_little },
-	{ "ordinary work is no sign", ordinary_work_is_no_sign },
-	{ "healthy nodes are seldom warned of",
-	    healthy_nodes_are_seldom_warned_of },
-	{ "nine failures of ten come within the first band",
-	    nine_failures_of_ten_come_within_the_first_band },
-	{ "a trend waits while the model doubts",
-	    a_trend_waits_while_the_model_doubts },
+	{ "each failure is predicted with time and reason",
+	    each_failure_predicted_with_time_and_reason },
+	{ "the sampling interval has little effect",
+	    sampling_interval_has_little_effect },
+	{ "normal load causes no prediction",
+	    normal_load_causes_no_prediction },
+	{ "healthy nodes rarely cause warnings",
+	    healthy_nodes_rarely_cause_warnings },
+	{ "nine in ten failures fall within the first band",
+	    nine_in_ten_failures_fall_within_first_band },
+	{ "a doubtful model suppresses the trend",
+	    doubtful_model_suppresses_trend },
 	{ "memory that grows with the load is no leak",
 	    memory_that_grows_with_the_load_is_no_leak },
-	{ "a model that is loaded is no leak",
-	    a_model_that_is_loaded_is_no_leak },
-	{ "a flood is foreseen before anybody waits",
-	    a_flood_is_foreseen_before_anybody_waits },
-	{ "a model without history says nothing",
-	    a_model_without_history_says_nothing },
-	{ "what is refuted ends and teaches",
-	    what_is_refuted_ends_and_teaches },
-	{ "after a gap nothing stands or is learned",
-	    after_a_gap_nothing_stands_or_is_learned },
-	{ "learned weights that do worse give way",
-	    learned_weights_that_do_worse_give_way },
-	{ "what was learned is loaded whole or not at all",
-	    what_was_learned_is_loaded_whole_or_not_at_all },
-	{ "a leak of days is foreseen and ends with it",
-	    a_leak_of_days_is_foreseen_and_ends_with_it },
+	{ "loading a model is not a leak", loading_model_not_leak },
+	{ "overload is predicted before requests queue",
+	    overload_predicted_before_requests_queue },
+	{ "a model without history predicts nothing",
+	    model_without_history_predicts_nothing },
+	{ "a refuted prediction clears and trains the model",
+	    refuted_prediction_clears_and_trains_model },
+	{ "a gap clears predictions without training",
+	    gap_clears_predictions_without_training },
+	{ "worse learned weights are replaced",
+	    worse_learned_weights_replaced },
+	{ "learned state is loaded completely or not at all",
+	    learned_state_loaded_completely_or_not_at_all },
+	{ "a slow leak is predicted until it stops",
+	    slow_leak_predicted_until_it_stops },
 	{ "any value makes finite features", any_value_makes_finite_features },
 	{ "the tables agree", the_tables_agree },
 };

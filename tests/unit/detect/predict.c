@@ -47,7 +47,7 @@ begin(void)
 }
 
 static void
-reached_within_the_horizon_is_a_hit(void)
+an_event_within_the_horizon_is_a_hit(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -64,7 +64,7 @@ reached_within_the_horizon_is_a_hit(void)
 }
 
 static void
-what_does_not_come_is_a_miss(void)
+an_event_that_never_occurs_is_a_miss(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -79,7 +79,7 @@ what_does_not_come_is_a_miss(void)
 }
 
 static void
-what_comes_too_late_is_a_miss(void)
+an_event_after_the_horizon_is_a_miss(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -91,7 +91,7 @@ what_comes_too_late_is_a_miss(void)
 }
 
 static void
-what_is_known_a_little_later_counts_when_it_came(void)
+a_late_report_is_scored_by_event_time(void)
 {
 	const struct accuracy *accuracy = begin();
 	struct finding finding;
@@ -107,7 +107,7 @@ what_is_known_a_little_later_counts_when_it_came(void)
 }
 
 static void
-what_had_come_already_is_void(void)
+an_earlier_event_voids_the_prediction(void)
 {
 	const struct accuracy *accuracy = begin();
 	struct finding finding;
@@ -121,7 +121,7 @@ what_had_come_already_is_void(void)
 }
 
 static void
-an_act_meanwhile_averts_and_is_not_scored(void)
+an_averted_prediction_is_not_scored(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -142,7 +142,7 @@ an_act_meanwhile_averts_and_is_not_scored(void)
 }
 
 static void
-nobody_looked_or_it_is_gone_is_void(void)
+unobserved_or_removed_targets_void_a_prediction(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -158,7 +158,7 @@ nobody_looked_or_it_is_gone_is_void(void)
 }
 
 static void
-unforeseen_counts_against_recall(void)
+an_unpredicted_event_lowers_recall(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -172,7 +172,7 @@ unforeseen_counts_against_recall(void)
 }
 
 static void
-the_first_claim_is_settled_and_no_second_is_made(void)
+only_the_first_prediction_is_kept_and_resolved(void)
 {
 	const struct accuracy *accuracy = begin();
 
@@ -189,7 +189,7 @@ the_first_claim_is_settled_and_no_second_is_made(void)
 }
 
 static void
-a_full_list_drops_what_is_settled_and_nothing_open(void)
+a_full_list_drops_only_resolved_predictions(void)
 {
 	char device[PREDICTIONS_MAX + 1][16];
 	struct finding finding;
@@ -210,7 +210,7 @@ a_full_list_drops_what_is_settled_and_nothing_open(void)
 }
 
 static void
-findings_of_no_prediction_are_passed_over(void)
+other_findings_are_ignored(void)
 {
 	struct finding finding;
 
@@ -224,7 +224,7 @@ findings_of_no_prediction_are_passed_over(void)
 }
 
 static void
-accuracy_follows_what_came_lately(void)
+accuracy_follows_recent_results(void)
 {
 	const struct accuracy *accuracy = begin();
 	int64_t at_ms = HOUR_MS;
@@ -250,18 +250,18 @@ accuracy_follows_what_came_lately(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(reached_within_the_horizon_is_a_hit),
-	TEST(what_does_not_come_is_a_miss),
-	TEST(what_comes_too_late_is_a_miss),
-	TEST(what_is_known_a_little_later_counts_when_it_came),
-	TEST(what_had_come_already_is_void),
-	TEST(an_act_meanwhile_averts_and_is_not_scored),
-	TEST(nobody_looked_or_it_is_gone_is_void),
-	TEST(unforeseen_counts_against_recall),
-	TEST(the_first_claim_is_settled_and_no_second_is_made),
-	TEST(a_full_list_drops_what_is_settled_and_nothing_open),
-	TEST(findings_of_no_prediction_are_passed_over),
-	TEST(accuracy_follows_what_came_lately),
+	TEST(an_event_within_the_horizon_is_a_hit),
+	TEST(an_event_that_never_occurs_is_a_miss),
+	TEST(an_event_after_the_horizon_is_a_miss),
+	TEST(a_late_report_is_scored_by_event_time),
+	TEST(an_earlier_event_voids_the_prediction),
+	TEST(an_averted_prediction_is_not_scored),
+	TEST(unobserved_or_removed_targets_void_a_prediction),
+	TEST(an_unpredicted_event_lowers_recall),
+	TEST(only_the_first_prediction_is_kept_and_resolved),
+	TEST(a_full_list_drops_only_resolved_predictions),
+	TEST(other_findings_are_ignored),
+	TEST(accuracy_follows_recent_results),
 };
 
 SUITE_MAIN("detect-predict", tests)

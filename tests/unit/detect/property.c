@@ -35,7 +35,7 @@ watch(struct watch *watch, bool holds, bool known, int64_t at_ms,
 }
 
 static void
-no_edge_without_its_dwell_and_edges_take_turns(void)
+edges_alternate_and_respect_the_dwell_time(void)
 {
 	struct dwell_times times;
 	struct random random;
@@ -225,7 +225,7 @@ check_finding(const struct finding *finding)
 }
 
 static void
-whatever_comes_findings_are_sound_and_end(void)
+findings_are_valid_and_end_for_any_input(void)
 {
 	size_t object, i, total = 0;
 	int raised, clear;
@@ -270,7 +270,7 @@ the_same_rows_give_the_same_findings(void)
 
 /* Each prediction is resolved once, and the counters add up. */
 static void
-every_prediction_is_settled_once(void)
+every_prediction_is_resolved_once(void)
 {
 	static struct predictor predictor;
 	const struct accuracy *accuracy;
@@ -321,11 +321,11 @@ every_prediction_is_settled_once(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(no_edge_without_its_dwell_and_edges_take_turns),
+	TEST(edges_alternate_and_respect_the_dwell_time),
 	TEST(values_inside_the_hysteresis_never_flap),
-	TEST(whatever_comes_findings_are_sound_and_end),
+	TEST(findings_are_valid_and_end_for_any_input),
 	TEST(the_same_rows_give_the_same_findings),
-	TEST(every_prediction_is_settled_once),
+	TEST(every_prediction_is_resolved_once),
 };
 
 SUITE_MAIN("detect-property", tests)

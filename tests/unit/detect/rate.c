@@ -6,7 +6,7 @@
 #include "tests/unit/suite.h"
 
 static void
-growth_of_the_last_while_is_counted_and_then_forgotten(void)
+only_growth_within_the_window_counts(void)
 {
 	struct rate rate;
 	int64_t at_ms;
@@ -24,7 +24,7 @@ growth_of_the_last_while_is_counted_and_then_forgotten(void)
 }
 
 static void
-a_counter_set_back_has_not_grown(void)
+a_counter_reset_is_not_growth(void)
 {
 	struct rate rate;
 
@@ -37,7 +37,7 @@ a_counter_set_back_has_not_grown(void)
 }
 
 static void
-growth_of_a_gap_counts_when_it_ends(void)
+growth_during_a_gap_counts_when_the_gap_ends(void)
 {
 	struct rate rate;
 
@@ -53,7 +53,7 @@ growth_of_a_gap_counts_when_it_ends(void)
 }
 
 static void
-growth_is_never_below_zero_whatever_comes(void)
+growth_is_never_negative(void)
 {
 	struct random random = { 3 };
 	struct rate rate;
@@ -78,10 +78,10 @@ growth_is_never_below_zero_whatever_comes(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(growth_of_the_last_while_is_counted_and_then_forgotten),
-	TEST(a_counter_set_back_has_not_grown),
-	TEST(growth_of_a_gap_counts_when_it_ends),
-	TEST(growth_is_never_below_zero_whatever_comes),
+	TEST(only_growth_within_the_window_counts),
+	TEST(a_counter_reset_is_not_growth),
+	TEST(growth_during_a_gap_counts_when_the_gap_ends),
+	TEST(growth_is_never_negative),
 };
 
 SUITE_MAIN("detect-rate", tests)

@@ -57,7 +57,7 @@ days_weekends_and_growth_are_followed(void)
 }
 
 static void
-outliers_and_gaps_do_not_move_it(void)
+outliers_and_gaps_do_not_move_forecast(void)
 {
 	int hour;
 
@@ -117,7 +117,7 @@ reach_of(int hours)
 }
 
 static void
-it_reaches_half_as_far_as_its_history(void)
+forecast_spans_half_of_history(void)
 {
 	int hour;
 
@@ -138,7 +138,7 @@ it_reaches_half_as_far_as_its_history(void)
 }
 
 static void
-the_bands_hold_four_of_five(void)
+bands_contain_four_in_five_values(void)
 {
 	const struct season_band *band;
 	int round, hour, hours = 0, peaks = 0;
@@ -179,7 +179,7 @@ one_burst_is_not_expected_every_week(void)
 }
 
 static void
-what_was_never_negative_stays_so(void)
+non_negative_series_stays_non_negative(void)
 {
 	int hour;
 
@@ -193,16 +193,19 @@ what_was_never_negative_stays_so(void)
 static const struct suite_test tests[] = {
 	{"days, weekends and growth are followed",
 	    days_weekends_and_growth_are_followed},
-	{"outliers and gaps do not move it", outliers_and_gaps_do_not_move_it},
+	{"outliers and gaps do not move the forecast",
+	    outliers_and_gaps_do_not_move_forecast},
 	{"a gap at the end does not shift the pattern",
 	    a_gap_at_the_end_does_not_shift_the_pattern},
 	{"a new slope is followed, and a step is no slope",
 	    a_new_slope_is_followed_and_a_step_is_no_slope},
-	{"it reaches half as far as its history",
-	    it_reaches_half_as_far_as_its_history},
-	{"the bands hold four of five", the_bands_hold_four_of_five},
+	{"the forecast spans half of the history",
+	    forecast_spans_half_of_history},
+	{"the bands contain four in five values",
+	    bands_contain_four_in_five_values},
 	{"one burst is not expected every week",
 	    one_burst_is_not_expected_every_week},
-	{"what was never negative stays so", what_was_never_negative_stays_so},
+	{"a non-negative series stays non-negative",
+	    non_negative_series_stays_non_negative},
 };
 SUITE_MAIN("detect-season", tests)

@@ -33,7 +33,7 @@ every_class_is_found_by_number_and_by_name(void)
 }
 
 static void
-a_threshold_has_room_between_raise_and_clear(void)
+raise_and_clear_thresholds_differ(void)
 {
 	const struct threshold_rule *rule;
 	const struct threshold_limit *limit;
@@ -63,7 +63,7 @@ a_threshold_has_room_between_raise_and_clear(void)
 }
 
 static void
-a_trend_foresees_within_its_reach(void)
+trend_rules_are_consistent(void)
 {
 	const struct trend_rule *rule;
 	size_t i;
@@ -84,7 +84,7 @@ a_trend_foresees_within_its_reach(void)
 }
 
 static void
-every_class_can_be_found_by_something(void)
+every_class_has_a_detector(void)
 {
 	const struct threshold_rule *threshold;
 	const struct trend_rule *trend;
@@ -127,7 +127,7 @@ every_class_can_be_found_by_something(void)
 }
 
 static void
-what_was_written_for_a_node_that_is_down_holds_for_one_cut_off(void)
+patterns_for_down_nodes_match_isolated_nodes(void)
 {
 	CU_ASSERT_TRUE(fault_class_matches("node.down", "node.isolated"));
 	CU_ASSERT_TRUE(fault_class_matches("*.down", "node.isolated"));
@@ -136,7 +136,7 @@ what_was_written_for_a_node_that_is_down_holds_for_one_cut_off(void)
 }
 
 static void
-every_object_takes_no_more_than_its_bound(void)
+every_object_stays_within_its_size_limit(void)
 {
 	static const struct {
 		enum drover_metric_scope	scope;
@@ -167,14 +167,14 @@ every_object_takes_no_more_than_its_bound(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what was written for a node that is down holds for one cut off",
-	    what_was_written_for_a_node_that_is_down_holds_for_one_cut_off },
+	{ "patterns for down nodes match isolated nodes",
+	    patterns_for_down_nodes_match_isolated_nodes },
 #define TEST(name)	{ #name, name }
 	TEST(every_class_is_found_by_number_and_by_name),
-	TEST(a_threshold_has_room_between_raise_and_clear),
-	TEST(a_trend_foresees_within_its_reach),
-	TEST(every_class_can_be_found_by_something),
-	TEST(every_object_takes_no_more_than_its_bound),
+	TEST(raise_and_clear_thresholds_differ),
+	TEST(trend_rules_are_consistent),
+	TEST(every_class_has_a_detector),
+	TEST(every_object_stays_within_its_size_limit),
 };
 
 SUITE_MAIN("detect-tables", tests)

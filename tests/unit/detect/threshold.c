@@ -21,7 +21,7 @@ step(struct threshold *threshold, const struct threshold_rule *rule,
 }
 
 static void
-above_and_below_have_three_ways(void)
+comparisons_have_three_verdicts(void)
 {
 	const struct threshold_limit below = { COMPARISON_BELOW, 0, 5000,
 	    7500 };
@@ -38,7 +38,7 @@ above_and_below_have_three_ways(void)
 }
 
 static void
-bits_look_at_theirs_alone(void)
+a_bit_test_ignores_other_bits(void)
 {
 	const struct threshold_limit bits = { COMPARISON_BITS, 0, 96000, 0 };
 
@@ -50,7 +50,7 @@ bits_look_at_theirs_alone(void)
 }
 
 static void
-a_mean_passes_over_a_burst_and_sees_what_lasts(void)
+a_mean_ignores_bursts_but_not_lasting_changes(void)
 {
 	struct threshold_rule rule = above;
 	struct threshold threshold;
@@ -72,7 +72,7 @@ a_mean_passes_over_a_burst_and_sees_what_lasts(void)
 }
 
 static void
-two_limits_are_bad_together_and_good_apart(void)
+a_combined_rule_needs_both_limits_exceeded(void)
 {
 	struct threshold_rule rule = above;
 	struct threshold threshold;
@@ -114,10 +114,10 @@ a_counter_is_judged_by_its_growth(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(above_and_below_have_three_ways),
-	TEST(bits_look_at_theirs_alone),
-	TEST(a_mean_passes_over_a_burst_and_sees_what_lasts),
-	TEST(two_limits_are_bad_together_and_good_apart),
+	TEST(comparisons_have_three_verdicts),
+	TEST(a_bit_test_ignores_other_bits),
+	TEST(a_mean_ignores_bursts_but_not_lasting_changes),
+	TEST(a_combined_rule_needs_both_limits_exceeded),
 	TEST(a_counter_is_judged_by_its_growth),
 };
 

@@ -44,7 +44,7 @@ a_straight_line_is_found_exactly(void)
 
 /* The nominal false positive rate is 10%; allow for sampling error. */
 static void
-noise_alone_makes_no_trend_more_often_than_it_says(void)
+noise_stays_within_the_false_positive_rate(void)
 {
 	struct trend trend;
 	uint64_t seed;
@@ -61,7 +61,7 @@ noise_alone_makes_no_trend_more_often_than_it_says(void)
 
 /* The interval should contain the true slope nine times in ten. */
 static void
-the_interval_holds_the_slope(void)
+the_interval_contains_the_true_slope(void)
 {
 	struct trend trend;
 	uint64_t seed;
@@ -77,7 +77,7 @@ the_interval_holds_the_slope(void)
 }
 
 static void
-a_fifth_of_wild_values_does_not_bend_it(void)
+a_fifth_of_outliers_does_not_change_the_slope(void)
 {
 	struct random random = { 9 };
 	struct trend trend;
@@ -93,7 +93,7 @@ a_fifth_of_wild_values_does_not_bend_it(void)
 }
 
 static void
-without_values_enough_nothing_is_known(void)
+a_trend_needs_enough_values(void)
 {
 	struct trend_span span;
 	struct trend trend;
@@ -107,7 +107,7 @@ without_values_enough_nothing_is_known(void)
 }
 
 static void
-no_trend_gives_no_time(void)
+no_time_is_predicted_without_a_trend(void)
 {
 	struct trend_span span;
 	struct trend trend;
@@ -126,7 +126,7 @@ no_trend_gives_no_time(void)
 }
 
 static void
-what_is_not_finite_and_what_is_old_is_passed_over(void)
+old_and_non_finite_values_are_ignored(void)
 {
 	struct trend trend;
 	int64_t second;
@@ -145,7 +145,7 @@ what_is_not_finite_and_what_is_old_is_passed_over(void)
 }
 
 static void
-time_that_stands_still_makes_no_points(void)
+a_stopped_clock_adds_no_points(void)
 {
 	struct trend trend;
 	int i;
@@ -158,7 +158,7 @@ time_that_stands_still_makes_no_points(void)
 
 /* A mean-reverting random walk can look like a trend for a while. */
 static void
-residuals_that_follow_on_each_other_make_it_doubt(void)
+correlated_residuals_lower_confidence(void)
 {
 	struct random random;
 	struct trend trend;
@@ -181,7 +181,7 @@ residuals_that_follow_on_each_other_make_it_doubt(void)
 }
 
 static void
-what_turns_back_is_not_expected_to_arrive(void)
+a_reversed_trend_predicts_no_arrival(void)
 {
 	struct trend_span span;
 	struct trend trend;
@@ -205,15 +205,15 @@ what_turns_back_is_not_expected_to_arrive(void)
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_straight_line_is_found_exactly),
-	TEST(noise_alone_makes_no_trend_more_often_than_it_says),
-	TEST(the_interval_holds_the_slope),
-	TEST(a_fifth_of_wild_values_does_not_bend_it),
-	TEST(without_values_enough_nothing_is_known),
-	TEST(no_trend_gives_no_time),
-	TEST(what_is_not_finite_and_what_is_old_is_passed_over),
-	TEST(time_that_stands_still_makes_no_points),
-	TEST(residuals_that_follow_on_each_other_make_it_doubt),
-	TEST(what_turns_back_is_not_expected_to_arrive),
+	TEST(noise_stays_within_the_false_positive_rate),
+	TEST(the_interval_contains_the_true_slope),
+	TEST(a_fifth_of_outliers_does_not_change_the_slope),
+	TEST(a_trend_needs_enough_values),
+	TEST(no_time_is_predicted_without_a_trend),
+	TEST(old_and_non_finite_values_are_ignored),
+	TEST(a_stopped_clock_adds_no_points),
+	TEST(correlated_residuals_lower_confidence),
+	TEST(a_reversed_trend_predicts_no_arrival),
 };
 
 SUITE_MAIN("detect-trend", tests)

@@ -51,7 +51,7 @@ still_hears(int64_t step_ms)
 }
 
 static void
-an_alarm_is_raised_stands_and_is_over(void)
+an_alarm_is_raised_and_later_cleared(void)
 {
 	const struct usual_cause *cause = &node.raised.causes[0];
 
@@ -73,7 +73,7 @@ an_alarm_is_raised_stands_and_is_over(void)
 }
 
 static void
-a_lasting_change_becomes_usual(void)
+a_lasting_change_becomes_the_baseline(void)
 {
 	learn(1);
 	disturb(60);
@@ -82,7 +82,7 @@ a_lasting_change_becomes_usual(void)
 }
 
 static void
-the_bar_holds_back_what_is_below_it(void)
+scores_below_the_threshold_raise_nothing(void)
 {
 	learn(1);
 	usual_set_bar(node.usual, 50);
@@ -94,7 +94,7 @@ the_bar_holds_back_what_is_below_it(void)
 }
 
 static void
-nothing_is_raised_while_it_learns(void)
+nothing_is_raised_during_learning(void)
 {
 	usual_free(node.usual);
 	made_begin(&node, METRICS, 1);
@@ -105,7 +105,7 @@ nothing_is_raised_while_it_learns(void)
 }
 
 static void
-rows_of_a_second_make_means_of_a_minute(void)
+one_second_rows_are_averaged_per_minute(void)
 {
 	const struct usual_metric metrics[] = { { "g", false }, { "c", true } };
 	struct usual *usual = usual_new(metrics, 2);
@@ -129,7 +129,7 @@ rows_of_a_second_make_means_of_a_minute(void)
 }
 
 static void
-rows_of_about_a_minute_are_a_period_each(void)
+one_minute_rows_each_form_a_period(void)
 {
 	learn(1);
 	node.verdicts = 0;
@@ -207,7 +207,7 @@ a_jump_between_rows_of_seconds_raises_nothing(void)
 }
 
 static void
-counters_that_begin_anew_raise_nothing(void)
+counter_resets_raise_nothing(void)
 {
 	learn(1);
 	for (size_t i = MADE_COUNTER; i < METRICS; i += MADE_KINDS)
@@ -233,7 +233,7 @@ a_changed_interval_raises_nothing(void)
 }
 
 static void
-an_idle_node_raises_one_a_day_at_most(void)
+an_idle_node_raises_at_most_one_alarm_a_day(void)
 {
 	size_t alarms = 0;
 
@@ -248,7 +248,7 @@ an_idle_node_raises_one_a_day_at_most(void)
 }
 
 static void
-what_moves_them_all_is_taken_off(void)
+movement_common_to_all_metrics_is_subtracted(void)
 {
 	float steps[2];
 
@@ -269,7 +269,7 @@ what_moves_them_all_is_taken_off(void)
 }
 
 static void
-a_rank_is_the_share_of_the_past_whatever_its_scale(void)
+ranks_are_independent_of_scale(void)
 {
 	for (float scale = 1e-9f; scale < 1e12f; scale *= 1000) {
 		struct usual_rank rank = { 0 };
@@ -289,7 +289,7 @@ a_rank_is_the_share_of_the_past_whatever_its_scale(void)
 }
 
 static void
-wild_values_and_times_leave_it_sound(void)
+extreme_values_and_times_keep_the_state_valid(void)
 {
 	const double wild[] = { NAN, INFINITY, -INFINITY, DBL_MAX, -DBL_MAX,
 	    DBL_MIN, 0, -0.0, 9e23, -9e23, 1e-23, 1 };
@@ -327,22 +327,22 @@ a_bad_list_of_metrics_is_refused(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(an_alarm_is_raised_stands_and_is_over),
-	TEST(a_lasting_change_becomes_usual),
-	TEST(the_bar_holds_back_what_is_below_it),
-	TEST(nothing_is_raised_while_it_learns),
-	TEST(rows_of_a_second_make_means_of_a_minute),
-	TEST(rows_of_about_a_minute_are_a_period_each),
+	TEST(an_alarm_is_raised_and_later_cleared),
+	TEST(a_lasting_change_becomes_the_baseline),
+	TEST(scores_below_the_threshold_raise_nothing),
+	TEST(nothing_is_raised_during_learning),
+	TEST(one_second_rows_are_averaged_per_minute),
+	TEST(one_minute_rows_each_form_a_period),
 	TEST(gaps_raise_nothing),
 	TEST(constants_that_hardly_move_raise_nothing),
 	TEST(jumps_of_the_clock_raise_nothing),
 	TEST(a_jump_between_rows_of_seconds_raises_nothing),
-	TEST(counters_that_begin_anew_raise_nothing),
+	TEST(counter_resets_raise_nothing),
 	TEST(a_changed_interval_raises_nothing),
-	TEST(an_idle_node_raises_one_a_day_at_most),
-	TEST(what_moves_them_all_is_taken_off),
-	TEST(a_rank_is_the_share_of_the_past_whatever_its_scale),
-	TEST(wild_values_and_times_leave_it_sound),
+	TEST(an_idle_node_raises_at_most_one_alarm_a_day),
+	TEST(movement_common_to_all_metrics_is_subtracted),
+	TEST(ranks_are_independent_of_scale),
+	TEST(extreme_values_and_times_keep_the_state_valid),
 	TEST(a_bad_list_of_metrics_is_refused),
 };
 

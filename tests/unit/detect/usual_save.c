@@ -62,7 +62,7 @@ holds_what_was_saved(void)
 }
 
 static void
-a_restart_goes_on_where_it_was(void)
+a_restart_resumes_from_the_saved_state(void)
 {
 	struct usual_learned before;
 
@@ -116,7 +116,7 @@ metrics_are_matched_by_name_and_kind(void)
 }
 
 static void
-another_version_is_told_from_damage(void)
+another_version_is_distinguished_from_damage(void)
 {
 	learn_and_save();
 	memcpy(changed, saved, length);
@@ -186,10 +186,10 @@ forged_bytes_are_refused_or_harmless(void)
 
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
-	TEST(a_restart_goes_on_where_it_was),
+	TEST(a_restart_resumes_from_the_saved_state),
 	TEST(the_bytes_are_little_endian_and_end_in_a_crc),
 	TEST(metrics_are_matched_by_name_and_kind),
-	TEST(another_version_is_told_from_damage),
+	TEST(another_version_is_distinguished_from_damage),
 	TEST(damaged_bytes_are_refused_and_change_nothing),
 	TEST(forged_bytes_are_refused_or_harmless),
 };
