@@ -56,7 +56,7 @@ message_of(int64_t token)
 }
 
 static void
-a_message_comes_back_as_it_was(void)
+message_round_trip(void)
 {
 	struct effector_message one = message_of(12), other;
 	char line[EFFECTOR_LINE_MAX];
@@ -83,7 +83,7 @@ take(void *context, const struct effector_message *message)
 }
 
 static void
-lines_come_in_any_pieces(void)
+lines_may_arrive_in_any_pieces(void)
 {
 	static struct effector_lines lines;
 	struct effector_message one = message_of(12);
@@ -122,7 +122,7 @@ fill_journal(void)
 }
 
 static void
-a_journal_knows_what_began_and_how_it_ended(void)
+journal_records_starts_and_results(void)
 {
 	struct effector_message one = message_of(12), other = message_of(15);
 
@@ -152,7 +152,7 @@ a_journal_knows_what_began_and_how_it_ended(void)
 
 /* A journal truncated at any byte must load as an earlier state. */
 static void
-a_torn_journal_is_read_as_far_as_it_goes(void)
+torn_journal_loads_as_earlier_state(void)
 {
 	char bytes[8192];
 	ssize_t length;
@@ -183,7 +183,7 @@ a_torn_journal_is_read_as_far_as_it_goes(void)
 }
 
 static void
-words_of_a_command_are_as_one_means_them(void)
+commands_split_into_words(void)
 {
 	static const struct {
 		const char	*line;
@@ -312,7 +312,7 @@ clean(void)
 }
 
 static void
-only_what_nothing_refers_to_is_removed(void)
+only_unreferenced_files_removed(void)
 {
 	struct garbage found;
 
@@ -369,7 +369,7 @@ the_largest_unused_files_are_named(void)
 }
 
 static void
-a_manifest_that_cannot_be_read_keeps_everything(void)
+unreadable_manifest_prevents_cleanup(void)
 {
 	begin();
 	make_store();
@@ -385,22 +385,21 @@ a_manifest_that_cannot_be_read_keeps_everything(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a message comes back as it was", a_message_comes_back_as_it_was },
-	{ "lines come in any pieces", lines_come_in_any_pieces },
-	{ "a journal knows what began and how it ended",
-	    a_journal_knows_what_began_and_how_it_ended },
-	{ "a torn journal is read as far as it goes",
-	    a_torn_journal_is_read_as_far_as_it_goes },
-	{ "words of a command are as one means them",
-	    words_of_a_command_are_as_one_means_them },
+	{ "a message survives a round trip", message_round_trip },
+	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
+	{ "the journal records starts and results",
+	    journal_records_starts_and_results },
+	{ "a torn journal loads as an earlier state",
+	    torn_journal_loads_as_earlier_state },
+	{ "commands are split into words", commands_split_into_words },
 	{ "a hook that others could have written is not run",
 	    a_hook_that_others_could_have_written_is_not_run },
-	{ "only what nothing refers to is removed",
-	    only_what_nothing_refers_to_is_removed },
+	{ "only unreferenced files are removed",
+	    only_unreferenced_files_removed },
 	{ "the largest unused files are named",
 	    the_largest_unused_files_are_named },
-	{ "a manifest that cannot be read keeps everything",
-	    a_manifest_that_cannot_be_read_keeps_everything },
+	{ "an unreadable manifest prevents cleanup",
+	    unreadable_manifest_prevents_cleanup },
 };
 
 SUITE_MAIN("effector", tests)

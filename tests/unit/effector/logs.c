@@ -48,7 +48,7 @@ is_of(const char *group, const char *unit, bool of_user, uid_t user)
 }
 
 static void
-a_process_is_of_the_unit_that_systemd_runs(void)
+process_mapped_to_systemd_unit(void)
 {
 	struct log_source source = { .file = -1 };
 
@@ -88,7 +88,7 @@ asks_for(const struct log_source *source, const char *wanted)
 }
 
 static void
-a_unit_is_that_of_its_user(void)
+user_unit_queried_for_user(void)
 {
 	struct log_source source = { .file = -1, .name = "llama.service" };
 
@@ -104,9 +104,9 @@ a_unit_is_that_of_its_user(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a process is of the unit that systemd runs",
-	    a_process_is_of_the_unit_that_systemd_runs },
-	{ "a unit is that of its user", a_unit_is_that_of_its_user },
+	{ "a process is mapped to its systemd unit",
+	    process_mapped_to_systemd_unit },
+	{ "a user unit is queried for its user", user_unit_queried_for_user },
 };
 
 SUITE_MAIN("effector-logs", tests)

@@ -234,7 +234,7 @@ carry_out(const char *script)
 }
 
 static void
-a_hook_says_how_it_ended(void)
+hook_result_reported(void)
 {
 	begin();
 	carry_out("echo not this; echo \"gpu $5 was reset\"");
@@ -256,7 +256,7 @@ a_hook_says_how_it_ended(void)
 }
 
 static void
-a_hook_gets_what_the_contract_says(void)
+hook_gets_documented_input(void)
 {
 	begin();
 	carry_out("echo \"$1 $2 $3 $4 $5 $PWD $DROVER_OP\" "
@@ -267,7 +267,7 @@ a_hook_gets_what_the_contract_says(void)
 }
 
 static void
-a_hook_that_does_not_end_is_ended(void)
+hung_hook_killed(void)
 {
 	char script[128], command[96];
 
@@ -297,7 +297,7 @@ a_hook_that_does_not_end_is_ended(void)
 }
 
 static void
-nothing_begins_before_it_may(void)
+step_does_not_start_without_permission(void)
 {
 	begin();
 	hook("exit 0");
@@ -339,7 +339,7 @@ an_older_token_is_refused(void)
  * startup, and unknown ones, even if a hook of that name exists.
  */
 static void
-only_operations_of_an_effector_are_done(void)
+only_effector_operations_run(void)
 {
 	static const char *const others[] = { "drain", "leader.transfer",
 		"backend.start", "touch", "../hooks/gpu.reset", "" };
@@ -379,7 +379,7 @@ again(void)
 }
 
 static void
-killed_before_it_began_it_has_done_nothing(void)
+kill_before_start_has_no_effect(void)
 {
 	begin();
 	hook("exit 0");
@@ -399,7 +399,7 @@ killed_before_it_began_it_has_done_nothing(void)
 }
 
 static void
-killed_in_the_middle_it_does_not_know(void)
+kill_during_step_gives_unknown_result(void)
 {
 	begin();
 	/*
@@ -428,7 +428,7 @@ killed_in_the_middle_it_does_not_know(void)
 }
 
 static void
-killed_at_the_end_it_says_it_again(void)
+result_resent_after_kill(void)
 {
 	begin();
 	hook("echo done; exit 0");
@@ -446,21 +446,18 @@ killed_at_the_end_it_says_it_again(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a hook says how it ended", a_hook_says_how_it_ended },
-	{ "a hook gets what the contract says",
-	    a_hook_gets_what_the_contract_says },
-	{ "a hook that does not end is ended",
-	    a_hook_that_does_not_end_is_ended },
-	{ "nothing begins before it may", nothing_begins_before_it_may },
+	{ "a hook's result is reported", hook_result_reported },
+	{ "a hook gets the documented input", hook_gets_documented_input },
+	{ "a hung hook is killed", hung_hook_killed },
+	{ "a step does not start without permission",
+	    step_does_not_start_without_permission },
 	{ "an older token is refused", an_older_token_is_refused },
-	{ "only operations of an effector are done",
-	    only_operations_of_an_effector_are_done },
-	{ "killed before it began it has done nothing",
-	    killed_before_it_began_it_has_done_nothing },
-	{ "killed in the middle it does not know",
-	    killed_in_the_middle_it_does_not_know },
-	{ "killed at the end it says it again",
-	    killed_at_the_end_it_says_it_again },
+	{ "only effector operations are run", only_effector_operations_run },
+	{ "a kill before the start has no effect",
+	    kill_before_start_has_no_effect },
+	{ "a kill during a step gives an unknown result",
+	    kill_during_step_gives_unknown_result },
+	{ "the result is resent after a kill", result_resent_after_kill },
 };
 
 SUITE_MAIN("effector-process", tests)
