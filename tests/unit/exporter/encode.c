@@ -72,7 +72,7 @@ member(const json_t *record, const char *name)
 }
 
 static void
-a_request_is_a_span_within_the_trace_of_its_client(void)
+request_span_in_client_trace(void)
 {
 	int error;
 	json_t *span = encoded(BEGIN "\"parent\":\"" PARENT "\","
@@ -103,7 +103,7 @@ a_request_is_a_span_within_the_trace_of_its_client(void)
 }
 
 static void
-what_failed_is_an_error_and_what_a_client_did_wrong_is_none(void)
+only_server_failures_span_errors(void)
 {
 	static const struct { const char *rest, *type; } cases[] = {
 		{ "\"status\":503,\"state\":\"refused\"}",
@@ -133,7 +133,7 @@ what_failed_is_an_error_and_what_a_client_did_wrong_is_none(void)
 
 /* Tracing backends index span names, so the set of names must stay small. */
 static void
-other_requests_have_few_names(void)
+other_requests_share_few_span_names(void)
 {
 	static const char *const names[][2] = {
 		{ "/api/tags\",\"status\":200}", "POST /api/tags" },
@@ -159,7 +159,7 @@ other_requests_have_few_names(void)
 }
 
 static void
-no_span_is_made_of_anything_else(void)
+other_records_produce_no_span(void)
 {
 	static const struct { const char *line; int error; } cases[] = {
 		{ "", -EINVAL }, { "{}", -EINVAL }, { "[1]", -EINVAL },
@@ -180,7 +180,7 @@ no_span_is_made_of_anything_else(void)
 
 /* Catch inference endpoints that were added to the router but not here. */
 static void
-each_path_that_a_model_answers_has_an_operation(void)
+each_inference_path_has_operation(void)
 {
 	static const struct { const char *path, *handler; } endpoints[] = {
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
@@ -232,15 +232,15 @@ events_are_log_records_of_their_node(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a request is a span within the trace of its client",
-	    a_request_is_a_span_within_the_trace_of_its_client },
-	{ "what failed is an error, and what a client did wrong is none",
-	    what_failed_is_an_error_and_what_a_client_did_wrong_is_none },
-	{ "other requests have few names", other_requests_have_few_names },
-	{ "no span is made of anything else",
-	    no_span_is_made_of_anything_else },
-	{ "each path that a model answers has an operation",
-	    each_path_that_a_model_answers_has_an_operation },
+	{ "a request is a span in the client's trace",
+	    request_span_in_client_trace },
+	{ "only server failures are span errors",
+	    only_server_failures_span_errors },
+	{ "other requests share a few span names",
+	    other_requests_share_few_span_names },
+	{ "other records produce no span", other_records_produce_no_span },
+	{ "each inference path has an operation",
+	    each_inference_path_has_operation },
 	{ "events are log records of their node",
 	    events_are_log_records_of_their_node },
 };

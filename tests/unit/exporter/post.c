@@ -7,7 +7,7 @@
 #include "exporter/post.h"
 
 static void
-the_address_of_one_signal_leads_to_both(void)
+one_signal_url_yields_urls_of_both(void)
 {
 	static const char *const cases[][2] = {
 		{ "http://h:4318", "http://h:4318/v1/logs" },
@@ -25,7 +25,7 @@ the_address_of_one_signal_leads_to_both(void)
 }
 
 static void
-an_answer_says_what_to_do_with_the_records(void)
+response_decides_fate_of_records(void)
 {
 	static const struct {
 		long			 status;
@@ -57,10 +57,10 @@ an_answer_says_what_to_do_with_the_records(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the address of one signal leads to both",
-	    the_address_of_one_signal_leads_to_both },
-	{ "an answer says what to do with the records",
-	    an_answer_says_what_to_do_with_the_records },
+	{ "one signal's URL yields the URLs of both",
+	    one_signal_url_yields_urls_of_both },
+	{ "the response decides the fate of the records",
+	    response_decides_fate_of_records },
 };
 
 SUITE_MAIN("exporter-post", tests)

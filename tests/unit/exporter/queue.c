@@ -21,7 +21,7 @@ put(unsigned int number, int64_t time_ns)
 }
 
 static void
-records_go_in_order_a_batch_at_a_time(void)
+records_sent_in_order_in_batches(void)
 {
 	struct json_text text = { 0 };
 	unsigned int i;
@@ -45,7 +45,7 @@ records_go_in_order_a_batch_at_a_time(void)
 }
 
 static void
-it_is_full_at_its_bound(void)
+queue_size_limited(void)
 {
 	unsigned int i;
 
@@ -57,7 +57,7 @@ it_is_full_at_its_bound(void)
 }
 
 static void
-what_is_late_is_dropped_and_counted(void)
+expired_records_dropped_and_counted(void)
 {
 	uint64_t lost = queue.lost;
 
@@ -75,11 +75,11 @@ what_is_late_is_dropped_and_counted(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "records go in order, a batch at a time",
-	    records_go_in_order_a_batch_at_a_time },
-	{ "it is full at its bound", it_is_full_at_its_bound },
-	{ "what is late is dropped and counted",
-	    what_is_late_is_dropped_and_counted },
+	{ "records are sent in order, in batches",
+	    records_sent_in_order_in_batches },
+	{ "the queue size is limited", queue_size_limited },
+	{ "expired records are dropped and counted",
+	    expired_records_dropped_and_counted },
 };
 
 SUITE_MAIN("exporter-queue", tests)

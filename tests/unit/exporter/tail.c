@@ -53,7 +53,7 @@ next(void)
 }
 
 static void
-only_whole_lines_are_given(void)
+only_complete_lines_returned(void)
 {
 	begin();
 	add(path, "before\n");
@@ -68,7 +68,7 @@ only_whole_lines_are_given(void)
 }
 
 static void
-it_goes_on_in_the_next_log(void)
+reading_continues_in_next_log(void)
 {
 	int i;
 
@@ -97,7 +97,7 @@ it_goes_on_in_the_next_log(void)
 }
 
 static void
-another_goes_on_where_the_last_one_was(void)
+new_reader_resumes_at_last_position(void)
 {
 	struct queue_place place;
 
@@ -120,7 +120,7 @@ another_goes_on_where_the_last_one_was(void)
 }
 
 static void
-a_line_without_end_is_passed_over(void)
+unterminated_line_skipped(void)
 {
 	size_t i;
 
@@ -139,12 +139,11 @@ a_line_without_end_is_passed_over(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "only whole lines are given", only_whole_lines_are_given },
-	{ "it goes on in the next log", it_goes_on_in_the_next_log },
-	{ "another goes on where the last one was",
-	    another_goes_on_where_the_last_one_was },
-	{ "a line without end is passed over",
-	    a_line_without_end_is_passed_over },
+	{ "only complete lines are returned", only_complete_lines_returned },
+	{ "reading continues in the next log", reading_continues_in_next_log },
+	{ "a new reader resumes at the last position",
+	    new_reader_resumes_at_last_position },
+	{ "an unterminated line is skipped", unterminated_line_skipped },
 };
 
 SUITE_MAIN("exporter-tail", tests)
