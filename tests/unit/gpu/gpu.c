@@ -60,7 +60,7 @@ value(size_t gpu, enum device_metric metric)
 }
 
 static void
-every_metric_of_a_gpu_is_read_in_its_unit(void)
+every_gpu_metric_read_in_unit(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -94,7 +94,7 @@ every_metric_of_a_gpu_is_read_in_its_unit(void)
 }
 
 static void
-what_a_gpu_does_not_support_is_nan(void)
+unsupported_metrics_nan(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -112,7 +112,7 @@ what_a_gpu_does_not_support_is_nan(void)
 }
 
 static void
-an_old_driver_gives_what_it_has(void)
+old_driver_reports_metrics_it_has(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -149,7 +149,7 @@ a_missing_library_driver_or_gpu_is_no_fault(void)
 }
 
 static void
-a_library_that_does_not_fit_the_driver_is_a_fault(void)
+library_and_driver_mismatch_fault(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -165,7 +165,7 @@ a_library_that_does_not_fit_the_driver_is_a_fault(void)
 }
 
 static void
-a_lost_gpu_is_nan_and_the_others_go_on(void)
+lost_gpu_nan_and_others_still_work(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -193,7 +193,7 @@ a_lost_gpu_is_nan_and_the_others_go_on(void)
 }
 
 static void
-a_gpu_whose_handle_cannot_be_had_keeps_its_number(void)
+gpu_without_handle_keeps_index(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -209,7 +209,7 @@ a_gpu_whose_handle_cannot_be_had_keeps_its_number(void)
 }
 
 static void
-a_gpu_that_is_left_alone_is_asked_nothing(void)
+excluded_gpu_not_queried(void)
 {
 	struct sampler sampler;
 	char why[SAMPLER_WHY_BYTES];
@@ -261,7 +261,7 @@ await_report(struct gpu_worker *worker, struct worker_report *report)
 }
 
 static void
-a_call_that_does_not_come_back_is_noticed_and_named(void)
+hung_call_detected_and_named(void)
 {
 	static struct gpu_worker worker;
 	static struct worker_report report;
@@ -290,7 +290,7 @@ a_call_that_does_not_come_back_is_noticed_and_named(void)
 }
 
 static void
-the_worker_says_what_is_absent(void)
+worker_reports_missing_library(void)
 {
 	static struct gpu_worker worker;
 	static struct worker_report report;
@@ -357,7 +357,7 @@ events_of(const char *path, const char *kind)
 }
 
 static void
-the_segment_shows_every_gpu_and_its_news(void)
+segment_shows_every_gpu_and_events(void)
 {
 	char directory[] = "/tmp/drover-gpu-XXXXXX";
 	static struct gpu_publisher publisher;
@@ -396,29 +396,27 @@ the_segment_shows_every_gpu_and_its_news(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a gpu that is left alone is asked nothing",
-	    a_gpu_that_is_left_alone_is_asked_nothing },
+	{ "an excluded GPU is not queried", excluded_gpu_not_queried },
 	{ "gpus that hung are remembered for a while",
 	    gpus_that_hung_are_remembered_for_a_while },
-	{ "every metric of a GPU is read in its unit",
-	    every_metric_of_a_gpu_is_read_in_its_unit },
-	{ "what a GPU does not support is NaN",
-	    what_a_gpu_does_not_support_is_nan },
-	{ "an old driver gives what it has",
-	    an_old_driver_gives_what_it_has },
+	{ "every GPU metric is read in its unit",
+	    every_gpu_metric_read_in_unit },
+	{ "unsupported metrics are NaN", unsupported_metrics_nan },
+	{ "an old driver reports the metrics it has",
+	    old_driver_reports_metrics_it_has },
 	{ "a missing library, driver or GPU is no fault",
 	    a_missing_library_driver_or_gpu_is_no_fault },
-	{ "a library that does not fit the driver is a fault",
-	    a_library_that_does_not_fit_the_driver_is_a_fault },
-	{ "a lost GPU is NaN and the others go on",
-	    a_lost_gpu_is_nan_and_the_others_go_on },
-	{ "a GPU whose handle cannot be had keeps its number",
-	    a_gpu_whose_handle_cannot_be_had_keeps_its_number },
-	{ "a call that does not come back is noticed and named",
-	    a_call_that_does_not_come_back_is_noticed_and_named },
-	{ "the worker says what is absent", the_worker_says_what_is_absent },
-	{ "the segment shows every GPU and its news",
-	    the_segment_shows_every_gpu_and_its_news },
+	{ "a library and driver mismatch is a fault",
+	    library_and_driver_mismatch_fault },
+	{ "a lost GPU is NaN and others still work",
+	    lost_gpu_nan_and_others_still_work },
+	{ "a GPU without a handle keeps its index",
+	    gpu_without_handle_keeps_index },
+	{ "a hung call is detected and named", hung_call_detected_and_named },
+	{ "the worker reports a missing library",
+	    worker_reports_missing_library },
+	{ "the segment shows every GPU and its events",
+	    segment_shows_every_gpu_and_events },
 };
 
 SUITE_MAIN("gpu", tests)
