@@ -213,7 +213,7 @@ has_all(struct client *client)
 }
 
 static void
-an_answer_that_waits_for_another_is_whole(void)
+response_queued_behind_another_complete(void)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	struct client client = { 0 };
@@ -245,8 +245,8 @@ an_answer_that_waits_for_another_is_whole(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an answer that waits for another is whole",
-	    an_answer_that_waits_for_another_is_whole },
+	{ "a response queued behind another is complete",
+	    response_queued_behind_another_complete },
 };
 
 SUITE_MAIN("http-http2", tests)

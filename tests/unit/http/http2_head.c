@@ -44,7 +44,7 @@ check(const char *const *fields, bool body, const char *expected)
 }
 
 static void
-requests_become_those_of_http_1(void)
+requests_translated_to_http_1_1(void)
 {
 	static const char *const plain[] = { FIRST, ":authority", "x:1",
 		"host", "y", "accept", "*/*", NULL };
@@ -67,7 +67,7 @@ requests_become_those_of_http_1(void)
 
 /* Reject fields that would become two headers or two requests in HTTP/1.1. */
 static void
-none_becomes_two(void)
+request_splitting_rejected(void)
 {
 	static const char *const samples[][9] = {
 		{ FIRST, "a", "1\r\nb: 2", NULL },
@@ -92,7 +92,7 @@ none_becomes_two(void)
  * An oversized head is left unterminated, whichever field caused the overflow.
  */
 static void
-what_is_too_long_has_no_end(void)
+oversized_head_left_unterminated(void)
 {
 	static const char *const samples[][11] = {
 		{ FIRST, "a", "0123456789", "b", "0123456789", NULL },
@@ -118,7 +118,7 @@ what_is_too_long_has_no_end(void)
 }
 
 static void
-answers_lose_what_is_of_a_connection(void)
+connection_headers_removed_from_responses(void)
 {
 	const struct http2_text answer = text("HTTP/1.1 404 Not Found\r\n"
 	    "Content-Type: text/plain\r\nTransfer-Encoding: chunked\r\n"
@@ -146,7 +146,7 @@ answers_lose_what_is_of_a_connection(void)
 }
 
 static void
-half_a_head_is_none(void)
+incomplete_head_not_accepted(void)
 {
 	static const char *const samples[] = { "", "\r\n\r\n", "HTTP/1.1 20",
 		"HTTP/1.1 200 OK\r\na: b\r\n", "HTTP/1.1 \r\n\r\n" };
@@ -160,13 +160,14 @@ half_a_head_is_none(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "requests become those of HTTP/1.1",
-	    requests_become_those_of_http_1 },
-	{ "none becomes two", none_becomes_two },
-	{ "what is too long has no end", what_is_too_long_has_no_end },
-	{ "answers lose what is of a connection",
-	    answers_lose_what_is_of_a_connection },
-	{ "half a head is none", half_a_head_is_none },
+	{ "requests are translated to HTTP/1.1",
+	    requests_translated_to_http_1_1 },
+	{ "request splitting is rejected", request_splitting_rejected },
+	{ "an oversized head is left unterminated",
+	    oversized_head_left_unterminated },
+	{ "connection headers are removed from responses",
+	    connection_headers_removed_from_responses },
+	{ "an incomplete head is not accepted", incomplete_head_not_accepted },
 };
 
 SUITE_MAIN("http-http2-head", tests)

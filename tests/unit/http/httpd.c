@@ -246,7 +246,7 @@ check(struct server *server, const char *requests, size_t piece,
 }
 
 static void
-answers_are_framed_as_their_requests_ask(void)
+response_framing_follows_request(void)
 {
 	static const char *const cases[][2] = {
 		{ "POST / HTTP/1.1\r\n" HOST "Content-Length: 2\r\n\r\nab"
@@ -287,7 +287,7 @@ answers_are_framed_as_their_requests_ask(void)
  * before the body is complete.
  */
 static void
-a_body_waits_for_who_takes_it(void)
+body_waits_for_slow_handler(void)
 {
 	struct server server;
 
@@ -302,9 +302,9 @@ a_body_waits_for_who_takes_it(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "answers are framed as their requests ask",
-	    answers_are_framed_as_their_requests_ask },
-	{ "a body waits for who takes it", a_body_waits_for_who_takes_it },
+	{ "response framing follows the request",
+	    response_framing_follows_request },
+	{ "a body waits for a slow handler", body_waits_for_slow_handler },
 };
 
 SUITE_MAIN("http-httpd", tests)

@@ -72,7 +72,7 @@ check(const struct sample *samples, size_t count)
 #define CHECK(samples)	check(samples, sizeof(samples) / sizeof(samples[0]))
 
 static void
-plain_requests_are_taken(void)
+valid_requests_accepted(void)
 {
 	static const struct sample samples[] = {
 		{ "the least", HEAD "\r\n", 200 },
@@ -94,7 +94,7 @@ plain_requests_are_taken(void)
 }
 
 static void
-lengths_have_one_reading(void)
+ambiguous_lengths_rejected(void)
 {
 	static const struct sample samples[] = {
 		{ "CL.TE", HEAD "Content-Length: 6\r\n"
@@ -123,7 +123,7 @@ lengths_have_one_reading(void)
 }
 
 static void
-encodings_have_one_reading(void)
+ambiguous_encodings_rejected(void)
 {
 	static const struct sample samples[] = {
 		{ "identity", HEAD "Transfer-Encoding: identity\r\n\r\n", 400 },
@@ -154,7 +154,7 @@ encodings_have_one_reading(void)
 }
 
 static void
-lines_and_names_have_one_reading(void)
+ambiguous_header_lines_rejected(void)
 {
 	static const struct sample samples[] = {
 		{ "a blank before the colon", HEAD
@@ -185,7 +185,7 @@ lines_and_names_have_one_reading(void)
 }
 
 static void
-first_lines_have_one_reading(void)
+ambiguous_request_lines_rejected(void)
 {
 	static const struct sample samples[] = {
 		{ "no Host", LINE "\r\n", 400 },
@@ -213,7 +213,7 @@ first_lines_have_one_reading(void)
 }
 
 static void
-what_is_too_long_is_not_waited_for(void)
+oversized_input_rejected_early(void)
 {
 	struct http_request request;
 	char *text = malloc(65536);
@@ -231,7 +231,7 @@ what_is_too_long_is_not_waited_for(void)
 }
 
 static void
-names_and_values_are_cut(void)
+header_names_and_values_extracted(void)
 {
 	static const char bytes[] = "PUT /a%20b?c=d HTTP/1.1\r\nhOST: h\r\n"
 	    "X-Some:  a b \t\r\nConnection: Keep-Alive, Upgrade\r\n\r\n";
@@ -252,7 +252,7 @@ names_and_values_are_cut(void)
 }
 
 static void
-paths_have_one_reading(void)
+ambiguous_paths_rejected(void)
 {
 	static const char *const refused[] = { "a", "*", "http://a/b", "",
 		"/a/../b", "/..", "/a/.", "/a/%2e%2e/b", "/%2E./b", "/a%00b",
@@ -323,7 +323,7 @@ chunks_are_joined_or_refused(void)
 }
 
 static void
-extensions_and_trailers_are_passed_over(void)
+extensions_and_trailers_skipped(void)
 {
 	static const char *const taken[] = {
 		"5;a=b\r\nhello\r\n0\r\n\r\n",
@@ -357,7 +357,7 @@ extensions_and_trailers_are_passed_over(void)
 
 /* Chunk extensions must not be allowed to make up most of the body. */
 static void
-extensions_have_an_end(void)
+chunk_extensions_limited(void)
 {
 	struct chunks chunks = { 0 };
 	static const char text[] = "1;aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\r\nx\r\n";
@@ -411,19 +411,20 @@ a_query_is_read_by_name(void)
 static const struct suite_test tests[] = {
 	{ "names are decoded", names_are_decoded },
 	{ "a query is read by name", a_query_is_read_by_name },
-	{ "plain requests are taken", plain_requests_are_taken },
-	{ "lengths have one reading", lengths_have_one_reading },
-	{ "encodings have one reading", encodings_have_one_reading },
-	{ "lines and names have one reading",
-	    lines_and_names_have_one_reading },
-	{ "first lines have one reading", first_lines_have_one_reading },
-	{ "what is too long is not waited for",
-	    what_is_too_long_is_not_waited_for },
-	{ "names and values are cut", names_and_values_are_cut },
-	{ "extensions and trailers are passed over",
-	    extensions_and_trailers_are_passed_over },
-	{ "extensions have an end", extensions_have_an_end },
-	{ "paths have one reading", paths_have_one_reading },
+	{ "valid requests are accepted", valid_requests_accepted },
+	{ "ambiguous lengths are rejected", ambiguous_lengths_rejected },
+	{ "ambiguous encodings are rejected", ambiguous_encodings_rejected },
+	{ "ambiguous header lines are rejected",
+	    ambiguous_header_lines_rejected },
+	{ "ambiguous request lines are rejected",
+	    ambiguous_request_lines_rejected },
+	{ "oversized input is rejected early", oversized_input_rejected_early },
+	{ "header names and values are extracted",
+	    header_names_and_values_extracted },
+	{ "extensions and trailers are skipped",
+	    extensions_and_trailers_skipped },
+	{ "chunk extensions are limited", chunk_extensions_limited },
+	{ "ambiguous paths are rejected", ambiguous_paths_rejected },
 	{ "chunks are joined or refused", chunks_are_joined_or_refused },
 };
 
