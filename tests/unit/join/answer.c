@@ -28,7 +28,7 @@ an_admission_is_read(void)
 }
 
 static void
-a_refusal_is_final_where_another_member_would_say_the_same(void)
+refusal_final_if_all_members_would_refuse(void)
 {
 	struct join_answer answer;
 
@@ -48,7 +48,7 @@ a_refusal_is_final_where_another_member_would_say_the_same(void)
 }
 
 static void
-what_lacks_something_is_no_answer(void)
+incomplete_response_rejected(void)
 {
 	static const char *const texts[] = { "", "[]", "{}", REPLY(1000) "}",
 		"{\"reply\":1000}", REPLY(1000) ",\"certificate\":\"c\"}",
@@ -65,10 +65,9 @@ what_lacks_something_is_no_answer(void)
 
 static const struct suite_test tests[] = {
 	{ "an admission is read", an_admission_is_read },
-	{ "a refusal is final where another member would say the same",
-	    a_refusal_is_final_where_another_member_would_say_the_same },
-	{ "what lacks something is no answer",
-	    what_lacks_something_is_no_answer },
+	{ "a refusal is final if all members would refuse",
+	    refusal_final_if_all_members_would_refuse },
+	{ "an incomplete response is rejected", incomplete_response_rejected },
 };
 
 SUITE_MAIN("join-answer", tests)

@@ -143,7 +143,7 @@ is_in_the_cluster(void)
 }
 
 static void
-it_comes_into_the_cluster(void)
+node_joins_cluster(void)
 {
 	char path[SCRATCH_BYTES + 32], request[PEM_BYTES];
 	struct settled settled;
@@ -171,7 +171,7 @@ it_comes_into_the_cluster(void)
 }
 
 static void
-an_answer_for_another_changes_nothing(void)
+response_for_another_node_changes_nothing(void)
 {
 	struct settled settled;
 
@@ -217,7 +217,7 @@ join_killed(struct killing *killing, enum killing_end *end)
 }
 
 static void
-no_kill_leaves_it_between_the_two(void)
+kill_never_leaves_partial_join(void)
 {
 	struct killing killing = { .points = KILLING_AT_WRITES };
 	enum killing_end end = KILLING_KILLED;
@@ -238,11 +238,11 @@ no_kill_leaves_it_between_the_two(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it comes into the cluster", it_comes_into_the_cluster },
-	{ "an answer for another changes nothing",
-	    an_answer_for_another_changes_nothing },
-	{ "no kill leaves it between the two",
-	    no_kill_leaves_it_between_the_two },
+	{ "a node joins the cluster", node_joins_cluster },
+	{ "a response for another node changes nothing",
+	    response_for_another_node_changes_nothing },
+	{ "a kill never leaves a partial join",
+	    kill_never_leaves_partial_join },
 };
 
 SUITE_MAIN("join-settle", tests)
