@@ -172,7 +172,7 @@ each_algorithm_signs(void)
 
 /* Algorithm confusion: an attacker uses the public key as an HMAC secret. */
 static void
-a_public_key_is_no_secret(void)
+public_key_not_accepted_as_hmac_secret(void)
 {
 	char n[1024], *pem = NULL;
 	BIO *bio = BIO_new(BIO_s_mem());
@@ -194,7 +194,7 @@ a_public_key_is_no_secret(void)
 }
 
 static void
-the_head_chooses_no_algorithm(void)
+header_cannot_choose_algorithm(void)
 {
 	static const char *const heads[] = { "{\"alg\":\"none\"}",
 		"{\"alg\":\"None\"}", "{\"alg\":\"RS384\"}", "{}",
@@ -215,7 +215,7 @@ the_head_chooses_no_algorithm(void)
 }
 
 static void
-what_was_changed_or_cut_off_is_refused(void)
+modified_or_truncated_tokens_rejected(void)
 {
 	size_t length, i, good = 0;
 	char kept;
@@ -244,7 +244,7 @@ check_body(const char *body)
 }
 
 static void
-claims_must_be_there_and_hold(void)
+claims_must_be_present_and_valid(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(check_body("{\"aud\":\"drover\",\"iss\":\"here\"}"),
@@ -274,7 +274,7 @@ claims_must_be_there_and_hold(void)
 }
 
 static void
-members_that_are_there_twice_are_refused(void)
+duplicate_members_rejected(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(check_body("{\"sub\":\"ann\",\"sub\":\"root\","
@@ -321,7 +321,7 @@ weak_and_broken_keys_are_refused(void)
 }
 
 static void
-only_who_has_the_secret_signs(void)
+signing_requires_right_secret(void)
 {
 	unsigned char secret[SIGN_SECRET_BYTES];
 
@@ -342,16 +342,18 @@ only_who_has_the_secret_signs(void)
 
 static const struct suite_test tests[] = {
 	{ "each algorithm signs", each_algorithm_signs },
-	{ "a public key is no secret", a_public_key_is_no_secret },
-	{ "the head chooses no algorithm", the_head_chooses_no_algorithm },
-	{ "what was changed or cut off is refused",
-	    what_was_changed_or_cut_off_is_refused },
-	{ "claims must be there and hold", claims_must_be_there_and_hold },
-	{ "members that are there twice are refused",
-	    members_that_are_there_twice_are_refused },
+	{ "a public key is not accepted as an HMAC secret",
+	    public_key_not_accepted_as_hmac_secret },
+	{ "the header cannot choose the algorithm",
+	    header_cannot_choose_algorithm },
+	{ "modified or truncated tokens are rejected",
+	    modified_or_truncated_tokens_rejected },
+	{ "claims must be present and valid",
+	    claims_must_be_present_and_valid },
+	{ "duplicate members are rejected", duplicate_members_rejected },
 	{ "weak and broken keys are refused",
 	    weak_and_broken_keys_are_refused },
-	{ "only who has the secret signs", only_who_has_the_secret_signs },
+	{ "signing requires the right secret", signing_requires_right_secret },
 };
 
 SUITE_MAIN("jwt", tests)
