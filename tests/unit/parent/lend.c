@@ -14,7 +14,7 @@
 #include "tests/unit/suite.h"
 
 static void
-it_gets_copies_of_the_keys_for_other_servers(void)
+router_gets_copies_of_server_keys(void)
 {
 	static const struct process_identity root = { .uid = 0 };
 	static struct lend lend;
@@ -67,8 +67,8 @@ it_gets_copies_of_the_keys_for_other_servers(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it gets copies of the keys for other servers",
-	    it_gets_copies_of_the_keys_for_other_servers },
+	{ "the router gets copies of server keys",
+	    router_gets_copies_of_server_keys },
 };
 
 SUITE_MAIN("lend", tests)

@@ -39,7 +39,7 @@ expect(int fd, const char *text)
 }
 
 static void
-a_path_and_an_abstract_name_are_reached(void)
+path_and_abstract_sockets_notified(void)
 {
 	char path[64], name[64];
 	struct notify notify;
@@ -67,7 +67,7 @@ a_path_and_an_abstract_name_are_reached(void)
 }
 
 static void
-the_watchdog_is_fed_twice_as_often_as_asked(void)
+watchdog_notified_at_twice_required_rate(void)
 {
 	struct notify notify;
 	char pid[32];
@@ -90,7 +90,7 @@ the_watchdog_is_fed_twice_as_often_as_asked(void)
 }
 
 static void
-no_child_inherits_the_words(void)
+children_do_not_inherit_notify_variables(void)
 {
 	struct notify notify;
 
@@ -106,11 +106,12 @@ no_child_inherits_the_words(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a path and an abstract name are reached",
-	    a_path_and_an_abstract_name_are_reached },
-	{ "the watchdog is fed twice as often as asked",
-	    the_watchdog_is_fed_twice_as_often_as_asked },
-	{ "no child inherits the words", no_child_inherits_the_words },
+	{ "path and abstract sockets are notified",
+	    path_and_abstract_sockets_notified },
+	{ "the watchdog is notified at twice the required rate",
+	    watchdog_notified_at_twice_required_rate },
+	{ "children do not inherit the notify variables",
+	    children_do_not_inherit_notify_variables },
 };
 
 SUITE_MAIN("notify", tests)

@@ -53,7 +53,7 @@ wait_and_end(int status)
 }
 
 static void
-a_process_is_up_when_it_says_so(void)
+process_up_once_it_reports_ready(void)
 {
 	begin(&rules);
 	CU_ASSERT_EQUAL(supervise_said(&process, DROVER_PROCESS_STATE_UP,
@@ -79,7 +79,7 @@ back_off_doubles_up_to_its_limit(void)
 }
 
 static void
-a_long_run_forgives_what_was_before(void)
+long_run_resets_back_off(void)
 {
 	int64_t now;
 
@@ -95,7 +95,7 @@ a_long_run_forgives_what_was_before(void)
 }
 
 static void
-jitter_stays_within_its_share_and_differs(void)
+jitter_varies_within_range(void)
 {
 	struct supervise_rules jittery = rules;
 	int64_t first, wait;
@@ -119,7 +119,7 @@ jitter_stays_within_its_share_and_differs(void)
 }
 
 static void
-a_refused_configuration_waits_the_longest(void)
+invalid_configuration_gets_longest_back_off(void)
 {
 	begin(&rules);
 	supervise_ended(&process, 0, EXITED(CHILD_EXIT_CONFIGURATION));
@@ -132,7 +132,7 @@ a_refused_configuration_waits_the_longest(void)
 }
 
 static void
-a_reload_starts_what_waits_and_signals_what_runs(void)
+reload_starts_or_signals(void)
 {
 	begin(&rules);
 	CU_ASSERT_EQUAL(supervise_reload(&process), SUPERVISE_RELOAD);
@@ -145,7 +145,7 @@ a_reload_starts_what_waits_and_signals_what_runs(void)
 }
 
 static void
-an_absent_process_is_no_restart(void)
+absent_process_does_not_count_as_restart(void)
 {
 	begin(&rules);
 	supervise_said(&process, DROVER_PROCESS_STATE_ABSENT, "no GPU");
@@ -185,7 +185,7 @@ a_process_that_falls_silent_is_hung_and_killed(void)
 }
 
 static void
-a_process_that_gave_no_sign_need_not_give_another(void)
+process_without_heartbeats_not_monitored(void)
 {
 	begin(&rules);
 	says_up(0);
@@ -195,7 +195,7 @@ a_process_that_gave_no_sign_need_not_give_another(void)
 }
 
 static void
-after_a_pause_of_the_machine_nobody_is_judged(void)
+machine_pause_not_treated_as_hang(void)
 {
 	begin(&rules);
 	says_up(0);
@@ -228,7 +228,7 @@ a_signal_is_named_in_the_message(void)
 }
 
 static void
-stop_asks_first_and_kills_later(void)
+stopping_graceful_before_it_kills(void)
 {
 	begin(&rules);
 	CU_ASSERT_EQUAL(supervise_stop(&process, 100, ""),
@@ -244,7 +244,7 @@ stop_asks_first_and_kills_later(void)
 }
 
 static void
-a_stopped_process_is_not_started_again(void)
+stopped_process_not_restarted(void)
 {
 	begin(&rules);
 	supervise_ended(&process, 0, EXITED(1));
@@ -257,7 +257,7 @@ a_stopped_process_is_not_started_again(void)
 }
 
 static void
-a_fork_that_fails_backs_off_too(void)
+failed_fork_also_backs_off(void)
 {
 	supervise_init(&process, &rules, 1);
 	supervise_start(&process);
@@ -269,36 +269,32 @@ a_fork_that_fails_backs_off_too(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a process is up when it says so",
-	    a_process_is_up_when_it_says_so },
+	{ "a process is up once it reports ready",
+	    process_up_once_it_reports_ready },
 	{ "back-off doubles up to its limit",
 	    back_off_doubles_up_to_its_limit },
-	{ "a long run forgives what was before",
-	    a_long_run_forgives_what_was_before },
-	{ "jitter stays within its share and differs",
-	    jitter_stays_within_its_share_and_differs },
-	{ "a refused configuration waits the longest",
-	    a_refused_configuration_waits_the_longest },
-	{ "a reload starts what waits and signals what runs",
-	    a_reload_starts_what_waits_and_signals_what_runs },
-	{ "an absent process is no restart",
-	    an_absent_process_is_no_restart },
+	{ "a long run resets the back-off", long_run_resets_back_off },
+	{ "jitter varies within its range", jitter_varies_within_range },
+	{ "an invalid configuration gets the longest back-off",
+	    invalid_configuration_gets_longest_back_off },
+	{ "a reload starts waiting processes and signals running ones",
+	    reload_starts_or_signals },
+	{ "an absent process does not count as a restart",
+	    absent_process_does_not_count_as_restart },
 	{ "a process that falls silent is hung and killed",
 	    a_process_that_falls_silent_is_hung_and_killed },
-	{ "a process that gave no sign need not give another",
-	    a_process_that_gave_no_sign_need_not_give_another },
-	{ "after a pause of the machine nobody is judged",
-	    after_a_pause_of_the_machine_nobody_is_judged },
+	{ "a process without heartbeats is not monitored",
+	    process_without_heartbeats_not_monitored },
+	{ "a machine pause is not treated as a hang",
+	    machine_pause_not_treated_as_hang },
 	{ "a hung process is shown until it ends",
 	    a_hung_process_is_shown_until_it_ends },
 	{ "a signal is named in the message",
 	    a_signal_is_named_in_the_message },
-	{ "stop asks first and kills later",
-	    stop_asks_first_and_kills_later },
-	{ "a stopped process is not started again",
-	    a_stopped_process_is_not_started_again },
-	{ "a fork that fails backs off too",
-	    a_fork_that_fails_backs_off_too },
+	{ "stopping is graceful before it kills",
+	    stopping_graceful_before_it_kills },
+	{ "a stopped process is not restarted", stopped_process_not_restarted },
+	{ "a failed fork also backs off", failed_fork_also_backs_off },
 };
 
 SUITE_MAIN("supervise", tests)
