@@ -108,7 +108,7 @@ labels_are_whole_words_in_any_order_and_case(void)
 }
 
 static void
-the_least_go_to_other_zones_before_where_they_are_stored(void)
+minimum_replicas_prefer_zones(void)
 {
 	begin();
 	nodes[0].zone = nodes[1].zone = "a";
@@ -123,7 +123,7 @@ the_least_go_to_other_zones_before_where_they_are_stored(void)
 }
 
 static void
-a_move_stands_until_its_plan_fails(void)
+move_kept_until_plan_fails(void)
 {
 	begin();
 	copies[0][2].stored = true;
@@ -154,7 +154,7 @@ a_move_stands_until_its_plan_fails(void)
 }
 
 static void
-what_is_in_the_way_is_named(void)
+obstacle_to_placement_named(void)
 {
 	begin();
 	sites[1].serves = sites[2].serves = sites[3].manages = false;
@@ -176,7 +176,7 @@ what_is_in_the_way_is_named(void)
 }
 
 static void
-who_fetches_nothing_loads_what_it_has(void)
+backend_that_cannot_pull_loads_stored_models(void)
 {
 	size_t i;
 
@@ -190,7 +190,7 @@ who_fetches_nothing_loads_what_it_has(void)
 }
 
 static void
-memory_is_promised_once(void)
+memory_reserved_only_once(void)
 {
 	size_t i;
 
@@ -208,7 +208,7 @@ memory_is_promised_once(void)
 }
 
 static void
-copies_come_while_requests_wait_where_a_slot_is_free(void)
+queued_requests_add_replicas_where_slots_free(void)
 {
 	begin();
 	load(0, 0);
@@ -233,7 +233,7 @@ copies_come_while_requests_wait_where_a_slot_is_free(void)
 }
 
 static void
-a_copy_goes_when_fewer_would_have_done_for_the_idle_time(void)
+surplus_replica_removed_after_idle_time(void)
 {
 	begin();
 	load(0, 0);
@@ -250,7 +250,7 @@ a_copy_goes_when_fewer_would_have_done_for_the_idle_time(void)
 }
 
 static void
-with_a_least_of_none_requests_between_two_looks_count(void)
+requests_between_checks_prevent_scaling_to_zero(void)
 {
 	begin();
 	models[0].least = 0;
@@ -268,7 +268,7 @@ with_a_least_of_none_requests_between_two_looks_count(void)
 }
 
 static void
-a_copy_without_the_labels_goes_when_another_is_ready(void)
+mislabelled_replica_removed_once_replaced(void)
 {
 	begin();
 	load(0, 0);
@@ -281,7 +281,7 @@ a_copy_without_the_labels_goes_when_another_is_ready(void)
 }
 
 static void
-a_model_makes_room_down_to_its_least(void)
+model_yields_capacity_down_to_minimum(void)
 {
 	const struct placement_case all = { sites, SITES, models, MODELS, 0 };
 	size_t i;
@@ -310,7 +310,7 @@ a_model_makes_room_down_to_its_least(void)
 }
 
 static void
-two_busy_models_do_not_take_turns(void)
+two_busy_models_do_not_evict_each_other(void)
 {
 	size_t i;
 
@@ -330,7 +330,7 @@ two_busy_models_do_not_take_turns(void)
 }
 
 static void
-models_without_a_place_keep_no_other_from_its_own(void)
+unplaceable_models_do_not_block_others(void)
 {
 	enum { MANY = 100, ROOM = 64 };
 	static struct placement_history their[MANY];
@@ -377,30 +377,27 @@ a_plan_that_failed_is_tried_again_after_a_while(void)
 static const struct suite_test tests[] = {
 	{ "labels are whole words in any order and case",
 	    labels_are_whole_words_in_any_order_and_case },
-	{ "the least go to other zones before where they are stored",
-	    the_least_go_to_other_zones_before_where_they_are_stored },
-	{ "a move stands until its plan fails",
-	    a_move_stands_until_its_plan_fails },
-	{ "what is in the way is named",
-	    what_is_in_the_way_is_named },
-	{ "memory is promised once",
-	    memory_is_promised_once },
-	{ "who fetches nothing loads what it has",
-	    who_fetches_nothing_loads_what_it_has },
-	{ "copies come while requests wait where a slot is free",
-	    copies_come_while_requests_wait_where_a_slot_is_free },
-	{ "a copy goes when fewer would have done for the idle time",
-	    a_copy_goes_when_fewer_would_have_done_for_the_idle_time },
-	{ "with a least of none requests between two looks count",
-	    with_a_least_of_none_requests_between_two_looks_count },
-	{ "a copy without the labels goes when another is ready",
-	    a_copy_without_the_labels_goes_when_another_is_ready },
-	{ "a model makes room down to its least",
-	    a_model_makes_room_down_to_its_least },
-	{ "two busy models do not take turns",
-	    two_busy_models_do_not_take_turns },
-	{ "models without a place keep no other from its own",
-	    models_without_a_place_keep_no_other_from_its_own },
+	{ "minimum replicas prefer zones over stored copies",
+	    minimum_replicas_prefer_zones },
+	{ "a move is kept until its plan fails", move_kept_until_plan_fails },
+	{ "the obstacle to a placement is named", obstacle_to_placement_named },
+	{ "memory is reserved only once", memory_reserved_only_once },
+	{ "a backend that cannot pull loads stored models",
+	    backend_that_cannot_pull_loads_stored_models },
+	{ "queued requests add replicas where slots are free",
+	    queued_requests_add_replicas_where_slots_free },
+	{ "a surplus replica is removed after the idle time",
+	    surplus_replica_removed_after_idle_time },
+	{ "requests between checks prevent scaling to zero",
+	    requests_between_checks_prevent_scaling_to_zero },
+	{ "a mislabelled replica is removed once replaced",
+	    mislabelled_replica_removed_once_replaced },
+	{ "a model yields capacity down to its minimum",
+	    model_yields_capacity_down_to_minimum },
+	{ "two busy models do not evict each other",
+	    two_busy_models_do_not_evict_each_other },
+	{ "unplaceable models do not block others",
+	    unplaceable_models_do_not_block_others },
 	{ "a plan that failed is tried again after a while",
 	    a_plan_that_failed_is_tried_again_after_a_while },
 };

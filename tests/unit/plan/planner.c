@@ -90,7 +90,7 @@ the_same_case_gives_the_same_plan(void)
 
 /* Cover every fault class with each of its remedies. */
 static void
-every_remedy_makes_sound_steps(void)
+every_remedy_produces_valid_steps(void)
 {
 	const struct strategy *strategy;
 	const struct fault_kind *kind;
@@ -123,7 +123,7 @@ every_remedy_makes_sound_steps(void)
 }
 
 static void
-the_last_copy_of_a_model_is_loaded_where_most_is_free(void)
+last_replica_moves_to_most_free_memory(void)
 {
 	struct planner_case asked = begin(FAULT_NODE_DOWN);
 
@@ -150,7 +150,7 @@ the_last_copy_of_a_model_is_loaded_where_most_is_free(void)
 
 /* In a mixed-version cluster, the oldest voter limits the strategies. */
 static void
-a_strategy_waits_until_all_voters_know_it(void)
+strategy_requires_support_from_all_voters(void)
 {
 	struct planner_case asked = begin(FAULT_NODE_DOWN);
 	const int64_t since = strategy_effect(STRATEGY_FAILOVER)->level;
@@ -172,7 +172,7 @@ a_strategy_waits_until_all_voters_know_it(void)
 }
 
 static void
-a_failover_that_fails_bars_nothing_gentler(void)
+failed_failover_does_not_block_milder_remedies(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 
@@ -188,7 +188,7 @@ a_failover_that_fails_bars_nothing_gentler(void)
 }
 
 static void
-whoever_leads_hands_over_before_its_machine_is_stopped(void)
+leader_steps_down_before_machine_stops(void)
 {
 	struct planner_case asked = begin(FAULT_GPU_LOST);
 
@@ -228,7 +228,7 @@ arm_of(enum strategy_number number)
 }
 
 static void
-what_failed_is_not_tried_again_nor_what_is_gentler(void)
+failed_and_milder_remedies_not_retried(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_STUCK);
 
@@ -252,7 +252,7 @@ what_failed_is_not_tried_again_nor_what_is_gentler(void)
 }
 
 static void
-a_few_of_what_is_small_are_drawn_evenly_to_learn(void)
+some_minor_faults_explore_remedies_uniformly(void)
 {
 	size_t taken[PLANNER_ARMS_MAX] = { 0 }, explored = 0, i;
 	struct planner_case asked = begin(FAULT_BACKEND_SLOW);
@@ -333,7 +333,7 @@ a_snapshot_gives_the_same_plan(void)
 }
 
 static void
-three_tries_within_an_hour_are_enough(void)
+three_attempts_per_hour(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	int i;
@@ -347,7 +347,7 @@ three_tries_within_an_hour_are_enough(void)
 }
 
 static void
-what_a_person_asked_for_is_no_try(void)
+operator_requests_do_not_count_as_attempts(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	struct row_plan plan = { .strategy = STRATEGY_BACKEND_RESTART,
@@ -363,7 +363,7 @@ what_a_person_asked_for_is_no_try(void)
 
 /* The mere passing of time must not restart the plans of an escalated fault. */
 static void
-a_person_who_was_called_is_not_asked_for_the_same(void)
+escalated_fault_does_not_get_same_plan_again(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	size_t i;
@@ -403,7 +403,7 @@ begin_ollama(enum fault_class class, enum drover_repair repair)
 
 /* A restart reloads the models, and ends the quarantine before the verdict. */
 static void
-a_restart_loads_what_was_there_and_lets_go(void)
+restart_reloads_models_then_releases_backend(void)
 {
 	struct planner_case asked = begin_ollama(FAULT_BACKEND_CRASH,
 	    DROVER_REPAIR_UNIT);
@@ -427,7 +427,7 @@ a_restart_loads_what_was_there_and_lets_go(void)
 }
 
 static void
-a_runner_that_hangs_goes_without_a_restart(void)
+hung_runner_removed(void)
 {
 	struct planner_case asked = begin_ollama(FAULT_BACKEND_STUCK,
 	    DROVER_REPAIR_NONE);
@@ -479,7 +479,7 @@ each_reason_is_given_once(void)
 }
 
 static void
-what_cannot_work_is_not_offered(void)
+infeasible_not_offered(void)
 {
 	struct planner_case asked = begin_ollama(FAULT_BACKEND_CRASH,
 	    DROVER_REPAIR_NONE);
@@ -512,7 +512,7 @@ what_cannot_work_is_not_offered(void)
 }
 
 static void
-a_policy_bars_and_decides(void)
+policy_excludes_and_selects_remedies(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 
@@ -531,7 +531,7 @@ a_policy_bars_and_decides(void)
 }
 
 static void
-the_draw_has_the_mean_of_what_is_known(void)
+draws_have_expected_mean(void)
 {
 	struct draw draw;
 	double sum = 0, value;
@@ -564,7 +564,7 @@ the_generator_is_xoshiro(void)
 
 /* If only watching ever helps, the planner learns that within 100 faults. */
 static void
-what_works_is_found_out(void)
+effective_remedy_learned(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	const struct strategy *strategy;
@@ -602,7 +602,7 @@ static struct row_plan acted = { .id = 6, .fault = 4,
 	.target = "n1/a" };
 
 static void
-it_must_hold_for_a_while(void)
+recovery_must_last_to_count(void)
 {
 	struct verify verify = { 0 };
 	struct verify_facts facts = { .gap_ms = 5000, .answers = true,
@@ -644,7 +644,7 @@ it_must_hold_for_a_while(void)
 }
 
 static void
-one_that_has_ended_again_is_not_waited_for(void)
+exited_server_not_awaited(void)
 {
 	struct verify verify = { 0 };
 	struct verify_facts facts = { .gap_ms = 5000, .answers = true };
@@ -662,7 +662,7 @@ one_that_has_ended_again_is_not_waited_for(void)
 
 /* A slow model load is not a failure, and the time limit starts after it. */
 static void
-a_server_that_reads_its_model_is_waited_for(void)
+loading_server_awaited(void)
 {
 	struct verify verify = { 0 };
 	struct verify_facts facts = { .gap_ms = 5000, .loads = true,
@@ -685,7 +685,7 @@ a_server_that_reads_its_model_is_waited_for(void)
 }
 
 static void
-no_help_and_harm_are_told_apart(void)
+no_effect_versus_harm(void)
 {
 	struct verify verify = { 0 };
 	struct verify_facts facts = { .gap_ms = 5000, .stands = true,
@@ -725,7 +725,7 @@ no_help_and_harm_are_told_apart(void)
 
 /* A backend that still serves, however slowly, is not restarted unapproved. */
 static void
-nobody_is_cut_off_by_itself(void)
+restarting_degraded_backend_needs_approval(void)
 {
 	static const enum fault_class serve[] = { FAULT_BACKEND_SLOW,
 		FAULT_MODEL_OFFGPU };
@@ -749,49 +749,48 @@ nobody_is_cut_off_by_itself(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "nobody is cut off by itself", nobody_is_cut_off_by_itself },
+	{ "restarting a degraded backend needs approval",
+	    restarting_degraded_backend_needs_approval },
 	{ "the same case gives the same plan",
 	    the_same_case_gives_the_same_plan },
-	{ "every remedy makes sound steps", every_remedy_makes_sound_steps },
-	{ "the last copy of a model is loaded where most is free",
-	    the_last_copy_of_a_model_is_loaded_where_most_is_free },
-	{ "a strategy waits until all voters know it",
-	    a_strategy_waits_until_all_voters_know_it },
-	{ "a failover that fails bars nothing gentler",
-	    a_failover_that_fails_bars_nothing_gentler },
-	{ "whoever leads hands over before its machine is stopped",
-	    whoever_leads_hands_over_before_its_machine_is_stopped },
+	{ "every remedy produces valid steps",
+	    every_remedy_produces_valid_steps },
+	{ "the last replica moves to the most free memory",
+	    last_replica_moves_to_most_free_memory },
+	{ "a strategy requires support from all voters",
+	    strategy_requires_support_from_all_voters },
+	{ "a failed failover does not block milder remedies",
+	    failed_failover_does_not_block_milder_remedies },
+	{ "a leader steps down before its machine stops",
+	    leader_steps_down_before_machine_stops },
 	{ "a long prompt is never restarted",
 	    a_long_prompt_is_never_restarted },
-	{ "what failed is not tried again, nor what is gentler",
-	    what_failed_is_not_tried_again_nor_what_is_gentler },
-	{ "a few of what is small are drawn evenly to learn",
-	    a_few_of_what_is_small_are_drawn_evenly_to_learn },
+	{ "failed and milder remedies are not retried",
+	    failed_and_milder_remedies_not_retried },
+	{ "some minor faults explore remedies uniformly",
+	    some_minor_faults_explore_remedies_uniformly },
 	{ "a snapshot gives the same plan", a_snapshot_gives_the_same_plan },
-	{ "what a person asked for is no try",
-	    what_a_person_asked_for_is_no_try },
-	{ "three tries within an hour are enough",
-	    three_tries_within_an_hour_are_enough },
-	{ "a restart loads what was there, and lets go",
-	    a_restart_loads_what_was_there_and_lets_go },
-	{ "a runner that hangs goes without a restart",
-	    a_runner_that_hangs_goes_without_a_restart },
-	{ "a person who was called is not asked for the same",
-	    a_person_who_was_called_is_not_asked_for_the_same },
+	{ "operator requests do not count as attempts",
+	    operator_requests_do_not_count_as_attempts },
+	{ "attempts are limited to three per hour", three_attempts_per_hour },
+	{ "a restart reloads models, then releases the backend",
+	    restart_reloads_models_then_releases_backend },
+	{ "a hung runner is removed without a restart", hung_runner_removed },
+	{ "an escalated fault does not get the same plan again",
+	    escalated_fault_does_not_get_same_plan_again },
 	{ "each reason is given once", each_reason_is_given_once },
-	{ "what cannot work is not offered", what_cannot_work_is_not_offered },
-	{ "a policy bars and decides", a_policy_bars_and_decides },
-	{ "the draw has the mean of what is known",
-	    the_draw_has_the_mean_of_what_is_known },
+	{ "infeasible remedies are not offered", infeasible_not_offered },
+	{ "a policy excludes and selects remedies",
+	    policy_excludes_and_selects_remedies },
+	{ "random draws have the expected mean", draws_have_expected_mean },
 	{ "the generator is xoshiro", the_generator_is_xoshiro },
-	{ "what works is found out", what_works_is_found_out },
-	{ "it must hold for a while", it_must_hold_for_a_while },
-	{ "one that has ended again is not waited for",
-	    one_that_has_ended_again_is_not_waited_for },
-	{ "a server that reads its model is waited for",
-	    a_server_that_reads_its_model_is_waited_for },
-	{ "no help and harm are told apart",
-	    no_help_and_harm_are_told_apart },
+	{ "the effective remedy is learned", effective_remedy_learned },
+	{ "a recovery must last to count", recovery_must_last_to_count },
+	{ "a server that exits again is not awaited",
+	    exited_server_not_awaited },
+	{ "a server that is loading its model is awaited",
+	    loading_server_awaited },
+	{ "no effect and harm are distinguished", no_effect_versus_harm },
 };
 
 SUITE_MAIN("planner", tests)

@@ -24,7 +24,7 @@ put(struct cluster_state *model, enum row_table table, const void *row)
 }
 
 static void
-what_was_refused_is_why_it_is_not_healed(void)
+refusal_given_as_reason_for_not_healing(void)
 {
 	static struct planner_plan made, again;
 	struct row_fault fault = { .id = 4, .class = FAULT_BACKEND_CRASH,
@@ -64,7 +64,7 @@ what_was_refused_is_why_it_is_not_healed(void)
 
 /* The message must not name a different kind of server. */
 static void
-what_a_server_cannot_do_is_true_of_its_kind(void)
+refusal_names_right_kind_of_server(void)
 {
 	const struct row_fault fault = { .target = "n1/a", .device = "m" };
 	const struct planner_case asked = { .fault = &fault,
@@ -77,10 +77,10 @@ what_a_server_cannot_do_is_true_of_its_kind(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what a server cannot do is true of its kind",
-	    what_a_server_cannot_do_is_true_of_its_kind },
-	{ "what was refused is why it is not healed",
-	    what_was_refused_is_why_it_is_not_healed },
+	{ "a refusal names the right kind of server",
+	    refusal_names_right_kind_of_server },
+	{ "a refusal is given as the reason for not healing",
+	    refusal_given_as_reason_for_not_healing },
 };
 
 SUITE_MAIN("plan-refusal", tests)

@@ -35,7 +35,7 @@ begin(enum fault_class class)
 }
 
 static void
-a_setting_bars_a_remedy_and_is_the_reason(void)
+setting_that_disables_remedy_named(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	struct snapshot *snapshot;
@@ -67,7 +67,7 @@ a_setting_bars_a_remedy_and_is_the_reason(void)
 }
 
 static void
-only_what_may_be_repeated_has_more_tries(void)
+only_repeatable_steps_retried(void)
 {
 	struct planner_case asked = begin(FAULT_GPU_LOST);
 	size_t i;
@@ -103,7 +103,7 @@ tried_in_snapshot(const struct planner_case *asked)
 }
 
 static void
-plans_are_made_with_what_may_be_learned(void)
+learning_settings_select_statistics_used(void)
 {
 	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
 	struct row_arm *now = malloc(sizeof(*now)), then = strategy_stats_new(
@@ -127,7 +127,7 @@ plans_are_made_with_what_may_be_learned(void)
 }
 
 static void
-a_plan_is_watched_as_long_as_is_set(void)
+plan_verified_for_configured_time(void)
 {
 	const struct row_plan plan = { .id = 6, .acted_ms = 1000,
 		.strategy = STRATEGY_BACKEND_RESTART };
@@ -145,14 +145,13 @@ a_plan_is_watched_as_long_as_is_set(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a plan is watched as long as is set",
-	    a_plan_is_watched_as_long_as_is_set },
-	{ "plans are made with what may be learned",
-	    plans_are_made_with_what_may_be_learned },
-	{ "a setting bars a remedy, and is the reason",
-	    a_setting_bars_a_remedy_and_is_the_reason },
-	{ "only what may be repeated has more tries",
-	    only_what_may_be_repeated_has_more_tries },
+	{ "a plan is verified for the configured time",
+	    plan_verified_for_configured_time },
+	{ "learning settings select the statistics used",
+	    learning_settings_select_statistics_used },
+	{ "a setting that disables a remedy is named",
+	    setting_that_disables_remedy_named },
+	{ "only repeatable steps are retried", only_repeatable_steps_retried },
 };
 
 SUITE_MAIN("plan-settings", tests)

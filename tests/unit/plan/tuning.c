@@ -67,7 +67,7 @@ kept_share(double gain, double noise, double likeness)
 }
 
 static void
-what_is_not_worth_it_is_seldom_kept(void)
+worthless_change_rarely_kept(void)
 {
 	CU_ASSERT(kept_share(TRIAL_WORTH, 0.05, 0) < 0.03);
 	CU_ASSERT(kept_share(TRIAL_WORTH, 0.2, 0) < 0.03);
@@ -77,7 +77,7 @@ what_is_not_worth_it_is_seldom_kept(void)
 }
 
 static void
-a_plain_gain_is_kept(void)
+clear_gain_kept(void)
 {
 	CU_ASSERT(kept_share(0.15, 0.05, 0) > 0.95);
 	CU_ASSERT(kept_share(0.3, 0.1, 0) > 0.95);
@@ -106,7 +106,7 @@ judge(struct trial_window old, struct trial_window new)
 }
 
 static void
-what_the_peers_pay_for_is_no_gain_of_affinity(void)
+affinity_at_expense_of_peers_not_gain(void)
 {
 	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
 		10, false };
@@ -128,7 +128,7 @@ what_the_peers_pay_for_is_no_gain_of_affinity(void)
 }
 
 static void
-requests_that_only_move_are_no_gain(void)
+shifted_requests_not_gain(void)
 {
 	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
 		10, false };
@@ -187,7 +187,7 @@ command_of(enum config_backends_kind kind, const char *given, const char *one,
 	    given, one, other), given added)
 
 static void
-more_slots_take_no_context_from_a_request(void)
+more_slots_do_not_shrink_context(void)
 {
 	LLAMA("s -m m", "", "", "");
 	LLAMA("s -m m", "slots=6", "", " --parallel 6 --kv-unified");
@@ -205,7 +205,7 @@ more_slots_take_no_context_from_a_request(void)
 }
 
 static void
-an_ollama_gets_them_in_its_environment(void)
+slots_set_in_ollama_environment(void)
 {
 	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
 	    "env OLLAMA_NUM_PARALLEL=12 ollama serve", "slots=8", "kv=q8_0"),
@@ -250,7 +250,7 @@ next_of(const struct tuning_case *asked)
 }
 
 static void
-each_neighbour_is_tried_once(void)
+each_neighbouring_value_tried_once(void)
 {
 	static const char *const order[] = { "slots=6", "slots=3", "threads=4",
 		"context=16384", "" };
@@ -275,7 +275,7 @@ each_neighbour_is_tried_once(void)
 }
 
 static void
-a_limit_is_tried_in_a_queue_and_affinity_without(void)
+limit_tried_with_queue_affinity_without(void)
 {
 	struct tuning_case asked = { .queued = true, .slots = 4,
 		.tuned = { [KNOB_LIMIT] = true, [KNOB_AFFINITY] = true },
@@ -293,7 +293,7 @@ a_limit_is_tried_in_a_queue_and_affinity_without(void)
 }
 
 static void
-requests_that_wait_in_the_server_are_worth_slots(void)
+requests_queued_in_server_justify_more_slots(void)
 {
 	struct tuning_case asked = { .in_flight = 4,
 		.tuned = { [KNOB_SLOTS] = true, [KNOB_KV] = true },
@@ -305,7 +305,7 @@ requests_that_wait_in_the_server_are_worth_slots(void)
 }
 
 static void
-what_a_peer_kept_comes_first(void)
+value_that_peer_kept_tried_first(void)
 {
 	struct tuning_past past[] = {
 		{ { KNOB_CONTEXT, "4096" }, false, true },
@@ -342,7 +342,7 @@ complaint(const char *members)
 }
 
 static void
-what_cannot_be_tuned_is_refused(void)
+untunable_parameters_rejected(void)
 {
 	CU_ASSERT_STRING_EQUAL(complaint("kind: ollama, command: o, "
 	    "tune: [slots, kv]"), "");
@@ -358,27 +358,27 @@ what_cannot_be_tuned_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what cannot be tuned is refused", what_cannot_be_tuned_is_refused },
-	{ "what is not worth it is seldom kept",
-	    what_is_not_worth_it_is_seldom_kept },
-	{ "a plain gain is kept", a_plain_gain_is_kept },
-	{ "requests that only move are no gain",
-	    requests_that_only_move_are_no_gain },
-	{ "what the peers pay for is no gain of affinity",
-	    what_the_peers_pay_for_is_no_gain_of_affinity },
-	{ "a limit is tried in a queue, and affinity without",
-	    a_limit_is_tried_in_a_queue_and_affinity_without },
-	{ "requests that wait in the server are worth slots",
-	    requests_that_wait_in_the_server_are_worth_slots },
+	{ "untunable parameters are rejected", untunable_parameters_rejected },
+	{ "a worthless change is rarely kept", worthless_change_rarely_kept },
+	{ "a clear gain is kept", clear_gain_kept },
+	{ "shifted requests are not a gain", shifted_requests_not_gain },
+	{ "affinity at the expense of peers is not a gain",
+	    affinity_at_expense_of_peers_not_gain },
+	{ "a limit is tried with a queue, affinity without",
+	    limit_tried_with_queue_affinity_without },
+	{ "requests queued in the server justify more slots",
+	    requests_queued_in_server_justify_more_slots },
 	{ "no gain makes up for failures", no_gain_makes_up_for_failures },
-	{ "more slots take no context from a request",
-	    more_slots_take_no_context_from_a_request },
-	{ "an ollama gets them in its environment",
-	    an_ollama_gets_them_in_its_environment },
+	{ "more slots do not shrink the context",
+	    more_slots_do_not_shrink_context },
+	{ "slots are set in Ollama's environment",
+	    slots_set_in_ollama_environment },
 	{ "only values of the table are read",
 	    only_values_of_the_table_are_read },
-	{ "each neighbour is tried once", each_neighbour_is_tried_once },
-	{ "what a peer kept comes first", what_a_peer_kept_comes_first },
+	{ "each neighbouring value is tried once",
+	    each_neighbouring_value_tried_once },
+	{ "a value that a peer kept is tried first",
+	    value_that_peer_kept_tried_first },
 };
 
 SUITE_MAIN("plan-tuning", tests)
