@@ -14,7 +14,7 @@
 #define ARGUMENTS(...)	(char *[]){ (char *)"x", __VA_ARGS__, NULL }
 
 static void
-the_arguments_of_the_contract_are_read(void)
+documented_arguments_parsed(void)
 {
 	struct child_options options;
 
@@ -70,7 +70,7 @@ expect_alone(void)
 }
 
 static void
-started_by_hand_there_is_no_parent(void)
+manually_started_process_has_no_parent(void)
 {
 	int fd;
 
@@ -108,7 +108,7 @@ expect_parent(void)
 }
 
 static void
-both_ends_hear_one_another(void)
+messages_pass_in_both_directions(void)
 {
 	struct child_status status;
 	int pair[2];
@@ -144,7 +144,7 @@ expect_end(void)
 }
 
 static void
-the_end_of_the_parent_is_heard(void)
+parent_exit_detected(void)
 {
 	int pair[2];
 
@@ -156,13 +156,13 @@ the_end_of_the_parent_is_heard(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the arguments of the contract are read",
-	    the_arguments_of_the_contract_are_read },
+	{ "the documented arguments are parsed", documented_arguments_parsed },
 	{ "other arguments are refused", other_arguments_are_refused },
-	{ "started by hand there is no parent",
-	    started_by_hand_there_is_no_parent },
-	{ "both ends hear one another", both_ends_hear_one_another },
-	{ "the end of the parent is heard", the_end_of_the_parent_is_heard },
+	{ "a manually started process has no parent",
+	    manually_started_process_has_no_parent },
+	{ "messages pass in both directions",
+	    messages_pass_in_both_directions },
+	{ "the parent's exit is detected", parent_exit_detected },
 };
 
 SUITE_MAIN("child", tests)

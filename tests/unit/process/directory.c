@@ -47,7 +47,7 @@ below(const char *name)
 }
 
 static void
-the_runtime_directory_is_the_first_that_is_named(void)
+first_specified_runtime_directory_used(void)
 {
 	char path[DIRECTORY_PATH_BYTES], fallback[64];
 
@@ -73,7 +73,7 @@ the_runtime_directory_is_the_first_that_is_named(void)
 }
 
 static void
-the_state_directory_is_the_first_that_is_named(void)
+first_specified_state_directory_used(void)
 {
 	char path[DIRECTORY_PATH_BYTES];
 
@@ -94,7 +94,7 @@ the_state_directory_is_the_first_that_is_named(void)
 }
 
 static void
-a_directory_is_made_with_its_parents_for_us_alone(void)
+private_directory_created_with_parents(void)
 {
 	struct stat status;
 	mode_t mask;
@@ -127,7 +127,7 @@ a_directory_that_others_can_write_is_refused(void)
 }
 
 static void
-a_directory_of_somebody_else_is_refused(void)
+directory_of_another_user_rejected(void)
 {
 	base_make();
 	CU_ASSERT_EQUAL(mkdir(below("mine"), 0700), 0);
@@ -139,7 +139,7 @@ a_directory_of_somebody_else_is_refused(void)
 }
 
 static void
-a_symbolic_link_among_others_is_refused(void)
+symlink_in_shared_directory_rejected(void)
 {
 	base_make();
 	CU_ASSERT_EQUAL(mkdir(below("real"), 0700), 0);
@@ -155,7 +155,7 @@ a_symbolic_link_among_others_is_refused(void)
 }
 
 static void
-a_file_in_its_place_is_refused(void)
+file_in_place_of_directory_rejected(void)
 {
 	int fd;
 
@@ -199,7 +199,7 @@ lock_elsewhere(char *text, size_t size)
 }
 
 static void
-a_second_one_is_told_who_holds_the_directory(void)
+second_process_learns_who_holds_lock(void)
 {
 	char text[512], expected[64];
 	int lock;
@@ -216,7 +216,7 @@ a_second_one_is_told_who_holds_the_directory(void)
 }
 
 static void
-a_lock_file_that_is_a_trap_is_refused(void)
+unsafe_lock_file_rejected(void)
 {
 	int lock;
 
@@ -230,23 +230,23 @@ a_lock_file_that_is_a_trap_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the runtime directory is the first that is named",
-	    the_runtime_directory_is_the_first_that_is_named },
-	{ "the state directory is the first that is named",
-	    the_state_directory_is_the_first_that_is_named },
-	{ "a directory is made with its parents, for us alone",
-	    a_directory_is_made_with_its_parents_for_us_alone },
+	{ "the first specified runtime directory is used",
+	    first_specified_runtime_directory_used },
+	{ "the first specified state directory is used",
+	    first_specified_state_directory_used },
+	{ "a private directory is created with its parents",
+	    private_directory_created_with_parents },
 	{ "a directory that others can write is refused",
 	    a_directory_that_others_can_write_is_refused },
-	{ "a directory of somebody else is refused",
-	    a_directory_of_somebody_else_is_refused },
-	{ "a symbolic link among others is refused",
-	    a_symbolic_link_among_others_is_refused },
-	{ "a file in its place is refused", a_file_in_its_place_is_refused },
-	{ "a second one is told who holds the directory",
-	    a_second_one_is_told_who_holds_the_directory },
-	{ "a lock file that is a trap is refused",
-	    a_lock_file_that_is_a_trap_is_refused },
+	{ "a directory of another user is rejected",
+	    directory_of_another_user_rejected },
+	{ "a symlink in a shared directory is rejected",
+	    symlink_in_shared_directory_rejected },
+	{ "a file in place of the directory is rejected",
+	    file_in_place_of_directory_rejected },
+	{ "a second process learns who holds the lock",
+	    second_process_learns_who_holds_lock },
+	{ "an unsafe lock file is rejected", unsafe_lock_file_rejected },
 };
 
 SUITE_MAIN("directory", tests)

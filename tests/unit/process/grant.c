@@ -54,7 +54,7 @@ permissions_of(unsigned int tag, unsigned int id)
 }
 
 static void
-one_user_is_let_in_and_nobody_else(void)
+only_one_user_granted_access(void)
 {
 	int error;
 
@@ -73,7 +73,7 @@ one_user_is_let_in_and_nobody_else(void)
 }
 
 static void
-what_an_operator_granted_stays(void)
+operator_grants_preserved(void)
 {
 	make(0600);
 	if (grant(file, 4711, GRANT_READ) == -EOPNOTSUPP) {
@@ -92,7 +92,7 @@ what_an_operator_granted_stays(void)
 
 /* Without a separate router directory, all processes run as the same user. */
 static void
-nothing_is_granted_where_the_router_has_no_user(void)
+nothing_granted_without_router_user(void)
 {
 	char path[96], *slash;
 
@@ -109,11 +109,10 @@ nothing_is_granted_where_the_router_has_no_user(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one user is let in and nobody else",
-	    one_user_is_let_in_and_nobody_else },
-	{ "what an operator granted stays", what_an_operator_granted_stays },
-	{ "nothing is granted where the router has no user",
-	    nothing_is_granted_where_the_router_has_no_user },
+	{ "only one user is granted access", only_one_user_granted_access },
+	{ "an operator's grants are preserved", operator_grants_preserved },
+	{ "nothing is granted without a router user",
+	    nothing_granted_without_router_user },
 };
 
 SUITE_MAIN("grant", tests)

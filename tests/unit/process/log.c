@@ -36,7 +36,7 @@ capture_end(void)
 }
 
 static void
-a_line_for_people_has_time_process_and_error(void)
+line_has_time_process_and_error(void)
 {
 	char expected[64];
 
@@ -52,7 +52,7 @@ a_line_for_people_has_time_process_and_error(void)
 }
 
 static void
-the_level_decides_what_is_said(void)
+level_filters_messages(void)
 {
 	log_init("core", LOG_LEVEL_WARNING);
 	capture_begin();
@@ -105,7 +105,7 @@ hostile_text_cannot_forge_a_line(void)
 }
 
 static void
-a_long_line_is_cut_and_still_one_line(void)
+long_line_truncated_to_one_line(void)
 {
 	char text[3000];
 
@@ -121,15 +121,15 @@ a_long_line_is_cut_and_still_one_line(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a line for people has time, process and error",
-	    a_line_for_people_has_time_process_and_error },
-	{ "the level decides what is said", the_level_decides_what_is_said },
+	{ "a line has the time, process and error",
+	    line_has_time_process_and_error },
+	{ "the level filters messages", level_filters_messages },
 	{ "the journal gets priorities instead of time",
 	    the_journal_gets_priorities_instead_of_time },
 	{ "hostile text cannot forge a line",
 	    hostile_text_cannot_forge_a_line },
-	{ "a long line is cut and still one line",
-	    a_long_line_is_cut_and_still_one_line },
+	{ "a long line is truncated to one line",
+	    long_line_truncated_to_one_line },
 };
 
 SUITE_MAIN("log", tests)
