@@ -63,7 +63,7 @@ undrain(const char *node)
 }
 
 static void
-a_drain_says_who_when_and_why(void)
+drain_records_actor_time_and_reason(void)
 {
 	const struct row_node *node;
 
@@ -110,7 +110,7 @@ a_drain_needs_a_target_and_a_reason(void)
 }
 
 static void
-the_last_copy_goes_only_when_its_node_is_typed(void)
+draining_last_replica_needs_confirmation(void)
 {
 	struct entry entry;
 
@@ -133,7 +133,7 @@ the_last_copy_goes_only_when_its_node_is_typed(void)
 }
 
 static void
-of_two_drains_measured_at_once_the_second_is_refused(void)
+second_of_two_concurrent_drains_rejected(void)
 {
 	struct entry first, second;
 	int64_t measured;
@@ -151,7 +151,7 @@ of_two_drains_measured_at_once_the_second_is_refused(void)
 }
 
 static void
-facts_must_be_there_and_fresh(void)
+facts_must_be_present_and_fresh(void)
 {
 	struct entry entry;
 
@@ -168,7 +168,7 @@ facts_must_be_there_and_fresh(void)
 }
 
 static void
-the_drain_of_another_is_taken_over_knowingly(void)
+taking_over_another_drain_must_be_explicit(void)
 {
 	struct entry entry;
 
@@ -202,7 +202,7 @@ end_drain(enum node_drain end, int64_t in_flight, int64_t seen, int64_t id)
 }
 
 static void
-drained_means_seen_empty_twice_and_never_a_deadline(void)
+drain_ends_on_two_idle_checks_not_deadline(void)
 {
 	struct entry entry;
 	int64_t id;
@@ -228,7 +228,7 @@ drained_means_seen_empty_twice_and_never_a_deadline(void)
 }
 
 static void
-roles_cannot_be_crossed(void)
+roles_enforced(void)
 {
 	struct entry entry;
 
@@ -283,7 +283,7 @@ drain_as_token_of(const char *account)
 }
 
 static void
-a_token_is_worth_what_its_account_is_worth_now(void)
+token_has_account_current_role(void)
 {
 	begin();
 	register_node("n1");
@@ -295,7 +295,7 @@ a_token_is_worth_what_its_account_is_worth_now(void)
 }
 
 static void
-tokens_go_with_their_account(void)
+tokens_removed_with_account(void)
 {
 	struct entry entry;
 	char id[8];
@@ -322,7 +322,7 @@ tokens_go_with_their_account(void)
 }
 
 static void
-holds_end_by_themselves_and_are_released_at_once(void)
+holds_expire_and_can_be_released(void)
 {
 	struct entry entry;
 	int64_t id;
@@ -350,7 +350,7 @@ holds_end_by_themselves_and_are_released_at_once(void)
 }
 
 static void
-settings_notes_and_what_they_say(void)
+settings_and_notes_stored(void)
 {
 	struct entry entry;
 
@@ -391,7 +391,7 @@ raise_level(int64_t level, int64_t voters)
 }
 
 static void
-a_kind_above_the_feature_level_waits_for_it(void)
+entry_kind_requires_feature_level(void)
 {
 	begin();
 	set_level(model, 0);
@@ -406,7 +406,7 @@ a_kind_above_the_feature_level_waits_for_it(void)
 }
 
 static void
-a_request_asked_again_gives_its_first_result(void)
+repeated_request_returns_first_result(void)
 {
 	struct entry entry;
 
@@ -470,30 +470,31 @@ an_entry_is_applied_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a drain says who, when and why", a_drain_says_who_when_and_why },
+	{ "a drain records actor, time and reason",
+	    drain_records_actor_time_and_reason },
 	{ "a drain needs a target and a reason",
 	    a_drain_needs_a_target_and_a_reason },
-	{ "the last copy goes only when its node is typed",
-	    the_last_copy_goes_only_when_its_node_is_typed },
-	{ "of two drains measured at once the second is refused",
-	    of_two_drains_measured_at_once_the_second_is_refused },
-	{ "facts must be there and fresh", facts_must_be_there_and_fresh },
-	{ "the drain of another is taken over knowingly",
-	    the_drain_of_another_is_taken_over_knowingly },
-	{ "drained means seen empty twice and never a deadline",
-	    drained_means_seen_empty_twice_and_never_a_deadline },
-	{ "roles cannot be crossed", roles_cannot_be_crossed },
-	{ "a token is worth what its account is worth now",
-	    a_token_is_worth_what_its_account_is_worth_now },
-	{ "tokens go with their account", tokens_go_with_their_account },
-	{ "holds end by themselves and are released at once",
-	    holds_end_by_themselves_and_are_released_at_once },
-	{ "settings, notes and what they say",
-	    settings_notes_and_what_they_say },
-	{ "a kind above the feature level waits for it",
-	    a_kind_above_the_feature_level_waits_for_it },
-	{ "a request asked again gives its first result",
-	    a_request_asked_again_gives_its_first_result },
+	{ "draining the last replica needs confirmation",
+	    draining_last_replica_needs_confirmation },
+	{ "the second of two concurrent drains is rejected",
+	    second_of_two_concurrent_drains_rejected },
+	{ "facts must be present and fresh", facts_must_be_present_and_fresh },
+	{ "taking over another's drain must be explicit",
+	    taking_over_another_drain_must_be_explicit },
+	{ "a drain ends on two idle checks, not a deadline",
+	    drain_ends_on_two_idle_checks_not_deadline },
+	{ "roles are enforced", roles_enforced },
+	{ "a token has its account's current role",
+	    token_has_account_current_role },
+	{ "tokens are removed with their account",
+	    tokens_removed_with_account },
+	{ "holds expire and can be released",
+	    holds_expire_and_can_be_released },
+	{ "settings and notes are stored", settings_and_notes_stored },
+	{ "an entry kind requires its feature level",
+	    entry_kind_requires_feature_level },
+	{ "a repeated request returns its first result",
+	    repeated_request_returns_first_result },
 	{ "requests are forgotten by age and by number",
 	    requests_are_forgotten_by_age_and_by_number },
 	{ "an entry is applied once", an_entry_is_applied_once },

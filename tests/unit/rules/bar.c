@@ -69,7 +69,7 @@ stops_at(int64_t value_milli)
 }
 
 static void
-a_value_must_be_further_past_the_threshold_there(void)
+false_alarm_raises_threshold_for_target(void)
 {
 	const struct row_bar *bar;
 	int64_t id;
@@ -97,7 +97,7 @@ a_value_must_be_further_past_the_threshold_there(void)
 }
 
 static void
-what_has_passed_the_bar_stays_and_can_raise_it_again(void)
+raised_threshold_can_be_raised_again(void)
 {
 	int64_t id;
 
@@ -123,7 +123,7 @@ what_has_passed_the_bar_stays_and_can_raise_it_again(void)
 }
 
 static void
-a_value_that_falls_must_be_lower(void)
+lower_limit_lowered_further(void)
 {
 	const int64_t mib_milli = INT64_C(1048576000);
 
@@ -134,7 +134,7 @@ a_value_that_falls_must_be_lower(void)
 }
 
 static void
-a_prediction_must_be_more_likely(void)
+prediction_needs_higher_probability(void)
 {
 	begin(FAULT_PREDICTED_NODE_MEM, 80000, 97000);
 	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
@@ -145,7 +145,7 @@ a_prediction_must_be_more_likely(void)
 }
 
 static void
-what_has_no_value_must_last_longer(void)
+fault_without_value_must_last_longer(void)
 {
 	begin(FAULT_BACKEND_STUCK, -1, -1);
 	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
@@ -156,7 +156,7 @@ what_has_no_value_must_last_longer(void)
 }
 
 static void
-what_no_detector_finds_has_no_bar(void)
+fault_without_detector_has_no_threshold(void)
 {
 	begin(FAULT_NODE_DOWN, -1, -1);
 	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_NO_DETECTOR);
@@ -165,18 +165,17 @@ what_no_detector_finds_has_no_bar(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a value must be further past the threshold, there",
-	    a_value_must_be_further_past_the_threshold_there },
-	{ "what has passed the bar stays, and can raise it again",
-	    what_has_passed_the_bar_stays_and_can_raise_it_again },
-	{ "a value that falls must be lower",
-	    a_value_that_falls_must_be_lower },
-	{ "a prediction must be more likely",
-	    a_prediction_must_be_more_likely },
-	{ "what has no value must last longer",
-	    what_has_no_value_must_last_longer },
-	{ "what no detector finds has no bar",
-	    what_no_detector_finds_has_no_bar },
+	{ "a false alarm raises the threshold for its target",
+	    false_alarm_raises_threshold_for_target },
+	{ "a raised threshold can be raised again",
+	    raised_threshold_can_be_raised_again },
+	{ "a lower limit is lowered further", lower_limit_lowered_further },
+	{ "a prediction needs a higher probability",
+	    prediction_needs_higher_probability },
+	{ "a fault without a value must last longer",
+	    fault_without_value_must_last_longer },
+	{ "a fault without a detector has no threshold",
+	    fault_without_detector_has_no_threshold },
 };
 
 SUITE_MAIN("rules-bar", tests)

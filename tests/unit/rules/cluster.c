@@ -125,7 +125,7 @@ begin_two(void)
 }
 
 static void
-a_cluster_begins_once_and_numbers_its_leader(void)
+cluster_created_once_and_numbers_leader(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(model_node(model, "n1")->number, 0);
@@ -139,7 +139,7 @@ a_cluster_begins_once_and_numbers_its_leader(void)
 }
 
 static void
-a_node_keeps_its_number_and_seat_when_it_registers_again(void)
+registering_again_keeps_number_and_role(void)
 {
 	int64_t number;
 
@@ -155,7 +155,7 @@ a_node_keeps_its_number_and_seat_when_it_registers_again(void)
 }
 
 static void
-an_invitation_lasts_for_its_time_and_its_uses(void)
+invitation_limited_by_time_and_uses(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(invite("i", 1, 1000), REPLY_NO_CLUSTER);
@@ -180,7 +180,7 @@ an_invitation_lasts_for_its_time_and_its_uses(void)
 }
 
 static void
-a_wrong_secret_gives_nothing_even_with_the_request_of_another(void)
+wrong_secret_fails_even_with_reused_request_id(void)
 {
 	begin_two();
 	CU_ASSERT_EQUAL(join("n3", "i", HASH_B), REPLY_BAD_INVITATION);
@@ -198,7 +198,7 @@ a_wrong_secret_gives_nothing_even_with_the_request_of_another(void)
 }
 
 static void
-who_joins_takes_no_name_of_a_node_that_is_up(void)
+joining_node_cannot_take_live_node_name(void)
 {
 	int64_t number;
 
@@ -293,7 +293,7 @@ run_plan(int64_t fault)
 }
 
 static void
-what_was_on_a_removed_node_ends_with_it(void)
+removing_node_ends_records(void)
 {
 	int64_t fault, other, plan, prediction;
 
@@ -324,7 +324,7 @@ what_was_on_a_removed_node_ends_with_it(void)
 }
 
 static void
-a_node_in_service_is_removed_only_when_it_is_typed(void)
+removing_node_in_service_needs_confirmation(void)
 {
 	begin_two();
 	CU_ASSERT_EQUAL(remove_node("n3", NULL), REPLY_NO_NODE);
@@ -343,7 +343,7 @@ a_node_in_service_is_removed_only_when_it_is_typed(void)
 }
 
 static void
-a_name_taken_over_begins_anew(void)
+reused_name_starts_with_fresh_state(void)
 {
 	const struct row_node *node;
 	int64_t fault;
@@ -364,7 +364,7 @@ a_name_taken_over_begins_anew(void)
 }
 
 static void
-an_operator_says_who_never_votes(void)
+operator_can_mark_nodes_as_non_members(void)
 {
 	begin_two();
 	new_entry(&entry, ENTRY_NODE_SEAT);
@@ -403,7 +403,7 @@ invite_openly(void)
 
 /* Otherwise a current member would lose its Raft role after any outage. */
 static void
-who_has_a_seat_is_named_with_the_first(void)
+first_designation_includes_current_members(void)
 {
 	begin_two();
 	invite_openly();
@@ -427,7 +427,7 @@ who_has_a_seat_is_named_with_the_first(void)
 
 /* With no designated member, every node would silently become eligible. */
 static void
-the_last_that_is_named_goes_only_when_that_is_said(void)
+removing_last_designation_must_be_explicit(void)
 {
 	begin_two();
 	invite_openly();
@@ -456,7 +456,7 @@ the_last_that_is_named_goes_only_when_that_is_said(void)
 }
 
 static void
-a_plain_node_stays_plain_when_it_joins_again(void)
+non_member_stays_one_when_it_rejoins(void)
 {
 	begin_two();
 	invite_openly();
@@ -488,7 +488,7 @@ transfer(const char *to, enum role role)
 }
 
 static void
-an_admin_has_another_node_lead(void)
+administrator_can_transfer_leadership(void)
 {
 	begin_two();
 	CU_ASSERT_EQUAL(transfer("n2", ROLE_ADMIN), REPLY_OK);
@@ -508,7 +508,7 @@ pin(const char *name, int64_t number, const char *key)
 }
 
 static void
-a_node_is_known_by_its_key(void)
+node_identified_by_key(void)
 {
 	int64_t number;
 
@@ -533,31 +533,32 @@ a_node_is_known_by_its_key(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a cluster begins once and numbers its leader",
-	    a_cluster_begins_once_and_numbers_its_leader },
-	{ "a node keeps its number and seat when it registers again",
-	    a_node_keeps_its_number_and_seat_when_it_registers_again },
-	{ "an invitation lasts for its time and its uses",
-	    an_invitation_lasts_for_its_time_and_its_uses },
-	{ "a wrong secret gives nothing, even with the request of another",
-	    a_wrong_secret_gives_nothing_even_with_the_request_of_another },
-	{ "who joins takes no name of a node that is up",
-	    who_joins_takes_no_name_of_a_node_that_is_up },
-	{ "what was on a removed node ends with it",
-	    what_was_on_a_removed_node_ends_with_it },
-	{ "a node in service is removed only when it is typed",
-	    a_node_in_service_is_removed_only_when_it_is_typed },
-	{ "a name taken over begins anew", a_name_taken_over_begins_anew },
-	{ "an operator says who never votes",
-	    an_operator_says_who_never_votes },
-	{ "a plain node stays plain when it joins again",
-	    a_plain_node_stays_plain_when_it_joins_again },
-	{ "who has a seat is named with the first",
-	    who_has_a_seat_is_named_with_the_first },
-	{ "the last that is named goes only when that is said",
-	    the_last_that_is_named_goes_only_when_that_is_said },
-	{ "an admin has another node lead", an_admin_has_another_node_lead },
-	{ "a node is known by its key", a_node_is_known_by_its_key },
+	{ "a cluster is created once and numbers its leader",
+	    cluster_created_once_and_numbers_leader },
+	{ "registering again keeps number and role",
+	    registering_again_keeps_number_and_role },
+	{ "an invitation is limited by time and uses",
+	    invitation_limited_by_time_and_uses },
+	{ "a wrong secret fails even with a reused request ID",
+	    wrong_secret_fails_even_with_reused_request_id },
+	{ "a joining node cannot take a live node's name",
+	    joining_node_cannot_take_live_node_name },
+	{ "removing a node ends its records", removing_node_ends_records },
+	{ "removing a node in service needs confirmation",
+	    removing_node_in_service_needs_confirmation },
+	{ "a reused name starts with fresh state",
+	    reused_name_starts_with_fresh_state },
+	{ "an operator can mark nodes as non-members",
+	    operator_can_mark_nodes_as_non_members },
+	{ "a non-member stays one when it rejoins",
+	    non_member_stays_one_when_it_rejoins },
+	{ "the first designation includes current members",
+	    first_designation_includes_current_members },
+	{ "removing the last designation must be explicit",
+	    removing_last_designation_must_be_explicit },
+	{ "an administrator can transfer leadership",
+	    administrator_can_transfer_leadership },
+	{ "a node is identified by its key", node_identified_by_key },
 };
 
 SUITE_MAIN("rules-cluster", tests)

@@ -93,7 +93,7 @@ state(size_t node)
 }
 
 static void
-the_first_zone_goes_at_once_and_the_others_in_turn(void)
+zones_drained_one_after_another(void)
 {
 	const struct row_node *node;
 
@@ -121,7 +121,7 @@ the_first_zone_goes_at_once_and_the_others_in_turn(void)
 }
 
 static void
-one_that_waits_is_drained_alone_at_once_or_not_at_all(void)
+waiting_node_can_be_drained_now_or_undrained(void)
 {
 	begin();
 	drain(0x15);
@@ -136,7 +136,7 @@ one_that_waits_is_drained_alone_at_once_or_not_at_all(void)
 }
 
 static void
-a_node_that_went_down_holds_nobody_up(void)
+down_node_does_not_block_other_drains(void)
 {
 	begin();
 	drain(0x05);
@@ -175,7 +175,7 @@ waiting(void)
 }
 
 static void
-all_that_wait_have_their_turn_and_never_two_zones_at_once(void)
+all_waiting_nodes_drain_one_zone_at_time(void)
 {
 	struct random random = { 5 };
 	unsigned int waited, turns = 0;
@@ -205,7 +205,7 @@ all_that_wait_have_their_turn_and_never_two_zones_at_once(void)
 }
 
 static void
-those_behind_one_that_waits_are_found_in_their_order(void)
+waiting_drains_listed_in_order(void)
 {
 	const struct row_node *node;
 
@@ -221,16 +221,16 @@ those_behind_one_that_waits_are_found_in_their_order(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the first zone goes at once and the others in turn",
-	    the_first_zone_goes_at_once_and_the_others_in_turn },
-	{ "one that waits is drained alone at once, or not at all",
-	    one_that_waits_is_drained_alone_at_once_or_not_at_all },
-	{ "a node that went down holds nobody up",
-	    a_node_that_went_down_holds_nobody_up },
-	{ "all that wait have their turn, and never two zones at once",
-	    all_that_wait_have_their_turn_and_never_two_zones_at_once },
-	{ "those behind one that waits are found in their order",
-	    those_behind_one_that_waits_are_found_in_their_order },
+	{ "zones are drained one after another",
+	    zones_drained_one_after_another },
+	{ "a waiting node can be drained now or undrained",
+	    waiting_node_can_be_drained_now_or_undrained },
+	{ "a down node does not block other drains",
+	    down_node_does_not_block_other_drains },
+	{ "all waiting nodes drain, one zone at a time",
+	    all_waiting_nodes_drain_one_zone_at_time },
+	{ "waiting drains are listed in order",
+	    waiting_drains_listed_in_order },
 };
 
 SUITE_MAIN("rules-drains", tests)

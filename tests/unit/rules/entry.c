@@ -10,7 +10,7 @@
 #include "tests/unit/suite.h"
 
 static void
-an_entry_comes_back_as_it_was(void)
+entry_round_trip(void)
 {
 	struct entry entry;
 	struct made made;
@@ -49,7 +49,7 @@ encode(const struct entry *entry)
 }
 
 static void
-what_breaks_a_limit_is_not_encoded(void)
+entry_that_exceeds_limit_not_encoded(void)
 {
 	struct entry entry;
 	char text[600];
@@ -98,7 +98,7 @@ text_that_could_deceive_a_terminal_is_refused(void)
 }
 
 static void
-what_is_refused_of_a_line_is_replaced(void)
+invalid_characters_in_line_replaced(void)
 {
 	char cut[] = "gr\xc3\xbcn \xe2\x80\xaeup\tand cu\xe6\xbc";
 
@@ -127,7 +127,7 @@ names_are_short_and_plain(void)
 }
 
 static void
-arguments_rise_and_come_once(void)
+arguments_sorted_and_unique(void)
 {
 	struct entry entry;
 	size_t i;
@@ -146,7 +146,7 @@ arguments_rise_and_come_once(void)
 }
 
 static void
-what_a_newer_drover_wrote_is_told_apart(void)
+entries_of_newer_version_recognized(void)
 {
 	struct entry entry;
 	struct made made;
@@ -166,7 +166,7 @@ what_a_newer_drover_wrote_is_told_apart(void)
 }
 
 static void
-every_cut_is_refused(void)
+every_truncation_rejected(void)
 {
 	struct log_maker log = { .random = { 1 } };
 	static struct made made;
@@ -221,18 +221,18 @@ mutated_entries_are_refused_or_canonical(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an entry comes back as it was", an_entry_comes_back_as_it_was },
-	{ "what breaks a limit is not encoded",
-	    what_breaks_a_limit_is_not_encoded },
+	{ "an entry survives a round trip", entry_round_trip },
+	{ "an entry that exceeds a limit is not encoded",
+	    entry_that_exceeds_limit_not_encoded },
 	{ "text that could deceive a terminal is refused",
 	    text_that_could_deceive_a_terminal_is_refused },
-	{ "what is refused of a line is replaced",
-	    what_is_refused_of_a_line_is_replaced },
+	{ "invalid characters in a line are replaced",
+	    invalid_characters_in_line_replaced },
 	{ "names are short and plain", names_are_short_and_plain },
-	{ "arguments rise and come once", arguments_rise_and_come_once },
-	{ "what a newer drover wrote is told apart",
-	    what_a_newer_drover_wrote_is_told_apart },
-	{ "every cut is refused", every_cut_is_refused },
+	{ "arguments are sorted and unique", arguments_sorted_and_unique },
+	{ "entries of a newer version are recognized",
+	    entries_of_newer_version_recognized },
+	{ "every truncation is rejected", every_truncation_rejected },
 	{ "mutated entries are refused or canonical",
 	    mutated_entries_are_refused_or_canonical },
 };

@@ -132,7 +132,7 @@ a_symptom_is_suspected_until_it_has_lasted(void)
 }
 
 static void
-what_needs_no_dwell_is_open_at_once(void)
+fault_without_dwell_time_opens_at_once(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(fault_kind_find(FAULT_GPU_LOST)->confirm_ms, 0);
@@ -142,7 +142,7 @@ what_needs_no_dwell_is_open_at_once(void)
 }
 
 static void
-of_one_thing_there_is_one_live_fault(void)
+target_has_one_live_fault_per_class(void)
 {
 	begin();
 	see(FAULT_DISK_FULL, "n1/state", "");
@@ -154,7 +154,7 @@ of_one_thing_there_is_one_live_fault(void)
 }
 
 static void
-what_comes_back_soon_is_the_same_and_flaps(void)
+quick_recurrence_counts_as_flapping(void)
 {
 	int64_t id;
 
@@ -187,7 +187,7 @@ what_comes_back_soon_is_the_same_and_flaps(void)
 }
 
 static void
-it_is_closed_when_it_was_quiet(void)
+fault_closed_after_quiet_period(void)
 {
 	int64_t id;
 
@@ -209,7 +209,7 @@ it_is_closed_when_it_was_quiet(void)
 }
 
 static void
-a_hold_silences_it_until_its_end(void)
+hold_silences_fault_until_it_expires(void)
 {
 	begin();
 	silence(20000);
@@ -226,7 +226,7 @@ a_hold_silences_it_until_its_end(void)
 }
 
 static void
-an_operator_acknowledges_what_is_live(void)
+operator_can_acknowledge_live_fault(void)
 {
 	int64_t id;
 
@@ -248,7 +248,7 @@ an_operator_acknowledges_what_is_live(void)
 }
 
 static void
-what_is_no_finding_is_refused(void)
+invalid_finding_rejected(void)
 {
 	char text[300];
 
@@ -263,7 +263,7 @@ what_is_no_finding_is_refused(void)
 
 /* At the limit, the oldest closed faults are removed, but never a live one. */
 static void
-there_is_a_bound(void)
+number_of_faults_limited(void)
 {
 	char target[32];
 	int i;
@@ -284,7 +284,7 @@ there_is_a_bound(void)
 }
 
 static void
-every_edge_is_between_states(void)
+every_transition_connects_valid_states(void)
 {
 	static const struct {
 		enum fault_state	from;
@@ -310,20 +310,22 @@ every_edge_is_between_states(void)
 static const struct suite_test tests[] = {
 	{ "a symptom is suspected until it has lasted",
 	    a_symptom_is_suspected_until_it_has_lasted },
-	{ "what needs no dwell is open at once",
-	    what_needs_no_dwell_is_open_at_once },
-	{ "of one thing there is one live fault",
-	    of_one_thing_there_is_one_live_fault },
-	{ "what comes back soon is the same and flaps",
-	    what_comes_back_soon_is_the_same_and_flaps },
-	{ "it is closed when it was quiet", it_is_closed_when_it_was_quiet },
-	{ "a hold silences it until its end",
-	    a_hold_silences_it_until_its_end },
-	{ "an operator acknowledges what is live",
-	    an_operator_acknowledges_what_is_live },
-	{ "what is no finding is refused", what_is_no_finding_is_refused },
-	{ "there is a bound", there_is_a_bound },
-	{ "every edge is between states", every_edge_is_between_states },
+	{ "a fault without a dwell time opens at once",
+	    fault_without_dwell_time_opens_at_once },
+	{ "a target has one live fault per class",
+	    target_has_one_live_fault_per_class },
+	{ "a quick recurrence counts as flapping",
+	    quick_recurrence_counts_as_flapping },
+	{ "a fault is closed after a quiet period",
+	    fault_closed_after_quiet_period },
+	{ "a hold silences a fault until it expires",
+	    hold_silences_fault_until_it_expires },
+	{ "an operator can acknowledge a live fault",
+	    operator_can_acknowledge_live_fault },
+	{ "an invalid finding is rejected", invalid_finding_rejected },
+	{ "the number of faults is limited", number_of_faults_limited },
+	{ "every transition connects valid states",
+	    every_transition_connects_valid_states },
 };
 
 SUITE_MAIN("rules-fault", tests)

@@ -99,7 +99,7 @@ slots(int64_t needed, int64_t after, int64_t target)
 }
 
 static void
-g1_keeps_enough_ready_and_lets_repair_what_gives_nothing(void)
+g1_keeps_enough_ready_but_allows_repairs(void)
 {
 	slots(2, 1, 2);
 	denies(GUARD_MIN_READY, 1, 2);
@@ -113,7 +113,7 @@ g1_keeps_enough_ready_and_lets_repair_what_gives_nothing(void)
 }
 
 static void
-g2_lets_one_at_a_time(void)
+g2_allows_one_plan_at_time(void)
 {
 	struct row_plan other = another_plan(40, "n2/a");
 	struct row_step step = { .plan = 40, .operation =
@@ -149,7 +149,7 @@ put_nodes(void)
 }
 
 static void
-g2_lets_one_in_each_zone(void)
+g2_allows_one_plan_per_zone(void)
 {
 	struct row_plan other = another_plan(40, "n2/a");
 	struct row_step step = { .plan = 40, .operation =
@@ -201,7 +201,7 @@ g16_waits_when_many_nodes_vanish_at_once(void)
 }
 
 static void
-g3_waits_where_something_failed(void)
+g3_waits_after_failure(void)
 {
 	struct row_pace pace = { .axis = "class", .value = "backend.crash",
 		.width = 1, .ready_ms = NOW_MS + 5000 };
@@ -215,7 +215,7 @@ g3_waits_where_something_failed(void)
 }
 
 static void
-g4_calls_a_person_after_a_few(void)
+g4_escalates_after_several_plans(void)
 {
 	struct row_plan other;
 	int64_t i;
@@ -272,7 +272,7 @@ g4_ignores_unrelated_plans_from_level_15(void)
 }
 
 static void
-g5_and_g6_keep_the_voters_and_the_leader(void)
+g5_and_g6_protect_voters_and_leader(void)
 {
 	begin(OPERATION_NODE_REBOOT, STRATEGY_NODE_REBOOT);
 	denies(GUARD_QUORUM, 0, 1);
@@ -294,7 +294,7 @@ g5_and_g6_keep_the_voters_and_the_leader(void)
 }
 
 static void
-g6_lets_a_plan_begin_that_has_another_lead_first(void)
+g6_allows_plan_that_transfers_leadership_first(void)
 {
 	begin(OPERATION_NODE_REBOOT, STRATEGY_NODE_REBOOT);
 	steps[1].operation = OPERATION_LEADER_TRANSFER;
@@ -306,7 +306,7 @@ g6_lets_a_plan_begin_that_has_another_lead_first(void)
 }
 
 static void
-g7_lets_six_drains_in_an_hour(void)
+g7_allows_six_drains_per_hour(void)
 {
 	struct row_step drain = { .plan = 40, .operation = OPERATION_DRAIN,
 		.begin_ms = NOW_MS - 1000, .node = "n2", .target = "n2" };
@@ -337,7 +337,7 @@ storm_of(int nodes, int64_t open_ms)
 }
 
 static void
-g9_wants_two_for_what_cannot_be_undone_in_a_storm(void)
+g9_needs_two_approvals_in_storm(void)
 {
 	begin_restart();
 	storm_of(GUARD_STORM_NODES - 1, NOW_MS);
@@ -355,7 +355,7 @@ g9_wants_two_for_what_cannot_be_undone_in_a_storm(void)
 }
 
 static void
-g10_is_a_hold_of_a_person(void)
+g10_respects_operator_hold(void)
 {
 	static const char *const scopes[] = { "cluster", "n1", "n1/a" };
 	struct row_hold hold = { .id = 7, .kind = HOLD_PAUSE,
@@ -377,7 +377,7 @@ g10_is_a_hold_of_a_person(void)
 }
 
 static void
-g11_wants_what_was_seen_just_now(void)
+g11_requires_fresh_evidence(void)
 {
 	begin_restart();
 	denies(GUARD_FRESH, INT64_MAX, RULES_FACT_AGE_MS);
@@ -389,7 +389,7 @@ g11_wants_what_was_seen_just_now(void)
 }
 
 static void
-g12_wants_two_for_two_nodes(void)
+g12_needs_two_approvals_for_two_nodes(void)
 {
 	begin_restart();
 	asked.count = 2;
@@ -401,7 +401,7 @@ g12_wants_two_for_two_nodes(void)
 }
 
 static void
-g13_lets_one_change_at_a_time(void)
+g13_allows_one_change_at_time(void)
 {
 	struct row_plan other = another_plan(40, "n2/a");
 	struct model_meta meta;
@@ -422,7 +422,7 @@ g13_lets_one_change_at_a_time(void)
 }
 
 static void
-g14_keeps_the_rest_from_drowning(void)
+g14_prevents_overload_of_remaining_backends(void)
 {
 	begin_restart();
 	CU_ASSERT_TRUE(lets(GUARD_LOAD));
@@ -434,7 +434,7 @@ g14_keeps_the_rest_from_drowning(void)
 }
 
 static void
-g15_acts_only_where_it_can_write_that_down(void)
+g15_requires_that_actions_can_be_recorded(void)
 {
 	begin_restart();
 	CU_ASSERT_TRUE(lets(GUARD_DISK));
@@ -451,29 +451,29 @@ g15_acts_only_where_it_can_write_that_down(void)
 static const struct suite_test tests[] = {
 	{ "G4 ignores unrelated plans from level 15",
 	    g4_ignores_unrelated_plans_from_level_15 },
-	{ "G1 keeps enough ready and lets repair what gives nothing",
-	    g1_keeps_enough_ready_and_lets_repair_what_gives_nothing },
-	{ "G2 lets one at a time", g2_lets_one_at_a_time },
-	{ "G2 lets one in each zone", g2_lets_one_in_each_zone },
-	{ "G3 waits where something failed",
-	    g3_waits_where_something_failed },
-	{ "G4 calls a person after a few", g4_calls_a_person_after_a_few },
-	{ "G5 and G6 keep the voters and the leader",
-	    g5_and_g6_keep_the_voters_and_the_leader },
-	{ "G6 lets a plan begin that has another lead first",
-	    g6_lets_a_plan_begin_that_has_another_lead_first },
-	{ "G7 lets six drains in an hour", g7_lets_six_drains_in_an_hour },
-	{ "G9 wants two for what cannot be undone in a storm",
-	    g9_wants_two_for_what_cannot_be_undone_in_a_storm },
-	{ "G10 is a hold of a person", g10_is_a_hold_of_a_person },
-	{ "G11 wants what was seen just now",
-	    g11_wants_what_was_seen_just_now },
-	{ "G12 wants two for two nodes", g12_wants_two_for_two_nodes },
-	{ "G13 lets one change at a time", g13_lets_one_change_at_a_time },
-	{ "G14 keeps the rest from drowning",
-	    g14_keeps_the_rest_from_drowning },
-	{ "G15 acts only where it can write that down",
-	    g15_acts_only_where_it_can_write_that_down },
+	{ "G1 keeps enough ready but allows repairs",
+	    g1_keeps_enough_ready_but_allows_repairs },
+	{ "G2 allows one plan at a time", g2_allows_one_plan_at_time },
+	{ "G2 allows one plan per zone", g2_allows_one_plan_per_zone },
+	{ "G3 waits after a failure", g3_waits_after_failure },
+	{ "G4 escalates after several plans",
+	    g4_escalates_after_several_plans },
+	{ "G5 and G6 protect the voters and the leader",
+	    g5_and_g6_protect_voters_and_leader },
+	{ "G6 allows a plan that transfers leadership first",
+	    g6_allows_plan_that_transfers_leadership_first },
+	{ "G7 allows six drains per hour", g7_allows_six_drains_per_hour },
+	{ "G9 needs two approvals for irreversible steps in a storm",
+	    g9_needs_two_approvals_in_storm },
+	{ "G10 respects an operator's hold", g10_respects_operator_hold },
+	{ "G11 requires fresh evidence", g11_requires_fresh_evidence },
+	{ "G12 needs two approvals for two nodes",
+	    g12_needs_two_approvals_for_two_nodes },
+	{ "G13 allows one change at a time", g13_allows_one_change_at_time },
+	{ "G14 prevents overload of remaining backends",
+	    g14_prevents_overload_of_remaining_backends },
+	{ "G15 requires that actions can be recorded",
+	    g15_requires_that_actions_can_be_recorded },
 	{ "G16 waits when many nodes vanish at once",
 	    g16_waits_when_many_nodes_vanish_at_once },
 };

@@ -54,7 +54,7 @@ revoke(const char *name)
 }
 
 static void
-a_key_has_no_limits_but_those_it_is_given(void)
+key_has_only_given_limits(void)
 {
 	const struct row_key *key;
 
@@ -73,7 +73,7 @@ a_key_has_no_limits_but_those_it_is_given(void)
 }
 
 static void
-a_change_keeps_the_secret_and_what_it_does_not_name(void)
+update_keeps_secret_and_other_fields(void)
 {
 	const struct row_key *key;
 
@@ -122,7 +122,7 @@ a_subject_has_no_secret(void)
 }
 
 static void
-what_makes_no_sense_is_refused(void)
+invalid_key_entries_rejected(void)
 {
 	begin();
 	new_key("shop");
@@ -141,7 +141,7 @@ what_makes_no_sense_is_refused(void)
 
 /* An older voter would compute a different hash chain. */
 static void
-there_are_no_keys_before_all_voters_know_them(void)
+keys_require_support_from_all_voters(void)
 {
 	model_free(model);
 	model = model_new();
@@ -152,16 +152,15 @@ there_are_no_keys_before_all_voters_know_them(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a key has no limits but those it is given",
-	    a_key_has_no_limits_but_those_it_is_given },
-	{ "a change keeps the secret and what it does not name",
-	    a_change_keeps_the_secret_and_what_it_does_not_name },
+	{ "a key has only the limits it is given", key_has_only_given_limits },
+	{ "an update keeps the secret and other fields",
+	    update_keeps_secret_and_other_fields },
 	{ "a second secret for a key is refused",
 	    a_second_secret_for_a_key_is_refused },
 	{ "a subject has no secret", a_subject_has_no_secret },
-	{ "what makes no sense is refused", what_makes_no_sense_is_refused },
-	{ "there are no keys before all voters know them",
-	    there_are_no_keys_before_all_voters_know_them },
+	{ "invalid key entries are rejected", invalid_key_entries_rejected },
+	{ "keys require support from all voters",
+	    keys_require_support_from_all_voters },
 };
 
 SUITE_MAIN("rules-keys", tests)

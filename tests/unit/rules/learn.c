@@ -13,7 +13,7 @@
 #include "tests/unit/suite.h"
 
 static void
-arms_learn_and_forget(void)
+strategy_statistics_learn_and_decay(void)
 {
 	const struct strategy *strategy = strategy_find(
 	    STRATEGY_BACKEND_RESTART);
@@ -36,7 +36,7 @@ arms_learn_and_forget(void)
 }
 
 static void
-pace_widens_and_waits(void)
+pace_widens_on_success_and_waits_on_failure(void)
 {
 	struct rate_limit pace = rate_limit_new();
 	int i;
@@ -57,7 +57,7 @@ pace_widens_and_waits(void)
 }
 
 static void
-what_flaps_is_left_alone_until_it_is_quiet(void)
+flapping_target_left_alone_until_stable(void)
 {
 	struct flap flap = { 0 };
 	int64_t at_ms = 1;
@@ -76,7 +76,7 @@ what_flaps_is_left_alone_until_it_is_quiet(void)
 
 /* For any sequence of outcomes, the limit and statistics stay within bounds. */
 static void
-pace_and_arms_keep_their_bounds(void)
+pace_and_statistics_stay_within_bounds(void)
 {
 	const struct strategy *strategy = strategy_find(
 	    STRATEGY_BACKEND_RESTART);
@@ -130,7 +130,7 @@ pace_and_arms_keep_their_bounds(void)
 }
 
 static void
-risk_grows_with_what_is_taken(void)
+risk_grows_with_capacity_removed(void)
 {
 	struct risk_case asked = { .base = 10, .undo = true, .tried = 9 };
 
@@ -176,7 +176,7 @@ a_stage_decides_who_must_approve(void)
  * versions with different lists would compute different states.
  */
 static void
-a_later_remedy_is_learned_of_when_it_was_tried(void)
+newer_remedy_gets_statistics_only_once_tried(void)
 {
 	const struct strategy *strategy;
 	size_t i;
@@ -194,15 +194,18 @@ a_later_remedy_is_learned_of_when_it_was_tried(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a later remedy is learned of when it was tried",
-	    a_later_remedy_is_learned_of_when_it_was_tried },
-	{ "arms learn and forget", arms_learn_and_forget },
-	{ "pace widens and waits", pace_widens_and_waits },
-	{ "what flaps is left alone until it is quiet",
-	    what_flaps_is_left_alone_until_it_is_quiet },
-	{ "pace and arms keep their bounds",
-	    pace_and_arms_keep_their_bounds },
-	{ "risk grows with what is taken", risk_grows_with_what_is_taken },
+	{ "a newer remedy gets statistics only once tried",
+	    newer_remedy_gets_statistics_only_once_tried },
+	{ "strategy statistics learn and decay",
+	    strategy_statistics_learn_and_decay },
+	{ "the pace widens on success and waits on failure",
+	    pace_widens_on_success_and_waits_on_failure },
+	{ "a flapping target is left alone until stable",
+	    flapping_target_left_alone_until_stable },
+	{ "pace and statistics stay within bounds",
+	    pace_and_statistics_stay_within_bounds },
+	{ "risk grows with the capacity removed",
+	    risk_grows_with_capacity_removed },
 	{ "a stage decides who must approve",
 	    a_stage_decides_who_must_approve },
 };

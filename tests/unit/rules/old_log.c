@@ -159,7 +159,7 @@ it_helps(int64_t plan)
 }
 
 static void
-an_old_log_gives_the_chain_that_it_gave(void)
+old_log_yields_original_chain(void)
 {
 	char chain[DIGEST_TEXT], audit[DIGEST_TEXT];
 
@@ -182,8 +182,8 @@ an_old_log_gives_the_chain_that_it_gave(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an old log gives the chain that it gave",
-	    an_old_log_gives_the_chain_that_it_gave },
+	{ "an old log yields its original chain",
+	    old_log_yields_original_chain },
 };
 
 SUITE_MAIN("rules-old-log", tests)

@@ -40,7 +40,7 @@ unwant(void)
 }
 
 static void
-what_is_not_said_again_stays(void)
+update_keeps_omitted_fields(void)
 {
 	const struct row_placement *row;
 
@@ -61,7 +61,7 @@ what_is_not_said_again_stays(void)
 }
 
 static void
-what_cannot_be_kept_is_refused(void)
+invalid_placement_rejected(void)
 {
 	char labels[129] = "";
 
@@ -94,7 +94,7 @@ drain(const char *typed)
 }
 
 static void
-a_drain_waits_for_a_model_that_moves_unless_it_is_forced(void)
+unforced_drain_waits_for_moving_model(void)
 {
 	begin(MODEL_FEATURE_PLACEMENT);
 	new_system_entry(&entry, ENTRY_NODE_REGISTER);
@@ -110,10 +110,10 @@ a_drain_waits_for_a_model_that_moves_unless_it_is_forced(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is not said again stays", what_is_not_said_again_stays },
-	{ "what cannot be kept is refused", what_cannot_be_kept_is_refused },
-	{ "a drain waits for a model that moves, unless it is forced",
-	    a_drain_waits_for_a_model_that_moves_unless_it_is_forced },
+	{ "an update keeps omitted fields", update_keeps_omitted_fields },
+	{ "an invalid placement is rejected", invalid_placement_rejected },
+	{ "an unforced drain waits for a moving model",
+	    unforced_drain_waits_for_moving_model },
 };
 
 SUITE_MAIN("rules-placement", tests)

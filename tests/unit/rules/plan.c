@@ -234,7 +234,7 @@ run_to_result(int64_t code)
 }
 
 static void
-an_approval_is_of_the_plan_that_was_seen(void)
+approval_applies_to_reviewed_plan(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_MANUAL), REPLY_OK);
@@ -249,7 +249,7 @@ an_approval_is_of_the_plan_that_was_seen(void)
 }
 
 static void
-two_means_two_people(void)
+two_approvals_need_two_different_users(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_TWO), REPLY_OK);
@@ -262,7 +262,7 @@ two_means_two_people(void)
 }
 
 static void
-what_an_admin_has_set_an_admin_takes_back(void)
+rolling_back_admin_setting_needs_admin(void)
 {
 	begin();
 	set_level(model, MODEL_FEATURE_SEATS);
@@ -276,7 +276,7 @@ what_an_admin_has_set_an_admin_takes_back(void)
 }
 
 static void
-a_veto_has_its_time(void)
+plan_waits_for_veto_period(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_VETO), REPLY_OK);
@@ -293,7 +293,7 @@ a_veto_has_its_time(void)
 }
 
 static void
-what_nobody_decides_on_expires(void)
+undecided_plan_expires(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_MANUAL), REPLY_OK);
@@ -304,7 +304,7 @@ what_nobody_decides_on_expires(void)
 }
 
 static void
-what_helps_gives_back_what_it_held(void)
+successful_plan_releases_locks(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
@@ -332,7 +332,7 @@ what_helps_gives_back_what_it_held(void)
  * skipped.
  */
 static void
-what_is_left_to_take_away_is_left_out_once_the_fault_is_gone(void)
+disruptive_steps_skipped_once_fault_clears(void)
 {
 	struct entry entry;
 
@@ -364,7 +364,7 @@ what_is_left_to_take_away_is_left_out_once_the_fault_is_gone(void)
 }
 
 static void
-nothing_is_changed_for_all_while_a_plan_acts(void)
+cluster_settings_locked_while_plan_runs(void)
 {
 	struct entry entry;
 
@@ -392,7 +392,7 @@ nothing_is_changed_for_all_while_a_plan_acts(void)
 }
 
 static void
-what_helped_can_be_taken_back(void)
+successful_plan_can_be_rolled_back(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
@@ -413,7 +413,7 @@ what_helped_can_be_taken_back(void)
 }
 
 static void
-what_does_not_help_is_undone(void)
+ineffective_plan_undone(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
@@ -440,7 +440,7 @@ a_step_that_is_refused_ends_the_plan(void)
 }
 
 static void
-another_attempt_is_stale(void)
+messages_of_another_attempt_stale(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
@@ -459,7 +459,7 @@ another_attempt_is_stale(void)
 }
 
 static void
-cancelled_before_it_began_it_did_nothing(void)
+plan_cancelled_before_start_has_no_effect(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
@@ -470,7 +470,7 @@ cancelled_before_it_began_it_did_nothing(void)
 }
 
 static void
-a_fault_that_goes_by_itself_needs_no_plan(void)
+fault_that_clears_itself_needs_no_plan(void)
 {
 	struct entry entry;
 
@@ -487,7 +487,7 @@ a_fault_that_goes_by_itself_needs_no_plan(void)
 }
 
 static void
-guards_hold_up_and_let_go(void)
+guards_block_and_release_plan(void)
 {
 	struct entry entry;
 
@@ -528,7 +528,7 @@ ask_slots(int64_t after, int64_t needed, int64_t target)
 }
 
 static void
-what_serves_nothing_may_be_repaired(void)
+backend_that_serves_nothing_may_be_repaired(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(propose(PLAN_MODE_MANUAL), REPLY_OK);
@@ -540,7 +540,7 @@ what_serves_nothing_may_be_repaired(void)
 }
 
 static void
-steps_are_written_in_one_way(void)
+steps_have_one_canonical_encoding(void)
 {
 	static const char *const wrong[] = {
 		"", "0", "0 5 watch n1 n1 - 1000 1 0",
@@ -589,7 +589,7 @@ run_log(uint64_t seed)
 }
 
 static void
-every_edge_is_reached(void)
+every_transition_reached(void)
 {
 	uint64_t seed;
 
@@ -640,7 +640,7 @@ ask(int64_t ready_after, const char *typed)
  * An operator's plan is approved at once, and does not affect the statistics.
  */
 static void
-what_is_asked_for_needs_no_fault(void)
+requested_plan_needs_no_fault(void)
 {
 	begin();
 	model_set_meta(model, &(struct model_meta){ .feature_level = 9,
@@ -666,35 +666,38 @@ what_is_asked_for_needs_no_fault(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what is asked for needs no fault",
-	    what_is_asked_for_needs_no_fault },
-	{ "an approval is of the plan that was seen",
-	    an_approval_is_of_the_plan_that_was_seen },
-	{ "two means two people", two_means_two_people },
-	{ "what an admin has set an admin takes back",
-	    what_an_admin_has_set_an_admin_takes_back },
-	{ "a veto has its time", a_veto_has_its_time },
-	{ "what nobody decides on expires", what_nobody_decides_on_expires },
-	{ "what helps gives back what it held",
-	    what_helps_gives_back_what_it_held },
-	{ "what is left to take away is left out once the fault is gone",
-	    what_is_left_to_take_away_is_left_out_once_the_fault_is_gone },
-	{ "nothing is changed for all while a plan acts",
-	    nothing_is_changed_for_all_while_a_plan_acts },
-	{ "what helped can be taken back", what_helped_can_be_taken_back },
-	{ "what does not help is undone", what_does_not_help_is_undone },
+	{ "a requested plan needs no fault", requested_plan_needs_no_fault },
+	{ "an approval applies to the reviewed plan",
+	    approval_applies_to_reviewed_plan },
+	{ "two approvals need two different users",
+	    two_approvals_need_two_different_users },
+	{ "rolling back an admin setting needs an admin",
+	    rolling_back_admin_setting_needs_admin },
+	{ "a plan waits for its veto period", plan_waits_for_veto_period },
+	{ "an undecided plan expires", undecided_plan_expires },
+	{ "a successful plan releases its locks",
+	    successful_plan_releases_locks },
+	{ "disruptive steps are skipped once the fault clears",
+	    disruptive_steps_skipped_once_fault_clears },
+	{ "cluster settings are locked while a plan runs",
+	    cluster_settings_locked_while_plan_runs },
+	{ "a successful plan can be rolled back",
+	    successful_plan_can_be_rolled_back },
+	{ "an ineffective plan is undone", ineffective_plan_undone },
 	{ "a step that is refused ends the plan",
 	    a_step_that_is_refused_ends_the_plan },
-	{ "another attempt is stale", another_attempt_is_stale },
-	{ "cancelled before it began it did nothing",
-	    cancelled_before_it_began_it_did_nothing },
-	{ "a fault that goes by itself needs no plan",
-	    a_fault_that_goes_by_itself_needs_no_plan },
-	{ "guards hold up and let go", guards_hold_up_and_let_go },
-	{ "what serves nothing may be repaired",
-	    what_serves_nothing_may_be_repaired },
-	{ "steps are written in one way", steps_are_written_in_one_way },
-	{ "every edge is reached", every_edge_is_reached },
+	{ "messages of another attempt are stale",
+	    messages_of_another_attempt_stale },
+	{ "a plan cancelled before its start has no effect",
+	    plan_cancelled_before_start_has_no_effect },
+	{ "a fault that clears itself needs no plan",
+	    fault_that_clears_itself_needs_no_plan },
+	{ "guards block and release a plan", guards_block_and_release_plan },
+	{ "a backend that serves nothing may be repaired",
+	    backend_that_serves_nothing_may_be_repaired },
+	{ "steps have one canonical encoding",
+	    steps_have_one_canonical_encoding },
+	{ "every transition is reached", every_transition_reached },
 };
 
 SUITE_MAIN("rules-plan", tests)

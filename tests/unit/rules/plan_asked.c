@@ -148,7 +148,7 @@ put_plan(enum fault_class class, enum strategy_number strategy,
 
 /* Two concurrent requests could each rely on the other's replica. */
 static void
-the_last_copy_is_looked_for_again_before_it_goes(void)
+last_replica_rechecked_before_removal(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_ACCEPTED);
@@ -164,7 +164,7 @@ the_last_copy_is_looked_for_again_before_it_goes(void)
 }
 
 static void
-a_copy_waits_until_another_has_gone(void)
+removal_waits_for_another_removal_to_finish(void)
 {
 	struct row_plan other = { .id = 900, .fault = 900,
 		.strategy = STRATEGY_MODEL_UNLOAD,
@@ -183,7 +183,7 @@ a_copy_waits_until_another_has_gone(void)
 }
 
 static void
-what_drover_does_already_is_not_done_twice(void)
+request_does_not_duplicate_running_repair(void)
 {
 	begin();
 	put_plan(FAULT_BACKEND_CRASH, STRATEGY_BACKEND_RESTART,
@@ -199,7 +199,7 @@ what_drover_does_already_is_not_done_twice(void)
 }
 
 static void
-nothing_waits_for_a_node_that_is_down(void)
+no_plan_waits_for_down_node(void)
 {
 	begin();
 	put_node(NODE_DOWN);
@@ -247,23 +247,22 @@ holds_after_restart(enum fault_class class)
 }
 
 static void
-a_restart_releases_what_it_mends(void)
+restart_releases_holds_of_faults_it_repairs(void)
 {
 	CU_ASSERT_EQUAL(holds_after_restart(FAULT_BACKEND_BADOUTPUT), 900);
 	CU_ASSERT_EQUAL(holds_after_restart(FAULT_BACKEND_STUCK), 0);
 }
 
 static const struct suite_test tests[] = {
-	{ "the last copy is looked for again before it goes",
-	    the_last_copy_is_looked_for_again_before_it_goes },
-	{ "a copy waits until another has gone",
-	    a_copy_waits_until_another_has_gone },
-	{ "what drover does already is not done twice",
-	    what_drover_does_already_is_not_done_twice },
-	{ "nothing waits for a node that is down",
-	    nothing_waits_for_a_node_that_is_down },
-	{ "a restart releases what it mends",
-	    a_restart_releases_what_it_mends },
+	{ "the last replica is rechecked before removal",
+	    last_replica_rechecked_before_removal },
+	{ "a removal waits for another removal to finish",
+	    removal_waits_for_another_removal_to_finish },
+	{ "a request does not duplicate a running repair",
+	    request_does_not_duplicate_running_repair },
+	{ "no plan waits for a down node", no_plan_waits_for_down_node },
+	{ "a restart releases holds of faults it repairs",
+	    restart_releases_holds_of_faults_it_repairs },
 };
 
 SUITE_MAIN("rules-plan-asked", tests)

@@ -29,7 +29,7 @@ add(struct world_result *sum, const struct world_result *one)
 }
 
 static void
-nothing_happens_twice_or_unasked_for(void)
+no_step_runs_twice_or_without_request(void)
 {
 	struct world_result sum = { 0 }, one;
 	uint64_t seed, count = seeds(3000);
@@ -55,7 +55,7 @@ nothing_happens_twice_or_unasked_for(void)
 }
 
 static void
-each_way_to_get_it_wrong_shows(void)
+every_protocol_mutant_caught(void)
 {
 	struct world_result one;
 	int mutant, caught;
@@ -74,10 +74,9 @@ each_way_to_get_it_wrong_shows(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "nothing happens twice or unasked for",
-	    nothing_happens_twice_or_unasked_for },
-	{ "each way to get it wrong shows",
-	    each_way_to_get_it_wrong_shows },
+	{ "no step runs twice or without a request",
+	    no_step_runs_twice_or_without_request },
+	{ "every protocol mutant is caught", every_protocol_mutant_caught },
 };
 
 SUITE_MAIN("rules-plan-protocol", tests)

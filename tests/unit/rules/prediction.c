@@ -147,7 +147,7 @@ accuracy(void)
 }
 
 static void
-the_first_claim_is_the_one_that_counts(void)
+only_first_prediction_counts(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(claim(CLASS, 700000, HORIZON_MS), REPLY_OK);
@@ -163,7 +163,7 @@ the_first_claim_is_the_one_that_counts(void)
 }
 
 static void
-what_comes_within_the_horizon_is_a_hit(void)
+event_within_horizon_hit(void)
 {
 	begin();
 	claim(CLASS, 800000, HORIZON_MS);
@@ -179,7 +179,7 @@ what_comes_within_the_horizon_is_a_hit(void)
 }
 
 static void
-what_does_not_come_is_a_miss(void)
+event_that_never_occurs_miss(void)
 {
 	begin();
 	claim(CLASS, 800000, HORIZON_MS);
@@ -193,7 +193,7 @@ what_does_not_come_is_a_miss(void)
 }
 
 static void
-what_comes_too_late_is_a_miss(void)
+event_after_horizon_miss(void)
 {
 	begin();
 	claim(CLASS, 800000, HORIZON_MS);
@@ -203,7 +203,7 @@ what_comes_too_late_is_a_miss(void)
 }
 
 static void
-what_was_there_before_is_void(void)
+earlier_event_voids_prediction(void)
 {
 	begin();
 	pass(60000);
@@ -214,7 +214,7 @@ what_was_there_before_is_void(void)
 }
 
 static void
-what_somebody_acted_on_is_averted(void)
+intervention_marks_prediction_averted(void)
 {
 	begin();
 	claim(CLASS, 800000, HORIZON_MS);
@@ -228,7 +228,7 @@ what_somebody_acted_on_is_averted(void)
 }
 
 static void
-an_act_before_it_was_made_averts_nothing(void)
+earlier_intervention_averts_nothing(void)
 {
 	begin();
 	acknowledge();
@@ -240,7 +240,7 @@ an_act_before_it_was_made_averts_nothing(void)
 }
 
 static void
-what_nobody_looked_at_is_void(void)
+unobserved_prediction_void(void)
 {
 	begin();
 	claim(CLASS, 800000, HORIZON_MS);
@@ -257,7 +257,7 @@ what_nobody_looked_at_is_void(void)
 }
 
 static void
-what_nobody_foresaw_counts_against_it(void)
+unpredicted_event_counts_against_class(void)
 {
 	struct accuracy counted;
 
@@ -276,7 +276,7 @@ what_nobody_foresaw_counts_against_it(void)
 }
 
 static void
-what_is_no_claim_is_refused(void)
+invalid_prediction_rejected(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(claim(FAULT_DISK_FULL, 800000, HORIZON_MS),
@@ -288,7 +288,7 @@ what_is_no_claim_is_refused(void)
 }
 
 static void
-the_oldest_that_are_settled_make_room(void)
+oldest_resolved_predictions_evicted(void)
 {
 	int i;
 
@@ -306,23 +306,23 @@ the_oldest_that_are_settled_make_room(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the first claim is the one that counts",
-	    the_first_claim_is_the_one_that_counts },
-	{ "what comes within the horizon is a hit",
-	    what_comes_within_the_horizon_is_a_hit },
-	{ "what does not come is a miss", what_does_not_come_is_a_miss },
-	{ "what comes too late is a miss", what_comes_too_late_is_a_miss },
-	{ "what was there before is void", what_was_there_before_is_void },
-	{ "what somebody acted on is averted",
-	    what_somebody_acted_on_is_averted },
-	{ "an act before it was made averts nothing",
-	    an_act_before_it_was_made_averts_nothing },
-	{ "what nobody looked at is void", what_nobody_looked_at_is_void },
-	{ "what nobody foresaw counts against it",
-	    what_nobody_foresaw_counts_against_it },
-	{ "what is no claim is refused", what_is_no_claim_is_refused },
-	{ "the oldest that are settled make room",
-	    the_oldest_that_are_settled_make_room },
+	{ "only the first prediction counts", only_first_prediction_counts },
+	{ "an event within the horizon is a hit", event_within_horizon_hit },
+	{ "an event that never occurs is a miss",
+	    event_that_never_occurs_miss },
+	{ "an event after the horizon is a miss", event_after_horizon_miss },
+	{ "an earlier event voids the prediction",
+	    earlier_event_voids_prediction },
+	{ "an intervention marks a prediction averted",
+	    intervention_marks_prediction_averted },
+	{ "an earlier intervention averts nothing",
+	    earlier_intervention_averts_nothing },
+	{ "an unobserved prediction is void", unobserved_prediction_void },
+	{ "an unpredicted event counts against the class",
+	    unpredicted_event_counts_against_class },
+	{ "an invalid prediction is rejected", invalid_prediction_rejected },
+	{ "the oldest resolved predictions are evicted",
+	    oldest_resolved_predictions_evicted },
 };
 
 SUITE_MAIN("rules-prediction", tests)

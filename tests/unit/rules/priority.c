@@ -9,7 +9,7 @@
 #include "tests/unit/suite.h"
 
 static void
-the_last_copy_is_worse_and_one_of_many_less_bad(void)
+severity_depends_on_remaining_replicas(void)
 {
 	CU_ASSERT_EQUAL(severity_of(3, -1, false), 3);
 	CU_ASSERT_EQUAL(severity_of(3, 0, false), 4);
@@ -23,7 +23,7 @@ the_last_copy_is_worse_and_one_of_many_less_bad(void)
 }
 
 static void
-fifty_points_are_made_up_for_in_ten_minutes(void)
+ten_minutes_of_waiting_add_fifty_points(void)
 {
 	struct priority_case bad = { .severity = 4, .confidence_ppm = 1000000,
 		.room_milli = 1300 };
@@ -40,7 +40,7 @@ fifty_points_are_made_up_for_in_ten_minutes(void)
 }
 
 static void
-whoever_waits_comes_up(void)
+waiting_fault_eventually_ranks_first(void)
 {
 	struct priority_case bad = { .severity = 4, .impact_ppm = 500000,
 		.room_milli = 900, .confidence_ppm = 990000 };
@@ -104,7 +104,7 @@ put(int64_t id, int64_t class, const char *target, enum fault_state state,
 }
 
 static void
-a_cause_is_of_the_node_and_not_much_later(void)
+cause_on_same_node_and_not_much_later(void)
 {
 	const struct row_fault *crash;
 
@@ -126,7 +126,7 @@ a_cause_is_of_the_node_and_not_much_later(void)
 }
 
 static void
-what_is_of_a_target_comes_from_faults_of_that_target(void)
+target_fault_has_cause_on_that_target(void)
 {
 	const struct row_fault *missing;
 
@@ -160,7 +160,7 @@ a_crash_waits_until_its_cause_is_escalated(void)
 }
 
 static void
-what_is_on_a_node_that_is_down_waits_until_it_is_up(void)
+faults_on_down_node_wait(void)
 {
 	const struct row_fault *crash, *down;
 
@@ -177,7 +177,7 @@ what_is_on_a_node_that_is_down_waits_until_it_is_up(void)
 }
 
 static void
-of_a_queue_and_a_full_cache_the_first_is_the_cause(void)
+earlier_of_queue_and_cache_faults_cause(void)
 {
 	const struct row_fault *queue, *cache;
 	int64_t cache_ms;
@@ -196,7 +196,7 @@ of_a_queue_and_a_full_cache_the_first_is_the_cause(void)
 }
 
 static void
-a_cause_that_is_found_late_counts_from_its_beginning(void)
+cause_found_late_counts_from_onset(void)
 {
 	const struct row_fault *crash;
 	struct row_fault *stuck = malloc(sizeof(*stuck));
@@ -214,7 +214,7 @@ a_cause_that_is_found_late_counts_from_its_beginning(void)
 }
 
 static void
-what_is_on_a_node_that_is_cut_off_gets_no_plan(void)
+faults_on_isolated_node_get_no_plan(void)
 {
 	const struct row_fault *crash, *cut;
 
@@ -228,26 +228,27 @@ what_is_on_a_node_that_is_cut_off_gets_no_plan(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "of a queue and a full cache the first is the cause",
-	    of_a_queue_and_a_full_cache_the_first_is_the_cause },
-	{ "a cause that is found late counts from its beginning",
-	    a_cause_that_is_found_late_counts_from_its_beginning },
-	{ "what is on a node that is cut off gets no plan",
-	    what_is_on_a_node_that_is_cut_off_gets_no_plan },
-	{ "the last copy is worse and one of many less bad",
-	    the_last_copy_is_worse_and_one_of_many_less_bad },
-	{ "fifty points are made up for in ten minutes",
-	    fifty_points_are_made_up_for_in_ten_minutes },
-	{ "whoever waits comes up", whoever_waits_comes_up },
+	{ "the earlier of queue and cache faults is the cause",
+	    earlier_of_queue_and_cache_faults_cause },
+	{ "a cause found late counts from its onset",
+	    cause_found_late_counts_from_onset },
+	{ "faults on an isolated node get no plan",
+	    faults_on_isolated_node_get_no_plan },
+	{ "severity depends on the remaining replicas",
+	    severity_depends_on_remaining_replicas },
+	{ "ten minutes of waiting add fifty points",
+	    ten_minutes_of_waiting_add_fifty_points },
+	{ "a waiting fault eventually ranks first",
+	    waiting_fault_eventually_ranks_first },
 	{ "nothing is its own cause", nothing_is_its_own_cause },
-	{ "a cause is of the node and not much later",
-	    a_cause_is_of_the_node_and_not_much_later },
-	{ "what is of a target comes from faults of that target",
-	    what_is_of_a_target_comes_from_faults_of_that_target },
+	{ "a cause is on the same node and not much later",
+	    cause_on_same_node_and_not_much_later },
+	{ "a target's fault has a cause on that target",
+	    target_fault_has_cause_on_that_target },
 	{ "a crash waits until its cause is escalated",
 	    a_crash_waits_until_its_cause_is_escalated },
-	{ "what is on a node that is down waits until it is up",
-	    what_is_on_a_node_that_is_down_waits_until_it_is_up },
+	{ "faults on a down node wait until it is up",
+	    faults_on_down_node_wait },
 };
 
 SUITE_MAIN("rules-priority", tests)

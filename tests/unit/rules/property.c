@@ -139,7 +139,7 @@ apply_itself_changes_nothing(void)
 }
 
 static void
-the_sum_follows_the_rows(void)
+checksum_follows_rows(void)
 {
 	struct changes changes = { 0 };
 	struct log_maker log = { .random = { 4 } };
@@ -272,7 +272,7 @@ is_listed(unsigned int kind, int reply)
 }
 
 static void
-acts_are_refused_only_as_the_table_says(void)
+commands_rejected_only_with_listed_replies(void)
 {
 	struct changes changes = { 0 };
 	size_t refused = 0;
@@ -308,13 +308,13 @@ static const struct suite_test tests[] = {
 	{ "refusals and repetitions change nothing",
 	    refusals_and_repetitions_change_nothing },
 	{ "apply itself changes nothing", apply_itself_changes_nothing },
-	{ "the sum follows the rows", the_sum_follows_the_rows },
+	{ "the checksum follows the rows", checksum_follows_rows },
 	{ "no row changes twice with one entry",
 	    no_row_changes_twice_with_one_entry },
 	{ "nothing live is left of a removed node",
 	    nothing_live_is_left_of_a_removed_node },
-	{ "acts are refused only as the table says",
-	    acts_are_refused_only_as_the_table_says },
+	{ "commands are rejected only with listed replies",
+	    commands_rejected_only_with_listed_replies },
 };
 
 SUITE_MAIN("rules-property", tests)

@@ -66,7 +66,7 @@ expect(enum role_act act, size_t node)
 }
 
 static void
-of_two_nodes_one_votes_and_one_stands_by(void)
+two_nodes_give_one_voter_and_one_standby(void)
 {
 	begin("V-");
 	expect(ROLE_ACT_ADD, 1);
@@ -79,7 +79,7 @@ of_two_nodes_one_votes_and_one_stands_by(void)
 }
 
 static void
-two_more_become_voters_together(void)
+two_new_voters_added_together(void)
 {
 	begin("V--");
 	expect(ROLE_ACT_ADD, 1);
@@ -110,7 +110,7 @@ a_voter_that_stays_down_is_replaced_and_dropped(void)
 
 /* Its node is up and may repair the log, so it stays on as a standby. */
 static void
-a_voter_whose_log_is_silent_is_replaced_and_stands_by(void)
+voter_with_silent_log_becomes_standby(void)
 {
 	begin("VVVS");
 	nodes[1].silent = true;
@@ -130,7 +130,7 @@ a_voter_whose_log_is_silent_is_replaced_and_stands_by(void)
 }
 
 static void
-a_node_must_be_up_for_a_while(void)
+node_must_be_up_for_while_to_get_role(void)
 {
 	begin("V-");
 	nodes[1].since_ms = ROLE_UP_MS - 1;
@@ -140,7 +140,7 @@ a_node_must_be_up_for_a_while(void)
 }
 
 static void
-whoever_leads_hands_over_before_it_goes(void)
+leader_steps_down_before_removal(void)
 {
 	begin("VVVS");
 	nodes[0].leaving = true;
@@ -187,7 +187,7 @@ voters_spread_over_the_zones(void)
 
 /* A node's own zone report displaces a member only if it is designated. */
 static void
-a_zone_takes_no_seat_from_others(void)
+claimed_zone_does_not_displace_other_voters(void)
 {
 	size_t i;
 
@@ -233,7 +233,7 @@ put_node(struct cluster_state *model, const char *name, enum node_seat seat)
 
 /* A node that is certain to become a member is trusted in advance. */
 static void
-who_may_get_a_seat_is_sure_of_it_where_there_is_one_for_each(void)
+candidates_sure_of_role_if_enough_free(void)
 {
 	struct cluster_state *model = model_new();
 	const struct row_node *n1, *n2;
@@ -258,7 +258,7 @@ who_may_get_a_seat_is_sure_of_it_where_there_is_one_for_each(void)
 }
 
 static void
-who_was_not_named_is_so_where_seats_stay_free(void)
+undesignated_nodes_reported(void)
 {
 	struct cluster_state *model = model_new();
 	char advice[ROLE_ADVICE_BYTES];
@@ -313,7 +313,7 @@ five_voters_become_three_while_two_are_down(void)
 }
 
 static void
-who_only_dials_gets_no_seat(void)
+outbound_only_node_gets_no_raft_role(void)
 {
 	begin("V---");
 	nodes[2].only_dials = nodes[3].only_dials = true;
@@ -326,7 +326,7 @@ who_only_dials_gets_no_seat(void)
 
 /* Existing clusters may already have members without an address. */
 static void
-who_only_dials_keeps_its_seat_until_it_is_replaced(void)
+outbound_only_member_stays_until_replaced(void)
 {
 	begin("VS");
 	nodes[1].only_dials = true;
@@ -516,7 +516,7 @@ begin_any(uint64_t seed)
 }
 
 static void
-any_cluster_keeps_its_majority_and_comes_to_rest(void)
+any_cluster_keeps_majority_and_converges(void)
 {
 	size_t changes = 0, i, quiet;
 	uint64_t seed;
@@ -540,7 +540,7 @@ any_cluster_keeps_its_majority_and_comes_to_rest(void)
 
 /* Outages and uptimes that are shorter than the thresholds change nothing. */
 static void
-what_flickers_changes_no_seat(void)
+flapping_nodes_change_no_raft_role(void)
 {
 	size_t i, changes = 0;
 
@@ -558,34 +558,36 @@ what_flickers_changes_no_seat(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "of two nodes one votes and one stands by",
-	    of_two_nodes_one_votes_and_one_stands_by },
-	{ "two more become voters together",
-	    two_more_become_voters_together },
+	{ "two nodes give one voter and one standby",
+	    two_nodes_give_one_voter_and_one_standby },
+	{ "two new voters are added together", two_new_voters_added_together },
 	{ "a voter that stays down is replaced and dropped",
 	    a_voter_that_stays_down_is_replaced_and_dropped },
-	{ "a voter whose log is silent is replaced and stands by",
-	    a_voter_whose_log_is_silent_is_replaced_and_stands_by },
-	{ "a node must be up for a while", a_node_must_be_up_for_a_while },
-	{ "whoever leads hands over before it goes",
-	    whoever_leads_hands_over_before_it_goes },
+	{ "a voter with a silent log becomes a standby",
+	    voter_with_silent_log_becomes_standby },
+	{ "a node must be up for a while to get a role",
+	    node_must_be_up_for_while_to_get_role },
+	{ "a leader steps down before removal",
+	    leader_steps_down_before_removal },
 	{ "without a majority nothing is changed",
 	    without_a_majority_nothing_is_changed },
 	{ "voters spread over the zones", voters_spread_over_the_zones },
-	{ "a zone takes no seat from others",
-	    a_zone_takes_no_seat_from_others },
-	{ "who may get a seat is sure of it where there is one for each",
-	    who_may_get_a_seat_is_sure_of_it_where_there_is_one_for_each },
-	{ "who was not named is so where seats stay free",
-	    who_was_not_named_is_so_where_seats_stay_free },
+	{ "a claimed zone does not displace other voters",
+	    claimed_zone_does_not_displace_other_voters },
+	{ "candidates are sure of a role if enough are free",
+	    candidates_sure_of_role_if_enough_free },
+	{ "undesignated nodes are reported if roles stay vacant",
+	    undesignated_nodes_reported },
 	{ "five voters become three while two are down",
 	    five_voters_become_three_while_two_are_down },
-	{ "who only dials gets no seat", who_only_dials_gets_no_seat },
-	{ "who only dials keeps its seat until it is replaced",
-	    who_only_dials_keeps_its_seat_until_it_is_replaced },
-	{ "any cluster keeps its majority and comes to rest",
-	    any_cluster_keeps_its_majority_and_comes_to_rest },
-	{ "what flickers changes no seat", what_flickers_changes_no_seat },
+	{ "an outbound-only node gets no Raft role",
+	    outbound_only_node_gets_no_raft_role },
+	{ "an outbound-only member stays until replaced",
+	    outbound_only_member_stays_until_replaced },
+	{ "any cluster keeps its majority and converges",
+	    any_cluster_keeps_majority_and_converges },
+	{ "flapping nodes change no Raft role",
+	    flapping_nodes_change_no_raft_role },
 };
 
 SUITE_MAIN("rules-seats", tests)

@@ -10,7 +10,7 @@
 #include "tests/unit/suite.h"
 
 static void
-numbers_of_replies_rise_and_have_four_digits(void)
+reply_codes_ascend_and_have_four_digits(void)
 {
 	const struct reply_row *row;
 	int before = 999;
@@ -41,7 +41,7 @@ status_class_of(const struct reply_row *row)
 }
 
 static void
-a_reply_travels_with_a_status_of_its_class(void)
+reply_has_http_status_of_class(void)
 {
 	const struct reply_row *row;
 	size_t i;
@@ -88,7 +88,7 @@ kinds_are_found_by_number(void)
 
 /* A cluster that runs this version must be able to use all its features. */
 static void
-nothing_is_newer_than_the_level_of_this_version(void)
+nothing_exceeds_current_feature_level(void)
 {
 	const struct strategy_effect *effect;
 	const struct fault_kind *fault;
@@ -106,7 +106,7 @@ nothing_is_newer_than_the_level_of_this_version(void)
 }
 
 static void
-an_account_can_have_three_roles_and_never_that_of_drover(void)
+accounts_have_three_roles_but_not_internal_one(void)
 {
 	CU_ASSERT_EQUAL(role_of_account("viewer"), ROLE_VIEWER);
 	CU_ASSERT_EQUAL(role_of_account("operator"), ROLE_OPERATOR);
@@ -119,18 +119,18 @@ an_account_can_have_three_roles_and_never_that_of_drover(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "numbers of replies rise and have four digits",
-	    numbers_of_replies_rise_and_have_four_digits },
-	{ "a reply travels with a status of its class",
-	    a_reply_travels_with_a_status_of_its_class },
+	{ "reply codes ascend and have four digits",
+	    reply_codes_ascend_and_have_four_digits },
+	{ "a reply has the HTTP status of its class",
+	    reply_has_http_status_of_class },
 	{ "texts are one line without a full stop",
 	    texts_are_one_line_without_a_full_stop },
 	{ "kinds are found by number",
 	    kinds_are_found_by_number },
-	{ "nothing is newer than the level of this version",
-	    nothing_is_newer_than_the_level_of_this_version },
-	{ "an account can have three roles and never that of drover",
-	    an_account_can_have_three_roles_and_never_that_of_drover },
+	{ "nothing exceeds the current feature level",
+	    nothing_exceeds_current_feature_level },
+	{ "accounts have three roles but not the internal one",
+	    accounts_have_three_roles_but_not_internal_one },
 };
 
 SUITE_MAIN("rules-tables", tests)

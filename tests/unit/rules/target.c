@@ -27,7 +27,7 @@ a_backend_is_named_with_its_node(void)
 }
 
 static void
-long_names_stay_apart(void)
+long_names_stay_distinct(void)
 {
 	target_of_backend(target, LONG_NODE, LONG_BACKEND);
 	CU_ASSERT_TRUE(entry_name_is_valid(target));
@@ -42,7 +42,7 @@ long_names_stay_apart(void)
 static const struct suite_test tests[] = {
 	{ "a backend is named with its node",
 	    a_backend_is_named_with_its_node },
-	{ "long names stay apart", long_names_stay_apart },
+	{ "long names stay distinct", long_names_stay_distinct },
 };
 
 SUITE_MAIN("rules-target", tests)
