@@ -28,7 +28,7 @@ look(const struct bed *bed)
 }
 
 static void
-test_only_what_is_too_much(void)
+test_overflow(void)
 {
 	struct ticket tickets[5];
 	struct bed bed;
@@ -64,7 +64,7 @@ test_only_what_is_too_much(void)
  * them.
  */
 static void
-test_one_limit_for_all_models(void)
+test_one_limit_covers_all_models(void)
 {
 	struct ticket tickets[3];
 	struct bed bed;
@@ -95,7 +95,7 @@ test_one_limit_for_all_models(void)
 
 /* A request from another cluster is not forwarded to a third. */
 static void
-test_what_stays(void)
+test_no_second_hop(void)
 {
 	struct ticket ticket = bed_ticket();
 	struct bed bed;
@@ -114,7 +114,7 @@ test_what_stays(void)
 }
 
 static void
-test_ill(void)
+test_unhealthy_backend(void)
 {
 	struct ticket ticket = bed_ticket(), other = bed_ticket();
 	struct bed bed;
@@ -137,7 +137,7 @@ test_ill(void)
 
 /* If the other cluster is unreachable, the request is retried locally. */
 static void
-test_cut_off(void)
+test_unreachable_cluster_avoided(void)
 {
 	struct ticket first = bed_ticket(), second = bed_ticket();
 	struct ticket third = bed_ticket();
@@ -159,7 +159,7 @@ test_cut_off(void)
 }
 
 static void
-test_kinds(void)
+test_local_backends_determine_server_kinds(void)
 {
 	struct bed bed;
 
@@ -179,12 +179,16 @@ test_kinds(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "only what is too much", test_only_what_is_too_much },
-	{ "one limit for all models", test_one_limit_for_all_models },
-	{ "what came from another cluster stays", test_what_stays },
-	{ "what is ill here", test_ill },
-	{ "cut off", test_cut_off },
-	{ "kinds", test_kinds },
+	{ "only overflow goes to another cluster", test_overflow },
+	{ "one limit covers all models", test_one_limit_covers_all_models },
+	{ "a request from another cluster is not forwarded",
+	    test_no_second_hop },
+	{ "another cluster is preferred to an unhealthy backend",
+	    test_unhealthy_backend },
+	{ "an unreachable cluster is avoided",
+	    test_unreachable_cluster_avoided },
+	{ "local backends determine the server kinds",
+	    test_local_backends_determine_server_kinds },
 };
 
 SUITE_MAIN("schedule abroad", tests)

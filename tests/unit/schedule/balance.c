@@ -53,7 +53,7 @@ auto_goes_where_the_model_is_loaded(void)
 }
 
 static void
-round_robin_gives_each_its_turn(void)
+round_robin_uses_each_backend_in_turn(void)
 {
 	struct balance balance = { .policy = SCHEDULE_ROUND_ROBIN };
 	int given[8] = { 0 }, i, k;
@@ -69,7 +69,7 @@ round_robin_gives_each_its_turn(void)
 }
 
 static void
-weights_are_what_each_can_do(void)
+weights_follow_backend_capacity(void)
 {
 	struct balance balance = { .policy = SCHEDULE_WEIGHTED };
 	int given = 0, i;
@@ -84,7 +84,7 @@ weights_are_what_each_can_do(void)
 }
 
 static void
-the_others_go_where_there_is_less_to_do_or_it_is_faster(void)
+other_policies_prefer_idle_or_fast_backends(void)
 {
 	static const enum schedule_policy policies[] = {
 		SCHEDULE_LEAST_LOADED, SCHEDULE_TWO_CHOICES, SCHEDULE_AUTO
@@ -111,7 +111,7 @@ the_others_go_where_there_is_less_to_do_or_it_is_faster(void)
 }
 
 static void
-a_prompt_belongs_to_the_same_backend_whoever_asks(void)
+prompt_maps_to_one_backend_for_all_callers(void)
 {
 	struct balance balance = { .policy = SCHEDULE_AUTO };
 	struct candidate moved;
@@ -137,7 +137,7 @@ a_prompt_belongs_to_the_same_backend_whoever_asks(void)
 }
 
 static void
-a_chat_stays_while_there_is_room(void)
+chat_stays_on_backend_while_it_has_capacity(void)
 {
 	struct balance balance = { .policy = SCHEDULE_AUTO, .affinity = 5,
 		.stays_at = hash_mix(2) };
@@ -175,7 +175,7 @@ drawn(enum schedule_affinity draws, bool chat)
 }
 
 static void
-what_is_not_drawn_goes_by_load(void)
+requests_without_affinity_balanced_by_load(void)
 {
 	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_PROMPTS, false), 100);
 	CU_ASSERT_EQUAL(drawn(SCHEDULE_DRAWS_CHATS, false), 50);
@@ -185,7 +185,7 @@ what_is_not_drawn_goes_by_load(void)
 
 /* One of the two servers is four times slower than the other. */
 static void
-a_new_prompt_goes_where_it_is_answered_soonest(void)
+new_prompt_goes_to_fastest_backend(void)
 {
 	struct balance balance = { .policy = SCHEDULE_AUTO };
 	int i;
@@ -231,18 +231,19 @@ a_popular_prompt_does_not_pile_up(void)
 static const struct suite_test tests[] = {
 	{ "auto goes where the model is loaded",
 	    auto_goes_where_the_model_is_loaded },
-	{ "round robin gives each its turn",
-	    round_robin_gives_each_its_turn },
-	{ "weights are what each can do", weights_are_what_each_can_do },
-	{ "the others go where there is less to do, or it is faster",
-	    the_others_go_where_there_is_less_to_do_or_it_is_faster },
-	{ "a prompt belongs to the same backend, whoever asks",
-	    a_prompt_belongs_to_the_same_backend_whoever_asks },
-	{ "a chat stays while there is room",
-	    a_chat_stays_while_there_is_room },
-	{ "what is not drawn goes by load", what_is_not_drawn_goes_by_load },
-	{ "a new prompt goes where it is answered soonest",
-	    a_new_prompt_goes_where_it_is_answered_soonest },
+	{ "round robin uses each backend in turn",
+	    round_robin_uses_each_backend_in_turn },
+	{ "weights follow backend capacity", weights_follow_backend_capacity },
+	{ "other policies prefer idle or fast backends",
+	    other_policies_prefer_idle_or_fast_backends },
+	{ "a prompt maps to one backend for all callers",
+	    prompt_maps_to_one_backend_for_all_callers },
+	{ "a chat stays on its backend while it has capacity",
+	    chat_stays_on_backend_while_it_has_capacity },
+	{ "requests without affinity are balanced by load",
+	    requests_without_affinity_balanced_by_load },
+	{ "a new prompt goes to the fastest backend",
+	    new_prompt_goes_to_fastest_backend },
 	{ "a popular prompt does not pile up",
 	    a_popular_prompt_does_not_pile_up },
 };

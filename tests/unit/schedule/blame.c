@@ -64,7 +64,7 @@ one(uint64_t shape, uint64_t caller, enum ticket_outcome outcome)
 }
 
 static void
-wrong_requests_never_count(void)
+invalid_requests_never_count_as_failures(void)
 {
 	int i;
 
@@ -82,7 +82,7 @@ wrong_requests_never_count(void)
 }
 
 static void
-what_several_get_for_requests_that_worked_counts(void)
+errors_for_several_clients_valid_requests_count(void)
 {
 	struct ticket longer;
 
@@ -106,7 +106,7 @@ what_several_get_for_requests_that_worked_counts(void)
 }
 
 static void
-another_backend_that_answers_proves_it(void)
+success_elsewhere_proves_backend_failure(void)
 {
 	struct ticket ticket;
 	char first[SCHEDULE_NAME_BYTES];
@@ -125,7 +125,7 @@ another_backend_that_answers_proves_it(void)
 
 /* After both backends reject a shape, it is no longer retried. */
 static void
-what_two_refuse_is_wrong(void)
+request_that_two_backends_reject_invalid(void)
 {
 	struct ticket ticket;
 
@@ -142,7 +142,7 @@ what_two_refuse_is_wrong(void)
 
 /* A shape that has succeeded before is still retried after both fail it. */
 static void
-what_two_fail_that_they_could_do_is_tried_again(void)
+known_good_request_retried_after_two_failures(void)
 {
 	struct ticket ticket;
 	int i;
@@ -166,7 +166,7 @@ what_two_fail_that_they_could_do_is_tried_again(void)
 
 /* For example, only one of the backends supports images. */
 static void
-who_cannot_do_it_is_not_ill(void)
+missing_capability_not_failure(void)
 {
 	struct ticket tickets[2];
 	int i;
@@ -188,7 +188,7 @@ who_cannot_do_it_is_not_ill(void)
 
 /* A 501 is not blamed, even on a backend that has served nothing yet. */
 static void
-who_says_that_it_cannot_is_not_ill(void)
+declared_missing_capability_not_failure(void)
 {
 	struct ticket ticket;
 	int i;
@@ -231,7 +231,7 @@ an_error_fails_a_trial(void)
 
 /* All requests come from one caller, and the backend fails them instantly. */
 static void
-what_waits_is_not_all_given_to_one_that_fails(void)
+failing_backend_does_not_drain_queue(void)
 {
 	struct ticket tickets[42], *ticket;
 	unsigned int i, failed = 0;
@@ -273,7 +273,7 @@ what_waits_is_not_all_given_to_one_that_fails(void)
 
 /* The retry is allowed although there is no free slot and no budget left. */
 static void
-what_is_refused_at_once_waits_for_another(void)
+rejected_request_waits(void)
 {
 	struct ticket tickets[30];
 	char ill[SCHEDULE_NAME_BYTES];
@@ -299,22 +299,25 @@ what_is_refused_at_once_waits_for_another(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "wrong requests never count", wrong_requests_never_count },
-	{ "what several get for requests that worked counts",
-	    what_several_get_for_requests_that_worked_counts },
-	{ "another backend that answers proves it",
-	    another_backend_that_answers_proves_it },
-	{ "what two refuse is wrong", what_two_refuse_is_wrong },
-	{ "what two fail that they could do is tried again",
-	    what_two_fail_that_they_could_do_is_tried_again },
-	{ "who cannot do it is not ill", who_cannot_do_it_is_not_ill },
-	{ "who says that it cannot is not ill",
-	    who_says_that_it_cannot_is_not_ill },
+	{ "invalid requests never count as failures",
+	    invalid_requests_never_count_as_failures },
+	{ "errors for several clients' valid requests count",
+	    errors_for_several_clients_valid_requests_count },
+	{ "success elsewhere proves a backend failure",
+	    success_elsewhere_proves_backend_failure },
+	{ "a request that two backends reject is invalid",
+	    request_that_two_backends_reject_invalid },
+	{ "a known good request is retried after two failures",
+	    known_good_request_retried_after_two_failures },
+	{ "a missing capability is not a failure",
+	    missing_capability_not_failure },
+	{ "a declared missing capability is not a failure",
+	    declared_missing_capability_not_failure },
 	{ "an error fails a trial", an_error_fails_a_trial },
-	{ "what is refused at once waits for another",
-	    what_is_refused_at_once_waits_for_another },
-	{ "what waits is not all given to one that fails",
-	    what_waits_is_not_all_given_to_one_that_fails },
+	{ "a request rejected at once waits for another backend",
+	    rejected_request_waits },
+	{ "a failing backend does not drain the queue",
+	    failing_backend_does_not_drain_queue },
 };
 
 SUITE_MAIN("schedule blame", tests)

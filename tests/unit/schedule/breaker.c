@@ -34,7 +34,7 @@ open_at(int64_t now_ms)
 }
 
 static void
-it_opens_when_half_of_eight_failed(void)
+breaker_opens_when_half_of_eight_requests_fail(void)
 {
 	int i;
 
@@ -49,7 +49,7 @@ it_opens_when_half_of_eight_failed(void)
 }
 
 static void
-what_is_older_than_ten_seconds_does_not_count(void)
+failures_older_than_ten_seconds_do_not_count(void)
 {
 	int i;
 
@@ -63,7 +63,7 @@ what_is_older_than_ten_seconds_does_not_count(void)
 }
 
 static void
-it_opens_after_so_many_in_a_row(void)
+breaker_opens_after_consecutive_failures(void)
 {
 	struct breaker_rules strict = rules;
 	int i;
@@ -81,7 +81,7 @@ it_opens_after_so_many_in_a_row(void)
 }
 
 static void
-what_is_no_fault_of_the_service_does_not_count(void)
+errors_not_caused_by_backend_do_not_count(void)
 {
 	int i;
 
@@ -92,7 +92,7 @@ what_is_no_fault_of_the_service_does_not_count(void)
 }
 
 static void
-trials_go_through_when_it_is_half_open_and_come_back(void)
+half_open_breaker_lends_and_reclaims_trials(void)
 {
 	int i;
 
@@ -110,7 +110,7 @@ trials_go_through_when_it_is_half_open_and_come_back(void)
 }
 
 static void
-it_is_open_for_twice_as_long_each_time_up_to_the_most(void)
+open_time_doubles_up_to_maximum(void)
 {
 	int64_t now_ms = 0, open_ms, expected_ms = 2000;
 	int i;
@@ -131,7 +131,7 @@ it_is_open_for_twice_as_long_each_time_up_to_the_most(void)
 }
 
 static void
-a_good_trial_closes_it_and_a_ramp_follows(void)
+good_trial_closes_breaker_and_starts_ramp(void)
 {
 	unsigned int width, i;
 
@@ -149,7 +149,7 @@ a_good_trial_closes_it_and_a_ramp_follows(void)
 }
 
 static void
-a_canary_closes_it_if_it_is_younger(void)
+only_newer_canary_closes_breaker(void)
 {
 	open_at(5000);
 	breaker_proved(&breaker, 4999, 5100);
@@ -165,7 +165,7 @@ a_canary_closes_it_if_it_is_younger(void)
  * leaked, and the open time stays within its bound.
  */
 static void
-trials_are_conserved_whatever_comes(void)
+trials_conserved_for_any_input(void)
 {
 	uint64_t seed, state;
 	bool trial[16];
@@ -201,7 +201,7 @@ trials_are_conserved_whatever_comes(void)
 }
 
 static void
-without_a_number_of_failures_it_never_opens(void)
+breaker_never_opens_without_failure_limit(void)
 {
 	const struct breaker_rules none = { .reset_ms = 30000 };
 	int i;
@@ -214,26 +214,26 @@ without_a_number_of_failures_it_never_opens(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it opens when half of eight failed",
-	    it_opens_when_half_of_eight_failed },
-	{ "what is older than ten seconds does not count",
-	    what_is_older_than_ten_seconds_does_not_count },
-	{ "it opens after so many in a row",
-	    it_opens_after_so_many_in_a_row },
-	{ "what is no fault of the service does not count",
-	    what_is_no_fault_of_the_service_does_not_count },
-	{ "trials go through when it is half-open, and come back",
-	    trials_go_through_when_it_is_half_open_and_come_back },
-	{ "it is open for twice as long each time, up to the most",
-	    it_is_open_for_twice_as_long_each_time_up_to_the_most },
-	{ "a good trial closes it, and a ramp follows",
-	    a_good_trial_closes_it_and_a_ramp_follows },
-	{ "a canary closes it if it is younger",
-	    a_canary_closes_it_if_it_is_younger },
-	{ "trials are conserved, whatever comes",
-	    trials_are_conserved_whatever_comes },
-	{ "without a number of failures it never opens",
-	    without_a_number_of_failures_it_never_opens },
+	{ "the breaker opens when half of eight requests fail",
+	    breaker_opens_when_half_of_eight_requests_fail },
+	{ "failures older than ten seconds do not count",
+	    failures_older_than_ten_seconds_do_not_count },
+	{ "the breaker opens after consecutive failures",
+	    breaker_opens_after_consecutive_failures },
+	{ "errors not caused by the backend do not count",
+	    errors_not_caused_by_backend_do_not_count },
+	{ "a half-open breaker lends and reclaims trials",
+	    half_open_breaker_lends_and_reclaims_trials },
+	{ "the open time doubles up to a maximum",
+	    open_time_doubles_up_to_maximum },
+	{ "a good trial closes the breaker and starts a ramp",
+	    good_trial_closes_breaker_and_starts_ramp },
+	{ "only a newer canary closes the breaker",
+	    only_newer_canary_closes_breaker },
+	{ "trials are conserved for any input",
+	    trials_conserved_for_any_input },
+	{ "the breaker never opens without a failure limit",
+	    breaker_never_opens_without_failure_limit },
 };
 
 SUITE_MAIN("schedule breaker", tests)

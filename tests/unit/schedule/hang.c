@@ -45,7 +45,7 @@ asked(uint32_t prompt_tokens)
 }
 
 static void
-all_are_told_soon_that_nothing_answers(void)
+requests_fail_quickly_if_all_backends_hang(void)
 {
 	struct ticket runs[2], waits = bed_ticket();
 
@@ -84,7 +84,7 @@ all_are_told_soon_that_nothing_answers(void)
 
 /* The backend is not responding, but no hang has been confirmed. */
 static void
-one_that_starts_is_waited_for(void)
+starting_backend_awaited(void)
 {
 	struct ticket runs;
 
@@ -99,7 +99,7 @@ one_that_starts_is_waited_for(void)
 }
 
 static void
-one_that_goes_on_in_time_answers(void)
+backend_that_resumes_in_time_keeps_requests(void)
 {
 	struct ticket runs;
 
@@ -122,7 +122,7 @@ one_that_goes_on_in_time_answers(void)
  * request may wait for the others.
  */
 static void
-a_long_prompt_is_read_beside_an_engine_that_hangs(void)
+long_prompt_gets_time_beside_hung_engine(void)
 {
 	struct ticket runs[2], waits = bed_ticket();
 
@@ -145,7 +145,7 @@ a_long_prompt_is_read_beside_an_engine_that_hangs(void)
 
 /* A model that has to be loaded first is given time for that. */
 static void
-a_model_is_loaded_beside_an_engine_that_hangs(void)
+model_load_gets_time_beside_hung_engine(void)
 {
 	struct ticket runs;
 
@@ -167,7 +167,7 @@ a_model_is_loaded_beside_an_engine_that_hangs(void)
  * may have to wait behind it, or behind a long prompt.
  */
 static void
-what_has_others_before_it_is_waited_for(void)
+request_queued_behind_others_gets_more_time(void)
 {
 	struct ticket runs[2], waits = bed_ticket();
 
@@ -199,7 +199,7 @@ what_has_others_before_it_is_waited_for(void)
 
 /* Ollama reloads a model to change its context size. */
 static void
-a_model_may_be_loaded_again_for_other_options(void)
+reload_for_other_options_gets_more_time(void)
 {
 	struct ticket runs[2], waits = bed_ticket();
 
@@ -223,7 +223,7 @@ a_model_may_be_loaded_again_for_other_options(void)
 
 /* The grace period restarts when a partial hang becomes a complete one. */
 static void
-one_that_answers_nobody_any_more_has_its_time_too(void)
+full_hang_gets_own_grace_period(void)
 {
 	struct ticket runs;
 
@@ -249,7 +249,7 @@ one_that_answers_nobody_any_more_has_its_time_too(void)
 
 /* Without a leader, a hang fault is never cleared. */
 static void
-an_answer_since_outweighs_what_was_found(void)
+later_response_overrides_finding(void)
 {
 	struct ticket answered, runs;
 
@@ -282,7 +282,7 @@ an_answer_since_outweighs_what_was_found(void)
  * model.
  */
 static void
-one_that_was_not_asked_may_work(void)
+untried_backend_may_still_work(void)
 {
 	struct ticket runs;
 
@@ -300,7 +300,7 @@ one_that_was_not_asked_may_work(void)
 }
 
 static void
-while_another_works_nobody_is_refused(void)
+no_request_refused_while_backend_works(void)
 {
 	struct ticket runs;
 
@@ -324,27 +324,26 @@ while_another_works_nobody_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "all are told soon that nothing answers",
-	    all_are_told_soon_that_nothing_answers },
-	{ "one that starts is waited for", one_that_starts_is_waited_for },
-	{ "one that goes on in time answers",
-	    one_that_goes_on_in_time_answers },
-	{ "a long prompt is read beside an engine that hangs",
-	    a_long_prompt_is_read_beside_an_engine_that_hangs },
-	{ "a model is loaded beside an engine that hangs",
-	    a_model_is_loaded_beside_an_engine_that_hangs },
-	{ "what has others before it is waited for",
-	    what_has_others_before_it_is_waited_for },
-	{ "a model may be loaded again for other options",
-	    a_model_may_be_loaded_again_for_other_options },
-	{ "one that answers nobody any more has its time too",
-	    one_that_answers_nobody_any_more_has_its_time_too },
-	{ "an answer since outweighs what was found",
-	    an_answer_since_outweighs_what_was_found },
-	{ "one that was not asked may work",
-	    one_that_was_not_asked_may_work },
-	{ "while another works nobody is refused",
-	    while_another_works_nobody_is_refused },
+	{ "requests fail quickly if all backends hang",
+	    requests_fail_quickly_if_all_backends_hang },
+	{ "a starting backend is awaited", starting_backend_awaited },
+	{ "a backend that resumes in time keeps its requests",
+	    backend_that_resumes_in_time_keeps_requests },
+	{ "a long prompt gets time beside a hung engine",
+	    long_prompt_gets_time_beside_hung_engine },
+	{ "a model load gets time beside a hung engine",
+	    model_load_gets_time_beside_hung_engine },
+	{ "a request queued behind others gets more time",
+	    request_queued_behind_others_gets_more_time },
+	{ "a reload for other options gets more time",
+	    reload_for_other_options_gets_more_time },
+	{ "a full hang gets its own grace period",
+	    full_hang_gets_own_grace_period },
+	{ "a later response overrides the finding",
+	    later_response_overrides_finding },
+	{ "an untried backend may still work", untried_backend_may_still_work },
+	{ "no request is refused while a backend works",
+	    no_request_refused_while_backend_works },
 };
 
 SUITE_MAIN("schedule hang", tests)

@@ -31,7 +31,7 @@ hedge(const struct ticket *first, struct ticket *second)
 }
 
 static void
-who_is_late_gets_another_backend(void)
+late_request_gets_second_backend(void)
 {
 	struct ticket first = bed_ticket(), second;
 
@@ -53,7 +53,7 @@ who_is_late_gets_another_backend(void)
 }
 
 static void
-one_request_in_fifty_at_most(void)
+at_most_one_request_in_fifty_hedged(void)
 {
 	struct ticket first, second;
 	int i, count = 0;
@@ -74,7 +74,7 @@ one_request_in_fifty_at_most(void)
 }
 
 static void
-not_where_it_would_take_the_place_of_others(void)
+hedging_does_not_displace_other_requests(void)
 {
 	struct ticket first = bed_ticket(), others[3], second;
 	int i;
@@ -96,7 +96,7 @@ not_where_it_would_take_the_place_of_others(void)
 }
 
 static void
-not_unless_it_is_wanted(void)
+hedging_used_only_when_enabled(void)
 {
 	struct ticket first = bed_ticket(), second;
 
@@ -110,12 +110,13 @@ not_unless_it_is_wanted(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who is late gets another backend",
-	    who_is_late_gets_another_backend },
-	{ "one request in fifty at most", one_request_in_fifty_at_most },
-	{ "not where it would take the place of others",
-	    not_where_it_would_take_the_place_of_others },
-	{ "not unless it is wanted", not_unless_it_is_wanted },
+	{ "a late request gets a second backend",
+	    late_request_gets_second_backend },
+	{ "at most one request in fifty is hedged",
+	    at_most_one_request_in_fifty_hedged },
+	{ "hedging does not displace other requests",
+	    hedging_does_not_displace_other_requests },
+	{ "hedging is used only when enabled", hedging_used_only_when_enabled },
 };
 
 SUITE_MAIN("schedule hedge", tests)

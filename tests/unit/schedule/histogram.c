@@ -43,7 +43,7 @@ quantiles_are_right_to_a_few_percent(void)
 }
 
 static void
-what_is_older_than_two_minutes_is_forgotten(void)
+samples_older_than_two_minutes_forgotten(void)
 {
 	memset(&histogram, 0, sizeof(histogram));
 	CU_ASSERT_TRUE(isnan(histogram_quantile(&histogram, 0.5, 0)));
@@ -57,7 +57,7 @@ what_is_older_than_two_minutes_is_forgotten(void)
 }
 
 static void
-anything_fits_in_it(void)
+any_value_fits_in_histogram(void)
 {
 	memset(&histogram, 0, sizeof(histogram));
 	histogram_add(&histogram, -5, 0);
@@ -69,7 +69,7 @@ anything_fits_in_it(void)
 }
 
 static void
-buckets_keep_all_that_ever_came(void)
+buckets_cumulative_over_all_time(void)
 {
 	memset(&histogram, 0, sizeof(histogram));
 	histogram_add(&histogram, 3, 0);
@@ -88,11 +88,11 @@ buckets_keep_all_that_ever_came(void)
 static const struct suite_test tests[] = {
 	{ "quantiles are right to a few percent",
 	    quantiles_are_right_to_a_few_percent },
-	{ "what is older than two minutes is forgotten",
-	    what_is_older_than_two_minutes_is_forgotten },
-	{ "anything fits in it", anything_fits_in_it },
-	{ "buckets keep all that ever came",
-	    buckets_keep_all_that_ever_came },
+	{ "samples older than two minutes are forgotten",
+	    samples_older_than_two_minutes_forgotten },
+	{ "any value fits in the histogram", any_value_fits_in_histogram },
+	{ "buckets are cumulative over all time",
+	    buckets_cumulative_over_all_time },
 };
 
 SUITE_MAIN("schedule histogram", tests)

@@ -82,7 +82,7 @@ pass(int seconds)
 }
 
 static void
-it_begins_with_four_or_the_slots(void)
+limit_starts_at_four_or_slot_count(void)
 {
 	struct limit_server shared = { .running = 0 };
 	struct limit limit;
@@ -98,7 +98,7 @@ it_begins_with_four_or_the_slots(void)
 }
 
 static void
-it_finds_room_though_no_answer_ends(void)
+limit_grows_although_no_response_ends(void)
 {
 	begin(20, 0.3);
 	pass(10);
@@ -107,7 +107,7 @@ it_finds_room_though_no_answer_ends(void)
 
 /* The limit fell to four, and another model always has one request. */
 static void
-one_of_another_model_does_not_hold_it_down(void)
+another_model_request_does_not_hold_limit_down(void)
 {
 	begin(20, 0.3);
 	limit_known(&server.limit, 8);
@@ -119,7 +119,7 @@ one_of_another_model_does_not_hold_it_down(void)
 }
 
 static void
-nor_do_many_where_it_is_new(void)
+another_model_load_does_not_cap_new_limit(void)
 {
 	begin(20, 0.3);
 	server.shared.in_flight = 24;
@@ -129,7 +129,7 @@ nor_do_many_where_it_is_new(void)
 
 /* The limit fell to two, and another model always has 24 requests. */
 static void
-beside_a_busy_model_it_gets_half_as_many(void)
+model_gets_half_as_many_slots_as_busy_one(void)
 {
 	begin(20, 0.3);
 	limit_known(&server.limit, 2);
@@ -146,7 +146,7 @@ beside_a_busy_model_it_gets_half_as_many(void)
 
 /* The target of 60 ms per token is reached at 15 streams. */
 static void
-it_grows_up_to_the_time_that_is_wanted(void)
+limit_grows_up_to_target_token_time(void)
 {
 	begin(18, 3);
 	pass(60);
@@ -156,7 +156,7 @@ it_grows_up_to_the_time_that_is_wanted(void)
 
 /* The target is reached at 9 streams, but the speed varies every second. */
 static void
-an_uneven_pace_is_no_capacity(void)
+jitter_not_mistaken_for_capacity(void)
 {
 	int second;
 
@@ -172,7 +172,7 @@ an_uneven_pace_is_no_capacity(void)
 
 /* The TPOT reaches 1.5 times that of a single stream at 6 streams. */
 static void
-a_slow_machine_is_measured_by_itself(void)
+slow_machine_measured_against_itself(void)
 {
 	begin(200, 20);
 	pass(300);
@@ -181,7 +181,7 @@ a_slow_machine_is_measured_by_itself(void)
 }
 
 static void
-what_waits_in_the_server_shows_that_there_is_no_room(void)
+server_queueing_means_full(void)
 {
 	begin(20, 1);
 	server.slots = 4;
@@ -193,7 +193,7 @@ what_waits_in_the_server_shows_that_there_is_no_room(void)
 }
 
 static void
-it_goes_back_where_more_streams_make_fewer_tokens(void)
+limit_falls_when_throughput_drops(void)
 {
 	int second, beyond = 0;
 
@@ -212,7 +212,7 @@ it_goes_back_where_more_streams_make_fewer_tokens(void)
 
 /* After 14 proves too high, the limit climbs back from 9. */
 static void
-from_there_it_climbs_to_what_is_not_too_many(void)
+limit_climbs_back_to_below_overload(void)
 {
 	begin(18, 2);
 	server.useful = 12;
@@ -239,7 +239,7 @@ whole_answers(double faster)
 }
 
 static void
-a_window_that_seems_too_fast_is_no_measure(void)
+implausibly_fast_window_ignored(void)
 {
 	unsigned int i, before;
 
@@ -255,7 +255,7 @@ a_window_that_seems_too_fast_is_no_measure(void)
 
 /* The effect of an increase shows only when the responses end. */
 static void
-it_grows_one_by_one_where_answers_come_whole(void)
+limit_grows_by_one_for_non_streaming_responses(void)
 {
 	unsigned int step, before;
 
@@ -278,7 +278,7 @@ first_token(double ttft_ms, unsigned int prompt_tokens, bool alone)
 }
 
 static void
-late_first_tokens_make_it_fall(void)
+late_first_tokens_lower_limit(void)
 {
 	int i;
 
@@ -294,7 +294,7 @@ late_first_tokens_make_it_fall(void)
 }
 
 static void
-what_it_refused_is_tried_again_later(void)
+rejected_limit_tried_again_later(void)
 {
 	begin(20, 2);
 	pass(10);
@@ -308,7 +308,7 @@ what_it_refused_is_tried_again_later(void)
 
 /* The server refuses every request for two seconds. */
 static void
-one_that_takes_none_for_a_while_has_as_much_room_then(void)
+limit_recovers_after_brief_total_refusal(void)
 {
 	int64_t end_ms;
 	unsigned int before, beside;
@@ -339,7 +339,7 @@ one_that_takes_none_for_a_while_has_as_much_room_then(void)
 
 /* Buffered tokens arrive in a burst, which must not count as speed. */
 static void
-a_client_that_reads_slowly_shows_no_speed(void)
+slow_client_gives_no_speed_sample(void)
 {
 	float best;
 	unsigned int i;
@@ -359,7 +359,7 @@ a_client_that_reads_slowly_shows_no_speed(void)
 }
 
 static void
-what_was_known_is_kept_and_half_after_a_restart(void)
+known_limit_kept_and_halved_after_restart(void)
 {
 	struct limit_server shared = { .running = 0 };
 	struct limit limit;
@@ -376,7 +376,7 @@ what_was_known_is_kept_and_half_after_a_restart(void)
 
 /* On a busy machine the slots get slower, but their number stays the same. */
 static void
-slots_that_are_told_are_believed(void)
+reported_slot_count_trusted(void)
 {
 	int i;
 
@@ -397,41 +397,42 @@ slots_that_are_told_are_believed(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it begins with four, or the slots",
-	    it_begins_with_four_or_the_slots },
-	{ "it finds room though no answer ends",
-	    it_finds_room_though_no_answer_ends },
-	{ "one of another model does not hold it down",
-	    one_of_another_model_does_not_hold_it_down },
-	{ "nor do many where it is new", nor_do_many_where_it_is_new },
-	{ "beside a busy model it gets half as many",
-	    beside_a_busy_model_it_gets_half_as_many },
-	{ "it grows up to the time that is wanted",
-	    it_grows_up_to_the_time_that_is_wanted },
-	{ "an uneven pace is no capacity", an_uneven_pace_is_no_capacity },
-	{ "a slow machine is measured by itself",
-	    a_slow_machine_is_measured_by_itself },
-	{ "what waits in the server shows that there is no room",
-	    what_waits_in_the_server_shows_that_there_is_no_room },
-	{ "it goes back where more streams make fewer tokens",
-	    it_goes_back_where_more_streams_make_fewer_tokens },
-	{ "from there it climbs to what is not too many",
-	    from_there_it_climbs_to_what_is_not_too_many },
-	{ "a window that seems too fast is no measure",
-	    a_window_that_seems_too_fast_is_no_measure },
-	{ "it grows one by one where answers come whole",
-	    it_grows_one_by_one_where_answers_come_whole },
-	{ "late first tokens make it fall", late_first_tokens_make_it_fall },
-	{ "what it refused is tried again later",
-	    what_it_refused_is_tried_again_later },
-	{ "one that takes none for a while has as much room then",
-	    one_that_takes_none_for_a_while_has_as_much_room_then },
-	{ "a client that reads slowly shows no speed",
-	    a_client_that_reads_slowly_shows_no_speed },
-	{ "what was known is kept, and half after a restart",
-	    what_was_known_is_kept_and_half_after_a_restart },
-	{ "slots that are told are believed",
-	    slots_that_are_told_are_believed },
+	{ "the limit starts at four or the slot count",
+	    limit_starts_at_four_or_slot_count },
+	{ "the limit grows although no response ends",
+	    limit_grows_although_no_response_ends },
+	{ "another model's request does not hold the limit down",
+	    another_model_request_does_not_hold_limit_down },
+	{ "another model's load does not cap a new limit",
+	    another_model_load_does_not_cap_new_limit },
+	{ "a model gets half as many slots as a busy one",
+	    model_gets_half_as_many_slots_as_busy_one },
+	{ "the limit grows up to the target token time",
+	    limit_grows_up_to_target_token_time },
+	{ "jitter is not mistaken for capacity",
+	    jitter_not_mistaken_for_capacity },
+	{ "a slow machine is measured against itself",
+	    slow_machine_measured_against_itself },
+	{ "queueing in the server shows that it is full",
+	    server_queueing_means_full },
+	{ "the limit falls when throughput drops",
+	    limit_falls_when_throughput_drops },
+	{ "the limit climbs back to below the overload",
+	    limit_climbs_back_to_below_overload },
+	{ "an implausibly fast window is ignored",
+	    implausibly_fast_window_ignored },
+	{ "the limit grows by one for non-streaming responses",
+	    limit_grows_by_one_for_non_streaming_responses },
+	{ "late first tokens lower the limit", late_first_tokens_lower_limit },
+	{ "a rejected limit is tried again later",
+	    rejected_limit_tried_again_later },
+	{ "the limit recovers after a brief total refusal",
+	    limit_recovers_after_brief_total_refusal },
+	{ "a slow client gives no speed sample",
+	    slow_client_gives_no_speed_sample },
+	{ "a known limit is kept, and halved after a restart",
+	    known_limit_kept_and_halved_after_restart },
+	{ "a reported slot count is trusted", reported_slot_count_trusted },
 };
 
 SUITE_MAIN("schedule limit", tests)

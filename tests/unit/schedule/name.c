@@ -23,7 +23,7 @@ one_model_has_several_names(void)
 }
 
 static void
-a_star_stands_for_anything(void)
+asterisk_matches_anything(void)
 {
 	static const struct {
 		const char	*pattern, *model;
@@ -53,7 +53,7 @@ a_star_stands_for_anything(void)
 
 static const struct suite_test tests[] = {
 	{ "one model has several names", one_model_has_several_names },
-	{ "a star stands for anything", a_star_stands_for_anything },
+	{ "an asterisk matches anything", asterisk_matches_anything },
 };
 
 SUITE_MAIN("schedule names", tests)

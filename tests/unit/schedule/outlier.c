@@ -32,7 +32,7 @@ count_aside(size_t count, int64_t now_ms)
 }
 
 static void
-one_that_is_much_slower_is_left_aside_and_comes_back(void)
+slow_backend_ejected_and_later_returns(void)
 {
 	begin(4);
 	peers[2].tpot_ms = 200;
@@ -52,7 +52,7 @@ one_that_is_much_slower_is_left_aside_and_comes_back(void)
 }
 
 static void
-one_that_fails_more_than_others_is_left_aside(void)
+backend_that_fails_more_than_others_ejected(void)
 {
 	begin(5);
 	peers[0].failures = 0.4;
@@ -63,7 +63,7 @@ one_that_fails_more_than_others_is_left_aside(void)
 }
 
 static void
-who_is_as_fast_as_wanted_or_hardly_known_is_no_outlier(void)
+fast_or_barely_sampled_backends_not_outliers(void)
 {
 	begin(4);
 	peers[2].tpot_ms = 59;
@@ -80,7 +80,7 @@ who_is_as_fast_as_wanted_or_hardly_known_is_no_outlier(void)
 }
 
 static void
-when_few_are_left_all_are_used(void)
+all_backends_used_when_few_remain(void)
 {
 	begin(4);
 	peers[0].tpot_ms = 500;
@@ -89,7 +89,7 @@ when_few_are_left_all_are_used(void)
 }
 
 static void
-whatever_comes_most_stay(void)
+most_backends_always_stay_in_service(void)
 {
 	uint64_t seed, state;
 	int64_t now_ms;
@@ -120,14 +120,16 @@ whatever_comes_most_stay(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one that is much slower is left aside, and comes back",
-	    one_that_is_much_slower_is_left_aside_and_comes_back },
-	{ "one that fails more than others is left aside",
-	    one_that_fails_more_than_others_is_left_aside },
-	{ "who is as fast as wanted, or hardly known, is no outlier",
-	    who_is_as_fast_as_wanted_or_hardly_known_is_no_outlier },
-	{ "when few are left, all are used", when_few_are_left_all_are_used },
-	{ "whatever comes, most stay", whatever_comes_most_stay },
+	{ "a slow backend is ejected and later returns",
+	    slow_backend_ejected_and_later_returns },
+	{ "a backend that fails more than others is ejected",
+	    backend_that_fails_more_than_others_ejected },
+	{ "fast or barely sampled backends are not outliers",
+	    fast_or_barely_sampled_backends_not_outliers },
+	{ "all backends are used when few remain",
+	    all_backends_used_when_few_remain },
+	{ "most backends always stay in service",
+	    most_backends_always_stay_in_service },
 };
 
 SUITE_MAIN("schedule outlier", tests)

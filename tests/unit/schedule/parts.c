@@ -21,7 +21,7 @@ make(struct bed *bed)
 }
 
 static void
-counts_who_can_take_one(void)
+eligible_backends_counted(void)
 {
 	struct bed bed;
 
@@ -47,7 +47,7 @@ counts_who_can_take_one(void)
 }
 
 static void
-each_goes_to_another_backend(void)
+each_part_goes_to_different_backend(void)
 {
 	struct ticket tickets[4];
 	unsigned int used, round;
@@ -75,8 +75,9 @@ each_goes_to_another_backend(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "counts who can take one", counts_who_can_take_one },
-	{ "each goes to another backend", each_goes_to_another_backend },
+	{ "eligible backends are counted", eligible_backends_counted },
+	{ "each part goes to a different backend",
+	    each_part_goes_to_different_backend },
 };
 
 SUITE_MAIN("parts", tests)

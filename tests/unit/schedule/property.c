@@ -224,7 +224,7 @@ no_ticket_is_lost_and_no_slot_given_twice(void)
 
 /* Without other events, every queued request starts or is refused in time. */
 static void
-who_waits_is_told_in_time(void)
+queued_request_resolved_in_time(void)
 {
 	struct ticket *ticket;
 	uint64_t seed;
@@ -261,7 +261,8 @@ who_waits_is_told_in_time(void)
 static const struct suite_test tests[] = {
 	{ "no ticket is lost, and no slot given twice",
 	    no_ticket_is_lost_and_no_slot_given_twice },
-	{ "who waits is told in time", who_waits_is_told_in_time },
+	{ "a queued request is resolved in time",
+	    queued_request_resolved_in_time },
 };
 
 SUITE_MAIN("schedule properties", tests)

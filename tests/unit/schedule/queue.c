@@ -19,7 +19,7 @@ put(int i, enum schedule_class class, int64_t due_ms)
 }
 
 static void
-first_come_first_served_also_for_who_comes_back(void)
+requeued_requests_keep_arrival_order(void)
 {
 	struct ticket *head;
 
@@ -38,7 +38,7 @@ first_come_first_served_also_for_who_comes_back(void)
 }
 
 static void
-once_one_waited_in_vain_the_newest_go_first_until_none_waits(void)
+after_timeout_newest_go_first_until_empty(void)
 {
 	queue_init(&queue);
 	put(0, SCHEDULE_NORMAL, 100);
@@ -61,7 +61,7 @@ once_one_waited_in_vain_the_newest_go_first_until_none_waits(void)
 }
 
 static void
-the_lowest_turn_goes_first_and_else_who_came_first(void)
+requests_ordered_by_turn_then_arrival(void)
 {
 	static const uint64_t turns[8] = { 5, 1, 9, 5, 0, 7, 1, 9 };
 	static const int order[8] = { 4, 1, 6, 0, 3, 5, 2, 7 };
@@ -89,7 +89,7 @@ the_lowest_turn_goes_first_and_else_who_came_first(void)
 }
 
 static void
-when_it_is_full_the_oldest_of_the_lowest_class_goes(void)
+full_queue_drops_oldest_of_lowest_class(void)
 {
 	int i;
 
@@ -104,7 +104,7 @@ when_it_is_full_the_oldest_of_the_lowest_class_goes(void)
 }
 
 static void
-each_class_has_a_share_and_else_the_highest_goes_first(void)
+each_class_has_share_before_priority_applies(void)
 {
 	uint32_t in_flight[SCHEDULE_CLASSES] = { 0, 0, 10 };
 	enum schedule_class order[SCHEDULE_CLASSES];
@@ -123,16 +123,16 @@ each_class_has_a_share_and_else_the_highest_goes_first(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "first come, first served, also for who comes back",
-	    first_come_first_served_also_for_who_comes_back },
-	{ "once one waited in vain, the newest go first until none waits",
-	    once_one_waited_in_vain_the_newest_go_first_until_none_waits },
-	{ "the lowest turn goes first, and else who came first",
-	    the_lowest_turn_goes_first_and_else_who_came_first },
-	{ "when it is full, the oldest of the lowest class goes",
-	    when_it_is_full_the_oldest_of_the_lowest_class_goes },
-	{ "each class has a share, and else the highest goes first",
-	    each_class_has_a_share_and_else_the_highest_goes_first },
+	{ "requeued requests keep their arrival order",
+	    requeued_requests_keep_arrival_order },
+	{ "after a timeout the newest go first until empty",
+	    after_timeout_newest_go_first_until_empty },
+	{ "requests are ordered by turn, then arrival",
+	    requests_ordered_by_turn_then_arrival },
+	{ "a full queue drops the oldest of the lowest class",
+	    full_queue_drops_oldest_of_lowest_class },
+	{ "each class has a share before priority applies",
+	    each_class_has_share_before_priority_applies },
 };
 
 SUITE_MAIN("schedule queue", tests)

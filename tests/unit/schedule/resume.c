@@ -14,7 +14,7 @@ break_off(struct bed *bed, struct ticket *ticket)
 }
 
 static void
-others_go_on_a_few_times(void)
+response_resumed_limited_number_of_times(void)
 {
 	struct bed bed;
 	struct ticket ticket = bed_ticket();
@@ -35,7 +35,7 @@ others_go_on_a_few_times(void)
 
 /* Resumptions are not limited by the retry budget. */
 static void
-all_of_a_backend_go_on(void)
+all_responses_of_failed_backend_resumed(void)
 {
 	struct ticket tickets[12];
 	struct bed bed;
@@ -58,7 +58,7 @@ all_of_a_backend_go_on(void)
 }
 
 static void
-no_third_gets_what_ends_the_next_at_once(void)
+resume_that_fails_at_once_not_repeated(void)
 {
 	struct bed bed;
 	struct ticket ticket = bed_ticket();
@@ -73,7 +73,7 @@ no_third_gets_what_ends_the_next_at_once(void)
 }
 
 static void
-nobody_goes_on_where_requests_are_tried_once(void)
+nothing_resumed_when_retries_disabled(void)
 {
 	struct bed bed;
 	struct ticket ticket = bed_ticket();
@@ -87,12 +87,14 @@ nobody_goes_on_where_requests_are_tried_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "others go on a few times", others_go_on_a_few_times },
-	{ "all of a backend go on", all_of_a_backend_go_on },
-	{ "no third gets what ends the next at once",
-	    no_third_gets_what_ends_the_next_at_once },
-	{ "nobody goes on where requests are tried once",
-	    nobody_goes_on_where_requests_are_tried_once },
+	{ "a response is resumed a limited number of times",
+	    response_resumed_limited_number_of_times },
+	{ "all responses of a failed backend are resumed",
+	    all_responses_of_failed_backend_resumed },
+	{ "a resume that fails at once is not repeated",
+	    resume_that_fails_at_once_not_repeated },
+	{ "nothing is resumed when retries are disabled",
+	    nothing_resumed_when_retries_disabled },
 };
 
 SUITE_MAIN("schedule resume", tests)

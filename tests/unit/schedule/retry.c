@@ -16,7 +16,7 @@ the_first_request_may_be_tried_again(void)
 }
 
 static void
-a_long_prompt_costs_its_weight(void)
+long_prompt_uses_more_of_retry_budget(void)
 {
 	struct retry retry;
 	int i;
@@ -29,7 +29,7 @@ a_long_prompt_costs_its_weight(void)
 }
 
 static void
-none_is_tried_again_while_most_fail(void)
+nothing_retried_while_most_requests_fail(void)
 {
 	struct retry retry;
 	int i;
@@ -47,7 +47,7 @@ none_is_tried_again_while_most_fail(void)
 
 /* Even these retries are limited, since the request may cause the failures. */
 static void
-one_that_is_idle_takes_more(void)
+idle_backend_accepts_extra_retries(void)
 {
 	struct retry retry;
 	int i;
@@ -65,7 +65,7 @@ one_that_is_idle_takes_more(void)
 
 /* Half of all requests fail, at random request rates and lengths. */
 static void
-retries_stay_within_a_tenth_and_one_in_two_seconds(void)
+retries_stay_within_budget(void)
 {
 	struct retry retry;
 	uint64_t seed, state;
@@ -100,12 +100,14 @@ retries_stay_within_a_tenth_and_one_in_two_seconds(void)
 static const struct suite_test tests[] = {
 	{ "the first request may be tried again",
 	    the_first_request_may_be_tried_again },
-	{ "a long prompt costs its weight", a_long_prompt_costs_its_weight },
-	{ "none is tried again while most fail",
-	    none_is_tried_again_while_most_fail },
-	{ "one that is idle takes more", one_that_is_idle_takes_more },
-	{ "retries stay within a tenth, and one in two seconds",
-	    retries_stay_within_a_tenth_and_one_in_two_seconds },
+	{ "a long prompt uses more of the retry budget",
+	    long_prompt_uses_more_of_retry_budget },
+	{ "nothing is retried while most requests fail",
+	    nothing_retried_while_most_requests_fail },
+	{ "an idle backend accepts extra retries",
+	    idle_backend_accepts_extra_retries },
+	{ "retries stay within 10% plus one per two seconds",
+	    retries_stay_within_budget },
 };
 
 SUITE_MAIN("schedule retry", tests)

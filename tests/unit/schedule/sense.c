@@ -43,7 +43,7 @@ answer(uint64_t caller, uint32_t alike, enum ticket_outcome outcome)
 }
 
 static void
-one_caller_is_not_enough(void)
+garbage_for_one_caller_not_enough(void)
 {
 	int i;
 
@@ -60,7 +60,7 @@ one_caller_is_not_enough(void)
 }
 
 static void
-a_good_answer_ends_it(void)
+good_response_clears_suspicion(void)
 {
 	bed_make(&bed, 1);
 	answer(1, 30, TICKET_DONE);
@@ -79,7 +79,7 @@ a_good_answer_ends_it(void)
 }
 
 static void
-what_was_long_ago_does_not_count(void)
+old_garbage_output_does_not_count(void)
 {
 	bed_make(&bed, 1);
 	answer(1, 30, TICKET_DONE);
@@ -91,7 +91,7 @@ what_was_long_ago_does_not_count(void)
 
 /* Garbage can stream for minutes, whereas a run in a table soon ends. */
 static void
-an_answer_that_goes_on_counts_when_it_is_long(void)
+long_repeating_response_counts_before_it_ends(void)
 {
 	struct ticket ticket;
 
@@ -108,12 +108,14 @@ an_answer_that_goes_on_counts_when_it_is_long(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one caller is not enough", one_caller_is_not_enough },
-	{ "a good answer ends it", a_good_answer_ends_it },
-	{ "what was long ago does not count",
-	    what_was_long_ago_does_not_count },
-	{ "an answer that goes on counts when it is long",
-	    an_answer_that_goes_on_counts_when_it_is_long },
+	{ "garbage for one caller is not enough",
+	    garbage_for_one_caller_not_enough },
+	{ "a good response clears the suspicion",
+	    good_response_clears_suspicion },
+	{ "old garbage output does not count",
+	    old_garbage_output_does_not_count },
+	{ "a long repeating response counts before it ends",
+	    long_repeating_response_counts_before_it_ends },
 };
 
 SUITE_MAIN("schedule sense", tests)

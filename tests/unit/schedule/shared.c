@@ -116,7 +116,7 @@ leave(struct ticket *tickets, size_t count)
 }
 
 static void
-what_runs_of_one_counts_for_the_other(void)
+requests_for_one_model_count_against_other(void)
 {
 	struct ticket tickets[6];
 	int i;
@@ -137,7 +137,7 @@ what_runs_of_one_counts_for_the_other(void)
 }
 
 static void
-each_may_have_one(void)
+each_model_may_run_at_least_one_request(void)
 {
 	struct ticket tickets[6];
 	int i;
@@ -152,7 +152,7 @@ each_may_have_one(void)
 
 /* The shared limit is ten, of which the previous router uses eight. */
 static void
-a_new_router_goes_on_with_what_they_share(void)
+new_router_inherits_shared_limit(void)
 {
 	struct schedule_route route;
 	size_t i;
@@ -169,7 +169,7 @@ a_new_router_goes_on_with_what_they_share(void)
 
 /* The limits are 20 and 6.  The model with the lower one gets half of its 6. */
 static void
-a_model_with_a_lower_limit_has_its_part(void)
+model_with_lower_limit_gets_share(void)
 {
 	struct ticket others[21], tinies[4];
 
@@ -188,7 +188,7 @@ a_model_with_a_lower_limit_has_its_part(void)
 }
 
 static void
-as_many_may_wait_beside_a_busy_model(void)
+queue_not_shortened_by_busy_model(void)
 {
 	struct ticket tinies[16], others[10];
 
@@ -207,7 +207,7 @@ as_many_may_wait_beside_a_busy_model(void)
 
 /* No table update wakes the queue in this test. */
 static void
-who_waits_is_told_of_each_free_slot(void)
+each_free_slot_wakes_queued_request(void)
 {
 	struct ticket tinies[16], others[4];
 	int i;
@@ -225,7 +225,7 @@ who_waits_is_told_of_each_free_slot(void)
 
 /* The first queued request is pinned to "b", so it cannot use the free slot. */
 static void
-one_that_has_no_use_for_a_slot_hides_it_from_nobody(void)
+request_that_cannot_use_slot_does_not_block_it(void)
 {
 	struct ticket tinies[4], others[2], third[3];
 	int i;
@@ -253,7 +253,7 @@ one_that_has_no_use_for_a_slot_hides_it_from_nobody(void)
 
 /* "tiny" has more requests in total, but fewer on this server. */
 static void
-what_runs_elsewhere_does_not_count(void)
+requests_on_other_backends_do_not_count(void)
 {
 	struct ticket tinies[5], others[5];
 	int i;
@@ -302,7 +302,7 @@ overload(struct ticket *tickets)
 
 /* A timeout in one model's queue switches the other to LIFO order too. */
 static void
-where_one_has_too_much_the_newest_of_both_go_first(void)
+overload_serves_newest_of_both_models_first(void)
 {
 	struct ticket tickets[9];
 
@@ -314,7 +314,7 @@ where_one_has_too_much_the_newest_of_both_go_first(void)
 }
 
 static void
-when_it_has_no_more_the_oldest_go_first_again(void)
+oldest_go_first_again_after_overload(void)
 {
 	struct ticket tickets[9];
 
@@ -328,7 +328,7 @@ when_it_has_no_more_the_oldest_go_first_again(void)
 
 /* "other" is overloaded on "b", and is not loaded on "a". */
 static void
-too_much_elsewhere_changes_nothing_here(void)
+overload_elsewhere_does_not_affect_this_backend(void)
 {
 	struct ticket tinies[6], others[5];
 	int i;
@@ -355,27 +355,28 @@ too_much_elsewhere_changes_nothing_here(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what runs of one model counts for the other",
-	    what_runs_of_one_counts_for_the_other },
-	{ "each model may have one", each_may_have_one },
-	{ "a new router goes on with what they share",
-	    a_new_router_goes_on_with_what_they_share },
-	{ "a model with a lower limit has its part",
-	    a_model_with_a_lower_limit_has_its_part },
-	{ "as many may wait beside a busy model",
-	    as_many_may_wait_beside_a_busy_model },
-	{ "who waits is told of each free slot",
-	    who_waits_is_told_of_each_free_slot },
-	{ "one that has no use for a slot hides it from nobody",
-	    one_that_has_no_use_for_a_slot_hides_it_from_nobody },
-	{ "what runs elsewhere does not count",
-	    what_runs_elsewhere_does_not_count },
-	{ "when it has no more, the oldest go first again",
-	    when_it_has_no_more_the_oldest_go_first_again },
-	{ "too much elsewhere changes nothing here",
-	    too_much_elsewhere_changes_nothing_here },
-	{ "where one has too much, the newest of both go first",
-	    where_one_has_too_much_the_newest_of_both_go_first },
+	{ "requests for one model count against the other",
+	    requests_for_one_model_count_against_other },
+	{ "each model may run at least one request",
+	    each_model_may_run_at_least_one_request },
+	{ "a new router inherits the shared limit",
+	    new_router_inherits_shared_limit },
+	{ "a model with a lower limit gets its share",
+	    model_with_lower_limit_gets_share },
+	{ "the queue is not shortened by a busy model",
+	    queue_not_shortened_by_busy_model },
+	{ "each free slot wakes a queued request",
+	    each_free_slot_wakes_queued_request },
+	{ "a request that cannot use a slot does not block it",
+	    request_that_cannot_use_slot_does_not_block_it },
+	{ "requests on other backends do not count",
+	    requests_on_other_backends_do_not_count },
+	{ "the oldest go first again after overload",
+	    oldest_go_first_again_after_overload },
+	{ "overload elsewhere does not affect this backend",
+	    overload_elsewhere_does_not_affect_this_backend },
+	{ "overload serves the newest of both models first",
+	    overload_serves_newest_of_both_models_first },
 };
 
 SUITE_MAIN("schedule shared servers", tests)

@@ -78,7 +78,7 @@ is_silent(const char *backend)
 }
 
 static void
-a_silent_backend_gets_nothing_new_until_it_is_heard(void)
+silent_backend_gets_no_requests(void)
 {
 	struct ticket held;
 
@@ -100,7 +100,7 @@ a_silent_backend_gets_nothing_new_until_it_is_heard(void)
 }
 
 static void
-one_that_others_pass_goes_elsewhere(void)
+overtaken_request_moves_to_another_backend(void)
 {
 	struct ticket held, other;
 	int i;
@@ -137,7 +137,7 @@ one_that_others_pass_goes_elsewhere(void)
 
 /* Moving would only queue the request, and its backend may still respond. */
 static void
-who_waits_for_a_silent_one_stays_while_others_are_full(void)
+request_stays_while_other_backends_full(void)
 {
 	struct ticket held, others[2];
 
@@ -155,7 +155,7 @@ who_waits_for_a_silent_one_stays_while_others_are_full(void)
 }
 
 static void
-who_reads_a_long_prompt_is_not_silent(void)
+processing_long_prompt_not_silence(void)
 {
 	struct ticket held;
 
@@ -191,7 +191,7 @@ a_large_model_may_be_loaded_again(void)
 }
 
 static void
-an_answer_that_goes_on_is_a_sign_of_life(void)
+streaming_response_sign_of_life(void)
 {
 	struct ticket streams, held;
 
@@ -211,7 +211,7 @@ an_answer_that_goes_on_is_a_sign_of_life(void)
 
 /* A non-streaming response sends nothing until it is complete. */
 static void
-whole_answers_may_take_longer(void)
+non_streaming_responses_may_take_longer(void)
 {
 	struct ticket held = bed_ticket();
 
@@ -232,7 +232,7 @@ whole_answers_may_take_longer(void)
 }
 
 static void
-one_is_tried_when_all_have_left_it(void)
+abandoned_backend_gets_trial_request(void)
 {
 	struct ticket held, trial;
 
@@ -252,7 +252,7 @@ one_is_tried_when_all_have_left_it(void)
 
 /* The core's verdict takes effect at once, and overrides affinity. */
 static void
-an_ill_backend_gets_nothing_while_another_is_there(void)
+unhealthy_backend_avoided_if_another_exists(void)
 {
 	struct ticket held, pinned;
 
@@ -286,7 +286,7 @@ an_ill_backend_gets_nothing_while_another_is_there(void)
 
 /* A canary can fail behind a long prompt, so that request must not be moved. */
 static void
-a_doubtful_backend_keeps_what_it_has(void)
+suspect_backend_keeps_requests(void)
 {
 	struct ticket held;
 
@@ -312,7 +312,7 @@ refused(struct ticket *waits)
 }
 
 static void
-who_waits_in_vain_is_told_that_nothing_answers(void)
+timed_out_request_reports_silent_backend(void)
 {
 	struct ticket held[2], waits = bed_ticket();
 
@@ -350,7 +350,7 @@ who_waits_in_vain_is_told_that_nothing_answers(void)
 }
 
 static void
-what_a_silent_one_has_loaded_is_not_known(void)
+loaded_models_of_silent_backend_unknown(void)
 {
 	struct ticket ticket = bed_ticket();
 
@@ -573,29 +573,30 @@ static const struct suite_test tests[] = {
 	    trials_back_off_until_one_succeeds },
 	{ "a hung backend is not a usable replica",
 	    a_hung_backend_is_not_a_usable_replica },
-	{ "who waits in vain is told that nothing answers",
-	    who_waits_in_vain_is_told_that_nothing_answers },
-	{ "what a silent one has loaded is not known",
-	    what_a_silent_one_has_loaded_is_not_known },
-	{ "one that others pass goes elsewhere",
-	    one_that_others_pass_goes_elsewhere },
-	{ "a silent backend gets nothing new until it is heard",
-	    a_silent_backend_gets_nothing_new_until_it_is_heard },
-	{ "who waits for a silent one stays while others are full",
-	    who_waits_for_a_silent_one_stays_while_others_are_full },
-	{ "who reads a long prompt is not silent",
-	    who_reads_a_long_prompt_is_not_silent },
+	{ "a timed-out request reports the silent backend",
+	    timed_out_request_reports_silent_backend },
+	{ "loaded models of a silent backend are unknown",
+	    loaded_models_of_silent_backend_unknown },
+	{ "an overtaken request moves to another backend",
+	    overtaken_request_moves_to_another_backend },
+	{ "a silent backend gets no requests until it responds",
+	    silent_backend_gets_no_requests },
+	{ "a request stays while other backends are full",
+	    request_stays_while_other_backends_full },
+	{ "processing a long prompt is not silence",
+	    processing_long_prompt_not_silence },
 	{ "a large model may be loaded again",
 	    a_large_model_may_be_loaded_again },
-	{ "an answer that goes on is a sign of life",
-	    an_answer_that_goes_on_is_a_sign_of_life },
-	{ "whole answers may take longer", whole_answers_may_take_longer },
-	{ "one is tried when all have left it",
-	    one_is_tried_when_all_have_left_it },
-	{ "a doubtful backend keeps what it has",
-	    a_doubtful_backend_keeps_what_it_has },
-	{ "an ill backend gets nothing while another is there",
-	    an_ill_backend_gets_nothing_while_another_is_there },
+	{ "a streaming response is a sign of life",
+	    streaming_response_sign_of_life },
+	{ "non-streaming responses may take longer",
+	    non_streaming_responses_may_take_longer },
+	{ "an abandoned backend gets a trial request",
+	    abandoned_backend_gets_trial_request },
+	{ "a suspect backend keeps its requests",
+	    suspect_backend_keeps_requests },
+	{ "an unhealthy backend is avoided if another exists",
+	    unhealthy_backend_avoided_if_another_exists },
 };
 
 SUITE_MAIN("schedule silence", tests)

@@ -27,7 +27,7 @@ route_of(const char *backend)
 }
 
 static void
-a_backend_that_goes_keeps_what_runs_and_takes_nothing_more(void)
+removed_backend_only_finishes_requests(void)
 {
 	struct ticket ticket = bed_ticket(), next = bed_ticket();
 	struct schedule_route route;
@@ -48,7 +48,7 @@ a_backend_that_goes_keeps_what_runs_and_takes_nothing_more(void)
 }
 
 static void
-who_waits_is_refused_when_the_last_backend_goes(void)
+queued_requests_fail_when_last_backend_removed(void)
 {
 	struct ticket running[2], waiting = bed_ticket();
 
@@ -66,7 +66,7 @@ who_waits_is_refused_when_the_last_backend_goes(void)
 }
 
 static void
-what_is_learned_stays_while_the_backend_is_there(void)
+learned_state_lasts_as_long_as_backend(void)
 {
 	struct ticket ticket = bed_ticket();
 	int i;
@@ -117,7 +117,7 @@ standing_of(const char *backend)
 }
 
 static void
-routes_with_trouble_are_known_for_it(void)
+routes_with_failures_marked(void)
 {
 	struct ticket ticket = bed_ticket();
 	int i;
@@ -140,7 +140,7 @@ routes_with_trouble_are_known_for_it(void)
 }
 
 static void
-of_another_node_the_table_says_how_much_it_has(void)
+remote_load_comes_from_table(void)
 {
 	struct ticket tickets[4];
 	int i;
@@ -174,7 +174,7 @@ of_another_node_the_table_says_how_much_it_has(void)
 }
 
 static void
-the_zone_is_preferred_where_a_rule_says_so(void)
+zone_preferred_if_rule_requires_it(void)
 {
 	struct ticket ticket = bed_ticket();
 	int i;
@@ -266,7 +266,7 @@ the_slowest_prompt_of_the_last_hour_is_shown(void)
 
 /* The core may publish several tables before it discovers the new model. */
 static void
-what_a_backend_says_that_it_has_is_there_at_once(void)
+model_that_backend_reports_usable_at_once(void)
 {
 	struct ticket ticket = bed_ticket();
 
@@ -296,20 +296,18 @@ what_a_backend_says_that_it_has_is_there_at_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what a backend says that it has is there at once",
-	    what_a_backend_says_that_it_has_is_there_at_once },
-	{ "a backend that goes keeps what runs, and takes nothing more",
-	    a_backend_that_goes_keeps_what_runs_and_takes_nothing_more },
-	{ "who waits is refused when the last backend goes",
-	    who_waits_is_refused_when_the_last_backend_goes },
-	{ "what is learned stays while the backend is there",
-	    what_is_learned_stays_while_the_backend_is_there },
-	{ "routes with trouble are known for it",
-	    routes_with_trouble_are_known_for_it },
-	{ "of another node the table says how much it has",
-	    of_another_node_the_table_says_how_much_it_has },
-	{ "the zone is preferred where a rule says so",
-	    the_zone_is_preferred_where_a_rule_says_so },
+	{ "a model that a backend reports is usable at once",
+	    model_that_backend_reports_usable_at_once },
+	{ "a removed backend only finishes its requests",
+	    removed_backend_only_finishes_requests },
+	{ "queued requests fail when the last backend is removed",
+	    queued_requests_fail_when_last_backend_removed },
+	{ "learned state lasts as long as the backend",
+	    learned_state_lasts_as_long_as_backend },
+	{ "routes with failures are marked", routes_with_failures_marked },
+	{ "remote load comes from the table", remote_load_comes_from_table },
+	{ "the zone is preferred if a rule requires it",
+	    zone_preferred_if_rule_requires_it },
 	{ "counters and times are shown", counters_and_times_are_shown },
 	{ "the slowest prompt of the last hour is shown",
 	    the_slowest_prompt_of_the_last_hour_is_shown },

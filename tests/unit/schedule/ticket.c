@@ -21,7 +21,7 @@ fill(struct ticket *tickets, size_t count)
 }
 
 static void
-one_runs_where_there_is_a_slot_and_the_next_waits(void)
+request_runs_in_free_slot_and_next_waits(void)
 {
 	struct ticket running[4], waiting = bed_ticket();
 
@@ -44,7 +44,7 @@ one_runs_where_there_is_a_slot_and_the_next_waits(void)
 }
 
 static void
-who_waits_too_long_is_refused_at_its_time(void)
+queued_request_refused_at_deadline(void)
 {
 	struct ticket running[2], waiting = bed_ticket();
 	struct ticket hurried = bed_ticket();
@@ -83,7 +83,7 @@ take_each(int64_t took_ms)
 }
 
 static void
-short_requests_that_come_at_once_all_run(void)
+burst_of_short_requests_all_run(void)
 {
 	static struct ticket tickets[100];
 	struct ticket *ticket;
@@ -107,7 +107,7 @@ short_requests_that_come_at_once_all_run(void)
 }
 
 static void
-no_more_wait_than_can_run_in_time(void)
+queue_holds_only_what_can_run_in_time(void)
 {
 	struct ticket running[2], waiting[8], more = bed_ticket();
 	struct ticket batch = bed_ticket();
@@ -138,7 +138,7 @@ no_more_wait_than_can_run_in_time(void)
 }
 
 static void
-refusals_say_what_is_missing(void)
+refusal_names_what_is_missing(void)
 {
 	struct ticket ticket = bed_ticket();
 
@@ -187,7 +187,7 @@ another_backend_is_tried_once(void)
  * does not yet show that "b" has loaded the model.
  */
 static void
-an_idle_backend_answers_whatever_another_fails(void)
+idle_backend_covers_all_failures_of_another(void)
 {
 	struct ticket ticket;
 	int i, tried = 0;
@@ -215,7 +215,7 @@ an_idle_backend_answers_whatever_another_fails(void)
 
 /* A connection failure does not count as an attempt. */
 static void
-a_request_is_tried_once_where_that_is_said(void)
+retries_can_be_disabled(void)
 {
 	struct ticket ticket = bed_ticket();
 
@@ -238,7 +238,7 @@ a_request_is_tried_once_where_that_is_said(void)
 
 /* The retry budget protects a busy backend from the failures of another. */
 static void
-a_backend_with_much_to_do_is_spared_most_of_that(void)
+busy_backend_spared_most_retries(void)
 {
 	struct ticket running = bed_ticket(), ticket;
 	int i, again = 0;
@@ -262,7 +262,7 @@ a_backend_with_much_to_do_is_spared_most_of_that(void)
 
 /* Pinned requests come from other routers, which do their own retries. */
 static void
-what_is_asked_for_by_name_stops_no_retry_of_others(void)
+pinned_requests_do_not_block_other_retries(void)
 {
 	struct ticket running[2], ticket;
 	int i;
@@ -290,7 +290,7 @@ what_is_asked_for_by_name_stops_no_retry_of_others(void)
 }
 
 static void
-what_reached_no_backend_goes_to_each_once(void)
+undelivered_request_tries_each_backend_once(void)
 {
 	struct ticket ticket = bed_ticket();
 	int i;
@@ -308,7 +308,7 @@ what_reached_no_backend_goes_to_each_once(void)
 }
 
 static void
-a_busy_backend_is_left_alone_for_a_moment_and_the_request_waits(void)
+busy_backend_paused_while_request_waits(void)
 {
 	struct ticket ticket = bed_ticket();
 	int64_t wake_ms;
@@ -330,7 +330,7 @@ a_busy_backend_is_left_alone_for_a_moment_and_the_request_waits(void)
 
 /* The backend reports no slots, and refuses requests beyond its capacity. */
 static void
-as_many_as_a_backend_takes_are_given_to_it(void)
+backend_gets_as_many_requests_as_it_accepts(void)
 {
 	struct ticket tickets[64], *refused;
 	int count = 0;
@@ -386,7 +386,7 @@ a_pinned_request_goes_to_its_backend_or_waits_for_it(void)
 }
 
 static void
-one_prompt_stays_with_one_backend_while_that_has_room(void)
+prompt_stays_on_backend_while_it_has_capacity(void)
 {
 	struct ticket tickets[6], first = bed_ticket();
 	int i, same = 0;
@@ -422,7 +422,7 @@ same_as_before(const struct ticket *ticket)
 
 /* A prompt counts as seen only once it was served, and only for that model. */
 static void
-a_prompt_is_the_same_as_one_that_was_answered(void)
+prompt_recognized_only_after_response(void)
 {
 	struct ticket ticket = bed_ticket();
 
@@ -494,7 +494,7 @@ a_caller_may_leave_at_any_time(void)
 
 /* This also works if the first requests had to wait for the model to load. */
 static void
-streams_that_flow_make_room_for_those_that_wait(void)
+flowing_streams_admit_queued_requests(void)
 {
 	struct ticket tickets[24];
 	unsigned int i, running = 0;
@@ -532,7 +532,7 @@ streams_that_flow_make_room_for_those_that_wait(void)
 
 /* This holds even though the other caller's requests arrived first. */
 static void
-one_request_waits_behind_no_dozen_of_another_caller(void)
+one_caller_burst_does_not_starve_another(void)
 {
 	struct ticket many[8], one = bed_ticket(), *next;
 	int i;
@@ -558,43 +558,42 @@ one_request_waits_behind_no_dozen_of_another_caller(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one runs where there is a slot, and the next waits",
-	    one_runs_where_there_is_a_slot_and_the_next_waits },
-	{ "who waits too long is refused at its time",
-	    who_waits_too_long_is_refused_at_its_time },
-	{ "short requests that come at once all run",
-	    short_requests_that_come_at_once_all_run },
-	{ "no more wait than can run in time",
-	    no_more_wait_than_can_run_in_time },
-	{ "refusals say what is missing", refusals_say_what_is_missing },
+	{ "a request runs in a free slot and the next waits",
+	    request_runs_in_free_slot_and_next_waits },
+	{ "a queued request is refused at its deadline",
+	    queued_request_refused_at_deadline },
+	{ "a burst of short requests all run",
+	    burst_of_short_requests_all_run },
+	{ "the queue holds only what can run in time",
+	    queue_holds_only_what_can_run_in_time },
+	{ "a refusal names what is missing", refusal_names_what_is_missing },
 	{ "another backend is tried once", another_backend_is_tried_once },
-	{ "a request is tried once where that is said",
-	    a_request_is_tried_once_where_that_is_said },
-	{ "an idle backend answers whatever another fails",
-	    an_idle_backend_answers_whatever_another_fails },
-	{ "a backend with much to do is spared most of that",
-	    a_backend_with_much_to_do_is_spared_most_of_that },
-	{ "what is asked for by name stops no retry of others",
-	    what_is_asked_for_by_name_stops_no_retry_of_others },
-	{ "what reached no backend goes to each once",
-	    what_reached_no_backend_goes_to_each_once },
-	{ "a busy backend is left alone for a moment, the request waits",
-	    a_busy_backend_is_left_alone_for_a_moment_and_the_request_waits },
-	{ "as many as a backend takes are given to it",
-	    as_many_as_a_backend_takes_are_given_to_it },
+	{ "retries can be disabled", retries_can_be_disabled },
+	{ "an idle backend covers all failures of another",
+	    idle_backend_covers_all_failures_of_another },
+	{ "a busy backend is spared most retries",
+	    busy_backend_spared_most_retries },
+	{ "pinned requests do not block other retries",
+	    pinned_requests_do_not_block_other_retries },
+	{ "an undelivered request tries each backend once",
+	    undelivered_request_tries_each_backend_once },
+	{ "a busy backend is paused while the request waits",
+	    busy_backend_paused_while_request_waits },
+	{ "a backend gets as many requests as it accepts",
+	    backend_gets_as_many_requests_as_it_accepts },
 	{ "a pinned request goes to its backend, or waits for it",
 	    a_pinned_request_goes_to_its_backend_or_waits_for_it },
-	{ "one prompt stays with one backend while that has room",
-	    one_prompt_stays_with_one_backend_while_that_has_room },
-	{ "a prompt is the same as one that was answered",
-	    a_prompt_is_the_same_as_one_that_was_answered },
+	{ "a prompt stays on its backend while it has capacity",
+	    prompt_stays_on_backend_while_it_has_capacity },
+	{ "a prompt is recognized only after a response",
+	    prompt_recognized_only_after_response },
 	{ "a model is not loaded twice for one more request",
 	    a_model_is_not_loaded_twice_for_one_more_request },
 	{ "a caller may leave at any time", a_caller_may_leave_at_any_time },
-	{ "streams that flow make room for those that wait",
-	    streams_that_flow_make_room_for_those_that_wait },
-	{ "one request waits behind no dozen of another caller",
-	    one_request_waits_behind_no_dozen_of_another_caller },
+	{ "flowing streams admit queued requests",
+	    flowing_streams_admit_queued_requests },
+	{ "one caller's burst does not starve another",
+	    one_caller_burst_does_not_starve_another },
 };
 
 SUITE_MAIN("schedule tickets", tests)

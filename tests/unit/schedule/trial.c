@@ -82,7 +82,7 @@ begin(void)
 }
 
 static void
-one_request_shows_that_it_works_again(void)
+one_successful_trial_restores_backend(void)
 {
 	struct ticket trial;
 
@@ -99,7 +99,7 @@ one_request_shows_that_it_works_again(void)
 
 /* A failed trial is always retried, whatever its size and however often. */
 static void
-who_fails_its_trial_costs_no_client_an_answer(void)
+failed_trial_does_not_fail_client(void)
 {
 	struct ticket trial;
 	int i;
@@ -123,7 +123,7 @@ who_fails_its_trial_costs_no_client_an_answer(void)
 
 /* The client may have left before the model loaded, so wait before retrying. */
 static void
-callers_that_leave_do_so_seldom(void)
+abandoned_trial_repeated_after_delay(void)
 {
 	struct ticket trial;
 
@@ -141,7 +141,7 @@ callers_that_leave_do_so_seldom(void)
 }
 
 static void
-a_trial_that_hangs_moves(void)
+hung_trial_moves_to_another_backend(void)
 {
 	struct ticket trial;
 
@@ -161,7 +161,7 @@ a_trial_that_hangs_moves(void)
 
 /* Loading the model for a trial would evict other models. */
 static void
-who_has_no_memory_for_it_is_tried_rarely(void)
+backend_short_of_memory_tried_rarely(void)
 {
 	struct ticket trial;
 
@@ -205,15 +205,16 @@ backends_of_other_nodes_are_tried_too(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "one request shows that it works again",
-	    one_request_shows_that_it_works_again },
-	{ "who fails its trial costs no client an answer",
-	    who_fails_its_trial_costs_no_client_an_answer },
-	{ "callers that leave do so seldom",
-	    callers_that_leave_do_so_seldom },
-	{ "a trial that hangs moves", a_trial_that_hangs_moves },
-	{ "who has no memory for it is tried rarely",
-	    who_has_no_memory_for_it_is_tried_rarely },
+	{ "one successful trial restores a backend",
+	    one_successful_trial_restores_backend },
+	{ "a failed trial does not fail the client",
+	    failed_trial_does_not_fail_client },
+	{ "an abandoned trial is repeated after a delay",
+	    abandoned_trial_repeated_after_delay },
+	{ "a hung trial moves to another backend",
+	    hung_trial_moves_to_another_backend },
+	{ "a backend short of memory is tried rarely",
+	    backend_short_of_memory_tried_rarely },
 	{ "backends of other nodes are tried too",
 	    backends_of_other_nodes_are_tried_too },
 };
