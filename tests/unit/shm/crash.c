@@ -119,7 +119,7 @@ linger(uint64_t *random)
 }
 
 static void
-a_killed_writer_leaves_the_last_version_whole(void)
+killed_writer_leaves_last_version_intact(void)
 {
 	struct drover_segment *segment, *former = NULL;
 	uint64_t random = 42;
@@ -155,7 +155,7 @@ a_killed_writer_leaves_the_last_version_whole(void)
  * segment's path.
  */
 static void
-a_writer_killed_while_it_starts_is_no_obstacle(void)
+writer_killed_at_startup_leaves_no_partial_file(void)
 {
 	struct drover_segment *segment;
 	uint64_t random = 7;
@@ -186,7 +186,7 @@ a_writer_killed_while_it_starts_is_no_obstacle(void)
 }
 
 static void
-a_stopped_writer_is_hung_until_it_goes_on(void)
+stopped_writer_appears_hung_until_resumed(void)
 {
 	const uint64_t stale_ns = 100000000;
 	struct drover_segment *segment;
@@ -245,7 +245,7 @@ read_and_be_stopped(void)
 }
 
 static void
-a_stopped_reader_holds_up_nobody(void)
+stopped_reader_blocks_nobody(void)
 {
 	struct checked_writer checked;
 	struct segment_writer *writer;
@@ -277,14 +277,13 @@ a_stopped_reader_holds_up_nobody(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a killed writer leaves the last version whole",
-	    a_killed_writer_leaves_the_last_version_whole },
-	{ "a writer killed while it starts is no obstacle",
-	    a_writer_killed_while_it_starts_is_no_obstacle },
-	{ "a stopped writer is hung until it goes on",
-	    a_stopped_writer_is_hung_until_it_goes_on },
-	{ "a stopped reader holds up nobody",
-	    a_stopped_reader_holds_up_nobody }
+	{ "a killed writer leaves the last version intact",
+	    killed_writer_leaves_last_version_intact },
+	{ "a writer killed at startup leaves no partial file",
+	    writer_killed_at_startup_leaves_no_partial_file },
+	{ "a stopped writer appears hung until resumed",
+	    stopped_writer_appears_hung_until_resumed },
+	{ "a stopped reader blocks nobody", stopped_reader_blocks_nobody }
 };
 
 SUITE_MAIN("crash", tests)

@@ -160,7 +160,7 @@ scribble(void)
 }
 
 static void
-neither_side_minds_a_scribbler(void)
+both_sides_survive_concurrent_corruption(void)
 {
 	struct checked_writer checked;
 	struct segment_writer *writer;
@@ -194,7 +194,8 @@ neither_side_minds_a_scribbler(void)
 static const struct suite_test tests[] = {
 	{ "a damaged image is refused or read without harm",
 	    a_damaged_image_is_refused_or_read_without_harm },
-	{ "neither side minds a scribbler", neither_side_minds_a_scribbler }
+	{ "both sides survive concurrent corruption",
+	    both_sides_survive_concurrent_corruption }
 };
 
 SUITE_MAIN("hostile", tests)

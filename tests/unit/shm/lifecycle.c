@@ -76,7 +76,7 @@ compete(int start, int told)
 }
 
 static void
-of_writers_that_start_at_once_one_wins(void)
+one_of_several_concurrent_writers_wins(void)
 {
 	enum { WRITERS = 6, ROUNDS = 30 };
 	pid_t children[WRITERS];
@@ -119,7 +119,7 @@ of_writers_that_start_at_once_one_wins(void)
 }
 
 static void
-closing_and_replacing_are_told(void)
+closing_and_replacement_reported(void)
 {
 	struct drover_segment *old, *new;
 	struct segment_writer *writer;
@@ -160,7 +160,7 @@ leave_half_built(char path[300], pid_t pid)
 }
 
 static void
-what_a_living_writer_builds_is_not_removed(void)
+live_writer_temporary_file_kept(void)
 {
 	struct segment_writer *writer;
 	char path[300], own[300];
@@ -187,7 +187,7 @@ what_a_living_writer_builds_is_not_removed(void)
 }
 
 static void
-the_file_has_its_mode_and_leaves_nothing_beside_it(void)
+file_has_mode_and_leaves_no_extra_files(void)
 {
 	struct segment_writer *writer;
 	struct stat status;
@@ -259,7 +259,7 @@ a_program_started_by_the_writer_does_not_hold_the_lock(void)
 }
 
 static void
-a_read_lock_of_a_reader_deceives_nobody(void)
+reader_lock_not_mistaken_for_writer(void)
 {
 	struct flock lock = { .l_type = F_RDLCK, .l_whence = SEEK_SET,
 	    .l_len = 1 };
@@ -284,7 +284,7 @@ a_read_lock_of_a_reader_deceives_nobody(void)
 }
 
 static void
-a_directory_that_cannot_hold_it_is_told(void)
+unusable_directory_reported(void)
 {
 	struct segment_writer *writer;
 	char path[300];
@@ -301,7 +301,7 @@ a_directory_that_cannot_hold_it_is_told(void)
 
 /* Run as an unprivileged user, because root can write anywhere. */
 static void
-a_directory_without_permission_is_told(void)
+directory_without_permission_reported(void)
 {
 	struct segment_writer *writer;
 	int status;
@@ -340,7 +340,7 @@ create_without_room(void)
 }
 
 static void
-a_directory_without_room_is_told(void)
+full_directory_reported(void)
 {
 	int status;
 	pid_t child;
@@ -361,7 +361,7 @@ a_directory_without_room_is_told(void)
 
 /* Simulate a full disk with a file size limit. */
 static void
-too_little_room_is_told_before_anything_is_replaced(void)
+lack_of_space_reported_before_replacement(void)
 {
 	struct rlimit limit = { 65536, 65536 };
 	struct drover_segment *segment;
@@ -415,7 +415,7 @@ attach_patched(size_t offset, const void *bytes, size_t length)
 	    (value) }, sizeof(((struct segment_header *)NULL)->field))
 
 static void
-what_is_no_sound_segment_is_told_apart(void)
+invalid_segments_detected(void)
 {
 	struct drover_segment *segment;
 	struct segment_writer *writer;
@@ -485,7 +485,7 @@ a_schema_that_does_not_fit_is_refused(void)
 }
 
 static void
-the_place_of_a_segment_is_found_in_order(void)
+segment_locations_searched_in_order(void)
 {
 	struct segment_writer *writer;
 	char directory[256], path[256];
@@ -516,7 +516,7 @@ the_place_of_a_segment_is_found_in_order(void)
  * owns the directory.
  */
 static void
-with_sudo_it_is_that_of_the_user(void)
+sudo_finds_invoking_user_segment(void)
 {
 	const unsigned int uid = 4000000 + (unsigned int)getpid() % 100000;
 	struct segment_writer *writer;
@@ -546,34 +546,32 @@ with_sudo_it_is_that_of_the_user(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "with sudo it is that of the user",
-	    with_sudo_it_is_that_of_the_user },
+	{ "sudo finds the invoking user's segment",
+	    sudo_finds_invoking_user_segment },
 	{ "a second writer is refused", a_second_writer_is_refused },
-	{ "of writers that start at once one wins",
-	    of_writers_that_start_at_once_one_wins },
-	{ "closing and replacing are told", closing_and_replacing_are_told },
-	{ "what a living writer builds is not removed",
-	    what_a_living_writer_builds_is_not_removed },
-	{ "the file has its mode and leaves nothing beside it",
-	    the_file_has_its_mode_and_leaves_nothing_beside_it },
+	{ "one of several concurrent writers wins",
+	    one_of_several_concurrent_writers_wins },
+	{ "closing and replacement are reported",
+	    closing_and_replacement_reported },
+	{ "a live writer's temporary file is kept",
+	    live_writer_temporary_file_kept },
+	{ "the file has its mode and leaves no extra files",
+	    file_has_mode_and_leaves_no_extra_files },
 	{ "a program started by the writer does not hold the lock",
 	    a_program_started_by_the_writer_does_not_hold_the_lock },
-	{ "a read lock of a reader deceives nobody",
-	    a_read_lock_of_a_reader_deceives_nobody },
-	{ "a directory that cannot hold it is told",
-	    a_directory_that_cannot_hold_it_is_told },
-	{ "a directory without permission is told",
-	    a_directory_without_permission_is_told },
-	{ "a directory without room is told",
-	    a_directory_without_room_is_told },
-	{ "too little room is told before anything is replaced",
-	    too_little_room_is_told_before_anything_is_replaced },
-	{ "what is no sound segment is told apart",
-	    what_is_no_sound_segment_is_told_apart },
+	{ "a reader's lock is not mistaken for a writer",
+	    reader_lock_not_mistaken_for_writer },
+	{ "an unusable directory is reported", unusable_directory_reported },
+	{ "a directory without permission is reported",
+	    directory_without_permission_reported },
+	{ "a full directory is reported", full_directory_reported },
+	{ "lack of space is reported before replacement",
+	    lack_of_space_reported_before_replacement },
+	{ "invalid segments are detected", invalid_segments_detected },
 	{ "a schema that does not fit is refused",
 	    a_schema_that_does_not_fit_is_refused },
-	{ "the place of a segment is found in order",
-	    the_place_of_a_segment_is_found_in_order }
+	{ "segment locations are searched in order",
+	    segment_locations_searched_in_order }
 };
 
 SUITE_MAIN("lifecycle", tests)

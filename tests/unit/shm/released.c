@@ -68,7 +68,7 @@ misplaced(const struct released *old, const struct drover_binding *binding)
 }
 
 static void
-rows_are_filled_as_the_program_has_them(void)
+rows_keep_released_layout(void)
 {
 	unsigned char row[DROVER_ROW_BYTES_MAX + BEHIND];
 	unsigned char source[DROVER_ROW_BYTES_MAX], behind[BEHIND];
@@ -136,7 +136,7 @@ a_long_text_ends_with_a_whole_character(void)
  * A program built today must work with a future library that has more columns.
  */
 static void
-a_row_gets_what_it_has_room_for(void)
+row_gets_only_columns_that_fit(void)
 {
 	struct drover_route_row now = { .tpot_p90 = 2, .prompt_speed = 3 };
 	struct drover_route_row row;
@@ -159,11 +159,11 @@ a_row_gets_what_it_has_room_for(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "rows are filled as the program has them",
-	    rows_are_filled_as_the_program_has_them },
+	{ "rows keep their released layout", rows_keep_released_layout },
 	{ "a long text ends with a whole character",
 	    a_long_text_ends_with_a_whole_character },
-	{ "a row gets what it has room for", a_row_gets_what_it_has_room_for }
+	{ "a row gets only the columns that fit",
+	    row_gets_only_columns_that_fit }
 };
 
 SUITE_MAIN("released", tests)

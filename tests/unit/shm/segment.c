@@ -152,7 +152,7 @@ rows_of_a_whole_leaf_are_kept(void)
 }
 
 static void
-a_removed_row_is_gone_and_the_end_moves_back(void)
+removing_row_moves_end_back(void)
 {
 	enter(1 << 20);
 	put(0, 1);
@@ -171,7 +171,7 @@ a_removed_row_is_gone_and_the_end_moves_back(void)
 }
 
 static void
-a_slot_filled_again_has_another_generation(void)
+reused_slot_has_new_generation(void)
 {
 	enter(1 << 20);
 	put(3, 1);
@@ -195,7 +195,7 @@ a_slot_filled_again_has_another_generation(void)
 }
 
 static void
-what_is_abandoned_leaves_no_trace(void)
+abandoned_transaction_leaves_no_trace(void)
 {
 	struct drover_segment_info before, after;
 	uint32_t i;
@@ -272,7 +272,7 @@ a_pool_too_small_to_begin_with_is_refused(void)
 }
 
 static void
-the_pool_measured_for_rows_replaces_them_all_at_once(void)
+measured_pool_can_replace_all_rows_at_once(void)
 {
 	const uint32_t rows[] = { TOY_SMALL_MAX, 300, TOY_LARGE_MAX };
 	struct toy_middle middle;
@@ -346,7 +346,7 @@ publishes_survived(uint32_t hold_ms)
 }
 
 static void
-blocks_rest_for_the_hold_time_while_others_are_free(void)
+held_blocks_reused_only_as_last_resort(void)
 {
 	/* Without a hold time, blocks are reused at once for cache locality. */
 	CU_ASSERT_TRUE(publishes_survived(SEGMENT_NO_HOLD) <= 2);
@@ -453,22 +453,21 @@ static const struct suite_test tests[] = {
 	{ "every slot up to the last can be filled",
 	    every_slot_up_to_the_last_can_be_filled },
 	{ "rows of a whole leaf are kept", rows_of_a_whole_leaf_are_kept },
-	{ "a removed row is gone and the end moves back",
-	    a_removed_row_is_gone_and_the_end_moves_back },
-	{ "a slot filled again has another generation",
-	    a_slot_filled_again_has_another_generation },
-	{ "what is abandoned leaves no trace",
-	    what_is_abandoned_leaves_no_trace },
+	{ "removing a row moves the end back", removing_row_moves_end_back },
+	{ "a reused slot has a new generation",
+	    reused_slot_has_new_generation },
+	{ "an abandoned transaction leaves no trace",
+	    abandoned_transaction_leaves_no_trace },
 	{ "a transaction that does not fit changes nothing",
 	    a_transaction_that_does_not_fit_changes_nothing },
 	{ "a pool too small to begin with is refused",
 	    a_pool_too_small_to_begin_with_is_refused },
-	{ "the pool measured for rows replaces them all at once",
-	    the_pool_measured_for_rows_replaces_them_all_at_once },
+	{ "a measured pool can replace all rows at once",
+	    measured_pool_can_replace_all_rows_at_once },
 	{ "an overtaken snapshot is not valid",
 	    an_overtaken_snapshot_is_not_valid },
-	{ "blocks rest for the hold time while others are free",
-	    blocks_rest_for_the_hold_time_while_others_are_free },
+	{ "held blocks are reused only as a last resort",
+	    held_blocks_reused_only_as_last_resort },
 	{ "the schema is found by name", the_schema_is_found_by_name },
 	{ "values are read by column", values_are_read_by_column },
 	{ "a text is never cut inside a character",

@@ -78,7 +78,7 @@ events_come_in_order_and_once(void)
 }
 
 static void
-a_lapped_cursor_counts_what_it_lost(void)
+overrun_cursor_counts_lost_events(void)
 {
 	struct drover_event_cursor cursor, fresh;
 	struct drover_event event;
@@ -242,7 +242,7 @@ an_image_reads_like_the_segment(void)
 }
 
 static void
-core_rows_come_through_a_binding(void)
+core_rows_read_through_binding(void)
 {
 	struct segment_options options;
 	struct drover_binding binding;
@@ -278,7 +278,7 @@ core_rows_come_through_a_binding(void)
 
 /* In a large cluster, the model table is split into several parts. */
 static void
-rows_of_all_parts_of_a_table_come_in_a_row(void)
+rows_of_split_table_read_consecutively(void)
 {
 	const struct segment_options options = { .pool_bytes = 1 << 20 };
 	struct drover_model_row row = { .name = "first" };
@@ -358,7 +358,7 @@ a_column_the_segment_lacks_reads_as_absent(void)
 
 /* One overlong name or help text would make the whole schema invalid. */
 static void
-the_core_schema_has_every_table_with_its_words(void)
+core_schema_describes_every_table(void)
 {
 	struct drover_table table;
 	struct drover_column column;
@@ -391,22 +391,22 @@ the_core_schema_has_every_table_with_its_words(void)
 
 static const struct suite_test tests[] = {
 	{ "events come in order and once", events_come_in_order_and_once },
-	{ "a lapped cursor counts what it lost",
-	    a_lapped_cursor_counts_what_it_lost },
+	{ "an overrun cursor counts lost events",
+	    overrun_cursor_counts_lost_events },
 	{ "a refresh copies only what changed",
 	    a_refresh_copies_only_what_changed },
 	{ "a refresh follows a table that shrinks and outgrows it",
 	    a_refresh_follows_a_table_that_shrinks_and_outgrows_it },
 	{ "an image reads like the segment",
 	    an_image_reads_like_the_segment },
-	{ "core rows come through a binding",
-	    core_rows_come_through_a_binding },
-	{ "rows of all parts of a table come in a row",
-	    rows_of_all_parts_of_a_table_come_in_a_row },
+	{ "core rows are read through a binding",
+	    core_rows_read_through_binding },
+	{ "rows of a split table are read consecutively",
+	    rows_of_split_table_read_consecutively },
 	{ "a column the segment lacks reads as absent",
 	    a_column_the_segment_lacks_reads_as_absent },
-	{ "the core schema has every table with its words",
-	    the_core_schema_has_every_table_with_its_words }
+	{ "the core schema describes every table",
+	    core_schema_describes_every_table }
 };
 
 SUITE_MAIN("views", tests)
