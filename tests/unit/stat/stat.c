@@ -33,7 +33,7 @@ shown(double value, const char *unit, enum drover_semantics semantics)
 }
 
 static void
-absent_is_a_dash_and_never_zero(void)
+absent_value_shown_as_dash(void)
 {
 	CU_ASSERT_STRING_EQUAL(shown(NAN, "percent",
 	    DROVER_SEMANTICS_GAUGE), "-");
@@ -44,7 +44,7 @@ absent_is_a_dash_and_never_zero(void)
 }
 
 static void
-values_are_rounded_as_their_unit_asks(void)
+values_rounded_according_to_unit(void)
 {
 	enum drover_semantics gauge = DROVER_SEMANTICS_GAUGE;
 
@@ -88,7 +88,7 @@ families_end_in_their_base_unit(void)
 }
 
 static void
-families_have_no_reserved_ending(void)
+families_have_no_reserved_suffix(void)
 {
 	family_is("slots_total", "count", DROVER_SEMANTICS_GAUGE,
 	    "drover_node_slots", 1);
@@ -122,7 +122,7 @@ parsed(struct stat_options *options, char **argv)
 }
 
 static void
-an_interval_follows(void)
+interval_enables_follow_mode(void)
 {
 	char *argv[] = { "droverstat", "-c", "load1", "0.5", "3", NULL };
 	struct stat_options options;
@@ -135,7 +135,7 @@ an_interval_follows(void)
 }
 
 static void
-a_schema_is_asked_for_with_or_before_json(void)
+schema_option_overrides_json_in_any_order(void)
 {
 	char *after[] = { "droverstat", "-j", "--schema", NULL };
 	char *before[] = { "droverstat", "--schema", "--json", NULL };
@@ -148,18 +148,17 @@ a_schema_is_asked_for_with_or_before_json(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "absent is a dash and never zero",
-	    absent_is_a_dash_and_never_zero },
-	{ "values are rounded as their unit asks",
-	    values_are_rounded_as_their_unit_asks },
+	{ "an absent value is shown as a dash", absent_value_shown_as_dash },
+	{ "values are rounded according to their unit",
+	    values_rounded_according_to_unit },
 	{ "families end in their base unit",
 	    families_end_in_their_base_unit },
-	{ "families have no reserved ending",
-	    families_have_no_reserved_ending },
+	{ "families have no reserved suffix",
+	    families_have_no_reserved_suffix },
 	{ "label values are escaped", label_values_are_escaped },
-	{ "an interval follows", an_interval_follows },
-	{ "a schema is asked for with or before JSON",
-	    a_schema_is_asked_for_with_or_before_json },
+	{ "an interval enables follow mode", interval_enables_follow_mode },
+	{ "the schema option overrides JSON in any order",
+	    schema_option_overrides_json_in_any_order },
 };
 
 SUITE_MAIN("stat", tests)
