@@ -59,7 +59,7 @@ pieces_become_one_file(void)
 }
 
 static void
-what_cannot_be_written_leaves_what_was_there(void)
+failed_write_keeps_old_file(void)
 {
 	const struct durable_piece first = { "first", 5 };
 	const struct durable_piece second = { "second", 6 };
@@ -88,7 +88,7 @@ mode_with(unsigned int flags)
 }
 
 static void
-only_what_is_shared_overrides_the_umask(void)
+only_shared_files_override_umask(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(mode_with(DURABLE_SHARED), 0644);
@@ -97,7 +97,7 @@ only_what_is_shared_overrides_the_umask(void)
 }
 
 static void
-a_link_that_was_left_is_not_followed(void)
+leftover_symlink_not_followed(void)
 {
 	const struct durable_piece piece = { "first", 5 };
 
@@ -110,13 +110,11 @@ a_link_that_was_left_is_not_followed(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "only what is shared overrides the umask",
-	    only_what_is_shared_overrides_the_umask },
-	{ "a link that was left is not followed",
-	    a_link_that_was_left_is_not_followed },
+	{ "only shared files override the umask",
+	    only_shared_files_override_umask },
+	{ "a leftover symlink is not followed", leftover_symlink_not_followed },
 	{ "pieces become one file", pieces_become_one_file },
-	{ "what cannot be written leaves what was there",
-	    what_cannot_be_written_leaves_what_was_there },
+	{ "a failed write keeps the old file", failed_write_keeps_old_file },
 };
 
 SUITE_MAIN("store-durable", tests)

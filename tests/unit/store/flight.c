@@ -132,7 +132,7 @@ every_value_comes_back_bit_for_bit(void)
 }
 
 static void
-equal_images_are_equal_bytes_and_a_segment(void)
+equal_images_give_equal_bytes_and_valid_segment(void)
 {
 	struct drover_segment *segment = NULL;
 	struct drover_event_cursor cursor = { 0 };
@@ -245,7 +245,7 @@ newest(char *path, size_t size)
 }
 
 static void
-a_damaged_tail_is_cut_and_told(void)
+damaged_tail_truncated_and_reported(void)
 {
 	struct flight_damage damage;
 	struct flight_reader *reader;
@@ -272,7 +272,7 @@ a_damaged_tail_is_cut_and_told(void)
 }
 
 static void
-damage_in_the_middle_costs_up_to_the_next_key(void)
+damage_loses_data_only_up_to_next_key_frame(void)
 {
 	struct flight_reader *reader;
 	struct flight_damage damage;
@@ -337,7 +337,7 @@ is_found_once(const char *damaged, size_t count)
 
 /* The reader falls back to the schema of a neighbouring file. */
 static void
-a_damaged_schema_costs_nothing(void)
+damaged_schema_loses_nothing(void)
 {
 	static const off_t offsets[] = { 0, 24, 3000 };
 	struct flight_reader *reader;
@@ -378,7 +378,7 @@ a_damaged_schema_costs_nothing(void)
 
 /* A seek into the lost interval returns the last image before it. */
 static void
-a_damaged_key_costs_up_to_the_next(void)
+damaged_key_frame_loses_data_up_to_next(void)
 {
 	struct flight_reader *reader;
 	struct flight_map map;
@@ -408,7 +408,7 @@ a_damaged_key_costs_up_to_the_next(void)
 }
 
 static void
-a_file_without_a_head_is_set_aside(void)
+file_without_header_set_aside(void)
 {
 	struct flight_damage damage;
 	struct flight_reader *reader;
@@ -500,7 +500,7 @@ kill_writer(uint64_t from, uint64_t steps)
  * without a gap, even if a step was synced but not acknowledged.
  */
 static void
-a_killed_writer_lost_nothing_it_had_said(void)
+killed_writer_loses_no_acknowledged_step(void)
 {
 	struct flight_reader *reader;
 	uint64_t last = 0, step = 0, on_disk;
@@ -531,7 +531,7 @@ a_killed_writer_lost_nothing_it_had_said(void)
 }
 
 static void
-a_full_disk_costs_what_came_meanwhile(void)
+full_disk_loses_only_interim_steps(void)
 {
 	struct rlimit full, before;
 	struct flight_reader *reader;
@@ -572,7 +572,7 @@ a_full_disk_costs_what_came_meanwhile(void)
 }
 
 static void
-old_files_go_by_size_and_age(void)
+old_files_removed_by_size_and_age(void)
 {
 	struct flight_files files;
 	uint64_t bytes = 0;
@@ -604,7 +604,7 @@ old_files_go_by_size_and_age(void)
 }
 
 static void
-a_clock_set_back_begins_a_file(void)
+setting_clock_back_starts_new_file(void)
 {
 	struct flight_reader *reader;
 	struct flight_files files;
@@ -638,7 +638,7 @@ a_clock_set_back_begins_a_file(void)
 }
 
 static void
-a_step_that_does_not_follow_is_refused(void)
+out_of_sequence_step_rejected(void)
 {
 	struct flight_record *record;
 	struct flight_log *log;
@@ -667,27 +667,30 @@ a_step_that_does_not_follow_is_refused(void)
 static const struct suite_test tests[] = {
 	{ "every value comes back bit for bit",
 	    every_value_comes_back_bit_for_bit },
-	{ "equal images are equal bytes, and a segment",
-	    equal_images_are_equal_bytes_and_a_segment },
+	{ "equal images give equal bytes and a valid segment",
+	    equal_images_give_equal_bytes_and_valid_segment },
 	{ "any moment is found", any_moment_is_found },
 	{ "a reader follows what is written",
 	    a_reader_follows_what_is_written },
-	{ "a damaged tail is cut and told", a_damaged_tail_is_cut_and_told },
-	{ "damage in the middle costs up to the next key",
-	    damage_in_the_middle_costs_up_to_the_next_key },
-	{ "a damaged schema costs nothing", a_damaged_schema_costs_nothing },
-	{ "a damaged key costs up to the next",
-	    a_damaged_key_costs_up_to_the_next },
-	{ "a file without a head is set aside",
-	    a_file_without_a_head_is_set_aside },
-	{ "a killed writer lost nothing it had said",
-	    a_killed_writer_lost_nothing_it_had_said },
-	{ "a full disk costs what came meanwhile",
-	    a_full_disk_costs_what_came_meanwhile },
-	{ "old files go by size and age", old_files_go_by_size_and_age },
-	{ "a clock set back begins a file", a_clock_set_back_begins_a_file },
-	{ "a step that does not follow is refused",
-	    a_step_that_does_not_follow_is_refused },
+	{ "a damaged tail is truncated and reported",
+	    damaged_tail_truncated_and_reported },
+	{ "damage loses data only up to the next key frame",
+	    damage_loses_data_only_up_to_next_key_frame },
+	{ "a damaged schema loses nothing", damaged_schema_loses_nothing },
+	{ "a damaged key frame loses data up to the next",
+	    damaged_key_frame_loses_data_up_to_next },
+	{ "a file without a header is set aside",
+	    file_without_header_set_aside },
+	{ "a killed writer loses no acknowledged step",
+	    killed_writer_loses_no_acknowledged_step },
+	{ "a full disk loses only the steps while it is full",
+	    full_disk_loses_only_interim_steps },
+	{ "old files are removed by size and age",
+	    old_files_removed_by_size_and_age },
+	{ "setting the clock back starts a new file",
+	    setting_clock_back_starts_new_file },
+	{ "an out-of-sequence step is rejected",
+	    out_of_sequence_step_rejected },
 };
 
 SUITE_MAIN("flight log", tests)

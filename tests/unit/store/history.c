@@ -89,7 +89,7 @@ read_curve(const char *object, const char *metric, int64_t from_s,
 }
 
 static void
-every_second_is_that_of_the_flight_log(void)
+short_ranges_come_from_flight_log(void)
 {
 	struct history_curve curve;
 	int i, wrong = 0;
@@ -117,7 +117,7 @@ every_second_is_that_of_the_flight_log(void)
 }
 
 static void
-a_longer_time_is_that_of_the_series(void)
+long_ranges_come_from_rrd_files(void)
 {
 	struct history_curve curve;
 	double sum = 0, least = INFINITY, most = -INFINITY;
@@ -146,7 +146,7 @@ a_longer_time_is_that_of_the_series(void)
 }
 
 static void
-what_was_never_there_is_said(void)
+missing_data_reported(void)
 {
 	struct history_curve curve;
 
@@ -167,11 +167,11 @@ what_was_never_there_is_said(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "every second is that of the flight log",
-	    every_second_is_that_of_the_flight_log },
-	{ "a longer time is that of the series",
-	    a_longer_time_is_that_of_the_series },
-	{ "what was never there is said", what_was_never_there_is_said },
+	{ "short ranges come from the flight log",
+	    short_ranges_come_from_flight_log },
+	{ "long ranges come from the RRD files",
+	    long_ranges_come_from_rrd_files },
+	{ "missing data is reported", missing_data_reported },
 };
 
 SUITE_MAIN("history", tests)

@@ -197,7 +197,7 @@ begin(void)
 }
 
 static void
-every_row_is_what_was_fed(void)
+every_row_matches_input(void)
 {
 	struct series_set *set;
 	struct moments moments;
@@ -230,7 +230,7 @@ take_rows(struct series_set *set, struct moments *moments)
 }
 
 static void
-what_is_removed_or_damaged_begins_again(void)
+removed_or_damaged_files_recreated(void)
 {
 	struct series_set *set;
 	struct moments moments;
@@ -296,7 +296,7 @@ rrdtool_reads_the_files(void)
 }
 
 static void
-a_gap_is_unknown_and_its_end_is_not(void)
+gap_unknown_but_later_rows_known(void)
 {
 	struct series_set *set;
 	struct moments moments;
@@ -358,7 +358,7 @@ set_clock(void *context)
 }
 
 static void
-a_clock_that_ran_ahead_spoils_nothing(void)
+clock_that_ran_ahead_corrupts_nothing(void)
 {
 	struct series_options options = { .node = "n00", .batch = 6,
 		.devices = true, .now_ns = set_clock };
@@ -567,7 +567,7 @@ run_with_kills(struct moments *dice, int kills, int *torn)
 }
 
 static void
-no_kill_and_no_torn_page_bends_a_row(void)
+kills_and_torn_pages_corrupt_no_row(void)
 {
 	int wanted = killing_count(60), done = 0, torn = 0;
 	struct moments dice;
@@ -611,27 +611,27 @@ steps_that_write(unsigned int along)
 }
 
 static void
-files_go_along_with_one_that_is_due(void)
+files_flushed_together(void)
 {
 	CU_ASSERT_TRUE(steps_that_write(0) > 6);
 	CU_ASSERT_TRUE(steps_that_write(16) <= 6);
 }
 
 static const struct suite_test tests[] = {
-	{ "files go along with one that is due",
-	    files_go_along_with_one_that_is_due },
-	{ "what is removed or damaged begins again",
-	    what_is_removed_or_damaged_begins_again },
-	{ "every row is what was fed", every_row_is_what_was_fed },
+	{ "files are flushed together with one that is due",
+	    files_flushed_together },
+	{ "removed or damaged files are recreated",
+	    removed_or_damaged_files_recreated },
+	{ "every row matches its input", every_row_matches_input },
 	{ "rrdtool reads the files", rrdtool_reads_the_files },
-	{ "a gap is unknown, and its end is not",
-	    a_gap_is_unknown_and_its_end_is_not },
+	{ "a gap is unknown but later rows are known",
+	    gap_unknown_but_later_rows_known },
 	{ "a new metric keeps the history of the others",
 	    a_new_metric_keeps_the_history_of_the_others },
-	{ "a clock that ran ahead spoils nothing",
-	    a_clock_that_ran_ahead_spoils_nothing },
-	{ "no kill and no torn page bends a row",
-	    no_kill_and_no_torn_page_bends_a_row },
+	{ "a clock that ran ahead corrupts nothing",
+	    clock_that_ran_ahead_corrupts_nothing },
+	{ "kills and torn pages corrupt no row",
+	    kills_and_torn_pages_corrupt_no_row },
 };
 
 SUITE_MAIN("series", tests)

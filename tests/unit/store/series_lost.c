@@ -148,7 +148,7 @@ record(char rows[ROWS_BYTES])
 }
 
 static void
-no_row_is_lost_with_it(void)
+no_row_lost_when_drover_rrd_killed(void)
 {
 	static const struct doom dooms[] = {
 		{ UNANSWERED, SERIES_RRD_CREATE },
@@ -196,7 +196,8 @@ a_source_that_was_renamed_is_found(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "no row is lost with a killed drover-rrd", no_row_is_lost_with_it },
+	{ "no row is lost when drover-rrd is killed",
+	    no_row_lost_when_drover_rrd_killed },
 	{ "a source that was renamed is found",
 	    a_source_that_was_renamed_is_found },
 };

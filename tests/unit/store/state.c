@@ -37,7 +37,7 @@ steps(int count)
 }
 
 static void
-the_columns_are_those_of_the_rows(void)
+columns_match_row_fields(void)
 {
 	const struct row_kind *kind;
 	sqlite3_stmt *statement;
@@ -68,7 +68,7 @@ the_columns_are_those_of_the_rows(void)
 }
 
 static void
-what_is_loaded_is_the_model(void)
+loaded_state_equals_model(void)
 {
 	struct cluster_state *model;
 	uint64_t seed;
@@ -191,7 +191,7 @@ a_refusal_leaves_every_row_as_it_was(void)
 }
 
 static void
-a_batch_that_did_not_end_never_was(void)
+unfinished_batch_leaves_no_trace(void)
 {
 	begin(3);
 	steps(20);
@@ -202,7 +202,7 @@ a_batch_that_did_not_end_never_was(void)
 }
 
 static void
-one_process_writes(void)
+only_one_process_can_write(void)
 {
 	struct state *other;
 
@@ -254,7 +254,7 @@ a_newer_file_is_left_alone(void)
 }
 
 static void
-what_is_no_database_is_set_aside(void)
+non_database_set_aside(void)
 {
 	struct state *state;
 	FILE *file;
@@ -290,7 +290,7 @@ scribble(const char *path, struct random *random)
 
 /* Corruption must be detected unless it hits unused space. */
 static void
-a_scribbled_database_is_never_believed(void)
+database_corruption_detected(void)
 {
 	struct random random = { 99 };
 	struct state *state;
@@ -390,7 +390,7 @@ a_torn_tail_gives_an_earlier_state(void)
 }
 
 static void
-a_snapshot_comes_back(void)
+snapshot_restored(void)
 {
 	struct cluster_state *model = model_new();
 	void *bytes;
@@ -456,7 +456,7 @@ a_damaged_snapshot_changes_nothing(void)
  * longer be replayed.
  */
 static void
-where_a_log_begins_anew_is_on_disk_at_once(void)
+log_rebase_synced_at_once(void)
 {
 	struct cluster_state *model = model_new();
 	struct state *state;
@@ -477,7 +477,7 @@ where_a_log_begins_anew_is_on_disk_at_once(void)
 }
 
 static void
-a_backup_comes_back_and_nothing_is_lost(void)
+backup_restored_without_loss(void)
 {
 	begin(51);
 	steps(100);
@@ -492,7 +492,7 @@ a_backup_comes_back_and_nothing_is_lost(void)
 }
 
 static void
-what_is_no_state_is_not_restored(void)
+invalid_state_file_not_restored(void)
 {
 	sqlite3 *db = NULL;
 
@@ -520,7 +520,7 @@ refuse_once(void *context)
 }
 
 static void
-a_restore_asks_before_it_puts_anything_in_place(void)
+restore_calls_back_before_replacing_files(void)
 {
 	int called = 0;
 
@@ -577,7 +577,7 @@ count_row(void *context, const struct row_audit *row)
 }
 
 static void
-the_audit_is_read_newest_first_and_by_whom(void)
+audit_read_newest_first_and_by_actor(void)
 {
 	struct state_audit_query query = { .actor = "alice", .limit = 10 };
 	struct audit_count count = { 0 };
@@ -653,41 +653,37 @@ a_full_disk_loses_nothing(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the columns are those of the rows",
-	    the_columns_are_those_of_the_rows },
-	{ "what is loaded is the model", what_is_loaded_is_the_model },
+	{ "the columns match the row fields", columns_match_row_fields },
+	{ "the loaded state equals the model", loaded_state_equals_model },
 	{ "the same log gives the same rows",
 	    the_same_log_gives_the_same_rows },
 	{ "a refusal leaves every row as it was",
 	    a_refusal_leaves_every_row_as_it_was },
-	{ "a batch that did not end never was",
-	    a_batch_that_did_not_end_never_was },
-	{ "one process writes", one_process_writes },
+	{ "an unfinished batch leaves no trace",
+	    unfinished_batch_leaves_no_trace },
+	{ "only one process can write", only_one_process_can_write },
 	{ "the file is private", the_file_is_private },
 	{ "a directory may be a link", a_directory_may_be_a_link },
 	{ "a newer file is left alone", a_newer_file_is_left_alone },
-	{ "what is no database is set aside",
-	    what_is_no_database_is_set_aside },
-	{ "a scribbled database is never believed",
-	    a_scribbled_database_is_never_believed },
+	{ "a file that is not a database is set aside",
+	    non_database_set_aside },
+	{ "database corruption is detected", database_corruption_detected },
 	{ "a change within a row is found", a_change_within_a_row_is_found },
 	{ "a torn tail gives an earlier state",
 	    a_torn_tail_gives_an_earlier_state },
-	{ "a snapshot comes back", a_snapshot_comes_back },
+	{ "a snapshot is restored", snapshot_restored },
 	{ "a damaged snapshot changes nothing",
 	    a_damaged_snapshot_changes_nothing },
-	{ "where a log begins anew is on disk at once",
-	    where_a_log_begins_anew_is_on_disk_at_once },
-	{ "a backup comes back and nothing is lost",
-	    a_backup_comes_back_and_nothing_is_lost },
-	{ "a restore asks before it puts anything in place",
-	    a_restore_asks_before_it_puts_anything_in_place },
-	{ "what is no state is not restored",
-	    what_is_no_state_is_not_restored },
+	{ "a log rebase is synced at once", log_rebase_synced_at_once },
+	{ "a backup is restored without loss", backup_restored_without_loss },
+	{ "a restore calls back before replacing files",
+	    restore_calls_back_before_replacing_files },
+	{ "an invalid state file is not restored",
+	    invalid_state_file_not_restored },
 	{ "a damaged backup is not restored",
 	    a_damaged_backup_is_not_restored },
-	{ "the audit is read newest first and by whom",
-	    the_audit_is_read_newest_first_and_by_whom },
+	{ "the audit is read newest first and by actor",
+	    audit_read_newest_first_and_by_actor },
 	{ "a full disk loses nothing", a_full_disk_loses_nothing },
 };
 

@@ -57,7 +57,7 @@ make_older(const char *path)
 }
 
 static void
-an_older_state_is_migrated_wherever_it_comes_from(void)
+older_state_migrated_from_any_source(void)
 {
 	/*
 	 * Start empty, because version 1 has no faults, predictions or plans.
@@ -99,7 +99,7 @@ register_node(const char *name)
 
 /* Node rows gain columns in the migration, but the checksum must not change. */
 static void
-nodes_of_an_older_state_are_as_sound_as_they_were(void)
+migration_preserves_checksum_of_nodes(void)
 {
 	struct cluster_state *model = model_new();
 	struct state *state;
@@ -163,7 +163,7 @@ pin(const char *node, const char *request)
  * the database as damaged rather than as too new.
  */
 static void
-a_state_with_pins_is_of_another_version(void)
+storing_pin_raises_schema_version(void)
 {
 	struct cluster_state *model = model_new();
 
@@ -184,7 +184,7 @@ a_state_with_pins_is_of_another_version(void)
 }
 
 static void
-a_state_of_version_7_takes_placements_and_is_of_version_8(void)
+placement_upgrades_version_7_to_8(void)
 {
 	struct cluster_state *model = model_new();
 	struct entry entry;
@@ -218,7 +218,7 @@ a_state_of_version_7_takes_placements_and_is_of_version_8(void)
 }
 
 static void
-a_state_of_version_6_takes_bars_and_is_of_version_9(void)
+fault_threshold_upgrades_version_6_to_9(void)
 {
 	struct cluster_state *model = model_new();
 	struct entry entry;
@@ -270,7 +270,7 @@ make_seats_old(void)
 }
 
 static void
-a_node_of_an_older_state_can_be_named_for_a_seat(void)
+migrated_node_can_be_designated_member(void)
 {
 	struct cluster_state *model = model_new();
 	struct entry entry;
@@ -296,18 +296,18 @@ a_node_of_an_older_state_can_be_named_for_a_seat(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "an older state is migrated wherever it comes from",
-	    an_older_state_is_migrated_wherever_it_comes_from },
-	{ "nodes of an older state are as sound as they were",
-	    nodes_of_an_older_state_are_as_sound_as_they_were },
-	{ "a state with pins is of another version",
-	    a_state_with_pins_is_of_another_version },
-	{ "a state of version 7 takes placements, and is of version 8",
-	    a_state_of_version_7_takes_placements_and_is_of_version_8 },
-	{ "a state of version 6 takes bars, and is of version 9",
-	    a_state_of_version_6_takes_bars_and_is_of_version_9 },
-	{ "a node of an older state can be named for a seat",
-	    a_node_of_an_older_state_can_be_named_for_a_seat },
+	{ "an older state is migrated from any source",
+	    older_state_migrated_from_any_source },
+	{ "migration preserves the checksum of nodes",
+	    migration_preserves_checksum_of_nodes },
+	{ "storing a pin raises the schema version",
+	    storing_pin_raises_schema_version },
+	{ "a placement upgrades version 7 to 8",
+	    placement_upgrades_version_7_to_8 },
+	{ "a fault threshold upgrades version 6 to 9",
+	    fault_threshold_upgrades_version_6_to_9 },
+	{ "a migrated node can be designated a member",
+	    migrated_node_can_be_designated_member },
 };
 
 SUITE_MAIN("store-versions", tests)
