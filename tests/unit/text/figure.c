@@ -24,7 +24,7 @@ shown(const char *unit, bool counter, double value)
 }
 
 static void
-figures_are_rounded_as_their_unit_asks(void)
+figures_rounded_according_to_unit(void)
 {
 	CU_ASSERT_STRING_EQUAL(shown("percent", false, NAN), "-");
 	CU_ASSERT_STRING_EQUAL(shown("percent", false, 12.345), "12.3");
@@ -67,7 +67,7 @@ digits_read_back_as_the_same_number(void)
 }
 
 static void
-times_are_utc_and_zero_is_no_time(void)
+times_utc_and_zero_means_unset(void)
 {
 	char text[FIGURE_BYTES];
 
@@ -78,7 +78,7 @@ times_are_utc_and_zero_is_no_time(void)
 }
 
 static void
-a_second_is_told_in_utc(void)
+seconds_formatted_in_utc(void)
 {
 	char text[UTC_BYTES];
 
@@ -89,7 +89,7 @@ a_second_is_told_in_utc(void)
 }
 
 static void
-a_moment_is_read_to_the_millisecond(void)
+time_parsed_to_millisecond(void)
 {
 	CU_ASSERT_EQUAL(utc_read("2025-11-21T00:00:00.102Z"),
 	    1763683200102000000);
@@ -124,7 +124,7 @@ printed(struct aligned_cell cell, bool first, const char *text)
 }
 
 static void
-cells_are_aligned_by_what_is_seen(void)
+cells_aligned_by_display_width(void)
 {
 	static const struct {
 		struct aligned_cell	 cell;
@@ -153,20 +153,19 @@ cells_are_aligned_by_what_is_seen(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "figures are rounded as their unit asks",
-	    figures_are_rounded_as_their_unit_asks },
+	{ "figures are rounded according to their unit",
+	    figures_rounded_according_to_unit },
 	{ "exact figures have every digit and their unit",
 	    exact_figures_have_every_digit_and_their_unit },
 	{ "digits read back as the same number",
 	    digits_read_back_as_the_same_number },
-	{ "times are UTC and zero is no time",
-	    times_are_utc_and_zero_is_no_time },
-	{ "a second is told in UTC", a_second_is_told_in_utc },
-	{ "a moment is read to the millisecond",
-	    a_moment_is_read_to_the_millisecond },
+	{ "times are UTC and zero means unset",
+	    times_utc_and_zero_means_unset },
+	{ "seconds are formatted in UTC", seconds_formatted_in_utc },
+	{ "a time is parsed to the millisecond", time_parsed_to_millisecond },
 	{ "each severity has a word", each_severity_has_a_word },
-	{ "cells are aligned by what is seen",
-	    cells_are_aligned_by_what_is_seen },
+	{ "cells are aligned by display width",
+	    cells_aligned_by_display_width },
 };
 
 int

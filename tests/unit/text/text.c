@@ -50,7 +50,7 @@ control_characters_never_reach_a_terminal(void)
 }
 
 static void
-marks_of_direction_are_taken_out_and_seen(void)
+direction_marks_visibly_replaced(void)
 {
 	static const char *const marks[] = {"\xd8\x9c", "\xe2\x80\x8e",
 		"\xe2\x80\x8f", "\xe2\x80\xaa", "\xe2\x80\xae",
@@ -118,7 +118,7 @@ wide_letters_take_two_columns(void)
 }
 
 static void
-what_is_encoded_reads_back(void)
+encoded_text_decodes_unchanged(void)
 {
 	static const uint32_t codes[] = {1, 0x7f, 0x80, 0x7ff, 0x800, 0xd7ff,
 		0xe000, 0xffff, 0x10000, 0x10ffff};
@@ -139,7 +139,7 @@ what_is_encoded_reads_back(void)
 }
 
 static void
-a_needle_is_found_in_either_case(void)
+searching_ignores_case(void)
 {
 	CU_ASSERT_TRUE(text_contains("Node-07", "node"));
 	CU_ASSERT_TRUE(text_contains("n", ""));
@@ -147,7 +147,7 @@ a_needle_is_found_in_either_case(void)
 }
 
 static void
-a_hash_knows_where_a_name_ends(void)
+hash_includes_name_boundaries(void)
 {
 	uint64_t one = text_hash(text_hash(TEXT_HASH_START, "ab"), "c");
 	uint64_t other = text_hash(text_hash(TEXT_HASH_START, "a"), "bc");
@@ -159,17 +159,16 @@ static const struct suite_test tests[] = {
 	{"well-formed text is kept", well_formed_text_is_kept},
 	{"control characters never reach a terminal",
 	    control_characters_never_reach_a_terminal},
-	{"marks of direction are taken out and seen",
-	    marks_of_direction_are_taken_out_and_seen},
+	{"direction marks are visibly replaced",
+	    direction_marks_visibly_replaced},
 	{"bytes that are not UTF-8 are replaced",
 	    bytes_that_are_not_utf8_are_replaced},
 	{"valid text keeps its controls", valid_text_keeps_its_controls},
 	{"text is cut between characters", text_is_cut_between_characters},
 	{"wide letters take two columns", wide_letters_take_two_columns},
-	{"what is encoded reads back", what_is_encoded_reads_back},
-	{"a needle is found in either case",
-	    a_needle_is_found_in_either_case},
-	{"a hash knows where a name ends", a_hash_knows_where_a_name_ends},
+	{"encoded text decodes unchanged", encoded_text_decodes_unchanged},
+	{"searching ignores case", searching_ignores_case},
+	{"a hash includes name boundaries", hash_includes_name_boundaries},
 };
 
 int

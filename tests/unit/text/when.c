@@ -22,7 +22,7 @@ is(const char *text, int64_t seconds)
 }
 
 static void
-a_span_is_so_long_ago(void)
+duration_means_that_long_ago(void)
 {
 	is("now", NOW_S);
 	is("10m", NOW_S - 600);
@@ -32,7 +32,7 @@ a_span_is_so_long_ago(void)
 }
 
 static void
-a_clock_is_the_last_time_that_it_was_so_late(void)
+time_of_day_means_latest_occurrence(void)
 {
 	is("00:12:07", NOW_S);
 	is("00:12", NOW_S - 7);
@@ -41,7 +41,7 @@ a_clock_is_the_last_time_that_it_was_so_late(void)
 }
 
 static void
-a_date_is_that_date(void)
+date_parsed(void)
 {
 	is("2026-11-21T00:12:07Z", NOW_S);
 	is("2026-11-21 00:12:07", NOW_S);
@@ -69,10 +69,10 @@ anything_else_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a span is so long ago", a_span_is_so_long_ago },
-	{ "a clock is the last time that it was so late",
-	    a_clock_is_the_last_time_that_it_was_so_late },
-	{ "a date is that date", a_date_is_that_date },
+	{ "a duration means that long ago", duration_means_that_long_ago },
+	{ "a time of day means its latest occurrence",
+	    time_of_day_means_latest_occurrence },
+	{ "a date is parsed", date_parsed },
 	{ "anything else is refused", anything_else_is_refused },
 };
 
