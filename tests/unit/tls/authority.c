@@ -45,7 +45,7 @@ mode_of(const char *directory, const char *name)
 }
 
 static void
-it_is_made_once(void)
+ca_created_only_once(void)
 {
 	char before[PEM_BYTES], after[PEM_BYTES], path[SCRATCH_BYTES + 32];
 
@@ -69,7 +69,7 @@ it_is_made_once(void)
 }
 
 static void
-a_node_is_in_a_cluster_with_its_certificate(void)
+certificate_makes_node_part_of_cluster(void)
 {
 	struct tls_peer node;
 
@@ -87,7 +87,7 @@ a_node_is_in_a_cluster_with_its_certificate(void)
 }
 
 static void
-any_request_that_waits_may_be_answered(void)
+any_pending_request_may_be_signed(void)
 {
 	char request[PEM_BYTES], again[PEM_BYTES], answer[PEM_BYTES];
 	char issuer[PEM_BYTES];
@@ -115,7 +115,7 @@ any_request_that_waits_may_be_answered(void)
 }
 
 static void
-only_a_node_of_the_cluster_is_signed(void)
+only_certificates_of_cluster_nodes_signed(void)
 {
 	static const struct identity others[] = { { "test", "n2", 9, "" },
 		{ "prod", "n2", 0, "" }, { "prod", "n 2", 9, "" } };
@@ -145,7 +145,7 @@ request_with(EVP_PKEY *key, EVP_PKEY *signer, char text[PEM_BYTES])
 }
 
 static void
-a_request_proves_that_it_has_the_key(void)
+request_must_prove_possession_of_key(void)
 {
 	EVP_PKEY *key = EVP_EC_gen("P-256"), *other = EVP_EC_gen("P-256");
 	EVP_PKEY *large = EVP_EC_gen("P-521"), *rsa = EVP_RSA_gen(2048);
@@ -174,7 +174,7 @@ a_request_proves_that_it_has_the_key(void)
 }
 
 static void
-what_does_not_belong_together_is_not_installed(void)
+mismatched_certificates_not_installed(void)
 {
 	char request[PEM_BYTES], answer[PEM_BYTES], other[PEM_BYTES];
 	char foreign[SCRATCH_BYTES + 8];
@@ -201,7 +201,7 @@ what_does_not_belong_together_is_not_installed(void)
 }
 
 static void
-a_node_stays_who_it_is(void)
+renewal_cannot_change_node_identity(void)
 {
 	char request[PEM_BYTES], answer[PEM_BYTES];
 	struct identity later = n1;
@@ -232,7 +232,7 @@ a_node_stays_who_it_is(void)
 }
 
 static void
-another_member_gets_the_key(void)
+another_member_receives_ca_key(void)
 {
 	char key[PEM_BYTES], other[PEM_BYTES], foreign[SCRATCH_BYTES + 8];
 	char request[PEM_BYTES], answer[PEM_BYTES];
@@ -260,7 +260,7 @@ another_member_gets_the_key(void)
  * Otherwise the next leader would renew it again.
  */
 static void
-a_clock_that_is_behind_makes_no_second_one_of_that_time(void)
+slow_clock_does_not_cause_second_renewal(void)
 {
 	int64_t asked_s = time(NULL) + 60;
 
@@ -273,21 +273,23 @@ a_clock_that_is_behind_makes_no_second_one_of_that_time(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "it is made once", it_is_made_once },
-	{ "a node is in a cluster with its certificate",
-	    a_node_is_in_a_cluster_with_its_certificate },
-	{ "any request that waits may be answered",
-	    any_request_that_waits_may_be_answered },
-	{ "only a node of the cluster is signed",
-	    only_a_node_of_the_cluster_is_signed },
-	{ "a request proves that it has the key",
-	    a_request_proves_that_it_has_the_key },
-	{ "what does not belong together is not installed",
-	    what_does_not_belong_together_is_not_installed },
-	{ "a node stays who it is", a_node_stays_who_it_is },
-	{ "another member gets the key", another_member_gets_the_key },
-	{ "a clock that is behind makes no second one of that time",
-	    a_clock_that_is_behind_makes_no_second_one_of_that_time },
+	{ "the CA is created only once", ca_created_only_once },
+	{ "a certificate makes a node part of the cluster",
+	    certificate_makes_node_part_of_cluster },
+	{ "any pending request may be signed",
+	    any_pending_request_may_be_signed },
+	{ "only certificates of cluster nodes are signed",
+	    only_certificates_of_cluster_nodes_signed },
+	{ "a request must prove possession of the key",
+	    request_must_prove_possession_of_key },
+	{ "mismatched certificates are not installed",
+	    mismatched_certificates_not_installed },
+	{ "renewal cannot change a node's identity",
+	    renewal_cannot_change_node_identity },
+	{ "another member receives the CA key",
+	    another_member_receives_ca_key },
+	{ "a slow clock does not cause a second renewal",
+	    slow_clock_does_not_cause_second_renewal },
 };
 
 SUITE_MAIN("tls-authority", tests)

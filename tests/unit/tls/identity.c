@@ -35,7 +35,7 @@ read_made(const char *names, const char *number, struct identity *identity)
 }
 
 static void
-what_was_written_is_read(void)
+identity_round_trip(void)
 {
 	const struct identity written = { "prod-2", "n1.rack_7",
 		UINT64_MAX, "" };
@@ -51,7 +51,7 @@ what_was_written_is_read(void)
 }
 
 static void
-a_name_that_could_be_misread_is_not_written(void)
+ambiguous_name_not_written(void)
 {
 	static const struct identity identities[] = {
 		{ "prod", "", 1, "" }, { "", "n1", 1, "" },
@@ -70,7 +70,7 @@ a_name_that_could_be_misread_is_not_written(void)
 }
 
 static void
-an_address_has_one_form(void)
+address_has_one_canonical_form(void)
 {
 	static const char *const others[] = {
 		NULL, "DNS:n1", "URI:drover://prod/n1,URI:drover://prod/n2",
@@ -91,7 +91,7 @@ an_address_has_one_form(void)
 }
 
 static void
-a_number_has_one_form(void)
+number_has_one_canonical_form(void)
 {
 	static const char *const others[] = { NULL, "0", "07", "-7", "+7",
 		" 7", "7 ", "0x7", "seven", "18446744073709551616",
@@ -108,7 +108,7 @@ a_number_has_one_form(void)
 
 /* A parser that stops at the NUL would see "drover://prod/n1". */
 static void
-a_nul_ends_no_name(void)
+nul_does_not_terminate_name(void)
 {
 	static const char text[] = "drover://prod/n1\0.example.org";
 	GENERAL_NAMES *names = GENERAL_NAMES_new();
@@ -131,12 +131,11 @@ a_nul_ends_no_name(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what was written is read", what_was_written_is_read },
-	{ "a name that could be misread is not written",
-	    a_name_that_could_be_misread_is_not_written },
-	{ "an address has one form", an_address_has_one_form },
-	{ "a number has one form", a_number_has_one_form },
-	{ "a NUL ends no name", a_nul_ends_no_name },
+	{ "an identity survives a round trip", identity_round_trip },
+	{ "an ambiguous name is not written", ambiguous_name_not_written },
+	{ "an address has one canonical form", address_has_one_canonical_form },
+	{ "a number has one canonical form", number_has_one_canonical_form },
+	{ "a NUL does not terminate a name", nul_does_not_terminate_name },
 };
 
 SUITE_MAIN("tls-identity", tests)

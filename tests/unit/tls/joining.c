@@ -44,7 +44,7 @@ greet(struct pair *pair, SSL_CTX *server)
 }
 
 static void
-who_joins_needs_no_certificate(void)
+joining_node_needs_no_certificate(void)
 {
 	struct tls_peer peer;
 	struct pair pair;
@@ -75,7 +75,7 @@ is_not_believed(SSL_CTX *server, const char *why)
 }
 
 static void
-another_authority_is_not_believed(void)
+another_ca_not_trusted(void)
 {
 	char foreign[SCRATCH_BYTES + 8];
 
@@ -90,7 +90,7 @@ another_authority_is_not_believed(void)
 
 /* ca.crt is public, so presenting it in the chain proves nothing. */
 static void
-an_authority_that_did_not_sign_is_not_believed(void)
+ca_that_did_not_sign_not_trusted(void)
 {
 	char foreign[SCRATCH_BYTES + 8], text[PEM_BYTES];
 	char detail[TLS_DETAIL_BYTES];
@@ -111,7 +111,7 @@ an_authority_that_did_not_sign_is_not_believed(void)
 }
 
 static void
-an_expired_member_is_not_believed(void)
+expired_member_not_trusted(void)
 {
 	scene_open();
 	nodes_add(member, member, &n1, -60);
@@ -120,13 +120,12 @@ an_expired_member_is_not_believed(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who joins needs no certificate", who_joins_needs_no_certificate },
-	{ "another authority is not believed",
-	    another_authority_is_not_believed },
-	{ "an authority that did not sign is not believed",
-	    an_authority_that_did_not_sign_is_not_believed },
-	{ "an expired member is not believed",
-	    an_expired_member_is_not_believed },
+	{ "a joining node needs no certificate",
+	    joining_node_needs_no_certificate },
+	{ "another CA is not trusted", another_ca_not_trusted },
+	{ "a CA that did not sign is not trusted",
+	    ca_that_did_not_sign_not_trusted },
+	{ "an expired member is not trusted", expired_member_not_trusted },
 };
 
 SUITE_MAIN("tls-joining", tests)

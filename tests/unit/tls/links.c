@@ -66,7 +66,7 @@ is_refused(const struct scene *scene, SSL_CTX *client, const char *why)
 }
 
 static void
-two_nodes_know_each_other(void)
+two_nodes_authenticate_each_other(void)
 {
 	struct tls_peer peer;
 	struct scene scene;
@@ -92,7 +92,7 @@ two_nodes_know_each_other(void)
 }
 
 static void
-who_shows_no_certificate_is_refused(void)
+peer_without_certificate_rejected(void)
 {
 	SSL_CTX *client = SSL_CTX_new(TLS_client_method());
 	struct scene scene;
@@ -118,7 +118,7 @@ credulous(const char *directory)
 }
 
 static void
-an_authority_of_the_same_name_is_another(void)
+another_ca_with_same_name_rejected(void)
 {
 	struct scene scene;
 	struct pair pair;
@@ -193,7 +193,7 @@ a_certificate_of_another_cluster_is_refused(void)
 }
 
 static void
-what_is_not_tls_is_refused(void)
+non_tls_input_rejected(void)
 {
 	static const char *const texts[] = { "GET / HTTP/1.1\r\n\r\n",
 		"\x16\x03\x01\xff\xff", "\0\0\0\0\0\0\0\0" };
@@ -218,7 +218,7 @@ what_is_not_tls_is_refused(void)
 }
 
 static void
-an_old_version_is_refused(void)
+old_tls_version_rejected(void)
 {
 	SSL_CTX *client = SSL_CTX_new(TLS_client_method());
 	struct scene scene;
@@ -230,7 +230,7 @@ an_old_version_is_refused(void)
 }
 
 static void
-a_renewed_certificate_is_that_of_the_next_session(void)
+next_session_uses_renewed_certificate(void)
 {
 	static const struct identity renewed = { "prod", "n1", 12, "" };
 	struct pair before, after;
@@ -254,19 +254,20 @@ a_renewed_certificate_is_that_of_the_next_session(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "two nodes know each other", two_nodes_know_each_other },
-	{ "who shows no certificate is refused",
-	    who_shows_no_certificate_is_refused },
-	{ "an authority of the same name is another",
-	    an_authority_of_the_same_name_is_another },
+	{ "two nodes authenticate each other",
+	    two_nodes_authenticate_each_other },
+	{ "a peer without a certificate is rejected",
+	    peer_without_certificate_rejected },
+	{ "another CA with the same name is rejected",
+	    another_ca_with_same_name_rejected },
 	{ "a certificate that expired is refused",
 	    a_certificate_that_expired_is_refused },
 	{ "a certificate of another cluster is refused",
 	    a_certificate_of_another_cluster_is_refused },
-	{ "what is not TLS is refused", what_is_not_tls_is_refused },
-	{ "an old version is refused", an_old_version_is_refused },
-	{ "a renewed certificate is that of the next session",
-	    a_renewed_certificate_is_that_of_the_next_session },
+	{ "non-TLS input is rejected", non_tls_input_rejected },
+	{ "an old TLS version is rejected", old_tls_version_rejected },
+	{ "the next session uses the renewed certificate",
+	    next_session_uses_renewed_certificate },
 };
 
 SUITE_MAIN("tls-links", tests)

@@ -23,7 +23,7 @@ an_address_is_read(void)
 }
 
 static void
-what_is_no_address_is_refused(void)
+invalid_address_rejected(void)
 {
 	static const char *const texts[] = { "", ":", "192.0.2.7", ":7000",
 		"192.0.2.7:", "192.0.2.7:x", "192.0.2.7:7000x",
@@ -41,7 +41,7 @@ what_is_no_address_is_refused(void)
 
 static const struct suite_test tests[] = {
 	{ "an address is read", an_address_is_read },
-	{ "what is no address is refused", what_is_no_address_is_refused },
+	{ "an invalid address is rejected", invalid_address_rejected },
 };
 
 SUITE_MAIN("listener", tests)

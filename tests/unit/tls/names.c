@@ -42,7 +42,7 @@ expect_host(const char *host, const char *hosts, const char *resolver,
 }
 
 static void
-a_host_has_its_full_name(void)
+host_full_name_included(void)
 {
 	expect_host("n1", "127.0.0.1 localhost\n# 10.0.0.1 n1.wrong\n\n"
 	    "127.0.1.1\tn1.example.org n1\n10.0.0.2 n12.example.org\n",
@@ -56,7 +56,7 @@ a_host_has_its_full_name(void)
 }
 
 static void
-a_place_is_named_without_its_port(void)
+address_included_without_port(void)
 {
 	char names[NAMES_BYTES] = "";
 
@@ -71,7 +71,7 @@ a_place_is_named_without_its_port(void)
 }
 
 static void
-what_is_no_name_is_left_out(void)
+invalid_names_omitted(void)
 {
 	char names[NAMES_BYTES] = "n1", full[NAMES_BYTES], long_name[600];
 
@@ -88,7 +88,7 @@ what_is_no_name_is_left_out(void)
 }
 
 static void
-the_certificate_has_all_of_them(void)
+certificate_contains_all_names(void)
 {
 	char directory[SCRATCH_BYTES], path[CERTIFICATE_PATH_BYTES];
 	char key[CERTIFICATE_PATH_BYTES], detail[TLS_DETAIL_BYTES];
@@ -112,11 +112,12 @@ the_certificate_has_all_of_them(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a host has its full name", a_host_has_its_full_name },
-	{ "a place is named without its port",
-	    a_place_is_named_without_its_port },
-	{ "what is no name is left out", what_is_no_name_is_left_out },
-	{ "the certificate has all of them", the_certificate_has_all_of_them },
+	{ "a host's full name is included", host_full_name_included },
+	{ "an address is included without its port",
+	    address_included_without_port },
+	{ "invalid names are omitted", invalid_names_omitted },
+	{ "the certificate contains all names",
+	    certificate_contains_all_names },
 };
 
 SUITE_MAIN("names", tests)

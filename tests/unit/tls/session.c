@@ -43,7 +43,7 @@ open_pair(struct pair *pair)
 }
 
 static void
-each_end_hears_the_other(void)
+data_passes_in_both_directions(void)
 {
 	struct pair pair;
 
@@ -58,7 +58,7 @@ each_end_hears_the_other(void)
 }
 
 static void
-the_end_of_one_is_told_to_the_other(void)
+shutdown_reported_to_peer(void)
 {
 	struct pair pair;
 
@@ -70,7 +70,7 @@ the_end_of_one_is_told_to_the_other(void)
 }
 
 static void
-who_has_no_certificate_of_a_node_is_no_node(void)
+peer_without_node_certificate_has_no_identity(void)
 {
 	struct tls_peer peer;
 	struct pair pair;
@@ -87,7 +87,7 @@ who_has_no_certificate_of_a_node_is_no_node(void)
  * any other OpenSSL call.  The later tests then use it too.
  */
 static void
-the_buffer_of_a_record_is_used_again(void)
+record_buffer_reused(void)
 {
 	void *record, *handshake;
 
@@ -100,13 +100,11 @@ the_buffer_of_a_record_is_used_again(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the buffer of a record is used again",
-	    the_buffer_of_a_record_is_used_again },
-	{ "each end hears the other", each_end_hears_the_other },
-	{ "the end of one is told to the other",
-	    the_end_of_one_is_told_to_the_other },
-	{ "who has no certificate of a node is no node",
-	    who_has_no_certificate_of_a_node_is_no_node },
+	{ "a record buffer is reused", record_buffer_reused },
+	{ "data passes in both directions", data_passes_in_both_directions },
+	{ "a shutdown is reported to the peer", shutdown_reported_to_peer },
+	{ "a peer without a node certificate has no identity",
+	    peer_without_node_certificate_has_no_identity },
 };
 
 SUITE_MAIN("tls-session", tests)

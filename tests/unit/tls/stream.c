@@ -154,13 +154,13 @@ run(SSL_CTX *context)
 }
 
 static void
-plain_bytes_come_in_order(void)
+plain_bytes_arrive_in_order(void)
 {
 	run(NULL);
 }
 
 static void
-secret_bytes_come_in_order(void)
+encrypted_bytes_arrive_in_order(void)
 {
 	static const struct identity n1 = { "prod", "n1", 5, "" };
 	char directory[SCRATCH_BYTES];
@@ -176,8 +176,8 @@ secret_bytes_come_in_order(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "plain bytes come in order", plain_bytes_come_in_order },
-	{ "secret bytes come in order", secret_bytes_come_in_order },
+	{ "plain bytes arrive in order", plain_bytes_arrive_in_order },
+	{ "encrypted bytes arrive in order", encrypted_bytes_arrive_in_order },
 };
 
 SUITE_MAIN("tls-stream", tests)

@@ -14,7 +14,7 @@ static const struct token invitation = { FINGERPRINT, "i3-Zm9vYmFy",
 	3 };
 
 static void
-what_was_written_is_read(void)
+token_round_trip(void)
 {
 	struct token read;
 	char word[TOKEN_BYTES];
@@ -28,7 +28,7 @@ what_was_written_is_read(void)
 }
 
 static void
-the_largest_has_room(void)
+largest_token_fits(void)
 {
 	struct token token = { .fingerprint = FINGERPRINT,
 		.address_count = TOKEN_ADDRESSES_MAX }, read;
@@ -48,7 +48,7 @@ the_largest_has_room(void)
 
 /* Changing any character or truncating anywhere must be detected. */
 static void
-a_word_that_was_changed_is_told(void)
+modified_token_detected(void)
 {
 	char word[TOKEN_BYTES], changed[TOKEN_BYTES];
 	struct token read;
@@ -68,7 +68,7 @@ a_word_that_was_changed_is_told(void)
 }
 
 static void
-another_word_is_no_token(void)
+other_text_not_token(void)
 {
 	struct token read;
 
@@ -102,7 +102,7 @@ an_address_has_a_host_and_a_port(void)
 }
 
 static void
-what_was_pasted_is_found(void)
+token_found_in_pasted_text(void)
 {
 	static const char *const pasted[] = { "drover1.QUJD", " drover1.QUJD\n",
 		"n4# droverd join drover1.QUJD", "drover1.QU\r\n  JD\n",
@@ -123,12 +123,11 @@ what_was_pasted_is_found(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "what was pasted is found", what_was_pasted_is_found },
-	{ "what was written is read", what_was_written_is_read },
-	{ "the largest has room", the_largest_has_room },
-	{ "a word that was changed is told",
-	    a_word_that_was_changed_is_told },
-	{ "another word is no token", another_word_is_no_token },
+	{ "a token is found in pasted text", token_found_in_pasted_text },
+	{ "a token survives a round trip", token_round_trip },
+	{ "the largest token fits", largest_token_fits },
+	{ "a modified token is detected", modified_token_detected },
+	{ "other text is not a token", other_text_not_token },
 	{ "an address has a host and a port",
 	    an_address_has_a_host_and_a_port },
 };
