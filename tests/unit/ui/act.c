@@ -42,7 +42,7 @@ line_has(int y, const char *text)
 }
 
 static void
-no_key_means_two_things(void)
+no_key_has_two_bindings(void)
 {
 	enum screen screen;
 	int i, j, k;
@@ -62,7 +62,7 @@ no_key_means_two_things(void)
 
 /* The graph must show the metric behind the selected fault or prediction. */
 static void
-a_graph_shows_what_a_row_is_about(void)
+graph_shows_selected_row_metric(void)
 {
 	open_stage();
 	stage_type(&stage, "3g");
@@ -81,7 +81,7 @@ a_graph_shows_what_a_row_is_about(void)
 }
 
 static void
-a_screen_keeps_its_key(void)
+screen_keys_stay_same(void)
 {
 	static const char known[] = "1234567890M?";
 	size_t screens = 0;
@@ -174,7 +174,7 @@ rows_keep_their_order_for_five_ticks_after_a_move(void)
 }
 
 static void
-what_is_unknown_sorts_last_both_ways(void)
+unknown_values_sort_last_in_both_directions(void)
 {
 	open_stage();
 	command_run(&stage.ui, "sort cpu_busy down");
@@ -188,7 +188,7 @@ what_is_unknown_sorts_last_both_ways(void)
 }
 
 static void
-s_sorts_and_turns_round(void)
+s_sorts_and_reverses_order(void)
 {
 	open_stage();
 	stage_type(&stage, "s\r");
@@ -213,7 +213,7 @@ C_hides_and_shows_columns(void)
 }
 
 static void
-a_filter_narrows_and_Esc_gives_it_up(void)
+filter_narrows_list_and_esc_clears_it(void)
 {
 	open_stage();
 	stage_type(&stage, "\\qwen\r");
@@ -225,7 +225,7 @@ a_filter_narrows_and_Esc_gives_it_up(void)
 }
 
 static void
-a_search_moves_on_and_begins_again(void)
+search_advances_and_wraps_around(void)
 {
 	open_stage();
 	stage_type(&stage, "/llama3\r");
@@ -254,7 +254,7 @@ e_goes_from_error_to_error(void)
 }
 
 static void
-space_marks_and_goes_on(void)
+space_marks_row_and_advances(void)
 {
 	open_stage();
 	stage_type(&stage, "  ");
@@ -285,7 +285,7 @@ t_unfolds_a_node_and_folds_a_section(void)
 }
 
 static void
-m_reads_the_procedure_of_an_event(void)
+m_opens_runbook_of_event(void)
 {
 	open_stage();
 	stage_type(&stage, "6jjm");
@@ -348,7 +348,7 @@ commands_may_be_shortened(void)
 }
 
 static void
-a_command_that_is_wrong_says_why_and_changes_nothing(void)
+invalid_command_reports_why_and_changes_nothing(void)
 {
 	open_stage();
 	stage_type(&stage, ":sort nothing\r");
@@ -375,7 +375,7 @@ tab_completes_commands_and_words(void)
 }
 
 static void
-the_prompt_edits_and_remembers(void)
+prompt_supports_editing_and_history(void)
 {
 	open_stage();
 	stage_type(&stage, ":events\r1:nodes\r:");
@@ -520,7 +520,7 @@ nothing_shows_through_the_key_bar(void)
 }
 
 static void
-enter_on_an_act_leads_to_what_it_was_about(void)
+enter_on_audit_row_opens_object(void)
 {
 	static const struct {
 		const char	*object;
@@ -558,7 +558,7 @@ enter_on_an_act_leads_to_what_it_was_about(void)
 }
 
 static void
-choices_outlive_the_console(void)
+preferences_persist_across_sessions(void)
 {
 	char directory[] = "/tmp/drover-ui-XXXXXX", command[64];
 
@@ -593,7 +593,7 @@ choices_outlive_the_console(void)
 
 /* Events share the set of marks with nodes, and may no longer exist. */
 static void
-marked_events_keep_no_node_from_being_drained(void)
+marked_events_do_not_prevent_drain(void)
 {
 	open_stage();
 	stage.ui.no_acts = NULL;
@@ -606,40 +606,40 @@ marked_events_keep_no_node_from_being_drained(void)
 }
 
 static const struct suite_test tests[] = {
-	{"no key means two things", no_key_means_two_things},
-	{"a graph shows what a row is about",
-	    a_graph_shows_what_a_row_is_about},
-	{"a screen keeps its key", a_screen_keeps_its_key},
+	{"no key has two bindings", no_key_has_two_bindings},
+	{"a graph shows the selected row's metric",
+	    graph_shows_selected_row_metric},
+	{"screen keys stay the same", screen_keys_stay_same},
 	{"digits and Tab switch screens", digits_and_tab_switch_screens},
 	{"Enter shows the node under the cursor",
 	    enter_shows_the_node_under_the_cursor},
 	{"the cursor stays on its node", the_cursor_stays_on_its_node},
 	{"rows keep their order for five ticks after a move",
 	    rows_keep_their_order_for_five_ticks_after_a_move},
-	{"what is unknown sorts last both ways",
-	    what_is_unknown_sorts_last_both_ways},
-	{"s sorts and turns round", s_sorts_and_turns_round},
+	{"unknown values sort last in both directions",
+	    unknown_values_sort_last_in_both_directions},
+	{"s sorts and reverses the order", s_sorts_and_reverses_order},
 	{"C hides and shows columns", C_hides_and_shows_columns},
-	{"a filter narrows and Esc gives it up",
-	    a_filter_narrows_and_Esc_gives_it_up},
-	{"a search moves on and begins again",
-	    a_search_moves_on_and_begins_again},
+	{"a filter narrows the list and Esc clears it",
+	    filter_narrows_list_and_esc_clears_it},
+	{"a search advances and wraps around",
+	    search_advances_and_wraps_around},
 	{"e goes from error to error", e_goes_from_error_to_error},
-	{"Space marks and goes on", space_marks_and_goes_on},
+	{"Space marks a row and advances", space_marks_row_and_advances},
 	{"t unfolds a node and folds a section",
 	    t_unfolds_a_node_and_folds_a_section},
-	{"m reads the procedure of an event",
-	    m_reads_the_procedure_of_an_event},
+	{"m opens the runbook of an event", m_opens_runbook_of_event},
 	{"links of a page are followed and left",
 	    links_of_a_page_are_followed_and_left},
 	{"a page with a path in its name is refused",
 	    a_page_with_a_path_in_its_name_is_refused},
 	{"commands may be shortened", commands_may_be_shortened},
-	{"a command that is wrong says why and changes nothing",
-	    a_command_that_is_wrong_says_why_and_changes_nothing},
+	{"an invalid command reports why and changes nothing",
+	    invalid_command_reports_why_and_changes_nothing},
 	{"Tab completes commands and words",
 	    tab_completes_commands_and_words},
-	{"the prompt edits and remembers", the_prompt_edits_and_remembers},
+	{"the prompt supports editing and history",
+	    prompt_supports_editing_and_history},
 	{"a long line does no harm", a_long_line_does_no_harm},
 	{"a click selects and opens", a_click_selects_and_opens},
 	{"no name reaches the terminal as a control character",
@@ -647,13 +647,14 @@ static const struct suite_test tests[] = {
 	{"every size down to one cell is drawn",
 	    every_size_down_to_one_cell_is_drawn},
 	{"an empty model is drawn", an_empty_model_is_drawn},
-	{"choices outlive the console", choices_outlive_the_console},
+	{"preferences persist across sessions",
+	    preferences_persist_across_sessions},
 	{"nothing shows through the key bar",
 	    nothing_shows_through_the_key_bar},
-	{"marked events keep no node from being drained",
-	    marked_events_keep_no_node_from_being_drained},
-	{"Enter on an act leads to what it was about",
-	    enter_on_an_act_leads_to_what_it_was_about},
+	{"marked events do not prevent a drain",
+	    marked_events_do_not_prevent_drain},
+	{"Enter on an audit row opens its object",
+	    enter_on_audit_row_opens_object},
 };
 
 SUITE_MAIN("ui-act", tests)

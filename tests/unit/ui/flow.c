@@ -16,7 +16,7 @@
 #include "tests/unit/suite.h"
 
 static void
-a_drain_goes_from_preview_to_answer(void)
+drain_goes_from_preview_to_result(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjd");
@@ -54,7 +54,7 @@ a_drain_goes_from_preview_to_answer(void)
 }
 
 static void
-the_preview_of_a_false_alarm_names_the_bar(void)
+false_alarm_preview_names_threshold(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "2W\r");
@@ -88,7 +88,7 @@ a_reason_must_be_given(void)
 }
 
 static void
-a_broken_limit_needs_the_name(void)
+exceeding_limit_requires_typing_name(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjd");
@@ -113,7 +113,7 @@ a_broken_limit_needs_the_name(void)
 }
 
 static void
-what_no_name_helps_is_not_sent(void)
+final_refusal_blocks_sending(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjd");
@@ -131,7 +131,7 @@ what_no_name_helps_is_not_sent(void)
 }
 
 static void
-several_nodes_go_together(void)
+several_nodes_drained_together(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, ":drain n02 n03\r");
@@ -180,7 +180,7 @@ begin_roll(void)
 }
 
 static void
-marked_nodes_follow_one_another(void)
+marked_nodes_drained_in_sequence(void)
 {
 	begin_roll();
 	/* n03 must wait until n02 has drained and is back in service. */
@@ -203,7 +203,7 @@ marked_nodes_follow_one_another(void)
 }
 
 static void
-a_roll_asks_where_a_limit_breaks(void)
+rolling_drain_prompts_when_limit_exceeded(void)
 {
 	begin_roll();
 	set_drain("n02", DROVER_NODE_DRAIN_DONE);
@@ -225,7 +225,7 @@ a_roll_asks_where_a_limit_breaks(void)
 }
 
 static void
-undrain_leaves_those_that_are_to_come(void)
+undrain_keeps_marks_of_pending_nodes(void)
 {
 	begin_roll();
 	set_drain("n02", DROVER_NODE_DRAIN_DONE);
@@ -243,7 +243,7 @@ undrain_leaves_those_that_are_to_come(void)
 }
 
 static void
-a_node_leaves_the_cluster_by_its_name(void)
+removing_node_requires_typing_name(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjX");
@@ -264,7 +264,7 @@ a_node_leaves_the_cluster_by_its_name(void)
 }
 
 static void
-L_asks_who_is_to_lead(void)
+l_prompts_for_new_leader(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "8jL");
@@ -299,7 +299,7 @@ a_deadline_can_be_given(void)
 }
 
 static void
-a_preview_that_is_left_is_dropped(void)
+abandoned_preview_dropped(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "d");
@@ -326,7 +326,7 @@ send(void)
 }
 
 static void
-what_was_sent_is_not_taken_back(void)
+sent_command_cannot_be_cancelled(void)
 {
 	uint32_t sent;
 
@@ -380,7 +380,7 @@ a_retry_has_the_same_request_id(void)
 }
 
 static void
-what_was_not_sent_was_not_done(void)
+unsent_command_reported_as_not_done(void)
 {
 	open_stage(80, 24);
 	send();
@@ -391,7 +391,7 @@ what_was_not_sent_was_not_done(void)
 }
 
 static void
-a_refusal_stays_and_is_looked_at_again(void)
+refusal_stays_visible_and_can_be_retried(void)
 {
 	char id[64];
 
@@ -419,7 +419,7 @@ a_refusal_stays_and_is_looked_at_again(void)
 }
 
 static void
-what_is_no_answer_is_told(void)
+invalid_response_reported(void)
 {
 	static const char *const bodies[] = {"", "[]", "{}", "\"\"", "null",
 		"{\"reply\":7}", "{\"reply\":{\"number\":\"x\"}}",
@@ -445,7 +445,7 @@ what_is_no_answer_is_told(void)
 }
 
 static void
-a_verb_is_a_command(void)
+verb_can_be_entered_as_command(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage,
@@ -476,7 +476,7 @@ a_verb_is_a_command(void)
 }
 
 static void
-a_verb_that_reads_shows_what_it_got(void)
+read_only_verb_shows_response(void)
 {
 	char classes[512] = "", answered[640];
 	int i;
@@ -513,7 +513,7 @@ a_verb_that_reads_shows_what_it_got(void)
 }
 
 static void
-older_acts_are_asked_for(void)
+older_audit_records_requested(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "7");
@@ -540,7 +540,7 @@ older_acts_are_asked_for(void)
 }
 
 static void
-a_token_is_shown_until_it_was_read(void)
+token_shown_until_dismissed(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, ":account token alice --expires 1d\r");
@@ -555,7 +555,7 @@ a_token_is_shown_until_it_was_read(void)
 }
 
 static void
-a_key_of_the_screen_is_not_heard_behind_the_box(void)
+screen_keys_ignored_while_dialog_open(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "d");
@@ -572,7 +572,7 @@ a_key_of_the_screen_is_not_heard_behind_the_box(void)
 }
 
 static void
-a_backspace_too_many_gives_up_nothing(void)
+extra_backspace_does_not_cancel_prompt(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "d");
@@ -589,7 +589,7 @@ a_backspace_too_many_gives_up_nothing(void)
 }
 
 static void
-where_nothing_can_be_acted_on_it_says_so(void)
+message_appears_if_no_action_applies(void)
 {
 	open_stage(80, 24);
 	stage.ui.no_acts = "an image is past";
@@ -604,7 +604,7 @@ where_nothing_can_be_acted_on_it_says_so(void)
 }
 
 static void
-hold_fills_the_line_in(void)
+hold_key_prefills_command_line(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjH");
@@ -629,7 +629,7 @@ u_on_a_hold_ends_it(void)
 }
 
 static void
-who_drained_is_seen_before_it_is_undone(void)
+undrain_shows_who_started_drain(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "jjju");
@@ -647,7 +647,7 @@ who_drained_is_seen_before_it_is_undone(void)
 }
 
 static void
-the_wait_is_counted(void)
+waiting_time_shown(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "d");
@@ -660,7 +660,7 @@ the_wait_is_counted(void)
 }
 
 static void
-a_small_screen_scrolls_the_box(void)
+dialog_scrolls_on_small_screen(void)
 {
 	open_stage(40, 10);
 	stage_type(&stage, "jjd");
@@ -711,49 +711,52 @@ tab_completes_verbs_options_and_names(void)
 }
 
 static const struct suite_test tests[] = {
-	{"a drain goes from preview to answer",
-	    a_drain_goes_from_preview_to_answer},
+	{"a drain goes from preview to result",
+	    drain_goes_from_preview_to_result},
 	{"a reason must be given", a_reason_must_be_given},
-	{"a broken limit needs the name", a_broken_limit_needs_the_name},
-	{"what no name helps is not sent", what_no_name_helps_is_not_sent},
-	{"several nodes go together", several_nodes_go_together},
-	{"marked nodes follow one another", marked_nodes_follow_one_another},
-	{"a roll asks where a limit breaks",
-	    a_roll_asks_where_a_limit_breaks},
-	{"a node leaves the cluster by its name",
-	    a_node_leaves_the_cluster_by_its_name},
-	{"L asks who is to lead", L_asks_who_is_to_lead},
-	{"undrain leaves those that are to come",
-	    undrain_leaves_those_that_are_to_come},
+	{"exceeding a limit requires typing the name",
+	    exceeding_limit_requires_typing_name},
+	{"a refusal that cannot be overridden blocks sending",
+	    final_refusal_blocks_sending},
+	{"several nodes are drained together", several_nodes_drained_together},
+	{"marked nodes are drained in sequence",
+	    marked_nodes_drained_in_sequence},
+	{"a rolling drain prompts when a limit is exceeded",
+	    rolling_drain_prompts_when_limit_exceeded},
+	{"removing a node requires typing its name",
+	    removing_node_requires_typing_name},
+	{"L prompts for the new leader", l_prompts_for_new_leader},
+	{"undrain keeps the marks of pending nodes",
+	    undrain_keeps_marks_of_pending_nodes},
 	{"a deadline can be given", a_deadline_can_be_given},
-	{"a preview that is left is dropped",
-	    a_preview_that_is_left_is_dropped},
-	{"what was sent is not taken back", what_was_sent_is_not_taken_back},
+	{"an abandoned preview is dropped", abandoned_preview_dropped},
+	{"a sent command cannot be cancelled",
+	    sent_command_cannot_be_cancelled},
 	{"a retry has the same request id", a_retry_has_the_same_request_id},
-	{"what was not sent was not done", what_was_not_sent_was_not_done},
-	{"a refusal stays and is looked at again",
-	    a_refusal_stays_and_is_looked_at_again},
-	{"what is no answer is told", what_is_no_answer_is_told},
-	{"a verb is a command", a_verb_is_a_command},
-	{"a verb that reads shows what it got",
-	    a_verb_that_reads_shows_what_it_got},
-	{"older acts are asked for", older_acts_are_asked_for},
-	{"a token is shown until it was read",
-	    a_token_is_shown_until_it_was_read},
-	{"a key of the screen is not heard behind the box",
-	    a_key_of_the_screen_is_not_heard_behind_the_box},
-	{"a backspace too many gives up nothing",
-	    a_backspace_too_many_gives_up_nothing},
-	{"where nothing can be acted on it says so",
-	    where_nothing_can_be_acted_on_it_says_so},
-	{"hold fills the line in", hold_fills_the_line_in},
+	{"an unsent command is reported as not done",
+	    unsent_command_reported_as_not_done},
+	{"a refusal stays visible and can be retried",
+	    refusal_stays_visible_and_can_be_retried},
+	{"an invalid response is reported", invalid_response_reported},
+	{"a verb can be entered as a command", verb_can_be_entered_as_command},
+	{"a read-only verb shows its response", read_only_verb_shows_response},
+	{"older audit records are requested", older_audit_records_requested},
+	{"a token is shown until it is dismissed", token_shown_until_dismissed},
+	{"screen keys are ignored while a dialog is open",
+	    screen_keys_ignored_while_dialog_open},
+	{"an extra backspace does not cancel the prompt",
+	    extra_backspace_does_not_cancel_prompt},
+	{"a message appears if no action applies",
+	    message_appears_if_no_action_applies},
+	{"the hold key prefills the command line",
+	    hold_key_prefills_command_line},
 	{"u on a hold ends it", u_on_a_hold_ends_it},
-	{"who drained is seen before it is undone",
-	    who_drained_is_seen_before_it_is_undone},
-	{"the preview of a false alarm names the bar",
-	    the_preview_of_a_false_alarm_names_the_bar},
-	{"the wait is counted", the_wait_is_counted},
-	{"a small screen scrolls the box", a_small_screen_scrolls_the_box},
+	{"undrain shows who started the drain",
+	    undrain_shows_who_started_drain},
+	{"a false alarm preview names the threshold",
+	    false_alarm_preview_names_threshold},
+	{"the waiting time is shown", waiting_time_shown},
+	{"a dialog scrolls on a small screen", dialog_scrolls_on_small_screen},
 	{"tab completes verbs, options and names",
 	    tab_completes_verbs_options_and_names},
 };

@@ -47,7 +47,7 @@ leave_alone(void)
 
 /* While the operator is active, the cursor stays on the selected plan. */
 static void
-a_new_plan_takes_no_cursor_away(void)
+new_plan_does_not_move_cursor(void)
 {
 	begin(120, 24);
 	stage_type(&stage, "4");
@@ -60,7 +60,7 @@ a_new_plan_takes_no_cursor_away(void)
 }
 
 static void
-nobody_approves_what_came_in_just_then(void)
+plan_that_just_appeared_cannot_be_approved(void)
 {
 	static const char *const keys_to_act[] = {"a", "x"};
 	size_t i;
@@ -89,7 +89,7 @@ nobody_approves_what_came_in_just_then(void)
 
 /* The selected node disappears, and another one moves under the cursor. */
 static void
-nobody_drains_what_moved_up(void)
+node_that_moved_under_cursor_not_drained(void)
 {
 	begin(120, 24);
 	stage_type(&stage, "jj");
@@ -106,7 +106,7 @@ nobody_drains_what_moved_up(void)
 
 /* Marks bypass the check for a moved selection only for keys that use marks. */
 static void
-a_mark_elsewhere_makes_no_row_known(void)
+marks_do_not_bypass_selection_check(void)
 {
 	begin(120, 24);
 	stage_type(&stage, "j 4");
@@ -128,7 +128,7 @@ a_mark_elsewhere_makes_no_row_known(void)
 
 /* The selected plan disappears while another screen is shown. */
 static void
-what_moved_up_meanwhile_is_not_chosen(void)
+row_that_moved_while_hidden_not_selected(void)
 {
 	struct drover_plan_row *plan = NULL;
 
@@ -147,7 +147,7 @@ what_moved_up_meanwhile_is_not_chosen(void)
 
 /* New events move the selection, but that must not block the jump to plans. */
 static void
-events_keep_nobody_from_the_plans(void)
+new_events_do_not_block_jump_to_plans(void)
 {
 	struct drover_event event;
 
@@ -164,7 +164,7 @@ events_keep_nobody_from_the_plans(void)
 }
 
 static void
-who_moved_nowhere_sees_what_stands_first(void)
+unmoved_cursor_stays_on_first_row(void)
 {
 	static const char *const ways[] = {"s\r", ":sort name down\r"};
 	const struct ui_list *list = &stage.ui.list[SCREEN_NODES];
@@ -195,7 +195,7 @@ who_moved_nowhere_sees_what_stands_first(void)
 
 /* A plan can be approved with one key from any screen that shows its fault. */
 static void
-a_plan_is_approved_where_its_fault_is_seen(void)
+plan_can_be_approved_from_fault(void)
 {
 	static const char *const ways[] = {"ja", "j\ra", "2a"};
 	size_t i;
@@ -249,7 +249,7 @@ the_plan_screen_and_the_approval_name_the_models(void)
 }
 
 static void
-who_comes_second_is_told_who_was_first(void)
+second_operator_sees_who_acted_first(void)
 {
 	begin(120, 24);
 	ui_show_plan(&stage.ui, 500);
@@ -266,7 +266,7 @@ who_comes_second_is_told_who_was_first(void)
 
 /* A success message times out, but an error stays until a key is pressed. */
 static void
-the_keys_come_back_after_a_message(void)
+key_bar_returns_after_message(void)
 {
 	begin(80, 24);
 	ui_say(&stage.ui, false, "it is done");
@@ -281,7 +281,7 @@ the_keys_come_back_after_a_message(void)
 }
 
 static void
-what_cannot_be_undone_is_not_offered(void)
+impossible_undo_not_offered(void)
 {
 	struct drover_step_row *step = NULL;
 
@@ -307,7 +307,7 @@ what_cannot_be_undone_is_not_offered(void)
 }
 
 static void
-nothing_is_offered_that_does_nothing(void)
+keys_without_effect_not_offered(void)
 {
 	begin(120, 24);
 	ui_show_plan(&stage.ui, 500);
@@ -325,7 +325,7 @@ nothing_is_offered_that_does_nothing(void)
 
 /* The status line shows the worst problem, even if all nodes report healthy. */
 static void
-the_first_line_has_the_worst_of_all(void)
+status_line_shows_worst_problem(void)
 {
 	static const int writers[] = {DROVER_WRITER_ALIVE, DROVER_WRITER_HUNG,
 		DROVER_WRITER_DEAD};
@@ -385,7 +385,7 @@ remove_rows(enum drover_core_table table)
 
 /* Only the leader finds faults and makes predictions and plans. */
 static void
-without_a_leader_nothing_is_well(void)
+status_not_healthy_without_leader(void)
 {
 	static const struct {
 		const char	*key, *none;
@@ -415,7 +415,7 @@ without_a_leader_nothing_is_well(void)
 
 /* The target's section must be unfolded, even if it was folded before. */
 static void
-enter_on_an_act_unfolds_what_it_was_about(void)
+enter_on_audit_row_unfolds_object(void)
 {
 	static const struct {
 		const char	*object, *section, *shows;
@@ -441,7 +441,7 @@ enter_on_an_act_unfolds_what_it_was_about(void)
  * The dialog shows its title and droverd's response even on five or six rows.
  */
 static void
-a_box_fits_on_the_lowest_screen(void)
+dialog_fits_on_shortest_screen(void)
 {
 	int height;
 
@@ -464,7 +464,7 @@ a_box_fits_on_the_lowest_screen(void)
 }
 
 static void
-what_may_follow_is_shown_while_one_types(void)
+completions_shown_while_typing(void)
 {
 	begin(80, 24);
 	stage_type(&stage, ":the");
@@ -488,7 +488,7 @@ a_filter_hides_no_tab(void)
 
 /* Severity takes precedence over priority. */
 static void
-the_worst_fault_stands_first(void)
+worst_fault_listed_first(void)
 {
 	struct drover_fault_row *fault;
 
@@ -517,7 +517,7 @@ q_leaves_a_page_before_the_console(void)
 
 /* A visited cluster is shown by its configured name, not by its address. */
 static void
-who_visits_a_cluster_sees_where_and_the_way_back(void)
+visited_cluster_shows_name_and_way_back(void)
 {
 	begin(80, 24);
 	stage.model.remote = true;
@@ -536,7 +536,7 @@ who_visits_a_cluster_sees_where_and_the_way_back(void)
 
 /* Guard results must be understandable without knowing the guards. */
 static void
-what_blocks_a_plan_is_said_in_words(void)
+blocked_plan_explained_in_words(void)
 {
 	static const struct {
 		const char	*guard;
@@ -595,45 +595,45 @@ the_voters_are_counted_before_one_is_removed(void)
 static const struct suite_test tests[] = {
 	{ "the plan screen and the approval name the models",
 	    the_plan_screen_and_the_approval_name_the_models },
-	{"a new plan takes no cursor away", a_new_plan_takes_no_cursor_away},
-	{"nobody approves what came in just then",
-	    nobody_approves_what_came_in_just_then},
-	{"nobody drains what moved up", nobody_drains_what_moved_up},
-	{"a mark elsewhere makes no row known",
-	    a_mark_elsewhere_makes_no_row_known},
-	{"what moved up meanwhile is not chosen",
-	    what_moved_up_meanwhile_is_not_chosen},
-	{"events keep nobody from the plans",
-	    events_keep_nobody_from_the_plans},
-	{"who moved nowhere sees what stands first",
-	    who_moved_nowhere_sees_what_stands_first},
-	{"a plan is approved where its fault is seen",
-	    a_plan_is_approved_where_its_fault_is_seen},
-	{"who comes second is told who was first",
-	    who_comes_second_is_told_who_was_first},
-	{"the keys come back after a message",
-	    the_keys_come_back_after_a_message},
-	{"what cannot be undone is not offered",
-	    what_cannot_be_undone_is_not_offered},
-	{"nothing is offered that does nothing",
-	    nothing_is_offered_that_does_nothing},
-	{"the first line has the worst of all",
-	    the_first_line_has_the_worst_of_all},
-	{"without a leader nothing is well",
-	    without_a_leader_nothing_is_well},
-	{"Enter on an act unfolds what it was about",
-	    enter_on_an_act_unfolds_what_it_was_about},
-	{"a box fits on the lowest screen", a_box_fits_on_the_lowest_screen},
-	{"what may follow is shown while one types",
-	    what_may_follow_is_shown_while_one_types},
+	{"a new plan does not move the cursor", new_plan_does_not_move_cursor},
+	{"a plan that just appeared cannot be approved",
+	    plan_that_just_appeared_cannot_be_approved},
+	{"a node that moved under the cursor is not drained",
+	    node_that_moved_under_cursor_not_drained},
+	{"marks do not bypass the selection check",
+	    marks_do_not_bypass_selection_check},
+	{"a row that moved while hidden is not selected",
+	    row_that_moved_while_hidden_not_selected},
+	{"new events do not block the jump to plans",
+	    new_events_do_not_block_jump_to_plans},
+	{"an unmoved cursor stays on the first row",
+	    unmoved_cursor_stays_on_first_row},
+	{"a plan can be approved from its fault",
+	    plan_can_be_approved_from_fault},
+	{"a second operator sees who acted first",
+	    second_operator_sees_who_acted_first},
+	{"the key bar returns after a message", key_bar_returns_after_message},
+	{"undo is not offered if it is impossible",
+	    impossible_undo_not_offered},
+	{"keys without effect are not offered",
+	    keys_without_effect_not_offered},
+	{"the status line shows the worst problem",
+	    status_line_shows_worst_problem},
+	{"the status is not healthy without a leader",
+	    status_not_healthy_without_leader},
+	{"Enter on an audit row unfolds its object",
+	    enter_on_audit_row_unfolds_object},
+	{"a dialog fits on the shortest screen",
+	    dialog_fits_on_shortest_screen},
+	{"completions are shown while typing", completions_shown_while_typing},
 	{"a filter hides no tab", a_filter_hides_no_tab},
-	{"the worst fault stands first", the_worst_fault_stands_first},
+	{"the worst fault is listed first", worst_fault_listed_first},
 	{"q leaves a page before the console",
 	    q_leaves_a_page_before_the_console},
-	{"who visits a cluster sees where, and the way back",
-	    who_visits_a_cluster_sees_where_and_the_way_back},
-	{"what blocks a plan is said in words",
-	    what_blocks_a_plan_is_said_in_words},
+	{"a visited cluster shows its name and the way back",
+	    visited_cluster_shows_name_and_way_back},
+	{"a blocked plan is explained in words",
+	    blocked_plan_explained_in_words},
 	{"the voters are counted before one is removed",
 	    the_voters_are_counted_before_one_is_removed},
 };

@@ -131,7 +131,7 @@ check_cluster(const char *name, void (*prepare)(struct stage *))
 
 /* Compare the key bars of all screens, one per line. */
 static void
-the_key_bars_look_as_they_did(void)
+key_bars_golden(void)
 {
 	struct stage stage;
 	struct grid bars = {0};
@@ -439,7 +439,7 @@ to_dead(struct stage *stage)
 }
 
 static void
-nodes_look_as_they_did(void)
+nodes_golden(void)
 {
 	check("nodes", to_nodes);
 	check("nodes-drained", to_nodes_drained);
@@ -448,7 +448,7 @@ nodes_look_as_they_did(void)
 }
 
 static void
-a_node_looks_as_it_did(void)
+node_details_golden(void)
 {
 	check("node", to_node);
 	check("node-metrics", to_node_metrics);
@@ -456,14 +456,14 @@ a_node_looks_as_it_did(void)
 }
 
 static void
-acts_look_as_they_did(void)
+action_dialogs_golden(void)
 {
 	check("act-preview", to_preview);
 	check("act-typed", to_typed);
 }
 
 static void
-another_host_looks_as_it_did(void)
+remote_host_golden(void)
 {
 	check("lost", to_lost);
 	check("waiting-host", to_waiting_for_a_host);
@@ -505,7 +505,7 @@ to_no_leader(struct stage *stage)
 }
 
 static void
-a_cluster_looks_as_it_did(void)
+cluster_golden(void)
 {
 	check_cluster("cluster-nodes", as_it_opens);
 	check_cluster("cluster-node-down", to_node_down);
@@ -514,7 +514,7 @@ a_cluster_looks_as_it_did(void)
 }
 
 static void
-members_look_as_they_did(void)
+members_golden(void)
 {
 	check_cluster("cluster-consensus", to_consensus);
 	check_cluster("cluster-members-bad", to_bad_members);
@@ -522,61 +522,61 @@ members_look_as_they_did(void)
 }
 
 static void
-faults_look_as_they_did(void)
+faults_golden(void)
 {
 	check("faults", to_faults);
 }
 
 static void
-plans_look_as_they_did(void)
+plans_golden(void)
 {
 	check("plans", to_plans);
 	check("plan", to_plan);
 }
 
 static void
-predictions_look_as_they_did(void)
+predictions_golden(void)
 {
 	check("predictions", to_predictions);
 	check("predictions-settled", to_predictions_settled);
 }
 
 static void
-events_look_as_they_did(void)
+events_golden(void)
 {
 	check("events", to_events);
 }
 
 static void
-the_audit_looks_as_it_did(void)
+audit_golden(void)
 {
 	check("audit", to_audit);
 	check("audit-refused", to_audit_refused);
 }
 
 static void
-the_consensus_looks_as_it_did(void)
+consensus_golden(void)
 {
 	check("consensus", to_consensus);
 	check("consensus-note", to_consensus_note);
 }
 
 static void
-models_look_as_they_did(void)
+models_golden(void)
 {
 	check("models", to_models);
 	check("model", to_model);
 }
 
 static void
-requests_look_as_they_did(void)
+requests_golden(void)
 {
 	check("requests", to_requests);
 	check("request", to_request);
 }
 
 static void
-graphs_look_as_they_did(void)
+graphs_golden(void)
 {
 	check("graph", to_graph);
 	check("graph-cursor", to_graph_cursor);
@@ -584,65 +584,64 @@ graphs_look_as_they_did(void)
 }
 
 static void
-the_past_looks_as_it_did(void)
+replay_golden(void)
 {
 	check("past", to_past);
 }
 
 static void
-capacity_looks_as_it_did(void)
+capacity_golden(void)
 {
 	check("capacity", to_capacity);
 }
 
 static void
-the_manual_looks_as_it_did(void)
+manual_golden(void)
 {
 	check("manual", to_manual);
 }
 
 static void
-help_looks_as_it_did(void)
+help_golden(void)
 {
 	check("help", to_help);
 }
 
 static void
-choosing_columns_looks_as_it_did(void)
+column_chooser_golden(void)
 {
 	check("chooser", to_chooser);
 }
 
 static void
-waiting_looks_as_it_did(void)
+waiting_screen_golden(void)
 {
 	check("waiting", to_waiting);
 }
 
 static const struct suite_test tests[] = {
-	{"the key bars look as they did", the_key_bars_look_as_they_did},
-	{"nodes look as they did", nodes_look_as_they_did},
-	{"a node looks as it did", a_node_looks_as_it_did},
-	{"acts look as they did", acts_look_as_they_did},
-	{"another host looks as it did", another_host_looks_as_it_did},
-	{"a cluster looks as it did", a_cluster_looks_as_it_did},
-	{"members look as they did", members_look_as_they_did},
-	{"faults look as they did", faults_look_as_they_did},
-	{"predictions look as they did", predictions_look_as_they_did},
-	{"capacity looks as it did", capacity_looks_as_it_did},
-	{"plans look as they did", plans_look_as_they_did},
-	{"events look as they did", events_look_as_they_did},
-	{"the audit looks as it did", the_audit_looks_as_it_did},
-	{"the consensus looks as it did", the_consensus_looks_as_it_did},
-	{"models look as they did", models_look_as_they_did},
-	{"requests look as they did", requests_look_as_they_did},
-	{"graphs look as they did", graphs_look_as_they_did},
-	{"the past looks as it did", the_past_looks_as_it_did},
-	{"the manual looks as it did", the_manual_looks_as_it_did},
-	{"help looks as it did", help_looks_as_it_did},
-	{"choosing columns looks as it did",
-	    choosing_columns_looks_as_it_did},
-	{"waiting looks as it did", waiting_looks_as_it_did},
+	{"key bars match the golden files", key_bars_golden},
+	{"nodes match the golden files", nodes_golden},
+	{"node details match the golden files", node_details_golden},
+	{"action dialogs match the golden files", action_dialogs_golden},
+	{"a remote host matches the golden files", remote_host_golden},
+	{"a cluster matches the golden files", cluster_golden},
+	{"members match the golden files", members_golden},
+	{"faults match the golden files", faults_golden},
+	{"predictions match the golden files", predictions_golden},
+	{"capacity matches the golden files", capacity_golden},
+	{"plans match the golden files", plans_golden},
+	{"events match the golden files", events_golden},
+	{"the audit matches the golden files", audit_golden},
+	{"consensus matches the golden files", consensus_golden},
+	{"models match the golden files", models_golden},
+	{"requests match the golden files", requests_golden},
+	{"graphs match the golden files", graphs_golden},
+	{"replay matches the golden files", replay_golden},
+	{"the manual matches the golden files", manual_golden},
+	{"help matches the golden files", help_golden},
+	{"the column chooser matches the golden files", column_chooser_golden},
+	{"the waiting screen matches the golden files", waiting_screen_golden},
 };
 
 int

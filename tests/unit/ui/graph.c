@@ -22,7 +22,7 @@ add(struct graph *graph, const char *spec)
 }
 
 static void
-a_spec_names_node_object_metric_and_before(void)
+spec_names_node_object_metric_and_offset(void)
 {
 	static const struct {
 		const char	*spec, *node, *object, *metric, *again;
@@ -57,7 +57,7 @@ a_spec_names_node_object_metric_and_before(void)
 }
 
 static void
-what_there_is_not_is_refused(void)
+unknown_names_in_spec_rejected(void)
 {
 	static const char *const wrong[] = { "", "cpu", "n1:disk/sda:cpu_busy",
 		"cpu_busy@", "cpu_busy@yesterday", "cpu_busy@00:12",
@@ -78,7 +78,7 @@ what_there_is_not_is_refused(void)
 
 /* Columns are aligned to the clock and shift only by whole columns. */
 static void
-columns_stand_on_the_clock(void)
+columns_aligned_to_clock(void)
 {
 	struct graph graph = { .window = 2 };
 	int64_t start_s;
@@ -121,7 +121,7 @@ fit(struct graph *graph, int64_t known_s)
 }
 
 static void
-a_window_fits_what_there_is_until_one_is_chosen(void)
+window_fits_data_by_default(void)
 {
 	struct graph graph = { .window = GRAPH_WINDOW };
 
@@ -143,7 +143,7 @@ a_window_fits_what_there_is_until_one_is_chosen(void)
 }
 
 static void
-zoom_and_pan_end_where_there_is_no_more(void)
+zoom_and_pan_stop_at_limits(void)
 {
 	struct graph graph = { .window = 2, .now_s = NOW_S };
 
@@ -161,7 +161,7 @@ zoom_and_pan_end_where_there_is_no_more(void)
 }
 
 static void
-comparing_lays_the_day_before_over_it_and_takes_it_away(void)
+comparison_toggles_overlay_of_previous_day(void)
 {
 	struct graph graph = { .window = 2 };
 
@@ -184,7 +184,7 @@ comparing_lays_the_day_before_over_it_and_takes_it_away(void)
 
 /* Draw one top-left dot and one full cell in each glyph mode. */
 static void
-dots_become_the_signs_of_the_mode(void)
+dots_drawn_in_each_glyph_mode(void)
 {
 	static const struct {
 		enum glyph_mode	mode;
@@ -225,7 +225,7 @@ dots_become_the_signs_of_the_mode(void)
 }
 
 static void
-a_scale_has_round_ends_and_all_values(void)
+scale_has_round_ends_and_covers_all_values(void)
 {
 	struct scale scale = scale_make(3, 61, UNIT_percent);
 
@@ -246,7 +246,7 @@ a_scale_has_round_ends_and_all_values(void)
 }
 
 static void
-a_line_goes_on_and_a_share_ends_at_its_limit(void)
+forecast_extends_line_up_to_limit(void)
 {
 	struct history_column columns[120];
 	struct history_curve curve = { .columns = columns, .count = 120,
@@ -273,22 +273,21 @@ a_line_goes_on_and_a_share_ends_at_its_limit(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a spec names node, object, metric and before",
-	    a_spec_names_node_object_metric_and_before },
-	{ "what there is not is refused", what_there_is_not_is_refused },
-	{ "columns stand on the clock", columns_stand_on_the_clock },
-	{ "a window fits what there is until one is chosen",
-	    a_window_fits_what_there_is_until_one_is_chosen },
-	{ "zoom and pan end where there is no more",
-	    zoom_and_pan_end_where_there_is_no_more },
-	{ "comparing lays the day before over it, and takes it away",
-	    comparing_lays_the_day_before_over_it_and_takes_it_away },
-	{ "dots become the signs of the mode",
-	    dots_become_the_signs_of_the_mode },
-	{ "a scale has round ends and all values",
-	    a_scale_has_round_ends_and_all_values },
-	{ "a line goes on, and a share ends at its limit",
-	    a_line_goes_on_and_a_share_ends_at_its_limit },
+	{ "a spec names node, object, metric and offset",
+	    spec_names_node_object_metric_and_offset },
+	{ "unknown names in a spec are rejected",
+	    unknown_names_in_spec_rejected },
+	{ "columns are aligned to the clock", columns_aligned_to_clock },
+	{ "the window fits the data until one is chosen",
+	    window_fits_data_by_default },
+	{ "zoom and pan stop at their limits", zoom_and_pan_stop_at_limits },
+	{ "comparison toggles an overlay of the previous day",
+	    comparison_toggles_overlay_of_previous_day },
+	{ "dots are drawn in each glyph mode", dots_drawn_in_each_glyph_mode },
+	{ "a scale has round ends and covers all values",
+	    scale_has_round_ends_and_covers_all_values },
+	{ "a forecast extends the line up to its limit",
+	    forecast_extends_line_up_to_limit },
 };
 
 SUITE_MAIN("ui-graph", tests)

@@ -25,7 +25,7 @@ begin(void)
 }
 
 static void
-what_needs_a_look_stands_first(void)
+nodes_that_need_attention_listed_first(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(stage_row_of(&stage, " n4 "), 4);
@@ -60,7 +60,7 @@ a_drained_node_may_be_down(void)
 }
 
 static void
-a_dead_leader_leads_no_more(void)
+dead_leader_not_shown_as_leader(void)
 {
 	struct quorum quorum;
 
@@ -86,7 +86,7 @@ a_dead_leader_leads_no_more(void)
 
 /* A removed node reaches no members, but must not report a lost quorum. */
 static void
-who_was_removed_has_lost_no_quorum(void)
+removed_node_reports_no_lost_quorum(void)
 {
 	begin();
 	cluster_node(&stage, "n1")->state = DROVER_NODE_STATE_UNKNOWN;
@@ -102,7 +102,7 @@ who_was_removed_has_lost_no_quorum(void)
 }
 
 static void
-a_node_without_a_log_believes_who_is_furthest(void)
+non_member_trusts_most_advanced_member(void)
 {
 	struct quorum quorum;
 
@@ -133,7 +133,7 @@ clear_trouble(void)
 
 /* Only the local node's values keep being updated. */
 static void
-values_that_stay_away_are_said_to_be_old(void)
+values_that_stop_updating_marked_stale(void)
 {
 	int i;
 
@@ -192,7 +192,7 @@ an_event_leads_to_the_node_that_it_is_about(void)
 
 /* A member that is still catching up may misreport its own Raft role. */
 static void
-voters_are_those_that_the_cluster_has(void)
+voters_come_from_cluster_configuration(void)
 {
 	begin();
 	cluster_member(&stage, "n4")->kind = DROVER_MEMBER_KIND_VOTER;
@@ -205,7 +205,7 @@ voters_are_those_that_the_cluster_has(void)
 }
 
 static void
-without_a_name_the_node_of_the_segment_is_meant(void)
+default_node_segment_node(void)
 {
 	begin();
 	command_run(&stage.ui, "node");
@@ -231,7 +231,7 @@ e_finds_the_member_whose_state_differs(void)
 
 /* A long fault text wraps onto a second line, followed by the runbook. */
 static void
-the_whole_of_what_is_wrong_is_shown(void)
+long_fault_text_shown_in_full(void)
 {
 	struct drover_fault_row *fault;
 
@@ -284,7 +284,7 @@ rows_with(const char *text)
 }
 
 static void
-what_is_unusual_is_said_once(void)
+anomaly_shown_once(void)
 {
 	struct drover_fault_row fault = { .id = 901, .class = "unusual",
 		.target = "n9", .node = "n9", .text = "psi_x, load1",
@@ -308,27 +308,27 @@ what_is_unusual_is_said_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{"what is unusual is said once", what_is_unusual_is_said_once},
+	{"an anomaly is shown once", anomaly_shown_once},
 	{ "a fault follows its cause", a_fault_follows_its_cause },
-	{"the whole of what is wrong is shown",
-	    the_whole_of_what_is_wrong_is_shown},
-	{"what needs a look stands first", what_needs_a_look_stands_first},
+	{"a long fault text is shown in full", long_fault_text_shown_in_full},
+	{"nodes that need attention are listed first",
+	    nodes_that_need_attention_listed_first},
 	{"a drained node may be down", a_drained_node_may_be_down},
-	{"a dead leader leads no more", a_dead_leader_leads_no_more},
-	{"who was removed has lost no quorum",
-	    who_was_removed_has_lost_no_quorum},
-	{"a node without a log believes who is furthest",
-	    a_node_without_a_log_believes_who_is_furthest},
-	{"values that stay away are said to be old",
-	    values_that_stay_away_are_said_to_be_old},
+	{"a dead leader is not shown as leader",
+	    dead_leader_not_shown_as_leader},
+	{"a removed node reports no lost quorum",
+	    removed_node_reports_no_lost_quorum},
+	{"a non-member trusts the most advanced member",
+	    non_member_trusts_most_advanced_member},
+	{"values that stop updating are marked stale",
+	    values_that_stop_updating_marked_stale},
 	{"a node that is down has no values",
 	    a_node_that_is_down_has_no_values},
 	{"an event leads to the node that it is about",
 	    an_event_leads_to_the_node_that_it_is_about},
-	{"voters are those that the cluster has",
-	    voters_are_those_that_the_cluster_has},
-	{"without a name the node of the segment is meant",
-	    without_a_name_the_node_of_the_segment_is_meant},
+	{"voters come from the cluster configuration",
+	    voters_come_from_cluster_configuration},
+	{"the default node is the segment's node", default_node_segment_node},
 	{"e finds the member whose state differs",
 	    e_finds_the_member_whose_state_differs},
 };

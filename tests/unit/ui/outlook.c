@@ -29,7 +29,7 @@ answer(const char *body)
 }
 
 static void
-the_forecast_is_asked_once_and_for_another_time_again(void)
+forecast_requested_once_per_time_range(void)
 {
 	struct outlook_state *outlook = &stage.ui.outlook;
 	int ticks = 0;
@@ -79,7 +79,7 @@ rows_lead_to_their_node_and_a_filter_finds_the_rest(void)
 }
 
 static void
-without_a_forecast_it_says_why(void)
+missing_forecast_explained(void)
 {
 	open_stage();
 	stage_type(&stage, "F");
@@ -121,7 +121,7 @@ make_unusual(uint32_t slot, const char *class, const char *where,
 }
 
 static void
-what_is_unusual_is_named_and_is_no_alarm(void)
+anomaly_named_but_not_alarm(void)
 {
 	struct selection here;
 
@@ -162,7 +162,7 @@ predict(const char *class, const char *where, const char *device)
 }
 
 static void
-each_class_of_prediction_has_a_curve(void)
+each_prediction_class_has_curve(void)
 {
 	static const char *const cases[][4] = {
 		{ "predicted.gpu.thermal", "n03", "gpu/0", "temperature" },
@@ -183,7 +183,7 @@ each_class_of_prediction_has_a_curve(void)
 }
 
 static void
-a_graph_has_room_for_what_is_foreseen(void)
+graph_leaves_space_for_prediction(void)
 {
 	struct graph *graph = &stage.ui.graph;
 	struct history_curve *data = &graph->curves[0].data;
@@ -260,17 +260,16 @@ the_band_of_a_prediction_is_drawn(void)
 }
 
 static const struct suite_test tests[] = {
-	{"the forecast is asked once, and for another time again",
-	    the_forecast_is_asked_once_and_for_another_time_again},
+	{"the forecast is requested once per time range",
+	    forecast_requested_once_per_time_range},
 	{"rows lead to their node, and a filter finds the rest",
 	    rows_lead_to_their_node_and_a_filter_finds_the_rest},
-	{"without a forecast it says why", without_a_forecast_it_says_why},
-	{"what is unusual is named, and is no alarm",
-	    what_is_unusual_is_named_and_is_no_alarm},
-	{"each class of prediction has a curve",
-	    each_class_of_prediction_has_a_curve},
-	{"a graph has room for what is foreseen",
-	    a_graph_has_room_for_what_is_foreseen},
+	{"a missing forecast is explained", missing_forecast_explained},
+	{"an anomaly is named but is not an alarm",
+	    anomaly_named_but_not_alarm},
+	{"each prediction class has a curve", each_prediction_class_has_curve},
+	{"a graph leaves space for the prediction",
+	    graph_leaves_space_for_prediction},
 	{"the reasons of a prediction fit 80 columns",
 	    the_reasons_of_a_prediction_fit_80_columns},
 	{"the band of a prediction is drawn",

@@ -93,7 +93,7 @@ a_moment_is_shown_row_for_row(void)
 
 /* Trends must be filled even from a log that is only a minute old. */
 static void
-a_young_log_has_curves(void)
+new_log_still_yields_curves(void)
 {
 	struct past past = { .reader = NULL };
 	const struct ui_trend *trend;
@@ -118,7 +118,7 @@ a_young_log_has_curves(void)
 }
 
 static void
-what_is_not_recorded_is_said_and_changes_nothing(void)
+unrecorded_time_reported_and_changes_nothing(void)
 {
 	struct past past = { .reader = NULL };
 
@@ -140,7 +140,7 @@ what_is_not_recorded_is_said_and_changes_nothing(void)
 }
 
 static void
-keys_ask_for_moments(void)
+keys_navigate_in_time(void)
 {
 	struct stage stage;
 
@@ -174,7 +174,7 @@ keys_ask_for_moments(void)
 }
 
 static void
-changes_are_those_of_faults_and_plans(void)
+change_navigation_follows_faults_and_plans(void)
 {
 	struct drover_plan_row *plan;
 	struct stage stage;
@@ -205,7 +205,7 @@ changes_are_those_of_faults_and_plans(void)
  * time.
  */
 static void
-a_time_is_typed_as_times_are_shown(void)
+times_entered_in_displayed_zone(void)
 {
 	static const struct {
 		const char	*typed;
@@ -236,15 +236,15 @@ a_time_is_typed_as_times_are_shown(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a time is typed as times are shown",
-	    a_time_is_typed_as_times_are_shown },
+	{ "times are entered in the displayed zone",
+	    times_entered_in_displayed_zone },
 	{ "a moment is shown row for row", a_moment_is_shown_row_for_row },
-	{ "a young log has curves", a_young_log_has_curves },
-	{ "what is not recorded is said, and changes nothing",
-	    what_is_not_recorded_is_said_and_changes_nothing },
-	{ "keys ask for moments", keys_ask_for_moments },
-	{ "changes are those of faults and plans",
-	    changes_are_those_of_faults_and_plans },
+	{ "a new log still yields curves", new_log_still_yields_curves },
+	{ "an unrecorded time is reported and changes nothing",
+	    unrecorded_time_reported_and_changes_nothing },
+	{ "keys navigate in time", keys_navigate_in_time },
+	{ "change navigation follows faults and plans",
+	    change_navigation_follows_faults_and_plans },
 };
 
 SUITE_MAIN("ui-past", tests)

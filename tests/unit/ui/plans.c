@@ -24,7 +24,7 @@ open_stage(int width, int height)
 }
 
 static void
-only_what_can_be_done_is_offered(void)
+only_possible_actions_offered(void)
 {
 	static const struct {
 		int	state;
@@ -62,7 +62,7 @@ only_what_can_be_done_is_offered(void)
 }
 
 static void
-where_there_is_no_plan_nothing_is_offered(void)
+no_action_offered_without_plan(void)
 {
 	open_stage(120, 24);
 	stage_type(&stage, "4\\nothing at all\r");
@@ -72,7 +72,7 @@ where_there_is_no_plan_nothing_is_offered(void)
 
 /* The plan is shown both before and after the preview arrives. */
 static void
-one_sees_what_one_approves(void)
+plan_visible_during_approval(void)
 {
 	int i;
 
@@ -109,7 +109,7 @@ answer(const char *body)
 }
 
 static void
-the_end_of_what_one_approved_is_told(void)
+result_of_approved_plan_reported(void)
 {
 	struct drover_plan_row *plan;
 
@@ -143,7 +143,7 @@ the_end_of_what_one_approved_is_told(void)
 
 /* On a short screen, the preview's result precedes the plan's details. */
 static void
-on_a_low_screen_the_answer_comes_first(void)
+short_screen_shows_result_first(void)
 {
 	open_stage(40, 10);
 	ui_show_plan(&stage.ui, 500);
@@ -160,7 +160,7 @@ on_a_low_screen_the_answer_comes_first(void)
 
 /* A plan must be displayed before it can be approved. */
 static void
-a_plan_that_is_typed_is_shown_first(void)
+typed_plan_shown_before_approval(void)
 {
 	open_stage(120, 24);
 	stage_type(&stage, ":approve 501\r");
@@ -175,7 +175,7 @@ a_plan_that_is_typed_is_shown_first(void)
 }
 
 static void
-a_plan_is_typed_as_it_is_shown(void)
+plan_id_accepted_as_displayed(void)
 {
 	open_stage(120, 24);
 	stage_type(&stage, ":approve P501\r");
@@ -189,7 +189,7 @@ a_plan_is_typed_as_it_is_shown(void)
 }
 
 static void
-a_number_is_of_what_the_verb_is_about(void)
+id_must_match_verb_object_type(void)
 {
 	static const char *const wrong[] = {"reject F5", "release P412",
 		"acknowledge ~7", "why ~7"};
@@ -215,7 +215,7 @@ a_number_is_of_what_the_verb_is_about(void)
 
 /* An approval may be only one of two, and a rollback has only just started. */
 static void
-what_was_asked_for_is_not_told_as_done(void)
+pending_action_not_reported_as_done(void)
 {
 	open_stage(120, 24);
 	ui_show_plan(&stage.ui, 500);
@@ -232,7 +232,7 @@ what_was_asked_for_is_not_told_as_done(void)
 
 /* The count of interrupted requests covers all of the node's backends. */
 static void
-who_turns_a_machine_off_sees_what_is_cut_off(void)
+powering_off_shows_interrupted_requests(void)
 {
 	struct drover_step_row step = {.plan = 501, .operation = "node.fence",
 		.target = "n02"};
@@ -253,7 +253,7 @@ who_turns_a_machine_off_sees_what_is_cut_off(void)
 
 /* Show the guard's current values, not those from when it first blocked. */
 static void
-what_a_plan_waits_for_is_as_of_now(void)
+blocked_plan_shows_current_guard_values(void)
 {
 	struct drover_plan_row plan = {.state = DROVER_PLAN_STATE_APPROVED,
 		.blocked_by = "G3 pace", .blocked_need = 29000,
@@ -281,26 +281,24 @@ what_a_plan_waits_for_is_as_of_now(void)
 }
 
 static const struct suite_test tests[] = {
-	{"a number is of what the verb is about",
-	    a_number_is_of_what_the_verb_is_about},
-	{"what was asked for is not told as done",
-	    what_was_asked_for_is_not_told_as_done},
-	{"who turns a machine off sees what is cut off",
-	    who_turns_a_machine_off_sees_what_is_cut_off},
-	{"what a plan waits for is as of now",
-	    what_a_plan_waits_for_is_as_of_now},
-	{"a plan that is typed is shown first",
-	    a_plan_that_is_typed_is_shown_first},
-	{"a plan is typed as it is shown", a_plan_is_typed_as_it_is_shown},
-	{"only what can be done is offered",
-	    only_what_can_be_done_is_offered},
-	{"where there is no plan nothing is offered",
-	    where_there_is_no_plan_nothing_is_offered},
-	{"one sees what one approves", one_sees_what_one_approves},
-	{"the end of what one approved is told",
-	    the_end_of_what_one_approved_is_told},
-	{"on a low screen the answer comes first",
-	    on_a_low_screen_the_answer_comes_first},
+	{"an ID must match the verb's object type",
+	    id_must_match_verb_object_type},
+	{"a pending action is not reported as done",
+	    pending_action_not_reported_as_done},
+	{"powering off shows the interrupted requests",
+	    powering_off_shows_interrupted_requests},
+	{"a blocked plan shows current guard values",
+	    blocked_plan_shows_current_guard_values},
+	{"a typed plan is shown before approval",
+	    typed_plan_shown_before_approval},
+	{"a plan ID is accepted as displayed", plan_id_accepted_as_displayed},
+	{"only possible actions are offered", only_possible_actions_offered},
+	{"no action is offered without a plan", no_action_offered_without_plan},
+	{"the plan is visible during approval", plan_visible_during_approval},
+	{"the result of an approved plan is reported",
+	    result_of_approved_plan_reported},
+	{"a short screen shows the result first",
+	    short_screen_shows_result_first},
 };
 
 SUITE_MAIN("ui-plans", tests)

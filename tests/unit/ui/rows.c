@@ -12,7 +12,7 @@
 #define DONE	"{\"reply\":{\"number\":1000,\"text\":\"done\"}"
 
 static void
-a_log_is_shown_and_goes_on(void)
+log_shown_and_followed(void)
 {
 	open_stage(120, 24);
 	/* Expand the second node and select its backend. */
@@ -63,7 +63,7 @@ a_log_is_shown_and_goes_on(void)
 
 /* The view follows new lines unless the operator has scrolled up. */
 static void
-the_end_of_a_log_stays_in_sight(void)
+end_of_log_stays_visible(void)
 {
 	char lines[4096] = "", text[4400];
 	int i;
@@ -118,7 +118,7 @@ would(int number, const char *words)
 }
 
 static void
-a_restart_is_a_plan_that_is_seen_first(void)
+restart_shows_plan_first(void)
 {
 	open_stage(120, 40);
 	stage_type(&stage, "jljr");
@@ -156,7 +156,7 @@ a_restart_is_a_plan_that_is_seen_first(void)
 }
 
 static void
-what_is_down_is_started(void)
+stopped_backend_started(void)
 {
 	struct drover_backend_row *backend;
 
@@ -242,7 +242,7 @@ a_model_is_copied_to_a_node_that_is_named(void)
 }
 
 static void
-copies_of_the_selected_model_are_wanted(void)
+replicas_can_be_requested_for_selected_model(void)
 {
 	open_stage(120, 40);
 	stage_type(&stage, "9w");
@@ -255,7 +255,7 @@ copies_of_the_selected_model_are_wanted(void)
 }
 
 static void
-a_fault_is_called_wrong_where_it_is_seen(void)
+fault_can_be_marked_as_false_alarm(void)
 {
 	open_stage(80, 24);
 	stage_type(&stage, "3W");
@@ -275,7 +275,7 @@ a_fault_is_called_wrong_where_it_is_seen(void)
 
 /* Loading and unloading also work there when a backend is selected. */
 static void
-a_model_is_copied_where_models_are_seen(void)
+model_can_be_copied_from_models_screen(void)
 {
 	struct drover_model_row *copy;
 
@@ -318,7 +318,7 @@ a_model_is_copied_where_models_are_seen(void)
 
 /* Peer clusters are listed after the nodes, but node actions do not apply. */
 static void
-another_cluster_is_not_acted_on_from_here(void)
+node_actions_do_not_apply_to_peer_clusters(void)
 {
 	const struct drover_peer_row peer = { .name = "europe", .node = "n01",
 		.url = "https://eu.example.org", .state =
@@ -347,7 +347,7 @@ another_cluster_is_not_acted_on_from_here(void)
 
 /* For example, undraining a node that is not drained asks for no reason. */
 static void
-what_is_so_already_is_not_asked_about(void)
+action_without_effect_does_not_prompt(void)
 {
 	open_stage(120, 40);
 	stage_type(&stage, "ju");
@@ -362,24 +362,23 @@ what_is_so_already_is_not_asked_about(void)
 }
 
 static const struct suite_test tests[] = {
-	{"another cluster is not acted on from here",
-	    another_cluster_is_not_acted_on_from_here},
-	{"a restart is a plan that is seen first",
-	    a_restart_is_a_plan_that_is_seen_first},
-	{"what is down is started", what_is_down_is_started},
+	{"node actions do not apply to peer clusters",
+	    node_actions_do_not_apply_to_peer_clusters},
+	{"a restart shows its plan first", restart_shows_plan_first},
+	{"a stopped backend is started", stopped_backend_started},
 	{"a model is unloaded and loaded", a_model_is_unloaded_and_loaded},
 	{"a model is copied to a node that is named",
 	    a_model_is_copied_to_a_node_that_is_named},
-	{"copies of the selected model are wanted",
-	    copies_of_the_selected_model_are_wanted},
-	{"a model is copied where models are seen",
-	    a_model_is_copied_where_models_are_seen},
-	{"what is so already is not asked about",
-	    what_is_so_already_is_not_asked_about},
-	{"a log is shown and goes on", a_log_is_shown_and_goes_on},
-	{"the end of a log stays in sight", the_end_of_a_log_stays_in_sight},
-	{"a fault is called wrong where it is seen",
-	    a_fault_is_called_wrong_where_it_is_seen},
+	{"replicas can be requested for the selected model",
+	    replicas_can_be_requested_for_selected_model},
+	{"a model can be copied from the models screen",
+	    model_can_be_copied_from_models_screen},
+	{"an action without effect does not prompt",
+	    action_without_effect_does_not_prompt},
+	{"a log is shown and followed", log_shown_and_followed},
+	{"the end of a log stays visible", end_of_log_stays_visible},
+	{"a fault can be marked as a false alarm",
+	    fault_can_be_marked_as_false_alarm},
 };
 
 SUITE_MAIN("ui-rows", tests)

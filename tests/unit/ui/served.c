@@ -35,7 +35,7 @@ note(void)
 }
 
 static void
-names_are_found_however_many(void)
+names_found_in_large_tables(void)
 {
 	struct lookup lookup = {0};
 	uint32_t i;
@@ -61,7 +61,7 @@ rate_after(struct rates *rates, uint64_t key, int64_t s, double count)
 }
 
 static void
-a_rate_needs_two_looks(void)
+rate_needs_two_samples(void)
 {
 	struct rates rates = {0};
 
@@ -123,7 +123,7 @@ a_node_that_is_down_serves_nothing(void)
 
 /* The backends' state decides, even without route data. */
 static void
-a_model_whose_servers_do_not_answer_is_not_ok(void)
+model_with_unresponsive_servers_not_ok(void)
 {
 	struct drover_backend_row *row;
 	uint32_t slot;
@@ -146,7 +146,7 @@ a_model_whose_servers_do_not_answer_is_not_ok(void)
 }
 
 static void
-an_open_breaker_says_since_when_and_why(void)
+open_breaker_shows_time_and_reason(void)
 {
 	begin();
 	stage_type(&stage, "9");
@@ -165,7 +165,7 @@ an_open_breaker_says_since_when_and_why(void)
 }
 
 static void
-rows_are_sorted_by_what_one_chooses(void)
+rows_sorted_by_chosen_column(void)
 {
 	begin();
 	stage_type(&stage, "9:sort name\r");
@@ -189,7 +189,7 @@ rows_are_sorted_by_what_one_chooses(void)
 
 /* After a cursor move, rows keep their order for a while. */
 static void
-rows_stand_still_after_a_move(void)
+rows_keep_order_after_cursor_move(void)
 {
 	struct drover_request_row *first;
 	int row;
@@ -208,7 +208,7 @@ rows_stand_still_after_a_move(void)
 }
 
 static void
-a_request_is_found_again(void)
+request_can_be_filtered_and_opened(void)
 {
 	begin();
 	stage_type(&stage, "0\\shop\r");
@@ -224,7 +224,7 @@ a_request_is_found_again(void)
 }
 
 static void
-what_holds_requests_up_comes_with_the_worst_first(void)
+bottlenecks_listed_worst_first(void)
 {
 	struct hurdle hurdles[HURDLES_MOST];
 	int count;
@@ -239,7 +239,7 @@ what_holds_requests_up_comes_with_the_worst_first(void)
 }
 
 static void
-without_a_router_there_is_nothing_to_say(void)
+nothing_shown_without_router(void)
 {
 	begin();
 	stage.model.table[DROVER_TABLE_ROUTE].slots = 0;
@@ -258,24 +258,23 @@ without_a_router_there_is_nothing_to_say(void)
 }
 
 static const struct suite_test tests[] = {
-	{"names are found, however many", names_are_found_however_many},
-	{"a rate needs two looks", a_rate_needs_two_looks},
+	{"names are found in large tables", names_found_in_large_tables},
+	{"a rate needs two samples", rate_needs_two_samples},
 	{"a model is summed over its backends",
 	    a_model_is_summed_over_its_backends},
 	{"a node that is down serves nothing",
 	    a_node_that_is_down_serves_nothing},
-	{"a model whose servers do not answer is not ok",
-	    a_model_whose_servers_do_not_answer_is_not_ok},
-	{"an open breaker says since when and why",
-	    an_open_breaker_says_since_when_and_why},
-	{"rows are sorted by what one chooses",
-	    rows_are_sorted_by_what_one_chooses},
-	{"rows stand still after a move", rows_stand_still_after_a_move},
-	{"a request is found again", a_request_is_found_again},
-	{"what holds requests up comes with the worst first",
-	    what_holds_requests_up_comes_with_the_worst_first},
-	{"without a router there is nothing to say",
-	    without_a_router_there_is_nothing_to_say},
+	{"a model with unresponsive servers is not ok",
+	    model_with_unresponsive_servers_not_ok},
+	{"an open breaker shows its time and reason",
+	    open_breaker_shows_time_and_reason},
+	{"rows are sorted by the chosen column", rows_sorted_by_chosen_column},
+	{"rows keep their order after a cursor move",
+	    rows_keep_order_after_cursor_move},
+	{"a request can be filtered and opened",
+	    request_can_be_filtered_and_opened},
+	{"bottlenecks are listed worst first", bottlenecks_listed_worst_first},
+	{"nothing is shown without a router", nothing_shown_without_router},
 };
 
 SUITE_MAIN("ui-served", tests)

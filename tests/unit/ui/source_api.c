@@ -50,7 +50,7 @@ ask(void)
 }
 
 static void
-before_the_first_answer_it_connects(void)
+state_connecting_before_first_response(void)
 {
 	struct tls_server server;
 
@@ -68,7 +68,7 @@ before_the_first_answer_it_connects(void)
 
 /* The mock server responds to every request with "{}". */
 static void
-an_answer_that_is_no_image_changes_nothing(void)
+non_image_response_ignored(void)
 {
 	struct tls_server server;
 
@@ -87,7 +87,7 @@ an_answer_that_is_no_image_changes_nothing(void)
 }
 
 static void
-why_nobody_answers_is_told_without_the_name(void)
+connection_error_omits_host_name(void)
 {
 	struct tls_server server;
 	int port;
@@ -104,7 +104,7 @@ why_nobody_answers_is_told_without_the_name(void)
 }
 
 static void
-what_cannot_be_a_place_is_told_at_once(void)
+invalid_address_reported_at_once(void)
 {
 	struct client_place place = { .connect = "a b" };
 	char complaint[CLIENT_COMPLAINT_BYTES];
@@ -116,14 +116,14 @@ what_cannot_be_a_place_is_told_at_once(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "before the first answer it connects",
-	    before_the_first_answer_it_connects },
-	{ "an answer that is no image changes nothing",
-	    an_answer_that_is_no_image_changes_nothing },
-	{ "why nobody answers is told without the name",
-	    why_nobody_answers_is_told_without_the_name },
-	{ "what cannot be a place is told at once",
-	    what_cannot_be_a_place_is_told_at_once },
+	{ "the state is connecting before the first response",
+	    state_connecting_before_first_response },
+	{ "a response that is not an image changes nothing",
+	    non_image_response_ignored },
+	{ "a connection error omits the host name",
+	    connection_error_omits_host_name },
+	{ "an invalid address is reported at once",
+	    invalid_address_reported_at_once },
 };
 
 SUITE_MAIN("ui-source-api", tests)

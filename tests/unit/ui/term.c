@@ -151,7 +151,7 @@ a_second_draw_sends_no_bytes(void)
 }
 
 static void
-a_second_later_few_bytes_are_sent(void)
+update_second_later_sends_few_bytes(void)
 {
 	struct wire wire = {0};
 	long sent;
@@ -166,7 +166,7 @@ a_second_later_few_bytes_are_sent(void)
 }
 
 static void
-a_new_size_is_drawn_whole(void)
+resize_redraws_whole_screen(void)
 {
 	static const int sizes[][2] = {{200, 50}, {40, 10}, {10, 3},
 		{80, 24}};
@@ -194,7 +194,7 @@ send_keys(struct wire *wire, const char *bytes)
 }
 
 static void
-keys_arrive_as_what_they_are(void)
+keys_decoded(void)
 {
 	static const struct {
 		const char	*bytes;
@@ -222,7 +222,7 @@ keys_arrive_as_what_they_are(void)
 }
 
 static void
-the_mouse_clicks_and_turns(void)
+mouse_clicks_and_wheel_decoded(void)
 {
 	struct term_key key;
 	struct wire wire = {0};
@@ -244,7 +244,7 @@ the_mouse_clicks_and_turns(void)
 }
 
 static void
-a_terminal_that_blocks_loses_frames_and_then_is_right(void)
+blocked_terminal_drops_frames_and_recovers(void)
 {
 	struct wire wire = {0};
 	int dropped = 0, i, small = 1;
@@ -273,7 +273,7 @@ a_terminal_that_blocks_loses_frames_and_then_is_right(void)
 }
 
 static void
-a_terminal_that_went_away_is_an_error(void)
+closed_terminal_error(void)
 {
 	struct term_key key;
 	struct wire wire = {0};
@@ -348,7 +348,7 @@ the_selected_row_has_one_background(void)
 }
 
 static void
-plain_terminals_are_served(void)
+basic_terminals_supported(void)
 {
 	static const char *const types[] = {"vt100", "linux", "screen",
 		"tmux-256color"};
@@ -377,7 +377,7 @@ an_unknown_terminal_is_refused(void)
 }
 
 static void
-the_terminal_is_left_as_it_was(void)
+terminal_restored_on_exit(void)
 {
 	static char bytes[65536];
 	struct wire wire = {0};
@@ -400,21 +400,21 @@ the_terminal_is_left_as_it_was(void)
 static const struct suite_test tests[] = {
 	{"the terminal shows the grid", the_terminal_shows_the_grid},
 	{"a second draw sends no bytes", a_second_draw_sends_no_bytes},
-	{"a second later few bytes are sent",
-	    a_second_later_few_bytes_are_sent},
-	{"a new size is drawn whole", a_new_size_is_drawn_whole},
-	{"keys arrive as what they are", keys_arrive_as_what_they_are},
-	{"the mouse clicks and turns", the_mouse_clicks_and_turns},
-	{"a terminal that blocks loses frames and then is right",
-	    a_terminal_that_blocks_loses_frames_and_then_is_right},
-	{"a terminal that went away is an error",
-	    a_terminal_that_went_away_is_an_error},
+	{"an update a second later sends few bytes",
+	    update_second_later_sends_few_bytes},
+	{"a resize redraws the whole screen", resize_redraws_whole_screen},
+	{"keys are decoded", keys_decoded},
+	{"mouse clicks and the wheel are decoded",
+	    mouse_clicks_and_wheel_decoded},
+	{"a blocked terminal drops frames and recovers",
+	    blocked_terminal_drops_frames_and_recovers},
+	{"a closed terminal is an error", closed_terminal_error},
 	{"the mono theme sends no colour", the_mono_theme_sends_no_colour},
 	{"the selected row has one background",
 	    the_selected_row_has_one_background},
-	{"plain terminals are served", plain_terminals_are_served},
+	{"basic terminals are supported", basic_terminals_supported},
 	{"an unknown terminal is refused", an_unknown_terminal_is_refused},
-	{"the terminal is left as it was", the_terminal_is_left_as_it_was},
+	{"the terminal is restored on exit", terminal_restored_on_exit},
 };
 
 int

@@ -14,7 +14,7 @@
 #include "text.h"
 
 static void
-half_a_wide_letter_is_never_left(void)
+wide_character_never_split(void)
 {
 	struct grid grid = {.mode = GLYPH_MODE_BLOCK};
 	char line[64];
@@ -33,7 +33,7 @@ half_a_wide_letter_is_never_left(void)
 }
 
 static void
-values_are_rounded_to_what_is_read(void)
+values_rounded_for_display(void)
 {
 	static const struct {
 		double		 value;
@@ -83,7 +83,7 @@ values_are_rounded_to_what_is_read(void)
 }
 
 static void
-absurd_values_stay_in_their_place(void)
+extreme_values_fit_column(void)
 {
 	static const double absurd[] = {1e300, -1e300, 9.2e18, -1, 1e-300};
 	char text[FORMAT_BYTES];
@@ -261,12 +261,9 @@ overstrikes_become_styles(void)
 }
 
 static const struct suite_test tests[] = {
-	{"half a wide letter is never left",
-	    half_a_wide_letter_is_never_left},
-	{"values are rounded to what is read",
-	    values_are_rounded_to_what_is_read},
-	{"absurd values stay in their place",
-	    absurd_values_stay_in_their_place},
+	{"a wide character is never split", wide_character_never_split},
+	{"values are rounded for display", values_rounded_for_display},
+	{"extreme values fit their column", extreme_values_fit_column},
 	{"every state has a symbol and a word",
 	    every_state_has_a_symbol_and_a_word},
 	{"a curve rises in every glyph mode",

@@ -14,7 +14,7 @@
 static struct stage stage;
 
 static void
-colours_may_be_of_ones_own(void)
+custom_colours_accepted(void)
 {
 	static const struct {
 		const char	*line, *complaint;
@@ -53,7 +53,7 @@ colours_may_be_of_ones_own(void)
 }
 
 static void
-a_theme_that_is_not_there_is_refused(void)
+missing_theme_rejected(void)
 {
 	stage_open(&stage, 80, 24, GLYPH_MODE_BLOCK);
 	setenv("XDG_CONFIG_HOME", "/nowhere", 1);
@@ -65,9 +65,8 @@ a_theme_that_is_not_there_is_refused(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "colours may be of one's own", colours_may_be_of_ones_own },
-	{ "a theme that is not there is refused",
-	    a_theme_that_is_not_there_is_refused },
+	{ "custom colours are accepted", custom_colours_accepted },
+	{ "a missing theme is rejected", missing_theme_rejected },
 };
 
 SUITE_MAIN("theme", tests)
