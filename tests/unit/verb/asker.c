@@ -78,7 +78,7 @@ listen_silently(int *port)
 }
 
 static void
-answers_come_in_the_order_of_requests(void)
+responses_arrive_in_request_order(void)
 {
 	struct asker_answer answer;
 	struct tls_server server;
@@ -104,7 +104,7 @@ answers_come_in_the_order_of_requests(void)
 }
 
 static void
-a_request_without_answer_may_have_been_done(void)
+unanswered_request_has_unknown_outcome(void)
 {
 	struct tls_server_settings mute = usual;
 	struct asker_answer answer;
@@ -125,7 +125,7 @@ a_request_without_answer_may_have_been_done(void)
 }
 
 static void
-a_token_is_read_again_after_a_fault(void)
+token_reread_after_error(void)
 {
 	struct asker_answer answer;
 	char token[] = "/tmp/drover-token-XXXXXX";
@@ -164,7 +164,7 @@ open_trusting(struct tls_server *server, int port, uint32_t timeout_ms)
 }
 
 static void
-silence_is_told_in_time(void)
+silent_server_reported_in_time(void)
 {
 	int port, listener = listen_silently(&port);
 	struct tls_server server;
@@ -186,7 +186,7 @@ silence_is_told_in_time(void)
 }
 
 static void
-what_is_dropped_is_not_waited_for(void)
+dropped_request_not_awaited(void)
 {
 	int port, listener = listen_silently(&port);
 	struct tls_server server;
@@ -209,7 +209,7 @@ what_is_dropped_is_not_waited_for(void)
 }
 
 static void
-nobody_waits_for_a_silent_server_at_the_end(void)
+shutdown_does_not_wait_for_silent_server(void)
 {
 	int port, listener = listen_silently(&port), i;
 	struct tls_server server;
@@ -233,17 +233,16 @@ nobody_waits_for_a_silent_server_at_the_end(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "answers come in the order of requests",
-	    answers_come_in_the_order_of_requests },
-	{ "a request without answer may have been done",
-	    a_request_without_answer_may_have_been_done },
-	{ "a token is read again after a fault",
-	    a_token_is_read_again_after_a_fault },
-	{ "silence is told in time", silence_is_told_in_time },
-	{ "what is dropped is not waited for",
-	    what_is_dropped_is_not_waited_for },
-	{ "nobody waits for a silent server at the end",
-	    nobody_waits_for_a_silent_server_at_the_end },
+	{ "responses arrive in request order",
+	    responses_arrive_in_request_order },
+	{ "an unanswered request has an unknown outcome",
+	    unanswered_request_has_unknown_outcome },
+	{ "the token is reread after an error", token_reread_after_error },
+	{ "a silent server is reported in time",
+	    silent_server_reported_in_time },
+	{ "a dropped request is not awaited", dropped_request_not_awaited },
+	{ "shutdown does not wait for a silent server",
+	    shutdown_does_not_wait_for_silent_server },
 };
 
 SUITE_MAIN("asker", tests)

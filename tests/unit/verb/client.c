@@ -79,7 +79,7 @@ expect(const struct tls_server_settings *settings, const char *host,
 }
 
 static void
-a_token_goes_with_the_request(void)
+token_sent_with_request(void)
 {
 	struct tls_server server;
 	struct api_client client;
@@ -106,7 +106,7 @@ a_token_goes_with_the_request(void)
 }
 
 static void
-who_is_not_trusted_gets_no_request(void)
+untrusted_server_gets_no_request(void)
 {
 	struct tls_server server, other;
 	struct api_client client;
@@ -140,7 +140,7 @@ a_certificate_of_another_name_is_refused(void)
 }
 
 static void
-a_certificate_is_good_for_its_time(void)
+certificate_validity_period_checked(void)
 {
 	struct tls_server_settings late = usual, early = usual;
 
@@ -155,7 +155,7 @@ a_certificate_is_good_for_its_time(void)
 }
 
 static void
-what_speaks_no_tls_is_told(void)
+non_tls_server_reported(void)
 {
 	struct tls_server_settings plain = usual, old = usual;
 
@@ -166,7 +166,7 @@ what_speaks_no_tls_is_told(void)
 }
 
 static void
-an_answer_that_is_lost_may_have_been_acted_on(void)
+lost_response_has_unknown_outcome(void)
 {
 	struct tls_server_settings mute = usual;
 	struct tls_server server;
@@ -186,7 +186,7 @@ an_answer_that_is_lost_may_have_been_acted_on(void)
 }
 
 static void
-who_may_not_wait_goes_by_steps(void)
+request_can_run_without_blocking(void)
 {
 	struct client_place place = { 0 };
 	struct pollfd some[CLIENT_DESCRIPTORS_MAX];
@@ -230,7 +230,7 @@ who_may_not_wait_goes_by_steps(void)
 }
 
 static void
-a_place_is_a_host_and_may_be_a_port(void)
+address_host_with_optional_port(void)
 {
 	static const struct { const char *text, *name; } good[] = {
 		{ "n1", "n1:8443" }, { "n1.example:1", "n1.example:1" },
@@ -279,7 +279,7 @@ expect_token(const char *text, mode_t mode, const char *complaint)
 }
 
 static void
-a_token_is_one_line_that_nobody_else_can_read(void)
+token_file_must_be_one_line_and_private(void)
 {
 	struct api_client client = { 0 };
 	char long_text[CLIENT_TOKEN_BYTES + 8];
@@ -302,7 +302,7 @@ a_token_is_one_line_that_nobody_else_can_read(void)
 }
 
 static void
-what_goes_with_a_host_goes_not_with_the_socket(void)
+remote_options_rejected_for_local_socket(void)
 {
 	struct client_place place = { .directory = "/tmp", .ca = "/tmp/x" };
 	struct api_client client;
@@ -364,7 +364,7 @@ begin_again(void *argument)
 }
 
 static void
-a_core_that_begins_again_is_awaited(void)
+client_waits_for_restarting_core(void)
 {
 	struct restarted restarted = { .directory = "/tmp/drover-run-XXXXXX",
 		.address.sun_family = AF_UNIX };
@@ -411,7 +411,7 @@ a_core_that_begins_again_is_awaited(void)
 }
 
 static void
-trust_that_cannot_be_read_is_told(void)
+unreadable_ca_file_reported(void)
 {
 	struct tls_server server;
 	struct api_client client;
@@ -425,27 +425,27 @@ trust_that_cannot_be_read_is_told(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a token goes with the request", a_token_goes_with_the_request },
-	{ "who is not trusted gets no request",
-	    who_is_not_trusted_gets_no_request },
+	{ "a token is sent with the request", token_sent_with_request },
+	{ "an untrusted server gets no request",
+	    untrusted_server_gets_no_request },
 	{ "a certificate of another name is refused",
 	    a_certificate_of_another_name_is_refused },
-	{ "a certificate is good for its time",
-	    a_certificate_is_good_for_its_time },
-	{ "what speaks no TLS is told", what_speaks_no_tls_is_told },
-	{ "an answer that is lost may have been acted on",
-	    an_answer_that_is_lost_may_have_been_acted_on },
-	{ "who may not wait goes by steps", who_may_not_wait_goes_by_steps },
-	{ "a place is a host and may be a port",
-	    a_place_is_a_host_and_may_be_a_port },
-	{ "a token is one line that nobody else can read",
-	    a_token_is_one_line_that_nobody_else_can_read },
-	{ "what goes with a host goes not with the socket",
-	    what_goes_with_a_host_goes_not_with_the_socket },
-	{ "a core that begins again is awaited",
-	    a_core_that_begins_again_is_awaited },
-	{ "trust that cannot be read is told",
-	    trust_that_cannot_be_read_is_told },
+	{ "a certificate's validity period is checked",
+	    certificate_validity_period_checked },
+	{ "a non-TLS server is reported", non_tls_server_reported },
+	{ "a lost response has an unknown outcome",
+	    lost_response_has_unknown_outcome },
+	{ "a request can run without blocking",
+	    request_can_run_without_blocking },
+	{ "an address is a host with an optional port",
+	    address_host_with_optional_port },
+	{ "a token file must be one line and private",
+	    token_file_must_be_one_line_and_private },
+	{ "remote options are rejected for the local socket",
+	    remote_options_rejected_for_local_socket },
+	{ "the client waits for a restarting core",
+	    client_waits_for_restarting_core },
+	{ "an unreadable CA file is reported", unreadable_ca_file_reported },
 };
 
 SUITE_MAIN("client", tests)

@@ -170,7 +170,7 @@ static const struct { const char *line, *method, *target, *body; }
 };
 
 static void
-lines_make_requests(void)
+command_lines_become_requests(void)
 {
 	size_t i;
 
@@ -180,7 +180,7 @@ lines_make_requests(void)
 }
 
 static void
-what_is_wrong_is_said_in_one_line(void)
+errors_reported_in_one_line(void)
 {
 	static const struct { const char *line, *complaint; } some[] = {
 		{ "", "no verb was given" },
@@ -238,7 +238,7 @@ missing(const char *text)
 }
 
 static void
-what_an_act_must_have_is_known_before_it_is_sent(void)
+missing_options_detected_before_sending(void)
 {
 	struct verb_request request;
 	struct line line;
@@ -263,7 +263,7 @@ what_an_act_must_have_is_known_before_it_is_sent(void)
 }
 
 static void
-what_must_be_given_is_known_by_the_verb(void)
+each_verb_knows_required_options(void)
 {
 	CU_ASSERT_TRUE(verb_needs(&verbs[VERB_ACCOUNT_TOKEN],
 	    VERB_OPTION_EXPIRES));
@@ -313,7 +313,7 @@ a_program_has_options_of_its_own(void)
 }
 
 static void
-what_follows_two_dashes_is_an_argument(void)
+words_after_two_dashes_arguments(void)
 {
 	expect("node -- -x", "GET", "/api/v1/nodes/-x", "");
 }
@@ -357,7 +357,7 @@ text_that_is_not_utf_8_is_refused(void)
 }
 
 static void
-ids_of_requests_differ(void)
+request_ids_unique(void)
 {
 	char one[VERB_ID_BYTES], other[VERB_ID_BYTES];
 
@@ -368,22 +368,21 @@ ids_of_requests_differ(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "lines make requests", lines_make_requests },
-	{ "what is wrong is said in one line",
-	    what_is_wrong_is_said_in_one_line },
-	{ "what an act must have is known before it is sent",
-	    what_an_act_must_have_is_known_before_it_is_sent },
-	{ "what must be given is known by the verb",
-	    what_must_be_given_is_known_by_the_verb },
+	{ "command lines become requests", command_lines_become_requests },
+	{ "errors are reported in one line", errors_reported_in_one_line },
+	{ "missing options are detected before sending",
+	    missing_options_detected_before_sending },
+	{ "each verb knows its required options",
+	    each_verb_knows_required_options },
 	{ "a program has options of its own",
 	    a_program_has_options_of_its_own },
-	{ "what follows two dashes is an argument",
-	    what_follows_two_dashes_is_an_argument },
+	{ "words after two dashes are arguments",
+	    words_after_two_dashes_arguments },
 	{ "names are encoded into one segment",
 	    names_are_encoded_into_one_segment },
 	{ "text that is not UTF-8 is refused",
 	    text_that_is_not_utf_8_is_refused },
-	{ "ids of requests differ", ids_of_requests_differ },
+	{ "request IDs are unique", request_ids_unique },
 };
 
 SUITE_MAIN("verb-request", tests)

@@ -90,7 +90,7 @@ is_served(const struct verb *verb)
 }
 
 static void
-every_verb_asks_for_what_is_served(void)
+every_verb_maps_to_served_route(void)
 {
 	size_t i;
 
@@ -112,7 +112,7 @@ verb_of(const char *method, const char *pattern)
 }
 
 static void
-every_act_has_a_verb(void)
+every_api_command_has_verb(void)
 {
 #define ACT(METHOD, pattern, ENTRY, TARGET, help)			\
 	CU_ASSERT_PTR_NOT_NULL(verb_of(#METHOD, pattern));
@@ -154,7 +154,7 @@ verb_of_entry(const char *entry)
 }
 
 static void
-every_field_of_an_act_can_be_given(void)
+every_field_of_command_can_be_given(void)
 {
 	const struct verb *verb;
 
@@ -167,7 +167,7 @@ every_field_of_an_act_can_be_given(void)
 }
 
 static void
-every_option_of_a_verb_is_one(void)
+every_option_of_verb_exists(void)
 {
 	const char *at;
 	size_t i, j, named, taken;
@@ -221,7 +221,7 @@ words_may_be_shortened(void)
 }
 
 static void
-what_could_be_several_verbs_is_none(void)
+ambiguous_abbreviation_rejected(void)
 {
 	static const struct { const char *line, *complaint; } some[] = {
 		{ "nod", "nod: ambiguous verb; could be nodes, node" },
@@ -303,15 +303,15 @@ arguments_have_names(void)
 static const struct suite_test tests[] = {
 	{ "every verb is found by its name",
 	    every_verb_is_found_by_its_name },
-	{ "every verb asks for what is served",
-	    every_verb_asks_for_what_is_served },
-	{ "every act has a verb", every_act_has_a_verb },
-	{ "every field of an act can be given",
-	    every_field_of_an_act_can_be_given },
-	{ "every option of a verb is one", every_option_of_a_verb_is_one },
+	{ "every verb maps to a served route",
+	    every_verb_maps_to_served_route },
+	{ "every API command has a verb", every_api_command_has_verb },
+	{ "every field of a command can be given",
+	    every_field_of_command_can_be_given },
+	{ "every option of a verb exists", every_option_of_verb_exists },
 	{ "words may be shortened", words_may_be_shortened },
-	{ "what could be several verbs is none",
-	    what_could_be_several_verbs_is_none },
+	{ "an ambiguous abbreviation is rejected",
+	    ambiguous_abbreviation_rejected },
 	{ "an empty word is no verb", an_empty_word_is_no_verb },
 	{ "arguments are counted", arguments_are_counted },
 	{ "arguments have names", arguments_have_names },
