@@ -22,7 +22,7 @@ say(const char *line, const char *token, int count)
 }
 
 static void
-each_server_is_understood(void)
+each_server_format_parsed(void)
 {
 	static const char *const lines[] = {
 		"{\"model\":\"m\",\"response\":\"%\",\"done\":false}\n",
@@ -76,7 +76,7 @@ a_line_may_be_longer_than_the_last(void)
 
 /* Wherever the line is split, no other text may be mistaken for a token. */
 static void
-a_token_in_two_pieces_is_left_out(void)
+split_token_skipped(void)
 {
 	static const char line[] = "{\"response\":\"ab\",\"done\":false}\n";
 	size_t cut;
@@ -139,7 +139,7 @@ tail(const char *text)
 }
 
 static void
-a_whole_answer_is_known_by_its_end(void)
+non_streaming_response_judged_by_end(void)
 {
 	CU_ASSERT_EQUAL(tail("{\"response\":\"It is @@@@@@@@@@@@@@@@@@@@@@@@\","
 	    "\"done\":true}"), 24);
@@ -163,16 +163,15 @@ a_whole_answer_is_known_by_its_end(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each server is understood", each_server_is_understood },
+	{ "each server's format is parsed", each_server_format_parsed },
 	{ "a line may be longer than the last",
 	    a_line_may_be_longer_than_the_last },
-	{ "a token in two pieces is left out",
-	    a_token_in_two_pieces_is_left_out },
+	{ "a split token is skipped", split_token_skipped },
 	{ "tool calls are counted with any spacing",
 	    tool_calls_are_counted_with_any_spacing },
 	{ "only tokens are counted", only_tokens_are_counted },
-	{ "a whole answer is known by its end",
-	    a_whole_answer_is_known_by_its_end },
+	{ "a non-streaming response is judged by its end",
+	    non_streaming_response_judged_by_end },
 };
 
 SUITE_MAIN("router-alike", tests)

@@ -65,7 +65,7 @@ hear(const char *text, size_t piece, bool end, struct heard *heard)
 }
 
 static void
-answers_are_read_in_pieces(void)
+responses_parsed_in_pieces(void)
 {
 	static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n"
 	    "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n"
@@ -89,7 +89,7 @@ answers_are_read_in_pieces(void)
 
 /* See RFC 9110, 7.6.1.  Connection may follow the headers that it names. */
 static void
-headers_of_the_connection_stay_there(void)
+connection_headers_not_forwarded(void)
 {
 	static const char text[] = "HTTP/1.1 200 OK\r\nX-Hop: 1\r\nX-End: 1\r\n"
 	    "Connection: keep-alive, x-hop\r\nX-Hops: 1\r\nX-Next: 1\r\n"
@@ -106,7 +106,7 @@ headers_of_the_connection_stay_there(void)
 }
 
 static void
-ends_are_told_from_breaks(void)
+completion_distinguished_from_truncation(void)
 {
 	struct heard heard;
 
@@ -128,7 +128,7 @@ ends_are_told_from_breaks(void)
 }
 
 static void
-the_tokens_that_it_took_are_read(void)
+token_counts_parsed(void)
 {
 	static const char ollama[] = "{\"response\":\"\\\"eval_count\\\":9\","
 	    "\"context\":[1],\"prompt_eval_count\":26,\"eval_count\":298}\n",
@@ -165,7 +165,7 @@ the_tokens_that_it_took_are_read(void)
 }
 
 static void
-the_speed_of_a_prompt_is_read(void)
+prompt_speed_parsed(void)
 {
 	static const char ollama[] = "{\"done\":true,"
 	    "\"prompt_eval_count\":600,"
@@ -184,7 +184,7 @@ the_speed_of_a_prompt_is_read(void)
 
 /* Content-Length describes a body that is not sent. */
 static void
-an_answer_to_head_has_no_body(void)
+response_to_head_has_no_body(void)
 {
 	static const char text[] = "HTTP/1.1 404 Not Found\r\n"
 	    "Content-Length: 9\r\n\r\n";
@@ -202,14 +202,14 @@ an_answer_to_head_has_no_body(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "answers are read in pieces", answers_are_read_in_pieces },
-	{ "headers of the connection stay there",
-	    headers_of_the_connection_stay_there },
-	{ "ends are told from breaks", ends_are_told_from_breaks },
-	{ "an answer to HEAD has no body", an_answer_to_head_has_no_body },
-	{ "the tokens that it took are read",
-	    the_tokens_that_it_took_are_read },
-	{ "the speed of a prompt is read", the_speed_of_a_prompt_is_read },
+	{ "responses are parsed in pieces", responses_parsed_in_pieces },
+	{ "connection headers are not forwarded",
+	    connection_headers_not_forwarded },
+	{ "completion is distinguished from truncation",
+	    completion_distinguished_from_truncation },
+	{ "a response to HEAD has no body", response_to_head_has_no_body },
+	{ "token counts are parsed", token_counts_parsed },
+	{ "prompt speed is parsed", prompt_speed_parsed },
 };
 
 SUITE_MAIN("router-answer", tests)

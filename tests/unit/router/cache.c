@@ -81,7 +81,7 @@ get(unsigned int number, int64_t age_ms, int64_t now_ms)
 }
 
 static void
-finds_what_was_kept(void)
+stored_response_found(void)
 {
 	unsigned int i;
 
@@ -101,7 +101,7 @@ finds_what_was_kept(void)
 }
 
 static void
-the_least_used_makes_room(void)
+least_used_entry_evicted(void)
 {
 	unsigned int i;
 
@@ -119,7 +119,7 @@ the_least_used_makes_room(void)
 }
 
 static void
-what_is_read_stays_and_counts(void)
+entries_being_read_kept_and_counted(void)
 {
 	struct cache_entry *held[10];
 	unsigned int i, count;
@@ -137,7 +137,7 @@ what_is_read_stays_and_counts(void)
 }
 
 static void
-forgets_what_is_old(void)
+old_entries_expire(void)
 {
 	begin();
 	CU_ASSERT(put(1, 5, 0) && put(2, 5, 500));
@@ -157,7 +157,7 @@ json(const char *text)
 }
 
 static void
-knows_requests_with_one_answer(void)
+deterministic_requests_recognized(void)
 {
 	static const struct {
 		const char	*path, *body;
@@ -188,7 +188,7 @@ knows_requests_with_one_answer(void)
 }
 
 static void
-knows_whole_answers(void)
+complete_responses_recognized(void)
 {
 	CU_ASSERT(cache_answer_is_whole(json("{\"done\":true}\n")));
 	CU_ASSERT(cache_answer_is_whole(json("{\"error\":null}")));
@@ -251,7 +251,7 @@ edition_with(struct editions *editions, const char *digests)
 }
 
 static void
-another_model_is_another_edition(void)
+changed_model_gets_new_edition(void)
 {
 	struct editions editions;
 	uint64_t first, both, other;
@@ -278,15 +278,17 @@ another_model_is_another_edition(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "finds what was kept", finds_what_was_kept },
-	{ "the least used makes room", the_least_used_makes_room },
-	{ "what is read stays, and counts", what_is_read_stays_and_counts },
-	{ "forgets what is old", forgets_what_is_old },
-	{ "knows requests with one answer", knows_requests_with_one_answer },
-	{ "knows whole answers", knows_whole_answers },
+	{ "a stored response is found", stored_response_found },
+	{ "the least used entry is evicted", least_used_entry_evicted },
+	{ "entries being read are kept and counted",
+	    entries_being_read_kept_and_counted },
+	{ "old entries expire", old_entries_expire },
+	{ "deterministic requests are recognized",
+	    deterministic_requests_recognized },
+	{ "complete responses are recognized", complete_responses_recognized },
 	{ "reads Cache-Control", reads_cache_control },
-	{ "another model is another edition",
-	    another_model_is_another_edition },
+	{ "a changed model gets a new edition",
+	    changed_model_gets_new_edition },
 };
 
 SUITE_MAIN("cache", tests)

@@ -102,7 +102,7 @@ release(void)
 }
 
 static void
-those_of_other_machines_need_a_key(void)
+remote_clients_need_key(void)
 {
 	configure("auto", "");
 	ask_from("203.0.113.9");
@@ -123,7 +123,7 @@ those_of_other_machines_need_a_key(void)
 }
 
 static void
-what_comes_through_here_is_not_from_here(void)
+proxied_requests_not_treated_as_local(void)
 {
 	configure("auto", "");
 	ask_from("127.0.0.1");
@@ -145,7 +145,7 @@ what_comes_through_here_is_not_from_here(void)
 
 /* Each proxy adds these headers by default or in its documented setup. */
 static void
-proxies_say_that_they_pass_on(void)
+proxy_headers_recognized(void)
 {
 	static const struct {
 		const char	*proxy, *name, *value;
@@ -184,7 +184,7 @@ proxies_say_that_they_pass_on(void)
 }
 
 static void
-a_key_has_its_limits_everywhere(void)
+key_limits_apply_everywhere(void)
 {
 	configure("auto", "");
 	take_keys();
@@ -215,7 +215,7 @@ a_key_has_its_limits_everywhere(void)
 }
 
 static void
-what_each_had_is_told(void)
+usage_reported_per_key(void)
 {
 	struct drover_usage_row row;
 
@@ -255,7 +255,7 @@ admit_token(const char *subject, int ends_s, unsigned char first)
 }
 
 static void
-subjects_of_tokens_are_callers(void)
+token_subjects_treated_as_callers(void)
 {
 	char path[64];
 
@@ -293,7 +293,7 @@ subjects_of_tokens_are_callers(void)
 
 /* Otherwise a subject with an expired key could get in during startup. */
 static void
-nobody_has_a_key_until_they_are_known(void)
+no_key_accepted_until_keys_loaded(void)
 {
 	char path[64];
 
@@ -342,7 +342,7 @@ ask_much(void *context)
 
 /* Change the keys and the configuration concurrently, for ThreadSanitizer. */
 static void
-keys_change_while_others_ask(void)
+keys_can_change_during_admission(void)
 {
 	pthread_t threads[4];
 	size_t i;
@@ -369,7 +369,7 @@ keys_change_while_others_ask(void)
 }
 
 static void
-pages_ask_from_where_they_may(void)
+only_allowed_origins_admitted(void)
 {
 	static const char list[] = "https://a https://b.org "
 	    "https://*.shop.example chrome-extension://*";
@@ -430,7 +430,7 @@ is_own(const char *name, const char *end)
 
 /* Anyone on the local network could make another name resolve to this host. */
 static void
-only_names_of_this_machine_are_its_own(void)
+only_this_machine_names_count_as_local(void)
 {
 	char own[256] = "";
 	FILE *file;
@@ -466,23 +466,23 @@ only_names_of_this_machine_are_its_own(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "those of other machines need a key",
-	    those_of_other_machines_need_a_key },
-	{ "what comes through here is not from here",
-	    what_comes_through_here_is_not_from_here },
-	{ "proxies say that they pass on", proxies_say_that_they_pass_on },
-	{ "a key has its limits everywhere",
-	    a_key_has_its_limits_everywhere },
-	{ "what each had is told", what_each_had_is_told },
-	{ "subjects of tokens are callers", subjects_of_tokens_are_callers },
-	{ "nobody has a key until they are known",
-	    nobody_has_a_key_until_they_are_known },
-	{ "keys change while others ask", keys_change_while_others_ask },
-	{ "pages ask from where they may", pages_ask_from_where_they_may },
+	{ "remote clients need a key", remote_clients_need_key },
+	{ "proxied requests are not treated as local",
+	    proxied_requests_not_treated_as_local },
+	{ "proxy headers are recognized", proxy_headers_recognized },
+	{ "a key's limits apply everywhere", key_limits_apply_everywhere },
+	{ "usage is reported per key", usage_reported_per_key },
+	{ "token subjects are treated as callers",
+	    token_subjects_treated_as_callers },
+	{ "no key is accepted until keys are loaded",
+	    no_key_accepted_until_keys_loaded },
+	{ "keys can change during admission",
+	    keys_can_change_during_admission },
+	{ "only allowed origins are admitted", only_allowed_origins_admitted },
 	{ "local pages and apps need no setting",
 	    local_pages_and_apps_need_no_setting },
-	{ "only names of this machine are its own",
-	    only_names_of_this_machine_are_its_own },
+	{ "only this machine's names count as local",
+	    only_this_machine_names_count_as_local },
 };
 
 SUITE_MAIN("router-caller", tests)

@@ -57,7 +57,7 @@ three(void)
 }
 
 static void
-knows_an_only_model(void)
+sole_model_identified(void)
 {
 	struct catalog catalog = three();
 
@@ -71,7 +71,7 @@ knows_an_only_model(void)
 }
 
 static void
-asks_the_fewest(void)
+fewest_backends_queried(void)
 {
 	struct catalog catalog = three();
 	bool chosen[4];
@@ -98,7 +98,7 @@ asks_the_fewest(void)
 }
 
 static void
-knows_who_has_a_model(void)
+backends_with_model_found(void)
 {
 	struct catalog catalog = three();
 	bool chosen[3];
@@ -115,7 +115,7 @@ knows_who_has_a_model(void)
 
 /* A backend that is down does not count, because it may never return. */
 static void
-knows_whose_models_are_only_silent(void)
+models_of_silent_backends_remembered(void)
 {
 	static const struct {
 		enum drover_backend_state	state;
@@ -185,7 +185,7 @@ finds_a_backend_by_its_name(void)
 }
 
 static void
-pulls_where_it_lacks_and_is_room(void)
+pulls_go_to_backends_with_space_that_lack_model(void)
 {
 	struct catalog catalog = three();
 
@@ -221,7 +221,7 @@ pulls_where_it_lacks_and_is_room(void)
 }
 
 static void
-says_what_all_can_do(void)
+lowest_backend_version_reported(void)
 {
 	struct catalog catalog = three();
 
@@ -234,15 +234,16 @@ says_what_all_can_do(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "knows an only model", knows_an_only_model },
-	{ "asks the fewest", asks_the_fewest },
-	{ "knows who has a model", knows_who_has_a_model },
-	{ "knows whose models are only silent",
-	    knows_whose_models_are_only_silent },
+	{ "a sole model is identified", sole_model_identified },
+	{ "the fewest backends are queried", fewest_backends_queried },
+	{ "backends with a model are found", backends_with_model_found },
+	{ "models of silent backends are remembered",
+	    models_of_silent_backends_remembered },
 	{ "finds a backend by its name", finds_a_backend_by_its_name },
-	{ "pulls where it lacks and is room",
-	    pulls_where_it_lacks_and_is_room },
-	{ "says what all can do", says_what_all_can_do },
+	{ "pulls go to backends with space that lack the model",
+	    pulls_go_to_backends_with_space_that_lack_model },
+	{ "the lowest backend version is reported",
+	    lowest_backend_version_reported },
 };
 
 SUITE_MAIN("catalog", tests)

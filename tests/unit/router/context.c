@@ -26,7 +26,7 @@ asked(const char *body, unsigned int loaded, unsigned int fixed)
 }
 
 static void
-who_wants_less_gets_what_is_there(void)
+smaller_context_raised_to_loaded_one(void)
 {
 	CU_ASSERT_STRING_EQUAL(asked("{\"a\":1,\"options\":{\"num_ctx\": "
 	    "2048,\"seed\":1}}", 8192, 0), "{\"a\":1,\"options\":"
@@ -51,7 +51,7 @@ who_wants_less_gets_what_is_there(void)
 }
 
 static void
-who_says_none_gets_what_is_there_if_it_is_more(void)
+unset_context_uses_larger_loaded_one(void)
 {
 	static const struct context more = { .loaded = 8192, .plain = 4096 };
 	static const struct context less = { .loaded = 2048, .plain = 4096 };
@@ -69,7 +69,7 @@ who_says_none_gets_what_is_there_if_it_is_more(void)
 }
 
 static void
-a_route_fixes_one_for_all(void)
+route_can_fix_context_size(void)
 {
 	CU_ASSERT_STRING_EQUAL(asked(" {\"prompt\":\"a\"}", 0, 4096),
 	    " {\"options\":{\"num_ctx\":4096},\"prompt\":\"a\"}");
@@ -86,11 +86,11 @@ a_route_fixes_one_for_all(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who wants less gets what is there",
-	    who_wants_less_gets_what_is_there },
-	{ "who says none gets what is there if it is more",
-	    who_says_none_gets_what_is_there_if_it_is_more },
-	{ "a route fixes one for all", a_route_fixes_one_for_all },
+	{ "a smaller context is raised to the loaded one",
+	    smaller_context_raised_to_loaded_one },
+	{ "an unset context uses a larger loaded one",
+	    unset_context_uses_larger_loaded_one },
+	{ "a route can fix the context size", route_can_fix_context_size },
 };
 
 SUITE_MAIN("router-context", tests)

@@ -4,7 +4,7 @@
 
 /* A server's slots may reveal the prompts of other clients. */
 static void
-slots_are_for_who_manages(void)
+slots_endpoint_needs_management_access(void)
 {
 	char others[ENDPOINT_METHODS_BYTES];
 	const struct endpoint *slots = endpoint_find("GET", "/slots", others);
@@ -14,7 +14,8 @@ slots_are_for_who_manages(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "slots are for who manages", slots_are_for_who_manages },
+	{ "the slots endpoint needs management access",
+	    slots_endpoint_needs_management_access },
 };
 
 SUITE_MAIN("router-endpoint", tests)

@@ -41,7 +41,7 @@ reads_the_model(void)
 
 /* The request may be meant for the only model that exists. */
 static void
-takes_what_names_none(void)
+request_without_model_accepted(void)
 {
 	CU_ASSERT_STRING_EQUAL(read_fields("{\"prompt\":\"hi\"}").model, "");
 	CU_ASSERT_STRING_EQUAL(read_fields("{\"model\":null}").model, "");
@@ -49,7 +49,7 @@ takes_what_names_none(void)
 }
 
 static void
-refuses_what_names_no_model(void)
+invalid_model_field_rejected(void)
 {
 	char body[256];
 
@@ -71,7 +71,7 @@ refuses_what_names_no_model(void)
 
 /* All turns of a chat should reach one backend; other chats need not. */
 static void
-knows_a_chat_by_its_beginning(void)
+chat_identified_by_beginning(void)
 {
 	uint64_t first = read_fields(CHAT(ASKS("Why?"))).prefix;
 
@@ -85,7 +85,7 @@ knows_a_chat_by_its_beginning(void)
 }
 
 static void
-knows_prompts_by_their_first_kilobyte(void)
+prompts_identified_by_first_kilobyte(void)
 {
 	char one[4096], other[4096];
 
@@ -98,7 +98,7 @@ knows_prompts_by_their_first_kilobyte(void)
 
 /* Chats must be distinguished even if they share a long system prompt. */
 static void
-knows_the_turns_of_a_chat(void)
+turns_of_chat_identified(void)
 {
 	static char first[3000], next[4000], other[3000];
 	struct request_fields one;
@@ -123,7 +123,7 @@ knows_the_turns_of_a_chat(void)
 }
 
 static void
-knows_sessions(void)
+sessions_identified(void)
 {
 	uint64_t one = read_fields("{\"model\":\"m\",\"user\":\"a\"}").session;
 
@@ -159,7 +159,7 @@ estimates_the_length_of_a_prompt(void)
 }
 
 static void
-tells_several_prompts_from_one(void)
+multiple_prompts_distinguished_from_one(void)
 {
 	CU_ASSERT(read_fields("{\"model\":\"m\",\"prompt\":[\"a\", \"b\"]}")
 	    .several);
@@ -175,7 +175,7 @@ tells_several_prompts_from_one(void)
 }
 
 static void
-sees_who_wants_a_model_unloaded(void)
+unload_requests_recognized(void)
 {
 	CU_ASSERT(read_fields("{\"model\":\"m\",\"keep_alive\":0}").unloads);
 	CU_ASSERT(read_fields("{\"model\":\"m\",\"keep_alive\":\"0s\","
@@ -188,7 +188,7 @@ sees_who_wants_a_model_unloaded(void)
 }
 
 static void
-takes_the_older_name_of_a_model(void)
+legacy_model_field_accepted(void)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	const char *why;
@@ -203,7 +203,7 @@ takes_the_older_name_of_a_model(void)
 
 /* Otherwise a malformed request would cause a model to be loaded. */
 static void
-tells_nothing_from_a_mistake(void)
+empty_and_malformed_requests_distinguished(void)
 {
 	CU_ASSERT_TRUE(read_fields("{\"model\":\"a\"}").empty);
 	CU_ASSERT_TRUE(read_fields("{\"model\":\"a\",\"prompt\":\"\"}").empty);
@@ -215,21 +215,23 @@ tells_nothing_from_a_mistake(void)
 
 static const struct suite_test tests[] = {
 	{ "reads the model", reads_the_model },
-	{ "takes what names none", takes_what_names_none },
-	{ "refuses what names no model", refuses_what_names_no_model },
-	{ "knows a chat by its beginning", knows_a_chat_by_its_beginning },
-	{ "knows prompts by their first kilobyte",
-	    knows_prompts_by_their_first_kilobyte },
-	{ "knows the turns of a chat", knows_the_turns_of_a_chat },
-	{ "knows sessions", knows_sessions },
+	{ "a request without a model is accepted",
+	    request_without_model_accepted },
+	{ "an invalid model field is rejected", invalid_model_field_rejected },
+	{ "a chat is identified by its beginning",
+	    chat_identified_by_beginning },
+	{ "prompts are identified by their first kilobyte",
+	    prompts_identified_by_first_kilobyte },
+	{ "the turns of a chat are identified", turns_of_chat_identified },
+	{ "sessions are identified", sessions_identified },
 	{ "estimates the length of a prompt",
 	    estimates_the_length_of_a_prompt },
-	{ "tells several prompts from one", tells_several_prompts_from_one },
-	{ "sees who wants a model unloaded",
-	    sees_who_wants_a_model_unloaded },
-	{ "tells nothing from a mistake", tells_nothing_from_a_mistake },
-	{ "takes the older name of a model",
-	    takes_the_older_name_of_a_model },
+	{ "multiple prompts are distinguished from one",
+	    multiple_prompts_distinguished_from_one },
+	{ "unload requests are recognized", unload_requests_recognized },
+	{ "empty and malformed requests are distinguished",
+	    empty_and_malformed_requests_distinguished },
+	{ "the legacy model field is accepted", legacy_model_field_accepted },
 };
 
 SUITE_MAIN("fields", tests)

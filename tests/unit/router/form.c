@@ -35,7 +35,7 @@ refusal(const char *body)
 }
 
 static void
-knows_a_form(void)
+multipart_form_recognized(void)
 {
 	CU_ASSERT_TRUE(form_is(TYPE));
 	CU_ASSERT_TRUE(form_is("Multipart/Form-Data; boundary=\"a\""));
@@ -67,7 +67,7 @@ reads_the_model(void)
 
 /* The request may be meant for the only model that exists. */
 static void
-takes_what_names_none(void)
+form_without_model_accepted(void)
 {
 	struct request_fields fields;
 
@@ -78,7 +78,7 @@ takes_what_names_none(void)
 }
 
 static void
-refuses_what_is_no_model(void)
+invalid_model_field_rejected(void)
 {
 	CU_ASSERT_EQUAL(refusal(MODEL("a\nb") END), 400);
 	CU_ASSERT_EQUAL(refusal(MODEL("0123456789012345678901234567890123456789"
@@ -89,7 +89,7 @@ refuses_what_is_no_model(void)
 
 /* Otherwise the key could be checked for one model and another be served. */
 static void
-refuses_what_has_two_meanings(void)
+ambiguous_form_rejected(void)
 {
 	static const char *const bodies[] = {
 		"",
@@ -129,11 +129,11 @@ refuses_what_has_two_meanings(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "knows a form", knows_a_form },
+	{ "a multipart form is recognized", multipart_form_recognized },
 	{ "reads the model", reads_the_model },
-	{ "takes what names none", takes_what_names_none },
-	{ "refuses what is no model", refuses_what_is_no_model },
-	{ "refuses what has two meanings", refuses_what_has_two_meanings },
+	{ "a form without a model is accepted", form_without_model_accepted },
+	{ "an invalid model field is rejected", invalid_model_field_rejected },
+	{ "an ambiguous form is rejected", ambiguous_form_rejected },
 };
 
 SUITE_MAIN("form", tests)

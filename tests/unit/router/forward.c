@@ -39,7 +39,7 @@ is_kept(int64_t length)
 }
 
 static void
-an_answer_of_known_length_has_one_end(void)
+response_of_known_length_not_kept_for_resuming(void)
 {
 	CU_ASSERT_TRUE(is_kept(-1));
 	CU_ASSERT_FALSE(is_kept(100));
@@ -172,7 +172,7 @@ ask_with_key(const char *key_file, unsigned int backends, int status)
 }
 
 static void
-who_refuses_our_key_says_nothing_of_the_clients(void)
+rejected_backend_key_not_blamed_on_client(void)
 {
 	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
 	FILE *file;
@@ -206,10 +206,10 @@ who_refuses_our_key_says_nothing_of_the_clients(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "who refuses our key says nothing of the client's",
-	    who_refuses_our_key_says_nothing_of_the_clients },
-	{ "an answer of known length has one end",
-	    an_answer_of_known_length_has_one_end },
+	{ "a rejected backend key is not blamed on the client",
+	    rejected_backend_key_not_blamed_on_client },
+	{ "a response of known length is not kept for resuming",
+	    response_of_known_length_not_kept_for_resuming },
 };
 
 SUITE_MAIN("router-forward", tests)

@@ -78,7 +78,7 @@ keys_are_found_by_their_digest_alone(void)
 }
 
 static void
-requests_come_back_evenly(void)
+request_allowance_refills_evenly(void)
 {
 	begin(60, 0, 0);
 	CU_ASSERT_EQUAL(admitted(), 60);
@@ -94,7 +94,7 @@ requests_come_back_evenly(void)
 
 /* A share below one request per minute must still admit some requests. */
 static void
-a_small_part_is_a_slow_one(void)
+small_share_still_admits_requests(void)
 {
 	int i, count = 0;
 
@@ -112,7 +112,7 @@ a_small_part_is_a_slow_one(void)
 }
 
 static void
-a_long_answer_is_paid_off_before_the_next(void)
+token_debt_delays_next_request(void)
 {
 	begin(0, 6000, 0);
 	CU_ASSERT_TRUE(admit());
@@ -128,7 +128,7 @@ a_long_answer_is_paid_off_before_the_next(void)
 }
 
 static void
-so_many_at_once(void)
+concurrent_requests_limited(void)
 {
 	begin(0, 0, 3);
 	CU_ASSERT_TRUE(admit());
@@ -149,7 +149,7 @@ so_many_at_once(void)
 }
 
 static void
-another_limit_gives_nothing_away(void)
+changing_limit_grants_no_extra_allowance(void)
 {
 	begin(60, 0, 0);
 	CU_ASSERT_EQUAL(admitted(), 60);
@@ -167,7 +167,7 @@ another_limit_gives_nothing_away(void)
 }
 
 static void
-who_is_revoked_ends_what_runs(void)
+running_requests_finish_after_revocation(void)
 {
 	struct grant *held;
 
@@ -199,14 +199,17 @@ an_expired_key_is_refused(void)
 static const struct suite_test tests[] = {
 	{ "keys are found by their digest alone",
 	    keys_are_found_by_their_digest_alone },
-	{ "requests come back evenly", requests_come_back_evenly },
-	{ "a small part is a slow one", a_small_part_is_a_slow_one },
-	{ "a long answer is paid off before the next",
-	    a_long_answer_is_paid_off_before_the_next },
-	{ "so many at once", so_many_at_once },
-	{ "another limit gives nothing away",
-	    another_limit_gives_nothing_away },
-	{ "who is revoked ends what runs", who_is_revoked_ends_what_runs },
+	{ "the request allowance refills evenly",
+	    request_allowance_refills_evenly },
+	{ "a small share still admits requests",
+	    small_share_still_admits_requests },
+	{ "token debt delays the next request",
+	    token_debt_delays_next_request },
+	{ "concurrent requests are limited", concurrent_requests_limited },
+	{ "changing a limit grants no extra allowance",
+	    changing_limit_grants_no_extra_allowance },
+	{ "running requests finish after revocation",
+	    running_requests_finish_after_revocation },
 	{ "an expired key is refused", an_expired_key_is_refused },
 };
 

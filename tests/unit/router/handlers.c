@@ -3,7 +3,7 @@
 #include "router/handlers.h"
 
 static void
-a_model_is_as_old_as_it_was_seen(void)
+model_keeps_first_seen_time(void)
 {
 	/* The handlers are never freed, so keep them reachable. */
 	static struct handlers *handlers;
@@ -21,8 +21,7 @@ a_model_is_as_old_as_it_was_seen(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a model is as old as it was seen",
-	    a_model_is_as_old_as_it_was_seen },
+	{ "a model keeps its first-seen time", model_keeps_first_seen_time },
 };
 
 SUITE_MAIN("handlers", tests)

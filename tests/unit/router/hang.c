@@ -3,7 +3,7 @@
 #include "tests/unit/suite.h"
 
 static void
-only_one_that_surely_does_nothing_answers_nobody(void)
+only_certain_hang_counts_as_full_hang(void)
 {
 	struct drover_fault_row fault = { .confidence = 95 };
 	struct drover_backend_row backend = {
@@ -20,8 +20,8 @@ only_one_that_surely_does_nothing_answers_nobody(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "only one that surely does nothing answers nobody",
-	    only_one_that_surely_does_nothing_answers_nobody },
+	{ "only a certain hang counts as a full hang",
+	    only_certain_hang_counts_as_full_hang },
 };
 
 SUITE_MAIN("router hang", tests)

@@ -37,7 +37,7 @@ finds_members_among_others(void)
 }
 
 static void
-takes_no_name_with_a_nul_for_another(void)
+name_with_nul_does_not_match_another(void)
 {
 	static const char model[16] = "model", json[] = "{\"model\0\":1}";
 	const char *const names[] = { model };
@@ -50,7 +50,7 @@ takes_no_name_with_a_nul_for_another(void)
 
 /* Ollama matches names case-insensitively and uses the last duplicate. */
 static void
-refuses_what_parsers_read_differently(void)
+ambiguous_json_rejected(void)
 {
 	struct json_part values[2];
 
@@ -65,7 +65,7 @@ refuses_what_parsers_read_differently(void)
 }
 
 static void
-refuses_what_is_no_object(void)
+non_object_rejected(void)
 {
 	static const char *const texts[] = { "", "[]", "\"model\"", "{", "{\"",
 		"{\"model\"", "{\"model\":", "{\"model\":}", "{\"model\":\"",
@@ -80,7 +80,7 @@ refuses_what_is_no_object(void)
 }
 
 static void
-goes_through_an_array(void)
+array_iterated(void)
 {
 	struct json_part none, value;
 	struct json_scan scan;
@@ -118,7 +118,7 @@ reads_text(void)
 
 /* Use a huge body with maximal nesting, and then one full of backslashes. */
 static void
-takes_hostile_bodies_in_its_stride(void)
+hostile_bodies_handled_safely(void)
 {
 	const size_t size = (size_t)8 << 20;
 	char *body = malloc(size + 1);
@@ -140,15 +140,13 @@ takes_hostile_bodies_in_its_stride(void)
 
 static const struct suite_test tests[] = {
 	{ "finds members among others", finds_members_among_others },
-	{ "takes no name with a NUL for another",
-	    takes_no_name_with_a_nul_for_another },
-	{ "refuses what parsers read differently",
-	    refuses_what_parsers_read_differently },
-	{ "refuses what is no object", refuses_what_is_no_object },
-	{ "goes through an array", goes_through_an_array },
+	{ "a name with a NUL does not match another",
+	    name_with_nul_does_not_match_another },
+	{ "ambiguous JSON is rejected", ambiguous_json_rejected },
+	{ "a value that is not an object is rejected", non_object_rejected },
+	{ "an array is iterated", array_iterated },
 	{ "reads text", reads_text },
-	{ "takes hostile bodies in its stride",
-	    takes_hostile_bodies_in_its_stride },
+	{ "hostile bodies are handled safely", hostile_bodies_handled_safely },
 };
 
 SUITE_MAIN("json_scan", tests)

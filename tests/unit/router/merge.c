@@ -41,7 +41,7 @@ merge(enum merge_list list, json_t **given, size_t count)
 }
 
 static void
-leaves_the_words_of_a_backend(void)
+backend_entries_preserved_verbatim(void)
 {
 	const char *body = "{\"models\":["
 	    TAG("b:latest", "2025-02-01T10:00:00.5+02:00", "bb") ","
@@ -54,7 +54,7 @@ leaves_the_words_of_a_backend(void)
 }
 
 static void
-has_each_model_once_and_the_newest_first(void)
+models_listed_once_newest_first(void)
 {
 	json_t *given[3] = {
 		read_list(MERGE_TAGS, SCHEDULE_OLLAMA, "{\"models\":["
@@ -73,7 +73,7 @@ has_each_model_once_and_the_newest_first(void)
 }
 
 static void
-makes_ollama_entries_of_a_llama_server(void)
+llama_server_models_become_ollama_entries(void)
 {
 	json_t *given[2] = {
 		read_list(MERGE_TAGS, SCHEDULE_OLLAMA, "{\"models\":["
@@ -92,7 +92,7 @@ makes_ollama_entries_of_a_llama_server(void)
 
 /* A llama-server keeps its model loaded until it exits. */
 static void
-tells_what_a_llama_server_has_loaded(void)
+llama_server_models_listed_as_loaded(void)
 {
 	json_t *given = read_list(MERGE_PS, SCHEDULE_LLAMA_SERVER,
 	    "{\"data\":[{\"id\":\"tiny\",\"meta\":{\"n_ctx\":4096,"
@@ -139,7 +139,7 @@ last_year(void *context, const char *model, int64_t seconds)
 }
 
 static void
-dates_a_model_by_when_it_was_first_there(void)
+model_dated_by_when_it_was_first_seen(void)
 {
 	json_t *entries = read_list(MERGE_TAGS, SCHEDULE_LLAMA_SERVER,
 	    LLAMA("Tiny"));
@@ -159,7 +159,7 @@ dates_a_model_by_when_it_was_first_there(void)
 }
 
 static void
-takes_no_other_answer(void)
+invalid_responses_rejected(void)
 {
 	static const char *const bodies[] = { "", "[]", "{}", "nonsense",
 		"{\"models\":{}}", "{\"error\":\"loading\"}" };
@@ -174,7 +174,7 @@ takes_no_other_answer(void)
 }
 
 static void
-answers_when_nobody_does(void)
+list_empty_if_no_backend_responds(void)
 {
 	char *text = merge(MERGE_PS, NULL, 0);
 
@@ -183,18 +183,20 @@ answers_when_nobody_does(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "leaves the words of a backend", leaves_the_words_of_a_backend },
-	{ "has each model once and the newest first",
-	    has_each_model_once_and_the_newest_first },
-	{ "makes Ollama entries of a llama-server",
-	    makes_ollama_entries_of_a_llama_server },
-	{ "tells what a llama-server has loaded",
-	    tells_what_a_llama_server_has_loaded },
+	{ "a backend's entries are preserved verbatim",
+	    backend_entries_preserved_verbatim },
+	{ "models are listed once, newest first",
+	    models_listed_once_newest_first },
+	{ "llama-server models become Ollama entries",
+	    llama_server_models_become_ollama_entries },
+	{ "llama-server models are listed as loaded",
+	    llama_server_models_listed_as_loaded },
 	{ "lists models as OpenAI does", lists_models_as_openai_does },
-	{ "dates a model by when it was first there",
-	    dates_a_model_by_when_it_was_first_there },
-	{ "takes no other answer", takes_no_other_answer },
-	{ "answers when nobody does", answers_when_nobody_does },
+	{ "a model is dated by when it was first seen",
+	    model_dated_by_when_it_was_first_seen },
+	{ "invalid responses are rejected", invalid_responses_rejected },
+	{ "the list is empty if no backend responds",
+	    list_empty_if_no_backend_responds },
 };
 
 SUITE_MAIN("merge", tests)

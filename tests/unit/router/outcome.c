@@ -24,7 +24,7 @@ of_stream(const char *tail)
 }
 
 static void
-a_server_that_says_what_is_wrong_works(void)
+structured_errors_classified_by_content(void)
 {
 	CU_ASSERT_EQUAL(of_error(500, "{\"error\":\"option \\\"num_predict\\\""
 	    " must be of type integer\"}"), TICKET_ERROR);
@@ -46,7 +46,7 @@ a_server_that_says_what_is_wrong_works(void)
 
 /* An error may quote the whole request. */
 static void
-a_long_error_is_one_though_its_end_is_cut(void)
+truncated_error_still_recognized(void)
 {
 	static char body[OUTCOME_BYTES_MAX + 1];
 
@@ -59,7 +59,7 @@ a_long_error_is_one_though_its_end_is_cut(void)
 
 /* Ollama returns these errors if a model's file is missing or corrupt. */
 static void
-another_backend_may_have_what_one_lacks(void)
+missing_model_file_allows_retry_elsewhere(void)
 {
 	CU_ASSERT_EQUAL(of_error(400, "{\"error\":\"\\\"tiny\\\" does not "
 	    "support generate\"}"), TICKET_ERROR);
@@ -74,7 +74,7 @@ another_backend_may_have_what_one_lacks(void)
 }
 
 static void
-a_stream_has_an_end(void)
+end_of_stream_recognized(void)
 {
 	static char tail[900];
 
@@ -97,7 +97,7 @@ a_stream_has_an_end(void)
 }
 
 static void
-an_error_after_tokens_counts_unless_it_is_the_requests(void)
+mid_stream_errors(void)
 {
 	CU_ASSERT_EQUAL(of_stream(SAYS("a") "{\"error\":\"an error was "
 	    "encountered while running the model: unexpected EOF\"}\n"),
@@ -117,7 +117,7 @@ an_error_after_tokens_counts_unless_it_is_the_requests(void)
  * whole response can be longer than the tail.
  */
 static void
-streams_for_agents_have_ends(void)
+ends_of_agent_api_streams_recognized(void)
 {
 	CU_ASSERT_EQUAL(of_stream("event: message_stop\ndata: {\"type\":"
 	    "\"message_stop\"}\n\n"), TICKET_DONE);
@@ -145,7 +145,7 @@ a_model_that_repeats_itself_is_no_failure(void)
 }
 
 static void
-the_first_bytes_may_be_an_error_or_nonsense(void)
+first_bytes_may_be_error_or_garbage(void)
 {
 	CU_ASSERT_EQUAL(outcome_of_start(true, "{\"error\":\"x\"}\n", 14),
 	    TICKET_ERROR);
@@ -158,7 +158,7 @@ the_first_bytes_may_be_an_error_or_nonsense(void)
 }
 
 static void
-the_words_of_the_server_are_one_line(void)
+server_message_reduced_to_one_line(void)
 {
 	static const char deep[] = "data: {\"error\":{\"code\":400,"
 	    "\"message\":\"a\\nb\"}}", flat[] = "{\"error\":\"too long for "
@@ -182,7 +182,7 @@ shape(const char *body)
 }
 
 static void
-requests_of_one_kind_have_one_shape(void)
+similar_requests_have_same_shape(void)
 {
 	uint64_t plain = shape("{\"model\":\"m\",\"messages\":[{\"role\":"
 	    "\"user\",\"content\":\"a\"}],\"options\":{\"seed\":1,"
@@ -220,26 +220,27 @@ spacing_does_not_change_the_outcome(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a server that says what is wrong works",
-	    a_server_that_says_what_is_wrong_works },
-	{ "a long error is one though its end is cut",
-	    a_long_error_is_one_though_its_end_is_cut },
-	{ "another backend may have what one lacks",
-	    another_backend_may_have_what_one_lacks },
+	{ "structured errors are classified by their content",
+	    structured_errors_classified_by_content },
+	{ "a truncated error is still recognized",
+	    truncated_error_still_recognized },
+	{ "a missing model file allows a retry elsewhere",
+	    missing_model_file_allows_retry_elsewhere },
 	{ "spacing does not change the outcome",
 	    spacing_does_not_change_the_outcome },
-	{ "a stream has an end", a_stream_has_an_end },
-	{ "an error after tokens counts, unless it is the request's",
-	    an_error_after_tokens_counts_unless_it_is_the_requests },
-	{ "streams for agents have ends", streams_for_agents_have_ends },
+	{ "the end of a stream is recognized", end_of_stream_recognized },
+	{ "a mid-stream error counts unless the request caused it",
+	    mid_stream_errors },
+	{ "the ends of agent API streams are recognized",
+	    ends_of_agent_api_streams_recognized },
 	{ "a model that repeats itself is no failure",
 	    a_model_that_repeats_itself_is_no_failure },
-	{ "the first bytes may be an error, or nonsense",
-	    the_first_bytes_may_be_an_error_or_nonsense },
-	{ "the words of the server are one line",
-	    the_words_of_the_server_are_one_line },
-	{ "requests of one kind have one shape",
-	    requests_of_one_kind_have_one_shape },
+	{ "the first bytes may be an error or garbage",
+	    first_bytes_may_be_error_or_garbage },
+	{ "a server's message is reduced to one line",
+	    server_message_reduced_to_one_line },
+	{ "similar requests have the same shape",
+	    similar_requests_have_same_shape },
 };
 
 SUITE_MAIN("router-outcome", tests)

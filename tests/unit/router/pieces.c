@@ -14,7 +14,7 @@
 #define LARGE	(GIVERS_SMALL_BYTES + 1)
 
 static void
-extents_are_what_was_written(void)
+extents_match_written_ranges(void)
 {
 	static struct extents extents;
 	bool written[BYTES + 1] = { false };
@@ -69,7 +69,7 @@ find(struct holders *holders, const char *nodes, uint64_t seed)
 }
 
 static void
-finds_who_has_a_model(void)
+nodes_with_model_found(void)
 {
 	struct holders holders;
 	bool last = false;
@@ -92,7 +92,7 @@ finds_who_has_a_model(void)
 }
 
 static void
-asks_others_where_a_giver_fails(void)
+another_source_tried_after_failure(void)
 {
 	struct catalog_backend backend = { .answers = true };
 	const struct catalog catalog = { .backends = &backend,
@@ -145,7 +145,7 @@ begin_spool(json_int_t size)
 }
 
 static void
-a_spool_gives_what_is_written(void)
+spool_returns_written_data(void)
 {
 	struct spool_chunk *chunk = NULL;
 	struct spool *spool, *read;
@@ -191,10 +191,11 @@ a_spool_gives_what_is_written(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "extents are what was written", extents_are_what_was_written },
-	{ "finds who has a model", finds_who_has_a_model },
-	{ "asks others where a giver fails", asks_others_where_a_giver_fails },
-	{ "a spool gives what is written", a_spool_gives_what_is_written },
+	{ "extents match the written ranges", extents_match_written_ranges },
+	{ "nodes with a model are found", nodes_with_model_found },
+	{ "another source is tried after a failure",
+	    another_source_tried_after_failure },
+	{ "a spool returns the written data", spool_returns_written_data },
 };
 
 SUITE_MAIN("pieces", tests)

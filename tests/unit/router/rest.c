@@ -51,7 +51,7 @@ get_up(void *unused)
 }
 
 static void
-the_first_waits_for_a_look_and_the_second_does_not(void)
+only_first_worker_waits_for_refresh(void)
 {
 	uv_thread_t worker;
 
@@ -69,7 +69,7 @@ the_first_waits_for_a_look_and_the_second_does_not(void)
 }
 
 static void
-a_main_thread_that_is_stuck_stops_nobody(void)
+stuck_main_thread_does_not_block_workers(void)
 {
 	begin();
 	rest_get_up(&rest, 1);
@@ -80,10 +80,10 @@ a_main_thread_that_is_stuck_stops_nobody(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the first waits for a look, and the second does not",
-	    the_first_waits_for_a_look_and_the_second_does_not },
-	{ "a main thread that is stuck stops nobody",
-	    a_main_thread_that_is_stuck_stops_nobody },
+	{ "only the first worker waits for a refresh",
+	    only_first_worker_waits_for_refresh },
+	{ "a stuck main thread does not block workers",
+	    stuck_main_thread_does_not_block_workers },
 };
 
 SUITE_MAIN("router-rest", tests)

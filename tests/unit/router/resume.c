@@ -76,7 +76,7 @@ asks(struct resume *resume, const char *body, const char *expected)
 }
 
 static void
-two_answers_are_one(void)
+two_responses_joined_into_one(void)
 {
 	static const char whole[] = FIRST("a") TEXT("a", "one\\n")
 	    TEXT("a", " \\\"two\\\"") TEXT("a", " three")
@@ -122,7 +122,7 @@ an_event_is_ended_by_the_next_backend(void)
 
 /* The client has seen the first backend's ID, although no token yet. */
 static void
-the_id_stays(void)
+response_id_preserved(void)
 {
 	struct client client = { .length = 0 };
 	struct resume *resume = resume_make(CHAT);
@@ -136,7 +136,7 @@ the_id_stays(void)
 
 /* The first backend fails after its finish reason; the next sends another. */
 static void
-an_end_is_told_once(void)
+finish_reason_sent_once(void)
 {
 	struct client client = { .length = 0 };
 	struct resume *resume = resume_make(CHAT);
@@ -159,7 +159,7 @@ an_end_is_told_once(void)
 
 /* A finish reason completes the response even if "[DONE]" is missing. */
 static void
-an_answer_with_its_reason_is_whole(void)
+finish_reason_completes_response(void)
 {
 	static const char end[] = "data: {\"choices\":[{\"finish_reason\":"
 	    "\"stop\",\"delta\":{}}]}\n\n", error[] = "data: {\"error\":{"
@@ -185,7 +185,7 @@ an_answer_with_its_reason_is_whole(void)
 	"\"content\":\"" text "\"},\"done\":false}\n"
 
 static void
-ollama_goes_on_after_an_error(void)
+ollama_response_resumed_after_error(void)
 {
 	static const char error[] = "{\"error\":\"unexpected EOF\"}\n";
 	struct client client = { .length = 0 };
@@ -211,7 +211,7 @@ ollama_goes_on_after_an_error(void)
 
 /* This must hold wherever the stream is split. */
 static void
-what_is_more_than_text_passes_as_it_came(void)
+non_text_content_passes_unchanged(void)
 {
 	static const char whole[] = FIRST("a") "data: {\"choices\":[{"
 	    "\"delta\":{\"reasoning_content\":\"hm\"}}]}\n\n"
@@ -249,7 +249,7 @@ is_fit(const char *path, const char *begin, const char *body)
 }
 
 static void
-only_plain_text_goes_on(void)
+only_plain_text_resumed(void)
 {
 #define USER	"\"messages\":[{\"role\":\"user\",\"content\":\"a\"}]"
 	static const struct {
@@ -313,7 +313,7 @@ must_suit(const char *path, const char *begin,
 
 /* A server that applies a template would reply to the text, not continue it. */
 static void
-a_server_suits_that_takes_the_text_as_its_own(void)
+resuming_needs_server_that_continues_text(void)
 {
 	static const char text[] = "data: {\"text\":\"b\"}\n\n",
 	    raw[] = "{\"response\":\"b\"}\n";
@@ -328,7 +328,7 @@ a_server_suits_that_takes_the_text_as_its_own(void)
 }
 
 static void
-a_template_that_closes_a_message_shows(void)
+template_that_closes_message_detected(void)
 {
 	static const char open[] = "{\"_debug_info\":{\"rendered_template\":"
 	    "\"hi\\nb\"}}", closed[] = "{\"_debug_info\":{"
@@ -353,7 +353,7 @@ a_template_that_closes_a_message_shows(void)
 
 /* Forwarding a token must not require a copy. */
 static void
-tokens_pass_where_they_are(void)
+tokens_forwarded_without_copying(void)
 {
 	static const char token[] = TEXT("a", "b") TEXT("a", "c");
 	struct client client = { .length = 0 };
@@ -385,23 +385,25 @@ text_is_kept_with_any_spacing(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "two answers are one", two_answers_are_one },
+	{ "two responses are joined into one", two_responses_joined_into_one },
 	{ "an event is ended by the next backend",
 	    an_event_is_ended_by_the_next_backend },
 	{ "text is kept with any spacing", text_is_kept_with_any_spacing },
-	{ "the id stays", the_id_stays },
-	{ "an end is told once", an_end_is_told_once },
-	{ "an answer with its reason is whole",
-	    an_answer_with_its_reason_is_whole },
-	{ "Ollama goes on after an error", ollama_goes_on_after_an_error },
-	{ "what is more than text passes as it came",
-	    what_is_more_than_text_passes_as_it_came },
-	{ "only plain text goes on", only_plain_text_goes_on },
-	{ "a server suits that takes the text as its own",
-	    a_server_suits_that_takes_the_text_as_its_own },
-	{ "a template that closes a message shows",
-	    a_template_that_closes_a_message_shows },
-	{ "tokens pass where they are", tokens_pass_where_they_are },
+	{ "the response ID is preserved", response_id_preserved },
+	{ "the finish reason is sent once", finish_reason_sent_once },
+	{ "a finish reason completes a response",
+	    finish_reason_completes_response },
+	{ "an Ollama response is resumed after an error",
+	    ollama_response_resumed_after_error },
+	{ "non-text content passes unchanged",
+	    non_text_content_passes_unchanged },
+	{ "only plain text is resumed", only_plain_text_resumed },
+	{ "resuming needs a server that continues the text",
+	    resuming_needs_server_that_continues_text },
+	{ "a template that closes the message is detected",
+	    template_that_closes_message_detected },
+	{ "tokens are forwarded without copying",
+	    tokens_forwarded_without_copying },
 };
 
 SUITE_MAIN("router-resume", tests)

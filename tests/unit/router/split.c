@@ -72,7 +72,7 @@ each_input_is_in_one_request(void)
 }
 
 static void
-joins_answers_of_openai(void)
+openai_responses_joined(void)
 {
 	const struct json_part answer = json("{\"usage\":{\"prompt_tokens\":7,"
 	    "\"total_tokens\":8},\"data\":["
@@ -91,7 +91,7 @@ joins_answers_of_openai(void)
 }
 
 static void
-joins_answers_of_ollama(void)
+ollama_responses_joined(void)
 {
 	const struct json_part answer = json("{\"embeddings\":[[1],[2,3]],"
 	    "\"total_duration\":5,\"load_duration\":2,"
@@ -109,7 +109,7 @@ joins_answers_of_ollama(void)
 }
 
 static void
-takes_no_answer_that_is_wrong(void)
+invalid_responses_rejected(void)
 {
 	static const char *const answers[] = {
 		"", "{}", "[]", "{\"data\":null}", "{\"embeddings\":[[1]]}",
@@ -134,9 +134,9 @@ takes_no_answer_that_is_wrong(void)
 static const struct suite_test tests[] = {
 	{ "counts inputs", counts_inputs },
 	{ "each input is in one request", each_input_is_in_one_request },
-	{ "joins answers of OpenAI", joins_answers_of_openai },
-	{ "joins answers of Ollama", joins_answers_of_ollama },
-	{ "takes no answer that is wrong", takes_no_answer_that_is_wrong },
+	{ "OpenAI responses are joined", openai_responses_joined },
+	{ "Ollama responses are joined", ollama_responses_joined },
+	{ "invalid responses are rejected", invalid_responses_rejected },
 };
 
 SUITE_MAIN("split", tests)

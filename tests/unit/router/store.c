@@ -47,7 +47,7 @@ finds_the_files_of_a_model(void)
 }
 
 static void
-finds_nothing_outside(void)
+files_outside_store_not_found(void)
 {
 	static const char *const names[] = { "", "..", "../tiny", "a/../b",
 		"a/.hidden", "/tiny", "a//b", "a/b/", "a:..", "a:.b", "a:",
@@ -69,7 +69,7 @@ finds_nothing_outside(void)
 }
 
 static void
-knows_its_temporary_names(void)
+temporary_names_recognized(void)
 {
 	static const char *const others[] = { "tiny:latest",
 		"127.0.0.1:5000/me/copy:latest",
@@ -89,7 +89,7 @@ knows_its_temporary_names(void)
 }
 
 static void
-gives_a_model_to_two_at_a_time(void)
+model_sent_to_at_most_two_nodes_at_time(void)
 {
 	static struct places places;
 	int64_t later = 1 + PLACES_KEPT_MS;
@@ -125,7 +125,7 @@ sent_within(struct bandwidth *bandwidth, const struct bandwidth_limits *limits,
 }
 
 static void
-keeps_models_within_their_bandwidth(void)
+model_transfers_respect_bandwidth_limit(void)
 {
 	const struct bandwidth_limits none = { 0, 0 }, models = { 1000, 0 },
 	    all = { 0, 1000 }, both = { 500, 1000 };
@@ -141,7 +141,7 @@ keeps_models_within_their_bandwidth(void)
 
 /* Model transfers still get at least 5% of the bandwidth. */
 static void
-answers_go_before_models(void)
+responses_take_priority_over_model_transfers(void)
 {
 	const struct bandwidth_limits all = { 0, 1000 };
 	struct bandwidth bandwidth;
@@ -196,7 +196,7 @@ finds_the_file_of_a_llama_server(void)
 }
 
 static void
-tells_the_manifest_of_a_file_from_others(void)
+file_manifest_distinguished_from_others(void)
 {
 	static const char other[] = "{\"config\":{},\"layers\":[{\"digest\":"
 	    "\"sha256:" HEX64 "\"}]}";
@@ -210,17 +210,20 @@ tells_the_manifest_of_a_file_from_others(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "keeps models within their bandwidth",
-	    keeps_models_within_their_bandwidth },
-	{ "answers go before models", answers_go_before_models },
-	{ "gives a model to two at a time", gives_a_model_to_two_at_a_time },
+	{ "model transfers respect the bandwidth limit",
+	    model_transfers_respect_bandwidth_limit },
+	{ "responses take priority over model transfers",
+	    responses_take_priority_over_model_transfers },
+	{ "a model is sent to at most two nodes at a time",
+	    model_sent_to_at_most_two_nodes_at_time },
 	{ "finds the files of a model", finds_the_files_of_a_model },
-	{ "finds nothing outside", finds_nothing_outside },
+	{ "files outside the store are not found",
+	    files_outside_store_not_found },
 	{ "finds the file of a llama-server",
 	    finds_the_file_of_a_llama_server },
-	{ "tells the manifest of a file from others",
-	    tells_the_manifest_of_a_file_from_others },
-	{ "knows its temporary names", knows_its_temporary_names },
+	{ "a file's manifest is distinguished from others",
+	    file_manifest_distinguished_from_others },
+	{ "temporary names are recognized", temporary_names_recognized },
 };
 
 SUITE_MAIN("store", tests)

@@ -27,7 +27,7 @@ split(const char *text, size_t size, char thoughts[64], char answer[64])
 }
 
 static void
-is_told_from_the_answer(void)
+reasoning_separated_from_text(void)
 {
 	static const struct {
 		const char	*text, *thoughts, *answer;
@@ -57,7 +57,7 @@ is_told_from_the_answer(void)
 }
 
 static void
-comes_as_soon_as_it_is_known(void)
+reasoning_emitted_as_early_as_possible(void)
 {
 	struct thought thought = { .phase = THOUGHT_NONE };
 	struct thought_piece piece;
@@ -74,8 +74,10 @@ comes_as_soon_as_it_is_known(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "is told from the answer", is_told_from_the_answer },
-	{ "comes as soon as it is known", comes_as_soon_as_it_is_known },
+	{ "reasoning is separated from the text",
+	    reasoning_separated_from_text },
+	{ "reasoning is emitted as early as possible",
+	    reasoning_emitted_as_early_as_possible },
 };
 
 SUITE_MAIN("router thought", tests)

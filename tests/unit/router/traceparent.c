@@ -9,7 +9,7 @@
 #define SOUND	"00-" TRACE "-" SPAN "-01"
 
 static void
-a_sound_one_is_kept(void)
+valid_header_kept(void)
 {
 	static const char *const sound[][2] = {
 		{ SOUND, SOUND },
@@ -27,7 +27,7 @@ a_sound_one_is_kept(void)
 }
 
 static void
-what_breaks_the_rules_is_none(void)
+invalid_header_ignored(void)
 {
 	static const char *const wrong[] = {
 		"", "00", "00-" TRACE "-" SPAN, "ff-" TRACE "-" SPAN "-01",
@@ -46,7 +46,7 @@ what_breaks_the_rules_is_none(void)
 }
 
 static void
-a_span_of_our_own_stands_between(void)
+router_inserts_own_span(void)
 {
 	char trace[TRACEPARENT_BYTES] = SOUND, parent[TRACEPARENT_SPAN_BYTES];
 
@@ -58,10 +58,9 @@ a_span_of_our_own_stands_between(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a sound one is kept", a_sound_one_is_kept },
-	{ "what breaks the rules is none", what_breaks_the_rules_is_none },
-	{ "a span of our own stands between",
-	    a_span_of_our_own_stands_between },
+	{ "a valid header is kept", valid_header_kept },
+	{ "an invalid header is ignored", invalid_header_ignored },
+	{ "the router inserts its own span", router_inserts_own_span },
 };
 
 SUITE_MAIN("router-traceparent", tests)

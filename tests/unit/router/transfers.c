@@ -29,7 +29,7 @@ begin(struct transfers *transfers, const char *id, int *cancelled,
 }
 
 static void
-keeps_what_ended_for_ten_minutes(void)
+finished_transfers_kept_for_ten_minutes(void)
 {
 	struct drover_transfer_row row, shown;
 	struct transfers *transfers;
@@ -51,7 +51,7 @@ keeps_what_ended_for_ten_minutes(void)
 }
 
 static void
-cancels_one_that_runs_once(void)
+running_transfer_cancelled_once(void)
 {
 	struct transfers *transfers;
 	struct drover_transfer_row row;
@@ -72,7 +72,7 @@ cancels_one_that_runs_once(void)
 }
 
 static void
-forgets_the_oldest_when_there_is_no_room(void)
+full_list_drops_oldest_transfer(void)
 {
 	struct drover_transfer_row rows[TRANSFERS_MAX], row = { 0 };
 	struct transfers *transfers;
@@ -110,7 +110,7 @@ feed(struct progress *progress, const char *text)
 }
 
 static void
-adds_up_what_is_pulled(void)
+pull_progress_summed(void)
 {
 	struct progress progress = { 0 };
 	double size, done;
@@ -136,7 +136,7 @@ adds_up_what_is_pulled(void)
 }
 
 static void
-tells_what_went_wrong(void)
+pull_errors_reported(void)
 {
 	struct progress progress = { 0 };
 	char line[PROGRESS_LINE_BYTES_MAX + 8];
@@ -157,13 +157,14 @@ tells_what_went_wrong(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "keeps what ended for ten minutes",
-	    keeps_what_ended_for_ten_minutes },
-	{ "cancels one that runs once", cancels_one_that_runs_once },
-	{ "forgets the oldest when there is no room",
-	    forgets_the_oldest_when_there_is_no_room },
-	{ "adds up what is pulled", adds_up_what_is_pulled },
-	{ "tells what went wrong", tells_what_went_wrong },
+	{ "finished transfers are kept for ten minutes",
+	    finished_transfers_kept_for_ten_minutes },
+	{ "a running transfer is cancelled once",
+	    running_transfer_cancelled_once },
+	{ "a full list drops the oldest transfer",
+	    full_list_drops_oldest_transfer },
+	{ "pull progress is summed", pull_progress_summed },
+	{ "pull errors are reported", pull_errors_reported },
 };
 
 SUITE_MAIN("transfers", tests)

@@ -37,7 +37,7 @@ begin(const char *path, const char *body, const char *target)
 }
 
 static void
-calls_of_tools_are_whole(void)
+tool_calls_emitted_complete(void)
 {
 	char *said;
 	json_t *whole;
@@ -64,7 +64,7 @@ calls_of_tools_are_whole(void)
 
 /* The output must not depend on the piece size, and reasoning is separate. */
 static void
-each_part_is_a_line(void)
+each_part_becomes_one_line(void)
 {
 	static const char events[] = ": a comment\n"
 	    EVENT("{\"choices\":[{\"delta\":{\"reasoning_content\":\"hm\"}}]}")
@@ -101,7 +101,7 @@ each_part_is_a_line(void)
 }
 
 static void
-errors_have_the_form_of_ollama(void)
+errors_use_ollama_format(void)
 {
 	char *said;
 
@@ -119,7 +119,7 @@ errors_have_the_form_of_ollama(void)
 }
 
 static void
-vectors_come_as_they_were_written(void)
+vectors_passed_on_unchanged(void)
 {
 	static const char several[] = "{\"object\":\"list\",\"data\":["
 	    "{\"index\":0,\"embedding\":[0.10,-2e-3]},"
@@ -150,7 +150,7 @@ vectors_come_as_they_were_written(void)
 
 /* Shortened vectors are normalized again; others are left unchanged. */
 static void
-vectors_are_cut(void)
+vectors_shortened_and_normalized(void)
 {
 	static const char whole[] = "{\"data\":[{\"embedding\":[3,4.0,12]}]}";
 	char *said;
@@ -171,7 +171,7 @@ vectors_are_cut(void)
 
 /* An empty request only loads the model; the server's output is discarded. */
 static void
-who_asks_nothing_has_it_loaded(void)
+empty_request_only_loads_model(void)
 {
 	static const char vector[] = "{\"data\":[{\"embedding\":[1]}]}";
 	char *said;
@@ -200,7 +200,7 @@ who_asks_nothing_has_it_loaded(void)
 }
 
 static void
-odds_stand_beside_their_words(void)
+log_probabilities_accompany_tokens(void)
 {
 	static const char events[] =
 	    EVENT("{\"choices\":[{\"delta\":{\"content\":\"b\"},\"logprobs\":"
@@ -233,7 +233,7 @@ odds_stand_beside_their_words(void)
 
 /* The client gets a single error object, with nothing after it. */
 static void
-an_error_is_the_end(void)
+error_ends_response(void)
 {
 	static const char *const errors[] = {
 		EVENT("{\"error\":" FAILURE "}") WORD "data: [DONE]\n\n",
@@ -276,7 +276,7 @@ an_error_is_the_end(void)
 
 /* A response that the server did not finish must not look complete. */
 static void
-half_an_answer_is_an_error(void)
+incomplete_response_error(void)
 {
 	char *said;
 
@@ -291,16 +291,18 @@ half_an_answer_is_an_error(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "calls of tools are whole", calls_of_tools_are_whole },
-	{ "each part is a line", each_part_is_a_line },
-	{ "odds stand beside their words", odds_stand_beside_their_words },
-	{ "who asks nothing has it loaded", who_asks_nothing_has_it_loaded },
-	{ "vectors come as they were written",
-	    vectors_come_as_they_were_written },
-	{ "vectors are cut", vectors_are_cut },
-	{ "errors have the form of Ollama", errors_have_the_form_of_ollama },
-	{ "an error is the end", an_error_is_the_end },
-	{ "half an answer is an error", half_an_answer_is_an_error },
+	{ "tool calls are emitted complete", tool_calls_emitted_complete },
+	{ "each part becomes one line", each_part_becomes_one_line },
+	{ "log probabilities accompany their tokens",
+	    log_probabilities_accompany_tokens },
+	{ "an empty request only loads the model",
+	    empty_request_only_loads_model },
+	{ "vectors are passed on unchanged", vectors_passed_on_unchanged },
+	{ "vectors are shortened and normalized",
+	    vectors_shortened_and_normalized },
+	{ "errors use Ollama's format", errors_use_ollama_format },
+	{ "an error ends the response", error_ends_response },
+	{ "an incomplete response is an error", incomplete_response_error },
 };
 
 SUITE_MAIN("router translate", tests)

@@ -70,7 +70,7 @@ blocks_become_messages(void)
 }
 
 static void
-members_have_other_names(void)
+members_renamed(void)
 {
 	json_t *request = request_of("{\"max_tokens\":9,\"messages\":["
 	    "{\"role\":\"user\",\"content\":\"a\"}],\"top_k\":3,"
@@ -94,7 +94,7 @@ members_have_other_names(void)
 }
 
 static void
-what_is_refused_is_named(void)
+errors_name_rejected_input(void)
 {
 #define SAYS(content)	"{\"max_tokens\":1,\"messages\":[{\"role\":\"user\"," \
 	"\"content\":" content "}]}"
@@ -190,7 +190,7 @@ events_are_in_order(void)
 }
 
 static void
-comes_whole_for_who_wants_it(void)
+non_streaming_client_gets_one_response(void)
 {
 	char *said;
 	json_t *message;
@@ -217,7 +217,7 @@ comes_whole_for_who_wants_it(void)
 }
 
 static void
-errors_are_told(void)
+errors_translated(void)
 {
 	char *said;
 	json_t *events;
@@ -243,7 +243,7 @@ errors_are_told(void)
 }
 
 static void
-tokens_are_counted_by_reading_them(void)
+tokens_counted_by_processing_prompt(void)
 {
 	const char *why = NULL;
 	json_t *request = ask("/v1/messages/count_tokens", "{\"messages\":["
@@ -278,13 +278,14 @@ tokens_are_counted_by_reading_them(void)
 
 static const struct suite_test tests[] = {
 	{ "blocks become messages", blocks_become_messages },
-	{ "members have other names", members_have_other_names },
-	{ "what is refused is named", what_is_refused_is_named },
+	{ "members are renamed", members_renamed },
+	{ "errors name the rejected input", errors_name_rejected_input },
 	{ "events are in order", events_are_in_order },
-	{ "comes whole for who wants it", comes_whole_for_who_wants_it },
-	{ "errors are told", errors_are_told },
-	{ "tokens are counted by reading them",
-	    tokens_are_counted_by_reading_them },
+	{ "a non-streaming client gets one response",
+	    non_streaming_client_gets_one_response },
+	{ "errors are translated", errors_translated },
+	{ "tokens are counted by processing the prompt",
+	    tokens_counted_by_processing_prompt },
 };
 
 SUITE_MAIN("router translate messages", tests)

@@ -5,7 +5,7 @@
 #include "translation.h"
 
 static void
-options_have_other_names(void)
+options_renamed(void)
 {
 	json_t *request = ask("/api/generate", "{\"model\":\"tiny\","
 	    "\"prompt\":\"a\",\"system\":\"Be brief.\",\"format\":\"json\","
@@ -31,7 +31,7 @@ options_have_other_names(void)
 }
 
 static void
-refuses_what_cannot_be_said(void)
+untranslatable_requests_rejected(void)
 {
 	static const char *const wrong[] = {
 		"[]", "{", "{\"prompt\":\"a\",\"suffix\":\"b\"}",
@@ -110,7 +110,7 @@ refuses_wrong_types(void)
 
 /* Like Ollama, the translation ignores the case of member names. */
 static void
-takes_what_ollama_takes(void)
+requests_that_ollama_accepts_accepted(void)
 {
 	static const char *const right[] = {
 		"{\"prompt\":\"a\",\"keep_alive\":\"1h30m\"}",
@@ -140,7 +140,7 @@ takes_what_ollama_takes(void)
 
 /* Results are matched to calls by ID, otherwise by name, otherwise by order. */
 static void
-tools_answer_calls(void)
+tool_results_matched_to_calls(void)
 {
 	json_t *request = ask("/api/chat", "{\"messages\":["
 	    "{\"role\":\"assistant\",\"thinking\":\"hm\",\"tool_calls\":["
@@ -171,7 +171,7 @@ tools_answer_calls(void)
 }
 
 static void
-each_option_has_its_word(void)
+each_option_translated(void)
 {
 	static const struct {
 		const char	*member, *name, *value;
@@ -229,12 +229,14 @@ each_option_has_its_word(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "options have other names", options_have_other_names },
-	{ "refuses what cannot be said", refuses_what_cannot_be_said },
+	{ "options are renamed", options_renamed },
+	{ "untranslatable requests are rejected",
+	    untranslatable_requests_rejected },
 	{ "refuses wrong types", refuses_wrong_types },
-	{ "takes what Ollama takes", takes_what_ollama_takes },
-	{ "tools answer calls", tools_answer_calls },
-	{ "each option has its word", each_option_has_its_word },
+	{ "requests that Ollama accepts are accepted",
+	    requests_that_ollama_accepts_accepted },
+	{ "tool results are matched to calls", tool_results_matched_to_calls },
+	{ "each option is translated", each_option_translated },
 };
 
 SUITE_MAIN("router translate request", tests)

@@ -73,7 +73,7 @@ items_become_messages(void)
 }
 
 static void
-members_have_other_names(void)
+members_renamed(void)
 {
 	json_t *request = request_of("{\"input\":[{\"role\":\"user\","
 	    "\"content\":[{\"type\":\"input_text\",\"text\":\"a\"},"
@@ -114,7 +114,7 @@ members_have_other_names(void)
 }
 
 static void
-what_is_refused_is_named(void)
+errors_name_rejected_input(void)
 {
 	static const struct {
 		const char	*body, *name;
@@ -225,7 +225,7 @@ events_are_in_order(void)
 }
 
 static void
-comes_whole_for_who_wants_it(void)
+non_streaming_client_gets_one_response(void)
 {
 	char *said;
 	json_t *response;
@@ -255,7 +255,7 @@ comes_whole_for_who_wants_it(void)
 }
 
 static void
-errors_are_told(void)
+errors_translated(void)
 {
 	static const char *const broken[] = {
 		DELTA("{\"content\":\"a\"}"),
@@ -308,11 +308,12 @@ errors_are_told(void)
 
 static const struct suite_test tests[] = {
 	{ "items become messages", items_become_messages },
-	{ "members have other names", members_have_other_names },
-	{ "what is refused is named", what_is_refused_is_named },
+	{ "members are renamed", members_renamed },
+	{ "errors name the rejected input", errors_name_rejected_input },
 	{ "events are in order", events_are_in_order },
-	{ "comes whole for who wants it", comes_whole_for_who_wants_it },
-	{ "errors are told", errors_are_told },
+	{ "a non-streaming client gets one response",
+	    non_streaming_client_gets_one_response },
+	{ "errors are translated", errors_translated },
 };
 
 SUITE_MAIN("router translate responses", tests)

@@ -34,7 +34,7 @@ check(json_t *answer, const char *name, const char *wanted)
 }
 
 static void
-tells_what_the_server_tells(void)
+server_properties_reported(void)
 {
 	json_t *answer = show(MODELS, "{\"chat_template\":"
 	    "\"{% if enable_thinking %}\",\"modalities\":{\"vision\":true},"
@@ -54,7 +54,7 @@ tells_what_the_server_tells(void)
 
 /* Some clients fail if the architecture is missing, so it is always set. */
 static void
-tells_of_one_that_says_nothing(void)
+missing_properties_get_defaults(void)
 {
 	json_t *answer = show("", "", false);
 
@@ -80,8 +80,8 @@ reads_old_servers(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "tells what the server tells", tells_what_the_server_tells },
-	{ "tells of one that says nothing", tells_of_one_that_says_nothing },
+	{ "server properties are reported", server_properties_reported },
+	{ "missing properties get defaults", missing_properties_get_defaults },
 	{ "reads old servers", reads_old_servers },
 };
 

@@ -30,7 +30,7 @@ asked(const char *body)
 }
 
 static void
-a_stream_is_asked_for_its_usage(void)
+usage_requested_for_streams(void)
 {
 	static const char *const requests[][2] = {
 		{ " {\"stream\":true, \"seed\":1.50}",
@@ -58,7 +58,7 @@ a_stream_is_asked_for_its_usage(void)
 }
 
 static void
-other_requests_stay_as_they_are(void)
+other_requests_unchanged(void)
 {
 	static const char *const requests[] = {
 		"{\"prompt\":\"a\"}", "{\"stream\":false}",
@@ -103,7 +103,7 @@ given(const char *answer, size_t piece)
 }
 
 static void
-the_client_gets_what_it_asked_for(void)
+client_gets_usage_only_if_it_asked(void)
 {
 	static const char answer[] = EVENT(PLAIN) EVENT(ZERO)
 	    "data: {\"usage\":{},\"choices\":[1]}\r\n\r\n"
@@ -119,7 +119,7 @@ the_client_gets_what_it_asked_for(void)
 
 /* An event without usage data is passed on without copying. */
 static void
-a_token_passes_where_it_is(void)
+tokens_forwarded_without_copying(void)
 {
 	static const char token[] = EVENT(PLAIN);
 	struct usage_filter filter = { 0 };
@@ -133,7 +133,7 @@ a_token_passes_where_it_is(void)
 
 /* A server must not be able to make the router buffer unlimited data. */
 static void
-a_line_without_end_is_not_held(void)
+unterminated_line_not_buffered(void)
 {
 	static char part[USAGE_LINE_BYTES_MAX];
 	struct usage_filter filter = { 0 };
@@ -156,12 +156,14 @@ a_line_without_end_is_not_held(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "a stream is asked for its usage", a_stream_is_asked_for_its_usage },
-	{ "other requests stay as they are", other_requests_stay_as_they_are },
-	{ "the client gets what it asked for",
-	    the_client_gets_what_it_asked_for },
-	{ "a token passes where it is", a_token_passes_where_it_is },
-	{ "a line without end is not held", a_line_without_end_is_not_held },
+	{ "usage is requested for streams", usage_requested_for_streams },
+	{ "other requests are unchanged", other_requests_unchanged },
+	{ "the client gets usage only if it asked",
+	    client_gets_usage_only_if_it_asked },
+	{ "tokens are forwarded without copying",
+	    tokens_forwarded_without_copying },
+	{ "an unterminated line is not buffered",
+	    unterminated_line_not_buffered },
 };
 
 SUITE_MAIN("router-usage", tests)
