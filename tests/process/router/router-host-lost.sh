@@ -38,15 +38,17 @@ start_stream() {
 	node=n$(sed -n '1s/.*"b00\(.\)-.*/\1/p' "$work/stream$1.log")
 }
 
+# await_error ID: the stream must end with an error line or a broken connection.
 await_error() {
 	await 120 "the client to get an error" gone "$client"
-	! wait "$client" || fail "the broken stream ended without an error"
+	! wait "$client" || grep -q '^{"error":' "$work/stream$1.log" ||
+	    fail "the broken stream ended without an error"
 }
 
 echo "both routers detect a dead connection while the nodes stay up"
 start_stream 100 false
 drop_packets "tcp dport 7434" "tcp sport 7434"
-await_error
+await_error 100
 await 120 "the backend to be released" \
     grep -q ' left 100 ' "$work/b00${node#n}.seen"
 drop_packets
@@ -56,7 +58,7 @@ start_stream 200 false
 kill -STOP "${mock_pid[$node]}"
 drop_packets "ip saddr $(ip_of "$node") th sport != 7434" \
     "ip daddr $(ip_of "$node") th dport != 7434"
-await_error
+await_error 200
 kill -CONT "${mock_pid[$node]}"
 drop_packets
 await 120 "$node to be up again" is_up n1 "$node"
