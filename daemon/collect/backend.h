@@ -71,6 +71,7 @@ struct backend_status {
 						   models it has */
 	enum canary_outcome	canary;		/* the last that ended */
 	bool			canaries;	/* it is sent some */
+	bool			listens;	/* on this host, just now */
 	bool			canary_late;	/* see canary_is_late() */
 	char			canary_model[96]; /* see canary_model() */
 	/* The server accepts a new request beside those that are running. */

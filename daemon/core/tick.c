@@ -86,6 +86,7 @@ take_sample(struct core *core)
 		unusual_sample(&core->unusual, sample, core->backends.statuses,
 		    core->backends.shown);
 	healing_sample(core);
+	step_route_release(&core->route);
 }
 
 static double

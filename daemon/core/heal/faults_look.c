@@ -356,7 +356,9 @@ step_backend(struct faults *faults, const struct faults_seen *seen,
 	if (looked == NULL)
 		return;
 	detect_judge(looked->detect, &row, &sink);
-	looked->down = status->state == DROVER_BACKEND_STATE_DOWN;
+	/* The server may have started since it last refused a connection. */
+	looked->down = status->state == DROVER_BACKEND_STATE_DOWN &&
+	    !(status->refuses && status->listens);
 	looked->wants_canary = detect_wants_canary(looked->detect, &row);
 }
 

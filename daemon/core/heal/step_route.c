@@ -94,12 +94,45 @@ dispatch(struct step_route *route, const struct effector_message *message)
 	handle_local_message(route, &copy);
 }
 
+/*
+ * The last sample may predate a recovery that the operator has just caused, so
+ * the precondition must be checked against a new one.  If there is no room, the
+ * leader repeats the step.
+ */
+static void
+hold_step(struct step_route *route, const struct effector_message *message)
+{
+	size_t i;
+
+	for (i = 0; i < route->held_count; i++)
+		if (effector_message_same(&route->held[i], message))
+			return;
+	if (route->held_count < STEP_ROUTE_HELD_MAX)
+		route->held[route->held_count++] = *message;
+}
+
+void
+step_route_release(struct step_route *route)
+{
+	struct effector_message steps[STEP_ROUTE_HELD_MAX];
+	size_t i, count = route->held_count;
+
+	/* A declined step can make the healer dispatch another one at once. */
+	memcpy(steps, route->held, count * sizeof(steps[0]));
+	route->held_count = 0;
+	for (i = 0; i < count; i++)
+		dispatch(route, &steps[i]);
+}
+
 static void
 deliver_locally(struct step_route *route,
     const struct effector_message *message)
 {
 	if (message->type == EFFECTOR_CANARY)
 		route->calls.canary(route->calls.context, message->target);
+	else if (message->type == EFFECTOR_DISPATCH &&
+	    message->code != PRECONDITION_NONE)
+		hold_step(route, message);
 	else if (message->type == EFFECTOR_DISPATCH)
 		dispatch(route, message);
 	else

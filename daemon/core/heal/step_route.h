@@ -13,6 +13,8 @@
 #include "core/heal/effector_link.h"
 #include "plan/precondition.h"
 
+#define STEP_ROUTE_HELD_MAX	8
+
 struct step_route_calls {
 	/* Return true if this node is the leader. */
 	bool	(*leads)(void *context);
@@ -39,6 +41,9 @@ struct step_route {
 	struct effector_link	 link;
 	struct step_route_calls	 calls;
 	const char		*node;		/* name of this node */
+	/* Steps whose precondition is checked after the next sample. */
+	struct effector_message	 held[STEP_ROUTE_HELD_MAX];
+	size_t			 held_count;
 };
 
 void	step_route_start(struct step_route *route, uv_loop_t *loop,
@@ -48,6 +53,8 @@ void	step_route_start(struct step_route *route, uv_loop_t *loop,
  * Close the route.  The caller must run the loop until all handles are closed.
  */
 void	step_route_stop(struct step_route *route);
+/* Dispatch the held steps.  Call this directly after each sample. */
+void	step_route_release(struct step_route *route);
 /* Send a message from the healer to the effector of a node. */
 void	step_route_send(struct step_route *route, const char *node,
 	    const struct effector_message *message);

@@ -27,6 +27,7 @@ static struct faults *detectors;
 static struct backend_status status = { .name = "a" };
 static bool hung;	/* "big" is proven to be hung */
 static struct effector_message reply, dispatched;
+static bool samples;	/* the node takes samples */
 static bool has_reply;
 static int effects;
 
@@ -150,6 +151,7 @@ set_up(int64_t level)
 		.heard = heard, .observe = observe } };
 	detectors = faults_new("n2");
 	hung = false;
+	samples = true;
 	status.value[BACKEND_METRIC_in_flight] = 0;
 	has_reply = false;
 	effects = 0;
@@ -169,6 +171,8 @@ advance(int64_t span_ms)
 {
 	for (; span_ms > 0; span_ms -= STEP_MS) {
 		run(STEP_MS);
+		if (samples)
+			step_route_release(&route);
 		if (!has_reply)
 			continue;
 		has_reply = false;
@@ -217,6 +221,22 @@ an_approved_restart_needs_proof(void)
 		check_withdrawn(DOUBT);
 		tear_down();
 	}
+}
+
+static void
+a_recovery_after_the_last_sample_withdraws_the_plan(void)
+{
+	set_up(MODEL_FEATURE_LEVEL);
+	hung = true;
+	samples = false;
+	approve_restart(FAULT_BACKEND_STUCK);
+	advance(1000);
+	CU_ASSERT_EQUAL(dispatched.code, PRECONDITION_HUNG);
+	hung = false;
+	samples = true;
+	advance(8000);
+	check_withdrawn(DOUBT);
+	tear_down();
 }
 
 static void
@@ -404,6 +424,8 @@ the_preview_of_a_requested_restart_counts_requests(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a recovery after the last sample withdraws the plan",
+	    a_recovery_after_the_last_sample_withdraws_the_plan },
 	{ "an approved restart needs proof",
 	    an_approved_restart_needs_proof },
 	{ "a proven hang is restarted despite requests",
