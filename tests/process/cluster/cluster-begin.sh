@@ -25,7 +25,7 @@ ask_again() {
 		ctl n1 "$@" >"$work/secret.$number" 2>"$work/said.$number" ||
 		    status=$?
 		[ "$status" -eq 0 ] || [ "$status" -eq 69 ] ||
-		    grep -q 'as many as drover keeps' "$work/said.$number" ||
+		    grep -q 'maximum number has been reached' "$work/said.$number" ||
 		    fail "status $status: $(cat "$work/said.$number")"
 		[ "$status" -ne 0 ] || ! grep -q 'drover[1-]' \
 		    "$work/secret.$number" ||

@@ -58,7 +58,7 @@ for node in "$removed" n4; do
 	is_to_join "$node" || fail "$node is not to join again"
 	! ctl "$node" note "$node" "all is well" >"$work/out" 2>&1 ||
 	    fail "$node takes acts"
-	grep -q '5011 REMOVED: .*"droverd join" brings it back' "$work/out" ||
+	grep -q '5011 REMOVED: .*"droverd join" to rejoin' "$work/out" ||
 	    fail "$node does not say why: $(cat "$work/out")"
 done
 for node in "$removed" n4; do

@@ -25,7 +25,7 @@ revoked=$(invite n2)
 refused 'incomplete or corrupt' "${revoked}x"
 ctl n2 cluster revoke "$(ctl n2 -j cluster tokens |
     jq -r '.invitations[-1].id')" >/dev/null || fail "revoke"
-refused 'refused the join: the invitation is not valid' "$revoked"
+refused 'refused the join: the invitation is invalid' "$revoked"
 expired=$(invite n1 --expires 1s)
 await 20 "nobody is invited any more" has n1 cluster/invitations \
     '.invitations == []'

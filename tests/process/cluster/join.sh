@@ -47,7 +47,7 @@ serve busy busy 127.0.0.1:1
 expect 1 'cannot join through any member' "$token"
 grep -q '  127.0.0.1:1: Connection refused' "$work/out.log" ||
     fail 'not said of the first'
-grep -q ':[0-9]*: the cluster has no leader just now' "$work/out.log" ||
+grep -q ':[0-9]*: the cluster currently has no leader' "$work/out.log" ||
     fail 'not said of the second'
 [ "$(cat "$state/cluster/id")" = "$id" ] && [ -f "$state/state.db" ] ||
     fail 'the node is not what it was'

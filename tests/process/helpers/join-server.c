@@ -116,7 +116,7 @@ answer_to(const json_t *question, const char *how)
 	if (strcmp(how, "busy") == 0)
 		return json_pack("{s:{s:i, s:s, s:s, s:s}}", "reply",
 		    "number", 5002, "name", "NO_LEADER", "text",
-		    "the cluster has no leader just now", "detail", "");
+		    "the cluster currently has no leader", "detail", "");
 	require(json_unpack((json_t *)question, "{s:s, s:s, s:s, s:s, s:s!}",
 	    "name", &name, "secret", &secret, "request", &request,
 	    "version", &version, "address", &address) == 0, "question");

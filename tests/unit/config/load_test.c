@@ -556,7 +556,7 @@ constraints_between_values_checked(void)
 	    "test:3:30: fault_tolerance.self_healing.healing_interval: 1m is "
 	    "less than 3 times fault_tolerance.self_healing."
 	    "monitoring_interval, which is 25s; allowed: at least 1m15s, "
-	    "because the outcome must be seen before the next round\n");
+	    "because the outcome must be known before the next repair\n");
 	expect("fault_tolerance:\n    self_healing: {healing_interval: 2m}\n",
 	    "test:2:38: fault_tolerance.predictive_detection.window_size: 5m "
 	    "is less than 3 times fault_tolerance.self_healing."
@@ -583,7 +583,7 @@ constraints_skip_rejected_values(void)
 	expect("recovery: {initial_backoff: 30ms, maximum_backoff: 20ms}\n",
 	    "test:1:52: recovery.maximum_backoff: 20ms is less than "
 	    "recovery.initial_backoff, which is 30ms; allowed: at least 30ms, "
-	    "because the wait grows from the one to the other\n");
+	    "because the delay grows from the initial value to the maximum\n");
 }
 
 static void

@@ -186,7 +186,7 @@ constraints_span_settings_and_file(void)
 	CU_ASSERT_EQUAL(override(config, settings, 2, "setting " HEALING
 	    " = 50s (by alice): " HEALING ": 50s is less than 3 times "
 	    MONITORING ", which is 20s; allowed: at least 1m, because the "
-	    "outcome must be seen before the next round\n"), -EINVAL);
+	    "outcome must be known before the next repair\n"), -EINVAL);
 	CU_ASSERT_EQUAL(settings[0].fit, CONFIG_UNFIT);
 	CU_ASSERT_EQUAL(settings[1].fit, CONFIG_FITS);
 	CU_ASSERT_EQUAL(config->fault_tolerance.self_healing.
@@ -222,7 +222,7 @@ compatible_settings_apply_in_any_order(void)
 	"setting recovery." path " = " value " (by " who "): "		\
 	"recovery.maximum_backoff: 40s is less than "			\
 	"recovery.initial_backoff, which is 50s; allowed: at least "	\
-	"50s, because the wait grows from the one to the other\n"
+	"50s, because the delay grows from the initial value to the maximum\n"
 
 static void
 later_of_two_conflicting_settings_skipped(void)
@@ -265,11 +265,10 @@ dependents_of_skipped_setting_skipped(void)
 	CU_ASSERT_EQUAL(override(config, settings, 2, "setting " MONITORING
 	    " = 18s (by a): " HEALING ": 50s is less than 3 times "
 	    MONITORING ", which is 18s; allowed: at least 54s, because the "
-	    "outcome must be seen before the next round\n"
+	    "outcome must be known before the next repair\n"
 	    "setting " HEALING " = 50s (by b): " HEALING ": 50s is less "
 	    "than 3 times " MONITORING ", which is 30s; allowed: at least "
-	    "1m30s, because the outcome must be seen before the next "
-	    "round\n"), -EINVAL);
+	    "1m30s, because the outcome must be known before the next repair\n"), -EINVAL);
 	CU_ASSERT_EQUAL(config->fault_tolerance.self_healing.
 	    healing_interval_ms, 90000);
 	config_free(config);
@@ -287,7 +286,7 @@ last_setting_of_path_wins(void)
 	CU_ASSERT_EQUAL(override(config, settings, 2, "setting " MONITORING
 	    " = 25s (by b): " HEALING ": 1m is less than 3 times "
 	    MONITORING ", which is 25s; allowed: at least 1m15s, because "
-	    "the outcome must be seen before the next round\n"), -EINVAL);
+	    "the outcome must be known before the next repair\n"), -EINVAL);
 	CU_ASSERT_EQUAL(config->fault_tolerance.self_healing.
 	    monitoring_interval_ms, 18000);
 	config_free(config);

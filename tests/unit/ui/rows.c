@@ -200,7 +200,7 @@ a_model_is_unloaded_and_loaded(void)
 	    "/api/v1/backends/n02%2Follama/unload");
 	CU_ASSERT_STRING_EQUAL(text_of("model"), "llama3:70b");
 	/* Unloading the last replica requires typing the backend's name. */
-	would(3001, "the last ready copy of a model would go");
+	would(3001, "a model would lose its last ready replica");
 	stage_type(&stage, "\rmake room\r");
 	CU_ASSERT_TRUE(stage_shows(&stage, "type n02/ollama"));
 	stage_type(&stage, "n02/ollama\r");
