@@ -1,5 +1,5 @@
-# Manual pages: NAME.N as it is, NAME.N.in with its tables expanded, both
-# into manN/ of the build tree, which MANPATH can name, and installed.
+# Manual pages.  NAME.N is copied, and NAME.N.in has its tables expanded.  Both
+# are written to manN/ in the build tree, so that MANPATH can point there.
 add_executable(man-tables acts.c config_tables.c fault_tables.c mdoc.c
 	plan_tables.c programs.c router_tables.c tables.c)
 target_link_libraries(man-tables PRIVATE drover-number drover-verb)
@@ -47,7 +47,7 @@ endforeach()
 add_custom_target(man ALL DEPENDS ${built})
 
 if(DROVER_TESTS)
-	# Global, since the tests directory is not yet enabled here.
+	# The tests directory has not called enable_testing() yet.
 	enable_testing()
 	add_test(NAME man-lint COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/lint.sh
 		${CMAKE_CURRENT_BINARY_DIR})

@@ -20,7 +20,7 @@ struct act_field {
 	const char	*help;
 };
 
-/* An argument of an entry that holds text. */
+/* The size limit of a text argument of a log entry. */
 struct argument {
 	const char	*argument;
 	long		 bytes_max;
@@ -45,7 +45,7 @@ static const struct argument arguments[] = {
 	{ #NAME, limit },
 #include <drover/tables/arguments.def>
 #undef ARGUMENT
-	/* What is no argument of the entry is a name. */
+	/* A field that maps to no entry argument holds a name. */
 	{ "NONE", ENTRY_NAME_MAX }
 };
 
@@ -199,7 +199,7 @@ acts_print_common(void)
 static void
 row_member(const char *row, const char *name, size_t *column)
 {
-	/* Nobody is shown the hash of a secret. */
+	/* The API never returns the hash of a secret. */
 	if (strcmp(name, "hash") == 0 && (strcmp(row, "token") == 0 ||
 	    strcmp(row, "invitation") == 0 || strcmp(row, "key") == 0))
 		return;
@@ -212,7 +212,7 @@ row_member(const char *row, const char *name, size_t *column)
 	fputs(name, stdout);
 }
 
-/* Nodes are shown as the segment has them, requests not at all. */
+/* Node rows are served from the segment, and request rows not at all. */
 static bool
 is_shown(const char *row)
 {

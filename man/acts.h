@@ -1,14 +1,16 @@
-/* The acts of the management API and the members of their bodies, mdoc(7). */
+/*
+ * Generates the mdoc(7) reference for operator actions in the management API.
+ */
 #ifndef DROVER_MAN_ACTS_H
 #define DROVER_MAN_ACTS_H
 
-/* Every act, who may, and what is its own in the body. */
+/* Print each action with its required role and body fields. */
 void	acts_print(void);
-/* The members that every body takes. */
+/* Print the body fields that all actions accept. */
 void	acts_print_common(void);
-/* What a row of shared state has, as answers show it. */
+/* Print the fields of each shared state row, as returned by the API. */
 void	acts_print_rows(void);
-/* How much of it there can be, and for how long. */
+/* Print the size and time limits of the shared state. */
 void	acts_print_bounds(void);
 
 #endif

@@ -31,7 +31,7 @@ table_fault_states(void)
 	puts(".El");
 }
 
-/* "3 s", "10 min": dwell as people say it. */
+/* Print a nonzero duration in minutes if they are whole, else in seconds. */
 static void
 fault_span(const char *what, long long ms)
 {
@@ -85,7 +85,7 @@ table_outcomes(void)
 	puts(".El");
 }
 
-/* What of one cause comes, in a row. */
+/* Print each root cause with the faults that it can cause. */
 void
 table_fault_causes(void)
 {

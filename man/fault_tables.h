@@ -1,4 +1,4 @@
-/* The tables of faults and predictions as mdoc; see tables.c. */
+/* Generates the mdoc tables of faults and predictions; see tables.c. */
 #ifndef DROVER_MAN_FAULT_TABLES_H
 #define DROVER_MAN_FAULT_TABLES_H
 
@@ -7,7 +7,7 @@ void	table_fault_classes(void);
 void	table_fault_causes(void);
 void	table_outcomes(void);
 
-/* "backend.crash" of "BACKEND_CRASH" */
+/* Return the class name for a constant: "backend.crash" for "BACKEND_CRASH". */
 const char *fault_class_name(const char *constant);
 
 #endif

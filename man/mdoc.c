@@ -72,7 +72,7 @@ mdoc_sentence(const char *text)
 	if (*text == '\0')
 		return;
 	putchar(toupper((unsigned char)*text));
-	/* A word of one letter. */
+	/* mdoc_paragraph() would drop the space after a one-letter word. */
 	if (text[1] == ' ')
 		putchar(' ');
 	mdoc_paragraph(text + 1);

@@ -1,20 +1,20 @@
-/* Lines of mdoc(7), on the standard output. */
+/* Helpers that write mdoc(7) to standard output. */
 #ifndef DROVER_MAN_MDOC_H
 #define DROVER_MAN_MDOC_H
 
 #include <stddef.h>
 
 /*
- * One argument of a macro line: quoted where it has blanks, never taken
- * for a macro, a delimiter or an escape.
+ * Print one macro argument.  It is quoted if it contains spaces, and escaped
+ * so that it cannot be parsed as a macro, delimiter or escape sequence.
  */
 void	mdoc_argument(const char *text);
 void	mdoc_escaped(const char *word, size_t length);
-/* Text lines, broken at blanks; none of them can be taken for a macro. */
+/* Print wrapped text, escaping any line that would be parsed as a macro. */
 void	mdoc_paragraph(const char *text);
-/* The same, with a capital letter first. */
+/* Like mdoc_paragraph(), but capitalize the first letter. */
 void	mdoc_sentence(const char *text);
-/* The line that begins an entry: .It MACRO name, not ended. */
+/* Print ".It MACRO name" without a newline. */
 void	mdoc_item(const char *macro, const char *name);
 
 #endif

@@ -103,7 +103,7 @@ name_of_strategy(const char *constant)
 	return constant;
 }
 
-/* Of one class in a row. */
+/* Print each fault class with its strategies. */
 void
 table_remedies(void)
 {

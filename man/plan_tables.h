@@ -1,4 +1,4 @@
-/* The tables of plans as mdoc; see tables.c. */
+/* Generates the mdoc tables of plans; see tables.c. */
 #ifndef DROVER_MAN_PLAN_TABLES_H
 #define DROVER_MAN_PLAN_TABLES_H
 

@@ -1,4 +1,4 @@
-/* Options, verbs, keys and exits of the programs. */
+/* Generates the lists of options, verbs, keys and exit statuses. */
 #include "man/programs.h"
 
 #include <stdbool.h>
@@ -8,7 +8,7 @@
 #include "man/mdoc.h"
 #include "request.h"
 
-/* Options of the programs: the SYNOPSIS and the list. */
+/* Command-line options, for the SYNOPSIS and the option list. */
 
 static void
 option_synopsis(char letter, const char *name, const char *value)
@@ -146,7 +146,7 @@ options_droverstat(void)
 }
 #undef OPTION
 
-/* How a program ends. */
+/* Exit statuses. */
 #define EXIT(NAME, status, help)					\
 	printf(".It %d\n", status);					\
 	mdoc_paragraph(help);
@@ -191,7 +191,7 @@ exits_droverstat(void)
 }
 #undef EXIT
 
-/* The verbs of droverctl, and the numbered replies. */
+/* The verbs of droverctl. */
 static void
 verb_option(const struct verb *verb, enum verb_option option)
 {
@@ -210,7 +210,7 @@ verb_option(const struct verb *verb, enum verb_option option)
 		fputs(" Oc", stdout);
 }
 
-/* In the order of the verb; Oo ... Oc around what may be left out. */
+/* Print a verb's options in table order, with optional ones in Oo ... Oc. */
 static void
 verb_options_of(const struct verb *verb)
 {
@@ -228,7 +228,7 @@ verb_options_of(const struct verb *verb)
 	}
 }
 
-/* "name [name ...]" as arguments, those in brackets optional. */
+/* Convert a synopsis such as "name [name ...]" to mdoc macros. */
 static void
 verb_arguments(const char *arguments)
 {
@@ -290,12 +290,14 @@ is_command(const char *name)
 	return false;
 }
 
-/* Those of the console that are no commands of its own. */
+/* Print a verb if the console accepts it and has no command of that name. */
 static void
 verb_console(const char *name, const char *arguments, const char *method,
     const char *help)
 {
-	/* What asks no droverd, and requests as they are: see verb_line.c. */
+	/*
+	 * The console omits file, offline and raw API verbs; see verb_line.c.
+	 */
 	if (is_command(name) || strncmp(arguments, "file", 4) == 0 ||
 	    strcmp(method, "ANY") == 0 || strcmp(method, "NONE") == 0)
 		return;
@@ -316,7 +318,7 @@ verbs_console(void)
 	puts(".El");
 }
 
-/* What the RRD files keep, and how long. */
+/* The archives of the RRD files and their retention. */
 static void
 archives(void)
 {

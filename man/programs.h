@@ -1,4 +1,4 @@
-/* What the tables of the programs make of a page: see tables.c. */
+/* Manual page fragments that describe the programs; see tables.c. */
 #ifndef DROVER_MAN_PROGRAMS_H
 #define DROVER_MAN_PROGRAMS_H
 
@@ -9,7 +9,7 @@ struct fragment {
 	void		(*print)(void);
 };
 
-/* In the order of their names. */
+/* Sorted by name. */
 extern const struct fragment program_fragments[];
 extern const size_t program_fragment_count;
 

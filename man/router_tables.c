@@ -5,7 +5,7 @@
 
 #include "man/mdoc.h"
 
-/* What other methods do there is told once. */
+/* Print an endpoint, unless its help text only refers to the previous one. */
 static void
 endpoint(const char *method, const char *path, const char *help)
 {

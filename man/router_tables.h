@@ -1,12 +1,12 @@
-/* The tables of the router as mdoc; see tables.c. */
+/* Generates the mdoc tables of the router; see tables.c. */
 #ifndef DROVER_MAN_ROUTER_TABLES_H
 #define DROVER_MAN_ROUTER_TABLES_H
 
-/* What it answers, a line each. */
+/* Print the router's endpoints. */
 void	table_endpoints(void);
-/* What a span says of a request; the entries of a list. */
+/* Print the span attributes of a request as list items. */
 void	table_attributes(void);
-/* What a WebSocket can subscribe to. */
+/* Print the WebSocket subscription topics. */
 void	table_topics(void);
 
 #endif

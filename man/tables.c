@@ -1,20 +1,15 @@
 /*
- * Expands the tables of include/drover/tables/ into manual pages, so that
- * what a page lists is what the programs hold:
- *
+ * Expands the tables in include/drover/tables/ into manual pages, so that the
+ * pages always match the programs:
  *	man-tables PAGE.in > PAGE
  *
- * A line "@TABLE name@" of PAGE.in is replaced by the fragment of that
- * name; the fragments stand in one list at the end of this file, and in
- * that of programs.c.  A line "@FILE path@" is replaced by that file, as it
- * is, its path taken from where PAGE.in lies.
+ * A line "@TABLE name@" is replaced by the named fragment.  The fragments are
+ * listed near the end of this file and in programs.c.  A line "@FILE path@" is
+ * replaced by the contents of that file, whose path is relative to PAGE.in.
+ *	man-tables --pages  list the runbook of each event type
+ *	man-tables --list   list the available fragments
  *
- *	man-tables --pages	the pages that tables refer to, each with what
- *				it must be about
- *	man-tables --list	the fragments there are
- *
- * A table of one program alone lives in its room and is taken from there
- * when it is present.
+ * A table that only one module uses is included from that module's directory.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -378,7 +373,7 @@ roles(void)
 	puts(".El");
 }
 
-/* Every fragment that a page can ask for. */
+/* The fragments that a page can include with @TABLE. */
 static const struct fragment fragments[] = {
 	{ "acts", acts_print },
 	{ "acts-bounds", acts_print_bounds },
@@ -443,7 +438,7 @@ fragment_print(const char *name, size_t length)
 	return -1;
 }
 
-/* A program as it was compiled, for a literal display. */
+/* Print a source file, escaped for a literal display. */
 static int
 file_print(const char *page, const char *name, size_t length)
 {
