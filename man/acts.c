@@ -197,7 +197,7 @@ acts_print_common(void)
 }
 
 static void
-row_member(const char *row, const char *name, size_t *column)
+print_row_member(const char *row, const char *name, size_t *column)
 {
 	/* The API never returns the hash of a secret. */
 	if (strcmp(name, "hash") == 0 && (strcmp(row, "token") == 0 ||
@@ -226,8 +226,8 @@ acts_print_rows(void)
 	size_t column;
 
 	puts(".Bl -tag -width Ds -compact");
-#define TEXT(name, room)	row_member(row, #name, &column);
-#define NUMBER(name)		row_member(row, #name, &column);
+#define TEXT(name, room)	print_row_member(row, #name, &column);
+#define NUMBER(name)		print_row_member(row, #name, &column);
 #define ROW(NAME, name, kept, keys, later)				\
 	row = #name;							\
 	column = 0;							\
@@ -245,7 +245,7 @@ acts_print_rows(void)
 }
 
 static void
-bound(const char *what, long value, const char *unit)
+print_limit(const char *what, long value, const char *unit)
 {
 	printf(".It %s Ta %ld%s\n", what, value, unit);
 }
@@ -255,22 +255,22 @@ acts_print_bounds(void)
 {
 	puts(".Bl -column \"Age of a measurement that an act is decided on\" "
 	    "\"86400 s\"");
-	bound("Nodes", RULES_NODES_MAX, "");
-	bound("Holds", RULES_HOLDS_MAX, "");
-	bound("Notes", RULES_NOTES_MAX, "");
-	bound("Parameters set for all nodes", RULES_SETTINGS_MAX, "");
-	bound("Accounts", RULES_ACCOUNTS_MAX, "");
-	bound("Tokens of one account", RULES_TOKENS_MAX, "");
-	bound("Keys for requests to models", RULES_KEYS_MAX, "");
-	bound("Nodes in one act", ENTRY_TARGETS_MAX, "");
-	bound("Bytes of a name", ENTRY_NAME_MAX, "");
-	bound("Length of a hold, or until the deadline of a drain",
+	print_limit("Nodes", RULES_NODES_MAX, "");
+	print_limit("Holds", RULES_HOLDS_MAX, "");
+	print_limit("Notes", RULES_NOTES_MAX, "");
+	print_limit("Parameters set for all nodes", RULES_SETTINGS_MAX, "");
+	print_limit("Accounts", RULES_ACCOUNTS_MAX, "");
+	print_limit("Tokens of one account", RULES_TOKENS_MAX, "");
+	print_limit("Keys for requests to models", RULES_KEYS_MAX, "");
+	print_limit("Nodes in one act", ENTRY_TARGETS_MAX, "");
+	print_limit("Bytes of a name", ENTRY_NAME_MAX, "");
+	print_limit("Length of a hold, or until the deadline of a drain",
 	    RULES_SPAN_MS / 86400000, " days");
-	bound("Requests whose first answer is remembered",
+	print_limit("Requests whose first answer is remembered",
 	    RULES_REQUESTS_MAX, "");
-	bound("Time for which it is", RULES_REQUEST_AGE_MS / 3600000,
+	print_limit("Time for which it is", RULES_REQUEST_AGE_MS / 3600000,
 	    " hours");
-	bound("Age of a measurement that an act is decided on",
+	print_limit("Age of a measurement that an act is decided on",
 	    RULES_FACT_AGE_MS / 1000, " s");
 	puts(".El");
 }

@@ -7,7 +7,7 @@
 #include "man/mdoc.h"
 
 static void
-allowed_words(const char *choices)
+print_choices(const char *choices)
 {
 	size_t length;
 
@@ -22,7 +22,7 @@ allowed_words(const char *choices)
 }
 
 static void
-allowed(const char *type, const char *minimum, const char *maximum)
+print_allowed(const char *type, const char *minimum, const char *maximum)
 {
 	static const struct { const char *type, *words; int text; } types[] = {
 		{ "DURATION_MS", "A duration", 0 },
@@ -40,7 +40,7 @@ allowed(const char *type, const char *minimum, const char *maximum)
 	size_t i = 0;
 
 	if (strcmp(type, "WORD") == 0) {
-		allowed_words(minimum);
+		print_choices(minimum);
 		return;
 	}
 	while (strcmp(types[i].type, type) != 0)
@@ -68,7 +68,7 @@ classify_path(const char *path)
 }
 
 static void
-parameter(enum config_list list, const char *path, const char *name,
+print_parameter(enum config_list list, const char *path, const char *name,
     const char *type, const char *value, const char *minimum,
     const char *maximum, const char *change, const char *help)
 {
@@ -87,7 +87,7 @@ parameter(enum config_list list, const char *path, const char *name,
 		mdoc_paragraph(help);
 		puts(".br");
 	}
-	allowed(type, minimum, maximum);
+	print_allowed(type, minimum, maximum);
 }
 
 /* Start a section.  It ends the previous one, because sections are flat. */
@@ -119,11 +119,11 @@ config_print(enum config_list which)
 	    &open);
 #define PARAMETER(section, name, type, value, minimum, maximum, change,	\
     help)								\
-	parameter(which, #section "." #name, #name, #type, value,	\
+	print_parameter(which, #section "." #name, #name, #type, value,	\
 	    minimum, maximum, #change, help);
 #define LIST_PARAMETER(section, name, type, value, minimum, maximum,	\
     change, help)							\
-	parameter(which, #section "." #name, #name, #type, value,	\
+	print_parameter(which, #section "." #name, #name, #type, value,	\
 	    minimum, maximum, #change, help);
 #include <drover/tables/config.def>
 	puts(".El");

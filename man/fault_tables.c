@@ -33,7 +33,7 @@ table_fault_states(void)
 
 /* Print a nonzero duration in minutes if they are whole, else in seconds. */
 static void
-fault_span(const char *what, long long ms)
+print_duration(const char *what, long long ms)
 {
 	if (ms == 0)
 		return;
@@ -44,7 +44,7 @@ fault_span(const char *what, long long ms)
 }
 
 static void
-fault_class(const char *name, const char *severity, long long confirm_ms,
+print_fault_class(const char *name, const char *severity, long long confirm_ms,
     long long clear_ms, const char *page, const char *help)
 {
 	mdoc_item("Li", name);
@@ -54,8 +54,8 @@ fault_class(const char *name, const char *severity, long long confirm_ms,
 	    *severity != '\0'; severity++)
 		putchar(tolower((unsigned char)*severity));
 	puts(".");
-	fault_span("Believed when it lasted", confirm_ms);
-	fault_span("Gone when it was well", clear_ms);
+	print_duration("Believed when it lasted", confirm_ms);
+	print_duration("Gone when it was well", clear_ms);
 	if (page[0] != '\0')
 		printf("See\n.Xr %s 7 .\n", page);
 }
@@ -66,7 +66,7 @@ table_fault_classes(void)
 	puts(".Bl -tag -width Ds");
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
     clear_ms, watch, page, help)					\
-	fault_class(name, #SEVERITY, confirm_ms, clear_ms, page, help);
+	print_fault_class(name, #SEVERITY, confirm_ms, clear_ms, page, help);
 #include <drover/tables/faults.def>
 #undef FAULT
 	puts(".El");

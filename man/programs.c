@@ -23,7 +23,7 @@ option_synopsis(char letter, const char *name, const char *value)
 }
 
 static void
-option(char letter, const char *name, const char *value, const char *help)
+print_option(char letter, const char *name, const char *value, const char *help)
 {
 	fputs(".It", stdout);
 	if (letter != 0) {
@@ -83,7 +83,7 @@ synopsis_droverstat(void)
 
 #undef OPTION
 #define OPTION(letter, name, value, complete, help)			\
-	option(letter, name, value, help);
+	print_option(letter, name, value, help);
 
 static void
 options_drover(void)
@@ -107,7 +107,7 @@ options_verbs(void)
 	puts(".Bl -tag -width Ds");
 #define VERB_OPTION(NAME, letter, name, argument, complete, PLACE,	\
     TYPE, member, help)							\
-	option(letter, name, argument, help);
+	print_option(letter, name, argument, help);
 #include <drover/tables/verb_options.def>
 #undef VERB_OPTION
 	puts(".El");
@@ -251,7 +251,7 @@ verb_arguments(const char *arguments)
 }
 
 static void
-verb(const struct verb *verb)
+print_verb(const struct verb *verb)
 {
 	mdoc_item("Cm", verb->name);
 	verb_options_of(verb);
@@ -270,7 +270,7 @@ verbs_all(void)
 
 	puts(".Bl -tag -width Ds");
 	for (i = 0; i < VERBS; i++)
-		verb(&verbs[i]);
+		print_verb(&verbs[i]);
 	puts(".El");
 }
 

@@ -7,7 +7,7 @@
 
 /* Print an endpoint, unless its help text only refers to the previous one. */
 static void
-endpoint(const char *method, const char *path, const char *help)
+print_endpoint(const char *method, const char *path, const char *help)
 {
 	if (strncmp(help, "the same", strlen("the same")) == 0)
 		return;
@@ -20,7 +20,7 @@ table_endpoints(void)
 {
 	puts(".Bl -tag -width Ds");
 #define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
-	endpoint(#METHOD, path, help);
+	print_endpoint(#METHOD, path, help);
 #include "daemon/router/endpoints.def"
 #undef ENDPOINT
 	puts(".El");

@@ -52,7 +52,7 @@ unit_words(const char *unit)
 /* Metrics. */
 
 static void
-metric(const char *name, const char *unit, const char *semantics, int key,
+print_metric(const char *name, const char *unit, const char *semantics, int key,
     const char *help)
 {
 	mdoc_item("Cm", name);
@@ -63,7 +63,7 @@ metric(const char *name, const char *unit, const char *semantics, int key,
 }
 
 #define METRIC(name, unit, semantics, key, title, help)			\
-	metric(#name, #unit, #semantics, key, help);
+	print_metric(#name, #unit, #semantics, key, help);
 
 static void
 metrics_node(void)
@@ -93,7 +93,7 @@ metrics_backend(void)
 /* Segment tables, their columns and their dictionaries. */
 
 static void
-table(const char *name, long rows_max, const char *help)
+print_table(const char *name, long rows_max, const char *help)
 {
 	mdoc_item("Cm", name);
 	printf(" Pq at most %ld rows\n", rows_max);
@@ -105,14 +105,14 @@ tables(void)
 {
 	puts(".Bl -tag -width Ds");
 #define TABLE(name, NAME, rows_max, help)				\
-	table(#name, rows_max, help);
+	print_table(#name, rows_max, help);
 #include <drover/tables/tables.def>
 #undef TABLE
 	puts(".El");
 }
 
 static void
-column(const char *name, const char *type, const char *argument_,
+print_column(const char *name, const char *type, const char *argument_,
     const char *semantics, const char *unit, const char *help)
 {
 	int dictionary = strcmp(type, "ENUM8") == 0;
@@ -137,7 +137,7 @@ column(const char *name, const char *type, const char *argument_,
 }
 
 #define COLUMN(name, type, argument, semantics, unit, help)		\
-	column(#name, #type, #argument, #semantics, #unit, help);
+	print_column(#name, #type, #argument, #semantics, #unit, help);
 
 static void
 columns(void)
@@ -240,7 +240,7 @@ dictionaries(void)
 /* Events. */
 
 static void
-event(const char *kind, const char *severity, const char *page,
+print_event(const char *kind, const char *severity, const char *page,
     const char *help)
 {
 	const char *c;
@@ -261,7 +261,7 @@ events(void)
 {
 	puts(".Bl -tag -width Ds");
 #define EVENT(NAME, kind, severity, page, help)				\
-	event(kind, #severity, page, help);
+	print_event(kind, #severity, page, help);
 #include <drover/tables/events.def>
 #undef EVENT
 	puts(".El");
@@ -269,7 +269,7 @@ events(void)
 
 /* The management API. */
 static void
-resource(const char *method, const char *pattern, const char *role,
+print_resource(const char *method, const char *pattern, const char *role,
     const char *scope, const char *query, const char *help)
 {
 	const char *c;
@@ -304,14 +304,14 @@ resources(void)
 {
 	puts(".Bl -tag -width Ds");
 #define RESOURCE(METHOD, pattern, handler, ROLE, SCOPE, query, help)	\
-	resource(#METHOD, pattern, #ROLE, #SCOPE, query, help);
+	print_resource(#METHOD, pattern, #ROLE, #SCOPE, query, help);
 #include <drover/tables/resources.def>
 #undef RESOURCE
 	puts(".El");
 }
 
 static void
-bound(const char *what, long value, const char *unit)
+print_limit(const char *what, long value, const char *unit)
 {
 	printf(".It %s Ta %ld%s\n", what, value, unit);
 }
@@ -321,30 +321,31 @@ api_limits(void)
 {
 	puts(".Bl -column \"Time for a request, first byte to last\" \"65536 "
 	    "bytes\"");
-	bound("Request line", API_REQUEST_LINE_BYTES_MAX, " bytes");
-	bound("Head, request line included", API_HEAD_BYTES_MAX, " bytes");
-	bound("Headers", API_HEADERS_MAX, "");
-	bound("Body", API_BODY_BYTES_MAX, " bytes");
-	bound("Time for a request, first byte to last",
+	print_limit("Request line", API_REQUEST_LINE_BYTES_MAX, " bytes");
+	print_limit("Head, request line included", API_HEAD_BYTES_MAX,
+	    " bytes");
+	print_limit("Headers", API_HEADERS_MAX, "");
+	print_limit("Body", API_BODY_BYTES_MAX, " bytes");
+	print_limit("Time for a request, first byte to last",
 	    API_REQUEST_MS / 1000, " s");
-	bound("Time between two requests", API_IDLE_MS / 1000, " s");
-	bound("Time to take an answer", API_REPLY_MS / 1000, " s");
-	bound("Connections, where open files allow", API_CONNECTIONS, "");
-	bound("Connections of one user", API_CONNECTIONS_UID, "");
-	bound("Time for the handshake of TLS", API_HANDSHAKE_MS / 1000,
+	print_limit("Time between two requests", API_IDLE_MS / 1000, " s");
+	print_limit("Time to take an answer", API_REPLY_MS / 1000, " s");
+	print_limit("Connections, where open files allow", API_CONNECTIONS, "");
+	print_limit("Connections of one user", API_CONNECTIONS_UID, "");
+	print_limit("Time for the handshake of TLS", API_HANDSHAKE_MS / 1000,
 	    " s");
-	bound("Connections over TLS", API_CONNECTIONS_REMOTE, "");
-	bound("Connections over TLS from one address",
+	print_limit("Connections over TLS", API_CONNECTIONS_REMOTE, "");
+	print_limit("Connections over TLS from one address",
 	    API_CONNECTIONS_ADDRESS, "");
-	bound("Handshakes under way", API_HANDSHAKES, "");
-	bound("Events in one answer", API_EVENTS_MAX, "");
-	bound("Acts of the audit in one answer", API_AUDIT_MAX, "");
-	bound("Time to wait for an event", API_WAIT_SECONDS_MAX, " s");
+	print_limit("Handshakes under way", API_HANDSHAKES, "");
+	print_limit("Events in one answer", API_EVENTS_MAX, "");
+	print_limit("Acts of the audit in one answer", API_AUDIT_MAX, "");
+	print_limit("Time to wait for an event", API_WAIT_SECONDS_MAX, " s");
 	puts(".El");
 }
 
 static void
-reply(int number, const char *name, int http, const char *text)
+print_reply(int number, const char *name, int http, const char *text)
 {
 	printf(".It %d %s Pq %d\n", number, name, http);
 	mdoc_sentence(text);
@@ -354,7 +355,7 @@ static void
 replies(void)
 {
 	puts(".Bl -tag -width Ds");
-#define REPLY(number, NAME, http, text)	reply(number, #NAME, http, text);
+#define REPLY(number, NAME, http, text)	print_reply(number, #NAME, http, text);
 #include <drover/tables/replies.def>
 #undef REPLY
 	puts(".El");
