@@ -72,9 +72,9 @@ print_type(const struct act_field *field)
 	static const struct { const char *type, *words; } names[] = {
 		{ "TEXT", "text" }, { "FLAG", "true or false" },
 		{ "COUNT", "whole number" },
-		{ "SPAN", "number of seconds, above 0" },
-		{ "TIME", "number of seconds, above 0" },
-		{ "RANGE", "whole number, or text with two" },
+		{ "SPAN", "positive number of seconds" },
+		{ "TIME", "positive number of seconds" },
+		{ "RANGE", "integer, or a string with a range" },
 		{ "ROLE", "word" }, { "HOLD", "word" }, { "SEAT", "word" },
 		{ "CLASS", "word" },
 		{ "TARGET", "name" }, { "TARGETS", "list of names" },
@@ -107,7 +107,7 @@ print_fields(const char *entry)
 		mdoc_item("Cm", fields[i].name);
 		fputs(" Pq ", stdout);
 		print_type(&fields[i]);
-		puts(fields[i].needed ? ", must be given" : "");
+		puts(fields[i].needed ? ", required" : "");
 		mdoc_paragraph(fields[i].help);
 	}
 	if (open)
@@ -152,7 +152,7 @@ print_refusals(const char *entry)
 	for (i = 0; i < REFUSALS; i++) {
 		if (strcmp(refusals[i].entry, entry) != 0)
 			continue;
-		puts(next++ == 0 ? "Refused with" : " ,");
+		puts(next++ == 0 ? "Possible refusals:" : " ,");
 		printf(".Li %d %s", number_of(refusals[i].name),
 		    refusals[i].name);
 	}
@@ -170,7 +170,7 @@ print_act(const char *method, const char *pattern, const char *name,
 		entry++;
 	printf(".It Cm %s Pa %s\n", method, pattern);
 	mdoc_sentence(help);
-	printf(".br\nRole: %s.\nIn the audit it is\n.Li %s .\n",
+	printf(".br\nRole: %s.\nAudit log name:\n.Li %s .\n",
 	    role_words(entry->role), entry->name);
 	print_fields(name);
 	puts(".br");
@@ -253,24 +253,25 @@ print_limit(const char *what, long value, const char *unit)
 void
 acts_print_bounds(void)
 {
-	puts(".Bl -column \"Age of a measurement that an act is decided on\" "
+	puts(".Bl -column \"Age of a measurement used to decide an action\" "
 	    "\"86400 s\"");
 	print_limit("Nodes", RULES_NODES_MAX, "");
 	print_limit("Holds", RULES_HOLDS_MAX, "");
 	print_limit("Notes", RULES_NOTES_MAX, "");
-	print_limit("Parameters set for all nodes", RULES_SETTINGS_MAX, "");
+	print_limit("Cluster-wide settings", RULES_SETTINGS_MAX, "");
 	print_limit("Accounts", RULES_ACCOUNTS_MAX, "");
-	print_limit("Tokens of one account", RULES_TOKENS_MAX, "");
-	print_limit("Keys for requests to models", RULES_KEYS_MAX, "");
-	print_limit("Nodes in one act", ENTRY_TARGETS_MAX, "");
-	print_limit("Bytes of a name", ENTRY_NAME_MAX, "");
-	print_limit("Length of a hold, or until the deadline of a drain",
+	print_limit("Tokens per account", RULES_TOKENS_MAX, "");
+	print_limit("API keys", RULES_KEYS_MAX, "");
+	print_limit("Nodes per action", ENTRY_TARGETS_MAX, "");
+	print_limit("Name length in bytes", ENTRY_NAME_MAX, "");
+	print_limit("Duration of a hold or drain deadline",
 	    RULES_SPAN_MS / 86400000, " days");
-	print_limit("Requests whose first answer is remembered",
+	print_limit("Stored results of idempotent requests",
 	    RULES_REQUESTS_MAX, "");
-	print_limit("Time for which it is", RULES_REQUEST_AGE_MS / 3600000,
+	print_limit("Retention of a stored result",
+	    RULES_REQUEST_AGE_MS / 3600000,
 	    " hours");
-	print_limit("Age of a measurement that an act is decided on",
+	print_limit("Age of a measurement used to decide an action",
 	    RULES_FACT_AGE_MS / 1000, " s");
 	puts(".El");
 }

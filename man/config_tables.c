@@ -28,7 +28,7 @@ print_allowed(const char *type, const char *minimum, const char *maximum)
 		{ "DURATION_MS", "A duration", 0 },
 		{ "BYTES", "A size", 0 },
 		{ "COUNT", "A whole number", 0 },
-		{ "SHARE", "A share", 0 },
+		{ "SHARE", "A fraction", 0 },
 		{ "FLAG", "True or false", 0 },
 		{ "TEXT", "Text", 1 },
 		{ "COMMAND", "A command", 1 },
@@ -76,13 +76,13 @@ print_parameter(enum config_list list, const char *path, const char *name,
 		return;
 	mdoc_item("Cm", list == LIST_MAIN ? name : path);
 	if (value == NULL)
-		fputs(" Pq must be given", stdout);
+		fputs(" Pq required", stdout);
 	else if (value[0] == '\0')
 		fputs(" Pq default: empty", stdout);
 	else
 		printf(" Pq default: %s", value);
 	puts(strcmp(change, "RESTART") == 0 ? " ; restart" :
-	    strcmp(change, "HERE") == 0 ? " ; of each node" : "");
+	    strcmp(change, "HERE") == 0 ? " ; per node" : "");
 	if (list != LIST_UNUSED) {
 		mdoc_paragraph(help);
 		puts(".br");

@@ -54,8 +54,8 @@ print_fault_class(const char *name, const char *severity, long long confirm_ms,
 	    *severity != '\0'; severity++)
 		putchar(tolower((unsigned char)*severity));
 	puts(".");
-	print_duration("Believed when it lasted", confirm_ms);
-	print_duration("Gone when it was well", clear_ms);
+	print_duration("Confirmed after the condition persists", confirm_ms);
+	print_duration("Cleared after the condition is absent", clear_ms);
 	if (page[0] != '\0')
 		printf("See\n.Xr %s 7 .\n", page);
 }

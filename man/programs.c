@@ -259,7 +259,7 @@ print_verb(const struct verb *verb)
 	putchar('\n');
 	mdoc_sentence(verb->help);
 	if (verb->pattern[0] != '\0')
-		printf(".br\nIt sends\n.Li %s %s .\n", verb->method,
+		printf(".br\nRequest:\n.Li %s %s .\n", verb->method,
 		    verb->pattern);
 }
 
@@ -323,7 +323,7 @@ static void
 archives(void)
 {
 	puts(".Bl -column OTHER AVERAGE \"3600 s\" 17568 -compact\n"
-	    ".It Sy of Ta Sy keeps Ta Sy a row Ta Sy rows");
+	    ".It Sy Kind Ta Sy Value Ta Sy Step Ta Sy Rows");
 #define ARCHIVE(KIND, CF, seconds, rows)				\
 	puts(".It " #KIND " Ta " #CF " Ta " #seconds " s Ta " #rows);
 #include "store/series_archives.def"

@@ -32,9 +32,9 @@ static const char *
 unit_words(const char *unit)
 {
 	static const struct { const char *unit, *words; } names[] = {
-		{ "bytes_per_s", "bytes a second" },
-		{ "bits_per_s", "bits a second" },
-		{ "per_s", "a second" },
+		{ "bytes_per_s", "bytes per second" },
+		{ "bits_per_s", "bits per second" },
+		{ "per_s", "per second" },
 		{ "ms", "milliseconds" },
 		{ "us", "microseconds" },
 		{ "ns", "nanoseconds" },
@@ -279,7 +279,7 @@ print_resource(const char *method, const char *pattern, const char *role,
 	mdoc_sentence(help);
 	puts(".br");
 	if (strcmp(role, "NONE") == 0)
-		puts("For everybody.");
+		puts("No authentication is required.");
 	else {
 		fputs("Role: ", stdout);
 		for (c = role; *c != '\0'; c++)
@@ -287,8 +287,8 @@ print_resource(const char *method, const char *pattern, const char *role,
 		puts(".");
 	}
 	if (strcmp(scope, "MEMBER") == 0 || strcmp(scope, "LEADER") == 0)
-		puts(strcmp(scope, "LEADER") == 0 ? "The leader answers it." :
-		    "Any member answers it.");
+		puts(strcmp(scope, "LEADER") == 0 ? "Served by the leader." :
+		    "Served by any Raft member.");
 	if (query[0] == '\0')
 		return;
 	puts("Query:");
@@ -319,27 +319,28 @@ print_limit(const char *what, long value, const char *unit)
 static void
 api_limits(void)
 {
-	puts(".Bl -column \"Time for a request, first byte to last\" \"65536 "
+	puts(".Bl -column \"Time to receive a complete request\" \"65536 "
 	    "bytes\"");
 	print_limit("Request line", API_REQUEST_LINE_BYTES_MAX, " bytes");
-	print_limit("Head, request line included", API_HEAD_BYTES_MAX,
+	print_limit("Headers including the request line", API_HEAD_BYTES_MAX,
 	    " bytes");
 	print_limit("Headers", API_HEADERS_MAX, "");
 	print_limit("Body", API_BODY_BYTES_MAX, " bytes");
-	print_limit("Time for a request, first byte to last",
+	print_limit("Time to receive a complete request",
 	    API_REQUEST_MS / 1000, " s");
-	print_limit("Time between two requests", API_IDLE_MS / 1000, " s");
-	print_limit("Time to take an answer", API_REPLY_MS / 1000, " s");
-	print_limit("Connections, where open files allow", API_CONNECTIONS, "");
-	print_limit("Connections of one user", API_CONNECTIONS_UID, "");
-	print_limit("Time for the handshake of TLS", API_HANDSHAKE_MS / 1000,
+	print_limit("Idle time between requests", API_IDLE_MS / 1000, " s");
+	print_limit("Time to read a response", API_REPLY_MS / 1000, " s");
+	print_limit("Connections, if the file limit allows",
+	    API_CONNECTIONS, "");
+	print_limit("Connections per user", API_CONNECTIONS_UID, "");
+	print_limit("Time for the TLS handshake", API_HANDSHAKE_MS / 1000,
 	    " s");
-	print_limit("Connections over TLS", API_CONNECTIONS_REMOTE, "");
-	print_limit("Connections over TLS from one address",
+	print_limit("TLS connections", API_CONNECTIONS_REMOTE, "");
+	print_limit("TLS connections per address",
 	    API_CONNECTIONS_ADDRESS, "");
-	print_limit("Handshakes under way", API_HANDSHAKES, "");
-	print_limit("Events in one answer", API_EVENTS_MAX, "");
-	print_limit("Acts of the audit in one answer", API_AUDIT_MAX, "");
+	print_limit("Concurrent handshakes", API_HANDSHAKES, "");
+	print_limit("Events per response", API_EVENTS_MAX, "");
+	print_limit("Audit records per response", API_AUDIT_MAX, "");
 	print_limit("Time to wait for an event", API_WAIT_SECONDS_MAX, " s");
 	puts(".El");
 }
@@ -496,7 +497,7 @@ expand(const char *path)
 		if (end == NULL || fragment_print(name,
 		    (size_t)(end - name)) != 0) {
 			fprintf(stderr, "%s:%u: no such table: %s"
-			    "man-tables --list prints those there are\n",
+			    "man-tables --list prints the available tables\n",
 			    path, number, name);
 			fclose(page);
 			return 1;
