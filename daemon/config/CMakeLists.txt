@@ -1,8 +1,8 @@
-# Times and sizes with units, and which parameters act on nothing, for what
-# reads no configuration.
+# Number parsing and the list of unused parameters, for programs that do not
+# load a configuration.
 add_library(drover-number STATIC idle.c number.c)
 
-# Of model servers, for what reads no configuration either.
+# Traits of model servers, also usable without a configuration.
 add_library(drover-backend-kind STATIC backend_kind.c group.c knob.c)
 
 add_library(drover-config STATIC command.c complain.c defaults.c difference.c

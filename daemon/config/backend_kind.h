@@ -1,6 +1,6 @@
 /*
- * What is true of a kind of model server, whoever asks: a row for each.  How
- * one is watched stands in collect/driver_*.c.  Constants only; any thread.
+ * Static properties of each kind of model server.  The code that monitors each
+ * kind is in collect/driver_*.c.  Safe to call from any thread.
  */
 #ifndef DROVER_CONFIG_BACKEND_KIND_H
 #define DROVER_CONFIG_BACKEND_KIND_H
@@ -14,31 +14,39 @@
 struct backend_traits {
 	enum drover_backend_kind	kind;
 	enum config_backends_kind	setting;	/* backends[].kind */
-	/* Its name in ps(1), and the name of a backend that was discovered.
-	   The kind "openai" has no program, so there it is only the latter. */
+	/*
+	 * Process name in ps(1), also used to name a discovered backend.  The
+	 * kind "openai" has no program and uses it only as a backend name.
+	 */
 	const char			*program;
-	/* Of its models, in /v1/models; NULL: others say that too. */
+	/* Model owner in /v1/models, or NULL if no owner is distinctive. */
 	const char			*owner;
-	bool				ollama_api;	/* it speaks */
-	/* Pulls, makes and removes models, loads and unloads them when it is
-	   told to; others have those that they were started with. */
+	bool				ollama_api;	/* has the Ollama API */
+	/*
+	 * Can pull, create, delete, load and unload models on request.  Other
+	 * servers have only the models that they were started with.
+	 */
 	bool				manages_models;
-	/* Tells the GGUF file of a model, which an Ollama can be given. */
+	/* Reports each model's GGUF file, which Ollama can import. */
 	bool				names_files;
-	/* Where it has several models, it starts and ends a server for one
-	   when it is told to. */
+	/*
+	 * In multi-model mode, starts and stops a server per model on request.
+	 */
 	bool				starts_models;
-	/* A process for each model in memory; what hangs may be one of them. */
+	/*
+	 * Runs one process per loaded model, each of which can hang
+	 * separately.
+	 */
 	bool				has_engines;
 };
 
-/* Never NULL: of UNKNOWN nothing is true. */
+/* Return the traits of a kind, never NULL.  UNKNOWN has no traits set. */
 const struct backend_traits *backend_traits(enum drover_backend_kind kind);
-/* Whose models those are; UNKNOWN: nobody's. */
+/* Return the kind of server that reports this model owner, or UNKNOWN. */
 enum drover_backend_kind backend_kind_of_owner(const char *owner);
 /* Return true if that owner is a proxy that starts engines on demand. */
 bool	backend_owner_is_proxy(const char *owner);
-/* UNKNOWN: it is not set. */
+/* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
 
 #endif

@@ -1,4 +1,4 @@
-/* What droverd -n and -nv do. */
+/* Implements droverd -n and -nv. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,13 +7,13 @@
 #include "config/config.h"
 #include "config/idle.h"
 
-/* BASE/MIDDLEdrover/drover.conf, if base is a path and the file exists. */
+/* Build BASE/MIDDLEdrover/drover.conf and return true if that file exists. */
 static bool
 find_in(char path[CONFIG_PATH_BYTES], const char *base, const char *middle)
 {
 	int length;
 
-	/* The base directory specification: a relative one counts as unset. */
+	/* The XDG specification says to ignore relative paths. */
 	if (base == NULL || base[0] != '/')
 		return false;
 	length = snprintf(path, CONFIG_PATH_BYTES, "%s/%sdrover/drover.conf",

@@ -29,7 +29,7 @@ error_new(struct complaints *complaints)
 	return &errors->errors[errors->count++];
 }
 
-/* The end of a long path says most. */
+/* Write "FILE:LINE:COLUMN: ".  A long path is shortened from the left. */
 static size_t
 place(const struct complaints *complaints, const struct mark *mark,
     char *text, size_t size)
@@ -47,7 +47,7 @@ place(const struct complaints *complaints, const struct mark *mark,
 	return used;
 }
 
-/* One printable line, whatever the file is called. */
+/* Keep the message on one printable line, whatever the file name contains. */
 static void
 make_printable(char *text)
 {
@@ -93,7 +93,7 @@ compare(const void *left, const void *right)
 {
 	const struct config_error *a = left, *b = right;
 
-	/* Those of the whole file come last. */
+	/* Errors without a position sort last. */
 	if ((a->line == 0) != (b->line == 0))
 		return a->line == 0 ? 1 : -1;
 	if (a->line != b->line)

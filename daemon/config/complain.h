@@ -1,6 +1,4 @@
-/*
- * Complaints about one file, each with its place.
- */
+/* Collects the errors in a configuration file, with their positions. */
 #ifndef DROVER_CONFIG_COMPLAIN_H
 #define DROVER_CONFIG_COMPLAIN_H
 
@@ -8,11 +6,11 @@
 
 #include "config/config.h"
 
-/* A place in the file, counted from 1; line 0: nowhere. */
+/* A position in the file, counted from 1.  Line 0 means no position. */
 struct mark {
 	unsigned int	line;
 	unsigned int	column;
-	bool		refused;	/* what stands there has an error */
+	bool		refused;	/* the value here is invalid */
 };
 
 struct complaints {
@@ -24,7 +22,7 @@ struct complaints {
 void	complain(struct complaints *complaints, const struct mark *mark,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* Into the order of the file. */
+/* Sort the errors by position. */
 void	complaints_sort(struct complaints *complaints);
 
 #endif

@@ -1,8 +1,7 @@
 /*
- * The configuration of one node: include/drover/tables/config.def as a C
- * structure, read from YAML, checked as a whole, printed in normal form.
- * Does no I/O but for reading the file.  Nothing here is shared between
- * threads.
+ * Loads, validates and prints the configuration of one node, as defined by
+ * include/drover/tables/config.def.  The only I/O is reading the YAML file.
+ * No state is shared between threads.
  */
 #ifndef DROVER_CONFIG_H
 #define DROVER_CONFIG_H
@@ -12,20 +11,20 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* struct config is made from the table; see config/fields.h. */
+/* struct config is generated from the table; see config/fields.h. */
 #include "config/fields.h"
 
 #define CONFIG_ERROR_BYTES	512
 #define CONFIG_PATH_BYTES	1024
 
-/* Of a file; more is refused, with one complaint. */
+/* Limits per file.  Exceeding one produces a single error. */
 #define CONFIG_FILE_BYTES_MAX	(1024 * 1024)
 #define CONFIG_DEPTH_MAX	16
 #define CONFIG_ERRORS_MAX	1000
 
 /*
- * One complaint: file:line:column: what was found, what is allowed.  One
- * line, printable; line and column are 0 when it is of the whole file.
+ * One error, as a printable line: "file:line:column: problem; allowed: ...".
+ * line and column are 0 if the error concerns the whole file.
  */
 struct config_error {
 	char		text[CONFIG_ERROR_BYTES];
@@ -33,32 +32,37 @@ struct config_error {
 	unsigned int	column;
 };
 
-/* In the order of the file.  Zeroed before its first use. */
+/* Errors in file order.  Must be zeroed before first use. */
 struct config_errors {
 	struct config_error	*errors;
 	size_t			 count;
 	size_t			 room;
-	/* For who writes the file: what could never work, or is not there, is
-	   an error too.  One in force goes on with the rest. */
+	/*
+	 * Also reject settings that cannot work and files that are missing.
+	 * This is for checking an edited file; a running configuration
+	 * tolerates them.
+	 */
 	bool			 strict;
-	bool			 asks_users;	/* a user that there is not
-						   is an error too */
+	bool			 asks_users;	/* also reject unknown users */
 };
 
 /*
- * Reads path, or takes the defaults when path is NULL.  All errors of the
- * file are collected in one pass.  Returns 0, -EINVAL with errors->count
- * > 0, or the error of opening or reading the file (also one complaint);
- * -ENOMEM may come without one.
- * On success *config is the caller's (config_free()); on error NULL.
+ * Load path, or the defaults if path is NULL, collecting all errors in one
+ * pass.
+ *
+ * Returns 0, -EINVAL with errors->count > 0, or the error from opening or
+ * reading the file, which is also added to errors. -ENOMEM may be returned
+ * without an entry.  On success the caller frees *config with config_free();
+ * on failure it is NULL.
  */
 int	config_load(struct config **config, const char *path,
 	    struct config_errors *errors);
 int	config_load_text(struct config **config, const char *name,
 	    const char *text, size_t length, struct config_errors *errors);
 /*
- * The two halves of config_load(), for who keeps the text: this reads it,
- * "" when path is NULL.  *text is the caller's; on error NULL.
+ * Read the file without parsing it, for callers that keep the text and pass it
+ * to config_load_text().  A NULL path yields "".  The caller frees *text,
+ * which is NULL on failure.
  */
 int	config_read(const char *path, char **text, size_t *length,
 	    struct config_errors *errors);
@@ -66,98 +70,95 @@ void	config_free(struct config *config);
 void	config_errors_free(struct config_errors *errors);
 
 /*
- * The file that is read when none is named: the first that exists of
- * $XDG_CONFIG_HOME/drover/drover.conf (or $HOME/.config/...) and
- * /etc/drover/drover.conf.  0, or -ENOENT: there is none, take the
- * defaults.
+ * Find the default configuration file: $XDG_CONFIG_HOME/drover/drover.conf (or
+ * the same under $HOME/.config), then /etc/drover/drover.conf.  Returns 0, or
+ * -ENOENT if neither exists.
  */
 int	config_find(char path[CONFIG_PATH_BYTES]);
-/* The name of this node: as configured, else the host name without domain. */
+/* Get the configured node name, or else the host name without its domain. */
 void	config_node_name(const struct config *config, char name[64]);
 
-/* One parameter that was set for all nodes, over what their files say. */
+/* Result of applying a cluster-wide setting over the node's file. */
 enum config_fit {
-	CONFIG_FITS,		/* it is in the configuration */
-	CONFIG_UNKNOWN,		/* nothing is known by that path */
-	CONFIG_NOT_LIVE,	/* only the file of each node can set it */
-	CONFIG_UNFIT		/* the value is wrong, or beside the others */
+	CONFIG_FITS,		/* applied */
+	CONFIG_UNKNOWN,		/* no such parameter */
+	CONFIG_NOT_LIVE,	/* can be set only in each node's file */
+	CONFIG_UNFIT		/* invalid, or conflicts with other values */
 };
 
 struct config_setting {
 	const char	*path;		/* "collect.interval" */
-	const char	*value;		/* as it would stand in a file */
-	const char	*who;		/* set it; "": not known */
-	enum config_fit	 fit;		/* what config_override() found */
+	const char	*value;		/* in file syntax */
+	const char	*who;		/* who set it; "" if unknown */
+	enum config_fit	 fit;		/* set by config_override() */
 };
 
 /*
- * Puts settings over a loaded configuration, of which each value and the
- * rules between all of them must hold.  What does not fit is left out with
- * one complaint, "setting PATH = VALUE (by WHO): ...", and its fit says
- * why; where two do not fit each other it is the later one.
- * 0; -EINVAL: some were left out; -ENOMEM: all were.
+ * Apply cluster-wide settings to a loaded configuration, validating each value
+ * and the rules between values.  An invalid setting is skipped, its fit field
+ * gives the reason, and an error "setting PATH = VALUE (by WHO): ..." is
+ * added.  If two settings conflict, the later one is skipped.  Returns 0,
+ * -EINVAL if some were skipped, or -ENOMEM if none was applied.
  */
 int	config_override(struct config *config,
 	    struct config_setting *settings, size_t count,
 	    struct config_errors *errors);
 
 /*
- * Normal form: every parameter, with a comment at those that have their
- * default or were set for all nodes.  Loading what was printed gives the
- * same configuration.  0 or -EIO.
+ * Print every parameter in canonical form, marking defaults and cluster-wide
+ * settings with a comment.  Loading the output yields the same configuration.
+ * Returns 0 or -EIO.
  */
 int	config_print(const struct config *config, FILE *stream);
 
 #define CONFIG_CHANGE_BYTES	128
 
-/* What a reload would change, in the order of the table. */
+/* One difference between two configurations. */
 struct config_change {
 	char	path[96];	/* "collect.interval", "backends[0].url" */
-	/* In normal form, "" if there was none; what is too long is cut. */
+	/* Canonical values, truncated if necessary; "" if absent. */
 	char	old_text[CONFIG_CHANGE_BYTES];
 	char	new_text[CONFIG_CHANGE_BYTES];
-	bool	live;		/* taken over by a reload, or at a restart */
-	/* The texts are for whoever asked, not for the log or the audit. */
+	bool	live;		/* applied on reload, without a restart */
+	/* The values may be shown to the caller, but not logged or audited. */
 	bool	secret;
 };
 
-/* Calls found for each difference and returns how many there are. */
+/* Call found for each difference, in table order.  Returns the count. */
 size_t	config_difference(const struct config *from, const struct config *to,
 	    void (*found)(const struct config_change *change, void *context),
 	    void *context);
 
 /*
- * The same of parameters that say something else than their default, and on
- * which nothing acts yet.
+ * Call found for each parameter that differs from its default but has no
+ * effect.  Returns the count.
  */
 size_t	config_idle(const struct config *config,
 	    void (*found)(const struct config_change *change, void *context),
 	    void *context);
 
 /*
- * Does the parameter say something else than its default?  path is that of
- * one that there is.  Some leave drover to its own rules until they do.
+ * Return true if the parameter differs from its default. path must exist.
+ * Some parameters take effect only when they are changed from the default.
  */
 bool	config_is_changed(const struct config *config, const char *path);
 
-/*
- * Take the live parameters of from over into config; from holds the former
- * ones afterwards.
- */
+/* Swap the live parameters of config and from. */
 void	config_take_live(struct config *config, struct config *from);
 
-/* Is it the router of this node that answers at that address of a backend? */
+/* Return true if url points to this node's own router. */
 bool	config_is_own_router(const struct config *config, const char *url);
 /*
- * The normal form of a value that is no text, which every version reads.
- * False: it has none, or is none.
+ * Write the canonical form of a non-text value, which every version can parse.
+ * Returns false if the parameter is unknown or is text, or the value is
+ * invalid.
  */
 bool	config_normal(const char *path, const char *value, char *text,
 	    size_t size);
 
 /*
- * droverd -n (print: -nv).  path NULL: config_find().  Complaints go to
- * err, one a line, and their number last; the normal form goes to out.
+ * Run droverd -n, or -nv if print is set.  A NULL path uses config_find().
+ * Errors and their count are written to err, and the canonical form to out.
  * Returns the exit status, 0 or 1.
  */
 int	config_command(const char *path, bool print, FILE *out, FILE *err);

@@ -6,7 +6,7 @@
 #include "config/defaults.h"
 #include "config/value.h"
 
-/* The table is ours: a default that its own bounds refuse is our bug. */
+/* A default outside its own limits is a bug in config.def, hence the assert. */
 static int
 set_default(const struct config_parameter *parameter, void *field)
 {

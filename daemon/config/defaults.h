@@ -1,19 +1,17 @@
-/*
- * The defaults of the table as values.
- */
+/* Converts the defaults in config.def to values. */
 #ifndef DROVER_CONFIG_DEFAULTS_H
 #define DROVER_CONFIG_DEFAULTS_H
 
 #include "config/schema.h"
 
-/* 0 or -ENOMEM; then nothing is held. */
+/* Initialize config with the defaults.  Returns 0 or -ENOMEM. */
 int	defaults_of_config(struct config *config);
-/* A member that must be given is empty until then. */
+/* Initialize a list item with the defaults.  Required members start empty. */
 int	defaults_of_item(const struct config_list *list, void *item);
 
 void	defaults_free_item(const struct config_list *list, void *item);
 
-/* Does the field hold the default? */
+/* Return true if the field holds its default value. */
 bool	defaults_equal(const struct config_parameter *parameter,
 	    const void *field);
 

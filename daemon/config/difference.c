@@ -7,14 +7,14 @@
 #include "config/schema.h"
 #include "config/value.h"
 
-/* Whom to tell, and how often that was done. */
+/* The callback for differences, and the number of calls so far. */
 struct difference_report {
 	void	(*found)(const struct config_change *change, void *context);
 	void	*context;
 	size_t	 count;
 };
 
-/* Where it is too long it ends with a whole character. */
+/* Format a value, truncating it at a UTF-8 character boundary. */
 static void
 write_side(const struct config_parameter *parameter, const void *field,
     char text[CONFIG_CHANGE_BYTES])
@@ -23,7 +23,7 @@ write_side(const struct config_parameter *parameter, const void *field,
 
 	if (value_write(parameter, field, text, CONFIG_CHANGE_BYTES) <= end)
 		return;
-	/* The last one may be a part of what was there. */
+	/* The last character may be incomplete, so drop it. */
 	while (end > 0 && ((unsigned char)text[end - 1] & 0xc0) == 0x80)
 		end--;
 	if (end > 0 && ((unsigned char)text[end - 1] & 0x80) != 0)
@@ -31,7 +31,7 @@ write_side(const struct config_parameter *parameter, const void *field,
 	text[end] = '\0';
 }
 
-/* A side that is NULL has no such value. */
+/* Report a difference. from or to is NULL if that side lacks the value. */
 static void
 compare(struct difference_report *report,
     const struct config_parameter *parameter, const char *path,
@@ -133,7 +133,7 @@ config_is_changed(const struct config *config, const char *path)
 	    config_field_of(config, &config_parameters[found]));
 }
 
-/* A list is live when its members are. */
+/* Swap a list if it is live, which its first member determines. */
 static void
 swap_list(struct config *config, struct config *from,
     const struct config_list *list)
@@ -156,7 +156,7 @@ config_take_live(struct config *config, struct config *from)
 	char **set_by = config->set_by;
 	size_t i;
 
-	/* Only live parameters are ever set over a file. */
+	/* Cluster-wide settings are always live, so set_by moves with them. */
 	config->set_by = from->set_by;
 	from->set_by = set_by;
 	for (i = 0; i < CONFIG_PARAMETERS; i++) {

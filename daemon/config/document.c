@@ -19,7 +19,7 @@
 
 struct document {
 	yaml_parser_t		 parser;
-	yaml_event_t		 event;		/* the current one */
+	yaml_event_t		 event;		/* current event */
 	bool			 stopped;
 	unsigned int		 depth;
 	struct config		*config;
@@ -36,7 +36,7 @@ mark_of(const yaml_mark_t *mark)
 	    .column = (unsigned int)mark->column + 1 };
 }
 
-/* Bytes that are no UTF-8 are told by their offset. */
+/* Convert a byte offset, which is how libyaml reports invalid UTF-8. */
 static struct mark
 mark_of_offset(const struct document *document, size_t offset)
 {
@@ -54,7 +54,7 @@ mark_of_offset(const struct document *document, size_t offset)
 	return mark;
 }
 
-/* Where a character begins: marks count those, not bytes. */
+/* Convert a libyaml mark, which counts characters, to a byte offset. */
 static size_t
 offset_of(const struct document *document, size_t characters)
 {
@@ -98,11 +98,11 @@ static void
 stop(struct document *document)
 {
 	document->stopped = true;
-	/* What unwinds meets neither a start nor an end. */
+	/* Clear the event, so that returning callers see no start or end. */
 	yaml_event_delete(&document->event);
 }
 
-/* Configurations are read by people: what it says stands where it counts. */
+/* Reject aliases, anchors and tags, which make a file harder to read. */
 static void
 refuse_indirection(struct document *document)
 {
@@ -134,7 +134,7 @@ refuse_indirection(struct document *document)
 		    (const char *)tag);
 }
 
-/* The next event; false when there is none any more. */
+/* Advance to the next event.  Returns false if parsing has stopped. */
 static bool
 next(struct document *document)
 {
@@ -166,7 +166,7 @@ next(struct document *document)
 	return false;
 }
 
-/* Past the node that begins with the current event. */
+/* Skip the node that starts at the current event. */
 static void
 skip(struct document *document)
 {
@@ -208,7 +208,7 @@ shape(const yaml_event_t *event)
 	    is_null(event) ? "has no value" : "is a single value";
 }
 
-/* A second value for what already has one? */
+/* Report and skip the value if the key was already given. */
 static bool
 is_repeated(struct document *document, const char *path,
     const struct mark *key, struct mark *first)
@@ -236,7 +236,10 @@ complain_value(struct document *document, const struct mark *mark,
 	    allowed);
 }
 
-/* The words of a list, for free(), as a text would have them; NULL: no. */
+/*
+ * Join the words of a YAML list with separator.  Returns an allocated string,
+ * or NULL if the list is empty or holds anything but words.
+ */
 static char *
 read_words(struct document *document, char separator)
 {
@@ -263,7 +266,7 @@ read_words(struct document *document, char separator)
 	return NULL;
 }
 
-/* The current event begins a list where a text is wanted. */
+/* Parse a YAML list given for a text parameter. */
 static void
 read_list_of_words(struct document *document, const char *path,
     const struct config_parameter *parameter, void *field, struct mark *mark)
@@ -271,7 +274,7 @@ read_list_of_words(struct document *document, const char *path,
 	char message[2 + VALUE_MESSAGE_BYTES] = ": ", *text;
 	int error = -EINVAL;
 
-	/* [::]:11435 is no YAML from here on, and that would be told too. */
+	/* An unquoted [::]:11435 would cause more syntax errors, so stop. */
 	if (form_is_listen(parameter)) {
 		complain(document->complaints, mark, "%s is a list; an "
 		    "address in brackets stands in quotes: \"[::]:11435\"",
@@ -295,7 +298,7 @@ read_list_of_words(struct document *document, const char *path,
 		mark->refused = false;
 }
 
-/* The current event is the value of a parameter; field takes it. */
+/* Parse the current event into field as the value of a parameter. */
 static void
 read_parameter(struct document *document, const char *path,
     const struct config_parameter *parameter, void *field, struct mark *mark)
@@ -330,8 +333,8 @@ read_parameter(struct document *document, const char *path,
 }
 
 /*
- * The current event is a key: copy it as PREFIX.KEY.  false, and past the
- * value, when it is none.
+ * Copy the current key to path as PREFIX.KEY.  If the key is invalid, skip its
+ * value and return false.
  */
 static bool
 read_key(struct document *document, const char *prefix, char *path,
@@ -378,7 +381,7 @@ find_member(const struct config_list *list, const char *name, size_t *index)
 	return NULL;
 }
 
-/* One entry of an item; the current event is its key. */
+/* Parse one member of a list item.  The current event is its key. */
 static void
 read_member(struct document *document, const char *prefix, size_t list,
     char *item, size_t number)
@@ -407,7 +410,7 @@ read_member(struct document *document, const char *prefix, size_t list,
 		    mark);
 }
 
-/* Add an item of defaults to the list; NULL: no memory. */
+/* Append an item with default values.  Returns NULL if out of memory. */
 static char *
 item_new(struct document *document, size_t list)
 {
@@ -459,7 +462,7 @@ check_required(struct document *document, size_t list, size_t number,
 	}
 }
 
-/* The current event begins an item of the list. */
+/* Parse the list item that starts at the current event. */
 static void
 read_item(struct document *document, size_t list)
 {
@@ -542,7 +545,7 @@ find_list(const char *path)
 	return -1;
 }
 
-/* The current event is the value of the key that path ends in. */
+/* Parse the current event as the parameter, section or list at path. */
 static void
 read_named(struct document *document, const char *path,
     const struct mark *key)
@@ -577,7 +580,7 @@ is_known(const char *path)
 	    find_list(path) >= 0;
 }
 
-/* The current event begins the section, or stands in its place. */
+/* Parse the section that starts at the current event. */
 static void
 read_section(struct document *document, const char *section)
 {

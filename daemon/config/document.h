@@ -1,6 +1,4 @@
-/*
- * From a YAML text to a configuration that holds the defaults.
- */
+/* Parses YAML text into a configuration that already holds the defaults. */
 #ifndef DROVER_CONFIG_DOCUMENT_H
 #define DROVER_CONFIG_DOCUMENT_H
 
@@ -9,9 +7,9 @@
 #include "config/origin.h"
 
 /*
- * Puts what the text says into config and where into origin.  Complains
- * of all that is wrong with single values, and goes on; only an error of
- * syntax ends it.  Returns whether the end was reached.
+ * Store the values in config and their positions in origin.  Invalid values
+ * are reported and skipped; only a syntax error stops parsing.  Returns true
+ * if the end of the text was reached.
  */
 bool	document_read(struct config *config, struct origin *origin,
 	    struct complaints *complaints, const char *text, size_t length);

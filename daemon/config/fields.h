@@ -1,17 +1,16 @@
 /*
- * struct config, made from include/drover/tables/config.def: a member of
- * each section, in it a member of each parameter.  The type decides:
+ * Generates struct config from include/drover/tables/config.def, with one
+ * nested struct per section and one member per parameter:
+ *	DURATION_MS  uint64_t NAME_ms
+ *	BYTES        uint64_t NAME_bytes
+ *	COUNT        uint64_t NAME
+ *	SHARE        double NAME, 0 to 1
+ *	FLAG         bool NAME
+ *	WORD         enum config_SECTION_NAME NAME
+ *	other types  char *NAME, never NULL
  *
- *	DURATION_MS	uint64_t NAME_ms
- *	BYTES		uint64_t NAME_bytes
- *	COUNT		uint64_t NAME
- *	SHARE		double NAME, 0 to 1
- *	FLAG		bool NAME
- *	WORD		enum config_SECTION_NAME NAME
- *	the others	char *NAME, never NULL
- *
- * A list is an array of struct config_ITEM beside its count.  What was set
- * over the file is marked in set_by, in the order of the table.
+ * A list is an array of struct config_ITEM and a count. set_by marks
+ * cluster-wide settings, in table order.
  */
 #ifndef DROVER_CONFIG_FIELDS_H
 #define DROVER_CONFIG_FIELDS_H
@@ -20,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The name of the member of a parameter. */
+/* The member name for a parameter of each type. */
 #define CONFIG_MEMBER_DURATION_MS(name)	name##_ms
 #define CONFIG_MEMBER_BYTES(name)	name##_bytes
 #define CONFIG_MEMBER_COUNT(name)	name
@@ -34,7 +33,7 @@
 #define CONFIG_MEMBER_URL(name)		name
 #define CONFIG_MEMBER_ENDPOINT(name)	name
 
-/* Its declaration. */
+/* The member declaration for each type. */
 #define CONFIG_FIELD_DURATION_MS(section, name)	uint64_t name##_ms;
 #define CONFIG_FIELD_BYTES(section, name)	uint64_t name##_bytes;
 #define CONFIG_FIELD_COUNT(section, name)	uint64_t name;
@@ -49,7 +48,7 @@
 #define CONFIG_FIELD_URL(section, name)		char *name;
 #define CONFIG_FIELD_ENDPOINT(section, name)	char *name;
 
-/* The enumeration of a WORD; the value is the index of the choice. */
+/* The enum for a WORD.  Each value is the index of its choice. */
 #define CONFIG_ENUM_DURATION_MS(section, name, ...)
 #define CONFIG_ENUM_BYTES(section, name, ...)
 #define CONFIG_ENUM_COUNT(section, name, ...)
@@ -95,7 +94,7 @@ struct config {
 	struct config_##item *list;					\
 	size_t count;
 #include <drover/tables/config.def>
-	/* Who set each parameter for all nodes, NULL: nobody; or NULL. */
+	/* Who set each parameter cluster-wide, or NULL.  May itself be NULL. */
 	char **set_by;
 };
 

@@ -9,7 +9,7 @@
 
 #define LOCALHOST	"localhost:"
 
-/* separator '\0': where it listens. */
+/* A separator of '\0' marks a listen address. */
 static const struct text_form {
 	const char	*section;
 	const char	*name;
@@ -48,8 +48,10 @@ form_is_listen(const struct config_parameter *parameter)
 	return form != NULL && form->separator == '\0';
 }
 
-/* One blank between two words, whatever was typed there; what has no word
-   stays as it is, for "" may mean all. */
+/*
+ * Normalize separators to single spaces.  Text with no words is left
+ * unchanged, because "" may mean "all".
+ */
 static void
 join_words(char *text)
 {
@@ -98,7 +100,7 @@ form_text(const struct config_parameter *parameter, const char *text,
 	return copy;
 }
 
-/* The part before the port, without brackets. */
+/* Extract the host from HOST:PORT, without brackets. */
 static void
 host_of(const char *text, char host[96])
 {

@@ -1,6 +1,6 @@
 /*
- * Texts of a certain form, WORDS and LISTEN of tables/config.def, as people
- * type them and as they are kept.
+ * Normalizes the text parameters that tables/config.def marks as WORDS or
+ * LISTEN.
  */
 #ifndef DROVER_CONFIG_FORM_H
 #define DROVER_CONFIG_FORM_H
@@ -10,13 +10,14 @@
 
 #include "config/schema.h"
 
-/* What stands between the words of such a text; '\0': it has no words. */
+/* Return the word separator, or '\0' if the parameter is not a word list. */
 char	form_separator(const struct config_parameter *parameter);
 bool	form_is_listen(const struct config_parameter *parameter);
 
 /*
- * The normal form of a text, for free(): no commas where blanks do, and an
- * address before each port, "0.0.0.0:8443" for ":8443".  NULL: no memory.
+ * Return an allocated copy of text in canonical form, or NULL if out of
+ * memory.  Commas become spaces in space-separated lists, and a bare port gets
+ * an address: ":8443" becomes "0.0.0.0:8443".
  */
 char	*form_text(const struct config_parameter *parameter, const char *text,
 	    size_t length);

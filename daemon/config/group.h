@@ -1,17 +1,17 @@
 /*
- * The members of a group: the nodes in backends[].spread, with commas or
- * blanks between them.  See drover-spread(7).
+ * Parses lists of names separated by commas or spaces, such as the nodes in
+ * backends[].spread.  See drover-spread(7).
  */
 #ifndef DROVER_CONFIG_GROUP_H
 #define DROVER_CONFIG_GROUP_H
 
 #include <stdbool.h>
 
-/* As many RPC servers as llama.cpp takes. */
+/* The maximum number of RPC servers that llama.cpp accepts. */
 #define GROUP_MEMBERS_MAX	16
 #define GROUP_NAME_BYTES	64
 
-/* Takes the first name off *members; false: there is none. */
+/* Copy the next name and advance *members.  Returns false at the end. */
 bool	group_next(const char **members, char name[GROUP_NAME_BYTES]);
 bool	group_has(const char *members, const char *node);
 

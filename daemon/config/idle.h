@@ -1,5 +1,5 @@
 /*
- * Parameters that a file may have and on which nothing acts yet: IDLE of
+ * Parameters that are accepted but have no effect, marked IDLE in
  * tables/config.def.
  */
 #ifndef DROVER_CONFIG_IDLE_H
@@ -9,7 +9,7 @@
 
 #define IDLE_WORDS	"nothing acts on it yet"
 
-/* path as "detection.timeout" */
+/* Return true if the parameter at path ("section.name") has no effect. */
 bool	idle_parameter(const char *path);
 
 #endif

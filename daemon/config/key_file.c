@@ -7,7 +7,7 @@
 
 #define BLANKS	" \t\r\n"
 
-/* The first word, of what is seen in ASCII: it goes into a header. */
+/* Keep the first word.  It must be printable ASCII to be valid in a header. */
 static int
 take_word(char *text)
 {
@@ -35,7 +35,7 @@ key_file_read(const char *path, char key[KEY_FILE_BYTES])
 	key[0] = '\0';
 	if (path[0] == '\0')
 		return 0;
-	/* A pipe without a writer is no reason to wait. */
+	/* O_NONBLOCK avoids blocking on a FIFO that has no writer. */
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd == -1)
 		return -errno;

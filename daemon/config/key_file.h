@@ -1,6 +1,6 @@
 /*
- * A key for another server, in a file of its own: the configuration names the
- * file, and who needs the key reads it with the rights that it has.
+ * Reads the API key for another server from a file.  The configuration holds
+ * only the path, and each process reads the file with its own privileges.
  */
 #ifndef DROVER_CONFIG_KEY_FILE_H
 #define DROVER_CONFIG_KEY_FILE_H
@@ -8,8 +8,10 @@
 #define KEY_FILE_BYTES	1024
 
 /*
- * The first word in it; path "": 0, and key is "".  A negative errno: key is
- * ""; -ENODATA: there is none, -EBADMSG: no header may have it, -EMSGSIZE.
+ * Read the first word of the file into key.  An empty path yields an empty
+ * key.  Returns 0, or a negative errno with key empty: -ENODATA if there is no
+ * word, -EBADMSG if it is not valid in a header, or -EMSGSIZE if it is too
+ * long.
  */
 int	key_file_read(const char *path, char key[KEY_FILE_BYTES]);
 

@@ -10,7 +10,7 @@
 
 #define BETWEEN_WORDS	" \t'\""
 #define FLASH_VARIABLE	"OLLAMA_FLASH_ATTENTION"
-/* More slots or tokens than any server takes. */
+/* Larger than any slot or token count that a server accepts. */
 #define NUMBER_MAX	100000000
 
 const struct knob knobs[KNOBS] = {
@@ -97,7 +97,7 @@ knob_set(struct knob_values *values, const struct knob_setting *setting)
 		values->of[KNOB_LIMIT][0] = '\0';
 }
 
-/* A number is its own, a word has its place from 1; 0: it is neither. */
+/* Return a number's value or a word's position from 1, or 0 if invalid. */
 static long long
 rank_of(enum knob_number knob, const char *value)
 {
@@ -141,7 +141,7 @@ knob_step(enum knob_number knob, const char *from, bool up,
 	return found;
 }
 
-/* What follows the last word that is name, or name and "="; NULL: none is. */
+/* Return the text after the last "name" or "name=" in command, or NULL. */
 static const char *
 behind(const char *command, const char *name)
 {
@@ -165,7 +165,7 @@ behind_option(const char *command, const char *option, const char *brief)
 	return one == NULL || (other != NULL && other > one) ? other : one;
 }
 
-/* False: the command does not set it. */
+/* Read the knob's value from the command.  Returns false if it is not set. */
 static bool
 read_given(const struct config_backend_entry *backend, enum knob_number knob,
     char value[KNOB_VALUE_BYTES])
@@ -219,8 +219,8 @@ append(char command[KNOB_COMMAND_BYTES], const char *format, ...)
 }
 
 /*
- * Where its slots are given, a llama-server divides its context among them,
- * unless it is told that they share it.
+ * With an explicit slot count, llama-server divides its context among the
+ * slots unless --kv-unified is given.
  */
 static void
 add_context(const struct config_backend_entry *backend,
@@ -242,7 +242,7 @@ add_context(const struct config_backend_entry *backend,
 		append(command, " %s %lld", knobs[KNOB_CONTEXT].option, each);
 }
 
-/* In the place where the command sets it, for that would win. */
+/* Set a variable, replacing an assignment in the command that would win. */
 static void
 set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
     const char *value)
@@ -260,7 +260,7 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 		    at + strcspn(at, BETWEEN_WORDS));
 }
 
-/* Without it an Ollama warns, and has the usual KV cache all the same. */
+/* Without flash attention, Ollama warns and keeps the default KV cache type. */
 static void
 add_flash_attention(const struct knob_values *values,
     char command[KNOB_COMMAND_BYTES])

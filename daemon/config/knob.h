@@ -1,7 +1,7 @@
 /*
- * The knobs of model servers and of the routers before them,
- * include/drover/tables/knobs.def as code, and the command that starts a server
- * with other values of them.  Does no I/O; any thread.
+ * Tuning parameters (knobs) of model servers and routers, as defined in
+ * include/drover/tables/knobs.def, and the command lines that apply them.
+ * Does no I/O and is safe to call from any thread.
  */
 #ifndef DROVER_CONFIG_KNOB_H
 #define DROVER_CONFIG_KNOB_H
@@ -11,9 +11,9 @@
 #include "config/config.h"
 
 #define KNOB_VALUE_BYTES	12
-/* "slots=8" */
+/* Size of a setting such as "slots=8". */
 #define KNOB_SETTING_BYTES	24
-/* That of the configuration, and all that knobs add. */
+/* Size of the configured command plus all options that knobs add. */
 #define KNOB_COMMAND_BYTES	1280
 
 enum knob_number {
@@ -43,44 +43,49 @@ struct knob_setting {
 	char			value[KNOB_VALUE_BYTES];
 };
 
-/* "": not set, or not known. */
+/* The value of each knob, or "" if it is unset or unknown. */
 struct knob_values {
 	char	of[KNOBS][KNOB_VALUE_BYTES];
 };
 
-/* KNOBS: there is none. */
+/* Look up a knob by name.  Returns KNOBS if there is none. */
 enum knob_number knob_find(const char *name);
-/* Then it changes while the server runs on. */
+/* Return true for a router knob, which changes without a backend restart. */
 bool	knob_is_of_router(enum knob_number knob);
-/* The same of "limit=3"; false too where it is no setting. */
+/* Return true if text is a valid setting of a router knob, like "limit=3". */
 bool	knob_sets_router(const char *text);
-/* Has it such a knob?  One of a server needs drover to start that. */
+/*
+ * Return true if the knob applies to the backend.  A server knob applies only
+ * if drover starts the server.
+ */
 bool	knob_is_of(enum knob_number knob,
 	    const struct config_backend_entry *backend);
-/* Has it, and does tune name it? */
+/* Return true if the knob applies to the backend and tune lists it. */
 bool	knob_is_tuned(enum knob_number knob,
 	    const struct config_backend_entry *backend);
 
-/* False: it is not the name of a knob, "=" and one of its values. */
+/* Parse "NAME=VALUE".  Returns false unless both are in the table. */
 bool	knob_read(struct knob_setting *setting, const char *text);
 void	knob_write(const struct knob_setting *setting,
 	    char text[KNOB_SETTING_BYTES]);
-/* Other slots end a limit, which was measured with those before them. */
+/* Store a setting.  Changing slots clears the limit, which depended on them. */
 void	knob_set(struct knob_values *values,
 	    const struct knob_setting *setting);
-/* Above 0: value is the greater one; 0 also where one is not known. */
+/* Compare two values like strcmp().  Returns 0 if either is invalid. */
 int	knob_compare(enum knob_number knob, const char *value,
 	    const char *other);
-/* The neighbour of any value among those of the knob; false: it has none. */
+/*
+ * Find the next candidate above or below from.  Returns false if none exists.
+ */
 bool	knob_step(enum knob_number knob, const char *from, bool up,
 	    struct knob_setting *next);
 
-/* As its command has them, or as they are usually; the context is left out. */
+/* Get each knob's value from the command or its default, except context. */
 void	knob_given(const struct config_backend_entry *backend,
 	    struct knob_values *values);
 /*
- * Its command with those values.  With other slots each request has room for
- * as many tokens as before.
+ * Build the backend's command line with these values.  If the slot count
+ * changes, the context length per request is preserved.
  */
 void	knob_command(const struct config_backend_entry *backend,
 	    const struct knob_values *values, char command[KNOB_COMMAND_BYTES]);

@@ -52,7 +52,7 @@ out:
 	return complaints.error;
 }
 
-/* All of the file; NULL with errno. */
+/* Read the whole file.  Returns NULL with errno set on failure. */
 static char *
 read_file(int fd, size_t *length)
 {
@@ -77,8 +77,9 @@ read_file(int fd, size_t *length)
 		return NULL;
 	}
 	/*
-	 * Freed as large as it is, it would teach malloc to take all smaller
-	 * tables from the heap, where clearing them makes them resident.
+	 * Freeing the full-size buffer would raise malloc's mmap threshold.
+	 * Smaller tables would then come from the heap, where clearing them
+	 * makes them resident.
 	 */
 	shorter = realloc(text, *length + 1);
 	return shorter != NULL ? shorter : text;

@@ -1,4 +1,4 @@
-/* Numbers with units, read and written; the same in every locale. */
+/* Locale-independent parsing and formatting of numbers with units. */
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -7,15 +7,15 @@
 #include "config/value.h"
 
 #define MILLION		UINT64_C(1000000)
-#define DIGITS_MAX	15	/* of the whole part */
+#define DIGITS_MAX	15	/* digits before the point */
 
 struct unit {
-	const char	*name;		/* in the normal form */
+	const char	*name;		/* canonical spelling */
 	uint64_t	 factor;
-	const char	*others;	/* that people write */
+	const char	*others;	/* accepted aliases */
 };
 
-/* Falling, as in 1h30m. */
+/* In descending order, as required in "1h30m". */
 static const struct unit duration_units[] = {
 	{ "d", UINT64_C(86400000), " day days " },
 	{ "h", UINT64_C(3600000), " hr hrs hour hours " },
@@ -25,7 +25,7 @@ static const struct unit duration_units[] = {
 	{ NULL, 0, "" }
 };
 
-/* A letter alone is a power of 1024, as with systemd, Docker and Kubernetes. */
+/* A single letter means a power of 1024, as in systemd and Docker. */
 static const struct unit byte_units[] = {
 	{ "TiB", UINT64_C(1) << 40, " T Ti t " },
 	{ "TB", UINT64_C(1000000000000), "" },
@@ -43,8 +43,8 @@ static const struct unit byte_units[] = {
 struct decimal {
 	uint64_t	whole;
 	uint64_t	millionths;
-	size_t		length;		/* 0: there was none */
-	bool		fraction;	/* a point was given */
+	size_t		length;		/* 0 if no number was found */
+	bool		fraction;	/* has a decimal point */
 };
 
 static const char *
@@ -89,7 +89,7 @@ read_decimal(struct decimal *decimal, const char *text, size_t length)
 	return NULL;
 }
 
-/* *amount = decimal * factor, which must be whole. */
+/* Set *amount to decimal * factor, which must be an integer. */
 static const char *
 scale(const struct decimal *decimal, uint64_t factor, uint64_t *amount)
 {
@@ -137,7 +137,7 @@ skip_blanks(const char *text, size_t length)
 	return i;
 }
 
-/* One part as 30m, with a unit that stands before end of units. */
+/* Parse one part such as "30m", and advance *units past its unit. */
 static const char *
 read_part(const struct unit **units, const char **text, size_t *length,
     uint64_t *amount)
@@ -231,7 +231,7 @@ value_number_read(enum config_type type, const char *text, size_t length,
 	}
 }
 
-/* 1h30m; days are read, and written as hours. */
+/* Format as "1h30m".  Days are accepted on input but written as hours. */
 static void
 write_duration(uint64_t number, char *text, size_t size)
 {

@@ -1,6 +1,4 @@
-/*
- * Where each value of a configuration stood in its file.
- */
+/* The position of each value in the configuration file. */
 #ifndef DROVER_CONFIG_ORIGIN_H
 #define DROVER_CONFIG_ORIGIN_H
 

@@ -1,4 +1,4 @@
-/* Parameters that were set for all nodes, over the file of this one. */
+/* Applies cluster-wide settings over this node's configuration file. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,10 +17,10 @@
 #define OWN	"; allowed: a live parameter of all nodes, this one is set " \
 	"in the file of each node"
 
-/* A setting that is in the configuration. */
+/* A setting that has been applied to the configuration. */
 struct held_setting {
-	int	parameter;		/* -1: it is not */
-	char	held[sizeof(uint64_t)];	/* the value that was there */
+	int	parameter;		/* -1 if not applied */
+	char	held[sizeof(uint64_t)];	/* the previous value */
 };
 
 struct overlay {
@@ -32,7 +32,7 @@ struct overlay {
 	int			 error;
 };
 
-/* Complaints begin with the setting where others name the file. */
+/* Prefix errors with the setting instead of a file name. */
 static struct complaints
 complaints_about(const struct config_setting *setting,
     struct config_errors *errors, char subject[SUBJECT_BYTES])
@@ -45,7 +45,7 @@ complaints_about(const struct config_setting *setting,
 	return (struct complaints){ .file = subject, .errors = errors };
 }
 
-/* Want of memory outweighs what is wrong. */
+/* Record a skipped setting. -ENOMEM takes precedence over other errors. */
 static void
 left_out(struct overlay *overlay, size_t index, enum config_fit fit,
     int error)
@@ -78,7 +78,7 @@ is_section(const char *path)
 	return false;
 }
 
-/* A list, an item of it, or what such an item holds. */
+/* Return true if path names a list, a list item or a member of one. */
 static bool
 is_of_list(const char *path)
 {
@@ -91,7 +91,7 @@ is_of_list(const char *path)
 	return false;
 }
 
-/* Complains about the first word of the path that means nothing. */
+/* Report the first unknown component of the path. */
 static void
 refuse_unknown(struct overlay *overlay, size_t index)
 {
@@ -110,7 +110,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = '.';
 		word = end + 1;
 	}
-	/* A parameter has nothing below it: all of this is the key. */
+	/* A parameter has no children, so report the whole remainder. */
 	if (end != NULL && config_parameter_find(path) >= 0)
 		*end = '.';
 	if (is_section(path))
@@ -133,7 +133,7 @@ refuse_value(struct overlay *overlay, size_t index,
 	refuse(overlay, index, CONFIG_UNFIT, why);
 }
 
-/* Puts in what is right of itself. */
+/* Apply a setting if it is valid on its own. */
 static void
 place(struct overlay *overlay, size_t index)
 {
@@ -183,7 +183,7 @@ take_out(struct overlay *overlay, size_t index)
 	placed->parameter = -1;
 }
 
-/* The last setting that is in force at that path, or -1. */
+/* Return the index of the last applied setting for path, or -1. */
 static int
 last_at(const struct overlay *overlay, const char *path)
 {
@@ -196,7 +196,7 @@ last_at(const struct overlay *overlay, const char *path)
 	return -1;
 }
 
-/* Takes out one setting that breaks a rule; false: all rules hold. */
+/* Revert one setting that breaks a rule.  Returns false if none does. */
 static bool
 settle_one(struct overlay *overlay)
 {
@@ -232,7 +232,7 @@ mark(struct config *config, int parameter, const char *who)
 		free(copy);
 		return -ENOMEM;
 	}
-	/* It ends up in a comment of the normal form. */
+	/* The name is printed in a comment of the canonical form. */
 	for (c = copy; *c != '\0'; c++)
 		if ((unsigned char)*c < 0x20 || (unsigned char)*c >= 0x7f)
 			*c = '?';
@@ -241,7 +241,7 @@ mark(struct config *config, int parameter, const char *who)
 	return 0;
 }
 
-/* Marks what is in force and drops what it replaced. */
+/* Record who made each applied setting, and free the replaced values. */
 static void
 finish(struct overlay *overlay)
 {

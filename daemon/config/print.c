@@ -10,7 +10,7 @@
 #define VALUE_BYTES	1024
 #define INDENT		4
 
-/* Words that YAML readers take for something other than text. */
+/* Return true for words that YAML parsers read as null or a boolean. */
 static bool
 is_special(const char *text)
 {
@@ -24,7 +24,7 @@ is_special(const char *text)
 	return false;
 }
 
-/* Text that means itself without quotes. */
+/* Return true if the text needs no quotes. */
 static bool
 is_plain(const char *text)
 {
@@ -54,7 +54,7 @@ print_text(const char *text, FILE *stream)
 	putc('"', stream);
 }
 
-/* who: set it for all nodes, or NULL. */
+/* who is the user who set the value cluster-wide, or NULL. */
 static void
 print_value(const struct config_parameter *parameter, const void *field,
     const char *who, int indent, FILE *stream)

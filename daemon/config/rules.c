@@ -33,7 +33,7 @@ mark_of(const struct origin *origin, const char *path)
 	return &origin->parameters[index];
 }
 
-/* Of names that there are. */
+/* The name must exist, here and in member_find(). */
 static size_t
 list_find(const char *name)
 {
@@ -119,7 +119,7 @@ check_rule(const struct config *config, const struct origin *origin,
 		    why);
 }
 
-/* Names and addresses tell the items of a list apart. */
+/* Names and URLs identify list items, so they must be unique. */
 static void
 check_unique(const struct config *config, const struct origin *origin,
     struct complaints *complaints, size_t list, size_t member)
@@ -154,7 +154,7 @@ check_unique(const struct config *config, const struct origin *origin,
 	}
 }
 
-/* dlopen(3) takes a name from its path, or a path as it is. */
+/* Accept a name for dlopen(3) to search for, or an absolute path. */
 static void
 check_library(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
@@ -169,8 +169,8 @@ check_library(const struct config *config, const struct origin *origin,
 }
 
 /*
- * Whoever writes the file is told.  Of one in force it says nothing: users
- * come and go, and looking one up may take as long as it likes.
+ * Check users only when validating an edited file.  A running configuration
+ * must survive the removal of a user, and a lookup can block indefinitely.
  */
 static void
 check_users(const struct config *config, const struct origin *origin,
@@ -192,7 +192,7 @@ check_users(const struct config *config, const struct origin *origin,
 	}
 }
 
-/* The API refused all but these from the first on. */
+/* Only api.listen is checked outside strict mode, as in earlier releases. */
 static void
 check_listen(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
@@ -293,7 +293,7 @@ check_key_files(const struct config *config, const struct origin *origin,
 	}
 }
 
-/* A router that is its own backend would ask itself without end. */
+/* A router that is its own backend would forward requests in a loop. */
 static void
 check_own_port(const struct config *config, const struct origin *origin,
     struct complaints *complaints)
@@ -311,7 +311,10 @@ check_own_port(const struct config *config, const struct origin *origin,
 			    config->backends[i].url);
 }
 
-/* NULL: nothing is wrong with it.  An RPC server has one client at a time. */
+/*
+ * Return why a node cannot be a group member, or NULL.  An RPC server accepts
+ * only one client at a time.
+ */
 static const char *
 wrong_member(const struct config *config, size_t backend, const char *name,
     const char *rest)
@@ -356,7 +359,7 @@ check_spread(const struct config *config, const struct origin *origin,
 		    "command of one", i);
 }
 
-/* "slots, kv, context" */
+/* List the knobs that apply to the backend, as "slots, kv, context". */
 static void
 list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
 {
@@ -433,7 +436,7 @@ static const char *const strategies[] = {
 #undef STRATEGY
 };
 
-/* The one that was meant, or NULL where the word, with * in it, is for any. */
+/* Return NULL if the pattern word matches a name, or else the closest name. */
 static const char *
 unlike(const char *word, const char *const *names, size_t count)
 {

@@ -1,22 +1,20 @@
-/*
- * What must hold between several values.
- */
+/* Validates constraints that involve several values. */
 #ifndef DROVER_CONFIG_RULES_H
 #define DROVER_CONFIG_RULES_H
 
 #include "config/origin.h"
 
-/* Values that were refused already are not compared with others. */
+/* Check all constraints, skipping values that were already rejected. */
 void	rules_check(const struct config *config, const struct origin *origin,
 	    struct complaints *complaints);
-/* Is it?  Then why is one line: what is, and what would be allowed. */
+/* Return true if the rule is broken, with a one-line explanation in why. */
 bool	rules_broken(const struct config *config,
 	    const struct config_rule *rule, char *why, size_t size);
 
-/* The class that a pattern was meant for; NULL: it is for some. */
+/* Return NULL if pattern matches a fault class, or else the closest class. */
 const char *rules_class_meant(const char *pattern);
 
-/* rules_notify.c: of the list notify. */
+/* Check the notify list.  Defined in rules_notify.c. */
 void	rules_check_notify(const struct config *config,
 	    const struct origin *origin, struct complaints *complaints);
 

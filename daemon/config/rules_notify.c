@@ -1,11 +1,11 @@
-/* Who is told of faults: one way each, and all that it takes. */
+/* Validates that each receiver has exactly one complete delivery method. */
 #include <stdio.h>
 #include <string.h>
 
 #include "config/hours.h"
 #include "config/rules.h"
 
-/* Where a member of an entry stands. */
+/* Return the position of a member of a notify entry. */
 static const struct mark *
 mark_of(const struct origin *origin, size_t item, const char *name)
 {

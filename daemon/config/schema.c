@@ -2,7 +2,7 @@
 
 #include "config/schema.h"
 
-/* live, shared */
+/* Values for the live and shared fields. */
 #define CHANGE_LIVE	true, true
 #define CHANGE_HERE	true, false
 #define CHANGE_RESTART	false, false
@@ -23,7 +23,7 @@ const struct config_parameter config_parameters[CONFIG_PARAMETERS] = {
 #include <drover/tables/config.def>
 };
 
-/* The structure of what each list holds. */
+/* The item type of each list. */
 #define ITEM_backends	config_backend_entry
 #define ITEM_certificates config_certificate_entry
 #define ITEM_notify	config_notify_entry
@@ -45,7 +45,7 @@ const struct config_section config_sections[CONFIG_SECTIONS] = {
 #include <drover/tables/config.def>
 };
 
-/* The index of the first member of each list, and of the last. */
+/* Indexes of the first and last member of each list. */
 enum {
 #define LIST(list, item, count, maximum, help)	FIRST_##list,		\
 	    BEFORE_##list = FIRST_##list - 1,

@@ -1,6 +1,6 @@
 /*
- * The table of parameters in memory, for what treats all of them alike:
- * loading, printing, comparing, checking.
+ * Run-time description of the parameters, for the generic code that loads,
+ * prints, compares and validates them.
  */
 #ifndef DROVER_CONFIG_SCHEMA_H
 #define DROVER_CONFIG_SCHEMA_H
@@ -19,7 +19,7 @@ enum config_type {
 	CONFIG_FLAG,
 	CONFIG_WORD,
 	CONFIG_TEXT,
-	CONFIG_COMMAND,		/* a text that may hold a secret */
+	CONFIG_COMMAND,		/* text that may contain a secret */
 	CONFIG_NAME,
 	CONFIG_PATH,
 	CONFIG_URL,
@@ -28,13 +28,13 @@ enum config_type {
 
 /* A parameter of a section, or the member of a list. */
 struct config_parameter {
-	const char		*section;	/* path, or name of the list */
+	const char		*section;	/* section path or list name */
 	const char		*name;
 	enum config_type	 type;
-	bool			 live;		/* a reload takes it over */
-	bool			 shared;	/* can be set for all nodes */
-	size_t			 offset;	/* in its structure */
-	const char		*value;		/* NULL: must be given */
+	bool			 live;		/* applied on reload */
+	bool			 shared;	/* can be set cluster-wide */
+	size_t			 offset;	/* within its struct */
+	const char		*value;		/* default; NULL: required */
 	const char		*minimum;
 	const char		*maximum;
 	const char		*help;
@@ -51,8 +51,8 @@ struct config_list {
 	size_t		 items_offset;	/* of the pointer, in struct config */
 	size_t		 count_offset;
 	size_t		 item_bytes;
-	size_t		 maximum;	/* items */
-	size_t		 first;		/* its members in config_members[] */
+	size_t		 maximum;	/* maximum number of items */
+	size_t		 first;		/* index into config_members[] */
 	size_t		 members;
 };
 
@@ -61,10 +61,10 @@ struct config_rule {
 	const char	*right;
 	const char	*why;
 	uint64_t	 factor;
-	bool		 at_least;	/* or at most */
+	bool		 at_least;	/* false means at most */
 };
 
-/* How many there are of each. */
+/* The number of entries in each array. */
 enum {
 	CONFIG_PARAMETERS = 0
 #define PARAMETER(section, name, type, value, minimum, maximum, change,	\
@@ -91,23 +91,23 @@ enum {
 #include <drover/tables/config.def>
 };
 
-/* All in the order of the table. */
+/* These arrays are in table order. */
 extern const struct config_parameter config_parameters[CONFIG_PARAMETERS];
 extern const struct config_parameter config_members[CONFIG_MEMBERS];
 extern const struct config_section config_sections[CONFIG_SECTIONS];
 extern const struct config_list config_lists[CONFIG_LISTS];
 extern const struct config_rule config_rules[CONFIG_RULES];
 
-/* Index of what the path "section.name" names, or -1. */
+/* Return the index of the parameter "section.name", or -1. */
 int	config_parameter_find(const char *path);
 
-/* Where the value of a parameter lies. */
+/* Return a pointer to the value of a parameter. */
 void	*config_field(struct config *config,
 	    const struct config_parameter *parameter);
 const void *config_field_of(const struct config *config,
 	    const struct config_parameter *parameter);
 
-/* The items of a list and how many. */
+/* Return the items of a list, and store their number in *count. */
 char	*config_list_items(const struct config *config,
 	    const struct config_list *list, size_t *count);
 void	config_list_set(struct config *config, const struct config_list *list,

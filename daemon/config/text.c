@@ -14,8 +14,8 @@
 #define NAME_CHARACTERS	LETTERS DIGITS "._-"
 
 /*
- * What a line of text cannot show: C0, DEL, C1 (c2 80 to c2 9f in UTF-8),
- * U+2028, U+2029, U+FEFF, U+FFFE, U+FFFF.
+ * Return true for characters that cannot appear in a line of text: C0, DEL, C1
+ * (c2 80 to c2 9f in UTF-8), U+2028, U+2029, U+FEFF, U+FFFE and U+FFFF.
  */
 static bool
 is_control(const char *text, size_t length)
@@ -46,7 +46,7 @@ text_has_control(const char *text, size_t length)
 	return false;
 }
 
-/* How many of the first bytes are in accept. */
+/* Like strspn(), but limited to length bytes. */
 static size_t
 span(const char *text, size_t length, const char *accept)
 {
@@ -84,7 +84,7 @@ check_port(const char *text, size_t length)
 	    NULL;
 }
 
-/* "[ADDRESS]" or "[ADDRESS%ZONE]" at the start of text; 0: neither. */
+/* Return the length of a leading "[ADDRESS]" or "[ADDRESS%ZONE]", or 0. */
 static size_t
 span_ipv6(const char *text, size_t length)
 {
@@ -132,7 +132,7 @@ text_check_url(const char *text, size_t length)
 	return check_port(text + host + 1, length - host - 1);
 }
 
-/* Without a user, a query or a fragment: what is secret is not kept here. */
+/* User info, queries and fragments are rejected, as they may hold secrets. */
 const char *
 text_check_endpoint(const char *text, size_t length)
 {
@@ -204,7 +204,7 @@ text_check_listen(const char *text, size_t length)
 	return check_port(text + host + 1, length - host - 1);
 }
 
-/* The bytes of the character at text, as far as there are any. */
+/* Return the length of the UTF-8 character at text, at most length. */
 static size_t
 character_bytes(const char *text, size_t length)
 {
@@ -222,7 +222,7 @@ text_quote(const char *text, size_t length, char *quoted, size_t size)
 	bool escape;
 
 	quoted[0] = '"';
-	/* Room for four bytes as escapes, "...", the quote and the end. */
+	/* Reserve space for four escaped bytes, "...", the quote and NUL. */
 	for (i = characters = 0; i < length && characters < QUOTE_CHARACTERS &&
 	    used + 21 < size; characters++) {
 		bytes = character_bytes(text + i, length - i);

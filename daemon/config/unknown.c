@@ -8,7 +8,7 @@
 #define QUOTED_BYTES	192
 #define HINT_BYTES	288
 
-/* What may stand in one section: called with each name. */
+/* State of the search for the valid key that is closest to an unknown one. */
 struct name_search {
 	const char	*key;
 	const char	*nearest;
@@ -22,7 +22,10 @@ consider(struct name_search *search, const char *name)
 {
 	unsigned int distance = text_distance(search->key, name);
 
-	/* "route" is "routes" before it is "router". */
+	/*
+	 * On a tie, prefer the plural: "route" suggests "routes", not
+	 * "router".
+	 */
 	if (distance < search->distance || (distance == search->distance &&
 	    strncmp(search->key, name, strlen(search->key)) == 0 &&
 	    strcmp(name + strlen(search->key), "s") == 0)) {
@@ -35,7 +38,7 @@ consider(struct name_search *search, const char *name)
 		    search->used > 0 ? ", " : "", name);
 }
 
-/* The last word of path when it lies directly in section, or NULL. */
+/* Return the last component of path if section is its parent, or NULL. */
 static const char *
 name_within(const char *path, const char *section)
 {
@@ -68,7 +71,7 @@ consider_section(struct name_search *search, const char *section)
 		consider(search, config_lists[i].name);
 }
 
-/* The only section that has such a parameter, or NULL. */
+/* Return the section that has this key, or NULL unless exactly one does. */
 static const char *
 home_of(const char *key)
 {

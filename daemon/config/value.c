@@ -1,4 +1,4 @@
-/* The values of parameters: read, write, compare. */
+/* Parses, formats and compares parameter values. */
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 
 #define QUOTED_BYTES	192
 
-/* What a field is read from. */
+/* The text to parse. */
 struct value_source {
 	const char	*text;
 	size_t		 length;
@@ -54,7 +54,7 @@ number_store(const struct config_parameter *parameter, uint64_t number,
 	}
 }
 
-/* A bound of the table: 0 where there is none. */
+/* Parse a limit from config.def.  Returns false if there is none. */
 static bool
 bound(enum config_type type, const char *text, uint64_t *number)
 {
@@ -101,7 +101,7 @@ read_flag(const struct value_source *source, void *field)
 	return "is neither true nor false";
 }
 
-/* The index of a choice is the value of the enumeration. */
+/* Store the index of the choice, which is its enum value. */
 static const char *
 read_word(const char *choices, const struct value_source *source, void *field)
 {
@@ -148,7 +148,7 @@ check_text(const struct config_parameter *parameter,
 	}
 }
 
-/* 0, or -ENOMEM; *why where it may not be so. */
+/* Returns 0 or -ENOMEM.  Sets *why if the text is invalid. */
 static int
 read_text(const struct config_parameter *parameter,
     const struct value_source *source, void *field, const char **why)
@@ -168,7 +168,7 @@ read_text(const struct config_parameter *parameter,
 		free(copy);
 		return 0;
 	}
-	/* The normal form of an address. */
+	/* Canonical URLs have no trailing slash. */
 	if (parameter->type == CONFIG_URL ||
 	    parameter->type == CONFIG_ENDPOINT)
 		while (normal.length > 0 && copy[normal.length - 1] == '/')
@@ -179,7 +179,7 @@ read_text(const struct config_parameter *parameter,
 	return 0;
 }
 
-/* Seen nowhere, and no blank to whoever reads the value. */
+/* A no-break space looks like a space, so it gets its own error message. */
 static bool
 has_hard_blank(const struct config_parameter *parameter,
     const struct value_source *source)

@@ -1,8 +1,6 @@
 /*
- * The values of parameters as text and as C.
- *
- * Numbers of every type meet in one uint64_t: milliseconds, bytes, counts,
- * and shares in millionths.
+ * Converts parameter values between text and C types.  All numeric types are
+ * handled as uint64_t: milliseconds, bytes, counts, or shares in millionths.
  */
 #ifndef DROVER_CONFIG_VALUE_H
 #define DROVER_CONFIG_VALUE_H
@@ -16,25 +14,25 @@
 #define VALUE_MESSAGE_BYTES	320
 
 /*
- * Reads text of length bytes into field, which for a type of text must
- * hold NULL or what malloc() gave.  Returns 0, -ENOMEM, or -EINVAL with
- * what is wrong in message, as in `"5" has no unit`.
+ * Parse length bytes of text into field.  A text field must hold NULL or a
+ * malloc()ed string.  Returns 0, -ENOMEM, or -EINVAL with a message such as
+ * `"5" has no unit`.
  */
 int	value_read(const struct config_parameter *parameter, const char *text,
 	    size_t length, void *field, char message[VALUE_MESSAGE_BYTES]);
 
-/* "a duration from 100ms to 1m", "one of auto, off" */
+/* Describe the valid values, such as "a duration from 100ms to 1m". */
 void	value_allowed(const struct config_parameter *parameter, char *text,
 	    size_t size);
 
 /*
- * The normal form of a value, without the quotes that YAML may need.
- * Returns its length, as snprintf() does.
+ * Format a value in canonical form, without YAML quoting.  Returns the length,
+ * as snprintf() does.
  */
 size_t	value_write(const struct config_parameter *parameter,
 	    const void *field, char *text, size_t size);
 
-/* Free what a field of text holds. */
+/* Free the string in a text field.  Other types are ignored. */
 void	value_free(const struct config_parameter *parameter, void *field);
 bool	value_equal(const struct config_parameter *parameter, const void *left,
 	    const void *right);
@@ -42,12 +40,12 @@ void	value_swap(const struct config_parameter *parameter, void *left,
 	    void *right);
 bool	value_is_text(enum config_type type);
 
-/* Durations and counts, for the rules. */
+/* Return a numeric value as an integer, for checking rules. */
 uint64_t value_number(const struct config_parameter *parameter,
 	    const void *field);
 void	value_number_write(enum config_type type, uint64_t number, char *text,
 	    size_t size);
-/* NULL, or why text is no number of the type: "has no unit". */
+/* Parse a number.  Returns NULL, or a reason such as "has no unit". */
 const char *value_number_read(enum config_type type, const char *text,
 	    size_t length, uint64_t *number);
 
