@@ -37,7 +37,7 @@ config_find(char path[CONFIG_PATH_BYTES])
 }
 
 static int
-refuse(const char *path, struct config_errors *errors, FILE *err)
+print_errors(const char *path, struct config_errors *errors, FILE *err)
 {
 	size_t i;
 
@@ -53,7 +53,7 @@ refuse(const char *path, struct config_errors *errors, FILE *err)
 }
 
 static void
-tell_idle(const struct config_change *change, void *context)
+warn_idle(const struct config_change *change, void *context)
 {
 	fprintf(context, "%s: %s: " IDLE_WORDS "\n", change->path,
 	    change->new_text);
@@ -71,12 +71,13 @@ config_command(const char *path, bool print, FILE *out, FILE *err)
 	if (path == NULL && config_find(found) == 0)
 		path = found;
 	if (config_load(&config, path, &errors) != 0)
-		return refuse(path != NULL ? path : "defaults", &errors, err);
+		return print_errors(path != NULL ? path : "defaults", &errors,
+		    err);
 	if (print && (config_print(config, out) != 0 || fflush(out) != 0)) {
 		fprintf(err, "cannot write: %s\n", strerror(errno));
 		status = 1;
 	} else if (!print) {
-		(void)config_idle(config, tell_idle, err);
+		(void)config_idle(config, warn_idle, err);
 		fprintf(err, "%s: configuration OK\n", path != NULL ? path :
 		    "no file, defaults");
 	}

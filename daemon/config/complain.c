@@ -31,7 +31,7 @@ error_new(struct complaints *complaints)
 
 /* Write "FILE:LINE:COLUMN: ".  A long path is shortened from the left. */
 static size_t
-place(const struct complaints *complaints, const struct mark *mark,
+write_position(const struct complaints *complaints, const struct mark *mark,
     char *text, size_t size)
 {
 	const char *file = complaints->file;
@@ -75,7 +75,8 @@ complain(struct complaints *complaints, const struct mark *mark,
 		mark = &nowhere;
 	error->line = mark->line;
 	error->column = mark->column;
-	used = place(complaints, mark, error->text, sizeof(error->text));
+	used = write_position(complaints, mark, error->text,
+	    sizeof(error->text));
 	va_start(arguments, format);
 	if (last)
 		snprintf(error->text + used, sizeof(error->text) - used,

@@ -95,7 +95,7 @@ complain_syntax(struct document *document)
 }
 
 static void
-stop(struct document *document)
+stop_parsing(struct document *document)
 {
 	document->stopped = true;
 	/* Clear the event, so that returning callers see no start or end. */
@@ -136,7 +136,7 @@ refuse_indirection(struct document *document)
 
 /* Advance to the next event.  Returns false if parsing has stopped. */
 static bool
-next(struct document *document)
+next_event(struct document *document)
 {
 	yaml_event_t *event = &document->event;
 	struct mark mark;
@@ -162,20 +162,20 @@ next(struct document *document)
 	complain(document->complaints, &mark,
 	    "nested %u levels deep; allowed: %d", document->depth,
 	    CONFIG_DEPTH_MAX);
-	stop(document);
+	stop_parsing(document);
 	return false;
 }
 
 /* Skip the node that starts at the current event. */
 static void
-skip(struct document *document)
+skip_node(struct document *document)
 {
 	unsigned int depth = document->depth;
 
 	if (document->event.type != YAML_MAPPING_START_EVENT &&
 	    document->event.type != YAML_SEQUENCE_START_EVENT)
 		return;
-	while (next(document) && document->depth >= depth)
+	while (next_event(document) && document->depth >= depth)
 		continue;
 }
 
@@ -199,7 +199,7 @@ has_hard_blank(const yaml_event_t *event)
 }
 
 static const char *
-shape(const yaml_event_t *event)
+describe_node(const yaml_event_t *event)
 {
 	if (has_hard_blank(event))
 		return "holds a no-break space where a blank should be";
@@ -220,7 +220,7 @@ is_repeated(struct document *document, const char *path,
 	complain(document->complaints, key,
 	    "%s is given twice, first in line %u; allowed: once", path,
 	    first->line);
-	skip(document);
+	skip_node(document);
 	return true;
 }
 
@@ -247,11 +247,11 @@ read_words(struct document *document, char separator)
 	char *text = strdup(""), *more;
 	bool words = true;
 
-	while (next(document) && event->type != YAML_SEQUENCE_END_EVENT) {
+	while (next_event(document) && event->type != YAML_SEQUENCE_END_EVENT) {
 		words = words && event->type == YAML_SCALAR_EVENT &&
 		    !is_null(event);
 		if (!words || text == NULL) {
-			skip(document);
+			skip_node(document);
 			continue;
 		}
 		if (asprintf(&more, "%s%.*s%s", text, *text != '\0',
@@ -279,7 +279,7 @@ read_list_of_words(struct document *document, const char *path,
 		complain(document->complaints, mark, "%s is a list; an "
 		    "address in brackets stands in quotes: \"[::]:11435\"",
 		    path);
-		stop(document);
+		stop_parsing(document);
 		return;
 	}
 	text = read_words(document, form_separator(parameter));
@@ -317,9 +317,9 @@ read_parameter(struct document *document, const char *path,
 		return;
 	}
 	if (event->type != YAML_SCALAR_EVENT || is_null(event)) {
-		snprintf(message, sizeof(message), " %s", shape(event));
+		snprintf(message, sizeof(message), " %s", describe_node(event));
 		complain_value(document, mark, path, parameter, message);
-		skip(document);
+		skip_node(document);
 		return;
 	}
 	error = value_read(parameter, (const char *)event->data.scalar.value,
@@ -365,9 +365,9 @@ read_key(struct document *document, const char *prefix, char *path,
 		    event->type == YAML_MAPPING_START_EVENT ? "a mapping" :
 		    "a list");
 	}
-	skip(document);
-	if (next(document))
-		skip(document);
+	skip_node(document);
+	if (next_event(document))
+		skip_node(document);
 	return false;
 }
 
@@ -398,10 +398,10 @@ read_member(struct document *document, const char *prefix, size_t list,
 	if (member == NULL)
 		complain_unknown(document->complaints, &key,
 		    config_lists[list].name, path + strlen(prefix) + 1);
-	if (!next(document))
+	if (!next_event(document))
 		return;
 	if (member == NULL) {
-		skip(document);
+		skip_node(document);
 		return;
 	}
 	mark = origin_member(document->origin, list, number, index);
@@ -476,9 +476,9 @@ read_item(struct document *document, size_t list)
 		if (document->event.type != YAML_ALIAS_EVENT)
 			complain(document->complaints, &mark,
 			    "an item of %s %s; allowed: a mapping, %s: ...",
-			    schema->name, shape(&document->event),
+			    schema->name, describe_node(&document->event),
 			    config_members[schema->first].name);
-		skip(document);
+		skip_node(document);
 		return;
 	}
 	if (number >= schema->maximum) {
@@ -486,14 +486,14 @@ read_item(struct document *document, size_t list)
 			complain(document->complaints, &mark,
 			    "%s has too many items; allowed: %zu",
 			    schema->name, schema->maximum);
-		skip(document);
+		skip_node(document);
 		return;
 	}
 	item = item_new(document, list);
 	if (item == NULL)
 		return;
 	snprintf(path, sizeof(path), "%s[%zu]", schema->name, number);
-	while (next(document) &&
+	while (next_event(document) &&
 	    document->event.type != YAML_MAPPING_END_EVENT)
 		read_member(document, path, list, item, number);
 	if (!document->stopped)
@@ -512,11 +512,11 @@ read_list(struct document *document, size_t list)
 		complain(document->complaints, &mark,
 		    "%s %s; allowed: a list, each item on a line that begins "
 		    "with \"- \"", config_lists[list].name,
-		    shape(&document->event));
-		skip(document);
+		    describe_node(&document->event));
+		skip_node(document);
 		return;
 	}
-	while (next(document) &&
+	while (next_event(document) &&
 	    document->event.type != YAML_SEQUENCE_END_EVENT)
 		read_item(document, list);
 }
@@ -569,7 +569,7 @@ read_named(struct document *document, const char *path,
 		if (!is_repeated(document, path, key, &origin->lists[index]))
 			read_list(document, (size_t)index);
 	} else {
-		skip(document);
+		skip_node(document);
 	}
 }
 
@@ -594,11 +594,11 @@ read_section(struct document *document, const char *section)
 		complain(document->complaints, &mark,
 		    "%s %s; allowed: a mapping, \"name: value\" on each line",
 		    section[0] != '\0' ? section : "the file",
-		    shape(&document->event));
-		skip(document);
+		    describe_node(&document->event));
+		skip_node(document);
 		return;
 	}
-	while (next(document) &&
+	while (next_event(document) &&
 	    document->event.type != YAML_MAPPING_END_EVENT) {
 		if (!read_key(document, section, path, &mark))
 			continue;
@@ -606,7 +606,7 @@ read_section(struct document *document, const char *section)
 			complain_unknown(document->complaints, &mark, section,
 			    path + (section[0] != '\0' ?
 			    strlen(section) + 1 : 0));
-		if (next(document))
+		if (next_event(document))
 			read_named(document, path, &mark);
 	}
 }
@@ -616,13 +616,13 @@ read_stream(struct document *document)
 {
 	struct mark mark;
 
-	if (!next(document) || !next(document) ||
+	if (!next_event(document) || !next_event(document) ||
 	    document->event.type == YAML_STREAM_END_EVENT)
 		return;
-	if (!next(document))
+	if (!next_event(document))
 		return;
 	read_section(document, "");
-	if (!next(document) || !next(document) ||
+	if (!next_event(document) || !next_event(document) ||
 	    document->event.type == YAML_STREAM_END_EVENT)
 		return;
 	mark = mark_of(&document->event.start_mark);

@@ -9,7 +9,7 @@
 
 /* Keep the first word.  It must be printable ASCII to be valid in a header. */
 static int
-take_word(char *text)
+keep_first_word(char *text)
 {
 	size_t begin = strspn(text, BLANKS), i;
 	size_t length = strcspn(text + begin, BLANKS);
@@ -44,7 +44,7 @@ key_file_read(const char *path, char key[KEY_FILE_BYTES])
 	close(fd);
 	if (error == 0) {
 		key[length] = '\0';
-		error = take_word(key);
+		error = keep_first_word(key);
 	}
 	if (error != 0)
 		explicit_bzero(key, KEY_FILE_BYTES);

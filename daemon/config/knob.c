@@ -143,7 +143,7 @@ knob_step(enum knob_number knob, const char *from, bool up,
 
 /* Return the text after the last "name" or "name=" in command, or NULL. */
 static const char *
-behind(const char *command, const char *name)
+find_value(const char *command, const char *name)
 {
 	size_t length = strlen(name);
 	const char *at, *found = NULL;
@@ -157,10 +157,10 @@ behind(const char *command, const char *name)
 }
 
 static const char *
-behind_option(const char *command, const char *option, const char *brief)
+find_option_value(const char *command, const char *option, const char *brief)
 {
-	const char *one = behind(command, option);
-	const char *other = behind(command, brief);
+	const char *one = find_value(command, option);
+	const char *other = find_value(command, brief);
 
 	return one == NULL || (other != NULL && other > one) ? other : one;
 }
@@ -171,8 +171,8 @@ read_given(const struct config_backend_entry *backend, enum knob_number knob,
     char value[KNOB_VALUE_BYTES])
 {
 	const char *at = backend->kind == CONFIG_BACKEND_OLLAMA ?
-	    behind(backend->command, knobs[knob].variable) :
-	    behind_option(backend->command, knobs[knob].option,
+	    find_value(backend->command, knobs[knob].variable) :
+	    find_option_value(backend->command, knobs[knob].option,
 	    knobs[knob].brief);
 
 	snprintf(value, KNOB_VALUE_BYTES, "%.*s", at == NULL ? 0 :
@@ -230,7 +230,7 @@ add_context(const struct config_backend_entry *backend,
 	long long slots = rank_of(KNOB_SLOTS, values->of[KNOB_SLOTS]);
 	long long parts = given_number(backend, KNOB_SLOTS);
 	bool divides = parts > 0 &&
-	    behind_option(backend->command, "--kv-unified", "-kvu") == NULL;
+	    find_option_value(backend->command, "--kv-unified", "-kvu") == NULL;
 
 	if (divides && each == 0 && slots > 0)
 		each = given_number(backend, KNOB_CONTEXT) / parts;
@@ -251,7 +251,7 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 	const char *at;
 
 	memcpy(before, command, strlen(command) + 1);
-	at = behind(before, variable);
+	at = find_value(before, variable);
 	command[0] = '\0';
 	if (at == NULL)
 		append(command, "env %s=%s %s", variable, value, before);
@@ -267,7 +267,7 @@ add_flash_attention(const struct knob_values *values,
 {
 	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
 	    knobs[KNOB_KV].usual) != 0 &&
-	    behind(command, FLASH_VARIABLE) == NULL)
+	    find_value(command, FLASH_VARIABLE) == NULL)
 		set_variable(command, FLASH_VARIABLE, "1");
 }
 

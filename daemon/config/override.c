@@ -47,7 +47,7 @@ complaints_about(const struct config_setting *setting,
 
 /* Record a skipped setting. -ENOMEM takes precedence over other errors. */
 static void
-left_out(struct overlay *overlay, size_t index, enum config_fit fit,
+mark_skipped(struct overlay *overlay, size_t index, enum config_fit fit,
     int error)
 {
 	overlay->settings[index].fit = fit;
@@ -64,7 +64,7 @@ refuse(struct overlay *overlay, size_t index, enum config_fit fit,
 	    &overlay->settings[index], overlay->errors, subject);
 
 	complain(&complaints, NULL, "%s", why);
-	left_out(overlay, index, fit, complaints.error);
+	mark_skipped(overlay, index, fit, complaints.error);
 }
 
 static bool
@@ -118,7 +118,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		    "of its parameters", path);
 	else
 		complain_unknown(&complaints, NULL, section, word);
-	left_out(overlay, index, CONFIG_UNKNOWN, complaints.error);
+	mark_skipped(overlay, index, CONFIG_UNKNOWN, complaints.error);
 }
 
 static void
@@ -135,7 +135,7 @@ refuse_value(struct overlay *overlay, size_t index,
 
 /* Apply a setting if it is valid on its own. */
 static void
-place(struct overlay *overlay, size_t index)
+apply_setting(struct overlay *overlay, size_t index)
 {
 	struct config_setting *setting = &overlay->settings[index];
 	struct held_setting *placed = &overlay->placed[index];
@@ -162,7 +162,7 @@ place(struct overlay *overlay, size_t index)
 	if (error == -EINVAL) {
 		refuse_value(overlay, index, parameter, message);
 	} else if (error != 0) {
-		left_out(overlay, index, CONFIG_UNFIT, error);
+		mark_skipped(overlay, index, CONFIG_UNFIT, error);
 	} else {
 		value_swap(parameter, config_field(overlay->config,
 		    parameter), placed->held);
@@ -171,7 +171,7 @@ place(struct overlay *overlay, size_t index)
 }
 
 static void
-take_out(struct overlay *overlay, size_t index)
+revert_setting(struct overlay *overlay, size_t index)
 {
 	struct held_setting *placed = &overlay->placed[index];
 	const struct config_parameter *parameter =
@@ -185,7 +185,7 @@ take_out(struct overlay *overlay, size_t index)
 
 /* Return the index of the last applied setting for path, or -1. */
 static int
-last_at(const struct overlay *overlay, const char *path)
+find_last_setting(const struct overlay *overlay, const char *path)
 {
 	int parameter = config_parameter_find(path);
 	size_t i;
@@ -198,7 +198,7 @@ last_at(const struct overlay *overlay, const char *path)
 
 /* Revert one setting that breaks a rule.  Returns false if none does. */
 static bool
-settle_one(struct overlay *overlay)
+revert_conflict(struct overlay *overlay)
 {
 	char why[CONFIG_ERROR_BYTES];
 	int left, right, later;
@@ -208,20 +208,20 @@ settle_one(struct overlay *overlay)
 		if (!rules_broken(overlay->config, &config_rules[i], why,
 		    sizeof(why)))
 			continue;
-		left = last_at(overlay, config_rules[i].left);
-		right = last_at(overlay, config_rules[i].right);
+		left = find_last_setting(overlay, config_rules[i].left);
+		right = find_last_setting(overlay, config_rules[i].right);
 		later = left > right ? left : right;
 		if (later < 0)
 			continue;
 		refuse(overlay, (size_t)later, CONFIG_UNFIT, why);
-		take_out(overlay, (size_t)later);
+		revert_setting(overlay, (size_t)later);
 		return true;
 	}
 	return false;
 }
 
 static int
-mark(struct config *config, int parameter, const char *who)
+record_author(struct config *config, int parameter, const char *who)
 {
 	char *copy = strdup(who), *c;
 
@@ -243,14 +243,14 @@ mark(struct config *config, int parameter, const char *who)
 
 /* Record who made each applied setting, and free the replaced values. */
 static void
-finish(struct overlay *overlay)
+finish_overlay(struct overlay *overlay)
 {
 	const struct held_setting *placed;
 	size_t i;
 
 	for (i = 0; overlay->error != -ENOMEM && i < overlay->count; i++) {
 		placed = &overlay->placed[i];
-		if (placed->parameter >= 0 && mark(overlay->config,
+		if (placed->parameter >= 0 && record_author(overlay->config,
 		    placed->parameter, overlay->settings[i].who) != 0)
 			overlay->error = -ENOMEM;
 	}
@@ -258,7 +258,7 @@ finish(struct overlay *overlay)
 		if (overlay->placed[i].parameter < 0)
 			continue;
 		if (overlay->error == -ENOMEM)
-			take_out(overlay, i);
+			revert_setting(overlay, i);
 		else
 			value_free(&config_parameters[
 			    overlay->placed[i].parameter],
@@ -267,7 +267,7 @@ finish(struct overlay *overlay)
 }
 
 static void
-unmark(struct config *config)
+clear_authors(struct config *config)
 {
 	size_t i;
 
@@ -291,12 +291,12 @@ config_override(struct config *config, struct config_setting *settings,
 	if (overlay.placed == NULL)
 		return -ENOMEM;
 	for (i = 0; i < count; i++)
-		place(&overlay, i);
-	while (overlay.error != -ENOMEM && settle_one(&overlay))
+		apply_setting(&overlay, i);
+	while (overlay.error != -ENOMEM && revert_conflict(&overlay))
 		continue;
-	finish(&overlay);
+	finish_overlay(&overlay);
 	if (overlay.error == -ENOMEM)
-		unmark(config);
+		clear_authors(config);
 	free(overlay.placed);
 	return overlay.error;
 }

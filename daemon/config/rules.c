@@ -73,7 +73,7 @@ side_of(const struct config *config, const char *path)
 }
 
 static bool
-holds(const struct config_rule *rule, const struct side *left,
+rule_holds(const struct config_rule *rule, const struct side *left,
     const struct side *right)
 {
 	uint64_t limit = rule->factor * right->number;
@@ -90,7 +90,7 @@ rules_broken(const struct config *config, const struct config_rule *rule,
 	char times[32] = "", bound[NUMBER_BYTES];
 
 	if ((left.is_default && right.is_default) ||
-	    holds(rule, &left, &right))
+	    rule_holds(rule, &left, &right))
 		return false;
 	if (rule->factor != 1)
 		snprintf(times, sizeof(times), "%ju times ",
@@ -316,7 +316,7 @@ check_own_port(const struct config *config, const struct origin *origin,
  * only one client at a time.
  */
 static const char *
-wrong_member(const struct config *config, size_t backend, const char *name,
+check_member(const struct config *config, size_t backend, const char *name,
     const char *rest)
 {
 	char node[64];
@@ -343,7 +343,7 @@ check_spread(const struct config *config, const struct origin *origin,
 	char name[GROUP_NAME_BYTES];
 
 	for (; group_next(&rest, name); count++) {
-		why = wrong_member(config, i, name, rest);
+		why = check_member(config, i, name, rest);
 		if (why != NULL)
 			complain(complaints, mark, "backends[%zu].spread: "
 			    "\"%s\" %s", i, name, why);
@@ -438,7 +438,7 @@ static const char *const strategies[] = {
 
 /* Return NULL if the pattern word matches a name, or else the closest name. */
 static const char *
-unlike(const char *word, const char *const *names, size_t count)
+suggest_name(const char *word, const char *const *names, size_t count)
 {
 	unsigned int distance, least = TEXT_UNLIKE + 1;
 	const char *nearest = names[0];
@@ -460,7 +460,8 @@ unlike(const char *word, const char *const *names, size_t count)
 const char *
 rules_class_meant(const char *pattern)
 {
-	return unlike(pattern, classes, sizeof(classes) / sizeof(classes[0]));
+	return suggest_name(pattern, classes,
+	    sizeof(classes) / sizeof(classes[0]));
 }
 
 static void
@@ -486,7 +487,7 @@ check_policies(const struct config *config, const struct origin *origin,
 		snprintf(words, sizeof(words), "%s",
 		    allow->refused ? "" : config->policies[i].allow);
 		for (rest = words; (word = strsep(&rest, " ")) != NULL;) {
-			meant = *word == '\0' ? NULL : unlike(word,
+			meant = *word == '\0' ? NULL : suggest_name(word,
 			    strategies, sizeof(strategies) /
 			    sizeof(strategies[0]));
 			if (meant != NULL)

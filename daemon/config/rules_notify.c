@@ -20,7 +20,7 @@ mark_of(const struct origin *origin, size_t item, const char *name)
 }
 
 static void
-check_way(const struct config_notify_entry *entry, size_t i,
+check_method(const struct config_notify_entry *entry, size_t i,
     const struct origin *origin, struct complaints *complaints)
 {
 	int ways = (entry->webhook[0] != '\0') + (entry->mail[0] != '\0') +
@@ -56,7 +56,7 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		entry = &config->notify[i];
 		if (mark_of(origin, i, "name")->refused)
 			continue;
-		check_way(entry, i, origin, complaints);
+		check_method(entry, i, origin, complaints);
 		class = mark_of(origin, i, "class");
 		meant = class->refused || !complaints->errors->strict ? NULL :
 		    rules_class_meant(entry->class);

@@ -73,7 +73,7 @@ consider_section(struct name_search *search, const char *section)
 
 /* Return the section that has this key, or NULL unless exactly one does. */
 static const char *
-home_of(const char *key)
+find_section_of(const char *key)
 {
 	const char *home = NULL;
 	size_t i;
@@ -94,7 +94,7 @@ complain_unknown(struct complaints *complaints, const struct mark *mark,
 {
 	struct name_search search = { .key = key, .distance = TEXT_UNLIKE };
 	char hint[HINT_BYTES + 32], quoted[QUOTED_BYTES];
-	const char *home = home_of(key);
+	const char *home = find_section_of(key);
 	size_t likely = strlen(key) / 3;
 
 	consider_section(&search, section);

@@ -56,7 +56,7 @@ number_store(const struct config_parameter *parameter, uint64_t number,
 
 /* Parse a limit from config.def.  Returns false if there is none. */
 static bool
-bound(enum config_type type, const char *text, uint64_t *number)
+parse_limit(enum config_type type, const char *text, uint64_t *number)
 {
 	return text[0] != '\0' &&
 	    value_number_read(type, text, strlen(text), number) == NULL;
@@ -72,10 +72,10 @@ read_number(const struct config_parameter *parameter,
 
 	if (why != NULL)
 		return why;
-	if (bound(parameter->type, parameter->minimum, &limit) &&
+	if (parse_limit(parameter->type, parameter->minimum, &limit) &&
 	    number < limit)
 		return "is too small";
-	if (bound(parameter->type, parameter->maximum, &limit) &&
+	if (parse_limit(parameter->type, parameter->maximum, &limit) &&
 	    number > limit)
 		return "is too large";
 	number_store(parameter, number, field);
@@ -126,10 +126,10 @@ check_text(const struct config_parameter *parameter,
 {
 	uint64_t limit;
 
-	if (bound(CONFIG_COUNT, parameter->minimum, &limit) &&
+	if (parse_limit(CONFIG_COUNT, parameter->minimum, &limit) &&
 	    source->length < limit)
 		return source->length == 0 ? "is empty" : "is too short";
-	if (bound(CONFIG_COUNT, parameter->maximum, &limit) &&
+	if (parse_limit(CONFIG_COUNT, parameter->maximum, &limit) &&
 	    source->length > limit)
 		return "is too long";
 	if (source->length == 0)
