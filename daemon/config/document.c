@@ -82,14 +82,14 @@ complain_syntax(struct document *document)
 		    "%s; allowed: printable text in UTF-8", parser->problem);
 	} else if (at < document->length && document->text[at] == '\t') {
 		complain(document->complaints, &mark,
-		    "a tab; allowed: blanks, as many as deep");
+		    "a tab; allowed: indentation with spaces");
 	} else if (parser->context != NULL) {
 		complain(document->complaints, &mark,
-		    "no YAML: %s, %s that began in line %zu",
+		    "invalid YAML: %s, %s that began in line %zu",
 		    parser->problem, parser->context,
 		    parser->context_mark.line + 1);
 	} else {
-		complain(document->complaints, &mark, "no YAML: %s",
+		complain(document->complaints, &mark, "invalid YAML: %s",
 		    parser->problem);
 	}
 }
@@ -202,7 +202,7 @@ static const char *
 describe_node(const yaml_event_t *event)
 {
 	if (has_hard_blank(event))
-		return "holds a no-break space where a blank should be";
+		return "contains a no-break space instead of a space";
 	return event->type == YAML_MAPPING_START_EVENT ? "is a mapping" :
 	    event->type == YAML_SEQUENCE_START_EVENT ? "is a list" :
 	    is_null(event) ? "has no value" : "is a single value";
@@ -276,16 +276,16 @@ read_list_of_words(struct document *document, const char *path,
 
 	/* An unquoted [::]:11435 would cause more syntax errors, so stop. */
 	if (form_is_listen(parameter)) {
-		complain(document->complaints, mark, "%s is a list; an "
-		    "address in brackets stands in quotes: \"[::]:11435\"",
+		complain(document->complaints, mark, "%s is a list; an address "
+		    "in brackets must be quoted: \"[::]:11435\"",
 		    path);
 		stop_parsing(document);
 		return;
 	}
 	text = read_words(document, form_separator(parameter));
 	if (text == NULL)
-		snprintf(message, sizeof(message), " is a list without "
-		    "words, or of something else");
+		snprintf(message, sizeof(message), " is an empty list or "
+		    "contains something other than words");
 	else
 		error = value_read(parameter, text, strlen(text), field,
 		    message + 2);
@@ -357,7 +357,8 @@ read_key(struct document *document, const char *prefix, char *path,
 			return true;
 		complain(document->complaints, mark, "unknown key %s%s",
 		    text_quote(key, length, quoted, sizeof(quoted)),
-		    has_hard_blank(event) ? ", which holds a no-break space" :
+		    has_hard_blank(event) ? ", which contains a no-break "
+		    "space" :
 		    "");
 	} else if (event->type != YAML_ALIAS_EVENT) {
 		complain(document->complaints, mark,
@@ -457,7 +458,7 @@ check_required(struct document *document, size_t list, size_t number,
 			continue;
 		value_allowed(member, allowed, sizeof(allowed));
 		complain(document->complaints, mark,
-		    "%s has no %s; it must be given: %s", path, member->name,
+		    "%s has no %s; it is required: %s", path, member->name,
 		    allowed);
 	}
 }

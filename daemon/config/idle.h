@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#define IDLE_WORDS	"nothing acts on it yet"
+#define IDLE_WORDS	"this parameter has no effect"
 
 /* Return true if the parameter at path ("section.name") has no effect. */
 bool	idle_parameter(const char *path);

@@ -92,7 +92,8 @@ complain_file(const char *path, int error, struct config_errors *errors)
 
 	if (error == -EFBIG)
 		complain(&complaints, NULL,
-		    "more than %d KiB; allowed: a configuration",
+		    "more than %d KiB; the file is too large for a "
+		    "configuration",
 		    CONFIG_FILE_BYTES_MAX / 1024);
 	else
 		complain(&complaints, NULL, "cannot be read: %s",

@@ -62,7 +62,7 @@ read_fraction(struct decimal *decimal, const char *text, size_t length)
 		    (uint64_t)(text[decimal->length] - '0');
 		weight /= 10;
 	}
-	return decimal->length == begin ? "ends in a point" : NULL;
+	return decimal->length == begin ? "ends with a decimal point" : NULL;
 }
 
 static const char *
@@ -98,7 +98,7 @@ scale(const struct decimal *decimal, uint64_t factor, uint64_t *amount)
 	if (__builtin_mul_overflow(decimal->whole, factor, amount) ||
 	    __builtin_add_overflow(*amount, part / MILLION, amount))
 		return "is too large";
-	return part % MILLION != 0 ? "is too fine" : NULL;
+	return part % MILLION != 0 ? "is too precise" : NULL;
 }
 
 static bool

@@ -14,8 +14,7 @@
 #define WORD_BYTES	128
 #define ALLOWED_BYTES	256
 
-#define OWN	"; allowed: a live parameter of all nodes, this one is set " \
-	"in the file of each node"
+#define OWN	"; set it in the configuration file of each node"
 
 /* A setting that has been applied to the configuration. */
 struct held_setting {
@@ -149,7 +148,8 @@ apply_setting(struct overlay *overlay, size_t index)
 	    (found >= 0 && !config_parameters[found].shared)) {
 		refuse(overlay, index, CONFIG_NOT_LIVE,
 		    found >= 0 && config_parameters[found].live ?
-		    "it is of one node" OWN : "it is read at the start" OWN);
+		    "this parameter is specific to a node" OWN : "this "
+		    "parameter is read only at startup" OWN);
 		return;
 	}
 	if (found < 0) {

@@ -147,8 +147,8 @@ check_unique(const struct config *config, const struct origin *origin,
 		}
 		if (j < i)
 			complain(complaints, mark,
-			    "%s[%zu].%s: \"%s\" is that of %s[%zu] too, line "
-			    "%u; allowed: one that no other has",
+			    "%s[%zu].%s: \"%s\" is already used by %s[%zu] in "
+			    "line %u; allowed: a unique value",
 			    schema->name, i, parameter->name, left,
 			    schema->name, j, other->line);
 	}
@@ -188,7 +188,7 @@ check_users(const struct config *config, const struct origin *origin,
 		    member)->refused && getpwnam(user) == NULL)
 			complain(complaints, origin_member(origin, list, i,
 			    member), "backends[%zu].user: there is no user "
-			    "\"%s\"; allowed: one of this machine", i, user);
+			    "\"%s\"; allowed: a user on this machine", i, user);
 	}
 }
 
@@ -324,11 +324,12 @@ check_member(const struct config *config, size_t backend, const char *name,
 
 	config_node_name(config, node);
 	if (strcmp(name, node) == 0)
-		return "is this node; allowed: others";
+		return "is this node; allowed: other nodes";
 	for (i = 0; i < backend; i++)
 		if (group_has(config->backends[i].spread, name))
-			return "is in another group; allowed: in one";
-	return group_has(rest, name) ? "stands twice; allowed: once" : NULL;
+			return "is in another group; allowed: one group per "
+			    "node";
+	return group_has(rest, name) ? "is listed twice; allowed: once" : NULL;
 }
 
 static void
@@ -355,8 +356,8 @@ check_spread(const struct config *config, const struct origin *origin,
 	    (backend->kind != CONFIG_BACKEND_AUTO &&
 	    backend->kind != CONFIG_BACKEND_LLAMA_SERVER)))
 		complain(complaints, mark, "backends[%zu].spread: drover does "
-		    "not start a llama-server here; allowed: beside the "
-		    "command of one", i);
+		    "not start a llama-server here; allowed: only with a "
+		    "llama-server command", i);
 }
 
 /* List the knobs that apply to the backend, as "slots, kv, context". */
@@ -391,13 +392,15 @@ check_tune(const struct config *config, const struct origin *origin,
 		knob = knob_find(name);
 		if (knob == KNOBS || !knob_is_of(knob, backend))
 			complain(complaints, mark, "backends[%zu].tune: \"%s\" "
-			    "is no knob of it; allowed: %s%s", i, name, allowed,
-			    knob_is_of(KNOB_SLOTS, backend) ? "" : ", and "
-			    "others beside a command and kind llama-server or "
-			    "ollama, without spread");
+			    "cannot be tuned on this backend; allowed: %s%s",
+			    i, name, allowed,
+			    knob_is_of(KNOB_SLOTS, backend) ? "" : "; others "
+			    "require a command, kind llama-server or ollama, "
+			    "and no spread");
 		else if (knob == KNOB_SLOTS && backend->slots != 0)
 			complain(complaints, mark, "backends[%zu].tune: slots "
-			    "are set beside it; allowed: one of the two", i);
+			    "is also set explicitly; allowed: one of the two",
+			    i);
 	}
 }
 
@@ -413,8 +416,8 @@ check_peers(const struct config *config, const struct origin *origin,
 		if (url != NULL && config_is_own_router(config, url))
 			complain(complaints, origin_member(origin, list, i,
 			    member), "peers[%zu].url: \"%s\" is where the "
-			    "router of this node listens; allowed: that of "
-			    "another cluster", i, url);
+			    "router of this node listens; allowed: the router "
+			    "of another cluster", i, url);
 		else if (url != NULL && url[0] != '\0' &&
 		    strchr(strstr(url, "://") + 3, '/') != NULL)
 			complain(complaints, origin_member(origin, list, i,
@@ -481,8 +484,8 @@ check_policies(const struct config *config, const struct origin *origin,
 		meant = class->refused ? NULL :
 		    rules_class_meant(config->policies[i].class);
 		if (meant != NULL)
-			complain(complaints, class, "policies[%zu].class: no "
-			    "class of faults is \"%s\"; did you mean \"%s\"?",
+			complain(complaints, class, "policies[%zu].class: "
+			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, config->policies[i].class, meant);
 		snprintf(words, sizeof(words), "%s",
 		    allow->refused ? "" : config->policies[i].allow);
@@ -492,7 +495,7 @@ check_policies(const struct config *config, const struct origin *origin,
 			    sizeof(strategies[0]));
 			if (meant != NULL)
 				complain(complaints, allow, "policies[%zu]."
-				    "allow: no strategy is \"%s\"; did you "
+				    "allow: unknown strategy \"%s\"; did you "
 				    "mean \"%s\"?", i, word, meant);
 		}
 	}

@@ -38,8 +38,9 @@ check_method(const struct config_notify_entry *entry, size_t i,
 		    "http://", i);
 	else if (entry->form == CONFIG_NOTIFY_PAGERDUTY &&
 	    entry->key_file[0] == '\0')
-		complain(complaints, mark_of(origin, i, "form"), "notify[%zu]."
-		    "key_file: pagerduty needs one, with the routing key", i);
+		complain(complaints, mark_of(origin, i, "form"),
+		    "notify[%zu].key_file: pagerduty requires a file with the "
+		    "routing key", i);
 }
 
 void
@@ -61,13 +62,13 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		meant = class->refused || !complaints->errors->strict ? NULL :
 		    rules_class_meant(entry->class);
 		if (meant != NULL)
-			complain(complaints, class, "notify[%zu].class: no "
-			    "class of faults is \"%s\"; did you mean \"%s\"?",
+			complain(complaints, class, "notify[%zu].class: "
+			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, entry->class, meant);
 		if (entry->quiet[0] != '\0' && !hours_read(entry->quiet,
 		    &quiet))
 			complain(complaints, mark_of(origin, i, "quiet"),
-			    "notify[%zu].quiet: \"%s\" are no hours: write "
-			    "them as 22:00-07:00", i, entry->quiet);
+			    "notify[%zu].quiet: \"%s\" is not a time range "
+			    "such as 22:00-07:00", i, entry->quiet);
 	}
 }

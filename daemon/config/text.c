@@ -62,9 +62,9 @@ const char *
 text_check_name(const char *text, size_t length)
 {
 	if (text[0] == '.' || text[0] == '-')
-		return "begins with a point or a dash";
+		return "begins with a dot or a dash";
 	return span(text, length, NAME_CHARACTERS) == length ? NULL :
-	    "holds a character that is not allowed";
+	    "contains a character that is not allowed";
 }
 
 static const char *
@@ -108,7 +108,7 @@ text_check_url(const char *text, size_t length)
 	size_t host;
 
 	if (length > 8 && strncasecmp(text, "https://", 8) == 0)
-		return "asks for TLS, which backends do not speak";
+		return "uses TLS, which is not supported for backends";
 	if (length < sizeof(scheme) - 1 ||
 	    strncmp(text, scheme, sizeof(scheme) - 1) != 0)
 		return "does not begin with http://";
@@ -128,7 +128,7 @@ text_check_url(const char *text, size_t length)
 	if (host == length)
 		return "has no port";
 	if (text[host] != ':')
-		return "holds more than a host and a port";
+		return "contains more than a host and a port";
 	return check_port(text + host + 1, length - host - 1);
 }
 
@@ -155,8 +155,7 @@ text_check_endpoint(const char *text, size_t length)
 	if (length > 0 && text[0] == ':') {
 		port = 1 + span(text + 1, length - 1, DIGITS);
 		if (port < length && text[port] != '/')
-			return "has something other than a port behind its "
-			    "host";
+			return "has something other than a port after its host";
 		if (check_port(text + 1, port - 1) != NULL)
 			return "has no port from 1 to 65535";
 		text += port;
@@ -164,7 +163,7 @@ text_check_endpoint(const char *text, size_t length)
 	}
 	return length == 0 || (text[0] == '/' &&
 	    span(text, length, path) == length) ? NULL :
-	    "holds more than a host, a port and a path";
+	    "contains more than a host, a port and a path";
 }
 
 static bool
@@ -200,7 +199,7 @@ text_check_listen(const char *text, size_t length)
 	if (host == length)
 		return "has no port";
 	if (text[host] != ':')
-		return "holds more than an address and a port";
+		return "contains more than an address and a port";
 	return check_port(text + host + 1, length - host - 1);
 }
 

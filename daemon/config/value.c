@@ -114,7 +114,7 @@ read_word(const char *choices, const struct value_source *source, void *field)
 		    memcmp(choices, source->text, length) == 0)
 			break;
 		if (choices[length] == '\0')
-			return "is none of them";
+			return "is not a valid choice";
 	}
 	memcpy(field, &index, sizeof(index));
 	return NULL;
@@ -138,7 +138,8 @@ check_text(const struct config_parameter *parameter,
 	case CONFIG_NAME:
 		return text_check_name(source->text, source->length);
 	case CONFIG_PATH:
-		return source->text[0] != '/' ? "is no absolute path" : NULL;
+		return source->text[0] != '/' ? "is not an absolute path" :
+		    NULL;
 	case CONFIG_URL:
 		return text_check_url(source->text, source->length);
 	case CONFIG_ENDPOINT:
@@ -156,7 +157,7 @@ read_text(const struct config_parameter *parameter,
 	struct value_source normal = { NULL, 0 };
 	char *copy, *old;
 
-	*why = "holds control characters";
+	*why = "contains control characters";
 	if (text_has_control(source->text, source->length))
 		return 0;
 	copy = form_text(parameter, source->text, source->length);
@@ -200,7 +201,7 @@ value_read(const struct config_parameter *parameter, const char *text,
 	int error = 0;
 
 	if (has_hard_blank(parameter, &source))
-		why = "holds a no-break space";
+		why = "contains a no-break space";
 	else if (value_is_text(parameter->type))
 		error = read_text(parameter, &source, field, &why);
 	else if (parameter->type == CONFIG_FLAG)
@@ -360,7 +361,7 @@ value_allowed(const struct config_parameter *parameter, char *text,
 	if (parameter->type == CONFIG_WORD) {
 		allowed_words(minimum, text, size);
 	} else if (form_is_listen(parameter)) {
-		snprintf(text, size, "ADDRESS:PORT or [ADDRESS]:PORT, as "
+		snprintf(text, size, "ADDRESS:PORT or [ADDRESS]:PORT, such as "
 		    "0.0.0.0:8443");
 	} else if (value_is_text(parameter->type)) {
 		snprintf(text, size, "%s%s%s%s", kind,

@@ -84,7 +84,7 @@ told config.refused 'already in use' || fail "that is not told"
 configure "somewhere"
 ends 4 'drover.conf:2:11: api.listen: .*allowed: ADDRESS:PORT' config reload
 answers "$right" >/dev/null || fail "it listens no longer"
-ends 3 'of one node' config set api.listen 127.0.0.1:1
+ends 3 'specific to a node' config set api.listen 127.0.0.1:1
 
 # A confirmed change survives a restart.
 configure "$wrong"

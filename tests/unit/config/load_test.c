@@ -108,9 +108,8 @@ invalid_values_report_position_and_range(void)
 {
 	expect("collect:\n    interval: 5\n    gpu: on\n",
 	    "test:2:15: collect.interval: \"5\" has no unit; allowed: a "
-	    "duration from 100ms to 1m\n"
-	    "test:3:10: collect.gpu: \"on\" is none of them; allowed: one of "
-	    "auto, off\n");
+	    "duration from 100ms to 1m\ntest:3:10: collect.gpu: \"on\" is not "
+	    "a valid choice; allowed: one of auto, off\n");
 	expect("fault_tolerance: {retry_attempts: 11, max_retries: 0}\n",
 	    "test:1:35: fault_tolerance.retry_attempts: \"11\" is too large; "
 	    "allowed: a whole number from 1 to 10\n"
@@ -125,10 +124,10 @@ invalid_values_report_position_and_range(void)
 	    "test:3:14: node.address has no value; allowed: text, at most 63 "
 	    "bytes\n");
 	expect("node: {state_directory: var/lib}\n",
-	    "test:1:25: node.state_directory: \"var/lib\" is no absolute "
+	    "test:1:25: node.state_directory: \"var/lib\" is not an absolute "
 	    "path; allowed: an absolute path, at most 1000 bytes\n");
 	expect("node: {address: \"a\\0b\\u009b\"}\n",
-	    "test:1:17: node.address: \"a\\x00b\\xc2\\x9b\" holds control "
+	    "test:1:17: node.address: \"a\\x00b\\xc2\\x9b\" contains control "
 	    "characters; allowed: text, at most 63 bytes\n");
 }
 
@@ -212,11 +211,11 @@ static void
 syntax_error_does_not_hide_earlier_errors(void)
 {
 	expect("log:\n    level: \"loud\"\ncollect:\n\tgpu: auto\n",
-	    "test:2:12: log.level: \"loud\" is none of them; allowed: one of "
-	    "warning, info, debug\n"
-	    "test:4:1: a tab; allowed: blanks, as many as deep\n");
+	    "test:2:12: log.level: \"loud\" is not a valid choice; allowed: "
+	    "one of warning, info, debug\ntest:4:1: a tab; allowed: "
+	    "indentation with spaces\n");
 	expect("log: {level: info\n",
-	    "test:2:1: no YAML: did not find expected ',' or '}', while "
+	    "test:2:1: invalid YAML: did not find expected ',' or '}', while "
 	    "parsing a flow mapping that began in line 1\n");
 	expect("# caf\xc3\xa9\nnode: {name: \xff}\n",
 	    "test:2:14: invalid leading UTF-8 octet; allowed: printable text "
@@ -283,7 +282,7 @@ unknown_users_errors_only_on_request(void)
 	CU_ASSERT_EQUAL_FATAL(errors.count, 1);
 	CU_ASSERT_STRING_EQUAL(errors.errors[0].text, "test:5:11: "
 	    "backends[0].user: there is no user \"drover-no-such-user\"; "
-	    "allowed: one of this machine");
+	    "allowed: a user on this machine");
 	config_errors_free(&errors);
 }
 
@@ -296,13 +295,12 @@ backends_must_be_complete_and_unique(void)
 	    "  - name: A\n"
 	    "    url: http://H:1/\n"
 	    "  - kind: ollama\n",
-	    "test:4:11: backends[1].name: \"A\" is that of backends[0] too, "
-	    "line 2; allowed: one that no other has\n"
-	    "test:5:10: backends[1].url: \"http://H:1\" is that of backends[0] "
-	    "too, line 3; allowed: one that no other has\n"
-	    "test:6:5: backends[2] has no name; it must be given: a name of "
-	    "letters, digits, \".\", \"_\", \"-\", at most 63 bytes\n"
-	    "test:6:5: backends[2] has no url; it must be given: "
+	    "test:4:11: backends[1].name: \"A\" is already used by backends[0] "
+	    "in line 2; allowed: a unique value\ntest:5:10: backends[1].url: "
+	    "\"http://H:1\" is already used by backends[0] in line 3; allowed: "
+	    "a unique value\ntest:6:5: backends[2] has no name; it is "
+	    "required: a name of letters, digits, \".\", \"_\", \"-\", at most "
+	    "63 bytes\ntest:6:5: backends[2] has no url; it is required: "
 	    "http://HOST:PORT, at most 127 bytes\n");
 }
 
@@ -310,7 +308,8 @@ static void
 addresses_are_a_host_and_a_port(void)
 {
 	static const struct { const char *url, *why; } cases[] = {
-		{ "https://h:1", "asks for TLS, which backends do not speak" },
+		{ "https://h:1", "uses TLS, which is not supported for "
+		    "backends" },
 		{ "h:1", "does not begin with http://" },
 		{ "http://:1", "has no host" },
 		{ "http://h", "has no port" },
@@ -319,8 +318,8 @@ addresses_are_a_host_and_a_port(void)
 		{ "http://h:65536", "has no port from 1 to 65535" },
 		{ "http://h:1/v1",
 		    "has something other than a port at its end" },
-		{ "http://h/v1", "holds more than a host and a port" },
-		{ "http://u@h:1", "holds more than a host and a port" },
+		{ "http://h/v1", "contains more than a host and a port" },
+		{ "http://u@h:1", "contains more than a host and a port" },
 		{ "http://[::1:1", "has no IPv6 address in its brackets" },
 		{ "http://[::g]:1", "has no IPv6 address in its brackets" },
 		{ "http://[", "has no IPv6 address in its brackets" },
@@ -351,13 +350,14 @@ collector_must_be_http_url(void)
 		{ "http:///v1", "has no host" },
 		{ "http://[::1:1", "has no IPv6 address in its brackets" },
 		{ "http://h:0", "has no port from 1 to 65535" },
-		{ "http://h:1a", "has something other than a port behind its "
+		{ "http://h:1a", "has something other than a port after its "
 		    "host" },
-		{ "https://u:p@h", "has something other than a port behind its "
+		{ "https://u:p@h", "has something other than a port after its "
 		    "host" },
-		{ "https://u@h", "holds more than a host, a port and a path" },
+		{ "https://u@h", "contains more than a host, a port and a "
+		    "path" },
 		{ "https://h/?a=b",
-		    "holds more than a host, a port and a path" },
+		    "contains more than a host, a port and a path" },
 	}, sound[] = {
 		{ "http://127.0.0.1:4318", NULL }, { "https://h", NULL },
 		{ "http://[::1]:4318/", NULL }, { "https://h/otlp/x", NULL },
@@ -392,7 +392,7 @@ listener_needs_address_and_port(void)
 		{ "10.0.0.1:", "has no port" },
 		{ "10.0.0.1:0", "has no port from 1 to 65535" },
 		{ "10.0.0.1:65536", "has no port from 1 to 65535" },
-		{ "10.0.0.1/8:1", "holds more than an address and a port" },
+		{ "10.0.0.1/8:1", "contains more than an address and a port" },
 		{ "[::1]", "has no port" },
 		{ "[10.0.0.1]:1", "has no IPv6 address in its brackets" },
 		{ "::1:8443", "has an IPv6 address without brackets" },
@@ -403,8 +403,8 @@ listener_needs_address_and_port(void)
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		snprintf(text, sizeof(text), "api: {listen: \"%s\"}\n",
 		    cases[i].listen);
-		snprintf(lines, sizeof(lines), "test:1:15: api.listen: "
-		    "\"%s\" %s; allowed: ADDRESS:PORT or [ADDRESS]:PORT, as "
+		snprintf(lines, sizeof(lines), "test:1:15: api.listen: \"%s\" "
+		    "%s; allowed: ADDRESS:PORT or [ADDRESS]:PORT, such as "
 		    "0.0.0.0:8443\n", cases[i].listen, cases[i].why);
 		expect(text, lines);
 	}
@@ -414,9 +414,9 @@ listener_needs_address_and_port(void)
 	expect("api: {listen: \"\"}\n", "");
 	expect_warning("router: {peers: \"127.0.0.1:99999\"}\n", "test:1:17: "
 	    "router.peers: \"127.0.0.1:99999\" has no port from 1 to 65535; "
-	    "allowed: ADDRESS:PORT or [ADDRESS]:PORT, as 0.0.0.0:8443\n");
+	    "allowed: ADDRESS:PORT or [ADDRESS]:PORT, such as 0.0.0.0:8443\n");
 	expect("router:\n  listen: [::]:11435\n", "test:2:11: router.listen "
-	    "is a list; an address in brackets stands in quotes: "
+	    "is a list; an address in brackets must be quoted: "
 	    "\"[::]:11435\"\n");
 }
 
@@ -443,9 +443,9 @@ text_values_normalized(void)
 	CU_ASSERT_STRING_EQUAL(config->backends[0].models, "x,y:7b");
 	CU_ASSERT_STRING_EQUAL(config->policies[0].allow, "watch drain");
 	config_free(config);
-	expect("cluster: {seeds: [a, [b]]}\n", "test:1:18: cluster.seeds is a "
-	    "list without words, or of something else; allowed: text, at most "
-	    "1000 bytes\n");
+	expect("cluster: {seeds: [a, [b]]}\n", "test:1:18: cluster.seeds is an "
+	    "empty list or contains something other than words; allowed: text, "
+	    "at most 1000 bytes\n");
 }
 
 /* Text copied from web pages or documents often contains no-break spaces. */
@@ -453,17 +453,17 @@ static void
 unusual_space_characters_reported(void)
 {
 	expect("collect: {interval: 5\xc2\xa0s}\n", "test:1:21: "
-	    "collect.interval: \"5\xc2\xa0s\" holds a no-break space; "
+	    "collect.interval: \"5\xc2\xa0s\" contains a no-break space; "
 	    "allowed: a duration from 100ms to 1m\n");
 	expect("\xc3\xbc: 1\n\tnode:\n", "test:1:1: unknown key \"\xc3\xbc\"; "
 	    "allowed: node, cluster, log, api, router, transfers, "
 	    "collect, scrub, store, telemetry, backend, rpc, healing, "
 	    "detection, recovery, circuit_breaker, fault_tolerance, "
 	    "certificates, routes, peers, backends, policies, notify\n"
-	    "test:2:1: a tab; allowed: blanks, as many as deep\n");
-	expect("node:\xc2\xa0n1\n", "test:1:1: the file holds a no-break "
-	    "space where a blank should be; allowed: a mapping, \"name: "
-	    "value\" on each line\n");
+	    "test:2:1: a tab; allowed: indentation with spaces\n");
+	expect("node:\xc2\xa0n1\n", "test:1:1: the file contains a no-break "
+	    "space instead of a space; allowed: a mapping, \"name: value\" on "
+	    "each line\n");
 }
 
 static void
@@ -489,13 +489,11 @@ group_needs_other_nodes_and_llama_server(void)
 	    "- {name: b, url: \"http://h:2\", command: x, spread: n3 n2 n3}\n"
 	    "- {name: c, url: \"http://h:3\", spread: n4}\n",
 	    "test:3:52: backends[0].spread: \"n1\" is this node; allowed: "
-	    "others\n"
-	    "test:4:52: backends[1].spread: \"n3\" stands twice; allowed: "
-	    "once\n"
-	    "test:4:52: backends[1].spread: \"n2\" is in another group; "
-	    "allowed: in one\n"
-	    "test:5:40: backends[2].spread: drover does not start a "
-	    "llama-server here; allowed: beside the command of one\n");
+	    "other nodes\ntest:4:52: backends[1].spread: \"n3\" is listed "
+	    "twice; allowed: once\ntest:4:52: backends[1].spread: \"n2\" is in "
+	    "another group; allowed: one group per node\ntest:5:40: "
+	    "backends[2].spread: drover does not start a llama-server here; "
+	    "allowed: only with a llama-server command\n");
 }
 
 static void
@@ -507,9 +505,9 @@ peer_must_be_another_cluster_router(void)
 	    "  - {name: p, url: \"https://eu.example/\"}\n"
 	    "  - {name: q, url: \"https://eu.example/ai\"}\n",
 	    "test:3:20: peers[0].url: \"http://localhost:11435\" is where the "
-	    "router of this node listens; allowed: that of another cluster\n"
-	    "test:5:20: peers[2].url: \"https://eu.example/ai\" has a path; "
-	    "allowed: https://HOST:PORT or http://HOST:PORT\n");
+	    "router of this node listens; allowed: the router of another "
+	    "cluster\ntest:5:20: peers[2].url: \"https://eu.example/ai\" has a "
+	    "path; allowed: https://HOST:PORT or http://HOST:PORT\n");
 }
 
 static void
@@ -517,18 +515,18 @@ policies_must_use_known_names(void)
 {
 	/* An empty list would become "", which means all strategies. */
 	expect("policies: [{name: a, allow: []}]\n", "test:1:29: "
-	    "policies[0].allow is a list without words, or of something "
-	    "else; allowed: text, at most 500 bytes\n");
+	    "policies[0].allow is an empty list or contains something other "
+	    "than words; allowed: text, at most 500 bytes\n");
 	expect_warning("policies: [{name: a, allow: \", \"}]\n", "test:1:29: "
-	    "policies[0].allow: no strategy is \",\"; did you mean "
+	    "policies[0].allow: unknown strategy \",\"; did you mean "
 	    "\"tune\"?\n");
 	expect_warning("policies:\n"
 	    "  - {name: a, class: backend.crsh}\n"
 	    "  - {name: b, class: \"backend.*\", allow: \"watch restart\"}\n",
-	    "test:2:22: policies[0].class: no class of faults is "
-	    "\"backend.crsh\"; did you mean \"backend.crash\"?\n"
-	    "test:3:42: policies[1].allow: no strategy is \"restart\"; did you "
-	    "mean \"backend.restart\"?\n");
+	    "test:2:22: policies[0].class: unknown fault class "
+	    "\"backend.crsh\"; did you mean \"backend.crash\"?\ntest:3:42: "
+	    "policies[1].allow: unknown strategy \"restart\"; did you mean "
+	    "\"backend.restart\"?\n");
 }
 
 static void
@@ -542,7 +540,7 @@ certificate_requires_key(void)
 	    "test:2:10: api.key: api.certificate is not given; allowed: both "
 	    "or neither\n");
 	expect("api: {certificate: /c, key: k}\n",
-	    "test:1:29: api.key: \"k\" is no absolute path; allowed: an "
+	    "test:1:29: api.key: \"k\" is not an absolute path; allowed: an "
 	    "absolute path, at most 1000 bytes\n");
 }
 

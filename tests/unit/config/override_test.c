@@ -117,9 +117,9 @@ startup_parameters_cannot_be_set(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
-		snprintf(line, sizeof(line), "setting %s = x (by alice): it "
-		    "is read at the start; allowed: a live parameter of all "
-		    "nodes, this one is set in the file of each node\n",
+		snprintf(line, sizeof(line), "setting %s = x (by alice): this "
+		    "parameter is read only at startup; set it in the "
+		    "configuration file of each node\n",
 		    paths[i]);
 		refused(paths[i], "x", CONFIG_NOT_LIVE, line);
 	}
@@ -139,9 +139,9 @@ node_local_parameters_cannot_be_set(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
-		snprintf(line, sizeof(line), "setting %s = /x (by alice): it "
-		    "is of one node; allowed: a live parameter of all "
-		    "nodes, this one is set in the file of each node\n",
+		snprintf(line, sizeof(line), "setting %s = /x (by alice): this "
+		    "parameter is specific to a node; set it in the "
+		    "configuration file of each node\n",
 		    paths[i]);
 		refused(paths[i], "/x", CONFIG_NOT_LIVE, line);
 	}
@@ -154,9 +154,9 @@ invalid_values_report_allowed_range(void)
 	    "setting collect.interval = 3y (by alice): \"3y\" has an unknown "
 	    "unit; allowed: a duration from 100ms to 1m\n");
 	refused("log.level", "loud\nand more", CONFIG_UNFIT,
-	    "setting log.level = loud?and more (by alice): "
-	    "\"loud\\x0aand more\" is none of them; allowed: one of warning, "
-	    "info, debug\n");
+	    "setting log.level = loud?and more (by alice): \"loud\\x0aand "
+	    "more\" is not a valid choice; allowed: one of warning, info, "
+	    "debug\n");
 }
 
 static void
@@ -167,7 +167,7 @@ error_omits_unknown_author(void)
 		.who = "" };
 
 	CU_ASSERT_EQUAL(override(config, &setting, 1, "setting log.level = "
-	    "x: \"x\" is none of them; allowed: one of warning, info, "
+	    "x: \"x\" is not a valid choice; allowed: one of warning, info, "
 	    "debug\n"), -EINVAL);
 	config_free(config);
 }

@@ -363,10 +363,9 @@ check_prints_errors_and_count(void)
 	CU_ASSERT_EQUAL(config_command(path, true, stdout, stream), 1);
 	fclose(stream);
 	snprintf(want, sizeof(want),
-	    "%s:1:14: log.level: \"loud\" is none of them; allowed: one of "
-	    "warning, info, debug\n"
-	    "%s:1:20: unknown key \"colour\" in log; allowed: level, target\n"
-	    "2 errors\n", path, path);
+	    "%s:1:14: log.level: \"loud\" is not a valid choice; allowed: one "
+	    "of warning, info, debug\n%s:1:20: unknown key \"colour\" in log; "
+	    "allowed: level, target\n2 errors\n", path, path);
 	CU_ASSERT_STRING_EQUAL(text, want);
 	free(text);
 	unlink(path);
@@ -389,7 +388,7 @@ check_reports_ineffective_settings(void)
 	CU_ASSERT_EQUAL(config_command(path, false, stdout, stream), 0);
 	fclose(stream);
 	snprintf(want, sizeof(want), "fault_tolerance.retry_delay: 20s: "
-	    "nothing acts on it yet\n%s: configuration OK\n", path);
+	    "this parameter has no effect\n%s: configuration OK\n", path);
 	CU_ASSERT_STRING_EQUAL(text, want);
 	free(text);
 	unlink(path);

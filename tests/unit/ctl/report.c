@@ -157,8 +157,8 @@ command_result_one_line(void)
 	    "2s is unloaded on collect.interval, unchanged\n");
 	CU_ASSERT_STRING_EQUAL(printed(&idle,
 	    "{\"body\":{},\"reply\":{\"number\":1000},\"index\":9}"),
-	    "fault_tolerance.retry_delay is 20s on all nodes, and nothing "
-	    "acts on it yet (entry 9)\n");
+	    "fault_tolerance.retry_delay is 20s on all nodes, and this "
+	    "parameter has no effect (entry 9)\n");
 }
 
 static void
@@ -181,9 +181,8 @@ reload_marks_ineffective_settings(void)
 	    "\"new\":\"20s\",\"live\":true},"
 	    "{\"path\":\"collect.interval\",\"old\":\"1s\","
 	    "\"new\":\"2s\",\"live\":true}]}"),
-	    "fault_tolerance.retry_delay: 1s -> 20s  (nothing acts on it "
-	    "yet)\n"
-	    "collect.interval: 1s -> 2s\nchanges applied\n");
+	    "fault_tolerance.retry_delay: 1s -> 20s  (this parameter has no "
+	    "effect)\ncollect.interval: 1s -> 2s\nchanges applied\n");
 }
 
 static void

@@ -352,9 +352,9 @@ untunable_parameters_rejected(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, command: o, "
 	    "slots: 2, tune: slots"), "one of the two"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("command: o, tune: slots"),
-	    "beside a command and kind"));
+	    "others require a command"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, tune: slots"),
-	    "beside a command and kind"));
+	    "others require a command"));
 }
 
 static const struct suite_test tests[] = {
