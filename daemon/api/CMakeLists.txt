@@ -1,13 +1,13 @@
-# JSON as text.
+# The JSON text writer.
 add_library(drover-json STATIC text.c)
 target_link_libraries(drover-json PUBLIC PkgConfig::JANSSON m)
 
-# The segment as JSON.
+# The JSON view of the segment.
 add_library(drover-view STATIC view.c)
 target_link_libraries(drover-view PUBLIC drover-json drover-segment-json
 	drover-static)
 
-# The management API, composed into the core process.
+# The management API, linked into the core process.
 add_library(drover-api STATIC act.c act_cluster.c act_names.c act_revoke.c
 	act_secret.c admit.c audit.c body.c caller.c capacity.c cluster.c connection.c events.c exchange.c fields.c join.c
 	log.c notice.c notify.c pass.c passed.c peer.c perform.c relay.c reload.c remote.c request.c

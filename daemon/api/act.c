@@ -1,4 +1,4 @@
-/* What changes shared state: from a request to an entry of the log. */
+/* Turns an operator action from an API request into a replicated log entry. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ act_free(struct act *act)
 	free(act);
 }
 
-/* Answers, and frees the act. */
+/* Send a refusal and free the action. */
 static void
 refuse(struct act *act, enum reply reply, const char *detail)
 {
@@ -29,7 +29,7 @@ refuse(struct act *act, enum reply reply, const char *detail)
 	act_free(act);
 }
 
-/* "node n1: have 0, need 1", or what of it there is. */
+/* Format the detail of a result, such as "node n1: have 0, need 1". */
 static void
 describe(const struct rules_result *result, char *text, size_t size)
 {
@@ -82,7 +82,9 @@ outcome_body(struct act *act, const struct api_outcome *outcome)
 	if (act->secret[0] == '\0')
 		return body;
 	json_object_set_new(body, "id", json_string(act->id));
-	/* A repeated request made no secret: nobody knows the first one. */
+	/*
+	 * A repeated request stored no new secret, and the first one is lost.
+	 */
 	if (!result->repeated)
 		json_object_set_new(body, "token", json_string(act->secret));
 	return body;
@@ -110,7 +112,7 @@ done(void *context, const struct api_outcome *outcome)
 	struct api_exchange *exchange = act->exchange;
 	int reply = outcome->result.reply;
 
-	/* It led when the request came. */
+	/* This node lost leadership after the request arrived. */
 	if (reply == REPLY_NOT_LEADER &&
 	    exchange->performed == NULL && pass_is_due(exchange)) {
 		act_free(act);
@@ -123,7 +125,10 @@ done(void *context, const struct api_outcome *outcome)
 		    act->detail);
 	act->reply = reply;
 	act->answer = outcome_body(act, outcome);
-	/* Those that were made since the first time are good. */
+	/*
+	 * A repeated rekey must not revoke invitations created since the
+	 * first.
+	 */
 	if (act->entry.kind != ENTRY_CLUSTER_REKEY || !reply_is_done(reply) ||
 	    outcome->result.repeated ||
 	    !act_revoke_invitations(act, revoked, act))
@@ -131,8 +136,8 @@ done(void *context, const struct api_outcome *outcome)
 }
 
 /*
- * A caller that gave no id of its own is not helped by one when it asks
- * again, but the audit then tells its requests apart.
+ * Use the caller's request ID, or generate one.  A generated ID does not make
+ * retries idempotent, but it distinguishes requests in the audit log.
  */
 static int
 name_request(struct act *act)
@@ -181,7 +186,7 @@ take_target(struct act *act)
 	    REPLY_BAD_FIELD;
 }
 
-/* Older nodes read a value in its normal form alone. */
+/* Normalize the value, because older nodes parse only the canonical form. */
 static void
 settle_value(struct act *act)
 {
@@ -195,7 +200,7 @@ settle_value(struct act *act)
 			act->entry.arguments[i].text = act->value;
 }
 
-/* Held against the schema before it can reach any node. */
+/* Validate a setting against the schema before it is replicated. */
 static enum reply
 check_setting(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -232,7 +237,7 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/* REPLY_OK: the entry is whole. */
+/* Build and authorize the log entry.  Returns REPLY_OK if it is complete. */
 static enum reply
 make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -282,7 +287,7 @@ show_preview(struct act *act)
 	act_free(act);
 }
 
-/* Answers and returns false while there is no shared state. */
+/* Return true if the shared state is available, or else send a refusal. */
 static bool
 have_state(struct api_exchange *exchange)
 {

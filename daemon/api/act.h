@@ -1,7 +1,7 @@
 /*
- * An act on its way: a request that becomes an entry of the log.  Some do
- * more than that: they make a secret that is told once, or are compared with
- * what the log does not know.
+ * An operator action in progress: a request that becomes a log entry.  Some
+ * actions also create a secret that is returned once, or are validated against
+ * data that is not in the replicated state.
  */
 #ifndef DROVER_API_ACT_H
 #define DROVER_API_ACT_H
@@ -17,34 +17,36 @@
 #include "rules/digest.h"
 #include "tls/token.h"
 
-#define ACT_ID_BYTES	6		/* of a secret */
+#define ACT_ID_BYTES	6		/* size of a secret's ID */
 
 struct act {
 	struct api_exchange	*exchange;
-	json_t		*object;	/* the body */
+	json_t		*object;	/* request body */
 	struct entry	 entry;
 	struct fields	 fields;
 	int64_t		 now_ms;	/* cluster time */
 	char		 id[2 * ACT_ID_BYTES + 1];
 	char		 secret[TOKEN_BYTES];	/* "" if none */
 	char		 hash[DIGEST_TEXT];
-	/* What it is answered with, once all is done. */
+	/* The response to send when the action has completed. */
 	int		 reply;
 	char		 detail[FIELDS_DETAIL_BYTES];
-	char		 value[64];	/* of a setting, in its normal form */
+	char		 value[64];	/* canonical setting value */
 	json_t		*answer;
-	/* Of the targets, where they are called otherwise than was typed. */
+	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_NAME_MAX + 1];
 };
 
-/* act_names.c: REPLY_OK, or detail gets the name that nothing has, or those
-   that are meant by it. */
+/*
+ * Resolve the targets to canonical names (act_names.c).  Returns REPLY_OK, or
+ * a refusal with the unknown name or the candidates in detail.
+ */
 enum reply act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 
 /*
- * Before the entry is proposed, or previewed: REPLY_OK, or why it is not,
- * with a line of detail.  act_secret.c: of an account, of an invitation, and
- * of a key; act_cluster.c: of a cluster that begins, and of its authority.
+ * Prepare an entry before it is proposed or previewed.  Each returns REPLY_OK,
+ * or a refusal with one line in detail.  The first three are in act_secret.c,
+ * and the rest in act_cluster.c.
  */
 enum reply act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_invitation(struct act *act,
@@ -52,26 +54,29 @@ enum reply act_make_invitation(struct act *act,
 enum reply act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
 enum reply act_make_authority(struct act *act,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* Does every voter know that seat? */
+/* Check that every voter supports the requested Raft role. */
 enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Could another authority sign for the nodes? */
+/* Check that the certificate authority can be replaced. */
 enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-/* Has one do so, once the log says who wanted it; detail where it fails.  One
-   that is asked for again may do so already. */
+/*
+ * Replace the certificate authority after the request has been logged.  For a
+ * repeated request this may already be done.  Sets detail on failure.
+ */
 enum reply act_rekey(struct act *act, bool repeated,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /*
- * act_revoke.c: an invitation names the authority that signs, so none that was
- * made before is good for anything: proposes their end.  done is called when
- * the log has all of it; false: there are none, and it is not.
+ * Propose the revocation of all open invitations, which refer to the old
+ * certificate authority (act_revoke.c).  Calls done when all are committed.
+ * Returns false without calling done if there are none.
  */
 bool	act_revoke_invitations(const struct act *act, api_done *done,
 	    void *context);
-/* After the first node of a cluster stands in the log. */
+/* Start listening for other nodes once cluster.init is committed. */
 void	act_open_cluster(struct act *act, json_t *body);
 /*
- * Is it to begin the cluster that the state has, on a node that is in none?
- * Then the state was restored, and needs no entry, but another authority.
+ * Return true if this is cluster.init on a restored state: the state names the
+ * cluster, but the node has no certificate.  That needs a new certificate
+ * authority and no log entry.
  */
 bool	act_begins_again(const struct act *act);
 

@@ -1,4 +1,4 @@
-/* Beginning a cluster, handing over its leadership, and another authority. */
+/* Cluster creation, leadership transfer and certificate authority rotation. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ act_begins_again(const struct act *act)
 	    provider->authority, &node, why) == -ENOENT;
 }
 
-/* What an act that was cut off has made is there to be used. */
+/* An authority left by an interrupted attempt is reused. */
 enum reply
 act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -50,7 +50,9 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	}
 	if (provider->authority[0] == '\0')
 		return REPLY_STARTING;
-	/* A cluster that there is keeps its own; the rules refuse then. */
+	/*
+	 * An existing cluster keeps its authority, and the rules will refuse.
+	 */
 	if (act->fields.preview || (model_cluster(provider->model(
 	    provider->context, NULL, NULL)) != NULL &&
 	    !act_begins_again(act)))
@@ -73,7 +75,7 @@ act_open_cluster(struct act *act, json_t *body)
 	    text_json(text));
 }
 
-/* Voters of before cannot even read it. */
+/* Older voters cannot decode the role "member". */
 enum reply
 act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -97,7 +99,7 @@ transferred(void *context, const struct api_outcome *outcome)
 	    outcome->result.subject, json_pack("{s:s}", "leader", leader));
 }
 
-/* Who is to lead, until the log has who wanted it. */
+/* A leadership transfer that waits for its audit entry to commit. */
 struct handing_over {
 	struct api_exchange	*exchange;
 	char			 node[ENTRY_NAME_MAX + 1];	/* "": any */
@@ -129,7 +131,7 @@ recorded(void *context, const struct api_outcome *outcome)
 	free(handing);
 }
 
-/* Where there is nobody to hand over to, nothing is done. */
+/* Return true if the transfer is to be audited, which needs another voter. */
 static bool
 is_for_audit(const struct cluster_state *model)
 {
@@ -159,7 +161,7 @@ record(struct handing_over *handing)
 	entry.caller = peer_caller(&exchange->peer);
 	if (handing->node[0] != '\0')
 		(void)entry_add_target(&entry, handing->node);
-	/* The entry is written down before this returns. */
+	/* propose() serializes the entry before it returns. */
 	provider->propose(provider->context, &entry, recorded, handing);
 }
 

@@ -1,4 +1,6 @@
-/* The nodes, backends and models that an act is on, by their own names. */
+/*
+ * Resolves the targets of an action to canonical node, backend or model names.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,9 +11,9 @@
 static const struct {
 	enum entry_kind	entry;
 	enum api_named	named;
-	/* A name that nothing has is refused here, and not by the rules. */
+	/* Refuse unknown names here instead of in the state machine. */
 	bool		must;
-	/* But for programs of before, which may hold what is yet to come. */
+	/* Do so only on request, as older clients may hold future objects. */
 	bool		asked;
 } kinds[] = {
 	{ ENTRY_NODE_DRAIN, API_NAMED_NODE, false, false },

@@ -1,4 +1,4 @@
-/* Invitations of an authority that signs no more. */
+/* Revokes open invitations when the certificate authority is replaced. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,7 +10,7 @@
 
 typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
 
-/* What nobody could join with is left to the next that is made. */
+/* List usable invitations.  The next new invitation purges the others. */
 static size_t
 find_open(const struct act *act, const struct cluster_state *model,
     invitation_id *found)
@@ -68,7 +68,7 @@ act_revoke_invitations(const struct act *act, api_done *done, void *context)
 	    ROW_TABLE_INVITATION) + 1, sizeof(*ids));
 	if (ids != NULL)
 		count = find_open(act, model, ids);
-	/* The log has them in this order: with the last it has all. */
+	/* Entries commit in order, so only the last needs a callback. */
 	for (i = 0; i < count; i++)
 		propose_end(act, ids[i], i + 1 == count ? done :
 		    pass_over, context);

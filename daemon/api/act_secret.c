@@ -1,4 +1,4 @@
-/* Acts that make a secret: it is told once, and kept as a hash. */
+/* Actions that create a secret, which is returned once and stored as a hash. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 #define SECRET_BYTES	32
 
 /*
- * The id comes from who asks and the request, so that the same request
- * names the same secret; the secret itself never does.
+ * Derive the ID from the caller and the request ID, so that a repeated request
+ * names the same secret.  The secret itself is always random.
  */
 static int
 make_id(struct act *act)
@@ -34,7 +34,7 @@ make_id(struct act *act)
 	return error;
 }
 
-/* "PREFIXid-secret" */
+/* Generate a secret of the form "PREFIXid-secret", and its hash. */
 static int
 make_secret(struct act *act, const char *prefix)
 {
@@ -56,7 +56,7 @@ make_secret(struct act *act, const char *prefix)
 	return error;
 }
 
-/* What the entry has of it; expires_ms is cluster time. */
+/* Add the secret's ID, hash and wall-clock expiry time to the entry. */
 static void
 add_secret(struct act *act)
 {
@@ -81,7 +81,7 @@ act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/* What a person carries to the node says where the cluster is, too. */
+/* The join token also contains the addresses of the cluster. */
 enum reply
 act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
@@ -92,8 +92,8 @@ act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 }
 
 /*
- * One secret for each key: what changes it later makes none.  The leader
- * looks; who is faster than another is refused by the rules.
+ * Generate a secret only for a new key.  This check runs on the leader, and if
+ * two requests race, the state machine refuses the second.
  */
 enum reply
 act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])

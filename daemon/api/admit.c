@@ -1,4 +1,4 @@
-/* Who may have how many connections, and who guesses tokens. */
+/* Connection limits and throttling of token guessing, per user or address. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,7 @@ is_of_use(const struct api *api, const struct api_origin *origin)
 	return origin->connections > 0 || has_guessed(api, origin);
 }
 
-/* What is kept for its guesses alone has a bound; the oldest goes. */
+/* Drop unused origins, and the oldest if too many are kept only for guesses. */
 static void
 make_room(struct api *api)
 {
@@ -96,7 +96,7 @@ has_room(const struct api *api, const struct api_origin *origin, bool remote)
 	    api->handshakes < limits->handshakes;
 }
 
-/* The router handles the number of its clients. */
+/* The router limits its own clients. */
 static bool
 is_remote(const struct api_connection *connection)
 {
@@ -143,7 +143,7 @@ admit_guess(struct api *api, const struct peer *peer)
 	struct api_origin *origin = find(api, peer);
 	uint64_t now_ms = uv_now(api->loop);
 
-	/* Clients of the router have none of their own. */
+	/* Clients of the router have no origin entry yet. */
 	if (origin == NULL)
 		origin = make(api, peer);
 	if (origin == NULL)
@@ -159,7 +159,7 @@ admit_guess(struct api *api, const struct peer *peer)
 	return origin->guesses > API_GUESSES;
 }
 
-/* "192.0.2.7:35152", "[2001:db8::7]:35152 at n2" */
+/* Parse an origin such as "192.0.2.7:35152" or "[2001:db8::7]:35152 at n2". */
 static void
 take_address(struct peer *peer, const char *origin)
 {

@@ -1,6 +1,6 @@
 /*
- * What somebody had a node do by itself stands in the audit, as an act of his:
- * the node tells who leads.
+ * Records node-local actions, such as a reload, in the audit log.  The node
+ * reports them to the leader, which logs them under the requesting user.
  */
 #include <stdio.h>
 
@@ -17,7 +17,10 @@ done(void *context, const struct api_outcome *outcome)
 	    outcome->result.subject, NULL);
 }
 
-/* Only an admin can have a node do it; whom its node knows it says. */
+/*
+ * Identify the caller from the node's report.  The role is admin, because only
+ * an admin can request these actions.
+ */
 static struct entry_caller
 name_caller(const struct api_exchange *exchange, json_t *body,
     char actor[ENTRY_NAME_MAX + 1], char origin[ENTRY_NAME_MAX + 1])
@@ -45,7 +48,7 @@ name_caller(const struct api_exchange *exchange, json_t *body,
 		.via = believed && via == VIA_TOKEN ? VIA_TOKEN : VIA_LOCAL };
 }
 
-/* Nodes of before tell no other kind than the first. */
+/* Older nodes report only the first of these kinds. */
 static bool
 is_of_node(int kind)
 {
@@ -77,7 +80,7 @@ resource_cluster_audit(struct api_exchange *exchange)
 	} else {
 		entry.kind = (uint16_t)kind;
 		entry.caller = name_caller(exchange, body, actor, origin);
-		/* The entry is written down before this returns. */
+		/* propose() serializes the entry before it returns. */
 		provider->propose(provider->context, &entry, done, exchange);
 	}
 	json_decref(body);

@@ -1,7 +1,6 @@
 /*
- * The body of a request as JSON, held to the letter: an object, no key
- * twice, known keys alone.  What is wrong is answered here; then the
- * exchange is gone.
+ * Strict parsing of JSON request bodies, which must be objects without
+ * duplicate keys.
  */
 #ifndef DROVER_API_BODY_H
 #define DROVER_API_BODY_H
@@ -11,8 +10,9 @@
 #include "api/exchange.h"
 
 /*
- * Returns the object, to be given back with json_decref(); an empty one
- * when there is no body.  NULL: the request was refused and answered.
+ * Return the body as an object, empty if there is no body, for the caller to
+ * json_decref().  Returns NULL after refusing the request, which frees the
+ * exchange.
  */
 json_t	*body_object(struct api_exchange *exchange);
 

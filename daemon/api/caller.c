@@ -8,7 +8,7 @@
 
 #define TOKEN_PREFIX	"drover-"
 
-/* The ID of "drover-ID-SECRET"; "": it has not that form. */
+/* Extract the ID from "drover-ID-SECRET", or "" if the token is malformed. */
 static void
 take_id(const char *token, char *id, size_t size)
 {
@@ -24,8 +24,8 @@ take_id(const char *token, char *id, size_t size)
 }
 
 /*
- * Every token is hashed, looked up and compared, so that the time tells
- * nothing about the part that was wrong.
+ * Always hash, look up and compare, so that timing does not reveal which part
+ * of a token was wrong.
  */
 static const struct row_token *
 find(const struct cluster_state *model, const char *token)
@@ -72,7 +72,7 @@ caller_of_group(const struct cluster_state *model, struct peer *peer)
 {
 	const struct row_account *account;
 
-	/* No other local caller comes with this role: peer_identify(). */
+	/* peer_identify() gives this role only to members of the group. */
 	if (peer->via != VIA_LOCAL || peer->role != ROLE_OPERATOR)
 		return;
 	account = model_account(model, peer->name);

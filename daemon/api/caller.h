@@ -1,7 +1,6 @@
 /*
- * Who asks, where a request brings a token "drover-ID-SECRET", and what an
- * account makes of a local user.  Does no I/O: a function of the model and the
- * time.
+ * Authenticates callers by token ("drover-ID-SECRET"), and maps local users to
+ * accounts.  Does no I/O; results depend only on the state and the time.
  */
 #ifndef DROVER_API_CALLER_H
 #define DROVER_API_CALLER_H
@@ -13,17 +12,17 @@
 #include "rules/reply.h"
 
 /*
- * Fills in name, role and via of the account that the token is of.
- * REPLY_OK; REPLY_NO_CREDENTIALS: token is ""; REPLY_EXPIRED, which only
- * who has the secret is told; REPLY_BAD_CREDENTIALS: anything else, in the
- * same time whether there is such a token or not.  peer changes with
- * REPLY_OK alone.
+ * Set the peer's name, role and via from the token's account, and return
+ * REPLY_OK.  Otherwise leave peer unchanged and return REPLY_NO_CREDENTIALS
+ * for an empty token, REPLY_EXPIRED if the secret is correct but expired, or
+ * REPLY_BAD_CREDENTIALS.  The time taken does not depend on whether the token
+ * exists.
  */
 enum reply caller_of_token(const struct cluster_state *model, int64_t now_ms,
 	    const char *token, struct peer *peer);
 /*
- * A member of the socket's group that has an account of the same name has
- * the role of that account.  Wants peer_name(); leaves others as they are.
+ * Give a member of the socket's group the role of the account with the same
+ * name, if there is one.  Requires peer_name().  Other peers are unchanged.
  */
 void	caller_of_group(const struct cluster_state *model, struct peer *peer);
 

@@ -1,7 +1,6 @@
 /*
- * How full the cluster will be.  That takes milliseconds a node, so it is
- * worked out in the thread pool, and for one caller at a time: the log of
- * raft needs the other threads.
+ * The capacity forecast.  It takes milliseconds per node, so it runs in the
+ * thread pool, one request at a time to leave threads free for the Raft log.
  */
 #include <errno.h>
 #include <math.h>
@@ -23,7 +22,7 @@ struct capacity_job {
 	uv_work_t		 work;
 	struct capacity_job	*next;
 	struct api_exchange	*exchange;
-	struct api_view		 view;		/* the worker's own */
+	struct api_view		 view;		/* private to the worker */
 	char			 node[ROUTE_NAME_BYTES];	/* "": all */
 	bool			 curves;
 	struct outlook_query	 query;
@@ -74,7 +73,7 @@ take_device(void *context, uint32_t slot, uint32_t generation,
 	json_decref(row);
 }
 
-/* The row of a node that is down has what was last heard of it. */
+/* The row of a node that is down holds its last known values. */
 static void
 fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 {
@@ -139,7 +138,7 @@ take_nodes(struct capacity_job *job)
 	return error != 0 ? error : job->error;
 }
 
-/* The recorder puts a link to the series beside the segments. */
+/* The recorder links the series directory next to the segments. */
 static void
 on_work(uv_work_t *work)
 {
@@ -205,7 +204,7 @@ on_done(uv_work_t *work, int status)
 	api_handle_closed(api);
 }
 
-/* False: it is wrong, and that was answered. */
+/* Parse the query.  Returns false after refusing the request. */
 static bool
 take_query(struct api_exchange *exchange, struct capacity_job *job)
 {
@@ -251,7 +250,7 @@ resource_capacity(struct api_exchange *exchange)
 	job->query.whole = job->node[0] == '\0';
 	memcpy(job->view.path, api->view.path, sizeof(job->view.path));
 	*end = job;
-	/* The API outlives what it waits for. */
+	/* Keep the API alive until the job completes. */
 	api->handles++;
 	if (waiting == 0)
 		start_next(api);

@@ -19,8 +19,10 @@
 
 #define KEY_PATH	"/api/v1/cluster/key"
 
-/* NULL: past the last; else a member that others can dial, and where.  The log
-   has an address some moments after the node has it. */
+/*
+ * Return the next member that accepts connections, with its address, or NULL
+ * at the end.  The provider may know a newer address than the log.
+ */
 static const struct row_node *
 next_member(const struct api_provider *provider,
     const struct cluster_state *model, size_t *at, char address[API_OPEN_BYTES])
@@ -58,7 +60,7 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 		return REPLY_OK;
 	error = authority_fingerprint(provider->authority, token.fingerprint,
 	    why);
-	/* The state was restored, and is to begin its cluster again. */
+	/* The state was restored, and the cluster must be initialized again. */
 	if (error == -ENOENT) {
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s",
 		    model_cluster(model)->name);
@@ -126,7 +128,7 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 		    members_of(provider, model)));
 }
 
-/* A local user of the node that asks, with the role that it gives him. */
+/* Add a local user's roles on the calling node and on other nodes. */
 static void
 add_roles(const struct api_exchange *exchange,
     const struct cluster_state *model,
@@ -146,8 +148,8 @@ add_roles(const struct api_exchange *exchange,
 }
 
 /*
- * A node without shared state has no accounts.  A local user whose role it
- * asks for is a member of the group there.
+ * Resolve a caller for a non-member node, which has no accounts.  A user that
+ * it names is a member of the socket's group there.
  */
 void
 resource_cluster_caller(struct api_exchange *exchange)
@@ -187,7 +189,7 @@ resource_cluster_caller(struct api_exchange *exchange)
 	json_decref(body);
 }
 
-/* The node that asks, as the model has it; NULL: answered. */
+/* Return the calling node's row, or NULL after refusing the request. */
 static const struct row_node *
 asking_node(struct api_exchange *exchange)
 {
@@ -204,7 +206,7 @@ asking_node(struct api_exchange *exchange)
 	return NULL;
 }
 
-/* A certificate for another key than the node is known by. */
+/* A certificate request that may have to wait for a new key to be pinned. */
 struct certifying {
 	struct api_exchange	*exchange;
 	json_t		*body;
@@ -245,7 +247,7 @@ pinned(void *context, const struct api_outcome *outcome)
 		    (enum reply)outcome->result.reply);
 }
 
-/* The others must know the key before the node proves it. */
+/* Pin the new key, which other nodes must know before the node presents it. */
 static void
 pin(struct certifying *certifying, int64_t number)
 {
@@ -265,7 +267,7 @@ pin(struct certifying *certifying, int64_t number)
 	provider->propose(provider->context, &entry, pinned, certifying);
 }
 
-/* "": it is no request, which is said when it is signed. */
+/* Get the key's fingerprint, or "" for a bad request, which signing rejects. */
 static void
 read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 {
@@ -277,7 +279,7 @@ read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 	X509_REQ_free(request);
 }
 
-/* Only who leads pins, and only a node that it is linked with. */
+/* Only the leader pins keys, and only for nodes that are linked to it. */
 static bool
 leads(const struct api_exchange *exchange)
 {
@@ -287,7 +289,7 @@ leads(const struct api_exchange *exchange)
 	    provider->answers(provider->context, API_SCOPE_LEADER);
 }
 
-/* Who leads has the log know the key, and signs. */
+/* Forward the request to the leader, which pins the key and signs. */
 static void
 ask_leader(struct certifying *certifying)
 {
@@ -302,10 +304,7 @@ ask_leader(struct certifying *certifying)
 	pass_on(exchange);
 }
 
-/*
- * Before its certificate ends, a node asks for another: an older droverd for
- * another key.
- */
+/* Renew a node's certificate.  Older versions renew with a new key. */
 void
 resource_cluster_certificate(struct api_exchange *exchange)
 {
@@ -341,14 +340,14 @@ resource_cluster_certificate(struct api_exchange *exchange)
 		pin(certifying, node->number);
 	else if (leads(exchange) && model_meta(resource_model(
 	    exchange))->feature_level >= MODEL_FEATURE_PINS)
-		/* The key that it proves now is on its way into the log. */
+		/* The node's current key is still being pinned. */
 		refuse_certificate(certifying, REPLY_BUSY);
 	else
 		certify(certifying);
 }
 
 
-/* Each member can sign, so that any of them can be lost. */
+/* Every member gets the CA key, so that the cluster can lose any of them. */
 void
 resource_cluster_authority(struct api_exchange *exchange)
 {

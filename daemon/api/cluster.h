@@ -1,7 +1,4 @@
-/*
- * A cluster to its nodes: the authority that signs their certificates, and
- * the members that they reach.
- */
+/* Join tokens and certificates for the nodes of a cluster. */
 #ifndef DROVER_API_CLUSTER_H
 #define DROVER_API_CLUSTER_H
 
@@ -11,15 +8,15 @@
 #include "tls/token.h"
 
 /*
- * secret becomes the whole word that a node joins with, unless there is no
- * cluster yet.  REPLY_OK, or why not, with a line of detail.
+ * Replace secret with the complete join token, unless there is no cluster yet.
+ * Returns REPLY_OK, or a refusal with one line in detail.
  */
 enum reply cluster_word(const struct api_exchange *exchange,
 	    char secret[TOKEN_BYTES], char detail[FIELDS_DETAIL_BYTES]);
 
 /*
- * Answers with a certificate for that node, which asked for it with its
- * request in PEM, and with what else it needs: see api_join().
+ * Sign the node's PEM certificate request, and send the response that
+ * api_join() describes.
  */
 void	cluster_certify(struct api_exchange *exchange,
 	    const struct row_node *node, const char *request);

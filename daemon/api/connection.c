@@ -1,4 +1,4 @@
-/* The connections of the API: who is there, and what becomes of a request. */
+/* API connections: identifies the peer and dispatches its requests. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,7 +67,7 @@ connection_answer(struct api_connection *connection,
 	httpd_next(&connection->http);
 }
 
-/* As the last one. */
+/* Send a refusal and close the connection after it. */
 static void
 refuse(struct api_connection *connection, enum reply reply, const char *detail)
 {
@@ -159,7 +159,7 @@ connection_pause(struct api_connection *connection, uint64_t ms,
 	httpd_set_due(&connection->http, ms);
 }
 
-/* Whoever waits for something to happen is told now. */
+/* Make a waiting handler respond immediately. */
 static void
 on_hurry(struct httpd_connection *http)
 {
@@ -224,7 +224,7 @@ identify(struct api_connection *connection, uv_stream_t *listener)
 	return 0;
 }
 
-/* Nobody can be told why before TLS is ready. */
+/* Start the TLS handshake.  A rejected peer cannot be sent a reason yet. */
 static void
 greet(struct api_connection *connection)
 {
@@ -257,7 +257,7 @@ connection_open(struct api *api, uv_stream_t *listener)
 	} else if (api->refusal_count >= API_REFUSALS_MAX) {
 		connection_close(connection);
 	} else {
-		/* Told so, as long as that costs little. */
+		/* Send a reason, as long as few such refusals are pending. */
 		connection->refused = true;
 		api->refusal_count++;
 		refuse(connection, REPLY_TOO_MANY_CONNECTIONS, "");

@@ -1,8 +1,7 @@
 /*
- * The events, from a sequence number on.  Who asks to wait is put on a
- * list that is looked at a few times a second: an event is a line for a
- * person, so a tenth of a second later is soon enough, and the writer
- * knows nothing of its readers.
+ * Serves events from a given sequence number.  Long-polling requests are kept
+ * in a list that is checked every 100 ms.  That is soon enough for a person,
+ * and the writer does not need to know about its readers.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -18,11 +17,11 @@ struct waiter {
 	uint64_t	since;
 	uint64_t	limit;
 	uint64_t	until_ms;	/* loop time */
-	uint64_t	instance;	/* of the segment, whose events count */
+	uint64_t	instance;	/* segment that since refers to */
 	struct api_exchange	*next;
 };
 
-/* Sequences begin again with a new segment. */
+/* Sequence numbers restart with each new segment. */
 static uint64_t
 instance_of(const struct api_view *view)
 {
@@ -46,8 +45,8 @@ collect(const struct api_view *view, struct drover_event_cursor *cursor,
 }
 
 /*
- * Answers when there are events, or must is set.  A waiter never misses
- * one: it looks from where its caller stood.
+ * Respond if there are events or must is set.  Reading starts at the caller's
+ * sequence number, so no event is missed.
  */
 static bool
 try_answer(struct api_exchange *exchange, const struct waiter *waiter,
@@ -103,7 +102,7 @@ hurry(struct api_exchange *exchange)
 	finish(exchange, waiter);
 }
 
-/* Is there something to say: an event, another segment, the end? */
+/* Return true on a new event, a new segment or a timeout. */
 static bool
 is_due(const struct api *api, const struct waiter *waiter)
 {

@@ -12,7 +12,7 @@
 #include "rules/digest.h"
 
 #define ID_BYTES	16
-/* Escapes leave nothing that could act on a terminal. */
+/* ASCII-only output cannot contain terminal control sequences. */
 #define JSON_FLAGS	(JSON_COMPACT | JSON_ENSURE_ASCII |		\
 			    JSON_REAL_PRECISION(15))
 
@@ -41,7 +41,7 @@ exchange_body(enum reply reply, const char *detail, json_t *body,
 		free(text);
 		return NULL;
 	}
-	/* In front of the brace that ends the object. */
+	/* Insert the members before the object's closing brace. */
 	if (members > 0)
 		memcpy(longer + used - 1, more->bytes, members);
 	memcpy(longer + used - 1 + members, "}\n", 2);
@@ -94,7 +94,7 @@ answer_json(struct api_exchange *exchange, enum reply reply, const char *detail,
 		reply = REPLY_BUSY;
 		body = exchange_body(reply, "", NULL, NULL, &length);
 	}
-	/* The number in the head tells what the body would. */
+	/* Without a body, the Drover-Reply header still carries the code. */
 	if (body == NULL) {
 		length = 0;
 		reply = reply_is_done(reply) ? REPLY_INTERNAL : reply;

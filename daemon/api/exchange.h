@@ -1,14 +1,13 @@
 /*
- * One request and its answer.  A handler answers exactly once with one of
- * the calls below, before it returns or later from the loop; the exchange
- * is gone then.
+ * One request and its response.  A handler must respond exactly once with one
+ * of the functions below, immediately or later from the loop.  Responding
+ * frees the exchange.
  *
- * A handler that answers later sets hurry: it is called, at most once,
- * when the caller waits no longer (it closed its side, or the server
- * ends), and must answer at once.  Without it the answer may come when it
- * will, and is dropped when nobody is there to take it.
+ * A handler that responds later may set hurry.  It is called at most once,
+ * when the client closes its side or the server stops, and must respond
+ * immediately.  Without it, a late response is dropped if the client is gone.
  *
- * Every answer in JSON has "reply": {number, name, text, detail}.
+ * Every JSON response contains "reply": {number, name, text, detail}.
  */
 #ifndef DROVER_API_EXCHANGE_H
 #define DROVER_API_EXCHANGE_H
@@ -33,42 +32,45 @@ struct api_exchange {
 	struct api_request		 request;
 	struct route_match	 match;
 	void			(*hurry)(struct api_exchange *exchange);
-	void			*context;	/* the handler's */
-	/* The number of the session that it came with; 0: none. */
+	void			*context;	/* owned by the handler */
+	/* The login session that authenticated the request, or 0. */
 	uint64_t		 session;
-	/* Of an act whose body gives none; "" until it is needed. */
+	/* Generated request ID for an action without one; "" until needed. */
 	char			 id[PASSED_ID_BYTES];
-	/* That has passed it on, or asks itself; "": none has. */
+	/* The node that forwarded or sent the request, or "". */
 	char			 node[ENTRY_NAME_MAX + 1];
-	/* Takes the answer where there is no connection from the first;
-	   else NULL. */
+	/*
+	 * Receives the response to a request without a connection; else NULL.
+	 */
 	void			(*performed)(void *context,
 				    const void *bytes, size_t length);
 	void			*performed_context;
 };
 
-/* body (taken, may be NULL) is an object that gets "reply". */
+/*
+ * Respond with body plus "reply".  Takes ownership of body, which may be NULL.
+ */
 void	exchange_reply(struct api_exchange *exchange, enum reply reply,
 	    json_t *body);
-/* The same with a line of detail. */
+/* Like exchange_reply(), with one line of detail. */
 void	exchange_reply_detail(struct api_exchange *exchange, enum reply reply,
 	    const char *detail, json_t *body);
 /*
- * The same with more members as text, each with a comma in front; it is
- * the caller's.
+ * Like exchange_reply(), with additional members as JSON text, each preceded
+ * by a comma.  The caller keeps ownership of more.
  */
 void	exchange_reply_text(struct api_exchange *exchange, enum reply reply,
 	    json_t *body, const struct json_text *more);
-/* A refusal; detail is one line, "" if none. */
+/* Refuse the request. detail is one line, or "". */
 void	exchange_refuse(struct api_exchange *exchange, enum reply reply,
 	    const char *detail);
-/* bytes are taken, and freed with free(). */
+/* Respond with raw bytes, which this function frees with free(). */
 void	exchange_reply_bytes(struct api_exchange *exchange, const char *type,
 	    void *bytes, size_t length);
-/* What another node answered, which stays the caller's. */
+/* Relay another node's response.  The caller keeps ownership of it. */
 void	exchange_relay(struct api_exchange *exchange,
 	    const struct passed_answer *answer);
-/* Makes an id for an act that has none; -EIO. */
+/* Generate a request ID if there is none.  Returns 0 or -EIO. */
 int	exchange_make_id(struct api_exchange *exchange);
 
 #endif

@@ -35,7 +35,7 @@ static const struct field table[] = {
 };
 #define FIELDS	(sizeof(table) / sizeof(table[0]))
 
-/* The longest text of each argument, or its greatest number. */
+/* The maximum length or value of each argument. */
 static const int64_t limits[] = {
 #define ARGUMENT(NAME, number, TYPE, limit, name, help)	[number] = limit,
 #include <drover/tables/arguments.def>
@@ -141,7 +141,7 @@ read_span(struct fields_reading *reading, const struct field *field,
 	return REPLY_OK;
 }
 
-/* "2", "2-5", "2..5", "2 to 5", and with the dash of an editor. */
+/* Parse "2", "2-5", "2..5" or "2 to 5".  An en dash is accepted too. */
 static bool
 parse_range(const char *text, int64_t *least, int64_t *most)
 {
@@ -200,7 +200,7 @@ read_role(struct fields_reading *reading, const struct field *field,
 	return REPLY_OK;
 }
 
-/* One of so many words, by its place. */
+/* Parse one of the given keywords, and store its index. */
 static enum reply
 read_word(struct fields_reading *reading, const struct field *field,
     const json_t *value, const char *const *words, size_t count,
@@ -343,7 +343,7 @@ check_known(struct fields_reading *reading, const json_t *object)
 	return REPLY_OK;
 }
 
-/* What is so where nothing is said. */
+/* Add defaults for omitted fields. */
 static void
 add_usual(struct entry *entry, int64_t now_ms)
 {
@@ -379,7 +379,7 @@ fields_read(struct fields *fields, struct entry *entry,
 			    REPLY_NO_REASON : REPLY_MISSING_FIELD,
 			    table[i].name, "");
 	}
-	/* entry_add_number() keeps the first of two. */
+	/* entry_add_number() keeps a value that is already set. */
 	add_usual(entry, now_ms);
 	return reply;
 }

@@ -1,6 +1,6 @@
 /*
- * The body of an act, tables/fields.def, as targets and arguments of an
- * entry.
+ * Converts the body of an operator action to entry targets and arguments, as
+ * defined in tables/fields.def.
  */
 #ifndef DROVER_API_FIELDS_H
 #define DROVER_API_FIELDS_H
@@ -15,10 +15,10 @@
 #include "rules/reply.h"
 
 #define FIELDS_DETAIL_BYTES	192
-/* Longer spans are refused here, so that no time can overflow. */
+/* Longer durations are refused, so that times cannot overflow. */
 #define FIELDS_SPAN_SECONDS_MAX	(20 * 366 * INT64_C(86400))
 
-/* What belongs to the request, not to the entry. */
+/* Fields that control the request and are not part of the entry. */
 struct fields {
 	const char	*request;	/* NULL: not given */
 	bool		 preview;
@@ -26,10 +26,10 @@ struct fields {
 };
 
 /*
- * Fills in what object holds for an act that becomes an entry of this
- * kind; its texts are those of object.  REPLY_OK, or what is wrong, with a
- * line that names the field and says what is allowed.  now_ms is cluster
- * time, which spans are counted from.
+ * Fill in fields and entry from object, according to the entry's kind.
+ * Strings point into object.  Durations are added to now_ms, which is cluster
+ * time.  Returns REPLY_OK, or a refusal with the field name and its valid
+ * values in detail.
  */
 enum reply fields_read(struct fields *fields, struct entry *entry,
 	    const json_t *object, int64_t now_ms,

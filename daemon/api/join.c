@@ -1,6 +1,6 @@
 /*
- * A node joins: who has the secret of an invitation gets a certificate with
- * the number of the entry by which it is a node from now on.
+ * Admits a node that presents an invitation's secret.  Its certificate carries
+ * the index of the log entry that admitted it.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -31,11 +31,11 @@ struct join_call {
 	const char	*secret;	/* "ID-SECRET" */
 	const char	*request;	/* in PEM */
 	const char	*version;
-	const char	*address;	/* "" where it cannot be dialed */
+	const char	*address;	/* "" if it accepts no connections */
 	char		 actor[ENTRY_NAME_MAX + 1];
 	char		 invitation[ENTRY_NAME_MAX + 1];
 	char		 hash[DIGEST_TEXT];
-	bool		 anew;		/* under another id */
+	bool		 anew;		/* retried with a new request ID */
 };
 
 static void
@@ -46,8 +46,8 @@ joining_free(struct join_call *joining)
 }
 
 /*
- * A node whose answer got lost asks again for the same key: it joined with
- * the first request, and uses the invitation once.
+ * Derive the request ID from the name, secret and public key.  A node that
+ * retries after a lost response then uses the invitation only once.
  */
 static int
 name_request(struct join_call *joining)
@@ -86,7 +86,7 @@ read_secret(struct join_call *joining)
 	return 0;
 }
 
-/* REPLY_OK, or what is wrong, with a constant line. */
+/* Parse the body.  Returns REPLY_OK, or a refusal with a static detail. */
 static enum reply
 read_body(struct join_call *joining, const char **detail)
 {
@@ -129,9 +129,9 @@ make_entry(struct join_call *joining)
 }
 
 /*
- * Who had the name may still have its seat in the log, and with it a say in
- * all: a plain node does not take that over, nor any where an admin names who
- * has one.  "cluster" stands for all nodes.
+ * A previous node of this name may still be a Raft member.  The new node must
+ * not inherit that role if it is invited as a non-member, or if an admin
+ * designates the members.  The name "cluster" is reserved for all nodes.
  */
 static enum reply
 check_name(const struct join_call *joining, const char **detail)
@@ -155,7 +155,7 @@ check_name(const struct join_call *joining, const char **detail)
 
 static void	joined(void *context, const struct api_outcome *outcome);
 
-/* As the rules see it: one that has just stopped is so for some seconds. */
+/* A node that has just stopped still counts as up for a few seconds. */
 static bool
 is_up(const struct cluster_state *model, const char *name)
 {
@@ -166,8 +166,8 @@ is_up(const struct cluster_state *model, const char *name)
 }
 
 /*
- * What the rules will say of invitation and name.  One that was used up may
- * have been so by this very request, whose answer got lost.
+ * Predict the state machine's verdict on the invitation and name.  This same
+ * request may have used up the invitation and lost its response.
  */
 static enum reply
 foresee(const struct join_call *joining)
@@ -193,8 +193,8 @@ foresee(const struct join_call *joining)
 }
 
 /*
- * A member gets the key of the authority some moments after its seat, and may
- * lead before.  False: it has none yet, and that was answered.
+ * A new member can become leader before it receives the CA key.  In that case,
+ * refuse the request and return false.
  */
 static bool
 can_sign(struct join_call *joining)
@@ -212,8 +212,8 @@ can_sign(struct join_call *joining)
 }
 
 /*
- * Who has no valid token, or asks again, must not fill the log: of its refusals
- * one a minute for each address goes there, and with it into the audit.
+ * Propose the join.  So that invalid or repeated requests cannot fill the log,
+ * only one refusal per address and minute is logged and audited.
  */
 static void
 propose(struct join_call *joining)
@@ -239,7 +239,9 @@ propose(struct join_call *joining)
 	joining_free(joining);
 }
 
-/* NULL: it did not join with that entry, or was removed since. */
+/*
+ * Return the node that this entry admitted, or NULL if none or since removed.
+ */
 static const struct row_node *
 joined_node(const struct join_call *joining, const struct rules_result *result)
 {
@@ -254,7 +256,7 @@ joined_node(const struct join_call *joining, const struct rules_result *result)
 	    node->number == result->index ? node : NULL;
 }
 
-/* What was decided then may be over: that node was removed, say. */
+/* Retry once if the result is a stale repeat, such as for a removed node. */
 static bool
 is_worth_another(struct join_call *joining, const struct rules_result *result)
 {
@@ -317,7 +319,7 @@ resource_cluster_join(struct api_exchange *exchange)
 	propose(joining);
 }
 
-/* Who is owed an answer. */
+/* The recipient of a join response. */
 struct joiner {
 	struct api	*api;
 	api_joined	*done;
@@ -343,7 +345,7 @@ on_performed(void *context, const void *bytes, size_t length)
 	free(joiner);
 }
 
-/* Nobody else is asked. */
+/* Refuse a throttled address without contacting other nodes. */
 static int
 turn_away(api_joined *done, void *context)
 {

@@ -1,4 +1,4 @@
-/* The last lines of a log, of this node or another. */
+/* Serves the last lines of a log on this node or another. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 #define CURSOR_BYTES	512
 
-/* "n1/llama" is the backend llama of n1, "n1" the droverd there. */
+/* "n1/llama" names the backend llama on n1, and "n1" names its droverd. */
 struct log_name {
 	char		 node[ROUTE_NAME_BYTES];
 	const char	*backend;	/* "": none */
@@ -60,7 +60,7 @@ read_here(struct api_exchange *exchange, const struct api_log *asked)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 		return;
 	}
-	/* The API outlives what it waits for. */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.log(api->provider.context, asked, on_log, exchange);
 }
@@ -86,7 +86,7 @@ resource_log(struct api_exchange *exchange)
 		read_here(exchange, &(struct api_log){
 		    .backend = name.backend, .after = after,
 		    .limit = (unsigned int)limit });
-	/* A core that has just begun knows no other node yet. */
+	/* A core that has just started knows no other nodes yet. */
 	else if (!pass_to(exchange, name.node, REPLY_NO_LINK,
 	    "droverctl nodes lists those that there are"))
 		exchange_refuse(exchange, REPLY_NO_NODE, name.node);

@@ -1,4 +1,4 @@
-/* What is worth telling, but not over and over. */
+/* Rate-limited reporting of security events. */
 #include <stdio.h>
 #include <string.h>
 
@@ -34,7 +34,7 @@ notice_is_due(struct api *api, unsigned int kind, const char *who)
 	return true;
 }
 
-/* False: it is not due, or nobody takes it. */
+/* Return false if the notice is rate-limited or has no listener. */
 static bool
 is_due_of(struct api_exchange *exchange, enum api_notice notice,
     char who[WHO_BYTES])
@@ -42,7 +42,7 @@ is_due_of(struct api_exchange *exchange, enum api_notice notice,
 	struct peer *peer = &exchange->peer;
 
 	peer_name(peer);
-	/* A node that asks itself is from nowhere else. */
+	/* A node that acts for itself has no origin. */
 	snprintf(who, WHO_BYTES, peer->origin[0] == '\0' ? "%s" : "%s (%s)",
 	    peer->name[0] == '\0' ? "somebody" : peer->name, peer->origin);
 	return exchange->api->provider.noticed != NULL &&
@@ -67,7 +67,10 @@ on_recorded(void *context, const struct api_outcome *outcome)
 	(void)outcome;
 }
 
-/* The rules look at the role first: what else an act needs may be missing. */
+/*
+ * Log the refusal.  The rules check the role first, so arguments can be left
+ * out.
+ */
 static void
 record(struct api_exchange *exchange, const struct kind *kind)
 {
@@ -78,7 +81,7 @@ record(struct api_exchange *exchange, const struct kind *kind)
 		.measured_index = -1, .request = exchange->id,
 		.caller = peer_caller(peer) };
 
-	/* Never what the rules would do. */
+	/* Never propose an entry that the rules would accept. */
 	if (peer->role >= kind->role || peer->name[0] == '\0' ||
 	    provider->propose == NULL || exchange_make_id(exchange) != 0)
 		return;

@@ -1,4 +1,4 @@
-/* Who is told of faults, and a test of it. */
+/* Lists notification receivers and sends test notifications. */
 #include "api/resources.h"
 #include "api/server.h"
 
@@ -44,7 +44,7 @@ resource_notify_test(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 		return;
 	}
-	/* The API outlives what it waits for. */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.notify_test(api->provider.context, exchange->match.name,
 	    tested, exchange);

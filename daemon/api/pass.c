@@ -12,16 +12,16 @@
 
 #define CALLER_PATH	"/api/v1/cluster/caller"
 
-/* The request as it is sent, until there is an answer to it. */
+/* An encoded request that awaits a response from another node. */
 struct pass_call {
 	struct api_exchange	*exchange;
 	void		*bytes;
 	size_t		 length;
-	uint64_t	 until_ms;	/* of the loop; then no more tries */
-	enum reply	 reply;		/* why there was no answer yet */
-	/* Of pass_to(): what is said instead. */
+	uint64_t	 until_ms;	/* loop time of the last retry */
+	enum reply	 reply;		/* why the last attempt failed */
+	/* For pass_to(): the refusal to send if there is no response. */
 	enum reply	 refusal;
-	const char	*why;		/* NULL: the reply */
+	const char	*why;		/* NULL: use reply */
 };
 
 static void	send_again(struct api_exchange *exchange);
@@ -52,15 +52,15 @@ pass_is_due(const struct api_exchange *exchange)
 static void
 passing_free(struct pass_call *passing)
 {
-	/* There may be a token in it. */
+	/* The request may contain a token. */
 	explicit_bzero(passing->bytes, passing->length);
 	free(passing->bytes);
 	free(passing);
 }
 
 /*
- * There will be a leader soon, and the request was not done, or may be
- * done again.
+ * Return true if the request should be retried: a leader may appear soon, and
+ * the request either was not performed or is idempotent.
  */
 static bool
 is_worth_another(const struct pass_call *passing, int reply)
@@ -77,7 +77,7 @@ is_worth_another(const struct pass_call *passing, int reply)
 	    (route->entry != 0 || route->method == REQUEST_GET));
 }
 
-/* answer NULL: there was none, see passing->reply. */
+/* Complete the request.  If answer is NULL, passing->reply gives the reason. */
 static void
 finish(struct pass_call *passing, const struct passed_answer *answer)
 {
@@ -123,7 +123,7 @@ ask(struct pass_call *passing)
 {
 	struct api *api = passing->exchange->api;
 
-	/* The API outlives what it waits for. */
+	/* Keep the API alive until the callback runs. */
 	api->handles++;
 	api->provider.pass(api->provider.context,
 	    passing->exchange->match.route->scope, passing->bytes,
@@ -139,7 +139,7 @@ send_again(struct api_exchange *exchange)
 	if (exchange->connection == NULL || exchange->connection->http.ended)
 		finish(passing, NULL);
 	else if (!pass_is_elsewhere(exchange, exchange->match.route->scope)) {
-		/* It is this node that leads now. */
+		/* This node has become the leader. */
 		passing_free(passing);
 		exchange->match.route->handle(exchange);
 	} else
@@ -147,8 +147,8 @@ send_again(struct api_exchange *exchange)
 }
 
 /*
- * Which node asks by way of this one: who answers judges that node again.  It
- * has nobody behind it, whatever it says.
+ * Record the originating node, so that the node that serves the request can
+ * check its trust again.  Any origin that this node claims is overwritten.
  */
 static void
 name_home(struct api_exchange *exchange)
@@ -163,7 +163,7 @@ name_home(struct api_exchange *exchange)
 	peer->home_role = peer->role;
 }
 
-/* NULL: no memory, and that was answered. */
+/* Encode the request.  Returns NULL after refusing it for lack of memory. */
 static struct pass_call *
 make(struct api_exchange *exchange)
 {
@@ -186,8 +186,8 @@ make(struct api_exchange *exchange)
 }
 
 /*
- * A node without a log may not reach the leader, and asks any member; nothing
- * is passed on to such a node, so nothing goes round.
+ * A non-member node may be unable to reach the leader, so a member forwards
+ * for it.  Requests are never forwarded to non-members, so they cannot loop.
  */
 static bool
 is_of_plain_node(const struct api_exchange *exchange)
@@ -231,7 +231,7 @@ pass_to(struct api_exchange *exchange, const char *node, enum reply refusal,
 
 	if (exchange->node[0] != '\0' || api->provider.pass_to == NULL)
 		return false;
-	/* Only members are to know it. */
+	/* Only members may see the token. */
 	explicit_bzero(exchange->request.token,
 	    sizeof(exchange->request.token));
 	passing = make(exchange);
@@ -253,13 +253,13 @@ pass_must_identify(const struct api_exchange *exchange)
 	if (exchange->node[0] != '\0' ||
 	    !pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
 		return false;
-	/* An account may give a member of the group more than that. */
+	/* An account may give a member of the group a higher role. */
 	return exchange->request.token[0] != '\0' ||
 	    (peer->via == VIA_LOCAL && peer->role == ROLE_OPERATOR &&
 	    exchange->match.route->role > ROLE_OPERATOR);
 }
 
-/* REPLY_OK: peer is who was asked about. */
+/* Parse a caller lookup into peer.  Returns REPLY_OK on success. */
 static enum reply
 read_caller(const void *bytes, size_t length, struct peer *peer)
 {
@@ -318,7 +318,7 @@ pass_credentials(struct api_exchange *exchange)
 	peer_name(&exchange->peer);
 	body = json_pack("{s:s}", token[0] != '\0' ? "token" : "name",
 	    token[0] != '\0' ? token : exchange->peer.name);
-	/* What is no text is nobody's token. */
+	/* A token that is not valid UTF-8 cannot be valid. */
 	if (body == NULL || passed_request_make(REQUEST_POST, CALLER_PATH,
 	    body, &bytes, &length) != 0) {
 		json_decref(body);

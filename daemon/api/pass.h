@@ -1,11 +1,10 @@
 /*
- * What this node cannot answer itself, because it does not lead or has no
- * shared state, goes to a node that can, with the caller as it was verified
- * here.  A request that came from another node is never passed on again,
- * so that none goes in circles.
+ * Forwards requests that need the leader or the shared state to a node that
+ * can serve them, along with the caller's locally verified identity.  To
+ * prevent loops, a request from another member is never forwarded again.
  *
- * While the cluster changes its leader the same request is sent again; an
- * act goes under one id, and is done once.
+ * Requests are retried during a leader change.  An action keeps its request
+ * ID, so it is performed only once.
  */
 #ifndef DROVER_API_PASS_H
 #define DROVER_API_PASS_H
@@ -14,27 +13,27 @@
 
 #include "api/exchange.h"
 
-/* Is it another node that answers what is of that scope? */
+/* Return true if another node must serve this scope. */
 bool	pass_is_elsewhere(const struct api_exchange *exchange,
 	    enum api_scope scope);
-/* The same of what was asked for. */
+/* Return true if another node must serve this request. */
 bool	pass_is_due(const struct api_exchange *exchange);
-/* Answers with what that node says, or why none does. */
+/* Forward the request, and respond with the result or a refusal. */
 void	pass_on(struct api_exchange *exchange);
 /*
- * The same of a node by its name, which is asked once; without an answer the
- * request is refused with why, a constant.  False: the request came from
- * another node, or there is none.
+ * Forward the request once to the named node.  If there is no response, refuse
+ * with the static string why.  Returns false if the request came from another
+ * node or forwarding is unavailable.
  */
 bool	pass_to(struct api_exchange *exchange, const char *node,
 	    enum reply refusal, const char *why);
 
 /*
- * Is it another node that knows who asks?  One without shared state has no
- * accounts.
+ * Return true if a member must identify the caller, because this node has no
+ * shared state and therefore no accounts.
  */
 bool	pass_must_identify(const struct api_exchange *exchange);
-/* Goes on with serve_caller() when that is known. */
+/* Ask a member to identify the caller, then continue with serve_caller(). */
 void	pass_credentials(struct api_exchange *exchange);
 
 #endif

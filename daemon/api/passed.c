@@ -11,7 +11,7 @@
 #define LENGTH_BYTES	4
 #define HEAD_BYTES_MAX	API_HEAD_BYTES_MAX
 
-/* head is taken. */
+/* Encode a message.  Takes ownership of head. */
 static int
 encode(json_t *head, const void *body, size_t body_bytes, void **bytes,
     size_t *length)
@@ -39,7 +39,7 @@ encode(json_t *head, const void *body, size_t body_bytes, void **bytes,
 	return 0;
 }
 
-/* NULL: there is none.  The body lies in bytes. */
+/* Return the head, or NULL if it is malformed. *body points into bytes. */
 static json_t *
 decode(const unsigned char *bytes, size_t length, const void **body,
     size_t *body_bytes)
@@ -114,7 +114,7 @@ passed_request_make(enum request_method method, const char *target,
 	return error;
 }
 
-/* Takes a line that fits, "" where there is none. */
+/* Copy a one-line string member that must fit, or "" if it is absent. */
 static int
 take_line(const json_t *head, const char *member, char *line, size_t size)
 {

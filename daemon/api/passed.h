@@ -1,23 +1,27 @@
 /*
- * A request that one node passes on to another, and the answer to it, each
- * as the bytes of one message:
+ * Wire format of forwarded requests and their responses.  Does no I/O.  Each
+ * message consists of:
+ *	head length  32 bits, little-endian
+ *	head         a JSON object
+ *	body         the remaining bytes
  *
- *	length of the head	32 bits, little-endian
- *	head			an object in JSON
- *	body			the rest, as it is
+ * A request head has these members:
+ *	method, target  the target includes the query
+ *	id              request ID for an action whose body has none
+ *	origin          where the client connected from
+ *	token           present if the client sent one
+ *	caller          "name", "role" and "via" as determined by the
+ *	                forwarding node, plus "home" and "home_role" if it
+ *	                forwards for another node; rights.h says what is
+ *	                trusted
+ *	home            without a caller: the non-member node that sent the
+ *	                request through the forwarding node, which otherwise
+ *	                acts for itself
+ *	parts           the response may span several messages
+ *	known_names     refuse unknown names
  *
- * The head of a request has "method", "target" (path and query), "id", of an
- * act whose body gives none, and "origin"; "token" where it came with one;
- * and "caller" with "name", "role" and "via", and perhaps "home" and
- * "home_role", as the node that passes it on has found them: rights.h says
- * what of that is believed.  Home is the node that asks by way of that one.
- * Without a caller the node itself asks, or with "home" that one, which has no
- * part in the log, by way of it.  With "parts" an answer may be longer than one
- * message, and with "known_names" a name that nothing has is refused.  The head
- * of an answer has "reply", "http" and "type".  Members that are not known are
- * skipped, so that nodes of two versions understand each other.
- *
- * Does no I/O; nothing here knows a link.
+ * A response head has "reply", "http" and "type".  Unknown members are
+ * ignored, so that different versions interoperate.
  */
 #ifndef DROVER_API_PASSED_H
 #define DROVER_API_PASSED_H
@@ -30,32 +34,32 @@
 #include "api/peer.h"
 #include "api/request.h"
 
-/* Of a body, where one frame takes the answer: see cluster/link_frame.h. */
+/* Largest body that fits in one frame; see cluster/link_frame.h. */
 #define PASSED_ANSWER_BYTES_MAX		(((size_t)4 << 20) - 4096)
 #define PASSED_ID_BYTES			(ENTRY_NAME_MAX + 1)
 
 struct passed_answer {
-	int		 reply;		/* a newer node may have others */
+	int		 reply;		/* may be unknown to this version */
 	int		 http;
 	char		 type[64];	/* "application/json" */
-	const void	*body;		/* in the bytes of the message */
+	const void	*body;		/* points into the message */
 	size_t		 body_bytes;
 };
 
 /*
- * *bytes is to be freed.  A caller that came as VIA_SYSTEM is left out: it
- * is the node, or its home.  -ENOMEM.
+ * Encode a request into *bytes, which the caller frees.  A VIA_SYSTEM caller
+ * is omitted, because it is the node or its home.  Returns 0 or -ENOMEM.
  */
 int	passed_request_encode(const struct api_request *request,
 	    const struct peer *caller, const char *id, void **bytes,
 	    size_t *length);
-/* A request of this node itself; body may be NULL, and stays. */
+/* Encode a request from this node itself. body is borrowed and may be NULL. */
 int	passed_request_make(enum request_method method, const char *target,
 	    const json_t *body, void **bytes, size_t *length);
 /*
- * request->body is to be freed.  caller->via is VIA_SYSTEM, and its name
- * "", where the node itself asks; nobody else has the role SYSTEM.
- * -EPROTO: it is no request; -ENOMEM.
+ * Decode a request.  The caller frees request->body.  If the node acts for
+ * itself, caller->via is VIA_SYSTEM and its name is ""; no other caller has
+ * the SYSTEM role.  Returns 0, -EPROTO if malformed, or -ENOMEM.
  */
 int	passed_request_decode(const void *bytes, size_t length,
 	    struct api_request *request, struct peer *caller,
@@ -63,7 +67,7 @@ int	passed_request_decode(const void *bytes, size_t length,
 
 int	passed_answer_encode(const struct passed_answer *answer,
 	    void **bytes, size_t *length);
-/* -EPROTO: it is no answer; -ENOMEM. */
+/* Decode a response.  Returns 0, or -EPROTO if it is malformed. */
 int	passed_answer_decode(const void *bytes, size_t length,
 	    struct passed_answer *answer);
 

@@ -11,7 +11,7 @@
 
 #define GROUPS_MAX	256
 
-/* The groups that the peer had when it connected; no look-up is needed. */
+/* Check the groups that the peer had when it connected, without a lookup. */
 static bool
 is_member(int descriptor, const struct peer *peer, gid_t group)
 {
@@ -33,8 +33,8 @@ is_member(int descriptor, const struct peer *peer, gid_t group)
 }
 
 /*
- * The local file alone: a directory service that hangs must not stop the
- * loop.
+ * Read only /etc/passwd, because a directory service that hangs would block
+ * the loop.
  */
 void
 peer_name(struct peer *peer)

@@ -1,15 +1,13 @@
 /*
- * Who is at the other end.  Of a UNIX socket, by the credentials that the
- * kernel keeps of it, and what that caller may do:
+ * Identifies the peer of a connection.  On a UNIX socket, the kernel's
+ * credentials determine the role:
+ *	root or this process's user   admin
+ *	member of the socket's group  operator, or the role of the account with
+ *	                              that name
+ *	anyone else                   none
  *
- *	root, and the user of this process	admin
- *	members of the group of the socket	operator, or what their
- *						account says
- *	anybody else				nothing
- *
- * The group counts only where the socket is open to it.  Of a connection
- * over TLS no more is known than its address, until a request brings a
- * token: caller.h.
+ * The group counts only if it has access to the socket.  A TLS peer is known
+ * only by its address until it presents a token; see caller.h.
  */
 #ifndef DROVER_API_PEER_H
 #define DROVER_API_PEER_H
@@ -29,26 +27,28 @@ struct peer {
 	pid_t		pid;
 	enum role	role;
 	enum entry_via	via;
-	/* IPv6, of IPv4 as it is mapped; zeros: a UNIX socket. */
+	/* IPv6 or IPv4-mapped address; all zeros for a UNIX socket. */
 	unsigned char	address[PEER_ADDRESS_BYTES];
 	char		name[65];	/* after peer_name() */
 	char		origin[65];	/* "uid 1000", or an address */
-	/* Of a user whose node is not believed, or asks by way of a member, and
-	   what it may do there; "": of any other.  See rights.h.  VIA_SYSTEM:
-	   see passed.h. */
+	/*
+	 * The user's own node and role there, if that node is untrusted or
+	 * forwards through a member; otherwise "".  See rights.h, and passed.h
+	 * for VIA_SYSTEM.
+	 */
 	char		home[65];
 	enum role	home_role;
 };
 
-/* group: the one of the socket, or (gid_t)-1 when it is not open to it. */
+/* Identify a local peer. group is the socket's, or -1 if it has no access. */
 int	peer_identify(struct peer *peer, int descriptor, gid_t group);
-/* Who comes from there, so far without a role. */
+/* Initialize a remote peer, which has no role yet. */
 void	peer_of_address(struct peer *peer, const struct sockaddr *address);
-/* The same of an address in words; "": it is not known. */
+/* Like peer_of_address(), from a string.  "" means an unknown address. */
 void	peer_of_text(struct peer *peer, const char *address);
-/* As an entry has it; the texts stay those of peer. */
+/* Return the peer as the caller of an entry.  The strings point into peer. */
 struct entry_caller peer_caller(const struct peer *peer);
-/* Fills in the name of a local user, or "uid-N", where there is none yet. */
+/* Look up a local user's name, or use "uid-N", unless it is already set. */
 void	peer_name(struct peer *peer);
 
 #endif

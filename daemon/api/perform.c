@@ -26,7 +26,7 @@ perform_answer(struct api_exchange *exchange, const struct reply_row *row,
 		return;
 	}
 	snprintf(answer.type, sizeof(answer.type), "%s", type);
-	/* Without memory the answer is empty, which is none. */
+	/* If this fails, the empty response is treated as an error. */
 	(void)passed_answer_encode(&answer, &bytes, &count);
 	free(body);
 	exchange->performed(exchange->performed_context, bytes, count);
@@ -36,7 +36,7 @@ perform_answer(struct api_exchange *exchange, const struct reply_row *row,
 	api_handle_closed(api);
 }
 
-/* "uid 1000 at n3"; a node that asks for itself is "drover/n3". */
+/* Set the origin to "uid 1000 at n3".  A node itself is named "drover/n3". */
 static void
 name_origin(struct peer *peer, const char *node)
 {
@@ -50,7 +50,7 @@ name_origin(struct peer *peer, const char *node)
 		    "%sat %.60s", used > 0 ? " " : "", node);
 }
 
-/* Is that one without a part in the log, which asks by way of a member? */
+/* Return true if a trusted node forwards this for a non-member node. */
 static bool
 is_at_home(const struct api_exchange *exchange)
 {
@@ -90,7 +90,7 @@ perform(struct api *api, struct api_exchange *exchange, api_performed *done,
 	exchange->api = api;
 	exchange->performed = done;
 	exchange->performed_context = context;
-	/* The API outlives what it owes an answer to. */
+	/* Keep the API alive until the response is sent. */
 	api->handles++;
 	if (api->performed_count++ >= API_PERFORMED_MAX)
 		exchange_refuse(exchange, REPLY_BUSY, "");

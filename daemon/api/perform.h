@@ -1,4 +1,4 @@
-/* Requests of other nodes: see api_perform() in api.h. */
+/* Serves requests from other nodes; see api_perform() in api.h. */
 #ifndef DROVER_API_PERFORM_H
 #define DROVER_API_PERFORM_H
 
@@ -6,13 +6,13 @@
 #include "rules/reply.h"
 
 /*
- * Serves a request that has no connection, of exchange->peer and
- * exchange->node; takes the exchange, and answers as api_perform() does.
+ * Serve a request without a connection, for exchange->peer and exchange->node.
+ * Takes ownership of the exchange and responds as api_perform() does.
  */
 void	perform(struct api *api, struct api_exchange *exchange,
 	    void (*done)(void *context, const void *bytes, size_t length),
 	    void *context);
-/* Gives that answer; body is taken. */
+/* Send the response to such a request.  Takes ownership of body. */
 void	perform_answer(struct api_exchange *exchange,
 	    const struct reply_row *row, const char *type, void *body,
 	    size_t length);

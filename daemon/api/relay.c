@@ -5,15 +5,15 @@
 
 #include "api/server.h"
 
-/* An answer that is kept until there is something to show for it. */
+/* A response that is held until its log entry is applied locally. */
 struct relaying {
 	struct passed_answer	 answer;
-	int64_t			 index;		/* of the entry */
-	uint64_t		 until_ms;	/* of the loop */
+	int64_t			 index;		/* log index of the entry */
+	uint64_t		 until_ms;	/* loop time */
 	char			 body[];
 };
 
-/* Has this node a model that lacks that entry? */
+/* Return true if this node's state has not yet applied the entry. */
 static bool
 is_behind(const struct api_exchange *exchange, int64_t index)
 {
@@ -29,7 +29,7 @@ is_behind(const struct api_exchange *exchange, int64_t index)
 	return model != NULL && model_meta(model)->applied_index < index;
 }
 
-/* 0: nothing was done. */
+/* Return the log index in the response, or 0 if nothing was done. */
 static int64_t
 index_of(const struct passed_answer *answer)
 {
@@ -58,7 +58,7 @@ keep(const struct api_exchange *exchange, const struct passed_answer *answer,
 	return relaying;
 }
 
-/* Who is answered finds what was done, wherever it is looked for. */
+/* Publish the change, so that the client sees it through every interface. */
 static void
 settle(const struct api_exchange *exchange)
 {

@@ -1,13 +1,13 @@
 /*
- * The answer of another node.  Who is answered finds what was done, on this
- * node too: an act waits until the model here has it, a second at most.
+ * Relays another node's response.  To provide read-your-writes consistency,
+ * the response to an action waits up to a second until it is applied locally.
  */
 #ifndef DROVER_API_RELAY_H
 #define DROVER_API_RELAY_H
 
 #include "api/exchange.h"
 
-/* answer stays the caller's. */
+/* The caller keeps ownership of answer. */
 void	relay(struct api_exchange *exchange,
 	    const struct passed_answer *answer);
 

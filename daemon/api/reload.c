@@ -1,4 +1,4 @@
-/* The configuration of this node: reading its file again, and undoing it. */
+/* Reloads this node's configuration, and confirms or reverts a reload. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,7 @@ refuse(enum reply reply, const char *name, const char *allowed,
 	return reply;
 }
 
-/* REPLY_OK, or what is wrong with a member, and what is allowed. */
+/* Parse the body.  Returns REPLY_OK, or a refusal with the field in detail. */
 static enum reply
 read_reload(const json_t *object, struct api_reload *reload,
     char detail[DETAIL_BYTES])
@@ -39,7 +39,7 @@ read_reload(const json_t *object, struct api_reload *reload,
 				return refuse(REPLY_BAD_FIELD, key,
 				    "a number of seconds, above 0 and up to "
 				    "86400", detail);
-			/* 0 would be: without a confirmation. */
+			/* Round up, because 0 would mean no confirmation. */
 			reload->confirm_ms = (int64_t)ceil(1000 * seconds);
 		} else {
 			return refuse(REPLY_UNKNOWN_FIELD, key,

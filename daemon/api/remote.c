@@ -1,4 +1,4 @@
-/* The door of the API for other hosts: TLS over TCP. */
+/* The TLS listener of the management API. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +40,7 @@ api_listen(struct api *api, const struct api_remote *remote,
 	return error;
 }
 
-/* Those that are connected keep the one that they were greeted with. */
+/* Existing connections keep the certificate of their handshake. */
 int
 api_certificate(struct api *api, const struct api_remote *remote,
     char detail[TLS_DETAIL_BYTES])

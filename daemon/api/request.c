@@ -45,7 +45,7 @@ request_refuse(struct request_refusal *refusal, const struct http_refusal *http)
 	return refuse(refusal, REPLY_BAD_HTTP, http->why);
 }
 
-/* With or without parameters: JSON is UTF-8 whatever they say. */
+/* Parameters such as charset are ignored, because JSON is always UTF-8. */
 static bool
 is_json(const char *type)
 {
@@ -57,7 +57,7 @@ is_json(const char *type)
 	    strncasecmp(type, "application/json", length) == 0;
 }
 
-/* RFC 6750; what is no such token is not taken for none. */
+/* Parse an RFC 6750 bearer token.  A malformed one is refused, not ignored. */
 static int
 take_authorization(struct api_request *request, const char *value,
     struct request_refusal *refusal)
@@ -81,7 +81,7 @@ take_authorization(struct api_request *request, const char *value,
 	return 0;
 }
 
-/* Those that only the API reads; NULL: it is not there. */
+/* Headers that only the API reads; NULL if absent. */
 struct own_headers {
 	const char	*type, *authorization, *from, *names;
 };
@@ -125,7 +125,7 @@ take_headers(struct api_request *request, const struct http_request *http,
 	request->json = own.type != NULL && is_json(own.type);
 	request->known_names = own.names != NULL &&
 	    strcmp(own.names, "known") == 0;
-	/* Only the router's own word counts, see connection.c. */
+	/* This header is trusted only from the router; see connection.c. */
 	if (own.from != NULL && strlen(own.from) >= sizeof(request->from))
 		return refuse(refusal, REPLY_BAD_HTTP,
 		    "a Drover-From that is no address");
@@ -149,7 +149,7 @@ take_method(struct api_request *request, const char *name,
 	    "a method other than GET, HEAD, POST, PUT, DELETE");
 }
 
-/* RFC 3986, pchar and the slash; the first "?" begins the query. */
+/* Accept RFC 3986 pchar and slashes.  The first "?" starts the query. */
 int
 request_set_target(struct api_request *request, const char *target,
     size_t length, const char **why)
@@ -178,7 +178,7 @@ request_set_target(struct api_request *request, const char *target,
 	return 0;
 }
 
-/* What follows the head, and how long it is. */
+/* Validate the framing and length of the body. */
 static int
 take_framing(struct api_request *request, const struct http_request *http,
     struct request_refusal *refusal)

@@ -1,4 +1,4 @@
-/* What shows the state of the node; events.c has the events. */
+/* Resources that show the node's state.  Events are in events.c. */
 #include <errno.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -54,7 +54,7 @@ resource_health(struct api_exchange *exchange)
 	    json_null()));
 }
 
-/* Adds begin, member, the rows of a table and its end. */
+/* Append begin, the member name, and the table's rows as an array. */
 static int
 add_table(struct api_exchange *exchange, struct json_text *rows,
     const char *begin, const char *member, const char *table, const char *node)
@@ -84,7 +84,7 @@ resource_status(struct api_exchange *exchange)
 	if (!resource_have_view(exchange))
 		return;
 	for (i = 0; error >= 0 && i < sizeof(names) / sizeof(names[0]); i++) {
-		/* It never changes: the names of the others come from it. */
+		/* Skip the metric table, which is static. */
 		if (i == DROVER_TABLE_METRIC)
 			continue;
 		error = add_table(exchange, &rows,
@@ -191,7 +191,7 @@ resource_node(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, found);
 }
 
-/* Whoever reads the normal form should not take it for settled. */
+/* Warn that the printed configuration is still unconfirmed. */
 static void
 print_waiting(int64_t confirm_by_ns, FILE *stream)
 {
@@ -233,7 +233,7 @@ resource_config(struct api_exchange *exchange)
 	free(text);
 }
 
-/* Reading the flight log takes some milliseconds of the core. */
+/* Reading the flight log blocks the core for a few milliseconds. */
 static int
 past_image(struct api_exchange *exchange, int64_t wall_ns, void **bytes,
     size_t *length, char detail[64])

@@ -1,11 +1,10 @@
 /*
- * The handlers of tables/resources.def, called on the loop's thread with
- * a request whose caller has the role, and whose query parameters are
- * known.  Each answers once, now or later: see exchange.h.
+ * Handlers for tables/resources.def.  They are called on the loop's thread
+ * after the caller's role and the query parameter names have been checked.
+ * Each responds exactly once, now or later; see exchange.h.
  *
- * Every row of tables/acts.def is served by resource_act(), which makes an
- * entry of the request, hands it to the core, and answers when it was
- * applied.
+ * resource_act() serves every row of tables/acts.def.  It converts the request
+ * to a log entry, passes it to the core, and responds once it is applied.
  */
 #ifndef DROVER_API_RESOURCES_H
 #define DROVER_API_RESOURCES_H
@@ -26,22 +25,24 @@ struct json_text;
 #undef RESOURCE
 void	resource_act(struct api_exchange *exchange);
 
-/* resources.c.  Answers and returns false when there is no segment. */
+/* Attach the segment.  Returns false after refusing the request. */
 bool	resource_have_view(struct api_exchange *exchange);
-/* The node that the query names; "": none.  False: it is wrong, and that was
-   answered, or there is no segment. */
+/*
+ * Get the query's node parameter, or "", and attach the segment.  Returns
+ * false after refusing the request.
+ */
 bool	resource_asked_node(struct api_exchange *exchange,
 	    char node[ROUTE_NAME_BYTES]);
-/* The rows of a table as a member, of the node that the query names. */
+/* Respond with a table's rows, filtered by the query's node parameter. */
 void	resource_table(struct api_exchange *exchange, const char *member,
 	    const char *table);
 /*
- * Answers with the frame and rows, which are freed; body is taken, and
- * error is that of the rows.
+ * Respond with the segment's frame and rows, or with a refusal if error is
+ * negative.  Frees rows and takes ownership of body.
  */
 void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_text *rows, int error);
-/* shared.c: NULL: there is none, and the exchange is answered. */
+/* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_model(struct api_exchange *exchange);
 
 #endif

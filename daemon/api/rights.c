@@ -43,14 +43,14 @@ rights_account(const struct cluster_state *model, const char *user,
 
 	rights_name(name, user, node);
 	account = model_account(model, name);
-	/* Before that level it cannot be put again. */
+	/* Below that feature level, the account cannot be renewed. */
 	return account == NULL || row == NULL ||
 	    (account->at_ms < row->registered_ms &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_PINS) ? NULL :
 	    account;
 }
 
-/* What a user of a node that is not trusted may beyond it. */
+/* Return the role that a user of an untrusted node has on other nodes. */
 static enum role
 role_abroad(const struct cluster_state *model, const char *user,
     const char *node, enum role home)
@@ -70,7 +70,7 @@ rights_beyond(const struct api_exchange *exchange,
 	    role_abroad(model, user, exchange->node, home);
 }
 
-/* Known as USER@NODE from now on, so that nobody there can be another. */
+/* Rename the user to USER@NODE, so that the node cannot impersonate others. */
 static void
 keep_at_home(struct peer *peer, const struct cluster_state *model,
     const char *node)
@@ -86,7 +86,7 @@ keep_at_home(struct peer *peer, const struct cluster_state *model,
 	memcpy(peer->name, name, sizeof(name));
 }
 
-/* "USER" again, where the member that passed this on named him USER@NODE. */
+/* Strip the "@NODE" that the forwarding member added to the name. */
 static void
 take_user(struct peer *peer)
 {
@@ -104,8 +104,9 @@ take_user(struct peer *peer)
 }
 
 /*
- * Whose node has asked by way of a member.  That one may know less of the node
- * than is known here, and trust it still: what it did not grant stays so.
+ * Check again a request that a member forwarded for another node.  The member
+ * may have stale state and still trust that node.  Rights that the member did
+ * not grant are never added.
  */
 static void
 judge_again(struct api_exchange *exchange, const struct cluster_state *model)
@@ -129,7 +130,7 @@ rights_identify(struct api_exchange *exchange,
 	const struct api_provider *provider = &exchange->api->provider;
 	bool believed = rights_believe(exchange);
 
-	/* Without the shared state only members have a link with this node. */
+	/* A node without the shared state has links only to members. */
 	if (model == NULL || exchange->peer.via == VIA_SYSTEM)
 		return REPLY_OK;
 	if (!believed)
@@ -190,7 +191,7 @@ rights_of_route(const struct api_exchange *exchange,
 	return refuse(exchange, detail);
 }
 
-/* Whatever it does, it does there. */
+/* Return true if the plan and all its steps affect only this node. */
 static bool
 is_plan_on(const struct cluster_state *model, int64_t id, const char *node)
 {
@@ -219,7 +220,7 @@ are_targets_on(const struct entry *entry, const char *node)
 	return entry->target_count > 0;
 }
 
-/* Is the act on that node alone? */
+/* Return true if the action affects only this node. */
 static bool
 is_on(const struct cluster_state *model, const struct entry *entry,
     const char *node)

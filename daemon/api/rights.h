@@ -1,14 +1,15 @@
 /*
- * What a request may that another node has passed on.
+ * Authorizes requests that other nodes forward.
  *
- * A node that has the log, or gets it by itself, is believed: who is root
- * there could as well change the log.  Of any other node only a token tells
- * who asks.  Without one its users may see what everybody sees, and act on
- * what is of that node alone; an account of the name USER@NODE gives them its
- * role everywhere.  What a node asks for itself is only what nodes ask.
+ * A node that is a Raft member, or can become one automatically, is trusted,
+ * because its root user could change the log anyway.  On any other node, only
+ * a token proves a caller's identity.  Without one, its users are viewers and
+ * may act only on their own node, unless an account named USER@NODE gives them
+ * a role everywhere.  A node acting for itself may use only the system
+ * resources.
  *
- * Where a member passes on what such a node asks, who answers judges that node
- * again: the member may have an older log.
+ * If a member forwards for such a node, the serving node checks its trust
+ * again, because the member's log may be behind.
  */
 #ifndef DROVER_API_RIGHTS_H
 #define DROVER_API_RIGHTS_H
@@ -19,30 +20,34 @@
 
 struct cluster_state;
 
-/* Is what the node says of its users believed, which has passed this on? */
+/* Return true if the forwarding node's claims about its users are trusted. */
 bool	rights_believe(const struct api_exchange *exchange);
-/* "USER@NODE", cut where that is too long. */
+/* Format "USER@NODE", truncated if necessary. */
 void	rights_name(char name[ENTRY_NAME_MAX + 1], const char *user,
 	    const char *node);
-/* The account of that name.  NULL: there is none, or it was made for another
-   node, which had the name before. */
+/*
+ * Return the account USER@NODE, or NULL if there is none or it was created for
+ * an earlier node of the same name.
+ */
 const struct row_account *rights_account(const struct cluster_state *model,
 	    const char *user, const char *node);
-/* What a local user of the node that asks may beyond that node, where home is
-   his role on it. */
+/*
+ * Return the role that a local user of the calling node has on other nodes.
+ * home is the user's role on the calling node.
+ */
 enum role rights_beyond(const struct api_exchange *exchange,
 	    const struct cluster_state *model, const char *user,
 	    enum role home);
-/* REPLY_OK: exchange->peer is who asks; else as of caller_of_token(). */
+/* Identify the caller in exchange->peer.  Returns as caller_of_token() does. */
 enum reply rights_identify(struct api_exchange *exchange,
 	    const struct cluster_state *model);
 /*
- * May the caller ask for that at all?  REPLY_OK also where it depends on what
- * the act is on; else detail gets a line.
+ * Check the caller's role for the route.  Also returns REPLY_OK if the result
+ * depends on the action's target.  Sets detail on refusal.
  */
 enum reply rights_of_route(const struct api_exchange *exchange,
 	    char detail[FIELDS_DETAIL_BYTES]);
-/* The same of an act that is whole, which gets the role that counts. */
+/* Check a complete action, and store the effective role in the entry. */
 enum reply rights_of_act(const struct api_exchange *exchange,
 	    struct entry *entry, char detail[FIELDS_DETAIL_BYTES]);
 

@@ -7,7 +7,7 @@
 #include "api/route.h"
 #include "rules/kind.h"
 
-/* The role that each entry wants of its caller. */
+/* The role that each entry requires. */
 enum {
 #define ENTRY(NAME, number, since, role, name, help)			\
 	ROLE_OF_##NAME = ROLE_##role,
@@ -30,7 +30,7 @@ static const struct route routes[] = {
 };
 #define ROUTES	(sizeof(routes) / sizeof(routes[0]))
 
-/* 1: the path is of this pattern; 0: it is not; negative: a bad name. */
+/* Return 1 if path matches, 0 if not, or a negative errno for a bad name. */
 static int
 pattern_match(const char *pattern, const char *path, char *name)
 {
@@ -80,7 +80,7 @@ allow_add(struct route_match *match, const struct route *route)
 		strcat(match->allow, ", HEAD");
 }
 
-/* Is "name" one of "name=VALUE other=VALUE"? */
+/* Return true if name is listed in query, "name=VALUE other=VALUE". */
 static bool
 query_takes(const char *query, const char *name, size_t length)
 {
@@ -94,7 +94,7 @@ query_takes(const char *query, const char *name, size_t length)
 	return false;
 }
 
-/* Each parameter is known, has a value, and comes once. */
+/* Check that each parameter is known, has a value and appears only once. */
 static bool
 query_fits(const struct route *route, const char *query)
 {

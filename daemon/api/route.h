@@ -1,7 +1,4 @@
-/*
- * From a request to what serves it: tables/resources.def and acts.def as
- * code.
- */
+/* Maps requests to the handlers in tables/resources.def and acts.def. */
 #ifndef DROVER_API_ROUTE_H
 #define DROVER_API_ROUTE_H
 
@@ -17,49 +14,47 @@
 
 struct api_exchange;
 
-/* What an act is on, see acts.def. */
+/* How an action's target is given; see acts.def. */
 enum route_target { ROUTE_TARGET_BODY, ROUTE_TARGET_PATH, ROUTE_TARGET_ID };
 
 struct route {
 	enum request_method	 method;
 	const char		*pattern;
 	void			(*handle)(struct api_exchange *exchange);
-	enum role		 role;		/* the least that may */
+	enum role		 role;		/* minimum role */
 	enum api_scope		 scope;
 	const char		*query;		/* "name=VALUE name=VALUE" */
 	const char		*help;
-	uint16_t		 entry;		/* of an act, else 0 */
+	uint16_t		 entry;		/* action's entry kind, or 0 */
 	enum route_target	 target;
 };
 
 struct route_match {
 	const struct route	*route;
-	char			 name[ROUTE_NAME_BYTES]; /* of ":name" */
-	char			 allow[ROUTE_ALLOW_BYTES]; /* NO_METHOD: the
-							    methods it takes */
+	char			 name[ROUTE_NAME_BYTES]; /* value of ":name" */
+	/* allowed methods, for NO_METHOD */
+	char			 allow[ROUTE_ALLOW_BYTES];
 };
 
 /*
- * REPLY_OK, REPLY_NO_RESOURCE, REPLY_NO_METHOD, or REPLY_BAD_FIELD for a
- * name or a query parameter that cannot be; then *detail, a constant or
- * the name that was found, says which.
+ * Find the route of a request.  Returns REPLY_OK, REPLY_NO_RESOURCE,
+ * REPLY_NO_METHOD, REPLY_BAD_FIELD for an invalid name, or REPLY_UNKNOWN_FIELD
+ * for an invalid query. *detail is set to a static string.
  */
 enum reply route_find(const struct api_request *request,
 	    struct route_match *match, const char **detail);
-/*
- * The value of a query parameter; -ENOENT when it was not given.
- */
+/* Get a query parameter.  Returns -ENOENT if it is absent. */
 int	route_query(const struct api_request *request, const char *name,
 	    char *value, size_t size);
 /*
- * A number of the query between minimum and maximum, usual where it was
- * not given; -EINVAL.
+ * Get a numeric query parameter between minimum and maximum, or usual if it is
+ * absent.  Returns 0 or -EINVAL.
  */
 int	route_query_number(const struct api_request *request, const char *name,
 	    unsigned long long minimum, unsigned long long maximum,
 	    unsigned long long usual, unsigned long long *number);
 
-/* Every row of the table; NULL past the last. */
+/* Return route i, or NULL past the end. */
 const struct route *route_at(size_t i);
 
 #endif

@@ -17,13 +17,13 @@ model_of(const struct api_exchange *exchange, enum reply *why,
 	    provider->model(provider->context, why, detail);
 }
 
-/* Who is local is known; what the state says of that user comes first. */
+/* Identify a local user.  An account overrides the group's default role. */
 static void
 identify_local(struct api_exchange *exchange, const struct cluster_state *model)
 {
 	struct api_connection *connection = exchange->connection;
 
-	/* Once for all requests of the connection. */
+	/* Look up the name once per connection. */
 	if (connection != NULL) {
 		peer_name(&connection->peer);
 		exchange->peer = connection->peer;
@@ -32,7 +32,7 @@ identify_local(struct api_exchange *exchange, const struct cluster_state *model)
 		caller_of_group(model, &exchange->peer);
 }
 
-/* detail gets a line.  REPLY_OK: exchange->peer is who asks. */
+/* Identify the caller in exchange->peer.  Sets *detail on refusal. */
 static enum reply
 identify(struct api_exchange *exchange, const char **detail)
 {
@@ -67,7 +67,7 @@ serve(struct api_exchange *exchange)
 	enum reply reply = route_find(&exchange->request, &exchange->match,
 	    &detail);
 
-	/* Of this node alone nobody asks another one. */
+	/* Node-scoped resources are not served to other nodes. */
 	if (reply == REPLY_OK && exchange->performed != NULL &&
 	    exchange->match.route->scope == API_SCOPE_NODE)
 		reply = REPLY_NO_RESOURCE;
@@ -85,7 +85,7 @@ serve(struct api_exchange *exchange)
 	}
 }
 
-/* Also who says that it waits no longer waits. */
+/* The delay applies even if the client has closed its side. */
 static void
 refuse_guess(struct api_exchange *exchange)
 {
@@ -112,8 +112,11 @@ serve_caller(struct api_exchange *exchange, enum reply reply,
 		reply = rights_of_route(exchange, right);
 		detail = right;
 	}
-	/* Who leads has the last word on an act, and tells of it.  If this node
-	   does by then, resource_act() looks at the role again. */
+	/*
+	 * The leader makes and audits the final decision on an action.  If
+	 * this node has become leader by then, resource_act() checks the role
+	 * again.
+	 */
 	if (reply == REPLY_ROLE && exchange->match.route->entry != 0 &&
 	    exchange->node[0] == '\0' && pass_is_due(exchange)) {
 		pass_on(exchange);

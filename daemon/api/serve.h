@@ -1,17 +1,17 @@
 /*
- * The way of a request that is whole: what serves it, who asks, whether
- * they may, and which node answers.
+ * Processes a complete request: routing, authentication, authorization and
+ * forwarding.
  */
 #ifndef DROVER_API_SERVE_H
 #define DROVER_API_SERVE_H
 
 #include "api/exchange.h"
 
-/* exchange->peer is who is at the other end; see peer.h. */
+/* Serve a request. exchange->peer holds the connection's peer; see peer.h. */
 void	serve(struct api_exchange *exchange);
 /*
- * The same from where exchange->peer is who asks, or reply says why that is
- * not known, with a line of detail.
+ * Continue after authentication.  Either reply is REPLY_OK and exchange->peer
+ * is the caller, or reply and detail give the reason for the failure.
  */
 void	serve_caller(struct api_exchange *exchange, enum reply reply,
 	    const char *detail);

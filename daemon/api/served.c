@@ -1,4 +1,4 @@
-/* What the routers tell: models on backends, queues, requests. */
+/* Resources with router data: routes, queues, requests and transfers. */
 #include <stdio.h>
 #include <string.h>
 
@@ -20,7 +20,7 @@ is_same(const char *one, const char *other)
 	return strcmp(one, other) == 0;
 }
 
-/* A router tells its own node alone who waits there. */
+/* A router reports its queued requests only to its own node. */
 static int
 add_waiting(struct api_exchange *exchange, const char *node,
     struct json_text *rows)
@@ -67,8 +67,8 @@ resource_transfers(struct api_exchange *exchange)
 }
 
 /*
- * Adds a member with the rows whose column is the name that was asked for;
- * returns how many, or a negative error.
+ * Append a member with the rows whose column matches the requested name.
+ * Returns their number or a negative errno.
  */
 static int
 add_named(struct api_exchange *exchange, struct json_text *rows,
@@ -116,7 +116,7 @@ resource_route(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, count);
 }
 
-/* False: there is none of that id, and it is not answered yet. */
+/* Respond with the requested row.  Returns false, not responding, if none. */
 static bool
 answer_id(struct api_exchange *exchange, const char *member, const char *table)
 {
@@ -143,8 +143,8 @@ resource_transfer(struct api_exchange *exchange)
 }
 
 /*
- * The router that it came to has made an id of the name of its node, and
- * nobody else has its access log.  False: it was this one, or is not known.
+ * A request ID starts with the name of the receiving node, which alone has it
+ * in its access log.  Returns false if that is this node or is unknown.
  */
 static bool
 came_elsewhere(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])

@@ -13,7 +13,7 @@
 #include "api/session.h"
 
 #define BACKLOG			1024
-/* Open files that are left for everything else in the process. */
+/* File descriptors reserved for the rest of the process. */
 #define FILES_BESIDE		256
 
 const struct api_limits api_limits_usual = {
@@ -62,7 +62,7 @@ on_connection(uv_stream_t *listener, int status)
 		connection_open(listener->data, listener);
 }
 
-/* As many connections as there can be files. */
+/* Raise the open file limit, and cap the connection limits to fit it. */
 static void
 raise_files(struct api_limits *limits)
 {
@@ -86,8 +86,8 @@ raise_files(struct api_limits *limits)
 }
 
 /*
- * Under another name first, so that nobody finds a socket there whose mode
- * is not set yet, or that does not listen.
+ * Bind under a temporary name, so that clients never see a socket that has the
+ * wrong mode or is not listening yet.
  */
 static int
 bind_socket(const char *path, mode_t mode, int *descriptor)
@@ -104,7 +104,7 @@ bind_socket(const char *path, mode_t mode, int *descriptor)
 	if (*descriptor == -1)
 		return -errno;
 	(void)unlink(address.sun_path);
-	/* The mode of the socket bounds that of its file. */
+	/* The socket's mode limits the mode of the file that bind() creates. */
 	if (fchmod(*descriptor, mode) != 0 ||
 	    bind(*descriptor, (struct sockaddr *)&address,
 	    sizeof(address)) != 0 ||
@@ -144,7 +144,7 @@ listen_at(uv_pipe_t *listener, const char *path, mode_t mode)
 	return error;
 }
 
-/* For people and programs here, and for the router, which is neither. */
+/* Open the socket for local users and the one for the router. */
 static int
 open_doors(struct api *api, const char *directory)
 {

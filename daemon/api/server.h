@@ -1,6 +1,4 @@
-/*
- * Inside the room: the listener, its connections, and what they share.
- */
+/* Internal definitions shared by the files of the API module. */
 #ifndef DROVER_API_SERVER_H
 #define DROVER_API_SERVER_H
 
@@ -20,40 +18,40 @@
 #define API_SUN_BYTES	sizeof(((struct sockaddr_un *)0)->sun_path)
 
 struct api_connection {
-	struct httpd_connection	 http;		/* first */
+	struct httpd_connection	 http;		/* must be first */
 	struct api		*api;
-	struct api_exchange	*exchange;	/* from its head on */
+	struct api_exchange	*exchange;	/* set once the head is read */
 	struct peer		 peer;
-	unsigned int		 in_a_row;	/* requests sent ahead */
-	bool			 inner;		/* of the router */
-	bool			 counted;	/* among the connections */
-	bool			 refused;	/* among the refusals */
+	unsigned int		 in_a_row;	/* pipelined requests */
+	bool			 inner;		/* from the router */
+	bool			 counted;	/* in connection_count */
+	bool			 refused;	/* in refusal_count */
 };
 
-/* Who has connections: a local user, or an address. */
+/* The source of connections: a local user or a remote address. */
 struct api_origin {
 	uid_t		uid;
 	unsigned char	address[PEER_ADDRESS_BYTES];
 	unsigned int	connections;
 	unsigned int	guesses;	/* since guess_ms */
-	uint64_t	guess_ms;	/* of the loop */
+	uint64_t	guess_ms;	/* loop time */
 };
 
-/* What is told once in a while. */
+/* Rate limits for security events. */
 #define NOTICE_SPAN_MS	60000
 #define NOTICES_MAX	16
-#define NOTICE_JOIN	API_NOTICES	/* after those of api.h */
+#define NOTICE_JOIN	API_NOTICES	/* follows enum api_notice */
 #define NOTICE_KINDS	(API_NOTICES + 1)
 struct notice {
 	char		who[140];	/* "": none */
-	uint64_t	told_ms;	/* of the loop */
+	uint64_t	told_ms;	/* loop time */
 };
 
 struct api {
 	uv_pipe_t		 listener;
 	uv_pipe_t		 inner;		/* for the router */
-	uv_tcp_t		*remote;	/* where it listens for TLS */
-	uv_timer_t		 poll;		/* while somebody waits */
+	uv_tcp_t		*remote;	/* TLS listener */
+	uv_timer_t		 poll;		/* runs while waiters exist */
 	SSL_CTX			*tls;		/* NULL: no TLS */
 	struct httpd		 http;
 	uv_loop_t		*loop;
@@ -66,15 +64,15 @@ struct api {
 	size_t			 origin_count;
 	size_t			 origin_room;
 	unsigned int		 connection_count;
-	unsigned int		 remote_count;	/* of those, over TLS */
-	unsigned int		 handshakes;	/* of those, not done */
+	unsigned int		 remote_count;	/* TLS connections */
+	unsigned int		 handshakes;	/* handshakes in progress */
 	unsigned int		 refusal_count;
-	unsigned int		 performed_count; /* not answered yet */
+	unsigned int		 performed_count; /* pending node requests */
 	gid_t			 group;
-	unsigned int		 handles;	/* not closed yet */
+	unsigned int		 handles;	/* reference count */
 	bool			 stopping;
 	struct notice		 notices[NOTICE_KINDS][NOTICES_MAX];
-	struct api_session	*sessions;	/* of auth/login */
+	struct api_session	*sessions;	/* from auth/login */
 	size_t			 session_count;
 	char			 path[API_SUN_BYTES];
 	char			 inner_path[API_SUN_BYTES];
@@ -82,57 +80,60 @@ struct api {
 	struct stream_scratch	 scratch;
 };
 
-/* server.c: a handle is closed, or something else ended that it waited for. */
+/* Drop a reference to the API, and free it with the last one (server.c). */
 void	api_handle_closed(struct api *api);
 
-/* admit.c: whether it fits into the bounds; it is counted then. */
+/*
+ * Count the connection if it is within the limits, or return false (admit.c).
+ */
 bool	admit(struct api_connection *connection);
-/* One that was counted is gone. */
+/* Release a connection that admit() counted. */
 void	admit_gone(struct api_connection *connection);
 /*
- * A credential that is not valid came from there: whether its answer has
- * to wait.
+ * Record an invalid credential.  Returns true if the response must be delayed.
  */
 bool	admit_guess(struct api *api, const struct peer *peer);
 /*
- * Who joins comes from "ADDRESS:PORT", with more behind it where that is
- * another node's door.  May it ask, after what came from there before?
+ * Return true unless join requests from origin are throttled. origin is
+ * "ADDRESS:PORT", followed by a node name if it was forwarded.
  */
 bool	admit_joining(struct api *api, const char *origin);
-/* It had no valid token. */
+/* Record a join request with an invalid token. */
 void	admit_intruder(struct api *api, const char *origin);
-/* Does its refusal go into the log? */
+/* Return true if a refused join from origin should be logged. */
 bool	admit_record(struct api *api, const char *origin);
 
-/* notice.c: whether that was not told of them within NOTICE_SPAN_MS, nor of
-   NOTICES_MAX others. */
+/*
+ * Return true unless this kind of notice was reported for who, or for
+ * NOTICES_MAX others, within NOTICE_SPAN_MS (notice.c).
+ */
 bool	notice_is_due(struct api *api, unsigned int kind, const char *who);
-/* That the caller got what the notice is of. */
+/* Report that the caller received a backup or the CA key. */
 void	notice_given(struct api_exchange *exchange, enum api_notice notice);
 /*
- * That the role of the caller does not allow what was asked for.  Of an act,
- * who leads has the rules refuse it as well, so that it stands in the audit.
+ * Report that the caller's role was insufficient.  For an action, the leader
+ * also proposes the entry, so that the refusal is audited.
  */
 void	notice_refused(struct api_exchange *exchange);
 
-/* connection.c: a connection for what that listener has. */
+/* Connection handling (connection.c). */
 extern const struct httpd_events connection_events;
 void	connection_open(struct api *api, uv_stream_t *listener);
 void	connection_close(struct api_connection *connection);
-/* body is taken; allow: the methods, or "". */
+/* Send a response and take ownership of body. allow lists methods, or is "". */
 void	connection_answer(struct api_connection *connection,
 	    const struct reply_row *row, const char *type, const char *allow,
 	    void *body, size_t length);
 /*
- * Calls hurry for the exchange that it is busy with after so long, or when
- * its caller waits no longer.
+ * Call hurry for the current exchange after ms, or earlier if the client stops
+ * waiting.
  */
 void	connection_pause(struct api_connection *connection, uint64_t ms,
 	    void (*hurry)(struct api_exchange *exchange));
 
 /*
- * exchange.c: the body of an answer, malloc()ed, NULL: no memory; body is
- * taken, more may be NULL.
+ * Build a response body in allocated memory, or return NULL (exchange.c).
+ * Takes ownership of body. more may be NULL.
  */
 char	*exchange_body(enum reply reply, const char *detail, json_t *body,
 	    const struct json_text *more, size_t *length);

@@ -17,7 +17,7 @@
 
 struct api_session {
 	uint64_t	number;		/* never 0 */
-	uint64_t	until_ms;	/* of the loop */
+	uint64_t	until_ms;	/* loop time */
 	unsigned char	hash[DIGEST_BYTES];
 	char		token[API_TOKEN_BYTES_MAX];
 };
@@ -32,7 +32,7 @@ drop(struct api *api, struct api_session *session)
 	explicit_bzero(last, sizeof(*last));
 }
 
-/* All of them are looked at, and those that ended are dropped. */
+/* Drop expired sessions, then compare all the rest to keep timing constant. */
 static struct api_session *
 find(struct api *api, const unsigned char hash[DIGEST_BYTES])
 {
@@ -63,14 +63,14 @@ take_secret(struct api_exchange *exchange)
 	    digest(request->token, strlen(request->token), hash) != 0)
 		return;
 	session = find(exchange->api, hash);
-	/* What is none is no token either, and refused as such. */
+	/* An unknown session secret is later refused as an invalid token. */
 	if (session == NULL)
 		return;
 	strcpy(request->token, session->token);
 	exchange->session = session->number;
 }
 
-/* False: the exchange is answered. */
+/* Read the token from a login body.  Returns false after refusing. */
 static bool
 take_login(struct api_exchange *exchange)
 {
@@ -108,7 +108,7 @@ session_take(struct api_exchange *exchange)
 	return true;
 }
 
-/* Of the oldest where there is no room; NULL: no memory. */
+/* Allocate a session, reusing the oldest if full.  NULL means out of memory. */
 static struct api_session *
 make(struct api *api)
 {
@@ -128,7 +128,7 @@ make(struct api *api)
 	return oldest;
 }
 
-/* REPLY_OK: secret is that of a session for the token of the request. */
+/* Create a session for the request's token, and store its secret in secret. */
 static enum reply
 begin(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 {
@@ -155,7 +155,7 @@ begin(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 	return REPLY_OK;
 }
 
-/* An account that is given must be that of the token. */
+/* If the body names an account, it must be the token's account. */
 static bool
 is_named(struct api_exchange *exchange)
 {
@@ -177,7 +177,7 @@ resource_auth_login(struct api_exchange *exchange)
 	char secret[API_TOKEN_BYTES_MAX];
 	enum reply reply;
 
-	/* Somebody on this machine, who needs none; and a session ends. */
+	/* Local users need no session, and a session cannot renew itself. */
 	if (exchange->request.token[0] == '\0' || exchange->session != 0)
 		reply = REPLY_NO_CREDENTIALS;
 	else

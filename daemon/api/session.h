@@ -1,8 +1,8 @@
 /*
- * Sessions: for a page in a browser, which should not keep the token of an
- * account.  The secret of a session stands for the token that it was given
- * for, on the node that gave it, for API_SESSION_S; it is worth no more than
- * that token is at the moment, and is gone with the process.
+ * Login sessions for browsers, which should not store account tokens.  A
+ * session secret stands in for its token on the issuing node for
+ * API_SESSION_S.  It has only the token's current rights, and ends when the
+ * process exits.
  */
 #ifndef DROVER_API_SESSION_H
 #define DROVER_API_SESSION_H
@@ -13,9 +13,9 @@ struct api;
 struct api_exchange;
 
 /*
- * Before it is asked who the caller is: the token takes the place of the
- * secret, and for auth/login that of the body is taken.  False: the exchange
- * is answered.
+ * Before authentication, replace a session secret with its token, or for
+ * auth/login read the token from the body.  Returns false after refusing the
+ * request.
  */
 bool	session_take(struct api_exchange *exchange);
 void	sessions_free(struct api *api);

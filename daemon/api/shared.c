@@ -1,4 +1,4 @@
-/* Shared state as it was applied here: straight from model and store. */
+/* Resources served from the locally applied shared state. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ resource_model(struct api_exchange *exchange)
 	return model;
 }
 
-/* A member that is not the leader may lie behind it. */
+/* Add age_ms, because a follower may lag behind the leader. */
 static void
 add_age(const struct api_exchange *exchange, json_t *body)
 {
@@ -34,7 +34,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	int64_t age_ms = provider->age_ms == NULL ? 0 :
 	    provider->age_ms(provider->context);
 
-	/* A node without it shows what is in the segment. */
+	/* A node without the shared state serves data from the segment. */
 	if (provider->model == NULL ||
 	    provider->model(provider->context, NULL, NULL) == NULL)
 		return;
@@ -42,7 +42,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	    json_integer((json_int_t)age_ms));
 }
 
-/* Takes the text. */
+/* Respond with body and text, and free both. */
 static void
 answer(struct api_exchange *exchange, json_t *body, struct json_text *text)
 {
@@ -70,7 +70,7 @@ answer_table(struct api_exchange *exchange, const char *member,
 	answer(exchange, json_object(), &text);
 }
 
-/* Those that ended are gone with the next that is put. */
+/* Hide expired holds, which remain until the next hold is placed. */
 static bool
 holds(const struct api_exchange *exchange, const void *row)
 {
@@ -102,7 +102,7 @@ resource_notes(struct api_exchange *exchange)
 	answer_table(exchange, "notes", ROW_TABLE_NOTE, is_about);
 }
 
-/* With closed=yes those that are over too. */
+/* closed=yes includes closed faults. */
 static bool
 is_wanted(const struct api_exchange *exchange, const void *row)
 {
@@ -172,7 +172,7 @@ resource_fault(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
-/* With settled=yes those too whose time has passed. */
+/* settled=yes includes settled predictions. */
 static bool
 is_pending(const struct api_exchange *exchange, const void *row)
 {
@@ -197,7 +197,7 @@ resource_accuracy(struct api_exchange *exchange)
 	answer_table(exchange, "accuracy", ROW_TABLE_ACCURACY, NULL);
 }
 
-/* With ended=yes those that cannot act any more too. */
+/* ended=yes includes plans that have ended. */
 static bool
 is_going_on(const struct api_exchange *exchange, const void *row)
 {
@@ -215,7 +215,7 @@ resource_plans(struct api_exchange *exchange)
 	answer_table(exchange, "plans", ROW_TABLE_PLAN, is_going_on);
 }
 
-/* The number of the plan is the first field of all of them. */
+/* Plan, step and approval rows all start with the plan ID. */
 static bool
 is_of_plan(const struct api_exchange *exchange, const void *row)
 {
@@ -258,7 +258,7 @@ resource_arms(struct api_exchange *exchange)
 	answer_table(exchange, "arms", ROW_TABLE_ARM, NULL);
 }
 
-/* False: it is too long. */
+/* Get an optional query parameter.  Returns false if it is invalid. */
 static bool
 take_query(const struct api_exchange *exchange, const char *name, char *text,
     size_t size)
@@ -270,7 +270,7 @@ take_query(const struct api_exchange *exchange, const char *name, char *text,
 	return error == 0 || error == -ENOENT;
 }
 
-/* body: of REPLY_OK; what: that is refused. */
+/* Respond with body on success, or else refuse with what as the detail. */
 static void
 answer_provided(struct api_exchange *exchange, enum reply reply, json_t *body,
     const char *what)
@@ -389,7 +389,7 @@ resource_accounts(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
-/* What each had comes from the routers, through the segment. */
+/* Usage counters come from the routers through the segment. */
 void
 resource_keys(struct api_exchange *exchange)
 {
@@ -407,7 +407,7 @@ resource_keys(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
-/* What nobody can use any more goes with the next that is put. */
+/* Hide spent invitations, which remain until the next one is created. */
 static bool
 is_open(const struct api_exchange *exchange, const void *row)
 {
@@ -453,7 +453,7 @@ struct audit_page {
 	int64_t		last;		/* id of the last row */
 };
 
-/* The acts of one entry are never parted: a page goes on to its last. */
+/* A page may exceed its limit, so that one entry's actions are never split. */
 static int
 add_audit(void *context, const struct row_audit *row)
 {
@@ -470,7 +470,7 @@ add_audit(void *context, const struct row_audit *row)
 	return page->text.failed ? -ENOMEM : 0;
 }
 
-/* false: answered. */
+/* Parse the query.  Returns false after refusing the request. */
 static bool
 read_audit_query(struct api_exchange *exchange,
     struct state_audit_query *query, char actor[ROUTE_NAME_BYTES],
@@ -524,7 +524,7 @@ resource_audit(struct api_exchange *exchange)
 	    add_audit, &page);
 	text_add_word(&page.text, "]");
 	if (error >= 0) {
-		/* Where the next page ends; 0: this was the last. */
+		/* The cursor for the next page, or 0 if this is the last. */
 		answer(exchange, json_pack("{s:I}", "next_before",
 		    error == 1 ? (json_int_t)page.last : (json_int_t)0),
 		    &page.text);

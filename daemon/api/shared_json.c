@@ -38,7 +38,7 @@ word_of_plan(const char *table, const char *field, int64_t value)
 	return NULL;
 }
 
-/* Words of what a row keeps as a number; NULL: it is a number. */
+/* Return the keyword for an enumerated field, or NULL for a plain number. */
 static const char *
 word_of(const char *table, const char *field, int64_t value)
 {
@@ -138,7 +138,7 @@ add_ppm(struct json_text *text, const char *name, int32_t ppm)
 		text_add_integer(text, ppm);
 }
 
-/* What the counts of a class come to. */
+/* Append the scores that are derived from a class's counters. */
 static void
 add_accuracy(struct json_text *text, const struct row_accuracy *row)
 {
@@ -150,7 +150,7 @@ add_accuracy(struct json_text *text, const struct row_accuracy *row)
 	add_ppm(text, "reference_ppm", accuracy_reference_ppm(&accuracy));
 }
 
-/* What cluster time comes to on the clock of this node, for people. */
+/* Convert cluster time to this node's wall-clock time. */
 static int64_t
 wall_of(const struct api_exchange *exchange, int64_t cluster_ms)
 {
@@ -213,7 +213,9 @@ shared_add_table(struct api_exchange *exchange, struct json_text *text,
 	size_t i, count = 0;
 	int weighed = 0;
 
-	/* A priority depends on what is served: only the segment has it. */
+	/*
+	 * Priorities depend on current traffic, so only the segment has them.
+	 */
 	if (table == ROW_TABLE_FAULT && view_refresh(&exchange->api->view) == 0)
 		weighed = view_numbers(&exchange->api->view, "fault",
 		    "priority", &priorities);

@@ -1,4 +1,4 @@
-/* Rows of the shared state as JSON, with words for what is kept as numbers. */
+/* Formats shared state rows as JSON, with keywords for enumerated fields. */
 #ifndef DROVER_API_SHARED_JSON_H
 #define DROVER_API_SHARED_JSON_H
 
@@ -11,12 +11,12 @@
 struct api_exchange;
 
 /*
- * One row as an object, which the caller closes.  Hashes of tokens are left
- * out; the times of the cluster come as they are kept, in ms.
+ * Append a row as an object, which the caller must close.  Secret hashes are
+ * omitted.  Cluster times are in ms, as stored.
  */
 void	shared_add_row(struct json_text *text, enum row_table table,
 	    const void *row);
-/* One more member of an object, in ns. */
+/* Append a member that holds a wall-clock time in ns. */
 void	shared_add_wall(struct json_text *text, const char *name,
 	    int64_t wall_ms);
 /* Get the provider's local fault.  Returns false if there is none. */

@@ -8,11 +8,11 @@
 
 #include "api/text.h"
 
-/* Thousands of streams keep one each, most of them short. */
+/* Start small, because thousands of streams each keep a buffer. */
 #define FIRST_BYTES	256
 #define DIGITS_BYTES	40
 #define VALUE_BYTES	512
-#define WHOLE_MAX	1e15	/* as many digits as are kept */
+#define WHOLE_MAX	1e15	/* 15 significant digits */
 #define REPLACEMENT	"\xef\xbf\xbd"
 
 void
@@ -52,7 +52,7 @@ make_room(struct json_text *text, size_t length)
 void
 text_add(struct json_text *text, const char *bytes, size_t length)
 {
-	/* Of nothing there may be no address. */
+	/* bytes may be NULL if length is 0. */
 	if (length == 0 || !make_room(text, length))
 		return;
 	memcpy(text->bytes + text->length, bytes, length);
@@ -81,7 +81,7 @@ text_add_integer(struct json_text *text, int64_t value)
 	text_add(text, digits + at, sizeof(digits) - at);
 }
 
-/* Most values are whole: they need no printf. */
+/* Most values are integers, which can be formatted without printf. */
 static bool
 is_whole(double value)
 {
@@ -90,7 +90,7 @@ is_whole(double value)
 	    signbit(value));
 }
 
-/* Fifteen digits, as droverstat; a real number is told from an integer. */
+/* Use 15 digits like droverstat, and always mark the value as a real. */
 void
 text_add_real(struct json_text *text, double value)
 {
@@ -111,11 +111,11 @@ text_add_real(struct json_text *text, double value)
 	text_add_word(text, digits);
 }
 
-/* Each byte of a word; not 0: one of them is the byte, or one below it. */
+/* Word-at-a-time tests.  ANY_BELOW is nonzero if any byte is less than byte. */
 #define EACH(byte)		(UINT64_C(0x0101010101010101) * (byte))
 #define ANY_BELOW(word, byte)	(((word) - EACH(byte)) & ~(word) & EACH(0x80))
 
-/* Whether it needs no escapes: eight bytes at a time, for most do not. */
+/* Return true if no escapes are needed, testing eight bytes at a time. */
 static bool
 is_plain(const char *value, size_t length)
 {
@@ -137,7 +137,7 @@ is_plain(const char *value, size_t length)
 	return true;
 }
 
-/* The bytes of the character at value; 0: it is none. */
+/* Return the length of the UTF-8 character at value, or 0 if it is invalid. */
 static size_t
 character_bytes(const char *value)
 {
@@ -152,7 +152,7 @@ character_bytes(const char *value)
 	return character == NULL ? 0 : bytes;
 }
 
-/* Each byte that is not UTF-8 becomes U+FFFD. */
+/* Replace each invalid UTF-8 byte with U+FFFD. */
 static json_t *
 replaced(const char *value)
 {

@@ -1,6 +1,6 @@
 /*
- * JSON written as text, for what has many rows: a tree of values would
- * cost several times what its text does.
+ * Writes JSON directly as text.  For large tables, building a tree of values
+ * would cost several times as much.
  */
 #ifndef DROVER_API_TEXT_H
 #define DROVER_API_TEXT_H
@@ -11,26 +11,26 @@
 
 #include <jansson.h>
 
-/* Zeroed where a text begins; text_free() at its end. */
+/* Initialize with zeros, and release with text_free(). */
 struct json_text {
 	char	*bytes;		/* not NUL-terminated */
 	size_t	 length;
 	size_t	 room;
-	bool	 failed;	/* no memory; what follows is dropped */
+	bool	 failed;	/* out of memory; further text is dropped */
 };
 
 void	text_free(struct json_text *text);
 void	text_add(struct json_text *text, const char *bytes, size_t length);
 void	text_add_word(struct json_text *text, const char *word);
-/* As values of JSON: ASCII alone, null for what is not finite. */
+/* Append a JSON value in ASCII.  Non-finite numbers become null. */
 void	text_add_real(struct json_text *text, double value);
 void	text_add_integer(struct json_text *text, int64_t value);
 void	text_add_string(struct json_text *text, const char *value);
 
 /*
- * A string of text that may have been cut within a character: each byte
- * that is not UTF-8 becomes U+FFFD, and 512 bytes of such text are enough.
- * NULL: no memory.
+ * Create a JSON string from text that may be truncated inside a character.
+ * Invalid bytes become U+FFFD, and invalid text may be cut after 512 bytes.
+ * Returns NULL if out of memory.
  */
 json_t	*text_json(const char *value);
 

@@ -23,7 +23,7 @@ struct trace_search {
 	char		*line;
 };
 
-/* The line around a place in the log. */
+/* Return a copy of the line that contains place. */
 static char *
 line_at(const char *log, size_t length, const char *place)
 {
@@ -32,11 +32,11 @@ line_at(const char *log, size_t length, const char *place)
 
 	while (begin > log && begin[-1] != '\n')
 		begin--;
-	/* Without its end it is still being written. */
+	/* A line without a newline is still being written. */
 	return end == NULL ? NULL : strndup(begin, (size_t)(end - begin));
 }
 
-/* The last one counts: a client may give an id twice. */
+/* Use the last match, because a client may reuse an ID. */
 static char *
 find_last(const char *log, size_t length, const char *key)
 {
@@ -58,18 +58,18 @@ trace_line(const char *path, const char *id)
 	struct stat status;
 	void *log;
 
-	/* No id has one of these, and in a log they mean something else. */
+	/* These characters never occur in an ID, and are special in the log. */
 	if (fd == -1 || strpbrk(id, "\"\\\n") != NULL || *id == '\0')
 		goto out;
 	snprintf(key, sizeof(key), "\"id\":\"%s\"", id);
-	/* It only grows, and is renamed when it has grown enough. */
+	/* The log is append-only and is rotated by renaming. */
 	if (fstat(fd, &status) != 0 || status.st_size == 0)
 		goto out;
 	log = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd,
 	    0);
 	if (log == MAP_FAILED)
 		goto out;
-	/* Unless the router makes it shorter. */
+	/* The router may still truncate it, which would raise SIGBUS. */
 	sigbus_endure(true);
 	line = find_last(log, (size_t)status.st_size, key);
 	sigbus_endure(false);
@@ -93,7 +93,7 @@ on_work(uv_work_t *work)
 	search->line = trace_line(former, search->id);
 }
 
-/* Under the names that the table request has; what else there is stays. */
+/* Rename access log fields to the column names of the request table. */
 static json_t *
 row_of(json_t *entry, const char *node)
 {
@@ -139,7 +139,7 @@ on_done(uv_work_t *work, int status)
 	json_t *entry = status != 0 || search->line == NULL ? NULL :
 	    json_loads(search->line, 0, NULL);
 
-	/* Who asked may be gone, and the server with it. */
+	/* The client may have disconnected, and the server may have stopped. */
 	if (exchange->connection == NULL && exchange->performed == NULL) {
 		json_decref(entry);
 		exchange_free(exchange);

@@ -1,21 +1,21 @@
 /*
- * A request that is not shown any more, from the access log of this node:
- * see drover-router(7).  The log is read off the loop.
+ * Looks up older requests in this node's access log; see drover-router(7).
+ * The log is read in the thread pool.
  */
 #ifndef DROVER_API_TRACE_H
 #define DROVER_API_TRACE_H
 
 #include "api/exchange.h"
 
-/* The name of this node; "": not known. */
+/* Get the name of this node, or "" if it is unknown. */
 void	trace_own_node(struct api_exchange *exchange,
 	    char node[ENTRY_NAME_MAX + 1]);
-/* Answers with the request that the path names, or that there is none. */
+/* Respond with the request that the path names, or with a refusal. */
 void	trace_find(struct api_exchange *exchange);
 
 /*
- * The last line of a log that is about this id, malloc()ed; NULL: there is
- * none.  Any thread.
+ * Return an allocated copy of the last log line for id, or NULL.  Safe to call
+ * from any thread.
  */
 char	*trace_line(const char *path, const char *id);
 

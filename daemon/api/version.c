@@ -1,6 +1,6 @@
 /*
- * Which drover answers, and what the caller may.  A node that has no part in
- * the log has to ask a member what its users may beyond it.
+ * Reports the version and the caller's role.  A non-member node must ask a
+ * member for the role that its users have on other nodes.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,13 +13,13 @@
 #define API_VERSION	1
 #define CALLER_PATH	"/api/v1/cluster/caller"
 
-/* The role of peer is the one on this node. */
+/* role applies cluster-wide, and the peer's role applies on this node. */
 static void
 answer(struct api_exchange *exchange, enum role role)
 {
 	const struct peer *peer = &exchange->peer;
 	json_t *caller = json_pack("{s:s, s:o, s:s}", "name", peer->name,
-	    /* Of another host none is known. */
+	    /* Remote callers have no uid. */
 	    "uid", peer->uid == (uid_t)-1 ? json_null() :
 	    json_integer((json_int_t)peer->uid),
 	    "role", role_name((int)role));
@@ -35,8 +35,10 @@ answer(struct api_exchange *exchange, enum role role)
 	    "caller", caller));
 }
 
-/* What everybody sees is left where no member says more; an older one answers,
-   and says nothing of it. */
+/*
+ * Fall back to viewer if no member responds.  An older member responds without
+ * these roles, in which case the local role applies.
+ */
 static void
 on_role(void *context, enum reply reply, const void *bytes, size_t length)
 {

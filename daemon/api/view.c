@@ -40,7 +40,7 @@ instance_of(const struct drover_segment *segment)
 	return info.instance;
 }
 
-/* Another writer may have made another segment under that name. */
+/* Reattach if a new writer has replaced the segment. */
 static void
 renew(struct api_view *view)
 {
@@ -75,7 +75,7 @@ view_refresh(struct api_view *view)
 	return error;
 }
 
-/* A table as it was copied, with what is needed to read it. */
+/* A copy of a table with its column descriptions. */
 struct copy {
 	const struct drover_segment	*segment;
 	struct drover_table		 table;
@@ -107,8 +107,10 @@ copy_columns(struct copy *copy)
 	return error;
 }
 
-/* Behind those that are there.  It can grow between the measuring and the
-   copying. */
+/*
+ * Append a table's rows to the copy.  Retry if the table grows between sizing
+ * and copying.
+ */
 static int
 copy_rows(struct copy *copy, uint32_t table)
 {
@@ -197,7 +199,7 @@ add_row(struct json_text *text, const struct copy *copy, const void *row)
 	text_add(text, "}", 1);
 }
 
-/* Which rows are wanted. */
+/* A row filter. */
 struct filter {
 	struct drover_column	 by;
 	const char		*value;		/* NULL: all */

@@ -1,7 +1,6 @@
 /*
- * The segment as the API shows it: JSON with the names that droverstat -j
- * uses.  Attached when it is first needed, and again when the writer has
- * made a new one.
+ * Formats the segment as JSON, with the same names as droverstat -j.  The
+ * segment is attached on first use, and again when the writer replaces it.
  */
 #ifndef DROVER_API_VIEW_H
 #define DROVER_API_VIEW_H
@@ -14,7 +13,7 @@
 
 #include "api/text.h"
 
-#define VIEW_FORMAT	1	/* of droverstat -j */
+#define VIEW_FORMAT	1	/* same as droverstat -j */
 
 struct api_view {
 	char			 path[1024];
@@ -32,42 +31,42 @@ int	view_init(struct api_view *view, const char *directory,
 void	view_close(struct api_view *view);
 
 /*
- * Makes sure that the newest segment is attached; the errors are those of
- * drover_segment_attach().  To be called before each use.
+ * Attach the newest segment.  Must be called before each use.  Returns 0 or an
+ * error from drover_segment_attach().
  */
 int	view_refresh(struct api_view *view);
 
 /*
- * Adds the rows of a table as objects with commas between, those of one
- * node where node is not NULL; a table that has no column "node" is
- * compared by "name".  Returns how many they are, or a negative error.
+ * Append a table's rows as comma-separated objects.  A non-NULL node filters
+ * by the "node" column, or by "name" if there is none.  Returns the number of
+ * rows or a negative errno.
  */
 int	view_rows(const struct api_view *view, const char *table,
 	    const char *node, struct json_text *text);
-/* The same, of rows whose column holds a text that is the same as value. */
+/* Like view_rows(), for rows whose column matches value according to same. */
 int	view_rows_where(const struct api_view *view, const char *table,
 	    const char *column, const char *value,
 	    bool (*same)(const char *one, const char *other),
 	    struct json_text *text);
 /*
- * Tells each row as an object, in the order of their slots; with the
- * columns that are wanted, NULL: all.  0 or a negative error.
+ * Call take with each row as an object, in slot order. wanted selects the
+ * columns, or is NULL for all.  Returns 0 or a negative errno.
  */
 int	view_each(const struct api_view *view, const char *table,
 	    bool (*wanted)(const struct drover_column *column),
 	    void (*take)(void *context, uint32_t slot, uint32_t generation,
 	    const struct json_text *row), void *context);
 /*
- * A column of real numbers with the "id" of each row, malloc()ed; what is not
- * known is left out.  Returns how many they are, or a negative error.
+ * Store a real column with each row's "id" in an allocated array, skipping NaN
+ * values.  Returns the count or a negative errno.
  */
 int	view_numbers(const struct api_view *view, const char *table,
 	    const char *column, struct view_number **numbers);
-/* Adds "time", "time_ns", "segment" and "writer". */
+/* Add "time", "time_ns", "segment" and "writer" to object. */
 int	view_frame(const struct api_view *view, json_t *object);
-/* Seconds since the last heartbeat, NaN when not known. */
+/* Return the seconds since the last heartbeat, or NaN if unknown. */
 double	view_silent_seconds(const struct api_view *view);
-/* The segment as an image, malloc()ed. */
+/* Copy the segment to an allocated image. */
 int	view_image(const struct api_view *view, void **bytes, size_t *length);
 
 #endif
