@@ -91,7 +91,7 @@ outcome_body(struct act *act, const struct api_outcome *outcome)
 }
 
 static void
-answer(struct act *act)
+send_result(struct act *act)
 {
 	exchange_reply_detail(act->exchange, (enum reply)act->reply,
 	    act->detail, act->answer);
@@ -102,7 +102,7 @@ static void
 revoked(void *context, const struct api_outcome *outcome)
 {
 	(void)outcome;
-	answer(context);
+	send_result(context);
 }
 
 static void
@@ -132,7 +132,7 @@ done(void *context, const struct api_outcome *outcome)
 	if (act->entry.kind != ENTRY_CLUSTER_REKEY || !reply_is_done(reply) ||
 	    outcome->result.repeated ||
 	    !act_revoke_invitations(act, revoked, act))
-		answer(act);
+		send_result(act);
 }
 
 /*
@@ -159,7 +159,7 @@ name_caller(struct act *act)
 }
 
 static enum reply
-take_id(struct act *act)
+parse_id(struct act *act)
 {
 	const char *name = act->exchange->match.name;
 	size_t length = strspn(name, "0123456789");
@@ -172,12 +172,12 @@ take_id(struct act *act)
 }
 
 static enum reply
-take_target(struct act *act)
+parse_target(struct act *act)
 {
 	const struct route_match *match = &act->exchange->match;
 
 	if (match->route->target == ROUTE_TARGET_ID)
-		return take_id(act);
+		return parse_id(act);
 	if (match->route->target == ROUTE_TARGET_BODY)
 		return REPLY_OK;
 	if (!entry_name_is_valid(match->name))
@@ -188,7 +188,7 @@ take_target(struct act *act)
 
 /* Normalize the value, because older nodes parse only the canonical form. */
 static void
-settle_value(struct act *act)
+normalize_value(struct act *act)
 {
 	size_t i;
 
@@ -206,7 +206,7 @@ check_setting(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &act->exchange->api->provider;
 
-	settle_value(act);
+	normalize_value(act);
 	return provider->setting == NULL ? REPLY_STARTING :
 	    provider->setting(provider->context, act->exchange->match.name,
 	    entry_text(&act->entry, ARGUMENT_VALUE), detail,
@@ -241,7 +241,7 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 static enum reply
 make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
-	enum reply reply = take_target(act);
+	enum reply reply = parse_target(act);
 
 	snprintf(detail, FIELDS_DETAIL_BYTES, "%.60s",
 	    act->exchange->match.name);
@@ -261,7 +261,7 @@ make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 }
 
 static void
-begin_again(struct act *act)
+reopen_cluster(struct act *act)
 {
 	json_t *body = json_object();
 
@@ -330,7 +330,7 @@ resource_act(struct api_exchange *exchange)
 	else if (act->fields.preview)
 		show_preview(act);
 	else if (act_begins_again(act))
-		begin_again(act);
+		reopen_cluster(act);
 	else
 		provider->propose(provider->context, &act->entry, done, act);
 }

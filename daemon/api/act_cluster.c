@@ -149,7 +149,7 @@ is_for_audit(const struct cluster_state *model)
 }
 
 static void
-record(struct handing_over *handing)
+audit_transfer(struct handing_over *handing)
 {
 	struct api_exchange *exchange = handing->exchange;
 	const struct api_provider *provider = &exchange->api->provider;
@@ -179,7 +179,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 	handing->exchange = exchange;
 	snprintf(handing->node, sizeof(handing->node), "%s", node);
 	if (is_for_audit(provider->model(provider->context, NULL, NULL)))
-		record(handing);
+		audit_transfer(handing);
 	else
 		hand_over(handing);
 }

@@ -32,7 +32,7 @@ static const struct {
 };
 
 static enum reply
-settle(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
+resolve_targets(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &act->exchange->api->provider;
 	struct entry *entry = &act->entry;
@@ -63,6 +63,6 @@ act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		return REPLY_OK;
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if (kinds[i].entry == act->entry.kind)
-			return settle(act, i, detail);
+			return resolve_targets(act, i, detail);
 	return REPLY_OK;
 }

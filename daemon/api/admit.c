@@ -6,7 +6,7 @@
 #include "api/server.h"
 
 static struct api_origin *
-find(struct api *api, const struct peer *peer)
+find_origin(struct api *api, const struct peer *peer)
 {
 	size_t i;
 
@@ -19,7 +19,7 @@ find(struct api *api, const struct peer *peer)
 }
 
 static void
-forget(struct api *api, struct api_origin *origin)
+remove_origin(struct api *api, struct api_origin *origin)
 {
 	*origin = api->origins[--api->origin_count];
 }
@@ -39,14 +39,14 @@ is_of_use(const struct api *api, const struct api_origin *origin)
 
 /* Drop unused origins, and the oldest if too many are kept only for guesses. */
 static void
-make_room(struct api *api)
+prune_origins(struct api *api)
 {
 	struct api_origin *oldest = NULL;
 	size_t i, idle = 0;
 
 	for (i = api->origin_count; i-- > 0;) {
 		if (!is_of_use(api, &api->origins[i])) {
-			forget(api, &api->origins[i]);
+			remove_origin(api, &api->origins[i]);
 			continue;
 		}
 		if (api->origins[i].connections > 0)
@@ -57,16 +57,16 @@ make_room(struct api *api)
 			oldest = &api->origins[i];
 	}
 	if (idle >= API_GUESSERS)
-		forget(api, oldest);
+		remove_origin(api, oldest);
 }
 
 static struct api_origin *
-make(struct api *api, const struct peer *peer)
+add_origin(struct api *api, const struct peer *peer)
 {
 	struct api_origin *more, *made;
 	size_t room;
 
-	make_room(api);
+	prune_origins(api);
 	if (api->origin_count == api->origin_room) {
 		room = api->origin_room * 2 + 4;
 		more = realloc(api->origins, room * sizeof(*more));
@@ -108,11 +108,11 @@ admit(struct api_connection *connection)
 {
 	struct api *api = connection->api;
 	const struct peer *peer = &connection->peer;
-	struct api_origin *origin = find(api, peer);
+	struct api_origin *origin = find_origin(api, peer);
 	bool remote = is_remote(connection);
 
 	if (origin == NULL)
-		origin = make(api, peer);
+		origin = add_origin(api, peer);
 	if (origin == NULL || !has_room(api, origin, remote))
 		return false;
 	origin->connections++;
@@ -127,25 +127,25 @@ void
 admit_gone(struct api_connection *connection)
 {
 	struct api *api = connection->api;
-	struct api_origin *origin = find(api, &connection->peer);
+	struct api_origin *origin = find_origin(api, &connection->peer);
 
 	api->connection_count--;
 	if (is_remote(connection))
 		api->remote_count--;
 	origin->connections--;
 	if (!is_of_use(api, origin))
-		forget(api, origin);
+		remove_origin(api, origin);
 }
 
 bool
 admit_guess(struct api *api, const struct peer *peer)
 {
-	struct api_origin *origin = find(api, peer);
+	struct api_origin *origin = find_origin(api, peer);
 	uint64_t now_ms = uv_now(api->loop);
 
 	/* Clients of the router have no origin entry yet. */
 	if (origin == NULL)
-		origin = make(api, peer);
+		origin = add_origin(api, peer);
 	if (origin == NULL)
 		return true;
 	if (!has_guessed(api, origin)) {
@@ -161,7 +161,7 @@ admit_guess(struct api *api, const struct peer *peer)
 
 /* Parse an origin such as "192.0.2.7:35152" or "[2001:db8::7]:35152 at n2". */
 static void
-take_address(struct peer *peer, const char *origin)
+parse_address(struct peer *peer, const char *origin)
 {
 	const char *first = origin + (origin[0] == '[');
 	char host[INET6_ADDRSTRLEN];
@@ -177,8 +177,8 @@ admit_joining(struct api *api, const char *origin)
 	const struct api_origin *found;
 	struct peer peer;
 
-	take_address(&peer, origin);
-	found = find(api, &peer);
+	parse_address(&peer, origin);
+	found = find_origin(api, &peer);
 	return found == NULL || !has_guessed(api, found) ||
 	    found->guesses < API_GUESSES;
 }
@@ -188,7 +188,7 @@ admit_intruder(struct api *api, const char *origin)
 {
 	struct peer peer;
 
-	take_address(&peer, origin);
+	parse_address(&peer, origin);
 	(void)admit_guess(api, &peer);
 }
 
@@ -197,6 +197,6 @@ admit_record(struct api *api, const char *origin)
 {
 	struct peer peer;
 
-	take_address(&peer, origin);
+	parse_address(&peer, origin);
 	return notice_is_due(api, NOTICE_JOIN, peer.origin);
 }

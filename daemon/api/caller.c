@@ -10,7 +10,7 @@
 
 /* Extract the ID from "drover-ID-SECRET", or "" if the token is malformed. */
 static void
-take_id(const char *token, char *id, size_t size)
+parse_id(const char *token, char *id, size_t size)
 {
 	const size_t skip = sizeof(TOKEN_PREFIX) - 1;
 	size_t length;
@@ -28,7 +28,7 @@ take_id(const char *token, char *id, size_t size)
  * of a token was wrong.
  */
 static const struct row_token *
-find(const struct cluster_state *model, const char *token)
+find_token(const struct cluster_state *model, const char *token)
 {
 	static const char nothing[DIGEST_TEXT] = "";
 	unsigned char result[DIGEST_BYTES];
@@ -36,7 +36,7 @@ find(const struct cluster_state *model, const char *token)
 	const struct row_token *row;
 	bool equal;
 
-	take_id(token, id, sizeof(id));
+	parse_id(token, id, sizeof(id));
 	if (digest(token, strlen(token), result) != 0)
 		return NULL;
 	digest_text(result, DIGEST_BYTES, text);
@@ -55,7 +55,7 @@ caller_of_token(const struct cluster_state *model, int64_t now_ms,
 
 	if (token[0] == '\0')
 		return REPLY_NO_CREDENTIALS;
-	row = find(model, token);
+	row = find_token(model, token);
 	account = row == NULL ? NULL : model_account(model, row->account);
 	if (account == NULL)
 		return REPLY_BAD_CREDENTIALS;

@@ -56,7 +56,7 @@ is_of_gpu(const struct drover_column *column)
 }
 
 static void
-take_device(void *context, uint32_t slot, uint32_t generation,
+add_device(void *context, uint32_t slot, uint32_t generation,
     const struct json_text *text)
 {
 	struct capacity_job *job = context;
@@ -99,7 +99,7 @@ fill_node(struct outlook_node *node, const json_t *row, const json_t *gpus)
 }
 
 static void
-take_node(void *context, uint32_t slot, uint32_t generation,
+add_node(void *context, uint32_t slot, uint32_t generation,
     const struct json_text *text)
 {
 	struct capacity_job *job = context;
@@ -123,16 +123,16 @@ take_node(void *context, uint32_t slot, uint32_t generation,
 }
 
 static int
-take_nodes(struct capacity_job *job)
+read_nodes(struct capacity_job *job)
 {
 	int error = view_refresh(&job->view);
 
 	job->gpus = json_object();
 	if (error == 0)
-		error = view_each(&job->view, "device", is_of_gpu, take_device,
+		error = view_each(&job->view, "device", is_of_gpu, add_device,
 		    job);
 	if (error == 0)
-		error = view_each(&job->view, "node", NULL, take_node, job);
+		error = view_each(&job->view, "node", NULL, add_node, job);
 	json_decref(job->gpus);
 	view_close(&job->view);
 	return error != 0 ? error : job->error;
@@ -151,7 +151,7 @@ on_work(uv_work_t *work)
 	    (int)(strrchr(path, '/') - path), path);
 	job->query.directory = directory;
 	job->query.now_s = clock_ns(CLOCK_REALTIME) / 1000000000;
-	job->error = take_nodes(job);
+	job->error = read_nodes(job);
 	if (job->error == 0 && job->query.count > 0)
 		job->error = outlook_make(&job->query, &outlook);
 	if (outlook != NULL &&
@@ -206,7 +206,7 @@ on_done(uv_work_t *work, int status)
 
 /* Parse the query.  Returns false after refusing the request. */
 static bool
-take_query(struct api_exchange *exchange, struct capacity_job *job)
+parse_query(struct api_exchange *exchange, struct capacity_job *job)
 {
 	unsigned long long in_s;
 	char word[8] = "", detail[64];
@@ -237,7 +237,7 @@ resource_capacity(struct api_exchange *exchange)
 	struct capacity_job **end = &api->capacity_jobs;
 	int waiting = 0;
 
-	if (!take_query(exchange, &asked))
+	if (!parse_query(exchange, &asked))
 		return;
 	for (; *end != NULL; end = &(*end)->next)
 		waiting++;

@@ -249,7 +249,7 @@ pinned(void *context, const struct api_outcome *outcome)
 
 /* Pin the new key, which other nodes must know before the node presents it. */
 static void
-pin(struct certifying *certifying, int64_t number)
+pin_key(struct certifying *certifying, int64_t number)
 {
 	struct api_exchange *exchange = certifying->exchange;
 	const struct api_provider *provider = &exchange->api->provider;
@@ -337,7 +337,7 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	else if (known != NULL && !leads(exchange))
 		ask_leader(certifying);
 	else if (known != NULL)
-		pin(certifying, node->number);
+		pin_key(certifying, node->number);
 	else if (leads(exchange) && model_meta(resource_model(
 	    exchange))->feature_level >= MODEL_FEATURE_PINS)
 		/* The node's current key is still being pinned. */

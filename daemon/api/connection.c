@@ -226,7 +226,7 @@ identify(struct api_connection *connection, uv_stream_t *listener)
 
 /* Start the TLS handshake.  A rejected peer cannot be sent a reason yet. */
 static void
-greet(struct api_connection *connection)
+start_tls(struct api_connection *connection)
 {
 	struct api *api = connection->api;
 	struct tls *tls = admit(connection) ? tls_new(api->tls) : NULL;
@@ -251,7 +251,7 @@ connection_open(struct api *api, uv_stream_t *listener)
 	    identify(connection, listener) != 0) {
 		connection_close(connection);
 	} else if (listener->type == UV_TCP) {
-		greet(connection);
+		start_tls(connection);
 	} else if (admit(connection)) {
 		(void)httpd_start(&connection->http, NULL);
 	} else if (api->refusal_count >= API_REFUSALS_MAX) {

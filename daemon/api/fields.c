@@ -345,7 +345,7 @@ check_known(struct fields_reading *reading, const json_t *object)
 
 /* Add defaults for omitted fields. */
 static void
-add_usual(struct entry *entry, int64_t now_ms)
+add_defaults(struct entry *entry, int64_t now_ms)
 {
 	if (entry->kind == ENTRY_HOLD_PUT)
 		(void)entry_add_number(entry, ARGUMENT_HOLD_KIND,
@@ -380,6 +380,6 @@ fields_read(struct fields *fields, struct entry *entry,
 			    table[i].name, "");
 	}
 	/* entry_add_number() keeps a value that is already set. */
-	add_usual(entry, now_ms);
+	add_defaults(entry, now_ms);
 	return reply;
 }

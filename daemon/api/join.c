@@ -170,7 +170,7 @@ is_up(const struct cluster_state *model, const char *name)
  * request may have used up the invitation and lost its response.
  */
 static enum reply
-foresee(const struct join_call *joining)
+predict_reply(const struct join_call *joining)
 {
 	const struct api_provider *provider =
 	    &joining->exchange->api->provider;
@@ -223,7 +223,7 @@ propose(struct join_call *joining)
 	enum reply reply;
 
 	make_entry(joining);
-	reply = foresee(joining);
+	reply = predict_reply(joining);
 	if (reply == REPLY_OK && !can_sign(joining)) {
 		joining_free(joining);
 		return;
@@ -258,7 +258,7 @@ joined_node(const struct join_call *joining, const struct rules_result *result)
 
 /* Retry once if the result is a stale repeat, such as for a removed node. */
 static bool
-is_worth_another(struct join_call *joining, const struct rules_result *result)
+prepare_retry(struct join_call *joining, const struct rules_result *result)
 {
 	if (!result->repeated || joining->anew)
 		return false;
@@ -274,7 +274,7 @@ joined(void *context, const struct api_outcome *outcome)
 	const struct rules_result *result = &outcome->result;
 	const struct row_node *node = joined_node(joining, result);
 
-	if (node == NULL && is_worth_another(joining, result)) {
+	if (node == NULL && prepare_retry(joining, result)) {
 		propose(joining);
 		return;
 	}
@@ -347,7 +347,7 @@ on_performed(void *context, const void *bytes, size_t length)
 
 /* Refuse a throttled address without contacting other nodes. */
 static int
-turn_away(api_joined *done, void *context)
+refuse_throttled(api_joined *done, void *context)
 {
 	size_t length;
 	char *body = exchange_body(REPLY_TOO_MANY_REQUESTS,
@@ -373,7 +373,7 @@ api_join(struct api *api, const char *address, const char *json,
 	char *body;
 
 	if (!admit_joining(api, address))
-		return turn_away(done, context);
+		return refuse_throttled(done, context);
 	exchange = calloc(1, sizeof(*exchange));
 	joiner = malloc(sizeof(*joiner));
 	body = strdup(json);

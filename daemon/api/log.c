@@ -17,7 +17,7 @@ struct log_name {
 };
 
 static void
-take_name(const char *text, struct log_name *name)
+parse_name(const char *text, struct log_name *name)
 {
 	size_t length = strcspn(text, "/");
 
@@ -35,7 +35,7 @@ on_log(void *context, const char *json)
 	    "problem"));
 	struct log_name name;
 
-	take_name(exchange->match.name, &name);
+	parse_name(exchange->match.name, &name);
 	if (body == NULL) {
 		exchange_refuse(exchange, REPLY_BUSY, "the effector, which "
 		    "reads logs, does not answer");
@@ -80,7 +80,7 @@ resource_log(struct api_exchange *exchange)
 		    exchange->match.route->query);
 		return;
 	}
-	take_name(exchange->match.name, &name);
+	parse_name(exchange->match.name, &name);
 	trace_own_node(exchange, own);
 	if (strcmp(name.node, own) == 0)
 		read_here(exchange, &(struct api_log){

@@ -72,7 +72,7 @@ on_recorded(void *context, const struct api_outcome *outcome)
  * out.
  */
 static void
-record(struct api_exchange *exchange, const struct kind *kind)
+audit_refusal(struct api_exchange *exchange, const struct kind *kind)
 {
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct route_match *match = &exchange->match;
@@ -109,5 +109,5 @@ notice_refused(struct api_exchange *exchange)
 	provider->noticed(provider->context, API_NOTICE_REFUSED,
 	    &exchange->peer, text);
 	if (kind != NULL)
-		record(exchange, kind);
+		audit_refusal(exchange, kind);
 }

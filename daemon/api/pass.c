@@ -63,7 +63,7 @@ passing_free(struct pass_call *passing)
  * the request either was not performed or is idempotent.
  */
 static bool
-is_worth_another(const struct pass_call *passing, int reply)
+should_retry(const struct pass_call *passing, int reply)
 {
 	const struct api_exchange *exchange = passing->exchange;
 	const struct route *route = exchange->match.route;
@@ -79,7 +79,7 @@ is_worth_another(const struct pass_call *passing, int reply)
 
 /* Complete the request.  If answer is NULL, passing->reply gives the reason. */
 static void
-finish(struct pass_call *passing, const struct passed_answer *answer)
+finish_call(struct pass_call *passing, const struct passed_answer *answer)
 {
 	struct api_exchange *exchange = passing->exchange;
 	enum reply reply = passing->why != NULL ? passing->refusal :
@@ -106,20 +106,20 @@ on_answer(void *context, enum reply reply, const void *bytes, size_t length)
 		passing->reply = REPLY_INTERNAL;
 		answered = false;
 	}
-	if (is_worth_another(passing, answer.reply)) {
+	if (should_retry(passing, answer.reply)) {
 		if (answered)
 			passing->reply = (enum reply)answer.reply;
 		connection_pause(passing->exchange->connection,
 		    answered ? API_PASS_AGAIN_MS : API_PASS_SOON_MS,
 		    send_again);
 	} else {
-		finish(passing, answered ? &answer : NULL);
+		finish_call(passing, answered ? &answer : NULL);
 	}
 	api_handle_closed(api);
 }
 
 static void
-ask(struct pass_call *passing)
+forward_request(struct pass_call *passing)
 {
 	struct api *api = passing->exchange->api;
 
@@ -137,13 +137,13 @@ send_again(struct api_exchange *exchange)
 
 	exchange->hurry = NULL;
 	if (exchange->connection == NULL || exchange->connection->http.ended)
-		finish(passing, NULL);
+		finish_call(passing, NULL);
 	else if (!pass_is_elsewhere(exchange, exchange->match.route->scope)) {
 		/* This node has become the leader. */
 		passing_free(passing);
 		exchange->match.route->handle(exchange);
 	} else
-		ask(passing);
+		forward_request(passing);
 }
 
 /*
@@ -165,7 +165,7 @@ name_home(struct api_exchange *exchange)
 
 /* Encode the request.  Returns NULL after refusing it for lack of memory. */
 static struct pass_call *
-make(struct api_exchange *exchange)
+create_call(struct api_exchange *exchange)
 {
 	struct pass_call *passing;
 
@@ -214,12 +214,12 @@ pass_on(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_NOT_LEADER, "");
 		return;
 	}
-	passing = make(exchange);
+	passing = create_call(exchange);
 	if (passing == NULL)
 		return;
 	passing->until_ms = uv_now(exchange->api->loop) +
 	    exchange->api->limits.pass_ms;
-	ask(passing);
+	forward_request(passing);
 }
 
 bool
@@ -234,7 +234,7 @@ pass_to(struct api_exchange *exchange, const char *node, enum reply refusal,
 	/* Only members may see the token. */
 	explicit_bzero(exchange->request.token,
 	    sizeof(exchange->request.token));
-	passing = make(exchange);
+	passing = create_call(exchange);
 	if (passing == NULL)
 		return true;
 	passing->refusal = refusal;

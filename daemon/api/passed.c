@@ -116,7 +116,7 @@ passed_request_make(enum request_method method, const char *target,
 
 /* Copy a one-line string member that must fit, or "" if it is absent. */
 static int
-take_line(const json_t *head, const char *member, char *line, size_t size)
+parse_line(const json_t *head, const char *member, char *line, size_t size)
 {
 	const json_t *value = json_object_get(head, member);
 	size_t length = json_string_length(value);
@@ -132,7 +132,7 @@ take_line(const json_t *head, const char *member, char *line, size_t size)
 }
 
 static int
-take_caller(const json_t *head, struct peer *caller)
+parse_caller(const json_t *head, struct peer *caller)
 {
 	const json_t *object = json_object_get(head, "caller");
 	json_int_t role = json_integer_value(json_object_get(object,
@@ -143,18 +143,18 @@ take_caller(const json_t *head, struct peer *caller)
 
 	*caller = (struct peer){ .uid = (uid_t)-1, .gid = (gid_t)-1,
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	if (take_line(head, "origin", caller->origin,
+	if (parse_line(head, "origin", caller->origin,
 	    sizeof(caller->origin)) != 0)
 		return -EPROTO;
 	if (object == NULL)
-		return take_line(head, "home", caller->home,
+		return parse_line(head, "home", caller->home,
 		    sizeof(caller->home));
 	if (role < ROLE_NONE || role > ROLE_ADMIN ||
 	    home_role < ROLE_NONE || home_role > ROLE_ADMIN ||
-	    take_line(object, "home", caller->home,
+	    parse_line(object, "home", caller->home,
 	    sizeof(caller->home)) != 0 ||
 	    (via != VIA_LOCAL && via != VIA_TOKEN) ||
-	    take_line(object, "name", caller->name,
+	    parse_line(object, "name", caller->name,
 	    sizeof(caller->name)) != 0 || caller->name[0] == '\0')
 		return -EPROTO;
 	caller->role = (enum role)role;
@@ -164,7 +164,7 @@ take_caller(const json_t *head, struct peer *caller)
 }
 
 static int
-take_method(const json_t *head, enum request_method *method)
+parse_method(const json_t *head, enum request_method *method)
 {
 	const char *name = json_string_value(json_object_get(head,
 	    "method"));
@@ -177,7 +177,7 @@ take_method(const json_t *head, enum request_method *method)
 }
 
 static int
-take_body(struct api_request *request, const void *body, size_t body_bytes)
+copy_body(struct api_request *request, const void *body, size_t body_bytes)
 {
 	if (body_bytes == 0)
 		return 0;
@@ -211,12 +211,12 @@ passed_request_decode(const void *bytes, size_t length,
 	if (json_is_string(target) &&
 	    request_set_target(request, json_string_value(target),
 	    json_string_length(target), &why) == 0 &&
-	    take_method(head, &request->method) == 0 &&
-	    take_line(head, "id", id, PASSED_ID_BYTES) == 0 &&
-	    take_line(head, "token", request->token,
+	    parse_method(head, &request->method) == 0 &&
+	    parse_line(head, "id", id, PASSED_ID_BYTES) == 0 &&
+	    parse_line(head, "token", request->token,
 	    sizeof(request->token)) == 0 &&
-	    take_caller(head, caller) == 0)
-		error = take_body(request, body, body_bytes);
+	    parse_caller(head, caller) == 0)
+		error = copy_body(request, body, body_bytes);
 	json_decref(head);
 	return error;
 }
@@ -242,7 +242,7 @@ passed_answer_decode(const void *bytes, size_t length,
 	int error = -EPROTO;
 
 	if (reply >= 1000 && reply <= 9999 && http >= 200 && http <= 599 &&
-	    take_line(head, "type", answer->type,
+	    parse_line(head, "type", answer->type,
 	    sizeof(answer->type)) == 0) {
 		answer->reply = (int)reply;
 		answer->http = (int)http;

@@ -42,7 +42,8 @@ index_of(const struct passed_answer *answer)
 }
 
 static struct relaying *
-keep(const struct api_exchange *exchange, const struct passed_answer *answer,
+hold_response(const struct api_exchange *exchange,
+    const struct passed_answer *answer,
     int64_t index)
 {
 	struct relaying *relaying = malloc(sizeof(*relaying) +
@@ -60,7 +61,7 @@ keep(const struct api_exchange *exchange, const struct passed_answer *answer,
 
 /* Publish the change, so that the client sees it through every interface. */
 static void
-settle(const struct api_exchange *exchange)
+publish_state(const struct api_exchange *exchange)
 {
 	const struct api_provider *provider = &exchange->api->provider;
 
@@ -69,18 +70,18 @@ settle(const struct api_exchange *exchange)
 }
 
 static void
-look_again(struct api_exchange *exchange)
+poll_applied(struct api_exchange *exchange)
 {
 	struct relaying *relaying = exchange->context;
 
 	if (uv_now(exchange->api->loop) < relaying->until_ms &&
 	    is_behind(exchange, relaying->index)) {
 		connection_pause(exchange->connection, API_SHOW_AGAIN_MS,
-		    look_again);
+		    poll_applied);
 		return;
 	}
 	exchange->hurry = NULL;
-	settle(exchange);
+	publish_state(exchange);
 	exchange_relay(exchange, &relaying->answer);
 	free(relaying);
 }
@@ -91,14 +92,14 @@ relay(struct api_exchange *exchange, const struct passed_answer *answer)
 	int64_t index = exchange->match.route->entry == 0 ? 0 :
 	    index_of(answer);
 	struct relaying *relaying = index > 0 && is_behind(exchange, index) ?
-	    keep(exchange, answer, index) : NULL;
+	    hold_response(exchange, answer, index) : NULL;
 
 	if (relaying == NULL) {
 		if (index > 0)
-			settle(exchange);
+			publish_state(exchange);
 		exchange_relay(exchange, answer);
 		return;
 	}
 	exchange->context = relaying;
-	look_again(exchange);
+	poll_applied(exchange);
 }

@@ -75,7 +75,8 @@ resource_config_reload(struct api_exchange *exchange)
 }
 
 static void
-settle(struct api_exchange *exchange, enum reply (*provided)(void *context,
+end_pending_reload(struct api_exchange *exchange,
+    enum reply (*provided)(void *context,
     const struct peer *peer, json_t **body))
 {
 	json_t *object = body_object(exchange), *body = NULL;
@@ -100,11 +101,11 @@ settle(struct api_exchange *exchange, enum reply (*provided)(void *context,
 void
 resource_config_confirm(struct api_exchange *exchange)
 {
-	settle(exchange, exchange->api->provider.confirm);
+	end_pending_reload(exchange, exchange->api->provider.confirm);
 }
 
 void
 resource_config_rollback(struct api_exchange *exchange)
 {
-	settle(exchange, exchange->api->provider.rollback);
+	end_pending_reload(exchange, exchange->api->provider.rollback);
 }

@@ -59,7 +59,7 @@ is_json(const char *type)
 
 /* Parse an RFC 6750 bearer token.  A malformed one is refused, not ignored. */
 static int
-take_authorization(struct api_request *request, const char *value,
+parse_authorization(struct api_request *request, const char *value,
     struct request_refusal *refusal)
 {
 	static const char scheme[] = "Bearer ", allowed[] =
@@ -115,7 +115,7 @@ find_headers(const struct http_request *http, struct own_headers *own,
 }
 
 static int
-take_headers(struct api_request *request, const struct http_request *http,
+parse_headers(struct api_request *request, const struct http_request *http,
     struct request_refusal *refusal)
 {
 	struct own_headers own = { 0 };
@@ -131,11 +131,11 @@ take_headers(struct api_request *request, const struct http_request *http,
 		    "a Drover-From that is no address");
 	strcpy(request->from, own.from != NULL ? own.from : "");
 	return own.authorization == NULL ? 0 :
-	    take_authorization(request, own.authorization, refusal);
+	    parse_authorization(request, own.authorization, refusal);
 }
 
 static int
-take_method(struct api_request *request, const char *name,
+parse_method(struct api_request *request, const char *name,
     struct request_refusal *refusal)
 {
 	enum request_method method;
@@ -180,7 +180,7 @@ request_set_target(struct api_request *request, const char *target,
 
 /* Validate the framing and length of the body. */
 static int
-take_framing(struct api_request *request, const struct http_request *http,
+parse_framing(struct api_request *request, const struct http_request *http,
     struct request_refusal *refusal)
 {
 	if (http->framing.chunked)
@@ -219,13 +219,13 @@ request_read(struct api_request *request, const char *head, size_t length,
 		return request_refuse(refusal, &wrong);
 	if (http.framing.old)
 		return refuse(refusal, REPLY_HTTP_VERSION, "HTTP/1.1 is");
-	if (take_method(request, http.method, refusal) != 0 ||
-	    take_headers(request, &http, refusal) != 0)
+	if (parse_method(request, http.method, refusal) != 0 ||
+	    parse_headers(request, &http, refusal) != 0)
 		return -1;
 	if (request_set_target(request, http.target, strlen(http.target),
 	    &why) != 0)
 		return refuse(refusal, REPLY_BAD_HTTP, why);
-	return take_framing(request, &http, refusal);
+	return parse_framing(request, &http, refusal);
 }
 
 const char *

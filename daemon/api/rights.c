@@ -88,7 +88,7 @@ keep_at_home(struct peer *peer, const struct cluster_state *model,
 
 /* Strip the "@NODE" that the forwarding member added to the name. */
 static void
-take_user(struct peer *peer)
+strip_node_suffix(struct peer *peer)
 {
 	char user[sizeof(peer->name)], name[sizeof(peer->name)];
 	char *at;
@@ -109,12 +109,12 @@ take_user(struct peer *peer)
  * not grant are never added.
  */
 static void
-judge_again(struct api_exchange *exchange, const struct cluster_state *model)
+recheck_home(struct api_exchange *exchange, const struct cluster_state *model)
 {
 	struct peer *peer = &exchange->peer;
 
 	if (!trusts(exchange, peer->home)) {
-		take_user(peer);
+		strip_node_suffix(peer);
 		peer->role = peer->home_role;
 		keep_at_home(peer, model, peer->home);
 	} else if (peer->role == peer->home_role) {
@@ -142,7 +142,7 @@ rights_identify(struct api_exchange *exchange,
 	if (!believed)
 		keep_at_home(&exchange->peer, model, exchange->node);
 	else if (exchange->peer.home[0] != '\0')
-		judge_again(exchange, model);
+		recheck_home(exchange, model);
 	else
 		caller_of_group(model, &exchange->peer);
 	return REPLY_OK;

@@ -146,7 +146,7 @@ listen_at(uv_pipe_t *listener, const char *path, mode_t mode)
 
 /* Open the socket for local users and the one for the router. */
 static int
-open_doors(struct api *api, const char *directory)
+open_sockets(struct api *api, const char *directory)
 {
 	struct stat status;
 	mode_t mode;
@@ -231,7 +231,7 @@ api_start(struct api **api, const struct api_options *options)
 	made->listener.data = made->inner.data = made->poll.data =
 	    made->http.timer.data = made;
 	made->handles = 4;
-	error = open_doors(made, options->directory);
+	error = open_sockets(made, options->directory);
 	if (error == 0)
 		*api = made;
 	else

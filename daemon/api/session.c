@@ -23,7 +23,7 @@ struct api_session {
 };
 
 static void
-drop(struct api *api, struct api_session *session)
+drop_session(struct api *api, struct api_session *session)
 {
 	struct api_session *last = &api->sessions[--api->session_count];
 
@@ -34,7 +34,7 @@ drop(struct api *api, struct api_session *session)
 
 /* Drop expired sessions, then compare all the rest to keep timing constant. */
 static struct api_session *
-find(struct api *api, const unsigned char hash[DIGEST_BYTES])
+find_session(struct api *api, const unsigned char hash[DIGEST_BYTES])
 {
 	uint64_t now_ms = uv_now(api->loop);
 	struct api_session *session, *found = NULL;
@@ -42,7 +42,7 @@ find(struct api *api, const unsigned char hash[DIGEST_BYTES])
 
 	for (i = api->session_count; i-- > 0;)
 		if (api->sessions[i].until_ms <= now_ms)
-			drop(api, &api->sessions[i]);
+			drop_session(api, &api->sessions[i]);
 	for (i = 0; i < api->session_count; i++) {
 		session = &api->sessions[i];
 		if (CRYPTO_memcmp(session->hash, hash, DIGEST_BYTES) == 0)
@@ -52,7 +52,7 @@ find(struct api *api, const unsigned char hash[DIGEST_BYTES])
 }
 
 static void
-take_secret(struct api_exchange *exchange)
+resolve_secret(struct api_exchange *exchange)
 {
 	struct api_request *request = &exchange->request;
 	unsigned char hash[DIGEST_BYTES];
@@ -62,7 +62,7 @@ take_secret(struct api_exchange *exchange)
 	    sizeof(API_SESSION_PREFIX) - 1) != 0 ||
 	    digest(request->token, strlen(request->token), hash) != 0)
 		return;
-	session = find(exchange->api, hash);
+	session = find_session(exchange->api, hash);
 	/* An unknown session secret is later refused as an invalid token. */
 	if (session == NULL)
 		return;
@@ -72,7 +72,7 @@ take_secret(struct api_exchange *exchange)
 
 /* Read the token from a login body.  Returns false after refusing. */
 static bool
-take_login(struct api_exchange *exchange)
+parse_login(struct api_exchange *exchange)
 {
 	json_t *body = body_object(exchange);
 	const char *token, *key;
@@ -102,15 +102,15 @@ session_take(struct api_exchange *exchange)
 	if (exchange->performed != NULL)
 		return true;
 	if (exchange->match.route->handle == resource_auth_login &&
-	    !take_login(exchange))
+	    !parse_login(exchange))
 		return false;
-	take_secret(exchange);
+	resolve_secret(exchange);
 	return true;
 }
 
 /* Allocate a session, reusing the oldest if full.  NULL means out of memory. */
 static struct api_session *
-make(struct api *api)
+allocate_session(struct api *api)
 {
 	struct api_session *oldest;
 	size_t i;
@@ -130,7 +130,7 @@ make(struct api *api)
 
 /* Create a session for the request's token, and store its secret in secret. */
 static enum reply
-begin(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
+create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 {
 	static uint64_t numbers;
 	unsigned char bytes[SECRET_BYTES], hash[DIGEST_BYTES];
@@ -144,7 +144,7 @@ begin(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 	explicit_bzero(bytes, sizeof(bytes));
 	if (digest(secret, strlen(secret), hash) != 0)
 		return REPLY_INTERNAL;
-	session = make(exchange->api);
+	session = allocate_session(exchange->api);
 	if (session == NULL)
 		return REPLY_INTERNAL;
 	session->number = ++numbers;
@@ -181,7 +181,7 @@ resource_auth_login(struct api_exchange *exchange)
 	if (exchange->request.token[0] == '\0' || exchange->session != 0)
 		reply = REPLY_NO_CREDENTIALS;
 	else
-		reply = is_named(exchange) ? begin(exchange, secret) :
+		reply = is_named(exchange) ? create_session(exchange, secret) :
 		    REPLY_BAD_CREDENTIALS;
 	if (reply != REPLY_OK) {
 		exchange_refuse(exchange, reply, "");
@@ -203,7 +203,7 @@ resource_auth_logout(struct api_exchange *exchange)
 
 	for (i = 0; i < api->session_count; i++)
 		if (api->sessions[i].number == exchange->session) {
-			drop(api, &api->sessions[i]);
+			drop_session(api, &api->sessions[i]);
 			exchange_reply(exchange, REPLY_OK, NULL);
 			return;
 		}

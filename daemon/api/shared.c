@@ -260,7 +260,7 @@ resource_arms(struct api_exchange *exchange)
 
 /* Get an optional query parameter.  Returns false if it is invalid. */
 static bool
-take_query(const struct api_exchange *exchange, const char *name, char *text,
+parse_query(const struct api_exchange *exchange, const char *name, char *text,
     size_t size)
 {
 	int error = route_query(&exchange->request, name, text, size);
@@ -294,10 +294,10 @@ resource_simulate(struct api_exchange *exchange)
 	if (resource_model(exchange) == NULL)
 		return;
 	if (route_query_number(&exchange->request, "plan", 1, INT64_MAX, 0,
-	    &plan) != 0 || !take_query(exchange, "approve", approve,
-	    sizeof(approve)) || !take_query(exchange, "inject", asked.inject,
-	    sizeof(asked.inject)) || !take_query(exchange, "outcome",
-	    asked.outcome, sizeof(asked.outcome)) || !take_query(exchange,
+	    &plan) != 0 || !parse_query(exchange, "approve", approve,
+	    sizeof(approve)) || !parse_query(exchange, "inject", asked.inject,
+	    sizeof(asked.inject)) || !parse_query(exchange, "outcome",
+	    asked.outcome, sizeof(asked.outcome)) || !parse_query(exchange,
 	    "fail", asked.fail, sizeof(asked.fail))) {
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
 		    exchange->match.route->query);
