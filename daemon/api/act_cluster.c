@@ -44,8 +44,8 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	int error;
 
 	if (!identity_name_is_valid(name)) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "name: letters, "
-		    "digits, and . _ - within");
+		snprintf(detail, FIELDS_DETAIL_BYTES, "name: expected letters "
+		    "and digits, with . _ - allowed inside");
 		return REPLY_BAD_NAME;
 	}
 	if (provider->authority[0] == '\0')
@@ -195,7 +195,7 @@ resource_cluster_transfer(struct api_exchange *exchange)
 		return;
 	if (json_unpack(body, "{s?s!}", "node", &node) != 0)
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
-		    "node: the name of a voter, and nothing else");
+		    "node: expected the name of a voter, and no other fields");
 	else if (provider->transfer == NULL)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 	else if (node[0] != '\0' && !entry_name_is_valid(node))

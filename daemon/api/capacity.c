@@ -220,8 +220,8 @@ parse_query(struct api_exchange *exchange, struct capacity_job *job)
 	}
 	if (route_query_number(&exchange->request, "in", 1, AHEAD_MAX_S,
 	    USUAL_S, &in_s) != 0) {
-		snprintf(detail, sizeof(detail), "in: up to %llu days, which "
-		    "are %llu seconds", AHEAD_MAX_S / 86400, AHEAD_MAX_S);
+		snprintf(detail, sizeof(detail), "in: at most %llu days (%llu "
+		    "seconds)", AHEAD_MAX_S / 86400, AHEAD_MAX_S);
 		exchange_refuse(exchange, REPLY_BAD_FIELD, detail);
 		return false;
 	}

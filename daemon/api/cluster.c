@@ -357,7 +357,7 @@ resource_cluster_authority(struct api_exchange *exchange)
 	if (node == NULL)
 		return;
 	if (node->member == MEMBER_PLAIN)
-		exchange_refuse(exchange, REPLY_ROLE, "a member of the log");
+		exchange_refuse(exchange, REPLY_ROLE, "a Raft member");
 	else if (authority_key(exchange->api->provider.authority, key,
 	    detail) != 0)
 		exchange_refuse(exchange, REPLY_INTERNAL, detail);

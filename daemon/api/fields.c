@@ -134,7 +134,7 @@ read_span(struct fields_reading *reading, const struct field *field,
 	if (!json_is_number(value) ||
 	    !(seconds > 0 && seconds <= (double)FIELDS_SPAN_SECONDS_MAX))
 		return refuse(reading, REPLY_BAD_FIELD, field->name,
-		    "a number of seconds, above 0");
+		    "a positive number of seconds");
 	(void)entry_add_number(reading->entry, field->argument,
 	    (field->type == SPAN ? reading->now_ms : 0) +
 	    (int64_t)(seconds * 1000));
@@ -177,7 +177,7 @@ read_range(struct fields_reading *reading, const struct field *field,
 	    !parse_range(json_string_value(value), &least, &most)) ||
 	    least < 0 || most < least || most > limits[field->argument]) {
 		snprintf(allowed, sizeof(allowed), "a number from 0 to %lld, "
-		    "or the least and the most, as 2-5",
+		    "or a range such as 2-5",
 		    (long long)limits[field->argument]);
 		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
 	}

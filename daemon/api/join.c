@@ -144,7 +144,7 @@ check_name(const struct join_call *joining, const char **detail)
 	*detail = "a node cannot be called \"cluster\"";
 	if (strcmp(joining->name, "cluster") == 0)
 		return REPLY_BAD_NAME;
-	*detail = "it has a seat in the log: remove it first";
+	*detail = "a node of this name is a Raft member; remove it first";
 	if (node == NULL || node->member == MEMBER_PLAIN ||
 	    invitation == NULL ||
 	    strcmp(invitation->hash, joining->hash) != 0)
@@ -207,7 +207,7 @@ can_sign(struct join_call *joining)
 	OPENSSL_cleanse(key, sizeof(key));
 	if (!can)
 		exchange_refuse(joining->exchange, REPLY_STARTING,
-		    "the key of the authority is on its way; try again");
+		    "the leader has not received the CA key yet; try again");
 	return can;
 }
 
@@ -351,7 +351,7 @@ refuse_throttled(api_joined *done, void *context)
 {
 	size_t length;
 	char *body = exchange_body(REPLY_TOO_MANY_REQUESTS,
-	    "several tokens that are not valid came from this address", NULL,
+	    "this address has sent too many invalid tokens", NULL,
 	    NULL, &length);
 	char *text = body == NULL ? NULL : strndup(body, length);
 

@@ -38,7 +38,7 @@ on_log(void *context, const char *json)
 	parse_name(exchange->match.name, &name);
 	if (body == NULL) {
 		exchange_refuse(exchange, REPLY_BUSY, "the effector, which "
-		    "reads logs, does not answer");
+		    "reads logs, is not responding");
 	} else if (problem != NULL) {
 		exchange_refuse(exchange, REPLY_NO_LOG, problem);
 		json_decref(body);
@@ -88,6 +88,6 @@ resource_log(struct api_exchange *exchange)
 		    .limit = (unsigned int)limit });
 	/* A core that has just started knows no other nodes yet. */
 	else if (!pass_to(exchange, name.node, REPLY_NO_LINK,
-	    "droverctl nodes lists those that there are"))
+	    "droverctl nodes lists the nodes"))
 		exchange_refuse(exchange, REPLY_NO_NODE, name.node);
 }

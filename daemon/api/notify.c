@@ -8,7 +8,7 @@ answer(struct api_exchange *exchange, json_t *list)
 	if (list == NULL)
 		exchange_refuse(exchange, REPLY_NO_RECEIVER,
 		    exchange->match.name[0] != '\0' ? exchange->match.name :
-		    "drover.conf of the node that leads has no list notify");
+		    "the leader's drover.conf has no notify list");
 	else
 		exchange_reply(exchange, REPLY_OK, json_pack("{s:o}",
 		    "notify", list));

@@ -22,7 +22,8 @@ perform_answer(struct api_exchange *exchange, const struct reply_row *row,
 	if (length > PASSED_ANSWER_BYTES_MAX && !exchange->request.parts) {
 		free(body);
 		exchange_refuse(exchange, REPLY_BODY_TOO_LARGE,
-		    "of the answer: ask a member itself");
+		    "the response is too large to forward; query a member "
+		    "directly");
 		return;
 	}
 	snprintf(answer.type, sizeof(answer.type), "%s", type);

@@ -37,13 +37,13 @@ read_reload(const json_t *object, struct api_reload *reload,
 			seconds = json_number_value(value);
 			if (!(seconds > 0 && seconds <= CONFIRM_SECONDS_MAX))
 				return refuse(REPLY_BAD_FIELD, key,
-				    "a number of seconds, above 0 and up to "
+				    "a positive number of seconds, at most "
 				    "86400", detail);
 			/* Round up, because 0 would mean no confirmation. */
 			reload->confirm_ms = (int64_t)ceil(1000 * seconds);
 		} else {
 			return refuse(REPLY_UNKNOWN_FIELD, key,
-			    "there are preview and confirm_seconds", detail);
+			    "expected preview or confirm_seconds", detail);
 		}
 	}
 	return REPLY_OK;

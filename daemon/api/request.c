@@ -33,7 +33,7 @@ request_refuse(struct request_refusal *refusal, const struct http_refusal *http)
 		{ 414, REPLY_URL_TOO_LONG, "" },
 		{ 431, REPLY_HEAD_TOO_LARGE, NULL },
 		{ 503, REPLY_BUSY, "" },
-		{ 505, REPLY_HTTP_VERSION, "HTTP/1.1 is" },
+		{ 505, REPLY_HTTP_VERSION, "use HTTP/1.1" },
 	};
 	size_t i;
 
@@ -76,7 +76,7 @@ parse_authorization(struct api_request *request, const char *value,
 		    "the token is too long");
 	if (value[strspn(value, allowed)] != '\0')
 		return refuse(refusal, REPLY_BAD_CREDENTIALS,
-		    "a byte that has no place in a token");
+		    "invalid character in the token");
 	strcpy(request->token, value);
 	return 0;
 }
@@ -128,7 +128,7 @@ parse_headers(struct api_request *request, const struct http_request *http,
 	/* This header is trusted only from the router; see connection.c. */
 	if (own.from != NULL && strlen(own.from) >= sizeof(request->from))
 		return refuse(refusal, REPLY_BAD_HTTP,
-		    "a Drover-From that is no address");
+		    "Drover-From is not an address");
 	strcpy(request->from, own.from != NULL ? own.from : "");
 	return own.authorization == NULL ? 0 :
 	    parse_authorization(request, own.authorization, refusal);
@@ -163,7 +163,7 @@ request_set_target(struct api_request *request, const char *target,
 	if (length == 0 || length >= sizeof(request->path) ||
 	    target[0] != '/')
 		return -EINVAL;
-	*why = "a byte that has no place in a path";
+	*why = "invalid character in the path";
 	for (i = 0; i < length; i++)
 		if (target[i] == '\0' || strchr(allowed, target[i]) == NULL)
 			return -EINVAL;
@@ -185,13 +185,13 @@ parse_framing(struct api_request *request, const struct http_request *http,
 {
 	if (http->framing.chunked)
 		return refuse(refusal, REPLY_NO_LENGTH,
-		    "a chunked body is not taken");
+		    "chunked bodies are not supported");
 	if (http->framing.body_bytes > API_BODY_BYTES_MAX)
 		return refuse(refusal, REPLY_BODY_TOO_LARGE, "");
 	if (http->framing.body_bytes > 0 && (request->method == REQUEST_GET ||
 	    request->method == REQUEST_HEAD))
 		return refuse(refusal, REPLY_BAD_HTTP,
-		    "a body where none can be");
+		    "this method does not allow a body");
 	request->body_bytes = (size_t)http->framing.body_bytes;
 	request->framing = http->framing;
 	return 0;
@@ -218,7 +218,7 @@ request_read(struct api_request *request, const char *head, size_t length,
 	if (http_request_read(&http, text, length, &wrong) != 0)
 		return request_refuse(refusal, &wrong);
 	if (http.framing.old)
-		return refuse(refusal, REPLY_HTTP_VERSION, "HTTP/1.1 is");
+		return refuse(refusal, REPLY_HTTP_VERSION, "use HTTP/1.1");
 	if (parse_method(request, http.method, refusal) != 0 ||
 	    parse_headers(request, &http, refusal) != 0)
 		return -1;

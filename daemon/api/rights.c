@@ -158,7 +158,7 @@ refuse(const struct api_exchange *exchange, char detail[FIELDS_DETAIL_BYTES])
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%s", role);
 	else
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.8s; users of %.32s "
-		    "act there alone; more by a token, or on a member by "
+		    "can act only there; use a token, or run on a member: "
 		    "droverctl account put %.64s", role, peer->home,
 		    peer->name);
 	return REPLY_ROLE;
@@ -181,8 +181,8 @@ rights_of_route(const struct api_exchange *exchange,
 
 	detail[0] = '\0';
 	if (exchange->peer.via == VIA_SYSTEM && route->role != ROLE_SYSTEM) {
-		snprintf(detail, FIELDS_DETAIL_BYTES, "nodes ask that for "
-		    "their users alone");
+		snprintf(detail, FIELDS_DETAIL_BYTES, "nodes may request this "
+		    "only on behalf of a user");
 		return REPLY_ROLE;
 	}
 	if (exchange->peer.role >= route->role ||

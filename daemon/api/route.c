@@ -141,7 +141,8 @@ route_find(const struct api_request *request, struct route_match *match,
 		    REPLY_NO_METHOD;
 	if (query_fits(match->route, request->query))
 		return REPLY_OK;
-	*detail = match->route->query[0] == '\0' ? "the query: it takes none" :
+	*detail = match->route->query[0] == '\0' ? "this resource takes no "
+	    "query parameters" :
 	    match->route->query;
 	return REPLY_UNKNOWN_FIELD;
 }

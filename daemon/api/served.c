@@ -173,10 +173,9 @@ resource_request(struct api_exchange *exchange)
 	if (!came_elsewhere(exchange, node))
 		trace_find(exchange);
 	else if (!pass_to(exchange, node, REPLY_NO_REQUEST, "the node that "
-	    "it came to has it in its access log, and cannot be asked from "
-	    "here")) {
-		snprintf(detail, sizeof(detail), "it came to %s, whose access "
-		    "log has it; ask that node", node);
+	    "received it has its access log, but is unreachable from here")) {
+		snprintf(detail, sizeof(detail), "it is in the access log of "
+		    "%s; query that node", node);
 		exchange_refuse(exchange, REPLY_NO_REQUEST, detail);
 	}
 }

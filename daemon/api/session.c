@@ -92,7 +92,7 @@ parse_login(struct api_exchange *exchange)
 	json_decref(body);
 	if (!known)
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
-		    "the body holds token and account, both text");
+		    "expected the strings token and account");
 	return known;
 }
 
@@ -208,7 +208,7 @@ resource_auth_logout(struct api_exchange *exchange)
 			return;
 		}
 	exchange_refuse(exchange, REPLY_NO_TOKEN,
-	    "the request came with no session");
+	    "the request does not belong to a session");
 }
 
 void

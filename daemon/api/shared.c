@@ -336,7 +336,7 @@ resource_plan_why(struct api_exchange *exchange)
 
 	answer_provided(exchange, reply, body, reply == REPLY_NO_PLAN &&
 	    is_known(provider, exchange->match.name) ? "not on this leader; "
-	    "only the node that led then keeps what it was decided on" :
+	    "only the leader that made the decision keeps its inputs" :
 	    exchange->match.name);
 }
 

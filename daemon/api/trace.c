@@ -145,8 +145,8 @@ on_done(uv_work_t *work, int status)
 		exchange_free(exchange);
 	} else if (entry == NULL) {
 		exchange_refuse(exchange, REPLY_NO_REQUEST,
-		    "it is in no table, nor in the access log of this node; "
-		    "the node that it came to may have it");
+		    "not found in the tables or in this node's access log; try "
+		    "the node that received it");
 	} else {
 		trace_own_node(exchange, node);
 		exchange_reply(exchange, REPLY_OK, json_pack("{s:[o]}",

@@ -36,7 +36,7 @@ await 40 "n3 is down" has n1 nodes \
 configure n9
 sed -i 's/^  name: n9$/  name: n3/' "$work/n9/drover.conf"
 join n9 "$(invite n1 --plain)" && fail "a plain node takes the seat of n3"
-grep -q 'seat in the log: remove it first' "$work/join.out" ||
+grep -q 'is a Raft member; remove it first' "$work/join.out" ||
     fail "not said why: $(cat "$work/join.out")"
 run_node n3
 await 30 "n3 is back" is_up n1 n3

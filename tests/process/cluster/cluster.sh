@@ -53,7 +53,7 @@ await 20 "n1 sees n4" is_up n1 n4
 me=$(id -un)
 ctl n4 note n4 'at home' >/dev/null || fail "no note on n4 itself"
 ctl n4 note n3 'from abroad' 2>"$work/n4.err" && fail "n4 has a say in n3"
-grep -q "users of n4 act there alone.* account put $me@n4" "$work/n4.err" ||
+grep -q "users of n4 can act only there.* account put $me@n4" "$work/n4.err" ||
     fail "not said what it takes: $(cat "$work/n4.err")"
 ctl n4 backup "$work/n4.db" >/dev/null 2>&1 &&
     fail "n4 takes a backup, which has all hashes"

@@ -46,6 +46,6 @@ join n2 "$token" || fail "the valid one is refused: $(cat "$work/join.out")"
 refused 'the invitation is invalid'
 has n1 events '[.events[] | select(.kind == "api.guesses")] | length == 1' ||
     fail "no event: $(ask n1 events)"
-refused 'too many requests; try again later: several tokens'
+refused 'too many requests; try again later: this address has sent too many'
 ! join n3 "$token" || fail 'it is still listened to'
 [ "$(rows)" = 2 ] || fail "the audit: $(ask n1 audit)"

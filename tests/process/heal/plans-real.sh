@@ -110,7 +110,7 @@ fault=$("$ctl" -j plan "P$id" | jq '.plans[0].fault')
 mv "$work/state/inputs" "$work/inputs"
 for name in "$id" "F$fault"; do
 	output=$("$ctl" why "$name" 2>&1) && fail "why without its input"
-	[[ $output = *'only the node that led then'* ]] || fail "$output"
+	[[ $output = *'only the leader that made the decision'* ]] || fail "$output"
 done
 mv "$work/inputs" "$work/state/inputs"
 "$ctl" policy | finds '^crashes applies to: backend.crash$' ||

@@ -268,7 +268,8 @@ dependents_of_skipped_setting_skipped(void)
 	    "outcome must be known before the next repair\n"
 	    "setting " HEALING " = 50s (by b): " HEALING ": 50s is less "
 	    "than 3 times " MONITORING ", which is 30s; allowed: at least "
-	    "1m30s, because the outcome must be known before the next repair\n"), -EINVAL);
+	    "1m30s, because the outcome must be known before the next "
+	    "repair\n"), -EINVAL);
 	CU_ASSERT_EQUAL(config->fault_tolerance.self_healing.
 	    healing_interval_ms, 90000);
 	config_free(config);
