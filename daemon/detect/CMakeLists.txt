@@ -1,4 +1,4 @@
-# What looks for faults: no I/O, no clock, no random.
+# Fault detectors.  They use no I/O, clock or random numbers.
 add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c finding.c
 	foresee.c hang.c hang_engine.c judge.c metric.c order.c rate.c
 	threshold.c trend.c)
@@ -7,7 +7,7 @@ target_sources(drover-detect PRIVATE features.c foresight.c latch.c learner.c
 	predictor.c)
 target_link_libraries(drover-detect PUBLIC drover-lib m)
 
-# What is usual; on its own, so that drover-detect(1) needs no tables.
+# Anomaly detection is separate, so that drover-detect(1) needs no tables.
 add_library(drover-usual STATIC usual.c usual_channels.c usual_clock.c
 	usual_factors.c usual_joint.c usual_means.c usual_rank.c usual_save.c)
 target_link_libraries(drover-usual PUBLIC m)

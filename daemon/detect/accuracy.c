@@ -3,7 +3,7 @@
 #include "detect/accuracy.h"
 
 #define PPM		1000000
-#define KEPT_MILLI	980	/* of the weight, see healing: learning */
+#define KEPT_MILLI	980	/* weight kept at each outcome */
 
 static void
 fade(struct accuracy *accuracy)

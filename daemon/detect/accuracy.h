@@ -1,21 +1,19 @@
 /*
- * How predictions came out.  A prediction is a claim with a date:
- * this limit is reached within the horizon, with that probability.  It
- * cannot be taken back; it is settled once:
+ * Prediction accuracy.  A prediction states that a limit will be reached
+ * within a horizon, with a given probability.  It cannot be withdrawn, and is
+ * settled exactly once:
+ *	hit      the limit was reached within the horizon
+ *	miss     the limit was not reached
+ *	averted  the limit was not reached after an intervention
+ *	void     the object was not monitored at the end of the horizon, was
+ *	         removed, or had already reached the limit
  *
- *	hit	the limit was reached within the horizon
- *	miss	it was not
- *	averted	it was not, and somebody had acted on the object meanwhile;
- *		whether it would have come is not known
- *	void	nobody looked when the horizon ended, the object is gone, or
- *		the limit had been reached already when it was made
+ * Reaching a limit without an open prediction counts as unforeseen.  Averted
+ * and void predictions cannot be evaluated and do not affect accuracy.
+ * Repeating an open prediction only updates its latest probability; the
+ * original one is scored.
  *
- * A limit that is reached with no prediction open was unforeseen.  What
- * averted and void predictions were worth is not known: accuracy leaves
- * them out.  While one is open, the same claim made again only brings its
- * probability up to date; it is the first one that is settled.
- *
- * Does no I/O; integers only.
+ * Does no I/O and uses only integers.
  */
 #ifndef DROVER_DETECT_ACCURACY_H
 #define DROVER_DETECT_ACCURACY_H
@@ -23,65 +21,69 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A step so long after the last one means that nobody looked. */
+/* A longer gap between samples means that the object was not monitored. */
 #define PREDICTION_GAP_MS	300000
-/* So long after its horizon a prediction is settled. */
+/* Delay between the end of the horizon and settling a prediction. */
 #define PREDICTION_GRACE_MS	60000
-/* A finding that still stands, and is less likely, is no new claim. */
+/* An active finding below this probability does not open a new prediction. */
 #define PREDICTION_LEAST_PPM	500000
 #define PREDICTION_TENTHS	10
 #define ACCURACY_UNKNOWN	(-1)
 #define ACCURACY_CREDIT		8
 
 enum outcome {
-	OUTCOME_NONE = 0,	/* the place is free */
+	OUTCOME_NONE = 0,	/* unused slot */
 #define OUTCOME(NAME, number, word, help)	OUTCOME_##NAME = (number),
 #include <drover/tables/outcomes.def>
 #undef OUTCOME
 };
 
-/* Of one class.  What is weighed fades: each that is settled leaves 98 %
-   of those before it. */
+/*
+ * Statistics of one fault class.  Each settled prediction reduces the weighted
+ * values to 98 %.
+ */
 struct accuracy {
 	int64_t	hits;
 	int64_t	misses;
 	int64_t	averted;
 	int64_t	voids;
 	int64_t	unforeseen;
-	int64_t	lead_ms;		/* of all hits together */
-	int64_t	hits_milli;		/* weighed */
+	int64_t	lead_ms;		/* sum over all hits */
+	int64_t	hits_milli;		/* weighted */
 	int64_t	misses_milli;
 	int64_t	unforeseen_milli;
 	int64_t	brier_milli_ppm;
-	/* By tenths of the probability: made, and of those came. */
+	/* Calibration by probability decile: predictions made, and hits. */
 	int32_t	tenth_made[PREDICTION_TENTHS];
 	int32_t	tenth_came[PREDICTION_TENTHS];
 };
 
-/* The limit was reached at reached_ms; acted: somebody had done something about
-   it. */
+/*
+ * Return the outcome if the limit was reached at reached_ms. acted is true if
+ * there was an intervention.
+ */
 enum outcome outcome_when_reached(int64_t made_ms, int64_t horizon_ms,
 	    bool acted, int64_t reached_ms);
-/* The horizon has ended; looked: somebody would have seen it. */
+/* Return the outcome at the end of the horizon. looked: it was monitored. */
 enum outcome outcome_when_due(bool acted, bool looked);
-/* "hit"; "none" for what is none. */
+/* Return the name of an outcome, such as "hit", or "none" if it is invalid. */
 const char *outcome_word(int64_t outcome);
 
-/* One more is settled; lead_ms counts for a hit. */
+/* Record a settled prediction. lead_ms is used only for a hit. */
 void	accuracy_settle(struct accuracy *accuracy, enum outcome outcome,
 	    int32_t probability_ppm, int64_t lead_ms);
-/* What was not foreseen came. */
+/* Record a fault that was not predicted. */
 void	accuracy_unforeseen(struct accuracy *accuracy);
-/* ACCURACY_UNKNOWN while nothing of the kind is settled. */
+/* These return ACCURACY_UNKNOWN until there is a relevant outcome. */
 int32_t	accuracy_precision_ppm(const struct accuracy *accuracy);
 int32_t	accuracy_recall_ppm(const struct accuracy *accuracy);
-/* The mean of (probability - outcome)^2: 0 is perfect. */
+/* Return the mean of (probability - outcome)^2, where 0 is perfect. */
 int32_t	accuracy_brier_ppm(const struct accuracy *accuracy);
-/* The same for one who always names the share of hits: worse is worthless. */
+/* Return the Brier score of always predicting the hit rate, as a baseline. */
 int32_t	accuracy_reference_ppm(const struct accuracy *accuracy);
 /*
- * Is its precision least_ppm or more, given the benefit of the doubt:
- * ACCURACY_CREDIT hits that it never had?
+ * Return true if the precision is at least least_ppm, after crediting
+ * ACCURACY_CREDIT extra hits.
  */
 bool	accuracy_is_trusted(const struct accuracy *accuracy, int32_t least_ppm);
 

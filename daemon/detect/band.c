@@ -9,7 +9,7 @@ _Static_assert(sizeof(struct band) <= BAND_BYTES_MAX, "grew");
 #define NORMAL		1.4826		/* 1 / quantile(3/4) of the normal */
 #define PEERS_MAX	64
 
-/* The first place whose value is not below value. */
+/* Return the index of the first element that is not less than value. */
 static size_t
 place(const float *sorted, size_t count, float value)
 {
@@ -47,8 +47,8 @@ come(struct band *band, float value)
 }
 
 /*
- * The deviations rise from the middle outwards on both sides: the median
- * of them is where half of the values have been passed.
+ * Compute the MAD.  Deviations grow outwards from the median on both sides, so
+ * merge the two sides until half of the values have been passed.
  */
 static float
 deviation(const struct band *band)

@@ -1,20 +1,16 @@
 /*
- * What is usual for a metric: the running median and the median absolute
- * deviation from it (MAD) over the last BAND_VALUES values that were
- * learned.  Half of them may be wild before the band moves.  Does no I/O; at
- * most BAND_BYTES_MAX each.
+ * A robust baseline for a metric: the running median and median absolute
+ * deviation (MAD) of the last BAND_VALUES values.  It tolerates up to 50 %
+ * outliers.  Does no I/O and uses at most BAND_BYTES_MAX.
  *
- * The values are kept in the order they came and, beside that, sorted, as
- * in the standard median filter of Juhola, Katajainen and Raita (IEEE
- * Trans. Signal Processing 39, 1991): one leaves and one comes by a move
- * in the sorted array, and the MAD is found from the median outwards in
- * one pass.  The score is that of the Hampel identifier (Davies and
- * Gather, J. Amer. Statist. Assoc. 88, 1993): the distance from the median
- * in units of 1.4826 MAD, which is a standard deviation where the values
- * are normal.
+ * Values are stored both in arrival order and sorted, as in the standard
+ * median filter of Juhola, Katajainen and Raita (IEEE Trans.  Signal
+ * Processing 39, 1991).  The score is the Hampel identifier (Davies and
+ * Gather, J.  Amer.  Statist.  Assoc. 88, 1993): the distance from the median
+ * in units of 1.4826 MAD, which equals one standard deviation for normal data.
  *
- * It is the caller who says what is learned: what a finding stands for
- * should not become usual while it stands.
+ * The caller chooses which values to learn, and should skip those that belong
+ * to an active finding.
  */
 #ifndef DROVER_DETECT_BAND_H
 #define DROVER_DETECT_BAND_H
@@ -23,7 +19,7 @@
 #include <stdint.h>
 
 #define BAND_VALUES	60
-/* With fewer there is no band. */
+/* Minimum number of values for a baseline. */
 #define BAND_VALUES_MIN	20
 #define BAND_BYTES_MAX	512
 
@@ -33,23 +29,26 @@ struct band {
 	float		median;
 	float		spread;		/* 1.4826 MAD */
 	uint16_t	count;
-	uint16_t	next;		/* in came */
+	uint16_t	next;		/* next index in came */
 };
 
-/* Zero it before its first use.  What is not finite is passed over. */
+/* Add a value, ignoring non-finite ones.  The band must start zeroed. */
 void	band_learn(struct band *band, double value);
-/* NaN while there is no band. */
+/* Return the median, or NaN if there are too few values. */
 double	band_median(const struct band *band);
-/* No less than floor_share of the median, so that what hardly varied does
-   not make the least change a wild one; NaN while there is no band. */
+/*
+ * Return the spread, or NaN if there are too few values.  It is at least
+ * floor_share of the median, so that a small change in a nearly constant
+ * metric is not an outlier.
+ */
 double	band_spread(const struct band *band, double floor_share);
-/* (value - median) / spread; NaN where one of them is. */
+/* Return (value - median) / spread, or NaN if any of them is NaN. */
 double	band_score(const struct band *band, double value,
 	    double floor_share);
 
 /*
- * The same against peers: the score of value among count values of others
- * that do the same; NaN when fewer than two of them are known.
+ * Score value against the values of count peers, and store their median.
+ * Returns NaN if fewer than two are known.
  */
 double	band_peer_score(double value, const double *peers, size_t count,
 	    double floor_share, double *median);

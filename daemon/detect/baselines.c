@@ -9,8 +9,10 @@
 #include "detect/metric.h"
 
 #define GONE_MS		86400000
-/* Saved, each is its name, four bytes of length with the lowest first, and what
-   usual_save() wrote. */
+/*
+ * Each saved baseline is its name, a 32-bit little-endian length, and the
+ * output of usual_save().
+ */
 #define HEAD_BYTES	(BASELINE_NAME_BYTES + 4)
 
 #define COUNTS_GAUGE	false
@@ -52,7 +54,7 @@ usual_of(const char *backend)
 	return usual_new(metrics, count);
 }
 
-/* Its place; count: it has none. */
+/* Return the index of the backend's baseline, or count if it has none. */
 static size_t
 find(const struct baselines *baselines, const char *backend)
 {
@@ -79,7 +81,7 @@ put(struct baselines *baselines, size_t i, const char *backend,
 	baseline->usual = usual;
 }
 
-/* BASELINES_MAX: there is none. */
+/* Return a free or reusable slot, or BASELINES_MAX if there is none. */
 static size_t
 free_place(const struct baselines *baselines, int64_t time_ms)
 {
@@ -97,7 +99,7 @@ free_place(const struct baselines *baselines, int64_t time_ms)
 	return i;
 }
 
-/* These tell of the clock and of drover's own pace, not of the object. */
+/* Ignore metrics that reflect the clock or drover's own activity. */
 static void
 leave_out(const char *backend, double *row)
 {
@@ -164,7 +166,7 @@ baselines_save(const struct baselines *baselines, size_t *length)
 	return bytes;
 }
 
-/* 1: it was taken. */
+/* Load one baseline.  Returns 1 if it was used, 0 if not, or an error. */
 static int
 take_one(struct baselines *baselines, const char *backend, const void *bytes,
     size_t length)

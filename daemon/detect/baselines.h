@@ -1,6 +1,6 @@
 /*
- * What is usual (usual.h) for one node and each of its backends, together: as
- * it is kept in a file, and handed from one node to another.  Does no I/O.
+ * The anomaly baselines (usual.h) of a node and its backends, as one unit that
+ * can be saved to a file or sent to another node.  Does no I/O.
  */
 #ifndef DROVER_DETECT_BASELINES_H
 #define DROVER_DETECT_BASELINES_H
@@ -11,7 +11,7 @@
 
 #include "detect/usual.h"
 
-/* The node and its backends: so many fit into a frame of a link. */
+/* Limits chosen so that a saved set fits in one link frame. */
 #define BASELINES_MAX		32
 #define BASELINES_BYTES_MAX	((size_t)4 << 20)
 #define BASELINE_NAME_BYTES	64
@@ -21,7 +21,7 @@ struct baseline {
 	struct usual	*usual;
 };
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct baselines {
 	struct baseline	list[BASELINES_MAX];
 	size_t		count;
@@ -29,25 +29,25 @@ struct baselines {
 
 void	baselines_free(struct baselines *baselines);
 
-/* The metrics of metrics_node.def, or of metrics_backend.def, in that order. */
+/* Return the metrics of metrics_backend.def, or of metrics_node.def for "". */
 const struct usual_metric *baseline_metrics(const char *backend,
 	    size_t *count);
 /*
- * A row of those, as usual_step() takes it.  A backend that is new takes the
- * place of one that has not been seen for a day; where there is none, or no
- * memory, the row is passed over.
+ * Pass a row of those metrics to usual_step().  A new backend may replace one
+ * that has not been seen for a day.  The row is ignored if there is no free
+ * slot or no memory.
  */
 bool	baselines_step(struct baselines *baselines, const char *backend,
 	    int64_t time_ms, const double *values,
 	    struct usual_verdict *verdict);
-/* Has the node learned enough to raise an alarm? */
+/* Return true if the node's baseline is trained enough to raise alarms. */
 bool	baselines_know(const struct baselines *baselines);
 
-/* For free(); NULL: no memory. */
+/* Serialize to an allocated buffer.  Returns NULL if out of memory. */
 void	*baselines_save(const struct baselines *baselines, size_t *length);
 /*
- * Takes what is saved there of each object that has learned less itself.  How
- * many it took; -EBADMSG or -ENOTSUP, as usual_load(), where it took none.
+ * Load each saved baseline that has more training than the current one.
+ * Returns the number loaded, or an error from usual_load() if none was.
  */
 int	baselines_take(struct baselines *baselines, const void *bytes,
 	    size_t length);

@@ -21,8 +21,8 @@ struct watched_trend {
 	struct latch			 latch;
 	struct foresee			 foresee;
 	const struct trend_rule		*rule;
-	bool				 first;	/* of its class: it alone
-						   tells of the limit */
+	/* first of its class; only this one reports the limit */
+	bool				 first;
 };
 
 struct watched_leak {
@@ -45,12 +45,12 @@ struct detect {
 	size_t				 threshold_count;
 	struct watched_trend		*trends;
 	size_t				 trend_count;
-	struct foresight		*foresight;	/* NULL: trends alone */
+	struct foresight		*foresight;	/* NULL: trends only */
 	struct learned_predictor	*predictors;
 	size_t				 predictor_count;
-	struct watched_leak		*leak;		/* of a GPU */
-	struct watched_backend		*backend;	/* of a backend */
-	struct latch			*conditions;	/* of a model */
+	struct watched_leak		*leak;		/* GPUs only */
+	struct watched_backend		*backend;	/* backends only */
+	struct latch			*conditions;	/* models only */
 	char				 object[FINDING_NAME_MAX];
 	char				 device[FINDING_NAME_MAX];
 };
@@ -141,7 +141,7 @@ make_backend(struct detect *detect)
 	return 0;
 }
 
-/* What others find out of a model. */
+/* Model faults that other modules detect. */
 static const enum fault_class conditions[] = {
 	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU,
 	FAULT_MODEL_DAMAGED
@@ -266,7 +266,7 @@ detect_bytes(const struct detect *detect)
 	    CONDITIONS * sizeof(*detect->conditions) : 0);
 }
 
-/* Every latch there is, by number; NULL past the last. */
+/* Return latch i, counting across all detectors, or NULL past the end. */
 static struct latch *
 latch_at(const struct detect *detect, size_t i)
 {
@@ -302,7 +302,7 @@ standing(const struct detect *detect, enum fault_class number)
 	return count;
 }
 
-/* A finding on its way to the caller's sink. */
+/* Context for adding the object's names to a finding for the caller's sink. */
 struct detect_relay {
 	const struct detect		*detect;
 	const struct finding_sink	*sink;
@@ -348,9 +348,9 @@ clear(const struct detect *detect, struct latch *latch, int64_t at_ms,
 struct step {
 	enum verdict		 verdict;
 	int64_t			 at_ms;
-	int64_t			 since_ms;	/* -1: of the verdict */
+	int64_t			 since_ms;	/* -1: time of the verdict */
 	struct dwell_times	 times;
-	const char		*text;		/* NULL: made */
+	const char		*text;		/* NULL: generate it */
 };
 
 static void
@@ -369,10 +369,7 @@ latch_step(const struct detect *detect, struct latch *latch,
 		    FINDING_CLEAR, step->text, sink);
 }
 
-/*
- * At the limit a value may be noise; a whole hysteresis past it, it is
- * not.
- */
+/* Confidence rises from 80 % at the limit to 99 % one hysteresis past it. */
 static int32_t
 threshold_confidence(const struct threshold_rule *rule, double value)
 {
@@ -394,9 +391,9 @@ is_out(const struct detect *detect)
 }
 
 /*
- * A queue of too much load comes back, so it must stay empty for a while.  One
- * that built up while the backend was out does not: to wait would leave it
- * standing without its cause, as a lack of capacity to be notified and treated.
+ * A queue caused by overload tends to return, so it must stay empty for a
+ * while.  A backlog from an outage is cleared at once; otherwise it would
+ * outlive its cause and be reported and treated as a lack of capacity.
  */
 static void
 end_backlog(struct detect *detect, int64_t at_ms,
@@ -447,7 +444,7 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
-/* The model of its class looks as far ahead, and finds it unlikely. */
+/* Return true if the class's learned model covers the horizon and disagrees. */
 static bool
 is_doubted(const struct detect *detect, const struct trend_rule *rule)
 {

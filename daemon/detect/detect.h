@@ -1,17 +1,14 @@
 /*
- * The detectors of one object: a node, a device, a backend or a model.
- * What they look for stands in include/drover/tables/thresholds.def and
- * trends.def; beside that backends are judged (judge.h), a GPU is watched
- * for memory that leaks, and what others found out (a model that is missing)
- * is given dwell.  With detect_foresee() it has learned predictors too
- * (predictor.h).
+ * The detectors of one node, device, backend or model.  They apply
+ * include/drover/tables/thresholds.def and trends.def, judge backends
+ * (judge.h), look for GPU memory leaks, and debounce conditions that other
+ * modules report. detect_foresee() adds learned predictors (predictor.h).
  *
- * Does no I/O: times are of a clock that does not go back (CLOCK_BOOTTIME, or
- * cluster time) and come in as arguments; findings go out through a sink,
- * in the call.  A row older than the last one is passed over.  Memory is
- * taken by detect_new() and detect_foresee() alone and depends on the kind of
- * the object only: at most DETECT_BYTES_MAX and DETECT_FORESEE_BYTES_MAX.  Not
- * for threads.
+ * Does no I/O and is not thread-safe.  Times are passed in and must come from
+ * a monotonic clock (CLOCK_BOOTTIME or cluster time); a row older than the
+ * previous one is ignored.  Findings are passed to a sink during the call.
+ * Only detect_new() and detect_foresee() allocate, at most DETECT_BYTES_MAX
+ * and DETECT_FORESEE_BYTES_MAX.
  */
 #ifndef DROVER_DETECT_DETECT_H
 #define DROVER_DETECT_DETECT_H
@@ -25,68 +22,70 @@
 
 #define DETECT_BYTES_MAX	7168
 #define DETECT_FORESEE_BYTES_MAX 4608
-/* Rows further apart than this are a gap, see dwell.h. */
+/* Rows further apart than this count as a gap; see dwell.h. */
 #define DETECT_GAP_MS		30000
 
 struct detect_subject {
 	enum drover_metric_scope	scope;
-	enum drover_device_kind		kind;	/* of a device, else UNKNOWN */
-	const char			*object;	/* copied, cut to */
+	enum drover_device_kind		kind;	/* UNKNOWN if no device */
+	const char			*object;	/* both copied, up to */
 	const char			*device;	/* FINDING_NAME_MAX */
-	/* 0: DETECT_GAP_MS.  Several times the interval of the rows: those
-	   that come at longer intervals than this raise nothing. */
+	/*
+	 * 0 means DETECT_GAP_MS.  Should be several sampling intervals,
+	 * because rows further apart never raise a finding.
+	 */
 	int64_t				gap_ms;
 };
 
-/* What was measured at one moment.  What is not known is NaN. */
+/* One sample.  Unknown values are NaN. */
 struct detect_row {
 	int64_t		 at_ms;
-	/* By the table of metrics of the scope, all of them. */
+	/* All metrics of the scope, in table order. */
 	const double	*value;
-	/* Of a GPU: memory in use that no backend accounts for. */
+	/* For a GPU: memory in use that no backend accounts for. */
 	double		 unclaimed_bytes;
 };
 
 struct detect;
 struct foresight;
 
-/* -ENOMEM; -EINVAL: such an object has nothing to be looked at. */
+/* Create detectors.  Returns 0, -ENOMEM, or -EINVAL if none applies. */
 int	detect_new(struct detect **detect,
 	    const struct detect_subject *subject);
 /*
- * Once, before the first row: it predicts by the settings of foresight, and
- * with its models, which it teaches.  foresight outlives it.  -ENOMEM.
+ * Enable learned predictors, once and before the first row.  They use the
+ * settings in foresight and train its models, so foresight must outlive
+ * detect.  Returns 0 or -ENOMEM.
  */
 int	detect_foresee(struct detect *detect, struct foresight *foresight);
 void	detect_free(struct detect *detect);
 size_t	detect_bytes(const struct detect *detect);
 
-/* A node, a device or a backend. */
+/* Process a sample of a node, device or backend. */
 void	detect_step(struct detect *detect, const struct detect_row *row,
 	    const struct finding_sink *sink);
-/* A backend, after its detect_step(): row->value is the same. */
+/* Judge a backend.  Call it after detect_step(), with the same row->value. */
 void	detect_judge(struct detect *detect, const struct judge_row *row,
 	    const struct finding_sink *sink);
 bool	detect_wants_canary(const struct detect *detect,
 	    const struct judge_row *row);
 /* Return the state of a backend's judge after its last detect_judge(). */
 const struct judge *detect_backend_judge(const struct detect *detect);
-/* Can anything be foreseen of it? */
+/* Return true if any trend or predictor is enabled for the object. */
 bool	detect_looks_ahead(const struct detect *detect);
 /*
- * What others know of the object: whether it has a fault of that class,
- * model.missing or model.copies of a model.  text says it
- * to a person, "" where help of the class does.  -EINVAL: the object has
- * no such fault.
+ * Report an externally detected condition of a model, such as model.missing.
+ * An empty text selects the help text of the class.  Returns -EINVAL if the
+ * class does not apply to the object.
  */
 int	detect_condition(struct detect *detect, enum fault_class number,
 	    enum verdict verdict, int64_t at_ms, const char *text,
 	    const struct finding_sink *sink);
 
-/* All that stands, as FINDING_STANDS, dated when it was last seen. */
+/* Report every active finding as FINDING_STANDS, dated when last seen. */
 void	detect_standing(const struct detect *detect,
 	    const struct finding_sink *sink);
-/* The object is gone, and what stands with it: CLEAR of each. */
+/* Clear every active finding, because the object has been removed. */
 void	detect_clear(struct detect *detect, int64_t at_ms,
 	    const struct finding_sink *sink);
 

@@ -1,13 +1,12 @@
 /*
- * A condition that is raised when it has been seen for a while, and clear
- * when it has been gone for a while.  Does no I/O; at most DWELL_BYTES_MAX
- * each.
+ * Debouncing: a condition is raised after it has been present for some time,
+ * and cleared after it has been absent for some time.  Does no I/O and uses at
+ * most DWELL_BYTES_MAX.
  *
- * Only time that was looked at counts: between two verdicts that lie more
- * than gap_ms apart nothing is known, so the wait begins again; a suspended
- * machine raises nothing.  A verdict UNKNOWN neither raises nor clears nor
- * ends a wait.  Times are of a clock that does not go back; a time before
- * the last one counts as the last one.
+ * Only observed time counts.  A gap of more than gap_ms between verdicts
+ * restarts the wait, so a suspended machine raises nothing.  UNKNOWN verdicts
+ * are ignored.  The clock must be monotonic; an earlier time is treated as the
+ * previous one.
  */
 #ifndef DROVER_DETECT_DWELL_H
 #define DROVER_DETECT_DWELL_H
@@ -20,8 +19,7 @@
 enum verdict {
 	VERDICT_UNKNOWN,
 	VERDICT_GOOD,
-	VERDICT_BETWEEN,	/* neither raises what is clear nor clears
-				   what is raised: inside the hysteresis */
+	VERDICT_BETWEEN,	/* within the hysteresis: no change */
 	VERDICT_BAD
 };
 
@@ -31,19 +29,18 @@ struct dwell_times {
 	int64_t	gap_ms;
 };
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct dwell {
-	int64_t	since_ms;	/* of the wait, or while raised of the
-				   condition */
-	int64_t	back_ms;	/* since it is good again */
-	int64_t	last_ms;	/* of the last verdict that was known */
+	int64_t	since_ms;	/* when the condition started */
+	int64_t	back_ms;	/* when it became good again */
+	int64_t	last_ms;	/* time of the last known verdict */
 	bool	active;		/* raised */
-	bool	pending;	/* bad and not raised yet */
-	bool	leaving;	/* good and not clear yet */
+	bool	pending;	/* bad, but not yet raised */
+	bool	leaving;	/* good, but not yet cleared */
 	bool	seen;
 };
 
-/* 1: raised now, since since_ms; -1: clear now; else 0. */
+/* Process a verdict.  Returns 1 when raised, -1 when cleared, or else 0. */
 int	dwell_step(struct dwell *dwell, enum verdict verdict, int64_t at_ms,
 	    const struct dwell_times *times);
 

@@ -1,4 +1,4 @@
-/* The table of the classes of faults. */
+/* The table of fault classes. */
 #include <fnmatch.h>
 #include <string.h>
 
@@ -26,7 +26,7 @@ fault_kind_find(unsigned int number)
 {
 	size_t i;
 
-	/* Numbers are dense so far: the row is where it is looked for. */
+	/* Fast path: class numbers are consecutive so far. */
 	if (number >= 1 && number <= FAULT_CLASSES &&
 	    kinds[number - 1].number == number)
 		return &kinds[number - 1];

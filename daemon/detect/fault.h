@@ -1,6 +1,6 @@
 /*
- * The classes of faults: include/drover/tables/faults.def as code.
- * Constants only; any thread.
+ * The fault classes of include/drover/tables/faults.def.  Safe to call from
+ * any thread.
  */
 #ifndef DROVER_DETECT_FAULT_H
 #define DROVER_DETECT_FAULT_H
@@ -20,7 +20,7 @@ enum fault_class {
 #undef FAULT
 };
 
-/* What there is of them. */
+/* Counts the classes. */
 enum {
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
     clear_ms, watch, page, help)					\
@@ -42,19 +42,19 @@ struct fault_kind {
 	const char			*help;
 };
 
-/* NULL: there is no such class. */
+/* Look up a class.  These return NULL if it does not exist. */
 const struct fault_kind *fault_kind_find(unsigned int number);
 const struct fault_kind *fault_kind_by_name(const char *name);
-/* Does the class foresee a fault of another? */
+/* Return true for a class that predicts a fault. */
 bool	fault_kind_is_predicted(unsigned int number);
-/* Is it about where a model that is wanted should be? */
+/* Return true for a class that concerns model placement. */
 bool	fault_kind_is_placement(int64_t number);
 /*
- * Does a pattern of a policy or a receiver, as fnmatch(3) takes it, mean that
- * class?  node.down means node.isolated too: it did before there was one.
+ * Match a class against the fnmatch(3) pattern of a policy or receiver.  For
+ * compatibility, a pattern for node.down also matches node.isolated.
  */
 bool	fault_class_matches(const char *pattern, const char *class);
-/* In the order of the table; NULL past the last. */
+/* Return class i in table order, or NULL past the end. */
 const struct fault_kind *fault_kind_at(size_t i);
 
 #endif

@@ -4,40 +4,44 @@
 #include <string.h>
 
 #define DETECT_NO_METRIC	SIZE_MAX
-/* Nothing that is measured is larger, and sums of it fit a float. */
+/* Larger than any real measurement, and small enough to sum in a float. */
 #define VALUE_MAX		1e18
-/* A tick that is a little early is one. */
+/* A tick may be this much early. */
 #define TICK_SLACK_MS		500
 #define USUAL_S			3600.0
-/* After so long the usual level is known; then a value counts as no more than
-   so many times that, lest it follow a failure up. */
+/*
+ * After SETTLED_S the baseline is established.  Values are then capped at a
+ * multiple of it, so that it does not follow a failure upwards.
+ */
 #define SETTLED_S		300.0
 #define SURGE			2.0
 #define SURGE_OF_TIMES		1.6
-/* Not seen for so long, a signal is not known. */
+/* A signal that is missing for this long becomes unknown. */
 #define STALE_S			90.0
-/* One outlier of a time lifts it no more than so many times. */
+/* Latency outliers are capped at this multiple of the short mean. */
 #define OUTLIER_TIMES		3
 #define LASTS_ABOVE		1.25
 #define FAILED_MS		10000
 #define RECOVERED_MS		60000
-/* A limit that is met in this part of the horizon is as near as any. */
+/* Reaching the limit within 1/REACH_MAX of the horizon saturates a feature. */
 #define REACH_MAX		30.0
 #define RATIO_MAX		5.0	/* natural logarithm */
-/* In the unit of the first signal: what is noise, and what is near. */
+/* Noise level and "near the limit" distance, in the first signal's unit. */
 #define HEADROOM_MIN		2.0
 #define HEADROOM_NEAR		25.0
-/* SW_THERMAL_SLOWDOWN and HW_THERMAL_SLOWDOWN of NVML. */
+/* NVML's SW_THERMAL_SLOWDOWN and HW_THERMAL_SLOWDOWN. */
 #define THERMAL_REASONS		0x60
-/* The history is compared in so many parts: a step moves only two
-   differences between them, a climb all three. */
+/*
+ * The history is split into four parts.  A step changes at most two of the
+ * three differences between them, while a steady climb changes all three.
+ */
 #define PARTS			4
 #define PART_POINTS		3
 _Static_assert(PARTS * PART_POINTS == FEATURES_POINTS, "parts");
 
 static const double mean_s[FEATURES_SCALES] = { 15, 90, 400 };
 static const double lasts_s[] = { 45, 240 };
-/* Points of a history in one horizon. */
+/* History points per horizon, for each scale. */
 static const double points_a_horizon[FEATURES_SCALES] = { 90, 36, 12 };
 
 enum { READING_GAUGE, READING_TIME, READING_COUNTER };
@@ -130,7 +134,7 @@ features_metric(enum predictor_number predictor)
 	    signals[first].metric);
 }
 
-/* What was gathered for the next tick is given up. */
+/* Discard the data gathered for the next tick. */
 static void
 begin_anew(struct features *features, int64_t at_ms)
 {
@@ -186,7 +190,7 @@ gather(struct features_signal *signal, const struct signal_rule *rule,
 		amount = value - signal->counted;
 		signal->counted = value;
 	}
-	/* Not of a counter that began anew. */
+	/* Skip a counter that was reset. */
 	if (amount >= 0) {
 		signal->sum += amount;
 		signal->sum_s += (float)passed_s;
@@ -259,7 +263,7 @@ remember(struct features_history *history, double value, double passed_s,
 	}
 }
 
-/* What came before a beginning counts as level. */
+/* After a restart, fill the history with the current value. */
 static void
 remember_all(struct features *features, double value, double passed_s,
     bool fresh)
@@ -305,11 +309,11 @@ tick(struct features *features, int64_t passed_ms)
 	}
 	if (known)
 		features->known_ms += passed_ms;
-	/* What led to a failure says nothing of the next one. */
+	/* The data leading up to one failure says nothing about the next. */
 	features->fresh = features->failed.active;
 }
 
-/* The times of a backend without work are those of its last request. */
+/* An idle backend keeps reporting the latency of its last request. */
 static bool
 is_idle(const struct features *features, const double *own)
 {
@@ -389,7 +393,7 @@ verdict_of(const struct features *features, const struct features_row *row,
 	}
 }
 
-/* Has a failure begun?  One that was there from the first did not. */
+/* Return true when a failure starts, unless it was present from the outset. */
 static bool
 fails(struct features *features, enum verdict verdict, int64_t at_ms)
 {
@@ -441,7 +445,7 @@ features_step(struct features *features, const struct features_row *row)
 	    row->at_ms) ? FEATURES_FAILURE : event;
 }
 
-/* NaN is the least. */
+/* Clamp value to the range 0 to most.  NaN becomes 0. */
 static double
 within(double value, double most)
 {
@@ -455,7 +459,7 @@ headroom(const struct features *features)
 	    features->signal[0].mean[0], HEADROOM_MIN);
 }
 
-/* Between the parts of a history, in headrooms a horizon; oldest first. */
+/* Compute slopes between history parts, oldest first, in headrooms/horizon. */
 static void
 paces(const struct features *features, int scale, double pace[PARTS - 1])
 {
@@ -486,7 +490,7 @@ of_history(const struct features *features, int shape, int scale)
 	return within((most - least) / (fabs(most) + 1), 1.5);
 }
 
-/* A signal with its floor; mean and usual are NaN where it is not known. */
+/* A signal plus its floor. mean and usual are NaN if it is unknown. */
 struct features_level {
 	double	mean[FEATURES_SCALES];
 	double	usual;

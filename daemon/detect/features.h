@@ -1,11 +1,11 @@
 /*
- * What the learned predictors see of an object: the signals of one class of
- * predictors.def, followed in time, and the features that are made of them.
- * The trainer and the core use the same.  Does no I/O and takes no memory.
+ * Feature extraction for the learned predictors.  Tracks the signals of one
+ * class in predictors.def and derives its features.  Shared by the trainer and
+ * the core.  Does no I/O and does not allocate.
  *
- * Rows are gathered into ticks of FEATURES_TICK_MS or more and all memories
- * fade by time, so that the interval of the rows matters little.  A feature is
- * a ratio to the signal's own past, or to its limit: none has a unit.
+ * Rows are aggregated into ticks of at least FEATURES_TICK_MS, and all
+ * averages decay with time, so the sampling interval has little effect.
+ * Features are dimensionless ratios to a signal's own history or limit.
  */
 #ifndef DROVER_DETECT_FEATURES_H
 #define DROVER_DETECT_FEATURES_H
@@ -19,11 +19,11 @@
 #include "detect/metric.h"
 
 #define FEATURES_TICK_MS	10000
-#define FEATURES_MAX		16	/* of one predictor, */
-#define FEATURES_SIGNALS_MAX	6	/* as these */
+#define FEATURES_MAX		16	/* per predictor */
+#define FEATURES_SIGNALS_MAX	6	/* per predictor */
 #define FEATURES_SCALES		3
 #define FEATURES_POINTS		12
-/* So many times the usual time to the first token is slow. */
+/* A time to first token of this multiple of the baseline counts as slow. */
 #define FEATURES_SLOW_TIMES	4
 
 enum predictor_number {
@@ -38,43 +38,43 @@ enum feature_number {
 	FEATURES
 };
 
-/* What is predicted. */
+/* The failure that a predictor predicts. */
 enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
-	FAILURE_HEAT,		/* that, or a GPU slows down for its heat */
+	FAILURE_HEAT,		/* the same, or thermal throttling */
 	FAILURE_LOST,		/* the driver has lost the GPU */
-	FAILURE_SLOW,		/* requests wait, and first tokens are slow, as
-				   far as either is known */
+	/* requests are queued and first tokens are slow, if known */
+	FAILURE_SLOW,
 	FAILURE_CARRIER,	/* the link is down */
-	FAILURE_SILENCE		/* no row came for longer than a gap */
+	FAILURE_SILENCE		/* no sample for longer than a gap */
 };
 
 enum predictor_family {
-	FAMILY_LEVELS,		/* follows gauges */
-	FAMILY_EVENTS		/* follows errors and stalls */
+	FAMILY_LEVELS,		/* tracks gauges */
+	FAMILY_EVENTS		/* tracks errors and stalls */
 };
 
 enum feature_shape {
 	SHAPE_ONE,
-	SHAPE_CLIMB,	/* how often the limit is met within the horizon at the
-			   slowest pace of the history, as a logarithm */
-	SHAPE_GOES_ON,	/* the lesser CLIMB of this scale and the next */
-	SHAPE_EASES,	/* the last pace is less than the one before */
-	SHAPE_JUMPS,	/* the fastest pace is more than the slowest */
-	SHAPE_RISEN,	/* share of the way from the usual to the limit */
+	/* log of headrooms covered per horizon at the slowest slope */
+	SHAPE_CLIMB,
+	SHAPE_GOES_ON,	/* lesser CLIMB of this scale and the next */
+	SHAPE_EASES,	/* the last slope is below the steepest */
+	SHAPE_JUMPS,	/* the steepest slope exceeds the flattest */
+	SHAPE_RISEN,	/* share of the way from baseline to limit */
 	SHAPE_NEAR,
-	SHAPE_HEADS,	/* as CLIMB, at the pace between a mean and the next
-			   longer one, to 100 % */
-	SHAPE_ABOVE,	/* logarithm of a mean over the usual */
-	SHAPE_BOTH,	/* the lesser ABOVE of two signals */
-	SHAPE_BEYOND,	/* ABOVE of one less that of the other */
-	SHAPE_GROWS,	/* logarithm of a mean over the next longer one */
-	SHAPE_FALLS,	/* the other way round */
-	SHAPE_LASTS,	/* share of the last while above the usual, of the
-			   signal of the two that has less */
-	SHAPE_INSTEAD,	/* LASTS of one while the other is not known */
-	SHAPE_ALONE,	/* the same of ABOVE */
-	SHAPE_SHARE	/* of 100 %, the higher of two means */
+	/* like CLIMB, from the slope between two means, towards 100 % */
+	SHAPE_HEADS,
+	SHAPE_ABOVE,	/* log of a mean over the baseline */
+	SHAPE_BOTH,	/* lesser ABOVE of two signals */
+	SHAPE_BEYOND,	/* ABOVE of one signal minus the other's */
+	SHAPE_GROWS,	/* log of a mean over the next longer one */
+	SHAPE_FALLS,	/* the inverse of GROWS */
+	/* recent share of time above baseline; the lesser of two signals */
+	SHAPE_LASTS,
+	SHAPE_INSTEAD,	/* LASTS, if the other signal is unknown */
+	SHAPE_ALONE,	/* ABOVE, if the other signal is unknown */
+	SHAPE_SHARE	/* higher of two means, as a share of 100 % */
 };
 
 struct predictor_rule {
@@ -102,26 +102,26 @@ struct feature_rule {
 	const char		*words;
 };
 
-/* What was measured at one moment; what is not known is NaN. */
+/* One sample.  Unknown values are NaN. */
 struct features_row {
 	int64_t		 at_ms;
-	const double	*own;		/* by the metrics of the object, */
-	const double	*node;		/* and of its node, or NULL */
+	const double	*own;		/* the object's metrics */
+	const double	*node;		/* its node's metrics, or NULL */
 	double		 round_trip_ms;	/* to the nearest other node */
 };
 
 struct features_signal {
-	double	counted;		/* the counter's last value */
-	double	sum;			/* of this tick: value times seconds */
+	double	counted;		/* last counter value */
+	double	sum;			/* value times seconds, this tick */
 	float	sum_s;
-	float	known_s;		/* it was seen for so long */
-	float	missed_s;		/* and lately not */
+	float	known_s;		/* time observed */
+	float	missed_s;		/* time missing since last seen */
 	float	mean[FEATURES_SCALES];	/* short to long */
 	float	usual;
-	float	lasts[2];		/* share of ticks above the usual */
+	float	lasts[2];		/* share of ticks above baseline */
 };
 
-/* Means of the first signal over equal times, the oldest first. */
+/* Means of the first signal over equal intervals, oldest first. */
 struct features_history {
 	float	point[FEATURES_POINTS];
 	float	sum;
@@ -133,10 +133,10 @@ struct features {
 	int64_t			 gap_ms;
 	int64_t			 row_ms;
 	int64_t			 tick_ms;
-	int64_t			 known_ms;	/* history that it has */
+	int64_t			 known_ms;	/* length of history */
 	bool			 seen;
-	bool			 fresh;		/* means begin anew */
-	bool			 sound;		/* it was seen not failed */
+	bool			 fresh;		/* restart the means */
+	bool			 sound;		/* has been seen healthy */
 	bool			 failing;	/* in the last row */
 	struct dwell		 failed;
 	struct features_signal	 signal[FEATURES_SIGNALS_MAX];
@@ -145,27 +145,27 @@ struct features {
 
 enum features_event {
 	FEATURES_NOTHING,
-	FEATURES_TICK,		/* there are new features */
-	FEATURES_FAILURE,	/* it began, at failed.since_ms */
-	FEATURES_GAP		/* nobody looked for a while */
+	FEATURES_TICK,		/* new features are available */
+	FEATURES_FAILURE,	/* a failure started at failed.since_ms */
+	FEATURES_GAP		/* sampling was interrupted */
 };
 
 const struct predictor_rule *predictor_rule(enum predictor_number predictor);
 const struct feature_rule *feature_rule(size_t feature);
-/* How many features it has, from *first on. */
+/* Return the number of features, and store the index of the first. */
 size_t	features_of(enum predictor_number predictor, size_t *first);
-/* The metric that it follows first. */
+/* Return the metric of the predictor's first signal. */
 const struct detect_metric *features_metric(enum predictor_number predictor);
 
-/* Rows further apart than gap_ms are a gap. */
+/* Initialize.  Rows further apart than gap_ms count as a gap. */
 void	features_init(struct features *features,
 	    enum predictor_number predictor, int64_t gap_ms);
-/* Rows come in the order of their times. */
+/* Process a row.  Rows must arrive in time order. */
 enum features_event features_step(struct features *features,
 	    const struct features_row *row);
 /*
- * The features as of the last tick, all finite.  False: there is no sign of a
- * failure, or it has come; then nothing is to be predicted.
+ * Get the features as of the last tick, all finite.  Returns false if there is
+ * nothing to predict, because there is no symptom or the failure has occurred.
  */
 bool	features_get(const struct features *features, float x[FEATURES_MAX]);
 

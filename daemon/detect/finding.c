@@ -4,7 +4,7 @@
 
 #include "detect/finding.h"
 
-/* So many hours fit 64 bits as nanoseconds. */
+/* With this many digits, hours still fit in 64 bits as nanoseconds. */
 #define DURATION_DIGITS_MAX	5
 
 int64_t
@@ -89,7 +89,7 @@ skip(const char **text, const char *word)
 	return true;
 }
 
-/* The inverse of duration_text(); NaN: there is none. */
+/* Parse the output of duration_text().  Returns NaN if it is malformed. */
 static double
 read_duration(const char **text)
 {

@@ -59,8 +59,7 @@ age_record(struct foresee *foresee, int64_t at_ms)
 	foresee->turned *= kept;
 }
 
-/* Looks again at what was claimed; one that nobody could look at in time
-   counts for nothing. */
+/* Evaluate the open claim.  One that is evaluated too late is discarded. */
 static void
 settle_claim(struct foresee *foresee, const struct trend_rule *rule,
     double value, double limit, int64_t at_ms)
@@ -111,7 +110,7 @@ foresee_step(struct foresee *foresee, const struct trend_rule *rule,
 	if (p >= FORESEE_CLAIM && value < limit)
 		make_claim(foresee, value, limit, at_ms);
 	p *= foresee_goes_on(foresee);
-	/* Past the limit there is nothing to foresee. */
+	/* There is nothing to predict once the limit is reached. */
 	foresee->probability = value >= limit ? 0 : p;
 	if (isnan(foresee->probability))
 		return VERDICT_UNKNOWN;

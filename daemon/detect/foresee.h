@@ -1,7 +1,7 @@
 /*
- * A metric followed to its limit: the rows of
- * include/drover/tables/trends.def, each with a trend (trend.h).  Does no I/O;
- * at most FORESEE_BYTES_MAX each.
+ * Extrapolates a metric to its limit, with one trend (trend.h) for each row of
+ * include/drover/tables/trends.def.  Does no I/O and uses at most
+ * FORESEE_BYTES_MAX.
  */
 #ifndef DROVER_DETECT_FORESEE_H
 #define DROVER_DETECT_FORESEE_H
@@ -15,20 +15,21 @@
 #define FORESEE_BYTES_MAX	(TREND_BYTES_MAX + 112)
 
 /*
- * Trends turn, because somebody clears up or the work ends, and some
- * metrics wander all the time.  So each keeps a record of its own: a line
- * that says that the limit is met within the horizon is looked at again
- * when it should be met, or as soon as the value is at the limit or has
- * fallen below where it was; it has gone on when at least half of the way
- * is done.  The probability is multiplied by the share of those that went
- * on, which begins with FORESEE_GOES_ON as if that came of so many.  What
- * is FORESEE_RECORD_MS old weighs a third.
+ * Trends often reverse, for example after a cleanup, so each keeps a track
+ * record.  A line that reaches the limit within the horizon makes a claim.
+ * The claim is evaluated when it is due, or earlier if the value reaches the
+ * limit or falls below its start.  The trend has continued if at least half of
+ * the distance was covered.
+ *
+ * Probabilities are multiplied by the share of trends that continued.  The
+ * prior is FORESEE_GOES_ON, with the weight of FORESEE_GOES_ON_OF claims.  The
+ * record decays with the time constant FORESEE_RECORD_MS.
  */
 #define FORESEE_GOES_ON		0.8	/* measured on simulated nodes */
 #define FORESEE_GOES_ON_OF	8.0
 #define FORESEE_RECORD_MS	INT64_C(86400000)
-#define FORESEE_CLAIM		0.9	/* this likely, but for turning */
-#define FORESEE_FELL		0.1	/* of the way */
+#define FORESEE_CLAIM		0.9	/* raw probability for a claim */
+#define FORESEE_FELL		0.1	/* share of the distance */
 
 struct trend_rule {
 	enum fault_class		number;
@@ -36,7 +37,7 @@ struct trend_rule {
 	enum drover_metric_scope	scope;
 	enum drover_device_kind		kind;
 	size_t				metric;
-	int64_t				limit_milli;	/* from below */
+	int64_t				limit_milli;	/* upper limit */
 	int32_t				window_ms;
 	int64_t				horizon_ms;
 	int32_t				raise_ppm;
@@ -46,67 +47,69 @@ struct trend_rule {
 struct foresee {
 	struct trend	trend;
 	double		probability;	/* NaN: not known yet */
-	double		value;		/* the last one */
+	double		value;		/* latest value */
 	struct dwell	reached;
-	/* The line that is to be looked at again; 0: there is none. */
+	/* When the open claim is due, or 0 if there is none. */
 	int64_t		claim_due_ms;
 	double		claim_value;
-	int64_t		record_ms;	/* the record was brought up to date */
+	int64_t		record_ms;	/* last decay of the record */
 	double		went_on;
 	double		turned;
 };
 
-/* At the limit for so long: it is reached; and left when it was so much
-   of the limit below it for so long. */
+/*
+ * The limit is reached after FORESEE_REACHED_MS at or above it, and left after
+ * FORESEE_LEFT_MS at least FORESEE_LEFT_SHARE below it.
+ */
 #define FORESEE_REACHED_MS	10000
 #define FORESEE_LEFT_MS		60000
 #define FORESEE_LEFT_SHARE	0.02
 
-/* In the order of the table; NULL past the last. */
+/* Return rule i in table order, or NULL past the end. */
 const struct trend_rule *trend_rule_at(size_t i);
 
 void	foresee_init(struct foresee *foresee, const struct trend_rule *rule);
-/* By its record: the share of trends that go on. */
+/* Return the share of trends that continued, according to the record. */
 double	foresee_goes_on(const struct foresee *foresee);
 /*
- * When its line meets the limit.  The interval of a slope holds for what stays
- * straight, and leaks mostly gather pace: the span is at least from
- * FORESEE_SOONER to FORESEE_LATER times what is expected.
+ * Return when the line reaches the limit.  The slope's confidence interval
+ * assumes linear growth, but leaks tend to accelerate.  The span therefore
+ * covers at least FORESEE_SOONER to FORESEE_LATER times the expected time.
  */
 #define FORESEE_SOONER		(1.0 / 3)	/* measured on simulated */
-#define FORESEE_LATER		1.5		/* nodes, for nine of ten */
+#define FORESEE_LATER		1.5		/* nodes, for 90 % coverage */
 struct trend_span foresee_span(const struct foresee *foresee, double limit);
-/* UNKNOWN until there is a new line. */
+/* Process a sample.  Returns UNKNOWN unless a new line was fitted. */
 enum verdict foresee_step(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,
 	    int64_t at_ms);
 /*
- * A window longer than this has its next line late.  True: the value is below
- * all of the window's later half, so that what leaked was given back; then the
- * trend begins again.
+ * A window longer than FORESEE_LONG_MS is slow to refit.  Return true and
+ * restart the trend if the value is below the whole later half of such a
+ * window, which means that the leaked resource was released.
  */
 #define FORESEE_LONG_MS		3600000
 bool	foresee_refuted(struct foresee *foresee, const struct trend_rule *rule,
 	    const double *values);
-/* Each value: true once when the limit is reached. */
+/* Call with every sample.  Returns true once when the limit is reached. */
 bool	foresee_reached(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,
 	    int64_t at_ms, int64_t gap_ms);
-/* Raised by two verdicts in a row. */
+/* Return dwell times that raise after two consecutive bad verdicts. */
 struct dwell_times foresee_times(const struct trend_rule *rule,
 	    int64_t gap_ms);
 
 /*
- * Memory of a GPU that no backend accounts for: it leaks when even the low
- * end of its slope makes LEAK_BYTES in LEAK_WINDOW_MS, and it has leaked
- * until most of what came has been given back.
+ * GPU memory that no backend accounts for is leaking if even the lower bound
+ * of its slope adds LEAK_BYTES in LEAK_WINDOW_MS.  The leak ends when the
+ * growth falls below half of LEAK_BYTES.
  */
 #define LEAK_WINDOW_MS	1200000
 #define LEAK_BYTES	(128.0 * 1024 * 1024)
 
 struct leak {
 	struct trend	trend;
-	double		start_bytes;	/* before it grew; NaN: it has not */
+	double		start_bytes;	/* level before the leak, or NaN */
 	double		grown_bytes;
 };
 

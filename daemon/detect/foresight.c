@@ -29,7 +29,7 @@ foresight_trend(const struct foresight_settings *settings,
 	double share = settings->threshold / FORESIGHT_THRESHOLD;
 	struct trend_rule set = *rule;
 
-	/* Of a threshold of 0 too: what is impossible is not predicted. */
+	/* Even with a threshold of 0, never predict at probability 0. */
 	set.raise_ppm = (int32_t)(fmax(rule->raise_ppm * share, 1) + 0.5);
 	set.clear_ppm = (int32_t)(rule->clear_ppm * share + 0.5);
 	if (rule->window_ms <= FORESEE_LONG_MS)

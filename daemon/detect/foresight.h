@@ -1,7 +1,6 @@
 /*
- * What the predictors of all objects of one node share: the settings, what
- * was learned of each class, and what is known of the node as a whole.  Does
- * no I/O.
+ * State shared by all predictors of a node: the settings, the learned models
+ * of each class, and node-wide measurements.  Does no I/O.
  */
 #ifndef DROVER_DETECT_FORESIGHT_H
 #define DROVER_DETECT_FORESIGHT_H
@@ -12,27 +11,29 @@
 #include "detect/foresee.h"
 #include "detect/learner.h"
 
-/* The windows of trends.def are for this one. */
+/* The window setting that the windows in trends.def correspond to. */
 #define FORESIGHT_WINDOW_MS	300000
-/* A model speaks when it has so many windows of history. */
+/* A model predicts only once it has this many windows of history. */
 #define FORESIGHT_WINDOWS	3
-/* The probabilities of trends.def are for this one. */
+/* The threshold that the probabilities in trends.def correspond to. */
 #define FORESIGHT_THRESHOLD	0.7
 
-/* May be changed between any two rows. */
+/* The settings may change between rows. */
 struct foresight_settings {
 	bool	trends;
-	bool	levels;		/* models, by their family */
+	bool	levels;		/* learned models, by family */
 	bool	events;
-	double	threshold;	/* probability that makes a prediction */
-	int64_t	interval_ms;	/* between two updates of one that stands */
+	double	threshold;	/* probability needed to predict */
+	int64_t	interval_ms;	/* between updates of a prediction */
 	int64_t	window_ms;
 };
 
 struct foresight_learned {
 	struct learner		learner[PREDICTORS];
-	/* That the node stops, while this is predicted; else all 0.  If it
-	   does, only its next start can learn from that. */
+	/*
+	 * The active node.down prediction, or zeros.  If the node does fail,
+	 * it can learn from that only at its next start.
+	 */
 	struct learner_claim	last_words;
 };
 
@@ -40,36 +41,37 @@ struct foresight {
 	struct foresight_settings	 settings;
 	const struct learner_weights	*weights;
 	struct foresight_learned	 learned;
-	uint64_t			 revision;	/* rises with that */
-	/* The caller's, for the rows that follow: see struct features_row. */
+	uint64_t			 revision;	/* counts changes */
+	/* Set by the caller for the following rows; see struct features_row. */
 	const double			*node;
 	double				 round_trip_ms;
 };
 
-/* What was learned as bytes, for a file of this machine. */
+/* The file format of the learned state, which is not portable. */
 struct foresight_image {
 	uint32_t			magic;
 	uint32_t			version;
-	uint64_t			weights;	/* a hash of them */
+	/* hash of the weights */
+	uint64_t			weights;
 	struct foresight_learned	learned;
-	uint64_t			check;		/* of all before it */
+	uint64_t			check;		/* hash of the above */
 };
 
-/* With the defaults of drover.conf(5) and the shipped weights. */
+/* Initialize with the defaults of drover.conf(5) and the shipped weights. */
 void	foresight_init(struct foresight *foresight);
-/* The rule as the settings have it.  Long windows stay as they are. */
+/* Return the rule scaled by the settings.  Long windows are not scaled. */
 struct trend_rule foresight_trend(const struct foresight_settings *settings,
 	    const struct trend_rule *rule);
 bool	foresight_has_last_words(const struct foresight *foresight);
-/* The node stops because it is told to: that is no failure. */
+/* Drop the node.down prediction, because a clean stop is not a failure. */
 void	foresight_take_leave(struct foresight *foresight);
 
 void	foresight_save(const struct foresight *foresight,
 	    struct foresight_image *image);
 /*
- * Last words in it count as a failure that came.  -EBADMSG: it is damaged;
- * -ESTALE: it is of another version, or was learned from other weights.  Then
- * nothing has changed.
+ * Load the learned state.  A saved node.down prediction is learned as a hit.
+ * Returns 0, or without any change -EBADMSG if the data is damaged or -ESTALE
+ * if it is from another version or other weights.
  */
 int	foresight_load(struct foresight *foresight, const void *bytes,
 	    size_t length);

@@ -3,13 +3,13 @@
 #include <math.h>
 
 #define RATE		0.1
-/* As if so much had been seen: the first outcome moves little. */
+/* Initial sum of squares, which limits the effect of the first outcomes. */
 #define SQUARES_LEAST	1.0
-/* It never stops to learn. */
+/* Capping the sum keeps the learning rate above zero. */
 #define SQUARES_MOST	400.0
 #define PULL		0.002
 #define LOSS_KEPT	0.99f
-/* No model is surer. */
+/* Upper limit of any predicted probability. */
 #define PROBABILITY_MAX	0.99
 
 const struct learner_weights learner_shipped = {

@@ -1,9 +1,9 @@
 /*
- * The logistic model of one class of failure: weights that are shipped, and
- * others that begin as those and are moved by each outcome (AdaGrad, Duchi,
- * Hazan and Singer 2011), with a pull back to where they began.  Both are
- * scored on each outcome by what they had said beforehand; while the learned
- * ones have the worse Brier score the shipped ones speak.  Does no I/O.
+ * Online logistic regression for one failure class.  The learned weights start
+ * as the shipped ones, are updated by AdaGrad (Duchi, Hazan and Singer 2011),
+ * and are regularized towards the shipped ones.  Both sets are scored on every
+ * outcome, and the shipped weights are used while the learned ones have the
+ * worse Brier score.  Does no I/O.
  */
 #ifndef DROVER_DETECT_LEARNER_H
 #define DROVER_DETECT_LEARNER_H
@@ -12,14 +12,16 @@
 
 #include "detect/features.h"
 
-/* No weight moves further from the shipped one. */
+/* Maximum distance of a learned weight from the shipped one. */
 #define LEARNER_DRIFT_MAX	2.0f
 
-/* Of all predictors, by feature. */
+/* Weights of all predictors, indexed by feature. */
 struct learner_weights {
-	float	odds[FEATURES];		/* their logarithm */
-	/* The logarithm of the time to the failure, in horizons, and how far
-	   below and above that nine of ten come, when they are first told. */
+	float	odds[FEATURES];		/* log odds */
+	/*
+	 * Weights for the log of the time to failure, in horizons, and the
+	 * offsets of the 90 % interval at the time of the first prediction.
+	 */
 	float	lead[FEATURES];
 	float	sooner[PREDICTORS];
 	float	later[PREDICTORS];
@@ -27,23 +29,23 @@ struct learner_weights {
 
 extern const struct learner_weights learner_shipped;
 
-/* Zero it before its first use. */
+/* Must be zeroed before first use. */
 struct learner {
-	float	drift[FEATURES_MAX];	/* learned less shipped */
-	float	squares[FEATURES_MAX];	/* of the gradients so far */
-	/* Brier scores, summed; each outcome leaves 99 % of them. */
+	float	drift[FEATURES_MAX];	/* learned minus shipped */
+	float	squares[FEATURES_MAX];	/* sum of squared gradients */
+	/* Summed Brier scores, reduced to 99 % at each outcome. */
 	float	shipped_loss;
 	float	learned_loss;
 };
 
-/* What was seen at one moment, and what either weights made of it. */
+/* A feature vector and the probability from each set of weights. */
 struct learner_claim {
 	float	x[FEATURES_MAX];
 	float	shipped;
 	float	learned;
 };
 
-/* Fills in the probabilities of claim->x; returns the one that counts. */
+/* Compute both probabilities for claim->x, and return the one in use. */
 double	learner_predict(const struct learner *learner,
 	    const struct learner_weights *weights,
 	    enum predictor_number predictor, struct learner_claim *claim);

@@ -1,6 +1,6 @@
 /*
- * The metrics of include/drover/tables/metrics_*.def by their place in
- * them, and what a row of values is described by.  Constants only.
+ * Indexes, names and units of the metrics in
+ * include/drover/tables/metrics_*.def.
  */
 #ifndef DROVER_DETECT_METRIC_H
 #define DROVER_DETECT_METRIC_H
@@ -35,12 +35,12 @@ enum {
 
 struct detect_metric {
 	const char	*name;
-	const char	*unit;		/* as a person writes it: "%", "B" */
+	const char	*unit;		/* for display, such as "%" or "B" */
 };
 
-/* How many there are of a scope: 0 of one that has none. */
+/* Return the number of metrics in a scope, which may be 0. */
 size_t	detect_metrics(enum drover_metric_scope scope);
-/* i is below that. */
+/* Return metric i, which must be less than detect_metrics(scope). */
 const struct detect_metric *detect_metric(enum drover_metric_scope scope,
 	    size_t i);
 

@@ -35,8 +35,8 @@ order_select(double *values, size_t count, size_t rank)
 			j--;
 		}
 		/*
-		 * low..j is at most pivot, j+1..high at least; j < high,
-		 * because the pivot was taken from before high.
+		 * Now low..j <= pivot <= j+1..high. j < high, because the
+		 * pivot was taken from before high.
 		 */
 		if (rank <= j)
 			high = j;

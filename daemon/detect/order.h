@@ -1,13 +1,15 @@
-/* Order statistics of values in one piece.  Does no I/O. */
+/* Order statistics of an array.  Does no I/O. */
 #ifndef DROVER_DETECT_ORDER_H
 #define DROVER_DETECT_ORDER_H
 
 #include <stddef.h>
 
-/* The value at rank (0: the least) of count > rank finite values, which
-   change their places: Hoare's FIND (1961). */
+/*
+ * Return the value of the given rank, from 0, among count finite values, using
+ * Hoare's FIND (1961).  Reorders the array. rank must be less than count.
+ */
 double	order_select(double *values, size_t count, size_t rank);
-/* Of count > 0 values, which change their places. */
+/* Return the median of count > 0 values.  Reorders the array. */
 double	order_median(double *values, size_t count);
 
 #endif

@@ -4,15 +4,18 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A feature is named as a reason from so much of the log odds on. */
+/*
+ * Minimum contribution to the log odds for a feature to be named as a reason.
+ */
 #define REASON_LEAST	0.3
 #define REASONS_MAX	3
 /* Less likely than not. */
 #define DOUBTED_BELOW	0.5
 /*
- * Memory and disks are taken in steps, as by a model that is loaded, and a step
- * begins as a leak does.  So a limit must be foreseen for the horizon over
- * this.  Other failures leave too little time for that.
+ * Memory and disk usage grow in steps, such as when a model is loaded, and a
+ * step initially looks like a leak.  A limit must therefore be predicted for
+ * 1/LIMIT_DWELLS of the horizon.  Other failures leave no time for such a
+ * delay.
  */
 #define LIMIT_DWELLS	30
 
@@ -38,7 +41,7 @@ predictor_is_on(const struct learned_predictor *predictor,
 	    foresight->settings.events : foresight->settings.levels;
 }
 
-/* Seconds; a claim says that it comes within the horizon. */
+/* Estimate the time to failure in seconds, capped at the horizon. */
 static struct trend_span
 span_of(const struct learned_predictor *predictor,
     const struct learner_weights *weights)
@@ -58,7 +61,7 @@ span_of(const struct learned_predictor *predictor,
 		    exp(fmin(lead + weights->later[number], 0)) };
 }
 
-/* The features that carry it, the weightiest first, as many as fit. */
+/* Append as many of the strongest features as fit, strongest first. */
 static void
 add_reasons(const struct learned_predictor *predictor,
     const struct foresight *foresight, char *text)
@@ -157,7 +160,7 @@ predictor_clear(struct learned_predictor *predictor,
 	tell(predictor, foresight, FINDING_CLEAR, sink);
 }
 
-/* Of the moments up to until_ms it is known now. */
+/* Train on the samples up to until_ms, whose outcome is now known. */
 static void
 learn(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t until_ms, bool failed)
@@ -224,7 +227,7 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 	    &foresight->learned.learner[number], foresight->weights, number,
 	    &claim);
 	predictor->claim = claim;
-	/* It may have come already. */
+	/* The failure may already have started. */
 	if (predictor->features.failing)
 		return VERDICT_BETWEEN;
 	keep(predictor, at_ms);
@@ -273,7 +276,7 @@ fail(struct learned_predictor *predictor, struct foresight *foresight,
 	learn(predictor, foresight, predictor->features.failed.since_ms -
 	    rule->horizon_ms, false);
 	learn(predictor, foresight, at_ms, true);
-	/* Of a backend it takes history to know what is slow. */
+	/* Recognizing a slow backend requires a baseline. */
 	if (rule->failure != FAILURE_LIMIT &&
 	    rule->failure != FAILURE_SILENCE &&
 	    (rule->failure != FAILURE_SLOW ||
@@ -289,7 +292,7 @@ predictor_step(struct learned_predictor *predictor,
 {
 	const struct features_row row = { at_ms, value, foresight->node,
 		foresight->round_trip_ms };
-	/* Also while it is off: then it has history when it is put on. */
+	/* Track features even while disabled, so that history is ready. */
 	enum features_event event = features_step(&predictor->features, &row);
 
 	if (event == FEATURES_GAP || !predictor_is_on(predictor, foresight)) {

@@ -1,10 +1,10 @@
 /*
- * One class of failure of one object, foreseen by its learned model
- * (features.h, learner.h).  Does no I/O and takes no memory.
+ * Predicts one failure class of one object with a learned model (features.h,
+ * learner.h).  Does no I/O and does not allocate.
  *
- * While there are signs of a failure, some moments of each horizon are kept
- * until their outcome is known: the failure came, or the horizon has passed.
- * Each then teaches the model of the class.  After a gap they are given up.
+ * While there are symptoms, a few samples per horizon are kept until the
+ * failure occurs or the horizon passes, and are then used to train the class's
+ * model.  They are discarded after a gap.
  */
 #ifndef DROVER_DETECT_PREDICTOR_H
 #define DROVER_DETECT_PREDICTOR_H
@@ -12,10 +12,10 @@
 #include "detect/finding.h"
 #include "detect/foresight.h"
 
-#define PREDICTOR_KEPT		10	/* moments of one horizon */
-/* It is refuted at this share of the threshold, as a trend is. */
+#define PREDICTOR_KEPT		10	/* samples per horizon */
+/* A prediction clears at this share of the threshold, like a trend. */
 #define PREDICTOR_CLEAR_SHARE	0.35
-/* A text fits the row of a prediction. */
+/* The text must fit in a prediction row. */
 #define PREDICTOR_TEXT_BYTES	128
 
 struct predictor_moment {
@@ -25,10 +25,10 @@ struct predictor_moment {
 
 struct learned_predictor {
 	struct features		features;
-	struct dwell		dwell;		/* active: it is predicted */
-	struct learner_claim	claim;		/* the last with signs */
+	struct dwell		dwell;		/* active while predicting */
+	struct learner_claim	claim;		/* last one with symptoms */
 	double			probability;
-	int64_t			at_ms;		/* of that */
+	int64_t			at_ms;		/* time of probability */
 	int64_t			told_ms;
 	struct predictor_moment	kept[PREDICTOR_KEPT];	/* oldest first */
 	size_t			kept_count;
@@ -39,24 +39,23 @@ void	predictor_init(struct learned_predictor *predictor,
 bool	predictor_is_on(const struct learned_predictor *predictor,
 	    const struct foresight *foresight);
 /*
- * A row of the object.  Findings lack object, device and standing.  That the
- * failure came is not told of a limit that a trend follows as well, nor of a
- * node that stopped, which only others can see.
+ * Process a row.  Findings lack object, device and standing.  FINDING_REACHED
+ * is not reported for a limit, which a trend reports, or for a stopped node,
+ * which only other nodes can observe.
  */
 void	predictor_step(struct learned_predictor *predictor,
 	    struct foresight *foresight, const double *value, int64_t at_ms,
 	    const struct finding_sink *sink);
 /*
- * It is on, has history enough, and holds a failure within that time for
- * less likely than not, and than the threshold.  Of a time beyond its horizon
- * it has no opinion.
+ * Return true if the predictor is enabled, has enough history, covers
+ * horizon_ms, and gives a probability below both 50 % and the threshold.
  */
 bool	predictor_doubts(const struct learned_predictor *predictor,
 	    const struct foresight *foresight, int64_t horizon_ms);
-/* FINDING_STANDS, if it does. */
+/* Report FINDING_STANDS if the prediction is active. */
 void	predictor_standing(const struct learned_predictor *predictor,
 	    const struct foresight *foresight, const struct finding_sink *sink);
-/* FINDING_CLEAR, if it stands. */
+/* Clear the prediction, and report FINDING_CLEAR if it was active. */
 void	predictor_clear(struct learned_predictor *predictor,
 	    struct foresight *foresight, int64_t at_ms,
 	    const struct finding_sink *sink);

@@ -18,7 +18,7 @@ part_of(const struct rate *rate, int64_t at_ms)
 	return at_ms / (rate->over_ms / RATE_PARTS);
 }
 
-/* Empties the parts between the last value and this one. */
+/* Clear the buckets between the previous value and this one. */
 static void
 forget(struct rate *rate, int64_t at_ms)
 {

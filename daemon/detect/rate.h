@@ -1,12 +1,11 @@
 /*
- * How much a counter grew within the last while, and how fast.  Does no I/O; at
- * most RATE_BYTES_MAX each.
+ * The growth of a counter over a sliding window.  Does no I/O and uses at most
+ * RATE_BYTES_MAX.
  *
- * The while is cut into RATE_PARTS; what is older than it is forgotten
- * part by part, so what is told covers up to one part less than the while.
- * A counter that falls was set back (a reboot, another board): by how much
- * it grew meanwhile is not known, and counts as nothing.  NaN is passed
- * over: the growth of a gap counts when the gap ends.
+ * The window has RATE_PARTS buckets, so the result covers up to one bucket
+ * less than the window.  A decrease is a counter reset and counts as no
+ * growth.  NaN is ignored, and growth during a gap is counted when the gap
+ * ends.
  */
 #ifndef DROVER_DETECT_RATE_H
 #define DROVER_DETECT_RATE_H
@@ -18,17 +17,17 @@
 #define RATE_BYTES_MAX	128
 
 struct rate {
-	double	part[RATE_PARTS];	/* growth, by number of the part */
+	double	part[RATE_PARTS];	/* growth in each bucket */
 	double	value;
-	int64_t	at_ms;			/* of value */
+	int64_t	at_ms;			/* time of value */
 	int32_t	over_ms;
 	bool	seen;
 };
 
 void	rate_init(struct rate *rate, int32_t over_ms);
-/* False: nothing to compare with yet, or the value is not known. */
+/* Add a value.  Returns false if it is the first or is unknown. */
 bool	rate_step(struct rate *rate, double value, int64_t at_ms);
-/* Growth within the last over_ms before the last value. */
+/* Return the growth within over_ms before the last value. */
 double	rate_growth(const struct rate *rate);
 
 #endif

@@ -8,23 +8,23 @@
 #include "detect/order.h"
 #include "detect/season_fit.h"
 
-#define TRIALS		21	/* origins that count, for each day ahead */
+#define TRIALS		21	/* backtest origins per day ahead */
 #define AHEAD_DAYS	(SEASON_AHEAD_MAX / SEASON_DAY)
-#define TAIL		0.1	/* of the errors, on each side of a band */
-/* Few trials show less than can happen; see widening(). */
+#define TAIL		0.1	/* error quantile on each side of a band */
+/* A small number of backtests underestimates the spread; see widening(). */
 #define WIDEN_VALUE	1.0
 #define WIDEN_PEAK	2.0
-#define OUTLIER		2.0	/* times the range of what the models say */
-#define HALVINGS	20	/* of the range in which a peak is sought */
+#define OUTLIER		2.0	/* multiple of the models' range */
+#define HALVINGS	20	/* bisection steps for the peak */
 #define SHARP		8	/* a weight is 1 / error^SHARP */
 
 struct season_work {
 	struct season_past	past;
-	bool			positive;	/* it was never below zero */
-	/* Of each trial so far: the highest hour, and the highest forecast. */
+	bool			positive;	/* no value was negative */
+	/* The highest actual and forecast hour of each backtest so far. */
 	double			highest[SEASON_DAYS];
 	double			highest_said[SEASON_DAYS];
-	/* By how much a day's peak lay above its forecast, in rising order. */
+	/* Excess of each daily peak over its forecast, in ascending order. */
 	double			excess[TRIALS];
 	size_t			excesses;
 	/* The highest forecast of each day ahead so far. */
@@ -33,14 +33,14 @@ struct season_work {
 	struct season_fit	fits[];		/* by origin */
 };
 
-/* What the trials say of the hours of one day ahead. */
+/* Backtest results for the hours of one day ahead. */
 struct season_lead {
 	double			weight[SEASON_MODELS];
 	struct season_band	value;		/* errors */
 	struct season_band	peak;
 };
 
-/* The origins from which that day ahead can be tried end before this one. */
+/* Return the end of the range of origins that can backtest this day ahead. */
 static int
 trials_end(const struct season_work *work, int day)
 {
@@ -48,7 +48,7 @@ trials_end(const struct season_work *work, int day)
 	    work->past.days;
 }
 
-/* What lies far from all models is no reason to take them for equally bad. */
+/* Clamp an outlier, which would otherwise make all models look equally bad. */
 static double
 within_reach(double value, const double said[SEASON_MODELS])
 {
@@ -64,8 +64,8 @@ within_reach(double value, const double said[SEASON_MODELS])
 }
 
 /*
- * By the errors of each model in the trials, of which the late ones count
- * more.  Without a trial the weights stay those of the day before.
+ * Weight the models by their backtest errors, favouring recent backtests.
+ * Without any backtest, keep the previous day's weights.
  */
 static void
 weigh(const struct season_work *work, int day, double weight[SEASON_MODELS])
@@ -133,14 +133,14 @@ quantiles(double *errors, size_t count)
 	    .high = order_select(errors, count, count - 1 - tail) };
 }
 
-/* Trials that reach over the same days are worth little more than one. */
+/* Widen a band for few backtests.  Overlapping ones count for little. */
 static double
 widening(double widen, size_t trials, int day)
 {
 	return 1 + widen / (1 + (double)(trials - 1) / (day + 1));
 }
 
-/* Further ahead a band is no narrower. */
+/* Update a band without letting it narrow as the lead time grows. */
 static void
 widen(struct season_band *band, double expected, double below, double above)
 {
@@ -162,7 +162,9 @@ keep_excess(struct season_work *work, const double *peaks, size_t count)
 	work->excesses = count;
 }
 
-/* How likely the peak of a day lies no more than so far above its forecast. */
+/*
+ * Return the probability that a daily peak exceeds its forecast by <= excess.
+ */
 static double
 likely_within(const struct season_work *work, double excess)
 {
@@ -178,9 +180,9 @@ likely_within(const struct season_work *work, double excess)
 }
 
 /*
- * The median of the highest hour of the days so far, above their highest
- * forecast, if each day draws its excess by itself.  Trials of the whole time
- * would say it too, but they overlap, and one burst is in most of them.
+ * Return the median excess of the overall peak over the highest forecast,
+ * assuming independent daily excesses.  Backtests of the whole period would
+ * overlap, so that a single burst would affect most of them.
  */
 static double
 usual_excess(const struct season_work *work)
@@ -202,7 +204,7 @@ usual_excess(const struct season_work *work)
 	return high;
 }
 
-/* The errors of the peak up to the end of the day, from that hour on. */
+/* Return the error band of the peak from this hour to the end of the day. */
 static struct season_band
 peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 {
@@ -219,7 +221,7 @@ peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 	return errors;
 }
 
-/* Makes the lead of a day out of that of the day before; false: no trial. */
+/* Advance lead to this day.  Returns false if there is no backtest for it. */
 static bool
 try_day(struct season_work *work, int day, struct season_lead *lead)
 {
@@ -273,7 +275,7 @@ band_about(const struct season_work *work, double value,
 	    .high = value + errors->high };
 }
 
-/* The highest hour of a longer time is no lower. */
+/* The peak cannot decrease as the period grows. */
 static void
 keep_rising(struct season_band *peak, const struct season_band *before)
 {
@@ -282,7 +284,7 @@ keep_rising(struct season_band *peak, const struct season_band *before)
 	peak->high = fmax(peak->high, before->high);
 }
 
-/* The hours from gap to end after the last known one. */
+/* Forecast the hours from gap to end after the last known value. */
 static void
 look_ahead(struct season_work *work, size_t gap, size_t end,
     struct season_forecast *forecast)
@@ -314,7 +316,7 @@ look_ahead(struct season_work *work, size_t gap, size_t end,
 	}
 }
 
-/* Hours beyond the last known one of which something can be said. */
+/* Return how many hours can be forecast: half the days that have data. */
 static size_t
 reach_of(const struct season_past *past)
 {

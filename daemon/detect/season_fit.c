@@ -5,15 +5,15 @@
 
 #include "detect/order.h"
 
-#define WINDOW_DAYS	28	/* of the trend and the weekly pattern */
-#define DAILY_DAYS	14	/* of the daily pattern */
+#define WINDOW_DAYS	28	/* for the trend and weekly pattern */
+#define DAILY_DAYS	14	/* for the daily pattern */
 #define LEAST_DAYS	2
-#define LEVEL_HOURS	6	/* that a day needs to have a level */
+#define LEVEL_HOURS	6	/* known hours needed for a day's level */
 #define LAST_HOURS	3
-#define TURN_DAYS	3	/* in which a new slope must show */
+#define TURN_DAYS	3	/* days that must confirm a new slope */
 #define TURN_SPREADS	4.0
 #define STEP_SPREADS	10.0
-/* A pattern is scaled to no less than this; further back it says nothing. */
+/* Days whose scale factor is below this are ignored. */
 #define SCALE_LEAST	0.25
 
 static void
@@ -25,7 +25,7 @@ put_in_order(double *one, double *other)
 	*one = low;
 }
 
-/* Without a branch on a value: most of the time goes into these. */
+/* A branch-free sort, because most of the run time is spent here. */
 static double
 median_of_few(double *values, size_t count)
 {
@@ -37,7 +37,7 @@ median_of_few(double *values, size_t count)
 	return (values[(count - 1) / 2] + values[count / 2]) / 2;
 }
 
-/* Of those that are known, which change their places; NaN: none is. */
+/* Return the median of the non-NaN values, or NaN.  Reorders the array. */
 static double
 median(double *values, size_t count)
 {
@@ -90,7 +90,7 @@ season_past_fill(struct season_past *past, const double *values, size_t count)
 	fill_levels(past);
 }
 
-/* Sen's slope, a day, of days that are a multiple of step apart. */
+/* Return Sen's slope per day, over pairs a multiple of step days apart. */
 static double
 sen_slope(const double *level, int days, int step, int furthest)
 {
@@ -106,9 +106,9 @@ sen_slope(const double *level, int days, int step, int furthest)
 }
 
 /*
- * Days whole weeks apart are compared where there are enough: a weekend is no
- * trend.  Nor is a single step, which few days one week apart have between
- * them.
+ * Estimate the slope.  If possible, compare days that are whole weeks apart,
+ * so that a weekend is not a trend.  Checking against days one week apart also
+ * rejects a single step, which few such pairs span.
  */
 static double
 slope_of(const double *level, int days)
@@ -124,8 +124,8 @@ slope_of(const double *level, int days)
 }
 
 /*
- * A disk that began to fill some days ago, or stopped: by how much the slope
- * has changed, where each of the last days says so clearly, else 0.
+ * Detect a recent change of slope, such as a disk that started to fill.
+ * Returns the change if each of the last days clearly shows it, or else 0.
  */
 static double
 slope_change(const double *level, int days, double slope)
@@ -145,7 +145,10 @@ slope_change(const double *level, int days, double slope)
 		    level[day + 7] - level[day + 8] - slope : 0;
 		if (!(fabs(change) > bar) || change * last[0] <= 0)
 			return 0;
-		/* It was so on that day of the week before, and over since. */
+		/*
+		 * Ignore a weekly pattern: the same change a week ago, since
+		 * undone.
+		 */
 		if (fabs(change - before) <= bar && days > 8 &&
 		    fabs(level[0] - level[7] - 7 * slope) <= fabs(change))
 			return 0;
@@ -153,7 +156,7 @@ slope_change(const double *level, int days, double slope)
 	return median(last, TURN_DAYS);
 }
 
-/* Hours from the origin to the middle of a day before it: negative. */
+/* Return the negative offset in hours from the origin to a day's middle. */
 static double
 middle_of(int day)
 {
@@ -161,8 +164,8 @@ middle_of(int day)
 }
 
 /*
- * The slope as a part of the level at the origin; 0: it cannot be one, or no
- * day would be left to scale.
+ * Return the slope relative to the level at the origin, or 0 if the level is
+ * not positive or too few days could be scaled.
  */
 static double
 growth_of(const double *level, int days, double slope)
@@ -179,7 +182,7 @@ growth_of(const double *level, int days, double slope)
 	    SCALE_LEAST * now ? slope / now : 0;
 }
 
-/* The last days as they would be at the origin, without the trend. */
+/* The most recent days, detrended to the origin. */
 struct window {
 	int	days;
 	double	value[WINDOW_DAYS][SEASON_DAY];
@@ -204,7 +207,7 @@ fit_daily(const struct window *window, double pattern[SEASON_WEEK])
 		    pattern[hour % SEASON_DAY];
 }
 
-/* Of two weeks that differ, the daily pattern says which one to believe. */
+/* With an even number of weeks, the daily pattern breaks the tie. */
 static void
 fit_weekly(const struct window *window, const double daily[SEASON_WEEK],
     double pattern[SEASON_WEEK])
@@ -226,8 +229,8 @@ fit_weekly(const struct window *window, const double daily[SEASON_WEEK],
 }
 
 /*
- * How far the last so many known hours lay above the pattern.  Returns by how
- * much the level has stepped within the week, where that is beyond doubt.
+ * Compute the median offset from the pattern over the last week, day and
+ * hours.  Returns the size of a clear level shift within the week, or else 0.
  */
 static double
 fit_anchors(const struct window *window, const double pattern[SEASON_WEEK],
@@ -245,7 +248,7 @@ fit_anchors(const struct window *window, const double pattern[SEASON_WEEK],
 			if (!isnan(window->value[day][hour]))
 				above[count++] = window->value[day][hour] -
 				    pattern[(6 - day % 7) * SEASON_DAY + hour];
-	/* The shortest first: a median changes the order of its values. */
+	/* Start with the shortest range, because median() reorders it. */
 	for (i = SEASON_ANCHORS - 1; i >= 0; i--)
 		anchor[i] = median(above, count < hours[i] ? count : hours[i]);
 	for (at = 0; at < count; at++)
@@ -275,7 +278,7 @@ fit_trend(const struct season_past *past, int origin, int days, int trend,
 	fit_daily(&window, fit->pattern[trend][SEASON_DAILY]);
 	fit_weekly(&window, fit->pattern[trend][SEASON_DAILY],
 	    fit->pattern[trend][SEASON_WEEKLY]);
-	/* To the daily pattern every weekend is a step. */
+	/* The daily pattern would mistake every weekend for a level shift. */
 	(void)fit_anchors(&window, fit->pattern[trend][SEASON_DAILY],
 	    fit->anchor[trend][SEASON_DAILY]);
 	step = fit_anchors(&window, fit->pattern[trend][SEASON_WEEKLY],
@@ -284,7 +287,7 @@ fit_trend(const struct season_past *past, int origin, int days, int trend,
 		fit->anchor[trend][pattern][SEASON_LAST_WEEK] += step;
 }
 
-/* The level of the week is past then, and the others lag by half their time. */
+/* Apply a slope change.  The weekly anchor is stale, and the others lag. */
 static void
 turn(struct season_fit *fit, int trend, double change)
 {

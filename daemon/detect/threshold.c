@@ -75,8 +75,8 @@ threshold_verdict(const struct threshold_limit *limit, double value)
 }
 
 /*
- * The exponential mean of values that come when they come.  After a gap
- * the old mean weighs little by itself.
+ * Update an exponential moving average with irregular samples.  After a gap,
+ * the old average has little weight.
  */
 static void
 take_mean(struct threshold *threshold, double value, int64_t at_ms,
@@ -93,7 +93,7 @@ take_mean(struct threshold *threshold, double value, int64_t at_ms,
 	threshold->value += share * (value - threshold->value);
 }
 
-/* What the limit is compared with; false: nothing is known of it now. */
+/* Update the value to compare with the limit.  Returns false if unknown. */
 static bool
 take(struct threshold *threshold, const struct threshold_rule *rule,
     double value, int64_t at_ms)

@@ -1,10 +1,8 @@
 /*
- * A metric against a limit, with hysteresis: the rows of
- * include/drover/tables/thresholds.def, which says what the comparisons
- * mean.  Dwell comes after it, see dwell.h.  Does no I/O; at most
- * THRESHOLD_BYTES_MAX each.
- *
- * NaN is unknown: it neither raises nor clears.
+ * Compares a metric with a limit, with hysteresis, as defined in
+ * include/drover/tables/thresholds.def.  The verdicts are then debounced; see
+ * dwell.h.  NaN neither raises nor clears.  Does no I/O and uses at most
+ * THRESHOLD_BYTES_MAX.
  */
 #ifndef DROVER_DETECT_THRESHOLD_H
 #define DROVER_DETECT_THRESHOLD_H
@@ -27,7 +25,7 @@ enum comparison {
 
 struct threshold_limit {
 	enum comparison	comparison;
-	size_t		metric;		/* place in its table */
+	size_t		metric;		/* index in its table */
 	int64_t		raise_milli;
 	int64_t		clear_milli;
 };
@@ -39,30 +37,30 @@ struct threshold_rule {
 	struct threshold_limit		limit;
 	int32_t				over_ms;
 	int64_t				dwell_ms;
-	/* COMPARISON_NONE: it stands alone. */
+	/* A second condition, or COMPARISON_NONE. */
 	struct threshold_limit		with;
 };
 
 struct threshold {
-	struct rate	rate;		/* of RISES */
-	double		value;		/* the mean, the growth, the value */
-	int64_t		at_ms;		/* of value */
+	struct rate	rate;		/* for RISES */
+	double		value;		/* average, growth or sample */
+	int64_t		at_ms;		/* time of value */
 };
 
-/* In the order of the table; NULL past the last. */
+/* Return rule i in table order, or NULL past the end. */
 const struct threshold_rule *threshold_rule_at(size_t i);
 
 void	threshold_init(struct threshold *threshold,
 	    const struct threshold_rule *rule);
-/* One row of values, by the table of metrics of rule->scope. */
+/* Evaluate one row of the metrics of rule->scope. */
 enum verdict threshold_step(struct threshold *threshold,
 	    const struct threshold_rule *rule, const double *values,
 	    int64_t at_ms);
-/* The dwell of its verdicts. */
+/* Return the dwell times for the rule's verdicts. */
 struct dwell_times threshold_times(const struct threshold_rule *rule,
 	    int64_t gap_ms);
 
-/* What a value is to a limit. */
+/* Compare a value with a limit. */
 enum verdict threshold_verdict(const struct threshold_limit *limit,
 	    double value);
 

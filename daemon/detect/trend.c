@@ -9,7 +9,7 @@ _Static_assert(sizeof(struct trend) <= TREND_BYTES_MAX, "grew");
 #define PAIRS		(TREND_POINTS * (TREND_POINTS - 1) / 2)
 #define NORMAL		1.4826
 #define Z90		1.6449		/* two-sided 90 % */
-/* Residuals that follow on each other more than this say no more. */
+/* Upper limit on the autocorrelation of the residuals. */
 #define FOLLOW_MAX	0.9
 
 void
@@ -20,7 +20,7 @@ trend_init(struct trend *trend, int32_t window_ms)
 	    window_ms;
 }
 
-/* The points in the order they came, times in seconds before the last. */
+/* The points in time order. x is in seconds relative to the last point. */
 struct points {
 	double	x[TREND_POINTS];
 	double	y[TREND_POINTS];
@@ -43,7 +43,7 @@ points_of(const struct trend *trend, struct points *points)
 	for (i = 0; i < trend->count; i++) {
 		k = (trend->next + TREND_POINTS - trend->count + i) %
 		    TREND_POINTS;
-		/* What gaps have pushed out of the while. */
+		/* Skip points that gaps have pushed out of the window. */
 		if (last_ms - trend->at_ms[k] >
 		    (int64_t)trend->window_ms * 5 / 4)
 			continue;
@@ -53,7 +53,7 @@ points_of(const struct trend *trend, struct points *points)
 	}
 }
 
-/* Slopes of all pairs; points lie apart in time. */
+/* Compute the slopes of all pairs.  No two points have the same time. */
 static size_t
 slopes_of(const struct points *points, double *slopes)
 {
@@ -66,7 +66,7 @@ slopes_of(const struct points *points, double *slopes)
 	return count;
 }
 
-/* The level of points at their last one, along the slope. */
+/* Return the median level at the last point, projected along slope. */
 static double
 level_of(const struct points *points, double slope)
 {
@@ -78,8 +78,7 @@ level_of(const struct points *points, double slope)
 	return order_median(moved, points->count);
 }
 
-/* The spread of points about the slope; how much one residual follows on
-   the one before it. */
+/* Set the spread of the residuals, and return their lag-1 autocorrelation. */
 static double
 residuals(const struct points *points, struct trend_line *line)
 {
@@ -115,7 +114,7 @@ late(const struct points *points, double *slopes, struct trend_line *line)
 	line->level = level_of(&half, line->slope_late);
 }
 
-/* The interval, by the ranks of the slopes. */
+/* Compute the slope's confidence interval from the ranks of the slopes. */
 static void
 interval(double *slopes, size_t count, size_t points, double follow,
     struct trend_line *line)
@@ -149,14 +148,16 @@ fit(struct trend *trend, int64_t at_ms)
 	line->slope = order_median(slopes, count);
 	interval(slopes, count, points.count, residuals(&points, line), line);
 	late(&points, slopes, line);
-	/* The last point is the mean of the last part: half of one ago. */
+	/*
+	 * The last point lies in the middle of its bucket, so project to now.
+	 */
 	line->level += line->slope_late *
 	    (double)(at_ms - last_point_ms(trend)) / 1000;
 	line->at_ms = at_ms;
 	line->known = true;
 }
 
-/* A point for the part that is full, in the middle of it. */
+/* Add the mean of the completed bucket as a point at its midpoint. */
 static void
 add_point(struct trend *trend, int64_t end_ms)
 {
@@ -178,7 +179,7 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 	if (!isfinite(value) || at_ms < trend->start_ms)
 		return false;
 	if (trend->part_count > 0 && passed_ms >= part_ms) {
-		/* After a gap the part is what was seen of it. */
+		/* After a gap, end the bucket at its nominal length. */
 		add_point(trend, passed_ms >= 2 * part_ms ?
 		    trend->start_ms + part_ms : at_ms);
 		fit(trend, at_ms);
@@ -189,7 +190,9 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 		trend->start_ms = at_ms;
 		trend->sum = 0;
 	}
-	/* Time that stands still fills no part; the mean has enough. */
+	/*
+	 * If time stands still the bucket never completes, so avoid overflow.
+	 */
 	if (trend->part_count < UINT16_MAX) {
 		trend->sum += value;
 		trend->part_count++;
@@ -197,7 +200,7 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 	return full;
 }
 
-/* The slower of the slopes towards what is left; 0: one is not. */
+/* Return the lesser slope towards the limit, or 0 unless both point there. */
 static double
 pace(const struct trend_line *line, double left)
 {

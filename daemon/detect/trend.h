@@ -1,19 +1,17 @@
 /*
- * Where a metric is going: a straight line through the last while that
- * half of a third of its points cannot bend, and when it meets a limit.
- * Does no I/O; at most TREND_BYTES_MAX each.
+ * Fits a robust line to a window of a metric, and estimates when it reaches a
+ * limit.  Does no I/O and uses at most TREND_BYTES_MAX.
  *
- * The while is cut into TREND_POINTS parts, of each the mean counts.  The
- * slope is the median of the slopes between all pairs of points (Theil
- * 1950, Sen 1968); its interval comes from the ranks of those slopes by
- * the variance of Kendall's S under no trend (Sen 1968), made wider where
- * the residuals follow on each other (as Hamed and Rao 1998 do, with a
- * correlation of the first order alone).  There is a trend when the
- * interval, two-sided 90 %, leaves out zero.
+ * The window is divided into TREND_POINTS buckets, each represented by its
+ * mean.  The slope is the median of all pairwise slopes (Theil 1950, Sen
+ * 1968).  Its confidence interval comes from their ranks and the variance of
+ * Kendall's S under no trend (Sen 1968), widened for lag-1 autocorrelation
+ * (after Hamed and Rao 1998).  There is a trend if the two-sided 90 % interval
+ * excludes zero.
  *
- * The later half of the points has a slope of its own, and the level now
- * is the median of them moved along it: what bends away from a limit, or
- * fell back, is not expected to go on as it began.
+ * The later half of the points is fitted separately and gives the current
+ * level, so that a curve that flattens or falls back is not extrapolated from
+ * its start.
  */
 #ifndef DROVER_DETECT_TREND_H
 #define DROVER_DETECT_TREND_H
@@ -25,23 +23,24 @@
 #define TREND_POINTS_MIN	8
 #define TREND_BYTES_MAX		512
 
-/* Per second, in the unit of the metric. */
+/* Slopes are in the metric's unit per second. */
 struct trend_line {
 	double	slope;
 	double	slope_low;
 	double	slope_high;
 	double	slope_late;	/* of the later half */
 	double	level;		/* of the later half, at at_ms */
-	double	spread;		/* of the points about the line */
+	double	spread;		/* of the residuals */
 	int64_t	at_ms;
-	bool	known;		/* there are points enough for a line */
-	bool	trend;		/* the interval leaves out zero */
+	bool	known;		/* there are enough points */
+	bool	trend;		/* the interval excludes zero */
 };
 
 struct trend {
 	double			value[TREND_POINTS];
 	int64_t			at_ms[TREND_POINTS];
-	int64_t			start_ms;	/* of the part being filled */
+	/* start of the current bucket */
+	int64_t			start_ms;
 	double			sum;
 	int32_t			window_ms;
 	uint16_t		part_count;	/* values in sum */
@@ -51,24 +50,28 @@ struct trend {
 };
 
 void	trend_init(struct trend *trend, int32_t window_ms);
-/* True: the line is a new one.  What is not finite is passed over. */
+/*
+ * Add a value, ignoring non-finite ones.  Returns true if the line was refit.
+ */
 bool	trend_step(struct trend *trend, double value, int64_t at_ms);
 
-/* Seconds from line->at_ms on; INFINITY: never. */
+/* Seconds after line->at_ms.  INFINITY means never. */
 struct trend_span {
 	double	expected_s;
 	double	soonest_s;
 	double	latest_s;
 };
 
-/* NaN all three when there is no trend towards the limit, or the level is
-   past it. */
+/*
+ * Estimate when the limit is reached.  All fields are NaN if there is no trend
+ * towards the limit or the level is past it.
+ */
 struct trend_span trend_time_to(const struct trend_line *line,
 	    double limit);
 /*
- * The probability that the limit is met within horizon_s, at the slower of
- * the two slopes, normal about that; 0 when there is no trend towards
- * the limit, or the level is past it; NaN when there is no line.
+ * Return the probability of reaching the limit within horizon_s, assuming a
+ * normal error around the lesser slope.  Returns 0 if there is no trend
+ * towards the limit or the level is past it, and NaN if there is no line.
  */
 double	trend_probability(const struct trend_line *line, double limit,
 	    double horizon_s);

@@ -7,16 +7,16 @@ _Static_assert(sizeof(struct usual_track) + USUAL_NAME_MAX + 1 <=
     USUAL_METRIC_BYTES_MAX, "grew");
 
 /*
- * Only a surprise above the hinge counts: of one metric the rarest 1.6 %.
- * Among many metrics, or in a long past, some values are that rare by chance,
- * so it grows with the logarithm of either.
+ * Only surprise above the hinge counts, which for one metric is the rarest 1.6
+ * %.  With many metrics or a long history such values occur by chance, so the
+ * hinge grows with the logarithm of either.
  */
 #define HINGE		1.8f
 #define HINGE_METRICS	0.3f
 #define HINGE_PERIODS	0.6f
 #define PERIODS_SHORT	2000
 #define PERIODS_LONG	20000
-/* What is left of the past when the interval has changed. */
+/* Weight, in periods, that the history keeps when the interval changes. */
 #define CHANGED_PERIODS	USUAL_LEARN_PERIODS
 
 static bool

@@ -1,16 +1,16 @@
-/* In which ways one metric is unlike what was expected of it. */
+/* Measures how one metric deviates from its baseline, in several channels. */
 #include "detect/usual_parts.h"
 
-/* A move by less than this share of the level is none. */
+/* Changes below this share of the level are ignored. */
 #define DEAD_BAND	0.002f
-/* Keeps the ratio to the level finite near zero; a share of the level. */
+/* Share of the level that is added to keep ratios finite near zero. */
 #define RATIO_PAD	0.05f
-/* After a gap the short means need this many periods to hold again. */
+/* Periods that the short means need to recover after a gap. */
 #define RUN_MIN		16
 #define PERIODS_MAX	1e6f
 #define VISITS_MIN	2
 #define VISITS_MAX	60
-/* In mean misses: so that what happened once is not expected tomorrow. */
+/* Cap on a profile update, in mean errors, so one event is not learned. */
 #define PROFILE_PULL	4
 /* Holt's damped trend. */
 #define HOLT_LEVEL	0.3f
@@ -29,7 +29,7 @@ forecast(const struct usual_baseline *b)
 	return b->level + HOLT_DAMPING * b->trend;
 }
 
-/* NaN if the slot has been seen neither on weekdays nor at the weekend. */
+/* Return the profile, using the other day type as a fallback, or NaN. */
 static float
 profile_at(const struct usual_baseline *b, unsigned slot)
 {
@@ -52,7 +52,7 @@ learn_profile(struct usual_baseline *b, float x, unsigned slot, float rate)
 	follow(&b->profile[slot], x, 1.0f / (float)b->visits[slot]);
 }
 
-/* Each mean is the plain one until it has had as many values as it spans. */
+/* Each mean is a plain average until it has as many values as it spans. */
 static void
 learn(struct usual_baseline *b, float x, unsigned slot)
 {
@@ -64,7 +64,7 @@ learn(struct usual_baseline *b, float x, unsigned slot)
 	all = 1 / b->periods;
 	run = 1 / b->run;
 	follow(&b->mean16, x, larger(run, 1.0f / 16));
-	/* What moved during a gap is no rise: the profile judges it. */
+	/* A change during a gap is not a rise; the profile evaluates it. */
 	if (b->run <= RUN_MIN && b->run < b->periods) {
 		b->mean256 = within(b->mean256 + b->mean16 - before, VALUE_MAX);
 		b->mean512 = within(b->mean512 + b->mean16 - before, VALUE_MAX);
@@ -94,7 +94,7 @@ usual_channels_open(struct usual_track *track,
 	    (b->moves512 + 5 * dead_band(b));
 }
 
-/* Of two slots in doubt the one that fits; NaN where none is known. */
+/* Return the better fit of the two candidate slots, or NaN if unknown. */
 static float
 expect(const struct usual_baseline *b, float x,
     const struct usual_period *period, float *vote)

@@ -1,21 +1,21 @@
 /*
- * Cuts time into periods, and tells gaps and a changed interval.
+ * Divides time into periods, and detects gaps and interval changes.
  *
- * Times alone do not tell a gap from a jump of the clock, yet after a jump
- * every daily profile is out of phase.  So for a day after either, two slots
- * are tried, that of the clock and that which follows the last one without a
- * break, and the one that fitted better is kept.
+ * Timestamps cannot distinguish a gap from a clock jump, but a jump shifts
+ * every daily profile.  For a day after either, two profile slots are
+ * therefore tried: the one given by the clock, and the rival that continues
+ * from the last period.  The better fit is kept.
  */
 #include "detect/usual_parts.h"
 
 #define GAP_INTERVALS	4
-/* So many periods in a row at another interval make it the rule. */
+/* After this many consecutive periods, a new interval becomes the norm. */
 #define ODD_PERIODS	12
-/* A mean of so many times fewer rows is noisier than what was learned. */
+/* A period with this many times fewer rows is noisier than the baseline. */
 #define FEWER_ROWS	4
 #define HALF_LIFE_MS	(28 * DAY_MS)
 #define AGE_MS		HOUR_MS
-/* The rival must be this far ahead, so that noise does not choose it. */
+/* The lead that the rival needs, so that noise does not select it. */
 #define LEAD_MIN	2
 /* 1970 began on a Thursday. */
 #define MONDAY_MS	(3 * DAY_MS)
@@ -65,7 +65,7 @@ measure(struct usual_clock *clock, int64_t passed_ms,
 	}
 	period->gap = passed_ms <= 0 || passed_ms > GAP_INTERVALS * rule_ms;
 	period->length_ms = period->gap ? rule_ms : passed_ms;
-	/* One long period is a row that was lost. */
+	/* A single long period is just a lost row. */
 	period->unsure = period->gap || thin || clock->odd_periods > 1 ||
 	    (clock->odd_periods > 0 && passed_ms < rule_ms);
 }
@@ -94,8 +94,8 @@ choose_slots(struct usual_clock *clock, int64_t time_ms,
 }
 
 /*
- * A step unlike those before may be a jump of the clock, by which a counter's
- * rate must not be divided.
+ * Return the step in seconds, or 0 if it is irregular.  An irregular step may
+ * be a clock jump, which must not be used to compute a counter's rate.
  */
 static double
 trusted_seconds(struct usual_clock *clock, int64_t step_ms)
@@ -126,7 +126,7 @@ usual_clock_row(struct usual_clock *clock, int64_t time_ms,
 	clock->open_rows++;
 	*period = (struct usual_period){ .keep = 1,
 	    .row_seconds = trusted_seconds(clock, step_ms) };
-	/* It ends with the row that is nearest to the end of the minute. */
+	/* A period ends with the row that is closest to the full minute. */
 	if (time_ms - clock->open_ms + step_ms / 2 < USUAL_PERIOD_MS)
 		return false;
 	measure(clock, time_ms - clock->last_ms, period);

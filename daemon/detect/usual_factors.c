@@ -1,10 +1,10 @@
 /*
- * Takes from the step of each metric what moves them all: the first principal
- * components of the steps, followed by Oja's rule with deflation.
+ * Removes common movement from each metric's step.  The first principal
+ * components are tracked by Oja's rule with deflation.
  */
 #include "detect/usual_parts.h"
 
-/* A step beyond this is its metric's own, and must not turn a component. */
+/* Larger steps are clamped, so that one metric cannot turn a component. */
 #define STEP_MAX	6
 #define RATE		0.02f
 
@@ -19,7 +19,7 @@ deflate(struct usual *usual, size_t factor)
 
 		if (isnan(track->step))
 			continue;
-		/* Any start will do that differs between the factors. */
+		/* Any initial value works if it differs between the factors. */
 		if (*loading == 0)
 			*loading = (i >> factor & 1) != 0 ? 0.01f : -0.01f;
 		norm += *loading * *loading;
@@ -53,7 +53,7 @@ usual_factors_step(struct usual *usual)
 		track->rest = within(track->step, STEP_MAX);
 		known += !isnan(track->step);
 	}
-	/* Few metrics would be explained by themselves. */
+	/* With too few metrics, the factors would explain everything. */
 	for (size_t factor = 0; factor < FACTORS; factor++)
 		if (known > 2 * (factor + 1))
 			deflate(usual, factor);

@@ -1,39 +1,39 @@
 /*
- * One score of all channels of all metrics, and the alarm that it raises.
+ * Combines all channels of all metrics into one score, and raises alarms.
  *
- * A channel's evidence is the logarithm of the sum over the metrics, so that
- * several ways of being unusual count for more than many metrics that tell
- * the same.  The score is the evidence over a level that the object's own
- * past sets: by rank again, among the peaks of the hours of the last week.
- * The threshold is 1, or a peak that is seldom passed if that is more.
+ * A channel's evidence is the logarithm of its sum over the metrics, so that
+ * several kinds of deviation count for more than many correlated metrics.  The
+ * score is the evidence divided by a level derived from the object's hourly
+ * peaks in the last week.  The threshold is 1, or a rarely exceeded peak if
+ * that is higher.
  */
 #include "detect/usual_parts.h"
 
-/* The share of the last period's evidence in this one's. */
+/* Share of the previous period's evidence that carries over. */
 #define LEAK		0.2f
-#define LEAK_SINGLE	0.25f	/* more, over the count of metrics */
-/* The level of an object that has never stirred; it grows with that count. */
+#define LEAK_SINGLE	0.25f	/* extra, divided by the metric count */
+/* The level of an object without peaks.  It grows with the metric count. */
 #define FLOOR		0.65f
 #define FLOOR_POWER	0.45f
-/* Added for each recent alarm, over that count: many have peaks to go by. */
+/* Added per recent alarm, divided by the metric count. */
 #define HABIT		0.12f
 #define HABIT_MS	(10 * DAY_MS)
-/* And this much of the peak that is passed once in so many hours. */
+/* Also add this share of the peak that is exceeded once in OFTEN_HOURS. */
 #define PEAK_SHARE	0.5f
 #define OFTEN_HOURS	6
-/* Alarms that get worse are raised again; with those it is one a day. */
+/* Chosen to give about one alarm a day, including those raised again. */
 #define SELDOM_HOURS	30
-/* An alarm is over when the score has been low for both of these. */
+/* An alarm ends when the score has been low for both of these. */
 #define CALM_MS		HOUR_MS
 #define CALM_PERIODS	24
-/* An alarm that stands is raised again at so many times its worst. */
+/* An active alarm is raised again at this multiple of its worst evidence. */
 #define WORSE		2
 #define WORSE_AFTER_MS	(HOUR_MS / 4)
 
 /*
- * A single metric is judged by where it is: its quick moves are noise until
- * others move with it.  With n metrics a weight is 1/n of the first and the
- * rest of the second.
+ * Channel weights.  A single metric is judged by its level, since quick moves
+ * are noise unless other metrics move too.  With n metrics, the weight is 1/n
+ * of single plus the rest of many.
  */
 static const struct {
 	float	single, many;
@@ -92,7 +92,7 @@ evidence(const struct usual *usual, float metrics,
 	return total;
 }
 
-/* Of the peaks kept, the one that was passed once in so many hours. */
+/* Return the stored peak that is exceeded once in the given number of hours. */
 static float
 peak_passed(const struct usual_judge *judge, int64_t every)
 {
@@ -113,7 +113,7 @@ peak_passed(const struct usual_judge *judge, int64_t every)
 	return top[last];
 }
 
-/* An alarm counts as one peak: a long one must not blunt a whole week. */
+/* An alarm counts as one peak, so a long one cannot desensitize a week. */
 static void
 keep_peak(struct usual_judge *judge, int64_t length_ms)
 {

@@ -1,4 +1,4 @@
-/* The mean of a gauge, or the rate of a counter, over one period. */
+/* Computes the mean of a gauge, or the rate of a counter, over one period. */
 #include "detect/usual_parts.h"
 
 void
@@ -20,7 +20,7 @@ count(struct usual_track *track, double seconds, double value)
 			track->count = NAN;
 		return;
 	}
-	/* How far a counter got before it began anew is not known. */
+	/* Skip a counter reset, because the growth before it is unknown. */
 	if (value >= track->count) {
 		track->sum += value - track->count;
 		track->weight += track->count_seconds;

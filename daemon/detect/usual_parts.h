@@ -1,6 +1,6 @@
 /*
- * The parts of struct usual, for usual*.c and their tests alone.  Zero is
- * the state of each before it has learned anything.
+ * Internals of struct usual, for usual*.c and their tests only.  All zeros is
+ * the untrained state of each part.
  */
 #ifndef DROVER_DETECT_USUAL_PARTS_H
 #define DROVER_DETECT_USUAL_PARTS_H
@@ -14,7 +14,7 @@
 #define DAY_MS		(24 * HOUR_MS)
 #define WEEK_MS		(7 * DAY_MS)
 
-/* Values are cut to this, so that no float made of them overflows. */
+/* Values are limited to this, so that derived floats cannot overflow. */
 #define VALUE_MAX	1e24f
 #define TINY		(1 / VALUE_MAX)
 #define RANK_BINS	64
@@ -22,36 +22,36 @@
 #define DAY_SLOTS	96
 #define FACTORS		3
 #define PEAK_HOURS	168
-/* More periods in a row without a value are a gap of that metric. */
+/* More consecutive periods without a value count as a gap in that metric. */
 #define MISSED_MAX	3
 
-/* The distance of a value, or of its short mean, from: */
+/* Each channel measures the distance of a value or its short mean from: */
 enum usual_channel {
-	CHANNEL_SEASON,		/* the profile of this time of day */
+	CHANNEL_SEASON,		/* the profile for this time of day */
 	CHANNEL_SHIFT,		/* the long mean */
-	CHANNEL_RISE,		/* a shorter one, upwards only */
-	CHANNEL_RATIO,		/* the last hour's, as a ratio */
-	CHANNEL_UNREST,		/* (of its moves) their long mean */
+	CHANNEL_RISE,		/* a shorter mean, upwards only */
+	CHANNEL_RATIO,		/* the last hour's mean, as a ratio */
+	CHANNEL_UNREST,		/* for volatility, its long mean */
 	CHANNEL_STEP,		/* the forecast */
 	CHANNEL_JOLT,		/* the short mean, in recent moves */
-	CHANNEL_ALONE,		/* the forecast and what moves them all */
+	CHANNEL_ALONE,		/* the forecast plus common factors */
 	CHANNELS
 };
 
-/* The past of one channel: a histogram in quarter octaves. */
+/* The history of one channel, as a histogram in quarter octaves. */
 struct usual_rank {
 	float	total;
 	float	record;
-	float	gate;			/* what is below is common */
-	float	bins[RANK_BINS];	/* downwards from that of the record */
+	float	gate;			/* lower values are common */
+	float	bins[RANK_BINS];	/* descending from the record */
 };
 
-/* What is learned of one metric. */
+/* The learned baseline of one metric. */
 struct usual_baseline {
-	float	periods, run;		/* in all; since the last gap */
+	float	periods, run;		/* in total; since the last gap */
 	float	last;
-	float	mean16, mean64, mean256, mean512;	/* of so many periods */
-	float	level, trend;		/* Holt's */
+	float	mean16, mean64, mean256, mean512;	/* by period count */
+	float	level, trend;		/* Holt's method */
 	float	moves12, moves512;	/* means of |x - last| */
 	float	misses;			/* mean of |x - profile| */
 	float	loadings[FACTORS];
@@ -60,61 +60,61 @@ struct usual_baseline {
 	struct usual_rank ranks[CHANNELS];
 };
 
-/* One metric in the period that is open, or was closed last. */
+/* The state of one metric in the current or last completed period. */
 struct usual_track {
 	char		*name;
 	bool		 counter;
-	double		 count;		/* a counter's last reading, or NaN */
-	double		 count_seconds;	/* since then */
+	double		 count;		/* last counter reading, or NaN */
+	double		 count_seconds;	/* time since that reading */
 	double		 sum, weight;
-	unsigned	 missed;	/* periods in a row */
+	unsigned	 missed;	/* consecutive missing periods */
 	float		 value;		/* NaN: unknown */
 	float		 expected;
-	float		 step;		/* from the forecast, in usual moves */
-	float		 rest;		/* of it, while factors are taken off */
+	float		 step;		/* forecast error, in typical moves */
+	float		 rest;		/* residual during deflation */
 	float		 excess[CHANNELS];
 	struct usual_baseline baseline;
 };
 
 struct usual_clock {
-	int64_t	row_ms;		/* of the last row */
-	int64_t	step_ms;	/* between rows, of late */
-	int64_t	open_ms;	/* when the open period began */
-	bool	running;	/* those are known */
+	int64_t	row_ms;		/* time of the last row */
+	int64_t	step_ms;	/* recent interval between rows */
+	int64_t	open_ms;	/* start of the current period */
+	bool	running;	/* the above are valid */
 	int64_t	open_rows;
-	int64_t	rows;		/* of a period, as a rule */
-	int64_t	last_ms;	/* the end of the last period */
-	int64_t	interval_ms;	/* between periods, as a rule */
-	int64_t	odd_periods;	/* in a row at another interval */
+	int64_t	rows;		/* typical rows per period */
+	int64_t	last_ms;	/* end of the last period */
+	int64_t	interval_ms;	/* typical period length */
+	int64_t	odd_periods;	/* consecutive atypical periods */
 	int64_t	periods, span_ms;
 	int64_t	unaged_ms;
-	int64_t	settling;	/* periods until the interval is learned */
+	int64_t	settling;	/* periods to relearn the interval */
 	int64_t	phase_ms;	/* added to a time to find its slot */
-	int64_t	rival_ms;	/* the same, if the last gap was a jump */
-	int64_t	doubt_ms;	/* for how long both are tried */
-	float	lead;		/* of the rival */
+	int64_t	rival_ms;	/* phase if the last gap was a jump */
+	int64_t	doubt_ms;	/* time left to try both phases */
+	float	lead;		/* the rival's lead */
 };
 
-/* What the clock says of a row, and of the period that it ends. */
+/* Timing of a row, and of the period that it completes. */
 struct usual_period {
-	double		row_seconds;	/* since the last; 0: not trusted */
+	double		row_seconds;	/* since the last row; 0: unreliable */
 	int64_t		length_ms;
-	bool		gap;		/* before it */
-	bool		unsure;		/* it may not be like the others */
-	bool		changed;	/* the interval, for good */
-	float		keep;		/* share of the past; 1: all */
-	unsigned	slot, rival;	/* in a profile */
+	bool		gap;		/* a gap preceded the period */
+	bool		unsure;		/* may be unrepresentative */
+	bool		changed;	/* the interval changed permanently */
+	float		keep;		/* decay factor for the history */
+	unsigned	slot, rival;	/* profile slots */
 };
 
 struct usual_judge {
 	float	evidence;
-	float	peak;			/* of it, not yet among the peaks */
+	float	peak;			/* highest evidence not yet stored */
 	float	peaks[PEAK_HOURS];
-	float	seldom, often;		/* peaks passed so often */
+	float	seldom, often;		/* see SELDOM_HOURS, OFTEN_HOURS */
 	int64_t	hours, hour_ms;
-	float	alarms;			/* a count that fades */
-	float	worst;			/* of the alarm that stands */
-	int64_t	raised_ms, calm_ms;	/* so long ago; for so long */
+	float	alarms;			/* decaying count */
+	float	worst;			/* of the active alarm */
+	int64_t	raised_ms, calm_ms;	/* time since raised; time calm */
 	bool	stands;
 };
 
@@ -130,40 +130,40 @@ struct usual {
 void	usual_means_reset(struct usual_track *track);
 void	usual_means_add(struct usual_track *track, double seconds,
 	    double value);
-/* Sets track->value and opens the next period. */
+/* Set track->value and start the next period. */
 void	usual_means_close(struct usual_track *track);
 
-/* usual_clock.c: true if a row at that time ends a period. */
+/* Return true if a row at this time completes a period (usual_clock.c). */
 bool	usual_clock_row(struct usual_clock *clock, int64_t time_ms,
 	    struct usual_period *period);
-/* By how much the rival slot fitted better, from -1 to 1. */
+/* Record how much better the rival slot fitted, from -1 to 1. */
 void	usual_clock_vote(struct usual_clock *clock, float vote);
 
 /*
- * usual_rank.c: -log10 of the share of the past that was no less than the
- * residual, which is then learned; 0 for what is common.
+ * Return -log10 of the share of history that is at least residual, or 0 if it
+ * is common, then learn the residual (usual_rank.c).
  */
 float	usual_rank_step(struct usual_rank *rank, float residual);
 void	usual_rank_age(struct usual_rank *rank, float keep);
 
-/* usual_factors.c: takes from the step of each track what they share. */
+/* Remove the common factors from each track's step (usual_factors.c). */
 void	usual_factors_step(struct usual *usual);
 
-/* usual_channels.c: sets track->step, NaN where it cannot be told. */
+/* Set track->step, or NaN if it is unknown (usual_channels.c). */
 void	usual_channels_open(struct usual_track *track,
 	    const struct usual_period *period);
 /*
- * Sets expected, and as excess the surprise above the hinge; then learns.
- * Returns a vote for the clock.
+ * Set expected and excess, the surprise above the hinge, then learn the value.
+ * Returns a vote for usual_clock_vote().
  */
 float	usual_channels_step(struct usual_track *track,
 	    const struct usual_period *period, float hinge);
 
-/* usual_joint.c: all of a verdict but its time and learning. */
+/* Fill in a verdict, except for time_ms and learning (usual_joint.c). */
 void	usual_joint_step(struct usual *usual, float metrics,
 	    const struct usual_period *period, struct usual_verdict *verdict);
 
-/* Unlike fmaxf() and fminf() these need no call; b if a is NaN. */
+/* Inline forms of fmaxf() and fminf().  They return b if a is NaN. */
 static inline float
 larger(float a, float b)
 {
@@ -182,7 +182,7 @@ within(float value, float most)
 	return smaller(larger(value, -most), most);
 }
 
-/* One step of a moving mean, which never gets subnormal: those are slow. */
+/* Update a moving mean, flushing to zero to avoid slow subnormals. */
 static inline void
 follow(float *mean, float value, float rate)
 {

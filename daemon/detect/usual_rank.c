@@ -1,21 +1,20 @@
 /*
- * The rank of a residual among its own past, so that all channels of all
- * metrics have one scale, whatever their distribution.  Beyond the record
- * there is no rank: the tail is taken to be Pareto's, with Hill's estimate
- * of its index.
+ * Ranks a residual against its own history, which puts all channels and
+ * metrics on one scale regardless of their distribution.  Beyond the record, a
+ * Pareto tail is assumed, with Hill's estimator for its index.
  */
 #include "detect/usual_parts.h"
 
-/* What more than this share of the past has reached is common. */
+/* A value that more than this share of the history reached is common. */
 #define COMMON		0.03f
 #define TAIL_SHARE	0.02f
 #define TAIL_MIN	6
 #define INDEX_MIN	1
 #define INDEX_MAX	10
 #define SURPRISE_MAX	12
-/* A record of which this little is left gives way to the next. */
+/* A record whose weight has decayed below this is replaced by the next. */
 #define FADED		0.25f
-/* The bits of a float from here up are its exponent and a quarter. */
+/* The bits of a float from here up are its exponent and quarter octave. */
 #define BIN_SHIFT	21
 #define BIN_LOG		0.1733f		/* ln(2) / 4 */
 
@@ -28,7 +27,7 @@ bits_of(float value)
 	return bits;
 }
 
-/* Of a residual from 0 to the record. */
+/* Return the bin of a residual between 0 and the record. */
 static size_t
 bin_of(const struct usual_rank *rank, float residual)
 {
@@ -38,7 +37,7 @@ bin_of(const struct usual_rank *rank, float residual)
 	return bin < RANK_BINS ? bin : RANK_BINS - 1;
 }
 
-/* The least value of a bin. */
+/* Return the lower bound of a bin. */
 static float
 bin_floor(const struct usual_rank *rank, size_t bin)
 {

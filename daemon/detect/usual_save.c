@@ -1,11 +1,10 @@
 /*
- * What was learned, as bytes.  Little endian, floats as in IEEE 754:
+ * Serializes a baseline, in little-endian order with IEEE 754 floats:
+ *	"DRUS", version (4), metric count (4), object_fields,
+ *	per metric: name length (1), name, counter (1), metric_fields,
+ *	CRC-32 of all preceding bytes (4)
  *
- *	"DRUS", version (4), count of metrics (4), object_fields,
- *	for each metric: length of name (1), name, counter (1), metric_fields,
- *	CRC-32 of all before (4)
- *
- * A change to the fields, or to what one means, needs a new VERSION.
+ * Any change to the fields or their meaning requires a new VERSION.
  */
 #include <errno.h>
 
@@ -18,7 +17,7 @@
 #define LEVEL_MAX	(16.0 * VALUE_MAX)
 #define COUNT_MAX	1e7
 
-/* Its width tells the type: uint8_t, float, int64_t. */
+/* The width determines the type: uint8_t, float or int64_t. */
 struct saved_field {
 	size_t	offset, bytes, width;
 	double	least, most;
@@ -122,7 +121,9 @@ fields_put(uint8_t *at, const struct saved_field *field, const void *from)
 	return at;
 }
 
-/* False if one is out of range; with no place to go they are only checked. */
+/*
+ * Read fields, or only validate if to is NULL.  Returns false if out of range.
+ */
 static bool
 fields_get(const uint8_t *at, const struct saved_field *field, void *to)
 {
@@ -189,7 +190,7 @@ baseline_of(struct usual *usual, const uint8_t *name, size_t length,
 	return NULL;
 }
 
-/* As usual_load(); without a usual it only checks. */
+/* Like usual_load(), but only validates if usual is NULL. */
 static int
 body_get(struct usual *usual, const uint8_t *bytes, size_t length)
 {
