@@ -11,7 +11,7 @@ _Static_assert(sizeof(struct band) <= BAND_BYTES_MAX, "grew");
 
 /* Return the index of the first element that is not less than value. */
 static size_t
-place(const float *sorted, size_t count, float value)
+lower_bound(const float *sorted, size_t count, float value)
 {
 	size_t low = 0, high = count, middle;
 
@@ -26,9 +26,9 @@ place(const float *sorted, size_t count, float value)
 }
 
 static void
-leave(struct band *band, float value)
+remove_value(struct band *band, float value)
 {
-	size_t i = place(band->sorted, band->count, value);
+	size_t i = lower_bound(band->sorted, band->count, value);
 
 	memmove(&band->sorted[i], &band->sorted[i + 1],
 	    (band->count - i - 1) * sizeof(band->sorted[0]));
@@ -36,9 +36,9 @@ leave(struct band *band, float value)
 }
 
 static void
-come(struct band *band, float value)
+insert_value(struct band *band, float value)
 {
-	size_t i = place(band->sorted, band->count, value);
+	size_t i = lower_bound(band->sorted, band->count, value);
 
 	memmove(&band->sorted[i + 1], &band->sorted[i],
 	    (band->count - i) * sizeof(band->sorted[0]));
@@ -53,7 +53,7 @@ come(struct band *band, float value)
 static float
 deviation(const struct band *band)
 {
-	size_t right = place(band->sorted, band->count, band->median);
+	size_t right = lower_bound(band->sorted, band->count, band->median);
 	size_t left = right, passed;
 	float below, above, found = 0;
 
@@ -82,8 +82,8 @@ band_learn(struct band *band, double value)
 	if (!isfinite(kept))
 		return;
 	if (band->count == BAND_VALUES)
-		leave(band, band->came[band->next]);
-	come(band, kept);
+		remove_value(band, band->came[band->next]);
+	insert_value(band, kept);
 	band->came[band->next] = kept;
 	band->next = (uint16_t)((band->next + 1) % BAND_VALUES);
 	half = band->count / 2;

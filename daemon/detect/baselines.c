@@ -56,7 +56,7 @@ usual_of(const char *backend)
 
 /* Return the index of the backend's baseline, or count if it has none. */
 static size_t
-find(const struct baselines *baselines, const char *backend)
+find_baseline(const struct baselines *baselines, const char *backend)
 {
 	size_t i = 0;
 
@@ -67,7 +67,7 @@ find(const struct baselines *baselines, const char *backend)
 }
 
 static void
-put(struct baselines *baselines, size_t i, const char *backend,
+store_baseline(struct baselines *baselines, size_t i, const char *backend,
     struct usual *usual)
 {
 	struct baseline *baseline = &baselines->list[i];
@@ -83,7 +83,7 @@ put(struct baselines *baselines, size_t i, const char *backend,
 
 /* Return a free or reusable slot, or BASELINES_MAX if there is none. */
 static size_t
-free_place(const struct baselines *baselines, int64_t time_ms)
+find_free_slot(const struct baselines *baselines, int64_t time_ms)
 {
 	int64_t last_ms;
 	size_t i;
@@ -101,7 +101,7 @@ free_place(const struct baselines *baselines, int64_t time_ms)
 
 /* Ignore metrics that reflect the clock or drover's own activity. */
 static void
-leave_out(const char *backend, double *row)
+mask_metrics(const char *backend, double *row)
 {
 	if (backend[0] == '\0')
 		row[DETECT_NODE_uptime] = row[DETECT_NODE_sample_cost] = NAN;
@@ -114,26 +114,26 @@ baselines_step(struct baselines *baselines, const char *backend,
     int64_t time_ms, const double *values, struct usual_verdict *verdict)
 {
 	double row[(int)DETECT_NODE_METRICS + (int)DETECT_BACKEND_METRICS];
-	size_t count, i = find(baselines, backend);
+	size_t count, i = find_baseline(baselines, backend);
 	struct usual *usual;
 
 	if (i == baselines->count) {
-		i = free_place(baselines, time_ms);
+		i = find_free_slot(baselines, time_ms);
 		usual = i == BASELINES_MAX ? NULL : usual_of(backend);
 		if (usual == NULL)
 			return false;
-		put(baselines, i, backend, usual);
+		store_baseline(baselines, i, backend, usual);
 	}
 	(void)baseline_metrics(backend, &count);
 	memcpy(row, values, count * sizeof(*row));
-	leave_out(backend, row);
+	mask_metrics(backend, row);
 	return usual_step(baselines->list[i].usual, time_ms, row, verdict);
 }
 
 bool
 baselines_know(const struct baselines *baselines)
 {
-	size_t i = find(baselines, "");
+	size_t i = find_baseline(baselines, "");
 	struct usual_learned learned;
 
 	if (i == baselines->count)
@@ -168,17 +168,18 @@ baselines_save(const struct baselines *baselines, size_t *length)
 
 /* Load one baseline.  Returns 1 if it was used, 0 if not, or an error. */
 static int
-take_one(struct baselines *baselines, const char *backend, const void *bytes,
+load_baseline(struct baselines *baselines, const char *backend,
+    const void *bytes,
     size_t length)
 {
-	size_t i = find(baselines, backend);
+	size_t i = find_baseline(baselines, backend);
 	struct usual *usual = i == BASELINES_MAX ? NULL : usual_of(backend);
 	int matched = usual == NULL ? 0 : usual_load(usual, bytes, length);
 
 	if (matched > 0 && (i == baselines->count ||
 	    usual_learned(usual).periods >
 	    usual_learned(baselines->list[i].usual).periods)) {
-		put(baselines, i, backend, usual);
+		store_baseline(baselines, i, backend, usual);
 		return 1;
 	}
 	usual_free(usual);
@@ -200,7 +201,8 @@ baselines_take(struct baselines *baselines, const void *bytes, size_t length)
 			size |= (size_t)at[BASELINE_NAME_BYTES + i] << (8 * i);
 		if (size > length - HEAD_BYTES)
 			break;
-		result = take_one(baselines, (const char *)at, at + HEAD_BYTES,
+		result = load_baseline(baselines, (const char *)at,
+		    at + HEAD_BYTES,
 		    size);
 		taken += result == 1;
 		at += HEAD_BYTES + size;

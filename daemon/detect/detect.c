@@ -288,7 +288,7 @@ latch_at(const struct detect *detect, size_t i)
 }
 
 static int32_t
-standing(const struct detect *detect, enum fault_class number)
+count_active(const struct detect *detect, enum fault_class number)
 {
 	const struct latch *latch;
 	int32_t count = 0;
@@ -316,7 +316,7 @@ name_and_pass(void *user, const struct finding *finding)
 
 	named.object = relay->detect->object;
 	named.device = relay->detect->device;
-	named.standing = standing(relay->detect, finding->number);
+	named.standing = count_active(relay->detect, finding->number);
 	relay->sink->found(relay->sink->user, &named);
 }
 
@@ -386,8 +386,8 @@ threshold_confidence(const struct threshold_rule *rule, double value)
 static bool
 is_out(const struct detect *detect)
 {
-	return standing(detect, FAULT_BACKEND_CRASH) > 0 ||
-	    standing(detect, FAULT_BACKEND_STUCK) > 0;
+	return count_active(detect, FAULT_BACKEND_CRASH) > 0 ||
+	    count_active(detect, FAULT_BACKEND_STUCK) > 0;
 }
 
 /*

@@ -136,7 +136,7 @@ features_metric(enum predictor_number predictor)
 
 /* Discard the data gathered for the next tick. */
 static void
-begin_anew(struct features *features, int64_t at_ms)
+reset_tick(struct features *features, int64_t at_ms)
 {
 	size_t i;
 
@@ -156,7 +156,7 @@ features_init(struct features *features, enum predictor_number predictor,
 	memset(features, 0, sizeof(*features));
 	features->predictor = predictor;
 	features->gap_ms = gap_ms;
-	begin_anew(features, 0);
+	reset_tick(features, 0);
 }
 
 static double
@@ -204,7 +204,7 @@ fade(float *mean, double value, double passed_s, double memory_s)
 }
 
 static void
-follow(struct features_signal *signal, const struct signal_rule *rule,
+update_signal(struct features_signal *signal, const struct signal_rule *rule,
     double value, double passed_s, bool fresh)
 {
 	double level = signal->usual + rule->floor;
@@ -242,7 +242,7 @@ point_s(const struct features *features, int scale)
 }
 
 static void
-remember(struct features_history *history, double value, double passed_s,
+update_history(struct features_history *history, double value, double passed_s,
     double each_s)
 {
 	double part_s;
@@ -265,7 +265,7 @@ remember(struct features_history *history, double value, double passed_s,
 
 /* After a restart, fill the history with the current value. */
 static void
-remember_all(struct features *features, double value, double passed_s,
+update_histories(struct features *features, double value, double passed_s,
     bool fresh)
 {
 	struct features_history *history;
@@ -278,7 +278,8 @@ remember_all(struct features *features, double value, double passed_s,
 				history->point[i] = (float)value;
 			history->sum = history->sum_s = 0;
 		}
-		remember(history, value, passed_s, point_s(features, scale));
+		update_history(history, value, passed_s, point_s(features,
+		    scale));
 	}
 }
 
@@ -298,10 +299,10 @@ tick(struct features *features, int64_t passed_ms)
 		}
 		value = signal->sum / signal->sum_s;
 		if (i == 0 && predictors[features->predictor].limit > 0)
-			remember_all(features, value, passed_s,
+			update_histories(features, value, passed_s,
 			    features->fresh || signal->known_s == 0 ||
 			    signal->missed_s > STALE_S);
-		follow(signal, &signals[first + i], value, passed_s,
+		update_signal(signal, &signals[first + i], value, passed_s,
 		    features->fresh);
 		signal->sum = 0;
 		signal->sum_s = 0;
@@ -425,7 +426,7 @@ features_step(struct features *features, const struct features_row *row)
 		}
 	}
 	if (!features->seen || event != FEATURES_NOTHING) {
-		begin_anew(features, row->at_ms);
+		reset_tick(features, row->at_ms);
 		passed_ms = 0;
 	}
 	features->seen = true;

@@ -94,7 +94,7 @@ add_reasons(const struct learned_predictor *predictor,
 }
 
 static void
-tell(const struct learned_predictor *predictor,
+report_finding(const struct learned_predictor *predictor,
     const struct foresight *foresight, enum finding_edge edge,
     const struct finding_sink *sink)
 {
@@ -139,7 +139,7 @@ predictor_standing(const struct learned_predictor *predictor,
     const struct foresight *foresight, const struct finding_sink *sink)
 {
 	if (predictor->dwell.active)
-		tell(predictor, foresight, FINDING_STANDS, sink);
+		report_finding(predictor, foresight, FINDING_STANDS, sink);
 }
 
 void
@@ -157,7 +157,7 @@ predictor_clear(struct learned_predictor *predictor,
 	predictor->at_ms = at_ms;
 	if (rule_of(predictor)->failure == FAILURE_SILENCE)
 		foresight_take_leave(foresight);
-	tell(predictor, foresight, FINDING_CLEAR, sink);
+	report_finding(predictor, foresight, FINDING_CLEAR, sink);
 }
 
 /* Train on the samples up to until_ms, whose outcome is now known. */
@@ -179,7 +179,7 @@ learn(struct learned_predictor *predictor, struct foresight *foresight,
 }
 
 static void
-keep(struct learned_predictor *predictor, int64_t at_ms)
+keep_sample(struct learned_predictor *predictor, int64_t at_ms)
 {
 	size_t count = predictor->kept_count;
 
@@ -230,7 +230,7 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 	/* The failure may already have started. */
 	if (predictor->features.failing)
 		return VERDICT_BETWEEN;
-	keep(predictor, at_ms);
+	keep_sample(predictor, at_ms);
 	if (predictor->probability >= threshold)
 		return VERDICT_BAD;
 	return predictor->probability <= PREDICTOR_CLEAR_SHARE * threshold ?
@@ -238,7 +238,7 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 }
 
 static void
-look(struct learned_predictor *predictor, struct foresight *foresight,
+evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t at_ms, const struct finding_sink *sink)
 {
 	const struct predictor_rule *rule = rule_of(predictor);
@@ -263,12 +263,12 @@ look(struct learned_predictor *predictor, struct foresight *foresight,
 	    at_ms - predictor->told_ms < foresight->settings.interval_ms))
 		return;
 	predictor->told_ms = at_ms;
-	tell(predictor, foresight, edge > 0 ? FINDING_RAISED :
+	report_finding(predictor, foresight, edge > 0 ? FINDING_RAISED :
 	    edge < 0 ? FINDING_CLEAR : FINDING_STANDS, sink);
 }
 
 static void
-fail(struct learned_predictor *predictor, struct foresight *foresight,
+handle_failure(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t at_ms, const struct finding_sink *sink)
 {
 	const struct predictor_rule *rule = rule_of(predictor);
@@ -281,7 +281,7 @@ fail(struct learned_predictor *predictor, struct foresight *foresight,
 	    rule->failure != FAILURE_SILENCE &&
 	    (rule->failure != FAILURE_SLOW ||
 	    has_history(predictor, foresight)))
-		tell(predictor, foresight, FINDING_REACHED, sink);
+		report_finding(predictor, foresight, FINDING_REACHED, sink);
 	predictor_clear(predictor, foresight, at_ms, sink);
 }
 
@@ -299,8 +299,8 @@ predictor_step(struct learned_predictor *predictor,
 		predictor->kept_count = 0;
 		predictor_clear(predictor, foresight, at_ms, sink);
 	} else if (event == FEATURES_FAILURE) {
-		fail(predictor, foresight, at_ms, sink);
+		handle_failure(predictor, foresight, at_ms, sink);
 	} else if (event == FEATURES_TICK) {
-		look(predictor, foresight, at_ms, sink);
+		evaluate_tick(predictor, foresight, at_ms, sink);
 	}
 }

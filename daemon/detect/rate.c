@@ -20,7 +20,7 @@ part_of(const struct rate *rate, int64_t at_ms)
 
 /* Clear the buckets between the previous value and this one. */
 static void
-forget(struct rate *rate, int64_t at_ms)
+expire_buckets(struct rate *rate, int64_t at_ms)
 {
 	int64_t part, from = part_of(rate, rate->at_ms) + 1;
 	int64_t to = part_of(rate, at_ms);
@@ -40,7 +40,7 @@ rate_step(struct rate *rate, double value, int64_t at_ms)
 	if (at_ms < 0 || (rate->seen && at_ms < rate->at_ms))
 		at_ms = rate->at_ms;
 	if (rate->seen)
-		forget(rate, at_ms);
+		expire_buckets(rate, at_ms);
 	if (!isfinite(value)) {
 		if (rate->seen)
 			rate->at_ms = at_ms;

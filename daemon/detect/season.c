@@ -68,7 +68,8 @@ within_reach(double value, const double said[SEASON_MODELS])
  * Without any backtest, keep the previous day's weights.
  */
 static void
-weigh(const struct season_work *work, int day, double weight[SEASON_MODELS])
+weigh_models(const struct season_work *work, int day,
+    double weight[SEASON_MODELS])
 {
 	double error[SEASON_MODELS] = { 0 }, said[SEASON_MODELS];
 	double least = INFINITY, sum = 0, share = 1, value;
@@ -223,14 +224,14 @@ peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 
 /* Advance lead to this day.  Returns false if there is no backtest for it. */
 static bool
-try_day(struct season_work *work, int day, struct season_lead *lead)
+backtest_day(struct season_work *work, int day, struct season_lead *lead)
 {
 	double errors[TRIALS * SEASON_DAY], peaks[TRIALS], value, said, by;
 	size_t count = 0, trials = 0, before;
 	struct season_band found;
 	int origin, hour;
 
-	weigh(work, day, lead->weight);
+	weigh_models(work, day, lead->weight);
 	for (origin = day + 1; origin < trials_end(work, day); origin++) {
 		before = count;
 		for (hour = 0; work->fits[origin].known && hour < SEASON_DAY;
@@ -297,7 +298,7 @@ look_ahead(struct season_work *work, size_t gap, size_t end,
 
 	for (hour = 0; hour < end; hour++) {
 		if (hour % SEASON_DAY == 0 &&
-		    try_day(work, (int)(hour / SEASON_DAY), &lead))
+		    backtest_day(work, (int)(hour / SEASON_DAY), &lead))
 			tried = true;
 		if (!tried)
 			return;

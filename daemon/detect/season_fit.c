@@ -289,7 +289,7 @@ fit_trend(const struct season_past *past, int origin, int days, int trend,
 
 /* Apply a slope change.  The weekly anchor is stale, and the others lag. */
 static void
-turn(struct season_fit *fit, int trend, double change)
+change_slope(struct season_fit *fit, int trend, double change)
 {
 	double *anchor;
 	int pattern;
@@ -328,9 +328,9 @@ season_fit(const struct season_past *past, int origin, struct season_fit *fit)
 		fit_trend(past, origin, days, i, fit);
 	if (change == 0)
 		return;
-	turn(fit, SEASON_FLAT, slope + change);
-	turn(fit, SEASON_LINEAR, change);
-	turn(fit, SEASON_SCALED, change);
+	change_slope(fit, SEASON_FLAT, slope + change);
+	change_slope(fit, SEASON_LINEAR, change);
+	change_slope(fit, SEASON_SCALED, change);
 }
 
 void

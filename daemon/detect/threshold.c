@@ -79,7 +79,7 @@ threshold_verdict(const struct threshold_limit *limit, double value)
  * the old average has little weight.
  */
 static void
-take_mean(struct threshold *threshold, double value, int64_t at_ms,
+update_mean(struct threshold *threshold, double value, int64_t at_ms,
     int32_t over_ms)
 {
 	double share;
@@ -95,7 +95,7 @@ take_mean(struct threshold *threshold, double value, int64_t at_ms,
 
 /* Update the value to compare with the limit.  Returns false if unknown. */
 static bool
-take(struct threshold *threshold, const struct threshold_rule *rule,
+update_value(struct threshold *threshold, const struct threshold_rule *rule,
     double value, int64_t at_ms)
 {
 	if (rule->limit.comparison == COMPARISON_RISES) {
@@ -107,7 +107,7 @@ take(struct threshold *threshold, const struct threshold_rule *rule,
 	if (!isfinite(value))
 		return false;
 	if (rule->over_ms > 0)
-		take_mean(threshold, value, at_ms, rule->over_ms);
+		update_mean(threshold, value, at_ms, rule->over_ms);
 	else
 		threshold->value = value;
 	threshold->at_ms = at_ms;
@@ -131,7 +131,7 @@ threshold_step(struct threshold *threshold, const struct threshold_rule *rule,
 {
 	enum verdict verdict = VERDICT_UNKNOWN;
 
-	if (take(threshold, rule, values[rule->limit.metric], at_ms))
+	if (update_value(threshold, rule, values[rule->limit.metric], at_ms))
 		verdict = threshold_verdict(&rule->limit, threshold->value);
 	if (rule->with.comparison != COMPARISON_NONE)
 		verdict = both(verdict, threshold_verdict(&rule->with,

@@ -100,7 +100,8 @@ residuals(const struct points *points, struct trend_line *line)
 }
 
 static void
-late(const struct points *points, double *slopes, struct trend_line *line)
+fit_later_half(const struct points *points, double *slopes,
+    struct trend_line *line)
 {
 	struct points half;
 	size_t i, from = points->count / 2;
@@ -116,7 +117,7 @@ late(const struct points *points, double *slopes, struct trend_line *line)
 
 /* Compute the slope's confidence interval from the ranks of the slopes. */
 static void
-interval(double *slopes, size_t count, size_t points, double follow,
+fit_interval(double *slopes, size_t count, size_t points, double follow,
     struct trend_line *line)
 {
 	double n = (double)points, half, low, high;
@@ -146,8 +147,9 @@ fit(struct trend *trend, int64_t at_ms)
 		return;
 	count = slopes_of(&points, slopes);
 	line->slope = order_median(slopes, count);
-	interval(slopes, count, points.count, residuals(&points, line), line);
-	late(&points, slopes, line);
+	fit_interval(slopes, count, points.count, residuals(&points, line),
+	    line);
+	fit_later_half(&points, slopes, line);
 	/*
 	 * The last point lies in the middle of its bucket, so project to now.
 	 */
