@@ -76,7 +76,7 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 	finding->latest_ms = span_ms(latch->span.latest_s);
 	if (edge == FINDING_CLEAR)
 		snprintf(finding->text, sizeof(finding->text),
-		    "%s no longer moves to its limit", latch->metric);
+		    "%s is no longer approaching its limit", latch->metric);
 	else
 		prediction_text(latch, finding);
 }

@@ -126,7 +126,7 @@ report_finding(const struct learned_predictor *predictor,
 		snprintf(finding.text, sizeof(finding.text), "%s", rule->what);
 	} else if (edge == FINDING_CLEAR) {
 		snprintf(finding.text, sizeof(finding.text),
-		    "it is no longer foreseen that %s", rule->what);
+		    "no longer predicted: %s", rule->what);
 	} else {
 		finding_foresee(&finding, rule->what, &span);
 		add_reasons(predictor, foresight, finding.text);
