@@ -1,5 +1,5 @@
-# drover-effector: carries out steps of plans.  The messages, and what can be
-# done here, are the core's too.
+# drover-effector: runs plan steps.  The core also links the message format
+# and the code that determines which operations are available.
 add_library(drover-effector-message STATIC blob_check.c garbage.c hook.c
 	manifests.c message.c spread_status.c tuned.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend-kind
@@ -14,15 +14,15 @@ target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-rules drover-schedule
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
-# libcurl is loaded by the effect that needs it.  Packages depend on it by way
-# of droverctl.
+# libcurl is loaded on demand by the operations that need it.  Packages depend
+# on it through droverctl.
 target_include_directories(drover-effector-room SYSTEM PRIVATE
 	${CURL_INCLUDE_DIRS})
 add_executable(drover-effector main.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)
 
-# drover-spread: keeps a model running that lies on several nodes.
+# drover-spread: supervises a model that is spread over several nodes.
 add_executable(drover-spread spread_main.c spread_tunnel.c)
 target_link_libraries(drover-spread PRIVATE drover-child-configuration
 	drover-effector-room drover-stream)

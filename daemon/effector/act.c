@@ -56,8 +56,9 @@ find_hook(char **argv, const struct config *config, bool probe, char *path,
 }
 
 /*
- * What drover adds for its own effectors, the models to load after a restart
- * and how to unload, is no part of the contract with hooks.
+ * Strip the parts of the argument that only built-in operations use: the
+ * models to reload after a restart, and the unload mode.  They are not part of
+ * the hook interface.
  */
 static char *
 argument_of(char **argv)
@@ -92,7 +93,7 @@ run_hook(char **argv, char *path)
 	    strerror(errno)));
 }
 
-/* A restart is believed once the server works. */
+/* Run the restart hook, then verify that the server works. */
 static void
 restart_by_hook(char **argv, const struct config *config, char *path)
 {
@@ -103,8 +104,7 @@ restart_by_hook(char **argv, const struct config *config, char *path)
 
 	if (pid == 0)
 		run_hook(argv, path);
-	/* Who has to end is the hook: it may do so in its own way, until
-	   SIGKILL comes. */
+	/* Let the hook handle SIGTERM in its own way until SIGKILL arrives. */
 	(void)signal(SIGTERM, SIG_IGN);
 	if (pid == -1)
 		exit(builtin_say(STEP_CODE_NOT_NOW, "%s", strerror(errno)));

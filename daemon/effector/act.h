@@ -1,11 +1,10 @@
 /*
- * One effect, or the probe of one, in a process of its own:
- *
+ * Runs one operation, or its probe, in a separate process:
  *	drover-effector --act|--probe STATE CONFIGURATION|- OP NODE
  *	    PLAN.STEP.ATTEMPT TOKEN TARGET ARGUMENT STARTED_MS
  *
- * A hook of the operator goes before what is built in.  What it prints
- * last is for people; its exit status is enum step_code.
+ * An operator's hook takes precedence over a built-in operation.  The last
+ * line of output is the result text, and the exit status is an enum step_code.
  */
 #ifndef DROVER_EFFECTOR_ACT_H
 #define DROVER_EFFECTOR_ACT_H
@@ -15,9 +14,9 @@
 #define ACT_ARGUMENTS	11
 #define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
 
-/* That of an effect; "-": the defaults.  NULL: it cannot be read. */
+/* Load the configuration, or the defaults for "-".  Returns NULL on error. */
 struct config *act_configuration(const char *path);
-/* Of main(), after it saw the first argument.  Does not return. */
+/* Entry point for --act and --probe.  Does not return. */
 void	act_main(int argc, char **argv) __attribute__((noreturn));
 
 #endif

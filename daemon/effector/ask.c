@@ -30,8 +30,8 @@ struct answer_body {
 };
 
 /*
- * It brings thirty libraries with it, and only effects ask, each in a process
- * of its own: the effector that stays is the same program, and does without.
+ * Load libcurl on demand.  It pulls in about thirty libraries, which only the
+ * short-lived operation processes need and the resident effector does not.
  */
 static bool
 load(void)
@@ -45,7 +45,7 @@ load(void)
 	tried = true;
 	handle = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
 	if (handle == NULL) {
-		/* The usual name is the one to tell of if neither serves. */
+		/* If both fail, report the error for the usual name. */
 		snprintf(why, sizeof(why), "%s", dlerror());
 		handle = dlopen(LIBRARY_GNUTLS, RTLD_NOW | RTLD_LOCAL);
 	}
@@ -78,7 +78,9 @@ take(char *bytes, size_t one, size_t count, void *context)
 	return count;
 }
 
-/* With the key that the server wants; without one it says so itself. */
+/*
+ * Add the API key if it can be read.  Otherwise the server reports the error.
+ */
 static struct curl_slist *
 make_headers(const struct config_backend_entry *backend)
 {
@@ -97,8 +99,8 @@ make_headers(const struct config_backend_entry *backend)
 }
 
 /*
- * method NULL: GET, or POST with a body.  headers are taken; own: of this
- * machine, whatever its certificate says.
+ * Send a request and free headers.  A NULL method means GET, or POST if there
+ * is a body. own marks a local server, whose certificate is not verified.
  */
 static long
 request(const char *method, const char *base, const char *path,
@@ -197,7 +199,7 @@ ask_with(const struct config_backend_entry *backend, const char *path,
 	return status;
 }
 
-/* Of Ollama a string; of llama-server an object with a message. */
+/* Ollama sends a string, and llama-server an object with a message. */
 const char *
 ask_error(const json_t *object)
 {

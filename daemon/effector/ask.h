@@ -1,7 +1,4 @@
-/*
- * One question to a model server over HTTP, as the effects of the effector
- * ask it: it blocks, and is about JSON.
- */
+/* Blocking JSON requests to model servers, for built-in operations. */
 #ifndef DROVER_EFFECTOR_ASK_H
 #define DROVER_EFFECTOR_ASK_H
 
@@ -10,21 +7,22 @@
 #include "config/config.h"
 
 /*
- * body NULL: GET.  wait_ms 0: as long as the step has.  The status, or 0
- * where none came; *object is for json_decref(), and NULL unless it is JSON.
+ * Send a POST, or a GET if body is NULL.  A wait_ms of 0 leaves only the
+ * step's timeout.  Returns the HTTP status, or 0 if there was no response.
+ * *object is the parsed response for the caller to json_decref(), or NULL.
  */
 long	ask(const struct config_backend_entry *backend, const char *path,
 	    const char *body, long wait_ms, json_t **object);
-/* The same with a body that is freed here; NULL, for want of memory: 0. */
+/* Like ask(), but takes ownership of a JSON body.  Returns 0 if it is NULL. */
 long	ask_with(const struct config_backend_entry *backend,
 	    const char *path, json_t *body, long wait_ms, json_t **object);
-/* Has an Ollama remove that name of a model, as far as it will. */
+/* Ask Ollama to delete a model name, ignoring errors. */
 void	ask_delete(const struct config_backend_entry *backend,
 	    const char *model, long wait_ms);
-/* A question to the router of this machine; header: "name: value". */
+/* Send a request to the local router. header has the form "name: value". */
 long	ask_router(const char *base, const char *path, const char *header,
 	    const json_t *body, json_t **object);
-/* What an answer says went wrong, "" where it says nothing. */
+/* Return the error message in a response, or "". */
 const char *ask_error(const json_t *object);
 
 #endif

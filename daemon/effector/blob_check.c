@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Not by way of EVP, for the reason of rules/digest.c. */
+/* Avoid the EVP interface, for the reason given in rules/digest.c. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 
@@ -17,13 +17,13 @@
 #include "rules/digest.h"
 
 #define PIECE_BYTES	(1 << 20)
-/* O_DIRECT wants that of the blocks of the disk. */
+/* O_DIRECT requires buffers aligned to the disk's block size. */
 #define ALIGNMENT	4096
 
 struct blob_check {
 	char		 name[BLOB_NAME_BYTES];
 	int		 fd;
-	int		 error;		/* of its opening */
+	int		 error;		/* errno from opening the file */
 	SHA256_CTX	 hash;
 	void		*piece;
 };
@@ -89,8 +89,10 @@ compare(struct blob_check *check)
 	    BLOB_SOUND : BLOB_DAMAGED;
 }
 
-/* Some file systems take O_DIRECT, and refuse to read so: behind the end of a
-   file that is no whole number of blocks, or at all. */
+/*
+ * Fall back to buffered reads.  Some file systems accept O_DIRECT but then
+ * fail reads, either always or past the end of a partial last block.
+ */
 static ssize_t
 read_piece(const struct blob_check *check)
 {

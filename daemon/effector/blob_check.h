@@ -1,8 +1,7 @@
 /*
- * A blob of an Ollama is read, in as many pieces as its reader likes, and
- * compared with the digest in its name.  From the disk and not from the page
- * cache, where the file system allows it: that is what rots, and the cache has
- * what is in use.  All of it blocks.
+ * Verifies an Ollama blob, incrementally if desired, against the digest in its
+ * name.  Reads bypass the page cache if possible, in order to check the data
+ * on disk and to leave the cache undisturbed.  All functions block.
  */
 #ifndef DROVER_EFFECTOR_BLOB_CHECK_H
 #define DROVER_EFFECTOR_BLOB_CHECK_H
@@ -12,18 +11,18 @@
 enum blob_verdict {
 	BLOB_UNFINISHED,
 	BLOB_SOUND,
-	BLOB_DAMAGED,		/* or gone, or the disk fails to read it */
-	BLOB_UNKNOWN		/* no right to read it, no memory */
+	BLOB_DAMAGED,		/* corrupt, missing or unreadable media */
+	BLOB_UNKNOWN		/* permission denied or out of memory */
 };
 
 struct blob_check;
 
-/* blobs: the directory.  NULL: no memory. */
+/* Start a check in the directory blobs.  Returns NULL if out of memory. */
 struct blob_check *blob_check_begin(int blobs, const char *name);
-/* Reads about *budget bytes more, and takes those that it read off it. */
+/* Read about *budget more bytes, and subtract the amount read from it. */
 enum blob_verdict blob_check_read(struct blob_check *check, int64_t *budget);
 void	blob_check_end(struct blob_check *check);
-/* All of it at once. */
+/* Check a whole blob in one call. */
 enum blob_verdict blob_check_whole(int blobs, const char *name);
 
 #endif

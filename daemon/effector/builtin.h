@@ -1,7 +1,7 @@
 /*
- * What the effector can do itself.  Each runs in a process of its own,
- * which it may block and leave by exit; it prints one line for people and
- * returns a code of enum step_code.
+ * The effector's built-in operations.  Each runs in its own process, so it may
+ * block or exit.  It prints one line of result text and returns an enum
+ * step_code.
  */
 #ifndef DROVER_EFFECTOR_BUILTIN_H
 #define DROVER_EFFECTOR_BUILTIN_H
@@ -16,15 +16,15 @@
 
 struct builtin_case {
 	const struct config	*config;
-	const char		*directory;	/* of place_open() */
-	const char		*logs;		/* of backends, likewise */
+	const char		*directory;	/* from place_open() */
+	const char		*logs;		/* backend logs; likewise */
 	const char		*state_directory;
-	const char		*runtime_directory;	/* NULL: not known */
-	const char		*configuration;	/* its file; "-": none */
+	const char		*runtime_directory;	/* NULL if unknown */
+	const char		*configuration;	/* path, or "-" */
 	const char		*target;
 	const char		*argument;
-	int64_t			 started_ms;	/* to probe: CLOCK_BOOTTIME */
-	const struct knob_setting *trial;	/* to start with; NULL: none */
+	int64_t			 started_ms;	/* for probes; CLOCK_BOOTTIME */
+	const struct knob_setting *trial;	/* trial value, or NULL */
 };
 
 typedef int	builtin_function(const struct builtin_case *asked);
@@ -32,48 +32,48 @@ typedef int	builtin_function(const struct builtin_case *asked);
 struct builtin {
 	const char		*op;
 	builtin_function	*act;
-	builtin_function	*probe;		/* NULL: nobody can tell */
+	builtin_function	*probe;		/* NULL if it has no probe */
 };
 
-/* NULL: there is none. */
+/* Look up a built-in operation.  Returns NULL if there is none. */
 const struct builtin *builtin_find(const char *op);
 
-/* One line on the standard output; returns code. */
+/* Print one line of result text, and return code. */
 int	builtin_say(int code, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
-/* What the next line begins with: "2 runners ended; " say. */
+/* Set a prefix for the next result line, such as "2 runners killed; ". */
 void	builtin_note(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));
-/* The backend that a target names; NULL, and it is said. */
+/* Return the target's backend, or NULL after printing the reason. */
 const struct config_backend_entry *builtin_backend(
 	    const struct builtin_case *asked);
-/* The process that serves at its address; 0: none is seen. */
+/* Return the process that holds the backend's port, or 0 if none is visible. */
 pid_t	builtin_holder(const struct config_backend_entry *backend);
 
 /*
- * Has the backend pull the model that is the argument; again: from other nodes
- * too, though it has it.  As ask() does.
+ * Pull the model named by the argument.  With again, fetch it from other nodes
+ * even if the backend has it.  Returns as ask() does.
  */
 long	builtin_pull(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
 
-/* Of a backend with spread, as supervised_start() does for others. */
+/* Like supervised_start(), for a backend that has spread set. */
 int	spread_start_group(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, const char *log);
-/* Has the RPC server of this node run, or not, as the configuration says. */
+/* Start or stop this node's RPC server to match the configuration. */
 void	spread_start_member(const struct builtin_case *asked);
 
-/* What the backend is about to be started with; that is noted (tuned.h). */
+/* Build the backend's tuned command, and record its values (tuned.h). */
 void	tune_command(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend,
 	    char command[KNOB_COMMAND_BYTES]);
 
 builtin_function	backend_restart;
-/* After a hook has done it: has it? */
+/* Verify a backend after a hook has restarted it. */
 builtin_function	backend_restarted;
 builtin_function	backend_restart_probe;
-/* Starts those that have a command and never were started here. */
+/* Start the backends that have a command and have not been started yet. */
 builtin_function	backend_start;
 builtin_function	model_load;
 builtin_function	model_keep;

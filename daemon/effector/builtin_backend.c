@@ -1,4 +1,4 @@
-/* Backends: started from their command, or restarted as a systemd unit. */
+/* Starts and restarts backends from their command or systemd unit. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -25,18 +25,18 @@
 #include "rules/plan.h"
 #include "rules/target.h"
 
-/* To end by itself; one that was stopped has no work that it could end. */
+/* Time allowed for a clean exit.  A stopped process has no work to finish. */
 #define GRACE_MS	5000
 #define GRACE_STOPPED_MS 1000
 #define FORWARDER_EXIT_MS 2000
-/* systemd waits for 90 s, of itself, before it kills. */
+/* Shorter than the 90 s that systemd waits by default before killing. */
 #define UNIT_GRACE_MS	10000
-/* The step has its own time limit, which ends this one. */
+/* Polling has no deadline of its own, because the step has a timeout. */
 #define LOOK_MS		100
-/* So many of them a restart waits for the members of a group. */
+/* Number of polls for which a restart waits for the members of a group. */
 #define MEMBER_LOOKS	150
 
-/* By its name, or, where the names are long, by what is made of them. */
+/* Match the target by name, or by the shortened form used for long names. */
 static bool
 is_named(const struct builtin_case *asked, const char *backend)
 {
@@ -83,7 +83,7 @@ connect_once(const struct addrinfo *address)
 	return -error;
 }
 
-/* freeaddrinfo(); NULL: it has none. */
+/* Resolve a URL.  Returns a list for freeaddrinfo(), or NULL. */
 static struct addrinfo *
 address_of(const char *text)
 {
@@ -105,7 +105,7 @@ is_hindered(const struct builtin_case *asked,
 	    spread_status_read(asked->runtime_directory, backend->name, why);
 }
 
-/* Accepting is enough: whether it works is seen by who verifies. */
+/* Wait until the port accepts connections.  Health is verified later. */
 static bool
 wait_listening(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
@@ -130,7 +130,7 @@ wait_listening(const struct builtin_case *asked,
 	return listens;
 }
 
-/* Once it is started, that would come as a surprise. */
+/* Warn about a guessed user, which the operator may not expect. */
 static void
 tell_guess(const struct config_backend_entry *backend,
     const struct runner *runner)
@@ -198,7 +198,7 @@ builtin_holder(const struct config_backend_entry *backend)
 	return occupant_find_holder(backend->url);
 }
 
-/* Its runners do not always end with it, and would keep their memory. */
+/* Also kill the server's runners, which may survive it and keep memory. */
 static size_t
 stop_one(const struct supervised_child *child, int *error)
 {
@@ -328,7 +328,7 @@ run(char *const words[])
 	return pid;
 }
 
-/* Its exit status; -1: a signal. */
+/* Wait for a child.  Returns its exit status, or -1 if it was signalled. */
 static int
 wait_for(pid_t pid)
 {
@@ -339,7 +339,7 @@ wait_for(pid_t pid)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-/* The first bytes that a program prints; "" where it does not run. */
+/* Read the start of a program's output, or "" if it cannot be run. */
 static void
 read_output(char *const words[], char *text, size_t size)
 {
@@ -365,7 +365,7 @@ read_output(char *const words[], char *text, size_t size)
 	text[got > 0 ? got : 0] = '\0';
 }
 
-/* What is still being stopped after a while hangs, and is killed. */
+/* Kill a unit that is still deactivating, since it is probably hung. */
 static void
 hurry_unit(char *scope, char *unit)
 {
@@ -381,7 +381,7 @@ hurry_unit(char *scope, char *unit)
 		(void)wait_for(run(end));
 }
 
-/* As systemctl ends. */
+/* Restart a unit, and return the exit status of systemctl. */
 static int
 restart_by_systemd(char *scope, char *unit)
 {
@@ -417,7 +417,7 @@ restart_unit(const struct config_backend_entry *backend, const char *models)
 	return proof_of_backend(backend, NULL, models);
 }
 
-/* Those of the step; where it names none, those that are there now. */
+/* List the models to reload: those in the step, or else those loaded now. */
 static void
 find_models(const struct builtin_case *asked,
     const struct config_backend_entry *backend, char models[PROOF_MODELS])
@@ -454,12 +454,12 @@ backend_restarted(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 
-	/* It was found, and nobody but the hook knows where. */
+	/* A discovered backend has no configured address to verify. */
 	return backend == NULL ? STEP_CODE_DONE :
 	    proof_of_backend(backend, NULL, asked->argument);
 }
 
-/* Since the step began? */
+/* Check whether the unit has been restarted since the step began. */
 static int
 probe_unit(const struct builtin_case *asked, char *unit)
 {
@@ -503,7 +503,7 @@ backend_restart_probe(const struct builtin_case *asked)
 	return builtin_say(STEP_CODE_DONE, "it was started again");
 }
 
-/* Whether it runs now or not: it will be started again. */
+/* Record the backend's user for future starts, whether or not it is running. */
 static void
 look_at_runner(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
@@ -532,14 +532,18 @@ backend_start(const struct builtin_case *asked)
 		backend = &asked->config->backends[i];
 		if (backend->command[0] == '\0')
 			continue;
-		/* One that lives may not listen yet.  What was in the way of a
-		   group may have been put right. */
+		/*
+		 * A live process may not be listening yet.  A group that was
+		 * blocked is retried, because the problem may have been fixed.
+		 */
 		if ((supervised_read(asked->directory, backend->name,
 		    &child) != 0 || ((!supervised_is_of_run(&child) ||
 		    is_hindered(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
 		    builtin_holder(backend) == 0)
-			/* The members of a group may be long in coming. */
+			/*
+			 * Do not wait for a group, whose members may be slow.
+			 */
 			(void)start(asked, backend, backend->spread[0] == '\0');
 		else
 			look_at_runner(asked, backend);

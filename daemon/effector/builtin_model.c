@@ -1,8 +1,8 @@
 /*
- * Models of Ollama, loaded and unloaded by its API, and believed only when
- * /api/ps says so: an unload that the server calls done may leave the
- * memory where it is (ollama#7606).  Who does not know that API may be a
- * llama-server with several models: llama.h.
+ * Loads, unloads and pulls models through Ollama's API.  An unload counts only
+ * once /api/ps confirms it, because Ollama may report success without freeing
+ * the memory (ollama#7606).  A server without that API may be llama-server in
+ * multi-model mode; see llama.h.
  */
 #include <errno.h>
 #include <signal.h>
@@ -20,19 +20,21 @@
 #include "rules/plan.h"
 #include "schedule/model_name.h"
 
-/* Answered in milliseconds; an Ollama of which a runner hangs may take 10 s. */
+/* Normally takes milliseconds, but 10 s if one of Ollama's runners hangs. */
 #define LIST_MS		15000
-/* Behind a runner that hangs the answer takes ten seconds, or never comes. */
+/* With a hung runner, the response takes ten seconds or never arrives. */
 #define UNLOAD_MS	2000
-/* For all routers to see the plan: one more request would load it again. */
+/* Delay for all routers to see the plan.  A request would reload the model. */
 #define UNHURRIED_S	2
 #define LOOKS		50
 #define LOOKS_BY_FORCE	20
 #define LOOK_MS		100
 #define NAME_BYTES	257
 
-/* Bytes of all models in memory; *listed: that one is.  -ENOTSUP: it is no
-   Ollama; -EIO: it does not say. */
+/*
+ * Return the total size of the loaded models, and set *listed if model is one.
+ * Returns -ENOTSUP if the server is not Ollama, or -EIO on other errors.
+ */
 static json_int_t
 look(const struct config_backend_entry *backend, const char *model,
     bool *listed)
@@ -58,7 +60,7 @@ look(const struct config_backend_entry *backend, const char *model,
 	return bytes;
 }
 
-/* "tiny:latest", or "tiny:latest by-force"; true: by force. */
+/* Parse "tiny:latest" or "tiny:latest by-force".  Returns true if forced. */
 static bool
 read_argument(const struct builtin_case *asked, char model[NAME_BYTES])
 {
@@ -143,7 +145,7 @@ model_keep(const struct builtin_case *asked)
 	return load(asked, true);
 }
 
-/* Is the model on its disk?  -1: it does not say. */
+/* Return 1 if the model is on the backend's disk, 0 if not, or -1 on error. */
 static int
 has(const struct config_backend_entry *backend, const char *model)
 {
@@ -180,8 +182,8 @@ model_pull_probe(const struct builtin_case *asked)
 }
 
 /*
- * The router of this node looks for it on other nodes before it has the Ollama
- * ask the internet.  Where it lets nobody in without a key the Ollama does.
+ * Pull through the local router, which tries other nodes before the registry.
+ * If the router is unavailable or requires a key, pull directly.
  */
 long
 builtin_pull(const struct builtin_case *asked,
@@ -214,7 +216,7 @@ builtin_pull(const struct builtin_case *asked,
 	return ask_with(backend, "/api/pull", body, 0, object);
 }
 
-/* What was fetched stays when it breaks off, and the next try goes on. */
+/* An interrupted pull keeps its data, so the next attempt resumes it. */
 int
 model_pull(const struct builtin_case *asked)
 {
@@ -239,7 +241,7 @@ model_pull(const struct builtin_case *asked)
 	return code;
 }
 
-/* Until it is no longer listed; false: it stays. */
+/* Wait until the model is no longer listed.  Returns false if it stays. */
 static bool
 wait_unloaded(const struct config_backend_entry *backend, const char *model,
     int looks, json_int_t *bytes)
@@ -258,7 +260,7 @@ wait_unloaded(const struct config_backend_entry *backend, const char *model,
 	return !listed;
 }
 
-/* The file that an Ollama runs a model from: "FROM /DIRECTORY/blobs/..". */
+/* Get the model's file from the line "FROM /DIRECTORY/blobs/..". */
 static bool
 find_blob(const struct config_backend_entry *backend, const char *model,
     char blob[1024])

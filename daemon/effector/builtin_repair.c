@@ -1,8 +1,8 @@
 /*
- * Damaged files of a model are fetched again.  Ollama takes a blob that is
- * there for sound, so they are set aside for a pull, and put back where that
- * brings none: a model with a wrong bit may be better than no model.  They wait
- * beside the directory of the blobs, for an Ollama that starts cleans that.
+ * Downloads the damaged files of a model again.  Ollama trusts any blob that
+ * exists, so damaged ones are moved aside for the pull.  They are restored if
+ * it fails, because a model with a flipped bit may be better than none.  They
+ * are kept outside the blob directory, which Ollama cleans at startup.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,7 +29,8 @@
 
 struct repair {
 	const char	*model;
-	char		 kept[sizeof(MANIFEST_KEPT) + 16];	/* its name */
+	/* backup name */
+	char		 kept[sizeof(MANIFEST_KEPT) + 16];
 	int		 store;
 	int		 blobs;
 	size_t		 seen;
@@ -59,7 +60,7 @@ aside_of(const char *name, char aside[ASIDE_BYTES])
 	return aside;
 }
 
-/* One that is gone may have been set aside by a repair that was cut off. */
+/* A missing file may have been moved aside by an interrupted repair. */
 static int
 set_aside(const struct repair *repair)
 {
@@ -74,7 +75,7 @@ set_aside(const struct repair *repair)
 	return 0;
 }
 
-/* How many did not come; Ollama has checked those that did. */
+/* Restore files that were not replaced, and return their number. */
 static size_t
 put_back(const struct repair *repair)
 {
@@ -108,7 +109,7 @@ copy(const struct config_backend_entry *backend, const char *from,
 	return status == 200;
 }
 
-/* Also where a repair was cut off: its pull has gone on. */
+/* Restore the saved manifest, which an interrupted repair may have left. */
 static void
 restore(const struct config_backend_entry *backend, const struct repair *repair)
 {
@@ -117,8 +118,9 @@ restore(const struct config_backend_entry *backend, const struct repair *repair)
 }
 
 /*
- * What is pulled by that name may be another model, or a newer one: the
- * manifest is kept under a second name, and put back.  why gets the error.
+ * Pull the model.  The name may now refer to a different or newer model, so
+ * the manifest is saved under a backup name and restored. why receives the
+ * error.
  */
 static void
 fetch(const struct builtin_case *asked,
@@ -138,7 +140,7 @@ fetch(const struct builtin_case *asked,
 	restore(backend, repair);
 }
 
-/* A runner has the damaged file still; it ends with its last request. */
+/* Unload the model, because its runner still has the damaged file open. */
 static void
 let_go(const struct config_backend_entry *backend, const char *model)
 {

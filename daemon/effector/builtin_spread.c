@@ -1,4 +1,4 @@
-/* Starts drover-spread (spread_main.c), for a group or for a member. */
+/* Starts drover-spread (spread_main.c) for a group's head or for a member. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,11 +12,11 @@
 #include "process/log.h"
 
 #define PROGRAM		"drover-spread"
-/* Among the children; no backend has such a name. */
+/* Record name of the RPC server, which cannot clash with a backend name. */
 #define MEMBER		"+rpc"
 #define GRACE_MS	5000
 
-/* It lies beside this program. */
+/* Start drover-spread from the directory of this executable. */
 static int
 start(const struct builtin_case *asked, const char *name, const char *backend,
     const char *log)

@@ -1,7 +1,7 @@
 /*
- * Trials of knobs.  A value that is tried is no part of what is kept, so every
- * other start of the backend is without it.  A knob of the routers is only
- * noted: the core reads that, and shows it to them.
+ * Tuning trials.  A trial value is not stored with the kept values, so any
+ * other start of the backend omits it.  A router knob is only recorded; the
+ * core reads the file and publishes the value to the routers.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 
 #define ANSWER_MS	5000
 
-/* What a step is about. */
+/* The backend, setting and stored values of a tuning step. */
 struct tune_step {
 	const struct config_backend_entry	*backend;
 	struct knob_setting			 setting;
@@ -48,7 +48,7 @@ tune_command(const struct builtin_case *asked,
 	knob_command(backend, &tuned.runs, command);
 }
 
-/* STEP_CODE_DONE, or it is said what is wrong. */
+/* Prepare a step.  Returns STEP_CODE_DONE, or prints the reason for failure. */
 static int
 begin(const struct builtin_case *asked, struct tune_step *step)
 {
@@ -79,7 +79,7 @@ save(const struct builtin_case *asked, const struct tune_step *step)
 	    strerror(-error));
 }
 
-/* trial NULL: with what was kept. */
+/* Restart with the trial value, or with only the kept values if it is NULL. */
 static int
 restart(const struct builtin_case *asked, const struct knob_setting *trial)
 {
@@ -90,7 +90,7 @@ restart(const struct builtin_case *asked, const struct knob_setting *trial)
 	return backend_restart(&again);
 }
 
-/* The same of the routers, while the server stays as it runs. */
+/* Like restart(), but for a router knob, so the server keeps running. */
 static int
 reroute(const struct builtin_case *asked, struct tune_step *step,
     const struct knob_setting *trial)
@@ -112,7 +112,7 @@ reroute(const struct builtin_case *asked, struct tune_step *step,
 	    asked->argument);
 }
 
-/* Tokens that a request to a llama-server has room for; 0: it does not say. */
+/* Return llama-server's context length per request, or 0 if unknown. */
 static json_int_t
 context_of(const struct config_backend_entry *backend)
 {
@@ -145,7 +145,7 @@ tune_try(const struct builtin_case *asked)
 	after = code == STEP_CODE_DONE ? context_of(step.backend) : 0;
 	if (code == STEP_CODE_DONE && (after == 0 || after >= before))
 		return code;
-	/* At once: the word of a leader may be long in coming. */
+	/* Revert now, because a rollback from the leader may take a while. */
 	(void)restart(asked, NULL);
 	if (code == STEP_CODE_DONE)
 		return builtin_say(STEP_CODE_REFUSED, "with %s a request has "

@@ -19,17 +19,17 @@ struct effect {
 	uv_process_t			 process;
 	uv_pipe_t			 output;
 	uv_timer_t			 limit;
-	char				 last[257];	/* line so far */
+	char				 last[257];	/* partial line */
 	size_t				 last_length;
-	char				 text[257];	/* last whole line */
+	char				 text[257];	/* last complete line */
 	size_t				 taken;
 	int64_t				 status;
 	int				 signal;
-	int				 handles;	/* that are open */
+	int				 handles;	/* open libuv handles */
 	bool				 probe;
 	bool				 late;
 	bool				 exited;
-	bool				 closed;	/* its output */
+	bool				 closed;	/* output has ended */
 };
 
 static void
@@ -68,7 +68,7 @@ describe(struct effect *effect, char text[257])
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
-		/* What is no step need not have had anything to do. */
+		/* A task outside any plan may have had nothing to do. */
 		snprintf(text, 257, "%s", effect->message.plan == 0 ? "" :
 		    "it is done");
 	else
@@ -76,7 +76,7 @@ describe(struct effect *effect, char text[257])
 		    effect->status);
 }
 
-/* Both its end and the end of what it printed are in. */
+/* Report the result once the process has exited and its output has ended. */
 static void
 finish(struct effect *effect)
 {
@@ -137,8 +137,8 @@ output_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 }
 
 /*
- * What it left behind may hold the pipe: what it said is in by then, and
- * nobody waits for more.
+ * Read what is buffered and stop.  The exited process's children may keep the
+ * pipe open indefinitely.
  */
 static void
 drain_output(struct effect *effect)

@@ -1,6 +1,7 @@
 /*
- * Effects and probes as processes: each in a group of its own, with a time
- * limit, its output kept.  On the effector's loop; nothing here blocks.
+ * Runs operations and probes as child processes, each in its own process
+ * group, with a timeout and captured output.  Runs on the effector's loop and
+ * never blocks.
  */
 #ifndef DROVER_EFFECTOR_EFFECT_H
 #define DROVER_EFFECTOR_EFFECT_H
@@ -14,11 +15,11 @@
 #include "process/child.h"
 
 #define EFFECT_OUTPUT_MAX	65536
-/* Between SIGTERM and SIGKILL. */
+/* Delay between SIGTERM and SIGKILL. */
 #define EFFECT_GRACE_MS		2000
 #define EFFECT_PROBE_MS		10000
 
-/* code and text: how it ended. */
+/* Receives the result in the message's code and text. */
 typedef void	effect_done(void *context,
 		    const struct effector_message *message, bool probe);
 
@@ -30,8 +31,9 @@ struct effect_setup {
 };
 
 /*
- * started_ms, CLOCK_BOOTTIME, is for a probe: when the effect began.  A
- * negative errno: nothing was begun.
+ * Start an operation or a probe.  For a probe, started_ms is when the
+ * operation began, in CLOCK_BOOTTIME.  Returns 0, or a negative errno if
+ * nothing was started.
  */
 int	effect_begin(const struct effect_setup *setup,
 	    const struct effector_message *message, bool probe,

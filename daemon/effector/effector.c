@@ -67,7 +67,7 @@ written(uv_write_t *request, int status)
 
 static void	repeat_fired(uv_timer_t *timer);
 
-/* What is lost is said again: the next second, or to the next core. */
+/* Send a message to the core.  Lost messages are repeated every second. */
 static void
 tell(struct effector *effector, const struct effector_message *message,
     enum effector_message_type type)
@@ -96,8 +96,8 @@ tell(struct effector *effector, const struct effector_message *message,
 }
 
 /*
- * For the tests: a file beside the journal that nothing of drover reads,
- * with a line for each effect that begins and ends.
+ * For tests: log the start and end of each operation to the file named by
+ * DROVER_EFFECT_LEDGER. drover never reads it.
  */
 static void
 note_effect(struct effector *effector,
@@ -118,7 +118,7 @@ note_effect(struct effector *effector,
 		log_warnx("the ledger of effects cannot be written");
 }
 
-/* What cannot be written down is not begun, and not lost either. */
+/* Log a journal error.  A step is never started unless it is journaled. */
 static void
 complain(const char *what, int error)
 {
@@ -150,7 +150,7 @@ effect_ended(void *context, const struct effector_message *message,
 		tell(effector, message, EFFECTOR_PROBED);
 		return;
 	}
-	/* Of the effector itself, not of a plan. */
+	/* This task was started by the effector and not by a plan. */
 	if (message->plan == 0) {
 		if (message->text[0] != '\0')
 			log_info("%s: %s", message->op, message->text);
@@ -162,8 +162,8 @@ effect_ended(void *context, const struct effector_message *message,
 }
 
 /*
- * Only what the table of operations has for it: whatever else the core asks
- * for, it is not done as root.
+ * Accept only the effector's operations from operations.def, so that the core
+ * cannot have anything else run as root.
  */
 static bool
 is_ours(struct effector *effector, const struct effector_message *message,
@@ -215,8 +215,8 @@ take_dispatch(struct effector *effector,
 }
 
 /*
- * What is said not to have begun must not begin any more, whatever of it is
- * still on its way: its token is worth nothing from here on.
+ * Fence off a step's token.  Once a step is reported as not started, a delayed
+ * message must not start it.
  */
 static int
 bar(struct effector *effector, const struct effector_message *message,
@@ -241,7 +241,7 @@ take_begun(struct effector *effector, const struct effector_message *message)
 
 	if (job == NULL || job->state != JOB_ACCEPTED)
 		return;
-	/* By then the core has given it up, whatever it said before. */
+	/* By now the core has given up on this attempt. */
 	if (now_ms() - job->accepted_ms > job->message.timeout_ms +
 	    STEP_CLAIM_MS) {
 		(void)bar(effector, message, STEP_CODE_NOT_NOW,
@@ -273,11 +273,11 @@ take_forget(struct effector *effector, const struct effector_message *message)
 	struct job *job = journal_job(&effector->journal, message);
 	int error = 0;
 
-	/* What has begun is not forgotten before its end is known. */
+	/* A started job is kept until its result is known. */
 	if (job != NULL && (job->state == JOB_FINISHED ||
 	    (job->state == JOB_ACCEPTED &&
 	    message->type == EFFECTOR_REFUSED))) {
-		/* Of what was refused more may still be on its way. */
+		/* Messages for a refused step may still be in transit. */
 		if (message->type == EFFECTOR_REFUSED)
 			error = journal_bar(&effector->journal,
 			    message->target, message->token);
@@ -299,7 +299,7 @@ take_probe(struct effector *effector, const struct effector_message *message)
 	answer.code = STEP_CODE_REFUSED;
 	snprintf(answer.text, sizeof(answer.text), "it never began here");
 	if (job != NULL && job->state == JOB_STARTED && job->lives)
-		return;		/* its end will tell */
+		return;		/* its result will follow */
 	if (job != NULL && job->state == JOB_FINISHED &&
 	    job->message.code != STEP_CODE_UNKNOWN) {
 		tell(effector, &job->message, EFFECTOR_PROBED);
@@ -368,7 +368,7 @@ say_again(struct effector *effector)
 	}
 }
 
-/* The newest is the core that lives. */
+/* The newest connection belongs to the running core. */
 static void
 core_connects(uv_stream_t *server, int status)
 {
@@ -392,8 +392,8 @@ repeat_fired(uv_timer_t *timer)
 }
 
 /*
- * Of one that is gone: whether what it began took effect is not known; what
- * it did not begin is not begun any more, and may be sent again.
+ * Finish the jobs of a previous effector process.  A started job has an
+ * unknown result.  An accepted one is fenced off and may be dispatched again.
  */
 static void
 settle_lost(struct effector *effector)
@@ -441,12 +441,14 @@ start_handles(struct effector *effector, bool attended)
 {
 	uv_timer_init(&effector->loop, &effector->repeat);
 	effector->repeat.data = effector;
-	/* SIGHUP: each effect reads the configuration itself. */
+	/*
+	 * SIGHUP needs no handler, as each operation loads the configuration.
+	 */
 	child_loop_start(&effector->child, &effector->loop, attended, NULL,
 	    NULL);
 }
 
-/* Backends that drover runs are started once after the machine was. */
+/* Start the backends that drover manages, once per boot or service start. */
 static void
 start_backends(struct effector *effector)
 {
@@ -488,13 +490,15 @@ effector_run(const struct child_options *options, bool attended)
 	    &effector) != 0 ||
 	    log_server_open(&effector.logs, &effector.loop, options) != 0)
 		return CHILD_EXIT_OUTPUT;
-	/* setfsuid() has cleared it. */
+	/* setfsuid() has cleared the parent-death signal. */
 	if (attended)
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	start_handles(&effector, attended);
 	start_backends(&effector);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
-	/* What runs goes on; the journal says that it began. */
+	/*
+	 * Running operations continue, and the journal shows them as started.
+	 */
 	journal_close(&effector.journal);
 	return CHILD_EXIT_ORDERLY;
 }

@@ -1,8 +1,8 @@
 /*
- * The effector: carries out steps of plans on its node, each once, and only
- * after the core said that its begin is in the log (claim before act,
- * healing.md 3.5).  Whatever ends, it, the core or the machine, what it
- * knows afterwards is in its journal, and what it cannot know it says so.
+ * The effector runs plan steps on its node, each at most once, and only after
+ * the core confirms that the step's start is committed to the log.  See
+ * docs/healing.md.  Its journal survives a crash of the effector, the core or
+ * the machine, and a result that cannot be determined is reported as unknown.
  */
 #ifndef DROVER_EFFECTOR_EFFECTOR_H
 #define DROVER_EFFECTOR_EFFECTOR_H
@@ -11,7 +11,7 @@
 
 #include "process/child.h"
 
-/* Until SIGTERM, or the end of the parent; an exit status. */
+/* Run until SIGTERM or the parent's exit.  Returns an exit status. */
 int	effector_run(const struct child_options *options, bool attended);
 
 #endif

@@ -18,7 +18,7 @@
 
 #define BUNDLED_RUNNER	"/lib/ollama/llama-server"
 
-/* Of each process; true: it belongs to the family. */
+/* Returns true if the process belongs to the family. */
 typedef bool	family_test(const void *context, pid_t pid);
 
 static pid_t
@@ -49,7 +49,7 @@ family_words(pid_t pid, const char *file, char words[FAMILY_WORDS_BYTES])
 	return length;
 }
 
-/* The first that begins so; "" where there is none. */
+/* Return the first word with this prefix, or "". */
 static const char *
 find_word(const char words[FAMILY_WORDS_BYTES], size_t length,
     const char *begin)
@@ -71,7 +71,7 @@ has_word(pid_t pid, const char *file, const char *wanted)
 	return strcmp(find_word(words, length, wanted), wanted) == 0;
 }
 
-/* "ollama runner ...", "ollama serve". */
+/* Check the first argument, as in "ollama runner" or "ollama serve". */
 static bool
 has_verb(pid_t pid, const char *verb)
 {
@@ -164,7 +164,7 @@ family_of_session(struct family *family,
 	struct process_session session = { .id = server->pid };
 
 	family->count = 0;
-	/* The number of a session is not used again while it has members. */
+	/* A session ID is not reused while the session has members. */
 	if (!supervised_is_of_boot(server))
 		return;
 	mark_of(session.mark, name);
@@ -179,7 +179,7 @@ struct program_file {
 	char	address[256];	/* "OLLAMA_HOST=..", or "" */
 };
 
-/* Runners have the environment of their server. */
+/* Runners inherit the environment of their server. */
 static void
 read_address(pid_t pid, char address[256])
 {
@@ -211,9 +211,9 @@ read_program(pid_t pid, struct program_file *program)
 }
 
 /*
- * A child has the session of its parent.  Where the two differ, and it began
- * none itself, or where the parent is the first process, that took it over:
- * unless that is the server, as in a container.
+ * Return true if the process was reparented: its parent is PID 1 or in another
+ * session, and it is not a session leader.  A parent that is the server does
+ * not count, since that can be PID 1 in a container.
  */
 static bool
 is_left(pid_t pid)

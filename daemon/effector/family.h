@@ -20,19 +20,19 @@ struct family {
 };
 
 /*
- * The words of /proc/PID/FILE, "cmdline" say, each with its NUL, and one NUL
- * more; their length, 0: none.
+ * Read the NUL-separated words of /proc/PID/FILE, such as "cmdline", and
+ * append an extra NUL.  Returns their length, or 0.
  */
 #define FAMILY_WORDS_BYTES	65536
 size_t	family_words(pid_t pid, const char *file,
 	    char words[FAMILY_WORDS_BYTES]);
-/* Did drover start it, or what started it, as the backend of that name? */
+/* Return true if drover started the process or an ancestor as this backend. */
 bool	family_is_started(pid_t pid, const char *name);
-/* All that came from a process, while it lives. */
+/* Find all descendants of a running server. */
 void	family_of(struct family *family, pid_t server);
 /*
- * What is left of a server that drover started and that has ended: of its
- * session, with its name in their environment.
+ * Find the leftovers of a server that drover started: the processes in its
+ * session that have the backend's name in their environment.
  */
 void	family_of_session(struct family *family,
 	    const struct supervised_child *server, const char *name);
@@ -47,7 +47,7 @@ void	family_orphans(struct family *family, pid_t server);
  */
 int	family_runner(struct supervised_child *runner, pid_t server,
 	    const char *model);
-/* Those that still live, by SIGKILL; how many there were. */
+/* Send SIGKILL to the members that are still alive.  Returns their number. */
 size_t	family_end(const struct family *family);
 
 #endif

@@ -17,13 +17,13 @@
 #include "text/figure.h"
 
 #define PARTIAL_S	86400
-/* Ollama abbreviates digests to as many digits. */
+/* The number of digits that Ollama shows of a digest. */
 #define SHORT_DIGITS	12
 /* Space for " and N more". */
 #define MORE_BYTES	20
 
 struct clean {
-	json_t		*referred;	/* an object: digest -> true */
+	json_t		*referred;	/* set of referenced digests */
 	struct garbage	*found;
 	time_t		 now;
 	bool		 take_away;
@@ -38,7 +38,7 @@ refer(void *context, const struct manifest_blob *blob)
 	    json_true()) == 0 ? 0 : -ENOMEM;
 }
 
-/* A digest of 64 digits, or such a one with "-partial" behind it. */
+/* Match an unreferenced 64-digit digest, or one followed by "-partial". */
 static bool
 is_garbage(const struct clean *clean, const char *name,
     const struct stat *status)
@@ -49,7 +49,7 @@ is_garbage(const struct clean *clean, const char *name,
 	    strncmp(name, BLOB_PREFIX, prefix) != 0)
 		return false;
 	digits = strspn(name + prefix, "0123456789abcdef");
-	/* One that was just written may get its manifest next. */
+	/* A recently written blob may be about to get its manifest. */
 	if (digits != BLOB_DIGITS || clean->now - status->st_mtime < PARTIAL_S)
 		return false;
 	name += prefix + digits;
@@ -60,9 +60,9 @@ is_garbage(const struct clean *clean, const char *name,
 }
 
 /*
- * Under a name that nobody uses, to see whether it is still the file that was
- * looked at: a download may just have put a new one in its place.  Left there
- * it is garbage to the next who looks.
+ * Rename the file before unlinking it, to verify that a download has not just
+ * replaced it.  If it is left under the temporary name, the next scan treats
+ * it as garbage.
  */
 static bool
 remove_file(int directory, const char *name, const struct stat *known)

@@ -25,7 +25,7 @@ hook_directory(char *path, size_t size)
 	    0 : -ENAMETOOLONG;
 }
 
-/* Only who we are, or root, may have put it there. */
+/* Return true if only root or this user could have written the file. */
 static bool
 is_trusted(const struct stat *status)
 {

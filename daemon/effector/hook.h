@@ -1,11 +1,11 @@
 /*
- * Hooks: programs of the operator that carry out an operation, one file
- * each with the name of the operation, drover-hooks(5).
- *
+ * Hooks are operator-supplied programs that perform an operation, one file per
+ * operation name.  See drover-hooks(5).
  *	DIRECTORY/OP NODE PLAN.STEP.ATTEMPT TOKEN TARGET ARGUMENT
  *
- * OP.probe, where there is one, is asked in the same way whether it took
- * effect.  A file that others could have written is never run.
+ * An optional OP.probe is called in the same way to check whether the
+ * operation took effect.  A file that other users could have written is never
+ * run.
  */
 #ifndef DROVER_EFFECTOR_HOOK_H
 #define DROVER_EFFECTOR_HOOK_H
@@ -13,14 +13,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* That of root. */
+/* The default directory for root. */
 #define HOOK_DIRECTORY	"/etc/drover/hooks"
 
-/* In which hooks are looked for when the configuration names none. */
+/* Get the default hook directory of the current user. */
 int	hook_directory(char *path, size_t size);
 /*
- * 0 with the path; -ENOENT: there is none; -EPERM: there is one, and it is
- * not to be trusted, why says what is wrong with it.
+ * Find a hook.  Returns 0 with path set, -ENOENT if there is none, or -EPERM
+ * with the reason in why if it cannot be trusted.
  */
 int	hook_find(const char *directory, const char *op, bool probe,
 	    char *path, size_t size, char why[257]);

@@ -46,7 +46,7 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 	for (i = 0; i < journal->fence_count; i++)
 		if (strcmp(journal->fences[i].target, target) == 0)
 			fence = &journal->fences[i];
-	/* The oldest goes: its token is long past any that can come. */
+	/* Evict the oldest fence, whose token can no longer be in transit. */
 	if (fence == NULL && journal->fence_count == JOURNAL_FENCES_MAX) {
 		journal->fence_count--;
 		memmove(journal->fences, journal->fences + 1,
@@ -61,7 +61,7 @@ raise_fence(struct journal *journal, const char *target, int64_t token)
 		fence->token = token;
 }
 
-/* "word " and the message; 0 or a negative errno. */
+/* Write the word, a space and the message.  Returns 0 or a negative errno. */
 static int
 write_line(int fd, const char *word, const struct effector_message *message,
     bool sync)
@@ -81,7 +81,9 @@ write_line(int fd, const char *word, const struct effector_message *message,
 	return sync && fdatasync(fd) != 0 ? -errno : 0;
 }
 
-/* What was written of a line that failed must not run into the next. */
+/*
+ * Append a line.  A partial write is truncated so it cannot corrupt the next.
+ */
 static int
 append(struct journal *journal, const char *word,
     const struct effector_message *message)
@@ -156,7 +158,7 @@ replay(struct journal *journal, const char *bytes, size_t length)
 	const char *end;
 	int error = 0;
 
-	/* Without its newline the last line was not finished. */
+	/* A last line without a newline is incomplete and is ignored. */
 	while (error == 0 && length > 0 &&
 	    (end = memchr(bytes, '\n', length)) != NULL) {
 		error = replay_line(journal, bytes, (size_t)(end - bytes));
@@ -208,7 +210,7 @@ load(struct journal *journal)
 	return error;
 }
 
-/* Fences, then what is under way, with the line of each state it was in. */
+/* Write the fences, then one line for each state that each job has reached. */
 static int
 write_all(const struct journal *journal, int fd)
 {
@@ -233,8 +235,8 @@ write_all(const struct journal *journal, int fd)
 }
 
 /*
- * Line by line: durable_replace() takes all of it at once, and the heap that
- * this needs would stay with the effector.
+ * Compact the journal line by line. durable_replace() would need it all in
+ * memory, and the effector would keep that heap.
  */
 static int
 rewrite(struct journal *journal)
@@ -265,7 +267,7 @@ journal_open(struct journal *journal, const char *directory)
 {
 	int error;
 
-	/* Jobs and fences are cleared as they come: most never do. */
+	/* Initialize entries on first use, since most are never needed. */
 	journal->job_count = journal->fence_count = 0;
 	journal->fd = -1;
 	if ((size_t)snprintf(journal->path, sizeof(journal->path),

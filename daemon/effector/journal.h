@@ -1,13 +1,12 @@
 /*
- * What the effector has begun and ended, as lines of STATE/effector/journal,
- * each on disk before the effector goes on: after any crash it knows what
- * never began, what ended how, and of what it cannot know.
- *
- *	accepted	told, and nothing was done
- *	started		the effect begins now
- *	finished	it ended, with code and text
- *	forgotten	the core knows; it is over
- *	fence		the highest token that acted on a target
+ * The effector's write-ahead journal, STATE/effector/journal.  Each line is
+ * synced before the effector proceeds, so after a crash it knows which steps
+ * never started, which finished, and which have an unknown result.
+ *	accepted   the step was received and has not started
+ *	started    the operation is about to run
+ *	finished   the operation ended with this code and text
+ *	forgotten  the core has acknowledged the result
+ *	fence      the highest token used on a target
  */
 #ifndef DROVER_EFFECTOR_JOURNAL_H
 #define DROVER_EFFECTOR_JOURNAL_H
@@ -29,11 +28,11 @@ enum job_state {
 };
 
 struct job {
-	struct effector_message	message;	/* code, text: of its end */
+	struct effector_message	message;	/* also holds the result */
 	enum job_state		state;
 	int64_t			accepted_ms;	/* CLOCK_BOOTTIME */
 	int64_t			started_ms;
-	bool			lives;		/* this process started it */
+	bool			lives;		/* started by this process */
 };
 
 struct fence {
@@ -51,20 +50,20 @@ struct journal {
 };
 
 /*
- * Reads what is there, without a last line that is torn, and writes it
- * again without what is over.  A negative errno; -EUCLEAN: it is no journal.
+ * Replay and compact the journal, ignoring a torn last line.  Returns 0 or a
+ * negative errno, which is -EUCLEAN if the file is corrupt.
  */
 int	journal_open(struct journal *journal, const char *directory);
 void	journal_close(struct journal *journal);
 
-/* NULL: it is not known. */
+/* Return the job for this attempt, or NULL. */
 struct job *journal_job(struct journal *journal,
 	    const struct effector_message *message);
-/* The highest token that acted on the target; 0: none. */
+/* Return the highest token used on the target, or 0. */
 int64_t	journal_fence(const struct journal *journal, const char *target);
 /*
- * -EEXIST: it is known; -ENOSPC: there are as many as are kept.  An error
- * leaves what is known as it was.
+ * Add a job.  Returns 0, -EEXIST for a duplicate, -ENOSPC if the table is
+ * full, or a write error.  Nothing changes on error.
  */
 int	journal_accept(struct journal *journal,
 	    const struct effector_message *message, int64_t now_ms);
@@ -72,10 +71,10 @@ int	journal_start(struct journal *journal, struct job *job,
 	    int64_t now_ms);
 int	journal_finish(struct journal *journal, struct job *job,
 	    int64_t code, const char *text);
-/* Nothing with that token, or a smaller one, acts on the target any more. */
+/* Prevent this token and all lower ones from acting on the target. */
 int	journal_bar(struct journal *journal, const char *target,
 	    int64_t token);
-/* The job is gone afterwards. */
+/* Remove the job.  The pointer is invalid afterwards. */
 int	journal_forget(struct journal *journal, struct job *job);
 
 #endif

@@ -10,7 +10,7 @@
 #include "schedule/model_name.h"
 
 #define LIST_MS		15000
-/* The step has its own time limit, which ends the looks. */
+/* Polling has no deadline of its own, because the step has a timeout. */
 #define LOOK_MS		200
 #define NAME_BYTES	257
 
@@ -22,7 +22,7 @@ text_of(const json_t *object, const char *name)
 	return text == NULL ? "" : text;
 }
 
-/* One that sleeps has its server, and its memory back. */
+/* A sleeping model has released its memory, so it counts as stored. */
 static enum llama_state
 state_of(const char *value)
 {
@@ -31,7 +31,7 @@ state_of(const char *value)
 	return strcmp(value, "loading") == 0 ? LLAMA_LOADING : LLAMA_STORED;
 }
 
-/* name: what the server calls it, which knows of no tag "latest". */
+/* Get a model's state and the server's name for it, which has no ":latest". */
 static enum llama_state
 look(const struct config_backend_entry *backend, const char *model,
     char name[NAME_BYTES])
@@ -65,7 +65,10 @@ llama_look(const struct config_backend_entry *backend, const char *model)
 	return look(backend, model, name);
 }
 
-/* That it is so already is an error to the server, so its list tells. */
+/*
+ * Ignore the response, which is an error if the model is already in that
+ * state.
+ */
 static void
 tell(const struct config_backend_entry *backend, const char *path,
     const char *name)
@@ -77,7 +80,7 @@ tell(const struct config_backend_entry *backend, const char *path,
 	json_decref(object);
 }
 
-/* A model for embeddings answers that it does not generate. */
+/* An embedding model passes by responding that it cannot generate. */
 static int
 prove(const struct config_backend_entry *backend, const char *name)
 {

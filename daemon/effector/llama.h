@@ -1,6 +1,6 @@
 /*
- * A llama-server with several models starts a server of its own for each that
- * it is told to load, and ends it.  All of it blocks.
+ * Loads and unloads models on llama-server in multi-model mode, which runs one
+ * child server per loaded model.  All functions block.
  */
 #ifndef DROVER_EFFECTOR_LLAMA_H
 #define DROVER_EFFECTOR_LLAMA_H
@@ -8,7 +8,7 @@
 #include "config/config.h"
 
 enum llama_state {
-	LLAMA_UNKNOWN,		/* it is no such server, or does not say */
+	LLAMA_UNKNOWN,		/* not in multi-model mode, or no response */
 	LLAMA_MISSING,
 	LLAMA_STORED,
 	LLAMA_LOADING,
@@ -17,7 +17,7 @@ enum llama_state {
 
 enum llama_state llama_look(const struct config_backend_entry *backend,
 	    const char *model);
-/* As the functions of builtin.h: a code of enum step_code, and it is said. */
+/* These print a result and return an enum step_code, as in builtin.h. */
 int	llama_load(const struct config_backend_entry *backend,
 	    const char *model);
 int	llama_unload(const struct config_backend_entry *backend,

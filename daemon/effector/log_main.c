@@ -26,7 +26,7 @@ word(const json_t *request, const char *member)
 	return text == NULL ? "" : text;
 }
 
-/* NULL: nobody asks for a log. */
+/* Read the request from standard input.  Returns NULL if it is invalid. */
 static json_t *
 read_request(void)
 {
@@ -85,7 +85,7 @@ log_main(int argc, char **argv)
 
 	if (argc != LOG_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
-	/* Nobody waits any longer. */
+	/* The caller stops waiting after this time. */
 	(void)alarm(LOG_LIMIT_S);
 	request = read_request();
 	if (request == NULL)

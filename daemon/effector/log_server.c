@@ -25,8 +25,9 @@ reader_ended(uv_process_t *process, int64_t status, int number)
 	uv_close((uv_handle_t *)process, reader_closed);
 }
 
-/* The connection is all that it gets; its standard error is the log of
-   droverd, as for every process of it. */
+/*
+ * Start a reader on the connection.  Its standard error goes to droverd's log.
+ */
 static int
 begin(struct log_server *server, uv_process_t *process, int connection)
 {

@@ -1,6 +1,6 @@
 /*
- * The end of log_request.h in the effector: each request is answered by a
- * process of its own, which may block.
+ * The effector's side of log_request.h.  Each request is served by a separate
+ * process, which may block.
  */
 #ifndef DROVER_EFFECTOR_LOG_SERVER_H
 #define DROVER_EFFECTOR_LOG_SERVER_H
@@ -13,10 +13,10 @@
 struct log_server {
 	struct effector_socket		 socket;
 	const struct child_options	*options;
-	unsigned int			 readers;	/* that run */
+	unsigned int			 readers;	/* running readers */
 };
 
-/* As socket_open(). */
+/* Start listening.  Returns as socket_open() does. */
 int	log_server_open(struct log_server *server, uv_loop_t *loop,
 	    const struct child_options *options);
 

@@ -12,8 +12,10 @@
 #include "effector/builtin.h"
 #include "process/identity.h"
 
-/* A plain file; 0 or a negative errno.  What opens it may be root: no link
-   leads it elsewhere. */
+/*
+ * Open a regular file.  Returns 0 or a negative errno.  This may run as root,
+ * so callers pass O_NOFOLLOW for paths that others control.
+ */
 static int
 take_file(struct log_source *source, const char *path, const char *shown,
     int flags)
@@ -35,7 +37,7 @@ take_file(struct log_source *source, const char *path, const char *shown,
 	return error;
 }
 
-/* Opens what held stands for with the rights of the user of a process. */
+/* Reopen the descriptor held with the privileges of the process's user. */
 static bool
 take_held(struct log_source *source, int held, int pid, const char *shown)
 {
@@ -57,8 +59,8 @@ take_held(struct log_source *source, int held, int pid, const char *shown)
 }
 
 /*
- * The file that a process writes to with a descriptor.  The descriptor alone
- * is no right to read it: anybody can have one of any file (O_PATH).
+ * Open the file that a process writes to through fd.  Having a descriptor does
+ * not prove the right to read, since anyone can open any file with O_PATH.
  */
 static bool
 take_output(struct log_source *source, int pid, int fd)
@@ -71,7 +73,7 @@ take_output(struct log_source *source, int pid, int fd)
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", pid, fd);
 	length = readlink(path, shown, sizeof(shown) - 1);
-	/* The mode of the link is that of the descriptor. */
+	/* The link's mode reflects the descriptor's access mode. */
 	if (length <= 0 || lstat(path, &link) != 0 ||
 	    (link.st_mode & S_IWUSR) == 0)
 		return false;
@@ -103,7 +105,7 @@ log_source_unit(struct log_source *source, const char *group)
 	for (; *group != '\0'; group += length) {
 		group += strspn(group, "/");
 		length = strcspn(group, "/");
-		/* Below it the user names the groups. */
+		/* Groups below this one are named by the user. */
 		if (!source->of_user && sscanf(group, "user@%u.service",
 		    &source->user) == 1) {
 			source->of_user = true;
@@ -143,7 +145,7 @@ take_unit(struct log_source *source, int pid)
 static bool
 take_process(struct log_source *source, int pid)
 {
-	/* The journal has nothing of what goes into a file. */
+	/* Output that goes to a file is not in the journal. */
 	return take_output(source, pid, STDOUT_FILENO) ||
 	    take_output(source, pid, STDERR_FILENO) ||
 	    (!source->closed && take_unit(source, pid));
@@ -172,7 +174,7 @@ take_started(struct log_source *source, const struct log_backend *backend)
 	return take_file(source, path, shown, O_NOFOLLOW) == 0;
 }
 
-/* Whoever started it.  One that listens for others has another log. */
+/* Use the log of the process that holds the port, unless it is a proxy. */
 static bool
 take_holder(struct log_source *source, const char *url)
 {

@@ -1,6 +1,6 @@
 /*
- * Where the output of a model server, or of droverd itself, goes to: a file,
- * or the journal of a systemd unit.
+ * Finds where a model server or droverd writes its output: a file, or the
+ * journal of a systemd unit.
  */
 #ifndef DROVER_EFFECTOR_LOG_SOURCE_H
 #define DROVER_EFFECTOR_LOG_SOURCE_H
@@ -11,36 +11,36 @@
 #include "config/config.h"
 
 struct log_source {
-	int	 file;		/* a descriptor; -1: it is in the journal */
-	char	 name[512];	/* the path, or the unit */
-	bool	 of_user;	/* a unit that belongs to a user, */
-	uid_t	 user;		/* to this one */
-	bool	 closed;	/* a file that the server itself cannot read */
+	int	 file;		/* descriptor, or -1 for the journal */
+	char	 name[512];	/* path or unit name */
+	bool	 of_user;	/* the unit is a user unit */
+	uid_t	 user;		/* the owner of a user unit */
+	bool	 closed;	/* the server's user cannot read the file */
 };
 
-/* As the core asks for it. */
+/* The backend whose log the core requested. */
 struct log_backend {
 	const char	*name;
-	const char	*url;		/* of one that was found, or "" */
-	const char	*logs;		/* of backends, see place_open() */
+	const char	*url;		/* if discovered, else "" */
+	const char	*logs;		/* log directory; see place_open() */
 	const char	*state_directory;
 };
 
 /*
- * In this order: the file that the configuration names; that of droverd,
- * where it has started the backend; the unit of the configuration; what the
- * process that serves there writes to, if its user may read that.  False:
- * there is none of these, and problem says so.
+ * Find a backend's log.  Tries the configured file, the file of a backend that
+ * drover started, the configured unit, and finally the output of the serving
+ * process if its user may read it.  Returns false with problem set if none
+ * applies.
  */
 bool	log_source_find(struct log_source *source, const struct config *config,
 	    const struct log_backend *backend, char problem[512]);
 /*
- * The service that a control group is of: ollama.service of
- * /system.slice/ollama.service.  A session or a container is none, whatever
- * it has named its own groups.
+ * Get the service of a control group, such as ollama.service for
+ * /system.slice/ollama.service.  Sessions and containers have none, whatever
+ * their subgroups are called.
  */
 bool	log_source_unit(struct log_source *source, const char *group);
-/* The standard error of this process, which is that of droverd. */
+/* Find droverd's log, which is the standard error of this process. */
 bool	log_source_own(struct log_source *source, char problem[512]);
 
 #endif

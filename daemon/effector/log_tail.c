@@ -17,7 +17,7 @@
 #define CURSOR_LINE	"-- cursor: "
 #define ESCAPE		'\033'
 
-/* Past what colours text: ESC [ and all up to a letter. */
+/* Skip an escape sequence: ESC [ up to and including its final byte. */
 static const char *
 after_colour(const char *at, const char *end)
 {
@@ -50,7 +50,7 @@ add_line(json_t *lines, const char *at, size_t length)
 	json_array_append_new(lines, json_string(valid));
 }
 
-/* Where the last lines begin, of which the very last may lack its end. */
+/* Return the start of the last limit lines.  The last may lack a newline. */
 static const char *
 last_lines(const char *text, const char *end, size_t limit)
 {
@@ -64,7 +64,7 @@ last_lines(const char *text, const char *end, size_t limit)
 	return at;
 }
 
-/* Lines from at on; returns where the first begins that was not taken. */
+/* Add up to limit complete lines.  Returns the start of the next line. */
 static const char *
 take_lines(json_t *lines, const char *at, const char *end, size_t limit)
 {
@@ -78,7 +78,7 @@ take_lines(json_t *lines, const char *at, const char *end, size_t limit)
 	return at;
 }
 
-/* Where to go on; -1: nothing was read of this file yet. */
+/* Return the offset for a cursor, or -1 if it is not a file cursor. */
 static int64_t
 place_of(const char *after, const struct stat *status)
 {
@@ -91,7 +91,7 @@ place_of(const char *after, const struct stat *status)
 	    offset <= status->st_size ? offset : 0;
 }
 
-/* Of the last part of a log, which may begin within a line. */
+/* Like last_lines(), but skips a partial first line if the text was cut. */
 static const char *
 first_line(const char *text, const char *end, bool cut, size_t limit)
 {
@@ -145,8 +145,8 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 }
 
 /*
- * --user-unit= is for units of the user who runs journalctl alone; these are
- * its terms for one of another.
+ * --user-unit= covers only the calling user's units, so use the equivalent
+ * matches for another user.
  */
 static void
 select_unit(const struct log_source *source, char *words[], char terms[3][600])
@@ -167,7 +167,7 @@ select_unit(const struct log_source *source, char *words[], char terms[3][600])
 	words[3] = terms[1];
 }
 
-/* Whoever waits for it is gone when this process is. */
+/* Exec journalctl, which is killed if this process exits. */
 static void
 become_journalctl(const struct log_source *source, size_t limit,
     const char *after, int output)
@@ -193,9 +193,9 @@ become_journalctl(const struct log_source *source, size_t limit,
 }
 
 /*
- * All that it prints, for its cursor is in the last line; without one the
- * place stays.  Returns whether the first lines were dropped, as too much for
- * one answer.
+ * Read all of journalctl's output, because the cursor is in the last line.
+ * Without one, the cursor is unchanged.  Returns true if the first lines were
+ * dropped to fit the response.
  */
 static bool
 take_journal(struct log_tail *tail, FILE *stream)
@@ -226,7 +226,7 @@ take_journal(struct log_tail *tail, FILE *stream)
 	return dropped;
 }
 
-/* As journalctl ends; *dropped as take_journal() says. */
+/* Run journalctl and return its exit status.  Sets *dropped. */
 static int
 run_journalctl(struct log_tail *tail, const struct log_source *source,
     size_t limit, const char *after, bool *dropped)
@@ -260,7 +260,7 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	if (strncmp(after, "file-", 5) == 0)
 		after = "";
 	status = run_journalctl(tail, source, limit, after, &dropped);
-	/* Whoever follows gets the rest with the next answer. */
+	/* When following, read fewer lines so that none are lost. */
 	while (dropped && after[0] != '\0' && limit > 1) {
 		limit /= 2;
 		status = run_journalctl(tail, source, limit, after, &dropped);

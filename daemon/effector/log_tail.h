@@ -1,4 +1,4 @@
-/* The last lines of a log, or those that follow a place in it. */
+/* Reads the last lines of a log, or the lines after a cursor. */
 #ifndef DROVER_EFFECTOR_LOG_TAIL_H
 #define DROVER_EFFECTOR_LOG_TAIL_H
 
@@ -10,15 +10,15 @@
 #include "effector/log_source.h"
 
 struct log_tail {
-	json_t	*lines;		/* an array, the caller's */
+	json_t	*lines;		/* array owned by the caller */
 	char	 cursor[LOG_CURSOR_BYTES];
 };
 
 /*
- * At most limit lines.  What stands at the end without a newline may go on:
- * it is told as it is where nothing was read before, and else once it is
- * whole.  A place in another log, or in one that has ended, is that before
- * the first line.  False: problem says why not.
+ * Read at most limit lines.  An unterminated last line is returned on a first
+ * read, but when following only once it is complete.  A cursor from another or
+ * a truncated file restarts at the first line.  Returns false with problem set
+ * on failure.
  */
 bool	log_tail_read(struct log_tail *tail, const struct log_source *source,
 	    size_t limit, const char *after, char problem[512]);

@@ -1,6 +1,6 @@
 /*
- * drover-effector: see effector/effector.h, act.h for one effect, and
- * log_main.h for the lines of a log.
+ * drover-effector.  See effector/effector.h for the daemon, act.h for running
+ * one operation, and log_main.h for reading a log.
  */
 #include <string.h>
 
@@ -23,7 +23,7 @@ main(int argc, char **argv)
 		log_main(argc, argv);
 	config = child_begin("effector", "parent", argc, argv, &options,
 	    &attended);
-	/* Each effect reads it itself, as it is by then. */
+	/* Each operation loads the current configuration itself. */
 	config_free(config);
 	return effector_run(&options, attended);
 }

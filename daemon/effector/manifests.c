@@ -20,7 +20,7 @@ struct manifest_walk {
 	manifest_visit	*visit;
 	void		*context;
 	char		 model[(DEPTH_MAX + 2) * (NAME_MAX + 1)];
-	int		 unread;	/* the error of what could not be */
+	int		 unread;	/* last error that was skipped */
 };
 
 static int
@@ -68,7 +68,7 @@ read_manifest(struct manifest_walk *walk, int directory, const char *name)
 	manifest = json_loadf(file, 0, NULL);
 	(void)fclose(file);
 	layers = json_object_get(manifest, "layers");
-	/* A model that runs on another machine has none. */
+	/* A remote model has no layers. */
 	error = json_is_array(layers) || json_is_null(layers) ? visit_layer(
 	    walk, json_object_get(manifest, "config")) :
 	    pass_over(walk, -EBADMSG);

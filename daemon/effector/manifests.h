@@ -1,7 +1,7 @@
 /*
- * The models in the store of an Ollama: manifests/HOST/NAMESPACE/MODEL/TAG
- * names their files, blobs/sha256-DIGEST.  No link is followed.  All of it
- * blocks, and returns 0 or a negative errno.
+ * Reads an Ollama model store, in which manifests/HOST/NAMESPACE/MODEL/TAG
+ * lists a model's files, blobs/sha256-DIGEST.  Symbolic links are not
+ * followed.  The functions block, and return a negative errno on failure.
  */
 #ifndef DROVER_EFFECTOR_MANIFESTS_H
 #define DROVER_EFFECTOR_MANIFESTS_H
@@ -11,27 +11,27 @@
 #define BLOB_PREFIX	"sha256-"
 #define BLOB_DIGITS	64
 #define BLOB_NAME_BYTES	(sizeof(BLOB_PREFIX) + BLOB_DIGITS)
-/* A model that is being repaired has a second name, with a tag behind this. */
+/* Prefix of the backup name that a model has while it is being repaired. */
 #define MANIFEST_KEPT	"drover-repair:"
 
-/* A file that a model consists of. */
+/* One file of a model. */
 struct manifest_blob {
 	const char	*model;		/* "HOST/NAMESPACE/MODEL:TAG" */
 	char		 name[BLOB_NAME_BYTES];
-	int64_t		 size;		/* -1: it is not said */
+	int64_t		 size;		/* -1 if not given */
 };
 
-/* What it returns ends the walk, unless it is 0. */
+/* Called for each file.  A nonzero result stops the walk. */
 typedef int	manifest_visit(void *context, const struct manifest_blob *blob);
 
 /*
- * Of all models; store is the directory.  It goes on behind what cannot be
- * read, and returns the error then.
+ * Visit the files of all models in the directory store.  Unreadable entries
+ * are skipped, and their error is returned at the end.
  */
 int	manifests_walk(int store, manifest_visit *visit, void *context);
-/* The directory of the blobs. */
+/* Open the blob directory, and return its descriptor. */
 int	manifests_open_blobs(int store);
-/* Files are changed there with the rights of its owner, and then no longer. */
+/* Switch to the file system identity of the directory's owner, and back. */
 void	manifests_take_rights(int blobs);
 void	manifests_give_rights_back(void);
 

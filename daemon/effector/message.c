@@ -130,7 +130,7 @@ effector_message_read(struct effector_message *message, const char *line,
 	return error;
 }
 
-/* The lines that are whole; what is left moves to the front. */
+/* Process the complete lines, and move the remainder to the front. */
 static int
 take_lines(struct effector_lines *lines, void (*take)(void *context,
     const struct effector_message *message), void *context)

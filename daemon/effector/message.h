@@ -1,21 +1,25 @@
 /*
- * What the node that leads and the effectors of all nodes say to each other:
- * one JSON object a line, both ways.  Between the core of a node and its
- * effector it goes over the stream socket RUNTIME/effector.sock.
+ * Messages between the leader and the effectors, one JSON object per line.  A
+ * node's core and effector exchange them over the stream socket
+ * RUNTIME/effector.sock.
  *
- *	leader -> effector	DISPATCH	carry this out, once you may
- *				BEGUN		you may: its begin is committed
- *				REFUSED		you may not; forget it
- *				ACK		its end is committed; forget it
- *				PROBE		did it take effect?
- *	effector -> leader	BEGIN		may I?
- *				RESULT		code and text
- *				PROBED		code and text
- *	leader -> core		CANARY		does the target generate?  See
- *						by a canary, and show it
+ * From the leader to an effector:
+ *	DISPATCH  prepare to run this step
+ *	BEGUN     the start is committed, so run the step
+ *	REFUSED   do not run the step, and forget it
+ *	ACK       the result is committed, so forget the step
+ *	PROBE     check whether the step took effect
  *
- * BEGIN and RESULT are repeated every second until they are answered, so
- * that nothing depends on a connection.  code is enum step_code.
+ * From an effector to the leader:
+ *	BEGIN   request permission to start
+ *	RESULT  code and text of the step
+ *	PROBED  code and text of a probe
+ *
+ * From the leader to a core:
+ *	CANARY  send a canary to the target and publish the result
+ *
+ * BEGIN and RESULT are repeated every second until answered, so a lost
+ * connection is harmless. code is an enum step_code.
  */
 #ifndef DROVER_EFFECTOR_MESSAGE_H
 #define DROVER_EFFECTOR_MESSAGE_H
@@ -56,27 +60,29 @@ struct effector_message {
 	char				 text[257];
 };
 
-/* Is it for who leads, and not for who carries out? */
+/* Return true for a message from an effector to the leader. */
 bool	effector_message_is_answer(const struct effector_message *message);
-/* The same attempt of the same step? */
+/* Return true if both messages refer to the same attempt of the same step. */
 bool	effector_message_same(const struct effector_message *left,
 	    const struct effector_message *right);
-/* With its newline.  The length; -ENOSPC, -ENOMEM. */
+/*
+ * Encode a message with its newline.  Returns the length, -ENOSPC or -ENOMEM.
+ */
 int	effector_message_write(const struct effector_message *message,
 	    char *line, size_t size);
-/* line without its newline.  -EPROTO: it is none. */
+/* Decode a line without its newline.  Returns 0 or -EPROTO. */
 int	effector_message_read(struct effector_message *message,
 	    const char *line, size_t length);
 
-/* Bytes of a stream, cut into lines. */
+/* A buffer that splits a byte stream into lines. */
 struct effector_lines {
 	char	bytes[EFFECTOR_LINE_MAX];
 	size_t	length;
 };
 
 /*
- * Calls take for each message in what came.  -EPROTO: the other end speaks
- * something else.
+ * Add received bytes and call take for each complete message.  Returns 0, or
+ * -EPROTO if the input is malformed.
  */
 int	effector_lines_add(struct effector_lines *lines, const char *bytes,
 	    size_t length, void (*take)(void *context,

@@ -34,7 +34,7 @@ open_directory(int parent, const char *name)
 	return fd == -1 ? -errno : fd;
 }
 
-/* A plain file, with no other name that could mean another's. */
+/* Open only a regular file with one link, which cannot alias another file. */
 static int
 open_journal(int former)
 {
@@ -52,8 +52,8 @@ open_journal(int former)
 }
 
 /*
- * What it says ended, or may have taken effect, is still so; nothing begins
- * because of it.
+ * Copy the old journal.  It is safe to use, because it only records results
+ * and never causes a step to start.
  */
 static void
 keep_journal(int former, int place)
@@ -74,7 +74,7 @@ keep_journal(int former, int place)
 		close(to);
 }
 
-/* As NAME.former.N; 0 or a negative errno. */
+/* Rename the directory to NAME.former.N.  Returns 0 or a negative errno. */
 static int
 set_aside(int parent, const char *state, const char *name)
 {
@@ -95,7 +95,7 @@ set_aside(int parent, const char *state, const char *name)
 	return -errno;
 }
 
-/* former: what is there, or a negative errno where that is no directory. */
+/* Replace the directory. former is its descriptor, or negative if none. */
 static int
 make_anew(int parent, const char *state, const char *name, int former)
 {

@@ -1,7 +1,8 @@
 /*
- * The directories of the effector, STATE/effector and STATE/backends.  STATE
- * belongs to the user of the service, who must not lead root elsewhere: so
- * each is opened once, checked, and used by its descriptor from then on.
+ * Opens the effector's directories, STATE/effector and STATE/backends.  STATE
+ * belongs to the service user, who must not be able to redirect root.  Each
+ * directory is therefore opened once, checked, and then used only through its
+ * descriptor.
  */
 #ifndef DROVER_EFFECTOR_PLACE_H
 #define DROVER_EFFECTOR_PLACE_H
@@ -9,10 +10,10 @@
 #define PLACE_BYTES	64
 
 /*
- * path leads to the directory as long as the process lives, whatever comes to
- * stand under its name; it is made where it is missing.  One that others own
- * or can write is set aside as NAME.former.N, and only its journal is read.
- * A negative errno.
+ * Open or create the directory. path refers to it for the life of the process,
+ * even if its name is replaced.  A directory that others own or can write is
+ * renamed to NAME.former.N, and only its journal is kept.  Returns 0 or a
+ * negative errno.
  */
 int	place_open(const char *state, const char *name,
 	    char path[PLACE_BYTES]);

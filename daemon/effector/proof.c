@@ -10,14 +10,14 @@
 #include "shm/clock.h"
 
 #define LOOK_MS		100
-/* A server that works answers in milliseconds that it does. */
+/* A healthy server responds to a health check within milliseconds. */
 #define ANSWER_MS	2000
 
 enum server {
-	SERVER_NONE,		/* it does not answer yet */
+	SERVER_NONE,		/* not responding yet */
 	SERVER_LOADING,
 	SERVER_OLLAMA,
-	SERVER_OTHER		/* with OpenAI's API */
+	SERVER_OTHER		/* OpenAI-compatible */
 };
 
 static enum server
@@ -31,8 +31,7 @@ look_ollama(const struct config_backend_entry *backend)
 	return is ? SERVER_OLLAMA : SERVER_NONE;
 }
 
-/* It accepts connections long before its model is read.  Not each has
-   /health. */
+/* The port opens long before the model is loaded.  Not all have /health. */
 static enum server
 look_other(const struct config_backend_entry *backend)
 {
@@ -67,7 +66,7 @@ look(const struct config_backend_entry *backend)
 	return server;
 }
 
-/* SERVER_NONE: it ended, or nobody knows of one that would come. */
+/* Wait for the server.  Returns SERVER_NONE if it exited or never appeared. */
 static enum server
 wait_answering(const struct config_backend_entry *backend,
     const struct supervised_child *child)
@@ -87,7 +86,7 @@ wait_answering(const struct config_backend_entry *backend,
 	}
 }
 
-/* Is the model in a list of the configuration, "a:1, b:2"? */
+/* Return true if model is in a configured list such as "a:1, b:2". */
 static bool
 is_listed(const char *list, const char *model)
 {
@@ -127,7 +126,7 @@ proof_of_model(const struct config_backend_entry *backend, const char *model,
 	    "{s:s, s:s, s:b, s:b, s:{s:i}}", "model", model, "prompt", "a",
 	    "raw", 1, "stream", 0, "options", "num_predict", 1), stays, error);
 
-	/* It does not generate, or takes no such prompt. */
+	/* On 400 the model cannot generate, so try an embedding instead. */
 	if (status != 400)
 		return status;
 	return ask_model(backend, "/api/embed", json_pack("{s:s, s:s}",
@@ -158,8 +157,8 @@ proof_models(const struct config_backend_entry *backend,
 }
 
 /*
- * One that it no longer has is nobody's fault, and one that fails is not its
- * fault while another works: there may be too little memory for all.
+ * Reload and test the models.  A deleted model is not a failure.  Neither is a
+ * model that fails while another works, since they may not all fit in memory.
  */
 static int
 prove_ollama(const struct config_backend_entry *backend, const char *models)
@@ -192,7 +191,7 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 	    failure);
 }
 
-/* The first that it has. */
+/* Request one token from the server's first model. */
 static long
 ask_token(const struct config_backend_entry *backend, json_t **object)
 {
@@ -208,7 +207,7 @@ ask_token(const struct config_backend_entry *backend, json_t **object)
 	return ask_with(backend, "/v1/completions", body, 0, object);
 }
 
-/* That it does not generate at all, but embeds, is an answer too. */
+/* Test generation.  A server that only computes embeddings passes too. */
 static int
 prove_other(const struct config_backend_entry *backend)
 {
@@ -218,7 +217,7 @@ prove_other(const struct config_backend_entry *backend)
 	    0), 0, &object);
 	int code;
 
-	/* It is no llama-server. */
+	/* The server is not llama-server. */
 	if (status == 404) {
 		json_decref(object);
 		status = ask_token(backend, &object);
@@ -250,7 +249,7 @@ proof_of_backend(const struct config_backend_entry *backend,
 			return builtin_say(STEP_CODE_REFUSED, "it was "
 			    "started, and ended before it answered at %s",
 			    backend->url);
-		/* A container, or a machine, may take its time. */
+		/* A container or machine may take longer to start. */
 		return builtin_say(STEP_CODE_DONE, "the restart ended without "
 		    "an error, but nothing answers at %s yet", backend->url);
 	}

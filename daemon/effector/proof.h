@@ -1,8 +1,7 @@
 /*
- * Proof that a model server works after a repair: it answers, has the models
- * in memory that it had before, and generates a token with each, in the form
- * that harms it least.  All of it blocks, until the time of the step is over
- * or it is certain that nothing comes.
+ * Verifies that a model server works after a repair: it responds, loads the
+ * models that it had before, and generates one token with each.  The functions
+ * block until they have a result or the step times out.
  */
 #ifndef DROVER_EFFECTOR_PROOF_H
 #define DROVER_EFFECTOR_PROOF_H
@@ -12,26 +11,25 @@
 #include "effector/builtin.h"
 #include "effector/supervised.h"
 
-/* A server that nothing listens for by then does not come. */
+/* Time to wait for a server whose process is unknown to start responding. */
 #define PROOF_LISTEN_MS	30000
-/* Names of models with a blank between them; no name of Ollama has one. */
+/* Size of a space-separated list of models.  Ollama names have no spaces. */
 #define PROOF_MODELS	2048
 
 /*
- * One line on the standard output; returns a code of enum step_code.  child:
- * the process that is to answer, NULL: it is not known.  models: as above.
+ * Verify a backend, print one line and return an enum step_code. child is the
+ * server's process, or NULL if unknown. models lists the models to load.
  */
 int	proof_of_backend(const struct config_backend_entry *backend,
 	    const struct supervised_child *child, const char *models);
 /*
- * Has an Ollama load a model and generate with it; the status of its answer,
- * 0: none came.  An embedding model makes an embedding.  One that is to be
- * kept, or that the configuration wants in memory, stays there; others stay as
- * long as the server keeps any.
+ * Have Ollama load a model and generate a token or an embedding.  Returns the
+ * HTTP status, or 0 if there was no response.  The model stays loaded
+ * indefinitely if keep is set or the configuration lists it.
  */
 long	proof_of_model(const struct config_backend_entry *backend,
 	    const char *model, bool keep, char error[129]);
-/* What an Ollama has in memory, as above; "" where it does not say. */
+/* List the models that Ollama has loaded, or "" if it does not respond. */
 void	proof_models(const struct config_backend_entry *backend,
 	    char models[PROOF_MODELS]);
 

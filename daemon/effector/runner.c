@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Droverd that root runs as any program is not a service: all is root's. */
+/* droverd is a service if it runs as root with a non-root state directory. */
 static bool
 is_service(const struct builtin_case *asked, struct stat *owner)
 {
@@ -19,7 +19,7 @@ is_service(const struct builtin_case *asked, struct stat *owner)
 	    owner->st_uid != 0;
 }
 
-/* errno is 0 before the look-up of the entry. */
+/* Use a passwd entry. errno must have been cleared before the lookup. */
 static int
 take(struct runner *runner, const struct passwd *entry)
 {
@@ -37,7 +37,7 @@ path_of(const struct builtin_case *asked,
 	snprintf(path, 4096, "%s/users/%s", asked->directory, backend->name);
 }
 
-/* 0: nobody, or root. */
+/* Return the user that last ran the backend, or 0 if unknown or root. */
 static uid_t
 last_seen(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
@@ -68,7 +68,7 @@ take_configured(struct runner *runner, const char *user)
 	return runner->changes && geteuid() != 0 ? -EPERM : 0;
 }
 
-/* Who was made for something else is in no group that may use the GPUs. */
+/* Add the groups of the GPU devices, which a fallback user may lack. */
 static int
 join_gpus(struct process_identity *identity)
 {
@@ -116,7 +116,7 @@ runner_find(struct runner *runner, const struct builtin_case *asked,
 		return 0;
 	runner->changes = true;
 	uid = last_seen(asked, backend);
-	/* The user of the service has its keys. */
+	/* Never use the service user, who can read drover's keys. */
 	if (uid != 0 && uid != owner.st_uid && take(runner, getpwuid(uid)) ==
 	    0)
 		return join_gpus(&runner->identity);
@@ -158,8 +158,8 @@ runner_seen(const struct builtin_case *asked,
 }
 
 /*
- * What the effector alone needs of root, a server of root does not.  Without
- * CAP_SETPCAP, which an older unit does not leave, that cannot be helped.
+ * Drop capabilities that only the effector needs, even for a server that runs
+ * as root.  This fails without CAP_SETPCAP, which older units lack.
  */
 static void
 drop_rights(void)

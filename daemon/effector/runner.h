@@ -1,7 +1,7 @@
 /*
- * Who runs a model server that drover starts.  In a service the effector is
- * root, and the server is not, unless the configuration says so: it reads
- * what strangers send and publish.
+ * Chooses the user for a model server that drover starts.  In service mode the
+ * effector is root, but the server is not unless configured so, because it
+ * processes untrusted requests and models.
  */
 #ifndef DROVER_EFFECTOR_RUNNER_H
 #define DROVER_EFFECTOR_RUNNER_H
@@ -13,30 +13,30 @@
 #include "process/identity.h"
 
 struct runner {
-	bool		changes;	/* false: who we are */
-	bool		guessed;	/* nobody said, and none was seen */
-	bool		serves;		/* droverd is a service */
+	bool		changes;	/* differs from the current user */
+	bool		guessed;	/* neither configured nor observed */
+	bool		serves;		/* droverd runs as a service */
 	char		name[64];
 	char		home[256];
 	struct process_identity	identity;
 };
 
 /*
- * That of the configuration; else who ran the last one that drover started,
- * but neither root nor the user of the service; else user ollama, or nobody,
- * with the groups of the GPUs.  A negative errno: we cannot become that one.
- * runner_free() in any case.
+ * Choose the configured user; or else the user of the last server that drover
+ * started, unless that is root or the service user; or else ollama or nobody,
+ * with the GPU groups.  Returns a negative errno if the user cannot be
+ * assumed.  Call runner_free() in either case.
  */
 int	runner_find(struct runner *runner, const struct builtin_case *asked,
 	    const struct config_backend_entry *backend);
 void	runner_free(struct runner *runner);
 /*
- * Keeps whose process it is, for when it has ended.  Only of one that drover
- * started: any user can listen at the address of a server that is down.
+ * Record the user of a process for future starts.  Call this only for a
+ * process that drover started, since any user can listen on a free port.
  */
 void	runner_seen(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, pid_t pid);
-/* In the process that is to become the server, just before it does. */
+/* Assume the user.  Call this in the child, just before exec. */
 int	runner_become(const struct runner *runner);
 
 #endif

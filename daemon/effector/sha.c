@@ -1,7 +1,7 @@
 /*
- * SHA-256 of libcrypto, loaded by the effect that needs it: merely linked, the
- * library has 400 KiB to relocate in the effector that stays.  This is linked
- * into drover-effector alone, in its place.
+ * Loads libcrypto's SHA-256 on demand.  Linking the library would cost the
+ * resident effector 400 KiB of relocations.  Only drover-effector links this
+ * file, in place of libcrypto.
  */
 #include <dlfcn.h>
 #include <stdbool.h>
@@ -13,7 +13,7 @@
 
 #define TEXT(number)		#number
 #define LIBRARY(version)	"libcrypto.so." TEXT(version)
-/* Who is loaded later is not to find these for libcrypto's. */
+/* Libraries that are loaded later must not bind to these wrappers. */
 #define OURS			__attribute__((visibility("hidden")))
 
 static struct {

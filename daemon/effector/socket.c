@@ -54,8 +54,8 @@ socket_accept(const struct effector_socket *socket)
 }
 
 /*
- * The core of a service is another user: the socket is made in his name, for
- * he could put another file in its place before it was given to him.
+ * In service mode the core runs as another user.  Create the socket as that
+ * user, who could otherwise swap the file before a chown().
  */
 static int
 bind_server(struct effector_socket *socket, const char *path, gid_t group)

@@ -1,6 +1,6 @@
 /*
- * The sockets of the effector: files of the runtime directory at which the
- * user of the core and root are heard, and nobody else.
+ * The effector's sockets in the runtime directory, which accept only the
+ * core's user and root.
  */
 #ifndef DROVER_EFFECTOR_SOCKET_H
 #define DROVER_EFFECTOR_SOCKET_H
@@ -15,15 +15,16 @@ struct effector_socket {
 };
 
 /*
- * Listens; whoever connects is given to connects as uv_listen() does it, with
- * context as the data of the handle.  A negative errno, after a line in the
- * log.
+ * Listen, and call connects as uv_listen() does, with context as the handle's
+ * data.  Returns 0 or a negative errno; listen errors are logged.
  */
 int	socket_open(struct effector_socket *socket, uv_loop_t *loop,
 	    const char *runtime_directory, const char *name,
 	    uv_connection_cb connects, void *context);
-/* Who has connected, to be closed by socket_close(); NULL: it is nobody who
-   may. */
+/*
+ * Accept a connection, to be closed with socket_close().  Returns NULL if the
+ * peer is not allowed.
+ */
 uv_pipe_t *socket_accept(const struct effector_socket *socket);
 void	socket_close(uv_pipe_t *connection);
 

@@ -1,12 +1,12 @@
 /*
  * drover-spread RUNTIME STATE CONFIGURATION|- [BACKEND]
  *
- * Keeps a model that is spread over several nodes running (drover-spread(7)).
- * The effector starts it as it does a backend, and it outlives droverd.  With a
- * backend it is the head of a group: it starts the llama-server when every
- * member answers, and ends it when one is lost.  Without, it keeps the RPC
- * server of a member running.  It stays who the effector is; what reads the
- * network is a child of another user.
+ * Supervises a model that is spread over several nodes; see drover-spread(7).
+ * The effector starts it like a backend, and it outlives droverd.  With
+ * BACKEND it is the head of a group: it starts llama-server once every member
+ * responds, and stops it when one is lost.  Without BACKEND it keeps a
+ * member's RPC server running.  It keeps the effector's user, but children
+ * that read from the network run as another user.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@
 #include "shm/clock.h"
 
 #define PAUSE_FIRST_MS		1000
-/* Between two looks for a member, and two starts of what did not last. */
+/* Maximum backoff when waiting for a member, and when restarting. */
 #define PAUSE_WAITING_MS	5000
 #define PAUSE_STARTING_MS	60000
 #define HELP_MS			60000
@@ -42,7 +42,7 @@ struct keeper {
 	const char	*runtime, *state, *configuration;
 	const char	*name;		/* of the backend */
 	char		 node[64];
-	char		 command[1024];	/* that has the RPC backend */
+	char		 command[1024];	/* verified to support RPC */
 	char		 directory[PLACE_BYTES];
 	struct runner	 runner;
 	int		 signals;	/* SIGTERM and SIGCHLD */
@@ -51,7 +51,7 @@ struct keeper {
 	char		 status[SPREAD_STATUS_BYTES];
 };
 
-/* Until there is something at fd, which may be -1, or a signal. */
+/* Wait for input on fd, which may be -1, or for a signal or the timeout. */
 static void
 await(struct keeper *keeper, int fd, int64_t wait_ms)
 {
@@ -64,7 +64,7 @@ await(struct keeper *keeper, int fd, int64_t wait_ms)
 		keeper->ends |= signal.ssi_signo == SIGTERM;
 }
 
-/* Longer each time, unless what ran has lasted. */
+/* Back off exponentially, starting over if the last run lasted long enough. */
 static void
 pause_after(struct keeper *keeper, int64_t begun_ms, int64_t longest_ms)
 {
@@ -93,7 +93,7 @@ tell(struct keeper *keeper, const char *prefix, const char *text)
 	(void)spread_status_write(keeper->runtime, keeper->name, status);
 }
 
-/* The command with more words behind it; output: -1, or instead of the log. */
+/* Run the command with extra arguments. output replaces stdout unless -1. */
 static pid_t
 spawn(const struct keeper *keeper, const char *command,
     const char *const *more, int output)
@@ -129,7 +129,7 @@ end_child(pid_t pid)
 		(void)waitpid(pid, NULL, 0);
 }
 
-/* Its --help has --rpc only where the backend is there. */
+/* llama-server lists --rpc in its --help only if built with RPC support. */
 static bool
 has_rpc(struct keeper *keeper, const char *command)
 {
@@ -163,7 +163,7 @@ has_rpc(struct keeper *keeper, const char *command)
 	return false;
 }
 
-/* The socket for its reports. */
+/* Start the tunnel process, and return the socket for its reports. */
 static int
 start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
 {
@@ -185,7 +185,7 @@ start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
 	return ends[0];
 }
 
-/* False: it has nothing to say now. */
+/* Receive a report from the tunnel.  Returns false if none is pending. */
 static bool
 hear(int tunnel, struct tunnel_report *report)
 {
@@ -201,8 +201,8 @@ hear(int tunnel, struct tunnel_report *report)
 }
 
 /*
- * The group, once.  False: it is over.  A llama-server that ends by itself is a
- * fault as any other, with its plan.
+ * Run the group once.  Returns true if it should be retried.  If llama-server
+ * exits by itself, that is an ordinary fault to be handled by a plan.
  */
 static bool
 run_group(struct keeper *keeper, const struct config_backend_entry *backend,
@@ -218,7 +218,10 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		await(keeper, reports, -1);
 		if (keeper->ends && server > 0)
 			(void)kill(server, SIGTERM);
-		/* First: the tunnel reports what the server then dies of. */
+		/*
+		 * Check this first, so that the tunnel's report of the cause
+		 * is seen.
+		 */
 		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
 		if (!hear(reports, &report) || report.what != TUNNEL_READY ||
 		    server != 0 || keeper->ends)
@@ -251,13 +254,13 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 	if (error != 0)
 		fatal(1, "cannot run it as user %s: %s", backend->user,
 		    strerror(-error));
-	/* Or it could not open /dev/stderr. */
+	/* The server must own the log in order to open /dev/stderr. */
 	if (keeper->runner.changes && fchown(STDERR_FILENO,
 	    keeper->runner.identity.uid, keeper->runner.identity.gid) != 0)
 		log_warn("its log stays root's");
 }
 
-/* As run_group(), and as the configuration has it now. */
+/* Like run_group(), with the current configuration. */
 static bool
 try_group(struct keeper *keeper, const struct config *config, bool *started)
 {
@@ -303,7 +306,7 @@ keep_group(struct keeper *keeper)
 		tell(keeper, "", "");
 }
 
-/* As the configuration has it now.  False: it has none. */
+/* Run the RPC server once.  Returns false if it is no longer configured. */
 static bool
 run_member(struct keeper *keeper)
 {
@@ -312,7 +315,7 @@ run_member(struct keeper *keeper)
 	char port[24];
 	pid_t pid = 0;
 
-	/* Somebody may be editing it. */
+	/* The file may be in the middle of an edit. */
 	if (child_configuration(&config, keeper->configuration) != 0)
 		return true;
 	server.user = config->rpc.user;

@@ -1,6 +1,7 @@
 /*
- * Why a group does not serve: one line in RUNTIME/spread.BACKEND, which
- * drover-spread writes, and the core shows as the message of the backend.
+ * The reason why a group is not serving, as one line in
+ * RUNTIME/spread.BACKEND. drover-spread writes it, and the core shows it as
+ * the backend's message.
  */
 #ifndef DROVER_EFFECTOR_SPREAD_STATUS_H
 #define DROVER_EFFECTOR_SPREAD_STATUS_H
@@ -9,10 +10,10 @@
 
 #define SPREAD_STATUS_BYTES	96
 
-/* "": nothing is in the way.  A negative errno. */
+/* Set the status, or clear it with "".  Returns 0 or a negative errno. */
 int	spread_status_write(const char *runtime, const char *backend,
 	    const char *text);
-/* False: nothing is in the way, and text is as it was. */
+/* Read the status.  Returns false, leaving text unchanged, if there is none. */
 bool	spread_status_read(const char *runtime, const char *backend,
 	    char text[SPREAD_STATUS_BYTES]);
 

@@ -22,31 +22,34 @@
 
 #define LOOK_MS		1000
 #define CONNECT_MS	10000
-/* A llama-server that cannot use a member loads all of the model itself.  One
-   that can has no connection either, for as long as it reads its file. */
+/*
+ * If llama-server cannot use a member, it loads the whole model itself.  A
+ * working one also has no connection while it reads its file, so allow for
+ * that.
+ */
 #define UNUSED_MS	30000
 #define ROWS_MAX	65536
 
 struct path;
 
 struct end {
-	struct stream	 stream;	/* first */
+	struct stream	 stream;	/* must be first */
 	struct path	*member;
 };
 
-/* To one member. */
+/* The tunnel to one member. */
 struct path {
 	struct tunnel		*tunnel;
 	struct drover_node_row	 node;
 	uv_tcp_t		 listener;
 	uint16_t		 port;
 	uv_connect_t		 connect;
-	struct end		*far;		/* the router of the member */
-	struct end		*near;		/* llama-server; NULL */
-	bool			 open;		/* far has said 101 */
-	bool			 knocks;	/* not accepted yet */
-	uint64_t		 asked_ms;	/* far */
-	uint64_t		 left_ms;	/* near; 0: it never came */
+	struct end		*far;		/* to the member's router */
+	struct end		*near;		/* from llama-server, or NULL */
+	bool			 open;		/* far has responded with 101 */
+	bool			 knocks;	/* a connection awaits accept */
+	uint64_t		 asked_ms;	/* when far was dialled */
+	uint64_t		 left_ms;	/* when near closed, or 0 */
 	char			 answer[2048];
 	size_t			 answer_bytes;
 };
@@ -112,7 +115,7 @@ on_closed(struct stream *stream)
 	free(stream);
 }
 
-/* From is read on when the other has taken it: see on_sent(). */
+/* Forward data.  If it must be buffered, reading pauses until on_sent(). */
 static void
 pass(struct end *from, struct end *to, const char *bytes, size_t count)
 {
@@ -144,7 +147,7 @@ on_near_came(struct stream *stream, const char *bytes, size_t count)
 	pass(member->near, member->far, bytes, count);
 }
 
-/* llama-server connects several times while it begins. */
+/* llama-server connects several times during startup. */
 static void
 on_near_ended(struct stream *stream)
 {
@@ -186,7 +189,7 @@ see_owner(void *context, const struct socket_seen *seen)
 		owner->is_ours = seen->uid == geteuid();
 }
 
-/* Who speaks to an RPC server can run any code there. */
+/* Check the client's user, as an RPC client can run any code on the member. */
 static bool
 is_our_user(struct path *member, const struct end *near)
 {
@@ -203,7 +206,7 @@ is_our_user(struct path *member, const struct end *near)
 	return owner.is_ours;
 }
 
-/* An RPC server has one client at a time: the next waits, as it would there. */
+/* Accept one client at a time, as an RPC server does.  Others wait. */
 static void
 take_near(struct path *member)
 {
@@ -249,7 +252,7 @@ tell_ready(struct tunnel *tunnel)
 	(void)send(tunnel->report, &report, sizeof(report), MSG_NOSIGNAL);
 }
 
-/* A refusal has its reason in {"error":"..."}. */
+/* Parse the upgrade response.  A refusal has a body {"error":"..."}. */
 static void
 read_answer(struct path *member, const char *bytes, size_t count)
 {
@@ -411,7 +414,7 @@ read_rows(const struct tunnel *tunnel, enum drover_core_table table,
 	return error;
 }
 
-/* False also where the core does not tell. */
+/* Return true if the core reports the backend as up. */
 static bool
 serves(const struct tunnel *tunnel)
 {
@@ -495,7 +498,10 @@ tunnel_run(const struct tunnel_options *options)
 
 	tunnel.report = options->report;
 	tunnel.options = options;
-	/* The files are those of the service: root does not read them. */
+	/*
+	 * Read these files as the service user, who owns them, and not as
+	 * root.
+	 */
 	if (stat(options->state, &owner) != 0 || seteuid(owner.st_uid) != 0)
 		end_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
@@ -503,7 +509,10 @@ tunnel_run(const struct tunnel_options *options)
 	tunnel.context = tls_link_context(directory, detail);
 	if (tunnel.context == NULL)
 		end_with(&tunnel, false, "this node", detail);
-	/* Its user must not read the key out of this process. */
+	/*
+	 * The server's user must not be able to read the key from this
+	 * process.
+	 */
 	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||

@@ -1,20 +1,20 @@
 /*
- * The way from a llama-server to the RPC servers of other nodes: for each
- * member a port on loopback, whose bytes go through the TLS of the cluster to
- * the router of that node (router/rpc.c).  A connection to each member is open
- * all the time, so that its end is seen while nothing is asked.
+ * Tunnels from llama-server to the RPC servers of other nodes.  Each member
+ * gets a loopback port, whose traffic is forwarded over the cluster's TLS to
+ * that node's router (router/rpc.c).  A connection to each member is always
+ * open, so that its loss is noticed even when idle.
  */
 #ifndef DROVER_EFFECTOR_SPREAD_TUNNEL_H
 #define DROVER_EFFECTOR_SPREAD_TUNNEL_H
 
 #include "effector/runner.h"
 
-/* One datagram. */
+/* A report from the tunnel process, sent as one datagram. */
 struct tunnel_report {
 	enum {
-		TUNNEL_READY,	/* all answer; text: the value of --rpc */
-		TUNNEL_LOST,	/* text: who, and why; the process ends */
-		TUNNEL_UNUSED	/* the same, and to try again is no use */
+		TUNNEL_READY,	/* all are connected; text is for --rpc */
+		TUNNEL_LOST,	/* text names member and cause; it exits */
+		TUNNEL_UNUSED	/* like LOST, but retrying will not help */
 	}	what;
 	char	text[320];
 };
@@ -23,13 +23,15 @@ struct tunnel_options {
 	const char		*runtime, *state;	/* directories */
 	const char		*node, *backend;	/* of the head */
 	const char		*members;		/* config/group.h */
-	/* Who it becomes once it has the key of the node; no other user is let
-	   in at its ports. */
+	/*
+	 * The user to assume after loading the node's key.  Only this user may
+	 * connect to the ports.
+	 */
 	const struct runner	*runner;
 	int			 report;		/* a socket */
 };
 
-/* In a process of its own. */
+/* Run the tunnel in the calling process.  Does not return. */
 void	tunnel_run(const struct tunnel_options *options)
 	    __attribute__((noreturn));
 

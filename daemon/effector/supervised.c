@@ -51,12 +51,12 @@ supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES])
 	length = fread(text, 1, SUPERVISED_STAT_BYTES - 1, stream);
 	fclose(stream);
 	text[length] = '\0';
-	/* The name in brackets may hold anything. */
+	/* The command name in parentheses may contain any character. */
 	at = strrchr(text, ')');
 	return at == NULL ? NULL : at + 1;
 }
 
-/* When it began, and its state; 0: it does not run. */
+/* Return the process's start time and get its state, or 0 if not running. */
 static uint64_t
 read_stat(pid_t pid, char *state)
 {
@@ -116,7 +116,7 @@ supervised_is_of_boot(const struct supervised_child *child)
 	return read_boot(boot) == 0 && strcmp(boot, child->boot) == 0;
 }
 
-/* As systemd names it. */
+/* Return systemd's invocation ID for this run of the service, or "-". */
 static const char *
 this_run(void)
 {
@@ -156,7 +156,7 @@ supervised_is_stopped(const struct supervised_child *child)
 	    (state == 'T' || state == 't');
 }
 
-/* A pidfd says when. */
+/* Uses a pidfd to wait without polling. */
 bool
 supervised_ends(const struct supervised_child *child, int64_t wait_ms)
 {
@@ -174,14 +174,16 @@ supervised_ends(const struct supervised_child *child, int64_t wait_ms)
 int
 supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 {
-	/* Its group may be that of the shell it was started from. */
+	/*
+	 * Signal the group only if it leads one; it may share a shell's group.
+	 */
 	pid_t whom = getpgid(child->pid) == child->pid ? -child->pid :
 	    child->pid;
 
 	if (!supervised_lives(child))
 		return 0;
 	(void)kill(whom, SIGTERM);
-	/* A stopped one hears nothing before it goes on. */
+	/* A stopped process must be continued to handle the signal. */
 	(void)kill(whom, SIGCONT);
 	if (supervised_ends(child, grace_ms))
 		return 0;
@@ -230,7 +232,7 @@ open_log(const char *log)
 	    O_CLOEXEC, 0600);
 }
 
-/* The errno of what failed goes through the pipe, which exec closes. */
+/* Exec the server.  On failure, send errno through the close-on-exec pipe. */
 static void
 become(const char *name, char *const words[], const struct runner *runner,
     int log, int failed)
@@ -280,7 +282,7 @@ supervised_run(const char *directory, const char *name, char *const words[],
 
 	if (fd == -1)
 		return -errno;
-	/* Or it could not open /dev/stderr. */
+	/* The server must own the log in order to open /dev/stderr. */
 	if (runner->changes && fchown(fd, runner->identity.uid,
 	    runner->identity.gid) != 0)
 		log_warn("%s stays root's", log);

@@ -1,8 +1,8 @@
 /*
- * Backends that drover starts itself, from the command in the
- * configuration.  They outlive droverd; what is known of each stands in
- * STATE/effector/children/NAME: its pid, when that began (a pid is used
- * again), in which boot, and in which run of the service, "-": none.
+ * Backends that drover starts from their configured command.  They outlive
+ * droverd.  STATE/effector/children/NAME records each one's pid, its start
+ * time (since pids are reused), the boot ID, and the service's invocation ID
+ * or "-".
  */
 #ifndef DROVER_EFFECTOR_SUPERVISED_H
 #define DROVER_EFFECTOR_SUPERVISED_H
@@ -19,44 +19,43 @@ struct supervised_child {
 	char		run[40];
 };
 
-/* -ENOENT: it was never started here. */
+/* Read a backend's record.  Returns -ENOENT if it was never started here. */
 int	supervised_read(const char *directory, const char *name,
 	    struct supervised_child *child);
-/* A process that somebody else started.  -ESRCH: there is none. */
+/* Describe a process that drover did not start.  Returns -ESRCH if none. */
 int	supervised_of_pid(struct supervised_child *child, pid_t pid);
-/* Is it that process, and does it run? */
+/* Return true if that same process is still running. */
 bool	supervised_lives(const struct supervised_child *child);
-/* By a signal, or a debugger? */
+/* Return true if the process is stopped by a signal or a debugger. */
 bool	supervised_is_stopped(const struct supervised_child *child);
-/* /proc/PID/stat behind the name, read into text; NULL: it does not run. */
+/* Read /proc/PID/stat into text.  Returns the part after the name, or NULL. */
 #define SUPERVISED_STAT_BYTES	1024
 const char *supervised_stat(pid_t pid, char text[SUPERVISED_STAT_BYTES]);
-/* Waits until it is gone; false: the time was over first. */
+/* Wait for the process to exit.  Returns false on timeout. */
 bool	supervised_ends(const struct supervised_child *child,
 	    int64_t wait_ms);
-/* Was it started since the machine was? */
+/* Return true if the process was started during this boot. */
 bool	supervised_is_of_boot(const struct supervised_child *child);
 /*
- * And since the service was?  systemd ends with the
- * service what that has started.
+ * Return true if it was also started during this run of the service. systemd
+ * kills a service's children when it stops the service.
  */
 bool	supervised_is_of_run(const struct supervised_child *child);
 /*
- * SIGTERM to its group, or to it alone where it leads none, SIGKILL after
- * grace_ms; returns when it is gone.  -ETIMEDOUT: even that did not end it.
+ * Send SIGTERM to the process's group, or to the process if it leads none, and
+ * SIGKILL after grace_ms.  Returns 0 once it has exited, or -ETIMEDOUT.
  */
 int	supervised_stop(const struct supervised_child *child,
 	    int64_t grace_ms);
 /*
- * Starts command in a session of its own, as runner says, its output in log,
- * and records it.  A negative errno, that of the program that cannot be run
- * included.
+ * Start command in a new session as runner, with its output in log, and record
+ * it.  Returns 0 or a negative errno, including errors from exec.
  */
 struct runner;
 int	supervised_start(const char *directory, const char *name,
 	    const char *command, const char *log,
 	    const struct runner *runner);
-/* The same of a command that is in words already. */
+/* Like supervised_start(), with an argument vector. */
 int	supervised_run(const char *directory, const char *name,
 	    char *const words[], const char *log, const struct runner *runner);
 

@@ -12,7 +12,7 @@
 
 #define MARK_BYTES	17
 
-/* FNV-1a: the command itself may hold a key. */
+/* Store only an FNV-1a hash, because the command may contain a key. */
 static void
 mark_of(const char *command, char mark[MARK_BYTES])
 {
@@ -83,7 +83,7 @@ tuned_write(const struct tuned *tuned, const char *directory,
 		return -errno;
 	print(stream, tuned, backend->command);
 	snprintf(path, sizeof(path), "%s/%s", directory, backend->name);
-	/* The core may be another user. */
+	/* The core may run as another user and must be able to read it. */
 	error = fclose(stream) != 0 || chmod(directory, 0755) != 0 ? -errno :
 	    durable_replace(path, 0644,
 	    &(struct durable_piece){ text, length }, 1, DURABLE_SHARED);

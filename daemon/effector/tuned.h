@@ -1,8 +1,8 @@
 /*
- * What tuning has kept for a backend, and what that was last started with: the
- * file STATE/tuning/NAME, which the effector writes and the core reads too.
- * What was kept counts for the command that it was measured with, and for the
- * knobs that tune still names.
+ * The values that tuning has kept for a backend, and those it was last started
+ * with.  The effector writes them to STATE/tuning/NAME, and the core reads
+ * them.  Kept values apply only to the command they were measured with, and
+ * only to knobs that tune still lists.
  */
 #ifndef DROVER_EFFECTOR_TUNED_H
 #define DROVER_EFFECTOR_TUNED_H
@@ -13,26 +13,28 @@
 #include "config/knob.h"
 
 #define TUNED_DIRECTORY	"tuning"
-/* More than all knobs have values. */
+/* Exceeds the total number of values of all knobs. */
 #define TUNED_MAX	64
 
 struct tuned {
-	/* The last of a knob counts; those before it are for a rollback. */
+	/*
+	 * The last value of each knob applies.  Earlier ones allow a rollback.
+	 */
 	struct knob_setting	kept[TUNED_MAX];
 	size_t			count;
 	struct knob_values	runs;
 };
 
-/* What cannot be read is empty. */
+/* Read the values.  An unreadable file yields none. */
 void	tuned_read(struct tuned *tuned, const char *directory,
 	    const struct config_backend_entry *backend);
-/* On disk when it returns, whole or not at all.  A negative errno. */
+/* Write the values atomically and durably.  Returns 0 or a negative errno. */
 int	tuned_write(const struct tuned *tuned, const char *directory,
 	    const struct config_backend_entry *backend);
 
 void	tuned_keep(struct tuned *tuned, const struct knob_setting *setting);
 void	tuned_forget(struct tuned *tuned, const struct knob_setting *setting);
-/* Sets those that were kept, and leaves the others. */
+/* Apply the kept values to values, leaving other knobs unchanged. */
 void	tuned_values(const struct tuned *tuned,
 	    const struct config_backend_entry *backend,
 	    struct knob_values *values);
