@@ -62,7 +62,7 @@ load(void)
 }
 
 static size_t
-take(char *bytes, size_t one, size_t count, void *context)
+append_body(char *bytes, size_t one, size_t count, void *context)
 {
 	struct answer_body *answer = context;
 	char *grown;
@@ -119,7 +119,7 @@ request(const char *method, const char *base, const char *path,
 		libcurl.easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
 		libcurl.easy_setopt(curl, CURLOPT_PROXY, "");
 		libcurl.easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-		libcurl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
+		libcurl.easy_setopt(curl, CURLOPT_WRITEFUNCTION, append_body);
 		libcurl.easy_setopt(curl, CURLOPT_WRITEDATA, &answer);
 		libcurl.easy_setopt(curl, CURLOPT_TIMEOUT_MS, wait_ms);
 		libcurl.easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);

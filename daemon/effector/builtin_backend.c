@@ -132,7 +132,7 @@ wait_listening(const struct builtin_case *asked,
 
 /* Warn about a guessed user, which the operator may not expect. */
 static void
-tell_guess(const struct config_backend_entry *backend,
+warn_guessed_user(const struct config_backend_entry *backend,
     const struct runner *runner)
 {
 	if (runner->guessed)
@@ -150,7 +150,7 @@ start_as(const struct builtin_case *asked,
 	char command[KNOB_COMMAND_BYTES];
 	int error;
 
-	tell_guess(backend, runner);
+	warn_guessed_user(backend, runner);
 	tune_command(asked, backend, command);
 	if (runner->changes)
 		snprintf(as, sizeof(as), " as user %s", runner->name);
@@ -367,7 +367,7 @@ read_output(char *const words[], char *text, size_t size)
 
 /* Kill a unit that is still deactivating, since it is probably hung. */
 static void
-hurry_unit(char *scope, char *unit)
+kill_hung_unit(char *scope, char *unit)
 {
 	char *show[] = { (char *)"systemctl", scope, (char *)"show",
 		(char *)"-p", (char *)"ActiveState", (char *)"--value",
@@ -392,7 +392,7 @@ restart_by_systemd(char *scope, char *unit)
 
 	if (pid > 0 && supervised_of_pid(&child, pid) == 0 &&
 	    !supervised_ends(&child, UNIT_GRACE_MS))
-		hurry_unit(scope, unit);
+		kill_hung_unit(scope, unit);
 	return wait_for(pid);
 }
 
@@ -505,7 +505,7 @@ backend_restart_probe(const struct builtin_case *asked)
 
 /* Record the backend's user for future starts, whether or not it is running. */
 static void
-look_at_runner(const struct builtin_case *asked,
+record_user(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
 	struct supervised_child child;
@@ -515,7 +515,7 @@ look_at_runner(const struct builtin_case *asked,
 	    supervised_lives(&child))
 		runner_seen(asked, backend, child.pid);
 	if (runner_find(&runner, asked, backend) == 0)
-		tell_guess(backend, &runner);
+		warn_guessed_user(backend, &runner);
 	runner_free(&runner);
 }
 
@@ -546,7 +546,7 @@ backend_start(const struct builtin_case *asked)
 			 */
 			(void)start(asked, backend, backend->spread[0] == '\0');
 		else
-			look_at_runner(asked, backend);
+			record_user(asked, backend);
 	}
 	return STEP_CODE_DONE;
 }

@@ -36,7 +36,7 @@
  * Returns -ENOTSUP if the server is not Ollama, or -EIO on other errors.
  */
 static json_int_t
-look(const struct config_backend_entry *backend, const char *model,
+query_loaded(const struct config_backend_entry *backend, const char *model,
     bool *listed)
 {
 	json_int_t bytes = 0;
@@ -71,7 +71,7 @@ read_argument(const struct builtin_case *asked, char model[NAME_BYTES])
 }
 
 static int
-is_so(const struct builtin_case *asked, bool loaded)
+probe_loaded(const struct builtin_case *asked, bool loaded)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	enum llama_state state = LLAMA_UNKNOWN;
@@ -80,7 +80,7 @@ is_so(const struct builtin_case *asked, bool loaded)
 	bool listed = false;
 
 	(void)read_argument(asked, model);
-	bytes = backend == NULL ? -EIO : look(backend, model, &listed);
+	bytes = backend == NULL ? -EIO : query_loaded(backend, model, &listed);
 	if (bytes == -ENOTSUP) {
 		state = llama_look(backend, model);
 		listed = state == LLAMA_LOADED;
@@ -96,13 +96,13 @@ is_so(const struct builtin_case *asked, bool loaded)
 int
 model_load_probe(const struct builtin_case *asked)
 {
-	return is_so(asked, true);
+	return probe_loaded(asked, true);
 }
 
 int
 model_unload_probe(const struct builtin_case *asked)
 {
-	return is_so(asked, false);
+	return probe_loaded(asked, false);
 }
 
 static int
@@ -147,7 +147,7 @@ model_keep(const struct builtin_case *asked)
 
 /* Return 1 if the model is on the backend's disk, 0 if not, or -1 on error. */
 static int
-has(const struct config_backend_entry *backend, const char *model)
+has_model(const struct config_backend_entry *backend, const char *model)
 {
 	json_t *object, *one;
 	const char *name;
@@ -172,7 +172,7 @@ int
 model_pull_probe(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
-	int found = backend == NULL ? -1 : has(backend, asked->argument);
+	int found = backend == NULL ? -1 : has_model(backend, asked->argument);
 
 	if (found < 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
@@ -228,7 +228,7 @@ model_pull(const struct builtin_case *asked)
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	status = builtin_pull(asked, backend, false, &object);
-	if (has(backend, asked->argument) == 1)
+	if (has_model(backend, asked->argument) == 1)
 		code = builtin_say(STEP_CODE_DONE, "it has %s",
 		    asked->argument);
 	else
@@ -251,7 +251,7 @@ wait_unloaded(const struct config_backend_entry *backend, const char *model,
 	int i;
 
 	for (i = 0; i < looks && listed; i++) {
-		*bytes = look(backend, model, &listed);
+		*bytes = query_loaded(backend, model, &listed);
 		if (*bytes < 0)
 			return false;
 		if (listed)
@@ -329,7 +329,7 @@ model_unload(const struct builtin_case *asked)
 		return STEP_CODE_REFUSED;
 	if (strcmp(asked->argument + strlen(model), PLAN_UNHURRIED) == 0)
 		(void)nanosleep(&(struct timespec){ UNHURRIED_S, 0 }, NULL);
-	before = look(backend, model, &listed);
+	before = query_loaded(backend, model, &listed);
 	if (before == -ENOTSUP && llama_look(backend, model) != LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
 	if (before < 0)

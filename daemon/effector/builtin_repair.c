@@ -39,7 +39,7 @@ struct repair {
 };
 
 static int
-look_at_blob(void *context, const struct manifest_blob *blob)
+check_blob(void *context, const struct manifest_blob *blob)
 {
 	struct repair *repair = context;
 
@@ -142,7 +142,7 @@ fetch(const struct builtin_case *asked,
 
 /* Unload the model, because its runner still has the damaged file open. */
 static void
-let_go(const struct config_backend_entry *backend, const char *model)
+unload_model(const struct config_backend_entry *backend, const char *model)
 {
 	json_t *object;
 
@@ -152,7 +152,7 @@ let_go(const struct config_backend_entry *backend, const char *model)
 }
 
 static int
-mend(const struct builtin_case *asked,
+repair_files(const struct builtin_case *asked,
     const struct config_backend_entry *backend, const struct repair *repair)
 {
 	char why[129];
@@ -173,7 +173,7 @@ mend(const struct builtin_case *asked,
 	if (error != 0 || lacking > 0)
 		return builtin_say(STEP_CODE_REFUSED, "a file of %s is damaged "
 		    "still: %s", asked->argument, why);
-	let_go(backend, asked->argument);
+	unload_model(backend, asked->argument);
 	return builtin_say(STEP_CODE_DONE, "files of %s that were fetched "
 	    "again: %zu", asked->argument, repair->count);
 }
@@ -195,7 +195,7 @@ model_repair(const struct builtin_case *asked)
 	if (repair.store >= 0)
 		repair.blobs = manifests_open_blobs(repair.store);
 	if (repair.blobs >= 0)
-		(void)manifests_walk(repair.store, look_at_blob, &repair);
+		(void)manifests_walk(repair.store, check_blob, &repair);
 	if (repair.seen == 0)
 		code = builtin_say(STEP_CODE_REFUSED, "the files of %s are not "
 		    "found; set collect.model_store", asked->argument);
@@ -203,7 +203,7 @@ model_repair(const struct builtin_case *asked)
 		code = builtin_say(STEP_CODE_DONE, "the files of %s are sound",
 		    asked->argument);
 	else
-		code = mend(asked, backend, &repair);
+		code = repair_files(asked, backend, &repair);
 	if (repair.blobs >= 0)
 		close(repair.blobs);
 	if (repair.store >= 0)

@@ -50,7 +50,7 @@ tune_command(const struct builtin_case *asked,
 
 /* Prepare a step.  Returns STEP_CODE_DONE, or prints the reason for failure. */
 static int
-begin(const struct builtin_case *asked, struct tune_step *step)
+prepare_step(const struct builtin_case *asked, struct tune_step *step)
 {
 	int error;
 
@@ -131,7 +131,7 @@ tune_try(const struct builtin_case *asked)
 {
 	struct tune_step step;
 	json_int_t before, after;
-	int code = begin(asked, &step);
+	int code = prepare_step(asked, &step);
 
 	if (code != STEP_CODE_DONE)
 		return code;
@@ -160,7 +160,7 @@ int
 tune_keep(const struct builtin_case *asked)
 {
 	struct tune_step step;
-	int code = begin(asked, &step);
+	int code = prepare_step(asked, &step);
 
 	if (code != STEP_CODE_DONE)
 		return code;
@@ -189,7 +189,7 @@ int
 tune_undo(const struct builtin_case *asked)
 {
 	struct tune_step step;
-	int code = begin(asked, &step);
+	int code = prepare_step(asked, &step);
 
 	if (code != STEP_CODE_DONE)
 		return code;

@@ -91,7 +91,7 @@ finish(struct effect *effect)
 }
 
 static void
-take_line(struct effect *effect)
+end_line(struct effect *effect)
 {
 	effect->last[effect->last_length] = '\0';
 	if (effect->last_length > 0 &&
@@ -101,14 +101,14 @@ take_line(struct effect *effect)
 }
 
 static void
-take_output(struct effect *effect, const char *bytes, size_t length)
+add_output(struct effect *effect, const char *bytes, size_t length)
 {
 	size_t i;
 
 	for (i = 0; i < length && effect->taken < EFFECT_OUTPUT_MAX;
 	    i++, effect->taken++) {
 		if (bytes[i] == '\n')
-			take_line(effect);
+			end_line(effect);
 		else if (effect->last_length + 1 < sizeof(effect->last))
 			effect->last[effect->last_length++] = bytes[i];
 	}
@@ -119,7 +119,7 @@ output_end(struct effect *effect)
 {
 	if (effect->closed)
 		return;
-	take_line(effect);
+	end_line(effect);
 	effect->closed = true;
 	uv_close((uv_handle_t *)&effect->output, handle_closed);
 	finish(effect);
@@ -133,7 +133,7 @@ output_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	if (length < 0)
 		output_end(effect);
 	else
-		take_output(effect, buffer->base, (size_t)length);
+		add_output(effect, buffer->base, (size_t)length);
 }
 
 /*
@@ -151,7 +151,7 @@ drain_output(struct effect *effect)
 	    uv_fileno((uv_handle_t *)&effect->output, &fd) != 0)
 		return;
 	while ((got = read(fd, bytes, sizeof(bytes))) > 0)
-		take_output(effect, bytes, (size_t)got);
+		add_output(effect, bytes, (size_t)got);
 	output_end(effect);
 }
 

@@ -69,7 +69,7 @@ static void	repeat_fired(uv_timer_t *timer);
 
 /* Send a message to the core.  Lost messages are repeated every second. */
 static void
-tell(struct effector *effector, const struct effector_message *message,
+send_message(struct effector *effector, const struct effector_message *message,
     enum effector_message_type type)
 {
 	struct effector_message said = *message;
@@ -120,7 +120,7 @@ note_effect(struct effector *effector,
 
 /* Log a journal error.  A step is never started unless it is journaled. */
 static void
-complain(const char *what, int error)
+log_journal_error(const char *what, int error)
 {
 	log_warnx("journal: %s: %s", what, strerror(-error));
 }
@@ -132,11 +132,11 @@ finish(struct effector *effector, struct job *job, int64_t code,
 	int error = journal_finish(&effector->journal, job, code, text);
 
 	if (error != 0)
-		complain("an end is not on disk", error);
+		log_journal_error("an end is not on disk", error);
 	log_info("%s of %s, plan %" PRId64 ".%" PRId64 ": %" PRId64 " %s",
 	    job->message.op, job->message.target, job->message.plan,
 	    job->message.step, code, text);
-	tell(effector, &job->message, EFFECTOR_RESULT);
+	send_message(effector, &job->message, EFFECTOR_RESULT);
 }
 
 static void
@@ -147,7 +147,7 @@ effect_ended(void *context, const struct effector_message *message,
 	struct job *job = journal_job(&effector->journal, message);
 
 	if (probe) {
-		tell(effector, message, EFFECTOR_PROBED);
+		send_message(effector, message, EFFECTOR_PROBED);
 		return;
 	}
 	/* This task was started by the effector and not by a plan. */
@@ -179,12 +179,12 @@ is_ours(struct effector *effector, const struct effector_message *message,
 	    "%s is no operation of an effector", message->op);
 	log_warnx("plan %" PRId64 ".%" PRId64 ": %s", message->plan,
 	    message->step, refused.text);
-	tell(effector, &refused, answer);
+	send_message(effector, &refused, answer);
 	return false;
 }
 
 static void
-take_dispatch(struct effector *effector,
+handle_dispatch(struct effector *effector,
     const struct effector_message *message)
 {
 	int64_t fence = journal_fence(&effector->journal, message->target);
@@ -195,7 +195,8 @@ take_dispatch(struct effector *effector,
 	if (!is_ours(effector, message, EFFECTOR_RESULT))
 		return;
 	if (job != NULL) {
-		tell(effector, &job->message, job->state == JOB_ACCEPTED ?
+		send_message(effector, &job->message,
+		    job->state == JOB_ACCEPTED ?
 		    EFFECTOR_BEGIN : EFFECTOR_RESULT);
 		return;
 	}
@@ -204,14 +205,14 @@ take_dispatch(struct effector *effector,
 		snprintf(refused.text, sizeof(refused.text), "token %" PRId64
 		    " is no newer than %" PRId64 ", which acted on %s",
 		    message->token, fence, message->target);
-		tell(effector, &refused, EFFECTOR_RESULT);
+		send_message(effector, &refused, EFFECTOR_RESULT);
 		return;
 	}
 	error = journal_accept(&effector->journal, message, now_ms());
 	if (error != 0)
-		complain("a step is not taken on", error);
+		log_journal_error("a step is not taken on", error);
 	else
-		tell(effector, message, EFFECTOR_BEGIN);
+		send_message(effector, message, EFFECTOR_BEGIN);
 }
 
 /*
@@ -219,7 +220,7 @@ take_dispatch(struct effector *effector,
  * message must not start it.
  */
 static int
-bar(struct effector *effector, const struct effector_message *message,
+fence_step(struct effector *effector, const struct effector_message *message,
     int64_t code, const char *text)
 {
 	struct job *job = journal_job(&effector->journal, message);
@@ -229,12 +230,12 @@ bar(struct effector *effector, const struct effector_message *message,
 	if (error == 0 && job != NULL)
 		error = journal_finish(&effector->journal, job, code, text);
 	if (error != 0)
-		complain("a step is not barred", error);
+		log_journal_error("a step is not barred", error);
 	return error;
 }
 
 static void
-take_begun(struct effector *effector, const struct effector_message *message)
+handle_begun(struct effector *effector, const struct effector_message *message)
 {
 	struct job *job = journal_job(&effector->journal, message);
 	int error;
@@ -244,7 +245,7 @@ take_begun(struct effector *effector, const struct effector_message *message)
 	/* By now the core has given up on this attempt. */
 	if (now_ms() - job->accepted_ms > job->message.timeout_ms +
 	    STEP_CLAIM_MS) {
-		(void)bar(effector, message, STEP_CODE_NOT_NOW,
+		(void)fence_step(effector, message, STEP_CODE_NOT_NOW,
 		    "leave to begin came too late");
 		return;
 	}
@@ -256,7 +257,7 @@ take_begun(struct effector *effector, const struct effector_message *message)
 	}
 	error = journal_start(&effector->journal, job, now_ms());
 	if (error != 0) {
-		complain("a step is not begun", error);
+		log_journal_error("a step is not begun", error);
 		return;
 	}
 	job->lives = true;
@@ -268,7 +269,7 @@ take_begun(struct effector *effector, const struct effector_message *message)
 }
 
 static void
-take_forget(struct effector *effector, const struct effector_message *message)
+handle_forget(struct effector *effector, const struct effector_message *message)
 {
 	struct job *job = journal_job(&effector->journal, message);
 	int error = 0;
@@ -285,11 +286,11 @@ take_forget(struct effector *effector, const struct effector_message *message)
 			error = journal_forget(&effector->journal, job);
 	}
 	if (error != 0)
-		complain("an end is not forgotten", error);
+		log_journal_error("an end is not forgotten", error);
 }
 
 static void
-take_probe(struct effector *effector, const struct effector_message *message)
+handle_probe(struct effector *effector, const struct effector_message *message)
 {
 	struct job *job = journal_job(&effector->journal, message);
 	struct effector_message answer = *message;
@@ -302,14 +303,14 @@ take_probe(struct effector *effector, const struct effector_message *message)
 		return;		/* its result will follow */
 	if (job != NULL && job->state == JOB_FINISHED &&
 	    job->message.code != STEP_CODE_UNKNOWN) {
-		tell(effector, &job->message, EFFECTOR_PROBED);
+		send_message(effector, &job->message, EFFECTOR_PROBED);
 		return;
 	}
 	if ((job == NULL || job->state == JOB_ACCEPTED) && message->token >
 	    journal_fence(&effector->journal, message->target)) {
-		if (bar(effector, message, STEP_CODE_REFUSED,
+		if (fence_step(effector, message, STEP_CODE_REFUSED,
 		    answer.text) == 0)
-			tell(effector, &answer, EFFECTOR_PROBED);
+			send_message(effector, &answer, EFFECTOR_PROBED);
 		return;
 	}
 	if (effect_begin(&effector->setup, message, true,
@@ -318,23 +319,23 @@ take_probe(struct effector *effector, const struct effector_message *message)
 }
 
 static void
-take_message(void *context, const struct effector_message *message)
+handle_message(void *context, const struct effector_message *message)
 {
 	struct effector *effector = context;
 
 	switch (message->type) {
 	case EFFECTOR_DISPATCH:
-		take_dispatch(effector, message);
+		handle_dispatch(effector, message);
 		break;
 	case EFFECTOR_BEGUN:
-		take_begun(effector, message);
+		handle_begun(effector, message);
 		break;
 	case EFFECTOR_REFUSED:
 	case EFFECTOR_ACK:
-		take_forget(effector, message);
+		handle_forget(effector, message);
 		break;
 	case EFFECTOR_PROBE:
-		take_probe(effector, message);
+		handle_probe(effector, message);
 		break;
 	default:
 		break;
@@ -349,12 +350,12 @@ core_came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	if ((uv_pipe_t *)stream != effector->core)
 		return;
 	if (length < 0 || effector_lines_add(&effector->lines, buffer->base,
-	    (size_t)length, take_message, effector) != 0)
+	    (size_t)length, handle_message, effector) != 0)
 		drop_core(effector);
 }
 
 static void
-say_again(struct effector *effector)
+resend_pending(struct effector *effector)
 {
 	const struct job *job;
 	size_t i;
@@ -362,9 +363,9 @@ say_again(struct effector *effector)
 	for (i = 0; i < effector->journal.job_count; i++) {
 		job = &effector->journal.jobs[i];
 		if (job->state == JOB_ACCEPTED)
-			tell(effector, &job->message, EFFECTOR_BEGIN);
+			send_message(effector, &job->message, EFFECTOR_BEGIN);
 		else if (job->state == JOB_FINISHED)
-			tell(effector, &job->message, EFFECTOR_RESULT);
+			send_message(effector, &job->message, EFFECTOR_RESULT);
 	}
 }
 
@@ -382,13 +383,13 @@ core_connects(uv_stream_t *server, int status)
 	drop_core(effector);
 	effector->core = pipe;
 	uv_read_start((uv_stream_t *)pipe, read_room, core_came);
-	say_again(effector);
+	resend_pending(effector);
 }
 
 static void
 repeat_fired(uv_timer_t *timer)
 {
-	say_again(timer->data);
+	resend_pending(timer->data);
 }
 
 /*
@@ -396,7 +397,7 @@ repeat_fired(uv_timer_t *timer)
  * unknown result.  An accepted one is fenced off and may be dispatched again.
  */
 static void
-settle_lost(struct effector *effector)
+recover_jobs(struct effector *effector)
 {
 	struct job *job;
 	size_t i;
@@ -407,7 +408,7 @@ settle_lost(struct effector *effector)
 		if (job->state == JOB_FINISHED)
 			continue;
 		if (job->state == JOB_ACCEPTED) {
-			(void)bar(effector, &job->message,
+			(void)fence_step(effector, &job->message,
 			    STEP_CODE_NOT_NOW,
 			    "the effector ended meanwhile");
 			continue;
@@ -415,7 +416,7 @@ settle_lost(struct effector *effector)
 		error = journal_finish(&effector->journal, job,
 		    STEP_CODE_UNKNOWN, "the effector ended meanwhile");
 		if (error != 0)
-			complain("an end is not on disk", error);
+			log_journal_error("an end is not on disk", error);
 	}
 }
 
@@ -484,7 +485,7 @@ effector_run(const struct child_options *options, bool attended)
 	open_ledger(&effector);
 	if (open_journal(&effector) != 0)
 		return CHILD_EXIT_OUTPUT;
-	settle_lost(&effector);
+	recover_jobs(&effector);
 	if (socket_open(&effector.server, &effector.loop,
 	    options->runtime_directory, EFFECTOR_SOCKET, core_connects,
 	    &effector) != 0 ||

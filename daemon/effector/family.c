@@ -91,7 +91,7 @@ add(struct family *family, pid_t pid)
 }
 
 static void
-find(struct family *family, family_test *belongs, const void *context)
+find_processes(struct family *family, family_test *belongs, const void *context)
 {
 	DIR *directory = opendir("/proc");
 	const struct dirent *entry;
@@ -125,7 +125,7 @@ descends(const void *context, pid_t pid)
 void
 family_of(struct family *family, pid_t server)
 {
-	find(family, descends, &server);
+	find_processes(family, descends, &server);
 }
 
 static void
@@ -168,7 +168,7 @@ family_of_session(struct family *family,
 	if (!supervised_is_of_boot(server))
 		return;
 	mark_of(session.mark, name);
-	find(family, is_of_session, &session);
+	find_processes(family, is_of_session, &session);
 }
 
 struct program_file {
@@ -216,7 +216,7 @@ read_program(pid_t pid, struct program_file *program)
  * not count, since that can be PID 1 in a container.
  */
 static bool
-is_left(pid_t pid)
+is_reparented(pid_t pid)
 {
 	pid_t parent = parent_of(pid);
 
@@ -258,7 +258,7 @@ is_orphan(const void *context, pid_t pid)
 	    (program.device == server->device &&
 	    program.file == server->file)) &&
 	    program.user == server->user && program.netns == server->netns &&
-	    strcmp(program.address, server->address) == 0 && is_left(pid);
+	    strcmp(program.address, server->address) == 0 && is_reparented(pid);
 }
 
 void
@@ -272,7 +272,7 @@ family_orphans(struct family *family, pid_t server)
 	if (server > 0 && (kind == DROVER_BACKEND_KIND_OLLAMA ||
 	    kind == DROVER_BACKEND_KIND_UNKNOWN) &&
 	    read_program(server, &program))
-		find(family, is_orphan, &program);
+		find_processes(family, is_orphan, &program);
 }
 
 /* Another runner may have the same file as its draft model or projector. */

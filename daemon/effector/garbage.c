@@ -105,7 +105,7 @@ add_file(struct garbage *found, const char *name, long long bytes)
 }
 
 static int
-look_at_blobs(struct clean *clean, int store)
+scan_blobs(struct clean *clean, int store)
 {
 	int fd = manifests_open_blobs(store);
 	DIR *stream = fd < 0 ? NULL : fdopendir(fd);
@@ -142,7 +142,7 @@ garbage_find(const char *store, bool take_away, struct garbage *found)
 	if (error == 0)
 		error = manifests_walk(fd, refer, &clean);
 	if (error == 0)
-		error = look_at_blobs(&clean, fd);
+		error = scan_blobs(&clean, fd);
 	if (fd != -1)
 		close(fd);
 	json_decref(clean.referred);

@@ -33,7 +33,7 @@ state_of(const char *value)
 
 /* Get a model's state and the server's name for it, which has no ":latest". */
 static enum llama_state
-look(const struct config_backend_entry *backend, const char *model,
+query_state(const struct config_backend_entry *backend, const char *model,
     char name[NAME_BYTES])
 {
 	enum llama_state state = LLAMA_UNKNOWN;
@@ -62,7 +62,7 @@ llama_look(const struct config_backend_entry *backend, const char *model)
 {
 	char name[NAME_BYTES];
 
-	return look(backend, model, name);
+	return query_state(backend, model, name);
 }
 
 /*
@@ -70,7 +70,7 @@ llama_look(const struct config_backend_entry *backend, const char *model)
  * state.
  */
 static void
-tell(const struct config_backend_entry *backend, const char *path,
+post_command(const struct config_backend_entry *backend, const char *path,
     const char *name)
 {
 	json_t *object;
@@ -82,7 +82,7 @@ tell(const struct config_backend_entry *backend, const char *path,
 
 /* An embedding model passes by responding that it cannot generate. */
 static int
-prove(const struct config_backend_entry *backend, const char *name)
+verify_model(const struct config_backend_entry *backend, const char *name)
 {
 	json_t *object;
 	long status = ask_with(backend, "/v1/completions?autoload=false",
@@ -108,28 +108,28 @@ llama_load(const struct config_backend_entry *backend, const char *model)
 	char name[NAME_BYTES];
 	enum llama_state state;
 
-	if (look(backend, model, name) <= LLAMA_MISSING)
+	if (query_state(backend, model, name) <= LLAMA_MISSING)
 		return builtin_say(STEP_CODE_REFUSED, "it does not have %s",
 		    model);
-	tell(backend, "/models/load", name);
+	post_command(backend, "/models/load", name);
 	while ((state = llama_look(backend, name)) == LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_STORED)
 		return builtin_say(STEP_CODE_REFUSED, "the server for %s ended "
 		    "as it loaded; the log of the backend says why", name);
-	return prove(backend, name);
+	return verify_model(backend, name);
 }
 
 int
 llama_unload(const struct config_backend_entry *backend, const char *model)
 {
 	char name[NAME_BYTES];
-	enum llama_state state = look(backend, model, name);
+	enum llama_state state = query_state(backend, model, name);
 
 	if (state == LLAMA_MISSING || state == LLAMA_STORED)
 		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
 		    model);
-	tell(backend, "/models/unload", name);
+	post_command(backend, "/models/unload", name);
 	while ((state = llama_look(backend, name)) >= LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_UNKNOWN)

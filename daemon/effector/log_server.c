@@ -29,7 +29,7 @@ reader_ended(uv_process_t *process, int64_t status, int number)
  * Start a reader on the connection.  Its standard error goes to droverd's log.
  */
 static int
-begin(struct log_server *server, uv_process_t *process, int connection)
+spawn_reader(struct log_server *server, uv_process_t *process, int connection)
 {
 	const struct child_options *options = server->options;
 	char *words[] = { (char *)"drover-effector", (char *)"--log",
@@ -61,7 +61,7 @@ read_for(struct log_server *server, uv_pipe_t *pipe)
 	server->readers++;
 	error = uv_fileno((uv_handle_t *)pipe, &connection);
 	if (error == 0)
-		error = begin(server, process, connection);
+		error = spawn_reader(server, process, connection);
 	if (error == 0)
 		return;
 	log_warnx("no log can be read: %s", uv_strerror(error));

@@ -17,7 +17,7 @@
  * so callers pass O_NOFOLLOW for paths that others control.
  */
 static int
-take_file(struct log_source *source, const char *path, const char *shown,
+open_file(struct log_source *source, const char *path, const char *shown,
     int flags)
 {
 	struct stat status;
@@ -39,7 +39,7 @@ take_file(struct log_source *source, const char *path, const char *shown,
 
 /* Reopen the descriptor held with the privileges of the process's user. */
 static bool
-take_held(struct log_source *source, int held, int pid, const char *shown)
+reopen_as_user(struct log_source *source, int held, int pid, const char *shown)
 {
 	struct process_identity identity;
 	bool borrowed, taken = false;
@@ -50,7 +50,7 @@ take_held(struct log_source *source, int held, int pid, const char *shown)
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", held);
 	borrowed = identity.uid != geteuid();
 	if (!borrowed || identity_borrow(&identity) == 0) {
-		taken = take_file(source, path, shown, 0) == 0;
+		taken = open_file(source, path, shown, 0) == 0;
 		if (borrowed)
 			identity_return();
 	}
@@ -63,7 +63,7 @@ take_held(struct log_source *source, int held, int pid, const char *shown)
  * not prove the right to read, since anyone can open any file with O_PATH.
  */
 static bool
-take_output(struct log_source *source, int pid, int fd)
+open_output(struct log_source *source, int pid, int fd)
 {
 	char path[64], shown[sizeof(source->name)];
 	struct stat link, status;
@@ -82,7 +82,7 @@ take_output(struct log_source *source, int pid, int fd)
 	if (held == -1)
 		return false;
 	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
-		taken = take_held(source, held, pid, shown);
+		taken = reopen_as_user(source, held, pid, shown);
 		source->closed = !taken;
 	}
 	close(held);
@@ -121,7 +121,7 @@ log_source_unit(struct log_source *source, const char *group)
 }
 
 static bool
-take_unit(struct log_source *source, int pid)
+find_unit(struct log_source *source, int pid)
 {
 	char path[64], line[1024];
 	bool found = false;
@@ -143,12 +143,12 @@ take_unit(struct log_source *source, int pid)
 }
 
 static bool
-take_process(struct log_source *source, int pid)
+find_process_log(struct log_source *source, int pid)
 {
 	/* Output that goes to a file is not in the journal. */
-	return take_output(source, pid, STDOUT_FILENO) ||
-	    take_output(source, pid, STDERR_FILENO) ||
-	    (!source->closed && take_unit(source, pid));
+	return open_output(source, pid, STDOUT_FILENO) ||
+	    open_output(source, pid, STDERR_FILENO) ||
+	    (!source->closed && find_unit(source, pid));
 }
 
 static const struct config_backend_entry *
@@ -163,7 +163,7 @@ entry_of(const struct config *config, const char *name)
 }
 
 static bool
-take_started(struct log_source *source, const struct log_backend *backend)
+open_own_log(struct log_source *source, const struct log_backend *backend)
 {
 	char path[512], shown[512];
 
@@ -171,17 +171,18 @@ take_started(struct log_source *source, const struct log_backend *backend)
 	    backend->name);
 	snprintf(shown, sizeof(shown), "%s/backends/%s.log",
 	    backend->state_directory, backend->name);
-	return take_file(source, path, shown, O_NOFOLLOW) == 0;
+	return open_file(source, path, shown, O_NOFOLLOW) == 0;
 }
 
 /* Use the log of the process that holds the port, unless it is a proxy. */
 static bool
-take_holder(struct log_source *source, const char *url)
+find_holder_log(struct log_source *source, const char *url)
 {
 	struct config_backend_entry served = { .url = (char *)url };
 	int pid = url[0] == '\0' ? 0 : builtin_holder(&served);
 
-	return pid > 1 && !holder_passes_on(pid) && take_process(source, pid);
+	return pid > 1 && !holder_passes_on(pid) && find_process_log(source,
+	    pid);
 }
 
 bool
@@ -199,14 +200,14 @@ log_source_find(struct log_source *source, const struct config *config,
 		return false;
 	}
 	if (entry != NULL && entry->log[0] != '\0') {
-		error = take_file(source, entry->log, entry->log, O_NOFOLLOW);
+		error = open_file(source, entry->log, entry->log, O_NOFOLLOW);
 		snprintf(problem, 512, "%.400s: %s", entry->log,
 		    error == -EINVAL || error == -ELOOP ?
 		    "it is not a plain file" : strerror(-error));
 		return error == 0;
 	}
 	if (entry != NULL && entry->command[0] != '\0' &&
-	    take_started(source, backend))
+	    open_own_log(source, backend))
 		return true;
 	if (entry != NULL && entry->unit[0] != '\0') {
 		source->user = geteuid();
@@ -217,7 +218,8 @@ log_source_find(struct log_source *source, const struct config *config,
 	}
 	snprintf(problem, 512, "where %.64s writes its log is not known: "
 	    "name its unit or its log in the configuration", backend->name);
-	return take_holder(source, entry != NULL ? entry->url : backend->url);
+	return find_holder_log(source, entry != NULL ? entry->url :
+	    backend->url);
 }
 
 bool
@@ -228,9 +230,9 @@ log_source_own(struct log_source *source, char problem[512])
 	*source = (struct log_source){ .file = -1 };
 	snprintf(problem, 512, "droverd does not write its log to a file or "
 	    "to the journal, but where it was started");
-	if (take_output(source, getpid(), STDERR_FILENO))
+	if (open_output(source, getpid(), STDERR_FILENO))
 		return true;
 	return getenv("JOURNAL_STREAM") != NULL &&
 	    fstat(STDERR_FILENO, &status) == 0 && S_ISSOCK(status.st_mode) &&
-	    take_unit(source, getpid());
+	    find_unit(source, getpid());
 }

@@ -66,7 +66,7 @@ last_lines(const char *text, const char *end, size_t limit)
 
 /* Add up to limit complete lines.  Returns the start of the next line. */
 static const char *
-take_lines(json_t *lines, const char *at, const char *end, size_t limit)
+add_lines(json_t *lines, const char *at, const char *end, size_t limit)
 {
 	const char *next;
 
@@ -105,7 +105,7 @@ read_part(struct log_tail *tail, const struct stat *status, const char *text,
     size_t length, int64_t offset, bool first, size_t limit)
 {
 	const char *end = text + length;
-	const char *at = take_lines(tail->lines, first ?
+	const char *at = add_lines(tail->lines, first ?
 	    first_line(text, end, offset > 0, limit) : text, end, limit);
 	bool endless = at == text && length == LOG_BYTES_MAX;
 
@@ -198,7 +198,7 @@ become_journalctl(const struct log_source *source, size_t limit,
  * dropped to fit the response.
  */
 static bool
-take_journal(struct log_tail *tail, FILE *stream)
+parse_journal(struct log_tail *tail, FILE *stream)
 {
 	size_t room = 0, taken = 0;
 	bool dropped = false;
@@ -244,7 +244,7 @@ run_journalctl(struct log_tail *tail, const struct log_source *source,
 	if (pid == 0)
 		become_journalctl(source, limit, after, ends[1]);
 	close(ends[1]);
-	*dropped = take_journal(tail, stream);
+	*dropped = parse_journal(tail, stream);
 	fclose(stream);
 	return pid > 0 && waitpid(pid, &status, 0) == pid &&
 	    WIFEXITED(status) ? WEXITSTATUS(status) : -1;

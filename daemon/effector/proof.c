@@ -21,7 +21,7 @@ enum server {
 };
 
 static enum server
-look_ollama(const struct config_backend_entry *backend)
+probe_ollama(const struct config_backend_entry *backend)
 {
 	json_t *object;
 	bool is = ask(backend, "/api/version", NULL, ANSWER_MS, &object) ==
@@ -33,7 +33,7 @@ look_ollama(const struct config_backend_entry *backend)
 
 /* The port opens long before the model is loaded.  Not all have /health. */
 static enum server
-look_other(const struct config_backend_entry *backend)
+probe_other(const struct config_backend_entry *backend)
 {
 	json_t *object;
 	long status = ask(backend, "/health", NULL, ANSWER_MS, &object);
@@ -55,14 +55,14 @@ may_be_ollama(const struct config_backend_entry *backend)
 }
 
 static enum server
-look(const struct config_backend_entry *backend)
+probe_server(const struct config_backend_entry *backend)
 {
 	enum server server = SERVER_NONE;
 
 	if (may_be_ollama(backend))
-		server = look_ollama(backend);
+		server = probe_ollama(backend);
 	if (server == SERVER_NONE && backend->kind != CONFIG_BACKEND_OLLAMA)
-		server = look_other(backend);
+		server = probe_other(backend);
 	return server;
 }
 
@@ -75,7 +75,7 @@ wait_answering(const struct config_backend_entry *backend,
 	enum server server;
 
 	for (;;) {
-		server = look(backend);
+		server = probe_server(backend);
 		if (server == SERVER_OLLAMA || server == SERVER_OTHER)
 			return server;
 		if (child != NULL ? !supervised_lives(child) :

@@ -21,7 +21,7 @@ is_service(const struct builtin_case *asked, struct stat *owner)
 
 /* Use a passwd entry. errno must have been cleared before the lookup. */
 static int
-take(struct runner *runner, const struct passwd *entry)
+set_user(struct runner *runner, const struct passwd *entry)
 {
 	if (entry == NULL)
 		return errno != 0 ? -errno : -ENOENT;
@@ -56,12 +56,12 @@ last_seen(const struct builtin_case *asked,
 }
 
 static int
-take_configured(struct runner *runner, const char *user)
+set_configured_user(struct runner *runner, const char *user)
 {
 	int error;
 
 	errno = 0;
-	error = take(runner, getpwnam(user));
+	error = set_user(runner, getpwnam(user));
 	if (error != 0)
 		return error;
 	runner->changes = runner->identity.uid != geteuid();
@@ -88,15 +88,15 @@ join_gpus(struct process_identity *identity)
 }
 
 static int
-guess(struct runner *runner)
+guess_user(struct runner *runner)
 {
 	int error;
 
 	runner->guessed = true;
-	error = take(runner, getpwnam("ollama"));
+	error = set_user(runner, getpwnam("ollama"));
 	if (error != 0) {
 		errno = 0;
-		error = take(runner, getpwnam("nobody"));
+		error = set_user(runner, getpwnam("nobody"));
 	}
 	return error != 0 ? error : join_gpus(&runner->identity);
 }
@@ -111,16 +111,17 @@ runner_find(struct runner *runner, const struct builtin_case *asked,
 	memset(runner, 0, sizeof(*runner));
 	runner->serves = is_service(asked, &owner);
 	if (backend->user[0] != '\0')
-		return take_configured(runner, backend->user);
+		return set_configured_user(runner, backend->user);
 	if (!runner->serves)
 		return 0;
 	runner->changes = true;
 	uid = last_seen(asked, backend);
 	/* Never use the service user, who can read drover's keys. */
-	if (uid != 0 && uid != owner.st_uid && take(runner, getpwuid(uid)) ==
+	if (uid != 0 && uid != owner.st_uid && set_user(runner,
+	    getpwuid(uid)) ==
 	    0)
 		return join_gpus(&runner->identity);
-	return guess(runner);
+	return guess_user(runner);
 }
 
 void

@@ -81,7 +81,7 @@ pause_after(struct keeper *keeper, int64_t begun_ms, int64_t longest_ms)
 }
 
 static void
-tell(struct keeper *keeper, const char *prefix, const char *text)
+set_status(struct keeper *keeper, const char *prefix, const char *text)
 {
 	char status[SPREAD_STATUS_BYTES];
 
@@ -157,7 +157,8 @@ has_rpc(struct keeper *keeper, const char *command)
 	end_child(pid);
 	if (keeper->ends || strstr(help, "--rpc") != NULL)
 		return true;
-	tell(keeper, "", length == 0 ? "its command does not run, or does not "
+	set_status(keeper, "", length == 0 ?
+	    "its command does not run, or does not "
 	    "answer --help as llama-server does" : "this llama-server has no "
 	    "RPC backend: build llama.cpp with -DGGML_RPC=ON");
 	return false;
@@ -187,7 +188,7 @@ start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
 
 /* Receive a report from the tunnel.  Returns false if none is pending. */
 static bool
-hear(int tunnel, struct tunnel_report *report)
+receive_report(int tunnel, struct tunnel_report *report)
 {
 	ssize_t got = recv(tunnel, report, sizeof(*report), MSG_DONTWAIT);
 
@@ -223,17 +224,19 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		 * is seen.
 		 */
 		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
-		if (!hear(reports, &report) || report.what != TUNNEL_READY ||
+		if (!receive_report(reports, &report) ||
+		    report.what != TUNNEL_READY ||
 		    server != 0 || keeper->ends)
 			continue;
-		tell(keeper, "", "");
+		set_status(keeper, "", "");
 		log_info("all members answer: %s", backend->spread);
 		server = spawn(keeper, backend->command,
 		    (const char *[]){ "--rpc", report.text, NULL }, -1);
 		ended = server == -1;
 	}
 	if (report.what != TUNNEL_READY)
-		tell(keeper, report.what == TUNNEL_LOST ? "waits for " : "",
+		set_status(keeper, report.what == TUNNEL_LOST ? "waits for " :
+		    "",
 		    report.text);
 	end_child(ended ? 0 : server);
 	end_child(tunnel);
@@ -271,7 +274,7 @@ try_group(struct keeper *keeper, const struct config *config, bool *started)
 	while (backend < end && strcmp(backend->name, keeper->name) != 0)
 		backend++;
 	if (backend == end || backend->spread[0] == '\0') {
-		tell(keeper, "", "");
+		set_status(keeper, "", "");
 		return false;
 	}
 	config_node_name(config, keeper->node);
@@ -303,7 +306,7 @@ keep_group(struct keeper *keeper)
 			    PAUSE_STARTING_MS : PAUSE_WAITING_MS);
 	}
 	if (keeper->ends)
-		tell(keeper, "", "");
+		set_status(keeper, "", "");
 }
 
 /* Run the RPC server once.  Returns false if it is no longer configured. */

@@ -208,7 +208,7 @@ is_our_user(struct path *member, const struct end *near)
 
 /* Accept one client at a time, as an RPC server does.  Others wait. */
 static void
-take_near(struct path *member)
+accept_client(struct path *member)
 {
 	struct end *near;
 
@@ -232,11 +232,11 @@ on_knock(uv_stream_t *listener, int status)
 	struct path *member = listener->data;
 
 	member->knocks = status == 0;
-	take_near(member);
+	accept_client(member);
 }
 
 static void
-tell_ready(struct tunnel *tunnel)
+report_ready(struct tunnel *tunnel)
 {
 	struct tunnel_report report = { .what = TUNNEL_READY };
 	size_t i, length = 0;
@@ -291,8 +291,8 @@ on_far_came(struct stream *stream, const char *bytes, size_t count)
 		lose(member, "what listens at its rpc.port is no rpc-server");
 	read_answer(member, bytes, count);
 	if (!member->tunnel->ready)
-		tell_ready(member->tunnel);
-	take_near(member);
+		report_ready(member->tunnel);
+	accept_client(member);
 }
 
 static bool

@@ -234,7 +234,7 @@ open_log(const char *log)
 
 /* Exec the server.  On failure, send errno through the close-on-exec pipe. */
 static void
-become(const char *name, char *const words[], const struct runner *runner,
+exec_server(const char *name, char *const words[], const struct runner *runner,
     int log, int failed)
 {
 	int null = open("/dev/null", O_RDONLY | O_CLOEXEC), error;
@@ -263,7 +263,7 @@ spawn(const char *name, char *const words[], const struct runner *runner,
 		return -errno;
 	*pid = fork();
 	if (*pid == 0)
-		become(name, words, runner, log, failed[1]);
+		exec_server(name, words, runner, log, failed[1]);
 	close(failed[1]);
 	if (*pid == -1)
 		error = errno;
