@@ -134,10 +134,10 @@ run_builtin(char **argv, const struct config *config, bool probe)
 
 	if (function == NULL)
 		return probe ? builtin_say(STEP_CODE_UNKNOWN,
-		    "nobody can tell whether %s took effect", argv[ACT_OP]) :
+		    "cannot determine whether %s took effect", argv[ACT_OP]) :
 		    builtin_say(STEP_CODE_REFUSED,
-		    "drover cannot do %s itself, and there is no hook of "
-		    "that name", argv[ACT_OP]);
+		    "%s is not built in, and there is no hook of that name",
+		    argv[ACT_OP]);
 	error = place_open(argv[ACT_STATE], "effector", directory);
 	if (error == 0)
 		error = place_open(argv[ACT_STATE], "backends", logs);

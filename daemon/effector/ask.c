@@ -56,7 +56,7 @@ load(void)
 	CALLS
 #undef CALL
 	if (!loaded)
-		log_warnx("no model server can be asked without libcurl: %s",
+		log_warnx("cannot load libcurl to query model servers: %s",
 		    handle == NULL ? why : dlerror());
 	return loaded;
 }

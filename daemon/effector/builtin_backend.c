@@ -58,8 +58,7 @@ builtin_backend(const struct builtin_case *asked)
 	for (i = 0; i < asked->config->backend_count; i++)
 		if (is_named(asked, asked->config->backends[i].name))
 			return &asked->config->backends[i];
-	(void)builtin_say(0, "%s is not among the backends of the "
-	    "configuration", asked->target);
+	(void)builtin_say(0, "%s is not a configured backend", asked->target);
 	return NULL;
 }
 
@@ -136,9 +135,9 @@ warn_guessed_user(const struct config_backend_entry *backend,
     const struct runner *runner)
 {
 	if (runner->guessed)
-		log_warnx("backend %s: nothing says who runs it, so drover "
-		    "starts it as user %s, and not as root; set user beside "
-		    "its command", backend->name, runner->name);
+		log_warnx("backend %s: no user is configured, so drover starts "
+		    "it as user %s instead of root; set user next to its "
+		    "command", backend->name, runner->name);
 }
 
 static int
@@ -165,12 +164,12 @@ start_as(const struct builtin_case *asked,
 	if (!waits)
 		return STEP_CODE_DONE;
 	if (wait_listening(asked, backend))
-		return builtin_say(STEP_CODE_DONE, "it runs%s, and accepts at "
+		return builtin_say(STEP_CODE_DONE, "started%s and listening at "
 		    "%s", as, backend->url);
 	if (is_hindered(asked, backend, why))
 		return builtin_say(STEP_CODE_REFUSED, "%s", why);
 	return builtin_say(STEP_CODE_REFUSED,
-	    "it ended at once%s, see %s/backends/%s.log", as,
+	    "the server exited immediately%s; see %s/backends/%s.log", as,
 	    asked->state_directory, backend->name);
 }
 
@@ -182,7 +181,7 @@ start(const struct builtin_case *asked,
 	int code, error = runner_find(&runner, asked, backend);
 
 	if (error != 0)
-		code = builtin_say(STEP_CODE_REFUSED, "it cannot be started "
+		code = builtin_say(STEP_CODE_REFUSED, "cannot start the server "
 		    "as user %s: %s", backend->user, error == -EPERM ?
 		    "droverd is not root" : error == -ENOENT ?
 		    "there is no such user" : strerror(-error));
@@ -304,14 +303,14 @@ restart_command(const struct builtin_case *asked,
 	left = stop_running(asked, backend, &error);
 	if (error == -ETIMEDOUT)
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "its process does not end, not even by SIGKILL");
+		    "the server did not exit after SIGKILL");
 	code = start(asked, backend, true);
 	if (code != STEP_CODE_DONE || supervised_read(asked->directory,
 	    backend->name, &child) != 0)
 		return code;
 	left += end_orphans(backend);
 	if (left > 0)
-		builtin_note("%zu process%s that it had left ended; ", left,
+		builtin_note("%zu leftover process%s killed; ", left,
 		    left == 1 ? "" : "es");
 	return proof_of_backend(backend, &child, models);
 }
@@ -405,15 +404,15 @@ restart_unit(const struct config_backend_entry *backend, const char *models)
 
 	if (status == 127)
 		return builtin_say(STEP_CODE_REFUSED,
-		    "there is no systemctl to restart %s with",
+		    "cannot restart %s: systemctl not found",
 		    backend->unit);
 	if (status != 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "systemctl restart %s ended with %d", backend->unit,
+		    "systemctl restart %s exited with status %d", backend->unit,
 		    status);
 	left = end_orphans(backend);
 	if (left > 0)
-		builtin_note("%zu left behind ended; ", left);
+		builtin_note("%zu leftover processes killed; ", left);
 	return proof_of_backend(backend, NULL, models);
 }
 
@@ -439,9 +438,9 @@ backend_restart(const struct builtin_case *asked)
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (backend->command[0] == '\0' && backend->unit[0] == '\0')
-		return builtin_say(STEP_CODE_REFUSED, "how to restart %s is "
-		    "not known: give it a command or a unit in the "
-		    "configuration, or a hook backend.restart",
+		return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: "
+		    "configure a command or a unit, or add a backend.restart "
+		    "hook",
 		    backend->name);
 	find_models(asked, backend, models);
 	return backend->command[0] != '\0' ?
@@ -474,7 +473,7 @@ probe_unit(const struct builtin_case *asked, char *unit)
 	active_ms = strtoll(text, NULL, 10) / 1000;
 	if (active_ms == 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "systemd does not say when %s began", unit);
+		    "systemd reports no start time for %s", unit);
 	if (active_ms >= asked->started_ms)
 		return builtin_say(STEP_CODE_DONE, "%s was restarted", unit);
 	return builtin_say(STEP_CODE_REFUSED, "%s was not restarted", unit);
@@ -491,16 +490,16 @@ backend_restart_probe(const struct builtin_case *asked)
 	if (backend->command[0] == '\0')
 		return backend->unit[0] != '\0' ?
 		    probe_unit(asked, backend->unit) : builtin_say(
-		    STEP_CODE_UNKNOWN, "nobody knows how it is started");
+		    STEP_CODE_UNKNOWN, "the backend has no command or unit");
 	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_is_of_boot(&child) ||
 	    child.started_ms < asked->started_ms)
 		return builtin_say(STEP_CODE_REFUSED,
-		    "it was not started again");
+		    "the backend was not restarted");
 	if (!supervised_lives(&child))
 		return builtin_say(STEP_CODE_REFUSED,
-		    "it was started again, and has ended");
-	return builtin_say(STEP_CODE_DONE, "it was started again");
+		    "the backend was restarted but has exited");
+	return builtin_say(STEP_CODE_DONE, "the backend was restarted");
 }
 
 /* Record the backend's user for future starts, whether or not it is running. */

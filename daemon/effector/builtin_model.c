@@ -87,7 +87,7 @@ probe_loaded(const struct builtin_case *asked, bool loaded)
 	}
 	if (bytes < 0 && (state == LLAMA_UNKNOWN || state == LLAMA_LOADING))
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "it does not say what is in its memory");
+		    "cannot list the loaded models");
 	return builtin_say(listed == loaded ? STEP_CODE_DONE :
 	    STEP_CODE_REFUSED, "%s is %sin memory", model,
 	    listed ? "" : "not ");
@@ -116,20 +116,21 @@ load(const struct builtin_case *asked, bool keep)
 		return STEP_CODE_REFUSED;
 	status = proof_of_model(backend, asked->argument, keep, error);
 	if (status == 200)
-		return builtin_say(STEP_CODE_DONE, "%s is in memory, and "
+		return builtin_say(STEP_CODE_DONE, "%s is in memory and "
 		    "generates", asked->argument);
 	if (status == 503 || status == 429)
-		return builtin_say(STEP_CODE_NOT_NOW, "it is busy (%ld)",
+		return builtin_say(STEP_CODE_NOT_NOW, "the backend is busy "
+		    "(HTTP %ld)",
 		    status);
 	if (status == 404 &&
 	    llama_look(backend, asked->argument) != LLAMA_UNKNOWN)
 		return llama_load(backend, asked->argument);
 	if (status == 404 || status == 400)
 		return builtin_say(STEP_CODE_REFUSED,
-		    "it does not have %s, or is no Ollama (%ld)",
+		    "the backend does not have %s, or is not Ollama (HTTP %ld)",
 		    asked->argument, status);
 	return builtin_say(STEP_CODE_UNKNOWN,
-	    "it answered %ld, and %s does not generate: %s", status,
+	    "HTTP %ld: %s does not generate: %s", status,
 	    asked->argument, error);
 }
 
@@ -176,9 +177,10 @@ model_pull_probe(const struct builtin_case *asked)
 
 	if (found < 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "it does not say which models it has");
+		    "cannot list the backend's models");
 	return builtin_say(found ? STEP_CODE_DONE : STEP_CODE_REFUSED,
-	    "it %s %s", found ? "has" : "does not have", asked->argument);
+	    "the backend %s %s",
+	    found ? "has" : "does not have", asked->argument);
 }
 
 /*
@@ -229,12 +231,12 @@ model_pull(const struct builtin_case *asked)
 		return STEP_CODE_REFUSED;
 	status = builtin_pull(asked, backend, false, &object);
 	if (has_model(backend, asked->argument) == 1)
-		code = builtin_say(STEP_CODE_DONE, "it has %s",
+		code = builtin_say(STEP_CODE_DONE, "the backend has %s",
 		    asked->argument);
 	else
 		code = builtin_say(status == 404 || status == 400 ?
 		    STEP_CODE_REFUSED : STEP_CODE_UNKNOWN,
-		    "it answered %ld, and does not have %s: %.120s", status,
+		    "HTTP %ld: the backend does not have %s: %.120s", status,
 		    asked->argument, ask_error(object)[0] != '\0' ?
 		    ask_error(object) : "no reason given");
 	json_decref(object);
@@ -308,11 +310,11 @@ end_runner(const struct config_backend_entry *backend, const char *model)
 		    "of %s (pid %d): it belongs to another user", model,
 		    (int)runner.pid);
 	if (supervised_stop(&runner, 0) != 0)
-		return builtin_say(STEP_CODE_UNKNOWN, "the runner of %s, "
-		    "process %d, does not end, not even by SIGKILL", model,
+		return builtin_say(STEP_CODE_UNKNOWN, "the runner of %s (pid "
+		    "%d) did not exit after SIGKILL", model,
 		    (int)runner.pid);
 	return builtin_say(STEP_CODE_DONE,
-	    "the runner of %s did not let go, and was killed", model);
+	    "the runner of %s did not unload and was killed", model);
 }
 
 int
@@ -333,8 +335,8 @@ model_unload(const struct builtin_case *asked)
 	if (before == -ENOTSUP && llama_look(backend, model) != LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
 	if (before < 0)
-		return builtin_say(STEP_CODE_REFUSED, "it does not say what "
-		    "is in its memory, or is no Ollama");
+		return builtin_say(STEP_CODE_REFUSED, "cannot list the loaded "
+		    "models; the backend may not be Ollama");
 	if (!listed)
 		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
 		    model);
@@ -344,9 +346,10 @@ model_unload(const struct builtin_case *asked)
 	json_decref(object);
 	if (wait_unloaded(backend, model, by_force ? LOOKS_BY_FORCE :
 	    LOOKS, &after))
-		return builtin_say(STEP_CODE_DONE, "%s gave %lld MiB back",
+		return builtin_say(STEP_CODE_DONE, "unloading %s freed %lld "
+		    "MiB",
 		    model, (long long)(before - after) / 1048576);
 	return by_force ? end_runner(backend, model) :
-	    builtin_say(STEP_CODE_UNKNOWN, "it answered %ld, and %s is still "
-	    "in memory", status, model);
+	    builtin_say(STEP_CODE_UNKNOWN, "HTTP %ld: %s is still in memory",
+	    status, model);
 }

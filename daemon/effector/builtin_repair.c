@@ -130,12 +130,12 @@ fetch(const struct builtin_case *asked,
 	json_t *object;
 
 	if (!copy(backend, repair->model, repair->kept)) {
-		snprintf(why, 129, "its manifest cannot be kept");
+		snprintf(why, 129, "cannot back up its manifest");
 		return;
 	}
 	(void)builtin_pull(asked, backend, true, &object);
 	snprintf(why, 129, "%.128s", ask_error(object)[0] != '\0' ?
-	    ask_error(object) : "what came by that name has other files");
+	    ask_error(object) : "the downloaded model has different files");
 	json_decref(object);
 	restore(backend, repair);
 }
@@ -165,17 +165,17 @@ repair_files(const struct builtin_case *asked,
 	if (error == 0)
 		fetch(asked, backend, repair, why);
 	else
-		snprintf(why, sizeof(why), "it cannot be set aside: %s",
+		snprintf(why, sizeof(why), "cannot move it aside: %s",
 		    strerror(-error));
 	manifests_take_rights(repair->blobs);
 	lacking = put_back(repair);
 	manifests_give_rights_back();
 	if (error != 0 || lacking > 0)
-		return builtin_say(STEP_CODE_REFUSED, "a file of %s is damaged "
-		    "still: %s", asked->argument, why);
+		return builtin_say(STEP_CODE_REFUSED, "a file of %s is still "
+		    "damaged: %s", asked->argument, why);
 	unload_model(backend, asked->argument);
-	return builtin_say(STEP_CODE_DONE, "files of %s that were fetched "
-	    "again: %zu", asked->argument, repair->count);
+	return builtin_say(STEP_CODE_DONE, "files of %s downloaded again: %zu",
+	    asked->argument, repair->count);
 }
 
 int
@@ -197,10 +197,10 @@ model_repair(const struct builtin_case *asked)
 	if (repair.blobs >= 0)
 		(void)manifests_walk(repair.store, check_blob, &repair);
 	if (repair.seen == 0)
-		code = builtin_say(STEP_CODE_REFUSED, "the files of %s are not "
-		    "found; set collect.model_store", asked->argument);
+		code = builtin_say(STEP_CODE_REFUSED, "cannot find the files "
+		    "of %s; set collect.model_store", asked->argument);
 	else if (repair.count == 0)
-		code = builtin_say(STEP_CODE_DONE, "the files of %s are sound",
+		code = builtin_say(STEP_CODE_DONE, "the files of %s are intact",
 		    asked->argument);
 	else
 		code = repair_files(asked, backend, &repair);

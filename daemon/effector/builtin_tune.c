@@ -58,8 +58,8 @@ prepare_step(const struct builtin_case *asked, struct tune_step *step)
 	if (step->backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (!knob_read(&step->setting, asked->argument))
-		return builtin_say(STEP_CODE_REFUSED, "%s is no value of a "
-		    "knob", asked->argument);
+		return builtin_say(STEP_CODE_REFUSED, "%s is not a valid "
+		    "tuning setting", asked->argument);
 	error = place_open(asked->state_directory, TUNED_DIRECTORY,
 	    step->directory);
 	if (error != 0)
@@ -108,7 +108,7 @@ reroute(const struct builtin_case *asked, struct tune_step *step,
 			    KNOB_VALUE_BYTES);
 	code = save(asked, step);
 	return code != STEP_CODE_DONE ? code : builtin_say(code,
-	    "it gets its requests with%s %s", trial == NULL ? "out" : "",
+	    "requests are now routed with%s %s", trial == NULL ? "out" : "",
 	    asked->argument);
 }
 
@@ -136,8 +136,8 @@ tune_try(const struct builtin_case *asked)
 	if (code != STEP_CODE_DONE)
 		return code;
 	if (!knob_is_tuned(step.setting.knob, step.backend))
-		return builtin_say(STEP_CODE_REFUSED, "tune of the backend "
-		    "does not name %s", knobs[step.setting.knob].name);
+		return builtin_say(STEP_CODE_REFUSED, "the backend's tune "
+		    "setting does not list %s", knobs[step.setting.knob].name);
 	if (knob_is_of_router(step.setting.knob))
 		return reroute(asked, &step, &step.setting);
 	before = context_of(step.backend);
@@ -148,11 +148,12 @@ tune_try(const struct builtin_case *asked)
 	/* Revert now, because a rollback from the leader may take a while. */
 	(void)restart(asked, NULL);
 	if (code == STEP_CODE_DONE)
-		return builtin_say(STEP_CODE_REFUSED, "with %s a request has "
-		    "room for %lld tokens, and it had for %lld",
+		return builtin_say(STEP_CODE_REFUSED, "%s reduces the context "
+		    "to %lld tokens from %lld",
 		    asked->argument, (long long)after, (long long)before);
-	return builtin_say(STEP_CODE_REFUSED, "it does not work with %s, see "
-	    "%s/backends/%s.log", asked->argument, asked->state_directory,
+	return builtin_say(STEP_CODE_REFUSED, "the backend does not work with "
+	    "%s; see %s/backends/%s.log",
+	    asked->argument, asked->state_directory,
 	    step.backend->name);
 }
 
@@ -167,7 +168,7 @@ tune_keep(const struct builtin_case *asked)
 	tuned_keep(&step.tuned, &step.setting);
 	code = save(asked, &step);
 	return code != STEP_CODE_DONE ? code : builtin_say(code,
-	    "it has %s from now on", asked->argument);
+	    "%s is now the permanent setting", asked->argument);
 }
 
 static bool
@@ -200,6 +201,7 @@ tune_undo(const struct builtin_case *asked)
 	if (code != STEP_CODE_DONE)
 		return code;
 	if (runs_as_kept(asked, &step))
-		return builtin_say(code, "it runs without %s", asked->argument);
+		return builtin_say(code, "the backend is running without %s",
+		    asked->argument);
 	return restart(asked, NULL);
 }

@@ -60,19 +60,19 @@ static void
 describe(struct effect *effect, char text[257])
 {
 	if (effect->late)
-		snprintf(text, 257, "it did not end in %" PRId64 " s",
+		snprintf(text, 257, "timed out after %" PRId64 " s",
 		    effect->message.timeout_ms / 1000);
 	else if (effect->signal != 0)
-		snprintf(text, 257, "it was ended by signal %d",
+		snprintf(text, 257, "killed by signal %d",
 		    effect->signal);
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
 		/* A task outside any plan may have had nothing to do. */
 		snprintf(text, 257, "%s", effect->message.plan == 0 ? "" :
-		    "it is done");
+		    "done");
 	else
-		snprintf(text, 257, "it ended with %" PRId64,
+		snprintf(text, 257, "exited with status %" PRId64,
 		    effect->status);
 }
 

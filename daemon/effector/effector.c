@@ -115,7 +115,7 @@ note_effect(struct effector *effector,
 	    message->attempt, message->token, message->op, message->target,
 	    what);
 	if (write(effector->ledger, line, (size_t)length) != length)
-		log_warnx("the ledger of effects cannot be written");
+		log_warnx("cannot write the effect ledger");
 }
 
 /* Log a journal error.  A step is never started unless it is journaled. */
@@ -132,7 +132,7 @@ finish(struct effector *effector, struct job *job, int64_t code,
 	int error = journal_finish(&effector->journal, job, code, text);
 
 	if (error != 0)
-		log_journal_error("an end is not on disk", error);
+		log_journal_error("cannot write step result", error);
 	log_info("%s of %s, plan %" PRId64 ".%" PRId64 ": %" PRId64 " %s",
 	    job->message.op, job->message.target, job->message.plan,
 	    job->message.step, code, text);
@@ -176,7 +176,7 @@ is_ours(struct effector *effector, const struct effector_message *message,
 		return true;
 	refused.code = STEP_CODE_REFUSED;
 	snprintf(refused.text, sizeof(refused.text),
-	    "%s is no operation of an effector", message->op);
+	    "%s is not an effector operation", message->op);
 	log_warnx("plan %" PRId64 ".%" PRId64 ": %s", message->plan,
 	    message->step, refused.text);
 	send_message(effector, &refused, answer);
@@ -210,7 +210,7 @@ handle_dispatch(struct effector *effector,
 	}
 	error = journal_accept(&effector->journal, message, now_ms());
 	if (error != 0)
-		log_journal_error("a step is not taken on", error);
+		log_journal_error("cannot accept step", error);
 	else
 		send_message(effector, message, EFFECTOR_BEGIN);
 }
@@ -230,7 +230,7 @@ fence_step(struct effector *effector, const struct effector_message *message,
 	if (error == 0 && job != NULL)
 		error = journal_finish(&effector->journal, job, code, text);
 	if (error != 0)
-		log_journal_error("a step is not barred", error);
+		log_journal_error("cannot fence step", error);
 	return error;
 }
 
@@ -246,18 +246,18 @@ handle_begun(struct effector *effector, const struct effector_message *message)
 	if (now_ms() - job->accepted_ms > job->message.timeout_ms +
 	    STEP_CLAIM_MS) {
 		(void)fence_step(effector, message, STEP_CODE_NOT_NOW,
-		    "leave to begin came too late");
+		    "permission to start arrived too late");
 		return;
 	}
 	if (job->message.token <= journal_fence(&effector->journal,
 	    job->message.target)) {
 		finish(effector, job, STEP_CODE_REFUSED,
-		    "a newer token has acted meanwhile");
+		    "superseded by a newer token");
 		return;
 	}
 	error = journal_start(&effector->journal, job, now_ms());
 	if (error != 0) {
-		log_journal_error("a step is not begun", error);
+		log_journal_error("cannot start step", error);
 		return;
 	}
 	job->lives = true;
@@ -286,7 +286,7 @@ handle_forget(struct effector *effector, const struct effector_message *message)
 			error = journal_forget(&effector->journal, job);
 	}
 	if (error != 0)
-		log_journal_error("an end is not forgotten", error);
+		log_journal_error("cannot remove finished step", error);
 }
 
 static void
@@ -298,7 +298,8 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	if (!is_ours(effector, message, EFFECTOR_PROBED))
 		return;
 	answer.code = STEP_CODE_REFUSED;
-	snprintf(answer.text, sizeof(answer.text), "it never began here");
+	snprintf(answer.text, sizeof(answer.text), "the step never started on "
+	    "this node");
 	if (job != NULL && job->state == JOB_STARTED && job->lives)
 		return;		/* its result will follow */
 	if (job != NULL && job->state == JOB_FINISHED &&
@@ -410,13 +411,13 @@ recover_jobs(struct effector *effector)
 		if (job->state == JOB_ACCEPTED) {
 			(void)fence_step(effector, &job->message,
 			    STEP_CODE_NOT_NOW,
-			    "the effector ended meanwhile");
+			    "the effector exited during the step");
 			continue;
 		}
 		error = journal_finish(&effector->journal, job,
-		    STEP_CODE_UNKNOWN, "the effector ended meanwhile");
+		    STEP_CODE_UNKNOWN, "the effector exited during the step");
 		if (error != 0)
-			log_journal_error("an end is not on disk", error);
+			log_journal_error("cannot write step result", error);
 	}
 }
 
@@ -432,7 +433,7 @@ open_journal(struct effector *effector)
 	if (error != 0)
 		log_warnx("%s/effector/journal: %s", state,
 		    error == -EUCLEAN ?
-		    "it is damaged; look at it, then remove it" :
+		    "the journal is damaged; inspect it, then remove it" :
 		    strerror(-error));
 	return error;
 }

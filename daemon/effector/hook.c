@@ -53,12 +53,12 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 	if (stat(path, &status) != 0)
 		return -ENOENT;
 	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0)
-		return distrust(why, path, "it is no executable file");
+		return distrust(why, path, "not an executable file");
 	if (!is_trusted(&status))
 		return distrust(why, path,
-		    "its owner, or who else may write it, is not allowed");
+		    "owned or writable by an untrusted user");
 	if (stat(directory, &status) != 0 || !is_trusted(&status))
 		return distrust(why, directory,
-		    "its owner, or who else may write it, is not allowed");
+		    "owned or writable by an untrusted user");
 	return 0;
 }

@@ -93,7 +93,7 @@ verify_model(const struct config_backend_entry *backend, const char *name)
 	if (status == 200 || status == 501 ||
 	    strstr(ask_error(object), "logits") != NULL)
 		code = builtin_say(STEP_CODE_DONE,
-		    "a server for %s runs, and answers", name);
+		    "a server for %s is running and responding", name);
 	else
 		code = builtin_say(STEP_CODE_REFUSED,
 		    "the server for %s does not work (%ld): %.120s", name,
@@ -109,14 +109,15 @@ llama_load(const struct config_backend_entry *backend, const char *model)
 	enum llama_state state;
 
 	if (query_state(backend, model, name) <= LLAMA_MISSING)
-		return builtin_say(STEP_CODE_REFUSED, "it does not have %s",
+		return builtin_say(STEP_CODE_REFUSED, "the backend does not "
+		    "have %s",
 		    model);
 	post_command(backend, "/models/load", name);
 	while ((state = llama_look(backend, name)) == LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_STORED)
-		return builtin_say(STEP_CODE_REFUSED, "the server for %s ended "
-		    "as it loaded; the log of the backend says why", name);
+		return builtin_say(STEP_CODE_REFUSED, "the server for %s "
+		    "exited while loading; see the backend's log", name);
 	return verify_model(backend, name);
 }
 
@@ -134,6 +135,7 @@ llama_unload(const struct config_backend_entry *backend, const char *model)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_UNKNOWN)
 		return builtin_say(STEP_CODE_UNKNOWN,
-		    "it does not say what is in its memory");
-	return builtin_say(STEP_CODE_DONE, "the server for %s has ended", name);
+		    "cannot list the loaded models");
+	return builtin_say(STEP_CODE_DONE, "the server for %s has exited",
+	    name);
 }

@@ -64,7 +64,7 @@ read_for(struct log_server *server, uv_pipe_t *pipe)
 		error = spawn_reader(server, process, connection);
 	if (error == 0)
 		return;
-	log_warnx("no log can be read: %s", uv_strerror(error));
+	log_warnx("cannot start a log reader: %s", uv_strerror(error));
 	reader_ended(process, 0, 0);
 }
 

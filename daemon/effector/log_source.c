@@ -195,7 +195,7 @@ log_source_find(struct log_source *source, const struct config *config,
 
 	*source = (struct log_source){ .file = -1 };
 	if (entry == NULL && backend->url[0] == '\0') {
-		snprintf(problem, 512, "there is no backend of the name "
+		snprintf(problem, 512, "there is no backend named "
 		    "%.64s", backend->name);
 		return false;
 	}
@@ -203,7 +203,7 @@ log_source_find(struct log_source *source, const struct config *config,
 		error = open_file(source, entry->log, entry->log, O_NOFOLLOW);
 		snprintf(problem, 512, "%.400s: %s", entry->log,
 		    error == -EINVAL || error == -ELOOP ?
-		    "it is not a plain file" : strerror(-error));
+		    "not a regular file" : strerror(-error));
 		return error == 0;
 	}
 	if (entry != NULL && entry->command[0] != '\0' &&
@@ -216,8 +216,8 @@ log_source_find(struct log_source *source, const struct config *config,
 		    entry->unit);
 		return true;
 	}
-	snprintf(problem, 512, "where %.64s writes its log is not known: "
-	    "name its unit or its log in the configuration", backend->name);
+	snprintf(problem, 512, "cannot find the log of %.64s: set its unit or "
+	    "log in the configuration", backend->name);
 	return find_holder_log(source, entry != NULL ? entry->url :
 	    backend->url);
 }
@@ -228,8 +228,8 @@ log_source_own(struct log_source *source, char problem[512])
 	struct stat status;
 
 	*source = (struct log_source){ .file = -1 };
-	snprintf(problem, 512, "droverd does not write its log to a file or "
-	    "to the journal, but where it was started");
+	snprintf(problem, 512, "droverd logs to its standard error, which is "
+	    "neither a file nor the journal");
 	if (open_output(source, getpid(), STDERR_FILENO))
 		return true;
 	return getenv("JOURNAL_STREAM") != NULL &&

@@ -268,7 +268,7 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	if (status == 0)
 		return true;
 	snprintf(problem, 512, status == 127 ?
-	    "there is no journalctl to read the log of %.64s with" :
+	    "cannot read the log of %.64s: journalctl not found" :
 	    "journalctl cannot read the log of %.64s", source->name);
 	return json_array_size(tail->lines) > 0;
 }

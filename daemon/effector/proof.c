@@ -181,12 +181,14 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 			    status, error);
 	}
 	if (good == 0 && failure[0] != '\0')
-		return builtin_say(STEP_CODE_REFUSED, "it answers, and %s",
+		return builtin_say(STEP_CODE_REFUSED, "the backend responds, "
+		    "but %s",
 		    failure);
 	if (good == 0)
 		return builtin_say(STEP_CODE_DONE,
-		    "it answers; it had no model in memory");
-	return builtin_say(STEP_CODE_DONE, "it generates with %d model%s%s%s",
+		    "the backend responds; it had no model in memory");
+	return builtin_say(STEP_CODE_DONE, "the backend generates with %d "
+	    "model%s%s%s",
 	    good, good == 1 ? "" : "s", failure[0] == '\0' ? "" : "; ",
 	    failure);
 }
@@ -223,13 +225,15 @@ prove_other(const struct config_backend_entry *backend)
 		status = ask_token(backend, &object);
 	}
 	if (status == 200)
-		code = builtin_say(STEP_CODE_DONE, "it generates");
+		code = builtin_say(STEP_CODE_DONE, "the backend generates");
 	else if (status == 501 || (status >= 400 && status < 500))
 		code = builtin_say(STEP_CODE_DONE,
-		    "it answers, and takes no prompt (%ld)", status);
+		    "the backend responds but accepts no prompts (HTTP %ld)",
+		    status);
 	else
 		code = builtin_say(STEP_CODE_REFUSED,
-		    "it answers, and does not generate (%ld): %.120s", status,
+		    "the backend responds but does not generate (HTTP %ld): "
+		    "%.120s", status,
 		    ask_error(object));
 	json_decref(object);
 	return code;
@@ -246,8 +250,8 @@ proof_of_backend(const struct config_backend_entry *backend,
 		return prove_other(backend);
 	default:
 		if (child != NULL)
-			return builtin_say(STEP_CODE_REFUSED, "it was "
-			    "started, and ended before it answered at %s",
+			return builtin_say(STEP_CODE_REFUSED, "the server "
+			    "started but exited before it responded at %s",
 			    backend->url);
 		/* A container or machine may take longer to start. */
 		return builtin_say(STEP_CODE_DONE, "the restart ended without "

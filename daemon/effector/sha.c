@@ -35,7 +35,7 @@ load(void)
 	    (*(void **)&libcrypto.update = dlsym(handle, "SHA256_Update")) &&
 	    (*(void **)&libcrypto.final = dlsym(handle, "SHA256_Final")))
 		return true;
-	log_warnx("nothing can be checked without libcrypto: %s", dlerror());
+	log_warnx("cannot load libcrypto to verify files: %s", dlerror());
 	return false;
 }
 

@@ -260,7 +260,7 @@ find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 	/* The server must own the log in order to open /dev/stderr. */
 	if (keeper->runner.changes && fchown(STDERR_FILENO,
 	    keeper->runner.identity.uid, keeper->runner.identity.gid) != 0)
-		log_warn("its log stays root's");
+		log_warn("cannot change the owner of the log");
 }
 
 /* Like run_group(), with the current configuration. */
@@ -342,7 +342,7 @@ keep_member(struct keeper *keeper)
 	int64_t begun_ms = clock_ms(CLOCK_MONOTONIC);
 
 	while (!keeper->ends && run_member(keeper)) {
-		log_warnx("the RPC server does not run");
+		log_warnx("the RPC server is not running");
 		pause_after(keeper, begun_ms, PAUSE_STARTING_MS);
 		begun_ms = clock_ms(CLOCK_MONOTONIC);
 	}

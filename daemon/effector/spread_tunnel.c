@@ -260,7 +260,7 @@ read_answer(struct path *member, const char *bytes, size_t count)
 	char *body, *why, *end;
 
 	if (count >= sizeof(member->answer) - member->answer_bytes)
-		lose(member, "its answer is not understood");
+		lose(member, "invalid response");
 	memcpy(member->answer + member->answer_bytes, bytes, count);
 	member->answer_bytes += count;
 	member->answer[member->answer_bytes] = '\0';
@@ -288,7 +288,7 @@ on_far_came(struct stream *stream, const char *bytes, size_t count)
 		return;
 	}
 	if (member->open)
-		lose(member, "what listens at its rpc.port is no rpc-server");
+		lose(member, "the program at its rpc.port is not rpc-server");
 	read_answer(member, bytes, count);
 	if (!member->tunnel->ready)
 		report_ready(member->tunnel);
@@ -318,7 +318,7 @@ on_far_ready(struct stream *stream)
 	if (!is_the_member(member_of(stream), stream->tls))
 		lose(member_of(stream), "another node answers there");
 	if (stream_pass(stream, &part, 1) < 0)
-		lose(member_of(stream), "nothing can be sent to it");
+		lose(member_of(stream), "cannot send the request");
 }
 
 static void
@@ -394,7 +394,7 @@ listen_for(struct path *member)
 	    uv_listen((uv_stream_t *)&member->listener, 8, on_knock) != 0 ||
 	    uv_tcp_getsockname(&member->listener, (struct sockaddr *)&address,
 	    &length) != 0)
-		lose(member, "there is no port for it on this node");
+		lose(member, "cannot open a local port for it");
 	member->port = ntohs(address.sin_port);
 }
 

@@ -285,7 +285,7 @@ supervised_run(const char *directory, const char *name, char *const words[],
 	/* The server must own the log in order to open /dev/stderr. */
 	if (runner->changes && fchown(fd, runner->identity.uid,
 	    runner->identity.gid) != 0)
-		log_warn("%s stays root's", log);
+		log_warn("cannot change the owner of %s", log);
 	error = spawn(name, words, runner, fd, &pid);
 	close(fd);
 	return error != 0 ? error : write_record(directory, name, pid);

@@ -64,7 +64,7 @@ generate 1 -H 'Authorization: Bearer another' | grep -q '"done":true' ||
 timeout 60 "$bin/drover-effector" --act "$work/state" "$work/drover.conf" \
     backend.restart n1 1.1.1 5 n1/tiny '' 0 >"$work/effect.log" 2>&1 ||
     fail "backend.restart: $(cat "$work/effect.log")"
-grep -q 'it generates' "$work/effect.log" || fail "$(cat "$work/effect.log")"
+grep -q 'the backend generates' "$work/effect.log" || fail "$(cat "$work/effect.log")"
 await 20 "an answer after the restart" model_answers
 
 # The key must not appear in a segment, a log, the state or a response.

@@ -61,8 +61,8 @@ effect 20 "^python3 (pid $stranger) has its port, http://127.0.0.1:$port, and" \
 [ "$(server)" = "$stranger" ] || fail "it does not serve"
 # Nor is a program stopped that took the port after drover's own server exited.
 end
-effect 0 "it answers" backend.restart
-effect 0 "it answers" backend.restart
+effect 0 "the backend responds" backend.restart
+effect 0 "the backend responds" backend.restart
 end
 start stranger python3 -m http.server -b 127.0.0.1 -d "$work/pages" "$port"
 stranger=$last

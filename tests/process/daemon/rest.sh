@@ -62,14 +62,14 @@ probe() {
 	"$bin/drover-effector" --probe "$work/state" "$work/effect.conf" \
 	    model.pull n1 1.1.1 5 n1/b tiny 0
 }
-output_has 'it does not have tiny' probe || fail "no question: $(probe 2>&1)"
+output_has 'backend does not have tiny' probe || fail "no question: $(probe 2>&1)"
 
 # The GnuTLS build of libcurl has another file name but the same interface.
 libcurl=$(ldd "$bin/drover-exporter" | awk '$1 ~ /^libcurl/ { print $3 }')
 : >"$work/broken/libcurl.so.4"
 ln -s "$libcurl" "$work/broken/libcurl-gnutls.so.4"
-LD_LIBRARY_PATH=$work/broken output_has 'it does not have tiny' probe ||
+LD_LIBRARY_PATH=$work/broken output_has 'backend does not have tiny' probe ||
     fail "libcurl is not found by its second name"
 ln -sf libcurl.so.4 "$work/broken/libcurl-gnutls.so.4"
-LD_LIBRARY_PATH=$work/broken output_has 'without libcurl: .*libcurl.so.4' probe ||
+LD_LIBRARY_PATH=$work/broken output_has 'cannot load libcurl.*: .*libcurl.so.4' probe ||
     fail "that libcurl is missed is not said"

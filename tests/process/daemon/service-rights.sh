@@ -51,7 +51,7 @@ start_service() {
 	    --libexec-directory "$work/libexec"
 	droverd=$last
 	await 20 'the router' logged 'router: up'
-	await 20 'the backend' logged 'it runs as user daemon, and accepts'
+	await 20 'the backend' logged 'started as user daemon and listening'
 }
 start_service
 router=$(sed -n 's/.*router: up, process //p' "$work/droverd.log")

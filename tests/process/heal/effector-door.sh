@@ -35,7 +35,7 @@ told() {
 	END
 }
 for user in nobody root; do
-	told $user | grep -q 'drain is no operation of an effector' ||
+	told $user | grep -q 'drain is not an effector operation' ||
 	    fail "user $user is not heard"
 done
 [ "$(told daemon)" = nothing ] || fail 'another user is heard'

@@ -76,14 +76,14 @@ OLLAMA_HOST=127.0.0.1:11001 setsid sh -c '"$@" & echo $!' sh \
     --no-webui --offline >"$work/bystander"
 kill -KILL "$server"
 await 10 "the server to exit" has_exited "$server"
-effect 0 "1 process that it had left ended" backend.restart
+effect 0 "1 leftover process killed" backend.restart
 await 10 "the orphan to exit" has_exited "$a"
 expect_running "$(cat "$work/bystander")"
 
 # A server that drover started can be restarted behind the forwarder.
 read -r server _ <"$work/state/effector/children/one"
 configure 11002 11001
-effect 0 "it generates" backend.restart
+effect 0 "the backend generates" backend.restart
 has_exited "$server" || fail "the server was not restarted"
 expect_running "$forwarder"
 

@@ -61,7 +61,7 @@ untouched() {
 	    fail "root was led to $(ls "$work/roots")"
 }
 run_service
-await 20 'its backend started' logged 'effector.*: it runs'
+await 20 'its backend started' logged 'effector.*: started.* and listening'
 untouched
 is_closed "$state/effector"
 is_closed "$state/backends"

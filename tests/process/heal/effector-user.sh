@@ -73,11 +73,11 @@ start server "$work/server"
 await 60 'a server of root' server_answers
 runs_as root
 effect 0 backend.start
-said "one: nothing says who runs it, .* user $usual, and not as root"
+said "one: no user is configured, .* user $usual instead of root"
 runs_as root
 effect 0 backend.restart
 runs_as $usual
-said "one: nothing says who runs it, .* user $usual, and not as root"
+said "one: no user is configured, .* user $usual instead of root"
 
 # The configured user is used, even if it is root.
 configure '    user: daemon'
@@ -98,7 +98,7 @@ kill -KILL "$(server)"
 configure
 effect 0 backend.restart
 runs_as daemon
-! grep -q 'nothing says' "$work/effect.log" || fail 'it was known'
+! grep -q 'no user is configured' "$work/effect.log" || fail 'it was known'
 
 # The configuration check rejects an unknown user.
 configure '    user: drover-no-such-user'
@@ -119,4 +119,4 @@ setpriv --reuid daemon --regid daemon --clear-groups \
     "$work/own/drover-effector" --act "$work/own" "$work/drover.conf" \
     backend.restart n1 1.1.1 5 n1/one '' 0 >"$work/effect.log" 2>&1 || rc=$?
 [ "$rc" -eq 20 ] || fail "as another without root: $rc"
-said 'cannot be started as user nobody: droverd is not root'
+said 'cannot start the server as user nobody: droverd is not root'

@@ -75,7 +75,7 @@ for name in ollama old-ollama; do
 
 	# The configured model is pinned in memory, and the other one expires as
 	# usual.
-	effect 0 "tiny:latest is in memory, and generates" model.load \
+	effect 0 "tiny:latest is in memory and generates" model.load \
 	    tiny:latest
 	effect 0 "in memory" model.load vectors:latest
 	loaded tiny:latest '.expires_at[0:4] | tonumber < 2100' ||
@@ -83,7 +83,7 @@ for name in ollama old-ollama; do
 	loaded vectors:latest '.expires_at[0:4] | tonumber > 2100' ||
 	    fail "vectors goes"
 	effect 20 "does not have none" model.load none:latest
-	effect 0 "gave .* MiB back" model.unload vectors:latest
+	effect 0 "freed .* MiB" model.unload vectors:latest
 
 	# A hung runner does not unload on request.  It is killed, and the
 	# server keeps running.
@@ -108,7 +108,7 @@ for name in ollama old-ollama; do
 	kill_server "$one_port"
 	real_port=$one_port real_url=$one_url
 	configure "command: $work/ollama-$one_port"
-	effect 0 "1 process that it had left ended; it generates with 1 model" \
+	effect 0 "1 leftover process killed; the backend generates with 1 model" \
 	    backend.restart tiny:latest
 	await 20 "what it left is gone" gone "$left"
 	kill -0 "$others" || fail "the runner of another server was ended"
@@ -119,14 +119,14 @@ for name in ollama old-ollama; do
 	left=$(runner tiny:latest)
 	kill -STOP "$left"
 	kill_server "$one_port"
-	effect 0 "1 process that it had left ended; it generates" \
+	effect 0 "1 leftover process killed; the backend generates" \
 	    backend.restart tiny:latest
 	await 20 "what it left is gone" gone "$left"
 
 	# A hung server cannot list its models, so they are passed as an
 	# argument.
 	kill -STOP "$(serves_at "$one_port")" "$(runner tiny:latest)"
-	effect 0 "it generates with 1 model" backend.restart tiny:latest
+	effect 0 "the backend generates with 1 model" backend.restart tiny:latest
 	kill -KILL "$(runner tiny:latest)" "$others" "$(serves_at "$one_port")"
 done
 
@@ -153,13 +153,13 @@ kill -KILL "$(serves_at "$one_port")"
 # cannot generate a token, so a response is enough.
 real_start llama-server 0
 configure "command: $work/llama-server-$real_port"
-effect 0 "it generates" backend.restart
+effect 0 "the backend generates" backend.restart
 kill -STOP "$(serves_at "$real_port")"
-effect 0 "it generates" backend.restart
+effect 0 "the backend generates" backend.restart
 effect 20 "does not have" model.load tiny
 kill -KILL "$(serves_at "$real_port")"
 real_command llama-server "$real_port" --embeddings -m "$real/vectors.gguf"
-effect 0 "it answers\|it generates" backend.restart
+effect 0 "the backend responds\|the backend generates" backend.restart
 kill -KILL "$(serves_at "$real_port")"
 printf '#!/bin/sh\nsleep 0.3\n' >"$work/llama-server-$real_port"
-effect 20 "ended" backend.restart
+effect 20 "exited" backend.restart

@@ -51,7 +51,7 @@ await 60 "drover starts the backend" backend_is up
 crash llama
 proposed
 crash_plan '.mode == "manual" and .risk == 16' || fail "$("$ctl" plan "$id")"
-"$ctl" plan "$id" | finds '^backend.crash of n1/llama: stop' ||
+"$ctl" plan "$id" | finds '^backend.crash of n1/llama: restart' ||
     fail "the reason is not first: $("$ctl" plan "$id")"
 await 20 "a person was told" grep -q "^plan $id proposed n1/llama$" \
     "$work/told"

@@ -281,7 +281,7 @@ hung_hook_killed(void)
 	carry_out(script);
 	timeout_ms = WAIT_MS;
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
-	CU_ASSERT_PTR_NOT_NULL(strstr(heard.text, "did not end"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(heard.text, "timed out"));
 	/* The effector does not wait for a hook's background processes. */
 	snprintf(script, sizeof(script), "sleep 100.0%d & echo left; exit 0",
 	    (int)getpid());
@@ -356,7 +356,7 @@ only_effector_operations_run(void)
 		hear(EFFECTOR_RESULT);
 		CU_ASSERT_EQUAL(heard.code, STEP_CODE_REFUSED);
 		snprintf(text, sizeof(text),
-		    "%s is no operation of an effector", op);
+		    "%s is not an effector operation", op);
 		CU_ASSERT_STRING_EQUAL(heard.text, text);
 		say(EFFECTOR_BEGUN);
 		say(EFFECTOR_PROBE);
