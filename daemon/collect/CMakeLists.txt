@@ -1,4 +1,4 @@
-# What is measured: the host, and the backends beside it.
+# Collectors for the metrics of the host and its backends.
 add_library(drover-collect STATIC)
 target_sources(drover-collect PRIVATE
 	background.c

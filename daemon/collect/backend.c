@@ -1,7 +1,7 @@
 /*
- * The watch of one backend: a round of questions each interval.  One round
- * is never begun before the last is over, so a slow server is not asked
- * more than it can answer.
+ * Polling of one backend.  A round of requests starts at each interval, but
+ * never before the previous round has ended, so that a slow server is not
+ * overloaded.
  */
 #include <errno.h>
 #include <math.h>
@@ -16,12 +16,12 @@
 #include "collect/canary.h"
 
 /*
- * An Ollama sends nothing while a model writes down the call of a tool, which
- * may take as long: until then it may be the answer that is silent.
+ * Ollama sends nothing while a model generates a tool call.  That can take
+ * this long, so a connection is not considered idle any earlier.
  */
 #define IDLE_MS			120000
 
-/* A slot that is free, or nothing known of slots. */
+/* Return true if a slot is free or the number of slots is unknown. */
 static bool
 has_room(const struct backend_watch *watch)
 {
@@ -31,8 +31,10 @@ has_room(const struct backend_watch *watch)
 	    value[BACKEND_METRIC_slots_total]);
 }
 
-/* Nobody doubts it: to one that is in use and has a slot free, where it costs
-   others nothing. */
+/*
+ * Return true if a routine canary is due.  It is sent only to a server that is
+ * in use and has a free slot, so that it delays no other request.
+ */
 static bool
 is_time_for_canary(const struct backend_watch *watch)
 {
@@ -44,8 +46,9 @@ is_time_for_canary(const struct backend_watch *watch)
 }
 
 /*
- * On an Ollama that has a request, one more can block other models too; and
- * one for a model that was just unloaded would load it again.
+ * Return true if a canary should be sent now.  On a busy Ollama, an extra
+ * request can block other models too.  A canary for a model that was just
+ * unloaded would load it again.
  */
 static bool
 canary_is_due(const struct backend_watch *watch)
@@ -87,12 +90,12 @@ on_done(void *context, const struct http_result *result)
 	struct backend_watch *watch = context;
 
 	backend_round_take(watch, result);
-	/* Its models may be looked for again before the next one. */
+	/* Send it now, as the model list may be invalid by the next tick. */
 	if (watch->endpoint == NULL && watch->canary_wanted)
 		see_to_canary(watch);
 }
 
-/* While it is not up it is asked at its interval: it may be back any time. */
+/* A backend that is not up never counts as idle: it may return at any time. */
 static bool
 is_at_rest(const struct backend_watch *watch)
 {
@@ -101,8 +104,10 @@ is_at_rest(const struct backend_watch *watch)
 	    watch->slow_next_ms != 0;
 }
 
-/* Until somebody changes something: it wants a key, or it is another program
-   that has the port. */
+/*
+ * Return true if the backend is unusable until the user intervenes, because it
+ * requires a key or another program has its port.
+ */
 static bool
 is_no_use(const struct backend_watch *watch)
 {
@@ -121,12 +126,12 @@ on_tick(uv_timer_t *timer)
 		see_to_canary(watch);
 	if (watch->endpoint != NULL)
 		return;
-	/* It may write each question into its log. */
+	/* Poll it rarely, because it may log every request. */
 	if (is_no_use(watch) &&
 	    passed_ms + watch->interval_ms / 2 < BACKEND_REST_MS)
 		return;
 	if (!is_at_rest(watch)) {
-		/* One that is in use is asked when somebody looks. */
+		/* backend_watch_use() normally polls a busy backend. */
 		if (!watch->in_use || passed_ms > 2 * watch->interval_ms ||
 		    watch->status.state != DROVER_BACKEND_STATE_UP)
 			backend_round_begin(watch, NULL);
@@ -347,7 +352,7 @@ backend_status_serves(const struct backend_status *status,
 	size_t low = 0, high = status->model_count, middle;
 	int order;
 
-	/* They are in the order of their names: it is asked of each route. */
+	/* Use a binary search, because this is called for every route. */
 	while (low < high) {
 		middle = low + (high - low) / 2;
 		order = strcmp(status->models[middle].name, model);

@@ -32,7 +32,7 @@ find_by_version(struct backend_watch *watch, const struct http_result *result)
 	    sizeof(version)) == 0;
 	if (watch->maybe_ollama)
 		memcpy(watch->status.version, version, sizeof(version));
-	/* A redirect or an error says more than silence about a path. */
+	/* Unlike a 404, a redirect or a gateway error is a failure. */
 	return (result->status >= 300 && result->status < 400) ||
 	    result->status >= 502 ? VERDICT_FAILED : VERDICT_NEXT;
 }
@@ -98,7 +98,7 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_NEXT;
 }
 
-/* These two keep their metrics from nobody. */
+/* vLLM and SGLang serve their metrics without a key. */
 static enum verdict
 find_by_metrics(struct backend_watch *watch, const struct http_result *result)
 {

@@ -5,8 +5,8 @@
 #include "collect/backend_text.h"
 
 /*
- * An upper bound of the values in text, before anything is allocated:
- * "[[],[],..." makes jansson need forty times the bytes it is given.
+ * Return an upper bound on the number of values in text, without allocating.
+ * For input such as "[[],[],...", jansson needs forty times the input size.
  */
 static size_t
 values_at_most(const char *text, size_t length)

@@ -1,6 +1,6 @@
 /*
- * JSON from a server that is not trusted: parsed within a bound on memory,
- * read without assuming any type.
+ * Parsing of JSON from an untrusted server, with bounded memory use and no
+ * assumptions about types.
  */
 #ifndef DROVER_COLLECT_BACKEND_JSON_H
 #define DROVER_COLLECT_BACKEND_JSON_H
@@ -9,22 +9,21 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Values a document may have; each costs up to some 250 bytes. */
+/* Maximum number of values in a document.  Each takes up to about 250 bytes. */
 #define BACKEND_JSON_VALUES_MAX	((size_t)256 << 10)
 
-/* NULL when it is not JSON or beyond the bound. */
+/* Parse a document.  Returns NULL if it is invalid or has too many values. */
 json_t	*backend_json_parse(const char *text, size_t length);
 
 /*
- * The same of an answer to a prompt: what a model says may hold the
- * character 0 (JSON_ALLOW_NUL), so no text of it may be taken for a C
- * string.
+ * Like backend_json_parse(), but for generated text, which may contain NUL
+ * characters (JSON_ALLOW_NUL).  Do not treat its strings as C strings.
  */
 json_t	*backend_json_parse_tokens(const char *text, size_t length);
 
-/* A number not below 0; NaN when it is missing or something else. */
+/* Return a non-negative number, or NaN if the member is missing or invalid. */
 double	backend_json_amount(const json_t *object, const char *key);
-/* A cleaned text, "" when it is missing or not a text. */
+/* Copy a sanitized string, or "" if the member is missing or not a string. */
 void	backend_json_text(const json_t *object, const char *key, char *to,
 	    size_t size);
 

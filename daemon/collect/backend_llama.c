@@ -15,7 +15,7 @@ llama_parse_health(const char *body, size_t length)
 	json_t *root = backend_json_parse(body, length);
 	int error = -EBADMSG;
 
-	/* "ok", and of old also "no slot available", "error". */
+	/* "ok"; old versions also send "no slot available" or "error". */
 	if (json_is_string(json_object_get(root, "status")))
 		error = 0;
 	json_decref(root);
@@ -41,7 +41,7 @@ llama_parse_error(const char *body, size_t length, char *message,
 	json_decref(root);
 }
 
-/* {"status":"loading model"} before the middle of 2024. */
+/* Versions before mid-2024 send {"status":"loading model"}. */
 bool
 llama_is_loading(const char *body, size_t length)
 {
@@ -64,7 +64,7 @@ integer(const json_t *object, const char *key, int64_t otherwise)
 	return json_is_integer(value) ? json_integer_value(value) : otherwise;
 }
 
-/* is_processing since the end of 2024, state 1 before. */
+/* Versions before late 2024 send state 1 instead of is_processing. */
 static bool
 slot_busy(const json_t *entry)
 {
@@ -75,7 +75,7 @@ slot_busy(const json_t *entry)
 	return integer(entry, "state", 0) != 0;
 }
 
-/* next_token is an object, or since 2025 an array of one. */
+/* next_token is an object or, since 2025, an array of one object. */
 static double
 slot_decoded(const json_t *entry)
 {
@@ -126,7 +126,7 @@ llama_parse_slots(const char *body, size_t length, struct llama_slots *slots)
 	return error;
 }
 
-/* "8.0B", as Ollama writes it. */
+/* Format a parameter count as Ollama does, for example "8.0B". */
 static void
 format_parameters(char *text, size_t size, double count)
 {

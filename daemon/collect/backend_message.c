@@ -124,7 +124,7 @@ backend_message(char *message, size_t size,
 enum drover_backend_state
 backend_failure_state(const struct http_result *result)
 {
-	/* The want is ours and says nothing about the server. */
+	/* A local resource shortage says nothing about the server. */
 	if (result->error == -EMFILE || result->error == -ENFILE ||
 	    result->error == -ENOMEM || result->error == -ENOBUFS)
 		return DROVER_BACKEND_STATE_UNKNOWN;

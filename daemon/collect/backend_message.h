@@ -1,7 +1,4 @@
-/*
- * One clear line that says why a backend is not up, and the state that
- * goes with it.
- */
+/* The message and the state for a backend that is not up. */
 #ifndef DROVER_COLLECT_BACKEND_MESSAGE_H
 #define DROVER_COLLECT_BACKEND_MESSAGE_H
 
@@ -14,14 +11,14 @@ struct backend_question {
 	const char	*path;
 	const char	*authority;	/* HOST:PORT */
 	uint64_t	 timeout_ms;
-	bool		 has_key;	/* one was sent */
-	int		 key_error;	/* why none was, though it has one */
+	bool		 has_key;	/* a key was sent */
+	int		 key_error;	/* error from reading the key */
 };
 
-/* An answer that asks for a key, or for another one. */
+/* Return true if the response says that the key is missing or wrong. */
 bool	backend_wants_key(const struct http_result *result);
 
-/* result is a failure or an answer other than 200. */
+/* Format a one-line message for a failure or a status other than 200. */
 void	backend_message(char *message, size_t size,
 	    const struct backend_question *question,
 	    const struct http_result *result);

@@ -76,7 +76,7 @@ take_loaded(struct backend_model *model, const struct backend_model *loaded)
 	model->memory_gpu_bytes = loaded->memory_gpu_bytes;
 	model->context_tokens = loaded->context_tokens;
 	model->expires_ns = loaded->expires_ns;
-	/* Of a model that was replaced, the runner has the former digest. */
+	/* After a model is replaced, the runner still has the old digest. */
 	if (model->digest[0] == '\0')
 		take_text(model->digest, loaded->digest, sizeof(model->digest));
 	take_text(model->quantization, loaded->quantization,

@@ -26,7 +26,7 @@ ollama_parse_version(const char *body, size_t length, char *version,
 	return error;
 }
 
-/* Digits only, exactly that many; -1 when there are others. */
+/* Parse exactly count decimal digits.  Returns -1 on any other character. */
 static int
 digits(const char *text, size_t count)
 {
@@ -41,7 +41,7 @@ digits(const char *text, size_t count)
 	return value;
 }
 
-/* ".93355" in ns; *text moves behind it. */
+/* Parse a fraction such as ".93355" into nanoseconds and advance *text. */
 static int64_t
 fraction_ns(const char **text)
 {
@@ -56,7 +56,7 @@ fraction_ns(const char **text)
 	return ns;
 }
 
-/* "Z" or "+hh:mm" in seconds east of UTC. */
+/* Parse "Z" or "+hh:mm" into seconds east of UTC. */
 static int
 offset_seconds(const char *text, int *seconds)
 {
@@ -110,7 +110,7 @@ ollama_parse_time(const char *text)
 	return seconds > 0 ? seconds * NS_PER_S + ns : 0;
 }
 
-/* "sha256:" and the like before the digits say nothing in 24 bytes. */
+/* Drop a prefix such as "sha256:", because only 24 bytes are stored. */
 static void
 take_digest(struct backend_model *model, const json_t *entry)
 {
@@ -133,7 +133,7 @@ take_common(struct backend_model *model, const json_t *entry)
 	if (model->name[0] == '\0')
 		backend_json_text(entry, "model", model->name,
 		    sizeof(model->name));
-	/* Nobody is shown one. */
+	/* Hide temporary models. */
 	if (temporary_name_is(model->name))
 		model->name[0] = '\0';
 	take_digest(model, entry);

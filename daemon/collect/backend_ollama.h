@@ -1,7 +1,7 @@
 /*
- * What Ollama answers to GET /api/version, /api/tags and /api/ps.
- * Does no I/O: bytes in, values out; -EBADMSG when the bytes are something
- * else, -ENOMEM.
+ * Parsers for the responses of Ollama to GET /api/version, /api/tags and
+ * /api/ps.  They do no I/O.  They return 0, -EBADMSG for malformed input, or
+ * -ENOMEM.
  */
 #ifndef DROVER_COLLECT_BACKEND_OLLAMA_H
 #define DROVER_COLLECT_BACKEND_OLLAMA_H
@@ -10,15 +10,15 @@
 
 int	ollama_parse_version(const char *body, size_t length, char *version,
 	    size_t size);
-/* The list is cleared first and sorted afterwards; empty on error. */
+/* Replace the list with the models, sorted.  It is empty on error. */
 int	ollama_parse_tags(const char *body, size_t length,
 	    struct model_list *stored);
 int	ollama_parse_ps(const char *body, size_t length,
 	    struct model_list *loaded);
 
 /*
- * A time of RFC 3339 as UNIX time in ns.  0: not a time, before 1970, or
- * so far away (2200 and later) that it stands for never.
+ * Convert an RFC 3339 time to UNIX time in nanoseconds.  Returns 0 if it is
+ * invalid, before 1970, or in 2200 or later, which stands for "never".
  */
 int64_t	ollama_parse_time(const char *text);
 

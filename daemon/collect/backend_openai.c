@@ -86,7 +86,7 @@ openai_count_loaded(const struct model_list *models)
 	return (double)count;
 }
 
-/* One that sleeps does so until it is woken, and must be asked nothing. */
+/* A sleeping server must be woken explicitly, so hide its models. */
 static void
 conclude_models(struct backend_watch *watch)
 {
@@ -114,7 +114,7 @@ conclude_requests(struct backend_watch *watch)
 
 	value[BACKEND_METRIC_slots_busy] = metrics->requests_processing;
 	value[BACKEND_METRIC_requests_deferred] = metrics->requests_deferred;
-	/* It was not asked since. */
+	/* The metrics of an idle server may be stale. */
 	if (watch->rests && !isnan(metrics->requests_processing)) {
 		value[BACKEND_METRIC_slots_busy] = 0;
 		value[BACKEND_METRIC_requests_deferred] = 0;

@@ -1,7 +1,7 @@
 /*
- * What servers with OpenAI's API have in common: their models, what is
- * concluded from what they count, and a canary.  The first part does no I/O:
- * bytes in, values out; -EBADMSG when the bytes are something else, -ENOMEM.
+ * Code shared by the drivers for OpenAI-compatible servers: model lists,
+ * derived metrics and the canary request.  The parsers do no I/O.  They return
+ * 0, -EBADMSG for malformed input, or -ENOMEM.
  */
 #ifndef DROVER_COLLECT_BACKEND_OPENAI_H
 #define DROVER_COLLECT_BACKEND_OPENAI_H
@@ -9,20 +9,20 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
 
-/* Of GET /v1/models.  The list is cleared first and sorted afterwards. */
+/* Parse the body of GET /v1/models.  The list is replaced and sorted. */
 int	openai_parse_models(const char *body, size_t length,
 	    struct model_list *models);
-/* Who owns its models, by which servers are told apart; "": not told. */
+/* Get the owner of the first model, which identifies the server, or "". */
 void	openai_parse_owner(const char *body, size_t length, char *owner,
 	    size_t size);
 
-/* -EBADMSG: there is none of theirs. */
+/* These return -EBADMSG if the body has no metrics of that server. */
 int	vllm_parse_metrics(const char *body, size_t length,
 	    struct server_metrics *metrics);
 int	sglang_parse_metrics(const char *body, size_t length,
 	    struct server_metrics *metrics);
 
-/* For drivers. */
+/* Helpers for drivers. */
 enum verdict openai_take_models(struct backend_watch *watch,
 	    const struct http_result *result);
 /*

@@ -19,9 +19,9 @@ backend_progress_reset(struct backend_progress *progress)
 }
 
 /*
- * A value below the high mark is a request that ended between two of our
- * questions: nothing is counted until the value is past the mark again,
- * so the sum of all rates is right.
+ * The value drops below the high-water mark when a request ends between two of
+ * our requests.  Nothing is counted until it passes the mark again, which
+ * keeps the sum of all rates correct.
  */
 double
 progress_rate(struct progress_counter *counter, double value, uint64_t now_ns)
@@ -61,8 +61,10 @@ follow_slot(struct backend_progress *progress,
 
 	if (!isnan(now->decoded) && now->task >= 0)
 		progress->followed += fmax(now->decoded - start, 0);
-	/* One ended when its slot fell idle or has gone on to another;
-	 * a task that came and went between two looks is one more. */
+	/*
+	 * A task has ended if its slot is idle or has another task.  Also
+	 * count a task that started and ended between two polls.
+	 */
 	progress->finished += before->busy && !(same && now->busy);
 	progress->finished += !same && now->task >= 0 && !now->busy;
 }
@@ -83,7 +85,7 @@ follow_slots(struct backend_progress *progress,
 	progress->slots_known = true;
 }
 
-/* Not asked for, since nothing is under way: then all slots are free. */
+/* Return true if /slots was skipped because no request is running. */
 static bool
 all_idle(const struct server_metrics *metrics, const struct llama_slots *slots)
 {
@@ -102,14 +104,14 @@ follow_idle(struct backend_progress *progress)
 	}
 }
 
-/* What the server has generated since it started, as far as known. */
+/* Return the number of tokens generated since the server started, or NaN. */
 static double
 tokens_total(const struct backend_progress *progress,
     const struct server_metrics *metrics, const struct llama_slots *slots)
 {
 	if (metrics == NULL)
 		return NAN;
-	/* Without the slots, this once, half of it would be missing. */
+	/* If this poll lacks the slots, the total would be incomplete. */
 	if (slots == NULL && progress->slots_known &&
 	    !all_idle(metrics, slots))
 		return NAN;
@@ -142,7 +144,7 @@ backend_progress_step(struct backend_progress *progress, uint64_t now_ns,
 {
 	double rate;
 
-	/* The server was started again: nothing of before counts. */
+	/* The server has restarted, so discard the history. */
 	if (metrics != NULL &&
 	    metrics->tokens_predicted_total < progress->predicted)
 		backend_progress_reset(progress);

@@ -1,33 +1,36 @@
 /*
- * Rates of llama-server.  Its counter of tokens moves only when a request
- * ends; what the busy slots have decoded so far is added to it, so that a
- * long generation shows as steady work and not as a spike at its end.
- * Where /metrics is switched off the slots alone are followed.
+ * Token and request rates of llama-server.  Its token counter advances only
+ * when a request ends.  The tokens decoded so far by the busy slots are added
+ * to it, so that a long generation shows as a steady rate instead of a spike
+ * at its end.  If /metrics is disabled, only the slots are used.
  *
- * Does no I/O: times come in (monotonic, ns), rates go out; NaN when there is
- * nothing yet to compare with.
+ * This module does no I/O.  Times are monotonic, in nanoseconds.  A rate is
+ * NaN until there is an earlier value to compare with.
  */
 #ifndef DROVER_COLLECT_BACKEND_PROGRESS_H
 #define DROVER_COLLECT_BACKEND_PROGRESS_H
 
 #include "collect/backend_llama.h"
 
-/* A counter that may fall back a little and must not run twice. */
+/* A counter that may drop briefly, without the same range counting twice. */
 struct progress_counter {
-	double		high;		/* NaN: not seen yet */
+	double		high;		/* high-water mark, or NaN */
 	uint64_t	since_ns;
 };
 
-/* Per second since the last call; NaN: value is, or it is the first. */
+/*
+ * Return the rate per second since the last call.  Returns NaN on the first
+ * call or if value is NaN.
+ */
 double	progress_rate(struct progress_counter *counter, double value,
 	    uint64_t now_ns);
 
 struct backend_progress {
-	struct progress_counter	tokens;		/* by /metrics and /slots */
-	struct progress_counter	slot_tokens;	/* by /slots alone */
+	struct progress_counter	tokens;		/* from /metrics and /slots */
+	struct progress_counter	slot_tokens;	/* from /slots only */
 	struct progress_counter	prompt;
 	struct progress_counter	requests;
-	double			predicted;	/* last of /metrics */
+	double			predicted;	/* last /metrics value */
 	double			followed;	/* tokens seen in slots */
 	double			finished;	/* requests seen to end */
 	struct llama_slots	slots;		/* last seen */
@@ -48,7 +51,7 @@ struct backend_rates {
 };
 
 void	backend_progress_reset(struct backend_progress *progress);
-/* metrics or slots NULL: not known this time. */
+/* Compute the rates.  metrics or slots is NULL if this poll lacks it. */
 void	backend_progress_step(struct backend_progress *progress,
 	    uint64_t now_ns, const struct server_metrics *metrics,
 	    const struct llama_slots *slots, struct backend_rates *rates);

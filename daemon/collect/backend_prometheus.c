@@ -14,7 +14,7 @@ field(struct server_metrics *metrics, const struct metric_name *name)
 	return (double *)((char *)metrics + name->offset);
 }
 
-/* Behind {label="value",...}; a value may contain any character. */
+/* Skip {label="value",...}.  A value may contain any character. */
 static const char *
 skip_labels(const char *text)
 {
@@ -44,7 +44,7 @@ is_called(const char *line, size_t length, const char *name)
 	return i == length && name[i] == '\0';
 }
 
-/* SGLang tells its queues once more by the priority of requests. */
+/* Detect the per-priority series in which SGLang repeats its queue metrics. */
 static bool
 is_part(const char *labels)
 {

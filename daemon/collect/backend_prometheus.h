@@ -1,6 +1,6 @@
 /*
- * What a model server counts, out of its /metrics in the text format of
- * Prometheus, whatever it calls it.  Does no I/O.
+ * Parser for a model server's /metrics in the Prometheus text format.  It maps
+ * server-specific names to common fields and does no I/O.
  */
 #ifndef DROVER_COLLECT_BACKEND_PROMETHEUS_H
 #define DROVER_COLLECT_BACKEND_PROMETHEUS_H
@@ -8,17 +8,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* NaN: this version does not have it. */
+/* A field is NaN if the server does not report it. */
 struct server_metrics {
 	double	tokens_predicted_total;
 	double	prompt_tokens_total;
-	double	requests_total;		/* that have ended */
+	double	requests_total;		/* completed */
 	double	requests_processing;
 	double	requests_deferred;
 	double	kv_cache_usage_ratio;
 	double	preemptions_total;
-	double	awake;			/* 0: it sleeps */
-	/* Where the first two counters move only when a request ends. */
+	double	awake;			/* 0 while sleeping */
+	/* Used if the first two counters advance only when a request ends. */
 	double	live_predicted_total;
 	double	live_prompt_total;
 	/* Changes while the engine works; see backend_status.steps. */
@@ -26,18 +26,18 @@ struct server_metrics {
 };
 
 struct metric_name {
-	/* A ':' in it stands for '_' too: some changed that. */
+	/* A ':' also matches '_', because some versions changed it. */
 	const char	*name;
-	const char	*label;		/* only with that one; NULL: any */
+	const char	*label;		/* required label, or NULL */
 	size_t		 offset;	/* in struct server_metrics */
-	bool		 highest;	/* sample; else all are added */
+	bool		 highest;	/* use the maximum, not the sum */
 };
 
 #define METRIC_NAME(called, field, ...)					\
 	{ .name = called,						\
 	    .offset = offsetof(struct server_metrics, field), __VA_ARGS__ }
 
-/* -EBADMSG: there is none of these names. */
+/* Returns -EBADMSG if the body contains none of the names. */
 int	server_metrics_parse(const char *body, size_t length,
 	    const struct metric_name *names, size_t count,
 	    struct server_metrics *metrics);

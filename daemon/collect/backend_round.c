@@ -8,13 +8,15 @@
 #include "collect/canary.h"
 
 /*
- * A probe that gets no answer makes the server SILENT after the timeout,
- * but it is waited for much longer: each new connection to a server that
- * hangs would take a place in its queue of connections until that is full.
+ * An unanswered probe makes the server SILENT after one timeout, but the
+ * connection is kept open for this many timeouts.  Otherwise new connections
+ * would fill the listen queue of a hung server.
  */
 #define PATIENCE_TIMEOUTS	20
 
-/* What changes seldom or costs more is asked every so many rounds. */
+/*
+ * Expensive or rarely changing endpoints are polled once in this many rounds.
+ */
 #define SLOW_ROUNDS		30
 #define SLOW_MS_MAX		UINT64_C(60000)
 
@@ -62,7 +64,7 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 	round_end(watch);
 }
 
-/* All that could be asked was asked; it is a model server, or is it? */
+/* End a round in which no response identified a model server. */
 static void
 round_stranger(struct backend_watch *watch)
 {
@@ -93,7 +95,7 @@ round_loading(struct backend_watch *watch)
 	round_end(watch);
 }
 
-/* The first is due after an interval: by then its work has shown more. */
+/* Delay the first canary by one interval, as real traffic may come first. */
 static void
 came_up(struct backend_watch *watch)
 {
@@ -150,7 +152,7 @@ is_wanted(const struct backend_watch *watch,
 	return endpoint->wanted == NULL || endpoint->wanted(watch);
 }
 
-/* False: there is no such question. */
+/* Send the nth request for an endpoint.  Returns false if there is none. */
 static bool
 ask(struct backend_watch *watch, const struct backend_endpoint *endpoint,
     size_t nth)
@@ -176,8 +178,8 @@ ask(struct backend_watch *watch, const struct backend_endpoint *endpoint,
 }
 
 /*
- * The place in the table from which to go on.  When the kind was found on
- * the way its table is new, and its probe of health has been answered.
+ * Return the index of the next endpoint.  If the kind was detected during this
+ * round, the table has changed and its health probe is skipped.
  */
 static size_t
 next_index(const struct backend_watch *watch,
@@ -191,7 +193,7 @@ next_index(const struct backend_watch *watch,
 	return watch->kind_sure ? 1 : 0;
 }
 
-/* There may be a question for each of its models. */
+/* Send the next request for an endpoint that is polled once per model. */
 static bool
 ask_more(struct backend_watch *watch)
 {
@@ -203,7 +205,10 @@ ask_more(struct backend_watch *watch)
 	    ask(watch, endpoint, watch->asked + 1);
 }
 
-/* The end of the essential part decides that it is up. */
+/*
+ * Send the next request or end the round.  The backend is up once all
+ * essential endpoints have responded.
+ */
 static void
 ask_next(struct backend_watch *watch)
 {
@@ -229,8 +234,8 @@ ask_next(struct backend_watch *watch)
 }
 
 /*
- * Endpoints that are switched off, forbidden to us or unknown to this
- * version are left alone until the next slow round.
+ * Return true if the endpoint is disabled, forbidden or unknown to this
+ * version.  It is then skipped until the next slow round.
  */
 static bool
 is_absent(const struct http_result *result)
@@ -249,7 +254,9 @@ is_absent(const struct http_result *result)
 	}
 }
 
-/* An answer that says no more than that another kind of server gave it. */
+/*
+ * Return true if the response only shows that this is another kind of server.
+ */
 static bool
 is_strange(const struct http_result *result)
 {
@@ -260,14 +267,14 @@ is_strange(const struct http_result *result)
 static void
 note_absent(struct backend_watch *watch, int status)
 {
-	/* Of several models: that one went meanwhile. */
+	/* With several models, 400 means that this one was just unloaded. */
 	if (watch->props.several && status == 400)
 		return;
 	watch->absent |= 1U <<
 	    (watch->endpoint - backend_driver_of(watch)->endpoints);
 }
 
-/* It is up, but something is not as it should be: say so. */
+/* End a round with a warning, because an optional endpoint has failed. */
 static void
 round_blemished(struct backend_watch *watch, const struct http_result *result)
 {
@@ -293,10 +300,10 @@ judge(struct backend_watch *watch, const struct http_result *result)
 	    driver->is_loading != NULL &&
 	    driver->is_loading(result->body, result->body_bytes))
 		return VERDICT_LOADING;
-	/* While the kind is looked for an answer of any kind is news. */
+	/* While detecting the kind, every status is informative. */
 	if (result->status == 200 || !watch->kind_sure)
 		return endpoint->take(watch, result);
-	/* It answers others. */
+	/* The server is running, but rejects our key. */
 	if (endpoint->essential && backend_wants_key(result))
 		return VERDICT_FAILED;
 	if (!endpoint->probe && is_absent(result)) {

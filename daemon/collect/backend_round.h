@@ -1,23 +1,23 @@
 /*
- * A round of questions to a backend: which comes next, and what its answers
- * make of the backend's state.  backend.c says when one begins; it is over
- * when the endpoint of the watch is NULL.
+ * A polling round: the order of the requests to a backend, and the state that
+ * results from the responses.  backend.c decides when a round starts.  The
+ * round has ended when the endpoint of the watch is NULL.
  */
 #ifndef DROVER_COLLECT_BACKEND_ROUND_H
 #define DROVER_COLLECT_BACKEND_ROUND_H
 
 #include "collect/backend_watch.h"
 
-/* It asks that endpoint alone; NULL: all that are wanted. */
+/* Start a round with only this endpoint, or with all wanted ones if NULL. */
 void	backend_round_begin(struct backend_watch *watch,
 	    const struct backend_endpoint *endpoint);
-/* The one question of this turn, to a server at rest; NULL: there is none. */
+/* Return the endpoint to poll next on an idle server, or NULL if none. */
 const struct backend_endpoint *backend_round_at_rest(
 	    struct backend_watch *watch);
-/* What became of the question that is out. */
+/* Handle the result of the pending request. */
 void	backend_round_take(struct backend_watch *watch,
 	    const struct http_result *result);
-/* As late of struct http_events; context is the watch. */
+/* The "late" callback of struct http_events; context is the watch. */
 void	backend_round_late(void *context);
 
 #endif

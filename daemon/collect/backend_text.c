@@ -5,8 +5,8 @@
 #include "collect/backend_text.h"
 
 /*
- * Decodes one character (RFC 3629: no overlong forms, no surrogates).
- * Returns its bytes, or 0.
+ * Decode one UTF-8 character, rejecting overlong forms and surrogates (RFC
+ * 3629).  Returns its length in bytes, or 0 if it is invalid.
  */
 static size_t
 decode(const unsigned char *from, size_t length, uint32_t *character)
@@ -38,7 +38,7 @@ decode(const unsigned char *from, size_t length, uint32_t *character)
 	return bytes;
 }
 
-/* Controls, and what Unicode calls format characters and separators. */
+/* Return true for control characters, format characters and separators. */
 static bool
 is_harmful(uint32_t c)
 {

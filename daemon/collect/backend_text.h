@@ -1,7 +1,7 @@
 /*
- * Text that a stranger sent, made fit to be shown: whatever a server puts
- * into a name or a message, none of it may move a cursor, change a
- * colour or turn the direction of writing on somebody's terminal.
+ * Sanitizing of untrusted text for display.  A name or message from a server
+ * must not be able to move the cursor, change colours or reverse the text
+ * direction on a terminal.
  */
 #ifndef DROVER_COLLECT_BACKEND_TEXT_H
 #define DROVER_COLLECT_BACKEND_TEXT_H
@@ -9,10 +9,10 @@
 #include <stddef.h>
 
 /*
- * Copies length bytes as UTF-8 into to, cut between characters where size
- * ends, always NUL-terminated.  Each control or format character, each
- * line separator and each byte that is not UTF-8 becomes a '?'.  Returns
- * the bytes stored.
+ * Copy length bytes of UTF-8 into to, truncating at a character boundary.  The
+ * result is always NUL-terminated.  Control characters, format characters,
+ * line separators and invalid bytes are replaced with '?'.  Returns the number
+ * of bytes stored.
  */
 size_t	backend_text_clean(char *to, size_t size, const char *from,
 	    size_t length);

@@ -1,6 +1,6 @@
 /*
- * From what the endpoints said, and the kernel of its connections, to the
- * values of metrics_backend.def.
+ * Conversion of poll results and connection counts into the values of
+ * metrics_backend.def.
  */
 #include <math.h>
 #include <stdio.h>
@@ -41,8 +41,8 @@ backend_forget(struct backend_watch *watch)
 }
 
 /*
- * How long a model stays without requests is what was left of it just after
- * one, at most; people say it in whole minutes, or at least in tens of seconds.
+ * Estimate the keep-alive time of a model as the longest remaining time seen
+ * so far.  Round up to ten seconds, since users configure round values.
  */
 static int64_t
 stay_s(const struct canary_question *before,
@@ -55,7 +55,7 @@ stay_s(const struct canary_question *before,
 	    before->stay_s > left_s ? before->stay_s : left_s;
 }
 
-/* In memory: the one in doubt, else the first; NULL: none. */
+/* Return the suspect model if it is loaded, else the first loaded, or NULL. */
 static const struct backend_model *
 model_to_ask(const struct backend_watch *watch)
 {
@@ -88,7 +88,7 @@ backend_canary_question(struct backend_watch *watch)
 		return;
 	snprintf(question->model, sizeof(question->model), "%s",
 	    model->name);
-	/* It was that model, which makes no text, or went. */
+	/* A refusal applied only to the previous model. */
 	if (strcmp(before.model, question->model) != 0)
 		canary_forget(watch->canary);
 	question->context_tokens = model->context_tokens;
@@ -107,7 +107,7 @@ backend_status_conclude(struct backend_status *status, double connections,
 
 	value[BACKEND_METRIC_connections] = connections;
 	status->in_flight_is_bound = !told && connections > idle;
-	/* What is on its way to a slot was not told yet. */
+	/* The server does not yet report requests that are in transit. */
 	if (told)
 		value[BACKEND_METRIC_in_flight] = fmax(routed,
 		    busy + (isnan(deferred) ? 0 : deferred));
@@ -119,8 +119,8 @@ backend_status_conclude(struct backend_status *status, double connections,
 }
 
 /*
- * In use is what others use.  A canary that came while all slots were busy
- * waits for one.
+ * Exclude our own canary from the load.  If it arrived while all slots were
+ * busy, it is among the deferred requests.
  */
 void
 backend_leave_canary_out(struct backend_watch *watch)

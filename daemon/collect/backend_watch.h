@@ -1,9 +1,9 @@
 /*
- * Inside the backend watch: what backend.c (time), backend_round.c (state) and
- * drivers (what is asked, what is learned from it) share.
+ * Internal state of a backend watch, shared by backend.c (timing),
+ * backend_round.c (state) and the drivers (endpoints and parsing).
  *
- * A round asks one endpoint after the other over one connection.  The
- * first of them is the probe of its health.
+ * A round requests one endpoint after another over a single connection.  The
+ * first endpoint is the health probe.
  */
 #ifndef DROVER_COLLECT_BACKEND_WATCH_H
 #define DROVER_COLLECT_BACKEND_WATCH_H
@@ -16,35 +16,39 @@
 #include "collect/backend_progress.h"
 #include "collect/http_client.h"
 
-/* What the answer to a question means for the round. */
+/* The effect of a response on the round. */
 enum verdict {
-	VERDICT_NEXT,		/* go on */
-	VERDICT_LOADING,	/* it loads a model; the round is over */
-	VERDICT_FAILED		/* not what it should be; likewise */
+	VERDICT_NEXT,		/* continue */
+	VERDICT_LOADING,	/* loading a model; end the round */
+	VERDICT_FAILED		/* bad response; end the round */
 };
 
 struct backend_endpoint {
 	const char	*path;
-	/* What to ask there as the nth question of a round; false: no more.
-	   NULL: path, once. */
+	/*
+	 * Write the path of the nth request to this endpoint in a round, or
+	 * return false if there are no more.  If NULL, path is requested once.
+	 */
 	bool		(*question)(const struct backend_watch *, size_t nth,
 			    char path[HTTP_PATH_BYTES]);
-	bool		 probe;		/* of health: waited for patiently */
-	bool		 essential;	/* if it fails the backend is not up */
-	/* May be NULL: ask in each round. */
+	bool		 probe;		/* health probe; waits longer */
+	bool		 essential;	/* must succeed for state UP */
+	/* If NULL, the endpoint is polled in every round. */
 	bool		(*wanted)(const struct backend_watch *);
 	enum verdict	(*take)(struct backend_watch *,
 			    const struct http_result *);
-	/* Asked of a server at rest, alone, in one of so many turns; 0: not
-	   then.  The largest that fits goes first. */
+	/*
+	 * On an idle server, poll this endpoint once in this many turns, or
+	 * never if 0.  If several are due, the largest value wins.
+	 */
 	unsigned int	 rest_turns;
 };
 
-/* Whether the models are still those that the last round has found. */
+/* Whether the model list from the last round is still valid. */
 enum backend_models_known {
 	MODELS_KNOWN,
-	MODELS_CHANGED,		/* no round has begun since */
-	MODELS_ASKED		/* one has, and is under way */
+	MODELS_CHANGED,		/* no round has started since */
+	MODELS_ASKED		/* a round is in progress */
 };
 
 struct backend_watch {
@@ -55,49 +59,51 @@ struct backend_watch {
 	struct backend_status	 status;
 	uint64_t		 interval_ms;
 	uint64_t		 timeout_ms;
-	unsigned int		 slots_given;	/* 0; of one that tells none */
-	bool			 has_key;	/* it is sent one */
-	int			 key_error;	/* of reading it */
-	bool			 find_kind;	/* not given: ask for it */
+	unsigned int		 slots_given;	/* configured, or 0 */
+	bool			 has_key;	/* a key is sent */
+	int			 key_error;	/* from reading the key */
+	bool			 find_kind;	/* kind not configured */
 	bool			 kind_sure;	/* since it last came up */
 	bool			 maybe_ollama;	/* has /api/version; its kind is
 						   not confirmed yet */
-	bool			 looked_for;	/* nobody says that it is one */
+	bool			 looked_for;	/* discovered, not configured */
 
-	/* the round under way */
+	/* The current round. */
 	const struct backend_endpoint	*endpoint;	/* NULL: none */
-	size_t			 asked;		/* there, before this */
+	size_t			 asked;		/* request number */
 	bool			 late_told;
-	int			 refused;	/* 401, 403: before its kind
-						   was known; 0 */
+	/* 401 or 403 during detection, or 0 */
+	int			 refused;
 	bool			 slow_round;
-	bool			 rest_round;	/* one question, and no more */
+	bool			 rest_round;	/* only one request */
 	bool			 metrics_known;
 	bool			 slots_known;
-	/* To these two; while it is busy they come between its batches. */
+	/* Responses to /metrics and /slots; see backend_progress.h. */
 	double			 answers;
 
-	/* how much it is asked */
+	/* Polling rate. */
 	bool			 use_told;	/* by backend_watch_use() */
 	bool			 in_use;
-	bool			 rests;		/* and nobody else uses it */
+	/* idle, with no other clients */
+	bool			 rests;
 	unsigned int		 rest_turn;
-	uint64_t		 round_ms;	/* the last one began */
+	uint64_t		 round_ms;	/* start of the last round */
 
-	/* canaries */
+	/* Canaries. */
 	struct canary		*canary;
-	struct canary_question	 canary_question; /* while it was up last */
-	char			 canary_model[96]; /* in doubt; "": none */
+	struct canary_question	 canary_question; /* from the last good round */
+	char			 canary_model[96]; /* suspect model, or "" */
 	uint64_t		 canary_interval_ms;
 	uint64_t		 canary_timeout_ms;
 	uint64_t		 canary_due_ms;
-	uint64_t		 canary_needed_ms; /* until then, even in use */
+	/* send even if busy until then */
+	uint64_t		 canary_needed_ms;
 	bool			 canary_wanted;
 	enum backend_models_known models_known;
-	bool			 canary_counted; /* out since before the round,
-						    so the server counts it */
+	/* sent before this round, so the server counts it */
+	bool			 canary_counted;
 
-	/* what is kept from round to round */
+	/* State kept between rounds. */
 	bool			 stored_known;
 	bool			 loaded_known;
 	uint64_t		 slow_next_ms;
@@ -113,20 +119,19 @@ struct backend_watch {
 	struct backend_progress	 progress;
 };
 
-/* For drivers.  To go on where error is 0; an endpoint that is asked now and
-   then. */
+/* Return VERDICT_NEXT if error is 0, and VERDICT_FAILED otherwise. */
 enum verdict backend_verdict(int error);
-/* {"version": "0.24.0"}, as Ollama and vLLM say it. */
+/* Parse {"version": "0.24.0"}, as sent by Ollama and vLLM. */
 enum verdict backend_take_version(struct backend_watch *watch,
 	    const struct http_result *result);
 bool	backend_now_and_then(const struct backend_watch *watch);
-/* Turns what a round has learned into values and models. */
+/* Convert the results of a round into metric values and models. */
 void	backend_conclude(struct backend_watch *watch);
-/* What is in use is what others use. */
+/* Exclude our own canary from the load metrics. */
 void	backend_leave_canary_out(struct backend_watch *watch);
-/* Keeps what a canary would ask; "" as its model: there is none to ask. */
+/* Prepare the next canary request.  Its model is "" if none is loaded. */
 void	backend_canary_question(struct backend_watch *watch);
-/* The server is not up: nothing but the names of its models is known. */
+/* Discard everything but the model names, because the server is not up. */
 void	backend_forget(struct backend_watch *watch);
 
 #endif

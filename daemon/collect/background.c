@@ -1,4 +1,4 @@
-/* A thread for work that may never return. */
+/* A thread for work that may block forever. */
 #include "collect/background.h"
 
 #include <errno.h>
@@ -11,12 +11,12 @@
 #define STOP_WAIT_NS	(INT64_C(100) * 1000 * 1000)
 
 /*
- * The thread and its owner share this.  Whoever lets go last frees it:
- * the owner when the thread has ended, the thread when it was stuck while
- * the owner left.
+ * State shared by the thread and its owner.  The owner frees it if the thread
+ * has ended.  If the thread was stuck when the owner stopped it, the thread
+ * frees it.
  */
 struct background {
-	pthread_mutex_t		 lock;		/* of what is published */
+	pthread_mutex_t		 lock;		/* protects the results */
 	pthread_mutex_t		 state_lock;
 	pthread_cond_t		 changed;
 	struct background_work	 work;
@@ -49,7 +49,7 @@ background_free(struct background *background)
 	free(background);
 }
 
-/* Note the end of a round and wait for the next.  False: stop. */
+/* Signal the end of a round and wait for the next.  Returns false to stop. */
 static bool
 next_round(struct background *background)
 {

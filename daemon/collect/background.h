@@ -1,10 +1,9 @@
 /*
- * Work that can block in the kernel for ever, such as statvfs(2) on a
- * dead network file system or a sensor behind a stuck bus, done again and
- * again on a thread of its own.  Nobody ever waits for it: the round
- * publishes what it found under the lock, the collector takes what was
- * published last, and a thread that is stuck is left behind with what it
- * holds when the collector is closed.
+ * Periodic work on its own thread, for calls that can block forever in the
+ * kernel, such as statvfs(2) on a dead network file system or reading a sensor
+ * on a stuck bus.  Each round publishes its results under the lock, and the
+ * collector reads the latest results without waiting.  A thread that is stuck
+ * when the collector is closed is abandoned with its resources.
  */
 #ifndef DROVER_COLLECT_BACKGROUND_H
 #define DROVER_COLLECT_BACKGROUND_H
@@ -17,30 +16,29 @@ struct background;
 
 struct background_work {
 	void	(*round)(struct background *background, void *context);
-	void	(*release)(void *context);	/* free(context) and such */
+	void	(*release)(void *context);	/* frees context */
 	int64_t	pace_ns;
-	size_t	stack_bytes;	/* 0: enough for system calls */
+	size_t	stack_bytes;	/* 0: a small default */
 };
 
 /*
- * 0 or a negative errno; context then still belongs to the caller.  The
- * thread blocks all signals.
+ * Start the thread, with all signals blocked.  Returns 0 or a negative errno.
+ * On error, the caller still owns context.
  */
 int	background_start(struct background **background,
 	    const struct background_work *work, void *context);
 
 /*
- * End the thread, which releases context.  Waits for a moment, not for
- * ever: a thread in the middle of a round frees everything when that
- * round ends.
+ * Stop the thread and release context.  This waits only briefly.  A thread
+ * that is still in a round frees everything when the round ends.
  */
 void	background_stop(struct background *background);
 
-/* Wait for the end of the first round, at most so long.  True: ended. */
+/* Wait for the first round to end.  Returns false on timeout. */
 bool	background_wait_first(struct background *background,
 	    int64_t timeout_ns);
 
-/* Guard what a round publishes.  Held for copies only, never for I/O. */
+/* Lock the published results.  Hold the lock only to copy, never for I/O. */
 void	background_lock(struct background *background);
 void	background_unlock(struct background *background);
 

@@ -11,12 +11,11 @@
 #include "collect/http_client.h"
 #include "shm/clock.h"
 
-/* To go on with this takes no template and hardly any model fails at it. */
-/* What is late is waited for so many times as long. */
+/* A late canary is abandoned after this many timeouts. */
 #define PATIENCE_TIMEOUTS	20
 /* Ollama cannot unload or replace a runner while a canary waits for it. */
 #define PATIENCE_NO_SLOTS	2
-/* From so many on one character again and again is no accident. */
+/* A character repeated at least this often is considered garbage. */
 #define SAME_MIN		8
 
 struct canary {
@@ -27,9 +26,9 @@ struct canary {
 	int64_t			 outcome_wall_ns;
 	uint64_t		 ended_ms;
 	enum canary_outcome	 outcome;
-	unsigned int		 wrong;		/* in a row */
-	char			 asked[96];	/* the model of the last one */
-	char			 model[96];	/* that the outcome is about */
+	unsigned int		 wrong;		/* consecutive */
+	char			 asked[96];	/* model of the last canary */
+	char			 model[96];	/* model of the outcome */
 	bool			 out;
 	bool			 late;
 	bool			 refused;
@@ -41,7 +40,7 @@ boottime_ms(void)
 	return clock_ms(CLOCK_BOOTTIME);
 }
 
-/* Of Ollama's generate, and of the completions of OpenAI's interface. */
+/* Return the text of an Ollama or OpenAI completion, or NULL. */
 static const json_t *
 answer_text(const json_t *answer)
 {
@@ -62,7 +61,7 @@ answer_tokens(const json_t *answer)
 	    "usage"), "completion_tokens") : tokens;
 }
 
-/* UTF-8: the first character ends where the next begins. */
+/* Return true if the text is a single UTF-8 character repeated many times. */
 static bool
 is_one_character(const char *text, size_t length)
 {
@@ -87,7 +86,7 @@ judge_text(const json_t *answer)
 	if (text == NULL)
 		return CANARY_OUTCOME_WRONG;
 	length = json_string_length(text);
-	/* Tokens that are shown as nothing are tokens. */
+	/* Tokens that render as empty text still count. */
 	if (length == 0)
 		return answer_tokens(answer) >= 1 ? CANARY_OUTCOME_GOOD :
 		    CANARY_OUTCOME_WRONG;
@@ -106,8 +105,8 @@ canary_judge_answer(const char *body, size_t length)
 }
 
 /*
- * What says nothing of the engine: it is not taken (an embedding model, a
- * key is asked for), or not now (it loads, its queue is full).
+ * Classify a result.  A rejection (embedding model, missing key) or a
+ * temporary condition (loading, queue full) says nothing about the engine.
  */
 static enum canary_outcome
 judge_result(struct canary *canary, const struct http_result *result)

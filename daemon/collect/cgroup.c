@@ -1,4 +1,4 @@
-/* The control group this process is in. */
+/* Metrics of this process's control group. */
 #include "collect/cgroup.h"
 
 #include <stdio.h>
@@ -50,7 +50,7 @@ cgroup_close(struct cgroup *cgroup)
 	cgroup->membership_length = 0;
 }
 
-/* Is controller one of the words of a list such as "cpu,cpuacct"? */
+/* Check whether controller appears in a list such as "cpu,cpuacct". */
 static bool
 has_controller(struct collect_text list, const char *controller)
 {
@@ -129,8 +129,8 @@ open_pressure(struct cgroup *cgroup, const char *mount,
 }
 
 /*
- * In a container without a control group namespace the path is that of
- * the host while the mount shows the container's group as its root.
+ * In a container without a cgroup namespace, the path is the host's, but the
+ * container's group is mounted as the root.
  */
 static struct collect_text
 visible_path(const struct cgroup *cgroup, const char *mount,

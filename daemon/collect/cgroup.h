@@ -1,9 +1,9 @@
 /*
- * The control group this process is in.  In version 2: memory.current,
- * memory.events and the pressure files.  On a machine with version 1, or
- * both, what the memory controller of version 1 has instead:
- * usage_in_bytes, failcnt (the limit was reached) and the oom_kill of
- * oom_control; high and oom are unknown there.
+ * Metrics of this process's control group.  With cgroup v2 they come from
+ * memory.current, memory.events and the pressure files.  With v1 or a hybrid
+ * setup they come from the v1 memory controller: usage_in_bytes, failcnt
+ * (limit hits) and oom_kill in oom_control.  The high and oom counts are
+ * unknown there.
  */
 #ifndef DROVER_COLLECT_CGROUP_H
 #define DROVER_COLLECT_CGROUP_H
@@ -30,17 +30,17 @@ struct cgroup {
 
 void	cgroup_open(struct cgroup *cgroup, const char *root);
 void	cgroup_close(struct cgroup *cgroup);
-/* Notice that the process was moved to another group. */
+/* Reopen the files if the process has moved to another group. */
 void	cgroup_rescan(struct cgroup *cgroup, struct source_buffer *buffer);
 void	cgroup_sample(struct cgroup *cgroup, struct collect_round *round);
 
 /*
- * The path of the group, from /proc/self/cgroup: version 2 with
- * controller NULL, else that of a controller of version 1.  Empty: none.
+ * Find the group's path in the text of /proc/self/cgroup, for a v1 controller
+ * or, if controller is NULL, for v2.  Returns an empty text if there is none.
  */
 struct collect_text cgroup_path(struct collect_text membership,
 	    const char *controller);
-/* memory.events or memory.oom_control; what is not in it is NaN. */
+/* Parse memory.events or memory.oom_control.  Missing fields are NaN. */
 void	cgroup_events_parse(struct collect_text text,
 	    struct cgroup_events *events);
 

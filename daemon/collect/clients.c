@@ -10,20 +10,20 @@
 #include "collect/held.h"
 #include "collect/socket_diag.h"
 
-/* Of one server; http_client looks up no more. */
+/* Per server; http_client resolves no more than this. */
 #define ADDRESSES_MAX	8
 #define NOBODY		SIZE_MAX
 #define STATE(name)	(1U << TCP_##name)
 
-/* A connection of drover itself. */
+/* One of drover's own connections. */
 struct own_connection {
 	struct socket_end	local;
 	struct socket_end	remote;
-	bool			known;		/* the two are */
-	bool			met;		/* its other end was seen */
+	bool			known;		/* both ends are set */
+	bool			met;		/* server side was seen */
 };
 
-/* One server while it is counted for. */
+/* The state for one server during a count. */
 struct counted_server {
 	struct socket_end	address[ADDRESSES_MAX];
 	size_t			listener[ADDRESSES_MAX];
@@ -79,7 +79,7 @@ clients_close(struct clients *clients)
 	free(clients);
 }
 
-/* While a connection is made it has no other end. */
+/* Get both ends of a connection.  Returns false while it is connecting. */
 static bool
 find_own(struct own_connection *own, int fd)
 {
@@ -151,7 +151,7 @@ has_port(const uint16_t *ports, size_t count, uint16_t port)
 	return false;
 }
 
-/* The ports of a server are all the same; each port once. */
+/* Collect the distinct ports.  All addresses of a server share one port. */
 static size_t
 find_ports(struct clients *clients, uint16_t *ports)
 {
@@ -192,7 +192,7 @@ take_listener(void *context, const struct socket_seen *seen)
 	clients->listeners[clients->listener_count++] = *seen;
 }
 
-/* Several may listen on one address: the first stands for all of them. */
+/* Find the listener that best matches an address.  The first wins a tie. */
 static size_t
 find_listener(const struct clients *clients, const struct socket_end *end)
 {
@@ -279,8 +279,9 @@ take_connection(void *context, const struct socket_seen *seen)
 }
 
 /*
- * A full queue of the server leaves its end of our connection in SYN_RECV,
- * where nothing is counted, but which shows that it is here.
+ * Query the kernel's sockets.  If the server's listen queue is full, its end
+ * of our connection stays in SYN_RECV.  That is not counted, but it shows that
+ * the server is local.
  */
 static int
 dump(struct clients *clients, int router)
@@ -298,7 +299,7 @@ dump(struct clients *clients, int router)
 	if (error != 0)
 		return error;
 	find_listeners(clients);
-	/* What cannot be told from others counts as theirs. */
+	/* On failure, the router's connections count as clients. */
 	clients->held.count = 0;
 	if (router != 0)
 		(void)held_find(&clients->held, &clients->diag, router,
@@ -318,7 +319,10 @@ is_established(int fd)
 	    info.tcpi_state == TCP_ESTABLISHED;
 }
 
-/* After the look, so that an end that is gone is no riddle. */
+/*
+ * Return true if our own connection has no local server side.  The state is
+ * checked after the dump, so that a closed connection is not misread.
+ */
 static bool
 is_elsewhere(const struct counted_server *server,
     const struct client_count *count)

@@ -1,15 +1,14 @@
 /*
- * Who is connected to the model servers of this machine: the server's ends
- * of established TCP connections, those of drover itself left out.
+ * Counting of the clients of local model servers.  The server sides of
+ * established TCP connections are counted, excluding drover's own.
  *
- * A connection belongs to the server whose listening socket would take it
- * now: the one bound to its local address, else the one bound to every
- * address.  So a proxy on another address of this machine with the same
- * port is not mistaken for the server behind it.  Where nothing listens
- * any more, as with a server that ends in an orderly way, those that are
- * left are still counted.
+ * A connection belongs to the server whose listening socket would accept it
+ * now: the one bound to its local address, or else the one bound to the
+ * wildcard address.  Thus a proxy on the same port of another local address is
+ * not mistaken for the server behind it.  Connections are still counted after
+ * the listener has closed, as during a graceful shutdown.
  *
- * A connection that the client has half closed is not counted.
+ * Connections that the client has half-closed are not counted.
  */
 #ifndef DROVER_COLLECT_CLIENTS_H
 #define DROVER_COLLECT_CLIENTS_H
@@ -18,32 +17,33 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-/* One that asks how it is, and one for canaries. */
+/* One connection for polling and one for canaries. */
 #define CLIENTS_OWN	2
 
 struct client_count {
-	/* What the URL of the server names; all of it, or nothing is
-	 * known. */
+	/* All addresses that the server's URL resolves to, or none. */
 	const struct sockaddr_storage *addresses;
 	size_t	 address_count;
-	/* Drover's connections to it; -1: none. */
+	/* The sockets of drover's own connections, or -1. */
 	int	 own[CLIENTS_OWN];
-	/* A connection on which nobody waits, and that was silent for so long,
-	 * is idle. */
+	/*
+	 * A connection is idle after this long without traffic, unless a
+	 * client is waiting for a response.
+	 */
 	uint32_t idle_ms;
 	/*
-	 * Filled.  NaN: the server is on another machine, or behind an
-	 * address of this one in another network namespace (drover's own
-	 * connection has no other end here), or the kernel does not say.
+	 * Output.  NaN if the server is on another machine or in another
+	 * network namespace (drover's own connection has no local server
+	 * side), or if the kernel query fails.
 	 */
 	double	 connections;
-	/* Filled: those of them that wait for an answer. */
+	/* Output: connections that are waiting for a response. */
 	size_t	 waiting;
-	/* Filled: those that are idle. */
+	/* Output: idle connections. */
 	size_t	 idle;
-	/* Filled: those that are being answered just now. */
+	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
-	/* Filled, of the socket that it listens on; 0: not found. */
+	/* Output: the listening socket, or 0 if it was not found. */
 	uint64_t listener_inode;
 	uint32_t listener_uid;
 	uint16_t listener_port;
@@ -51,14 +51,14 @@ struct client_count {
 
 struct clients;
 
-/* Belongs to one thread, like what it counts.  0 or -ENOMEM. */
+/* Create a counter for use by a single thread.  Returns 0 or -ENOMEM. */
 int	clients_open(struct clients **clients);
 void	clients_close(struct clients *clients);
 
 /*
- * Counts for each of them; the own connections of all are left out from
- * each, and so are those of drover's router, a process id or 0.  Does not
- * wait, and costs the same for one server and for several.
+ * Count the clients of each server.  drover's own connections are excluded, as
+ * are those of its router, given as a process ID or 0.  This does not block,
+ * and costs the same for one server as for several.
  */
 void	clients_count(struct clients *clients, struct client_count *counts,
 	    size_t count, int router);

@@ -1,6 +1,6 @@
 /*
- * The entries of a directory of /sys, in natural order (sda, sdb; eth2,
- * eth10), so that devices keep their place from scan to scan.
+ * Listing of a /sys directory in natural order (sda, sdb; eth2, eth10), so
+ * that devices keep their positions between scans.
  */
 #ifndef DROVER_COLLECT_DIRECTORY_H
 #define DROVER_COLLECT_DIRECTORY_H
@@ -13,7 +13,7 @@ struct directory {
 	size_t		  count;
 };
 
-/* Hidden entries are left out; a missing directory is an empty one. */
+/* Read a directory, skipping hidden entries.  A missing one reads as empty. */
 void	directory_read(struct directory *directory, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 void	directory_free(struct directory *directory);

@@ -1,4 +1,4 @@
-/* Whole disks. */
+/* Metrics of whole disks. */
 #include "collect/disk.h"
 
 #include <stdio.h>
@@ -43,7 +43,7 @@ disks_close(struct disks *disks)
 	disks->count = 0;
 }
 
-/* Optical and floppy drives; the boot partitions of eMMC. */
+/* Return true for optical drives, floppy drives and eMMC boot partitions. */
 static bool
 is_other_drive(const char *name)
 {
@@ -72,7 +72,7 @@ read_number(const char *root, const char *name, const char *file,
 	return text_number(&text);
 }
 
-/* "Samsung SSD 980", with what is not printable shown as "?". */
+/* Read the model, such as "Samsung SSD 980".  Unprintable bytes become "?". */
 static void
 read_label(struct disk *disk, const char *root, const char *name,
     struct source_buffer *buffer)
@@ -94,7 +94,7 @@ read_label(struct disk *disk, const char *root, const char *name,
 	disk->label[length] = '\0';
 }
 
-/* False: not a disk to be watched. */
+/* Open a disk.  Returns false if it should not be monitored. */
 static bool
 disk_open(struct disk *disk, const char *root, const char *name,
     struct source_buffer *buffer)
@@ -114,7 +114,7 @@ disk_open(struct disk *disk, const char *root, const char *name,
 	return true;
 }
 
-/* Move the disk out of the old list, if it is there and not gone. */
+/* Move a disk from the old list.  Returns false if it is absent or gone. */
 static bool
 disk_take(struct disk *disk, const char *name, struct disks *from)
 {

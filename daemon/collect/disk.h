@@ -1,7 +1,7 @@
 /*
- * Whole disks: /sys/block/NAME/stat of every disk that has hardware (or a
- * hypervisor) behind it.  Loop, zram, RAM, device-mapper and RAID devices
- * are left out: their I/O is done again by the disks below them.
+ * Metrics of whole disks, from /sys/block/NAME/stat of every disk that is
+ * backed by hardware or a hypervisor.  Loop, zram, RAM, device-mapper and RAID
+ * devices are skipped, so that I/O is not counted twice.
  */
 #ifndef DROVER_COLLECT_DISK_H
 #define DROVER_COLLECT_DISK_H
@@ -9,7 +9,7 @@
 #include "collect/round.h"
 #include "collect/source.h"
 
-/* As the kernel counts since boot; times in ms, sectors of 512 bytes. */
+/* Kernel counters since boot.  Times are in ms, and sectors are 512 bytes. */
 struct disk_counts {
 	double	reads, read_sectors, read_ms;
 	double	writes, write_sectors, write_ms;
@@ -35,11 +35,11 @@ struct disks {
 
 void	disks_open(struct disks *disks, const char *root);
 void	disks_close(struct disks *disks);
-/* Look for disks that came or went. */
+/* Detect added and removed disks. */
 void	disks_rescan(struct disks *disks, struct source_buffer *buffer);
 void	disks_sample(struct disks *disks, struct collect_round *round);
 
-/* What is not in the text is NaN. */
+/* Parse a stat file.  Missing fields are NaN. */
 void	disk_parse(struct collect_text text, struct disk_counts *counts);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * What drover knows of llama-server: what it is asked, and what that says.
- */
+/* The driver for llama-server. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +15,7 @@ take_health(struct backend_watch *watch, const struct http_result *result)
 	    result->body_bytes));
 }
 
-/* Each model has a server of its own behind it, which counts by itself. */
+/* Sum the metrics, since each model has its own server and counters. */
 static void
 add_metrics(struct backend_watch *watch, const struct server_metrics *more)
 {
@@ -48,7 +46,7 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_NEXT;
 }
 
-/* What would do in a URL as it is; a '/' does in a query. */
+/* Return true if c needs no escaping in a URL query. */
 static bool
 is_plain(char c)
 {
@@ -57,9 +55,8 @@ is_plain(char c)
 }
 
 /*
- * A question about a model loads it, which may end another with what it is
- * generating: those that are loaded are asked, and the server is told to leave
- * it at that.
+ * Build the path of a request about one model.  Such a request normally loads
+ * the model, which may evict a busy one, so autoload is turned off.
  */
 static void
 write_question(char path[HTTP_PATH_BYTES], const char *about,
@@ -107,8 +104,8 @@ ask_slots(const struct backend_watch *watch, size_t nth,
 }
 
 /*
- * /metrics and /slots, unlike the others, wake a sleeping llama-server and keep
- * it from falling asleep: they are asked while there is something to see.
+ * Unlike the other endpoints, /metrics and /slots wake llama-server and keep
+ * it awake, so they are polled only while it is in use.
  */
 static bool
 metrics_wanted(const struct backend_watch *watch)
@@ -154,7 +151,7 @@ take_slots(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_NEXT;
 }
 
-/* Of several models some come and go. */
+/* A server with several models loads and unloads them at any time. */
 static bool
 models_wanted(const struct backend_watch *watch)
 {
@@ -169,7 +166,7 @@ take_models(struct backend_watch *watch, const struct http_result *result)
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
-/* Now and then, and each time where it tells whether more may be asked. */
+/* Poll /props in slow rounds, or in every round if the server can sleep. */
 static bool
 props_wanted(const struct backend_watch *watch)
 {
@@ -190,12 +187,12 @@ take_props(struct backend_watch *watch, const struct http_result *result)
 static const struct backend_endpoint llama_endpoints[] = {
 	{ .path = "/health", .probe = true, .essential = true,
 	    .take = take_health, .rest_turns = 1 },
-	/* The first that it keeps from who has no key. */
+	/* This is the first endpoint that requires the key. */
 	{ .path = "/props", .essential = true, .wanted = props_wanted,
 	    .take = take_props, .rest_turns = 2 },
 	{ .path = "/v1/models", .wanted = models_wanted,
 	    .take = take_models },
-	/* In this order: see backend_progress.h. */
+	/* The order matters; see backend_progress.h. */
 	{ .path = "/metrics", .question = ask_metrics,
 	    .wanted = metrics_wanted, .take = take_metrics },
 	{ .path = "/slots", .question = ask_slots, .wanted = slots_wanted,
@@ -227,7 +224,7 @@ conclude_llama_models(struct backend_watch *watch)
 	value[BACKEND_METRIC_models_loaded] = (double)loaded;
 }
 
-/* What the slots hold, where the server has no figure of its own. */
+/* Estimate KV cache usage from the slots, if the server does not report it. */
 static double
 slots_used_percent(const struct llama_slots *slots)
 {

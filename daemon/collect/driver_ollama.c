@@ -1,6 +1,4 @@
-/*
- * What drover knows of Ollama: what it is asked, and what that says.
- */
+/* The driver for Ollama. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -66,10 +64,10 @@ conclude_ollama(struct backend_watch *watch)
 }
 
 /*
- * Each request sets again for how long the model stays, and another context
- * makes Ollama load it again: both are asked for as they are.  Before version
- * 0.11 it does not tell the context; then the usual one is taken.  -EINVAL: the
- * model is on its way out.
+ * Build a canary request.  Every request resets the keep-alive time, and a
+ * different context size makes Ollama reload the model, so the current values
+ * are passed for both.  Versions before 0.11 do not report the context size,
+ * and the default is used.  Returns -EINVAL if the model has expired.
  */
 static int
 ollama_question(const struct canary_question *question, json_t **value)

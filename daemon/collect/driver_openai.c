@@ -1,10 +1,10 @@
 /*
- * A server of which no more is known than that it has OpenAI's API: it tells
- * its models, and perhaps how it is.  Its connections show who uses it.
+ * The driver for a generic OpenAI-compatible server.  It reports its models
+ * and possibly its health.  Its load is inferred from its connections.
  */
 #include "collect/backend_openai.h"
 
-/* Some say nothing, others words of their own. */
+/* Ignore the body, which is empty or server-specific. */
 static enum verdict
 take_health(struct backend_watch *watch, const struct http_result *result)
 {

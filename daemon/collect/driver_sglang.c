@@ -1,7 +1,6 @@
 /*
- * What drover knows of SGLang: what it is asked, and what that says.  Its
- * /health takes a second and has it make a token: that is left to canaries.
- * /metrics is there with --enable-metrics.
+ * The driver for SGLang.  Its /health takes a second and generates a token, so
+ * that check is left to canaries.  /metrics requires --enable-metrics.
  */
 #include <math.h>
 
@@ -16,7 +15,7 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 	return watch->metrics_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
-/* The requests that all its schedulers together work on at once. */
+/* Return the maximum number of concurrent requests, over all schedulers. */
 static double
 count_slots(const json_t *info)
 {
@@ -46,8 +45,10 @@ take_info(struct backend_watch *watch, const struct http_result *result)
 	return told ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
-/* Its name before; where both are there it warns who uses the old one.  The
-   other was asked first, and nothing else that may be absent. */
+/*
+ * Use the old name only if /server_info is absent, because new versions log a
+ * warning for it.  No other endpoint can be marked absent at this point.
+ */
 static bool
 old_info_wanted(const struct backend_watch *watch)
 {

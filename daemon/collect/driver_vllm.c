@@ -1,7 +1,6 @@
 /*
- * What drover knows of vLLM: what it is asked, and what that says.  It has one
- * model, and adapters of that.  Of all this it keeps only /v1/models from who
- * has no key.
+ * The driver for vLLM, which serves one model and its adapters.  Of the
+ * endpoints used here, only /v1/models requires the key.
  */
 #include <math.h>
 
@@ -12,7 +11,7 @@
 /* Keeps a small change of the KV cache usage visible beside large counters. */
 #define KV_USAGE_SCALE	1e6
 
-/* Without a body; 503 once its engine is dead. */
+/* The body is empty.  The status is 503 once the engine has died. */
 static enum verdict
 take_health(struct backend_watch *watch, const struct http_result *result)
 {
@@ -24,7 +23,7 @@ take_health(struct backend_watch *watch, const struct http_result *result)
 static enum verdict
 take_metrics(struct backend_watch *watch, const struct http_result *result)
 {
-	/* With --disable-log-stats it counts nothing. */
+	/* There are no metrics with --disable-log-stats. */
 	watch->metrics_known = vllm_parse_metrics(result->body,
 	    result->body_bytes, &watch->metrics) == 0;
 	if (watch->metrics_known && !isnan(watch->metrics.awake))
@@ -32,8 +31,10 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_NEXT;
 }
 
-/* Before version 0.12 /metrics does not say it, and this is there for
-   developers alone. */
+/*
+ * Before version 0.12, /metrics lacks the sleep state.  /is_sleeping is the
+ * fallback, but exists only in development mode.
+ */
 static bool
 sleep_wanted(const struct backend_watch *watch)
 {
@@ -79,13 +80,13 @@ vllm_parse_metrics(const char *body, size_t length,
 		METRIC_NAME("vllm:num_requests_waiting", requests_deferred),
 		METRIC_NAME("vllm:kv_cache_usage_perc", kv_cache_usage_ratio,
 		    .highest = true),
-		/* The same, before version 0.9 and for a while after. */
+		/* The name used until shortly after version 0.9. */
 		METRIC_NAME("vllm:gpu_cache_usage_perc", kv_cache_usage_ratio,
 		    .highest = true),
 		METRIC_NAME("vllm:num_preemptions_total", preemptions_total),
 		METRIC_NAME("vllm:engine_sleep_state", awake,
 		    .label = "sleep_state=\"awake\"", .highest = true),
-		/* The sum over all engines, so that each of them shows. */
+		/* Sum over all engines, so that progress in any is seen. */
 		METRIC_NAME("vllm:kv_cache_usage_perc", steps),
 		METRIC_NAME("vllm:gpu_cache_usage_perc", steps),
 	};

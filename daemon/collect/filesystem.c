@@ -1,4 +1,4 @@
-/* Space and inodes left where a directory lies. */
+/* Free space and inodes of the file system that holds a directory. */
 #include "collect/filesystem.h"
 
 #include <sys/stat.h>
@@ -15,18 +15,18 @@
 #include "shm/clock.h"
 
 #define PACE_NS		(INT64_C(1) * 1000000000)
-/* An answer older than this says that statvfs hangs. */
+/* If the result is older than this, statvfs is assumed to hang. */
 #define STALE_NS	(INT64_C(5) * 1000000000)
 
 struct filesystem_space {
-	int64_t	asked_ns;	/* CLOCK_BOOTTIME; 0: never answered */
+	int64_t	asked_ns;	/* CLOCK_BOOTTIME; 0 if no result yet */
 	bool	known;
-	char	directory[64];	/* shortened from the left if it must be */
+	char	directory[64];	/* truncated on the left */
 	double	size, used, free;
 	double	inodes, inodes_free;
 };
 
-/* The first of places that is a directory is the one that is watched. */
+/* The first of places that is a directory is monitored. */
 #define PLACES_MAX	3
 
 struct filesystem_context {
@@ -42,7 +42,7 @@ is_directory(const char *path)
 	return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-/* The end of a long path says more than its start. */
+/* Truncate a path on the left, because its end is more informative. */
 static void
 shorten(char *label, size_t size, const char *path)
 {
@@ -140,8 +140,8 @@ place(const char *root, const char *directory, const char *below)
 }
 
 /*
- * Where Ollama looks itself, then where its install script has its user.
- * The environment is read here and not by the thread.
+ * List Ollama's own default locations, then the one its install script uses.
+ * The environment is read here because the thread must not do so.
  */
 static void
 store_places(struct filesystem_context *context, const char *root,
@@ -226,10 +226,7 @@ filesystem_wait_first(struct filesystem *filesystem, int64_t timeout_ns)
 		background_wait_first(filesystem->background, timeout_ns);
 }
 
-/*
- * Root may use what is kept from ordinary users, so the share in use is
- * that of used and free together, as df(1) has it.
- */
+/* As in df(1), the used share excludes the space that is reserved for root. */
 static void
 fill_device(const struct filesystem_space *space, double *value)
 {

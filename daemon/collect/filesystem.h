@@ -1,7 +1,7 @@
 /*
- * Space and inodes left where a directory lies.  statvfs(2) can hang on a
- * dead network file system, so it is asked in the background; an answer
- * that is too old is unknown.
+ * Free space and inodes of the file system that holds a directory.  statvfs(2)
+ * can hang on a dead network file system, so it is called in the background.
+ * A stale result is reported as unknown.
  */
 #ifndef DROVER_COLLECT_FILESYSTEM_H
 #define DROVER_COLLECT_FILESYSTEM_H
@@ -19,20 +19,22 @@ struct filesystem {
 };
 
 /*
- * directory NULL or "": the model store is looked for under root, at
- * OLLAMA_MODELS, ~/.ollama/models and /usr/share/ollama/.ollama/models.
- * Without memory or threads the metrics stay NaN.
+ * Monitor the model store.  If directory is NULL or "", try OLLAMA_MODELS,
+ * ~/.ollama/models and /usr/share/ollama/.ollama/models under root.  If memory
+ * or a thread cannot be allocated, the metrics stay NaN.
  */
 void	filesystem_open_store(struct filesystem *filesystem,
 	    const char *root, const char *directory);
-/* The directory of that store, opened; it may block.  A negative errno. */
+/*
+ * Open the model store.  May block.  Returns a descriptor or a negative errno.
+ */
 int	filesystem_open_models(const char *directory);
 void	filesystem_open_state(struct filesystem *filesystem,
 	    const char *directory);
 void	filesystem_close(struct filesystem *filesystem);
 void	filesystem_sample(struct filesystem *filesystem,
 	    struct collect_round *round);
-/* Give the first answer a moment to come. */
+/* Wait up to timeout_ns for the first result. */
 void	filesystem_wait_first(struct filesystem *filesystem,
 	    int64_t timeout_ns);
 

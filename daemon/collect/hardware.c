@@ -1,4 +1,4 @@
-/* What is asked of the hardware in the background. */
+/* Hardware readings that are taken in the background. */
 #include "collect/hardware.h"
 
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #define STALE_NS	(INT64_C(10) * 1000000000)
 #define ROUNDS_PER_SCAN	5
 
-/* A temperature of sensor/..., or the speed of nic/... */
+/* The temperature of a sensor or the link speed of an interface. */
 struct sensor_reading {
 	char	name[64];
 	char	label[64];
@@ -35,7 +35,7 @@ struct hardware_report {
 	int64_t		 taken_ns;	/* CLOCK_BOOTTIME at its start */
 };
 
-/* published is guarded by the lock, the rest is the thread's own. */
+/* The lock protects published.  All other members belong to the thread. */
 struct hardware_context {
 	struct hardware_report	 published;
 	struct hardware_report	 next;
@@ -87,7 +87,7 @@ read_sensors(struct hardware_context *context)
 	}
 }
 
-/* The kernel says -1, or nothing, where the link is down. */
+/* The kernel reports -1 or nothing while the link is down. */
 static void
 scan_speeds(struct hardware_context *context)
 {
@@ -213,7 +213,7 @@ hardware_wait_first(struct hardware *hardware, int64_t timeout_ns)
 		background_wait_first(hardware->background, timeout_ns);
 }
 
-/* "nvme0n" is a match for disk/nvme0n1, "sda" for disk/sda alone. */
+/* "nvme0n" matches disk/nvme0n1, and "sda" matches only disk/sda. */
 static bool
 is_disk(const char *device, const char *disk)
 {
@@ -230,8 +230,8 @@ is_disk(const char *device, const char *disk)
 }
 
 /*
- * Readings and interfaces are in the same order, so that the search goes
- * on where the last one ended.
+ * Readings and interfaces are in the same order, so the search resumes where
+ * the previous one ended.
  */
 static void
 fill_speed(const struct sensor_reading *reading, struct sample *sample,

@@ -1,7 +1,7 @@
 /*
- * What is asked of the hardware and may take its time, or never answer:
- * temperatures, throttle counters and the speed of links.  Read in the
- * background; an answer that is too old is unknown.
+ * Hardware readings that may be slow or block forever: temperatures, throttle
+ * counters and link speeds.  They are read in the background.  A stale result
+ * is reported as unknown.
  */
 #ifndef DROVER_COLLECT_HARDWARE_H
 #define DROVER_COLLECT_HARDWARE_H
@@ -14,12 +14,14 @@ struct hardware {
 	struct hardware_context	*context;
 };
 
-/* Without memory or threads the metrics stay NaN. */
+/*
+ * Start reading.  If memory or a thread is unavailable, the metrics stay NaN.
+ */
 void	hardware_open(struct hardware *hardware, const char *root);
 void	hardware_close(struct hardware *hardware);
-/* Give the first answer a moment to come. */
+/* Wait up to timeout_ns for the first result. */
 void	hardware_wait_first(struct hardware *hardware, int64_t timeout_ns);
-/* Adds the sensors, and fills in devices the sample already has. */
+/* Add the sensors to the sample, and complete the devices already in it. */
 void	hardware_sample(struct hardware *hardware,
 	    struct collect_round *round);
 

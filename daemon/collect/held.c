@@ -19,7 +19,7 @@ held_free(struct held *held)
 	memset(held, 0, sizeof(*held));
 }
 
-/* The list with room for one more; NULL: no memory, and it stays. */
+/* Make room for one more element.  Returns NULL on failure and keeps rows. */
 static void *
 grow(void *rows, size_t count, size_t *room, size_t bytes)
 {
@@ -114,7 +114,7 @@ is_inode_held(const struct held *held, uint64_t inode)
 	    held->inode_count, sizeof(*held->inodes), compare_inodes) != NULL;
 }
 
-/* Of all that are connected, those of the process, or of its user. */
+/* Keep only the connections of the process, or of user if that is not 0. */
 static void
 keep_held(struct held *held, uid_t user)
 {
@@ -132,7 +132,7 @@ keep_held(struct held *held, uid_t user)
 		qsort(held->seen, count, sizeof(*held->seen), compare_ports);
 }
 
-/* 0: nobody, or root, who has connections of all kinds. */
+/* Return the user of a process, or 0 if it is unknown or root. */
 static uid_t
 user_of(int pid)
 {
@@ -158,7 +158,7 @@ held_find(struct held *held, struct socket_diag *diag, int pid,
 		error = held->error;
 	if (error == 0 && held->count > 0)
 		error = read_inodes(held, pid);
-	/* Who has a user of its own shares it with nobody. */
+	/* Assume that a dedicated user runs nothing else. */
 	if (error == -EACCES && (user = user_of(pid)) != 0)
 		error = 0;
 	if (error != 0)
@@ -168,7 +168,7 @@ held_find(struct held *held, struct socket_diag *diag, int pid,
 	return error;
 }
 
-/* Several may have one port, each to another server. */
+/* Connections to different servers may share a client port. */
 bool
 held_has(const struct held *held, const struct socket_end *client,
     const struct socket_end *server)

@@ -1,7 +1,7 @@
 /*
- * The connections of one process to servers here, by /proc/PID/fd; where that
- * is closed to us, as to all but root for another user, those of its user.
- * Costs nothing where nobody is connected.
+ * Finds the connections of one process to local servers, using /proc/PID/fd.
+ * If that is unreadable, the connections of the process's user are used
+ * instead.  /proc is not read when there are no connections.
  */
 #ifndef DROVER_COLLECT_HELD_H
 #define DROVER_COLLECT_HELD_H
@@ -14,7 +14,7 @@
 
 /* Zero it before its first use. */
 struct held {
-	struct socket_seen	*seen;		/* by port, the client's */
+	struct socket_seen	*seen;		/* sorted by client port */
 	size_t			 count;
 	size_t			 room;
 	uint64_t		*inodes;	/* of the process */
@@ -25,12 +25,12 @@ struct held {
 
 void	held_free(struct held *held);
 /*
- * Finds those to servers at these ports.  0 or a negative errno: then there
- * are none.
+ * Find the connections to servers on these ports.  Returns 0, or a negative
+ * errno with an empty result.
  */
 int	held_find(struct held *held, struct socket_diag *diag, int pid,
 	    const uint16_t *ports, size_t count);
-/* Is the client's end of a connection one of them? */
+/* Check whether a connection is among those found. */
 bool	held_has(const struct held *held, const struct socket_end *client,
 	    const struct socket_end *server);
 

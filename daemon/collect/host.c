@@ -1,4 +1,4 @@
-/* The host collector: its parts, taken in turn. */
+/* The host collector, which samples each of its parts in turn. */
 #include "collect/host.h"
 
 #include <errno.h>
@@ -19,11 +19,11 @@
 #include "collect/source.h"
 #include "shm/clock.h"
 
-/* Files and devices that came or went are looked for at this pace. */
+/* Interval between scans for added or removed files and devices. */
 #define RESCAN_NS	(INT64_C(10) * 1000000000)
-/* ... or at this one when a device is known to have come or gone. */
+/* The interval when a device is known to have been added or removed. */
 #define RESCAN_CHANGED_NS (INT64_C(1) * 1000000000)
-/* How long opening may wait for what is read in the background. */
+/* How long to wait at startup for each background reader. */
 #define FIRST_WAIT_NS	(INT64_C(50) * 1000000)
 
 struct host_collector {
@@ -58,7 +58,7 @@ rescan(struct host_collector *collector, int64_t now_ns)
 	nics_rescan(&collector->nics, &collector->buffer);
 }
 
-/* What may block is started first, and is done when the rest is. */
+/* Start the background readers first, so that they run during the rest. */
 static void
 open_all(struct host_collector *collector,
     const struct host_options *options)

@@ -1,12 +1,13 @@
 /*
- * The host collector: /proc, /sys, PSI, cgroups and statvfs through kept
- * descriptors, pread and hand-made parsers.  One collector belongs to one
- * thread.  It allocates when devices come and go, otherwise not.
+ * The host collector.  It reads /proc, /sys, PSI and cgroups with pread on
+ * descriptors that stay open, and calls statvfs.  A collector belongs to one
+ * thread.  It allocates memory only when devices are added or removed.
  *
- * What can block in the kernel is asked by three threads of its own, with
- * all signals blocked: statvfs for each of the two directories, and the
- * sensors.  A sample takes their last answer, which is at most a second
- * or two old, and NaN when it is older than 5 (sensors: 10) seconds.
+ * Calls that can block in the kernel run on three separate threads with all
+ * signals blocked: one statvfs thread for each of the two directories, and one
+ * for the sensors.  A sample uses their latest results, which are normally at
+ * most two seconds old.  Results older than 5 seconds (10 for sensors) become
+ * NaN.
  */
 #ifndef DROVER_COLLECT_HOST_H
 #define DROVER_COLLECT_HOST_H
@@ -17,32 +18,32 @@ struct host_collector;
 
 struct host_options {
 	const char	*root;		/* "" or the root of a test tree */
-	const char	*model_store;	/* directory; NULL, "": looked for */
+	const char	*model_store;	/* NULL or "": search for it */
 	const char	*state_directory; /* drover's own, or NULL */
 };
 
 /*
- * The options are copied.  Waits for the first answers of the threads,
- * at most a sixth of a second.  0 or -ENOMEM.
+ * Create a collector.  The options are copied.  Waits up to 150 ms for the
+ * first results of the threads.  Returns 0 or -ENOMEM.
  */
 int	host_collector_open(struct host_collector **collector,
 	    const struct host_options *options);
 /*
- * Never waits for long: a thread stuck in the kernel is left behind and
- * frees what it has when it returns.
+ * Close a collector without blocking for long.  A thread that is stuck in the
+ * kernel is abandoned, and frees its resources when it returns.
  */
 void	host_collector_close(struct host_collector *collector);
 
 /*
- * Take a sample.  Rates need two samples; in the first they are NaN.
- * Never fails as a whole: a source that is missing, unreadable or hostile
- * leaves its metrics NaN.  Backend and GPU metrics are left NaN.
+ * Take a sample.  Rates are NaN in the first one.  This never fails: a
+ * missing, unreadable or malformed source leaves its metrics NaN.  Backend and
+ * GPU metrics are also left NaN.
  */
 void	host_collector_sample(struct host_collector *collector,
 	    struct sample *sample);
 void	sample_free(struct sample *sample);
 
-/* "Debian GNU/Linux 12, Linux 6.1.0", from os-release and uname. */
+/* Describe the system, for example "Debian GNU/Linux 12, Linux 6.1.0". */
 void	host_system(const struct host_options *options, char *text,
 	    size_t size);
 

@@ -12,8 +12,8 @@
 #define READ_BYTES	((size_t)16 << 10)
 
 /*
- * A lookup and a connection can outlive the interest in them; they then
- * have no client and free themselves when libuv lets go.
+ * A lookup or a connection can outlive its client.  Its client pointer is then
+ * NULL, and it is freed in the final libuv callback.
  */
 struct http_lookup {
 	uv_getaddrinfo_t	 request;
@@ -25,7 +25,7 @@ struct http_connection {
 	uv_connect_t		 connect;
 	uv_write_t		 write;
 	struct http_client	*client;
-	bool			 used;		/* has carried an answer */
+	bool			 used;		/* has carried a response */
 	char			 request[2048 + HTTP_KEY_BYTES]; /* libuv
 							reads it later */
 	char			 buffer[READ_BYTES];
@@ -46,7 +46,7 @@ struct http_client {
 	char			 path[HTTP_PATH_BYTES];
 	char			 body[HTTP_POST_BYTES_MAX]; /* "": GET */
 	uint64_t		 started_ns;
-	uint64_t		 attempt_until_ms; /* of one address */
+	uint64_t		 attempt_until_ms; /* for the current address */
 	uint64_t		 late_at_ms;
 	uint64_t		 patience_until_ms;
 	enum http_phase		 phase;
@@ -135,8 +135,9 @@ on_timer(uv_timer_t *timer)
 		return;
 	}
 	/*
-	 * libuv runs timers before it polls: after a stall of this process
-	 * the answer may already lie in the socket.  Poll once, then judge.
+	 * libuv runs timers before it polls.  If this process has stalled, the
+	 * response may already be in the socket, so poll once before timing
+	 * out.
 	 */
 	if (!client->grace) {
 		client->grace = true;
@@ -166,7 +167,7 @@ on_timer(uv_timer_t *timer)
 	client_arm(client);
 }
 
-/* A failure before anything was under way is told from the loop. */
+/* Report an immediate failure from the loop, not from within the call. */
 static void
 client_fail_later(struct http_client *client, int error)
 {
@@ -184,8 +185,8 @@ on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 }
 
 /*
- * A server may close a kept connection at any time, also while our request
- * is on its way; that says nothing about the server, so ask once more.
+ * Check whether the server closed a reused connection before responding.  It
+ * may do so at any time, so the request is retried once.
  */
 static bool
 was_stale(const struct http_client *client)
@@ -213,7 +214,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 	if (client == NULL || count == 0)
 		return;
 	if (!client->busy) {
-		/* Closed, or talking without being asked. */
+		/* The server closed the connection or sent unsolicited data. */
 		connection_drop(client);
 		return;
 	}
@@ -241,7 +242,7 @@ on_written(uv_write_t *write, int status)
 
 	if (client == NULL || status == 0 || !client->busy)
 		return;
-	/* What the server still managed to say is read first. */
+	/* Read whatever the server sent before it closed. */
 	if (status == -EPIPE || status == -ECONNRESET)
 		return;
 	answer_broken(client, status);
@@ -326,7 +327,7 @@ connect_to(struct http_client *client, const struct sockaddr *address)
 	return error;
 }
 
-/* The time left until late is shared by the addresses left. */
+/* Try the next address.  The remaining addresses share the time until late. */
 static void
 connect_next(struct http_client *client, int error)
 {
@@ -396,8 +397,10 @@ resolve(struct http_client *client)
 	struct addrinfo hints;
 	int error;
 
-	/* The last lookup may still be hanging: a dead name server must
-	 * not fill the thread pool. */
+	/*
+	 * Reuse a pending lookup, so that a dead name server cannot fill the
+	 * thread pool.
+	 */
 	if (client->lookup != NULL)
 		return 0;
 	client->lookup = malloc(sizeof(*client->lookup));
@@ -416,7 +419,7 @@ resolve(struct http_client *client)
 	return error;
 }
 
-/* A numeric address needs no thread. */
+/* Use a numeric address without a lookup.  Returns false for a name. */
 static bool
 take_numeric(struct http_client *client)
 {

@@ -1,12 +1,12 @@
 /*
- * An HTTP/1.1 client for one server on a libuv loop: GET, and POST of a
- * short text of JSON, one request at a time over a connection that is kept
- * and made again when it is gone.  Nothing here blocks: names are looked up
- * on libuv's thread pool, one lookup at a time.
+ * A non-blocking HTTP/1.1 client for one server on a libuv loop.  It supports
+ * GET, and POST with a short JSON body.  It sends one request at a time over a
+ * persistent connection and reconnects as needed.  Names are resolved on
+ * libuv's thread pool, one at a time.
  *
- * All calls belong to the loop's thread.  Time is the loop's (monotonic),
- * so a jump of the wall clock means nothing here.  The process must ignore
- * SIGPIPE, since libuv writes without MSG_NOSIGNAL.
+ * All functions must be called from the loop's thread.  Timeouts use the
+ * loop's monotonic clock.  The process must ignore SIGPIPE, because libuv
+ * writes without MSG_NOSIGNAL.
  */
 #ifndef DROVER_COLLECT_HTTP_CLIENT_H
 #define DROVER_COLLECT_HTTP_CLIENT_H
@@ -28,26 +28,32 @@ enum http_phase {
 };
 
 /*
- * error is 0, or a libuv error (negative errno or UV_EAI_*): -ETIMEDOUT;
- * -EPIPE: the connection ended before the answer did; -EBADMSG: not HTTP;
- * -EMSGSIZE: over the bounds of http_response.h.  The rest is set when
- * error is 0 and valid until the callback returns or asks again.
+ * The result of a request.  error is 0 or a libuv error (a negative errno or
+ * UV_EAI_*), including -ETIMEDOUT, -EPIPE if the connection closed before the
+ * response was complete, -EBADMSG if the response is not HTTP, and -EMSGSIZE
+ * if it exceeds the limits in http_response.h.  The response is set only if
+ * error is 0, and is valid until the callback returns or sends another
+ * request.
  */
 struct http_result {
 	int		 error;
 	enum http_phase	 phase;		/* where it ended */
 	int		 status;
-	const char	*body;		/* NUL after body_bytes, never NULL */
+	const char	*body;		/* NUL-terminated, never NULL */
 	size_t		 body_bytes;
 	const char	*location;	/* of a redirect, "" if none */
 	uint64_t	 elapsed_ns;
 };
 
 struct http_events {
-	/* The request is over; the client may be asked again or closed. */
+	/*
+	 * The request has ended.  The callback may reuse or close the client.
+	 */
 	void	(*done)(void *context, const struct http_result *result);
-	/* Connected, and no whole answer within late_ms; it is waited for
-	 * until patience_ms.  May be NULL. */
+	/*
+	 * The client is connected, but has no complete response after late_ms.
+	 * It keeps waiting until patience_ms.  May be NULL.
+	 */
 	void	(*late)(void *context);
 	void	*context;
 };
@@ -56,33 +62,33 @@ struct http_client;
 
 int	http_client_open(struct http_client **client, uv_loop_t *loop,
 	    const struct http_url *url, const struct http_events *events);
-/* No callback comes any more; memory goes when the handles are closed. */
+/* Close the client.  No more callbacks run.  Memory is freed asynchronously. */
 void	http_client_close(struct http_client *client);
 /* End a request that is waiting for its response, with -ECANCELED. */
 void	http_client_cancel(struct http_client *client);
 
-/* Sent with each request from now on, as a bearer token; "": none. */
+/* Set the bearer token for all later requests, or "" for none. */
 void	http_client_key(struct http_client *client, const char *key);
 
 /*
- * Ask for path.  A connection must stand within late_ms, and the answer be
- * whole within patience_ms of now.  Callbacks never come from within this
- * call.  -EBUSY: a request is under way.
+ * Send a GET request.  It must connect within late_ms and complete within
+ * patience_ms.  Callbacks never run from within this call.  Returns -EBUSY if
+ * a request is in progress.
  */
 int	http_client_get(struct http_client *client, const char *path,
 	    uint64_t late_ms, uint64_t patience_ms);
 
-/* Likewise, with a body of JSON; -EINVAL: over HTTP_POST_BYTES_MAX. */
+/* Likewise for POST.  Returns -EINVAL if the body is too long. */
 int	http_client_post(struct http_client *client, const char *path,
 	    const char *body, uint64_t late_ms, uint64_t patience_ms);
 
 /*
- * The addresses of the server as they were found last, until the loop
- * runs again; 0: not known yet.
+ * Get the server's last resolved addresses, which are valid until the loop
+ * runs again.  Returns their number, or 0 if none are known yet.
  */
 size_t	http_client_addresses(const struct http_client *client,
 	    const struct sockaddr_storage **addresses);
-/* The socket of its connection, to look at; -1: none. */
+/* Return the connection's socket, for inspection only, or -1. */
 int	http_client_socket(const struct http_client *client);
 
 #endif

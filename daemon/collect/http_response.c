@@ -76,7 +76,7 @@ on_header_value_complete(llhttp_t *parser)
 	struct http_response *response = parser->data;
 
 	response->field_bytes = 0;
-	/* An empty header costs something too. */
+	/* Count the delimiters, so that empty headers are limited too. */
 	return count_header(response, 4);
 }
 
@@ -193,7 +193,7 @@ http_response_feed(struct http_response *response, const char *data,
 	response->received += length;
 	result = llhttp_execute(&response->parser, data, length);
 	if (response->complete) {
-		/* Bytes that nobody asked for: not a server to keep. */
+		/* Do not reuse a connection that has trailing data. */
 		if (result == HPE_PAUSED && llhttp_get_error_pos(
 		    &response->parser) != data + length)
 			response->keep = false;

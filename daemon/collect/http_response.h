@@ -1,6 +1,6 @@
 /*
- * One HTTP/1.1 answer, put together from the bytes of a connection in
- * pieces of any size (RFC 9112; llhttp does the parsing), within bounds.
+ * Incremental parsing of one HTTP/1.1 response (RFC 9112) with llhttp, with
+ * limits on its size.
  */
 #ifndef DROVER_COLLECT_HTTP_RESPONSE_H
 #define DROVER_COLLECT_HTTP_RESPONSE_H
@@ -15,7 +15,7 @@
 
 struct http_response {
 	llhttp_t	 parser;
-	char		*body;		/* NUL after body_bytes; or NULL */
+	char		*body;		/* NUL-terminated, or NULL */
 	size_t		 body_bytes;
 	size_t		 body_room;
 	size_t		 header_bytes;
@@ -27,22 +27,22 @@ struct http_response {
 	int		 status;
 	int		 error;
 	bool		 complete;
-	bool		 keep;		/* connection may carry another */
+	bool		 keep;		/* connection can be reused */
 };
 
 void	http_response_init(struct http_response *response);
-/* Ready for the next answer; a body that grew large is given back. */
+/* Prepare for the next response.  A large body buffer is freed. */
 void	http_response_reset(struct http_response *response);
 void	http_response_free(struct http_response *response);
 
 /*
- * 1 when the answer is complete, 0 when more is wanted, otherwise
- * -EBADMSG (this is not HTTP), -EMSGSIZE (over the bounds above) or
- * -ENOMEM.  Interim (1xx) answers are passed over.
+ * Parse more input.  Returns 1 if the response is complete, 0 if more input is
+ * needed, -EBADMSG if it is not HTTP, -EMSGSIZE if it exceeds the limits
+ * above, or -ENOMEM.  Interim (1xx) responses are skipped.
  */
 int	http_response_feed(struct http_response *response, const char *data,
 	    size_t length);
-/* The connection ended: 1 when that completes the answer, or -EPIPE. */
+/* Handle end of input.  Returns 1 if the response is complete, or -EPIPE. */
 int	http_response_finish(struct http_response *response);
 
 #endif

@@ -12,7 +12,7 @@
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"		\
 	"0123456789.-_"
 
-/* Copies length bytes, a zone's %25 as a plain %. */
+/* Copy the host, decoding the %25 before a zone to %. */
 static int
 copy_host(struct http_url *url, const char *from, size_t length)
 {
@@ -29,7 +29,7 @@ copy_host(struct http_url *url, const char *from, size_t length)
 	return 0;
 }
 
-/* A zone goes to the resolver, and never into the Host header. */
+/* Validate an IPv6 address.  Its zone is left out of the Host header. */
 static int
 check_ipv6(struct http_url *url)
 {

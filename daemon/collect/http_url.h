@@ -1,6 +1,6 @@
 /*
- * The address of a server: http://HOST[:PORT], a numeric IPv6 address in
- * brackets (RFC 3986, 3.2.2; a zone as in RFC 6874).
+ * Parsing of server URLs of the form http://HOST[:PORT].  An IPv6 address is
+ * written in brackets (RFC 3986, 3.2.2) and may have a zone (RFC 6874).
  */
 #ifndef DROVER_COLLECT_HTTP_URL_H
 #define DROVER_COLLECT_HTTP_URL_H
@@ -8,12 +8,12 @@
 struct http_url {
 	char	host[128];	/* without brackets, ready for a resolver */
 	char	port[6];
-	char	authority[144];	/* HOST:PORT as a Host header has it */
+	char	authority[144];	/* HOST:PORT for the Host header */
 };
 
 /*
- * 0, or -EINVAL: anything but a host and a port (other schemes, users,
- * paths, queries, characters that no host name has).
+ * Parse a URL.  Returns 0, or -EINVAL if it has another scheme, a user, a
+ * path, a query or an invalid host name.
  */
 int	http_url_parse(struct http_url *url, const char *text);
 

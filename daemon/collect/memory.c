@@ -1,4 +1,4 @@
-/* Memory and its reclaim. */
+/* Memory and reclaim metrics. */
 #include "collect/memory.h"
 
 struct meminfo_name {
@@ -97,7 +97,9 @@ vmstat_line(struct collect_text line, double *node)
 		node[NODE_METRIC_swap_outs] = text_number(&line);
 }
 
-/* The first letters of the names above; all others are passed over. */
+/*
+ * Filter on the first letters of the names above to skip other lines quickly.
+ */
 void
 vmstat_parse(struct collect_text text, double *node)
 {

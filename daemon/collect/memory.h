@@ -1,4 +1,4 @@
-/* Memory and its reclaim: /proc/meminfo and /proc/vmstat. */
+/* Memory and reclaim metrics from /proc/meminfo and /proc/vmstat. */
 #ifndef DROVER_COLLECT_MEMORY_H
 #define DROVER_COLLECT_MEMORY_H
 
@@ -15,7 +15,9 @@ void	memory_close(struct memory *memory);
 void	memory_retry(struct memory *memory);
 void	memory_sample(struct memory *memory, struct collect_round *round);
 
-/* Both fill metrics of a node; what is not in the text is left alone. */
+/*
+ * Parse into node metrics.  Metrics missing from the text are left unchanged.
+ */
 void	meminfo_parse(struct collect_text text, double *node);
 void	vmstat_parse(struct collect_text text, double *node);
 

@@ -78,7 +78,7 @@ nic_parse(struct collect_text line, char name[NAME_SIZE],
 	return true;
 }
 
-/* "unknown" is what drivers say that do not tell: tunnels, for one. */
+/* Drivers that do not report a state, such as tunnels, show "unknown". */
 double
 operstate_parse(struct collect_text text)
 {
@@ -92,7 +92,7 @@ operstate_parse(struct collect_text text)
 	return NAN;
 }
 
-/* The type the kernel gives in uevent: DEVTYPE=bond. */
+/* Read the interface type from uevent, for example DEVTYPE=bond. */
 static void
 read_type(struct nic *nic, const char *root, const char *name,
     struct source_buffer *buffer)
@@ -156,7 +156,7 @@ find(const struct nics *nics, const char *name)
 	    compare_nics);
 }
 
-/* One whose files no longer answered is another one of the same name. */
+/* Reuse an old entry, unless read errors show that it has been replaced. */
 static bool
 nic_take(struct nic *nic, const char *name, const struct nics *from)
 {
@@ -193,7 +193,7 @@ decide_listed(struct nic *nics, size_t count)
 		    nics[i].label[0] != '\0';
 }
 
-/* The names of /proc/net/dev, one NAME_SIZE after the other. */
+/* Return the names in /proc/net/dev as an array of NAME_SIZE-byte strings. */
 static char *
 read_names(struct nics *nics, struct source_buffer *buffer, size_t *count)
 {
@@ -249,8 +249,8 @@ nics_rescan(struct nics *nics, struct source_buffer *buffer)
 }
 
 /*
- * The interface of the nth line of /proc/net/dev: most likely the one it
- * was last time.
+ * Find the interface for a line of /proc/net/dev.  Try the one that was on
+ * that line last time first.
  */
 static struct nic *
 find_by_line(struct nics *nics, size_t line, const char *name)

@@ -1,14 +1,13 @@
 /*
- * Network interfaces: counts from /proc/net/dev, one read for all of
- * them, link state from /sys/class/net/NAME.
+ * Network interface metrics.  Counters come from a single read of
+ * /proc/net/dev, and the link state from /sys/class/net/NAME.
  *
- * An interface is physical when a device stands behind it.  Listed are
- * the physical ones and those whose type the kernel names (bond, bridge,
- * vlan, wireguard ...), not the ends of containers (veth, tap) and
- * dummies.  On a machine without physical interfaces, such as a
- * container, all but the loopback are listed.  What a bond or a bridge
- * carries goes over a physical interface too, so the sums of the node are
- * those of the physical ones, if there are any.
+ * An interface is physical if it is backed by a device.  Physical interfaces
+ * and those with a kernel type (bond, bridge, vlan, wireguard and so on) are
+ * listed, but veth, tap and dummy interfaces are not.  If there are no
+ * physical interfaces, as in a container, all but the loopback are listed.
+ * Traffic on a bond or bridge also crosses a physical interface, so the node's
+ * totals include only physical interfaces, if there are any.
  */
 #ifndef DROVER_COLLECT_NIC_H
 #define DROVER_COLLECT_NIC_H
@@ -23,7 +22,7 @@ struct nic_counts {
 
 struct nic {
 	char			name[24];	/* nic/eth0 */
-	char			label[24];	/* type, where it has one */
+	char			label[24];	/* type, if any */
 	struct collect_source		operstate;
 	struct collect_source		carrier_changes;
 	struct nic_counts	before;
@@ -39,22 +38,22 @@ struct nics {
 	struct collect_source	 dev;
 	struct nic	*nics;		/* sorted by name */
 	size_t		 count;
-	size_t		*order;		/* nic of each line of dev, last time */
+	size_t		*order;		/* last index for each line of dev */
 };
 
 void	nics_open(struct nics *nics, const char *root);
 void	nics_close(struct nics *nics);
-/* Look for interfaces that came or went. */
+/* Detect added and removed interfaces. */
 void	nics_rescan(struct nics *nics, struct source_buffer *buffer);
 void	nics_sample(struct nics *nics, struct collect_round *round);
 
 /*
- * Take one line of /proc/net/dev.  False: no line of an interface.  name
- * is empty when it does not fit.
+ * Parse one line of /proc/net/dev.  Returns false if it does not describe an
+ * interface.  name is set to "" if it is too long.
  */
 bool	nic_parse(struct collect_text line, char name[16],
 	    struct nic_counts *counts);
-/* 1: the link is up, 0: it is down, NaN: unknown. */
+/* Return 1 if the link is up, 0 if it is down, or NaN if unknown. */
 double	operstate_parse(struct collect_text text);
 
 #endif

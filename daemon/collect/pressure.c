@@ -11,7 +11,7 @@ open_file(struct pressure_file *file, const char *root, const char *name,
 	file->full = full;
 }
 
-/* For the whole machine, "full" means nothing for the CPU. */
+/* System-wide "full" pressure is undefined for the CPU. */
 void
 pressure_open(struct pressure *pressure, const char *root)
 {

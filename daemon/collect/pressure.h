@@ -1,7 +1,7 @@
 /*
- * Pressure stall information: the share of time since the last sample in
- * which tasks waited, from the growth of "total" over the time since
- * boot.  The kernel's own averages lag and are not used.
+ * Pressure stall information.  The share of time that tasks were stalled since
+ * the last sample is computed from the growth of "total".  The kernel's own
+ * averages are not used, because they lag.
  */
 #ifndef DROVER_COLLECT_PRESSURE_H
 #define DROVER_COLLECT_PRESSURE_H
@@ -19,7 +19,7 @@ struct pressure_file {
 	struct collect_source		source;
 	struct pressure_totals	before;
 	enum node_metric	some;
-	enum node_metric	full;	/* NODE_METRICS: not wanted */
+	enum node_metric	full;	/* NODE_METRICS: unused */
 };
 
 struct pressure {
@@ -34,10 +34,10 @@ void	pressure_retry(struct pressure *pressure);
 void	pressure_sample(struct pressure *pressure,
 	    struct collect_round *round);
 
-/* One file, of the machine or of a control group. */
+/* Sample one system-wide or cgroup pressure file. */
 void	pressure_file_sample(struct pressure_file *file,
 	    struct collect_round *round);
-/* What is not in the text is NaN. */
+/* Parse a pressure file.  Missing fields are NaN. */
 void	pressure_parse(struct collect_text text,
 	    struct pressure_totals *totals);
 

@@ -6,8 +6,8 @@
 #include "collect/directory.h"
 
 /*
- * The kernel's idle and iowait times can step back a little (proc(5)); a
- * step of up to a second is taken for none.
+ * The kernel's idle and iowait times can decrease slightly (proc(5)).  A
+ * decrease of up to one second is treated as no change.
  */
 #define IDLE_STEP_TICKS	100
 
@@ -94,8 +94,8 @@ idle_growth(double before, double now)
 }
 
 /*
- * Guest time is part of user and nice already.  One unknown time makes
- * the sum unknown, and with it every share.
+ * Guest time is already included in user and nice.  If any time is unknown, so
+ * are all shares.
  */
 static void
 fill_shares(const struct processor_counts *before,
@@ -149,7 +149,7 @@ processor_is_cpu(const char *name)
 	return strncmp(name, "cpu", 3) == 0 && text_is_digit(name[3]);
 }
 
-/* Of numbers, as "0,8" or "0-1". */
+/* Check whether a list such as "0,8" or "0-1" starts with the number. */
 static bool
 list_begins_with(struct collect_text list, const char *number)
 {
@@ -159,7 +159,7 @@ list_begins_with(struct collect_text list, const char *number)
 	    (text_length(list) == length || !text_is_digit(list.at[length]));
 }
 
-/* A core is counted at the first of its threads. */
+/* Count each core once, at its first thread. */
 long
 processor_cores(const char *root)
 {

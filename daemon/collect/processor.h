@@ -1,11 +1,11 @@
-/* CPU time, tasks and load: /proc/stat and /proc/loadavg; and the cores. */
+/* CPU time, tasks and load from /proc/stat and /proc/loadavg; core count. */
 #ifndef DROVER_COLLECT_PROCESSOR_H
 #define DROVER_COLLECT_PROCESSOR_H
 
 #include "collect/round.h"
 #include "collect/source.h"
 
-/* CPU times in clock ticks, the rest as the kernel counts it. */
+/* Raw kernel counters.  CPU times are in clock ticks. */
 struct processor_counts {
 	double	user, nice, system, idle, iowait, irq, softirq, steal;
 	double	cpus;
@@ -27,12 +27,12 @@ void	processor_retry(struct processor *processor);
 void	processor_sample(struct processor *processor,
 	    struct collect_round *round);
 
-/* Of an entry of /sys/devices/system/cpu: "cpu7", and not "cpuidle". */
+/* Return true for a directory name such as "cpu7", but not "cpuidle". */
 bool	processor_is_cpu(const char *name);
-/* Online, each once whatever threads it has; 0: /sys does not say. */
+/* Return the number of online physical cores, or 0 if /sys does not tell. */
 long	processor_cores(const char *root);
 
-/* What is not in the text is NaN. */
+/* Parse /proc/stat.  Missing fields are NaN. */
 void	processor_parse(struct collect_text text,
 	    struct processor_counts *counts);
 void	loadavg_parse(struct collect_text text, double load[3]);

@@ -1,7 +1,7 @@
 /*
- * TCP counters: /proc/net/snmp and /proc/net/netstat, where a line of
- * names is followed by a line of values.  Columns are found by name, for
- * they differ from kernel to kernel.
+ * TCP counters from /proc/net/snmp and /proc/net/netstat, where a line of
+ * names is followed by a line of values.  Columns are found by name, because
+ * they differ between kernels.
  */
 #ifndef DROVER_COLLECT_PROTOCOL_H
 #define DROVER_COLLECT_PROTOCOL_H
@@ -12,15 +12,15 @@
 #define PROTOCOL_COLUMNS	2
 
 /*
- * The line of names met last and where the wanted ones stood in it: as
- * long as the line is the same, it is not searched again.
+ * One counter file.  The line of names and the wanted columns are cached, and
+ * searched again only if that line changes.
  */
 struct protocol {
 	struct collect_source	 source;
 	const char	*label;		/* "Tcp:" */
 	const char	*wanted[PROTOCOL_COLUMNS];
 	enum node_metric metric[PROTOCOL_COLUMNS];
-	int		 column[PROTOCOL_COLUMNS]; /* -1: not there */
+	int		 column[PROTOCOL_COLUMNS]; /* -1: missing */
 	char		*names;
 	size_t		 names_length;
 };
@@ -31,7 +31,7 @@ void	protocol_close(struct protocol *protocol);
 void	protocol_sample(struct protocol *protocol,
 	    struct collect_round *round);
 
-/* What is not in the text is NaN. */
+/* Parse the file.  Missing values are NaN. */
 void	protocol_parse(struct protocol *protocol, struct collect_text text,
 	    double value[PROTOCOL_COLUMNS]);
 

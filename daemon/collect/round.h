@@ -1,4 +1,4 @@
-/* What every part of the host collector is handed for one sample. */
+/* The context that each part of the host collector receives for a sample. */
 #ifndef DROVER_COLLECT_ROUND_H
 #define DROVER_COLLECT_ROUND_H
 
@@ -12,20 +12,17 @@ struct collect_round {
 	struct source_buffer	*buffer;
 	struct sample		*sample;
 	double			 seconds; /* since the last one, or NaN */
-	bool			 changed; /* set: a device came or went */
+	bool			 changed; /* output: the devices changed */
 };
 
-/*
- * The next device of the sample, all its values NaN, or NULL without
- * memory.
- */
+/* Append a device with all values NaN.  Returns NULL if out of memory. */
 struct sample_device *round_device(struct collect_round *round,
 	    enum drover_device_kind kind, const char *name,
 	    const char *label);
 
 /*
- * Read a file of a device.  True: it could be read before and no longer
- * can, so the device is gone, and the next sample looks for another.
+ * Read a device's file.  Returns true if it has just become unreadable, which
+ * means that the device is gone and a rescan is needed.
  */
 static inline bool
 round_read(struct collect_round *round, struct collect_source *source,
@@ -40,7 +37,7 @@ round_read(struct collect_round *round, struct collect_source *source,
 	return true;
 }
 
-/* Add what is known to a sum that is NaN until something is known. */
+/* Add value to a sum, ignoring NaN.  The sum is NaN until a value is added. */
 static inline void
 round_add(double *sum, double value)
 {

@@ -1,7 +1,6 @@
 /*
- * A sample: what was measured of one machine at one moment, by the names
- * of include/drover/tables/metrics_*.def.  What could not be measured is
- * NaN.
+ * A sample holds the measurements of one machine at one moment, indexed as in
+ * include/drover/tables/metrics_*.def.  Unknown values are NaN.
  */
 #ifndef DROVER_COLLECT_SAMPLE_H
 #define DROVER_COLLECT_SAMPLE_H
@@ -43,8 +42,8 @@ struct sample_device {
 };
 
 /*
- * devices grows as needed and is kept from sample to sample; the order of
- * the devices is stable while none comes or goes.
+ * The devices array grows as needed and is reused between samples.  Its order
+ * is stable as long as no device is added or removed.
  */
 struct sample {
 	int64_t			 wall_ns;	/* UNIX time */

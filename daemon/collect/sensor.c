@@ -37,7 +37,7 @@ sensors_close(struct sensors *sensors)
 	sensors->count = sensors->room = 0;
 }
 
-/* The first line of a file, fit to stand in a name. */
+/* Copy the first line, replacing characters that are invalid in a name. */
 static void
 take_word(struct collect_text text, char *word, size_t size)
 {
@@ -85,7 +85,7 @@ make_unique(const struct sensors *sensors, struct sensor *sensor)
 		    number);
 }
 
-/* Takes over the input of the sensor. */
+/* Add a sensor, taking ownership of its input. */
 static void
 add(struct sensors *sensors, struct sensor *sensor)
 {
@@ -158,8 +158,9 @@ read_chips(const char *root, const struct directory *directory,
 }
 
 /*
- * The disk a chip measures: namespaces of nvme0 are called nvme0n1 and so
- * on, all match "nvme0n"; a SATA disk is found below its SCSI device.
+ * Find the disk that a chip measures.  The namespaces of nvme0 are nvme0n1 and
+ * so on, which all match "nvme0n".  A SATA disk is found under its SCSI
+ * device.
  */
 static void
 find_disk(const struct chip *chip, const char *root, char *disk, size_t size)
@@ -187,7 +188,7 @@ is_graphics(const char *chip)
 	    strcmp(chip, "xe") == 0;
 }
 
-/* number is the 1 of temp1_input. */
+/* Add the sensor tempN_input, where N is number. */
 static void
 add_input(struct sensors *sensors, const char *root, const struct chip *chip,
     unsigned int number, struct source_buffer *buffer)

@@ -1,10 +1,10 @@
 /*
- * Temperatures: hwmon chips and thermal zones, known by name, since their
- * numbers change from boot to boot.
+ * Temperatures from hwmon chips and thermal zones.  Sensors are identified by
+ * name, because their numbers change between boots.
  *
- * sensor/CHIP/LABEL for hwmon, sensor/CHIP@DEVICE/LABEL where several
- * chips have one name, sensor/thermal/TYPE for a zone.  A zone that is
- * shown as a hwmon chip too is taken once, as a zone.
+ * The name is sensor/CHIP/LABEL for hwmon, sensor/CHIP@DEVICE/LABEL if several
+ * chips share a name, and sensor/thermal/TYPE for a zone.  A zone that also
+ * appears as a hwmon chip is listed only as a zone.
  */
 #ifndef DROVER_COLLECT_SENSOR_H
 #define DROVER_COLLECT_SENSOR_H
@@ -14,7 +14,7 @@
 struct sensor {
 	char		name[64];
 	char		label[64];
-	char		disk[32];	/* it measures disk/DISK, or "" */
+	char		disk[32];	/* the disk it measures, or "" */
 	bool		gpu;		/* of a graphics card */
 	struct collect_source	input;	/* thousandths of a degree Celsius */
 };
@@ -25,12 +25,12 @@ struct sensors {
 	size_t		 room;
 };
 
-/* Look for all sensors again. */
+/* Rebuild the list of sensors. */
 void	sensors_scan(struct sensors *sensors, const char *root,
 	    struct source_buffer *buffer);
 void	sensors_close(struct sensors *sensors);
 
-/* Degrees Celsius; NaN for what no thermometer would say. */
+/* Return degrees Celsius, or NaN if the value is implausible. */
 double	temperature_parse(struct collect_text text);
 
 #endif

@@ -12,16 +12,16 @@
 
 #include "collect/socket_diag.h"
 
-/* TCP_ESTABLISHED of <netinet/tcp.h>, which does not go with <linux/tcp.h>. */
+/* TCP_ESTABLISHED; <netinet/tcp.h> conflicts with <linux/tcp.h>. */
 #define ESTABLISHED	1
-/* Tokens follow each other faster, mostly. */
+/* Streamed tokens are usually less than this far apart. */
 #define SENDS_MS	300
-/* The kernel puts no more than this into one answer. */
+/* The maximum size of one netlink response. */
 #define ANSWER_BYTES	((size_t)32 << 10)
 
 /*
- * The request for both families at once, by which the kernel walks its
- * table once and not twice; TCPDIAG_GETSOCK is older than sock_diag.
+ * The legacy TCPDIAG_GETSOCK request covers both address families, so the
+ * kernel walks its table only once.
  */
 struct dump_request {
 	struct nlmsghdr		 header;
@@ -84,7 +84,7 @@ netlink_send(int *fd, int protocol, const struct nlmsghdr *message)
 	    -errno : 0;
 }
 
-/* The bytes of an answer, or a negative errno. */
+/* Receive a response.  Returns its length or a negative errno. */
 static ssize_t
 netlink_receive(int fd, char *bytes)
 {
@@ -99,7 +99,7 @@ netlink_receive(int fd, char *bytes)
 	return (size_t)length > ANSWER_BYTES ? -EMSGSIZE : length;
 }
 
-/* A mapped address is that of IPv4. */
+/* Store an endpoint.  An IPv4 address is converted to its mapped form. */
 static void
 end_set(struct socket_end *end, int family, const void *address,
     uint16_t network_port)
@@ -142,9 +142,9 @@ socket_end_is(const struct socket_end *end, const struct socket_end *other)
 }
 
 /*
- * A program of the kernel's filter: for each port, is it this one?  Then
- * to the end, which takes the socket; else to the next one, or, by the
- * last one, beyond the end, which leaves the socket out.
+ * Build inet_diag bytecode that tests each port in turn.  A match jumps to the
+ * end, which accepts the socket.  A mismatch on the last port jumps past the
+ * end, which rejects it.
  */
 static size_t
 make_filter(struct inet_diag_bc_op *filter, enum socket_diag_end end,
@@ -190,7 +190,7 @@ dump_send(struct socket_diag *diag, unsigned int states,
 	return netlink_send(&diag->fd, NETLINK_SOCK_DIAG, &request.header);
 }
 
-/* Within a tick of the clock the times say nothing of what came first. */
+/* The timestamps cannot order events within one clock tick. */
 static bool
 waits(const struct tcp_info *info)
 {
@@ -198,7 +198,7 @@ waits(const struct tcp_info *info)
 	    (info->tcpi_bytes_received > 0 && info->tcpi_bytes_acked == 0);
 }
 
-/* An older kernel tells less: the rest is 0. */
+/* Fields that an older kernel does not report are left 0. */
 static void
 parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 {
@@ -269,7 +269,7 @@ error_of(const struct nlmsghdr *header)
 	return error.error < 0 ? error.error : -EBADMSG;
 }
 
-/* NLMSG_OK() compares numbers of two signs, which clang does not have. */
+/* Like NLMSG_OK(), but without the signed comparison that clang warns about. */
 static bool
 is_whole(const struct nlmsghdr *header, int left)
 {
@@ -278,7 +278,7 @@ is_whole(const struct nlmsghdr *header, int left)
 	    header->nlmsg_len <= (unsigned int)left;
 }
 
-/* 1: the dump goes on. */
+/* Parse one response.  Returns 1 if more follow, 0 at the end, or an error. */
 static int
 take_answer(const struct dump *dump, ssize_t length)
 {
@@ -317,7 +317,7 @@ socket_diag_dump(struct socket_diag *diag, unsigned int states,
 		result = length < 0 ? (int)length :
 		    take_answer(&dump, length);
 	}
-	/* What was left unread must not answer the next question. */
+	/* Close the socket, so that the next query does not read stale data. */
 	if (result < 0)
 		descriptor_close(&diag->fd);
 	return result;

@@ -1,17 +1,15 @@
 /*
- * The TCP sockets of this network namespace, asked of the kernel over
- * netlink (sock_diag(7)), and which addresses are this machine's
- * (rtnetlink(7)).  Needs no privilege.
+ * Unprivileged netlink queries for the TCP sockets of this network namespace
+ * (sock_diag(7)) and for local addresses (rtnetlink(7)).
  *
- * Why not /proc/net/tcp and tcp6: the kernel then writes a line for each
- * socket of the machine, and looks at each bucket of its table, which has
- * some hundred thousand, with its lock held, twice.  Measured on Linux
- * 6.18 with 262144 buckets, CPU time of one look: 7 ms against 0.15 ms
- * where there are no sockets, 10 ms against 0.6 ms with 1000 connections
- * to the backend, 170 ms against 9 ms with 96000 sockets of others.
+ * Reading /proc/net/tcp and tcp6 is much slower, because the kernel formats a
+ * line for every socket and walks its whole hash table twice under a lock.  On
+ * Linux 6.18 with 262144 buckets, one query took 7 ms of CPU time instead of
+ * 0.15 ms with no sockets, 10 ms instead of 0.6 ms with 1000 backend
+ * connections, and 170 ms instead of 9 ms with 96000 unrelated sockets.
  *
- * Sockets belong to one thread.  Nothing here waits: the kernel answers
- * within the call.
+ * A struct socket_diag belongs to one thread.  No call blocks, because the
+ * kernel responds synchronously.
  */
 #ifndef DROVER_COLLECT_SOCKET_DIAG_H
 #define DROVER_COLLECT_SOCKET_DIAG_H
@@ -23,24 +21,24 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-/* In one dump. */
+/* The maximum number of ports in one dump. */
 #define SOCKET_DIAG_PORTS_MAX	256
 
 /* One end of a connection; an IPv4 address is ::ffff:a.b.c.d. */
 struct socket_end {
 	struct in6_addr	address;
-	uint16_t	port;		/* in the order of the host */
+	uint16_t	port;		/* host byte order */
 };
 
 struct socket_seen {
 	struct socket_end	local;
 	struct socket_end	remote;
 	int			state;	/* TCP_ESTABLISHED ... */
-	bool			waits;	/* it got something, and has sent
-					   nothing since */
-	bool			sends;	/* it did just now */
-	uint32_t		silent_ms; /* since either end has sent */
-	uint32_t		uid;	/* who owns it */
+	/* has received data and sent nothing since */
+	bool			waits;
+	bool			sends;	/* sent data recently */
+	uint32_t		silent_ms; /* since the last data */
+	uint32_t		uid;	/* owner */
 	uint64_t		inode;
 	uint64_t		cgroup;	/* of its creator; 0: unknown */
 	uint32_t		unread;	/* bytes in the receive queue */
@@ -51,44 +49,44 @@ struct socket_seen {
 };
 
 struct socket_diag {
-	int		 fd;		/* -1: not open at present */
+	int		 fd;		/* -1: not open */
 	int		 route_fd;
 	uint32_t	 sequence;
 	char		*bytes;
 };
 
-/* 0 or -ENOMEM.  What cannot be opened now is tried at each use. */
+/* Initialize diag.  Returns 0 or -ENOMEM.  Sockets are opened on demand. */
 int	socket_diag_open(struct socket_diag *diag);
 void	socket_diag_close(struct socket_diag *diag);
 
-/* Which end of a connection has a port. */
+/* The end of a connection whose port is matched. */
 enum socket_diag_end {
 	SOCKET_DIAG_LOCAL,
 	SOCKET_DIAG_REMOTE
 };
 
 /*
- * Calls take for each socket in one of the states (1 << TCP_LISTEN ...)
- * whose port at that end is among the ports.  IPv6 sockets are among them.
- * 0 or a negative errno: what was taken may then lack some.
+ * Call take for each IPv4 or IPv6 socket whose state is in the mask (for
+ * example 1 << TCP_LISTEN) and whose port at the given end is in ports.
+ * Returns 0, or a negative errno if the dump may be incomplete.
  */
 int	socket_diag_dump(struct socket_diag *diag, unsigned int states,
 	    enum socket_diag_end end, const uint16_t *ports, size_t count,
 	    void (*take)(void *context, const struct socket_seen *seen),
 	    void *context);
 
-/* False also when the kernel does not say. */
+/* Return true if the address is local, and false if not or on error. */
 bool	socket_diag_is_here(struct socket_diag *diag,
 	    const struct sockaddr_storage *address);
 
-/* False: no address of IPv4 or IPv6. */
+/* Convert an address.  Returns false if it is neither IPv4 nor IPv6. */
 bool	socket_end_of(struct socket_end *end,
 	    const struct sockaddr_storage *address);
 bool	socket_end_is(const struct socket_end *end,
 	    const struct socket_end *other);
 /*
- * How closely a listening socket fits an address: 0 is not at all, and of
- * several the one that fits best takes a connection.
+ * Rate how closely a listening socket matches an address, with 0 for no match.
+ * The listener with the highest rating accepts the connection.
  */
 int	socket_end_fit(const struct socket_end *listener,
 	    const struct socket_end *end);

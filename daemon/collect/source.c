@@ -1,9 +1,9 @@
 /*
- * Kept descriptors, read with pread(2).
+ * Reading of open descriptors with pread(2).
  *
- * Most files of /proc are seq_files: one read gives at most what fits a
- * page of whole records, and a read that leaves more room than a record
- * needs has met the end.  So a short file costs one system call, not two.
+ * Most files in /proc are seq_files, where one read returns as many whole
+ * records as fit in a page.  A read that leaves room for another record has
+ * therefore reached the end, and a short file takes only one system call.
  */
 #include "collect/source.h"
 
@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #define BUFFER_BYTES	(64 * 1024)
-#define RECORD_BYTES	512	/* no record of the kernel is longer */
+#define RECORD_BYTES	512	/* longest kernel record */
 
 int
 source_buffer_open(struct source_buffer *buffer)
@@ -52,7 +52,7 @@ buffer_grow(struct source_buffer *buffer)
 	return true;
 }
 
-/* A pipe or a device in place of the file must not be waited for. */
+/* Open only regular files, because a pipe or a device could block. */
 static int
 open_regular(const char *path)
 {

@@ -1,6 +1,6 @@
 /*
- * A kept descriptor of a file of /proc or /sys, and the buffer that all
- * sources of one collector are read into.
+ * Descriptors of /proc and /sys files that stay open between samples, and the
+ * read buffer shared by all sources of a collector.
  */
 #ifndef DROVER_COLLECT_SOURCE_H
 #define DROVER_COLLECT_SOURCE_H
@@ -9,7 +9,7 @@
 
 #include "collect/text.h"
 
-/* What is longer than this is read up to here. */
+/* Longer files are truncated. */
 #define SOURCE_BYTES_MAX	(1024 * 1024)
 
 struct source_buffer {
@@ -19,33 +19,32 @@ struct source_buffer {
 };
 
 struct collect_source {
-	int	 fd;		/* -1: not there at present */
+	int	 fd;		/* -1: not open */
 	char	*path;
 };
 
-/* 0 or -ENOMEM. */
+/* Allocate the buffer.  Returns 0 or -ENOMEM. */
 int	source_buffer_open(struct source_buffer *buffer);
 void	source_buffer_close(struct source_buffer *buffer);
 
 /*
- * Open what the format names.  A missing file is no error: it is looked
- * for again by source_retry().  Without memory the source stays closed.
+ * Open the file with the formatted path.  A missing file is not an error, and
+ * source_retry() tries again.  If out of memory, the source stays closed.
  */
 void	source_open(struct collect_source *source, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
-/* Open the file again if it is not open; true if it is open now. */
+/* Reopen the file if it is closed.  Returns true if it is now open. */
 bool	source_retry(struct collect_source *source);
 void	source_close(struct collect_source *source);
 
 /*
- * Read the file from its start into the buffer.  The text is valid until
- * the next read; it is empty when the file cannot be read, which also
- * closes it until source_retry().
+ * Read the whole file into the buffer.  The text is valid until the next read.
+ * On error it is empty, and the file stays closed until source_retry().
  */
 struct collect_text source_read(struct collect_source *source,
 	    struct source_buffer *buffer);
 
-/* Open, read and close a file that is wanted but once. */
+/* Open, read and close a file. */
 struct collect_text source_read_once(struct source_buffer *buffer,
 	    const char *format, ...) __attribute__((format(printf, 2, 3)));
 

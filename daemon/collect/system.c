@@ -1,4 +1,4 @@
-/* What the machine runs: its distribution and its kernel. */
+/* The names of the distribution and the kernel. */
 #include <sys/utsname.h>
 
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /*
- * A model that an Ollama pulls from this node's drover has a name of its own
- * until all of it is there: 127.0.0.1:PORT/drover-WORD/copy:latest, with a
- * random word.  Nobody is shown one, and one that was left behind is removed.
+ * Temporary model names.  While Ollama pulls a model from this node's drover,
+ * the model is named 127.0.0.1:PORT/drover-WORD/copy:latest, where WORD is
+ * random.  Such models are hidden from users, and leftovers are removed.
  */
 #ifndef DROVER_COLLECT_TEMPORARY_NAME_H
 #define DROVER_COLLECT_TEMPORARY_NAME_H

@@ -1,11 +1,10 @@
 /*
- * Reading the text of the kernel without trusting it.  A struct collect_text is
- * a stretch of bytes, not ended by a NUL; every function takes from its front
- * and never looks beyond its end.
+ * Defensive parsing of kernel text files.  A struct collect_text is a range of
+ * bytes without a terminating NUL.  Each function consumes from its start and
+ * never reads past its end.
  *
- * A number counts only when white space follows it: one that runs to the
- * end of the text may have been cut off, and is NaN like everything that
- * is no number or does not fit.
+ * A number must be followed by white space, because one at the very end may be
+ * truncated.  Truncated, invalid and oversized numbers are returned as NaN.
  */
 #ifndef DROVER_COLLECT_TEXT_H
 #define DROVER_COLLECT_TEXT_H
@@ -39,7 +38,7 @@ text_length(struct collect_text text)
 	return (size_t)(text.end - text.at);
 }
 
-/* Take the next line, its newline included.  False at the end. */
+/* Consume the next line, including its newline.  Returns false at the end. */
 static inline bool
 text_line(struct collect_text *text, struct collect_text *line)
 {
@@ -61,7 +60,7 @@ text_skip_space(struct collect_text *text)
 		text->at++;
 }
 
-/* Take the next word, up to white space; empty at the end. */
+/* Consume the next word.  Returns an empty text at the end. */
 static inline struct collect_text
 text_word(struct collect_text *text)
 {
@@ -99,7 +98,7 @@ text_starts(struct collect_text text, const char *word, size_t length)
 #define TEXT_STARTS(text, literal)					\
 	text_starts(text, "" literal, sizeof(literal) - 1)
 
-/* Take an unsigned whole number, or the word that stands in its place. */
+/* Consume an unsigned integer.  Any other word is consumed and yields NaN. */
 static inline double
 text_number(struct collect_text *text)
 {
@@ -120,7 +119,7 @@ text_number(struct collect_text *text)
 	return (double)value;
 }
 
-/* Take a whole number that may be negative. */
+/* Consume an integer that may be negative. */
 static inline double
 text_signed(struct collect_text *text)
 {
@@ -133,7 +132,7 @@ text_signed(struct collect_text *text)
 	return text_number(text);
 }
 
-/* Take a number such as 12.34. */
+/* Consume a number such as 12.34. */
 static inline double
 text_decimal(struct collect_text *text)
 {
@@ -161,7 +160,7 @@ text_decimal(struct collect_text *text)
 	return value / unit;
 }
 
-/* Growth of a counter; NaN when it went back or is unknown. */
+/* Return the growth of a counter, or NaN if it decreased or is unknown. */
 static inline double
 counter_growth(double before, double now)
 {

@@ -1,7 +1,6 @@
 /*
- * Thermal throttle events: cpuN/thermal_throttle.  The threads of a core
- * count the same events, and so do the cores of a package for the
- * package: one of each is read.
+ * Thermal throttle events from cpuN/thermal_throttle.  All threads of a core
+ * share one counter, as do all cores of a package, so each is read only once.
  */
 #ifndef DROVER_COLLECT_THROTTLE_H
 #define DROVER_COLLECT_THROTTLE_H
@@ -11,21 +10,21 @@
 struct throttle_counter {
 	struct collect_source	source;
 	double		package;
-	double		core;	/* NaN: counts for the whole package */
+	double		core;	/* NaN for a package counter */
 };
 
 struct throttle {
 	struct throttle_counter	*counters;
 	size_t			 count;
-	size_t			 cpus;	/* in the directory at the scan */
+	size_t			 cpus;	/* entries at the last scan */
 };
 
-/* Look for the counters, if CPUs came or went or one cannot be read. */
+/* Rebuild the list if the CPUs have changed or a counter is unreadable. */
 void	throttle_scan(struct throttle *throttle, const char *root,
 	    struct source_buffer *buffer);
 void	throttle_close(struct throttle *throttle);
 
-/* Sums; NaN where there are no counters or one cannot be read. */
+/* Sum the counters.  A sum is NaN if there are none or one is unreadable. */
 void	throttle_read(struct throttle *throttle,
 	    struct source_buffer *buffer, double *cores, double *packages);
 
