@@ -23,7 +23,7 @@
 
 /* Return true if a slot is free or the number of slots is unknown. */
 static bool
-has_room(const struct backend_watch *watch)
+has_free_slot(const struct backend_watch *watch)
 {
 	const double *value = watch->status.value;
 
@@ -42,7 +42,7 @@ is_time_for_canary(const struct backend_watch *watch)
 	    !backend_driver(watch->status.kind)->has_slots))
 		return false;
 	return watch->status.state == DROVER_BACKEND_STATE_UP &&
-	    has_room(watch) && uv_now(watch->loop) >= watch->canary_due_ms;
+	    has_free_slot(watch) && uv_now(watch->loop) >= watch->canary_due_ms;
 }
 
 /*
@@ -69,7 +69,7 @@ canary_is_due(const struct backend_watch *watch)
 }
 
 static void
-see_to_canary(struct backend_watch *watch)
+send_canary_if_due(struct backend_watch *watch)
 {
 	int error;
 
@@ -92,12 +92,12 @@ on_done(void *context, const struct http_result *result)
 	backend_round_take(watch, result);
 	/* Send it now, as the model list may be invalid by the next tick. */
 	if (watch->endpoint == NULL && watch->canary_wanted)
-		see_to_canary(watch);
+		send_canary_if_due(watch);
 }
 
 /* A backend that is not up never counts as idle: it may return at any time. */
 static bool
-is_at_rest(const struct backend_watch *watch)
+is_idle(const struct backend_watch *watch)
 {
 	return watch->use_told && !watch->in_use && watch->kind_sure &&
 	    watch->status.state == DROVER_BACKEND_STATE_UP &&
@@ -109,7 +109,7 @@ is_at_rest(const struct backend_watch *watch)
  * requires a key or another program has its port.
  */
 static bool
-is_no_use(const struct backend_watch *watch)
+is_unusable(const struct backend_watch *watch)
 {
 	return watch->status.wants_key || (watch->looked_for &&
 	    watch->status.state == DROVER_BACKEND_STATE_ERROR);
@@ -123,14 +123,14 @@ on_tick(uv_timer_t *timer)
 
 	watch->canary_counted = canary_is_out(watch->canary);
 	if (!watch->canary_counted)
-		see_to_canary(watch);
+		send_canary_if_due(watch);
 	if (watch->endpoint != NULL)
 		return;
 	/* Poll it rarely, because it may log every request. */
-	if (is_no_use(watch) &&
+	if (is_unusable(watch) &&
 	    passed_ms + watch->interval_ms / 2 < BACKEND_REST_MS)
 		return;
-	if (!is_at_rest(watch)) {
+	if (!is_idle(watch)) {
 		/* backend_watch_use() normally polls a busy backend. */
 		if (!watch->in_use || passed_ms > 2 * watch->interval_ms ||
 		    watch->status.state != DROVER_BACKEND_STATE_UP)
@@ -154,7 +154,7 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 }
 
 static struct backend_watch *
-watch_make(uv_loop_t *loop, const struct backend_options *options)
+watch_create(uv_loop_t *loop, const struct backend_options *options)
 {
 	struct backend_watch *watch = calloc(1, sizeof(*watch));
 	struct backend_status *status;
@@ -197,7 +197,7 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	error = http_url_parse(&url, options->url);
 	if (error != 0)
 		return error;
-	made = watch_make(loop, options);
+	made = watch_create(loop, options);
 	if (made == NULL)
 		return -ENOMEM;
 	made->url = url;

@@ -38,7 +38,7 @@ find_by_version(struct backend_watch *watch, const struct http_result *result)
 }
 
 static enum verdict
-found(struct backend_watch *watch, enum drover_backend_kind kind)
+set_detected_kind(struct backend_watch *watch, enum drover_backend_kind kind)
 {
 	if (kind == DROVER_BACKEND_KIND_UNKNOWN)
 		return VERDICT_FAILED;
@@ -64,7 +64,7 @@ confirm_ollama(struct backend_watch *watch, const struct http_result *result)
 	if (status == 200 ? ollama_is_genuine_list(result->body,
 	    result->body_bytes) : status == 401 || status == 403 ||
 	    (status >= 500 && status != 501))
-		return found(watch, DROVER_BACKEND_KIND_OLLAMA);
+		return set_detected_kind(watch, DROVER_BACKEND_KIND_OLLAMA);
 	return VERDICT_NEXT;
 }
 
@@ -88,7 +88,7 @@ find_by_models(struct backend_watch *watch, const struct http_result *result)
 	    openai_parse_models(result->body, result->body_bytes,
 	    &watch->loaded) == 0)
 		kind = DROVER_BACKEND_KIND_OPENAI;
-	if (found(watch, kind) != VERDICT_NEXT)
+	if (set_detected_kind(watch, kind) != VERDICT_NEXT)
 		return VERDICT_FAILED;
 	/* The round skips the first endpoint of the new driver. */
 	if (backend_driver(kind) == &openai_driver)
@@ -108,10 +108,10 @@ find_by_metrics(struct backend_watch *watch, const struct http_result *result)
 		return VERDICT_FAILED;
 	if (vllm_parse_metrics(result->body, result->body_bytes,
 	    &metrics) == 0)
-		return found(watch, DROVER_BACKEND_KIND_VLLM);
+		return set_detected_kind(watch, DROVER_BACKEND_KIND_VLLM);
 	if (sglang_parse_metrics(result->body, result->body_bytes,
 	    &metrics) == 0)
-		return found(watch, DROVER_BACKEND_KIND_SGLANG);
+		return set_detected_kind(watch, DROVER_BACKEND_KIND_SGLANG);
 	return VERDICT_FAILED;
 }
 

@@ -90,7 +90,7 @@ slot_decoded(const json_t *entry)
 }
 
 static void
-take_slot(struct llama_slot *slot, const json_t *entry)
+parse_slot(struct llama_slot *slot, const json_t *entry)
 {
 	slot->id = integer(entry, "id", -1);
 	slot->task = integer(entry, "id_task", integer(entry, "task_id", -1));
@@ -120,7 +120,7 @@ llama_parse_slots(const char *body, size_t length, struct llama_slots *slots)
 		slots->seen++;
 		slots->busy += slot_busy(entry);
 		if (slots->count < LLAMA_SLOTS_MAX)
-			take_slot(&slots->slot[slots->count++], entry);
+			parse_slot(&slots->slot[slots->count++], entry);
 	}
 	json_decref(root);
 	return error;
@@ -159,7 +159,7 @@ llama_model_state(const json_t *entry)
  * Those need the whole id, even if it is a path.
  */
 static void
-take_name(struct backend_model *model, const json_t *entry)
+parse_model_name(struct backend_model *model, const json_t *entry)
 {
 	char id[1024], owner[16];
 	const char *name = id;
@@ -180,7 +180,7 @@ take_model(struct backend_model *model, const json_t *entry)
 	const json_t *meta = json_object_get(entry, "meta");
 
 	backend_model_init(model, llama_model_state(entry));
-	take_name(model, entry);
+	parse_model_name(model, entry);
 	model->size_bytes = backend_json_amount(meta, "size");
 	format_parameters(model->parameters, sizeof(model->parameters),
 	    backend_json_amount(meta, "n_params"));

@@ -62,14 +62,14 @@ model_list_sort(struct model_list *list)
 }
 
 static void
-take_text(char *to, const char *from, size_t size)
+copy_if_set(char *to, const char *from, size_t size)
 {
 	if (from[0] != '\0')
 		memcpy(to, from, size);
 }
 
 static void
-take_loaded(struct backend_model *model, const struct backend_model *loaded)
+merge_loaded(struct backend_model *model, const struct backend_model *loaded)
 {
 	model->state = loaded->state;
 	model->memory_bytes = loaded->memory_bytes;
@@ -78,10 +78,11 @@ take_loaded(struct backend_model *model, const struct backend_model *loaded)
 	model->expires_ns = loaded->expires_ns;
 	/* After a model is replaced, the runner still has the old digest. */
 	if (model->digest[0] == '\0')
-		take_text(model->digest, loaded->digest, sizeof(model->digest));
-	take_text(model->quantization, loaded->quantization,
+		copy_if_set(model->digest, loaded->digest,
+		    sizeof(model->digest));
+	copy_if_set(model->quantization, loaded->quantization,
 	    sizeof(model->quantization));
-	take_text(model->parameters, loaded->parameters,
+	copy_if_set(model->parameters, loaded->parameters,
 	    sizeof(model->parameters));
 }
 
@@ -104,7 +105,7 @@ model_list_merge(struct model_list *merged, const struct model_list *stored,
 			    &loaded->models[j]);
 		model = order <= 0 ? stored->models[i] : loaded->models[j];
 		if (order == 0)
-			take_loaded(&model, &loaded->models[j]);
+			merge_loaded(&model, &loaded->models[j]);
 		i += order <= 0;
 		j += order >= 0;
 		if (model_list_add(merged, &model) != 0) {

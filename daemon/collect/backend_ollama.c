@@ -112,7 +112,7 @@ ollama_parse_time(const char *text)
 
 /* Drop a prefix such as "sha256:", because only 24 bytes are stored. */
 static void
-take_digest(struct backend_model *model, const json_t *entry)
+parse_digest(struct backend_model *model, const json_t *entry)
 {
 	char digest[128];
 	const char *colon;
@@ -125,7 +125,7 @@ take_digest(struct backend_model *model, const json_t *entry)
 }
 
 static void
-take_common(struct backend_model *model, const json_t *entry)
+parse_common_fields(struct backend_model *model, const json_t *entry)
 {
 	const json_t *details = json_object_get(entry, "details");
 
@@ -136,7 +136,7 @@ take_common(struct backend_model *model, const json_t *entry)
 	/* Hide temporary models. */
 	if (temporary_name_is(model->name))
 		model->name[0] = '\0';
-	take_digest(model, entry);
+	parse_digest(model, entry);
 	backend_json_text(details, "quantization_level",
 	    model->quantization, sizeof(model->quantization));
 	backend_json_text(details, "parameter_size", model->parameters,
@@ -147,7 +147,7 @@ static void
 take_stored(struct backend_model *model, const json_t *entry)
 {
 	backend_model_init(model, DROVER_MODEL_STATE_STORED);
-	take_common(model, entry);
+	parse_common_fields(model, entry);
 	model->size_bytes = backend_json_amount(entry, "size");
 	model->elsewhere = json_string_length(json_object_get(entry,
 	    "remote_host")) > 0;
@@ -159,7 +159,7 @@ take_loaded(struct backend_model *model, const json_t *entry)
 	char expires[64];
 
 	backend_model_init(model, DROVER_MODEL_STATE_LOADED);
-	take_common(model, entry);
+	parse_common_fields(model, entry);
 	model->memory_bytes = backend_json_amount(entry, "size");
 	model->memory_gpu_bytes = backend_json_amount(entry, "size_vram");
 	model->context_tokens = backend_json_amount(entry, "context_length");

@@ -34,7 +34,7 @@ skip_labels(const char *text)
 }
 
 static bool
-is_called(const char *line, size_t length, const char *name)
+name_matches(const char *line, size_t length, const char *name)
 {
 	size_t i;
 
@@ -46,7 +46,7 @@ is_called(const char *line, size_t length, const char *name)
 
 /* Detect the per-priority series in which SGLang repeats its queue metrics. */
 static bool
-is_part(const char *labels)
+is_priority_series(const char *labels)
 {
 	static const char priority[] = "priority=\"";
 	const char *at = strstr(labels, priority);
@@ -55,7 +55,7 @@ is_part(const char *labels)
 }
 
 static void
-take_value(struct server_metrics *metrics, const struct metric_name *name,
+add_sample(struct server_metrics *metrics, const struct metric_name *name,
     const char *labels)
 {
 	const char *text = skip_labels(labels);
@@ -63,7 +63,7 @@ take_value(struct server_metrics *metrics, const struct metric_name *name,
 	char *end;
 
 	if (text != labels && ((name->label != NULL &&
-	    strstr(labels, name->label) == NULL) || is_part(labels)))
+	    strstr(labels, name->label) == NULL) || is_priority_series(labels)))
 		return;
 	/* droverd stays in the C locale. */
 	value = strtod(text, &end);
@@ -98,8 +98,8 @@ server_metrics_parse(const char *body, size_t length,
 		line[bytes] = '\0';
 		word = strcspn(line, "{ \t");
 		for (i = 0; i < count; i++)
-			if (is_called(line, word, names[i].name))
-				take_value(metrics, &names[i], line + word);
+			if (name_matches(line, word, names[i].name))
+				add_sample(metrics, &names[i], line + word);
 	}
 	for (i = 0; i < count; i++)
 		known += !isnan(*field(metrics, &names[i]));

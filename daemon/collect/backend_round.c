@@ -21,7 +21,8 @@
 #define SLOW_MS_MAX		UINT64_C(60000)
 
 static void
-question(const struct backend_watch *watch, struct backend_question *asked)
+describe_request(const struct backend_watch *watch,
+    struct backend_question *asked)
 {
 	asked->path = watch->endpoint->path;
 	asked->authority = watch->url.authority;
@@ -51,7 +52,7 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 {
 	struct backend_question asked;
 
-	question(watch, &asked);
+	describe_request(watch, &asked);
 	count_failure(watch);
 	watch->status.state = backend_failure_state(result);
 	backend_message(watch->status.message,
@@ -66,7 +67,7 @@ round_fail(struct backend_watch *watch, const struct http_result *result)
 
 /* End a round in which no response identified a model server. */
 static void
-round_stranger(struct backend_watch *watch)
+round_unrecognized(struct backend_watch *watch)
 {
 	const struct http_result refusal = { .status = watch->refused,
 		.phase = HTTP_PHASE_ANSWER, .body = "", .location = "" };
@@ -97,7 +98,7 @@ round_loading(struct backend_watch *watch)
 
 /* Delay the first canary by one interval, as real traffic may come first. */
 static void
-came_up(struct backend_watch *watch)
+schedule_first_canary(struct backend_watch *watch)
 {
 	canary_forget(watch->canary);
 	watch->canary_due_ms = uv_now(watch->loop) +
@@ -105,14 +106,14 @@ came_up(struct backend_watch *watch)
 }
 
 static void
-set_up(struct backend_watch *watch)
+mark_up(struct backend_watch *watch)
 {
 	if (watch->status.state == DROVER_BACKEND_STATE_UNKNOWN)
 		watch->status.first_round = true;
 	if (watch->status.state == DROVER_BACKEND_STATE_UNKNOWN ||
 	    watch->status.state == DROVER_BACKEND_STATE_DOWN ||
 	    watch->status.state == DROVER_BACKEND_STATE_LOADING)
-		came_up(watch);
+		schedule_first_canary(watch);
 	watch->good_ns = uv_hrtime();
 	if (watch->status.state != DROVER_BACKEND_STATE_UP)
 		watch->status.message[0] = '\0';
@@ -136,7 +137,7 @@ round_good(struct backend_watch *watch)
 {
 	if (watch->slow_round && watch->models_known != MODELS_CHANGED)
 		watch->slow_next_ms = uv_now(watch->loop) + slow_ms(watch);
-	set_up(watch);
+	mark_up(watch);
 	watch->status.message[0] = '\0';
 	backend_conclude(watch);
 	backend_canary_question(watch);
@@ -154,7 +155,8 @@ is_wanted(const struct backend_watch *watch,
 
 /* Send the nth request for an endpoint.  Returns false if there is none. */
 static bool
-ask(struct backend_watch *watch, const struct backend_endpoint *endpoint,
+send_request(struct backend_watch *watch,
+    const struct backend_endpoint *endpoint,
     size_t nth)
 {
 	uint64_t patience = watch->timeout_ms;
@@ -195,14 +197,14 @@ next_index(const struct backend_watch *watch,
 
 /* Send the next request for an endpoint that is polled once per model. */
 static bool
-ask_more(struct backend_watch *watch)
+send_next_for_endpoint(struct backend_watch *watch)
 {
 	const struct backend_endpoint *endpoint = watch->endpoint;
 
 	return !watch->rest_round && endpoint->question != NULL &&
 	    is_wanted(watch, endpoint,
 	    (size_t)(endpoint - backend_driver_of(watch)->endpoints)) &&
-	    ask(watch, endpoint, watch->asked + 1);
+	    send_request(watch, endpoint, watch->asked + 1);
 }
 
 /*
@@ -210,27 +212,27 @@ ask_more(struct backend_watch *watch)
  * essential endpoints have responded.
  */
 static void
-ask_next(struct backend_watch *watch)
+send_next_request(struct backend_watch *watch)
 {
 	const struct backend_driver *driver = backend_driver_of(watch);
 	const struct backend_endpoint *first = driver->endpoints;
 	size_t count = driver->endpoint_count, i;
 
-	if (ask_more(watch))
+	if (send_next_for_endpoint(watch))
 		return;
 	i = watch->rest_round && watch->kind_sure ? count :
 	    next_index(watch, first, count);
 	for (; i < count; i++) {
 		if (!first[i].essential)
-			set_up(watch);
+			mark_up(watch);
 		if (is_wanted(watch, &first[i], i) &&
-		    ask(watch, &first[i], 0))
+		    send_request(watch, &first[i], 0))
 			return;
 	}
 	if (watch->kind_sure)
 		round_good(watch);
 	else
-		round_stranger(watch);
+		round_unrecognized(watch);
 }
 
 /*
@@ -258,7 +260,7 @@ is_absent(const struct http_result *result)
  * Return true if the response only shows that this is another kind of server.
  */
 static bool
-is_strange(const struct http_result *result)
+is_foreign_response(const struct http_result *result)
 {
 	return result->error == 0 &&
 	    (result->status == 200 || is_absent(result));
@@ -276,11 +278,12 @@ note_absent(struct backend_watch *watch, int status)
 
 /* End a round with a warning, because an optional endpoint has failed. */
 static void
-round_blemished(struct backend_watch *watch, const struct http_result *result)
+round_end_with_warning(struct backend_watch *watch,
+    const struct http_result *result)
 {
 	struct backend_question asked;
 
-	question(watch, &asked);
+	describe_request(watch, &asked);
 	backend_message(watch->status.message,
 	    sizeof(watch->status.message), &asked, result);
 	backend_conclude(watch);
@@ -288,7 +291,7 @@ round_blemished(struct backend_watch *watch, const struct http_result *result)
 }
 
 static enum verdict
-judge(struct backend_watch *watch, const struct http_result *result)
+classify_response(struct backend_watch *watch, const struct http_result *result)
 {
 	const struct backend_driver *driver =
 	    backend_driver(watch->status.kind);
@@ -319,20 +322,20 @@ backend_round_take(struct backend_watch *watch,
 {
 	if (watch->endpoint->probe && result->error == 0)
 		watch->probe_ms = (double)result->elapsed_ns / 1e6;
-	switch (judge(watch, result)) {
+	switch (classify_response(watch, result)) {
 	case VERDICT_NEXT:
-		ask_next(watch);
+		send_next_request(watch);
 		break;
 	case VERDICT_LOADING:
 		round_loading(watch);
 		break;
 	case VERDICT_FAILED:
-		if (!watch->kind_sure && is_strange(result))
-			round_stranger(watch);
+		if (!watch->kind_sure && is_foreign_response(result))
+			round_unrecognized(watch);
 		else if (watch->endpoint->essential)
 			round_fail(watch, result);
 		else
-			round_blemished(watch, result);
+			round_end_with_warning(watch, result);
 		break;
 	}
 }
@@ -370,7 +373,7 @@ backend_round_begin(struct backend_watch *watch,
 			watch->models_known = MODELS_ASKED;
 		endpoint = backend_driver_of(watch)->endpoints;
 	}
-	(void)ask(watch, endpoint, 0);
+	(void)send_request(watch, endpoint, 0);
 }
 
 const struct backend_endpoint *

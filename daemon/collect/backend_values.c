@@ -45,7 +45,7 @@ backend_forget(struct backend_watch *watch)
  * so far.  Round up to ten seconds, since users configure round values.
  */
 static int64_t
-stay_s(const struct canary_question *before,
+estimate_keep_alive_s(const struct canary_question *before,
     const struct backend_model *model)
 {
 	int64_t left_s = model->expires_ns / 1000000000 - time(NULL);
@@ -57,7 +57,7 @@ stay_s(const struct canary_question *before,
 
 /* Return the suspect model if it is loaded, else the first loaded, or NULL. */
 static const struct backend_model *
-model_to_ask(const struct backend_watch *watch)
+select_canary_model(const struct backend_watch *watch)
 {
 	const struct backend_model *model, *first = NULL;
 	size_t i;
@@ -79,7 +79,7 @@ backend_canary_question(struct backend_watch *watch)
 {
 	struct canary_question *question = &watch->canary_question;
 	const struct canary_question before = *question;
-	const struct backend_model *model = model_to_ask(watch);
+	const struct backend_model *model = select_canary_model(watch);
 
 	question->model[0] = '\0';
 	question->kind = watch->status.kind;
@@ -93,7 +93,7 @@ backend_canary_question(struct backend_watch *watch)
 		canary_forget(watch->canary);
 	question->context_tokens = model->context_tokens;
 	question->expires_ns = model->expires_ns;
-	question->stay_s = stay_s(&before, model);
+	question->stay_s = estimate_keep_alive_s(&before, model);
 }
 
 void

@@ -78,7 +78,7 @@ is_one_character(const char *text, size_t length)
 }
 
 static enum canary_outcome
-judge_text(const json_t *answer)
+classify_text(const json_t *answer)
 {
 	const json_t *text = answer_text(answer);
 	size_t length;
@@ -98,7 +98,7 @@ enum canary_outcome
 canary_judge_answer(const char *body, size_t length)
 {
 	json_t *answer = backend_json_parse_tokens(body, length);
-	enum canary_outcome outcome = judge_text(answer);
+	enum canary_outcome outcome = classify_text(answer);
 
 	json_decref(answer);
 	return outcome;
@@ -109,7 +109,7 @@ canary_judge_answer(const char *body, size_t length)
  * temporary condition (loading, queue full) says nothing about the engine.
  */
 static enum canary_outcome
-judge_result(struct canary *canary, const struct http_result *result)
+classify_result(struct canary *canary, const struct http_result *result)
 {
 	if (result->error != 0)
 		return CANARY_OUTCOME_FAILED;
@@ -122,7 +122,7 @@ judge_result(struct canary *canary, const struct http_result *result)
 }
 
 static void
-conclude(struct canary *canary, enum canary_outcome outcome)
+record_outcome(struct canary *canary, enum canary_outcome outcome)
 {
 	canary->wrong = outcome == CANARY_OUTCOME_WRONG ?
 	    canary->wrong + 1 : 0;
@@ -144,7 +144,7 @@ on_done(void *context, const struct http_result *result)
 	canary->out = canary->late = false;
 	canary->ended_ms = uv_now(canary->loop);
 	if (result->error != -ECANCELED)
-		conclude(canary, judge_result(canary, result));
+		record_outcome(canary, classify_result(canary, result));
 }
 
 static void
@@ -153,7 +153,7 @@ on_late(void *context)
 	struct canary *canary = context;
 
 	canary->late = true;
-	conclude(canary, CANARY_OUTCOME_FAILED);
+	record_outcome(canary, CANARY_OUTCOME_FAILED);
 }
 
 int
@@ -193,7 +193,7 @@ canary_key(struct canary *canary, const char *key)
 }
 
 static int
-send_question(struct canary *canary, const char *path, const json_t *value,
+send_request(struct canary *canary, const char *path, const json_t *value,
     uint64_t timeout_ms, uint64_t patience)
 {
 	char *body = json_dumps(value, JSON_COMPACT);
@@ -228,7 +228,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	error = driver->canary == NULL ? -EINVAL :
 	    driver->canary(question, &value);
 	if (error == 0)
-		error = send_question(canary, question->several ?
+		error = send_request(canary, question->several ?
 		    driver->canary_path_several : driver->canary_path, value,
 		    timeout_ms, driver->has_slots ? PATIENCE_TIMEOUTS :
 		    PATIENCE_NO_SLOTS);

@@ -242,7 +242,8 @@ is_own(struct clients *clients, const struct socket_seen *seen)
 }
 
 static bool
-is_to(const struct counted_server *server, const struct socket_end *end,
+belongs_to_server(const struct counted_server *server,
+    const struct socket_end *end,
     size_t listener)
 {
 	size_t i;
@@ -268,7 +269,7 @@ take_connection(void *context, const struct socket_seen *seen)
 	listener = find_listener(clients, &seen->local);
 	for (i = 0; i < clients->server_count; i++) {
 		server = &clients->servers[i];
-		if (!is_to(server, &seen->local, listener))
+		if (!belongs_to_server(server, &seen->local, listener))
 			continue;
 		server->connections++;
 		server->waiting += seen->waits;
@@ -337,7 +338,7 @@ is_elsewhere(const struct counted_server *server,
 }
 
 static void
-tell(const struct clients *clients, const struct counted_server *server,
+store_counts(const struct clients *clients, const struct counted_server *server,
     struct client_count *count)
 {
 	const struct socket_seen *listener;
@@ -379,6 +380,6 @@ clients_count(struct clients *clients, struct client_count *counts,
 		server = error == 0 ? &clients->servers[i] : NULL;
 		if (server != NULL && server->here &&
 		    !is_elsewhere(server, &counts[i]))
-			tell(clients, server, &counts[i]);
+			store_counts(clients, server, &counts[i]);
 	}
 }

@@ -48,7 +48,7 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 
 /* Return true if c needs no escaping in a URL query. */
 static bool
-is_plain(char c)
+is_url_safe(char c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
 	    (c >= '0' && c <= '9') || strchr("-._~/", c) != NULL;
@@ -59,14 +59,15 @@ is_plain(char c)
  * the model, which may evict a busy one, so autoload is turned off.
  */
 static void
-write_question(char path[HTTP_PATH_BYTES], const char *about,
+format_model_path(char path[HTTP_PATH_BYTES], const char *about,
     const char *model)
 {
 	size_t length = (size_t)snprintf(path, HTTP_PATH_BYTES,
 	    "%s?autoload=false&model=", about);
 
 	for (; *model != '\0' && length + 4 < HTTP_PATH_BYTES; model++)
-		length += (size_t)snprintf(path + length, 4, is_plain(*model) ?
+		length += (size_t)snprintf(path + length, 4,
+		    is_url_safe(*model) ?
 		    "%c" : "%%%02X", (unsigned char)*model);
 }
 
@@ -83,7 +84,7 @@ ask_each(const struct backend_watch *watch, const char *about, size_t nth,
 	}
 	for (i = 0; i < watch->loaded.count; i++, model++)
 		if (model->state == DROVER_MODEL_STATE_LOADED && nth-- == 0) {
-			write_question(path, about, model->name);
+			format_model_path(path, about, model->name);
 			return true;
 		}
 	return false;

@@ -195,7 +195,7 @@ was_stale(const struct http_client *client)
 }
 
 static void
-answer_broken(struct http_client *client, int error)
+handle_broken_response(struct http_client *client, int error)
 {
 	if (was_stale(client)) {
 		connection_drop(client);
@@ -229,7 +229,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 		connection->used = true;
 		client_end(client, 0);
 	} else if (result < 0 && count < 0)
-		answer_broken(client, result);
+		handle_broken_response(client, result);
 	else if (result < 0)
 		client_end(client, result);
 }
@@ -245,7 +245,7 @@ on_written(uv_write_t *write, int status)
 	/* Read whatever the server sent before it closed. */
 	if (status == -EPIPE || status == -ECONNRESET)
 		return;
-	answer_broken(client, status);
+	handle_broken_response(client, status);
 }
 
 static void
@@ -359,7 +359,7 @@ connect_first(struct http_client *client)
 }
 
 static void
-take_addresses(struct http_client *client, const struct addrinfo *list)
+store_addresses(struct http_client *client, const struct addrinfo *list)
 {
 	client->address_count = 0;
 	for (; list != NULL && client->address_count < ADDRESSES_MAX;
@@ -378,7 +378,7 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 	if (client != NULL) {
 		client->lookup = NULL;
 		if (status == 0)
-			take_addresses(client, list);
+			store_addresses(client, list);
 	}
 	uv_freeaddrinfo(list);
 	free(lookup);
@@ -421,7 +421,7 @@ resolve(struct http_client *client)
 
 /* Use a numeric address without a lookup.  Returns false for a name. */
 static bool
-take_numeric(struct http_client *client)
+use_numeric_address(struct http_client *client)
 {
 	struct sockaddr_storage address;
 	int port = atoi(client->url.port);
@@ -447,7 +447,7 @@ client_begin(struct http_client *client)
 		return;
 	}
 	client->phase = HTTP_PHASE_RESOLVE;
-	if (take_numeric(client)) {
+	if (use_numeric_address(client)) {
 		connect_first(client);
 		return;
 	}

@@ -47,7 +47,7 @@ is_same_names(const struct protocol *protocol, struct collect_text line)
 }
 
 static void
-learn_names(struct protocol *protocol, struct collect_text line)
+find_columns(struct protocol *protocol, struct collect_text line)
 {
 	size_t length = text_length(line);
 	struct collect_text word, rest = line;
@@ -78,7 +78,7 @@ learn_names(struct protocol *protocol, struct collect_text line)
 }
 
 static void
-take_values(const struct protocol *protocol, struct collect_text line,
+parse_values(const struct protocol *protocol, struct collect_text line,
     double value[PROTOCOL_COLUMNS])
 {
 	struct collect_text rest;
@@ -108,10 +108,10 @@ protocol_parse(struct protocol *protocol, struct collect_text text,
 		if (!text_starts(line, protocol->label, label_length))
 			continue;
 		if (!is_same_names(protocol, line))
-			learn_names(protocol, line);
+			find_columns(protocol, line);
 		if (text_line(&text, &line) &&
 		    text_starts(line, protocol->label, label_length))
-			take_values(protocol, line, value);
+			parse_values(protocol, line, value);
 		return;
 	}
 }

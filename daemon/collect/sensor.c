@@ -39,7 +39,7 @@ sensors_close(struct sensors *sensors)
 
 /* Copy the first line, replacing characters that are invalid in a name. */
 static void
-take_word(struct collect_text text, char *word, size_t size)
+copy_name(struct collect_text text, char *word, size_t size)
 {
 	struct collect_text line;
 	size_t length = 0;
@@ -123,7 +123,7 @@ read_device(struct chip *chip, const char *root)
 	target[length] = '\0';
 	base = strrchr(target, '/');
 	base = base != NULL ? base + 1 : target;
-	take_word((struct collect_text){ base, base + strlen(base) },
+	copy_name((struct collect_text){ base, base + strlen(base) },
 	    chip->device, sizeof(chip->device));
 }
 
@@ -140,7 +140,7 @@ read_chips(const char *root, const struct directory *directory,
 		    directory->entries[i]->d_name) >=
 		    (int)sizeof(chip->directory))
 			continue;
-		take_word(source_read_once(buffer,
+		copy_name(source_read_once(buffer,
 		    "%s/sys/class/hwmon/%s/name", root, chip->directory),
 		    chip->name, sizeof(chip->name));
 		read_device(chip, root);
@@ -203,7 +203,7 @@ add_input(struct sensors *sensors, const char *root, const struct chip *chip,
 		return;
 	text = source_read_once(buffer, "%s/sys/class/hwmon/%s/temp%u_label",
 	    root, chip->directory, number);
-	take_word(text, label, sizeof(label));
+	copy_name(text, label, sizeof(label));
 	if (label[0] == '\0')
 		snprintf(label, sizeof(label), "temp%u", number);
 	snprintf(sensor.name, sizeof(sensor.name), "sensor/%.18s%s%.14s/%.20s",
@@ -272,7 +272,7 @@ scan_zones(struct sensors *sensors, const char *root,
 		if (strncmp(zone, "thermal_zone", 12) != 0)
 			continue;
 		memset(&sensor, 0, sizeof(sensor));
-		take_word(source_read_once(buffer,
+		copy_name(source_read_once(buffer,
 		    "%s/sys/class/thermal/%s/type", root, zone),
 		    sensor.label, WORD_SIZE);
 		if (sensor.label[0] == '\0')

@@ -238,7 +238,7 @@ parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 }
 
 static void
-take_socket(const struct dump *dump, const struct nlmsghdr *header)
+parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 {
 	struct inet_diag_msg message;
 	struct socket_seen seen = { 0 };
@@ -271,7 +271,7 @@ error_of(const struct nlmsghdr *header)
 
 /* Like NLMSG_OK(), but without the signed comparison that clang warns about. */
 static bool
-is_whole(const struct nlmsghdr *header, int left)
+is_complete_message(const struct nlmsghdr *header, int left)
 {
 	return left >= (int)sizeof(*header) &&
 	    header->nlmsg_len >= sizeof(*header) &&
@@ -280,20 +280,21 @@ is_whole(const struct nlmsghdr *header, int left)
 
 /* Parse one response.  Returns 1 if more follow, 0 at the end, or an error. */
 static int
-take_answer(const struct dump *dump, ssize_t length)
+parse_response(const struct dump *dump, ssize_t length)
 {
 	const struct nlmsghdr *header =
 	    (const struct nlmsghdr *)(const void *)dump->diag->bytes;
 	int left = (int)length;
 
-	for (; is_whole(header, left); header = NLMSG_NEXT(header, left)) {
+	for (; is_complete_message(header, left); header = NLMSG_NEXT(header,
+	    left)) {
 		if (header->nlmsg_seq != dump->diag->sequence)
 			continue;
 		if (header->nlmsg_type == NLMSG_DONE)
 			return 0;
 		if (header->nlmsg_type == NLMSG_ERROR)
 			return error_of(header);
-		take_socket(dump, header);
+		parse_socket(dump, header);
 	}
 	return 1;
 }
@@ -315,7 +316,7 @@ socket_diag_dump(struct socket_diag *diag, unsigned int states,
 	while (result > 0) {
 		length = netlink_receive(diag->fd, diag->bytes);
 		result = length < 0 ? (int)length :
-		    take_answer(&dump, length);
+		    parse_response(&dump, length);
 	}
 	/* Close the socket, so that the next query does not read stale data. */
 	if (result < 0)
