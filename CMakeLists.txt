@@ -1,14 +1,14 @@
 cmake_minimum_required(VERSION 3.25)
-# Each change of main that users get has a higher one: nodes tell it each other.
+# Raise the version with every release, because nodes compare versions.
 project(drover VERSION 0.4.2 LANGUAGES C
 	DESCRIPTION "operations console for clusters that serve models")
 
 include(cmake/options.cmake)
 include(cmake/dependencies.cmake)
-# Of packages; what is for programs of others has two of its own.
+# The default package component.  The library and its headers have their own.
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME drover)
 
-# Floors, lowest first: a room uses rooms above its line, never below it.
+# Layers, lowest first.  A module may use only those listed before it.
 add_subdirectory(lib)
 add_subdirectory(shm)
 add_subdirectory(text)

@@ -1,12 +1,12 @@
-# What drover stands on; tools/packages lists the Debian packages and
+# Required libraries.  tools/packages lists their Debian packages, and
 # tools/install-packages installs them.
 set(DROVER_INSTALL_HINT "run tools/install-packages build")
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 
-# drover_pkg_config(PREFIX MODULE): a required library, as the target
-# PkgConfig::PREFIX, with the way to get it where it is missing.
+# drover_pkg_config(PREFIX MODULE): import a required library as the target
+# PkgConfig::PREFIX, or fail with a hint on how to install it.
 macro(drover_pkg_config prefix module)
 	pkg_check_modules(${prefix} IMPORTED_TARGET "${module}")
 	if(NOT ${prefix}_FOUND)
@@ -27,14 +27,14 @@ drover_pkg_config(NGHTTP2 libnghttp2)
 drover_pkg_config(SQLITE sqlite3)
 drover_pkg_config(ZLIB zlib)
 drover_pkg_config(RRD librrd)
-# Debian's has no file for pkg-config.
+# Debian's wslay has no pkg-config file.
 find_library(WSLAY_LIBRARY wslay)
 find_path(WSLAY_INCLUDE_DIR wslay/wslay.h)
 if(NOT WSLAY_LIBRARY OR NOT WSLAY_INCLUDE_DIR)
 	message(FATAL_ERROR "libwslay is missing: ${DROVER_INSTALL_HINT}")
 endif()
-# The call raft_step() and RAFT_VERSION_NUMBER came with 0.22; Debian 12
-# has that in its backports only.
+# raft_step() and RAFT_VERSION_NUMBER were added in 0.22, which Debian 12 has
+# only in backports.
 drover_pkg_config(RAFT "raft >= 0.22.1")
 include(CheckCSourceCompiles)
 set(CMAKE_REQUIRED_INCLUDES ${RAFT_INCLUDE_DIRS})
@@ -48,7 +48,7 @@ if(NOT RAFT_HEADER_IS_NEW_ENOUGH)
 	message(FATAL_ERROR "raft.h is older than 0.22.1, though pkg-config "
 		"says otherwise: ${DROVER_INSTALL_HINT}")
 endif()
-# The packages of drover install on a Debian that has no backports.
+# drover's packages must be installable on Debian without backports.
 if(DROVER_PACKAGE)
 	drover_pkg_config(LZ4 liblz4)
 	find_library(RAFT_ARCHIVE libraft.a REQUIRED)
@@ -57,8 +57,8 @@ if(DROVER_PACKAGE)
 		"${RAFT_ARCHIVE};PkgConfig::LZ4;PkgConfig::LIBUV")
 endif()
 
-# Debian 12 ships llhttp as C source beside node, later ones as a library;
-# warnings in it are not ours.
+# Debian 12 ships llhttp as C source with node, and later releases ship it as
+# a library.  Warnings in that source are ignored.
 pkg_check_modules(LLHTTP IMPORTED_TARGET libllhttp)
 if(LLHTTP_FOUND)
 	add_library(llhttp ALIAS PkgConfig::LLHTTP)

@@ -1,4 +1,4 @@
-# How everything is compiled.
+# Compiler and linker options for all targets.
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
@@ -7,8 +7,8 @@ if(NOT CMAKE_BUILD_TYPE)
 	set(CMAKE_BUILD_TYPE RelWithDebInfo)
 endif()
 
-# Assertions stay on in what is shipped: they catch our bugs, droverd
-# starts a process again, and no figure has shown their cost.
+# Keep assertions enabled in releases.  They catch bugs at no measurable cost,
+# and droverd restarts a process that aborts.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 
 option(DROVER_TESTS "build the tests and benchmarks" ON)
@@ -26,7 +26,7 @@ add_compile_definitions(_GNU_SOURCE DROVER_OWN_SOURCE
 add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
 	-Wmissing-prototypes -Wpointer-arith -Wformat=2 -Wundef
 	-fno-strict-aliasing -fstack-protector-strong)
-# Other compilers warn of other things: that stops only who works on drover.
+# Warnings differ between compilers, so they are errors only for developers.
 if(DROVER_WERROR)
 	add_compile_options(-Werror)
 endif()
@@ -35,8 +35,8 @@ if(DROVER_SANITIZE)
 	add_compile_options(-O1 -g1 -fsanitize=${DROVER_SANITIZE}
 		-fno-omit-frame-pointer -fno-sanitize-recover=undefined)
 	add_link_options(-fsanitize=${DROVER_SANITIZE})
-	# These two guess from the optimised code, which a sanitizer changes;
-	# the plain build has them on.
+	# These two warnings depend on the optimised code, which a sanitizer
+	# changes.  They stay enabled in the plain build.
 	if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
 		add_compile_options(-Wno-format-truncation
 			-Wno-maybe-uninitialized)
@@ -47,8 +47,8 @@ endif()
 if(DROVER_FUZZ)
 	add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
-# Relocations are read at each start, and stay in memory: packed they are a
-# thirtieth.  The C library has to know of it, too.
+# Relocations are read at every start and stay in memory.  Packing makes them
+# thirty times smaller, but needs support from the C library.
 include(CheckCSourceRuns)
 set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,--fatal-warnings,-z,pack-relative-relocs)
 if(NOT CMAKE_CROSSCOMPILING)
@@ -76,7 +76,8 @@ add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
 	-ffile-prefix-map=${CMAKE_BINARY_DIR}=build
 	-ffile-prefix-map=${CMAKE_BINARY_DIR}/=)
 set(CMAKE_BUILD_RPATH_USE_ORIGIN ON)
-# An installed tree finds its library wherever it is put; /usr needs none.
+# Use a relative RPATH so that an installed tree can be moved.  /usr needs
+# none.
 if(NOT CMAKE_INSTALL_PREFIX STREQUAL "/usr")
 	set(CMAKE_INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}"
 		"$ORIGIN/../../${CMAKE_INSTALL_LIBDIR}")
@@ -84,6 +85,6 @@ endif()
 
 include_directories(${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}
 	${CMAKE_SOURCE_DIR}/daemon)
-# Everything runs from the build tree as it does when installed: programs
-# and processes side by side in bin.
+# Put all executables in bin, so that they run from the build tree as they do
+# when installed.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -1,4 +1,4 @@
-# What a service manager needs: the unit, the user, the directories.
+# Files for systemd: the unit, the users and the directories.
 set(droverd ${CMAKE_INSTALL_FULL_SBINDIR}/droverd)
 configure_file(droverd.service.in droverd.service @ONLY)
 set(DROVER_SYSTEMD_DIR lib CACHE STRING
@@ -9,7 +9,7 @@ install(FILES drover.sysusers DESTINATION ${DROVER_SYSTEMD_DIR}/sysusers.d
 	RENAME drover.conf)
 install(FILES drover.tmpfiles DESTINATION ${DROVER_SYSTEMD_DIR}/tmpfiles.d
 	RENAME drover.conf)
-# For those who watch drover with Prometheus and Grafana.
+# Examples for monitoring drover with Prometheus and Grafana.
 install(FILES ${PROJECT_SOURCE_DIR}/examples/prometheus-rules.yaml
 	${PROJECT_SOURCE_DIR}/examples/grafana-dashboard.json
 	DESTINATION ${CMAKE_INSTALL_DATADIR}/drover)

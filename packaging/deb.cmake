@@ -1,9 +1,10 @@
-# The Debian packages drover, libdrover1 and libdrover-dev: tools/package deb,
-# or cpack -G DEB in a build directory of the preset package.
+# The Debian packages drover, libdrover1 and libdrover-dev.  Build them with
+# "tools/package deb", or with "cpack -G DEB" in a build directory of the
+# "package" preset.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME drover)
 set(CPACK_PACKAGE_VENDOR drover)
-# Each has a description of its own.
+# Each package has its own description.
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR}/packages)
@@ -18,7 +19,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 
-# What each of them tells about itself.
+# Metadata included in every package.
 set(DROVER_MAINTAINER "" CACHE STRING "who builds the packages: NAME <MAIL>")
 string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/changelog
@@ -40,10 +41,10 @@ endforeach()
 set(CPACK_DEBIAN_DROVER_PACKAGE_NAME drover)
 set(CPACK_DEBIAN_DROVER_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DROVER_PACKAGE_SHLIBDEPS ON)
-# What makes the users and directories; without systemd, their own packages.
+# Creating the users and directories needs systemd or its standalone tools.
 set(CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
 	"systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
-# A page is shown by it, and found by man.
+# A manual page viewer is needed to show the pages.
 set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "mandoc | man-db")
 set(CPACK_DEBIAN_DROVER_PACKAGE_CONTROL_EXTRA
 	${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm)

@@ -1,6 +1,5 @@
-# Reads a sources.list file of one-line entries (sources.list(5)); prints
-# the first deb line that serves the suite, as one for its backports:
-# the same options, mirror and components.
+# Read a one-line-style sources.list(5) file, and print a backports entry with
+# the options, mirror and components of the first deb line for the suite.
 BEGIN { base = "^(" suite "|(old)*stable)/?$" }
 $1 == "deb" {
 	sub(/[ \t]+#.*/, "")

@@ -1,6 +1,6 @@
-# Reads a deb822 .sources file (sources.list(5)); prints the first stanza
-# that is enabled, of type deb and serves the suite, as one for its
-# backports: the same mirror, components, key and options.
+# Read a deb822 .sources file (sources.list(5)), and print a backports stanza
+# with the mirror, components, key and options of the first enabled deb stanza
+# for the suite.
 BEGIN {
 	base = "^(" suite "|(old)*stable)/?$"
 	off = "^(no|false|without|off|disable|0)$"

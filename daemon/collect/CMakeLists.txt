@@ -31,7 +31,7 @@ target_sources(drover-collect PRIVATE
 	work.c)
 target_link_libraries(drover-collect PUBLIC Threads::Threads m)
 
-# The backend watch.
+# Backend polling.
 target_sources(drover-collect PRIVATE
 	backend.c
 	backend_driver.c
