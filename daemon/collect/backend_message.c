@@ -12,10 +12,11 @@ resolve_message(char *text, size_t size,
     const struct backend_question *question, int error)
 {
 	if (error == -ETIMEDOUT)
-		snprintf(text, size, "no address of %s within %" PRIu64 " ms",
+		snprintf(text, size,
+		    "could not resolve %s within %" PRIu64 " ms",
 		    question->authority, question->timeout_ms);
 	else
-		snprintf(text, size, "cannot find the address of %s: %s",
+		snprintf(text, size, "could not resolve %s: %s",
 		    question->authority, uv_strerror(error));
 }
 
@@ -24,7 +25,7 @@ connect_message(char *text, size_t size,
     const struct backend_question *question, int error)
 {
 	if (error == -EMFILE || error == -ENFILE)
-		snprintf(text, size, "not asked: this process has too many "
+		snprintf(text, size, "not polled: this process has too many "
 		    "open files");
 	else if (error == -ETIMEDOUT)
 		snprintf(text, size, "no connection to %s within %" PRIu64
@@ -44,15 +45,15 @@ answer_message(char *text, size_t size,
 	const char *path = question->path;
 
 	if (error == -ETIMEDOUT)
-		snprintf(text, size, "accepts connections, no answer to %s "
-		    "within %" PRIu64 " ms", path, question->timeout_ms);
+		snprintf(text, size, "accepts connections, but no response to "
+		    "%s within %" PRIu64 " ms", path, question->timeout_ms);
 	else if (error == -EPIPE)
-		snprintf(text, size, "closed the connection before %s was "
-		    "answered", path);
+		snprintf(text, size, "closed the connection before responding "
+		    "to %s", path);
 	else if (error == -EBADMSG)
-		snprintf(text, size, "the answer to %s is not HTTP", path);
+		snprintf(text, size, "the response to %s is not HTTP", path);
 	else if (error == -EMSGSIZE)
-		snprintf(text, size, "the answer to %s is too large", path);
+		snprintf(text, size, "the response to %s is too large", path);
 	else
 		snprintf(text, size, "%s: %s", path, uv_strerror(error));
 }
@@ -69,13 +70,13 @@ key_message(char *text, size_t size, const struct backend_question *question,
     int status)
 {
 	if (question->key_error != 0)
-		snprintf(text, size, "wants a key (%d), and its key_file is "
-		    "not read: %s", status, strerror(-question->key_error));
+		snprintf(text, size, "requires a key (%d), but key_file is "
+		    "unreadable: %s", status, strerror(-question->key_error));
 	else if (question->has_key)
 		snprintf(text, size, "refuses the key in its key_file (%d)",
 		    status);
 	else
-		snprintf(text, size, "wants a key (%d): see backends[]."
+		snprintf(text, size, "requires a key (%d): see backends[]."
 		    "key_file in drover.conf(5)", status);
 }
 
@@ -90,8 +91,8 @@ status_message(char *text, size_t size,
 	if (backend_wants_key(result))
 		key_message(text, size, question, result->status);
 	else if (result->status == 200)
-		snprintf(text, size, "the answer to %s is not what it should "
-		    "be", question->path);
+		snprintf(text, size, "unexpected response to %s",
+		    question->path);
 	else if (result->status >= 300 && result->status < 400 &&
 	    result->location[0] != '\0')
 		snprintf(text, size, "%s redirects to %s", question->path,

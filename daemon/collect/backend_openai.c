@@ -103,7 +103,7 @@ conclude_models(struct backend_watch *watch)
 	    openai_count_loaded(&watch->loaded);
 	if (sleeps)
 		snprintf(watch->status.message, sizeof(watch->status.message),
-		    "sleeps, and gets no requests until it is woken");
+		    "is asleep and gets no requests until it is woken");
 }
 
 static void

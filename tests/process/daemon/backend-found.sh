@@ -40,7 +40,7 @@ start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
 await 30 "two servers, one of which wants a key" has_names \
     'vllm up, vllm-8080 error'
 "$bin/droverstat" -1 -d "$work/run" -j -t backend |
-    grep -q 'wants a key (401)' || fail "what is missing is not said"
+    grep -q 'requires a key (401)' || fail "what is missing is not said"
 
 # Each round of discovery sends at most three requests.
 await 30 "questions to the other program" grep -q 'GET /api' "$work/other.log"

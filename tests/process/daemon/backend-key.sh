@@ -29,9 +29,9 @@ run_with() {
 # A missing key is reported, and no request is routed to the backend.
 router_run '  queue_time: 1s' 'backends:' '  - name: tiny' \
     "    url: $real_url" "    command: $work/llama-server-$real_port"
-await 20 "why it is no use" backend_says 'wants a key (401)'
+await 20 "why it is no use" backend_says 'requires a key (401)'
 backend_says '"state": *"error"' || fail "it is no error"
-await 20 "the event" grep -q 'backend.error.*wants a key' "$work/droverd.log"
+await 20 "the event" grep -q 'backend.error.*requires a key' "$work/droverd.log"
 await 20 "the router to start" grep -q 'router: up' "$work/droverd.log"
 generate 1 >"$work/refused.log" || fail "no response from the router"
 ! grep -q '"done":true' "$work/refused.log" || fail "it has answered"
@@ -44,7 +44,7 @@ wait "$droverd" || fail "the end was $?"
 run_with "    key_file: $work/key"
 # Match the whole message, because the previous segment has its first half.
 await 20 "why it is no use" backend_says \
-    'wants a key (401), and its key_file is not read'
+    'requires a key (401), but key_file is unreadable'
 grep -q 'key_file: .* cannot be read' "$work/droverd.log" ||
     fail "nobody is told of the file"
 echo wrong >"$work/key"

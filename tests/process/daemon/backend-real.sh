@@ -39,7 +39,8 @@ seen_at_work() {
 stop_and_go_on() {
 	kill -STOP "$real_pid"
 	await 20 "a stopped server to be silent" shows "state=silent"
-	shows "accepts connections, no answer to" || fail "no reason given"
+	shows "accepts connections, but no response to" ||
+	    fail "no reason given"
 	kill -CONT "$real_pid"
 	await 20 "the server to be up again" shows "state=up"
 }

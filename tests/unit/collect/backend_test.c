@@ -235,7 +235,7 @@ test_some_other_web_service_is_an_error(void)
 	bench_watch(&bench, DROVER_BACKEND_KIND_UNKNOWN, 5000);
 	AWAIT_STATE(&bench, ERROR);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "answers, but not as a model server");
+	    "responds, but is not a model server");
 	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_UNKNOWN);
 	bench_close(&bench);
 }
@@ -252,7 +252,8 @@ test_server_that_requires_key_reported(void)
 	AWAIT_STATE(&bench, ERROR);
 	CU_ASSERT_TRUE(bench.status.wants_key);
 	CU_ASSERT_EQUAL(bench.status.kind, DROVER_BACKEND_KIND_LLAMA_SERVER);
-	CU_ASSERT_STRING_EQUAL(bench.status.message, "wants a key (401): see "
+	CU_ASSERT_STRING_EQUAL(bench.status.message,
+	    "requires a key (401): see "
 	    "backends[].key_file in drover.conf(5)");
 	/* A new key is tried immediately. */
 	backend_watch_key(bench.watch, "wrong", 0);
@@ -305,7 +306,8 @@ test_server_silent_until_it_responds(void)
 	mock_script(bench.mock, "/api/version", MOCK_SILENT, "", 0);
 	AWAIT_STATE(&bench, SILENT);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "accepts connections, no answer to /api/version within 50 ms");
+	    "accepts connections, but no response to /api/version "
+	    "within 50 ms");
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_probe_failures), 1);
 	AWAIT(&bench.loop, value(&bench, BACKEND_METRIC_silent_time) > 0.2);
 	/* No new connections are opened while the probe is waiting. */
@@ -381,7 +383,7 @@ test_hung_slots_endpoint_not_hung_server(void)
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/slots") >= 3);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_UP);
 	CU_ASSERT_STRING_EQUAL(bench.status.message, "accepts connections, "
-	    "no answer to /slots within 40 ms");
+	    "but no response to /slots within 40 ms");
 	CU_ASSERT_EQUAL(value(&bench, BACKEND_METRIC_probe_failures), 0);
 	mock_json(bench.mock, "/slots", 200, "[]");
 	AWAIT_VALUE(&bench, slots_total, 0);
@@ -488,15 +490,15 @@ test_each_failure_has_state_and_message(void)
 	CHECK_FAILURE(RESET, "HTTP/1.1 200 OK\r\nContent-Len", DOWN,
 	    "/api/version");
 	CHECK_FAILURE(CLOSE, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{",
-	    DOWN, "closed the connection before /api/version was answered");
+	    DOWN, "closed the connection before responding to /api/version");
 	CHECK_FAILURE(CLOSE, "", DOWN, "closed the connection");
 	CHECK_FAILURE(ANSWER, "\x15\x03\x01\x02garbage\r\n\r\n", ERROR,
-	    "the answer to /api/version is not HTTP");
+	    "the response to /api/version is not HTTP");
 	CHECK_FAILURE(FLOOD, "HTTP/1.1 200 OK\r\n\r\n{\"version\": ", ERROR,
-	    "the answer to /api/version is too large");
+	    "the response to /api/version is too large");
 	CHECK_FAILURE(ANSWER, "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n"
 	    "<html>", ERROR,
-	    "the answer to /api/version is not what it should be");
+	    "unexpected response to /api/version");
 	CHECK_FAILURE(ANSWER, "HTTP/1.1 500 No\r\nContent-Length: 25\r\n\r\n"
 	    "{\"error\":\"out of \\u001b\"}", ERROR,
 	    "/api/version: 500: out of ?");
@@ -680,7 +682,7 @@ test_descriptor_exhaustion_not_server_fault(void)
 	AWAIT_VALUE(&bench, probe_failures, 1);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_UNKNOWN);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "not asked: this process has too many open files");
+	    "not polled: this process has too many open files");
 	setrlimit(RLIMIT_NOFILE, &before);
 	AWAIT_STATE(&bench, UP);
 	bench_close(&bench);
@@ -721,7 +723,7 @@ test_hung_name_server_blocks_nothing(void)
 	AWAIT_VALUE(&bench, probe_failures, 3);
 	CU_ASSERT_EQUAL(state(&bench), DROVER_BACKEND_STATE_DOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(bench.status.message,
-	    "no address of hanging.test:"));
+	    "could not resolve hanging.test:"));
 	/* The resolver thread may not have been scheduled yet. */
 	AWAIT(&bench.loop, atomic_load(&lookups) > 0);
 	/* All probes have waited for the same lookup. */

@@ -130,7 +130,7 @@ test_sleeping_vllm_has_no_model_to_probe(void)
 	CU_ASSERT_EQUAL(bench.status.state, DROVER_BACKEND_STATE_UP);
 	CU_ASSERT_EQUAL(bench.status.model_count, 0);
 	CU_ASSERT_STRING_EQUAL(bench.status.message,
-	    "sleeps, and gets no requests until it is woken");
+	    "is asleep and gets no requests until it is woken");
 	script_vllm(&bench, "vllm:engine_sleep_state{sleep_state=\"awake\"} "
 	    "1.0\n");
 	AWAIT(&bench.loop, VALUE(&bench, models_loaded) == 1);
