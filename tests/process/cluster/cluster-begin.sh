@@ -29,7 +29,7 @@ ask_again() {
 		    fail "status $status: $(cat "$work/said.$number")"
 		[ "$status" -ne 0 ] || ! grep -q 'drover[1-]' \
 		    "$work/secret.$number" ||
-		    sed -n 's/.* revoke \([0-9a-f]*\) makes.*/\1/p' \
+		    sed -n 's/.* revoke \([0-9a-f]*\)$/\1/p' \
 		    "$work/said.$number" >>"$work/told.$number"
 	done
 }

@@ -121,7 +121,7 @@ one_node_disk_fills_before_cluster(void)
 	look();
 	SAYS("first limit: disk of n2, in 3 d");
 	/* Usage reaches 1108 GiB within the week, which is 95 % of 1167 GiB. */
-	SAYS("would help: 167 GiB more disk on n2");
+	SAYS("recommended: 167 GiB more disk on n2");
 	CU_ASSERT_EQUAL(outlook->parts[OUTLOOK_DISK].cluster.earliest, -1);
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_DISK) / RECORDED_GIB, 1410, 5);
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_MEMORY) / RECORDED_GIB, 64, 0.1);
@@ -143,12 +143,12 @@ growing_demand_needs_more_slots(void)
 	look();
 	CU_ASSERT_DOUBLE_EQUAL(peak_of(OUTLOOK_SLOTS), 9.5, 0.2);
 	SAYS("first limit: slots, in 3 d");
-	SAYS("would help: 2 more slots");
+	SAYS("recommended: 2 more slots");
 	CU_ASSERT_DOUBLE_EQUAL(outlook->parts[OUTLOOK_TOKENS].cluster.limit,
 	    8 * 50, 0.1);
 	nodes[1].serving = false;
 	look();
-	SAYS("would help: 6 more slots");
+	SAYS("recommended: 6 more slots");
 	nodes[1].serving = true;
 	nodes[1].size[OUTLOOK_SLOTS] = NAN;
 	look();
