@@ -1,5 +1,6 @@
 /*
- * Looks up older requests in this node's access log; see drover-router(7).
+ * Looks up older requests in this node's access log; see
+ * drover-access-log(7).
  * The log is read in the thread pool.
  */
 #ifndef DROVER_API_TRACE_H

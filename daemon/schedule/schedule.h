@@ -16,7 +16,7 @@
  * backends.  limit.h adapts each route's concurrency to the time to first
  * token (TTFT) and the time per output token (TPOT).  queue.h holds waiting
  * requests.  breaker.h and outlier.h eject failing routes, and retry.h limits
- * retries.  drover-router(7) lists the parameters and their sources.
+ * retries.  drover-scheduling(7) and drover-failover(7) list the parameters.
  */
 #ifndef DROVER_SCHEDULE_SCHEDULE_H
 #define DROVER_SCHEDULE_SCHEDULE_H

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Verify the table in drover-router(7), which lists the paths that each kind of
-# server supports directly, through translation or not at all.  vLLM needs a
+# Verify the table in drover-endpoints(7), which lists the paths that each kind
+# of server supports directly, through translation or not at all.  vLLM needs a
 # GPU, so openai-server.py mocks it.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
@@ -63,7 +63,7 @@ cell() {
 		grep -q 'no server that has the model' "$work/answer" ||
 		    fail "$path by $model: $(cat "$work/answer")"
 	elif [ "$model" = mistral ]; then
-		[ "$word" = itself ] || path=/v1/
+		[ "$word" = native ] || path=/v1/
 		grep -q "^POST $path" "$work/vllm.log" ||
 		    fail "$path was not asked"
 	fi
@@ -76,5 +76,5 @@ while read -r path ollama_word llama_word others_word; do
 	cell "$path" mistral "$others_word"
 	rows=$((rows + 1))
 done < <(sed -n 's/^\.It Pa \(\/[^ ]*\) Ta \(.*\) Ta \(.*\) Ta \(.*\)$/\1 \2 \3 \4/p' \
-    "$DROVER_SOURCE/man/drover-router.7.in")
+    "$DROVER_SOURCE/man/drover-endpoints.7.in")
 [ "$rows" -ge 12 ] || fail "the table has $rows rows"
