@@ -27,6 +27,7 @@
 #include "core/sample/log_reader.h"
 #include "core/heal/healer.h"
 #include "core/heal/placer.h"
+#include "core/heal/tuner.h"
 #include "core/publish/left_out.h"
 #include "core/sample/processes.h"
 #include "core/publish/publish.h"
@@ -103,6 +104,8 @@ struct core {
 	struct replicas			 replicas;
 	struct healer			 healer;
 	struct placer			*placer;	/* NULL if out of
+							   memory */
+	struct tuner			*tuner;		/* NULL if out of
 							   memory */
 	struct availability		 availability;
 	struct notifier			*notify;	/* NULL if out of

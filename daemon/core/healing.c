@@ -182,10 +182,25 @@ run_step(void *context, const struct row_step *step, char text[257])
 {
 	struct core *core = context;
 
-	if (step->operation == OPERATION_BACKEND_SETTLE &&
-	    core->healer.tuner != NULL)
-		return tuner_settle(core->healer.tuner, step, text);
+	if (step->operation == OPERATION_BACKEND_SETTLE && core->tuner != NULL)
+		return tuner_settle(core->tuner, step, text);
 	return cluster_carry_out(&core->cluster, step, text);
+}
+
+static bool
+is_trial_ready(void *context, const char *target)
+{
+	const struct core *core = context;
+
+	return tuner_is_ready(core->tuner, target);
+}
+
+static enum plan_verdict
+judge_trial(void *context, const struct row_plan *plan, char why[257])
+{
+	const struct core *core = context;
+
+	return tuner_verdict(core->tuner, plan, why);
 }
 
 static void
@@ -215,12 +230,13 @@ start_healer(struct core *core)
 	healer->node = core->name;
 	healer->calls = (struct healer_calls){ .look_soon = core_look_soon,
 		.send = send_step, .quorum = get_quorum,
-		.carry_out = run_step, .context = core };
+		.carry_out = run_step, .trial_is_ready = is_trial_ready,
+		.judge_trial = judge_trial, .context = core };
 	healer->state_room_mib = -1;
 	healer->state_directory = core->options.state_directory;
 	snprintf(healer->store, sizeof(healer->store), "%.1000s",
 	    core->config->collect.model_store);
-	healer->tuner = tuner_new(healer, &(struct tuner_tables){
+	core->tuner = tuner_new(healer, &(struct tuner_tables){
 	    .routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
 	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE),
 	    .faults = publisher_table(publisher, DROVER_TABLE_FAULT),
@@ -262,7 +278,7 @@ healing_free(struct core *core)
 	faults_free(core->faults);
 	watch_free(core->watch);
 	placer_free(core->placer);
-	tuner_free(core->healer.tuner);
+	tuner_free(core->tuner);
 }
 
 /* Collect this node's findings, whether or not it is the leader. */
@@ -375,7 +391,7 @@ healing_look(struct core *core)
 
 	placer_look(core->placer, &core->healer, now_ms(core));
 	availability_update(&core->availability, &core->healer, now_ms(core));
-	tuner_look(core->healer.tuner, core->faults);
+	tuner_look(core->tuner, core->faults);
 	if (core->watch != NULL)
 		watch_propose(core->watch, &core->shared, now_ms(core));
 	core->healer.state_room_mib = isnan(room) ? -1 :

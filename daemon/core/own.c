@@ -318,7 +318,7 @@ own_name(struct core *core)
 	if (error == 0)
 		error = router_rows_name(core->own, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);
-	tuner_routing(core->healer.tuner, &core->own[DROVER_TABLE_ROUTE]);
+	tuner_routing(core->tuner, &core->own[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
 	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
 	if (error == 0)

@@ -216,9 +216,10 @@ check_verdict(struct healer *healer, const struct cluster_state *model,
 
 	if (plan->verdict != PLAN_VERDICT_NONE)
 		return false;
-	verdict = plan->class == FAULT_TUNE_TRIAL ?
-	    tuner_verdict(healer->tuner, plan, healer->text) :
-	    verify_repair(healer, model, plan);
+	verdict = plan->class == FAULT_TUNE_TRIAL &&
+	    healer->calls.judge_trial != NULL ?
+	    healer->calls.judge_trial(healer->calls.context, plan,
+	    healer->text) : verify_repair(healer, model, plan);
 	if (verdict == PLAN_VERDICT_NONE)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
@@ -376,7 +377,8 @@ static bool
 is_unmeasured(const struct healer *healer, int64_t class, const char *target)
 {
 	return class == FAULT_TUNE_TRIAL &&
-	    !tuner_is_ready(healer->tuner, target);
+	    (healer->calls.trial_is_ready == NULL ||
+	    !healer->calls.trial_is_ready(healer->calls.context, target));
 }
 
 static bool

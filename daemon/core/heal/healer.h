@@ -28,7 +28,6 @@
 #include "core/heal/pager.h"
 #include "core/serving/service.h"
 #include "core/state/shared.h"
-#include "core/heal/tuner.h"
 #include "core/heal/verify.h"
 #include "core/heal/watch.h"
 #include "effector/message.h"
@@ -71,6 +70,17 @@ struct healer_calls {
 	 */
 	int	(*carry_out)(void *context, const struct row_step *step,
 		    char text[257]);
+	/*
+	 * Return true if a tuning trial can start on the target.  If this is
+	 * NULL, no trial starts.
+	 */
+	bool	(*trial_is_ready)(void *context, const char *target);
+	/*
+	 * Return the verdict on a trial that has acted, or PLAN_VERDICT_NONE
+	 * if it is pending.  May be NULL if trial_is_ready is.
+	 */
+	enum plan_verdict (*judge_trial)(void *context,
+		    const struct row_plan *plan, char why[257]);
 	void	*context;
 };
 
@@ -83,7 +93,6 @@ struct healer {
 	const char		*node;
 	struct healer_calls	 calls;
 	struct service		*service;	/* index of the rows, or NULL */
-	struct tuner		*tuner;		/* may be NULL */
 	struct pager		 pager;
 	struct verify		 verify[HEALER_VERIFY_MAX];
 	/* Effector messages that are not in the log yet. */

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
 #include "core/heal/availability.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"

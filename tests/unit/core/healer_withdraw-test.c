@@ -12,6 +12,7 @@
 #include "core/heal/evidence.h"
 #include "core/heal/impact.h"
 #include "core/heal/step_route.h"
+#include "core/heal/tuner.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"
@@ -22,6 +23,7 @@
 #define DOUBT	"a is running and is not hung"
 
 static struct step_route route;
+static struct tuner *tuner;
 static struct table_image routes;
 static struct faults *detectors;
 static struct backend_status status = { .name = "a" };
@@ -124,7 +126,7 @@ static int
 carry_out(void *context, const struct row_step *step, char text[257])
 {
 	(void)context;
-	return tuner_settle(healer.tuner, step, text);
+	return tuner_settle(tuner, step, text);
 }
 
 static void
@@ -143,7 +145,7 @@ set_up(int64_t level)
 {
 	begin(level);
 	begin_image(&routes, DROVER_TABLE_ROUTE);
-	healer.tuner = tuner_new(&healer, &(struct tuner_tables){
+	tuner = tuner_new(&healer, &(struct tuner_tables){
 	    .routes = &routes }, NULL);
 	healer.calls.send = send_to_node;
 	healer.calls.carry_out = carry_out;
@@ -161,7 +163,7 @@ static void
 tear_down(void)
 {
 	faults_free(detectors);
-	tuner_free(healer.tuner);
+	tuner_free(tuner);
 	table_image_free(&routes);
 	end();
 }
