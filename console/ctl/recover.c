@@ -25,7 +25,7 @@
 #define EPOCH		"cluster/epoch"
 /*
  * The epoch is followed by the numbers of the nodes that have performed a
- * recovery. This limit matches the one in about.h.
+ * recovery. This limit matches the one in hello.h.
  */
 #define RECOVERIES_BYTES 95
 #define NUMBER_BYTES	22

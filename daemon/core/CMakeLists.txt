@@ -1,46 +1,49 @@
 # Everything but main() is a library, so that the tests can use it.
 add_library(drover-core-parts STATIC
-	publish/about.c publish/events.c publish/feed.c publish/foreign.c
-	publish/known.c publish/left_out.c publish/merge.c publish/pipe_link.c
-	publish/publish.c publish/report.c publish/summary.c
-	publish/table_image.c publish/telling.c
+	publish/dropped_rows.c publish/events.c publish/feed.c publish/hello.c
+	publish/merge.c publish/peers.c publish/pipe_link.c publish/publish.c
+	publish/report.c publish/report_stream.c publish/schema_compat.c
+	publish/summary.c publish/table_image.c
 
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
-	sample/leftovers.c sample/log_reader.c sample/processes.c sample/router_reader.c
-	sample/router_progress.c
-	sample/router_rows.c sample/rows.c sample/traffic.c sample/waiting.c
-	sample/scrub.c sample/scrubber.c sample/waste.c
+	sample/interrupted.c sample/log_reader.c sample/processes.c
+	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
+	sample/router_rows.c sample/rows.c sample/scrub.c sample/scrubber.c
+	sample/traffic.c sample/waiting.c
 
 	state/leader_tasks.c state/reload.c state/reload_make.c
 	state/reload_text.c state/replicas.c state/shared.c
 	state/shared_forget.c state/shared_machine.c state/shared_marks.c
 	state/shared_open.c state/shared_own.c state/shared_rows.c
 
-	serving/copies.c serving/names.c serving/service.c serving/serving.c serving/share.c
-	serving/shares.c serving/survey.c serving/wanted.c
+	serving/copies.c serving/names.c serving/service.c serving/serving.c
+	serving/share.c serving/shares.c serving/survey.c serving/wanted.c
 
-	heal/effector_link.c heal/spawn.c heal/escalation.c heal/fault_rows.c heal/faults.c
-	heal/faults_damage.c heal/faults_gpu.c heal/faults_look.c heal/findings.c heal/healer.c
-	heal/availability.c
-	heal/faults_failing.c heal/faults_hang.c heal/faults_why.c
-	heal/faults_foresight.c heal/healer_ask.c
+	faults/anomalies.c faults/escalation.c faults/faults.c
+	faults/faults_damage.c faults/faults_detect.c faults/faults_failing.c
+	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
+	faults/faults_why.c faults/findings.c faults/predictions.c
+	faults/reconcile.c faults/reconcile_next.c faults/spawn.c
+
+	heal/availability.c heal/client_view.c heal/effector_link.c
+	heal/evidence.c heal/fault_rows.c heal/healer.c heal/healer_ask.c
 	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c
-	heal/healer_steps.c heal/inputs.c heal/pager.c heal/placer.c
-	heal/client_view.c heal/evidence.c heal/impact.c heal/plan_outlook.c
-	heal/plan_rows.c heal/policies.c heal/predictions.c heal/repair.c
-	heal/tuner.c heal/tuner_offer.c heal/tuner_pool.c heal/tuner_shown.c
-	heal/step_route.c heal/variables.c heal/verify.c heal/watch.c
-	heal/watch_next.c
-	heal/unusual.c
+	heal/healer_steps.c heal/hook_env.c heal/impact.c heal/pager.c
+	heal/plan_preview.c heal/plan_rows.c heal/planner_inputs.c
+	heal/policies.c heal/repair.c heal/step_route.c heal/verify.c
+
+	optimize/placer.c optimize/tuner.c optimize/tuner_offer.c
+	optimize/tuner_pool.c optimize/tuner_shown.c
 
 	notify/notice.c notify/notices.c notify/notify.c notify/send.c
 
-	cluster/address.c cluster/authority.c cluster/certificate.c
-	cluster/cluster.c cluster/epoch.c cluster/join.c cluster/leader.c
-	cluster/members.c cluster/mended.c cluster/outer.c cluster/parts.c
-	cluster/pass.c cluster/rosters.c cluster/seats.c cluster/steps.c
-	cluster/tasks.c cluster/tell.c cluster/usual.c cluster/verdicts.c
-	cluster/quorum_fault.c cluster/view.c
+	cluster/address.c cluster/authority.c cluster/baseline_sync.c
+	cluster/certificate.c cluster/cluster.c cluster/epoch.c
+	cluster/external_address.c cluster/forward.c cluster/fragment.c
+	cluster/join.c cluster/leader.c cluster/liveness.c cluster/members.c
+	cluster/quorum_fault.c cluster/repair_audit.c cluster/report.c
+	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
+	cluster/view.c
 
 	audit.c core.c drain_next.c endpoint.c healing.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_notify.c provider_plans.c

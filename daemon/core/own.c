@@ -9,7 +9,7 @@
 #include "core/sample/rows.h"
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
-#include "core/sample/waste.h"
+#include "core/sample/reclaimable.h"
 #include "effector/spread_status.h"
 
 static enum drover_severity

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "core/core.h"
-#include "core/sample/leftovers.h"
+#include "core/sample/interrupted.h"
 #include "core/publish/summary.h"
 #include "shm/clock.h"
 

@@ -1,7 +1,7 @@
 /*
  * "drover-learn STATE NODE" computes baselines for a node and its backends
  * from the last week of its series, for a core that has none yet (see
- * core/heal/unusual.h).  It is a separate program because librrd is large.
+ * core/faults/anomalies.h).  It is a separate program because librrd is large.
  */
 #include <errno.h>
 #include <glob.h>

@@ -19,8 +19,8 @@
 
 #include "cluster/phi_accrual.h"
 #include "cluster/suspicion.h"
-#include "core/heal/faults.h"
-#include "core/heal/watch.h"
+#include "core/faults/faults.h"
+#include "core/faults/reconcile.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/priority.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/findings.h"
-#include "core/heal/watch.h"
+#include "core/faults/findings.h"
+#include "core/faults/reconcile.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_MS	1000000

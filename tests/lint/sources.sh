@@ -35,7 +35,7 @@ floor_of()
 # The modules of the large directories, lowest first.  Files directly in such a
 # directory rank above all its modules.
 modules="\
-daemon/core publish sample state serving heal notify cluster
+daemon/core publish sample state serving faults heal optimize notify cluster
 console/ui draw data status state view input"
 
 # Whether the second file is in a higher module than the first.

@@ -3,26 +3,26 @@
  * messages exchanged over them.  A node without STATE/cluster/node.pem is a
  * single-node cluster and opens no port.
  *
- *   cluster.c       startup, link events and message dispatch
- *   tell.c          reports from this node to the members
- *   pass.c          requests forwarded to another node
- *   parts.c         long responses to those requests
- *   verdicts.c      failure detection: up, suspect or down
- *   rosters.c       the list of members and their addresses
- *   address.c       this node's address
- *   outer.c         its external address, and address changes
- *   leader.c        changes and loss of the leader
- *   members.c       which nodes have the authority of a Raft member
- *   seats.c         assignment of voters and standbys by the leader
- *   steps.c         plan steps that the leader runs itself
- *   view.c          the cluster view, also for non-member nodes
- *   join.c          join requests
- *   tasks.c         input for the leader's housekeeping tasks
- *   certificate.c   renewal of this node's certificate
- *   authority.c     replacement of the certificate authority
- *   epoch.c         log epochs after a recovery
- *   mended.c        audit records for local repairs
- *   usual.c         copies of each node's baselines on the members
+ *   cluster.c           startup, link events and message dispatch
+ *   report.c            reports from this node to the members
+ *   forward.c           requests forwarded to another node
+ *   fragment.c          long responses to those requests
+ *   liveness.c          failure detection: up, suspect or down
+ *   rosters.c           the list of members and their addresses
+ *   address.c           this node's address
+ *   external_address.c  its external address, and address changes
+ *   leader.c            changes and loss of the leader
+ *   members.c           which nodes have the authority of a Raft member
+ *   roles.c             assignment of voters and standbys by the leader
+ *   steps.c             plan steps that the leader runs itself
+ *   view.c              the cluster view, also for non-member nodes
+ *   join.c              join requests
+ *   tasks.c             input for the leader's housekeeping tasks
+ *   certificate.c       renewal of this node's certificate
+ *   authority.c         replacement of the certificate authority
+ *   epoch.c             log epochs after a recovery
+ *   repair_audit.c      audit records for local repairs
+ *   baseline_sync.c     copies of each node's baselines on the members
  *
  * Whether a node has the log is fixed when its core starts.  To change that,
  * the core exits cleanly and the parent process starts a new one.
@@ -42,7 +42,7 @@
 #include "cluster/membership.h"
 #include "cluster/suspicion.h"
 #include "core/heal/healer.h"
-#include "core/publish/known.h"
+#include "core/publish/peers.h"
 #include "tls/identity.h"
 
 struct api;
@@ -72,7 +72,7 @@ enum cluster_message {
 	MESSAGE_ROWS = 16,	/* a record; see report.h */
 	MESSAGE_ROWS_ANEW,	/* empty; requests all rows again */
 	MESSAGE_EVENT,		/* JSON */
-	MESSAGE_FINDINGS,	/* see core/heal/findings.h */
+	MESSAGE_FINDINGS,	/* see core/faults/findings.h */
 	MESSAGE_EFFECT,		/* a line; see effector/message.h */
 	MESSAGE_REQUEST,	/* request number and request; see
 				   api/passed.h */
@@ -139,7 +139,7 @@ struct cluster {
 	uint64_t			 ends_ms;	/* deadline for the
 							   restart */
 
-	/* outer.c */
+	/* external_address.c */
 	uint64_t			 moved_ms;	/* time of the last
 							   check */
 	unsigned int			 moved;		/* checks that saw it */
@@ -171,13 +171,13 @@ struct cluster {
 
 	struct cluster_request		*requests;
 	uint64_t			 request_count;
-	size_t				 parts_bytes;	/* parts.c */
+	size_t				 parts_bytes;	/* fragment.c */
 
-	/* mended.c */
+	/* repair_audit.c */
 	uint64_t			 mended_ms; /* time of the next
 						       resend */
 
-	/* seats.c */
+	/* roles.c */
 	bool				 seating; /* a change is in progress */
 	bool				 compacted;
 	char				 seating_why[192]; /* last logged
@@ -248,7 +248,7 @@ cluster_is_joined(const struct cluster *cluster)
 void	cluster_begin_anew(struct cluster *cluster, const char *why);
 
 /*
- * tell.c: send this node's report.  Call once per tick, after report_take().
+ * report.c: send this node's report.  Call once per tick, after report_take().
  * findings is the result of faults_report(), or NULL.
  */
 void	cluster_tell(struct cluster *cluster, const char *findings);
@@ -268,7 +268,7 @@ void	cluster_hear_rows(struct cluster *cluster, struct known_node *node,
 void	cluster_hear_event(struct cluster *cluster, struct known_node *node,
 	    const void *bytes, size_t length);
 
-/* pass.c: implementations of the callbacks in struct api_provider. */
+/* forward.c: implementations of the callbacks in struct api_provider. */
 bool	cluster_answers(const struct cluster *cluster, enum api_scope scope);
 void	cluster_pass(struct cluster *cluster, enum api_scope scope,
 	    const void *bytes, size_t length, api_passed *done, void *context);
@@ -289,7 +289,7 @@ int	cluster_send_numbered(struct cluster *cluster, const char *node,
  */
 void	cluster_give_up_requests(struct cluster *cluster, const char *node);
 
-/* parts.c: send a response of any length.  The bytes are copied. */
+/* fragment.c: send a response of any length.  The bytes are copied. */
 void	cluster_send_parts(struct cluster *cluster, const char *node,
 	    uint64_t number, const void *bytes, size_t length);
 
@@ -297,7 +297,7 @@ void	cluster_send_parts(struct cluster *cluster, const char *node,
 void	cluster_pass_step(struct cluster *cluster, const char *node,
 	    const void *bytes, size_t length);
 
-/* verdicts.c */
+/* liveness.c */
 /*
  * Return the minimum time for which a node must be silent to be declared down.
  * This is the longest time implied by the detection settings that differ from
@@ -336,7 +336,7 @@ bool	cluster_roster_has(const struct cluster *cluster,
 bool	cluster_roster_knows(const struct cluster *cluster,
 	    const struct identity *identity);
 
-/* outer.c */
+/* external_address.c */
 void	cluster_outer_look(struct cluster *cluster);
 /* Send the current address, in case the link predates an address change. */
 void	cluster_address_tell(const struct cluster *cluster,
@@ -384,7 +384,7 @@ void	cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 bool	cluster_is_removed(struct cluster *cluster,
 	    char line[CLUSTER_REMOVAL_BYTES]);
 
-/* seats.c: describe the quorum for the guards of plans.  Leader only. */
+/* roles.c: describe the quorum for the guards of plans.  Leader only. */
 void	cluster_quorum(const struct cluster *cluster, const char *node,
 	    struct healer_quorum *quorum);
 void	cluster_seats_look(struct cluster *cluster);
@@ -404,7 +404,7 @@ bool	cluster_leave_seat(struct cluster *cluster);
 int	cluster_carry_out(struct cluster *cluster, const struct row_step *step,
 	    char text[257]);
 
-/* usual.c */
+/* baseline_sync.c */
 /* Request this node's stored baselines from a node that has just linked. */
 void	cluster_usual_ask(const struct cluster *cluster,
 	    const struct known_node *node);
@@ -501,7 +501,8 @@ bool	cluster_is_settled(struct cluster *cluster);
 bool	cluster_epoch_shares(struct cluster *cluster, const char *name);
 
 /*
- * mended.c: send the repair text to the leader.  Call at each periodic check.
+ * repair_audit.c: send the repair text to the leader.  Call at each periodic
+ * check.
  */
 void	cluster_mended_look(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it described a repair. */

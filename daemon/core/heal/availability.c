@@ -7,7 +7,7 @@
 #include <drover/rows.h>
 
 #include "config/group.h"
-#include "core/heal/escalation.h"
+#include "core/faults/escalation.h"
 #include "core/publish/row_text.h"
 #include "lib/time_scale.h"
 #include "rules/fault.h"

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "core/heal/healer.h"
-#include "core/heal/watch.h"
+#include "core/faults/reconcile.h"
 #include "core/serving/service.h"
 
 #define AVAILABILITY_FINDINGS_MAX	64

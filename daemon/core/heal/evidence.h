@@ -2,7 +2,7 @@
 #ifndef DROVER_CORE_EVIDENCE_H
 #define DROVER_CORE_EVIDENCE_H
 
-#include "core/heal/faults.h"
+#include "core/faults/faults.h"
 #include "plan/precondition.h"
 
 struct evidence_source {

@@ -8,7 +8,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/escalation.h"
+#include "core/faults/escalation.h"
 #include "core/publish/row_text.h"
 #include "core/publish/table_image.h"
 #include "detect/fault.h"

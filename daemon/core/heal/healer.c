@@ -9,7 +9,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/escalation.h"
+#include "core/faults/escalation.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
 #include "core/state/shared_own.h"

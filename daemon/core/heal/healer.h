@@ -14,7 +14,7 @@
  * whatever was lost.
  *
  * Its knowledge of the nodes comes from the published rows and from their
- * findings; see watch.h.
+ * findings; see reconcile.h.
  */
 #ifndef DROVER_CORE_HEALER_H
 #define DROVER_CORE_HEALER_H
@@ -29,7 +29,7 @@
 #include "core/serving/service.h"
 #include "core/state/shared.h"
 #include "core/heal/verify.h"
-#include "core/heal/watch.h"
+#include "core/faults/reconcile.h"
 #include "effector/message.h"
 #include "plan/planner.h"
 

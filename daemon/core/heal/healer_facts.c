@@ -9,7 +9,7 @@
 #include "core/heal/healer.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
-#include "core/heal/predictions.h"
+#include "core/faults/predictions.h"
 #include "core/serving/wanted.h"
 #include "detect/fault.h"
 #include "rules/absence.h"

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "core/heal/healer.h"
-#include "core/heal/inputs.h"
+#include "core/heal/planner_inputs.h"
 #include "plan/snapshot.h"
 #include "process/log.h"
 #include "shm/clock.h"

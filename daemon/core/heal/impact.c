@@ -10,7 +10,7 @@
 #include <drover/rows.h>
 
 #include "config/knob.h"
-#include "core/heal/plan_outlook.h"
+#include "core/heal/plan_preview.h"
 #include "core/serving/serving.h"
 #include "detect/fault.h"
 #include "rules/line.h"

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "core/heal/spawn.h"
-#include "core/heal/variables.h"
+#include "core/faults/spawn.h"
+#include "core/heal/hook_env.h"
 #include "detect/fault.h"
 #include "process/command_line.h"
 #include "process/log.h"

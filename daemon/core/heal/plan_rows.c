@@ -7,7 +7,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/plan_outlook.h"
+#include "core/heal/plan_preview.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "plan/draw.h"

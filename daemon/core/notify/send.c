@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "config/key_file.h"
-#include "core/heal/variables.h"
+#include "core/heal/hook_env.h"
 #include "parent/program.h"
 #include "process/command_line.h"
 

@@ -8,7 +8,7 @@
 #include <uv.h>
 
 #include "config/config.h"
-#include "core/heal/spawn.h"
+#include "core/faults/spawn.h"
 #include "core/notify/notice.h"
 
 /*

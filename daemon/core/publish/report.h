@@ -5,8 +5,8 @@
  *
  * A KEY record is self-contained and is sent to new receivers.  A STEP record
  * is relative to the previous record.  A node with a different schema is first
- * sent a SCHEMA record; see foreign.h.  The link must be ordered and lossless,
- * and a STEP that is out of sequence is rejected.
+ * sent a SCHEMA record; see schema_compat.h.  The link must be ordered and
+ * lossless, and a STEP that is out of sequence is rejected.
  */
 #ifndef DROVER_CORE_REPORT_H
 #define DROVER_CORE_REPORT_H
@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/publish/foreign.h"
+#include "core/publish/schema_compat.h"
 #include "core/publish/table_image.h"
 #include "store/bits.h"
 #include "store/flight_image.h"

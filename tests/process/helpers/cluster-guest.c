@@ -18,7 +18,7 @@
 
 #include "api/passed.h"
 #include "cluster/links.h"
-#include "core/publish/about.h"
+#include "core/publish/hello.h"
 #include "core/cluster/cluster.h"
 #include "effector/message.h"
 #include "tls/authority.h"
@@ -62,7 +62,7 @@ order(const char *node)
 		say(node, MESSAGE_EFFECT, line);
 }
 
-/* Send a numbered request in the format of core/cluster/pass.c. */
+/* Send a numbered request in the format of core/cluster/forward.c. */
 static void
 ask(const char *node, unsigned char number, enum request_method method,
     const char *target, json_t *body)

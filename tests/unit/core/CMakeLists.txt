@@ -1,10 +1,13 @@
-foreach(subject about authority backends conditions copies feed findings names notices pager
+foreach(subject authority backends conditions copies feed findings names notices pager
 		healer_clean policies processes
 		reload replicas roster router scrub share silence summary table_image
-		traffic unusual waste)
+		traffic)
 	drover_unit_test(core-${subject} SOURCES ${subject}-test.c
 		LIBS drover-core-parts)
 endforeach()
+drover_unit_test(core-about SOURCES hello-test.c LIBS drover-core-parts)
+drover_unit_test(core-unusual SOURCES anomalies-test.c LIBS drover-core-parts)
+drover_unit_test(core-waste SOURCES reclaimable-test.c LIBS drover-core-parts)
 
 # These tests keep the shared state in real files.
 add_library(core-node STATIC node.c damage.c rows.c)
@@ -29,14 +32,15 @@ add_test(NAME core-shared_killed-nightly COMMAND test-core-shared_killed)
 set_tests_properties(core-shared_killed-nightly PROPERTIES TIMEOUT 2400
 	LABELS nightly ENVIRONMENT "DROVER_KILLS=all")
 
-drover_unit_test(core-telling SOURCES telling-test.c rows.c
+drover_unit_test(core-telling SOURCES report_stream-test.c rows.c
 	LIBS drover-core-parts)
-drover_unit_test(core-inputs SOURCES inputs-test.c LIBS drover-core-parts)
+drover_unit_test(core-inputs SOURCES planner_inputs-test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-faults SOURCES faults-test.c
 	LIBS drover-core-parts rules-generate)
 drover_unit_test(core-foresight SOURCES foresight-test.c
 	LIBS drover-core-parts detect-virtual)
-drover_unit_test(core-watch SOURCES watch-test.c
+drover_unit_test(core-watch SOURCES reconcile-test.c
 	LIBS drover-core-parts rules-generate)
 drover_unit_test(core-availability SOURCES availability-test.c rows.c
 	LIBS drover-core-parts)

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/faults_parts.h"
-#include "core/heal/watch.h"
+#include "core/faults/faults_parts.h"
+#include "core/faults/reconcile.h"
 #include "tests/unit/detect/predictor.h"
 #include "rules/fault.h"
 #include "tests/unit/rules/generate.h"

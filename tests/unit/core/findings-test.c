@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/findings.h"
+#include "core/faults/findings.h"
 #include "tests/unit/suite.h"
 
 #define HERE_MS		5000000

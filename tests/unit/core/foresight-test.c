@@ -9,8 +9,8 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/faults_parts.h"
-#include "core/heal/predictions.h"
+#include "core/faults/faults_parts.h"
+#include "core/faults/predictions.h"
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/escalation.h"
-#include "core/heal/findings.h"
+#include "core/faults/escalation.h"
+#include "core/faults/findings.h"
 #include "core/heal/healer.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"

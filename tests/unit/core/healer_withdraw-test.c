@@ -12,7 +12,7 @@
 #include "core/heal/evidence.h"
 #include "core/heal/impact.h"
 #include "core/heal/step_route.h"
-#include "core/heal/tuner.h"
+#include "core/optimize/tuner.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"

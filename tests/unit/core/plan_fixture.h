@@ -5,7 +5,7 @@
 #ifndef DROVER_TESTS_CORE_PLAN_FIXTURE_H
 #define DROVER_TESTS_CORE_PLAN_FIXTURE_H
 
-#include "core/heal/findings.h"
+#include "core/faults/findings.h"
 #include "core/heal/healer.h"
 #include "rules/kind.h"
 

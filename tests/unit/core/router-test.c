@@ -13,7 +13,7 @@
 #include <drover/rows.h>
 
 #include "collect/backend.h"
-#include "core/sample/leftovers.h"
+#include "core/sample/interrupted.h"
 #include "core/sample/router_rows.h"
 #include "tests/unit/suite.h"
 

@@ -8,9 +8,9 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/faults_parts.h"
+#include "core/faults/faults_parts.h"
 #include "core/heal/healer.h"
-#include "core/heal/tuner.h"
+#include "core/optimize/tuner.h"
 #include "effector/tuned.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/faults_parts.h"
+#include "core/faults/faults_parts.h"
 #include "detect/metric.h"
 #include "tests/unit/detect/predictor.h"
 

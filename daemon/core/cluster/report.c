@@ -1,0 +1,237 @@
+/* Sends this node's rows, findings and events, and receives those of others. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/sample.h"
+#include "core/cluster/cluster.h"
+#include "core/faults/faults.h"
+#include "core/publish/publish.h"
+
+/* Minimum interval between requests to resend all rows. */
+#define ANEW_MS		5000
+/*
+ * After this long, report without waiting for the inventory of slow backends.
+ */
+#define NEWS_MS		5000
+
+static void
+send_findings(struct cluster *cluster, const struct known_node *node,
+    const char *findings)
+{
+	if (findings != NULL)
+		(void)links_offer(cluster->links, node->name,
+		    MESSAGE_FINDINGS, findings, strlen(findings));
+}
+
+/* Send the schema before the first rows if the peer's schema differs. */
+void
+cluster_tell_schema(struct cluster *cluster, const struct known_node *node,
+    enum cluster_message type)
+{
+	struct flight_record *record;
+
+	if (node->about.schema == cluster->about.schema)
+		return;
+	record = report_schema(cluster->report);
+	if (record != NULL)
+		(void)links_offer(cluster->links, node->name, (uint16_t)type,
+		    record, record->bytes);
+	free(record);
+}
+
+void
+cluster_tell_farewell(struct cluster *cluster, const struct known_node *node)
+{
+	struct flight_record *record;
+
+	if (node->about.schema == cluster->about.schema)
+		return;
+	record = report_farewell();
+	if (record != NULL && node->about.has_log)
+		(void)links_send(cluster->links, node->name, MESSAGE_ROWS,
+		    record, record->bytes);
+	if (record != NULL && node->views)
+		(void)links_send(cluster->links, node->name, MESSAGE_VIEW,
+		    record, record->bytes);
+	free(record);
+}
+
+static struct telling_link
+link_to(const struct cluster *cluster, const struct known_node *node)
+{
+	return (struct telling_link){ cluster->links, node->name,
+		MESSAGE_ROWS };
+}
+
+/*
+ * Return true once this node's report is complete enough to send.  Until then,
+ * the other nodes and their routers use the report from before the restart.
+ */
+static bool
+is_report_ready(const struct cluster *cluster)
+{
+	return cluster->knows || (cluster->begun_ms != 0 &&
+	    uv_now(cluster->loop) >= cluster->begun_ms + NEWS_MS);
+}
+
+void
+cluster_tell_all(struct cluster *cluster, struct known_node *node)
+{
+	struct faults *faults = cluster->faults;
+	struct telling_link link = link_to(cluster, node);
+	struct telling_all all = { .count = 0 };
+
+	if (!node->about.has_log || !is_report_ready(cluster))
+		return;
+	cluster_tell_schema(cluster, node, MESSAGE_ROWS);
+	node->told = telling_begin(&node->telling, &link,
+	    cluster->report, &all) == 0;
+	telling_all_drop(&all);
+	if (faults != NULL)
+		send_findings(cluster, node, faults_report_whole(faults));
+}
+
+void
+cluster_tell(struct cluster *cluster, const char *findings)
+{
+	struct telling_record *step;
+	struct telling_link link;
+	struct known_node *node;
+	size_t i;
+
+	if (cluster->links == NULL)
+		return;
+	step = telling_record(report_step(cluster->report));
+	for (i = 0; i < cluster->known.count; i++) {
+		node = cluster->known.nodes[i];
+		if (!node->linked || !node->about.has_log)
+			continue;
+		if (!node->told) {
+			cluster_tell_all(cluster, node);
+			continue;
+		}
+		link = link_to(cluster, node);
+		node->told = telling_step(&node->telling, &link, step) == 0;
+		send_findings(cluster, node, findings);
+	}
+	telling_drop(step);
+}
+
+/* Rate-limit the requests, because records already in transit also fail. */
+static void
+request_resend(struct cluster *cluster, struct known_node *node)
+{
+	int64_t now_ms = (int64_t)uv_now(cluster->loop);
+
+	if (node->asked_ms != 0 && now_ms - node->asked_ms < ANEW_MS)
+		return;
+	node->asked_ms = now_ms;
+	(void)links_offer(cluster->links, node->name, MESSAGE_ROWS_ANEW, "",
+	    0);
+}
+
+void
+cluster_hear_findings(struct cluster *cluster, struct known_node *node,
+    const void *bytes, size_t length)
+{
+
+	if (cluster->watch != NULL &&
+	    watch_take(cluster->watch, node->name, bytes, length,
+		cluster->sample->boottime_ns / 1000000) == -ESTALE)
+		request_resend(cluster, node);
+}
+
+void
+cluster_hear_rows(struct cluster *cluster, struct known_node *node,
+    const void *bytes, size_t length)
+{
+	if (reported_take(&node->rows, bytes, length) != 0)
+		request_resend(cluster, node);
+}
+
+static char *
+encode_event(const struct drover_event *event)
+{
+	json_t *object = json_pack("{s:I, s:i, s:s, s:s, s:s, s:s}",
+	    "time_ns", (json_int_t)event->time_ns,
+	    "severity", (int)event->severity, "node", event->node,
+	    "kind", event->kind, "object", event->object,
+	    "text", event->text);
+	char *text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+
+	json_decref(object);
+	return text;
+}
+
+void
+cluster_tell_event(struct cluster *cluster, const struct drover_event *event,
+    bool members)
+{
+	const struct known_node *node;
+	char *text = NULL;
+	size_t i;
+
+	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
+		node = cluster->known.nodes[i];
+		if (!node->linked || strcmp(event->node, node->name) == 0 ||
+		    !(node->about.has_log ? members : node->views))
+			continue;
+		if (text == NULL && (text = encode_event(event)) == NULL)
+			return;
+		(void)links_offer(cluster->links, node->name, MESSAGE_EVENT,
+		    text, strlen(text));
+	}
+	free(text);
+}
+
+static bool
+parse_string(const json_t *object, const char *name, char *text, size_t room)
+{
+	const char *value = json_string_value(json_object_get(object, name));
+
+	if (value == NULL || strlen(value) >= room)
+		return false;
+	memcpy(text, value, strlen(value) + 1);
+	return true;
+}
+
+void
+cluster_hear_event(struct cluster *cluster, struct known_node *node,
+    const void *bytes, size_t length)
+{
+	json_t *object = json_loadb(bytes, length, JSON_REJECT_DUPLICATES,
+	    NULL);
+	struct drover_event event = { .sequence = 0 };
+	json_int_t time_ns = 0;
+	int severity = 0;
+
+	if (object != NULL && json_unpack(object, "{s:I, s:i}", "time_ns",
+	    &time_ns, "severity", &severity) == 0 &&
+	    severity >= DROVER_SEVERITY_INFO &&
+	    severity <= DROVER_SEVERITY_CRITICAL &&
+	    parse_string(object, "node", event.node, sizeof(event.node)) &&
+	    parse_string(object, "kind", event.kind, sizeof(event.kind)) &&
+	    parse_string(object, "object", event.object,
+	    sizeof(event.object)) &&
+	    parse_string(object, "text", event.text, sizeof(event.text))) {
+		event.time_ns = time_ns;
+		event.severity = (enum drover_severity)severity;
+		/*
+		 * Only non-member nodes accept events relayed for another
+		 * node.
+		 */
+		if (cluster->about.has_log)
+			snprintf(event.node, sizeof(event.node), "%.63s",
+			    node->name);
+		publisher_foreign(cluster->publisher, &event);
+		if (cluster_is_member(cluster, node))
+			cluster_seats_hear(cluster, &event);
+		if (cluster->about.has_log)
+			cluster_tell_event(cluster, &event, false);
+	}
+	json_decref(object);
+}

@@ -1,0 +1,258 @@
+#include "core/faults/anomalies.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "core/faults/spawn.h"
+#include "detect/metric.h"
+#include "parent/program.h"
+#include "process/log.h"
+#include "rules/target.h"
+#include "store/usual_file.h"
+
+/*
+ * An alarm ends after this long without a verdict, as when its backend is
+ * gone.
+ */
+#define UNJUDGED_MS	(5 * USUAL_PERIOD_MS)
+/* The anomaly is certain, but whether it is harmful is not. */
+#define CONFIDENCE_PPM	500000
+/* Metrics that contribute less than this share of the score are not named. */
+#define NAMED_SHARE	0.1
+
+static void
+save_baselines(const struct unusual *unusual)
+{
+	size_t length;
+	void *bytes = baselines_save(&unusual->baselines, &length);
+	int error = bytes == NULL ? -ENOMEM : usual_file_write(
+	    unusual->state_directory, unusual->node, USUAL_FILE_KEPT, bytes,
+	    length);
+
+	if (error != 0)
+		log_warnx("cannot save the baselines: %s", strerror(-error));
+	free(bytes);
+}
+
+/* Returns false if the data is no better than this node's baselines. */
+static bool
+load_baselines(struct unusual *unusual, const void *bytes, size_t length,
+    const char *from)
+{
+	int taken = baselines_take(&unusual->baselines, bytes, length);
+
+	if (taken < 0)
+		log_warnx("cannot load the baselines from %s: %s; learning "
+		    "them again", from, taken == -ENOTSUP ?
+		    "written by a newer version" : "damaged");
+	else if (taken > 0 && baselines_know(&unusual->baselines))
+		log_info("loaded the baselines from %s", from);
+	return taken > 0;
+}
+
+void
+unusual_take(struct unusual *unusual, const void *bytes, size_t length,
+    const char *from)
+{
+	if (load_baselines(unusual, bytes, length, from))
+		save_baselines(unusual);
+}
+
+static bool
+load_file(struct unusual *unusual, const char *ending, const char *from)
+{
+	size_t length = 0;
+	void *bytes;
+	bool taken = usual_file_read(unusual->state_directory, unusual->node,
+	    ending, &bytes, &length) == 0 && load_baselines(unusual, bytes,
+	    length, from);
+
+	free(bytes);
+	return taken;
+}
+
+static void
+load_learned(struct unusual *unusual)
+{
+	if (load_file(unusual, USUAL_FILE_LEARNED, "the recorded history"))
+		save_baselines(unusual);
+	usual_file_remove(unusual->state_directory, unusual->node,
+	    USUAL_FILE_LEARNED);
+}
+
+static void
+on_learned(void *context, int status, const char *said)
+{
+	struct unusual *unusual = context;
+
+	unusual->learner = NULL;
+	if (status != 0 || said[0] != '\0')
+		log_warnx("drover-learn exited with status %d: %s", status,
+		    said);
+	load_learned(unusual);
+}
+
+static void
+start_learner(struct unusual *unusual, uv_loop_t *loop)
+{
+	char program[PROGRAM_PATH_BYTES], series[PROGRAM_PATH_BYTES];
+	char *const words[] = { program, (char *)unusual->state_directory,
+		(char *)unusual->node, NULL }, *const none[] = { NULL };
+	int error;
+
+	snprintf(series, sizeof(series), "%.3900s/rrd/%.64s/node.rrd",
+	    unusual->state_directory, unusual->node);
+	if (access(series, R_OK) != 0)
+		return;
+	program_path(NULL, "drover-learn", program);
+	unusual->learner = spawn_run(loop, words, none, NULL, on_learned,
+	    unusual, &error);
+	if (unusual->learner == NULL)
+		log_warnx("cannot run %s: %s", program, strerror(-error));
+}
+
+void
+unusual_start(struct unusual *unusual, uv_loop_t *loop, const char *node,
+    const char *state_directory, const struct finding_sink *sink)
+{
+	unusual->node = node;
+	unusual->state_directory = state_directory;
+	unusual->sink = *sink;
+	(void)usual_file_begin(state_directory);
+	(void)load_file(unusual, USUAL_FILE_KEPT, "the local file");
+	/* The learner may have finished after the previous core exited. */
+	load_learned(unusual);
+	if (unusual->baselines.count == 0)
+		start_learner(unusual, loop);
+}
+
+void
+unusual_stop(struct unusual *unusual)
+{
+	/*
+	 * Saving incomplete baselines would keep the next core from learning.
+	 */
+	if (unusual->learner != NULL)
+		spawn_forget(unusual->learner);
+	else if (unusual->baselines.count > 0)
+		save_baselines(unusual);
+	unusual->learner = NULL;
+	baselines_free(&unusual->baselines);
+}
+
+static void
+report_alarm(struct unusual *unusual, struct unusual_alarm *alarm,
+    enum finding_edge edge)
+{
+	char object[TARGET_BYTES];
+
+	if (alarm->backend[0] == '\0')
+		snprintf(object, sizeof(object), "%s", unusual->node);
+	else
+		target_of_backend(object, unusual->node, alarm->backend);
+	alarm->finding.edge = edge;
+	alarm->finding.object = object;
+	unusual->sink.found(unusual->sink.user, &alarm->finding);
+	alarm->finding.object = NULL;
+	if (edge == FINDING_CLEAR)
+		*alarm = unusual->alarms[--unusual->alarm_count];
+}
+
+/*
+ * Format the causes, as in "load1 14.2 (usual 0.3), major_faults 210/s (usual
+ * 0)".
+ */
+static void
+describe_causes(char *text, size_t size, const char *backend,
+    const struct usual_verdict *verdict)
+{
+	const struct usual_cause *cause = verdict->causes;
+	const struct detect_metric *metric;
+	char value[32], level[32], one[128];
+	size_t count, length = 0;
+	const struct usual_metric *metrics = baseline_metrics(backend, &count);
+
+	for (; cause < verdict->causes + verdict->cause_count; cause++) {
+		metric = detect_metric(backend[0] == '\0' ?
+		    DROVER_METRIC_SCOPE_NODE : DROVER_METRIC_SCOPE_BACKEND,
+		    cause->metric);
+		finding_text(value, sizeof(value), cause->value, metric->unit);
+		finding_text(level, sizeof(level), cause->level, metric->unit);
+		snprintf(one, sizeof(one), "%s%.32s %s%s (usual %s)",
+		    length > 0 ? ", " : "", metric->name, value,
+		    metrics[cause->metric].counter ? "/s" : "", level);
+		if (length + strlen(one) >= size ||
+		    (length > 0 && cause->share < NAMED_SHARE))
+			return;
+		length += (size_t)snprintf(text + length, size - length, "%s",
+		    one);
+	}
+}
+
+/* Update the alarm.  Its finding describes the worst minute so far. */
+static void
+apply_verdict(struct unusual *unusual, const char *backend,
+    const struct usual_verdict *verdict, int64_t now_ms)
+{
+	struct unusual_alarm *alarm = unusual->alarms;
+	struct finding *finding;
+
+	while (alarm < unusual->alarms + unusual->alarm_count &&
+	    strcmp(alarm->backend, backend) != 0)
+		alarm++;
+	if (alarm == unusual->alarms + unusual->alarm_count) {
+		if (verdict->alarm != USUAL_RAISED ||
+		    unusual->alarm_count == BASELINES_MAX)
+			return;
+		unusual->alarm_count++;
+		*alarm = (struct unusual_alarm){ .finding = { .number =
+			backend[0] == '\0' ? FAULT_UNUSUAL :
+			FAULT_BACKEND_UNUSUAL, .device = "", .metric = "score",
+			.unit = "", .since_ms = now_ms,
+			.confidence_ppm = CONFIDENCE_PPM } };
+		snprintf(alarm->backend, sizeof(alarm->backend), "%s", backend);
+	}
+	finding = &alarm->finding;
+	finding->at_ms = alarm->judged_ms = now_ms;
+	if (finding_milli(verdict->score) > finding->value_milli &&
+	    verdict->cause_count > 0) {
+		finding->value_milli = finding_milli(verdict->score);
+		finding->threshold_milli = finding_milli(verdict->threshold);
+		describe_causes(finding->text, sizeof(finding->text), backend,
+		    verdict);
+	}
+	report_alarm(unusual, alarm, verdict->alarm == USUAL_RAISED ?
+	    FINDING_RAISED :
+	    verdict->alarm == USUAL_STANDS ? FINDING_STANDS : FINDING_CLEAR);
+}
+
+void
+unusual_sample(struct unusual *unusual, const struct sample *sample,
+    const struct backend_status *backends, size_t count)
+{
+	int64_t now_ms = sample->boottime_ns / 1000000;
+	int64_t wall_ms = sample->wall_ns / 1000000;
+	struct usual_verdict verdict;
+	size_t i;
+
+	if (baselines_step(&unusual->baselines, "", wall_ms, sample->node,
+	    &verdict))
+		apply_verdict(unusual, "", &verdict, now_ms);
+	for (i = 0; i < count; i++)
+		if (baselines_step(&unusual->baselines, backends[i].name,
+		    wall_ms, backends[i].value, &verdict))
+			apply_verdict(unusual, backends[i].name, &verdict,
+			    now_ms);
+	for (i = unusual->alarm_count; i-- > 0;)
+		if (now_ms - unusual->alarms[i].judged_ms > UNJUDGED_MS)
+			report_alarm(unusual, &unusual->alarms[i],
+			    FINDING_CLEAR);
+	if (now_ms < unusual->save_ms)
+		return;
+	if (unusual->save_ms != 0)
+		save_baselines(unusual);
+	unusual->save_ms = now_ms + UNUSUAL_SAVE_MS;
+}

@@ -1,0 +1,60 @@
+/*
+ * Anomaly detection.  The baselines of this node and its backends (see
+ * detect/baselines.h) are fed with each sample, and raise the faults unusual
+ * and backend.unusual.  They are saved in the state directory, and the members
+ * keep a copy for a replacement machine; see core/cluster/baseline_sync.c.  If
+ * there are none, as after an upgrade from a version without them, they are
+ * learned from the recorded time series.
+ */
+#ifndef DROVER_CORE_ANOMALIES_H
+#define DROVER_CORE_ANOMALIES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include "collect/backend.h"
+#include "collect/sample.h"
+#include "detect/baselines.h"
+#include "detect/finding.h"
+
+#define UNUSUAL_SAVE_MS		3600000
+#define UNUSUAL_SHARE_MS	(6 * 3600000)
+
+struct unusual_alarm {
+	char		backend[BASELINE_NAME_BYTES];
+	struct finding	finding;
+	int64_t		judged_ms;	/* time of the last verdict */
+};
+
+/* Must be zeroed before first use.  Times are from CLOCK_BOOTTIME. */
+struct unusual {
+	const char		*node, *state_directory;
+	struct finding_sink	 sink;
+	struct baselines	 baselines;
+	struct unusual_alarm	 alarms[BASELINES_MAX];	/* the active alarms */
+	size_t			 alarm_count;
+	struct spawn		*learner;	/* NULL if not running */
+	int64_t			 save_ms;	/* next save; 0 if not
+						   scheduled */
+	int64_t			 share_ms;	/* next copy to the members */
+};
+
+/* Load or learn the baselines.  The strings must remain valid. */
+void	unusual_start(struct unusual *unusual, uv_loop_t *loop,
+	    const char *node, const char *state_directory,
+	    const struct finding_sink *sink);
+/* Save and free the baselines. */
+void	unusual_stop(struct unusual *unusual);
+void	unusual_sample(struct unusual *unusual, const struct sample *sample,
+	    const struct backend_status *backends, size_t count);
+/*
+ * Adopt saved baselines if they are better than ours. from is used in log
+ * lines.
+ */
+void	unusual_take(struct unusual *unusual, const void *bytes, size_t length,
+	    const char *from);
+
+#endif

@@ -1,0 +1,56 @@
+#include "core/faults/escalation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BETWEEN	"; not mended: "
+#define CUT	" ..."
+
+/* End a truncated text with an ellipsis. */
+static void
+mark_cut(char *text, size_t size)
+{
+	char *end = text + size - sizeof(CUT);
+
+	while (end > text + size / 2 && *end != ' ')
+		end--;
+	/* Within one long word, cut at a UTF-8 character boundary. */
+	while (end > text && ((unsigned char)*end & 0xc0) == 0x80)
+		end--;
+	memcpy(end, CUT, sizeof(CUT));
+}
+
+void
+escalation_text(char text[ESCALATION_TEXT_BYTES], const char *what,
+    const char *why)
+{
+	int length = snprintf(text, ESCALATION_TEXT_BYTES, "%s%s%s", what,
+	    what[0] != '\0' && why[0] != '\0' ? BETWEEN : "", why);
+
+	if (length >= ESCALATION_TEXT_BYTES)
+		mark_cut(text, ESCALATION_TEXT_BYTES);
+}
+
+void
+escalation_copy(char *to, size_t size, const char *text)
+{
+	if ((size_t)snprintf(to, size, "%s", text) >= size)
+		mark_cut(to, size);
+}
+
+const char *
+escalation_why(const char *text)
+{
+	const char *between = strstr(text, BETWEEN);
+
+	return between == NULL ? "" : between + strlen(BETWEEN);
+}
+
+void
+escalation_what(char what[ESCALATION_TEXT_BYTES], const char *text)
+{
+	const char *between = strstr(text, BETWEEN);
+
+	snprintf(what, ESCALATION_TEXT_BYTES, "%.*s", (int)(between == NULL ?
+	    strlen(text) : (size_t)(between - text)), text);
+}

@@ -1,0 +1,138 @@
+/*
+ * Feeds each sample to this node's detectors (daemon/detect), and keeps their
+ * active findings in a struct findings, which is reported to the members.
+ * Every node runs its own detectors.  The leader decides what to do about the
+ * findings; see reconcile.h.
+ */
+#ifndef DROVER_CORE_FAULTS_H
+#define DROVER_CORE_FAULTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "collect/backend.h"
+#include "collect/sample.h"
+#include "config/config.h"
+#include "core/sample/scrub.h"
+#include "core/serving/copies.h"
+#include "core/faults/findings.h"
+#include "core/publish/table_image.h"
+#include "detect/detect.h"
+#include "shm/progress_table.h"
+
+/* Intervals between keepalive reports, and between full reports. */
+#define FAULTS_REPORT_MS	5000
+#define FAULTS_WHOLE_MS		60000
+/*
+ * The file with the predictors' learned state, and its minimum save interval.
+ */
+#define FAULTS_FILE		"predictors"
+#define FAULTS_SAVE_MS		900000
+/* The most model.failing faults that one backend can have. */
+#define FAULTS_FAILING_MAX	8
+
+struct faults;
+
+/*
+ * Create the detectors. node must remain valid.  Returns NULL if out of
+ * memory.
+ */
+struct faults *faults_new(const char *node);
+void	faults_free(struct faults *faults);
+
+/*
+ * Load the predictors' state from the directory; call before the first sample.
+ * The state is saved there periodically and by faults_free().  An unusable
+ * file is logged and replaced.
+ */
+void	faults_keep_in(struct faults *faults, const char *directory);
+/* Read the round-trip times to other nodes from the member table. */
+void	faults_hear(struct faults *faults, const struct table_image *members);
+
+/*
+ * Set the sample interval.  Samples much further apart form a gap, across
+ * which no condition persists.  If this changes the gap length, the detectors
+ * restart.
+ */
+void	faults_pace(struct faults *faults, int64_t interval_ms);
+
+/*
+ * Set the configuration, which selects the predictors and lists the models
+ * that each backend should have loaded (backends[].models). config must remain
+ * valid until the next call.
+ */
+void	faults_want(struct faults *faults, const struct config *config);
+
+/*
+ * Set the cluster's feature level.  Newer classes are detected but not
+ * reported.
+ */
+void	faults_level(struct faults *faults, int64_t level);
+
+/*
+ * Set the replicas that this node's backends should receive. copies must
+ * remain valid until the next call.
+ */
+void	faults_want_copies(struct faults *faults,
+	    const struct copy_wanted *copies, size_t count);
+
+/* The observations that accompany the host sample. */
+struct faults_seen {
+	const struct sample_device	*gpus;
+	size_t				 gpu_count;
+	const struct backend_status	*backends;
+	size_t				 backend_count;
+	const struct scrub_report	*scrubbed;	/* NULL if there is
+							   no scrub */
+};
+
+/* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */
+void	faults_sample(struct faults *faults, const struct sample *sample,
+	    const struct faults_seen *seen);
+/* After a sample, copy the message of each crashed backend into its finding. */
+void	faults_explain(struct faults *faults,
+	    const struct table_image *backends);
+/* After a sample, make the model.failing findings match the router's rows. */
+void	faults_check_failing(struct faults *faults,
+	    const struct progress_row *rows, size_t count);
+/* Accept a finding from another detector; usable as a struct finding_sink. */
+void	faults_found(void *faults, const struct finding *finding);
+/* Return true if a canary would help to judge the backend. */
+bool	faults_want_canary(const struct faults *faults,
+	    const char *backend);
+/*
+ * Check whether the hang detector needs a canary even if the backend is in use.
+ * If so, *model is set to the hang_model_id() of the model to probe.
+ */
+bool	faults_need_canary(const struct faults *faults, const char *backend,
+	    uint64_t *model);
+/*
+ * Check whether a local backend is judged hung and the model is affected.  All
+ * models are affected if the whole server hangs.
+ */
+bool	faults_model_is_hung(const struct faults *faults, const char *backend,
+	    const char *model);
+/*
+ * Check whether the latest sample justifies a destructive step: the backend is
+ * down, or it has made no progress for the whole detection window and there is
+ * direct proof of a hang.  model is "" for the whole backend.  Otherwise the
+ * reason is written to reason.
+ */
+bool	faults_prove_hang(const struct faults *faults, const char *backend,
+	    const char *model, char *reason, size_t size);
+
+/*
+ * Call after each sample.  Returns the report for watch_take() on every
+ * member, including this node, or NULL if none is due.  The text is valid
+ * until the next call.
+ */
+const char *faults_report(struct faults *faults);
+/*
+ * Return a full report, for a member that is new or whose watch_take()
+ * returned -ESTALE.  Returns NULL before the first sample.  The text returned
+ * by faults_report() remains valid.
+ */
+const char *faults_report_whole(struct faults *faults);
+
+#endif

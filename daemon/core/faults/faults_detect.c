@@ -1,0 +1,620 @@
+/* Runs each sample through the detectors and stores their findings. */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "core/faults/faults_parts.h"
+#include "process/log.h"
+
+/* Maximum number of peers with the same model to compare a backend with. */
+#define PEERS_MAX	16
+/* The NVML clock event reasons for power, thermal and hardware throttling. */
+#define THROTTLE_REASONS	0xec
+/* Separators in a backend's list of model names. */
+#define NAME_ENDS	", \t"
+
+/* Extend the array by one zeroed element.  Returns NULL if out of memory. */
+static void *
+grow_array(struct faults *faults, void *rows, size_t count, size_t bytes)
+{
+	unsigned char *more = realloc(rows, (count + 1) * bytes);
+
+	if (more != NULL)
+		memset(more + count * bytes, 0, bytes);
+	else if (!faults->failed)
+		log_warnx("cannot store a finding: out of memory");
+	faults->failed = more == NULL;
+	return more;
+}
+
+static struct finding_standing *
+add_standing(struct faults *faults)
+{
+	struct findings *findings = &faults->findings;
+	struct finding_standing *more = grow_array(faults, findings->standing,
+	    findings->standing_count, sizeof(*more));
+
+	if (more == NULL)
+		return NULL;
+	findings->standing = more;
+	return &more[findings->standing_count++];
+}
+
+static void
+store_finding(struct faults *faults, const struct finding *finding,
+    const struct finding_place *place)
+{
+	struct finding_standing *standing = findings_find(&faults->findings,
+	    finding->number, place->object, place->device);
+
+	if (standing == NULL)
+		standing = add_standing(faults);
+	if (standing == NULL)
+		return;
+	*standing = (struct finding_standing){ .place = *place,
+		.class = finding->number, .since_ms = finding->since_ms,
+		.confidence_ppm = finding->confidence_ppm,
+		.value_milli = finding->value_milli,
+		.threshold_milli = finding->threshold_milli,
+		.probability_ppm = finding->probability_ppm,
+		.horizon_ms = finding->horizon_ms };
+	memcpy(standing->text, finding->text, sizeof(standing->text));
+}
+
+/*
+ * Drop the oldest reached limits while there are too many or they are too old.
+ */
+static void
+forget_reached(struct faults *faults, size_t most)
+{
+	struct findings *findings = &faults->findings;
+
+	while (findings->reached_count > 0 && (findings->reached_count >
+	    most || faults->looked_ms - findings->reached[0].found_ms >
+	    FINDINGS_KEEP_MS)) {
+		findings->reached_count--;
+		memmove(findings->reached, findings->reached + 1,
+		    findings->reached_count * sizeof(*findings->reached));
+		findings->revision++;
+	}
+}
+
+static void
+record_reached(struct faults *faults, const struct finding *finding,
+    const struct finding_place *place)
+{
+	struct findings *findings = &faults->findings;
+	struct finding_standing *standing = findings_find(findings,
+	    finding->number, place->object, place->device);
+	struct finding_reached *more;
+
+	/* A prediction that has come true is no longer a prediction. */
+	if (standing != NULL)
+		standing->probability_ppm = 0;
+	forget_reached(faults, FINDINGS_REACHED_MAX - 1);
+	more = grow_array(faults, findings->reached, findings->reached_count,
+	    sizeof(*more));
+	if (more == NULL)
+		return;
+	findings->reached = more;
+	faults->number = faults->wall_ms > faults->number ?
+	    faults->wall_ms : faults->number + 1;
+	more[findings->reached_count++] = (struct finding_reached){
+		.place = *place, .class = finding->number,
+		.number = faults->number, .at_ms = finding->since_ms,
+		.found_ms = faults->looked_ms };
+}
+
+void
+faults_found(void *context, const struct finding *finding)
+{
+	struct faults *faults = context;
+	struct findings *findings = &faults->findings;
+	struct finding_standing *standing;
+	struct finding_place place;
+
+	if (faults->tap.found != NULL)
+		faults->tap.found(faults->tap.user, finding);
+	finding_place_of(&place, finding->object, finding->device);
+	findings->revision++;
+	if (finding->edge == FINDING_REACHED) {
+		record_reached(faults, finding, &place);
+		return;
+	}
+	/*
+	 * A weakening detector must not overwrite another one's active
+	 * finding.
+	 */
+	if (finding->edge == FINDING_STANDS && finding->standing > 1)
+		return;
+	if (finding->edge != FINDING_CLEAR) {
+		store_finding(faults, finding, &place);
+		return;
+	}
+	standing = findings_find(findings, finding->number, place.object,
+	    place.device);
+	if (standing != NULL && finding->standing == 0)
+		*standing = findings->standing[--findings->standing_count];
+}
+
+static struct looked *
+add_looked(struct faults *faults, const struct detect_subject *subject)
+{
+	struct looked *more = realloc(faults->looked,
+	    (faults->looked_count + 1) * sizeof(*more));
+	struct detect_subject paced = *subject;
+
+	if (more == NULL)
+		return NULL;
+	paced.gap_ms = faults->gap_ms;
+	faults->looked = more;
+	more = &faults->looked[faults->looked_count];
+	memset(more, 0, sizeof(*more));
+	snprintf(more->object, sizeof(more->object), "%s", subject->object);
+	snprintf(more->device, sizeof(more->device), "%s", subject->device);
+	/* Keep an entry even if no detector applies to the object. */
+	if (detect_new(&more->detect, &paced) == -ENOMEM)
+		return NULL;
+	if (more->detect != NULL &&
+	    detect_foresee(more->detect, &faults->foresight) != 0) {
+		detect_free(more->detect);
+		return NULL;
+	}
+	faults->looked_count++;
+	faults->others = true;
+	return more;
+}
+
+static struct looked *
+find_looked(const struct faults *faults, const char *object,
+    const char *device)
+{
+	size_t i;
+
+	for (i = 0; i < faults->looked_count; i++)
+		if (strcmp(faults->looked[i].object, object) == 0 &&
+		    strcmp(faults->looked[i].device, device) == 0)
+			return &faults->looked[i];
+	return NULL;
+}
+
+/* Find or add an object and mark it as seen.  Returns NULL if out of memory. */
+static struct looked *
+get_object(struct faults *faults, const struct detect_subject *subject)
+{
+	struct looked *looked = find_looked(faults, subject->object,
+	    subject->device);
+
+	if (looked == NULL)
+		looked = add_looked(faults, subject);
+	if (looked != NULL)
+		looked->seen = true;
+	return looked;
+}
+
+static struct looked *
+step_object(struct faults *faults, const struct detect_subject *subject,
+    const double *value, double unclaimed_bytes)
+{
+	const struct finding_sink sink = { faults_found, faults };
+	const struct detect_row row = { .at_ms = faults->looked_ms,
+		.value = value, .unclaimed_bytes = unclaimed_bytes };
+	struct looked *looked = get_object(faults, subject);
+
+	if (looked == NULL || looked->detect == NULL)
+		return NULL;
+	detect_step(looked->detect, &row, &sink);
+	return looked;
+}
+
+static void
+step_device(struct faults *faults, const struct sample_device *device,
+    double unclaimed_bytes)
+{
+	const struct detect_subject subject = { .object = faults->node,
+		.scope = DROVER_METRIC_SCOPE_DEVICE, .kind = device->kind,
+		.device = device->name };
+
+	(void)step_object(faults, &subject, device->value, unclaimed_bytes);
+}
+
+static void
+step_devices(struct faults *faults, const struct sample *sample,
+    const struct faults_seen *seen)
+{
+	size_t i;
+
+	for (i = 0; i < sample->device_count; i++)
+		step_device(faults, &sample->devices[i], NAN);
+	for (i = 0; i < seen->gpu_count; i++)
+		step_device(faults, &seen->gpus[i],
+		    faults_unclaimed(seen, i));
+}
+
+static bool
+share_a_model(const struct backend_status *one,
+    const struct backend_status *other)
+{
+	size_t i;
+
+	for (i = 0; i < one->model_count; i++)
+		if (one->models[i].state == DROVER_MODEL_STATE_LOADED &&
+		    backend_status_serves(other, one->models[i].name))
+			return true;
+	return false;
+}
+
+/* Collect the time per token of other local backends that share a model. */
+static size_t
+collect_peer_tpot(const struct backend_status *backends, size_t count,
+    size_t which, double tpot_ms[PEERS_MAX])
+{
+	double peer_ms;
+	size_t i, found = 0;
+
+	for (i = 0; i < count && found < PEERS_MAX; i++) {
+		peer_ms = i == which ? NAN :
+		    judge_tpot_ms(backends[i].value);
+		if (!isnan(peer_ms) &&
+		    share_a_model(&backends[which], &backends[i]))
+			tpot_ms[found++] = peer_ms;
+	}
+	return found;
+}
+
+static const enum judge_canary canaries[] = {
+	[CANARY_OUTCOME_NONE] = CANARY_NONE,
+	[CANARY_OUTCOME_GOOD] = CANARY_GOOD,
+	[CANARY_OUTCOME_FAILED] = CANARY_FAILED,
+	[CANARY_OUTCOME_WRONG] = CANARY_WRONG,
+};
+
+/* Return the load of the busiest GPU, or NaN if unknown. */
+static double
+max_gpu_load(const struct faults_seen *seen)
+{
+	double busy = NAN;
+	size_t i;
+
+	for (i = 0; i < seen->gpu_count; i++)
+		busy = fmax(busy, seen->gpus[i].value[DEVICE_METRIC_busy]);
+	return busy;
+}
+
+/*
+ * Return the backend's process load, or the GPU load if it is higher and
+ * applies.
+ */
+static double
+get_work_percent(const struct faults_seen *seen,
+    const struct backend_status *status)
+{
+	return status->value[BACKEND_METRIC_memory_gpu] > 0 ?
+	    fmax(status->work_percent, max_gpu_load(seen)) :
+	    status->work_percent;
+}
+
+static void
+read_clocks(const struct faults_seen *seen, struct judge_row *row)
+{
+	const double *gpu;
+	double reasons;
+	size_t i;
+
+	row->gpu_rests = max_gpu_load(seen) < JUDGE_WORK_PERCENT;
+	for (i = 0; i < seen->gpu_count; i++) {
+		gpu = seen->gpus[i].value;
+		reasons = gpu[DEVICE_METRIC_clock_reasons];
+		row->gpu_mhz = fmax(row->gpu_mhz, gpu[DEVICE_METRIC_clock]);
+		if (reasons >= 0 && reasons < 0x1p63 &&
+		    ((uint64_t)reasons & THROTTLE_REASONS) != 0)
+			row->gpu_rests = false;
+	}
+}
+
+static void
+step_backend(struct faults *faults, const struct faults_seen *seen,
+    size_t which)
+{
+	const struct backend_status *status = &seen->backends[which];
+	const struct finding_sink sink = { faults_found, faults };
+	char object[TARGET_BYTES];
+	struct detect_subject subject = { .object = object, .device = "",
+		.scope = DROVER_METRIC_SCOPE_BACKEND };
+	struct judge_row row = { .at_ms = faults->looked_ms,
+		.state = status->state, .value = status->value,
+		.canary = canaries[status->canary],
+		.canary_ms = status->canary_ms,
+		.nonsense_ms = status->nonsense_ms,
+		.sense_ms = status->sense_ms,
+		.wants_key = status->wants_key };
+	struct hang_row hang;
+	double peers_ms[PEERS_MAX];
+	struct looked *looked;
+
+	row.work_percent = get_work_percent(seen, status);
+	row.peer_count = collect_peer_tpot(seen->backends, seen->backend_count,
+	    which, peers_ms);
+	row.peer_tpot_ms = peers_ms;
+	if (status->hang != NULL) {
+		hang = *status->hang;
+		/* A GPU whose load is unknown may be working. */
+		hang.processes.gpu_works =
+		    !(max_gpu_load(seen) < JUDGE_WORK_PERCENT);
+		row.hang = &hang;
+		if (hang.processes.on_gpu)
+			read_clocks(seen, &row);
+		/* Workers that drover cannot see may be using the GPU. */
+		hang.processes.on_gpu |= seen->gpu_count > 0 &&
+		    isnan(status->value[BACKEND_METRIC_memory_gpu]);
+	}
+	target_of_backend(object, faults->node, status->name);
+	looked = step_object(faults, &subject, status->value, NAN);
+	if (looked == NULL)
+		return;
+	detect_judge(looked->detect, &row, &sink);
+	/* The server may have started since it last refused a connection. */
+	looked->down = status->state == DROVER_BACKEND_STATE_DOWN &&
+	    !(status->refuses && status->listens);
+	looked->wants_canary = detect_wants_canary(looked->detect, &row);
+}
+
+/* If the server does not respond, the state of its models is unknown. */
+static enum verdict
+is_missing(const struct backend_status *status, const char *model)
+{
+	if (status->state != DROVER_BACKEND_STATE_UP ||
+	    isnan(status->value[BACKEND_METRIC_models_loaded]))
+		return VERDICT_UNKNOWN;
+	return backend_status_serves(status, model) ? VERDICT_GOOD :
+	    VERDICT_BAD;
+}
+
+/* Return the request for this replica, or NULL if there are enough replicas. */
+static const struct copy_wanted *
+find_wanted_copy(const struct faults *faults, const char *backend,
+    const char *model)
+{
+	size_t i;
+
+	for (i = 0; i < faults->copy_count; i++)
+		if (strcmp(faults->copies[i].backend, backend) == 0 &&
+		    strcmp(faults->copies[i].model, model) == 0)
+			return &faults->copies[i];
+	return NULL;
+}
+
+struct looked *
+faults_model(struct faults *faults, const char *backend, const char *model)
+{
+	char object[TARGET_BYTES];
+	const struct detect_subject subject = { .object = object,
+		.device = model, .scope = DROVER_METRIC_SCOPE_MODEL };
+
+	target_of_backend(object, faults->node, backend);
+	return get_object(faults, &subject);
+}
+
+struct looked *
+faults_keep_model(struct faults *faults, const char *backend,
+    const char *model)
+{
+	char object[TARGET_BYTES];
+	struct looked *looked;
+
+	target_of_backend(object, faults->node, backend);
+	looked = find_looked(faults, object, model);
+	if (looked == NULL || !(looked->gpu_share > 0))
+		return NULL;
+	looked->seen = true;
+	return looked;
+}
+
+void
+faults_condition(struct faults *faults, struct looked *looked,
+    enum fault_class class, enum verdict verdict, const char *text)
+{
+	const struct finding_sink sink = { faults_found, faults };
+
+	if (looked != NULL && looked->detect != NULL)
+		(void)detect_condition(looked->detect, class, verdict,
+		    faults->looked_ms, text, &sink);
+}
+
+static void
+step_copy(struct faults *faults, const char *backend, const char *model)
+{
+	const struct copy_wanted *copy = find_wanted_copy(faults, backend,
+	    model);
+	struct looked *looked;
+	char text[80] = "";
+
+	if (copy != NULL && copy->busy)
+		snprintf(text, sizeof(text),
+		    "requests are queued and all %u replica(s) are at capacity",
+		    copy->have);
+	else if (copy != NULL)
+		snprintf(text, sizeof(text),
+		    "the model has %u of %u wanted replicas",
+		    copy->have, copy->wanted);
+	looked = faults_model(faults, backend, model);
+	if (looked != NULL)
+		looked->wanted = true;
+	faults_condition(faults, looked, FAULT_MODEL_COPIES,
+	    copy != NULL ? VERDICT_BAD : VERDICT_GOOD, text);
+}
+
+static void
+step_model(struct faults *faults, const struct backend_status *status,
+    const char *model)
+{
+	faults_condition(faults, faults_model(faults, status->name, model),
+	    FAULT_MODEL_MISSING, is_missing(status, model),
+	    "the model should be loaded but is not");
+	/* The model may also have a replica target. */
+	step_copy(faults, status->name, model);
+}
+
+/* The configuration lists the models in a single string. */
+static void
+step_models(struct faults *faults, const struct backend_status *status,
+    const char *names)
+{
+	char model[FINDING_NAME_MAX];
+	size_t length;
+
+	for (;;) {
+		names += strspn(names, NAME_ENDS);
+		length = strcspn(names, NAME_ENDS);
+		if (length == 0)
+			return;
+		snprintf(model, sizeof(model), "%.*s", (int)length, names);
+		step_model(faults, status, model);
+		names += length;
+	}
+}
+
+static void
+step_wanted(struct faults *faults, const struct faults_seen *seen)
+{
+	const struct config *wanted = faults->wanted;
+	size_t i, j;
+
+	for (i = 0; wanted != NULL && i < wanted->backend_count; i++)
+		for (j = 0; j < seen->backend_count; j++)
+			if (strcmp(wanted->backends[i].name,
+			    seen->backends[j].name) == 0)
+				step_models(faults, &seen->backends[j],
+				    wanted->backends[i].models);
+}
+
+/* Clear the findings of models that are tracked only for their GPU share. */
+static void
+clear_unwanted(struct faults *faults)
+{
+	struct looked *looked;
+	size_t i;
+
+	for (i = 0; i < faults->looked_count; i++) {
+		looked = &faults->looked[i];
+		if (looked->wanted || !looked->seen ||
+		    !(looked->gpu_share > 0))
+			continue;
+		faults_condition(faults, looked, FAULT_MODEL_MISSING,
+		    VERDICT_GOOD, "");
+		faults_condition(faults, looked, FAULT_MODEL_COPIES,
+		    VERDICT_GOOD, "");
+	}
+}
+
+/* Remove objects that have disappeared, and clear their findings. */
+static void
+forget_gone(struct faults *faults, int64_t now_ms)
+{
+	const struct finding_sink sink = { faults_found, faults };
+	struct looked *looked;
+	size_t i;
+
+	for (i = faults->looked_count; i-- > 0;) {
+		looked = &faults->looked[i];
+		if (looked->seen)
+			continue;
+		if (looked->detect != NULL)
+			detect_clear(looked->detect, now_ms, &sink);
+		detect_free(looked->detect);
+		*looked = faults->looked[--faults->looked_count];
+		faults->others = true;
+	}
+}
+
+/* Rebuild the list of objects for which predictions can be made. */
+static void
+list_predictable(struct faults *faults)
+{
+	struct findings *findings = &faults->findings;
+	const struct looked *looked;
+	struct finding_place *more;
+	size_t i;
+
+	faults->others = false;
+	findings->revision++;
+	findings->ahead_count = 0;
+	for (i = 0; i < faults->looked_count; i++) {
+		looked = &faults->looked[i];
+		if (looked->detect == NULL ||
+		    !detect_looks_ahead(looked->detect))
+			continue;
+		more = grow_array(faults, findings->ahead,
+		    findings->ahead_count, sizeof(*more));
+		if (more == NULL)
+			return;
+		findings->ahead = more;
+		finding_place_of(&more[findings->ahead_count++],
+		    looked->object, looked->device);
+	}
+}
+
+/* Start a run at the first sample, or the first after an interval change. */
+static void
+start_run(struct faults *faults)
+{
+	if (faults->findings.run != 0)
+		return;
+	/* A number that is unique to this run. */
+	faults->findings.run = faults->wall_ms + faults->looked_ms;
+	faults->findings.begun_ms = faults->looked_ms;
+	faults->findings.gap_ms = faults->gap_ms;
+}
+
+void
+faults_sample(struct faults *faults, const struct sample *sample,
+    const struct faults_seen *seen)
+{
+	const struct detect_subject node = { .object = faults->node,
+		.device = "", .scope = DROVER_METRIC_SCOPE_NODE };
+	size_t i;
+
+	faults->looked_ms = sample->boottime_ns / 1000000;
+	faults->wall_ms = sample->wall_ns / 1000000;
+	faults->foresight.node = sample->node;
+	start_run(faults);
+	forget_reached(faults, FINDINGS_REACHED_MAX);
+	for (i = 0; i < faults->looked_count; i++)
+		faults->looked[i].seen = faults->looked[i].wanted = false;
+	(void)step_object(faults, &node, sample->node, NAN);
+	step_devices(faults, sample, seen);
+	for (i = 0; i < seen->backend_count; i++) {
+		step_backend(faults, seen, i);
+		faults_look_at_gpus(faults, &seen->backends[i]);
+	}
+	step_wanted(faults, seen);
+	for (i = 0; i < faults->copy_count; i++)
+		step_copy(faults, faults->copies[i].backend,
+		    faults->copies[i].model);
+	clear_unwanted(faults);
+	faults_look_at_files(faults, seen);
+	forget_gone(faults, faults->looked_ms);
+	if (faults->others)
+		list_predictable(faults);
+	faults->foresight.node = NULL;
+	faults_save(faults, false);
+}
+
+void
+faults_want(struct faults *faults, const struct config *config)
+{
+	faults->wanted = config;
+	if (config != NULL)
+		faults_configure(faults, config);
+}
+
+void
+faults_want_copies(struct faults *faults, const struct copy_wanted *copies,
+    size_t count)
+{
+	faults->copies = copies;
+	faults->copy_count = count;
+}

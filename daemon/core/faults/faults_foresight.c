@@ -1,0 +1,123 @@
+/*
+ * The inputs of this node's predictors, and the file with their learned state.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <drover/rows.h>
+
+#include "core/faults/faults_parts.h"
+#include "process/log.h"
+#include "store/durable.h"
+
+void
+faults_configure(struct faults *faults, const struct config *config)
+{
+	struct foresight_settings *settings = &faults->foresight.settings;
+	const struct foresight_settings before = *settings;
+	bool on = config->fault_tolerance.predictive_detection.enabled;
+
+	settings->trends = on &&
+	    config->fault_tolerance.predictive_detection.enable_statistical;
+	settings->levels = on &&
+	    config->fault_tolerance.predictive_detection.enable_ml_detection;
+	settings->events = settings->levels && config->
+	    fault_tolerance.predictive_detection.enable_pattern_recognition;
+	settings->threshold =
+	    config->fault_tolerance.predictive_detection.threshold;
+	settings->interval_ms = (int64_t)
+	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
+	settings->window_ms = (int64_t)
+	    config->fault_tolerance.predictive_detection.window_size_ms;
+	/* The set of objects with predictions has changed. */
+	faults->others |= before.trends != settings->trends ||
+	    before.levels != settings->levels ||
+	    before.events != settings->events;
+}
+
+/* Use the lowest round-trip time, which is unaffected by one stalled peer. */
+void
+faults_hear(struct faults *faults, const struct table_image *members)
+{
+	const struct drover_member_row *member;
+	double least_ms = NAN;
+	size_t i;
+
+	for (i = 0; i < members->slots; i++) {
+		member = (const void *)members->rows[i].row;
+		if (member != NULL && member->latency > 0)
+			least_ms = fmin(least_ms, member->latency);
+	}
+	faults->foresight.round_trip_ms = least_ms;
+}
+
+static int
+load_state(struct faults *faults)
+{
+	unsigned char bytes[sizeof(struct foresight_image) + 1];
+	int descriptor = open(faults->file, O_RDONLY | O_CLOEXEC), error;
+	ssize_t length;
+
+	if (descriptor < 0)
+		return -errno;
+	length = read(descriptor, bytes, sizeof(bytes));
+	error = length < 0 ? -errno : foresight_load(&faults->foresight, bytes,
+	    (size_t)length);
+	close(descriptor);
+	return error;
+}
+
+void
+faults_keep_in(struct faults *faults, const char *directory)
+{
+	int error;
+
+	if ((size_t)snprintf(faults->file, sizeof(faults->file),
+	    "%s/" FAULTS_FILE, directory) >= sizeof(faults->file)) {
+		faults->file[0] = '\0';
+		return;
+	}
+	error = load_state(faults);
+	if (error != 0 && error != -ENOENT)
+		log_warnx("cannot load %s: %s; the predictors start with the "
+		    "default weights", faults->file,
+		    error == -EBADMSG ? "damaged" :
+		    error == -ESTALE ? "written by another version" :
+		    strerror(-error));
+	/*
+	 * Rewrite a file that was unusable or consumed, so that it is not read
+	 * again.
+	 */
+	if (error == -EBADMSG || error == -ESTALE)
+		faults->foresight.revision++;
+	faults_save(faults, true);
+}
+
+void
+faults_save(struct faults *faults, bool now)
+{
+	const struct foresight *foresight = &faults->foresight;
+	bool last_words = foresight_has_last_words(foresight);
+	struct foresight_image image;
+	int error;
+
+	if (faults->file[0] == '\0' || foresight->revision == faults->saved ||
+	    (!now && last_words == faults->saved_last_words &&
+	    faults->looked_ms - faults->saved_ms < FAULTS_SAVE_MS))
+		return;
+	foresight_save(foresight, &image);
+	error = durable_write(faults->file, 0600,
+	    &(struct durable_piece){ &image, sizeof(image) }, 1);
+	if (error != 0 && !faults->save_failed)
+		log_warnx("cannot write %s: %s", faults->file,
+		    strerror(-error));
+	faults->save_failed = error != 0;
+	faults->saved_ms = faults->looked_ms;
+	faults->saved_last_words = last_words;
+	if (error == 0)
+		faults->saved = foresight->revision;
+}

@@ -1,0 +1,81 @@
+/* Detects models that have moved off the GPU, and unclaimed GPU memory. */
+#include <math.h>
+#include <stdio.h>
+
+#include "core/faults/faults_parts.h"
+
+/* The drop in a model's share in GPU memory that counts as a fault. */
+#define FELL_SHARE	0.2
+
+static double
+get_gpu_share(const struct backend_model *model)
+{
+	return model->memory_bytes > 0 ? model->memory_gpu_bytes /
+	    model->memory_bytes : NAN;
+}
+
+/*
+ * A model that was never in GPU memory is assumed to run on the CPU on
+ * purpose.
+ */
+static void
+check_model(struct faults *faults, const struct backend_status *status,
+    const struct backend_model *model)
+{
+	double share = get_gpu_share(model);
+	struct looked *looked;
+	char text[96];
+	bool fell;
+
+	looked = share > 0 ? faults_model(faults, status->name, model->name) :
+	    faults_keep_model(faults, status->name, model->name);
+	if (looked == NULL)
+		return;
+	if (share > looked->gpu_share)
+		looked->gpu_share = share;
+	fell = share <= looked->gpu_share - FELL_SHARE;
+	snprintf(text, sizeof(text),
+	    "%.0f %% of the model is in GPU memory, down from %.0f %%",
+	    100 * share, 100 * looked->gpu_share);
+	faults_condition(faults, looked, FAULT_MODEL_OFFGPU,
+	    fell ? VERDICT_BAD : VERDICT_GOOD, text);
+}
+
+void
+faults_look_at_gpus(struct faults *faults,
+    const struct backend_status *status)
+{
+	size_t i;
+
+	for (i = 0; i < status->model_count; i++)
+		if (status->models[i].state == DROVER_MODEL_STATE_LOADED &&
+		    !isnan(get_gpu_share(&status->models[i])))
+			check_model(faults, status, &status->models[i]);
+		else
+			/*
+			 * Remember its GPU share for when it is loaded again.
+			 */
+			(void)faults_keep_model(faults, status->name,
+			    status->models[i].name);
+}
+
+/*
+ * A backend reports only its total over all GPUs, so the unclaimed memory is
+ * divided among the GPUs in proportion to their use.  The result is unknown if
+ * any backend does not report.
+ */
+double
+faults_unclaimed(const struct faults_seen *seen, size_t gpu)
+{
+	double all = 0, claimed = 0, used;
+	size_t i;
+
+	for (i = 0; i < seen->gpu_count; i++)
+		all += seen->gpus[i].value[DEVICE_METRIC_used];
+	for (i = 0; i < seen->backend_count; i++)
+		claimed += seen->backends[i].value[BACKEND_METRIC_memory_gpu];
+	used = seen->gpus[gpu].value[DEVICE_METRIC_used];
+	if (isnan(claimed) || !(all > 0))
+		return NAN;
+	return claimed < all ? used * (all - claimed) / all : 0;
+}

@@ -1,0 +1,31 @@
+/* Adds the reason why a backend is down, which its detector does not know. */
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "core/faults/faults_parts.h"
+#include "core/publish/row_text.h"
+
+void
+faults_explain(struct faults *faults, const struct table_image *backends)
+{
+	const struct drover_backend_row *row;
+	struct finding_standing *standing;
+	char object[TARGET_BYTES], text[sizeof(standing->text)];
+	size_t slot;
+
+	for (slot = 0; slot < backends->slots; slot++) {
+		row = (const void *)backends->rows[slot].row;
+		if (row == NULL || row->state != DROVER_BACKEND_STATE_DOWN ||
+		    row->message[0] == '\0')
+			continue;
+		target_of_backend(object, faults->node, row->name);
+		standing = findings_find(&faults->findings,
+		    FAULT_BACKEND_CRASH, object, "");
+		copy_line(text, sizeof(text), row->message);
+		if (standing == NULL || strcmp(standing->text, text) == 0)
+			continue;
+		strcpy(standing->text, text);
+		faults->findings.revision++;
+	}
+}

@@ -1,0 +1,349 @@
+#include "core/faults/findings.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "core/publish/row_text.h"
+#include "detect/fault.h"
+#include "rules/line.h"
+
+/* The largest valid age or horizon, ten years. */
+#define AGE_MAX_MS	INT64_C(315360000000)
+
+void
+findings_free(struct findings *findings)
+{
+	free(findings->standing);
+	free(findings->reached);
+	free(findings->ahead);
+	memset(findings, 0, sizeof(*findings));
+}
+
+static bool
+is_at(const struct finding_place *place, const char *object,
+    const char *device)
+{
+	return strcmp(place->object, object) == 0 &&
+	    strcmp(place->device, device) == 0;
+}
+
+struct finding_standing *
+findings_find(const struct findings *findings, int64_t class,
+    const char *object, const char *device)
+{
+	struct finding_standing *standing;
+	size_t i;
+
+	for (i = 0; i < findings->standing_count; i++) {
+		standing = &findings->standing[i];
+		if ((int64_t)standing->class == class &&
+		    is_at(&standing->place, object, device))
+			return standing;
+	}
+	return NULL;
+}
+
+bool
+findings_looks_ahead(const struct findings *findings, const char *object,
+    const char *device)
+{
+	size_t i;
+
+	for (i = 0; i < findings->ahead_count; i++)
+		if (is_at(&findings->ahead[i], object, device))
+			return true;
+	return false;
+}
+
+static void
+put_line(char *to, size_t room, const char *from)
+{
+	copy_line(to, room, from);
+	line_make(to);
+}
+
+void
+finding_place_of(struct finding_place *place, const char *object,
+    const char *device)
+{
+	put_line(place->object, sizeof(place->object), object);
+	put_line(place->device, sizeof(place->device), device);
+}
+
+/* Return the age of a time, or 0 if it is slightly in the future. */
+static json_int_t
+age_of(int64_t at_ms, int64_t now_ms)
+{
+	return now_ms > at_ms ? now_ms - at_ms : 0;
+}
+
+static json_t *
+standing_write(const struct finding_standing *standing, int64_t now_ms)
+{
+	char text[sizeof(standing->text)];
+
+	put_line(text, sizeof(text), standing->text);
+	return json_pack("{s:i, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
+	    "class", (int)standing->class,
+	    "object", standing->place.object,
+	    "device", standing->place.device,
+	    "age_ms", age_of(standing->since_ms, now_ms),
+	    "confidence_ppm", (json_int_t)standing->confidence_ppm,
+	    "value_milli", (json_int_t)standing->value_milli,
+	    "threshold_milli", (json_int_t)standing->threshold_milli,
+	    "probability_ppm", (json_int_t)standing->probability_ppm,
+	    "horizon_ms", (json_int_t)standing->horizon_ms, "text", text);
+}
+
+static json_t *
+reached_write(const struct finding_reached *reached, int64_t now_ms)
+{
+	return json_pack("{s:i, s:s, s:s, s:I, s:I, s:I}",
+	    "class", (int)reached->class,
+	    "object", reached->place.object,
+	    "device", reached->place.device,
+	    "number", (json_int_t)reached->number,
+	    "age_ms", age_of(reached->at_ms, now_ms),
+	    "found_ms", age_of(reached->found_ms, now_ms));
+}
+
+static bool
+all_voters_know(const struct findings *findings, int64_t class)
+{
+	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
+
+	return findings->level == 0 || kind == NULL ||
+	    kind->since <= findings->level;
+}
+
+static void
+write_lists(const struct findings *findings, int64_t now_ms, json_t *object)
+{
+	json_t *standing = json_array(), *reached = json_array(),
+	    *ahead = json_array();
+	size_t i;
+
+	for (i = 0; i < findings->standing_count &&
+	    i < FINDINGS_STANDING_MAX; i++)
+		if (all_voters_know(findings, findings->standing[i].class))
+			json_array_append_new(standing,
+			    standing_write(&findings->standing[i], now_ms));
+	for (i = 0; i < findings->reached_count; i++)
+		if (all_voters_know(findings, findings->reached[i].class))
+			json_array_append_new(reached,
+			    reached_write(&findings->reached[i], now_ms));
+	for (i = 0; i < findings->ahead_count && i < FINDINGS_AHEAD_MAX; i++)
+		json_array_append_new(ahead, json_pack("{s:s, s:s}",
+		    "object", findings->ahead[i].object,
+		    "device", findings->ahead[i].device));
+	json_object_set_new(object, "standing", standing);
+	json_object_set_new(object, "reached", reached);
+	json_object_set_new(object, "ahead", ahead);
+}
+
+char *
+findings_write(const struct findings *findings, int64_t now_ms, bool whole)
+{
+	json_t *object = json_pack("{s:I, s:I, s:I, s:I}",
+	    "run", (json_int_t)findings->run,
+	    "revision", (json_int_t)findings->revision,
+	    "begun_ms", age_of(findings->begun_ms, now_ms),
+	    "gap_ms", (json_int_t)findings->gap_ms);
+	json_t *standing;
+	char *bytes;
+
+	if (object != NULL && whole)
+		write_lists(findings, now_ms, object);
+	standing = json_object_get(object, "standing");
+	bytes = json_dumps(object, JSON_COMPACT);
+	while (bytes != NULL && strlen(bytes) > FINDINGS_BYTES_MAX &&
+	    json_array_size(standing) > 0) {
+		free(bytes);
+		json_array_remove(standing, json_array_size(standing) - 1);
+		bytes = json_dumps(object, JSON_COMPACT);
+	}
+	json_decref(object);
+	return bytes;
+}
+
+/* The parser's state.  Only the first error is kept. */
+struct findings_reading {
+	const char	*node;
+	const json_t	*object;
+	int64_t		 now_ms;
+	int		 error;
+};
+
+static void
+set_error(struct findings_reading *reading, int error)
+{
+	if (reading->error == 0)
+		reading->error = error;
+}
+
+static int64_t
+read_number(struct findings_reading *reading, const char *name, int64_t least,
+    int64_t most)
+{
+	const json_t *value = json_object_get(reading->object, name);
+	int64_t number = json_integer_value(value);
+
+	if (json_is_integer(value) && number >= least && number <= most)
+		return number;
+	set_error(reading, -EPROTO);
+	return least;
+}
+
+static int64_t
+read_age(struct findings_reading *reading, const char *name)
+{
+	return reading->now_ms - read_number(reading, name, 0, AGE_MAX_MS);
+}
+
+static void
+read_line(struct findings_reading *reading, const char *name, char *to,
+    size_t room)
+{
+	const json_t *value = json_object_get(reading->object, name);
+	const char *text = json_string_value(value);
+	size_t length = json_string_length(value);
+
+	if (text == NULL || length >= room || !line_is_valid(text, length))
+		set_error(reading, -EPROTO);
+	else
+		memcpy(to, text, length + 1);
+}
+
+/* A node may only report on itself. */
+static void
+read_place(struct findings_reading *reading, struct finding_place *place)
+{
+	read_line(reading, "object", place->object, sizeof(place->object));
+	read_line(reading, "device", place->device, sizeof(place->device));
+	if (!target_is_on(place->object, reading->node))
+		set_error(reading, -EPROTO);
+}
+
+static bool
+read_standing(struct findings_reading *reading, void *row)
+{
+	struct finding_standing *standing = row;
+	int64_t class = read_number(reading, "class", 1, UINT16_MAX);
+
+	standing->class = (enum fault_class)class;
+	read_place(reading, &standing->place);
+	standing->since_ms = read_age(reading, "age_ms");
+	standing->confidence_ppm = read_number(reading, "confidence_ppm", 0,
+	    1000000);
+	standing->value_milli = read_number(reading, "value_milli",
+	    FINDING_NO_VALUE, INT64_MAX);
+	standing->threshold_milli = read_number(reading, "threshold_milli",
+	    FINDING_NO_VALUE, INT64_MAX);
+	standing->probability_ppm = read_number(reading, "probability_ppm",
+	    0, 1000000);
+	standing->horizon_ms = read_number(reading, "horizon_ms", 0,
+	    AGE_MAX_MS);
+	read_line(reading, "text", standing->text, sizeof(standing->text));
+	return fault_kind_find((unsigned int)class) != NULL;
+}
+
+static bool
+read_reached(struct findings_reading *reading, void *row)
+{
+	struct finding_reached *reached = row;
+	int64_t class = read_number(reading, "class", 1, UINT16_MAX);
+
+	reached->class = (enum fault_class)class;
+	read_place(reading, &reached->place);
+	reached->number = read_number(reading, "number", 1, INT64_MAX);
+	reached->at_ms = read_age(reading, "age_ms");
+	reached->found_ms = read_age(reading, "found_ms");
+	return fault_kind_is_predicted((unsigned int)class);
+}
+
+static bool
+read_ahead(struct findings_reading *reading, void *row)
+{
+	read_place(reading, row);
+	return true;
+}
+
+/*
+ * Parse an array, keeping the rows that read() accepts.  Returns their number.
+ */
+static size_t
+read_list(struct findings_reading *reading, const json_t *list, size_t most,
+    size_t row_bytes, bool (*read)(struct findings_reading *reading, void *row),
+    void **rows)
+{
+	size_t count = json_array_size(list), kept = 0, i;
+	unsigned char *row;
+
+	if (!json_is_array(list) || count > most) {
+		set_error(reading, -EPROTO);
+		return 0;
+	}
+	*rows = row = calloc(count + 1, row_bytes);
+	if (row == NULL) {
+		set_error(reading, -ENOMEM);
+		return 0;
+	}
+	for (i = 0; i < count; i++) {
+		reading->object = json_array_get(list, i);
+		if (!read(reading, row))
+			continue;
+		row += row_bytes;
+		kept++;
+	}
+	return kept;
+}
+
+static void
+read_lists(struct findings_reading *reading, const json_t *object,
+    struct findings *findings)
+{
+	void *rows = NULL;
+
+	findings->standing_count = read_list(reading,
+	    json_object_get(object, "standing"), FINDINGS_STANDING_MAX,
+	    sizeof(*findings->standing), read_standing, &rows);
+	findings->standing = rows;
+	rows = NULL;
+	findings->reached_count = read_list(reading,
+	    json_object_get(object, "reached"), FINDINGS_REACHED_MAX,
+	    sizeof(*findings->reached), read_reached, &rows);
+	findings->reached = rows;
+	rows = NULL;
+	findings->ahead_count = read_list(reading,
+	    json_object_get(object, "ahead"), FINDINGS_AHEAD_MAX,
+	    sizeof(*findings->ahead), read_ahead, &rows);
+	findings->ahead = rows;
+}
+
+int
+findings_read(struct findings *findings, const char *node,
+    const void *bytes, size_t length, int64_t now_ms, bool *whole)
+{
+	json_t *object = length > FINDINGS_BYTES_MAX ? NULL :
+	    json_loadb(bytes, length, JSON_REJECT_DUPLICATES, NULL);
+	struct findings_reading reading = { node, object, now_ms, 0 };
+
+	memset(findings, 0, sizeof(*findings));
+	if (object == NULL)
+		return -EPROTO;
+	findings->run = read_number(&reading, "run", 0, INT64_MAX);
+	findings->revision = read_number(&reading, "revision", 0, INT64_MAX);
+	findings->begun_ms = read_age(&reading, "begun_ms");
+	findings->gap_ms = read_number(&reading, "gap_ms", 1, AGE_MAX_MS);
+	*whole = json_object_get(object, "standing") != NULL;
+	if (*whole)
+		read_lists(&reading, object, findings);
+	json_decref(object);
+	if (reading.error != 0)
+		findings_free(findings);
+	return reading.error;
+}

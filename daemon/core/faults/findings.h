@@ -1,0 +1,111 @@
+/*
+ * The findings of a node's detectors, as reported to the members.  The leader
+ * compares them with the shared state; see reconcile.h.  A report lists the
+ * active findings rather than changes, so lost reports and leader changes need
+ * no special handling.  A reached limit is an event.  It is repeated for
+ * FINDINGS_KEEP_MS, with a number that ensures it is counted once.
+ *
+ * A report is a JSON object.  Times are sent as ages, because the clocks of
+ * two machines are unrelated.
+ *
+ *   {"run":..,"revision":..,"begun_ms":..,"gap_ms":..,
+ *    "standing":[{"class":..,"object":..,"device":..,..}],
+ *    "reached":[..],"ahead":[..]}
+ *
+ * If nothing has changed, only the first four members are sent.  The reader
+ * ignores unknown classes, which may come from a newer version.
+ */
+#ifndef DROVER_CORE_FINDINGS_H
+#define DROVER_CORE_FINDINGS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "detect/finding.h"
+#include "rules/target.h"
+
+#define FINDINGS_BYTES_MAX	131072
+#define FINDINGS_STANDING_MAX	256
+#define FINDINGS_REACHED_MAX	16
+#define FINDINGS_AHEAD_MAX	256
+#define FINDINGS_KEEP_MS	600000
+
+/* The subject of a finding: "n1" or "n1/ollama", and a device of it or "". */
+struct finding_place {
+	char	object[TARGET_BYTES];
+	char	device[TARGET_BYTES];
+};
+
+/* An active finding: the latest evidence for its class and place. */
+struct finding_standing {
+	struct finding_place	place;
+	enum fault_class	class;
+	int64_t			since_ms;
+	int64_t			confidence_ppm;
+	int64_t			value_milli;	/* or FINDING_NO_VALUE */
+	int64_t			threshold_milli;	/* or
+							   FINDING_NO_VALUE */
+	/* Set for predictions; otherwise 0. */
+	int64_t			probability_ppm;
+	int64_t			horizon_ms;
+	char			text[160];
+};
+
+/* A limit that the detectors make predictions about has been reached. */
+struct finding_reached {
+	struct finding_place	place;
+	enum fault_class	class;
+	int64_t			number;		/* increases on each node */
+	int64_t			at_ms;
+	int64_t			found_ms;
+};
+
+/* Must be zeroed before first use.  Times are on the local node's clock. */
+struct findings {
+	int64_t			 run;		/* identifies the detector
+						   run */
+	int64_t			 revision;	/* increases with each change */
+	int64_t			 begun_ms;	/* start of the run */
+	/* A node that is silent for this long is no longer being monitored. */
+	int64_t			 gap_ms;
+	int64_t			 level;		/* feature level; 0 if
+						   unknown */
+	struct finding_standing	*standing;
+	size_t			 standing_count;
+	struct finding_reached	*reached;	/* oldest first */
+	size_t			 reached_count;
+	struct finding_place	*ahead;		/* places with predictors */
+	size_t			 ahead_count;
+};
+
+void	findings_free(struct findings *findings);
+/* Return the active finding for a class and place, or NULL. */
+struct finding_standing *findings_find(const struct findings *findings,
+	    int64_t class, const char *object, const char *device);
+/* Return true if predictions are made for this place. */
+bool	findings_looks_ahead(const struct findings *findings,
+	    const char *object, const char *device);
+
+/* Fill in a place.  The names are truncated and sanitized to valid lines. */
+void	finding_place_of(struct finding_place *place, const char *object,
+	    const char *device);
+
+/*
+ * Encode a report of at most FINDINGS_BYTES_MAX bytes, dropping the last
+ * findings if necessary.  Classes newer than the feature level are omitted,
+ * because the leader may be too old to know that some voters would reject
+ * them.  If whole is false, the report only confirms the last full one.  The
+ * caller frees the result.  Returns NULL if out of memory.
+ */
+char	*findings_write(const struct findings *findings, int64_t now_ms,
+	    bool whole);
+/*
+ * Parse a node's report into findings, which must be empty. *whole is set for
+ * a full report.  Returns 0, -ENOMEM, or -EPROTO if the report is invalid or
+ * describes another node.  After an error, findings is empty.
+ */
+int	findings_read(struct findings *findings, const char *node,
+	    const void *bytes, size_t length, int64_t now_ms, bool *whole);
+
+#endif

@@ -1,0 +1,109 @@
+#include "core/faults/predictions.h"
+
+#include <stdlib.h>
+
+#include "detect/accuracy.h"
+#include "rules/kind.h"
+#include "rules/prediction.h"
+
+static void
+begin_entry(struct entry *entry, enum entry_kind kind,
+    const struct finding_place *place, enum fault_class class)
+{
+	*entry = (struct entry){ .kind = (uint16_t)kind };
+	(void)entry_add_target(entry, place->object);
+	(void)entry_add_number(entry, ARGUMENT_CLASS, class);
+	if (place->device[0] != '\0')
+		(void)entry_add_text(entry, ARGUMENT_DEVICE, place->device);
+}
+
+bool
+predictions_make(const struct cluster_state *model, const char *node,
+    const struct finding_standing *standing, struct entry *entry)
+{
+	const struct row_prediction *one;
+
+	if (standing->horizon_ms <= 0)
+		return false;
+	one = model_prediction_of(model, standing->class,
+	    standing->place.object, standing->place.device);
+	if (one == NULL && standing->probability_ppm < PREDICTION_LEAST_PPM)
+		return false;
+	if (one != NULL && llabs(one->latest_ppm -
+	    standing->probability_ppm) < PREDICTIONS_MOVED_PPM)
+		return false;
+	begin_entry(entry, ENTRY_PREDICTION_MADE, &standing->place,
+	    standing->class);
+	(void)entry_add_text(entry, ARGUMENT_NODE, node);
+	(void)entry_add_number(entry, ARGUMENT_PROBABILITY_PPM,
+	    standing->probability_ppm);
+	(void)entry_add_number(entry, ARGUMENT_HORIZON_MS,
+	    standing->horizon_ms);
+	(void)entry_add_text(entry, ARGUMENT_TEXT, standing->text);
+	return true;
+}
+
+bool
+predictions_count(const struct cluster_state *model,
+    const struct finding_reached *reached, bool fresh, int64_t found_ms)
+{
+	const struct row_prediction *one;
+
+	if (!fresh)
+		return true;
+	one = model_prediction_of(model, reached->class,
+	    reached->place.object, reached->place.device);
+	return one != NULL && one->made_ms <= found_ms;
+}
+
+void
+predictions_tell(const struct finding_reached *reached, int64_t now_ms,
+    struct entry *entry)
+{
+	begin_entry(entry, ENTRY_PREDICTION_REACHED, &reached->place,
+	    reached->class);
+	(void)entry_add_number(entry, ARGUMENT_AGE_MS,
+	    now_ms > reached->at_ms ? now_ms - reached->at_ms : 0);
+}
+
+bool
+predictions_tell_down(const struct cluster_state *model,
+    const struct row_node *node, int64_t cluster_ms, struct entry *entry)
+{
+	int64_t age_ms = cluster_ms - node->state_ms;
+
+	if (node->state != NODE_DOWN || age_ms > FINDINGS_KEEP_MS ||
+	    (node->drain != DRAIN_NONE && model_prediction_of(model,
+	    FAULT_PREDICTED_NODE_DOWN, node->name, "") == NULL))
+		return false;
+	*entry = (struct entry){ .kind = ENTRY_PREDICTION_REACHED };
+	(void)entry_add_target(entry, node->name);
+	(void)entry_add_number(entry, ARGUMENT_CLASS,
+	    FAULT_PREDICTED_NODE_DOWN);
+	(void)entry_add_number(entry, ARGUMENT_AGE_MS, age_ms > 0 ? age_ms : 0);
+	return true;
+}
+
+const char *
+predictions_bar(const struct config *config, const struct cluster_state *model,
+    int64_t class)
+{
+	const struct row_accuracy *row = model_accuracy(model, class);
+	int32_t least_ppm = finding_ppm(
+	    config->fault_tolerance.predictive_detection.confidence_threshold);
+	struct accuracy accuracy;
+
+	if (row == NULL)
+		return NULL;
+	accuracy = prediction_accuracy(row);
+	return accuracy_is_trusted(&accuracy, least_ppm) ? NULL :
+	    "predictions of this class were wrong too often; see droverctl "
+	    "accuracy";
+}
+
+bool
+predictions_is_due(const struct row_prediction *one, int64_t cluster_ms)
+{
+	return one->outcome == OUTCOME_OPEN && cluster_ms - one->made_ms >
+	    one->horizon_ms + PREDICTION_GRACE_MS;
+}

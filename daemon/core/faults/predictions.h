@@ -1,0 +1,57 @@
+/*
+ * Reconciles the detectors' forecasts with the predictions in the shared
+ * state.  A forecast creates a prediction, which is settled when its limit is
+ * reached or its time expires.  Does no I/O.  The entries point to the
+ * caller's strings.
+ */
+#ifndef DROVER_CORE_PREDICTIONS_H
+#define DROVER_CORE_PREDICTIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "config/config.h"
+#include "core/faults/findings.h"
+#include "rules/entry.h"
+#include "rules/model.h"
+
+/* A prediction is updated when its probability has changed by this much. */
+#define PREDICTIONS_MOVED_PPM	50000
+
+/*
+ * Build the entry that creates or updates the prediction for an active
+ * finding.  Returns false if none is due.
+ */
+bool	predictions_make(const struct cluster_state *model, const char *node,
+	    const struct finding_standing *standing, struct entry *entry);
+/*
+ * Return true if a reached limit should be counted. fresh means that the
+ * detectors started recently, so an unpredicted limit may have been reached
+ * before they did. found_ms is the cluster time of the detection.
+ */
+bool	predictions_count(const struct cluster_state *model,
+	    const struct finding_reached *reached, bool fresh,
+	    int64_t found_ms);
+void	predictions_tell(const struct finding_reached *reached,
+	    int64_t now_ms, struct entry *entry);
+/*
+ * Build the entry that settles the prediction for a node that is down, or that
+ * counts the outage as unpredicted.  The node cannot report this itself.
+ * Returns false if the node is not down, went down long ago, or was drained
+ * and had no prediction.
+ */
+bool	predictions_tell_down(const struct cluster_state *model,
+	    const struct row_node *node, int64_t cluster_ms,
+	    struct entry *entry);
+/*
+ * Return the reason why no plan is made for a class whose predictions were
+ * wrong too often.  Returns NULL for any other class.
+ */
+const char *predictions_bar(const struct config *config,
+	    const struct cluster_state *model, int64_t class);
+/* Return true if the prediction's horizon and grace period have passed. */
+bool	predictions_is_due(const struct row_prediction *one,
+	    int64_t cluster_ms);
+
+#endif

@@ -1,0 +1,213 @@
+#include "core/faults/reconcile.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/faults/reconcile_parts.h"
+#include "rules/priority.h"
+
+struct watch *
+watch_new(const char *node, const struct watch_calls *calls)
+{
+	struct watch *watch = calloc(1, sizeof(*watch));
+
+	if (watch == NULL)
+		return NULL;
+	watch->node = node;
+	watch->begun_ms = -1;
+	if (calls != NULL)
+		watch->calls = *calls;
+	return watch;
+}
+
+void
+watch_free(struct watch *watch)
+{
+	if (watch == NULL)
+		return;
+	while (watch->count > 0)
+		findings_free(&watch->nodes[--watch->count].findings);
+	free(watch->nodes);
+	free(watch);
+}
+
+const struct watch_finding *
+watch_finding_find(const struct watch_finding *findings, size_t count,
+    int64_t class, const char *object, const char *device)
+{
+	const struct finding_standing *standing;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		standing = &findings[i].standing;
+		if ((int64_t)standing->class == class &&
+		    strcmp(standing->place.object, object) == 0 &&
+		    strcmp(standing->place.device, device) == 0)
+			return &findings[i];
+	}
+	return NULL;
+}
+
+/* Return the index of the node, or the index at which to insert it. */
+static size_t
+find_index(const struct watch *watch, const char *node)
+{
+	size_t first = 0, last = watch->count, middle;
+
+	while (first < last) {
+		middle = first + (last - first) / 2;
+		if (strcmp(watch->nodes[middle].node, node) < 0)
+			first = middle + 1;
+		else
+			last = middle;
+	}
+	return first;
+}
+
+struct watched_node *
+watch_find(const struct watch *watch, const char *node)
+{
+	size_t at = find_index(watch, node);
+
+	return at < watch->count && strcmp(watch->nodes[at].node, node) ==
+	    0 ? &watch->nodes[at] : NULL;
+}
+
+static struct watched_node *
+add_node(struct watch *watch, const char *node)
+{
+	size_t room = watch->room == 0 ? 8 : 2 * watch->room;
+	size_t at = find_index(watch, node);
+	struct watched_node *one;
+
+	if (watch->count == watch->room) {
+		one = realloc(watch->nodes, room * sizeof(*one));
+		if (one == NULL)
+			return NULL;
+		watch->nodes = one;
+		watch->room = room;
+	}
+	one = &watch->nodes[at];
+	memmove(one + 1, one, (watch->count++ - at) * sizeof(*one));
+	memset(one, 0, sizeof(*one));
+	memcpy(one->node, node, strlen(node) + 1);
+	one->met_ms = -1;
+	return one;
+}
+
+/* Handle a report which says that nothing has changed. */
+static int
+accept_keepalive(struct watched_node *one, const struct findings *findings,
+    int64_t now_ms)
+{
+	if (one == NULL || one->findings.run != findings->run ||
+	    one->findings.revision != findings->revision)
+		return -ESTALE;
+	one->taken_ms = now_ms;
+	return 0;
+}
+
+static void
+accept_full_report(struct watched_node *one, const struct findings *findings,
+    int64_t now_ms)
+{
+	/* The detectors have restarted and know nothing of earlier findings. */
+	if (one->findings.run != findings->run) {
+		one->met_ms = -1;
+		one->told = 0;
+	}
+	findings_free(&one->findings);
+	one->findings = *findings;
+	one->taken_ms = now_ms;
+}
+
+int
+watch_take(struct watch *watch, const char *node, const void *bytes,
+    size_t length, int64_t now_ms)
+{
+	struct watched_node *one = watch_find(watch, node);
+	struct findings findings;
+	bool whole;
+	int error;
+
+	if (strlen(node) >= sizeof(one->node))
+		return -EPROTO;
+	error = findings_read(&findings, node, bytes, length, now_ms,
+	    &whole);
+	if (error != 0)
+		return error;
+	if (!whole)
+		return accept_keepalive(one, &findings, now_ms);
+	if (one == NULL)
+		one = add_node(watch, node);
+	if (one == NULL) {
+		findings_free(&findings);
+		return -ENOMEM;
+	}
+	accept_full_report(one, &findings, now_ms);
+	return 0;
+}
+
+void
+watch_forget(struct watch *watch, const char *node)
+{
+	struct watched_node *one = watch_find(watch, node);
+
+	if (one == NULL)
+		return;
+	findings_free(&one->findings);
+	watch->count--;
+	memmove(one, one + 1, (size_t)(&watch->nodes[watch->count] - one) *
+	    sizeof(*one));
+}
+
+bool
+watch_reports(const struct watched_node *one, int64_t now_ms)
+{
+	return one != NULL &&
+	    now_ms - one->taken_ms <= one->findings.gap_ms;
+}
+
+bool
+watch_node_is_down(const struct cluster_state *model, const char *node)
+{
+	const struct row_node *row = model_node(model, node);
+
+	return row != NULL && row->state == NODE_DOWN;
+}
+
+bool
+watch_is_about_replicas(int64_t class)
+{
+	return class == FAULT_MODEL_UNAVAILABLE ||
+	    fault_kind_is_placement(class);
+}
+
+const struct watch_finding *
+watch_replica_findings(const struct watch *watch, int64_t class, size_t *count)
+{
+	const struct watch_finding *(*get)(void *, size_t *) =
+	    class == FAULT_MODEL_UNAVAILABLE ? watch->calls.unavailable :
+	    watch->calls.placed;
+
+	*count = 0;
+	return get == NULL ? NULL : get(watch->calls.context, count);
+}
+
+int64_t
+watch_severity(const struct watch *watch,
+    const struct finding_standing *standing)
+{
+	const struct fault_kind *kind = fault_kind_find(standing->class);
+	int64_t room_milli = -1;
+
+	/* The capacity of the target's other models does not help these. */
+	if (watch->calls.room_milli != NULL &&
+	    standing->class != FAULT_MODEL_FAILING &&
+	    standing->class != FAULT_MODEL_UNAVAILABLE)
+		room_milli = watch->calls.room_milli(watch->calls.context,
+		    standing->class, standing->place.object);
+	return severity_of(kind->severity, room_milli,
+	    fault_kind_is_predicted(standing->class));
+}

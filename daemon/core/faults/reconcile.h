@@ -1,0 +1,132 @@
+/*
+ * Collects the findings that all nodes report to the members (see findings.h).
+ * The leader compares them with the faults and predictions in the shared
+ * state, and proposes an entry for each difference, one at a time and taking
+ * the nodes in turn.  Lost proposals, restarts, leader changes and a restarted
+ * log therefore need no special handling.
+ *
+ * Detectors have no history after a start.  A fault that they do not find is
+ * therefore kept until their grace period ends, unless the state of its
+ * backend disproves it.  A fault is also kept while its node is down or not
+ * reporting.  The leader itself derives node.down from the node's row in the
+ * shared state, and detects state.diverged, which takes more than one node to
+ * see.  It also checks placement (placer.h) and whether each model has a
+ * usable replica (availability.h).
+ */
+#ifndef DROVER_CORE_RECONCILE_H
+#define DROVER_CORE_RECONCILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/faults/findings.h"
+#include "core/state/shared.h"
+#include "lib/time_scale.h"
+
+/* Interval at which the evidence for an active fault is refreshed. */
+#define WATCH_REFRESH_MS	60000
+/* Time allowed for restarted detectors to find earlier faults again. */
+#define WATCH_GRACE_MS		policy_time(120000)
+/*
+ * After a rejected entry, nothing new is proposed for that node for this long.
+ */
+#define WATCH_PAUSE_MS		60000
+/* Maximum number of entries between two samples. */
+#define WATCH_BURST_MAX		64
+
+struct watch;
+
+/* A finding that the leader itself makes about a node or an object on it. */
+struct watch_finding {
+	char			node[TARGET_BYTES];
+	struct finding_standing	standing;
+};
+
+/* Return the matching finding, or NULL. */
+const struct watch_finding *watch_finding_find(
+	    const struct watch_finding *findings, size_t count, int64_t class,
+	    const char *object, const char *device);
+
+struct watch_calls {
+	/*
+	 * Return the capacity that remains without a fault's target, as
+	 * severity_of() expects it.  May be NULL.
+	 */
+	int64_t	(*room_milli)(void *context, int64_t class,
+		    const char *target);
+	/*
+	 * Schedule watch_propose() for the next loop iteration.  May be NULL.
+	 */
+	void	(*soon)(void *context);
+	/*
+	 * Return true if the member's state differs from that of the others.
+	 * NULL if there are no other members.
+	 */
+	bool	(*diverged)(void *context, const char *node);
+	void	*context;
+	/* Return the placement findings, or NULL if unknown.  May be NULL. */
+	const struct watch_finding *(*placed)(void *context, size_t *count);
+	/*
+	 * Return whether the current state of a backend proves that the fault
+	 * is over.  May be NULL.
+	 */
+	bool	(*disproves)(void *context, const struct row_fault *fault);
+	/* Like placed(), for models that have no usable replica. */
+	const struct watch_finding *(*unavailable)(void *context,
+		    size_t *count);
+};
+
+/*
+ * Create a watch. node is this node's name and must remain valid. calls may be
+ * NULL.  Returns NULL if out of memory.
+ */
+struct watch *watch_new(const char *node, const struct watch_calls *calls);
+void	watch_free(struct watch *watch);
+
+/*
+ * Store a node's report from faults_report(); every member does this.  Here
+ * and below, now_ms is from CLOCK_BOOTTIME.  Returns 0, -ENOMEM, or -EPROTO if
+ * the report is invalid or describes another node.  Returns -ESTALE if it
+ * confirms a full report that never arrived; then request a full report, or
+ * wait a minute for the next one.
+ */
+int	watch_take(struct watch *watch, const char *node, const void *bytes,
+	    size_t length, int64_t now_ms);
+/* Drop the findings of a node that was removed from the cluster. */
+void	watch_forget(struct watch *watch, const char *node);
+
+/* On the leader, propose the next entry that is due, if any. */
+void	watch_propose(struct watch *watch, struct shared *shared,
+	    int64_t now_ms);
+
+/*
+ * Return true if the plan's fault is still detected, or if its node cannot
+ * say.
+ */
+bool	watch_stands(const struct watch *watch,
+	    const struct cluster_state *model,
+	    const struct row_plan *plan, int64_t now_ms);
+/* Return true if the fault is currently detected. */
+bool	watch_finds(const struct watch *watch,
+	    const struct cluster_state *model,
+	    const struct row_fault *fault, int64_t now_ms);
+/* Return true if the fault is certainly no longer detected. */
+bool	watch_is_gone(const struct watch *watch,
+	    const struct cluster_state *model,
+	    const struct row_fault *fault, int64_t now_ms);
+/* Return when the node was last checked for this class, or -1 if never. */
+int64_t	watch_looked_ms(const struct watch *watch, int64_t class,
+	    const char *node, int64_t now_ms);
+
+/*
+ * Build the next entry that is due, with its caller, without proposing it.
+ * Its strings are valid until the next watch_take() or watch_forget().
+ * Returns false if nothing is due.
+ */
+bool	watch_next(struct watch *watch, const struct cluster_state *model,
+	    int64_t cluster_ms, int64_t now_ms, struct entry *entry);
+/* Record the result of proposing that entry. */
+void	watch_told(struct watch *watch, const struct rules_result *result);
+
+#endif

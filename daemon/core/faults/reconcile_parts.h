@@ -1,0 +1,70 @@
+/*
+ * Declarations shared within the watch. reconcile.c stores the nodes' reports,
+ * and reconcile_next.c compares them with the shared state.
+ */
+#ifndef DROVER_CORE_RECONCILE_PARTS_H
+#define DROVER_CORE_RECONCILE_PARTS_H
+
+#include "core/faults/escalation.h"
+#include "core/faults/findings.h"
+#include "core/faults/reconcile.h"
+
+struct watched_node {
+	char		node[65];
+	struct findings	findings;
+	int64_t		taken_ms;	/* time of the last report */
+	/*
+	 * Cluster time at which this node, as leader, first saw this detector
+	 * run; -1 if it has not yet.
+	 */
+	int64_t		met_ms;
+	int64_t		told;		/* number of the last recorded limit */
+	int64_t		down_ms;	/* cluster time of the last recorded
+					   outage */
+	int64_t		paused_ms;	/* propose nothing new before this */
+};
+
+struct watch {
+	const char		*node;
+	struct watch_calls	 calls;
+	struct watched_node	*nodes;		/* sorted by name */
+	size_t			 count;
+	size_t			 room;
+	size_t			 turn;		/* node to check first */
+	int64_t			 begun_ms;	/* first check as leader, or
+						   -1 */
+	int64_t			 paused_ms;	/* no placement before this */
+	/* Details of the last entry built. */
+	char			 asked[65];	/* the node that it concerns */
+	char			 caller[ENTRY_NAME_MAX + 1];
+	char			 request[ENTRY_NAME_MAX + 1];
+	char			 text[ESCALATION_TEXT_BYTES];
+	int64_t			 number;	/* number of its limit, or 0 */
+	int64_t			 down_ms;	/* time of its outage, or 0 */
+	bool			 is_news;
+	bool			 is_placed;
+	struct finding_standing	 found;		/* the leader's own finding */
+	/* Proposal state. */
+	uint64_t		 proposals;
+	int64_t			 now_ms;	/* time of the last sample */
+	unsigned int		 burst;		/* entries since that sample */
+	bool			 busy;		/* a proposal is outstanding */
+};
+
+/* Return the node's entry, or NULL if it has not reported yet. */
+struct watched_node *watch_find(const struct watch *watch, const char *node);
+/*
+ * Return true if the node is reporting, so that the lack of a finding counts.
+ */
+bool	watch_reports(const struct watched_node *one, int64_t now_ms);
+/* Check whether the leader finds this class by examining all replicas. */
+bool	watch_is_about_replicas(int64_t class);
+/* Return the leader's findings for such a class, or NULL if unknown. */
+const struct watch_finding *watch_replica_findings(const struct watch *watch,
+	    int64_t class, size_t *count);
+/* Return the severity of a finding, given the capacity that remains. */
+int64_t	watch_severity(const struct watch *watch,
+	    const struct finding_standing *standing);
+bool	watch_node_is_down(const struct cluster_state *model, const char *node);
+
+#endif

@@ -1,0 +1,196 @@
+#include "core/faults/spawn.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "rules/line.h"
+
+struct spawn {
+	uv_process_t	 process;
+	uv_timer_t	 limit;
+	uv_pipe_t	 input, complaints;
+	uv_write_t	 write;
+	char		*text;		/* copy of the input */
+	char		 said[SPAWN_SAID_BYTES];
+	size_t		 length;
+	int		 handles;
+	spawn_done	*done;
+	void		*context;
+};
+
+static void
+handle_close(uv_handle_t *handle)
+{
+	struct spawn *spawn = handle->data;
+
+	if (--spawn->handles > 0)
+		return;
+	free(spawn->text);
+	free(spawn);
+}
+
+static void
+close_handle(uv_handle_t *handle)
+{
+	if (!uv_is_closing(handle))
+		uv_close(handle, handle_close);
+}
+
+static void
+close_all(struct spawn *spawn)
+{
+	close_handle((uv_handle_t *)&spawn->process);
+	close_handle((uv_handle_t *)&spawn->limit);
+	close_handle((uv_handle_t *)&spawn->input);
+	close_handle((uv_handle_t *)&spawn->complaints);
+}
+
+/*
+ * Do not wait for end of file, because a child process may keep the pipe open.
+ */
+static void
+read_remaining(struct spawn *spawn)
+{
+	size_t room = sizeof(spawn->said) - 1 - spawn->length;
+	uv_os_fd_t fd;
+	ssize_t count;
+
+	if (uv_fileno((uv_handle_t *)&spawn->complaints, &fd) != 0)
+		return;
+	count = read(fd, spawn->said + spawn->length, room);
+	if (count > 0)
+		spawn->length += (size_t)count;
+}
+
+static void
+handle_exit(uv_process_t *process, int64_t status, int number)
+{
+	struct spawn *spawn = process->data;
+
+	read_remaining(spawn);
+	spawn->said[strcspn(spawn->said, "\n")] = '\0';
+	line_make(spawn->said);
+	if (spawn->done != NULL)
+		spawn->done(spawn->context, number != 0 ? 128 + number :
+		    (int)status, spawn->said);
+	close_all(spawn);
+}
+
+static void
+handle_timeout(uv_timer_t *timer)
+{
+	struct spawn *spawn = timer->data;
+
+	(void)kill(-uv_process_get_pid(&spawn->process), SIGKILL);
+}
+
+static void
+allocate_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
+{
+	static char rest[4096];
+	struct spawn *spawn = handle->data;
+	size_t room = sizeof(spawn->said) - 1 - spawn->length;
+
+	(void)size;
+	*buffer = room > 0 ? uv_buf_init(spawn->said + spawn->length,
+	    (unsigned int)room) : uv_buf_init(rest, sizeof(rest));
+}
+
+static void
+handle_stderr(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+{
+	struct spawn *spawn = stream->data;
+
+	if (count < 0)
+		uv_read_stop(stream);
+	else if (buffer->base == spawn->said + spawn->length)
+		spawn->length += (size_t)count;
+}
+
+static void
+on_written(uv_write_t *write, int status)
+{
+	struct spawn *spawn = write->data;
+
+	/* The program need not read its input. */
+	(void)status;
+	close_handle((uv_handle_t *)&spawn->input);
+}
+
+static int
+start_process(struct spawn *spawn, uv_loop_t *loop, char *const words[],
+    char *const variables[])
+{
+	uv_stdio_container_t streams[3] = {
+		{ .flags = spawn->text == NULL ? UV_IGNORE :
+		    UV_CREATE_PIPE | UV_READABLE_PIPE,
+		    .data.stream = (uv_stream_t *)&spawn->input },
+		{ .flags = UV_IGNORE },
+		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
+		    .data.stream = (uv_stream_t *)&spawn->complaints } };
+	uv_process_options_t options = { .exit_cb = handle_exit,
+		.file = words[0], .args = (char **)(uintptr_t)words,
+		.env = (char **)(uintptr_t)variables, .stdio = streams,
+		.stdio_count = 3, .flags = UV_PROCESS_DETACHED };
+
+	uv_timer_init(loop, &spawn->limit);
+	uv_pipe_init(loop, &spawn->input, 0);
+	uv_pipe_init(loop, &spawn->complaints, 0);
+	spawn->handles = 4;
+	spawn->process.data = spawn->limit.data = spawn->input.data =
+	    spawn->complaints.data = spawn->write.data = spawn;
+	return uv_spawn(loop, &spawn->process, &options);
+}
+
+static void
+write_input(struct spawn *spawn)
+{
+	uv_buf_t buffer;
+
+	if (spawn->text != NULL) {
+		buffer = uv_buf_init(spawn->text,
+		    (unsigned int)strlen(spawn->text));
+		if (uv_write(&spawn->write, (uv_stream_t *)&spawn->input,
+		    &buffer, 1, on_written) == 0)
+			return;
+	}
+	close_handle((uv_handle_t *)&spawn->input);
+}
+
+struct spawn *
+spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
+    const char *input, spawn_done *done, void *context, int *error)
+{
+	struct spawn *spawn = calloc(1, sizeof(*spawn));
+
+	if (spawn == NULL || (input != NULL && (spawn->text =
+	    strdup(input)) == NULL)) {
+		free(spawn);
+		*error = -ENOMEM;
+		return NULL;
+	}
+	*error = start_process(spawn, loop, words, variables);
+	if (*error != 0) {
+		close_all(spawn);
+		return NULL;
+	}
+	spawn->done = done;
+	spawn->context = context;
+	uv_timer_start(&spawn->limit, handle_timeout, SPAWN_LIMIT_MS, 0);
+	write_input(spawn);
+	(void)uv_read_start((uv_stream_t *)&spawn->complaints, allocate_buffer,
+	    handle_stderr);
+	uv_unref((uv_handle_t *)&spawn->limit);
+	uv_unref((uv_handle_t *)&spawn->process);
+	uv_unref((uv_handle_t *)&spawn->complaints);
+	return spawn;
+}
+
+void
+spawn_forget(struct spawn *spawn)
+{
+	spawn->done = NULL;
+}

@@ -1,0 +1,142 @@
+#include "core/heal/plan_preview.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/impact.h"
+#include "plan/obstacle.h"
+#include "rules/kind.h"
+
+static int64_t
+get_integer(const json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
+/* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
+static void
+describe_risk(struct drover_plan_row *row, const json_t *risk)
+{
+	static const char *const factors[] = { "scope", "state", "novelty",
+		"trust" };
+	size_t length, i;
+	int64_t milli;
+
+	if (!json_is_object(risk))
+		return;
+	length = (size_t)snprintf(row->risk_parts, sizeof(row->risk_parts),
+	    "%" PRId64, get_integer(risk, "base"));
+	for (i = 0; i < 4; i++) {
+		milli = get_integer(risk, factors[i]);
+		if (milli != 1000 && length < sizeof(row->risk_parts))
+			length += (size_t)snprintf(row->risk_parts + length,
+			    sizeof(row->risk_parts) - length, " x %.2f %s",
+			    (double)milli / 1000, factors[i]);
+	}
+}
+
+static void
+describe_slots(struct drover_plan_row *row, const json_t *slots)
+{
+	/* The planner does not measure slots for most faults of a node. */
+	if (get_integer(slots, "needed") == 0)
+		return;
+	row->slots_before = get_integer(slots, "ready");
+	row->slots_while = row->slots_before - get_integer(slots, "target");
+	row->slots_needed = get_integer(slots, "needed");
+}
+
+static void
+describe_guards(struct drover_plan_row *row, const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan)
+{
+	struct entry entry = { .kind = ENTRY_PLAN_START };
+	struct row_step steps[PLAN_STEPS_MAX];
+	struct guard_case asked = { .model = model, .entry = &entry,
+		.plan = plan, .steps = steps,
+		.now_ms = shared_time_ms(healer->shared) };
+	const struct guard_kind *guard;
+	struct guard_answer answer;
+	char text[OBSTACLE_BYTES];
+	size_t length = 0, i;
+
+	healer_facts(healer, model, plan, &entry);
+	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
+	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
+		answer = guard_ask_one(&asked, guard->number);
+		if (answer.guard == GUARD_NONE ||
+		    length >= sizeof(row->guards))
+			continue;
+		obstacle_format(&answer, text);
+		length += (size_t)snprintf(row->guards + length,
+		    sizeof(row->guards) - length, "%s%s",
+		    length > 0 ? "; " : "", text);
+	}
+	if (length == 0)
+		snprintf(row->guards, sizeof(row->guards), "all pass");
+}
+
+void
+plan_outlook_cleanup(const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan, char *text,
+    size_t size)
+{
+	const struct service_node *node;
+
+	if (plan->strategy != STRATEGY_DISK_CLEAN)
+		return;
+	node = service_node(healer_service(healer, model), plan->node);
+	if (node != NULL && node->row->cleanup[0] != '\0')
+		snprintf(text, size, "%s", node->row->cleanup);
+	else if (node != NULL && node->row->garbage > 0)
+		snprintf(text, size, "removes %.0f bytes: this node's version "
+		    "does not list the files", node->row->garbage);
+	else if (node != NULL && node->row->garbage == 0)
+		snprintf(text, size, "removes no files");
+	else
+		snprintf(text, size, "removes unused files: they cannot be "
+		    "listed now");
+}
+
+static void
+describe_impact(struct drover_plan_row *row, const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan)
+{
+	struct impact impact;
+
+	if (impact_measure(&impact, healer, model, plan) == 0)
+		impact_format(&impact, row->impact, sizeof(row->impact));
+	plan_outlook_cleanup(healer, model, plan, row->impact,
+	    sizeof(row->impact));
+	if (row->slots_before < 0 && impact.count > 0) {
+		row->slots_before = impact.models[0].ready;
+		row->slots_while = row->slots_before - impact.models[0].lost;
+		row->slots_needed = impact.models[0].needed;
+	}
+	impact_free(&impact);
+}
+
+void
+plan_outlook(struct drover_plan_row *row, const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan)
+{
+	json_t *why;
+
+	row->slots_before = row->slots_while = -1;
+	if (!plan_is_live(plan->state))
+		return;
+	why = json_loads(plan->why, 0, NULL);
+	describe_risk(row, json_object_get(why, "risk"));
+	describe_slots(row, json_object_get(why, "slots"));
+	json_decref(why);
+	if (healer != NULL && (plan->state == PLAN_STATE_PROPOSED ||
+	    plan->state == PLAN_STATE_APPROVED)) {
+		describe_guards(row, healer, model, plan);
+		describe_impact(row, healer, model, plan);
+	}
+}

@@ -1,0 +1,27 @@
+/*
+ * Information for deciding on a waiting plan: the factors of its risk, the
+ * capacity that it leaves in service, and the guards that would block it now.
+ */
+#ifndef DROVER_CORE_PLAN_PREVIEW_H
+#define DROVER_CORE_PLAN_PREVIEW_H
+
+#include "core/heal/healer.h"
+
+struct drover_plan_row;
+
+/*
+ * Fill in the outlook fields of the row.  If healer is NULL, no guards are
+ * checked.
+ */
+void	plan_outlook(struct drover_plan_row *row,
+	    const struct healer *healer, const struct cluster_state *model,
+	    const struct row_plan *plan);
+/*
+ * Describe the files that a disk.clean plan would remove, as its node last
+ * reported them.  For any other plan, text is left unchanged.
+ */
+void	plan_outlook_cleanup(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan,
+	    char *text, size_t size);
+
+#endif

@@ -1,0 +1,395 @@
+#include "core/optimize/tuner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "collect/processor.h"
+#include "core/faults/faults_parts.h"
+#include "core/optimize/tuner_parts.h"
+#include "process/log.h"
+#include "rules/fault.h"
+
+/*
+ * Windows per config_adaptation.interval, and the minimum samples per window.
+ */
+#define WINDOWS_AN_INTERVAL	60
+#define WINDOW_SAMPLES_MIN	5
+/*
+ * Routers publish their counters at this interval.  Windows are multiples of
+ * it.
+ */
+#define SHOW_MS			1000
+/*
+ * A window is stretched, up to this factor, until both sides have enough
+ * requests.
+ */
+#define WINDOW_REQUESTS_MIN	8
+#define WINDOW_STRETCH		8
+/* Time allowed for the rows to show that the backend is serving again. */
+#define SERVE_MS		60000
+
+struct tuner *
+tuner_new(const struct healer *healer, const struct tuner_tables *tables,
+    const struct event_sink *sink)
+{
+	struct tuner *tuner = calloc(1, sizeof(*tuner));
+
+	if (tuner != NULL)
+		*tuner = (struct tuner){ .healer = healer, .tables = *tables,
+			.sink = sink, .cores = -1 };
+	return tuner;
+}
+
+/* Free the tracks that were not wanted since the last sweep. */
+static void
+sweep_tracks(struct tuner *tuner)
+{
+	struct tuner_track **at = &tuner->tracks, *track;
+
+	while ((track = *at) != NULL) {
+		if (track->wanted) {
+			track->wanted = false;
+			at = &track->next;
+		} else {
+			*at = track->next;
+			free(track);
+		}
+	}
+}
+
+void
+tuner_free(struct tuner *tuner)
+{
+	if (tuner != NULL)
+		sweep_tracks(tuner);
+	free(tuner);
+}
+
+struct tuner_track *
+tuner_track(const struct tuner *tuner, const char *target)
+{
+	struct tuner_track *track = tuner == NULL ? NULL : tuner->tracks;
+
+	while (track != NULL && strcmp(track->target, target) != 0)
+		track = track->next;
+	return track;
+}
+
+static void
+want_track(struct tuner *tuner, const char *target)
+{
+	struct tuner_track *track = tuner_track(tuner, target);
+
+	if (track == NULL && (track = calloc(1, sizeof(*track))) != NULL) {
+		snprintf(track->target, sizeof(track->target), "%s", target);
+		track->begin_ms = -1;
+		track->next = tuner->tracks;
+		tuner->tracks = track;
+	}
+	if (track != NULL)
+		track->wanted = true;
+}
+
+/* Track the tuned local backends and, on the leader, the targets of trials. */
+static void
+update_tracks(struct tuner *tuner)
+{
+	const struct healer *healer = tuner->healer;
+	const struct config_backend_entry *backend = healer->config->backends;
+	const struct row_fault *fault;
+	char target[TARGET_BYTES];
+	size_t i;
+
+	for (i = 0; i < healer->config->backend_count; i++, backend++)
+		if (backend->tune[0] != '\0') {
+			target_of_backend(target, healer->node, backend->name);
+			want_track(tuner, target);
+			if (tuner->cores < 0)
+				tuner->cores = processor_cores("");
+		}
+	for (i = 0; tuner->shared != NULL && shared_leads(healer->shared) &&
+	    i < model_count(tuner->shared, ROW_TABLE_FAULT); i++) {
+		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
+		if (fault->class == FAULT_TUNE_TRIAL &&
+		    fault_is_live(fault->state) && fault->end_ms == 0)
+			want_track(tuner, fault->target);
+	}
+	sweep_tracks(tuner);
+}
+
+int64_t
+tuner_window_ms(const struct config *config)
+{
+	uint64_t part_ms = config->fault_tolerance.config_adaptation.
+	    interval_ms / WINDOWS_AN_INTERVAL;
+	uint64_t least_ms = WINDOW_SAMPLES_MIN * config->collect.interval_ms;
+
+	if (part_ms < least_ms)
+		part_ms = least_ms;
+	return (int64_t)(part_ms + SHOW_MS - 1) / SHOW_MS * SHOW_MS;
+}
+
+static struct trial_side
+side_of(const struct tuner_counts *now, const struct tuner_counts *begin,
+    double busy_s)
+{
+	return (struct trial_side){ .tokens = now->tokens - begin->tokens,
+		.busy_s = busy_s, .requests = now->requests - begin->requests,
+		.failures = now->failures - begin->failures };
+}
+
+static bool
+has_requests(const struct trial_side *side)
+{
+	return side->requests >= WINDOW_REQUESTS_MIN && side->tokens > 0;
+}
+
+static bool
+is_enough(const struct trial_side *side)
+{
+	return has_requests(side) && side->busy_s > 0;
+}
+
+static void
+open_window(struct tuner_track *track, const struct tuner_pool *pool,
+    int64_t now_ms)
+{
+	track->begin = *pool;
+	track->begin_ms = now_ms;
+	track->own_busy_s = track->peers_busy_s = track->queued_s = 0;
+}
+
+/*
+ * Add a sample to the open window. window->seconds is positive if this closes
+ * the window.  Returns the reason why windows are no longer comparable, or
+ * NULL.
+ */
+static const char *
+measure_window(const struct tuner *tuner, struct tuner_track *track,
+    const struct tuner_pool *pool, int64_t now_ms, struct trial_window *window)
+{
+	const struct config *config = tuner->healer->config;
+	/* Close the window at the sample nearest to its end. */
+	int64_t window_ms = tuner_window_ms(config) -
+	    (int64_t)config->collect.interval_ms / 2;
+	double step_s = (double)(now_ms - tuner->looked_ms) / 1000;
+
+	*window = (struct trial_window){ .seconds = 0 };
+	if (pool->frozen != NULL || !pool->serves)
+		return pool->serves ? pool->frozen :
+		    "the backend is out of service";
+	if (track->begin.peer_count != pool->peer_count &&
+	    track->before.count > 0)
+		return "its set of peers has changed";
+	if (track->begin_ms < 0 ||
+	    track->begin.peer_count != pool->peer_count) {
+		open_window(track, pool, now_ms);
+		return NULL;
+	}
+	track->own_busy_s += pool->own.in_flight * step_s;
+	track->peers_busy_s += pool->peers.in_flight * step_s;
+	track->queued_s += pool->queued ? step_s : 0;
+	window->own = side_of(&pool->own, &track->begin.own, track->own_busy_s);
+	window->peers = side_of(&pool->peers, &track->begin.peers,
+	    track->peers_busy_s);
+	if (window->own.requests < 0 || window->peers.requests < 0)
+		return "a router has restarted";
+	if (now_ms - track->begin_ms > WINDOW_STRETCH * window_ms)
+		return has_requests(&window->own) &&
+		    has_requests(&window->peers) ?
+		    "requests are too short to be measured" :
+		    "too few requests";
+	if (now_ms - track->begin_ms >= window_ms && is_enough(&window->own) &&
+	    is_enough(&window->peers)) {
+		window->seconds = (double)(now_ms - track->begin_ms) / 1000;
+		window->queued = 2 * track->queued_s > window->seconds;
+		open_window(track, pool, now_ms);
+	}
+	return NULL;
+}
+
+static void
+measure_baseline(const struct tuner *tuner, struct tuner_track *track,
+    int64_t now_ms)
+{
+	struct trial_window window;
+	struct tuner_pool pool;
+
+	if (track->before.count == 0 && track->begin_ms < 0)
+		tuner_model(tuner, track->target, track->model);
+	pool = tuner_pool(tuner, track);
+	if (measure_window(tuner, track, &pool, now_ms, &window) != NULL) {
+		track->before.count = 0;
+		track->begin_ms = -1;
+	} else if (window.seconds > 0) {
+		trial_add(&track->before, &window);
+	}
+}
+
+static void
+set_verdict(struct tuner_track *track, enum plan_verdict verdict,
+    const char *why)
+{
+	track->verdict = verdict;
+	snprintf(track->why, sizeof(track->why), "%s", why);
+}
+
+static void
+judge_trial(struct tuner_track *track)
+{
+	static const enum plan_verdict verdicts[] = {
+		[TRIAL_OPEN] = PLAN_VERDICT_NONE,
+		[TRIAL_BETTER] = PLAN_VERDICT_HELPED,
+		[TRIAL_NO_BETTER] = PLAN_VERDICT_NO_EFFECT,
+		[TRIAL_SLOWER] = PLAN_VERDICT_WORSE,
+		[TRIAL_FAILS] = PLAN_VERDICT_WORSE,
+	};
+	struct trial_result result = track->tried.knob == KNOB_AFFINITY ?
+	    trial_judge_pool(&track->before, &track->after) :
+	    trial_judge(&track->before, &track->after);
+
+	track->verdict = verdicts[result.outcome];
+	snprintf(track->why, sizeof(track->why), "%s%+.0f %% %s (%+.0f to "
+	    "%+.0f), in %zu windows", result.outcome == TRIAL_FAILS ?
+	    "more requests fail; " : "", 100 * result.gain, result.queued ?
+	    "tokens per second" : "response speed", 100 * result.lower,
+	    100 * result.upper, track->after.count);
+	if (track->after.count >= TRIAL_AFTER_MIN)
+		log_debug("trial of %s: %s", track->target, track->why);
+}
+
+static void
+measure_trial(const struct tuner *tuner, struct tuner_track *track,
+    const struct row_plan *plan, int64_t now_ms)
+{
+	struct tuner_pool pool = tuner_pool(tuner, track);
+	struct trial_window window;
+	const char *why;
+
+	track->served = track->served || pool.serves;
+	if (!track->served && tuner->cluster_ms - plan->acted_ms < SERVE_MS)
+		return;
+	why = measure_window(tuner, track, &pool, now_ms, &window);
+	if (pool.broken) {
+		set_verdict(track, PLAN_VERDICT_WORSE,
+		    "the backend has stopped working");
+	} else if (why != NULL) {
+		set_verdict(track, PLAN_VERDICT_UNKNOWN, why);
+	} else if (window.seconds > 0 && !track->warm) {
+		/*
+		 * Skip the first window: caches are cold and the routers are
+		 * ramping up.
+		 */
+		track->warm = true;
+	} else if (window.seconds > 0) {
+		trial_add(&track->after, &window);
+		judge_trial(track);
+	}
+}
+
+static void
+update_track(const struct tuner *tuner, struct tuner_track *track,
+    int64_t now_ms)
+{
+	const struct row_plan *plan = model_plan_on(tuner->shared,
+	    track->target);
+	int64_t id = plan != NULL && plan->class == FAULT_TUNE_TRIAL ?
+	    plan->id : 0;
+
+	if (id != track->plan) {
+		if (track->plan != 0)
+			track->before.count = 0;
+		track->plan = id;
+		if (id == 0 || !knob_read(&track->tried, plan->device))
+			track->tried = (struct knob_setting){ 0 };
+		track->after.count = 0;
+		track->begin_ms = -1;
+		track->served = track->warm = false;
+		track->verdict = PLAN_VERDICT_NONE;
+	}
+	if (id == 0)
+		measure_baseline(tuner, track, now_ms);
+	else if (plan->state == PLAN_STATE_VERIFYING &&
+	    track->verdict == PLAN_VERDICT_NONE)
+		measure_trial(tuner, track, plan, now_ms);
+}
+
+/* Emit events for the trials that have ended since the last check. */
+static void
+report_ended_trials(struct tuner *tuner)
+{
+	int64_t told_ms = tuner->told_ms == 0 ? tuner->cluster_ms :
+	    tuner->told_ms;
+	const struct row_plan *plan;
+	size_t i;
+
+	tuner->told_ms = told_ms;
+	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_PLAN); i++) {
+		plan = model_at(tuner->shared, ROW_TABLE_PLAN, i);
+		if (plan->class != FAULT_TUNE_TRIAL || plan->end_ms <= told_ms)
+			continue;
+		if (plan->end_ms > tuner->told_ms)
+			tuner->told_ms = plan->end_ms;
+		if (plan->state == PLAN_STATE_SUCCEEDED)
+			event_emit(tuner->sink, EVENT_TUNE_KEPT, plan->target,
+			    "%s", plan->end_reason);
+		else if (plan->state == PLAN_STATE_ROLLED_BACK)
+			event_emit(tuner->sink, EVENT_TUNE_UNDONE, plan->target,
+			    "%s", plan->end_reason);
+	}
+}
+
+void
+tuner_look(struct tuner *tuner, struct faults *faults)
+{
+	struct cluster_state *shown = NULL;
+	struct tuner_track *track;
+
+	if (tuner == NULL || faults == NULL ||
+	    faults->looked_ms == tuner->looked_ms)
+		return;
+	tuner->shared = shared_model(tuner->healer->shared, NULL, NULL);
+	tuner->cluster_ms = shared_time_ms(tuner->healer->shared);
+	update_tracks(tuner);
+	if (tuner->shared != NULL)
+		report_ended_trials(tuner);
+	if (tuner->shared == NULL && tuner->tracks != NULL) {
+		tuner->shared = shown = tuner_shown(tuner);
+		tuner->cluster_ms = faults->wall_ms;
+	}
+	if (tuner->shared == NULL)
+		return;
+	for (track = tuner->tracks; track != NULL; track = track->next)
+		update_track(tuner, track, faults->looked_ms);
+	tuner->looked_ms = faults->looked_ms;
+	tuner_offer(tuner, &faults->findings);
+	model_free(shown);
+}
+
+bool
+tuner_is_ready(const struct tuner *tuner, const char *target)
+{
+	const struct tuner_track *track = tuner_track(tuner, target);
+
+	return track != NULL && track->plan == 0 &&
+	    track->before.count >= TRIAL_BEFORE_MIN;
+}
+
+enum plan_verdict
+tuner_verdict(const struct tuner *tuner, const struct row_plan *plan,
+    char why[257])
+{
+	const struct tuner_track *track = tuner_track(tuner, plan->target);
+
+	if (track == NULL || track->before.count < TRIAL_BEFORE_MIN) {
+		snprintf(why, 257, "%.24s is undone: the current leader has no "
+		    "measurements from before the change", plan->device);
+		return PLAN_VERDICT_UNKNOWN;
+	}
+	if (track->plan != plan->id)
+		return PLAN_VERDICT_NONE;
+	snprintf(why, 257, "%.24s is %s: %s", plan->device, track->verdict ==
+	    PLAN_VERDICT_HELPED ? "kept" : "undone", track->why);
+	return track->verdict;
+}

@@ -1,0 +1,53 @@
+/*
+ * Tuning; see drover-tuning(7).  The node of a backend knows its knobs, and
+ * raises tune.trial when another value is worth trying.  The leader then
+ * measures the backend against its peers, allows a plan once it has a
+ * baseline, and gives the verdict.  The measurement windows exist only in
+ * memory, so a leader that has no baseline undoes the change.
+ */
+#ifndef DROVER_CORE_TUNER_H
+#define DROVER_CORE_TUNER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/faults/faults.h"
+#include "core/publish/events.h"
+#include "core/publish/table_image.h"
+#include "rules/plan.h"
+#include "rules/row.h"
+
+struct healer;
+struct tuner;
+
+/* Tables needed in addition to the healer's rows.  The caller keeps them. */
+struct tuner_tables {
+	const struct table_image	*routes, *queues;
+	const struct table_image	*faults, *plans, *holds;
+};
+
+/*
+ * Create a tuner.  Returns NULL if out of memory; all other functions except
+ * tuner_settle() accept that.
+ */
+struct tuner *tuner_new(const struct healer *healer,
+	    const struct tuner_tables *tables, const struct event_sink *sink);
+void	tuner_free(struct tuner *tuner);
+
+/* Call once after each sample of faults.  The tuner adds its findings there. */
+void	tuner_look(struct tuner *tuner, struct faults *faults);
+/* Write the router's knob values into this node's newly built route rows. */
+void	tuner_routing(const struct tuner *tuner, struct table_image *routes);
+/* Return true if the backend has a baseline, so that a trial can start. */
+bool	tuner_is_ready(const struct tuner *tuner, const char *target);
+/*
+ * Return the verdict on a trial that has acted, or PLAN_VERDICT_NONE if
+ * pending.
+ */
+enum plan_verdict tuner_verdict(const struct tuner *tuner,
+	    const struct row_plan *plan, char why[257]);
+/* Run the step backend.settle; see carry_out in struct healer_calls. */
+int	tuner_settle(const struct tuner *tuner, const struct row_step *step,
+	    char text[257]);
+
+#endif

@@ -1,0 +1,319 @@
+/*
+ * Reads the knobs of the local backends, and decides which trials to propose.
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <drover/rows.h>
+
+#include "core/optimize/tuner_parts.h"
+#include "effector/tuned.h"
+#include "plan/tuning.h"
+#include "rules/fault.h"
+
+/* Windows with traffic that are required before a trial is proposed. */
+#define WINDOWS_MIN	2
+/*
+ * Extra windows that the backend of the last trial waits, so its peers get a
+ * turn.
+ */
+#define YIELD_WINDOWS	4
+/*
+ * After this long the load may have changed, so a failed value is tried again.
+ */
+#define IN_VAIN_MS	INT64_C(86400000)
+#define PAST_MAX	256
+
+static bool
+is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
+    const char *target)
+{
+	return tuner_copy(tuner, target, track->model) != NULL;
+}
+
+/* A pool runs one trial at a time, the oldest first. */
+static bool
+has_turn(const struct tuner *tuner, const struct tuner_track *track)
+{
+	const struct row_fault *fault;
+	size_t i;
+
+	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_FAULT); i++) {
+		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
+		if (fault->class == FAULT_TUNE_TRIAL && fault->end_ms == 0 &&
+		    fault_is_live(fault->state) &&
+		    is_of_pool(tuner, track, fault->target))
+			return strcmp(fault->target, track->target) == 0;
+	}
+	return true;
+}
+
+/* Return true if this plan ended too recently for another trial. */
+static bool
+is_recent(const struct config *config, const struct row_plan *plan, bool own,
+    int64_t ago_ms)
+{
+	int64_t interval_ms =
+	    (int64_t)config->fault_tolerance.config_adaptation.interval_ms;
+
+	if (own)
+		return ago_ms < interval_ms +
+		    YIELD_WINDOWS * tuner_window_ms(config);
+	return plan->start_ms != 0 && ago_ms < interval_ms;
+}
+
+/* An aborted trial says nothing about its value. */
+static bool
+was_unsuccessful(const struct row_plan *plan)
+{
+	return plan->state == PLAN_STATE_REJECTED ||
+	    ((plan->state == PLAN_STATE_FAILED ||
+	    plan->state == PLAN_STATE_ROLLED_BACK) &&
+	    plan->verdict != PLAN_VERDICT_UNKNOWN);
+}
+
+/*
+ * List the pool's past trials, newest first.  Returns -1 if one is too recent.
+ */
+static int
+read_past(const struct tuner *tuner, const struct tuner_track *track,
+    struct tuning_past past[PAST_MAX])
+{
+	int64_t now_ms = tuner->cluster_ms;
+	const struct row_plan *plan;
+	struct tuning_past one;
+	int count = 0;
+	size_t i;
+
+	for (i = model_count(tuner->shared, ROW_TABLE_PLAN); i-- > 0;) {
+		plan = model_at(tuner->shared, ROW_TABLE_PLAN, i);
+		if (plan->class != FAULT_TUNE_TRIAL ||
+		    plan_is_live(plan->state) ||
+		    !is_of_pool(tuner, track, plan->target) ||
+		    !knob_read(&one.setting, plan->device))
+			continue;
+		one.own = strcmp(plan->target, track->target) == 0;
+		one.kept = plan->state == PLAN_STATE_SUCCEEDED;
+		if (is_recent(tuner->healer->config, plan, one.own,
+		    now_ms - plan->end_ms))
+			return -1;
+		if (count < PAST_MAX && (one.kept || (one.own &&
+		    was_unsuccessful(plan) &&
+		    now_ms - plan->end_ms < IN_VAIN_MS)))
+			past[count++] = one;
+	}
+	return count;
+}
+
+static void
+set_default_value(char value[KNOB_VALUE_BYTES], double number)
+{
+	if (value[0] == '\0' && number >= 1 && number < INT_MAX)
+		snprintf(value, KNOB_VALUE_BYTES, "%d", (int)number);
+}
+
+static void
+read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
+    struct tuned *tuned)
+{
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%s/" TUNED_DIRECTORY,
+	    tuner->healer->state_directory);
+	tuned_read(tuned, directory, entry);
+}
+
+/* A trial value applies only during its plan, regardless of the file. */
+static void
+read_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct knob_values *values)
+{
+	const struct tuner_track *track;
+	char target[TARGET_BYTES];
+	struct tuned tuned;
+
+	target_of_backend(target, tuner->healer->node, entry->name);
+	track = tuner_track(tuner, target);
+	read_tuned(tuner, entry, &tuned);
+	/*
+	 * Until its step has written the file, the file describes an earlier
+	 * trial.
+	 */
+	if (track != NULL && track->tried.value[0] != '\0' &&
+	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
+		*values = tuned.runs;
+	else
+		tuned_values(&tuned, entry, values);
+}
+
+static void
+apply_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct table_image *routes)
+{
+	struct knob_values values = { 0 };
+	struct drover_route_row *row;
+	size_t slot;
+
+	read_routing(tuner, entry, &values);
+	for (slot = 0; slot < routes->slots; slot++) {
+		row = (void *)routes->rows[slot].row;
+		if (row == NULL || strcmp(row->backend, entry->name) != 0)
+			continue;
+		row->tuned_limit = strtod(values.of[KNOB_LIMIT], NULL);
+		snprintf(row->tuned_affinity, sizeof(row->tuned_affinity),
+		    "%.7s", values.of[KNOB_AFFINITY]);
+	}
+}
+
+void
+tuner_routing(const struct tuner *tuner, struct table_image *routes)
+{
+	const struct config_backend_entry *entry;
+	size_t i;
+
+	for (i = 0; tuner != NULL && i < tuner->healer->config->backend_count;
+	    i++) {
+		entry = &tuner->healer->config->backends[i];
+		if (knob_is_tuned(KNOB_LIMIT, entry) ||
+		    knob_is_tuned(KNOB_AFFINITY, entry))
+			apply_routing(tuner, entry, routes);
+	}
+}
+
+static void
+read_knobs(const struct tuner *tuner,
+    const struct config_backend_entry *entry,
+    const struct drover_backend_row *row, const struct drover_model_row *copy,
+    struct tuning_case *asked)
+{
+	bool ollama = entry->kind == CONFIG_BACKEND_OLLAMA;
+	enum knob_number knob;
+	struct tuned tuned;
+
+	for (knob = 0; knob < KNOBS; knob++)
+		asked->tuned[knob] = knob_is_tuned(knob, entry) &&
+		    (knob_is_of_router(knob) ||
+		    row->repair == DROVER_REPAIR_COMMAND);
+	asked->slots = row->slots_total >= 1 ? (long)row->slots_total : 0;
+	asked->processors = sysconf(_SC_NPROCESSORS_ONLN);
+	read_tuned(tuner, entry, &tuned);
+	knob_given(entry, &asked->values);
+	tuned_values(&tuned, entry, &asked->values);
+	set_default_value(asked->values.of[KNOB_SLOTS], row->slots_total);
+	set_default_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);
+	set_default_value(asked->values.of[KNOB_LIMIT], row->slots_total);
+	/* By default, llama-server uses one thread per core. */
+	set_default_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
+	set_default_value(asked->values.of[KNOB_THREADS],
+	    (double)asked->processors);
+	set_default_value(asked->values.of[KNOB_CONTEXT], copy->context);
+}
+
+/* Return true if guard G1 would allow taking the target out of service. */
+static bool
+can_be_spared(const struct tuner *tuner, const char *target)
+{
+	struct healer_weight weight;
+
+	healer_weigh(tuner->healer, tuner->shared, FAULT_BACKEND_CRASH, target,
+	    &weight);
+	return weight.room_milli >= 1000;
+}
+
+/*
+ * Build the finding for the next trial.  Returns false if none is worthwhile
+ * now.
+ */
+static bool
+find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
+    const char *target, struct finding_standing *standing)
+{
+	const struct tuner_track *track = tuner_track(tuner, target);
+	const struct service_backend *backend;
+	const struct drover_model_row *copy;
+	struct tuning_past past[PAST_MAX];
+	struct tuning_case asked = { .past = past };
+	char device[KNOB_SETTING_BYTES];
+	enum tuning_reason reason;
+	struct knob_setting next;
+	int count;
+
+	if (track == NULL || track->plan != 0 ||
+	    track->before.count < WINDOWS_MIN)
+		return false;
+	backend = service_backend(healer_service(tuner->healer, tuner->shared),
+	    target);
+	copy = tuner_copy(tuner, target, track->model);
+	if (copy == NULL || !has_turn(tuner, track) ||
+	    !can_be_spared(tuner, target) ||
+	    (count = read_past(tuner, track, past)) < 0)
+		return false;
+	asked.past_count = (size_t)count;
+	asked.queued = trial_is_queued(&track->before);
+	asked.in_flight = trial_in_flight(&track->before);
+	read_knobs(tuner, entry, backend->row, copy, &asked);
+	reason = tuning_next(&asked, &next);
+	if (reason == TUNING_NOTHING)
+		return false;
+	*standing = (struct finding_standing){ .class = FAULT_TUNE_TRIAL,
+		.since_ms = tuner->looked_ms, .confidence_ppm = 1000000,
+		.value_milli = FINDING_NO_VALUE,
+		.threshold_milli = FINDING_NO_VALUE };
+	knob_write(&next, device);
+	finding_place_of(&standing->place, target, device);
+	snprintf(standing->text, sizeof(standing->text),
+	    "uses %s=%s; %s%s may serve %.64s better", knobs[next.knob].name,
+	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
+	    ", which a peer has kept," : "", track->model);
+	return true;
+}
+
+/*
+ * Replace or remove the target's tune.trial finding.  An identical one is
+ * kept.
+ */
+static void
+set_trial_finding(struct findings *findings, const char *target,
+    const struct finding_standing *new)
+{
+	struct finding_standing *old, *more;
+	size_t i;
+
+	for (i = findings->standing_count; i-- > 0;) {
+		old = &findings->standing[i];
+		if (old->class != FAULT_TUNE_TRIAL ||
+		    strcmp(old->place.object, target) != 0)
+			continue;
+		if (new != NULL &&
+		    strcmp(old->place.device, new->place.device) == 0)
+			return;
+		*old = findings->standing[--findings->standing_count];
+		findings->revision++;
+	}
+	if (new == NULL || (more = realloc(findings->standing,
+	    (findings->standing_count + 1) * sizeof(*more))) == NULL)
+		return;
+	findings->standing = more;
+	more[findings->standing_count++] = *new;
+	findings->revision++;
+}
+
+void
+tuner_offer(const struct tuner *tuner, struct findings *findings)
+{
+	const struct config *config = tuner->healer->config;
+	const struct config_backend_entry *entry = config->backends;
+	struct finding_standing standing;
+	char target[TARGET_BYTES];
+
+	for (; entry < config->backends + config->backend_count; entry++) {
+		if (entry->tune[0] == '\0')
+			continue;
+		target_of_backend(target, tuner->healer->node, entry->name);
+		set_trial_finding(findings, target, find_trial(tuner, entry,
+		    target, &standing) ? &standing : NULL);
+	}
+}

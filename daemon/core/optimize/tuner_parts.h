@@ -1,0 +1,94 @@
+/*
+ * Declarations shared within the tuner. tuner_pool.c reads the rows, tuner.c
+ * turns them into windows and verdicts, and tuner_offer.c proposes trials.
+ */
+#ifndef DROVER_CORE_TUNER_PARTS_H
+#define DROVER_CORE_TUNER_PARTS_H
+
+#include "config/knob.h"
+#include "core/heal/healer.h"
+#include "core/optimize/tuner.h"
+#include "plan/trial.h"
+
+#define TUNER_MODEL_BYTES	96
+
+/* The routers' counters, and the requests currently in flight. */
+struct tuner_counts {
+	double	tokens, requests, failures, in_flight;
+};
+
+/* A backend and its peers, which have the same model loaded. */
+struct tuner_pool {
+	struct tuner_counts	 own, peers;
+	size_t			 peer_count;
+	bool			 queued;
+	bool			 serves;	/* the backend is serving */
+	bool			 broken;	/* the backend failed, but
+						   not its node */
+	const char		*frozen;	/* why tuning is paused, or
+						   NULL */
+};
+
+/* A backend that is being measured. */
+struct tuner_track {
+	struct tuner_track	*next;
+	char			 target[TARGET_BYTES];
+	char			 model[TUNER_MODEL_BYTES];
+	bool			 wanted;	/* wanted at the last check */
+	struct trial_windows	 before, after;
+	/*
+	 * The start of the open window, or -1 if none, and the pool at that
+	 * time.
+	 */
+	int64_t			 begin_ms;
+	struct tuner_pool	 begin;
+	double			 own_busy_s, peers_busy_s, queued_s;
+	/* The current trial. plan is 0 if there is none. */
+	int64_t			 plan;
+	struct knob_setting	 tried;
+	bool			 served, warm;
+	enum plan_verdict	 verdict;
+	char			 why[200];
+};
+
+struct tuner {
+	const struct healer		*healer;
+	struct tuner_tables		 tables;
+	const struct event_sink		*sink;
+	long				 cores;	/* -1 if not read; 0 if
+						   unknown */
+	/* Cluster time of the last event, or 0. */
+	int64_t				 told_ms;
+	/* The state and its time; valid only during tuner_look(). */
+	const struct cluster_state	*shared;
+	int64_t				 cluster_ms;
+	struct tuner_track		*tracks;
+	int64_t				 looked_ms;
+};
+
+/* tuner.c: return the target's track, or NULL if it is not being measured. */
+struct tuner_track *tuner_track(const struct tuner *tuner, const char *target);
+int64_t	tuner_window_ms(const struct config *config);
+
+/*
+ * tuner_pool.c: get the target's most requested model, or "" if there is none.
+ */
+void	tuner_model(const struct tuner *tuner, const char *target,
+	    char model[TUNER_MODEL_BYTES]);
+/* Return the target's replica of the model, or NULL if it is not loaded. */
+const struct drover_model_row *tuner_copy(const struct tuner *tuner,
+	    const char *target, const char *model);
+struct tuner_pool tuner_pool(const struct tuner *tuner,
+	    const struct tuner_track *track);
+
+/*
+ * tuner_shown.c: build a substitute for the shared state on a node without the
+ * log, using wall time.  Free it with model_free().  Returns NULL if out of
+ * memory.
+ */
+struct cluster_state *tuner_shown(const struct tuner *tuner);
+
+/* tuner_offer.c: update the tune.trial findings of this node. */
+void	tuner_offer(const struct tuner *tuner, struct findings *findings);
+
+#endif

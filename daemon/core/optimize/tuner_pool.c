@@ -1,0 +1,286 @@
+/* Reads the state of a backend and its peers from the published rows. */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "core/heal/policies.h"
+#include "core/optimize/tuner_parts.h"
+#include "rules/fault.h"
+#include "schedule/model_name.h"
+
+/* Time for all routers to see a quarantine, in addition to two samples. */
+#define SETTLE_MS	2000
+
+/* Returns NULL if the slot is free. */
+static const struct drover_route_row *
+route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
+{
+	const struct drover_route_row *route =
+	    (const void *)tuner->tables.routes->rows[slot].row;
+
+	if (route != NULL)
+		target_of_backend(target, route->node, route->backend);
+	return route;
+}
+
+const struct drover_model_row *
+tuner_copy(const struct tuner *tuner, const char *target, const char *model)
+{
+	const struct service *service = healer_service(tuner->healer,
+	    tuner->shared);
+	const struct service_backend *backend = service_backend(service,
+	    target);
+	const struct drover_model_row *copy;
+	size_t i;
+
+	for (i = 0; backend != NULL &&
+	    (copy = service_copy(service, backend, i)) != NULL; i++)
+		if (copy->state == DROVER_MODEL_STATE_LOADED &&
+		    model_name_same(copy->name, model))
+			return copy;
+	return NULL;
+}
+
+void
+tuner_model(const struct tuner *tuner, const char *target,
+    char model[TUNER_MODEL_BYTES])
+{
+	const struct drover_route_row *route;
+	char of[TARGET_BYTES];
+	double most = 0;
+	size_t slot;
+
+	model[0] = '\0';
+	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
+		route = route_at(tuner, slot, of);
+		if (route == NULL || strcmp(of, target) != 0 ||
+		    !(route->requests > most) ||
+		    tuner_copy(tuner, target, route->model) == NULL)
+			continue;
+		most = route->requests;
+		snprintf(model, TUNER_MODEL_BYTES, "%s", route->model);
+	}
+}
+
+/* Saturation is a reason to tune, so it does not count as a fault here. */
+static bool
+has_fault(const struct cluster_state *shared,
+    const struct service_backend *backend)
+{
+	const struct row_fault *fault;
+	size_t i;
+
+	for (i = 0; i < model_count(shared, ROW_TABLE_FAULT); i++) {
+		fault = model_at(shared, ROW_TABLE_FAULT, i);
+		if (fault_is_live(fault->state) && fault->end_ms == 0 &&
+		    fault->state != FAULT_STATE_SUSPECTED &&
+		    fault->class != FAULT_CAP_SATURATED &&
+		    fault->class != FAULT_TUNE_TRIAL &&
+		    fault->severity >= DROVER_SEVERITY_MINOR &&
+		    (strcmp(fault->target, backend->target) == 0 ||
+		    strcmp(fault->target, backend->row->node) == 0))
+			return true;
+	}
+	return false;
+}
+
+/* Include suspected faults, because they stay suspected while a plan acts. */
+static bool
+is_broken(const struct cluster_state *shared,
+    const struct service_backend *backend)
+{
+	static const enum fault_class classes[] = { FAULT_BACKEND_STUCK,
+		FAULT_BACKEND_BADOUTPUT };
+	const struct row_fault *fault;
+	size_t i;
+
+	for (i = 0; i < sizeof(classes) / sizeof(classes[0]); i++) {
+		fault = model_fault_of(shared, classes[i], backend->target, "");
+		if (fault != NULL && fault->end_ms == 0)
+			return true;
+	}
+	return backend->row->state == DROVER_BACKEND_STATE_DOWN;
+}
+
+static bool
+is_held(const struct tuner *tuner, const struct service_backend *backend)
+{
+	const struct row_hold *hold;
+	size_t i;
+
+	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_HOLD); i++) {
+		hold = model_at(tuner->shared, ROW_TABLE_HOLD, i);
+		if (hold->kind != HOLD_SILENCE &&
+		    hold->until_ms > tuner->cluster_ms &&
+		    target_is_held(hold->scope, backend->row->node,
+		    backend->target))
+			return true;
+	}
+	return false;
+}
+
+static const char *
+why_paused(const struct tuner *tuner, const struct tuner_track *track,
+    const struct service_backend *backend)
+{
+	const struct row_plan *plan = model_plan_on(tuner->shared,
+	    backend->target);
+
+	if (has_fault(tuner->shared, backend))
+		return "a backend in the pool has a fault";
+	if (is_held(tuner, backend))
+		return "a backend in the pool is on hold";
+	if (plan != NULL && plan->id == track->plan)
+		return NULL;
+	return (plan != NULL && plan->strategy != STRATEGY_WATCH) ||
+	    model_curb(tuner->shared, backend->target) != NULL ?
+	    "another plan is acting on the pool" : NULL;
+}
+
+/*
+ * A trial uses the disruption budget, and must yield to more important plans.
+ */
+static bool
+blocks_other_plan(const struct cluster_state *shared)
+{
+	const struct row_plan *plan;
+	size_t i;
+
+	for (i = 0; i < model_count(shared, ROW_TABLE_PLAN); i++) {
+		plan = model_at(shared, ROW_TABLE_PLAN, i);
+		if (plan->state == PLAN_STATE_APPROVED &&
+		    plan->blocked_by == GUARD_BUDGET &&
+		    plan->class != FAULT_TUNE_TRIAL &&
+		    plan->strategy != STRATEGY_WATCH)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_queued(const struct table_image *queues, const char *model)
+{
+	const struct drover_queue_row *queue;
+	size_t slot;
+
+	for (slot = 0; slot < queues->slots; slot++) {
+		queue = (const void *)queues->rows[slot].row;
+		if (queue != NULL && queue->waiting > 0 &&
+		    model_name_same(queue->model, model))
+			return true;
+	}
+	return false;
+}
+
+static void
+add_counts(struct tuner_counts *counts, const struct drover_route_row *route)
+{
+	counts->tokens += fmax(route->tokens, 0);
+	counts->requests += fmax(route->requests, 0);
+	counts->failures += fmax(route->failures, 0);
+	counts->in_flight += fmax(route->in_flight, 0);
+}
+
+static bool
+is_in_service(const struct service_backend *backend)
+{
+	return backend != NULL && backend->node != NULL &&
+	    backend->node->in_service;
+}
+
+static void
+add_route(const struct tuner *tuner, const struct tuner_track *track,
+    const struct drover_route_row *route, const char *target,
+    struct tuner_pool *pool)
+{
+	const struct service_backend *backend = service_backend(
+	    healer_service(tuner->healer, tuner->shared), target);
+
+	if (!is_in_service(backend) ||
+	    tuner_copy(tuner, target, track->model) == NULL)
+		return;
+	if (strcmp(target, track->target) == 0) {
+		add_counts(&pool->own, route);
+		pool->serves = backend->works;
+	} else {
+		add_counts(&pool->peers, route);
+		pool->peer_count++;
+	}
+	if (pool->frozen == NULL)
+		pool->frozen = why_paused(tuner, track, backend);
+}
+
+struct tuner_pool
+tuner_pool(const struct tuner *tuner, const struct tuner_track *track)
+{
+	const struct service_backend *own = service_backend(
+	    healer_service(tuner->healer, tuner->shared), track->target);
+	struct tuner_pool pool = {
+		.queued = is_queued(tuner->tables.queues, track->model),
+		.broken = is_in_service(own) && is_broken(tuner->shared, own),
+		.frozen = policies_bar(tuner->healer->config, FAULT_TUNE_TRIAL,
+		    STRATEGY_TUNE) };
+	const struct drover_route_row *route;
+	char target[TARGET_BYTES];
+	size_t slot;
+
+	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
+		route = route_at(tuner, slot, target);
+		if (route != NULL && model_name_same(route->model,
+		    track->model))
+			add_route(tuner, track, route, target, &pool);
+	}
+	if (pool.frozen == NULL && pool.peer_count == 0)
+		pool.frozen = "the backend has no peer to compare with";
+	if (pool.frozen == NULL && blocks_other_plan(tuner->shared))
+		pool.frozen = "another plan is waiting for the trial to end";
+	return pool;
+}
+
+/* Return the requests in flight, as counted by the routers or by the server. */
+static double
+in_flight_at(const struct tuner *tuner, const struct service_backend *backend)
+{
+	struct tuner_counts counts = { .in_flight = 0 };
+	const struct drover_route_row *route;
+	char target[TARGET_BYTES];
+	size_t slot;
+
+	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
+		route = route_at(tuner, slot, target);
+		if (route != NULL && strcmp(target, backend->target) == 0)
+			add_counts(&counts, route);
+	}
+	return fmax(counts.in_flight, backend->row->in_flight);
+}
+
+int
+tuner_settle(const struct tuner *tuner, const struct row_step *step,
+    char text[257])
+{
+	const struct healer *healer = tuner->healer;
+	const struct cluster_state *shared = shared_model(healer->shared, NULL,
+	    NULL);
+	const struct service_backend *backend = service_backend(
+	    healer_service(healer, shared), step->target);
+	const struct row_node *node = model_node(shared, step->node);
+	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
+	bool gone = node == NULL || node->state == NODE_DOWN ||
+	    (backend != NULL && (step->undo_of > 0 ?
+	    is_broken(shared, backend) :
+	    backend->row->state == DROVER_BACKEND_STATE_DOWN));
+
+	snprintf(text, 257, "%s", gone ? "the backend is not working" :
+	    "no requests in flight");
+	if (gone || (backend != NULL && waited_ms >= SETTLE_MS +
+	    2 * (int64_t)healer->config->collect.interval_ms &&
+	    in_flight_at(tuner, backend) == 0))
+		return STEP_CODE_DONE;
+	if (waited_ms < step->timeout_ms)
+		return -1;
+	snprintf(text, 257, "requests are still in flight");
+	/* A harmful value must be undone even if requests are still running. */
+	return step->undo_of > 0 ? STEP_CODE_DONE : STEP_CODE_REFUSED;
+}

@@ -1,0 +1,104 @@
+#include "core/publish/peers.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+/* Return the index of the name, or the index at which to insert it. */
+static size_t
+find_index(const struct known *known, const char *name)
+{
+	size_t low = 0, high = known->count, middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (strcmp(known->nodes[middle]->name, name) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct known_node *
+known_find(const struct known *known, const char *name)
+{
+	size_t i = find_index(known, name);
+
+	return i < known->count && strcmp(known->nodes[i]->name, name) == 0 ?
+	    known->nodes[i] : NULL;
+}
+
+static int
+reserve_entry(struct known *known)
+{
+	size_t room = known->room == 0 ? 8 : 2 * known->room;
+	struct known_node **more;
+
+	if (known->count < known->room)
+		return 0;
+	more = reallocarray(known->nodes, room, sizeof(struct known_node *));
+	if (more == NULL)
+		return -1;
+	known->nodes = more;
+	known->room = room;
+	return 0;
+}
+
+struct known_node *
+known_add(struct known *known, const char *name)
+{
+	struct known_node *node = known_find(known, name);
+	size_t i;
+
+	if (node != NULL)
+		return node;
+	node = reserve_entry(known) == 0 ? calloc(1, sizeof(*node)) : NULL;
+	if (node == NULL)
+		return NULL;
+	snprintf(node->name, sizeof(node->name), "%.64s", name);
+	node->suspicion = -1;
+	reported_init(&node->rows, known->like);
+	i = find_index(known, name);
+	memmove(&known->nodes[i + 1], &known->nodes[i],
+	    (known->count - i) * sizeof(struct known_node *));
+	known->nodes[i] = node;
+	known->count++;
+	return node;
+}
+
+static void
+free_node(struct known_node *node)
+{
+	telling_clear(&node->telling);
+	telling_clear(&node->viewing);
+	reported_free(&node->rows);
+	json_decref(node->roster);
+	free(node);
+}
+
+void
+known_forget(struct known *known, const char *name)
+{
+	struct known_node *node = known_find(known, name);
+	size_t i = find_index(known, name);
+
+	if (node == NULL)
+		return;
+	free_node(node);
+	known->count--;
+	memmove(&known->nodes[i], &known->nodes[i + 1],
+	    (known->count - i) * sizeof(struct known_node *));
+}
+
+void
+known_free(struct known *known)
+{
+	while (known->count > 0)
+		free_node(known->nodes[--known->count]);
+	free(known->nodes);
+	known->nodes = NULL;
+	known->room = 0;
+}

@@ -1,0 +1,163 @@
+#include "core/publish/schema_compat.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The position of a local column in the remote schema. */
+struct source {
+	uint32_t	offset;
+	uint32_t	width;		/* 0 if the column is missing */
+};
+
+struct foreign {
+	struct flight_image	image;
+	int			tables[FLIGHT_TABLES_MAX];	/* or -ENOENT */
+	struct source		*sources[FLIGHT_TABLES_MAX];
+};
+
+static const struct flight_column *
+find_column(const struct flight_table *table,
+    const struct flight_column *wanted)
+{
+	uint32_t i;
+
+	for (i = 0; i < table->column_count; i++)
+		if (strcmp(table->columns[i].name, wanted->name) == 0 &&
+		    table->columns[i].type == wanted->type)
+			return &table->columns[i];
+	return NULL;
+}
+
+static int
+match_table(struct foreign *foreign, const struct flight_image *like,
+    uint32_t number)
+{
+	const struct flight_table *own = &like->tables[number];
+	const struct flight_column *column;
+	int other = flight_table_find(&foreign->image, own->name);
+	struct source *sources;
+	uint32_t i;
+
+	foreign->tables[number] = other;
+	if (other < 0)
+		return 0;
+	sources = calloc(own->column_count + 1, sizeof(*sources));
+	if (sources == NULL)
+		return -ENOMEM;
+	foreign->sources[number] = sources;
+	for (i = 0; i < own->column_count; i++) {
+		column = find_column(&foreign->image.tables[other],
+		    &own->columns[i]);
+		if (column != NULL)
+			sources[i] = (struct source){ column->offset,
+				column->width };
+	}
+	return 0;
+}
+
+struct foreign *
+foreign_new(const void *schema, size_t bytes, const struct flight_image *like)
+{
+	struct foreign *foreign = calloc(1, sizeof(*foreign));
+	uint32_t i;
+	int error;
+
+	if (foreign == NULL)
+		return NULL;
+	error = flight_image_init(&foreign->image, schema, bytes);
+	for (i = 0; error == 0 && i < like->table_count; i++)
+		error = match_table(foreign, like, i);
+	if (error == 0)
+		return foreign;
+	foreign_free(foreign);
+	return NULL;
+}
+
+void
+foreign_free(struct foreign *foreign)
+{
+	size_t i;
+
+	if (foreign == NULL)
+		return;
+	for (i = 0; i < FLIGHT_TABLES_MAX; i++)
+		free(foreign->sources[i]);
+	flight_image_free(&foreign->image);
+	free(foreign);
+}
+
+/* Copy one column.  A longer remote string is truncated and terminated. */
+static void
+copy_column(const struct flight_column *column, const struct source *source,
+    const unsigned char *from, unsigned char *to)
+{
+	const double unknown = NAN;
+	uint32_t width = source->width < column->width ? source->width :
+	    column->width;
+
+	if (width > 0)
+		memcpy(to + column->offset, from + source->offset, width);
+	else if (column->type == DROVER_TYPE_F64)
+		memcpy(to + column->offset, &unknown, sizeof(unknown));
+	if (column->type == DROVER_TYPE_CHAR)
+		to[column->offset + column->width - 1] = '\0';
+}
+
+static void
+translate_row(const struct flight_table *own, const struct source *sources,
+    const unsigned char *from, unsigned char *to)
+{
+	uint32_t i;
+
+	memset(to, 0, own->row_bytes);
+	if (flight_generation(from) == 0)
+		return;
+	memcpy(to, from, sizeof(struct drover_row_header));
+	for (i = 0; i < own->column_count; i++)
+		copy_column(&own->columns[i], &sources[i], from, to);
+}
+
+static int
+translate_table(const struct foreign *foreign, uint32_t number,
+    struct flight_table *own)
+{
+	const struct flight_table *other;
+	uint32_t slot, used;
+	int error;
+
+	if (foreign->tables[number] < 0) {
+		/*
+		 * Clear any rows left by a previous sender that had this
+		 * table.
+		 */
+		if (own->used > 0)
+			memset(flight_row(own, 0), 0,
+			    (size_t)own->used * own->row_bytes);
+		own->used = 0;
+		return 0;
+	}
+	other = &foreign->image.tables[foreign->tables[number]];
+	used = other->used < own->rows_max ? other->used : own->rows_max;
+	error = flight_table_reserve(own, used);
+	if (error != 0)
+		return error;
+	for (slot = 0; slot < used; slot++)
+		translate_row(own, foreign->sources[number],
+		    flight_row(other, slot), flight_row(own, slot));
+	own->used = used;
+	return 0;
+}
+
+int
+foreign_apply(struct foreign *foreign, const struct flight_record *record,
+    struct flight_image *rows)
+{
+	int error = flight_record_apply(&foreign->image, record);
+	uint32_t i;
+
+	for (i = 0; error == 0 && i < rows->table_count; i++)
+		error = translate_table(foreign, i, &rows->tables[i]);
+	return error;
+}

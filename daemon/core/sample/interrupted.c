@@ -1,0 +1,69 @@
+#include "core/sample/interrupted.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+static bool
+is_running_on(const struct drover_request_row *request, const char *node)
+{
+	return request->state == DROVER_REQUEST_STATE_RUNNING &&
+	    strcmp(request->backend_node, node) == 0;
+}
+
+/* Requests beyond the limit are only counted. */
+static void
+report_request(const struct drover_request_row *request, enum event_id id,
+    size_t number, const struct event_sink *sink)
+{
+	char object[48];
+
+	if (number >= LEFTOVERS_MAX)
+		return;
+	snprintf(object, sizeof(object), "request/%.39s", request->id);
+	event_emit(sink, id, object, "%.40s for %.30s", request->model,
+	    request->key[0] == '\0' ? "an anonymous client" : request->key);
+}
+
+static void
+report_remainder(enum event_id id, size_t count, const struct event_sink *sink)
+{
+	if (count >= LEFTOVERS_MAX)
+		event_emit(sink, id, "process/router", "%zu more request(s)",
+		    count - LEFTOVERS_MAX + 1);
+}
+
+void
+leftovers_look(int64_t *index, const struct drover_node_row *node,
+    const struct router_reader *router, const struct event_sink *sink)
+{
+	const struct drover_request_row *request;
+	size_t i, count = 0;
+
+	if (node->drain != DROVER_NODE_DRAIN_LATE ||
+	    node->drain_index == *index)
+		return;
+	*index = node->drain_index;
+	for (i = 0; (request = router_reader_row(router,
+	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+		if (is_running_on(request, node->name))
+			report_request(request, EVENT_REQUEST_LEFT, ++count,
+			    sink);
+	report_remainder(EVENT_REQUEST_LEFT, count, sink);
+}
+
+void
+leftovers_cut(const struct router_reader *router,
+    const struct event_sink *sink)
+{
+	const struct drover_request_row *request;
+	size_t i, count = 0;
+
+	for (i = 0; (request = router_reader_row(router,
+	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+		if (strcmp(request->why, ROUTER_ENDED) == 0)
+			report_request(request, EVENT_REQUEST_CUT, ++count,
+			    sink);
+	report_remainder(EVENT_REQUEST_CUT, count, sink);
+}

@@ -1,0 +1,44 @@
+/*
+ * Periodic scans for the files that disk.clean would remove on this node.  They
+ * run in a thread, so that a hung disk does not block the core.
+ */
+#ifndef DROVER_CORE_RECLAIMABLE_H
+#define DROVER_CORE_RECLAIMABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "effector/garbage.h"
+
+/* A scan reads every manifest, and garbage is a day old, so scans are rare. */
+#define WASTE_LOOK_MS	600000
+/* The interval while free space is low enough that a plan may follow. */
+#define WASTE_SOON_MS	60000
+#define WASTE_SOON_FREE	25	/* percent */
+/*
+ * The interval just after the disk became full.  What filled it may be garbage
+ * that the last scan did not see, and the fault would be escalated needlessly.
+ */
+#define WASTE_FULL_MS	2000
+#define WASTE_FULL_FOR_MS 60000
+
+/* The file system of the model store. */
+struct waste_disk {
+	double	free_percent;
+	bool	full;
+};
+
+struct waste_report {
+	struct garbage	garbage;
+	bool		known;	/* the store has been read */
+	bool		shared;	/* the state directory is on its file system */
+};
+
+/*
+ * Return the result of the last completed scan, and start the next scan if it
+ * is due.  state is the state directory, or NULL.  Call from one thread only.
+ */
+struct waste_report waste_look(const char *store, const char *state,
+	    const struct waste_disk *disk, int64_t now_ms);
+
+#endif
